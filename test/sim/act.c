@@ -17,10 +17,15 @@ static bool spend(uint8_t *budget)
 	return true;
 }
 
-/* Spends one fault. Allows none before the first move, where they would show nothing new. */
+/* Before the first move or checkpoint a fault would show nothing new. */
+static bool has_begun(const struct world *w)
+{
+	return w->last_move != 0 || w->close_up;
+}
+
 static bool spend_fault(struct world *w)
 {
-	return w->last_move != 0 && spend(&w->budget.faults);
+	return has_begun(w) && spend(&w->budget.faults);
 }
 
 /* True if the daemon of @node can handle an event now. */
@@ -293,6 +298,16 @@ static bool deputy_dies(struct world *w)
 	return true;
 }
 
+static bool user_kills(struct world *w)
+{
+	if (w->killed || !is_free(w, w->home) || !spend(&w->budget.ends))
+		return false;
+	w->killed = 1;
+	w->excused = 1;
+	home_event(w, (struct handover_event){.kind = HANDOVER_ABORT});
+	return true;
+}
+
 static bool duplicate_message(struct world *w, unsigned int node, bool at_home)
 {
 	const struct line *line = at_home ? &w->nodes[node].to_home : &w->nodes[node].to_node;
@@ -317,7 +332,7 @@ static bool spend_on_guest(struct world *w,
 			   bool (*what)(struct world *, unsigned int, unsigned int),
 			   uint8_t *budget, struct act act)
 {
-	return w->last_move != 0 && *budget > 0 && what(w, act.node, act.what) && spend(budget);
+	return has_begun(w) && *budget > 0 && what(w, act.node, act.what) && spend(budget);
 }
 
 static bool give_up(struct world *w)
@@ -404,22 +419,47 @@ bool act_do(struct world *w, struct act act)
 		return duplicate_message(w, act.node, act.what);
 	case ACT_REPORT:
 		return spend_on_guest(w, guest_report, &w->budget.noise, act);
+	case ACT_SIGKILL:
+		return user_kills(w);
+	case ACT_SAVE:
+		return spend_on_guest(w, guest_save, &w->budget.saves, act);
+	case ACT_CANCEL:
+		return spend_on_guest(w, guest_cancel, &w->budget.faults, act);
+	case ACT_STORE_FAILS:
+		return spend_on_guest(w, guest_store_fails, &w->budget.faults, act);
+	case ACT_DETOUR:
+		return spend_on_guest(w, guest_detour, &w->budget.noise, act);
+	case ACT_WORKER_DIES:
+		return spend_on_guest(w, guest_worker_dies, &w->budget.faults, act);
+	case ACT_LEASE:
+		return spend_on_guest(w, guest_lose_lease, &w->budget.faults, act);
+	case ACT_SIGNAL:
+		return guest_signal(w, act.node, act.what);
+	case ACT_STORE_ENDS:
+		return guest_store_ends(w, act.node, act.what);
 	case ACT_KINDS:
 		break;
 	}
 	return false;
 }
 
+/* Returns how many kinds of action can happen in @w. */
+static enum act_kind kinds_of(const struct world *w)
+{
+	return w->close_up ? ACT_KINDS : ACT_SIGKILL;
+}
+
 /* The order matters: any possible work comes first, and time passes only when there is none. */
 bool act_work(struct world *w)
 {
 	static const enum act_kind order[] = {
-		ACT_RESTART, ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED, ACT_SYNC,
-		ACT_LIST,    ACT_HELLO,       ACT_WORD,        ACT_COMMAND,   ACT_CONNECT,
-		ACT_STALE,   ACT_TO_NODE,     ACT_TO_HOME,     ACT_PROGRESS,
+		ACT_RESTART, ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED,
+		ACT_SYNC,    ACT_LIST,        ACT_HELLO,       ACT_WORD,
+		ACT_COMMAND, ACT_CONNECT,     ACT_STALE,       ACT_TO_NODE,
+		ACT_TO_HOME, ACT_PROGRESS,    ACT_STORE_ENDS,  ACT_SIGNAL,
 	};
 
-	for (size_t k = 0; k < ARRAY_SIZE(order); k++)
+	for (size_t k = 0; k < ARRAY_SIZE(order) && order[k] < kinds_of(w); k++)
 		for (uint8_t node = 0; node < NODES; node++)
 			for (uint8_t what = 0; what < SLOTS; what++)
 				if (act_do(w, (struct act){(uint8_t)order[k], node, what}))
@@ -465,13 +505,22 @@ static const struct {
 	[ACT_DEAD] = {"node is declared dead:", EACH_NODE, 1},
 	[ACT_REPORT] = {"guest reports progress:", EACH_SLOT, 1},
 	[ACT_TWICE] = {"the next message will come twice:", EACH_NODE, 2},
+	[ACT_SIGKILL] = {"the user sends SIGKILL", ONCE, 1},
+	[ACT_SAVE] = {"a checkpoint is requested:", EACH_SLOT, 1},
+	[ACT_CANCEL] = {"the checkpoint is cancelled:", EACH_SLOT, 1},
+	[ACT_STORE_FAILS] = {"mosix-store fails:", EACH_SLOT, 1},
+	[ACT_DETOUR] = {"guest pauses the job or waits:", EACH_SLOT, 1},
+	[ACT_WORKER_DIES] = {"worker is killed:", EACH_SLOT, 1},
+	[ACT_LEASE] = {"lease ends:", EACH_SLOT, 1},
+	[ACT_SIGNAL] = {"SIGKILL reaches the guest:", EACH_SLOT, 1},
+	[ACT_STORE_ENDS] = {"mosix-store ends:", EACH_SLOT, 1},
 };
 
-size_t act_list(struct act ret[ACTS_MAX])
+size_t act_list(const struct world *w, struct act ret[ACTS_MAX])
 {
 	size_t count = 0;
 
-	for (uint8_t kind = 0; kind < ACT_KINDS; kind++) {
+	for (uint8_t kind = 0; kind < kinds_of(w); kind++) {
 		uint8_t nodes = kinds[kind].scope == EACH_NODE || kinds[kind].scope == EACH_SLOT
 					? NODES
 					: 1;

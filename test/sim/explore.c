@@ -147,7 +147,7 @@ static void expand(struct search *s, size_t number, struct explore *ret)
 {
 	const struct world from = s->queue[number & (s->queue_size - 1)];
 	struct act acts[ACTS_MAX];
-	size_t count = act_list(acts);
+	size_t count = act_list(&from, acts);
 	bool changed = true;
 	struct world w;
 
@@ -217,7 +217,7 @@ static bool is_chosen(struct act act, const struct mood *mood, uint64_t *r)
 		return false;
 	if (act.kind == ACT_STALE)
 		return next_random(r) % 20 == 0;
-	return act.kind <= ACT_START || next_random(r) % mood->rare == 0;
+	return act.kind <= ACT_START || act.kind >= ACT_SIGNAL || next_random(r) % mood->rare == 0;
 }
 
 static size_t walk(struct world *w, const struct mood *mood, uint64_t *r, struct act *path,
@@ -225,7 +225,7 @@ static size_t walk(struct world *w, const struct mood *mood, uint64_t *r, struct
 {
 	struct world last;
 	struct act acts[ACTS_MAX];
-	size_t count = act_list(acts);
+	size_t count = act_list(w, acts);
 	size_t done = 0;
 
 	for (unsigned int tries = 0; done < WALK_STEPS && tries < WALK_STEPS * 64; tries++) {

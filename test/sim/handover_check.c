@@ -2,13 +2,14 @@
 /*
  * Main program of the hand-over checker. Tries all orders of events with up to three faults, then
  * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
- * purpose.
+ * purpose. --guest-mutants does that for the guest's table only.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/array.h"
+#include "policy/handover/guest_table.h"
 #include "policy/handover/table.h"
 #include "test/sim/explore.h"
 #include "test/sim/mutants.h"
@@ -57,7 +58,24 @@ static const struct scene scenes[] = {
 	 MANY},
 };
 
+/* Scenes with world.close_up. Their job starts on n2; a move, if there is one, leads to n3. */
+static const struct guest_scene {
+	const char *name;
+	enum guest_state until; /* start with a move or checkpoint in this state */
+	bool moves;
+	struct budget budget;
+} guest_scenes[] = {
+	{"checkpoints", GUEST_RUNNING, false, {.faults = 1, .ends = 1, .noise = 1, .saves = 2}},
+	{"guest has voted", GUEST_DUMPED, true, {.faults = 2}},
+	{"guest has voted, exit or kill", GUEST_DUMPED, true, {.ends = 1, .saves = 1}},
+	{"guest moves", GUEST_SEARCHING, true, {.faults = 1, .noise = 1}},
+	{"a checkpoint meets a move", GUEST_RUNNING, false, {.moves = 1, .saves = 1}},
+	{"checkpoint is dumped", GUEST_SAVED, false, {.faults = 1, .moves = 1, .ends = 1}},
+	{"start from a checkpoint", GUEST_LOADING, false, {.faults = 1, .ends = 1, .saves = 1}},
+};
+
 #define SCENES ARRAY_SIZE(scenes)
+#define GUEST_SCENES ARRAY_SIZE(guest_scenes)
 
 static struct sim_msg first_message(enum handover_msg msg, uint8_t flags)
 {
@@ -68,7 +86,7 @@ static struct world scene_root(const struct scene *scene)
 {
 	struct world w;
 
-	world_init(&w, 0, scene->start);
+	world_init(&w, 0, scene->start, false);
 	if (scene->detached)
 		world_detach(&w);
 	if (scene->until != 0) {
@@ -84,21 +102,52 @@ static struct world scene_root(const struct scene *scene)
 	return w;
 }
 
+static struct world guest_scene_root(const struct guest_scene *scene)
+{
+	struct world w;
+	const struct sim_guest *g = &w.nodes[1].copies[0].guest;
+
+	world_init(&w, 0, 1, scene->until == GUEST_LOADING);
+	w.close_up = 1;
+	if (scene->moves)
+		home_start(&w, 2);
+	else if (g->state != scene->until)
+		guest_save(&w, 1, 0);
+	while (g->state != scene->until && act_work(&w))
+		;
+	if (g->state != scene->until)
+		sim_complain("a scene cannot be set up");
+	w.budget = scene->budget;
+	return w;
+}
+
+static bool search_scene(const char *name, const struct world *root, size_t limit)
+{
+	struct explore found = {0};
+
+	if (!explore_all(root, limit, true, &found))
+		return false;
+	printf("# %s: %zu states, %zu steps, %zu overflows%s\n", name, found.states, found.steps,
+	       found.overflows, found.complete ? ", complete" : "");
+	fflush(stdout);
+	return true;
+}
+
 static bool search_scenes(size_t limit)
 {
+	for (size_t i = 0; i < GUEST_SCENES; i++) {
+		struct world root = guest_scene_root(&guest_scenes[i]);
+
+		if (!search_scene(guest_scenes[i].name, &root, limit ? limit / 2 : MANY))
+			return false;
+	}
 	for (size_t i = 0; i < SCENES; i++) {
 		struct world root = scene_root(&scenes[i]);
-		struct explore found = {0};
-		size_t most = limit ? limit : scenes[i].limit;
 
-		if (!explore_all(&root, most, true, &found))
+		if (!search_scene(scenes[i].name, &root, limit ? limit : scenes[i].limit))
 			return false;
 		if (scenes[i].until != 0 && root.arbiter.state != scenes[i].until)
 			sim_complain("a scene cannot be set up");
-		printf("# %s: %zu states, %zu steps, %zu overflows%s\n", scenes[i].name,
-		       found.states, found.steps, found.overflows,
-		       found.complete ? ", complete" : "");
-		fflush(stdout);
 	}
 	return true;
 }
@@ -110,7 +159,8 @@ static bool run_walks(uint64_t seed, unsigned int count, bool verbose)
 	for (unsigned int i = 0; i < count; i++) {
 		struct world w;
 
-		world_init(&w, 0, i % 3 == 0 ? 0 : 1);
+		world_init(&w, 0, i % 3 == 0 ? 0 : 1, false);
+		w.close_up = i % 7 < 3;
 		if (i % 2)
 			world_detach(&w);
 		w.budget = (struct budget){
@@ -118,6 +168,7 @@ static bool run_walks(uint64_t seed, unsigned int count, bool verbose)
 			.moves = (uint8_t)(1 + i % 6),
 			.ends = i % 4 == 0,
 			.noise = (uint8_t)(i % 5),
+			.saves = (uint8_t)(i % 11 / 2),
 		};
 		if (!explore_walk(&w, seed + i, verbose, &found)) {
 			if (verbose)
@@ -129,6 +180,12 @@ static bool run_walks(uint64_t seed, unsigned int count, bool verbose)
 		printf("# %u walks, %zu steps, %zu overflows\n", count, found.steps,
 		       found.overflows);
 	return true;
+}
+
+/* These rows are for a daemon that breaks the rules, and for a kernel that fails to kill. */
+static bool is_beyond_model(const struct guest_row *row)
+{
+	return row->actions[0] == GUEST_DO_COMPLAIN || row->events == GOT(SURVIVED);
 }
 
 /* True if every table row was used. An unused row is dead, or the model lacks an event. */
@@ -145,6 +202,12 @@ static bool all_rows_taken(void)
 			printf("# never taken: %s row %zu\n", t->name, i);
 			all = false;
 		}
+	}
+	for (size_t i = 0; i < guest_table()->row_count; i++) {
+		if (sim_guest_rows[i] || is_beyond_model(&guest_table()->rows[i]))
+			continue;
+		printf("# never taken: guest row %zu\n", i);
+		all = false;
 	}
 	return all;
 }
@@ -168,6 +231,12 @@ static bool is_caught(size_t mutant, size_t limit, bool verbose)
 
 	mutant_choose(mutant);
 	judge_forget();
+	for (size_t i = 0; i < GUEST_SCENES && mutant < guest_mutant_count && !caught; i++) {
+		struct world root = guest_scene_root(&guest_scenes[i]);
+		struct explore found = {0};
+
+		caught = !explore_all(&root, limit, verbose, &found);
+	}
 	for (size_t i = 2; i < SCENES && !caught; i++) {
 		struct world root = scene_root(&scenes[i]);
 		struct explore found = {0};
@@ -180,11 +249,11 @@ static bool is_caught(size_t mutant, size_t limit, bool verbose)
 	return caught;
 }
 
-static int check_mutants(size_t only, size_t limit)
+static int check_mutants(size_t count, size_t only, size_t limit)
 {
 	int r = 0;
 
-	for (size_t i = 0; i < mutant_count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		if (only != MUTANT_NONE && only != i)
 			continue;
 		sim_violation = NULL;
@@ -194,7 +263,7 @@ static int check_mutants(size_t only, size_t limit)
 		       sim_violation ? ": " : "", sim_violation ? sim_violation : "");
 		fflush(stdout);
 	}
-	printf("1..%zu\n", mutant_count);
+	printf("1..%zu\n", count);
 	return r;
 }
 
@@ -203,7 +272,7 @@ int main(int argc, char **argv)
 	size_t limit = 0, only = MUTANT_NONE;
 	unsigned int walk_count = 4000;
 	uint64_t seed = 1;
-	bool mutants = false;
+	size_t mutants = 0;
 
 	for (int i = 1; i < argc; i++) {
 		const char *value = strchr(argv[i], '=');
@@ -216,16 +285,18 @@ int main(int argc, char **argv)
 		else if (!strncmp(argv[i], "--seed=", 7))
 			seed = number;
 		else if (!strncmp(argv[i], "--mutant=", 9))
-			mutants = true, only = number - 1;
+			mutants = mutant_count, only = number - 1;
 		else if (!strcmp(argv[i], "--mutants"))
-			mutants = true;
+			mutants = mutant_count;
+		else if (!strcmp(argv[i], "--guest-mutants"))
+			mutants = guest_mutant_count;
 		else
 			return fprintf(stderr,
 				       "usage: %s [--states=N] [--walks=N] [--seed=N] "
-				       "[--mutants | --mutant=N]\n",
+				       "[--mutants | --guest-mutants | --mutant=N]\n",
 				       argv[0]),
 			       2;
 	}
-	return mutants ? check_mutants(only, limit ? limit : 60000)
+	return mutants ? check_mutants(mutants, only, limit ? limit : 60000)
 		       : check_handover(limit, seed, walk_count);
 }

@@ -11,14 +11,9 @@
 
 #define REST_STEPS 600
 
-static bool is_thawed(const struct copy *c)
-{
-	return c->guest == GUEST_RUNNING || c->guest == GUEST_DUMPING;
-}
-
 static bool is_running(const struct world *w, unsigned int node, const struct copy *c)
 {
-	return is_thawed(c) && !w->nodes[node].held;
+	return c->body == BODY_THAWED && !w->nodes[node].held;
 }
 
 static void judge_copy(const struct world *w, unsigned int node, const struct copy *c)
@@ -72,18 +67,34 @@ static void wait_a_while(struct world *w, bool long_enough)
 	w->budget.faults = 0;
 }
 
+static void judge_guest_at_rest(const struct copy *c)
+{
+	if (c->guest.asked)
+		sim_complain("at rest, a checkpoint has no answer");
+	if (c->guest.worker != WORKER_NONE || c->guest.store != STORE_NONE)
+		sim_complain("at rest, a worker or mosix-store is left");
+	if (c->body == BODY_THAWED &&
+	    (c->guest.state != GUEST_RUNNING || c->view != HANDOVER_COPY_RUNNING))
+		sim_complain("at rest, the job could not move again");
+}
+
 static void judge_end(const struct world *w)
 {
 	unsigned int running = 0, others = 0;
 
+	if (w->killed && w->journal.gen != 0)
+		sim_complain("at rest, the job has survived SIGKILL");
 	for (unsigned int i = 0; i < NODES * SLOTS; i++) {
 		const struct copy *c = &w->nodes[i / SLOTS].copies[i % SLOTS];
 
-		if (c->guest == GUEST_RUNNING && i / SLOTS == w->journal.node &&
+		if (c->body == BODY_FROZEN)
+			sim_complain("at rest, a copy is still frozen");
+		if (c->body == BODY_THAWED && i / SLOTS == w->journal.node &&
 		    c->gen == w->journal.gen)
 			running++;
-		else if (c->guest != GUEST_FREE)
+		else if (c->body != BODY_FREE)
 			others++;
+		judge_guest_at_rest(c);
 		if (c->role != 0)
 			sim_complain("at rest, a state machine is still active");
 	}
@@ -129,6 +140,7 @@ void judge_rest(struct world w, bool verbose)
 	unsigned int steps;
 
 	memset(&w.budget, 0, sizeof(w.budget));
+	w.hangs = w.killed; /* SIGKILL must work without the help of a worker */
 	sim_overflow = false;
 	for (steps = 0; !sim_violation; steps++) {
 		if (steps == REST_STEPS) {
@@ -182,12 +194,11 @@ static void print_line(const char *name, const struct line *l)
 
 static void print_copy(const struct copy *c)
 {
-	static const char *const guests[] = {"free",  "RUNNING", "DUMPING",   "FROZEN",
-					     "SENT",  "DUMPED",  "PREPARING", "RESTORING",
-					     "READY", "ENDED",   "gone"};
+	static const char *const bodies[] = {"free", "empty", "thawed", "frozen", "exited", "gone"};
 
-	printf("    gen %d %s move %d%s, believed %d", c->gen, guests[c->guest], c->move,
-	       c->connected ? "" : " (alone)", c->view);
+	printf("    gen %d %s, guest %s (work %d, store %d) move %d%s, believed %d", c->gen,
+	       bodies[c->body], guest_state_name(c->guest.state), c->guest.work, c->guest.store,
+	       c->move, c->connected ? "" : " (alone)", c->view);
 	if (c->role != 0)
 		printf(", %s of move %d: %s", handover_role_name(c->role), c->ref_move,
 		       handover_state_name(c->role, c->state));
@@ -219,7 +230,7 @@ void world_print(const struct world *w)
 		printf("  n%u%s%s%s\n", i + 1, i == w->home ? " (home)" : "", n->up ? "" : " down",
 		       n->whole ? "" : " link cut");
 		for (size_t k = 0; k < SLOTS; k++)
-			if (n->copies[k].guest != GUEST_FREE)
+			if (n->copies[k].body != BODY_FREE)
 				print_copy(&n->copies[k]);
 		print_line("to node", &n->to_node);
 		print_line("to home", &n->to_home);

@@ -10,7 +10,7 @@ handover_check = executable('handover_check',
   'node.c',
   'world.c',
   include_directories: root_inc,
-  link_args: ['-Wl,--wrap=handover_table'],
+  link_args: ['-Wl,--wrap=handover_table,--wrap=guest_table'],
   dependencies: dep_policy,
 )
 test('handover_check', handover_check, args: ['--states=20000', '--walks=500'], protocol: 'tap',
@@ -20,6 +20,8 @@ if not sanitized
   test('handover_search', handover_check, protocol: 'tap', suite: ['sim', 'policy', 'campaign'],
     timeout: 180)
 endif
+test('guest_mutants', handover_check, args: ['--guest-mutants', '--states=5000'], protocol: 'tap',
+  suite: ['sim', 'policy'], timeout: 180)
 test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
   suite: ['sim', 'policy', 'campaign'], timeout: 180)
 

@@ -8,9 +8,10 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "policy/handover/guest_table.h"
 #include "policy/handover/table.h"
 
-#define ROWS_MAX 64
+#define ROWS_MAX 96
 
 struct mutant {
 	const char *name;
@@ -99,38 +100,96 @@ static const struct mutant mutants[] = {
 	 ROW(ARB(KILLING), ON(READY) | ON(QUERY_D), OVER, HANDOVER_SAME, OP_COMMIT_D)},
 };
 
-const size_t mutant_count = ARRAY_SIZE(mutants);
+static const struct {
+	const char *name;
+	struct guest_row row;
+} guest_mutants[] = {
+	{"guest thaws when its worker dies after the vote",
+	 GUEST_ROW(AT(DUMPED), GOT(WORKER_DIED), ANY, RUNNING, DO(RELEASE), DO(TIDY), DO(THAW),
+		   DO(SEND_FAILED), DO(END))},
+	{"guest thaws when its lease ends after the vote",
+	 GUEST_ROW(AT(DUMPED), GOT(LEASE_LOST), ANY, RUNNING, DO(RELEASE), DO(THAW),
+		   DO(SEND_FAILED), DO(END))},
+	{"guest takes the end of mosixd for the end of its move",
+	 GUEST_ROW(AT(DUMPED), GOT(CANCEL), ANY, RUNNING, DO(RELEASE), DO(THAW), DO(END))},
+	{"guest runs the restored job without the decision",
+	 GUEST_ROW(AT(RESTORING), GOT(RESTORED), ANY, READY, DO(RUN), DO(SEND_READY))},
+	{"guest drops the restored job when mosixd ends",
+	 GUEST_ROW(AT(READY), GOT(CANCEL), ANY, GONE, DO(DISCARD), DO(LEAVE_FAILED))},
+	{"guest kills the job after a checkpoint",
+	 GUEST_ROW(AT(SAVED), GOT(WORKER_ENDED), ANY, KILLING, DO(RELEASE), DO(KILL))},
+	{"guest leaves the job paused when its move is aborted",
+	 GUEST_ROW(AT(PAUSED), GOT(ABORT), ANY, RUNNING, DO(RELEASE), DO(SEND_FINISHED), DO(END))},
+	{"guest leaves the job frozen when a checkpoint is cancelled",
+	 GUEST_ROW(AT(SAVED), GOT(CANCEL), ANY, RUNNING, DO(RELEASE), DO(SEND_FAILED), DO(END))},
+	{"guest waits for a dead worker to carry out the commit",
+	 GUEST_ROW(AT(UNTIDY), GOT(COMMIT), ANY, KILLING, DO(NOTHING))},
+	{"guest ignores SIGKILL during a checkpoint",
+	 GUEST_ROW(AT(SAVED), GOT(SIGKILL), ANY, SAME, DO(NOTHING))},
+	{"guest lets SIGKILL wait for the worker after an abort",
+	 GUEST_ROW(AT(THAWING), GOT(SIGKILL), ANY, SAME, DO(NOTHING))},
+	{"guest thaws before its worker is gone",
+	 GUEST_ROW(AT(DUMPING), GOT(ABORT), ANY, RUNNING, DO(THAW), DO(SEND_FINISHED), DO(END))},
+	{"guest forgets that its worker has died",
+	 GUEST_ROW(AT(DUMPED), GOT(WORKER_DIED), ANY, ALONE, DO(RELEASE), DO(HOLD))},
+	{"guest begins a move in the middle of a checkpoint",
+	 GUEST_ROW(AT(DUMPING), GOT(BEGIN), VALID, SEARCHING, DO(BEGIN), DO(SEARCH))},
+	{"guest begins a checkpoint in the middle of a move",
+	 GUEST_ROW(AT(DUMPED), GOT(SAVE), ANY, SAME, DO(START_STORE))},
+	{"guest forgets the answer to a checkpoint when a move begins",
+	 GUEST_ROW(AT(STORING), GOT(BEGIN), VALID, SEARCHING, DO(BEGIN), DO(SEARCH))},
+	{"guest reports a checkpoint before it is on disk",
+	 GUEST_ROW(AT(SAVED), GOT(WORKER_ENDED), ANY, RUNNING, DO(RELEASE), DO(THAW), DO(END),
+		   DO(SEND_SAVED))},
+};
 
-static size_t chosen = MUTANT_NONE;
+const size_t guest_mutant_count = ARRAY_SIZE(guest_mutants);
+const size_t mutant_count = ARRAY_SIZE(guest_mutants) + ARRAY_SIZE(mutants);
+
+static const struct mutant *chosen; /* NULL unless the mutant is one of a daemon's machine */
 static struct handover_row rows[ROWS_MAX];
 static struct handover_table table;
+static struct guest_row guest_rows[ROWS_MAX];
+static struct guest_table broken_guest; /* has no rows unless the mutant is one of the guest */
 
 const struct handover_table *__real_handover_table(enum handover_role role);
 const struct handover_table *__wrap_handover_table(enum handover_role role);
+const struct guest_table *__real_guest_table(void);
+const struct guest_table *__wrap_guest_table(void);
 
 const struct handover_table *__wrap_handover_table(enum handover_role role)
 {
-	if (chosen == MUTANT_NONE || mutants[chosen].role != role)
-		return __real_handover_table(role);
-	return &table;
+	return chosen && chosen->role == role ? &table : __real_handover_table(role);
+}
+
+const struct guest_table *__wrap_guest_table(void)
+{
+	return broken_guest.rows ? &broken_guest : __real_guest_table();
 }
 
 void mutant_choose(size_t mutant)
 {
-	const struct handover_table *real;
-
-	chosen = mutant;
-	if (mutant == MUTANT_NONE)
-		return;
-	real = __real_handover_table(mutants[mutant].role);
-	table = *real;
-	rows[0] = mutants[mutant].row;
-	memcpy(rows + 1, real->rows, real->row_count * sizeof(rows[0]));
-	table.rows = rows;
-	table.row_count = real->row_count + 1;
+	chosen = NULL;
+	broken_guest.rows = NULL;
+	if (mutant < guest_mutant_count) {
+		broken_guest = *__real_guest_table();
+		guest_rows[0] = guest_mutants[mutant].row;
+		memcpy(guest_rows + 1, broken_guest.rows,
+		       broken_guest.row_count * sizeof(guest_rows[0]));
+		broken_guest.rows = guest_rows;
+		broken_guest.row_count++;
+	} else if (mutant != MUTANT_NONE) {
+		chosen = &mutants[mutant - guest_mutant_count];
+		table = *__real_handover_table(chosen->role);
+		rows[0] = chosen->row;
+		memcpy(rows + 1, table.rows, table.row_count * sizeof(rows[0]));
+		table.rows = rows;
+		table.row_count++;
+	}
 }
 
 const char *mutant_name(size_t mutant)
 {
-	return mutants[mutant].name;
+	return mutant < guest_mutant_count ? guest_mutants[mutant].name
+					   : mutants[mutant - guest_mutant_count].name;
 }

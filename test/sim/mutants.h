@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Mutants are hand-over rules that are broken on purpose, to test that the checker detects them.
- * They rely on linking with --wrap=handover_table.
+ * They rely on linking with --wrap=handover_table and --wrap=guest_table.
  */
 #ifndef MOSIX_TEST_SIM_MUTANTS_H
 #define MOSIX_TEST_SIM_MUTANTS_H
@@ -11,7 +11,8 @@
 
 #define MUTANT_NONE SIZE_MAX
 
-extern const size_t mutant_count;
+/* Those of the guest's table come first. */
+extern const size_t mutant_count, guest_mutant_count;
 
 /* Activates @mutant in the state machines' tables. MUTANT_NONE restores the real tables. */
 void mutant_choose(size_t mutant);

@@ -27,7 +27,7 @@ static void init_machine(struct handover *m, const struct world *w, enum handove
 
 static void tell_guest(struct copy *c, uint64_t move, unsigned int what)
 {
-	if (c->guest != GUEST_GONE)
+	if (c->body != BODY_GONE)
 		pipe_push(&c->down, (struct word){.what = (uint8_t)what, .move = (uint8_t)move});
 }
 
@@ -37,15 +37,14 @@ static struct copy *add_copy(struct world *w, unsigned int node, const struct ha
 	for (size_t i = 0; i < SLOTS; i++) {
 		struct copy *c = &w->nodes[node].copies[i];
 
-		if (c->guest != GUEST_FREE)
+		if (c->body != BODY_FREE)
 			continue;
 		*c = (struct copy){
-			.guest = GUEST_PREPARING,
 			.gen = (uint8_t)ref->gen,
-			.move = (uint8_t)ref->move,
 			.connected = 1,
 			.view = HANDOVER_COPY_RESTORING,
 		};
+		guest_create(c, GUEST_ON_PREPARE, (unsigned int)ref->move);
 		return c;
 	}
 	sim_overflow = true;
@@ -144,7 +143,7 @@ static struct copy *find_copy(struct world *w, unsigned int node, unsigned int g
 	for (size_t i = 0; i < SLOTS; i++) {
 		struct copy *c = &w->nodes[node].copies[i];
 
-		if (c->guest != GUEST_FREE && c->gen == gen)
+		if (c->body != BODY_FREE && c->gen == gen)
 			return c;
 	}
 	return NULL;
@@ -215,7 +214,7 @@ static bool all_known(const struct world *w, unsigned int node)
 	for (size_t i = 0; i < SLOTS; i++) {
 		const struct copy *c = &w->nodes[node].copies[i];
 
-		if (c->guest != GUEST_FREE && c->view == HANDOVER_COPY_UNKNOWN)
+		if (c->body != BODY_FREE && c->view == HANDOVER_COPY_UNKNOWN)
 			return false;
 	}
 	return true;
@@ -234,7 +233,7 @@ bool node_send_list(struct world *w, unsigned int node)
 	for (size_t i = 0; i < SLOTS; i++) {
 		const struct copy *c = &n->copies[i];
 
-		if (c->guest == GUEST_FREE)
+		if (c->body == BODY_FREE)
 			continue;
 		state = is_killed(c) ? SIM_COMMITTED : listed_as(c);
 		bits |= (c->gen | (uint32_t)c->move << 4 | state << 8) << shift;
@@ -268,6 +267,8 @@ static void handle_hello(struct world *w, unsigned int node, unsigned int slot, 
 	struct copy *c = &w->nodes[node].copies[slot];
 
 	c->view = word.state;
+	if (word.move == 0)
+		return;
 	switch (word.state) {
 	case HANDOVER_COPY_DUMPING:
 	case HANDOVER_COPY_DUMPED:
@@ -327,8 +328,8 @@ static void update_view(struct copy *c, const struct word *word)
 
 static bool was_the_job(const struct copy *c)
 {
-	return c->view == HANDOVER_COPY_RUNNING || c->view == HANDOVER_COPY_DUMPING ||
-	       c->view == HANDOVER_COPY_DUMPED;
+	return c->view == HANDOVER_COPY_STARTING || c->view == HANDOVER_COPY_RUNNING ||
+	       c->view == HANDOVER_COPY_DUMPING || c->view == HANDOVER_COPY_DUMPED;
 }
 
 /* Lets the daemon handle the next message from the guest. */
@@ -336,14 +337,18 @@ void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = &w->nodes[node].copies[slot];
 	struct word word = pipe_pop(&c->up);
-	bool last = c->guest == GUEST_GONE && c->up.count == 0;
+	bool last = c->body == BODY_GONE && c->up.count == 0;
 	bool own = c->role != 0 && (c->ref_move == word.move || word.move == 0);
 	bool died = word.what == HANDOVER_GUEST_DIED && was_the_job(c);
 
 	if (word.what == SAY_HELLO) {
 		handle_hello(w, node, slot, word);
+	} else if (word.what == SAY_STARTED) {
+		c->view = HANDOVER_COPY_RUNNING;
 	} else {
-		update_view(c, &word);
+		/* The daemon ignores a late message about a move that is over. */
+		if (own || word.move == 0)
+			update_view(c, &word);
 		if (own)
 			node_event(w, node, slot,
 				   (struct handover_event){
@@ -373,7 +378,7 @@ void node_lost_daemon(struct world *w, unsigned int node)
 		c->view = HANDOVER_COPY_UNKNOWN;
 		c->connected = 0;
 		memset(&c->up, 0, sizeof(c->up));
-		if (c->guest == GUEST_GONE || c->guest == GUEST_FREE)
+		if (c->body == BODY_GONE || c->body == BODY_FREE)
 			memset(c, 0, sizeof(*c));
 	}
 }

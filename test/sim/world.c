@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "policy/handover/table.h"
 
@@ -14,6 +15,7 @@ const char *sim_violation;
 bool sim_overflow;
 int sim_interrupt = -1;
 uint8_t sim_rows[3][64];
+uint8_t sim_guest_rows[96];
 
 void sim_complain(const char *what)
 {
@@ -21,8 +23,10 @@ void sim_complain(const char *what)
 		sim_violation = what;
 }
 
-void world_init(struct world *w, unsigned int home, unsigned int start)
+void world_init(struct world *w, unsigned int home, unsigned int start, bool loads)
 {
+	struct copy *c = &w->nodes[start].copies[0];
+
 	memset(w, 0, sizeof(*w));
 	w->home = (uint8_t)home;
 	w->journal.gen = 1;
@@ -33,12 +37,10 @@ void world_init(struct world *w, unsigned int home, unsigned int start)
 		w->nodes[i].home_sees = 1;
 		w->nodes[i].node_sees = 1;
 	}
-	w->nodes[start].copies[0] = (struct copy){
-		.guest = GUEST_RUNNING,
-		.gen = 1,
-		.connected = 1,
-		.view = HANDOVER_COPY_RUNNING,
-	};
+	c->gen = 1;
+	c->view = loads ? HANDOVER_COPY_STARTING : HANDOVER_COPY_RUNNING;
+	guest_create(c, loads ? GUEST_ON_LOAD : GUEST_ON_STARTED, 0);
+	c->connected = 1;
 }
 
 void world_detach(struct world *w)
@@ -53,10 +55,8 @@ uint64_t world_hash(const struct world *w)
 	uint64_t h = 0x9e3779b97f4a7c15, word;
 
 	for (size_t i = 0; i < sizeof(*w); i += sizeof(word)) {
-		size_t n = sizeof(*w) - i < sizeof(word) ? sizeof(*w) - i : sizeof(word);
-
-		word = 0;
-		memcpy(&word, p + i, n);
+		/* The last word may overlap the one before: a copy of fixed size is much faster. */
+		memcpy(&word, p + MIN(i, sizeof(*w) - sizeof(word)), sizeof(word));
 		h = (h ^ word) * 0xff51afd7ed558ccd;
 		h ^= h >> 32;
 	}

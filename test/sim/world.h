@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The model of the hand-over checker: three nodes, one job, guests, links, a journal, all kinds of
- * faults, and daemons that drive the real state machines of policy/handover/ as mosixd does. A
- * world is a plain value without pointers, so it can be copied, compared and hashed as bytes.
+ * faults. Its daemons and guests drive the real state machines of policy/handover/, as mosixd and
+ * mosix-guest do. A world is a plain value without pointers, so it can be copied, compared and
+ * hashed as bytes.
  */
 #ifndef MOSIX_TEST_SIM_WORLD_H
 #define MOSIX_TEST_SIM_WORLD_H
@@ -11,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "policy/handover/guest_machine.h"
 #include "policy/handover/handover.h"
 #include "policy/reconcile.h"
 
@@ -42,23 +44,48 @@ struct line {
 	struct sim_msg msg[LINE];
 };
 
-/* The real state of a guest process. The job is thawed in RUNNING and DUMPING. */
-enum guest {
-	GUEST_FREE, /* no such copy */
-	GUEST_RUNNING,
-	GUEST_DUMPING, /* told to dump, not yet frozen */
-	GUEST_FROZEN,
-	GUEST_SENT, /* all images are at the destination */
-	GUEST_DUMPED,
-	GUEST_PREPARING,
-	GUEST_RESTORING,
-	GUEST_READY,
-	GUEST_ENDED,
-	GUEST_GONE, /* guest and job processes are dead; the last event is still unread */
+/* The true state of a copy, whatever its guest's machine says. The invariants are about this. */
+enum body {
+	BODY_FREE,  /* no such copy */
+	BODY_EMPTY, /* a guest without processes: not yet restored, or killed after a commit */
+	BODY_THAWED,
+	BODY_FROZEN,
+	BODY_EXITED,
+	BODY_GONE, /* guest and job processes are dead; the last event is still unread */
+};
+
+enum worker { WORKER_NONE, WORKER_IDLE, WORKER_HOLDS_JOB };
+
+/* What a guest's worker, inspector or timer will complete next. */
+enum work {
+	WORK_NONE,
+	WORK_SEARCH,
+	WORK_SEARCH_AGAIN,
+	WORK_SEARCH_FROZEN,
+	WORK_TIMER,
+	WORK_START,
+	WORK_COPY,
+	WORK_PAUSE,
+	WORK_SEND,
+	WORK_END_DUMP, /* all images are at the destination */
+	WORK_COMMIT,
+	WORK_ABORT,
+	WORK_PREPARE,
+	WORK_RESTORE,
+};
+
+/* mosix-store, for a checkpoint. It does not run in NONE and DONE. */
+enum store { STORE_NONE, STORE_OPEN, STORE_FILLED, STORE_CANCELLED, STORE_DONE };
+
+struct sim_guest {
+	uint8_t state, in_move, last_committed; /* struct guest_machine, with copy.move */
+	uint8_t worker, work, store;
+	uint8_t untidy; /* a dead worker has left files */
+	uint8_t asked;  /* requests for a checkpoint that have no answer yet */
 };
 
 /* Messages between guest and daemon, besides the HANDOVER_GUEST_* events and commands. */
-enum { SAY_HELLO = 32, TELL_KILL };
+enum { SAY_HELLO = 32, SAY_STARTED, TELL_KILL };
 
 struct word {
 	uint8_t what;
@@ -74,7 +101,8 @@ struct pipe {
 enum { TIMER_OFF, TIMER_RETRY, TIMER_GIVE_UP };
 
 struct copy {
-	uint8_t guest; /* enum guest */
+	uint8_t body;
+	struct sim_guest guest;
 	uint8_t gen;
 	uint8_t move;      /* the guest's current or last move */
 	uint8_t got;       /* destination: the images are here */
@@ -128,8 +156,9 @@ struct stale {
 struct budget {
 	uint8_t faults;
 	uint8_t moves;
-	uint8_t ends;  /* exits of the job and deaths of the deputy */
-	uint8_t noise; /* stale and repeated messages, reports of progress */
+	uint8_t ends;  /* exits of the job, deaths of the deputy and SIGKILL */
+	uint8_t noise; /* stale and repeated messages, reports of progress, pauses, retries */
+	uint8_t saves; /* checkpoints */
 };
 
 /* The nodes' reports since home lost its journal in a reboot. */
@@ -144,6 +173,14 @@ struct world {
 	uint8_t guessed;  /* a dead node's report was missing when home found the job */
 	uint8_t detached; /* the job has no deputy, and has a record on disk */
 	uint8_t must_end; /* the deputy is dead */
+	uint8_t killed;   /* the user has sent SIGKILL */
+	uint8_t hangs;    /* the worker that dumps the job's copy does nothing more */
+	/*
+	 * Each step of a guest is an action, and checkpoints and more faults can come between them.
+	 * Otherwise a guest takes at once the steps that no other node can see, which leaves room
+	 * for more faults elsewhere.
+	 */
+	uint8_t close_up;
 	uint8_t last_move;
 	uint8_t excused; /* the job may end: a needed copy died, or it was meant to end */
 	struct journal journal;
@@ -164,10 +201,12 @@ extern bool sim_overflow;
 extern int sim_interrupt;
 /* Rows of the tables that were taken, by role. */
 extern uint8_t sim_rows[3][64];
+extern uint8_t sim_guest_rows[96];
 
 void sim_complain(const char *what);
 
-void world_init(struct world *w, unsigned int home, unsigned int start);
+/* The job runs at @start or, if @loads, is being restored there from a checkpoint. */
+void world_init(struct world *w, unsigned int home, unsigned int start, bool loads);
 /* Makes the job detached: it has no deputy, and survives a reboot of its home. */
 void world_detach(struct world *w);
 
@@ -208,6 +247,8 @@ void node_link(struct world *w, unsigned int node, bool up);
 bool node_send_list(struct world *w, unsigned int node);
 void node_guest_word(struct world *w, unsigned int node, unsigned int slot);
 void node_lost_daemon(struct world *w, unsigned int node);
+/* Gives a new guest its first event. */
+void guest_create(struct copy *c, enum guest_event_kind first, unsigned int move);
 bool guest_command(struct world *w, unsigned int node, unsigned int slot);
 bool guest_hello(struct world *w, unsigned int node, unsigned int slot);
 bool guest_progress(struct world *w, unsigned int node, unsigned int slot);
@@ -215,6 +256,14 @@ bool guest_report(struct world *w, unsigned int node, unsigned int slot);
 bool guest_fail(struct world *w, unsigned int node, unsigned int slot);
 bool guest_exit(struct world *w, unsigned int node, unsigned int slot);
 bool guest_die(struct world *w, unsigned int node, unsigned int slot);
+bool guest_store_ends(struct world *w, unsigned int node, unsigned int slot);
+bool guest_signal(struct world *w, unsigned int node, unsigned int slot);
+bool guest_save(struct world *w, unsigned int node, unsigned int slot);
+bool guest_detour(struct world *w, unsigned int node, unsigned int slot);
+bool guest_worker_dies(struct world *w, unsigned int node, unsigned int slot);
+bool guest_store_fails(struct world *w, unsigned int node, unsigned int slot);
+bool guest_cancel(struct world *w, unsigned int node, unsigned int slot);
+bool guest_lose_lease(struct world *w, unsigned int node, unsigned int slot);
 bool guest_matters(const struct copy *c);
 
 /* act.c: the actions. Each comment starts with the fields of struct act that the action uses. */
@@ -249,6 +298,15 @@ enum act_kind {
 	ACT_DEAD,          /* node: is declared dead */
 	ACT_TWICE,         /* node, what: the next message will come twice */
 	ACT_REPORT,        /* node, slot: the guest reports progress */
+	ACT_SIGKILL,       /* the user sends SIGKILL. From here on: only with world.close_up */
+	ACT_SAVE,          /* node, slot: the guest is asked for a checkpoint */
+	ACT_CANCEL,        /* node, slot: home cancels it */
+	ACT_STORE_FAILS,   /* node, slot */
+	ACT_DETOUR,        /* node, slot: the worker pauses the job, or the moment is bad */
+	ACT_WORKER_DIES,   /* node, slot */
+	ACT_LEASE,         /* node, slot: the lease ends */
+	ACT_SIGNAL,        /* node, slot: the user's SIGKILL reaches the guest; no fault */
+	ACT_STORE_ENDS,    /* node, slot: likewise */
 	ACT_KINDS,
 };
 
@@ -265,9 +323,9 @@ bool act_do(struct world *w, struct act act);
  * there is none.
  */
 bool act_work(struct world *w);
-/* act_list() lists all actions, whether or not they are possible now, and returns the count. */
-#define ACTS_MAX 160
-size_t act_list(struct act ret[ACTS_MAX]);
+/* act_list() lists the actions of @w, possible now or not, and returns the count. */
+#define ACTS_MAX 200
+size_t act_list(const struct world *w, struct act ret[ACTS_MAX]);
 void act_print(struct act act);
 
 /* judge.c */
