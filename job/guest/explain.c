@@ -80,11 +80,12 @@ static void on_found(void *arg, void *answer)
 
 void explain_request(struct explain *x, const Mosix__GuestCheckRequest *m)
 {
-	if (ARRAY_RESERVE(x->requests, x->size, x->count + 1) < 0) {
+	const int r = ARRAY_APPEND(x->requests, x->size, x->count, m->req);
+
+	if (r < 0) {
 		send_result(x, m->req, &(char *){(char *)OBSTACLES_UNKNOWN}, 1);
 		return;
 	}
-	x->requests[x->count++] = m->req;
 	search_if_asked(x);
 }
 

@@ -8,14 +8,13 @@
 #include <stdalign.h>
 #include <string.h>
 #include <sys/pidfd.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "job/guest/event_loop.h"
 
 struct packet {
@@ -31,34 +30,32 @@ static size_t packet_size(size_t data_size)
 __attribute__((noreturn)) static void answer_questions(const struct inspector *i, int sk)
 {
 	const struct inspection *kind = i->kind;
-	const unsigned int kept = (unsigned int)i->kept_fd;
 	struct packet question, answer;
 
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	(void)prctl(PR_SET_NAME, kind->name);
-	dup2(sk, STDIN_FILENO);
-	if (kept)
-		close_range(3, kept - 1, 0);
-	close_range(kept ? kept + 1 : 3, ~0u, 0);
-	while (recv(STDIN_FILENO, &question, sizeof(question), 0) > 0) {
+	while (recv(sk, &question, sizeof(question), 0) > 0) {
 		/* A change of its user cancels the signal at the guest's death. */
 		alarm(INSPECTOR_SECONDS_MAX);
 		memset(&answer, 0, packet_size(kind->answer_size));
 		answer.result = kind->answer(i->copy, question.data, answer.data);
 		alarm(0);
-		send(STDIN_FILENO, &answer, packet_size(kind->answer_size), MSG_NOSIGNAL);
+		send(sk, &answer, packet_size(kind->answer_size), MSG_NOSIGNAL);
 	}
 	_exit(0);
 }
 
 static int start_inspector(struct inspector *i)
 {
+	struct child_setup setup = {.name = i->kind->name,
+				    .dies_with_parent = true,
+				    .close_fds = true,
+				    .keep = {i->kept_fd}};
 	int sk[2];
 	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
-	pid = cgroup_fork(NULL, 0, &i->pidfd);
+	setup.keep[1] = sk[1];
+	pid = child_fork(&setup, &i->pidfd);
 	if (pid == 0)
 		answer_questions(i, sk[1]);
 	close(sk[1]);

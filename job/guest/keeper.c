@@ -5,9 +5,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/param.h>
 #include <sys/pidfd.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
@@ -16,13 +14,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
-
-static void close_others(unsigned int low, unsigned int high)
-{
-	close_range(0, low - 1, 0);
-	close_range(low + 1, high - 1, 0);
-	close_range(high + 1, ~0u, 0);
-}
+#include "common/system/child.h"
 
 __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cgroup)
 {
@@ -30,10 +22,9 @@ __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cg
 	uint64_t ticks;
 	sigset_t all;
 
-	(void)prctl(PR_SET_NAME, "mosix-keeper");
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
-	close_others((unsigned int)MIN(sk, timer), (unsigned int)MAX(sk, timer));
+	close_range(0, STDERR_FILENO, 0);
 	while (poll(p, 2, -1) < 0 || !(p[0].revents & POLLHUP)) {
 		if (read(timer, &ticks, sizeof(ticks)) > 0)
 			(void)cgroup_freeze(cgroup, 0);
@@ -50,7 +41,10 @@ int keeper_start(struct keeper *k, const char *cgroup)
 
 	if (timer < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
-	pid = cgroup_fork(NULL, 0, &pidfd);
+	pid = child_fork(&(struct child_setup){.name = "mosix-keeper",
+					       .close_fds = true,
+					       .keep = {sk[1], timer}},
+			 &pidfd);
 	if (pid == 0)
 		keep_job(sk[1], timer, cgroup);
 	fd_close(sk[1]);

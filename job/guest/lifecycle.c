@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -25,6 +24,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
@@ -269,15 +269,12 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 
 int guest_job_watch(struct guest *g, struct err *e)
 {
-	char path[64];
-
 	life.init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
 	if (life.init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");
 	fd_set_cloexec(life.init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
-	snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)g->copy.init);
-	life.mounts_fd = open(path, O_RDONLY | O_CLOEXEC);
+	life.mounts_fd = proc_open(g->copy.init, "ns/mnt");
 	life.watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	if (life.watch_fd >= 0) {
 		int fd = container_open_state(&g->copy.container, O_RDONLY);

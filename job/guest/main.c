@@ -8,8 +8,6 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -19,10 +17,8 @@
 #include <linux/keyctl.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/cgroup.h"
 #include "common/version.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
@@ -71,11 +67,9 @@ static void survive_signals(void)
  */
 static void raise_hard_limits(void)
 {
-	_cleanup_free_ char *nr_open = NULL;
-	rlim_t files = 0;
+	uint64_t files = 0;
 
-	if (file_read_at(AT_FDCWD, "/proc/sys/fs/nr_open", 64, &nr_open, NULL) >= 0)
-		files = strtoul(nr_open, NULL, 10);
+	(void)file_read_number(AT_FDCWD, "/proc/sys/fs/nr_open", 10, &files);
 	for (unsigned int i = 0; i < RLIM_NLIMITS; i++) {
 		__rlimit_resource_t resource = (__rlimit_resource_t)i;
 		struct rlimit l;

@@ -14,7 +14,7 @@
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "job/guest/event_loop.h"
 
 /* An unreachable node gives up its copy long before this time has passed. */
@@ -40,10 +40,9 @@ static void on_renamer_exit(struct ev_loop *loop, ev_io *w, int revents)
 
 static void fork_renamer(struct socket_names *s)
 {
-	s->pid = cgroup_fork(NULL, 0, &s->pidfd);
+	/* Hold no descriptor whose close others wait for: home's files may hang. */
+	s->pid = child_fork(&(struct child_setup){.close_fds = true}, &s->pidfd);
 	if (s->pid == 0) {
-		/* Hold no descriptor whose close others wait for: home's files may hang. */
-		close_range(3, ~0u, 0);
 		signal(SIGALRM, SIG_DFL);
 		alarm(HANG_SECONDS);
 		named_sockets_move_back(s->copy->init, s->copy->cgroup);

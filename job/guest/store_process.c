@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/store.h"
@@ -17,7 +16,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "job/guest/event_loop.h"
 
 struct store_process {
@@ -34,9 +33,8 @@ static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 {
 	_cleanup_(msg_freep) Mosix__CheckpointResult *result = NULL;
 	struct store_process *s = w->data;
-	int status;
 
-	if (waitpid(s->pid, &status, 0) > 0 && status == 0)
+	if (child_wait(s->pid) == 0)
 		result = msg_read_file(&mosix__checkpoint_result__descriptor, s->request_fd);
 	watch_close(&s->io, &s->pidfd);
 	s->request_fd = fd_close(s->request_fd);
@@ -52,7 +50,7 @@ static void store_exec(const char *verb, const char *tree, int order, int stream
 	signal(SIGTERM, SIG_DFL);
 	if (dup2(order, STORE_REQUEST_FD) >= 0 && dup2(stream, STORE_STREAM_FD) >= 0)
 		execl(path, STORE_PROGRAM, verb, tree, NULL);
-	_exit(127);
+	_exit(CHILD_FAILED);
 }
 
 /* Writes the order for mosix-store into a memory file. Returns its descriptor, or -errno. */
@@ -79,7 +77,7 @@ int store_process_start(struct store_process *s, const char *verb,
 
 	if (file < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, file < 0 ? file : -errno, "Cannot start " STORE_PROGRAM);
-	pid = cgroup_fork(NULL, 0, &s->pidfd);
+	pid = child_fork(&(struct child_setup){0}, &s->pidfd);
 	if (pid == 0)
 		store_exec(verb, job_copy_find_tree(s->copy, tree), file, ends[1]);
 	close(ends[1]);

@@ -31,6 +31,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/number.h"
+#include "common/system/proc.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100
@@ -42,18 +44,13 @@
  */
 bool walk_is_open(int fds, const char *name, const char *info, char *path)
 {
-	const char *flags_text = strstr(info, "flags:");
-	unsigned long flags;
+	const uint64_t flags = number_after(info, "flags:", 8);
 	struct stat st;
-	long long pos;
 	ssize_t n;
 
-	if (fstatat(fds, name, &st, 0) < 0 || !S_ISDIR(st.st_mode) || !flags_text)
+	if (fstatat(fds, name, &st, 0) < 0 || !S_ISDIR(st.st_mode) || (flags & O_PATH))
 		return false;
-	flags = strtoul(flags_text + strlen("flags:"), NULL, 8);
-	if (flags & O_PATH)
-		return false;
-	if (!(flags & O_NONBLOCK) && sscanf(info, "pos:\t%lld", &pos) == 1 && pos == 0)
+	if (!(flags & O_NONBLOCK) && number_after(info, "pos:", 10) == 0)
 		return false;
 	n = readlinkat(fds, name, path, PATH_MAX - 1);
 	if (n <= 0)
@@ -116,6 +113,7 @@ static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 	r = read_last_syscall(tasks, tid, &text);
 	if (r < 0)
 		return r == -EBUSY ? WALK_PERHAPS_BEGUN : WALK_NOT_BEGUN;
+	/* The number of the call has a sign, which common/number.h does not read. */
 	n = sscanf(text, "%ld %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64 " %" SCNx64,
 		   &nr, &arg[0], &arg[1], &arg[2], &arg[3], &arg[4], &arg[5]);
 	if (n > 0 && nr < 0)
@@ -129,15 +127,10 @@ static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 enum walk_begun walk_begun(pid_t pid)
 {
 	enum walk_begun one, all = WALK_NOT_BEGUN;
-	_cleanup_dir_ DIR *tasks = NULL;
-	_cleanup_fd_ int mem = -1;
+	_cleanup_dir_ DIR *tasks = opendir(proc_path(pid, "task").s);
+	_cleanup_fd_ int mem = proc_open(pid, "mem");
 	const struct dirent *e;
-	char path[64];
 
-	snprintf(path, sizeof(path), "/proc/%d/mem", pid);
-	mem = open(path, O_RDONLY | O_CLOEXEC);
-	snprintf(path, sizeof(path), "/proc/%d/task", pid);
-	tasks = opendir(path);
 	if (mem < 0 || !tasks)
 		return WALK_NOT_BEGUN;
 	while (all != WALK_BEGUN && (e = readdir(tasks))) {

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/system/proc.h"
 
 #define HALF_MS 500
 #define READ_MS 50 /* the kernel queues 16384 events */
@@ -59,12 +60,9 @@ static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 	_cleanup_file_ FILE *mounts = NULL;
 	_cleanup_fd_ int root = -1;
 	const struct mntent *m;
-	char path[32];
 
-	snprintf(path, sizeof(path), "/proc/%d/root", (int)init);
-	root = open(path, O_PATH | O_CLOEXEC);
-	snprintf(path, sizeof(path), "/proc/%d/mounts", (int)init);
-	mounts = root < 0 ? NULL : fopen(path, "re");
+	root = open(proc_path(init, "root").s, O_PATH | O_CLOEXEC);
+	mounts = root < 0 ? NULL : fopen(proc_path(init, "mounts").s, "re");
 	if (!mounts)
 		return -errno;
 	while ((m = getmntent(mounts))) {

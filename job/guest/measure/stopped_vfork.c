@@ -24,7 +24,7 @@ static int waits_in_vfork(void *arg, pid_t pid, pid_t tid)
 
 	if (proc_stat(tid, &st) < 0 || st.state != 'D' || proc_read(tid, "syscall", &text) < 0)
 		return false;
-	call = strtol(text, NULL, 10);
+	call = strtol(text, NULL, 10); /* it may be -1, which common/number.h does not read */
 	return call == SYS_vfork || call == SYS_clone || call == SYS_clone3;
 }
 

@@ -8,17 +8,15 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
+#include "common/system/proc.h"
 
 /* Reads line by line, because the list of groups can make the file very long. */
 static bool is_unfiltered(pid_t pid)
 {
-	_cleanup_file_ FILE *f = NULL;
+	_cleanup_file_ FILE *f = fopen(proc_path(pid, "status").s, "re");
 	_cleanup_free_ char *line = NULL;
-	char path[32];
 	size_t size = 0;
 
-	snprintf(path, sizeof(path), "/proc/%d/status", (int)pid);
-	f = fopen(path, "re");
 	while (f && getline(&line, &size, f) > 0)
 		if (strcmp(line, "Seccomp:\t0\n") == 0)
 			return true;

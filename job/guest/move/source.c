@@ -19,7 +19,7 @@
 #include "common/log.h"
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
-#include "common/system/child_call.h"
+#include "common/system/child.h"
 #include "job/container/job_spec.h"
 #include "job/guest/move/move.h"
 #include "job/guest/obstacles.h"
