@@ -285,6 +285,5 @@ enum handover_copy handover_listed_as(const struct handover *m);
 
 const char *handover_role_name(enum handover_role role);
 const char *handover_state_name(enum handover_role role, unsigned int state);
-const char *handover_msg_name(enum handover_msg msg);
 
 #endif

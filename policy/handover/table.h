@@ -2,7 +2,7 @@
 /*
  * The structure of the hand-over tables. Only the machines, their tests and the generator of
  * doc/handover.md include this; drivers include handover.h. event.c matches events against a table;
- * names.c has handover_table() and the names.
+ * names.c has handover_table().
  */
 #ifndef MOSIX_POLICY_HANDOVER_TABLE_H
 #define MOSIX_POLICY_HANDOVER_TABLE_H
@@ -164,9 +164,5 @@ enum handover_trigger handover_trigger(const struct handover *m, const struct ha
 /* Returns the row that matches @ev, or NULL. Changes nothing. */
 const struct handover_row *handover_find_row(const struct handover *m,
 					     const struct handover_event *ev);
-
-const char *handover_trigger_name(enum handover_trigger trigger);
-const char *handover_op_name(enum handover_op op);
-const char *handover_guard_name(enum handover_guard guard);
 
 #endif

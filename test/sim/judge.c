@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "test/sim/message_names.h"
 #include "test/sim/world.h"
 
 #define REST_STEPS 600

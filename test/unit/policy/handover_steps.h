@@ -8,6 +8,7 @@
 
 #include "common/array.h"
 #include "policy/handover/table.h"
+#include "test/sim/message_names.h"
 #include "test/unit/harness.h"
 
 enum { HOME = 1, S = 2, D = 3, OTHER = 4 };
