@@ -7,7 +7,7 @@
  * - The files that include this header turn what happens into events, and perform the actions:
  *
  *	main.c      sets up the process and its modules, and runs the event loop
- *	messages.c  dispatches the messages of mosixd
+ *	dispatch.c  dispatches the messages of mosixd
  *	lifecycle.c starts the job, signals it, and follows its stops and its end
  *	move/       steps the machine; is source and destination of moves and checkpoints
  *
@@ -73,7 +73,7 @@ void guest_step(struct guest *g, struct guest_event ev);
 /* The same, as in GUEST_STEP(g, CANCEL, .text = why). */
 #define GUEST_STEP(g, ...) guest_step(g, (struct guest_event){.kind = GUEST_ON_##__VA_ARGS__})
 
-/* messages.c */
+/* dispatch.c */
 extern const struct daemon_handlers guest_daemon_handlers;
 
 /* lifecycle.c */

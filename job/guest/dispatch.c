@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Dispatches the messages of mosixd, and tells a restarted mosixd all that it needs to know. */
-#include "common/net/message.h"
-
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -10,6 +8,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "job/container/job_spec.h"
 #include "job/guest/guest.h"
 
