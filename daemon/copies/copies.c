@@ -324,7 +324,8 @@ static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
 	copy_cgroup(c, group, sizeof(group));
 	if (home != c->d->config.self)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
-	m.has_job = m.has_gen = true;
+	m.has_job = m.has_gen = m.has_log_level = true;
+	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;
 	m.cgroup = group;

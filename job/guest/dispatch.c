@@ -30,6 +30,8 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
+	if (a->log_level == LOG_DEBUG)
+		log_level = LOG_DEBUG;
 	(void)prctl(PR_SET_NAME, "mosix-guest");
 }
 

@@ -195,18 +195,19 @@ class Deputy:
 class Guest:
     """One mosix-guest process, and the daemon's end of its connection."""
 
-    def __init__(self, job, gen, cgroup, remote=None):
+    def __init__(self, job, gen, cgroup, remote=None, debug_log=None):
         self.job, self.gen, self.cgroup = job, gen, cgroup
         self.messages, self.link, self.direct, self.chan = [], None, None, None
         a, b = socket.socketpair()
         def fd3():
             os.dup2(b.fileno(), 3, inheritable=True)
         self.process = subprocess.Popen([GUEST], preexec_fn=fd3, close_fds=False,
-                                        stdin=subprocess.DEVNULL)
+                                        stdin=subprocess.DEVNULL, stderr=debug_log)
         b.close()
         self.chan = Chan(a)
         self.send(pb.MSG_GUEST_ASSIGN,
-                  pb.GuestAssign(job=job, gen=gen, cgroup=cgroup, tree=remote or "/"))
+                  pb.GuestAssign(job=job, gen=gen, cgroup=cgroup, tree=remote or "/",
+                                 log_level=7 if debug_log else None))
 
     def send(self, typ, m=None, fd=None):
         self.chan.send(typ, m.SerializeToString() if m is not None else b"", fd)
@@ -243,6 +244,7 @@ class World:
         self.base = cgroup_base()
         self.guests, self.deputies = [], []
         self.listener = None
+        self.debug_log = None  # a file to which new guests log at level debug
         os.makedirs("/run/mosix", exist_ok=True)
 
     def listen(self):
@@ -368,7 +370,7 @@ class World:
 
     def new_guest(self, spec, gen, deputy, remote=None):
         cgroup = f"{self.base}/{spec.job & 0xffffffff}.{gen}"
-        g = Guest(spec.job, gen, cgroup, remote)
+        g = Guest(spec.job, gen, cgroup, remote, self.debug_log)
         g.spec, g.deputy = spec, deputy
         self.guests.append(g)
         return g

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests moves between two guest processes on one node, with the real engine. guest.t runs this file."""
-import os, re, signal, struct, sys, time
+import os, re, signal, struct, sys, tempfile, time
 from guestlib import *
 
 COUNT = int(os.environ.get("MOVES", "6"))
@@ -38,6 +38,17 @@ def small_job(w):
     g.deputy.write(b"b\n")
     m = w.finish(g)
     assert m.status == 4 << 8 and g.deputy.output[OUT] == b"a\nb\n", (m, g.deputy.output)
+
+
+@test
+def logged_states(w):
+    """at level debug, source and destination log their states"""
+    with tempfile.TemporaryFile("a+") as w.debug_log:
+        w.move(w.start(["/bin/sleep", "1000"]))
+        w.debug_log.seek(0)
+        steps = re.findall(r"guest goes from (\w+ to \w+)", w.debug_log.read())
+    for step in "RUNNING to SEARCHING", "DUMPING to DUMPED", "KILLING to GONE", "RESTORING to READY", "READY to RUNNING":
+        assert steps.count(step) == 1, (step, steps)
 
 
 @test
