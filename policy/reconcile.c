@@ -7,20 +7,19 @@
 #include "policy/reconcile.h"
 
 static bool is_jobs_copy(const struct handover_job *job, uint32_t node,
-			 const struct reconcile_guest *guest)
+			 const struct reconcile_copy *copy)
 {
-	return job->gen != 0 && job->job == guest->job && job->gen == guest->gen &&
-	       job->node == node;
+	return job->gen != 0 && job->job == copy->job && job->gen == copy->gen && job->node == node;
 }
 
 /* Judges a running copy. Its generation was committed, so (job, gen) identifies it. */
 static enum reconcile_verdict judge_running_copy(const struct handover_job *job, uint32_t node,
-						 const struct reconcile_guest *guest,
+						 const struct reconcile_copy *copy,
 						 bool *impossible)
 {
-	if (is_jobs_copy(job, node, guest))
+	if (is_jobs_copy(job, node, copy))
 		return RECONCILE_KEEP;
-	*impossible = job->gen != 0 && guest->gen >= job->gen;
+	*impossible = job->gen != 0 && copy->gen >= job->gen;
 	return RECONCILE_KILL;
 }
 
@@ -29,49 +28,49 @@ static enum reconcile_verdict judge_running_copy(const struct handover_job *job,
  * a later attempt with the same generation.
  */
 static enum reconcile_verdict judge_moving_copy(const struct handover_job *job, uint32_t node,
-						const struct reconcile_guest *guest, bool source)
+						const struct reconcile_copy *copy, bool source)
 {
 	struct handover_ref ref = {
-		.move = guest->move,
-		.job = guest->job,
-		.gen = source ? guest->gen + 1 : guest->gen,
+		.move = copy->move,
+		.job = copy->job,
+		.gen = source ? copy->gen + 1 : copy->gen,
 	};
 	bool runs = handover_is_current(job, &ref, node, source);
 
 	return runs == source ? RECONCILE_ABORT : RECONCILE_COMMIT;
 }
 
-enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t arbiter,
-				       uint32_t node, const struct reconcile_guest *guest,
-				       bool *ret_impossible)
+enum reconcile_verdict reconcile_copy(const struct handover_job *job, uint64_t arbiter,
+				      uint32_t node, const struct reconcile_copy *copy,
+				      bool *ret_impossible)
 {
 	enum reconcile_verdict verdict = RECONCILE_KEEP;
 	bool impossible = false;
-	bool arbitrated = arbiter != 0 && guest->move == arbiter;
+	bool arbitrated = arbiter != 0 && copy->move == arbiter;
 
-	switch (guest->state) {
+	switch (copy->state) {
 	case HANDOVER_COPY_STARTING:
 	case HANDOVER_COPY_RUNNING:
-		verdict = judge_running_copy(job, node, guest, &impossible);
+		verdict = judge_running_copy(job, node, copy, &impossible);
 		break;
 	case HANDOVER_COPY_ENDED:
-		verdict = is_jobs_copy(job, node, guest) ? RECONCILE_ENDED : RECONCILE_ACK;
+		verdict = is_jobs_copy(job, node, copy) ? RECONCILE_ENDED : RECONCILE_ACK;
 		break;
 	case HANDOVER_COPY_DUMPING:
 		/*
 		 * The source has not voted and may resume by itself, so a commit would not stop it.
 		 */
 		if (!arbitrated)
-			verdict = is_jobs_copy(job, node, guest) ? RECONCILE_ABORT : RECONCILE_KILL;
+			verdict = is_jobs_copy(job, node, copy) ? RECONCILE_ABORT : RECONCILE_KILL;
 		break;
 	case HANDOVER_COPY_DUMPED:
 		if (!arbitrated)
-			verdict = judge_moving_copy(job, node, guest, true);
+			verdict = judge_moving_copy(job, node, copy, true);
 		break;
 	case HANDOVER_COPY_RESTORING:
 	case HANDOVER_COPY_READY:
 		if (!arbitrated)
-			verdict = judge_moving_copy(job, node, guest, false);
+			verdict = judge_moving_copy(job, node, copy, false);
 		break;
 	case HANDOVER_COPY_UNKNOWN:
 	case HANDOVER_COPY_ABSENT:
@@ -87,22 +86,22 @@ enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t 
  * Returns true if @guest is the copy that @job names. The right generation is not enough if another
  * move made the copy, or if it has not voted yet: a commit needs the vote.
  */
-static bool is_listed(const struct handover_job *job, const struct reconcile_guest *guest)
+static bool is_listed(const struct handover_job *job, const struct reconcile_copy *copy)
 {
-	if (guest->job != job->job || guest->gen != job->gen)
+	if (copy->job != job->job || copy->gen != job->gen)
 		return false;
-	if (guest->state == HANDOVER_COPY_READY)
-		return guest->move == job->move;
-	return guest->state != HANDOVER_COPY_RESTORING;
+	if (copy->state == HANDOVER_COPY_READY)
+		return copy->move == job->move;
+	return copy->state != HANDOVER_COPY_RESTORING;
 }
 
 bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
-			  const struct reconcile_guest *guests, size_t count)
+			  const struct reconcile_copy *copies, size_t count)
 {
 	if (job->gen == 0 || job->node != node)
 		return false;
 	for (size_t i = 0; i < count; i++)
-		if (is_listed(job, &guests[i]))
+		if (is_listed(job, &copies[i]))
 			return false;
 	return true;
 }
@@ -112,7 +111,7 @@ bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
 /* Ranks how certainly @f is the true copy. Returns 0 if it is not, or if that is still unknown. */
 static int found_copy_rank(const struct reconcile_found *f, bool all_told)
 {
-	switch (f->guest.state) {
+	switch (f->copy.state) {
 	case HANDOVER_COPY_STARTING:
 	case HANDOVER_COPY_RUNNING:
 	case HANDOVER_COPY_DUMPING:
@@ -138,9 +137,9 @@ static int found_copy_rank(const struct reconcile_found *f, bool all_told)
 
 static bool is_outdated(const struct handover_job *record, const struct reconcile_found *f)
 {
-	if (f->guest.gen != record->gen)
-		return f->guest.gen < record->gen;
-	return f->guest.state == HANDOVER_COPY_READY && f->guest.move != record->move;
+	if (f->copy.gen != record->gen)
+		return f->copy.gen < record->gen;
+	return f->copy.state == HANDOVER_COPY_READY && f->copy.move != record->move;
 }
 
 int reconcile_find_true_copy(const struct handover_job *record, const struct reconcile_found *found,
@@ -153,7 +152,7 @@ int reconcile_find_true_copy(const struct handover_job *record, const struct rec
 			is_outdated(record, &found[i]) ? 0 : found_copy_rank(&found[i], all_told);
 
 		if (rank > best_rank ||
-		    (rank && rank == best_rank && found[i].guest.gen > found[best].guest.gen)) {
+		    (rank && rank == best_rank && found[i].copy.gen > found[best].copy.gen)) {
 			best = (int)i;
 			best_rank = rank;
 		}

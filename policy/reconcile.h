@@ -19,7 +19,7 @@ enum reconcile_verdict {
 };
 
 /* One row of GuestList. */
-struct reconcile_guest {
+struct reconcile_copy {
 	uint64_t job;
 	uint32_t gen;
 	uint64_t move; /* valid in the states of a move */
@@ -27,14 +27,14 @@ struct reconcile_guest {
 };
 
 /*
- * Returns what home must do about @guest, a copy on @node. @job is the journal's record of that job
+ * Returns what home must do about @copy on @node. @job is the journal's record of that job
  * (gen 0 if there is none). @arbiter is the number of the move that has an arbiter, or 0.
  * @ret_impossible, if not NULL, is set for a copy that only a lost journal can explain; the caller
  * should log that.
  */
-enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t arbiter,
-				       uint32_t node, const struct reconcile_guest *guest,
-				       bool *ret_impossible);
+enum reconcile_verdict reconcile_copy(const struct handover_job *job, uint64_t arbiter,
+				      uint32_t node, const struct reconcile_copy *copy,
+				      bool *ret_impossible);
 
 /*
  * Returns true if the copy that @job names is missing from @node's list. The caller then passes
@@ -42,7 +42,7 @@ enum reconcile_verdict reconcile_guest(const struct handover_job *job, uint64_t 
  * whose GuestStart went over this same link: the list may be older.
  */
 bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
-			  const struct reconcile_guest *guests, size_t count);
+			  const struct reconcile_copy *copies, size_t count);
 
 /*
  * A copy that a node has reported after a reboot of home. Home has lost its journal then, and its
@@ -50,7 +50,7 @@ bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
  * the job is.
  */
 struct reconcile_found {
-	struct reconcile_guest guest;
+	struct reconcile_copy copy;
 	uint32_t node;
 	bool exited;     /* HANDOVER_COPY_ENDED: the job ended by itself */
 	bool committed;  /* HANDOVER_COPY_DUMPED: home committed and told it to die */

@@ -153,10 +153,10 @@ static int choose_true_copy(struct job *j, bool all)
 		const Mosix__GuestHello *h = r->copies[i].hello;
 
 		found[i] = (struct reconcile_found){
-			.guest = {.job = h->job,
-				  .gen = h->gen,
-				  .move = h->move,
-				  .state = copy_state(h->state)},
+			.copy = {.job = h->job,
+				 .gen = h->gen,
+				 .move = h->move,
+				 .state = copy_state(h->state)},
 			.node = r->copies[i].node,
 			.exited = h->exited && !h->exited->lost,
 			.committed = h->committed,

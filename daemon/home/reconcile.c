@@ -52,9 +52,9 @@ static void resume_job(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 	job_catch_up(j);
 }
 
-static struct reconcile_guest row_of(const Mosix__GuestHello *h)
+static struct reconcile_copy row_of(const Mosix__GuestHello *h)
 {
-	return (struct reconcile_guest){
+	return (struct reconcile_copy){
 		.job = h->job,
 		.gen = h->gen,
 		.move = h->move,
@@ -66,13 +66,13 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 {
 	struct job *j = jobs_find(d, h->job);
 	struct handover_job recorded = recorded_copy(j, h->job);
-	const struct reconcile_guest row = row_of(h);
+	const struct reconcile_copy row = row_of(h);
 	bool impossible = false;
 	enum reconcile_verdict v;
 
 	if (j && j->search)
 		return 0;
-	v = reconcile_guest(&recorded, j ? j->move_number : 0, from, &row, &impossible);
+	v = reconcile_copy(&recorded, j ? j->move_number : 0, from, &row, &impossible);
 	if (impossible)
 		log_err("%s has copy %s.%u, which should not exist; was the journal lost?",
 			node_title(d, from), jobid_str(h->job).s, h->gen);
@@ -101,7 +101,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 }
 
 static void end_missing_jobs(struct mosixd *d, const struct node *n,
-			     const struct reconcile_guest *rows, size_t count)
+			     const struct reconcile_copy *rows, size_t count)
 {
 	struct job *j, *tmp;
 	char text[ERR_MAX];
@@ -121,7 +121,7 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 	}
 }
 
-static int read_rows(struct mosixd *d, const Mosix__GuestList *m, struct reconcile_guest *rows)
+static int read_rows(struct mosixd *d, const Mosix__GuestList *m, struct reconcile_copy *rows)
 {
 	for (size_t i = 0; i < m->n_guests; i++) {
 		const Mosix__GuestHello *h = m->guests[i];
@@ -136,7 +136,7 @@ static int read_rows(struct mosixd *d, const Mosix__GuestList *m, struct reconci
 
 int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m)
 {
-	_cleanup_free_ struct reconcile_guest *rows = NULL;
+	_cleanup_free_ struct reconcile_copy *rows = NULL;
 	struct node *n = nodes_find(d, from);
 	int r;
 

@@ -361,7 +361,7 @@ static void ack_signals(struct guest *g)
  * Home resends all unacknowledged signals in order, so accept only the next number.
  *
  * SIGKILL is acknowledged only when init is gone. If home has to repeat it, init cannot pass it on,
- * so the guest kills all processes. If even that fails, mosixd ends the copy (daemon/guests/end.c).
+ * so the guest kills all processes. If even that fails, mosixd ends the copy (daemon/copies/end.c).
  */
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {

@@ -255,7 +255,7 @@ static void handle_exited(struct world *w, unsigned int node, unsigned int gen)
 		send_to_node(w, node, (struct sim_msg){.kind = SIM_ACK, .gen = (uint8_t)gen});
 }
 
-static void send_decision(struct world *w, unsigned int node, const struct reconcile_guest *g,
+static void send_decision(struct world *w, unsigned int node, const struct reconcile_copy *g,
 			  bool commit)
 {
 	bool source = g->state == HANDOVER_COPY_DUMPING || g->state == HANDOVER_COPY_DUMPED;
@@ -273,13 +273,13 @@ static void send_decision(struct world *w, unsigned int node, const struct recon
 		     });
 }
 
-static void reconcile_row(struct world *w, unsigned int node, const struct reconcile_guest *g)
+static void reconcile_row(struct world *w, unsigned int node, const struct reconcile_copy *g)
 {
 	struct handover_job job = journal_job(w);
 	uint64_t arbiter = w->arbiter.on ? w->arbiter.move : 0;
 	bool impossible;
 
-	switch (reconcile_guest(&job, arbiter, node + 1, g, &impossible)) {
+	switch (reconcile_copy(&job, arbiter, node + 1, g, &impossible)) {
 	case RECONCILE_KEEP:
 		if (w->journal.gen == g->gen && w->journal.node == node)
 			w->nodes[node].held = 0;
@@ -302,13 +302,13 @@ static void reconcile_row(struct world *w, unsigned int node, const struct recon
 		sim_complain("reconciliation finds an impossible copy");
 }
 
-static size_t read_list(struct sim_msg msg, struct reconcile_guest guests[SLOTS])
+static size_t read_list(struct sim_msg msg, struct reconcile_copy guests[SLOTS])
 {
 	uint32_t bits = (uint32_t)msg.move | (uint32_t)msg.gen << 8 | (uint32_t)msg.flags << 16;
 	size_t count = 0;
 
 	for (; count < SLOTS && (bits & 0xfff); bits >>= 12)
-		guests[count++] = (struct reconcile_guest){
+		guests[count++] = (struct reconcile_copy){
 			.job = JOB,
 			.gen = bits & 0xf,
 			.move = bits >> 4 & 0xf,
@@ -320,7 +320,7 @@ static size_t read_list(struct sim_msg msg, struct reconcile_guest guests[SLOTS]
 
 static void guest_list(struct world *w, unsigned int node, struct sim_msg msg)
 {
-	struct reconcile_guest guests[SLOTS];
+	struct reconcile_copy guests[SLOTS];
 	struct handover_job job = journal_job(w);
 	size_t count = read_list(msg, guests);
 
@@ -359,12 +359,12 @@ static size_t collect_copies(const struct world *w, struct reconcile_found found
 		struct sim_msg msg = w->recall.list[node];
 		uint32_t bits =
 			(uint32_t)msg.move | (uint32_t)msg.gen << 8 | (uint32_t)msg.flags << 16;
-		struct reconcile_guest guests[SLOTS];
+		struct reconcile_copy guests[SLOTS];
 		size_t n = read_list(msg, guests);
 
 		for (size_t i = 0; i < n; i++, bits >>= 12)
 			found[count++] = (struct reconcile_found){
-				.guest = guests[i],
+				.copy = guests[i],
 				.node = node + 1,
 				.exited = guests[i].state == HANDOVER_COPY_ENDED,
 				.committed = (bits >> 8 & 0xf) == SIM_COMMITTED,
@@ -375,7 +375,7 @@ static size_t collect_copies(const struct world *w, struct reconcile_found found
 }
 
 /* Rebuilds the journal record of a move that home has forgotten, from the copy @g. */
-static void recall_move(struct world *w, const struct reconcile_guest *g)
+static void recall_move(struct world *w, const struct reconcile_copy *g)
 {
 	struct journal *j = &w->journal;
 	bool commit = w->routes[g->move] >> 4 == j->node;
@@ -414,9 +414,9 @@ static void try_find_job(struct world *w)
 			sim_complain("the job is not found though no copy has died");
 		job_is_over(w);
 	} else {
-		w->journal.gen = (uint8_t)found[i].guest.gen;
+		w->journal.gen = (uint8_t)found[i].copy.gen;
 		w->journal.node = (uint8_t)(found[i].node - 1);
-		recall_move(w, &found[i].guest);
+		recall_move(w, &found[i].copy);
 	}
 	home_restart(w);
 	for (unsigned int node = 0; node < NODES; node++)

@@ -55,7 +55,7 @@ static const struct {
 static void test_verdicts(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct reconcile_guest guest = {
+		struct reconcile_copy guest = {
 			.job = JOB,
 			.gen = cases[i].gen,
 			.move = cases[i].move,
@@ -63,7 +63,7 @@ static void test_verdicts(void **state)
 		};
 		enum reconcile_verdict v;
 
-		v = reconcile_guest(&job, cases[i].arbiter, cases[i].node, &guest, NULL);
+		v = reconcile_copy(&job, cases[i].arbiter, cases[i].node, &guest, NULL);
 		if (v != cases[i].verdict)
 			fail_msg("case %zu: %d, not %d", i, (int)v, (int)cases[i].verdict);
 	}
@@ -82,10 +82,10 @@ static void test_no_job(void **state)
 	};
 
 	for (enum handover_copy c = HANDOVER_COPY_STARTING; c <= HANDOVER_COPY_ENDED; c++) {
-		struct reconcile_guest guest = {.job = JOB, .gen = 4, .move = MOVE, .state = c};
+		struct reconcile_copy guest = {.job = JOB, .gen = 4, .move = MOVE, .state = c};
 		bool impossible = true;
 
-		assert_int_equal(reconcile_guest(&no_job, 0, NODE, &guest, &impossible),
+		assert_int_equal(reconcile_copy(&no_job, 0, NODE, &guest, &impossible),
 				 verdicts[c]);
 		assert_false(impossible);
 	}
@@ -93,19 +93,19 @@ static void test_no_job(void **state)
 
 static void test_impossible(void **state)
 {
-	struct reconcile_guest guest = {.job = JOB, .gen = 5, .state = HANDOVER_COPY_RUNNING};
+	struct reconcile_copy guest = {.job = JOB, .gen = 5, .state = HANDOVER_COPY_RUNNING};
 	bool impossible = false;
 
-	reconcile_guest(&job, 0, NODE, &guest, &impossible);
+	reconcile_copy(&job, 0, NODE, &guest, &impossible);
 	assert_true(impossible);
 	guest.gen = 3;
-	reconcile_guest(&job, 0, NODE, &guest, &impossible);
+	reconcile_copy(&job, 0, NODE, &guest, &impossible);
 	assert_false(impossible);
 }
 
 static void test_missing(void **state)
 {
-	struct reconcile_guest guests[] = {
+	struct reconcile_copy guests[] = {
 		{.job = JOB + 1, .gen = 4, .state = HANDOVER_COPY_RUNNING},
 		{.job = JOB, .gen = 4, .move = MOVE, .state = HANDOVER_COPY_READY},
 	};
@@ -141,48 +141,48 @@ static const struct {
 	int index;
 } recalls[] = {
 	{"a running copy is the job",
-	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true},
-	  {.guest = {JOB, 5, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
+	 {{.copy = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true},
+	  {.copy = {JOB, 5, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
 	 2,
 	 false,
 	 1},
 	{"an older copy is not the job",
-	 {{.guest = {JOB, 3, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
+	 {{.copy = {JOB, 3, 0, HANDOVER_COPY_RUNNING}, .node = OTHER}},
 	 1,
 	 true,
 	 -1},
 	{"a frozen source waits for its destination's report",
-	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE}},
+	 {{.copy = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE}},
 	 1,
 	 false,
 	 -1},
 	{"a frozen source continues if no copy runs at its destination",
-	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true}},
+	 {{.copy = {JOB, 4, 18, HANDOVER_COPY_DUMPED}, .node = NODE, .other_told = true}},
 	 1,
 	 false,
 	 0},
 	{"a source that has seen the commit does not continue",
-	 {{.guest = {JOB, 4, 18, HANDOVER_COPY_DUMPED},
+	 {{.copy = {JOB, 4, 18, HANDOVER_COPY_DUMPED},
 	   .node = NODE,
 	   .other_told = true,
 	   .committed = true},
-	  {.guest = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
+	  {.copy = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 2,
 	 true,
 	 1},
 	{"a restored copy waits for the reports of all nodes",
-	 {{.guest = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
+	 {{.copy = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 1,
 	 false,
 	 -1},
 	{"a copy from another attempt is not the job",
-	 {{.guest = {JOB, 4, MOVE - 1, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
+	 {{.copy = {JOB, 4, MOVE - 1, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 1,
 	 true,
 	 -1},
 	{"an exited copy wins over a restored one",
-	 {{.guest = {JOB, 4, 0, HANDOVER_COPY_ENDED}, .node = NODE, .exited = true},
-	  {.guest = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
+	 {{.copy = {JOB, 4, 0, HANDOVER_COPY_ENDED}, .node = NODE, .exited = true},
+	  {.copy = {JOB, 5, 18, HANDOVER_COPY_READY}, .node = OTHER, .other_told = true}},
 	 2,
 	 true,
 	 0},
