@@ -217,7 +217,7 @@ int open_files_record(const struct open_files_job *job, Worker__Extra *extra)
 
 /* ------------------------------------------------------------------ the destination */
 
-/* Sources and checkpoints of release af9d0f1 give no details. */
+/* Sources and checkpoints of release 0.2.0 give no details. */
 static bool is_valid(const Worker__OpenFiles *f)
 {
 	return f->n_places == f->n_inodes && (!f->n_details || f->n_details == f->n_places);
