@@ -94,6 +94,8 @@ struct workers {
 
 /* ------------------------------------------------------------------ peers */
 
+#define PEER_SILENCE_MS 5000u /* then a connection counts as broken */
+
 struct peer {
 	uint32_t number;
 	uint32_t view;             /* 0, or the home of the jobs that use this view: peer_view() */

@@ -98,8 +98,11 @@ static void done_subscribe(struct call *c, struct result *r)
 		set_state(row, state_after(r->err));
 }
 
-/* Subscribes to the inode's events at the server, or unsubscribes if @w->mask is 0. */
-static void subscribe(struct inode *i, const struct watcher *w, uint32_t seconds)
+/*
+ * Subscribes to the inode's events at the server, or unsubscribes if @w->mask is 0.
+ * @disconnected_ms is 0 for a new watch.
+ */
+static void subscribe(struct inode *i, const struct watcher *w, uint64_t disconnected_ms)
 {
 	struct call *c;
 
@@ -111,8 +114,11 @@ static void subscribe(struct inode *i, const struct watcher *w, uint32_t seconds
 	c->h.uid = w->uid;
 	c->h.gid = w->gid;
 	c->h.a = w->mask;
-	c->h.b = seconds;
-	c->h.c = 1;
+	/* A connection loses events for a while before it counts as broken. */
+	c->h.b = disconnected_ms
+			 ? ((uint64_t)clock_ms() - disconnected_ms + PEER_SILENCE_MS) / 1000 + 2
+			 : w->seconds;
+	c->h.c = !disconnected_ms;
 	call_send(c, done_subscribe);
 }
 
@@ -145,11 +151,7 @@ static void subscribe_new_rows(void)
 	DL_COUNT(new_rows, each, count);
 	pthread_mutex_unlock(&lock);
 	while (count-- && next_new_row(&r)) {
-		subscribe(r.inode, &r.w,
-			  r.disconnected_ms
-				  ? (uint32_t)(((uint64_t)clock_ms() - r.disconnected_ms) / 1000) +
-					    2
-				  : r.w.seconds);
+		subscribe(r.inode, &r.w, r.disconnected_ms);
 		inode_put(r.inode);
 	}
 }

@@ -26,7 +26,6 @@
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/peer/connect.h"
 
-#define SILENCE_MS 5000u
 #define PING_MS 1500u
 #define RETRY_MS 500u
 /* Delegations survive silence for half the time that the server waits for us (RECALL_MS). */
@@ -252,9 +251,9 @@ static int check_liveness(struct peer *p, struct receiver *rx)
 	const uint64_t now = (uint64_t)clock_ms(),
 		       silence = p->deleg_supported ? DELEG_PING_MS : PING_MS;
 
-	if (now - rx->received_ms > SILENCE_MS / 2 && is_sending(p, rx))
+	if (now - rx->received_ms > PEER_SILENCE_MS / 2 && is_sending(p, rx))
 		rx->received_ms = now;
-	if (now - rx->received_ms > SILENCE_MS)
+	if (now - rx->received_ms > PEER_SILENCE_MS)
 		return -ETIMEDOUT;
 	if (p->deleg_on && now - rx->received_ms > DELEG_SILENCE_MS)
 		deleg_lost(p);
@@ -416,7 +415,7 @@ uint64_t peer_deadline(const struct peer *p, const struct call *c)
 	if (p->stream)
 		return 0;
 	if (c->start < p->down_since)
-		return p->down_since + client.timeout_ms - SILENCE_MS;
+		return p->down_since + client.timeout_ms - PEER_SILENCE_MS;
 	/*
 	 * The node has long been down: give up soon after one failed attempt. Allow RESTART_MS,
 	 * because the connection may merely have been unused and the node's mosixd may be
