@@ -246,5 +246,7 @@ int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)
 	/* Without its error, a connection that was reset reads like one that was closed. */
 	if (!m->failed)
 		(void)socket_get_int(at->fd, SOL_SOCKET, SO_ERROR);
-	return r < 0 ? r : m->failed || !has_addresses_of(at->fd, m);
+	if (r < 0)
+		return r;
+	return m->failed || !has_addresses_of(at->fd, m) ? UNREAD_OTHER_ADDRESS : 0;
 }

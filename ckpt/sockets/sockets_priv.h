@@ -90,9 +90,11 @@ int finished_put_back(const struct job_sockets *s, const Sockets__State *from);
 int datagrams_take(const struct job_sockets *s, uint32_t address, Sockets__State *to);
 int datagrams_put_back(const Sockets__State *from);
 
-/* ended_connections.c and unix_datagrams.c. Reading returns -ENOTSUP with a message in @e. */
+/*
+ * ended_connections.c and unix_datagrams.c. Reading returns -ENOTSUP with a message in @e.
+ * Putting back returns the same as unread_input_restore().
+ */
 int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e);
-/* Returns 1 if the job may see other addresses or another error than before. */
 int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m);
 int unix_datagrams_read(const struct job_sockets *s, const struct job_socket *at,
 			Sockets__Input *to, struct err *e);

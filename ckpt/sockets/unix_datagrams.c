@@ -164,11 +164,14 @@ static int set_hides_datagrams(int fd, bool hides)
 static const char *obstacle(const struct job_sockets *s, int fd, const struct name *sender,
 			    ssize_t len)
 {
-	if (socket_get_int(fd, SOL_SOCKET, SO_PASSCRED) == 1)
+	const struct job_socket *own = is_named(sender) ? find_by_name(s, sender) : NULL;
+
+	if (socket_get_int(fd, SOL_SOCKET, SO_PASSCRED) == 1 ||
+	    (own && socket_get_int(own->fd, SOL_SOCKET, SO_PASSCRED) == 1))
 		return UNIX_CREDENTIALS_OBSTACLE; /* they would become root's */
 	if (!is_addressable(fd))
 		return len ? NULL : "an empty datagram";
-	if (is_named(sender) && find_by_name(s, sender))
+	if (own)
 		return NULL;
 	/* A socket that has a peer takes nothing from the new socket that would stand in. */
 	if (!peer_of(fd).len && (!is_named(sender) || is_free(fd, sender)))
@@ -287,14 +290,9 @@ static bool is_equal(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 	return a->len == b->len && (!a->len || memcmp(a->data, b->data, a->len) == 0);
 }
 
-/* True if criu has restored the queue rightly. Sockets that it has shut down can then stay so. */
-static bool is_restored(const struct job_sockets *s, const struct job_socket *at,
-			const Sockets__Queue *wanted)
+static bool is_same_queue(const Sockets__Queue *q, const Sockets__Queue *wanted)
 {
-	_cleanup_(msg_freep) Sockets__Queue *q = queue_new(at);
-	const char *what;
-
-	if (!q || copy_queue(s, at->fd, q, &what) < 0 || q->n_datagrams != wanted->n_datagrams)
+	if (q->n_datagrams != wanted->n_datagrams)
 		return false;
 	for (size_t i = 0; i < q->n_datagrams; i++) {
 		const Sockets__UnixDatagram *a = q->datagrams[i], *b = wanted->datagrams[i];
@@ -345,14 +343,25 @@ static int send_again(const struct job_sockets *s, const Sockets__UnixDatagram *
 int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q)
 {
 	const struct job_socket *at = job_sockets_find(s, q->pid, q->fd);
+	_cleanup_(msg_freep) Sockets__Queue *restored = NULL;
 	_cleanup_fd_ int file = -1;
+	size_t filled = 0; /* criu restores no empty datagram */
+	const char *what;
 	struct name to;
 	int r = 0;
 
 	if (!at || at->family != AF_UNIX || !is_addressable(at->fd))
 		return -EBADMSG;
-	if (is_restored(s, at, q))
+	restored = queue_new(at);
+	if (!restored)
+		return -ENOMEM;
+	/* If criu has restored the queue rightly, sockets that it has shut down can stay so. */
+	if (copy_queue(s, at->fd, restored, &what) == 0 && is_same_queue(restored, q))
 		return 0;
+	for (size_t i = 0; i < q->n_datagrams; i++)
+		filled += q->datagrams[i]->data.len > 0;
+	if (restored->n_datagrams > filled)
+		return UNREAD_LATE_DATAGRAM;
 	to = name_of(at->fd);
 	/* The path may be relative, or lead to another socket by now. */
 	if (!is_abstract(&to)) {
@@ -362,11 +371,8 @@ int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q
 		snprintf(to.un.sun_path, sizeof(to.un.sun_path), "%s", fd_link(file).s);
 		to.len = sizeof(to.un);
 	}
-	for (size_t i = 0; i < q->n_datagrams; i++)
-		if (q->datagrams[i]->data.len) /* criu has restored no empty one */
-			(void)recv(at->fd, &(char){0}, 0, MSG_DONTWAIT);
-	if (has_datagram(at->fd))
-		return -EAGAIN; /* it came from outside during the dump, and must stay the last */
+	for (size_t i = 0; i < filled; i++)
+		(void)recv(at->fd, &(char){0}, 0, MSG_DONTWAIT);
 	for (size_t i = 0; r == 0 && i < q->n_datagrams; i++)
 		r = send_again(s, q->datagrams[i], at, &to);
 	return r;

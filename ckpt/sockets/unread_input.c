@@ -60,9 +60,11 @@ int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved)
 	r = input ? job_sockets_open_with_unix(&s, cgroup) : -EBADMSG;
 	for (size_t i = 0; r >= 0 && i < input->n_ended; i++) {
 		r = ended_put_back(&s, input->ended[i]);
-		changed = changed || r > 0;
+		changed |= r;
 	}
-	for (size_t i = 0; r >= 0 && i < input->n_queues; i++)
+	for (size_t i = 0; r >= 0 && i < input->n_queues; i++) {
 		r = unix_datagrams_put_back(&s, input->queues[i]);
+		changed |= r;
+	}
 	return r < 0 ? r : changed;
 }

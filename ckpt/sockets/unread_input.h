@@ -33,7 +33,19 @@ int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData 
 		      struct err *e);
 /* True if criu must restore the job's TCP connections as sockets without addresses. */
 bool unread_input_has_connections(const ProtobufCBinaryData *saved);
-/* Returns 0, 1 if the job may see that a TCP connection was restored, or a negative errno. */
+
+/* What the job may find changed. */
+enum unread_change {
+	/* An ended TCP connection has other addresses, or another error. */
+	UNREAD_OTHER_ADDRESS = 1,
+	/*
+	 * A datagram came from outside the job during the dump. Its queue stays as criu has
+	 * restored it: in order, but with one sender for all, and without empty datagrams.
+	 */
+	UNREAD_LATE_DATAGRAM = 2,
+};
+
+/* Returns flags of enum unread_change, or a negative errno. */
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved);
 
 /* job_sockets.c */

@@ -206,7 +206,13 @@ static int put_back_extra(struct destination *d)
 	r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore what waited at the job's sockets");
-	if (r > 0)
+	if (r & UNREAD_LATE_DATAGRAM && !d->checkpoint)
+		return err_set(&d->err, -EAGAIN,
+			       "a datagram reached the job while it was saved: try again");
+	if (r & UNREAD_LATE_DATAGRAM)
+		(void)worker_warn(d->w, "The unread datagrams of a unix socket have lost their "
+					"senders, because one came during the checkpoint.");
+	if (r & UNREAD_OTHER_ADDRESS)
 		(void)worker_warn(d->w, "A TCP connection that has ended now reports loopback "
 					"addresses, and ECONNRESET or ECONNREFUSED for any error.");
 	r = symlinks_follow(d->init);

@@ -58,6 +58,7 @@ stays() { # NAME REASON
 try "a job stays, unharmed, while it has a datagram whose sender cannot be restored" \
 	stays hidden 'a datagram from a socket that the job does not hold'
 try "or one with its sender's credentials" stays credentials "a message with its sender's credentials"
+try "also if only the sender has asked for them" stays own_credentials "a message with its sender's credentials"
 try "or an empty record from a peer that has closed" stays records 'an empty datagram'
 try "or urgent data in a connection that has ended" stays urgent 'urgent data'
 

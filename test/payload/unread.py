@@ -190,6 +190,16 @@ def credentials():
         assert struct.unpack("iII", server.recvmsg(10, 100)[1][0][2])[1] == os.getuid()
 
 
+def own_credentials():
+    """Holds a datagram from a socket that attaches credentials, and asks for them only later."""
+    server, client = datagram_socket("server"), datagram_socket("client")
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+    client.sendto(b"command", "server")
+    gate()
+    server.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
+    assert struct.unpack("iII", server.recvmsg(10, 100)[1][0][2])[1] == os.getuid()
+
+
 def empty(kind):
     """Holds an empty datagram between two others, reads them, and waits for the file "again"."""
     if kind == "pair":
