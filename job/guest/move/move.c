@@ -69,6 +69,15 @@ void move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 	move_report(g, &m);
 }
 
+void move_warn(struct guest *g, const char *text)
+{
+	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
+
+	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
+	m.warning = (char *)text;
+	move_report(g, &m);
+}
+
 static void report_progress(struct guest *g, const struct engine_event *ev)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
@@ -125,7 +134,9 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 
 	for (unsigned int i = 0; i < ev->steps.count; i++)
 		steps_add_at(&move.steps, ev->steps.list[i].name, ev->steps.list[i].usec);
-	if (ev->kind == ENGINE_PROGRESS)
+	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
+		move_warn(g, ev->text);
+	else if (ev->kind == ENGINE_PROGRESS)
 		report_progress(g, ev);
 	else if (ev->kind == ENGINE_READY)
 		GUEST_STEP(g, WORKER_READY);

@@ -35,6 +35,8 @@ Mosix__MoveFailed move_failure(const struct guest *g, const struct guest_event *
 /* Reports the phase, for the user and as a sign of progress for the arbiter. */
 void move_report(struct guest *g, const Mosix__MoveProgress *m);
 void move_report_phase(struct guest *g, const char *phase, uint64_t bytes);
+/* Logs the warning and passes it to the user who waits for the move. */
+void move_warn(struct guest *g, const char *text);
 
 /* source.c, destination.c: their parts of move_release() and of GUEST_DO_END */
 void source_release(void);

@@ -189,16 +189,6 @@ static void search_first(struct guest *g, const struct guest_event *ev)
 		start_search(g, SEARCH_BEFORE_MOVE, on_first_search);
 }
 
-/* Logs the warning and passes it to the user who waits for the move. */
-static void warn_user(struct guest *g, const char *text)
-{
-	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
-
-	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
-	m.warning = (char *)text;
-	move_report(g, &m);
-}
-
 static void mute_network(struct guest *g)
 {
 	struct err e;
@@ -217,7 +207,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		GUEST_STEP(g, GO_ON);
 	} else if (ev->kind == ENGINE_COPIED) {
 		if (ev->text[0])
-			warn_user(g, ev->text);
+			move_warn(g, ev->text);
 		GUEST_STEP(g, COPIED);
 	} else if (ev->kind == ENGINE_NETWORK) {
 		mute_network(g);
