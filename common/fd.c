@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,49 +62,65 @@ int fd_opendir(int dirfd, const char *path, DIR **ret)
 	return -errno;
 }
 
-int fd_set_nonblock(int fd, bool on)
+static int set_flag(int fd, int get, int set, int flag, bool on)
 {
-	int flags = fcntl(fd, F_GETFL);
-	int want;
+	const int flags = fcntl(fd, get);
+	const int want = on ? flags | flag : flags & ~flag;
 
-	if (flags < 0)
-		return -errno;
-	want = on ? flags | O_NONBLOCK : flags & ~O_NONBLOCK;
-	if (want != flags && fcntl(fd, F_SETFL, want) < 0)
+	if (flags < 0 || (want != flags && fcntl(fd, set, want) < 0))
 		return -errno;
 	return 0;
+}
+
+int fd_set_nonblock(int fd, bool on)
+{
+	return set_flag(fd, F_GETFL, F_SETFL, O_NONBLOCK, on);
 }
 
 int fd_set_cloexec(int fd, bool on)
 {
-	int flags = fcntl(fd, F_GETFD);
-	int want;
+	return set_flag(fd, F_GETFD, F_SETFD, FD_CLOEXEC, on);
+}
 
-	if (flags < 0)
+int fd_wait(int fd, short events, int timeout_ms)
+{
+	struct pollfd p = {.fd = fd, .events = events};
+
+	if (TEMP_FAILURE_RETRY(poll(&p, 1, timeout_ms)) < 0)
 		return -errno;
-	want = on ? flags | FD_CLOEXEC : flags & ~FD_CLOEXEC;
-	if (want != flags && fcntl(fd, F_SETFD, want) < 0)
-		return -errno;
-	return 0;
+	return p.revents ? 0 : -ETIMEDOUT;
+}
+
+int fd_poll(int fd, short events, int timeout_ms)
+{
+	struct pollfd p = {.fd = fd, .events = events};
+
+	return TEMP_FAILURE_RETRY(poll(&p, 1, timeout_ms)) > 0 ? p.revents : 0;
+}
+
+ssize_t fd_read_up_to(int fd, void *buf, size_t len)
+{
+	size_t done = 0;
+
+	while (done < len) {
+		const ssize_t n = TEMP_FAILURE_RETRY(read(fd, (char *)buf + done, len - done));
+
+		if (n < 0)
+			return -errno;
+		if (n == 0)
+			break;
+		done += (size_t)n;
+	}
+	return (ssize_t)done;
 }
 
 int fd_read_full(int fd, void *buf, size_t len)
 {
-	char *p = buf;
+	const ssize_t n = fd_read_up_to(fd, buf, len);
 
-	while (len) {
-		ssize_t n = read(fd, p, len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		if (n == 0)
-			return -ECONNRESET;
-		p += n;
-		len -= (size_t)n;
-	}
-	return 0;
+	if (n < 0)
+		return (int)n;
+	return (size_t)n == len ? 0 : -ECONNRESET;
 }
 
 int fd_write_full(int fd, const void *buf, size_t len)
@@ -111,14 +128,28 @@ int fd_write_full(int fd, const void *buf, size_t len)
 	const char *p = buf;
 
 	while (len) {
-		ssize_t n = write(fd, p, len);
+		const ssize_t n = TEMP_FAILURE_RETRY(write(fd, p, len));
 
-		if (n < 0 && errno == EINTR)
-			continue;
 		if (n < 0)
 			return -errno;
 		p += n;
 		len -= (size_t)n;
+	}
+	return 0;
+}
+
+int fd_pwrite_full(int fd, const void *buf, size_t len, uint64_t offset)
+{
+	const char *p = buf;
+
+	while (len) {
+		const ssize_t n = TEMP_FAILURE_RETRY(pwrite(fd, p, len, (off_t)offset));
+
+		if (n < 0)
+			return -errno;
+		p += n;
+		len -= (size_t)n;
+		offset += (uint64_t)n;
 	}
 	return 0;
 }
@@ -144,9 +175,7 @@ static int read_all(int fd, size_t max, char **ret, size_t *ret_len)
 			buf = p;
 			size = want;
 		}
-		n = read(fd, buf + len, size - len - 1);
-		if (n < 0 && errno == EINTR)
-			continue;
+		n = TEMP_FAILURE_RETRY(read(fd, buf + len, size - len - 1));
 		if (n < 0)
 			return -errno;
 		if (n == 0)
@@ -317,29 +346,40 @@ int mkdir_p(const char *path, mode_t mode)
 	}
 }
 
-static int unix_addr(const char *path, struct sockaddr_un *ret)
+int socket_get_int(int fd, int level, int name)
 {
-	size_t len = strlen(path);
+	socklen_t len = sizeof(int);
+	int value = -1;
+
+	return getsockopt(fd, level, name, &value, &len) < 0 ? -1 : value;
+}
+
+int socket_set_int(int fd, int level, int name, int value)
+{
+	return setsockopt(fd, level, name, &value, sizeof(value)) < 0 ? -errno : 0;
+}
+
+/* Returns a new stream socket, and the address of @path. */
+static int unix_socket(const char *path, struct sockaddr_un *ret)
+{
+	const size_t len = strlen(path);
+	int fd;
 
 	if (len == 0 || len >= sizeof(ret->sun_path))
 		return -ENAMETOOLONG;
-	memset(ret, 0, sizeof(*ret));
-	ret->sun_family = AF_UNIX;
+	*ret = (struct sockaddr_un){.sun_family = AF_UNIX};
 	memcpy(ret->sun_path, path, len + 1);
-	return 0;
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	return fd < 0 ? -errno : fd;
 }
 
 int unix_listen(const char *path, mode_t mode)
 {
-	_cleanup_fd_ int fd = -1;
 	struct sockaddr_un a;
-	int r = unix_addr(path, &a);
+	_cleanup_fd_ int fd = unix_socket(path, &a);
 
-	if (r < 0)
-		return r;
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
-		return -errno;
+		return fd;
 	if (unlink(path) < 0 && errno != ENOENT)
 		return -errno;
 	/*
@@ -357,15 +397,11 @@ int unix_listen(const char *path, mode_t mode)
 
 int unix_connect(const char *path)
 {
-	_cleanup_fd_ int fd = -1;
 	struct sockaddr_un a;
-	int r = unix_addr(path, &a);
+	_cleanup_fd_ int fd = unix_socket(path, &a);
 
-	if (r < 0)
-		return r;
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
-		return -errno;
+		return fd;
 	if (connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0)
 		return -errno;
 	return steal_fd(&fd);
@@ -391,9 +427,7 @@ ssize_t unix_send_fd(int sk, const void *buf, size_t len, int fd, int flags)
 	c->cmsg_type = SCM_RIGHTS;
 	c->cmsg_len = CMSG_LEN(sizeof(int));
 	memcpy(CMSG_DATA(c), &fd, sizeof(fd));
-	do
-		n = sendmsg(sk, &mh, flags | MSG_NOSIGNAL);
-	while (n < 0 && errno == EINTR);
+	n = TEMP_FAILURE_RETRY(sendmsg(sk, &mh, flags | MSG_NOSIGNAL));
 	return n < 0 ? -errno : n;
 }
 

@@ -29,6 +29,11 @@ struct fd_link fd_link(int fd);
 /* Opens the file behind @fd anew, with @flags. Returns the new descriptor or a negative errno. */
 int fd_reopen(int fd, int flags);
 
+/* Waits for the poll(2) @events, even if signals arrive. Returns -ETIMEDOUT after @timeout_ms. */
+int fd_wait(int fd, short events, int timeout_ms);
+/* Like fd_wait(), but returns the events that have occurred, or 0. */
+int fd_poll(int fd, short events, int timeout_ms);
+
 /* Opens a directory for readdir(). @path is relative to @dirfd; "." reopens @dirfd itself. */
 int fd_opendir(int dirfd, const char *path, DIR **ret);
 
@@ -37,6 +42,9 @@ int fd_opendir(int dirfd, const char *path, DIR **ret);
  */
 int fd_read_full(int fd, void *buf, size_t len);
 int fd_write_full(int fd, const void *buf, size_t len);
+int fd_pwrite_full(int fd, const void *buf, size_t len, uint64_t offset);
+/* Reads @len bytes, or fewer at the end of the file. Returns their number or a negative errno. */
+ssize_t fd_read_up_to(int fd, void *buf, size_t len);
 
 /*
  * Reads a whole small file into a NUL-terminated string, which the caller frees. Returns -EFBIG if
@@ -66,6 +74,10 @@ int path_absolute(const char *path, char *ret, size_t size);
 
 /* Works like mkdir -p, for absolute paths only. Leaves existing directories as they are. */
 int mkdir_p(const char *path, mode_t mode);
+
+/* Returns the value of a socket's integer option, or -1. */
+int socket_get_int(int fd, int level, int name);
+int socket_set_int(int fd, int level, int name, int value);
 
 /* Return a listening or a connected AF_UNIX stream socket, or a negative errno. */
 int unix_listen(const char *path, mode_t mode);

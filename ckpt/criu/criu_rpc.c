@@ -161,19 +161,6 @@ int criu_pidfd(const struct criu *c)
 	return c->pidfd;
 }
 
-static int wait_fd(int fd, short events, int timeout_ms)
-{
-	struct pollfd p = {.fd = fd, .events = events};
-	int r;
-
-	do
-		r = poll(&p, 1, timeout_ms);
-	while (r < 0 && errno == EINTR);
-	if (r < 0)
-		return -errno;
-	return r ? 0 : -ETIMEDOUT;
-}
-
 int criu_reap(struct criu *c, int timeout_ms)
 {
 	siginfo_t si;
@@ -181,7 +168,7 @@ int criu_reap(struct criu *c, int timeout_ms)
 
 	if (!c->pid)
 		return 0;
-	r = wait_fd(c->pidfd, POLLIN, timeout_ms);
+	r = fd_wait(c->pidfd, POLLIN, timeout_ms);
 	if (r < 0)
 		return r;
 	while (waitid(P_PIDFD, (id_t)c->pidfd, &si, WEXITED) < 0 && errno == EINTR)
@@ -345,7 +332,7 @@ int criu_wait(struct criu *c, struct criu_event *ret, int timeout_ms)
 {
 	int r;
 
-	r = wait_fd(c->sk, POLLIN, timeout_ms);
+	r = fd_wait(c->sk, POLLIN, timeout_ms);
 	if (r < 0)
 		return r;
 	r = criu_next(c, ret);

@@ -171,9 +171,7 @@ int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 
 static bool has_exited(int pidfd)
 {
-	struct pollfd p = {.fd = pidfd, .events = POLLIN};
-
-	return pidfd < 0 || poll(&p, 1, 0) > 0;
+	return pidfd < 0 || fd_poll(pidfd, POLLIN, 0);
 }
 
 static void reap_pidfd(int pidfd)
@@ -193,14 +191,6 @@ static void signal_pidfd(int pidfd, int signo)
 static void kill_pidfd(int pidfd)
 {
 	signal_pidfd(pidfd, SIGKILL);
-}
-
-static void wait_pidfd(int pidfd, int timeout_ms)
-{
-	struct pollfd p = {.fd = pidfd, .events = POLLIN};
-
-	while (poll(&p, 1, timeout_ms) < 0 && errno == EINTR)
-		;
 }
 
 static void remove_ghosts(const struct engine *en)
@@ -230,15 +220,15 @@ struct engine *engine_free(struct engine *en)
 	chan_free(en->chan);
 	if (en->pid) {
 		kill_pidfd(en->pidfd);
-		wait_pidfd(en->pidfd, -1);
+		(void)fd_wait(en->pidfd, POLLIN, -1);
 		reap_pidfd(en->pidfd);
 	}
 	if (!has_exited(en->criu_pidfd)) {
 		signal_pidfd(en->criu_pidfd, SIGCONT); /* the worker may have paused it */
 		if (en->role == ENGINE_SOURCE)
-			wait_pidfd(en->criu_pidfd, FREE_GRACE_MS);
+			(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);
 		kill_pidfd(en->criu_pidfd);
-		wait_pidfd(en->criu_pidfd, FREE_GRACE_MS);
+		(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);
 	}
 	if (en->criu_pidfd >= 0)
 		reap_pidfd(en->criu_pidfd);
@@ -485,9 +475,4 @@ int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMes
 	 */
 	update_channel_events(en);
 	return r;
-}
-
-void engine_wait_worker(const struct engine *en, int timeout_ms)
-{
-	wait_pidfd(en->pidfd, timeout_ms);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Turns the guest's calls (see engine.h) into messages for the worker (ckpt/worker.proto). */
 #include <errno.h>
+#include <poll.h>
 
 #include "ckpt/engine/engine_priv.h"
 #include "common/cleanup.h"
@@ -163,7 +164,7 @@ void engine_give_up(struct engine *en, const char *why)
 	engine_enter(en, PHASE_ABORTING);
 	if (engine_command(en, WORKER_DECIDE, &m.base, -1) == 0 &&
 	    chan_flush(en->chan, GIVE_UP_MS) == 0)
-		engine_wait_worker(en, GIVE_UP_MS);
+		(void)fd_wait(en->pidfd, POLLIN, GIVE_UP_MS);
 }
 
 struct restore_message {

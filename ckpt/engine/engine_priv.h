@@ -44,8 +44,6 @@ struct engine {
 void engine_enter(struct engine *en, enum engine_phase phase);
 /* Queues a command for the worker. @fd (or -1) is borrowed. */
 int engine_command(struct engine *en, enum worker_frame type, const ProtobufCMessage *m, int fd);
-/* Waits until the worker has exited, for at most @timeout_ms. */
-void engine_wait_worker(const struct engine *en, int timeout_ms);
 
 /* engine_command.c */
 

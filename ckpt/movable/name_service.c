@@ -59,10 +59,9 @@ static int shut_down_connection(void *arg, pid_t pid, int number, int fd)
 static int wait_for_hangup(void *arg, pid_t pid, int number, int fd)
 {
 	const int64_t *until = arg, left = *until - clock_ms();
-	struct pollfd p = {.fd = fd};
 
 	if (name_service_is_connection(fd))
-		(void)poll(&p, 1, left > 0 ? (int)left : 0);
+		(void)fd_wait(fd, 0, left > 0 ? (int)left : 0);
 	return 0;
 }
 

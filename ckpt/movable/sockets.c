@@ -30,33 +30,19 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/flow.h"
 #include "common/net/interface.h"
 #include "common/system/proc.h"
 #include "common/system/sock_diag.h"
 
 #define QUEUED_CLIENTS_MAX 4096
 #define NET_ADVICE ", or start the job with mosix-run --net."
-#define STATE_ESTABLISHED 1
 #define STATE_CLOSE 7
 #define STATE_LISTEN 10
 
-static int get_socket_option(int fd, int name)
-{
-	socklen_t len = sizeof(int);
-	int value = -1;
-
-	return getsockopt(fd, SOL_SOCKET, name, &value, &len) < 0 ? -1 : value;
-}
-
 /* ------------------------------------------------------------------ IP */
 
-union address {
-	struct sockaddr sa;
-	struct sockaddr_in in;
-	struct sockaddr_in6 in6;
-};
-
-static void address_text(const union address *a, char *ret, size_t size)
+static void address_text(const union socket_address *a, char *ret, size_t size)
 {
 	char ip[INET6_ADDRSTRLEN] = "?";
 
@@ -69,24 +55,19 @@ static void address_text(const union address *a, char *ret, size_t size)
 }
 
 /* True for wildcard, loopback and multicast addresses, which exist on every node. */
-static bool is_on_every_node(const union address *a)
+static bool is_on_every_node(const union socket_address *a)
 {
-	const struct in6_addr *v6 = &a->in6.sin6_addr;
-	in_addr_t v4;
+	const struct in6_addr ip = socket_address_ip(a);
 
-	if (a->sa.sa_family != AF_INET6)
-		v4 = ntohl(a->in.sin_addr.s_addr);
-	else if (IN6_IS_ADDR_V4MAPPED(v6))
-		v4 = ntohl(v6->s6_addr32[3]);
-	else
-		return IN6_IS_ADDR_UNSPECIFIED(v6) || IN6_IS_ADDR_LOOPBACK(v6) ||
-		       IN6_IS_ADDR_MULTICAST(v6);
-	return v4 == INADDR_ANY || v4 >> 24 == 127 || IN_MULTICAST(v4);
+	if (address_is_any(&ip) || address_is_loopback(&ip))
+		return true;
+	return IN6_IS_ADDR_V4MAPPED(&ip) ? IN_MULTICAST(ntohl(ip.s6_addr32[3]))
+					 : IN6_IS_ADDR_MULTICAST(&ip);
 }
 
 static void check_bound(struct scan *scan, const struct scan_end *e, int fd, const char *kind)
 {
-	union address a = {0};
+	union socket_address a = {0};
 	socklen_t len = sizeof(a);
 	char text[64];
 
@@ -116,7 +97,7 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	struct tcp_info info = {0};
 	socklen_t len = sizeof(info);
-	union address a = {0};
+	union socket_address a = {0};
 	char text[64] = "?";
 
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) < 0)
@@ -144,22 +125,20 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 
 static bool has_input(int fd)
 {
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-
-	return poll(&p, 1, 0) > 0 && p.revents & POLLIN;
+	return fd_poll(fd, POLLIN, 0) & POLLIN;
 }
 
 enum movable_waiting movable_waiting(pid_t pid, int fd)
 {
 	_cleanup_fd_ int copy = tasks_copy_fd(pid, fd);
-	int domain = get_socket_option(copy, SO_DOMAIN);
+	int domain = socket_get_int(copy, SOL_SOCKET, SO_DOMAIN);
 
 	if (copy < 0 || !has_input(copy))
 		return MOVABLE_NOTHING;
-	if (domain == AF_UNIX && get_socket_option(copy, SO_ACCEPTCONN) == 1)
+	if (domain == AF_UNIX && socket_get_int(copy, SOL_SOCKET, SO_ACCEPTCONN) == 1)
 		return MOVABLE_CONNECTION;
 	if ((domain == AF_INET || domain == AF_INET6) &&
-	    get_socket_option(copy, SO_TYPE) == SOCK_DGRAM)
+	    socket_get_int(copy, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM)
 		return MOVABLE_DATAGRAM;
 	return MOVABLE_NOTHING;
 }
@@ -176,19 +155,12 @@ static void check_udp(struct scan *scan, const struct scan_end *e, int fd)
 		check_bound(scan, e, fd, "UDP");
 }
 
-static bool is_corked(int fd)
-{
-	socklen_t len = sizeof(int);
-	int value = 0;
-
-	return getsockopt(fd, IPPROTO_UDP, UDP_CORK, &value, &len) == 0 && value;
-}
-
 static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
 {
-	int type = get_socket_option(fd, SO_TYPE), protocol = get_socket_option(fd, SO_PROTOCOL);
+	int type = socket_get_int(fd, SOL_SOCKET, SO_TYPE),
+	    protocol = socket_get_int(fd, SOL_SOCKET, SO_PROTOCOL);
 
-	if (type == SOCK_DGRAM && is_corked(fd))
+	if (type == SOCK_DGRAM && socket_get_int(fd, IPPROTO_UDP, UDP_CORK) > 0)
 		scan_add_reason(scan, &e->proc,
 				"has a UDP socket with the option UDP_CORK (descriptor %d): try "
 				"again when that is off.",
@@ -325,7 +297,7 @@ static void check_unix_input(struct scan *scan, const struct scan_end *e, int fd
 	const char *what = unix_datagrams_obstacle(scan->cgroup, fd);
 
 	/* criu refuses all control messages but descriptors. */
-	if (get_socket_option(fd, SO_PASSCRED) == 1 && socket_unread_bytes(fd))
+	if (socket_get_int(fd, SOL_SOCKET, SO_PASSCRED) == 1 && socket_unread_bytes(fd))
 		what = UNIX_CREDENTIALS_OBSTACLE;
 	if (what)
 		scan_add_reason(scan, &e->proc, UNIX_DATAGRAM_REASON, what, e->fd);
@@ -360,8 +332,8 @@ static int check_socket(struct scan *scan, struct diag *d, const struct scan_end
 
 	if (fd < 0)
 		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
-	domain = get_socket_option(fd, SO_DOMAIN);
-	if ((get_socket_option(fd, SO_ACCEPTCONN) == 1) != listeners)
+	domain = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN);
+	if ((socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 1) != listeners)
 		return 0;
 	switch (domain) {
 	case AF_UNIX:
@@ -434,9 +406,7 @@ int scan_sockets(struct scan *scan)
 /* True if the pipe's other end is closed, or is closed within @wait_ms. */
 static bool is_other_end_closed(int fd, int wait_ms)
 {
-	struct pollfd p = {.fd = fd, .events = 0};
-
-	return poll(&p, 1, wait_ms) > 0 && p.revents & (POLLERR | POLLHUP);
+	return fd_poll(fd, 0, wait_ms) & (POLLERR | POLLHUP);
 }
 
 /*

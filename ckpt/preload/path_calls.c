@@ -210,10 +210,7 @@ REPLACE(remove, const char *path)
 
 static bool is_unix_socket(int fd)
 {
-	int domain = 0;
-
-	getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &(socklen_t){sizeof(domain)});
-	return domain == AF_UNIX;
+	return socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) == AF_UNIX;
 }
 
 REPLACE(bind, int fd, const void *address, socklen_t len)

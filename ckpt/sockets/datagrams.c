@@ -7,6 +7,7 @@
 #include <poll.h>
 
 #include "ckpt/sockets/sockets_priv.h"
+#include "common/fd.h"
 #include "common/net/job_address.h"
 
 /* Guesses the address to which a datagram was sent, for a socket that listens on all addresses. */
@@ -23,13 +24,12 @@ static int take_from_socket(int fd, uint32_t address, Sockets__State *to)
 {
 	static uint8_t buf[IP_PAYLOAD_MAX];
 	Sockets__Datagram d = SOCKETS__DATAGRAM__INIT;
-	struct pollfd p = {.fd = fd, .events = POLLIN};
 	struct flow bound, flow;
 	int r = socket_flow(fd, &bound);
 
 	d.has_flow = d.has_data = true;
 	d.flow = (ProtobufCBinaryData){sizeof(flow), (uint8_t *)&flow};
-	while (r == 0 && poll(&p, 1, 0) > 0 && p.revents & POLLIN) {
+	while (r == 0 && fd_poll(fd, POLLIN, 0) & POLLIN) {
 		union socket_address from = {0};
 		socklen_t len = sizeof(from);
 		const ssize_t n = recvfrom(fd, buf, sizeof(buf), MSG_DONTWAIT, &from.sa, &len);

@@ -22,14 +22,6 @@ bool connection_has_ended(int fd)
 	return socket_tcp_info(fd).tcpi_state == TCP_CLOSE && socket_last_peer(fd, &peer);
 }
 
-/* Returns POLLERR and POLLHUP as soon as @fd has one of them, or 0 after @ms. */
-static int errors_of(int fd, int ms)
-{
-	struct pollfd p = {.fd = fd};
-
-	return poll(&p, 1, ms) > 0 ? p.revents : 0;
-}
-
 /* ------------------------------------------------------------------ source */
 
 static ssize_t peek_from_start(int fd, void *data, size_t len)
@@ -83,7 +75,7 @@ int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 	m.has_flow = m.has_pid = m.has_fd = m.has_failed = m.has_was_open = m.has_data = true;
 	m.pid = at->pid;
 	m.fd = at->number;
-	m.failed = errors_of(at->fd, 0) & POLLERR;
+	m.failed = fd_poll(at->fd, 0, 0) & POLLERR;
 	m.was_open = socket_was_open(at->fd);
 	m.data.len = socket_unread_bytes(at->fd);
 	if (m.data.len > UNREAD_INPUT_MAX)
@@ -118,7 +110,7 @@ static union socket_address address_for(const struct job_socket *at, const struc
 
 static int wait_for_end(int fd)
 {
-	return errors_of(fd, LOOPBACK_MS) & POLLHUP ? 0 : -ETIMEDOUT;
+	return fd_poll(fd, 0, LOOPBACK_MS) & POLLHUP ? 0 : -ETIMEDOUT;
 }
 
 /* Connects to a socket that does not listen. */

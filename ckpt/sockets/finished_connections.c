@@ -12,6 +12,7 @@
 #include "ckpt/sockets/sockets_priv.h"
 #include "ckpt/sockets/unread_input.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 
 int finished_read(const struct job_sockets *s, Sockets__State *to)
 {
@@ -19,14 +20,13 @@ int finished_read(const struct job_sockets *s, Sockets__State *to)
 
 	m.has_pid = m.has_fd = m.has_failed = true;
 	for (const struct job_socket *at = s->list; at < s->list + s->count; at++) {
-		struct pollfd p = {.fd = at->fd};
 		union socket_address peer;
 
 		if (!at->tcp || socket_tcp_info(at->fd).tcpi_state != TCP_CLOSE)
 			continue;
 		m.pid = at->pid;
 		m.fd = at->number;
-		m.failed = poll(&p, 1, 0) > 0 && p.revents & POLLERR;
+		m.failed = fd_poll(at->fd, 0, 0) & POLLERR;
 		m.peer = (ProtobufCBinaryData){socket_last_peer(at->fd, &peer), (uint8_t *)&peer};
 		m.has_peer = m.failed && m.peer.len && socket_was_open(at->fd);
 		if (!MSG_APPEND(to, finished, &m))

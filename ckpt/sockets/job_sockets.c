@@ -14,19 +14,6 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-int socket_get_int(int fd, int level, int name)
-{
-	socklen_t len = sizeof(int);
-	int value = -1;
-
-	return getsockopt(fd, level, name, &value, &len) < 0 ? -1 : value;
-}
-
-int socket_set_int(int fd, int level, int name, int value)
-{
-	return setsockopt(fd, level, name, &value, sizeof(value)) < 0 ? -errno : 0;
-}
-
 size_t socket_unread_bytes(int fd)
 {
 	int unread = 0;

@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "common/array.h"
+#include "common/fd.h"
 
 #define WINDOW_SCALE_MAX 14u
 #define RECEIVE_BUFFER_LOCK 2 /* in SO_BUF_LOCK */

@@ -42,9 +42,6 @@ int job_sockets_open_with_unix(struct job_sockets *s, const char *cgroup);
 void job_sockets_close(struct job_sockets *s);
 const struct job_socket *job_sockets_find(const struct job_sockets *s, pid_t pid, int number);
 
-/* Returns the value of an integer option, or -1. */
-int socket_get_int(int fd, int level, int name);
-int socket_set_int(int fd, int level, int name, int value);
 /* Ends repair mode. @how is TCP_REPAIR_OFF or TCP_REPAIR_OFF_NO_WP. */
 int socket_leave_repair(int fd, int how);
 /* Resets a TCP socket's connection, and discards its queues. */

@@ -115,20 +115,16 @@ static bool is_addressable(int fd)
  */
 static bool has_end(int fd)
 {
-	struct pollfd p = {.fd = fd, .events = POLLRDHUP};
-
-	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_SEQPACKET && poll(&p, 1, 0) > 0 &&
-	       p.revents & POLLRDHUP;
+	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_SEQPACKET &&
+	       fd_poll(fd, POLLRDHUP, 0) & POLLRDHUP;
 }
 
 /* True if a datagram waits, and reading it would not take an error away from the job. */
 static bool has_datagram(int fd)
 {
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-
 	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM &&
-	       socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 0 && poll(&p, 1, 0) > 0 &&
-	       p.revents & POLLIN && !(p.revents & POLLERR) &&
+	       socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 0 &&
+	       (fd_poll(fd, POLLIN, 0) & (POLLIN | POLLERR)) == POLLIN &&
 	       (!has_end(fd) || socket_unread_bytes(fd));
 }
 

@@ -42,9 +42,7 @@ struct tcp_info_long {
 
 static bool is_readable(int fd, int timeout_ms)
 {
-	struct pollfd p = {.fd = fd, .events = POLLIN};
-
-	return poll(&p, 1, timeout_ms) > 0 && p.revents & POLLIN;
+	return fd_poll(fd, POLLIN, timeout_ms) & POLLIN;
 }
 
 /* ------------------------------------------------------------------ taking */

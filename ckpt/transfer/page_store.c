@@ -137,22 +137,6 @@ static bool is_range(uint64_t start, uint64_t end)
 	return start % PAGE_SIZE == 0 && end % PAGE_SIZE == 0 && start < end && end <= ADDRESS_MAX;
 }
 
-static int write_pages(int fd, const uint8_t *data, size_t len, uint64_t address)
-{
-	while (len) {
-		ssize_t n = pwrite(fd, data, len, (off_t)address);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-			address += (uint64_t)n;
-		}
-	}
-	return 0;
-}
-
 /* Checks the header of a frame with @len bytes of memory, and looks up or adds its process. */
 static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
 {
@@ -173,7 +157,7 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 
 	len -= XFER_PAGES_HEAD;
 	r = admit_pages(s, body, len, &p);
-	return r < 0 ? r : write_pages(p->fd, body + XFER_PAGES_HEAD, len, le_get64(body));
+	return r < 0 ? r : fd_pwrite_full(p->fd, body + XFER_PAGES_HEAD, len, le_get64(body));
 }
 
 /* Reads a stored page. Returns false if that page has not arrived. */
@@ -198,7 +182,7 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 		if ((i == 0 || original != previous) && !read_page(p->fd, original, page))
 			return -EPROTO;
 		previous = original;
-		r = write_pages(p->fd, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
+		r = fd_pwrite_full(p->fd, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
 	}
 	return r;
 }
@@ -256,7 +240,7 @@ static int write_through_proc(struct target *t, const uint8_t *data, size_t len,
 		if (t->memory < 0)
 			return -errno;
 	}
-	return write_pages(t->memory, data, len, address);
+	return fd_pwrite_full(t->memory, data, len, address);
 }
 
 static int write_to_process(struct target *t, const uint8_t *data, size_t len, uint64_t address)

@@ -194,7 +194,6 @@ static int select_file(struct xfer_receiver *x, const struct file *f)
 static int take_data(struct xfer_receiver *x)
 {
 	struct file *f = find_unfinished_file(x);
-	size_t done = 0;
 	int r;
 
 	if (!f)
@@ -207,16 +206,10 @@ static int take_data(struct xfer_receiver *x)
 	if (r < 0)
 		return r;
 	XXH3_64bits_update(f->hash, x->buf, x->buf_len);
-	while (done < x->buf_len) {
-		ssize_t n = pwrite(x->fd, x->buf + done, x->buf_len - done, (off_t)f->size);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			done += (size_t)n;
-			f->size += (uint64_t)n;
-		}
-	}
+	r = fd_pwrite_full(x->fd, x->buf, x->buf_len, f->size);
+	if (r < 0)
+		return r;
+	f->size += x->buf_len;
 	x->bytes += x->buf_len;
 	return 0;
 }

@@ -517,9 +517,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	p[POLL_GUEST] = (struct pollfd){chan_fd(d->w->chan), chan_events(d->w->chan), 0};
 	p[POLL_CRIU] = (struct pollfd){d->criu ? criu_fd(d->criu) : -1, POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
-	do
-		r = poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1);
-	while (r < 0 && errno == EINTR);
+	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1));
 	if (r < 0)
 		return -errno;
 	if (r == 0 && awaits_dump(d))

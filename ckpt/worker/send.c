@@ -28,6 +28,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/net/flow.h"
 #include "common/net/message.h"
 #include "common/net/preamble.h"
 
@@ -48,11 +49,7 @@ static int connect_to(const char *address, uint16_t number)
 {
 	const struct timeval limit = {.tv_sec = CONNECT_MS / 1000};
 	_cleanup_fd_ int fd = -1;
-	union {
-		struct sockaddr sa;
-		struct sockaddr_in in;
-		struct sockaddr_in6 in6;
-	} a = {0};
+	union socket_address a = {0};
 	socklen_t len = sizeof(a.in);
 	uint16_t port = htons(number);
 

@@ -374,9 +374,7 @@ static int source_poll(struct source *s, struct pollfd *p)
 	p[POLL_GUEST] = (struct pollfd){chan_fd(s->w->chan), chan_events(s->w->chan), 0};
 	p[POLL_CRIU] = (struct pollfd){s->criu_exited ? -1 : criu_fd(s->criu), POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){s->net_events ? stream_fd(s->net) : -1, s->net_events, 0};
-	do
-		r = poll(p, POLL_COUNT, timeout);
-	while (r < 0 && errno == EINTR);
+	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, timeout));
 	if (r < 0)
 		return -errno;
 	s->idle_ms = r ? 0 : s->idle_ms + timeout;

@@ -69,25 +69,6 @@ static int parse_key(const char *path, const char *text, size_t len, uint8_t ret
 		path, TEXT_SIZE, digits);
 }
 
-/* Reads up to @size bytes. Returns their number or a negative errno. */
-static ssize_t read_text(int fd, char *buf, size_t size)
-{
-	size_t len = 0;
-
-	while (len < size) {
-		ssize_t n = read(fd, buf + len, size - len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		if (n == 0)
-			break;
-		len += (size_t)n;
-	}
-	return (ssize_t)len;
-}
-
 int key_load(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 {
 	_cleanup_fd_ int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -116,7 +97,7 @@ int key_load(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 			       "make a new key if it may have been read, then chmod 600 it",
 			       path, (unsigned int)st.st_mode & 07777);
 	/* The buffer has one spare byte, to detect a file that is too long. */
-	n = read_text(fd, text, sizeof(text));
+	n = fd_read_up_to(fd, text, sizeof(text));
 	if (n < 0)
 		return err_sys(e, (int)n, "cannot read the cluster key %s", path);
 	if (n > FILE_SIZE_MAX)
@@ -183,10 +164,8 @@ int key_derive(const uint8_t key[KEY_SIZE], const char *label, uint8_t ret[KEY_S
 int key_random(uint8_t *ret, size_t len)
 {
 	while (len) {
-		ssize_t n = getrandom(ret, len, 0);
+		const ssize_t n = TEMP_FAILURE_RETRY(getrandom(ret, len, 0));
 
-		if (n < 0 && errno == EINTR)
-			continue;
 		if (n < 0)
 			return -errno;
 		ret += n;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -23,10 +24,10 @@ int stream_new(struct stream **ret, int fd, const struct stream_ops *ops)
 {
 	_cleanup_fd_ int owned = fd;
 	struct stream *s;
-	int domain, r;
-	socklen_t len = sizeof(domain);
+	const int domain = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN);
+	int r;
 
-	if (getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) < 0)
+	if (domain < 0)
 		return -errno;
 	r = fd_set_nonblock(fd, true);
 	if (r < 0)
@@ -175,11 +176,8 @@ static ssize_t plain_read(struct stream *s, void *buf, size_t len)
 
 static ssize_t plain_write(struct stream *s, const void *buf, size_t len)
 {
-	ssize_t n;
+	const ssize_t n = TEMP_FAILURE_RETRY(send(s->fd, buf, len, MSG_NOSIGNAL));
 
-	do
-		n = send(s->fd, buf, len, MSG_NOSIGNAL);
-	while (n < 0 && errno == EINTR);
 	return n < 0 ? -errno : n;
 }
 
@@ -207,19 +205,6 @@ int stream_new_plain(struct stream **ret, int fd)
 
 /* ------------------------------------------------------------------ blocking calls */
 
-static int stream_wait(const struct stream *s, short events, int timeout_ms)
-{
-	struct pollfd p = {.fd = s->fd, .events = events};
-	int n;
-
-	do
-		n = poll(&p, 1, timeout_ms);
-	while (n < 0 && errno == EINTR);
-	if (n < 0)
-		return -errno;
-	return n == 0 ? -ETIMEDOUT : 0;
-}
-
 int stream_handshake_full(struct stream *s, int timeout_ms)
 {
 	int64_t end = clock_ms() + timeout_ms, left = timeout_ms;
@@ -234,7 +219,7 @@ int stream_handshake_full(struct stream *s, int timeout_ms)
 			if (left <= 0)
 				return -ETIMEDOUT;
 		}
-		r = stream_wait(s, r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN, (int)left);
+		r = fd_wait(s->fd, r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN, (int)left);
 		if (r < 0)
 			return r;
 	}
@@ -248,7 +233,7 @@ int stream_read_full(struct stream *s, void *buf, size_t len, int timeout_ms)
 		ssize_t n = stream_read(s, p, len);
 
 		if (n == -EAGAIN) {
-			int r = stream_wait(s, POLLIN, timeout_ms);
+			int r = fd_wait(s->fd, POLLIN, timeout_ms);
 
 			if (r < 0)
 				return r;
@@ -270,7 +255,7 @@ int stream_write_full(struct stream *s, const void *buf, size_t len, int timeout
 		ssize_t n = stream_write(s, p, len);
 
 		if (n == -EAGAIN) {
-			int r = stream_wait(s, POLLOUT, timeout_ms);
+			int r = fd_wait(s->fd, POLLOUT, timeout_ms);
 
 			if (r < 0)
 				return r;

@@ -111,15 +111,6 @@ int child_exit_code(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static bool wait_for_exit(int pidfd, int timeout_ms)
-{
-	struct pollfd p = {.fd = pidfd, .events = POLLIN};
-
-	while (poll(&p, 1, timeout_ms) < 0 && errno == EINTR)
-		;
-	return p.revents;
-}
-
 int child_call(const char *name, int (*fn)(void *arg), void *arg, int timeout_ms)
 {
 	const struct child_setup setup = {
@@ -133,11 +124,11 @@ int child_call(const char *name, int (*fn)(void *arg), void *arg, int timeout_ms
 	if (pid == 0)
 		_exit(-fn(arg));
 	pidfd = pidfd_open(pid, 0);
-	if (pidfd >= 0 && wait_for_exit(pidfd, timeout_ms) && waitpid(pid, &status, 0) == pid)
+	if (pidfd >= 0 && fd_poll(pidfd, POLLIN, timeout_ms) && waitpid(pid, &status, 0) == pid)
 		return WIFEXITED(status) ? -WEXITSTATUS(status) : -ECHILD;
 	r = pidfd < 0 ? -errno : -ETIMEDOUT;
 	kill(pid, SIGKILL);
-	wait_for_exit(pidfd, DEATH_MS);
+	(void)fd_wait(pidfd, POLLIN, DEATH_MS);
 	waitpid(pid, NULL, WNOHANG);
 	return r;
 }

@@ -34,16 +34,6 @@ int stdio_thaw(struct stdio *s)
 
 /* --------------------------------------------------------------------------------- source */
 
-static int read_exactly(int fd, uint8_t *buf, size_t len)
-{
-	ssize_t n;
-	size_t done = 0;
-
-	while (done < len && (n = read(fd, buf + done, len - done)) > 0)
-		done += (size_t)n;
-	return done == len ? 0 : -EIO;
-}
-
 /*
  * Copies the contents of a pipe without consuming them, so that an aborted move has nothing to
  * undo.
@@ -72,7 +62,7 @@ static int pipe_contents(int fd, size_t size, uint8_t **ret, size_t *ret_len)
 			return -errno;
 		if (tee(in, copy_write, (size_t)len, SPLICE_F_NONBLOCK) != len)
 			return -EIO;
-		if (read_exactly(copy_read, data, (size_t)len) < 0)
+		if (fd_read_full(copy_read, data, (size_t)len) < 0)
 			return -EIO;
 	}
 	*ret = steal_ptr(data);
