@@ -13,4 +13,12 @@ static inline bool word_list_has(const char *const *list, const char *word)
 	return *list;
 }
 
+/* True if @text begins with one of the words. */
+static inline bool word_list_has_prefix_of(const char *const *list, const char *text)
+{
+	while (*list && strncmp(*list, text, strlen(*list)) != 0)
+		list++;
+	return *list;
+}
+
 #endif

@@ -19,6 +19,7 @@
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/cgroup_limits.h"
+#include "common/word_list.h"
 
 /* The base names of criu's images. A name may continue with "-" and a number. */
 static const char *const image_names[] = {
@@ -217,13 +218,12 @@ int images_each(int dir, int (*fn)(void *arg, const char *name), void *arg)
 static int refuse_unknown(void *arg, const char *name)
 {
 	/* A job cannot switch connection tracking on, so those images are empty. */
-	static const char *const harmless[] = {"netns-ct-", "netns-exp-", "stats-", "irmap-cache"};
+	static const char *const harmless[] = {"netns-ct-", "netns-exp-", "stats-", "irmap-cache",
+					       NULL};
 
-	if (*name == '.' || has_suffix(name, strlen(name), ".log"))
+	if (*name == '.' || has_suffix(name, strlen(name), ".log") ||
+	    word_list_has_prefix_of(harmless, name))
 		return 0;
-	for (size_t i = 0; i < ARRAY_SIZE(harmless); i++)
-		if (strncmp(name, harmless[i], strlen(harmless[i])) == 0)
-			return 0;
 	return err_set(arg, -ENOTSUP,
 		       "criu has saved a part of the job that this version of MOSIX does not know "
 		       "(%s). Upgrade MOSIX, or install an older criu.",

@@ -16,6 +16,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/word_list.h"
 
 /* How long to wait for the services to close their ends. They hardly ever need a millisecond. */
 #define HANGUP_MS 500
@@ -25,6 +26,7 @@ static const char *const service_directories[] = {
 	"/run/samba/winbindd/",
 	"/var/run/samba/winbindd/",
 	"/var/lib/samba/winbindd_privileged/",
+	NULL,
 };
 
 bool name_service_is_connection(int fd)
@@ -34,12 +36,7 @@ bool name_service_is_connection(int fd)
 
 	if (getpeername(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX)
 		return false;
-	for (size_t i = 0; i < ARRAY_SIZE(service_directories); i++) {
-		if (strncmp(a.sun_path, service_directories[i], strlen(service_directories[i])) ==
-		    0)
-			return true;
-	}
-	return false;
+	return word_list_has_prefix_of(service_directories, a.sun_path);
 }
 
 bool name_service_is_awaited(pid_t pid, int number)

@@ -44,10 +44,8 @@ static int compare_flags(const void *a, const void *b)
 
 static bool is_instruction_flag(const char *flag)
 {
-	for (const char *const *family = instruction_families; *family; family++)
-		if (strncmp(flag, *family, strlen(*family)) == 0)
-			return true;
-	return word_list_has(instruction_flags, flag);
+	return word_list_has_prefix_of(instruction_families, flag) ||
+	       word_list_has(instruction_flags, flag);
 }
 
 /* ------------------------------------------------------------------ reading */

@@ -21,6 +21,7 @@
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
+#include "common/word_list.h"
 
 int tasks_list(const char *cgroup, pid_t **ret)
 {
@@ -142,13 +143,10 @@ ino_t tasks_namespace(pid_t pid, const char *name)
 
 bool tasks_is_kernel_file(const char *name)
 {
-	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)"};
+	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)",
+					       NULL};
 
-	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
-		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
-			return true;
-	}
-	return false;
+	return word_list_has_prefix_of(prefixes, name);
 }
 
 int tasks_user(pid_t pid, struct file_user *ret, gid_t **ret_groups)

@@ -50,11 +50,6 @@ static int by_addr(const void *a, const void *b)
 	return r ? r : by_order(x, y);
 }
 
-static bool hosts_add(struct hosts *h, size_t *size, const char *name, struct in_addr addr)
-{
-	return ARRAY_APPEND(h->by_name, *size, h->count, (struct host){name, addr, h->count}) == 0;
-}
-
 static bool hosts_add_line(struct hosts *h, size_t *size, char *line)
 {
 	char *save, *word;
@@ -65,7 +60,7 @@ static bool hosts_add_line(struct hosts *h, size_t *size, char *line)
 	if (!word || inet_pton(AF_INET, word, &a) != 1)
 		return true;
 	while ((word = strtok_r(NULL, " ", &save)))
-		if (!hosts_add(h, size, word, a))
+		if (ARRAY_APPEND(h->by_name, *size, h->count, (struct host){word, a, h->count}) < 0)
 			return false;
 	return true;
 }

@@ -61,7 +61,6 @@ static char *next_word(char **text)
 
 	if (len == 0)
 		return NULL;
-	*text = p + len;
 	if (p[len] == '#' || p[len] == '\0')
 		*text = p + len + strlen(p + len);
 	else

@@ -186,10 +186,8 @@ void chan_keep_buffers(struct chan *c, size_t size)
 
 void chan_release_buffers(struct chan *c)
 {
-	if (!buf_len(&c->in))
-		buf_replace(&c->in, NULL, 0, 0);
-	if (!buf_len(&c->out))
-		buf_replace(&c->out, NULL, 0, 0);
+	buf_trim(&c->in, 0);
+	buf_trim(&c->out, 0);
 }
 
 int chan_fd(const struct chan *c)
@@ -464,8 +462,7 @@ int chan_process(struct chan *c)
 	/* Even after a write error, read below what the peer sent before it closed. */
 	chan_write(c);
 	if (!c->read_end) {
-		if (buf_len(&c->in) == 0)
-			buf_trim(&c->in, c->kept);
+		buf_trim(&c->in, c->kept);
 		c->read_end = read_input(c);
 	}
 	return frame_status(c) > 0 ? 0 : c->read_end;

@@ -31,6 +31,24 @@ static int open_group(const char *path)
 	return fd < 0 ? -errno : fd;
 }
 
+int cgroup_open_file(const char *path, const char *name)
+{
+	_cleanup_fd_ int group = open_group(path);
+	int fd;
+
+	if (group < 0)
+		return group;
+	fd = openat(group, name, O_RDONLY | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
+static int write_file(const char *path, const char *name, const char *text)
+{
+	_cleanup_fd_ int group = open_group(path);
+
+	return group < 0 ? group : file_write_at(group, name, text);
+}
+
 /* ------------------------------------------------------------------ the cgroup of a process */
 
 static int find_mount(char *ret, size_t size)
@@ -140,13 +158,10 @@ int cgroup_remove(const char *path)
 
 int cgroup_enter(const char *path, pid_t pid)
 {
-	_cleanup_fd_ int fd = open_group(path);
 	char text[16];
 
-	if (fd < 0)
-		return fd;
 	snprintf(text, sizeof(text), "%d", (int)pid);
-	return file_write_at(fd, "cgroup.procs", text);
+	return write_file(path, "cgroup.procs", text);
 }
 
 pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd)
@@ -192,14 +207,14 @@ static int read_key(int fd, const char *key, uint64_t *ret)
  * Waits until @key in cgroup.events has the value @want. The kernel signals changes with POLLPRI,
  * but at most once in 10 ms, so the first polls use a short timeout.
  */
-static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
+static int wait_event(const char *path, const char *key, uint64_t want, int timeout_ms)
 {
 	static const struct timespec quick = {.tv_nsec = 200000};
 	int64_t deadline = timeout_ms < 0 ? -1 : clock_ms() + timeout_ms;
-	_cleanup_fd_ int fd = openat(group, "cgroup.events", O_RDONLY | O_CLOEXEC);
+	_cleanup_fd_ int fd = cgroup_open_file(path, "cgroup.events");
 
 	if (fd < 0)
-		return -errno;
+		return fd;
 	for (unsigned int polls = 0;; polls++) {
 		struct pollfd p = {.fd = fd, .events = POLLPRI};
 		int64_t left = -1;
@@ -223,24 +238,14 @@ static int wait_event(int group, const char *key, uint64_t want, int timeout_ms)
 
 int cgroup_freeze(const char *path, int timeout_ms)
 {
-	_cleanup_fd_ int fd = open_group(path);
-	int r;
+	const int r = write_file(path, "cgroup.freeze", "1");
 
-	if (fd < 0)
-		return fd;
-	r = file_write_at(fd, "cgroup.freeze", "1");
-	if (r < 0)
-		return r;
-	return wait_event(fd, "frozen", 1, timeout_ms);
+	return r < 0 ? r : wait_event(path, "frozen", 1, timeout_ms);
 }
 
 int cgroup_thaw(const char *path)
 {
-	_cleanup_fd_ int fd = open_group(path);
-
-	if (fd < 0)
-		return fd;
-	return file_write_at(fd, "cgroup.freeze", "0");
+	return write_file(path, "cgroup.freeze", "0");
 }
 
 bool cgroup_is_freeze_requested(const char *path)
@@ -254,41 +259,27 @@ bool cgroup_is_freeze_requested(const char *path)
 
 bool cgroup_is_frozen(const char *path)
 {
-	_cleanup_fd_ int group = open_group(path);
-	_cleanup_fd_ int fd = -1;
+	_cleanup_fd_ int fd = cgroup_open_file(path, "cgroup.events");
 	uint64_t value;
 
-	if (group < 0)
-		return false;
-	fd = openat(group, "cgroup.events", O_RDONLY | O_CLOEXEC);
 	return fd >= 0 && read_key(fd, "frozen", &value) == 0 && value == 1;
 }
 
 int cgroup_kill(const char *path, int timeout_ms)
 {
-	_cleanup_fd_ int fd = open_group(path);
-	int r;
+	const int r = write_file(path, "cgroup.kill", "1");
 
-	if (fd < 0)
-		return fd;
-	r = file_write_at(fd, "cgroup.kill", "1");
-	if (r < 0)
-		return r;
-	return wait_event(fd, "populated", 0, timeout_ms);
+	return r < 0 ? r : wait_event(path, "populated", 0, timeout_ms);
 }
 
 int cgroup_pids(const char *path, pid_t *ret, int max)
 {
-	_cleanup_fd_ int group = open_group(path);
+	const int fd = cgroup_open_file(path, "cgroup.procs");
 	_cleanup_file_ FILE *f = NULL;
-	int fd, count = 0;
-	int pid;
+	int pid, count = 0;
 
-	if (group < 0)
-		return group;
-	fd = openat(group, "cgroup.procs", O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
-		return -errno;
+		return fd;
 	f = fdopen(fd, "re");
 	if (!f) {
 		fd_close(fd);
@@ -302,13 +293,7 @@ int cgroup_pids(const char *path, pid_t *ret, int max)
 
 int cgroup_cpu_usec(const char *path, uint64_t *ret)
 {
-	_cleanup_fd_ int group = open_group(path);
-	_cleanup_fd_ int fd = -1;
+	_cleanup_fd_ int fd = cgroup_open_file(path, "cpu.stat");
 
-	if (group < 0)
-		return group;
-	fd = openat(group, "cpu.stat", O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	return read_key(fd, "usage_usec", ret);
+	return fd < 0 ? fd : read_key(fd, "usage_usec", ret);
 }

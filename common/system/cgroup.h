@@ -16,6 +16,8 @@
 int cgroup_self(char *ret, size_t size);
 /* Gets the cgroup of a process as the kernel names it, such as "/system.slice/…". */
 int cgroup_name_of(pid_t pid, char *ret, size_t size);
+/* Opens the cgroup's file @name for reading. Returns the descriptor or a negative errno. */
+int cgroup_open_file(const char *path, const char *name);
 int cgroup_create(const char *path);
 /* Removes the cgroup and all cgroups below it. Returns -EBUSY while they contain processes. */
 int cgroup_remove(const char *path);

@@ -67,19 +67,13 @@ static int visit_mapping(void *arg, const struct proc_mapping *m)
 	return w->result;
 }
 
-static int walk_mappings(pid_t pid, proc_file_fn *fn, void *arg)
-{
-	struct mapping_walk w = {fn, arg, 0};
-
-	(void)proc_maps_each(pid, visit_mapping, &w);
-	return w.result;
-}
-
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)
 {
-	int r = walk_descriptors(pid, fn, arg);
+	struct mapping_walk w = {fn, arg, walk_descriptors(pid, fn, arg)};
 
-	return r ? r : walk_mappings(pid, fn, arg);
+	if (w.result == 0)
+		(void)proc_maps_each(pid, visit_mapping, &w);
+	return w.result;
 }
 
 int proc_files_of_others(proc_file_fn *fn, void *arg)

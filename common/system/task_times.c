@@ -24,6 +24,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/kernel_file.h"
 
 #define REPLY_MAX 4096
 #define PATH_SIZE 512
@@ -153,33 +154,20 @@ static int open_netlink(struct task_times_source *s)
 	r = find_family(fd, &s->family);
 	if (r < 0)
 		return r;
-	s->fd = fd;
-	r = times_netlink(s, getpid(), &t);
-	if (r < 0)
-		s->fd = -1;
-	else
-		steal_fd(&fd);
-	return r;
+	s->fd = steal_fd(&fd);
+	return times_netlink(s, getpid(), &t);
 }
 
 /* ------------------------------------------------------------------ /proc */
 
-static bool add_task(int dir, const char *tid, struct times *sum)
+static bool add_task(const char *dir, const char *tid, struct times *sum)
 {
-	char path[64], buf[128];
-	_cleanup_fd_ int fd = -1;
+	char name[64], buf[128];
 	uint64_t run, wait;
-	ssize_t n;
 
-	snprintf(path, sizeof(path), "%.20s/schedstat", tid);
-	fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = pread(fd, buf, sizeof(buf) - 1, 0);
-	if (n < 0)
-		return false;
-	buf[n] = '\0';
-	if (sscanf(buf, "%" SCNu64 " %" SCNu64, &run, &wait) != 2)
+	snprintf(name, sizeof(name), "%.20s/schedstat", tid);
+	if (!kernel_file_read(dir, name, buf, sizeof(buf)) ||
+	    sscanf(buf, "%" SCNu64 " %" SCNu64, &run, &wait) != 2)
 		return false;
 	sum->run += run;
 	sum->wait += wait;
@@ -200,7 +188,7 @@ static int times_proc(const struct task_times_source *s, pid_t pid, struct times
 		return -ESRCH;
 	while ((e = readdir(dir)))
 		if (e->d_name[0] != '.')
-			any |= add_task(dirfd(dir), e->d_name, &sum);
+			any |= add_task(path, e->d_name, &sum);
 	if (!any)
 		return -ESRCH;
 	*ret = sum;
@@ -213,7 +201,7 @@ void task_times_open(struct task_times_source *s, const char *root)
 {
 	*s = (struct task_times_source){.root = root, .fd = -1};
 	if (!*root && open_netlink(s) < 0)
-		s->fd = -1;
+		task_times_close(s);
 }
 
 void task_times_close(struct task_times_source *s)

@@ -222,49 +222,35 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 	return r;
 }
 
-static int dev_node(const char *dev, const char *name, unsigned int major, unsigned int minor)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", dev, name);
-	if (mknod(path, S_IFCHR | 0666, makedev(major, minor)) < 0 || chmod(path, 0666) < 0)
-		return -errno;
-	return 0;
-}
-
-static int dev_link(const char *dev, const char *name, const char *to)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", dev, name);
-	return symlink(to, path) < 0 ? -errno : 0;
-}
-
-static int dev_dir(const char *dev, const char *name)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", dev, name);
-	return mkdir(path, 0755) < 0 ? -errno : 0;
-}
-
 static int fill_dev(const char *dev)
 {
-	int r = dev_node(dev, "null", 1, 3);
+	static const struct {
+		const char *name;
+		unsigned int major, minor;
+	} nodes[] = {{"null", 1, 3},   {"zero", 1, 5},    {"full", 1, 7},
+		     {"random", 1, 8}, {"urandom", 1, 9}, {"tty", 5, 0}};
+	static const struct {
+		const char *name, *target;
+	} links[] = {{"fd", "/proc/self/fd"},
+		     {"stdin", "fd/0"},
+		     {"stdout", "fd/1"},
+		     {"stderr", "fd/2"},
+		     {"ptmx", "pts/ptmx"}};
+	_cleanup_fd_ int dir = open(dev, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	r = r < 0 ? r : dev_node(dev, "zero", 1, 5);
-	r = r < 0 ? r : dev_node(dev, "full", 1, 7);
-	r = r < 0 ? r : dev_node(dev, "random", 1, 8);
-	r = r < 0 ? r : dev_node(dev, "urandom", 1, 9);
-	r = r < 0 ? r : dev_node(dev, "tty", 5, 0);
-	r = r < 0 ? r : dev_link(dev, "fd", "/proc/self/fd");
-	r = r < 0 ? r : dev_link(dev, "stdin", "fd/0");
-	r = r < 0 ? r : dev_link(dev, "stdout", "fd/1");
-	r = r < 0 ? r : dev_link(dev, "stderr", "fd/2");
-	r = r < 0 ? r : dev_link(dev, "ptmx", "pts/ptmx");
-	r = r < 0 ? r : dev_dir(dev, "pts");
-	r = r < 0 ? r : dev_dir(dev, "shm");
-	return r;
+	if (dir < 0)
+		return -errno;
+	for (size_t i = 0; i < ARRAY_SIZE(nodes); i++) {
+		const dev_t device = makedev(nodes[i].major, nodes[i].minor);
+
+		if (mknodat(dir, nodes[i].name, S_IFCHR | 0666, device) < 0 ||
+		    fchmodat(dir, nodes[i].name, 0666, 0) < 0)
+			return -errno;
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(links); i++)
+		if (symlinkat(links[i].target, dir, links[i].name) < 0)
+			return -errno;
+	return mkdirat(dir, "pts", 0755) < 0 || mkdirat(dir, "shm", 0755) < 0 ? -errno : 0;
 }
 
 /* Writes a file that all may read, and creates its directory. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/mount_point.h"
 #include "job/container/home_mounts.h"
 
@@ -48,7 +49,7 @@ int strings_from(const ProtobufCBinaryData *b, size_t n, char ***ret)
 
 int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, struct err *e)
 {
-	char **v;
+	_cleanup_(strings_freep) char **v = NULL;
 	int r;
 
 	if (count > MOUNTS_MAX)
@@ -58,12 +59,9 @@ int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, 
 	if (r < 0)
 		return err_sys(e, r, "bad list of the home node's mounts");
 	for (size_t i = 0; v[i]; i++)
-		if (!mount_point_is_valid(v[i])) {
-			r = err_set(e, -EINVAL, "%s cannot be a mount point of a job", v[i]);
-			strings_freep(&v);
-			return r;
-		}
-	*ret = v;
+		if (!mount_point_is_valid(v[i]))
+			return err_set(e, -EINVAL, "%s cannot be a mount point of a job", v[i]);
+	*ret = steal_ptr(v);
 	return 0;
 }
 
@@ -94,9 +92,8 @@ int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct e
 {
 	struct init_spec s = {0};
 	char **argv = NULL, **envp = NULL;
-	int r;
+	int r = fill_init(spec, &s);
 
-	r = fill_init(spec, &s);
 	if (r >= 0)
 		r = strings_from(spec->argv, spec->n_argv, &argv);
 	if (r >= 0)
@@ -111,16 +108,12 @@ int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct e
 		s.program = string_from(&spec->program);
 	else if (r >= 0)
 		s.program = strdup(argv[0]);
-	if (r < 0 || !s.cwd || !s.program) {
-		free((char *)s.cwd);
-		free((char *)s.output);
-		free((char *)s.program);
-		strings_freep(&argv);
-		strings_freep(&envp);
-		return err_sys(e, r < 0 ? r : -EINVAL, "bad specification of the job");
-	}
 	s.argv = (const char *const *)argv;
 	s.envp = (const char *const *)envp;
+	if (r < 0 || !s.cwd || !s.program) {
+		job_spec_init_done(&s);
+		return err_sys(e, r < 0 ? r : -EINVAL, "bad specification of the job");
+	}
 	*ret = s;
 	return 0;
 }

@@ -66,28 +66,20 @@ static bool read_field(int fd, const char *key, uint64_t *ret)
 	return p && sscanf(p + strlen(key), "%" SCNu64, ret) == 1;
 }
 
-static int open_cgroup_file(const char *cgroup, const char *name)
-{
-	char path[512];
-
-	snprintf(path, sizeof(path), "%s/%s", cgroup, name);
-	return open(path, O_RDONLY | O_CLOEXEC);
-}
-
 int usage_open(struct usage *u, const char *cgroup)
 {
 	*u = (struct usage){.cgroup = cgroup, .pressure_fd = -1};
 	task_times_open(&u->source, "");
-	u->cpu_stat_fd = open_cgroup_file(cgroup, "cpu.stat");
+	u->cpu_stat_fd = cgroup_open_file(cgroup, "cpu.stat");
 	u->demand = cpu_demand_new(&u->source, NULL, NULL);
 	if (u->cpu_stat_fd < 0 || !u->demand) {
-		int r = u->cpu_stat_fd < 0 ? -errno : -ENOMEM;
+		int r = u->cpu_stat_fd < 0 ? u->cpu_stat_fd : -ENOMEM;
 
 		usage_close(u);
 		return r;
 	}
 	/* Not every kernel has this file. */
-	u->pressure_fd = open_cgroup_file(cgroup, "cpu.pressure");
+	u->pressure_fd = cgroup_open_file(cgroup, "cpu.pressure");
 	return 0;
 }
 
