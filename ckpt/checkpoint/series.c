@@ -116,10 +116,8 @@ static int members_add(struct members *m, const struct series *s, uint64_t numbe
 			m->last_unread = MAX(m->last_unread, number);
 		return 0;
 	}
-	r = ARRAY_RESERVE(m->list, m->capacity, m->count + 1);
-	if (r == 0)
-		m->list[m->count++] = (struct member){number, member_number(s, f.base_name)};
-	return r;
+	return ARRAY_APPEND(m->list, m->capacity, m->count,
+			    (struct member){number, member_number(s, f.base_name)});
 }
 
 static int compare_members(const void *a, const void *b)

@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -22,6 +23,7 @@
 #include "ckpt/criu/criu_usable.h"
 #include "ckpt/criu/hidden_pages.h"
 #include "ckpt/preload/environment.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -111,31 +113,24 @@ int criu_spawn(struct criu **ret, const struct criu_spawn *s, struct err *e)
 					  .dies_with_parent = s->die_with_parent,
 					  .own_session = true,
 					  .unblock_signals = true};
-	struct criu *c;
+	_cleanup_free_ struct criu *c = calloc(1, sizeof(*c));
 	int sk[2];
-	pid_t pid;
 
-	c = calloc(1, sizeof(*c));
 	if (!c)
 		return -ENOMEM;
 	c->sk = c->pidfd = -1;
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0) {
-		free(c);
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
 		return err_sys(e, -errno, "Cannot make a socket pair for criu");
-	}
 	mine = sk[0];
 	theirs = sk[1];
 	setsockopt(mine, SOL_SOCKET, SO_SNDBUFFORCE, &(int){MESSAGE_MAX}, sizeof(int));
-	pid = child_fork(&setup, &c->pidfd);
-	if (pid == 0)
+	c->pid = child_fork(&setup, &c->pidfd);
+	if (c->pid == 0)
 		exec_criu(s, theirs);
-	if (pid < 0) {
-		free(c);
-		return err_sys(e, pid, "Cannot start criu");
-	}
-	c->pid = pid;
+	if (c->pid < 0)
+		return err_sys(e, c->pid, "Cannot start criu");
 	c->sk = steal_fd(&mine);
-	*ret = c;
+	*ret = steal_ptr(c);
 	return 0;
 }
 
@@ -205,6 +200,29 @@ void criu_freep(struct criu **c)
 	*c = criu_free(*c, 0);
 }
 
+int criu_add_external(CriuOpts *o, const char *fmt, ...)
+{
+	va_list ap;
+	int r = ARRAY_RESERVE(o->external, ARRAY_NO_CAPACITY, o->n_external + 1);
+
+	if (r < 0)
+		return r;
+	va_start(ap, fmt);
+	r = vasprintf(&o->external[o->n_external], fmt, ap);
+	va_end(ap);
+	if (r < 0)
+		return -ENOMEM;
+	o->n_external++;
+	return 0;
+}
+
+void criu_opts_done(CriuOpts *o)
+{
+	for (size_t i = 0; i < o->n_external; i++)
+		free(o->external[i]);
+	free(o->external);
+}
+
 int criu_request(struct criu *c, const CriuReq *req)
 {
 	size_t len = criu_req__get_packed_size(req);
@@ -240,44 +258,16 @@ int criu_continue(struct criu *c, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot tell criu to continue") : 0;
 }
 
-/* Closes any descriptors that came with a notification. The engine needs none of them. */
-static void close_received(struct msghdr *m)
-{
-	for (struct cmsghdr *h = CMSG_FIRSTHDR(m); h; h = CMSG_NXTHDR(m, h)) {
-		size_t n = (h->cmsg_len - CMSG_LEN(0)) / sizeof(int);
-		int fd;
-
-		if (h->cmsg_level != SOL_SOCKET || h->cmsg_type != SCM_RIGHTS)
-			continue;
-		for (size_t i = 0; i < n; i++) {
-			memcpy(&fd, CMSG_DATA(h) + i * sizeof(int), sizeof(fd));
-			fd_close(fd);
-		}
-	}
-}
-
+/* The engine needs none of the descriptors that come with a notification; Linux closes them. */
 static ssize_t receive_reply(struct criu *c, void *buf, size_t size)
 {
-	union {
-		struct cmsghdr align;
-		char space[CMSG_SPACE(8 * sizeof(int))];
-	} ctl;
-	struct iovec iov = {buf, size};
-	struct msghdr m = {.msg_iov = &iov,
-			   .msg_iovlen = 1,
-			   .msg_control = &ctl,
-			   .msg_controllen = sizeof(ctl)};
-	ssize_t n;
+	const ssize_t n = TEMP_FAILURE_RETRY(recv(c->sk, buf, size, MSG_DONTWAIT | MSG_TRUNC));
 
-	do
-		n = recvmsg(c->sk, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-	while (n < 0 && errno == EINTR);
 	if (n < 0)
 		return -errno;
-	close_received(&m);
 	if (n == 0)
 		return -ECONNRESET;
-	return m.msg_flags & MSG_TRUNC ? -EMSGSIZE : n;
+	return (size_t)n > size ? -EMSGSIZE : n;
 }
 
 static uint32_t version_number(const CriuVersion *v)

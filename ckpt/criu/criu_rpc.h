@@ -61,6 +61,10 @@ int criu_pidfd(const struct criu *c);
 /* Returns the CPU time that criu has used so far, without its children; 0 if unknown. */
 uint64_t criu_used_usec(const struct criu *c);
 
+/* Appends to the external resources in @o, which criu_opts_done() frees. Returns 0 or -ENOMEM. */
+int criu_add_external(CriuOpts *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void criu_opts_done(CriuOpts *o);
+
 int criu_request(struct criu *c, const CriuReq *req);
 int criu_answer(struct criu *c, bool ok);
 /* Answers a notification with success. Returns 0, or a negative errno with a message in @e. */

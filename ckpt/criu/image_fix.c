@@ -137,15 +137,10 @@ static int fix_file(ProtobufCMessage *m, void *arg)
 	return timer || file || name;
 }
 
-struct fix {
-	image_editor *fn;
-	void *arg;
-};
-
 /*
  * Appends the entry to @out, fixed if necessary. Returns 1 if it changed, 0, or a negative errno.
  */
-static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
+static int fix_entry(const ProtobufCMessageDescriptor *d, image_editor *fn, void *arg,
 		     const uint8_t *entry, size_t len, struct packer *out)
 {
 	_cleanup_free_ uint8_t *packed = NULL;
@@ -159,7 +154,7 @@ static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
 	m = msg_unpack(d, entry, len);
 	if (!m)
 		return -EBADMSG;
-	r = fix->fn(m, fix->arg);
+	r = fn(m, arg);
 	if (r == 0)
 		pack_blob(out, entry, len);
 	if (r <= 0)
@@ -171,35 +166,26 @@ static int fix_entry(const ProtobufCMessageDescriptor *d, const struct fix *fix,
 	return 1;
 }
 
-static int fix_entries(const ProtobufCMessageDescriptor *d, const struct fix *fix,
-		       const uint8_t *img, size_t len, struct packer *out)
+static int fix_image(uint32_t magic, const ProtobufCMessageDescriptor *d, image_editor *fn,
+		     void *arg, const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
 {
 	size_t pos = IMAGE_HEADER, size;
-	const uint8_t *entry;
-	int r = 0, changed = 0;
-
-	pack_raw(out, img, IMAGE_HEADER);
-	while (r >= 0 && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
-		r = fix_entry(d, fix, entry, size, out);
-		changed += r > 0;
-	}
-	if (r < 0)
-		return r;
-	return out->failed ? -ENOMEM : changed;
-}
-
-static int fix_image(uint32_t magic, const ProtobufCMessageDescriptor *d, const struct fix *fix,
-		     const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
-{
 	struct packer out = {0};
-	int r;
+	const uint8_t *entry;
+	int r, changed = 0;
 
 	if (len > IMAGE_FIX_MAX)
 		return -EFBIG;
 	r = image_check(img, len, magic);
 	if (r < 0)
 		return r;
-	r = fix_entries(d, fix, img, len, &out);
+	pack_raw(&out, img, IMAGE_HEADER);
+	while (r >= 0 && (r = image_next(img, len, &pos, &entry, &size)) > 0) {
+		r = fix_entry(d, fn, arg, entry, size, &out);
+		changed += r > 0;
+	}
+	if (r == 0)
+		r = out.failed ? -ENOMEM : changed;
 	if (r <= 0) {
 		free(out.data);
 		return r;
@@ -213,28 +199,25 @@ int image_edit(int images, const char *name, uint32_t magic, const ProtobufCMess
 	       image_editor *fn, void *arg)
 {
 	_cleanup_free_ uint8_t *img = NULL, *edited = NULL;
-	const struct fix fix = {fn, arg};
 	size_t len, edited_len = 0;
 	int r = images_read(images, name, IMAGE_FIX_MAX, &img, &len);
 
 	if (r == 0)
-		r = fix_image(magic, d, &fix, img, len, &edited, &edited_len);
+		r = fix_image(magic, d, fn, arg, img, len, &edited, &edited_len);
 	return r <= 0 ? r : images_write(images, name, edited, edited_len);
 }
 
 int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len)
 {
-	static const struct fix fix = {fix_core, NULL};
-
-	return fix_image(IMAGE_MAGIC_CORE, &image__core__descriptor, &fix, img, len, ret, ret_len);
+	return fix_image(IMAGE_MAGIC_CORE, &image__core__descriptor, fix_core, NULL, img, len, ret,
+			 ret_len);
 }
 
 int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,
 		    size_t *ret_len)
 {
-	const struct fix fix = {fix_file, (void *)(uintptr_t)names};
-
-	return fix_image(IMAGE_MAGIC_FILES, &image__file__descriptor, &fix, img, len, ret, ret_len);
+	return fix_image(IMAGE_MAGIC_FILES, &image__file__descriptor, fix_file,
+			 (void *)(uintptr_t)names, img, len, ret, ret_len);
 }
 
 /*

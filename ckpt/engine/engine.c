@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/timerfd.h>
@@ -73,11 +74,6 @@ void engine_enter(struct engine *en, enum engine_phase phase)
 
 /* ------------------------------------------------------------------ start */
 
-static int program_path(char *ret, size_t size)
-{
-	return (size_t)snprintf(ret, size, "%s/" PROGRAM, libexec_dir()) < size ? 0 : -ENAMETOOLONG;
-}
-
 static void exec_worker(const char *path, enum engine_role role, int fd, const char *cgroup)
 {
 	char text[16];
@@ -120,9 +116,8 @@ static int start_worker(struct engine *en, const char *cgroup, const char *worke
 	char path[512];
 	int sk[2], r;
 
-	r = program_path(path, sizeof(path));
-	if (r < 0)
-		return r;
+	if ((size_t)snprintf(path, sizeof(path), "%s/" PROGRAM, libexec_dir()) >= sizeof(path))
+		return -ENAMETOOLONG;
 	if (access(path, X_OK) < 0)
 		return -errno;
 	en->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
@@ -179,18 +174,14 @@ static void reap_pidfd(int pidfd)
 	siginfo_t si;
 
 	/* This fails harmlessly for a criu that the worker has reaped itself. */
-	waitid(P_PIDFD, (id_t)pidfd, &si, WEXITED | WNOHANG);
+	if (pidfd >= 0)
+		waitid(P_PIDFD, (id_t)pidfd, &si, WEXITED | WNOHANG);
 }
 
 static void signal_pidfd(int pidfd, int signo)
 {
 	if (pidfd >= 0)
-		syscall(SYS_pidfd_send_signal, pidfd, signo, NULL, 0);
-}
-
-static void kill_pidfd(int pidfd)
-{
-	signal_pidfd(pidfd, SIGKILL);
+		pidfd_send_signal(pidfd, signo, NULL, 0);
 }
 
 static void remove_ghosts(const struct engine *en)
@@ -219,7 +210,7 @@ struct engine *engine_free(struct engine *en)
 		return NULL;
 	chan_free(en->chan);
 	if (en->pid) {
-		kill_pidfd(en->pidfd);
+		signal_pidfd(en->pidfd, SIGKILL);
 		(void)fd_wait(en->pidfd, POLLIN, -1);
 		reap_pidfd(en->pidfd);
 	}
@@ -227,11 +218,10 @@ struct engine *engine_free(struct engine *en)
 		signal_pidfd(en->criu_pidfd, SIGCONT); /* the worker may have paused it */
 		if (en->role == ENGINE_SOURCE)
 			(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);
-		kill_pidfd(en->criu_pidfd);
+		signal_pidfd(en->criu_pidfd, SIGKILL);
 		(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);
 	}
-	if (en->criu_pidfd >= 0)
-		reap_pidfd(en->criu_pidfd);
+	reap_pidfd(en->criu_pidfd);
 	if (en->ghosts_len && en->phase != PHASE_ENDED)
 		clean_up_restore(en);
 	msg_free(en->current_event);
@@ -252,7 +242,7 @@ static void start_grace_timer(struct engine *en)
 
 	en->grace_timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (en->grace_timer < 0) {
-		kill_pidfd(en->criu_pidfd);
+		signal_pidfd(en->criu_pidfd, SIGKILL);
 		return;
 	}
 	timerfd_settime(en->grace_timer, 0, &t, NULL);
@@ -274,7 +264,7 @@ static void worker_closed(struct engine *en)
 	 * put the job back in order.
 	 */
 	if (en->role == ENGINE_DESTINATION)
-		kill_pidfd(en->criu_pidfd);
+		signal_pidfd(en->criu_pidfd, SIGKILL);
 	else
 		start_grace_timer(en);
 }
@@ -298,11 +288,10 @@ static bool reap_all(struct engine *en)
 	}
 	if (!has_exited(en->criu_pidfd)) {
 		if (timer_expired(en))
-			kill_pidfd(en->criu_pidfd);
+			signal_pidfd(en->criu_pidfd, SIGKILL);
 		return false;
 	}
-	if (en->criu_pidfd >= 0)
-		reap_pidfd(en->criu_pidfd);
+	reap_pidfd(en->criu_pidfd);
 	/* Both are gone: stop polling. */
 	change_epoll(en, EPOLL_CTL_DEL, en->criu_pidfd, 0);
 	change_epoll(en, EPOLL_CTL_DEL, en->grace_timer, 0);
@@ -424,7 +413,7 @@ static int next_frame(struct engine *en, struct engine_event *ret)
 			break;
 	}
 	if (r == -EPROTO)
-		kill_pidfd(en->pidfd);
+		signal_pidfd(en->pidfd, SIGKILL);
 	return r;
 }
 

@@ -14,24 +14,15 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-static int add_process(struct late_list *l, int uffd)
-{
-	return ARRAY_APPEND(l->list, ARRAY_NO_CAPACITY, l->count,
-			    (struct late_process){uffd, -1, {0}});
-}
-
 int late_list_add_message(struct late_list *l, int fd, const uint8_t *data, size_t len)
 {
 	_cleanup_fd_ int own = fd;
 	const size_t n = len / sizeof(struct range);
 	struct late_process *p = l->count ? &l->list[l->count - 1] : NULL;
-	int r;
 
-	if (!len) {
-		r = add_process(l, own);
-		own = r == 0 ? -1 : own;
-		return r;
-	}
+	if (!len)
+		return ARRAY_APPEND(l->list, ARRAY_NO_CAPACITY, l->count,
+				    (struct late_process){steal_fd(&own), -1, {0}});
 	if (!p || p->map.list)
 		return -EPROTO;
 	p->map = (struct ranges){malloc(len), n, n};

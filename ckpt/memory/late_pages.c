@@ -22,6 +22,7 @@
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+#include <utlist.h>
 #include <linux/userfaultfd.h>
 
 #include "common/array.h"
@@ -53,7 +54,7 @@ struct member {
 	size_t next_piece;          /* the background copy resumes in this piece */
 	uint64_t next_address;      /* and at this address */
 	bool stalled;               /* faults must wait until the next event is read */
-	struct member *next_member;
+	struct member *next;
 };
 
 struct late_pages {
@@ -119,7 +120,6 @@ static void member_free(struct member *m)
 static int member_join(struct late_pages *l, struct member *m)
 {
 	struct epoll_event ev = {.events = EPOLLIN, .data.ptr = m};
-	struct member **p = &l->members;
 	int r;
 
 	if (epoll_ctl(l->epoll_fd, EPOLL_CTL_ADD, m->uffd, &ev) < 0)
@@ -130,9 +130,7 @@ static int member_join(struct late_pages *l, struct member *m)
 		return r;
 	}
 	/* Keep the oldest member first: children inherit the pages that their parent has. */
-	while (*p)
-		p = &(*p)->next_member;
-	*p = m;
+	LL_APPEND(l->members, m);
 	return 0;
 }
 
@@ -161,7 +159,7 @@ struct late_pages *late_pages_free(struct late_pages *l)
 	if (!l)
 		return NULL;
 	while ((m = l->members)) {
-		l->members = m->next_member;
+		l->members = m->next;
 		member_free(m);
 	}
 	fd_close(l->epoll_fd);
@@ -170,55 +168,49 @@ struct late_pages *late_pages_free(struct late_pages *l)
 	return NULL;
 }
 
-static int member_new(struct member **ret, size_t pieces, size_t bits)
+static struct member *member_new(size_t pieces, size_t bits)
 {
 	struct member *m = calloc(1, sizeof(*m));
 
 	if (!m)
-		return -ENOMEM;
+		return NULL;
 	m->uffd = -1;
 	m->bits = bits;
 	m->count = pieces;
 	m->pieces = calloc(pieces + 1, sizeof(*m->pieces));
 	m->missing = calloc(bits / 64 + 1, sizeof(*m->missing));
-	*ret = m;
 	if (m->pieces && m->missing)
-		return 0;
+		return m;
 	member_free(m);
-	return -ENOMEM;
+	return NULL;
 }
 
-static int member_from(struct member **ret, const struct ranges *map)
+static struct member *member_from(const struct ranges *map)
 {
-	size_t bits = 0;
-	int r;
+	struct member *m = member_new(map->count, ranges_bytes(map) / PAGE_SIZE);
 
-	for (size_t i = 0; i < map->count; i++)
-		bits += (map->list[i].end - map->list[i].start) / PAGE_SIZE;
-	r = member_new(ret, map->count, bits);
-	if (r < 0)
-		return r;
-	bits = 0;
-	for (size_t i = 0; i < map->count; i++) {
+	if (!m)
+		return NULL;
+	for (size_t i = 0, bit = 0; i < map->count; i++) {
 		const struct range *x = &map->list[i];
 
-		(*ret)->pieces[i] = (struct piece){x->start, x->end, x->start, bits};
-		bits += (x->end - x->start) / PAGE_SIZE;
+		m->pieces[i] = (struct piece){x->start, x->end, x->start, bit};
+		bit += (x->end - x->start) / PAGE_SIZE;
 	}
-	for (size_t i = 0; i < bits; i++)
-		(*ret)->missing[i / 64] |= UINT64_C(1) << (i % 64);
-	(*ret)->missing_count = bits;
-	return 0;
+	for (size_t i = 0; i < m->bits; i++)
+		m->missing[i / 64] |= UINT64_C(1) << (i % 64);
+	m->missing_count = m->bits;
+	return m;
 }
 
 int late_pages_add(struct late_pages *l, int uffd, int store, const struct ranges *map)
 {
 	_cleanup_fd_ int own = uffd, file = store;
-	struct member *m;
-	int r = member_from(&m, map);
+	struct member *m = member_from(map);
+	int r;
 
-	if (r < 0)
-		return r;
+	if (!m)
+		return -ENOMEM;
 	m->uffd = steal_fd(&own);
 	m->store = calloc(1, sizeof(*m->store));
 	if (m->store)
@@ -366,11 +358,11 @@ static void wake_stalled(struct member *m)
 static int on_fork(struct late_pages *l, const struct member *parent, int uffd)
 {
 	_cleanup_fd_ int fd = uffd;
-	struct member *m;
-	int r = member_new(&m, parent->count, parent->bits);
+	struct member *m = member_new(parent->count, parent->bits);
+	int r;
 
-	if (r < 0)
-		return r;
+	if (!m)
+		return -ENOMEM;
 	m->uffd = steal_fd(&fd);
 	memcpy(m->pieces, parent->pieces, parent->count * sizeof(*m->pieces));
 	memcpy(m->missing, parent->missing, (parent->bits / 64 + 1) * sizeof(*m->missing));
@@ -510,7 +502,7 @@ static int read_events(struct late_pages *l)
 	for (int i = 0; r == 0 && i < n; i++)
 		r = read_event(l, ev[i].data.ptr);
 	/* Wake stalled threads once no event is pending. */
-	for (struct member *m = l->members; n == 0 && m; m = m->next_member)
+	for (struct member *m = l->members; n == 0 && m; m = m->next)
 		wake_stalled(m);
 	return r;
 }
@@ -554,7 +546,7 @@ static struct member *find_incomplete(const struct late_pages *l)
 	struct member *m = l->members;
 
 	while (m && !m->missing_count)
-		m = m->next_member;
+		m = m->next;
 	return m;
 }
 

@@ -186,23 +186,24 @@ int memory_pages(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
 	return find_pages(pagemap, start, end, PAGE_IS_PFNZERO, ret);
 }
 
-int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
+static int find_pages_in(int pagemap, const struct ranges *areas, uint64_t without,
+			 struct ranges *ret)
 {
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < areas->count; i++)
-		r = memory_pages(pagemap, areas->list[i].start, areas->list[i].end, ret);
+		r = find_pages(pagemap, areas->list[i].start, areas->list[i].end, without, ret);
 	return r;
+}
+
+int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
+{
+	return find_pages_in(pagemap, areas, PAGE_IS_PFNZERO, ret);
 }
 
 int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret)
 {
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < areas->count; i++)
-		r = find_pages(pagemap, areas->list[i].start, areas->list[i].end,
-			       PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
-	return r;
+	return find_pages_in(pagemap, areas, PAGE_IS_PFNZERO | PAGE_IS_FILE, ret);
 }
 
 static int add_exclusive(int pagemap, const struct range *range, struct ranges *ret)
@@ -236,9 +237,9 @@ int memory_keep_exclusive(int pagemap, struct ranges *pages)
 	return r;
 }
 
-int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret)
+int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret)
 {
-	return find_pages(pagemap, start, end, 0, ret);
+	return find_pages_in(pagemap, areas, 0, ret);
 }
 
 int memory_wiped(pid_t pid, struct ranges *ret)

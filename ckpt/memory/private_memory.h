@@ -69,10 +69,10 @@ int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ra
 /* Removes from @pages those that another process also maps, and those that are swapped out. */
 int memory_keep_exclusive(int pagemap, struct ranges *pages);
 /*
- * Adds to @ret the pages in [start, end) that userfaultfd(2) does not treat as missing. Unlike
+ * Adds to @ret the pages in @areas that userfaultfd(2) does not treat as missing. Unlike
  * memory_pages(), this includes mappings of the zero page.
  */
-int memory_touched(int pagemap, uint64_t start, uint64_t end, struct ranges *ret);
+int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Adds to @ret the mappings that a forked child finds empty (MADV_WIPEONFORK). */
 int memory_wiped(pid_t pid, struct ranges *ret);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 
 #include "ckpt/criu/criu_image.h"
@@ -20,14 +21,10 @@
 
 static int add_area(struct rseq_areas *p, pid_t number, const Image__Rseq *r)
 {
-	if (ARRAY_RESERVE(p->list, p->size, p->count + 1) < 0)
-		return -ENOMEM;
-	p->list[p->count++] = (struct rseq_area){
-		.inner_tid = number,
-		.address = r->address,
-		.size = r->size < RSEQ_MAX ? r->size : RSEQ_MAX,
-	};
-	return 0;
+	const struct rseq_area area = {
+		.inner_tid = number, .address = r->address, .size = MIN(r->size, RSEQ_MAX)};
+
+	return ARRAY_APPEND(p->list, p->size, p->count, area);
 }
 
 int rseq_find(struct rseq_areas *p, const char *name, const uint8_t *img, size_t len)

@@ -32,13 +32,6 @@
 
 /* ------------------------------------------------------------------ paths */
 
-static int compare_mount_ids(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return *x < *y ? -1 : *x > *y;
-}
-
 static bool can_move_device(unsigned int major, unsigned int minor)
 {
 	if (major == 1)
@@ -69,11 +62,6 @@ static bool is_terminal(const struct statx *st)
 	return S_ISCHR(st->stx_mode) && st->stx_rdev_major >= 136;
 }
 
-static bool is_on_job_mount(const struct scan *scan, uint64_t mount)
-{
-	return bsearch(&mount, scan->mounts, scan->mount_count, sizeof(mount), compare_mount_ids);
-}
-
 int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
 	      const char *what)
 {
@@ -89,7 +77,7 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		scan_add_reason(scan, p, "uses the device %s %s: devices cannot move, close it.",
 				name, what);
-	else if (!is_terminal(&st) && !is_on_job_mount(scan, st.stx_mnt_id))
+	else if (!is_terminal(&st) && !scan_is_job_mount(scan, st.stx_mnt_id))
 		scan_add_reason(scan, p, "has %s %s, which is not on a mount of the job: close it.",
 				name, what);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)

@@ -380,6 +380,11 @@ static int compare_mount_ids(const void *a, const void *b)
 	return *x < *y ? -1 : *x > *y;
 }
 
+bool scan_is_job_mount(const struct scan *scan, uint64_t id)
+{
+	return bsearch(&id, scan->mounts, scan->mount_count, sizeof(id), compare_mount_ids);
+}
+
 static int read_mounts(struct scan *scan)
 {
 	_cleanup_free_ char *text = NULL;
@@ -394,9 +399,8 @@ static int read_mounts(struct scan *scan)
 	if (ARRAY_RESERVE(scan->mounts, size, 1) < 0)
 		return -ENOMEM;
 	while ((r = mountinfo_next(&rest, &m)) > 0) {
-		if (ARRAY_RESERVE(scan->mounts, size, scan->mount_count + 1) < 0)
+		if (ARRAY_APPEND(scan->mounts, size, scan->mount_count, m.id) < 0)
 			return -ENOMEM;
-		scan->mounts[scan->mount_count++] = m.id;
 	}
 	qsort(scan->mounts, scan->mount_count, sizeof(*scan->mounts), compare_mount_ids);
 	return r;

@@ -102,6 +102,7 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 int scan_read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret);
 /* Returns a copy of the process's descriptor, or a negative errno. */
 int endpoint_copy_fd(const struct scan_end *e);
+bool scan_is_job_mount(const struct scan *scan, uint64_t id);
 bool scan_is_stdio(const struct scan *scan, uint64_t ino);
 /* Returns the first entry with the inode @ino, or NULL. */
 const struct scan_end *endpoint_find(const struct scan_end_list *ends, uint64_t ino);

@@ -2,6 +2,7 @@
 /* Reads CPU features from /proc/cpuinfo and XCR0, and compares them. See cpu_features.h. */
 #include "ckpt/process/cpu_features.h"
 
+#include <cpuid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -12,9 +13,6 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/word_list.h"
-#if defined(__x86_64__)
-#include <cpuid.h>
-#endif
 
 #define CPUINFO_MAX (16u << 20)
 #define XSAVE_LEAF 0xd /* of the instruction CPUID */
@@ -52,26 +50,20 @@ static bool is_instruction_flag(const char *flag)
 
 uint64_t cpu_xcr0(void)
 {
-#if defined(__x86_64__)
 	unsigned int a, b, c, d;
 
 	if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_OSXSAVE))
 		return 0;
 	__asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
 	return (uint64_t)d << 32 | a | TEST_NUMBER("node/more-registers", 0);
-#else
-	return 0;
-#endif
 }
 
 static uint32_t read_xsave_size(void)
 {
-#if defined(__x86_64__)
 	unsigned int a, b, c, d;
 
 	if (cpu_xcr0() && __get_cpuid_count(XSAVE_LEAF, 0, &a, &b, &c, &d))
 		return TEST_NUMBER("node/xsave-size", b);
-#endif
 	return 0;
 }
 
@@ -228,45 +220,34 @@ bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *n
 {
 	const uint64_t features = from->xfeatures & ~to->xfeatures;
 	char list[NAMED_MAX * 40];
-	size_t missing;
+	const size_t missing = list_missing(from, to, list, sizeof(list));
 
-	missing = list_missing(from, to, list, sizeof(list));
-	if (missing > NAMED_MAX) {
+	if (missing > NAMED_MAX)
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s lacks %zu features that the job may use (%s, ...): "
-			"choose "
-			"another node.",
+			"choose another node.",
 			name, missing, list);
-		return false;
-	}
-	if (missing) {
+	else if (missing)
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s lacks features that the job may use (%s): choose "
-			"another "
-			"node.",
+			"another node.",
 			name, list);
-		return false;
-	}
-	if (features) {
+	else if (features)
 		err_set(e, -ENOTSUP,
 			"Node %s does not save all CPU registers that the job may use (XCR0 lacks "
 			"0x%llx): choose another node.",
 			name, (unsigned long long)features);
-		return false;
-	}
-	if (to->xfeatures != from->xfeatures) {
+	else if (to->xfeatures != from->xfeatures)
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s has more registers than the job has room for (XCR0 "
 			"adds 0x%llx): choose a node with the job's kind of CPU.",
 			name, (unsigned long long)(to->xfeatures & ~from->xfeatures));
-		return false;
-	}
-	if (!cpu_has_same_registers(from, to)) {
+	else if (!cpu_has_same_registers(from, to))
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s saves its registers in %u bytes, and the job expects "
 			"%u: choose a node with the job's kind of CPU.",
 			name, to->xsave_size, from->xsave_size);
-		return false;
-	}
-	return true;
+	else
+		return true;
+	return false;
 }

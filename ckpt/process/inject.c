@@ -24,9 +24,6 @@
 
 #define VDSO_MAX 65536
 #define STEPS_MAX 1000
-#ifndef PTRACE_O_SUSPEND_SECCOMP
-#define PTRACE_O_SUSPEND_SECCOMP (1 << 21)
-#endif
 
 static int find_vdso(void *ret, const struct proc_mapping *m)
 {
@@ -54,7 +51,7 @@ static uint64_t find_syscall_insn(pid_t pid)
 	return p ? vdso.start + (uint64_t)(p - code) : 0;
 }
 
-static int get_regs(pid_t tid, struct user_regs_struct *r)
+int thread_get_regs(pid_t tid, struct user_regs_struct *r)
 {
 	struct iovec iov = {r, sizeof(*r)};
 
@@ -66,7 +63,7 @@ static int get_regs(pid_t tid, struct user_regs_struct *r)
 int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES])
 {
 	struct user_regs_struct r = {0};
-	int e = get_regs(tid, &r);
+	int e = thread_get_regs(tid, &r);
 	const uint64_t list[] = {r.rsp - 4096, r.rsp, r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9};
 
 	if (e == 0)
@@ -74,7 +71,7 @@ int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES])
 	return e;
 }
 
-static int set_regs(pid_t tid, const struct user_regs_struct *r)
+int thread_set_regs(pid_t tid, const struct user_regs_struct *r)
 {
 	struct iovec iov = {(void *)(uintptr_t)r, sizeof(*r)};
 
@@ -113,7 +110,7 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 	*in = (struct injection){.tid = tid, .syscall_address = find_syscall_insn(pid)};
 	if (!in->syscall_address)
 		return -ENOTSUP;
-	r = get_regs(tid, &regs);
+	r = thread_get_regs(tid, &regs);
 	memcpy(in->saved_regs, &regs, sizeof(regs));
 	in->stack_pointer = regs.rsp;
 	save_rseq(in);
@@ -160,11 +157,11 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	r.rsi = (unsigned long long)b;
 	r.rdx = (unsigned long long)c;
 	r.r10 = (unsigned long long)d;
-	e = set_regs(in->tid, &r);
+	e = thread_set_regs(in->tid, &r);
 	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
 		e = single_step(in);
 		if (e == 0)
-			e = get_regs(in->tid, &r);
+			e = thread_get_regs(in->tid, &r);
 		if (e == 0 && r.rip == in->syscall_address + SYSCALL_INSN_LEN)
 			return (long)r.rax;
 	}
@@ -188,7 +185,7 @@ int inject_end(const struct injection *in)
 	int r, m;
 
 	memcpy(&regs, in->saved_regs, sizeof(regs));
-	r = set_regs(in->tid, &regs);
+	r = thread_set_regs(in->tid, &regs);
 	m = set_signal_mask(in->tid, in->saved_sigmask);
 	if (in->rseq_cs_address && in->saved_rseq_cs &&
 	    ptrace(PTRACE_POKEDATA, in->tid, in->rseq_cs_address, in->saved_rseq_cs) < 0)

@@ -41,6 +41,15 @@ int inject_take_fd(struct injection *in, pid_t pid, long number);
 /* Restores the thread's saved state. Returns 0 or a negative errno. */
 int inject_end(const struct injection *in);
 
+struct user_regs_struct;
+
+/*
+ * Get and set the registers of a stopped thread. Getting them returns -ENOTSUP unless it is a
+ * 64-bit thread: others use different call numbers and registers.
+ */
+int thread_get_regs(pid_t tid, struct user_regs_struct *r);
+int thread_set_regs(pid_t tid, const struct user_regs_struct *r);
+
 #define THREAD_CALL_ADDRESSES 8
 
 /*

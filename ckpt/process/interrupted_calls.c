@@ -368,12 +368,6 @@ static void shorten_timeout(pid_t tid, struct user_regs_struct *r, uint64_t nr, 
 
 /* ------------------------------------------------------------------ threads */
 
-/* True for a 64-bit thread. Other threads use different call numbers and registers. */
-static bool is_native(const struct user_regs_struct *r)
-{
-	return r->cs == 0x33;
-}
-
 /* True if an unblocked signal is pending, in which case the program must see EINTR. */
 static bool has_pending_signal(pid_t tid)
 {
@@ -389,8 +383,8 @@ static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	uint64_t nr = r->orig_rax;
 
-	if (!is_native(r) || (r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) ||
-	    !call_is_restartable(nr) || has_pending_signal(tid))
+	if ((r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) || !call_is_restartable(nr) ||
+	    has_pending_signal(tid))
 		return false;
 	shorten_timeout(tid, r, nr, usec);
 	r->rax = nr;
@@ -414,7 +408,7 @@ static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
  */
 static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
-	if (!is_native(r) || !is_before_call(tid, r))
+	if (!is_before_call(tid, r))
 		return false;
 	shorten_timeout(tid, r, r->rax, usec);
 	return true;
@@ -465,14 +459,14 @@ static int change_regs(pid_t tid, uint64_t usec,
 		       bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec))
 {
 	struct user_regs_struct regs;
-	struct iovec iov = {&regs, sizeof(regs)};
+	int r = thread_get_regs(tid, &regs);
 
-	if (ptrace(PTRACE_GETREGSET, tid, NT_PRSTATUS, &iov) < 0)
-		return -errno;
-	/* A 32-bit thread has a smaller register set. */
-	if (iov.iov_len != sizeof(regs) || !fn(tid, &regs, usec))
+	if (r < 0)
+		return r == -ENOTSUP ? 0 : r;
+	if (!fn(tid, &regs, usec))
 		return 0;
-	return ptrace(PTRACE_SETREGSET, tid, NT_PRSTATUS, &iov) < 0 ? -errno : 1;
+	r = thread_set_regs(tid, &regs);
+	return r < 0 ? r : 1;
 }
 
 static int change_thread(void *arg, pid_t pid, pid_t tid)

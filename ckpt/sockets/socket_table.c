@@ -24,10 +24,7 @@ static int add_row(void *arg, const struct sock_diag_report *report)
 {
 	const struct inet_diag_msg *d = report->head;
 	struct socket_table *t = arg;
-
-	if (ARRAY_RESERVE(t->rows, t->capacity, t->count + 1) < 0)
-		return -ENOMEM;
-	t->rows[t->count++] = (struct socket_row){
+	const struct socket_row row = {
 		.flow.local = address_of(d->idiag_family, d->id.idiag_src),
 		.flow.remote = address_of(d->idiag_family, d->id.idiag_dst),
 		.flow.local_port = d->id.idiag_sport,
@@ -37,7 +34,8 @@ static int add_row(void *arg, const struct sock_diag_report *report)
 		.unread = d->idiag_rqueue,
 		.unacked = d->idiag_wqueue,
 	};
-	return 0;
+
+	return ARRAY_APPEND(t->rows, t->capacity, t->count, row);
 }
 
 static int request_rows(struct socket_table *t, int fd, int family, int protocol)

@@ -175,11 +175,6 @@ static void file_names_free(struct file_names *f)
 	free(f->names);
 }
 
-static int add_inode(struct file_names *f, ino_t ino)
-{
-	return ARRAY_APPEND(f->inodes, ARRAY_NO_CAPACITY, f->n_inodes, ino);
-}
-
 static int add_name(struct file_names *f, const char *name)
 {
 	if (ARRAY_RESERVE(f->names, ARRAY_NO_CAPACITY, f->n_names + 1) < 0 ||
@@ -206,7 +201,7 @@ static int find_links(DIR *d, struct file_names *f)
 
 	while (r == 0 && (e = readdir(d))) {
 		if (strncmp(e->d_name, LEFTOVER_LINK, strlen(LEFTOVER_LINK)) == 0)
-			r = add_inode(f, e->d_ino);
+			r = ARRAY_APPEND(f->inodes, ARRAY_NO_CAPACITY, f->n_inodes, e->d_ino);
 	}
 	rewinddir(d);
 	while (r == 0 && f->n_inodes && (e = readdir(d))) {

@@ -380,7 +380,7 @@ static int guard_begin(struct queue *q)
 /* Appends the guard's events to @ret, with the job's watch numbers. */
 static int guard_take(const struct queue *q, struct event_list *ret)
 {
-	struct event_list l = {0};
+	_cleanup_(event_list_done) struct event_list l = {0};
 	int r = event_queue_take(q->guard, &l);
 
 	for (size_t i = 0; r == 0 && i < l.count; i++) {
@@ -392,7 +392,6 @@ static int guard_take(const struct queue *q, struct event_list *ret)
 			break;
 		}
 	}
-	event_list_done(&l);
 	return r;
 }
 
@@ -488,7 +487,7 @@ static int merge_events(struct event_list *l, size_t known, const struct event_l
  */
 static int suspend_watches(const struct queue *q, struct event_list *l)
 {
-	struct event_list last = {0}, heard = {0};
+	_cleanup_(event_list_done) struct event_list last = {0}, heard = {0};
 	const size_t count = l->count;
 	int r = 0;
 
@@ -504,8 +503,6 @@ static int suspend_watches(const struct queue *q, struct event_list *l)
 		r = guard_take(q, &heard);
 	if (r == 0)
 		r = merge_events(l, count, &heard, 0);
-	event_list_done(&last);
-	event_list_done(&heard);
 	return r;
 }
 
@@ -542,7 +539,7 @@ static int resume_watches(struct queue *q, const struct event_list *l)
  */
 static int put_once(struct queue *q, struct event_list *l)
 {
-	struct event_list all = {0};
+	_cleanup_(event_list_done) struct event_list all = {0};
 	size_t count;
 	int r = suspend_watches(q, l);
 
@@ -560,7 +557,6 @@ static int put_once(struct queue *q, struct event_list *l)
 	r = event_queue_take(q->fd, &all);
 	if (r == 0)
 		r = merge_events(l, count, &all, count);
-	event_list_done(&all);
 	return r < 0 ? r : 1;
 }
 

@@ -14,6 +14,7 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
@@ -175,14 +176,6 @@ static bool find_path(int fd, struct stat *ret_st, char *ret, size_t size)
 	return true;
 }
 
-/* Returns a number for a temporary name that nobody else has. */
-static unsigned int random_number(void)
-{
-	unsigned int n = 0;
-
-	return getrandom(&n, sizeof(n), 0) == sizeof(n) ? n : (unsigned int)getpid();
-}
-
 /* Derives the socket's three names from its current one. Returns false if they are too long. */
 static bool derive_names(struct named *n, const char *last)
 {
@@ -190,8 +183,8 @@ static bool derive_names(struct named *n, const char *last)
 	last += n->is_aside ? strlen(ASIDE) : 0;
 	return *last && (size_t)snprintf(n->name, sizeof(n->name), "%s", last) < sizeof(n->name) &&
 	       (size_t)snprintf(n->aside, sizeof(n->aside), ASIDE "%s", last) < sizeof(n->aside) &&
-	       (size_t)snprintf(n->between, sizeof(n->between), IN_BETWEEN "%08x",
-				random_number()) < sizeof(n->between);
+	       (size_t)snprintf(n->between, sizeof(n->between), IN_BETWEEN "%08x", arc4random()) <
+		       sizeof(n->between);
 }
 
 struct name_change {

@@ -20,22 +20,13 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/message.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 
 #define CPUS_BYTES 512 /* affinity masks of up to 4096 CPUs */
 #define DEFAULT_TIMER_SLACK 50000
 #define DEFAULT_CORE_FILTER 0x33
-
-static int read_number(pid_t tid, const char *name, int base, uint64_t *ret)
-{
-	_cleanup_free_ char *text = NULL;
-	int r = proc_read(tid, name, &text);
-
-	if (r == 0)
-		*ret = number_after(text, "", base);
-	return r;
-}
 
 static int write_number(pid_t tid, const char *name, uint64_t value)
 {
@@ -49,7 +40,6 @@ static int write_number(pid_t tid, const char *name, uint64_t value)
 
 struct save {
 	Worker__Extra *extra;
-	size_t size;
 	uint8_t all[CPUS_BYTES]; /* the affinity of an unrestricted process on this node */
 };
 
@@ -89,55 +79,28 @@ static void save_proc_settings(pid_t pid, pid_t tid, Worker__Thread *t)
 {
 	uint64_t value;
 
-	if (read_number(tid, "timerslack_ns", 10, &value) == 0) {
+	if (file_read_number(AT_FDCWD, proc_path(tid, "timerslack_ns").s, 10, &value) == 0) {
 		t->has_timer_slack = value != DEFAULT_TIMER_SLACK;
 		t->timer_slack = value;
 	}
-	if (pid == tid && read_number(tid, "coredump_filter", 16, &value) == 0) {
+	if (pid == tid &&
+	    file_read_number(AT_FDCWD, proc_path(tid, "coredump_filter").s, 16, &value) == 0) {
 		t->has_core_filter = value != DEFAULT_CORE_FILTER;
 		t->core_filter = (uint32_t)value;
 	}
 }
 
-static int save_affinity(const struct save *s, pid_t tid, Worker__Thread *t)
-{
-	uint8_t affinity[CPUS_BYTES];
-	int r;
-
-	r = get_affinity(tid, affinity);
-	if (r < 0 || memcmp(affinity, s->all, CPUS_BYTES) == 0)
-		return r;
-	t->affinity.data = malloc(CPUS_BYTES);
-	if (!t->affinity.data)
-		return -ENOMEM;
-	memcpy(t->affinity.data, affinity, CPUS_BYTES);
-	t->affinity.len = CPUS_BYTES;
-	t->has_affinity = true;
-	return 0;
-}
-
-static int add_thread(struct save *s, const Worker__Thread *t)
-{
-	Worker__Extra *extra = s->extra;
-
-	if (ARRAY_RESERVE(extra->threads, s->size, extra->n_threads + 1) < 0)
-		return -ENOMEM;
-	extra->threads[extra->n_threads] = malloc(sizeof(*t));
-	if (!extra->threads[extra->n_threads])
-		return -ENOMEM;
-	*extra->threads[extra->n_threads++] = *t;
-	return 0;
-}
-
 static int save_thread(void *arg, pid_t pid, pid_t tid)
 {
 	Worker__Thread t = WORKER__THREAD__INIT;
-	struct save *s = arg;
-	int r;
+	const struct save *s = arg;
+	uint8_t affinity[CPUS_BYTES];
+	int r = get_affinity(tid, affinity);
 
-	r = save_affinity(s, tid, &t);
 	if (r < 0)
 		return r == -ESRCH ? 0 : r;
+	t.has_affinity = memcmp(affinity, s->all, CPUS_BYTES) != 0;
+	t.affinity = (ProtobufCBinaryData){CPUS_BYTES, affinity};
 	save_priorities(tid, &t);
 	save_proc_settings(pid, tid, &t);
 	if (!t.has_affinity && !t.has_nice && !t.has_ioprio && !t.has_timer_slack &&
@@ -145,10 +108,8 @@ static int save_thread(void *arg, pid_t pid, pid_t tid)
 		return 0;
 	t.has_tid = true;
 	r = proc_ns_pid(tid, &t.tid);
-	if (r == 0)
-		r = add_thread(s, &t);
-	if (r < 0)
-		free(t.affinity.data);
+	if (r == 0 && !MSG_APPEND(s->extra, threads, &t))
+		return -ENOMEM;
 	return r == -ESRCH ? 0 : r;
 }
 

@@ -29,9 +29,8 @@ struct file {
 };
 
 struct blob {
-	uint8_t *data;
+	uint8_t *data; /* NULL until the frame has arrived */
 	size_t len;
-	bool got;
 };
 
 struct xfer_receiver {
@@ -50,8 +49,8 @@ struct xfer_receiver {
 	size_t left;  /* bytes of the body still to come */
 	uint8_t *buf; /* the body, or a part of it for DATA */
 	size_t buf_size, buf_len;
-	struct blob state, extra, need, mapped;
-	uint8_t *batch; /* the expanded body of a PACKED frame */
+	struct blob blobs[_XFER_KIND_MAX]; /* of STATE, EXTRA, NEED and MAPPED */
+	uint8_t *batch;                    /* the expanded body of a PACKED frame */
 	struct page_store *pages;
 	uint64_t reported_bytes; /* bytes of pages at the last XFER_GOT_PROGRESS */
 };
@@ -86,10 +85,8 @@ struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x)
 		XXH3_freeState(x->files[i].hash);
 	free(x->files);
 	fd_close(x->fd);
-	free(x->state.data);
-	free(x->extra.data);
-	free(x->need.data);
-	free(x->mapped.data);
+	for (size_t i = 0; i < ARRAY_SIZE(x->blobs); i++)
+		free(x->blobs[i].data);
 	free(x->batch);
 	free(x->buf);
 	free(x);
@@ -101,42 +98,33 @@ uint64_t xfer_receiver_bytes(const struct xfer_receiver *x)
 	return x->bytes;
 }
 
-const uint8_t *xfer_receiver_state(const struct xfer_receiver *x, size_t *ret_len)
+const uint8_t *xfer_receiver_blob(const struct xfer_receiver *x, enum xfer_kind kind,
+				  size_t *ret_len)
 {
-	*ret_len = x->state.len;
-	return x->state.data;
-}
-
-const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_len)
-{
-	*ret_len = x->extra.len;
-	return x->extra.data;
-}
-
-const uint8_t *xfer_receiver_mapped(const struct xfer_receiver *x, size_t *ret_len)
-{
-	*ret_len = x->mapped.len;
-	return x->mapped.data;
+	*ret_len = x->blobs[kind].len;
+	return x->blobs[kind].data;
 }
 
 uint64_t xfer_receiver_need(const struct xfer_receiver *x)
 {
-	return le_get64(x->need.data);
+	return le_get64(x->blobs[XFER_NEED].data);
 }
 
 /* ------------------------------------------------------------------ bodies */
 
-static int take_blob(struct xfer_receiver *x, struct blob *b)
+/* Keeps the body of a frame that may come only once. Returns @result or a negative errno. */
+static int take_blob(struct xfer_receiver *x, int result)
 {
-	if (b->got)
+	struct blob *b = &x->blobs[x->h.kind];
+
+	if (b->data)
 		return -EPROTO;
 	b->data = malloc(x->buf_len + 1);
 	if (!b->data)
 		return -ENOMEM;
 	memcpy(b->data, x->buf, x->buf_len);
 	b->len = x->buf_len;
-	b->got = true;
-	return 0;
+	return result;
 }
 
 static bool is_name_taken(const struct xfer_receiver *x, const char *name)
@@ -230,7 +218,7 @@ static int take_end(struct xfer_receiver *x)
 
 static int take_done(struct xfer_receiver *x)
 {
-	if (!x->state.got || !x->extra.got || x->ended != x->count)
+	if (!x->blobs[XFER_STATE].data || !x->blobs[XFER_EXTRA].data || x->ended != x->count)
 		return -EPROTO;
 	if (le_get64(x->buf) != x->count || le_get64(x->buf + 8) != x->bytes)
 		return -EBADMSG;
@@ -293,10 +281,9 @@ static int take_body(struct xfer_receiver *x)
 		return -EPROTO;
 	switch (x->h.kind) {
 	case XFER_STATE:
-		r = take_blob(x, &x->state);
-		return r < 0 ? r : XFER_GOT_STATE;
+		return take_blob(x, XFER_GOT_STATE);
 	case XFER_EXTRA:
-		return take_blob(x, &x->extra);
+		return take_blob(x, 0);
 	case XFER_FILE:
 		return take_file(x);
 	case XFER_DATA:
@@ -306,11 +293,9 @@ static int take_body(struct xfer_receiver *x)
 	case XFER_DONE:
 		return take_done(x);
 	case XFER_NEED:
-		r = take_blob(x, &x->need);
-		return r < 0 ? r : XFER_GOT_NEED;
+		return take_blob(x, XFER_GOT_NEED);
 	case XFER_MAPPED:
-		r = take_blob(x, &x->mapped);
-		return r < 0 ? r : XFER_GOT_MAPPED;
+		return take_blob(x, XFER_GOT_MAPPED);
 	case XFER_PAGES:
 	case XFER_REPEAT:
 	case XFER_MAP:
@@ -392,9 +377,4 @@ int xfer_receiver_pump(struct xfer_receiver *x, struct err *e)
 	default:
 		return err_sys(e, r, "The image connection broke");
 	}
-}
-
-int xfer_receiver_answer(struct xfer_receiver *x, const struct err *why, int timeout_ms)
-{
-	return xfer_write_end(x->s, why, timeout_ms);
 }

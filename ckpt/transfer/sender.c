@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utlist.h>
 #include <xxhash.h>
 
 #include "ckpt/criu/image_directory.h"
@@ -106,20 +107,15 @@ struct xfer_sender *xfer_sender_free(struct xfer_sender *x)
 
 int xfer_sender_blob(struct xfer_sender *x, enum xfer_kind kind, const void *data, size_t len)
 {
-	struct blob **p = &x->blobs;
-	struct blob *b;
+	struct blob *b = malloc(sizeof(*b) + len);
 
-	b = malloc(sizeof(*b) + len);
 	if (!b)
 		return -ENOMEM;
-	b->next = NULL;
 	b->kind = kind;
 	b->len = len;
 	if (len)
 		memcpy(b->data, data, len);
-	while (*p)
-		p = &(*p)->next;
-	*p = b;
+	LL_APPEND(x->blobs, b);
 	return 0;
 }
 
@@ -132,18 +128,12 @@ uint64_t xfer_sender_bytes(const struct xfer_sender *x)
 
 static int add_file(struct xfer_sender *x, const char *name)
 {
-	struct file *f;
+	struct file f = {.fd = -1};
 
 	if (x->count == XFER_FILES_MAX)
 		return -E2BIG;
-	if (ARRAY_RESERVE(x->files, x->size, x->count + 1) < 0)
-		return -ENOMEM;
-	f = &x->files[x->count];
-	memset(f, 0, sizeof(*f));
-	snprintf(f->name, sizeof(f->name), "%s", name);
-	f->fd = -1;
-	x->count++;
-	return 0;
+	snprintf(f.name, sizeof(f.name), "%s", name);
+	return ARRAY_APPEND(x->files, x->size, x->count, f);
 }
 
 /* Returns 1 if the file exists and was added, 0 if it does not exist yet, or a negative errno. */
@@ -402,7 +392,6 @@ static int ask_receiver(struct stream *s, const struct xfer_head *h, const void 
 			int timeout_ms, const char *what, struct err *e)
 {
 	struct xfer_sender x = {.s = s, .done_queued = true}; /* makes OK a valid reply */
-	struct pollfd p = {.fd = stream_fd(s), .events = POLLIN};
 	uint8_t head[XFER_HEADER];
 	int r;
 
@@ -413,7 +402,7 @@ static int ask_receiver(struct stream *s, const struct xfer_head *h, const void 
 	if (r < 0)
 		return err_sys(e, r, "%s", what);
 	while ((r = xfer_sender_answer(&x, e)) == 0) {
-		if (poll(&p, 1, timeout_ms) == 0)
+		if (fd_wait(stream_fd(s), POLLIN, timeout_ms) == -ETIMEDOUT)
 			return err_sys(e, -ETIMEDOUT, "%s", what);
 	}
 	return r < 0 ? r : 0;

@@ -126,10 +126,10 @@ struct xfer_receiver;
 
 enum {
 	_XFER_MORE,
-	XFER_GOT_STATE,    /* see xfer_receiver_state() */
+	XFER_GOT_STATE,    /* see xfer_receiver_blob() */
 	XFER_GOT_ALL,      /* all files have arrived intact */
 	XFER_GOT_NEED,     /* see xfer_receiver_need(); the source waits for an answer */
-	XFER_GOT_MAPPED,   /* see xfer_receiver_mapped(); the source waits for an answer */
+	XFER_GOT_MAPPED,   /* see xfer_receiver_blob(); the source waits for an answer */
 	XFER_GOT_PROGRESS, /* many pages have arrived: report progress */
 };
 
@@ -149,10 +149,8 @@ struct xfer_receiver *xfer_receiver_free(struct xfer_receiver *x);
 int xfer_receiver_pump(struct xfer_receiver *x, struct err *e);
 uint64_t xfer_receiver_bytes(const struct xfer_receiver *x);
 uint64_t xfer_receiver_need(const struct xfer_receiver *x);
-const uint8_t *xfer_receiver_state(const struct xfer_receiver *x, size_t *ret_len);
-const uint8_t *xfer_receiver_extra(const struct xfer_receiver *x, size_t *ret_len);
-const uint8_t *xfer_receiver_mapped(const struct xfer_receiver *x, size_t *ret_len);
-/* Sends FAIL with @why, or OK if @why is NULL. */
-int xfer_receiver_answer(struct xfer_receiver *x, const struct err *why, int timeout_ms);
+/* Returns the body of the frame STATE, EXTRA or MAPPED, or NULL if it has not arrived. */
+const uint8_t *xfer_receiver_blob(const struct xfer_receiver *x, enum xfer_kind kind,
+				  size_t *ret_len);
 
 #endif

@@ -72,21 +72,6 @@ static int spawn_criu(struct destination *d)
 	return r < 0 ? r : worker_tell_criu(d->w, d->criu);
 }
 
-/* Builds criu's list of external resources: "mnt[dev]:/path/of/dev" for each mount. */
-static int build_externals(const Worker__Restore *c, char ***ret)
-{
-	char **list = calloc(c->n_mounts + 1, sizeof(*list));
-
-	*ret = list;
-	if (!list)
-		return -ENOMEM;
-	for (size_t i = 0; i < c->n_mounts; i++) {
-		if (asprintf(&list[i], "mnt[%s]:%s", c->mounts[i]->key, c->mounts[i]->source) < 0)
-			return -ENOMEM;
-	}
-	return 0;
-}
-
 static int send_request(struct destination *d, CriuOpts *opts)
 {
 	InheritFd inherit[ENGINE_INHERIT_MAX];
@@ -112,8 +97,7 @@ static int send_request(struct destination *d, CriuOpts *opts)
 
 static int request_restore(struct destination *d)
 {
-	CriuOpts opts = CRIU_OPTS__INIT;
-	char **list = NULL;
+	_cleanup_(criu_opts_done) CriuOpts opts = CRIU_OPTS__INIT;
 	int r;
 
 	r = destination_fix_images(d);
@@ -132,15 +116,12 @@ static int request_restore(struct destination *d)
 	opts.auto_dedup = true;
 	opts.has_rst_sibling = true;
 	opts.rst_sibling = true;
-	r = build_externals(d->cmd, &list);
-	opts.external = list;
-	opts.n_external = d->cmd->n_mounts;
+	for (size_t i = 0; r == 0 && i < d->cmd->n_mounts; i++)
+		r = criu_add_external(&opts, "mnt[%s]:%s", d->cmd->mounts[i]->key,
+				      d->cmd->mounts[i]->source);
 	steps_add(&d->w->steps, "images ready");
 	if (r == 0)
 		r = send_request(d, &opts);
-	for (size_t i = 0; list && i < d->cmd->n_mounts; i++)
-		free(list[i]);
-	free(list);
 	d->restore_requested = true;
 	return r < 0 ? err_sys(&d->err, r, "Cannot ask criu to restore the job") : 0;
 }
@@ -586,7 +567,7 @@ static void destination_done(struct destination *d)
 static int destination_fail(struct destination *d)
 {
 	if (d->receiver && !d->images_complete)
-		xfer_receiver_answer(d->receiver, &d->err, 1000);
+		xfer_write_end(d->net, &d->err, 1000);
 	reap_mover(d);
 	d->criu = criu_free(d->criu, 0);
 	if (d->cmd)

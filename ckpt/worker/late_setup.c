@@ -274,51 +274,43 @@ static int register_areas(int uffd, const struct ranges *areas)
 static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct ranges *ret)
 {
 	_cleanup_fd_ int pagemap = open(proc_path(pid, "pagemap").s, O_RDONLY | O_CLOEXEC);
-	int r = 0;
 
-	if (pagemap < 0)
-		return -errno;
-	for (size_t i = 0; r == 0 && i < areas->count; i++)
-		r = memory_touched(pagemap, areas->list[i].start, areas->list[i].end, ret);
-	return r;
+	return pagemap < 0 ? -errno : memory_touched(pagemap, areas, ret);
 }
 
 /*
  * Copies in those pages of the process that cannot come late, and hands the others to the guest.
- * Takes ownership of @uffd. @late is empty on entry, and the caller frees it.
+ * Takes ownership of @uffd.
  */
-static int make_late(struct late *l, const struct page_owner *o, int uffd, struct ranges *late)
+static int make_late(struct late *l, const struct page_owner *o, int uffd)
 {
 	_cleanup_fd_ int fd = uffd;
-	struct ranges wiped = {0}, there = {0};
-	struct areas areas = {0};
-	int r = ranges_copy(late, o->map);
+	_cleanup_(ranges_done) struct ranges late = {0}, wiped = {0}, there = {0};
+	_cleanup_(areas_done) struct areas areas = {0};
+	int r = ranges_copy(&late, o->map);
 
 	if (r == 0)
 		r = memory_areas(o->pid, &areas);
 	if (r == 0)
 		r = memory_wiped(o->pid, &wiped);
 	if (r == 0)
-		r = give_now(l, o, late, &areas.anonymous, true);
+		r = give_now(l, o, &late, &areas.anonymous, true);
 	if (r == 0)
-		r = give_now(l, o, late, &wiped, false);
+		r = give_now(l, o, &late, &wiped, false);
 	if (r == 0)
-		r = give_now(l, o, late, &l->used, false);
-	if (r == 0 && (late->count > MAPS_MAX || register_areas(fd, &areas.anonymous) < 0)) {
+		r = give_now(l, o, &late, &l->used, false);
+	if (r == 0 && (late.count > MAPS_MAX || register_areas(fd, &areas.anonymous) < 0)) {
 		/* Close the userfaultfd first, or the worker would block on its own faults. */
 		fd = fd_close(fd);
-		r = page_store_give(l->d->pages, o, late);
-		ranges_done(late);
+		r = page_store_give(l->d->pages, o, &late);
+		ranges_done(&late);
 	}
 	if (r == 0 && fd >= 0)
 		r = find_mapped_pages(o->pid, &areas.anonymous, &there);
 	if (r == 0 && fd >= 0)
-		r = give_now(l, o, late, &there, false);
-	if (r == 0 && late->count)
-		r = worker_tell_late(l->d->w, fd, o->fd, late);
-	areas_done(&areas);
-	ranges_done(&wiped);
-	ranges_done(&there);
+		r = give_now(l, o, &late, &there, false);
+	if (r == 0 && late.count)
+		r = worker_tell_late(l->d->w, fd, o->fd, &late);
 	return r;
 }
 
@@ -334,14 +326,9 @@ static int take_uffd(struct late *l, pid_t pid)
 static int hand_over_process(void *arg, const struct page_owner *o)
 {
 	struct late *l = arg;
-	int uffd = take_uffd(l, o->pid), r;
-	struct ranges late = {0};
+	const int uffd = take_uffd(l, o->pid);
 
-	if (uffd < 0)
-		return page_store_give(l->d->pages, o, o->map);
-	r = make_late(l, o, uffd, &late);
-	ranges_done(&late);
-	return r;
+	return uffd < 0 ? page_store_give(l->d->pages, o, o->map) : make_late(l, o, uffd);
 }
 
 int destination_hand_over_pages(struct destination *d)

@@ -59,7 +59,7 @@ int destination_fix_images(struct destination *d)
 	r = saved_registers_check(d->images_fd, &d->err);
 	if (r < 0)
 		return r;
-	extra = xfer_receiver_extra(d->receiver, &len);
+	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
 	if (r == 0)

@@ -21,7 +21,7 @@
 
 static int answer_ok(struct destination *d)
 {
-	int r = xfer_receiver_answer(d->receiver, NULL, WORKER_STALL_MS);
+	int r = xfer_write_end(d->net, NULL, WORKER_STALL_MS);
 
 	return r < 0 ? err_sys(&d->err, r, "The image connection broke") : 0;
 }
@@ -66,7 +66,7 @@ static int reserve_memory(struct destination *d)
 static int fetch_programs(struct destination *d)
 {
 	size_t len;
-	const uint8_t *list = xfer_receiver_mapped(d->receiver, &len);
+	const uint8_t *list = xfer_receiver_blob(d->receiver, XFER_MAPPED, &len);
 	_cleanup_(msg_freep) Worker__MappedFiles *files =
 		msg_unpack(&worker__mapped_files__descriptor, list, len);
 	const int r = files && d->view ? mapped_files_fetch(files, d->view) : 0;
@@ -80,7 +80,7 @@ static int fetch_programs(struct destination *d)
 static int pass_state_on(struct destination *d)
 {
 	size_t len;
-	const uint8_t *state = xfer_receiver_state(d->receiver, &len);
+	const uint8_t *state = xfer_receiver_blob(d->receiver, XFER_STATE, &len);
 
 	job_clocks_note(&d->clocks, CLOCKS_AT_STATE);
 	d->begun_ms = clock_ms();

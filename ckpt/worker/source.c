@@ -23,7 +23,6 @@
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
-#include "ckpt/state/extra_state.h"
 #include "ckpt/state/named_sockets.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
@@ -44,49 +43,11 @@
 
 /* ------------------------------------------------------------------ criu */
 
-static char *concat4(const char *a, const char *b, const char *c, const char *d)
-{
-	char *s;
-
-	return asprintf(&s, "%s%s%s%s", a, b, c, d) < 0 ? NULL : s;
-}
-
-/*
- * Builds criu's list of external resources: "mnt[/dev]:dev" for each mount, then the terminal keys
- * unchanged.
- */
-static int build_externals(const Worker__Dump *d, char ***ret, size_t *ret_count)
-{
-	size_t n = d->n_mounts + d->n_external_ttys, i = 0;
-	char **list = calloc(n + 1, sizeof(*list));
-
-	if (!list)
-		return -ENOMEM;
-	for (size_t k = 0; k < d->n_mounts; k++)
-		list[i++] = concat4("mnt[", d->mounts[k]->mountpoint, "]:", d->mounts[k]->key);
-	for (size_t k = 0; k < d->n_external_ttys; k++)
-		list[i++] = strdup(d->external_ttys[k]);
-	*ret = list;
-	*ret_count = n;
-	for (i = 0; i < n; i++) {
-		if (!list[i])
-			return -ENOMEM;
-	}
-	return 0;
-}
-
-static void externals_free(char **list, size_t count)
-{
-	for (size_t i = 0; list && i < count; i++)
-		free(list[i]);
-	free(list);
-}
-
 static int request_dump(struct source *s)
 {
 	CriuReq req = CRIU_REQ__INIT;
-	CriuOpts opts = CRIU_OPTS__INIT;
-	int r;
+	_cleanup_(criu_opts_done) CriuOpts opts = CRIU_OPTS__INIT;
+	int r = 0;
 
 	worker_criu_opts(&opts, s->images_fd, s->cmd->own_network);
 	opts.has_pid = true;
@@ -96,12 +57,15 @@ static int request_dump(struct source *s)
 	opts.ghost_limit = GHOST_LIMIT;
 	opts.has_timeout = true;
 	opts.timeout = CRIU_TIMEOUT_S;
-	r = build_externals(s->cmd, &opts.external, &opts.n_external);
+	for (size_t i = 0; r == 0 && i < s->cmd->n_mounts; i++)
+		r = criu_add_external(&opts, "mnt[%s]:%s", s->cmd->mounts[i]->mountpoint,
+				      s->cmd->mounts[i]->key);
+	for (size_t i = 0; r == 0 && i < s->cmd->n_external_ttys; i++)
+		r = criu_add_external(&opts, "%s", s->cmd->external_ttys[i]);
 	req.type = CRIU_REQ_TYPE__DUMP;
 	req.opts = &opts;
 	if (r == 0)
 		r = criu_request(s->criu, &req);
-	externals_free(opts.external, opts.n_external);
 	s->dump_requested = r == 0;
 	return r;
 }
@@ -232,16 +196,11 @@ static int on_criu(struct source *s)
 	r = criu_next(s->criu, &ev);
 	if (r == 0)
 		return 0;
-	if (r < 0 && s->dumped) {
-		/*
-		 * The images are complete and the job is frozen, so the move can go on without
-		 * criu.
-		 */
-		s->criu_exited = true;
-		return 0;
-	}
 	if (r < 0) {
 		s->criu_exited = true;
+		/* With complete images and a frozen job, the move can go on without criu. */
+		if (s->dumped)
+			return 0;
 		return err_set(&s->err, r, "criu ended unexpectedly while it saved the job.");
 	}
 	if (ev.kind == CRIU_NOTIFY)

@@ -122,12 +122,12 @@ static void test_round_trip(void **state)
 	assert_int_equal(pump(&p, &sent), XFER_GOT_ALL);
 	assert_int_equal(sent, 1);
 	assert_int_equal(xfer_sender_answer(p.tx, NULL), 0);
-	assert_int_equal(xfer_receiver_answer(p.rx, NULL, 1000), 0);
+	assert_int_equal(xfer_write_end(p.b, NULL, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, NULL), 1);
-	data = xfer_receiver_state(p.rx, &len);
+	data = xfer_receiver_blob(p.rx, XFER_STATE, &len);
 	assert_int_equal(len, 4);
 	assert_memory_equal(data, "blob", 4);
-	xfer_receiver_extra(p.rx, &len);
+	xfer_receiver_blob(p.rx, XFER_EXTRA, &len);
 	assert_int_equal(len, 0);
 	check_file(p.to, "inventory.img", 100, 1);
 	check_file(p.to, "fifo.img", 0, 0);
@@ -161,7 +161,7 @@ static void test_grows_while_sent(void **state)
 	assert_int_equal(pump(&p, &sent), XFER_GOT_ALL);
 	check_file(p.to, "pages-1.img", 1000 + 31 * 25600, 0);
 	check_file(p.to, "pages-2.img", 31 * 256, 0);
-	xfer_receiver_state(p.rx, &len);
+	xfer_receiver_blob(p.rx, XFER_STATE, &len);
 	assert_int_equal(len, XFER_STATE_MAX);
 	free(big);
 	drop_pair(&p);
@@ -174,7 +174,7 @@ static void test_refusal(void **state)
 	int sent;
 
 	pump(&p, &sent);
-	assert_int_equal(xfer_receiver_answer(p.rx, &why, 1000), 0);
+	assert_int_equal(xfer_write_end(p.b, &why, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, &e), -EREMOTEIO);
 	assert_string_equal(e.text, "no room here");
 	drop_pair(&p);
@@ -200,7 +200,7 @@ static void test_answer_too_early(void **state)
 {
 	struct pair p = make_pair(1u << 30);
 
-	assert_int_equal(xfer_receiver_answer(p.rx, NULL, 1000), 0);
+	assert_int_equal(xfer_write_end(p.b, NULL, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, NULL), -EPROTO);
 	drop_pair(&p);
 }
