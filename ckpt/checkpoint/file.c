@@ -8,13 +8,12 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "ckpt/transfer/codec.h"
-#include "ckpt/transfer/transfer.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/seal.h"
 #include "common/pack.h"

@@ -14,7 +14,6 @@
 
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/transfer/transfer.h"
-#include "common/fd.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
 #include "common/version.h"

@@ -6,7 +6,6 @@
 #include "ckpt/memory/private_memory.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +17,6 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "common/system/kernel_file.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"

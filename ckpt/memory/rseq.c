@@ -6,7 +6,6 @@
 #include "ckpt/memory/rseq.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/param.h>
 #include <sys/uio.h>
 

@@ -8,8 +8,6 @@
 #include <elf.h>
 #include <errno.h>
 #include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/uio.h>
@@ -17,7 +15,6 @@
 #include "ckpt/process/cpu_features.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
-#include "common/fd.h"
 #include "common/system/proc.h"
 
 #define AMX_BITS (1ull << 17 | 1ull << 18)

@@ -3,12 +3,10 @@
  * The part of movable_check() that checks a process's descriptors and mappings. It also collects
  * the sockets and pipes for sockets.c.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>

@@ -5,14 +5,11 @@
  */
 #include "ckpt/movable/name_service.h"
 
-#include <poll.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/tasks.h"
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

@@ -6,7 +6,6 @@
  * orphans that the job's pid 1 has adopted. So it fails on some orphans that a subreaper has
  * adopted, and on some children of clone(CLONE_PARENT).
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -15,7 +15,6 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"

@@ -11,7 +11,6 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/net/message.h"
 #include "common/system/proc.h"
 
 size_t socket_unread_bytes(int fd)

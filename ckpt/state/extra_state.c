@@ -6,14 +6,11 @@
  */
 #include "ckpt/state/extra_state.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"

@@ -5,7 +5,6 @@
  */
 #include "ckpt/state/missed_events.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>

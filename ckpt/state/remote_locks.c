@@ -5,14 +5,11 @@
  */
 #include "ckpt/state/remote_locks.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/vfs.h>
-#include <unistd.h>
 
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"

@@ -3,8 +3,6 @@
 #include "ckpt/state/saved_registers.h"
 
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"

@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -17,11 +16,8 @@
 #include <linux/ioprio.h>
 
 #include "ckpt/process/tasks.h"
-#include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 
 #define CPUS_BYTES 512 /* affinity masks of up to 4096 CPUs */

@@ -15,7 +15,6 @@
 #include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/pack.h"
 

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
 #include <xxhash.h>
@@ -19,7 +18,6 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/pack.h"
 

@@ -13,7 +13,6 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sched.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
@@ -28,7 +27,6 @@
 #include "ckpt/state/symlinks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"

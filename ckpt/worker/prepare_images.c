@@ -4,7 +4,6 @@
  * (ckpt/criu/image_fix.h), and notes the job's rseq areas and kinds of file on the way.
  */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "ckpt/criu/image_directory.h"

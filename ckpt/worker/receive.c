@@ -3,10 +3,7 @@
  * Drives the image connection in the destination's worker: completes the handshake, reserves
  * memory, receives the stream and reports progress to the guest.
  */
-#include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/worker/destination.h"

@@ -6,9 +6,7 @@
  */
 #include "ckpt/worker/worker.h"
 
-#include <errno.h>
 #include <limits.h>
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>

@@ -5,7 +5,6 @@
  */
 #include "common/config/exports.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

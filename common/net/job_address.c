@@ -2,7 +2,6 @@
 /* Converts the addresses of jobs; see job_address.h. */
 #include "common/net/job_address.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/number.h"

@@ -3,7 +3,6 @@
 #include "common/system/old_code.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
