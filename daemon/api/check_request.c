@@ -184,7 +184,7 @@ static int check_start(struct check_run *c)
 	if (r < 0)
 		return r;
 	ev_io_start(c->d->loop, &c->io);
-	ev_timer_start(c->d->loop, &c->deadline);
+	timer_start(c->d->loop, &c->deadline, on_deadline, c, TIMEOUT_SECONDS, 0.0);
 	return 0;
 }
 
@@ -208,8 +208,6 @@ void check_request(struct mosixd *d, const struct requester *who)
 	c->who = *who;
 	c->process = (struct process)PROCESS_NULL;
 	ev_io_init(&c->io, on_output, -1, EV_READ);
-	ev_timer_init(&c->deadline, on_deadline, TIMEOUT_SECONDS, 0.0);
-	c->deadline.data = c;
 	r = check_start(c);
 	if (r < 0)
 		check_fail(c, -r, strerror(-r));

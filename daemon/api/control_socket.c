@@ -183,9 +183,7 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 		return;
 	}
 	chan_set_budget(c->conn->chan, &c->share->memory);
-	ev_timer_init(&c->idle, client_on_idle, IDLE_SECONDS, IDLE_SECONDS);
-	c->idle.data = c;
-	ev_timer_start(d->loop, &c->idle);
+	timer_start(d->loop, &c->idle, client_on_idle, c, IDLE_SECONDS, IDLE_SECONDS);
 	DL_APPEND(d->clients.list, c);
 	d->clients.count++;
 }

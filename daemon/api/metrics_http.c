@@ -18,6 +18,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "daemon/base/acceptor.h"
+#include "daemon/base/watchers.h"
 
 #define CLIENTS_MAX 16
 #define REQUEST_MAX 4096
@@ -240,12 +241,8 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 	}
 	c->server = h;
 	c->fd = fd;
-	ev_io_init(&c->io, client_on_io, fd, EV_READ);
-	c->io.data = c;
-	ev_timer_init(&c->deadline, client_on_deadline, TIMEOUT_SECONDS, 0.0);
-	c->deadline.data = c;
-	ev_io_start(h->loop, &c->io);
-	ev_timer_start(h->loop, &c->deadline);
+	reader_start(h->loop, &c->io, client_on_io, c, fd);
+	timer_start(h->loop, &c->deadline, client_on_deadline, c, TIMEOUT_SECONDS, 0.0);
 	DL_APPEND(h->clients, c);
 	/* Further clients wait in the listen backlog. The deadline ensures that a slot frees up. */
 	if (++h->count == CLIENTS_MAX)

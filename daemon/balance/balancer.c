@@ -275,11 +275,7 @@ void balancer_on_copy_added(struct mosixd *d)
 
 void balancer_decide_soon(struct mosixd *d)
 {
-	struct ev_timer *t = &d->balancer->timer;
-
-	ev_timer_stop(d->loop, t);
-	ev_timer_set(t, 0.0, TICK_SECONDS);
-	ev_timer_start(d->loop, t);
+	timer_restart(d->loop, &d->balancer->timer, 0.0, TICK_SECONDS);
 }
 
 static void fill_policy_config(const struct mosixd *d, struct balance_config *c)
@@ -320,9 +316,7 @@ int balancer_new(struct mosixd *d, struct err *e)
 	b->policy = balance_new(&c, seed, NULL);
 	if (!b->policy)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
-	ev_timer_init(&b->timer, balancer_on_timer, TICK_SECONDS, TICK_SECONDS);
-	b->timer.data = d;
-	ev_timer_start(d->loop, &b->timer);
+	timer_start(d->loop, &b->timer, balancer_on_timer, d, TICK_SECONDS, TICK_SECONDS);
 	admin_publish_flags(d);
 	return 0;
 }

@@ -305,13 +305,8 @@ static void evacuation_step_all(struct mosixd *d)
 
 void evacuation_update_soon(struct mosixd *d)
 {
-	struct ev_timer *t = &d->evacuations->timer;
-
-	if (!d->evacuations->list)
-		return;
-	ev_timer_stop(d->loop, t);
-	ev_timer_set(t, 0.0, TICK_SECONDS);
-	ev_timer_start(d->loop, t);
+	if (d->evacuations->list)
+		timer_restart(d->loop, &d->evacuations->timer, 0.0, TICK_SECONDS);
 }
 
 static void evacuation_on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
@@ -347,12 +342,9 @@ static struct evacuation *evacuation_new(struct mosixd *d, const struct requeste
 	w->who = *who;
 	w->op = m->op;
 	w->all_users = m->all && who->uid == 0;
-	if (!d->evacuations->list) {
-		ev_timer_init(&d->evacuations->timer, evacuation_on_timer, TICK_SECONDS,
-			      TICK_SECONDS);
-		d->evacuations->timer.data = d;
-		ev_timer_start(d->loop, &d->evacuations->timer);
-	}
+	if (!d->evacuations->list)
+		timer_start(d->loop, &d->evacuations->timer, evacuation_on_timer, d, TICK_SECONDS,
+			    TICK_SECONDS);
 	LL_APPEND(d->evacuations->list, w);
 	return w;
 }

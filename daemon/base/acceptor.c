@@ -7,6 +7,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "daemon/base/watchers.h"
 
 #define ACCEPT_AT_ONCE 16
 #define ACCEPT_PAUSE 0.1 /* seconds */
@@ -26,8 +27,7 @@ static void acceptor_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
 	}
 	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
 		ev_io_stop(loop, io);
-		ev_timer_set(&a->pause, ACCEPT_PAUSE, 0.0);
-		ev_timer_start(loop, &a->pause);
+		timer_restart(loop, &a->pause, ACCEPT_PAUSE, 0.0);
 	}
 }
 
@@ -43,10 +43,8 @@ void acceptor_start(struct acceptor *a, struct ev_loop *loop, int fd,
 {
 	a->accepted = accepted;
 	a->arg = arg;
-	ev_io_init(&a->io, acceptor_on_io, fd, EV_READ);
-	ev_timer_init(&a->pause, acceptor_on_pause, 0.0, 0.0);
-	a->io.data = a->pause.data = a;
-	ev_io_start(loop, &a->io);
+	timer_init(&a->pause, acceptor_on_pause, a);
+	reader_start(loop, &a->io, acceptor_on_io, a, fd);
 }
 
 void acceptor_close(struct acceptor *a, struct ev_loop *loop)

@@ -17,6 +17,7 @@
 #include "daemon/base/config.h"
 #include "daemon/base/counters.h"
 #include "daemon/base/events.h"
+#include "daemon/base/watchers.h"
 #include "proto/mosix.pb-c.h"
 
 struct balancer;

@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "daemon/base/watchers.h"
+
 struct awaited_child {
 	struct process process;
 	struct ev_io ended;
@@ -27,8 +29,6 @@ bool reaper_take(struct ev_loop *loop, struct process *p)
 		return false;
 	c->process = *p;
 	p->pidfd = -1;
-	ev_io_init(&c->ended, on_ended, c->process.pidfd, EV_READ);
-	c->ended.data = c;
-	ev_io_start(loop, &c->ended);
+	reader_start(loop, &c->ended, on_ended, c, c->process.pidfd);
 	return true;
 }

@@ -57,8 +57,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 void replacement_add(struct replacement *r)
 {
-	ev_timer_init(&r->timer, on_timer, 0.0, 0.0);
-	r->timer.data = r;
+	timer_init(&r->timer, on_timer, r);
 	LL_APPEND(replacements, r);
 }
 

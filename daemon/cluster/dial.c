@@ -37,18 +37,11 @@ struct dial {
 	int fd;
 };
 
-static void dial_arm(struct dial *dl, double seconds)
-{
-	ev_timer_stop(dl->node->d->loop, &dl->timer);
-	ev_timer_set(&dl->timer, seconds, 0.0);
-	ev_timer_start(dl->node->d->loop, &dl->timer);
-}
-
 static void dial_schedule_retry(struct dial *dl)
 {
 	ev_io_stop(dl->node->d->loop, &dl->connecting);
 	dl->fd = fd_close(dl->fd);
-	dial_arm(dl, dl->backoff);
+	timer_restart(dl->node->d->loop, &dl->timer, dl->backoff, 0.0);
 	dl->backoff = dl->backoff * 1.5 < BACKOFF_MAX ? dl->backoff * 1.5 : BACKOFF_MAX;
 }
 
@@ -152,7 +145,7 @@ static void dial_try(struct dial *dl)
 	dl->fd = fd;
 	ev_io_set(&dl->connecting, fd, EV_WRITE);
 	ev_io_start(dl->node->d->loop, &dl->connecting);
-	dial_arm(dl, CONNECT_SECONDS);
+	timer_restart(dl->node->d->loop, &dl->timer, CONNECT_SECONDS, 0.0);
 }
 
 static void dial_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -182,9 +175,7 @@ int dial_new(struct dial **ret, struct node *n)
 	dl->backoff = BACKOFF_MIN;
 	ev_io_init(&dl->connecting, dial_on_connecting, -1, EV_WRITE);
 	dl->connecting.data = dl;
-	ev_timer_init(&dl->timer, dial_on_timer, 0.0, 0.0);
-	dl->timer.data = dl;
-	ev_timer_start(n->d->loop, &dl->timer);
+	timer_start(n->d->loop, &dl->timer, dial_on_timer, dl, 0.0, 0.0);
 	*ret = dl;
 	return 0;
 }

@@ -65,9 +65,7 @@ static int leaving_new(struct mosixd *d, uint32_t number)
 		return -ENOMEM;
 	l->d = d;
 	l->number = number;
-	ev_timer_init(&l->timer, leaving_on_timer, 0.0, PAUSE_SECONDS);
-	l->timer.data = l;
-	ev_timer_start(d->loop, &l->timer);
+	timer_start(d->loop, &l->timer, leaving_on_timer, l, 0.0, PAUSE_SECONDS);
 	LL_PREPEND(leaving_nodes, l);
 	return 0;
 }

@@ -225,13 +225,11 @@ int gossip_io_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot start gossip");
 	io->d = d;
 	d->gossip = io;
-	ev_timer_init(&io->tick, gossip_io_on_tick, 0.0, STEP_SECONDS);
-	io->tick.data = io;
 	r = gossip_io_start(d, io, e);
 	if (r < 0)
 		return r;
 	gossip_io_sync(d);
-	ev_timer_start(d->loop, &io->tick);
+	timer_start(d->loop, &io->tick, gossip_io_on_tick, io, 0.0, STEP_SECONDS);
 	return 0;
 }
 

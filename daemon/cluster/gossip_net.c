@@ -173,9 +173,7 @@ int gossip_net_open(struct mosixd *d, struct err *e)
 	if (fd < 0 || bind(fd, (struct sockaddr *)&sin, sizeof(sin)) < 0)
 		return err_sys(e, -errno, "Cannot listen on UDP port %u (see [node] port in %s)",
 			       d->config.conf.port, d->config_path);
-	ev_io_init(&d->gossip->io, on_readable, steal_fd(&fd), EV_READ);
-	d->gossip->io.data = d->gossip;
-	ev_io_start(d->loop, &d->gossip->io);
+	reader_start(d->loop, &d->gossip->io, on_readable, d->gossip, steal_fd(&fd));
 	return 0;
 }
 

@@ -107,8 +107,7 @@ static int invitation_start_handshake(struct invitation *i, int fd)
 		r = conn_new(&i->conn, i->d->loop, c, &ops, i);
 	if (r < 0)
 		return r;
-	ev_timer_set(&i->deadline, DELIVERY_SECONDS, 0.0);
-	ev_timer_start(i->d->loop, &i->deadline);
+	timer_restart(i->d->loop, &i->deadline, DELIVERY_SECONDS, 0.0);
 	return 0;
 }
 
@@ -142,10 +141,8 @@ static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request 
 	i->letter = strdup(m->letter);
 	memcpy(i->id, m->secret.data, sizeof(i->id));
 	memcpy(i->key, m->secret.data + sizeof(i->id), sizeof(i->key));
-	ev_timer_init(&i->expiry, invitation_on_expiry, m->value, 0.0);
-	ev_timer_init(&i->deadline, invitation_on_deadline, 0.0, 0.0);
-	i->expiry.data = i->deadline.data = i;
-	ev_timer_start(d->loop, &i->expiry);
+	timer_init(&i->deadline, invitation_on_deadline, i);
+	timer_start(d->loop, &i->expiry, invitation_on_expiry, i, m->value, 0.0);
 	DL_APPEND(invitations, i);
 	invitation_count++;
 	if (i->letter)

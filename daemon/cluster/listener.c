@@ -135,12 +135,8 @@ static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 	w->d = d;
 	w->fd = fd;
 	w->addr = addr;
-	ev_io_init(&w->io, incoming_conn_on_io, fd, EV_READ);
-	w->io.data = w;
-	ev_timer_init(&w->deadline, incoming_conn_on_deadline, PREAMBLE_SECONDS, 0.0);
-	w->deadline.data = w;
-	ev_io_start(d->loop, &w->io);
-	ev_timer_start(d->loop, &w->deadline);
+	reader_start(d->loop, &w->io, incoming_conn_on_io, w, fd);
+	timer_start(d->loop, &w->deadline, incoming_conn_on_deadline, w, PREAMBLE_SECONDS, 0.0);
 	DL_APPEND(d->listener->waiting, w);
 	d->listener->count++;
 }

@@ -360,9 +360,7 @@ static struct peer *peer_new(struct mosixd *d, struct node *n, int fd, struct in
 		return NULL;
 	}
 	ev_init(&p->tick, peer_on_tick);
-	ev_timer_init(&p->deadline, peer_on_deadline, HELLO_SECONDS, 0.0);
-	p->deadline.data = p;
-	ev_timer_start(d->loop, &p->deadline);
+	timer_start(d->loop, &p->deadline, peer_on_deadline, p, HELLO_SECONDS, 0.0);
 	DL_APPEND(d->waiting_peers, p);
 	return p;
 }

@@ -119,8 +119,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 	p->node = node;
 	p->seconds = seconds;
 	p->number = ++d->pending_requests->last_number;
-	ev_init(&p->timer, pending_request_on_timeout);
-	p->timer.data = p;
+	timer_init(&p->timer, pending_request_on_timeout, p);
 	DL_APPEND(d->pending_requests->list, p);
 	d->pending_requests->count++;
 	return p;

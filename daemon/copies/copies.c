@@ -138,8 +138,7 @@ void copy_watch_guest(struct copy *c)
 	if (c->process.pidfd < 0)
 		return;
 	ev_io_stop(c->d->loop, &c->died);
-	ev_io_set(&c->died, c->process.pidfd, EV_READ);
-	ev_io_start(c->d->loop, &c->died);
+	reader_start(c->d->loop, &c->died, on_guest_died, c, c->process.pidfd);
 }
 
 struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
@@ -152,10 +151,7 @@ struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
 	c->key.job = job;
 	c->key.gen = gen;
 	c->process.pidfd = -1;
-	ev_io_init(&c->died, on_guest_died, -1, EV_READ);
-	c->died.data = c;
-	ev_timer_init(&c->timer, copy_on_timer, 0.0, 0.0);
-	c->timer.data = c;
+	timer_init(&c->timer, copy_on_timer, c);
 	HASH_ADD(hh, d->copies->table, key, sizeof(c->key), c);
 	PUBLISH(d, copy_added, d);
 	return c;

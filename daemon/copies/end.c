@@ -34,9 +34,7 @@
 
 static void copy_arm(struct copy *c, double seconds)
 {
-	ev_timer_stop(c->d->loop, &c->timer);
-	ev_timer_set(&c->timer, seconds, 0.0);
-	ev_timer_start(c->d->loop, &c->timer);
+	timer_restart(c->d->loop, &c->timer, seconds, 0.0);
 }
 
 void copy_await_guest(struct copy *c)

@@ -344,9 +344,7 @@ static void stranger_accept(struct mosixd *d, int fd)
 		free(s);
 		return;
 	}
-	ev_timer_init(&s->deadline, stranger_on_deadline, 5.0, 0.0);
-	s->deadline.data = s;
-	ev_timer_start(d->loop, &s->deadline);
+	timer_start(d->loop, &s->deadline, stranger_on_deadline, s, 5.0, 0.0);
 }
 
 int guest_socket_new(struct mosixd *d, struct err *e)

@@ -92,9 +92,7 @@ static void refill_later(struct guest_pool *s, ev_tstamp seconds)
 	if (ev_is_active(&s->refill_timer) &&
 	    ev_timer_remaining(s->d->loop, &s->refill_timer) <= seconds)
 		return;
-	ev_timer_stop(s->d->loop, &s->refill_timer);
-	ev_timer_set(&s->refill_timer, seconds, 0.0);
-	ev_timer_start(s->d->loop, &s->refill_timer);
+	timer_restart(s->d->loop, &s->refill_timer, seconds, 0.0);
 }
 
 static unsigned int count_ready(const struct guest_pool *s)
@@ -159,8 +157,7 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 		return;
 	}
 	s->failing = false;
-	ev_io_set(&t->died, t->process.pidfd, EV_READ);
-	ev_io_start(loop, &t->died);
+	reader_start(loop, &t->died, on_idle_guest_died, t, t->process.pidfd);
 	refill_later(s, NEXT_SECONDS);
 }
 
@@ -182,9 +179,7 @@ static void note_start(struct guest_pool *s)
 	s->last_take = now;
 	if (s->target_count == 1)
 		return;
-	ev_timer_stop(s->d->loop, &s->shrink_timer);
-	ev_timer_set(&s->shrink_timer, CALM_SECONDS, 0.0);
-	ev_timer_start(s->d->loop, &s->shrink_timer);
+	timer_restart(s->d->loop, &s->shrink_timer, CALM_SECONDS, 0.0);
 }
 
 int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
@@ -227,8 +222,6 @@ static int make_slots(struct guest_pool *s)
 		t->pool = s;
 		t->fd = -1;
 		t->process = (struct process)PROCESS_NULL;
-		ev_io_init(&t->died, on_idle_guest_died, -1, EV_READ);
-		t->died.data = t;
 	}
 	return 0;
 }
@@ -244,10 +237,8 @@ int guest_pool_new(struct mosixd *d, struct err *e)
 	d->guest_pool = s;
 	s->d = d;
 	s->target_count = 1;
-	ev_timer_init(&s->refill_timer, on_refill, 0.0, 0.0);
-	s->refill_timer.data = s;
-	ev_timer_init(&s->shrink_timer, on_calm, 0.0, 0.0);
-	s->shrink_timer.data = s;
+	timer_init(&s->refill_timer, on_refill, s);
+	timer_init(&s->shrink_timer, on_calm, s);
 	s->mountinfo_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (s->mountinfo_fd < 0)
 		return err_sys(e, -errno, "Cannot open /proc/self/mountinfo");

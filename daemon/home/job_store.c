@@ -154,10 +154,8 @@ static bool pass_to_later_order(struct job_store *s, const struct store_request 
 static void schedule_retry(struct job_store *s, struct store_request *o)
 {
 	DL_APPEND(s->failed, o);
-	if (!ev_is_active(&s->retry_timer)) {
-		ev_timer_set(&s->retry_timer, RETRY_SECONDS, 0.0);
-		ev_timer_start(s->d->loop, &s->retry_timer);
-	}
+	if (!ev_is_active(&s->retry_timer))
+		timer_restart(s->d->loop, &s->retry_timer, RETRY_SECONDS, 0.0);
 }
 
 static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
@@ -270,8 +268,7 @@ int job_store_new(struct mosixd *d, struct err *e)
 	ev_async_init(&s->written, on_written);
 	s->written.data = s;
 	ev_async_start(d->loop, &s->written);
-	ev_timer_init(&s->retry_timer, on_retry, 0.0, 0.0);
-	s->retry_timer.data = s;
+	timer_init(&s->retry_timer, on_retry, s);
 	r = start_thread(s);
 	if (r < 0) {
 		ev_async_stop(d->loop, &s->written);

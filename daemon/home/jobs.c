@@ -400,9 +400,7 @@ static void deputy_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
 
 void job_watch_deputy(struct job *j)
 {
-	ev_io_init(&j->deputy_died, deputy_on_died, j->deputy.pidfd, EV_READ);
-	j->deputy_died.data = j;
-	ev_io_start(j->d->loop, &j->deputy_died);
+	reader_start(j->d->loop, &j->deputy_died, deputy_on_died, j, j->deputy.pidfd);
 }
 
 static void resume_after_restart(struct job *j)

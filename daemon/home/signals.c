@@ -204,9 +204,5 @@ static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 void jobs_tick_start(struct mosixd *d)
 {
-	struct ev_timer *t = &d->jobs->tick;
-
-	ev_timer_init(t, jobs_on_tick, 1.0, 1.0);
-	t->data = d;
-	ev_timer_start(d->loop, t);
+	timer_start(d->loop, &d->jobs->tick, jobs_on_tick, d, 1.0, 1.0);
 }

@@ -324,9 +324,7 @@ void job_arm_start_timeout(struct job *j)
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
 	if (j->spec->restore_file)
 		return;
-	ev_timer_init(&j->start_timer, on_start_timeout, START_SECONDS, 0.0);
-	j->start_timer.data = j;
-	ev_timer_start(j->d->loop, &j->start_timer);
+	timer_start(j->d->loop, &j->start_timer, on_start_timeout, j, START_SECONDS, 0.0);
 }
 
 /* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */

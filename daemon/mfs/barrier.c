@@ -69,9 +69,7 @@ bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 		return false;
 	}
 	DL_APPEND(d->barriers, s);
-	ev_timer_init(&s->timer, barrier_on_timeout, WAIT_SECONDS, 0.0);
-	s->timer.data = s;
-	ev_timer_start(d->loop, &s->timer);
+	timer_start(d->loop, &s->timer, barrier_on_timeout, s, WAIT_SECONDS, 0.0);
 	return true;
 }
 

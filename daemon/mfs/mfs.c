@@ -134,18 +134,11 @@ static void ask_for_upgrade(void *slot)
 
 /* ------------------------------------------------------------------ slots */
 
-static void slot_arm(struct mfs_slot *s, double seconds)
-{
-	ev_timer_stop(s->d->loop, &s->timer);
-	ev_timer_set(&s->timer, seconds, 0.0);
-	ev_timer_start(s->d->loop, &s->timer);
-}
-
 static void slot_schedule_restart(struct mfs_slot *s)
 {
 	if (s->started_usec && clock_usec() - s->started_usec > GOOD_USEC)
 		s->backoff = BACKOFF_MIN;
-	slot_arm(s, s->backoff);
+	timer_restart(s->d->loop, &s->timer, s->backoff, 0.0);
 	s->backoff *= 2;
 	if (s->backoff > BACKOFF_MAX)
 		s->backoff = BACKOFF_MAX;
@@ -291,8 +284,7 @@ static const struct conn_ops slot_ops = {
 static void slot_watch(struct mfs_slot *s)
 {
 	ev_io_stop(s->d->loop, &s->died);
-	ev_io_set(&s->died, s->process.pidfd, EV_READ);
-	ev_io_start(s->d->loop, &s->died);
+	reader_start(s->d->loop, &s->died, slot_on_died, s, s->process.pidfd);
 	hang_detector_reset(&s->detector);
 }
 
@@ -483,17 +475,14 @@ static void slot_init(struct mosixd *d, int which, const char *title, const char
 	s->argv[2] = arg;
 	s->process.pidfd = -1;
 	s->backoff = BACKOFF_MIN;
-	ev_io_init(&s->died, slot_on_died, -1, EV_READ);
-	s->died.data = s;
-	ev_timer_init(&s->timer, slot_on_timer, 0.0, 0.0);
-	s->timer.data = s;
+	timer_init(&s->timer, slot_on_timer, s);
 	if (stat(path, &st) < 0) {
 		log_warn("%s is not installed: /mfs will not work, and jobs cannot run away from "
 			 "home",
 			 path);
 		return;
 	}
-	slot_arm(s, d->was_running ? ADOPT_SECONDS : 0.0);
+	timer_restart(s->d->loop, &s->timer, d->was_running ? ADOPT_SECONDS : 0.0, 0.0);
 }
 
 int mfs_new(struct mosixd *d, struct err *e)

@@ -84,8 +84,7 @@ static int start_retirer(struct mfs_upgrade *u)
 	if (r < 0)
 		return r;
 	u->reason_fd = steal_fd(&reason);
-	ev_io_set(&u->retirer_ended, u->retirer.pidfd, EV_READ);
-	ev_io_start(d->loop, &u->retirer_ended);
+	reader_start(d->loop, &u->retirer_ended, on_retirer_ended, u, u->retirer.pidfd);
 	return 0;
 }
 
@@ -136,8 +135,6 @@ struct mfs_upgrade *mfs_upgrade_new(struct mosixd *d, const struct mfs_supervise
 		.retirer = PROCESS_NULL,
 		.reason_fd = -1,
 	};
-	ev_io_init(&u->retirer_ended, on_retirer_ended, -1, EV_READ);
-	u->retirer_ended.data = u;
 	replacement_add(&u->replacement);
 	return u;
 }

@@ -49,8 +49,7 @@ struct move *move_new(struct mosixd *d)
 	if (!mv)
 		return NULL;
 	mv->d = d;
-	ev_timer_init(&mv->timer, move_on_timer, 0.0, 0.0);
-	mv->timer.data = mv;
+	timer_init(&mv->timer, move_on_timer, mv);
 	return mv;
 }
 
@@ -101,13 +100,6 @@ struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home,
 	return NULL;
 }
 
-static void set_timer(struct move *mv, uint32_t ms)
-{
-	ev_timer_stop(mv->d->loop, &mv->timer);
-	ev_timer_set(&mv->timer, (double)ms / 1000.0, 0.0);
-	ev_timer_start(mv->d->loop, &mv->timer);
-}
-
 /* Performs @a, except for a journal write: for that it returns true, and the caller writes. */
 static bool perform_action(struct move *mv, const struct handover_action *a)
 {
@@ -124,7 +116,7 @@ static bool perform_action(struct move *mv, const struct handover_action *a)
 		participant_command_guest(mv, a->command);
 		break;
 	case HANDOVER_TIMER_SET:
-		set_timer(mv, a->ms);
+		timer_restart(mv->d->loop, &mv->timer, (double)a->ms / 1000.0, 0.0);
 		break;
 	case HANDOVER_TIMER_CLEAR:
 		ev_timer_stop(mv->d->loop, &mv->timer);

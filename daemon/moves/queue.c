@@ -99,9 +99,7 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 	w->target = target->number;
 	w->awaited_node = link ? link->number : 0;
 	w->who = *who;
-	ev_timer_init(&w->timer, move_queue_on_timeout, QUEUE_TIMEOUT_SECONDS, 0.0);
-	w->timer.data = w;
-	ev_timer_start(j->d->loop, &w->timer);
+	timer_start(j->d->loop, &w->timer, move_queue_on_timeout, w, QUEUE_TIMEOUT_SECONDS, 0.0);
 	j->queued_move = w;
 	if (link)
 		link_make(link);

@@ -160,11 +160,8 @@ static void on_accepted(void *arg, int fd, struct in_addr from)
 	if (agent->count == ASKERS_MAX)
 		asker_free(agent->askers);
 	a->agent = agent;
-	ev_io_init(&a->io, asker_on_input, fd, EV_READ);
-	ev_timer_init(&a->deadline, asker_on_deadline, QUESTION_SECONDS, 0.0);
-	a->io.data = a->deadline.data = a;
-	ev_io_start(agent->d->loop, &a->io);
-	ev_timer_start(agent->d->loop, &a->deadline);
+	reader_start(agent->d->loop, &a->io, asker_on_input, a, fd);
+	timer_start(agent->d->loop, &a->deadline, asker_on_deadline, a, QUESTION_SECONDS, 0.0);
 	DL_APPEND(agent->askers, a);
 	agent->count++;
 }

@@ -126,8 +126,7 @@ static void start_run(struct ev_loop *loop, struct ev_timer *w, int revents)
 		finish_run(d, strerror(-r));
 		return;
 	}
-	ev_io_set(&n->gateway.ended, n->gateway.process.pidfd, EV_READ);
-	ev_io_start(loop, &n->gateway.ended);
+	reader_start(loop, &n->gateway.ended, on_ended, d, n->gateway.process.pidfd);
 }
 
 void gateway_update(struct mosixd *d)
@@ -175,9 +174,7 @@ void gateway_init(struct mosixd *d)
 	struct network *n = d->network;
 
 	n->gateway.process.pidfd = n->gateway_error_fd = -1;
-	ev_io_init(&n->gateway.ended, on_ended, -1, EV_READ);
-	ev_timer_init(&n->gateway_soon, start_run, 0.0, 0.0);
-	n->gateway.ended.data = n->gateway_soon.data = d;
+	timer_init(&n->gateway_soon, start_run, d);
 }
 
 void gateway_done(struct mosixd *d)

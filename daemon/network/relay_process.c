@@ -116,8 +116,7 @@ static int relay_on_frame(struct conn *c, struct chan_frame *f)
 
 static void retry_in(struct mosixd *d, double seconds)
 {
-	ev_timer_set(&d->network->relay_timer, seconds, 0.0);
-	ev_timer_start(d->loop, &d->network->relay_timer);
+	timer_restart(d->loop, &d->network->relay_timer, seconds, 0.0);
 }
 
 static void relay_on_closed(struct conn *c, int error)
@@ -162,9 +161,7 @@ static int spawn_relay(struct mosixd *d)
 			  &(struct spawn){.argv = argv, .cgroup = cgroup, .fd = listener});
 	if (r < 0)
 		return r;
-	ev_io_init(&h->ended, relay_on_ended, h->process.pidfd, EV_READ);
-	h->ended.data = h;
-	ev_io_start(d->loop, &h->ended);
+	reader_start(d->loop, &h->ended, relay_on_ended, h, h->process.pidfd);
 	return unix_connect(CONF_RELAY_SOCK);
 }
 
@@ -190,8 +187,7 @@ static void connect_relay(struct ev_loop *loop, struct ev_timer *w, int revents)
 void relay_start(struct mosixd *d)
 {
 	d->network->relay_process.process.pidfd = -1;
-	ev_init(&d->network->relay_timer, connect_relay);
-	d->network->relay_timer.data = d;
+	timer_init(&d->network->relay_timer, connect_relay, d);
 	relay_upgrade_init(d, ask_to_exit);
 	retry_in(d, 0.0);
 }

@@ -94,8 +94,7 @@ static int start_measurement(struct sample_speed *s)
 		return r;
 	}
 	s->fd = fds[0];
-	ev_io_set(&s->died, s->process.pidfd, EV_READ);
-	ev_io_start(s->d->loop, &s->died);
+	reader_start(s->d->loop, &s->died, on_measurement_done, s, s->process.pidfd);
 	return 0;
 }
 
@@ -105,8 +104,6 @@ void sample_speed_init(struct mosixd *d)
 
 	s->d = d;
 	s->fd = s->process.pidfd = -1;
-	ev_io_init(&s->died, on_measurement_done, -1, EV_READ);
-	s->died.data = s;
 	speed_load(s);
 	if (!s->measured && start_measurement(s) < 0)
 		log_warn("The speed of this node cannot be measured; %u is assumed",

@@ -143,7 +143,6 @@ int sample_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot sample this node");
 	d->sample = s;
 	ev_init(&s->tick, sample_on_tick);
-	ev_init(&s->poll_timer, sample_on_poll);
 	sample_speed_init(d);
 	s->facts.node = d->config.self;
 	s->facts.classes = UINT8_MAX;
@@ -153,11 +152,9 @@ int sample_new(struct mosixd *d, struct err *e)
 		return err_sys(e, r, "Cannot find out what this node may use (/proc)");
 	second_tick_start(d->loop, &s->tick, sample_on_tick, d);
 	/* Poll only if necessary, so that an idle node can sleep. */
-	if (!sample_node_needs_polling(&s->node))
-		return 0;
-	ev_timer_set(&s->poll_timer, QUICK_SECONDS, QUICK_SECONDS);
-	s->poll_timer.data = d;
-	ev_timer_start(d->loop, &s->poll_timer);
+	if (sample_node_needs_polling(&s->node))
+		timer_start(d->loop, &s->poll_timer, sample_on_poll, d, QUICK_SECONDS,
+			    QUICK_SECONDS);
 	return 0;
 }
 
