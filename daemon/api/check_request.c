@@ -165,8 +165,7 @@ static int check_start(struct check_run *c)
 	_cleanup_fd_ int nodes = make_list(c->d, list_nodes), out = -1;
 	_cleanup_fd_ int processes = make_list(c->d, list_processes);
 	const int lists[] = {nodes, processes};
-	char cgroup[CGROUP_PATH_MAX + 16];
-	struct spawn sp = {.argv = argv, .cgroup = cgroup, .extra_fds = lists, .extra_fd_count = 2};
+	struct spawn sp = {.argv = argv, .extra_fds = lists, .extra_fd_count = 2};
 	int fds[2], r;
 
 	if (nodes < 0 || processes < 0)
@@ -176,11 +175,10 @@ static int check_start(struct check_run *c)
 	out = fds[1];
 	ev_io_init(&c->io, on_output, fds[0], EV_READ);
 	c->io.data = c;
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", c->d->cgroup);
 	sp.fd = out;
 	r = fd_set_nonblock(fds[0], true);
 	if (r == 0)
-		r = spawn_process(&c->process, &sp);
+		r = spawn_process(c->d, &c->process, &sp);
 	if (r < 0)
 		return r;
 	ev_io_start(c->d->loop, &c->io);

@@ -8,14 +8,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "daemon/base/mosixd.h"
 
 #define SPAWN_FD 3
 
@@ -24,12 +28,7 @@
 
 static int move_fd(int fd, int to)
 {
-	int r;
-
-	if (dup2(fd, to) < 0)
-		return -errno;
-	r = fd_set_cloexec(to, false);
-	return r;
+	return dup2(fd, to) < 0 ? -errno : fd_set_cloexec(to, false);
 }
 
 static int move_fds(const struct spawn *s)
@@ -71,14 +70,16 @@ static _Noreturn void exec_child(const struct spawn *s)
 	_exit(CHILD_FAILED);
 }
 
-int spawn_process(struct process *ret, const struct spawn *s)
+int spawn_process(const struct mosixd *d, struct process *ret, const struct spawn *s)
 {
+	char cgroup[CGROUP_PATH_MAX + 16];
 	const struct child_setup setup = {
-		.cgroup = s->cgroup, .own_session = true, .unblock_signals = true};
+		.cgroup = cgroup, .own_session = true, .unblock_signals = true};
 	struct proc_stat st = {0};
 	int fd = -1;
 	pid_t pid;
 
+	snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
 	pid = child_fork(&setup, &fd);
 	if (pid < 0)
 		return pid;
@@ -90,4 +91,18 @@ int spawn_process(struct process *ret, const struct spawn *s)
 	ret->start = st.start;
 	ret->pidfd = fd;
 	return 0;
+}
+
+int spawn_connected(const struct mosixd *d, struct process *ret, struct spawn s)
+{
+	_cleanup_fd_ int ours = -1;
+	int pair[2], r;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
+		return -errno;
+	ours = pair[0];
+	s.fd = pair[1];
+	r = spawn_process(d, ret, &s);
+	fd_close(pair[1]);
+	return r < 0 ? r : steal_fd(&ours);
 }

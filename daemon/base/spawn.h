@@ -9,15 +9,19 @@
 
 #define SPAWN_MORE_MAX 2
 
+struct mosixd;
+
 struct spawn {
 	const char *const *argv; /* argv[0] is the path */
-	const char *cgroup;
-	int fd; /* becomes descriptor 3; -1 = none (borrowed) */
+	int fd;                  /* becomes descriptor 3; -1 = none (borrowed) */
 	/* Further descriptors, which become 4 and up (borrowed). Ignored without fd. */
 	const int *extra_fds;
 	size_t extra_fd_count;
 };
 
-int spawn_process(struct process *ret, const struct spawn *s);
+/* Starts the program in the cgroup "guests". Returns 0 or a negative errno. */
+int spawn_process(const struct mosixd *d, struct process *ret, const struct spawn *s);
+/* Like spawn_process(), with one end of a socket pair in place of s.fd. Returns the other end. */
+int spawn_connected(const struct mosixd *d, struct process *ret, struct spawn s);
 
 #endif

@@ -58,21 +58,12 @@ struct guest_pool {
 static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
 {
 	static const char *const argv[] = {GUEST_PROGRAM, NULL};
-	char group[CGROUP_PATH_MAX + 16];
-	struct spawn s = {.argv = argv, .cgroup = group};
-	_cleanup_fd_ int ours = -1;
-	int pair[2], r;
+	const int fd = spawn_connected(d, ret, (struct spawn){.argv = argv});
 
-	snprintf(group, sizeof(group), "%s/guests", d->cgroup);
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
-		return -errno;
-	ours = pair[0];
-	s.fd = pair[1];
-	r = spawn_process(ret, &s);
-	fd_close(pair[1]);
-	if (r == 0)
-		*ret_fd = steal_fd(&ours);
-	return r;
+	if (fd < 0)
+		return fd;
+	*ret_fd = fd;
+	return 0;
 }
 
 /*

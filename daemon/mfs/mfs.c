@@ -290,29 +290,22 @@ static void slot_watch(struct mfs_slot *s)
 
 static int slot_spawn(struct mfs_slot *s)
 {
-	char cgroup[CGROUP_PATH_MAX + 16];
-	struct spawn sp = {.argv = s->argv, .cgroup = cgroup};
-	_cleanup_fd_ int ours = -1;
-	int pair[2], r;
+	struct spawn sp = {.argv = s->argv};
+	int fd;
 
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", s->d->cgroup);
 	if (s->mount) {
-		r = mfs_mount_state_prepare(s->mount);
+		const int r = mfs_mount_state_prepare(s->mount);
+
 		if (r < 0)
 			return r;
 		sp.extra_fds = s->mount->fds;
 		sp.extra_fd_count = MOUNT_FD_COUNT;
 	}
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
-		return -errno;
-	ours = pair[0];
-	sp.fd = pair[1];
-	r = spawn_process(&s->process, &sp);
-	fd_close(pair[1]);
-	if (r < 0)
-		return r;
+	fd = spawn_connected(s->d, &s->process, sp);
+	if (fd < 0)
+		return fd;
 	slot_watch(s);
-	return local_conn_new(&s->conn, s->d, steal_fd(&ours), QUEUE_MAX, &slot_ops, s);
+	return local_conn_new(&s->conn, s->d, fd, QUEUE_MAX, &slot_ops, s);
 }
 
 static void slot_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)

@@ -66,11 +66,10 @@ static void on_retirer_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 static int start_retirer(struct mfs_upgrade *u)
 {
 	struct mosixd *d = u->replacement.d;
-	char cgroup[CGROUP_PATH_MAX + 16], pid[16];
+	char pid[16];
 	const char *const argv[] = {u->of.program, "--retire", pid, NULL};
 	_cleanup_fd_ int reason = memfd_create("mosix-retire", MFD_CLOEXEC);
 	const struct spawn s = {.argv = argv,
-				.cgroup = cgroup,
 				.fd = reason,
 				.extra_fds = &u->of.process->pidfd,
 				.extra_fd_count = 1};
@@ -78,9 +77,8 @@ static int start_retirer(struct mfs_upgrade *u)
 
 	if (reason < 0)
 		return -errno;
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
 	snprintf(pid, sizeof(pid), "%d", (int)u->of.process->pid);
-	r = spawn_process(&u->retirer, &s);
+	r = spawn_process(d, &u->retirer, &s);
 	if (r < 0)
 		return r;
 	u->reason_fd = steal_fd(&reason);

@@ -100,16 +100,14 @@ static int spawn_gateway(struct mosixd *d)
 	static const char *const argv[] = {LIBEXECDIR "/mosix-gateway", NULL};
 	_cleanup_fd_ int config = write_config(d);
 	struct network *n = d->network;
-	char cgroup[CGROUP_PATH_MAX + 16];
-	const struct spawn s = {argv, cgroup, config, &n->gateway_error_fd, 1};
+	const struct spawn s = {argv, config, &n->gateway_error_fd, 1};
 
 	if (config < 0)
 		return config;
 	n->gateway_error_fd = memfd_create("mosix-gateway-error", MFD_CLOEXEC);
 	if (n->gateway_error_fd < 0)
 		return -errno;
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
-	return spawn_process(&n->gateway.process, &s);
+	return spawn_process(d, &n->gateway.process, &s);
 }
 
 static void start_run(struct ev_loop *loop, struct ev_timer *w, int revents)

@@ -149,16 +149,13 @@ static int spawn_relay(struct mosixd *d)
 	static const char *const argv[] = {LIBEXECDIR "/mosix-relay", NULL};
 	_cleanup_fd_ int listener = unix_listen(CONF_RELAY_SOCK, 0600);
 	struct helper *h = &d->network->relay_process;
-	char cgroup[CGROUP_PATH_MAX + 16];
 	int r;
 
 	if (listener < 0)
 		return listener;
 	if (ev_is_active(&h->ended))
 		relay_on_ended(d->loop, &h->ended, 0);
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
-	r = spawn_process(&h->process,
-			  &(struct spawn){.argv = argv, .cgroup = cgroup, .fd = listener});
+	r = spawn_process(d, &h->process, &(struct spawn){.argv = argv, .fd = listener});
 	if (r < 0)
 		return r;
 	reader_start(d->loop, &h->ended, relay_on_ended, h, h->process.pidfd);

@@ -79,15 +79,13 @@ static void on_measurement_done(struct ev_loop *loop, struct ev_io *w, int reven
 static int start_measurement(struct sample_speed *s)
 {
 	static const char *const argv[] = {LIBEXECDIR "/mosix-speed", NULL};
-	char cgroup[CGROUP_PATH_MAX + 16];
-	struct spawn sp = {.argv = argv, .cgroup = cgroup};
+	struct spawn sp = {.argv = argv};
 	int fds[2], r;
 
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", s->d->cgroup);
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0)
 		return -errno;
 	sp.fd = fds[1];
-	r = spawn_process(&s->process, &sp);
+	r = spawn_process(s->d, &s->process, &sp);
 	fd_close(fds[1]);
 	if (r < 0) {
 		fd_close(fds[0]);
