@@ -91,8 +91,8 @@ struct subscriptions {
 	void (*guest_died)(struct copy *c);
 	/* The guest process has reconnected and reported its state. */
 	void (*guest_reconnected)(struct copy *c);
-	/* Handles a frame that copies/ does not know. Negative: the frame is invalid. */
-	int (*guest_frame)(struct copy *c, const struct chan_frame *f);
+	/* Handles a frame that copies/ does not know, unpacked in @m. Negative: it is invalid. */
+	int (*guest_frame)(struct copy *c, const struct chan_frame *f, const void *m);
 	/* Asks subscribers to amend the report about @c that goes to its home. */
 	void (*describe_copy)(struct copy *c, Mosix__GuestHello *report);
 	/* Asks what balancing would decide about @c now. @decision points into @text. */

@@ -63,30 +63,24 @@ void copy_cancel_save(struct copy *c)
 	c->checkpoint_req = 0;
 }
 
-int copy_on_checkpoint_result(struct copy *c, const struct chan_frame *f)
+int copy_on_checkpoint_result(struct copy *c, const Mosix__CheckpointResult *m)
 {
-	_cleanup_(msg_freep) Mosix__CheckpointResult *m =
-		msg_unpack(&mosix__checkpoint_result__descriptor, f->body, f->len);
-
-	if (!m || m->job != c->key.job)
+	if (m->job != c->key.job)
 		return -EPROTO;
 	if (!m->more && m->req == c->checkpoint_req) {
 		c->checkpoint_req = 0;
 		if (c->settings.frozen)
 			copy_apply_freezer(c);
 	}
-	(void)node_send(c->d, jobid_home(m->job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(m->job), MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m->base);
 	return 0;
 }
 
-int copy_on_lease_request(struct copy *c, const struct chan_frame *f)
+int copy_on_lease_request(struct copy *c, const Mosix__Lease *m)
 {
-	_cleanup_(msg_freep) Mosix__Lease *m =
-		msg_unpack(&mosix__lease__descriptor, f->body, f->len);
-
-	if (!m || m->job != c->key.job || m->gen != c->key.gen)
+	if (m->job != c->key.job || m->gen != c->key.gen)
 		return -EPROTO;
-	(void)node_send(c->d, jobid_home(m->job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(m->job), MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, &m->base);
 	return 0;
 }
 

@@ -130,8 +130,8 @@ void copies_free_traffic(struct mosixd *d);
 /* checkpoint.c */
 int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m);
 int copies_on_lease_grant(struct mosixd *d, uint32_t from, Mosix__Lease *m);
-int copy_on_checkpoint_result(struct copy *c, const struct chan_frame *f);
-int copy_on_lease_request(struct copy *c, const struct chan_frame *f);
+int copy_on_checkpoint_result(struct copy *c, const Mosix__CheckpointResult *m);
+int copy_on_lease_request(struct copy *c, const Mosix__Lease *m);
 /* Cancels the checkpoint in progress, for example because home or the guest is gone. */
 void copy_cancel_save(struct copy *c);
 

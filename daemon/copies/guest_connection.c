@@ -40,13 +40,11 @@ static int forward_home(struct copy *c, const struct chan_frame *f)
 	return 0;
 }
 
-static int on_start_result(struct copy *c, const struct chan_frame *f)
+static int on_start_result(struct copy *c, Mosix__GuestStartResult *m)
 {
-	_cleanup_(msg_freep) Mosix__GuestStartResult *m = NULL;
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
-	m = msg_unpack(&mosix__guest_start_result__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(c, m->job, m->gen))
+	if (!is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING)
 		return 0;
@@ -61,17 +59,16 @@ static int on_start_result(struct copy *c, const struct chan_frame *f)
 	advertised_load_fill(c->d, jobid_home(c->key.job), &load);
 	msg_free(steal_ptr(m->load));
 	m->load = &load;
-	(void)node_send(c->d, jobid_home(c->key.job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(c->key.job), MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT,
+			&m->base);
 	m->load = NULL;
 	return 0;
 }
 
-static int on_exited(struct copy *c, const struct chan_frame *f)
+/* Takes @m. */
+static int on_exited(struct copy *c, Mosix__GuestExited *m)
 {
-	Mosix__GuestExited *m;
-
-	m = msg_unpack(&mosix__guest_exited__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(c, m->job, m->gen)) {
+	if (!is_same_copy(c, m->job, m->gen)) {
 		msg_free(m);
 		return -EPROTO;
 	}
@@ -80,12 +77,9 @@ static int on_exited(struct copy *c, const struct chan_frame *f)
 	return 0;
 }
 
-static int on_stats(struct copy *c, const struct chan_frame *f)
+static int on_stats(struct copy *c, const struct chan_frame *f, const Mosix__GuestStats *m)
 {
-	_cleanup_(msg_freep) Mosix__GuestStats *m = NULL;
-
-	m = msg_unpack(&mosix__guest_stats__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(c, m->job, m->gen))
+	if (!is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	c->cpu_usec = m->cpu_usec;
 	c->rss = m->rss;
@@ -94,38 +88,29 @@ static int on_stats(struct copy *c, const struct chan_frame *f)
 	return forward_home(c, f);
 }
 
-static int on_signal_ack(struct copy *c, const struct chan_frame *f)
+static int on_signal_ack(struct copy *c, const struct chan_frame *f, const Mosix__GuestSignal *m)
 {
-	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
-
-	m = msg_unpack(&mosix__guest_signal__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(c, m->job, m->gen))
-		return -EPROTO;
-	return forward_home(c, f);
+	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
-static int on_serving(struct copy *c, const struct chan_frame *f)
+static int on_serving(struct copy *c, const struct chan_frame *f, const Mosix__GuestServing *m)
 {
-	_cleanup_(msg_freep) Mosix__GuestServing *m =
-		msg_unpack(&mosix__guest_serving__descriptor, f->body, f->len);
-
-	return m && is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
+	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
-static int on_check_result(struct copy *c, const struct chan_frame *f)
+static int on_check_result(struct copy *c, Mosix__GuestCheckResult *m)
 {
-	_cleanup_(msg_freep) Mosix__GuestCheckResult *m = NULL;
 	Mosix__Decision decision;
 	char text[ERR_MAX];
 
-	m = msg_unpack(&mosix__guest_check_result__descriptor, f->body, f->len);
-	if (!m || !is_same_copy(c, m->job, m->gen))
+	if (!is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	/* The reply only borrows the decision, so unset it before the message is freed. */
 	msg_free(steal_ptr(m->decision));
 	ASK(c->d, explain_copy, c, &decision, text);
 	m->decision = &decision;
-	(void)node_send(c->d, jobid_home(c->key.job), f->type, &m->base);
+	(void)node_send(c->d, jobid_home(c->key.job), MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT,
+			&m->base);
 	m->decision = NULL;
 	return 0;
 }
@@ -180,17 +165,9 @@ static int apply_hello(struct copy *c, Mosix__GuestHello *m)
 	return 0;
 }
 
-static int on_hello(struct copy *c, const struct chan_frame *f)
-{
-	_cleanup_(msg_freep) Mosix__GuestHello *m = NULL;
-
-	m = msg_unpack(&mosix__guest_hello__descriptor, f->body, f->len);
-	/* On the guest's original connection, a hello carries nothing new. */
-	return m && is_same_copy(c, m->job, m->gen) ? 0 : -EPROTO;
-}
-
 static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 {
+	_cleanup_(msg_freep) void *m = NULL;
 	struct copy *c = conn->owner;
 
 	if (message_check(CONN_FROM_GUEST, PHASE_OPEN, f->type, f->len) < 0) {
@@ -198,29 +175,30 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 			f->type);
 		return -EPROTO;
 	}
-	switch (f->type) {
-	case MOSIX__MSG_TYPE__MSG_GUEST_HELLO:
-		return on_hello(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT:
-		return on_start_result(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
-		return on_exited(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
-		return on_stats(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
-		return on_serving(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
-		return on_signal_ack(c, f);
-	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
-		return on_check_result(c, f);
-	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
-		return copy_on_checkpoint_result(c, f);
-	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
-		return copy_on_lease_request(c, f);
-	case MOSIX__MSG_TYPE__MSG_LINK:
+	if (f->type == MOSIX__MSG_TYPE__MSG_LINK)
 		return on_link(c, f);
+	m = msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
+	if (!m)
+		return -EPROTO;
+	switch (f->type) {
+	case MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT:
+		return on_start_result(c, m);
+	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
+		return on_exited(c, steal_ptr(m));
+	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
+		return on_stats(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
+		return on_serving(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
+		return on_signal_ack(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
+		return on_check_result(c, m);
+	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
+		return copy_on_checkpoint_result(c, m);
+	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
+		return copy_on_lease_request(c, m);
 	default:
-		return ASK(c->d, guest_frame, c, f);
+		return ASK(c->d, guest_frame, c, f, m);
 	}
 }
 

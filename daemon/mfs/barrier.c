@@ -73,23 +73,13 @@ bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 	return true;
 }
 
-int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f)
+void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m)
 {
-	_cleanup_(msg_freep) Mosix__MfsBarrier *m = NULL;
 	struct pending_barrier *s;
 
-	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
-		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_barrier__descriptor, f->body, f->len);
-	if (!m)
-		return -EPROTO;
-	DL_FOREACH (d->barriers, s) {
-		if (s->number == m->number)
-			break;
-	}
+	DL_SEARCH_SCALAR(d->barriers, s, number, m->number);
 	if (s)
 		barrier_complete(s);
-	return 0;
 }
 
 void mfs_barrier_complete_all(struct mosixd *d)

@@ -11,8 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/mosix.pb-c.h"
+
 struct mosixd;
-struct chan_frame;
 
 /* Runs after the barrier. @a and @b identify the caller's object, which may be gone by then. */
 typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
@@ -23,8 +24,8 @@ typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
  */
 bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
-/* For mfs.c: handles a reply from mosix-mfsd. Returns 0 or -EPROTO. */
-int mfs_barrier_on_reply(struct mosixd *d, const struct chan_frame *f);
+/* For mfs.c: handles a reply from mosix-mfsd. */
+void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m);
 /* Runs the callbacks of all pending barriers, because no reply will come. */
 void mfs_barrier_complete_all(struct mosixd *d);
 /* Frees all pending barriers without running their callbacks. */

@@ -191,43 +191,23 @@ static void supervise_client(struct ev_loop *loop, struct ev_periodic *w, int re
 		hang_detector_check(&s->detector, s->mount, &s->process);
 }
 
-static int slot_on_usage(struct mfs_slot *s, const struct chan_frame *f)
+/* Takes @m. */
+static void slot_on_usage(struct mfs_slot *s, Mosix__MfsUsage *m)
 {
-	_cleanup_(msg_freep) Mosix__MfsUsage *m = NULL;
-
-	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
-		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_usage__descriptor, f->body, f->len);
-	if (!m)
-		return -EPROTO;
 	copies_on_mfs_report(s->d, m);
 	hang_detector_on_usage(&s->detector, m);
 	if (m->has_fetched)
 		s->d->mfs->fetched = m->fetched;
 	msg_free(s->d->mfs->client_usage);
-	s->d->mfs->client_usage = steal_ptr(m);
-	return 0;
+	s->d->mfs->client_usage = m;
 }
 
-static int slot_on_served(struct mfs_slot *s, const struct chan_frame *f)
+/* Returns NULL unless @f is a valid message of a file-system process in @phase. */
+static void *unpack_frame(const struct chan_frame *f, enum phase phase)
 {
-	_cleanup_(msg_freep) Mosix__MfsServerStats *m = NULL;
-
-	if (message_check(CONN_FROM_MFS, PHASE_OPEN, f->type, f->len) < 0)
-		return -EPROTO;
-	m = msg_unpack(&mosix__mfs_server_stats__descriptor, f->body, f->len);
-	if (!m)
-		return -EPROTO;
-	msg_free(s->d->mfs->server_stats);
-	s->d->mfs->server_stats = steal_ptr(m);
-	return 0;
-}
-
-static Mosix__MfsHello *unpack_hello(const struct chan_frame *f)
-{
-	if (message_check(CONN_FROM_MFS, PHASE_START, f->type, f->len) < 0)
+	if (message_check(CONN_FROM_MFS, phase, f->type, f->len) < 0)
 		return NULL;
-	return msg_unpack(&mosix__mfs_hello__descriptor, f->body, f->len);
+	return msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
 }
 
 /* The version that could first upgrade itself was also the first to apply the exports to jobs. */
@@ -249,21 +229,30 @@ static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__MfsHello *hello = NULL;
+	/* A process sends a hello on its original connection too. */
+	const bool is_hello = f->type == MOSIX__MSG_TYPE__MSG_MFS_HELLO;
+	_cleanup_(msg_freep) void *m = unpack_frame(f, is_hello ? PHASE_START : PHASE_OPEN);
 	struct mfs_slot *s = c->owner;
 
-	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_USAGE)
-		return slot_on_usage(s, f);
-	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK)
-		return mfs_barrier_on_reply(s->d, f);
-	if (f->type == MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS)
-		return slot_on_served(s, f);
-	/* A process sends a hello on its original connection too. */
-	hello = unpack_hello(f);
-	if (!hello)
+	if (!m)
 		return -EPROTO;
-	slot_on_hello(s, hello);
-	return 0;
+	switch (f->type) {
+	case MOSIX__MSG_TYPE__MSG_MFS_HELLO:
+		slot_on_hello(s, m);
+		return 0;
+	case MOSIX__MSG_TYPE__MSG_MFS_USAGE:
+		slot_on_usage(s, steal_ptr(m));
+		return 0;
+	case MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK:
+		mfs_barrier_on_reply(s->d, m);
+		return 0;
+	case MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS:
+		msg_free(s->d->mfs->server_stats);
+		s->d->mfs->server_stats = steal_ptr(m);
+		return 0;
+	default:
+		return -EPROTO;
+	}
 }
 
 static void slot_on_closed(struct conn *c, int error)
@@ -368,7 +357,7 @@ static int slot_adopt(struct mosixd *d, struct conn *c, const Mosix__MfsHello *m
 
 static int stranger_on_frame(struct conn *c, struct chan_frame *f)
 {
-	_cleanup_(msg_freep) Mosix__MfsHello *m = unpack_hello(f);
+	_cleanup_(msg_freep) Mosix__MfsHello *m = unpack_frame(f, PHASE_START);
 
 	return m ? slot_adopt(c->owner, c, m) : -EPROTO;
 }

@@ -74,6 +74,15 @@ struct moves {
 	struct move *list;
 };
 
+/* Names the move of @mv in any move message @m. */
+#define PUT_REF(m, mv)                                           \
+	do {                                                     \
+		(m).has_move = (m).has_job = (m).has_gen = true; \
+		(m).move = (mv)->machine.ref.move;               \
+		(m).job = (mv)->machine.ref.job;                 \
+		(m).gen = (mv)->machine.ref.gen;                 \
+	} while (0)
+
 /* move.c */
 struct move *move_new(struct mosixd *d);
 /* Adds @mv to the list that move_find() searches. */
@@ -152,7 +161,7 @@ struct move *participant_for(struct mosixd *d, enum handover_role role,
 /* Adds the copy's move to the report for home. The state machine may know more than the guest. */
 void participant_describe_copy(struct copy *c, Mosix__GuestHello *report);
 /* Handles a guest's frame about a move. Returns -EPROTO if it is invalid. */
-int participant_on_guest_frame(struct copy *c, const struct chan_frame *f);
+int participant_on_guest_frame(struct copy *c, const struct chan_frame *f, const void *m);
 /* daemon/base/events.h describes these three events. */
 void participant_on_copy_exited(struct copy *c);
 void participant_on_guest_died(struct copy *c);

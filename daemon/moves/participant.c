@@ -173,10 +173,8 @@ static void send_decision_to_guest(struct move *mv, bool commit)
 
 	if (!c)
 		return;
-	m.has_move = m.has_job = m.has_gen = m.has_commit = m.has_source = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_commit = m.has_source = true;
 	m.commit = commit;
 	m.source = mv->machine.role == HANDOVER_SOURCE;
 	/* If the guest is disconnected, catch_up_with_guest() repeats the decision later. */
@@ -290,17 +288,14 @@ static int store_token(struct copy *c, const void *message)
 
 static const struct guest_message {
 	uint16_t type;
-	const ProtobufCMessageDescriptor *desc;
 	enum handover_guest_event event;
 } guest_messages[] = {
-	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &mosix__move_prepare_result__descriptor,
-	 HANDOVER_GUEST_PREPARED},
-	{MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, &mosix__move_progress__descriptor,
-	 HANDOVER_GUEST_PROGRESS},
-	{MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, &mosix__move_ref__descriptor, HANDOVER_GUEST_DUMPED},
-	{MOSIX__MSG_TYPE__MSG_MOVE_READY, &mosix__move_ref__descriptor, HANDOVER_GUEST_READY},
-	{MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &mosix__move_failed__descriptor, HANDOVER_GUEST_FAILED},
-	{MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, &mosix__move_ref__descriptor, HANDOVER_GUEST_FINISHED},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, HANDOVER_GUEST_PREPARED},
+	{MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, HANDOVER_GUEST_PROGRESS},
+	{MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, HANDOVER_GUEST_DUMPED},
+	{MOSIX__MSG_TYPE__MSG_MOVE_READY, HANDOVER_GUEST_READY},
+	{MOSIX__MSG_TYPE__MSG_MOVE_FAILED, HANDOVER_GUEST_FAILED},
+	{MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, HANDOVER_GUEST_FINISHED},
 };
 
 static const struct guest_message *find_message(uint16_t type)
@@ -311,10 +306,10 @@ static const struct guest_message *find_message(uint16_t type)
 	return NULL;
 }
 
-static uint64_t get_u64_field(const void *m, const ProtobufCMessageDescriptor *desc,
-			      unsigned int tag)
+static uint64_t get_u64_field(const ProtobufCMessage *m, unsigned int tag)
 {
-	const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field(desc, tag);
+	const ProtobufCFieldDescriptor *f =
+		protobuf_c_message_descriptor_get_field(m->descriptor, tag);
 	uint64_t v;
 
 	memcpy(&v, (const uint8_t *)m + f->offset, sizeof(v));
@@ -322,34 +317,28 @@ static uint64_t get_u64_field(const void *m, const ProtobufCMessageDescriptor *d
 }
 
 /* Checks that @m is about @c's move. In every move message, field 1 is the move and 2 the job. */
-static bool is_about_current_move(const void *m, const ProtobufCMessageDescriptor *desc,
-				  const struct copy *c)
+static bool is_about_current_move(const ProtobufCMessage *m, const struct copy *c)
 {
-	return get_u64_field(m, desc, 1) == c->move_number &&
-	       get_u64_field(m, desc, 2) == c->key.job;
+	return get_u64_field(m, 1) == c->move_number && get_u64_field(m, 2) == c->key.job;
 }
 
-int participant_on_guest_frame(struct copy *c, const struct chan_frame *f)
+int participant_on_guest_frame(struct copy *c, const struct chan_frame *f, const void *m)
 {
 	const struct guest_message *gm = find_message(f->type);
-	_cleanup_(msg_freep) void *m = NULL;
 	struct handover_event ev = {.kind = HANDOVER_GUEST};
 	struct move *mv = move_of(c);
 
 	if (!gm)
 		return -EPROTO;
-	m = msg_unpack(gm->desc, f->body, f->len);
-	if (!m)
-		return -EPROTO;
 	/* Ignore a late message about a move that is over. */
-	if (!mv || !is_about_current_move(m, gm->desc, c))
+	if (!mv || !is_about_current_move(m, c))
 		return 0;
 	if (gm->event == HANDOVER_GUEST_PREPARED && store_token(c, m) < 0)
 		return -EPROTO;
 	ev.guest = gm->event;
 	if (gm->event == HANDOVER_GUEST_FAILED) {
-		ev.text = ((Mosix__MoveFailed *)m)->text;
-		ev.refused = ((Mosix__MoveFailed *)m)->refused;
+		ev.text = ((const Mosix__MoveFailed *)m)->text;
+		ev.refused = ((const Mosix__MoveFailed *)m)->refused;
 	}
 	update_copy_state(c, mv, gm->event);
 	mv->frame = f;

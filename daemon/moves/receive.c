@@ -14,41 +14,33 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/moves/move_priv.h"
 
-/* Fills @ref from any move message @m. Yields false if the move or generation is invalid. */
-#define TAKE_REF(m, ref)                                                        \
-	((ref)->move = (m)->move, (ref)->job = (m)->job, (ref)->gen = (m)->gen, \
-	 (m)->move && (m)->gen > 1)
+/* Makes the event of kind @what for any move message @m of node @from. */
+#define MESSAGE_EVENT(from, what, m)                                     \
+	{                                                                \
+		.kind = HANDOVER_MESSAGE, .node = (from), .msg = (what), \
+		.ref = {.move = (m)->move,                               \
+			.job = (m)->job,                                 \
+			.gen = (m)->gen }                                \
+	}
 
-static struct handover_event message_event(uint32_t from, enum handover_msg msg,
-					   const struct handover_ref *ref)
+/* Returns true if the move and generation of @ev are valid, and the job's home is @home. */
+static bool is_valid_event(const struct handover_event *ev, uint32_t home)
 {
-	return (struct handover_event){
-		.kind = HANDOVER_MESSAGE,
-		.node = from,
-		.msg = msg,
-		.ref = *ref,
-	};
-}
-
-static bool is_home(const struct mosixd *d, const struct handover_ref *ref)
-{
-	return jobid_home(ref->job) == d->config.self;
+	return ev->ref.move && ev->ref.gen > 1 && jobid_home(ev->ref.job) == home;
 }
 
 /* ------------------------------------------------------------------ to source, destination */
 
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_PREPARE, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || jobid_home(ref.job) != from || !m->spec)
+	if (!is_valid_event(&ev, from) || !m->spec)
 		return -EPROTO;
-	mv = participant_for(d, HANDOVER_DESTINATION, &ref);
+	mv = participant_for(d, HANDOVER_DESTINATION, &ev.ref);
 	if (!mv)
 		return 0;
-	ev = message_event(from, HANDOVER_MSG_PREPARE, &ref);
 	mv->prepare = m;
 	move_step(mv, &ev);
 	return 0;
@@ -56,17 +48,14 @@ int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m)
 
 int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_BEGIN, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || jobid_home(ref.job) != from || m->token.len != PREAMBLE_TOKEN ||
-	    m->key.len != KEY_SIZE)
+	if (!is_valid_event(&ev, from) || m->token.len != PREAMBLE_TOKEN || m->key.len != KEY_SIZE)
 		return -EPROTO;
-	mv = participant_for(d, HANDOVER_SOURCE, &ref);
+	mv = participant_for(d, HANDOVER_SOURCE, &ev.ref);
 	if (!mv)
 		return 0;
-	ev = message_event(from, HANDOVER_MSG_BEGIN, &ref);
 	mv->begin = m;
 	move_step(mv, &ev);
 	return 0;
@@ -74,18 +63,16 @@ int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m)
 
 int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_DECISION, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || jobid_home(ref.job) != from)
+	if (!is_valid_event(&ev, from))
 		return -EPROTO;
-	mv = participant_for(d, m->source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ref);
+	mv = participant_for(d, m->source ? HANDOVER_SOURCE : HANDOVER_DESTINATION, &ev.ref);
 	if (!mv)
 		return 0;
 	/* Home may be repeating a decision that the guest failed to carry out the first time. */
 	participant_repeat_decision(mv, m->commit);
-	ev = message_event(from, HANDOVER_MSG_DECISION, &ref);
 	ev.commit = m->commit;
 	move_step(mv, &ev);
 	return 0;
@@ -95,14 +82,13 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 
 int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_PREPARED, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || !is_home(d, &ref) || m->token.len != PREAMBLE_TOKEN ||
+	if (!is_valid_event(&ev, d->config.self) || m->token.len != PREAMBLE_TOKEN ||
 	    m->key.len != KEY_SIZE)
 		return -EPROTO;
-	mv = arbiter_for(d, &ref);
+	mv = arbiter_for(d, &ev.ref);
 	if (!mv)
 		return 0;
 	if (from == mv->machine.destination) {
@@ -112,7 +98,6 @@ int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareR
 		memcpy(mv->key, m->key.data, sizeof(mv->key));
 		steps_add(&mv->steps.home, "the other node is ready");
 	}
-	ev = message_event(from, HANDOVER_MSG_PREPARED, &ref);
 	move_step(mv, &ev);
 	return 0;
 }
@@ -132,17 +117,15 @@ static void note_arrival(struct move *mv, uint16_t type)
 
 int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, (enum handover_msg)type, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || !is_home(d, &ref))
+	if (!is_valid_event(&ev, d->config.self))
 		return -EPROTO;
-	mv = arbiter_for(d, &ref);
+	mv = arbiter_for(d, &ev.ref);
 	if (!mv)
 		return 0;
 	note_arrival(mv, type);
-	ev = message_event(from, (enum handover_msg)type, &ref);
 	ev.source = m->source;
 	move_step(mv, &ev);
 	return 0;
@@ -150,16 +133,14 @@ int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef 
 
 int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 {
-	struct handover_ref ref;
-	struct handover_event ev;
+	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_FAILED, m);
 	struct move *mv;
 
-	if (!TAKE_REF(m, &ref) || !is_home(d, &ref))
+	if (!is_valid_event(&ev, d->config.self))
 		return -EPROTO;
-	ev = message_event(from, HANDOVER_MSG_FAILED, &ref);
 	ev.refused = m->refused;
 	ev.text = m->text;
-	mv = arbiter_for(d, &ref);
+	mv = arbiter_for(d, &ev.ref);
 	if (!mv)
 		return 0;
 	if (from == mv->machine.destination)
@@ -197,11 +178,11 @@ static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 
 int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 {
-	struct handover_ref ref = {.move = m->move, .job = m->job};
-	struct handover_event ev;
+	struct handover_event ev = {
+		.kind = HANDOVER_MESSAGE, .node = from, .msg = HANDOVER_MSG_PROGRESS};
 	struct move *mv;
 
-	if (!m->move || !is_home(d, &ref))
+	if (!m->move || jobid_home(m->job) != d->config.self)
 		return -EPROTO;
 	mv = move_find(d, HANDOVER_ARBITER, d->config.self, m->move);
 	if (!mv || mv->machine.ref.job != m->job)
@@ -210,7 +191,7 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 		move_steps_record(mv, from, m);
 	if (from == mv->machine.source || (from == mv->machine.destination && m->warning))
 		relay_progress(mv, m);
-	ev = message_event(from, HANDOVER_MSG_PROGRESS, &mv->machine.ref);
+	ev.ref = mv->machine.ref;
 	move_step(mv, &ev);
 	return 0;
 }

@@ -16,10 +16,8 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 {
 	Mosix__MovePrepare m = MOSIX__MOVE_PREPARE__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_source = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_source = true;
 	m.spec = mv->job->spec;
 	m.source = mv->machine.source;
 	if (mv->job->move_request) {
@@ -65,10 +63,8 @@ static void send_begin(struct move *mv, uint32_t node)
 {
 	Mosix__MoveBegin m = MOSIX__MOVE_BEGIN__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_destination = m.has_token = m.has_key = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_destination = m.has_token = m.has_key = true;
 	m.destination = mv->machine.destination;
 	m.token.data = mv->token;
 	m.token.len = sizeof(mv->token);
@@ -86,10 +82,8 @@ static void send_decision(struct move *mv, uint32_t node, const struct handover_
 {
 	Mosix__MoveDecision m = MOSIX__MOVE_DECISION__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_commit = m.has_source = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_commit = m.has_source = true;
 	m.commit = a->commit;
 	m.source = a->source;
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &m.base);
@@ -101,10 +95,8 @@ static void send_failed(struct move *mv, uint32_t node, const struct handover_ac
 {
 	Mosix__MoveFailed m = MOSIX__MOVE_FAILED__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_refused = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_refused = true;
 	m.refused = a->refused;
 	m.text = (char *)a->text;
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
@@ -114,10 +106,8 @@ static void send_ref(struct move *mv, uint32_t node, const struct handover_actio
 {
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_source = true;
-	m.move = mv->machine.ref.move;
-	m.job = mv->machine.ref.job;
-	m.gen = mv->machine.ref.gen;
+	PUT_REF(m, mv);
+	m.has_source = true;
 	m.source = a->source;
 	(void)node_send(mv->d, node, (uint16_t)a->msg, &m.base);
 }
