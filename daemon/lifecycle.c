@@ -81,13 +81,9 @@ static int tables_new(struct mosixd *d, struct err *e)
 {
 	int r;
 
-	r = nodes_new(d);
-	if (r == 0)
-		r = loopback_new(d);
+	r = loopback_new(d);
 	if (r == 0)
 		r = pending_requests_new(d);
-	if (r == 0)
-		r = moves_new(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot start");
 	former_nodes_load(d);

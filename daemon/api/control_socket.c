@@ -35,11 +35,6 @@
  */
 #define QUEUE_MAX (8u << 20)
 
-struct control_socket {
-	struct local_socket *socket;
-	uint64_t serial;
-};
-
 static void client_release(struct clients *ct, struct client *c)
 {
 	user_share_return(&ct->users, c->share);
@@ -171,7 +166,7 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 	}
 	c->d = d;
 	c->process = (struct process)PROCESS_NULL;
-	c->serial = ++d->control_socket->serial;
+	c->serial = ++d->clients.last_serial;
 	r = client_read_credentials(c, fd);
 	if (r == 0)
 		r = client_take_share(&d->clients, c);
@@ -190,22 +185,13 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 
 int control_socket_new(struct mosixd *d, struct err *e)
 {
-	d->control_socket = calloc(1, sizeof(*d->control_socket));
-	if (!d->control_socket)
-		return err_sys(e, -ENOMEM, "Cannot open %s", CONF_CONTROL_SOCK);
-	return local_socket_new(&d->control_socket->socket, d, CONF_CONTROL_SOCK, 0666,
+	return local_socket_new(&d->control_socket, d, CONF_CONTROL_SOCK, 0666,
 				control_socket_on_accept, e);
 }
 
 void control_socket_free(struct mosixd *d)
 {
-	struct control_socket *ct = d->control_socket;
-
-	if (!ct)
-		return;
-	local_socket_free(ct->socket);
+	d->control_socket = local_socket_free(d->control_socket);
 	while (d->clients.list)
 		client_free(d->clients.list);
-	free(ct);
-	d->control_socket = NULL;
 }

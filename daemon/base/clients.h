@@ -39,6 +39,7 @@ struct clients {
 	struct client *list;
 	struct user_share *users;
 	unsigned int count;
+	uint64_t last_serial;
 };
 
 /* Returns NULL if the client has disconnected. */

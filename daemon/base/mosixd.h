@@ -21,7 +21,6 @@
 #include "proto/mosix.pb-c.h"
 
 struct balancer;
-struct control_socket;
 struct evacuations;
 struct gossip_io;
 struct copies;
@@ -32,9 +31,9 @@ struct loopback;
 struct local_socket;
 struct metrics_http;
 struct mfs;
-struct moves;
+struct move;
 struct network;
-struct nodes;
+struct node;
 struct peer;
 struct pending_requests;
 struct sample;
@@ -62,18 +61,18 @@ struct mosixd {
 	struct clients clients;
 	struct counters counters;
 
-	struct nodes *nodes;
+	struct node *nodes;
 	struct peer *waiting_peers; /* links that are not up yet */
 	struct gossip_io *gossip;
 	struct loopback *loopback;
 	struct listener *listener;
-	struct control_socket *control_socket;
+	struct local_socket *control_socket;
 	struct local_socket *reload_socket;
 	struct copies *copies;
 	struct guest_pool *guest_pool;
 	struct jobs *jobs;
 	struct job_store *job_store;
-	struct moves *moves;
+	struct move *moves;
 	struct pending_requests *pending_requests;
 	struct sample *sample;
 	struct balancer *balancer;

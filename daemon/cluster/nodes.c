@@ -29,16 +29,6 @@
 #include "daemon/cluster/peer.h"
 #include "proto/messages.h"
 
-struct nodes {
-	struct node *table;
-};
-
-int nodes_new(struct mosixd *d)
-{
-	d->nodes = calloc(1, sizeof(*d->nodes));
-	return d->nodes ? 0 : -ENOMEM;
-}
-
 static void node_unlink(struct node *n, const char *why)
 {
 	link_discard_queue(n);
@@ -51,16 +41,12 @@ void nodes_free(struct mosixd *d)
 {
 	struct node *n, *tmp;
 
-	if (!d->nodes)
-		return;
-	HASH_ITER (hh, d->nodes->table, n, tmp) {
+	HASH_ITER (hh, d->nodes, n, tmp) {
 		node_unlink(n, "mosixd ends");
-		HASH_DEL(d->nodes->table, n);
+		HASH_DEL(d->nodes, n);
 		msg_free(n->info);
 		free(n);
 	}
-	free(d->nodes);
-	d->nodes = NULL;
 }
 
 static struct node *node_add(struct mosixd *d, uint32_t number)
@@ -75,7 +61,7 @@ static struct node *node_add(struct mosixd *d, uint32_t number)
 	n->link_epoch = n->self;
 	n->port = d->config.conf.port;
 	mosix__load__init(&n->load);
-	HASH_ADD(hh, d->nodes->table, number, sizeof(n->number), n);
+	HASH_ADD(hh, d->nodes, number, sizeof(n->number), n);
 	return n;
 }
 
@@ -91,7 +77,7 @@ static const struct node *owner_of_name(struct mosixd *d, const char *called)
 {
 	const struct node *ret = NULL;
 
-	for (const struct node *n = d->nodes->table; n; n = n->hh.next) {
+	for (const struct node *n = d->nodes; n; n = n->hh.next) {
 		if (!node_is_known(n) || strcasecmp(n->given_name, called) != 0)
 			continue;
 		if (!ret || n->in_map > ret->in_map ||
@@ -109,7 +95,7 @@ static void make_names_unique(struct mosixd *d, const char *called)
 {
 	const struct node *owner = *called ? owner_of_name(d, called) : NULL;
 
-	for (struct node *n = d->nodes->table; owner && n; n = n->hh.next) {
+	for (struct node *n = d->nodes; owner && n; n = n->hh.next) {
 		if (strcasecmp(n->given_name, called) != 0)
 			continue;
 		if (n == owner || n->in_map)
@@ -175,7 +161,7 @@ static int sync_self(struct mosixd *d)
 
 void nodes_unlink(struct mosixd *d, const char *why)
 {
-	for (struct node *n = d->nodes->table; n; n = n->hh.next)
+	for (struct node *n = d->nodes; n; n = n->hh.next)
 		if (n->peer || n->dial)
 			node_unlink(n, why);
 }
@@ -185,7 +171,7 @@ int nodes_sync(struct mosixd *d)
 	struct node *n, *tmp;
 	int r = 0;
 
-	HASH_ITER (hh, d->nodes->table, n, tmp) {
+	HASH_ITER (hh, d->nodes, n, tmp) {
 		if (n->in_map && !map_by_number(&d->config.map, n->number))
 			leave_map(n);
 		/* Without a map all nodes join through seeds, so none is excluded. */
@@ -243,7 +229,7 @@ struct node *nodes_random_alive(struct mosixd *d)
 	struct node *n, *ret = NULL;
 	unsigned int seen = 0;
 
-	for (n = d->nodes->table; n; n = n->hh.next) {
+	for (n = d->nodes; n; n = n->hh.next) {
 		if (n->self || !node_is_known(n) || !gossip_io_is_alive(n))
 			continue;
 		/* Reservoir sampling; random() is good enough here. */
@@ -270,24 +256,24 @@ void node_numbers_sort(uint32_t *numbers, size_t count)
 
 struct node *nodes_first(struct mosixd *d)
 {
-	return d->nodes->table;
+	return d->nodes;
 }
 
 unsigned int nodes_count(struct mosixd *d)
 {
-	return HASH_COUNT(d->nodes->table);
+	return HASH_COUNT(d->nodes);
 }
 
 void nodes_sort(struct mosixd *d, int (*cmp)(struct node *a, struct node *b))
 {
-	HASH_SORT(d->nodes->table, cmp);
+	HASH_SORT(d->nodes, cmp);
 }
 
 struct node *nodes_find(struct mosixd *d, uint32_t number)
 {
 	struct node *n;
 
-	HASH_FIND(hh, d->nodes->table, &number, sizeof(number), n);
+	HASH_FIND(hh, d->nodes, &number, sizeof(number), n);
 	return n;
 }
 
@@ -295,7 +281,7 @@ struct node *nodes_find_addr(struct mosixd *d, struct in_addr addr)
 {
 	struct node *n;
 
-	for (n = d->nodes->table; n; n = n->hh.next)
+	for (n = d->nodes; n; n = n->hh.next)
 		if (node_is_known(n) && n->addr.s_addr == addr.s_addr)
 			return n;
 	return NULL;
@@ -311,7 +297,7 @@ struct node *nodes_find_text(struct mosixd *d, const char *text)
 		return nodes_find(d, m->number);
 	if (inet_pton(AF_INET, text, &a) == 1)
 		return nodes_find_addr(d, a);
-	for (n = d->nodes->table; n && *text; n = n->hh.next) {
+	for (n = d->nodes; n && *text; n = n->hh.next) {
 		char number[16];
 
 		snprintf(number, sizeof(number), "%u", n->number);

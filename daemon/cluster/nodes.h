@@ -62,7 +62,6 @@ struct node {
 #define NODE_OTHER_KEY \
 	"it has another cluster key: copy the key of one node to all, then reload mosixd"
 
-int nodes_new(struct mosixd *d);
 void nodes_free(struct mosixd *d);
 /* Applies the map to the table: dials new nodes and drops links to changed or removed ones. */
 int nodes_sync(struct mosixd *d);

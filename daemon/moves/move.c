@@ -19,12 +19,6 @@
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 
-int moves_new(struct mosixd *d)
-{
-	d->moves = calloc(1, sizeof(*d->moves));
-	return d->moves ? 0 : -ENOMEM;
-}
-
 const char *move_title(const struct move *mv)
 {
 	static char text[96];
@@ -55,7 +49,7 @@ struct move *move_new(struct mosixd *d)
 
 void move_register(struct move *mv)
 {
-	DL_APPEND(mv->d->moves->list, mv);
+	DL_APPEND(mv->d->moves, mv);
 	mv->listed = true;
 }
 
@@ -67,7 +61,7 @@ static void move_free(struct move *mv)
 	LL_FOREACH_SAFE (mv->events, q, tmp)
 		free(q);
 	if (mv->listed)
-		DL_DELETE(mv->d->moves->list, mv);
+		DL_DELETE(mv->d->moves, mv);
 	if (mv->machine.role == HANDOVER_ARBITER)
 		arbiter_release_job(mv);
 	explicit_bzero(mv->key, sizeof(mv->key));
@@ -78,14 +72,11 @@ void moves_free(struct mosixd *d)
 {
 	struct move *mv, *tmp;
 
-	if (!d->moves)
-		return;
-	DL_FOREACH_SAFE (d->moves->list, mv, tmp) {
+	DL_FOREACH_SAFE (d->moves, mv, tmp) {
 		ev_timer_stop(d->loop, &mv->timer);
 		explicit_bzero(mv->key, sizeof(mv->key));
 		free(mv);
 	}
-	free(d->moves);
 	d->moves = NULL;
 }
 
@@ -93,7 +84,7 @@ struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home,
 {
 	struct move *mv;
 
-	DL_FOREACH (d->moves->list, mv)
+	DL_FOREACH (d->moves, mv)
 		if (mv->machine.role == role && mv->machine.home == home &&
 		    mv->machine.ref.move == move)
 			return mv;
@@ -211,7 +202,7 @@ static void step_link_event(struct node *n, enum handover_event_kind kind)
 	struct move *mv, *tmp;
 
 	/* A step can free only its own move. */
-	DL_FOREACH_SAFE (n->d->moves->list, mv, tmp)
+	DL_FOREACH_SAFE (n->d->moves, mv, tmp)
 		if (depends_on_node(mv, n))
 			move_step(mv, &ev);
 }
@@ -237,7 +228,7 @@ void moves_on_node_given_up(struct node *n, bool detached)
 	const struct handover_event ev = {.kind = HANDOVER_NODE_DEAD, .node = n->number};
 	struct move *mv, *tmp;
 
-	DL_FOREACH_SAFE (n->d->moves->list, mv, tmp)
+	DL_FOREACH_SAFE (n->d->moves, mv, tmp)
 		if (depends_on_node(mv, n) && has_waiting_job(mv, n) == detached)
 			move_step(mv, &ev);
 }

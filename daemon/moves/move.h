@@ -16,7 +16,6 @@ struct requester;
 
 /* move.c */
 
-int moves_new(struct mosixd *d);
 void moves_free(struct mosixd *d);
 
 /* arbiter.c */

@@ -41,7 +41,7 @@ struct move {
 	struct ev_timer timer;
 	struct move_event *events;
 	bool handling_events;
-	struct move *prev, *next; /* in struct moves; unused if the machine only replies */
+	struct move *prev, *next; /* in d->moves; unused if the machine only replies */
 	bool listed;
 
 	/* arbiter */
@@ -68,10 +68,6 @@ struct move {
 	Mosix__MovePrepare *prepare;    /* likewise */
 	const struct chan_frame *frame; /* from the guest; likewise */
 	enum handover_guest_command last_guest_command;
-};
-
-struct moves {
-	struct move *list;
 };
 
 /* Names the move of @mv in any move message @m. */

@@ -435,7 +435,7 @@ static struct move *find_move_by_copy(struct copy *c)
 {
 	struct move *mv;
 
-	DL_FOREACH (c->d->moves->list, mv)
+	DL_FOREACH (c->d->moves, mv)
 		if (mv->machine.role != HANDOVER_ARBITER && copy_of(mv) == c)
 			return mv;
 	return NULL;
