@@ -65,7 +65,7 @@ static int join_by_seeds(struct config *c, struct err *e)
 
 static int read_node_info(struct mosixd *d, struct err *e)
 {
-	const struct map_node *self = config_self(&d->config);
+	const struct map_node *self = &d->config.own_node;
 	int r;
 
 	criu_watch_start(d);
@@ -107,7 +107,7 @@ static int recover_state(struct mosixd *d, struct err *e)
 	if (r < 0)
 		return r;
 	jobs_recover(d);
-	copies_recovered(d);
+	copies_check_all_known(d);
 	return 0;
 }
 
@@ -228,13 +228,6 @@ static int reload_config(struct mosixd *d, struct err *e)
 	return r < 0 ? err_wrap(e, r, "Running jobs keep a former limit; all else applies") : 0;
 }
 
-static void reload_programs(struct mosixd *d)
-{
-	replacements_hurry();
-	guest_pool_renew(d);
-	criu_watch_ask_again();
-}
-
 int mosixd_reload(struct mosixd *d, struct err *e)
 {
 	char status[ERR_MAX + 64] = "";
@@ -242,7 +235,9 @@ int mosixd_reload(struct mosixd *d, struct err *e)
 
 	notify_reloading();
 	r = reload_config(d, e);
-	reload_programs(d);
+	replacements_hurry();
+	guest_pool_renew(d);
+	criu_watch_ask_again();
 	if (r < 0)
 		snprintf(status, sizeof(status), "The configuration was not reloaded: %s", e->text);
 	if (r < 0)

@@ -41,13 +41,13 @@ static void write_gauge(struct metrics_write *w, const char *name, const char *u
 
 static void write_build(struct mosixd *d, struct metrics_write *w)
 {
-	const struct map_node *self = config_self(&d->config);
+	const struct map_node *self = &d->config.own_node;
 	char number[16];
 
 	snprintf(number, sizeof(number), "%u", d->config.self);
 	metrics_family(w, "mosix_node", "info", NULL,
 		       "Number and name of this node, and versions of its software.");
-	metrics_sample(w, 1, "_info", "node", number, "name", self ? self->name : "", "version",
+	metrics_sample(w, 1, "_info", "node", number, "name", self->name, "version",
 		       d->own_info->version ? d->own_info->version : "", "kernel",
 		       d->own_info->kernel ? d->own_info->kernel : "");
 	write_gauge(w, "mosix_uptime_seconds", "seconds",
@@ -165,40 +165,30 @@ static void write_moves(const struct counters *m, struct metrics_write *w)
 
 /* ------------------------------------------------------------------ the cluster */
 
-struct member_counts {
-	unsigned int count[GOSSIP_STATES];
-	uint64_t age_sum;
-	uint32_t age_max;
-	unsigned int age_count;
-};
-
-static void count_member(struct member_counts *m, struct node *n)
-{
-	uint32_t age;
-
-	m->count[report_state(n)]++;
-	if (n->self || !report_age(n, &age))
-		return;
-	m->age_count++;
-	m->age_sum += age;
-	m->age_max = age > m->age_max ? age : m->age_max;
-}
-
 static void write_members(struct mosixd *d, struct metrics_write *w)
 {
-	struct member_counts m = {0};
+	unsigned int count[GOSSIP_STATES] = {0}, age_count = 0;
+	uint32_t age, age_max = 0;
+	uint64_t age_sum = 0;
 
-	for (struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (node_is_listed(n))
-			count_member(&m, n);
+	for (struct node *n = nodes_first(d); n; n = n->hh.next) {
+		if (!node_is_listed(n))
+			continue;
+		count[report_state(n)]++;
+		if (!report_age(n, &age))
+			continue;
+		age_count++;
+		age_sum += age;
+		age_max = age > age_max ? age : age_max;
+	}
 	metrics_family(w, "mosix_members", "gauge", NULL,
 		       "Nodes of the cluster by state, including this one.");
 	for (int i = 0; i < GOSSIP_STATES; i++)
-		metrics_sample(w, m.count[i], "", "state", gossip_state_name((enum gossip_state)i));
+		metrics_sample(w, count[i], "", "state", gossip_state_name((enum gossip_state)i));
 	write_gauge(w, "mosix_news_age_mean_seconds", "seconds",
-		    m.age_count ? (double)m.age_sum / m.age_count / 1e3 : 0.0,
+		    age_count ? (double)age_sum / age_count / 1e3 : 0.0,
 		    "Mean age of the load data about other nodes.");
-	write_gauge(w, "mosix_news_age_max_seconds", "seconds", m.age_max / 1e3,
+	write_gauge(w, "mosix_news_age_max_seconds", "seconds", age_max / 1e3,
 		    "Age of the oldest load data about another node.");
 }
 

@@ -29,7 +29,6 @@ struct http_client {
 	struct metrics_http *server;
 	struct ev_io io;
 	struct ev_timer deadline;
-	int fd;
 	char request[REQUEST_MAX + 1]; /* NUL-terminated */
 	size_t request_len;
 	char *answer;
@@ -56,7 +55,7 @@ static void client_free(struct http_client *c)
 	/* Resume accepting, now that a slot is free. */
 	if (c->server->count-- == CLIENTS_MAX)
 		ev_io_start(c->server->loop, &c->server->acceptor.io);
-	fd_close(c->fd);
+	fd_close(c->io.fd);
 	free(c->answer);
 	free(c);
 }
@@ -160,14 +159,14 @@ static int make_answer(struct http_client *c, int status)
 static void client_watch(struct http_client *c, int events)
 {
 	ev_io_stop(c->server->loop, &c->io);
-	ev_io_set(&c->io, c->fd, events);
+	ev_io_set(&c->io, c->io.fd, events);
 	ev_io_start(c->server->loop, &c->io);
 }
 
 /* Sends more of the response. Returns 0, or a negative errno if the connection must be closed. */
 static int send_answer(struct http_client *c)
 {
-	ssize_t n = send(c->fd, c->answer + c->sent, c->length - c->sent, MSG_NOSIGNAL);
+	ssize_t n = send(c->io.fd, c->answer + c->sent, c->length - c->sent, MSG_NOSIGNAL);
 
 	if (n < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
@@ -175,13 +174,13 @@ static int send_answer(struct http_client *c)
 	if (c->sent < c->length)
 		return 0;
 	client_watch(c, EV_READ);
-	return shutdown(c->fd, SHUT_WR) < 0 ? -errno : 0;
+	return shutdown(c->io.fd, SHUT_WR) < 0 ? -errno : 0;
 }
 
 static int drop_rest(struct http_client *c)
 {
 	char buf[4096];
-	ssize_t n = recv(c->fd, buf, sizeof(buf), 0);
+	ssize_t n = recv(c->io.fd, buf, sizeof(buf), 0);
 
 	if (n < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
@@ -191,7 +190,7 @@ static int drop_rest(struct http_client *c)
 
 static int read_request(struct http_client *c)
 {
-	ssize_t n = recv(c->fd, c->request + c->request_len, REQUEST_MAX - c->request_len, 0);
+	ssize_t n = recv(c->io.fd, c->request + c->request_len, REQUEST_MAX - c->request_len, 0);
 	int status;
 
 	if (n < 0)
@@ -240,7 +239,6 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 		return;
 	}
 	c->server = h;
-	c->fd = fd;
 	reader_start(h->loop, &c->io, client_on_io, c, fd);
 	timer_start(h->loop, &c->deadline, client_on_deadline, c, TIMEOUT_SECONDS, 0.0);
 	DL_APPEND(h->clients, c);

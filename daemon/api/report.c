@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -280,37 +281,26 @@ static void add_copy(struct job_rows *rs, struct copy *c)
 	add_copy_usage(row, c);
 }
 
-static void add_jobs_and_copies(struct mosixd *d, struct job_rows *rs, const struct requester *who,
-				bool all)
-{
-	struct job *j;
-	struct copy *c;
-
-	for (j = jobs_first(d); j; j = j->hh.next)
-		if (j->state != MOSIX__JOB_STATE__JOB_ENDED && (all || j->spec->uid == who->uid))
-			add_job(rs, j);
-	for (c = copies_first(d); c; c = c->hh.next)
-		if (jobid_home(c->key.job) != d->config.self && !c->discarded &&
-		    (all || c->uid == who->uid))
-			add_copy(rs, c);
-}
-
 void report_jobs(struct mosixd *d, const struct requester *who, bool all)
 {
-	unsigned int max = jobs_count(d) + copies_count(d);
+	const unsigned int max = MIN(jobs_count(d) + copies_count(d), REPORT_ROWS_MAX);
+	_cleanup_free_ Mosix__JobRow *rows = calloc(max + 1, sizeof(*rows));
+	_cleanup_free_ Mosix__JobRow **list = calloc(max + 1, sizeof(*list));
+	struct job_rows rs = {.rows = rows, .list = list, .max = max};
 	Mosix__Reply m = MOSIX__REPLY__INIT;
-	struct job_rows rs = {.max = max < REPORT_ROWS_MAX ? max : REPORT_ROWS_MAX};
 
-	rs.rows = calloc(rs.max + 1, sizeof(*rs.rows));
-	rs.list = calloc(rs.max + 1, sizeof(*rs.list));
-	if (rs.rows && rs.list) {
-		add_jobs_and_copies(d, &rs, who, all);
-		m.n_jobs = rs.count;
-		m.jobs = rs.list;
-		request_answer(d, who, &m);
-	} else {
+	if (!rows || !list) {
 		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
 	}
-	free(rs.rows);
-	free(rs.list);
+	for (struct job *j = jobs_first(d); j; j = j->hh.next)
+		if (j->state != MOSIX__JOB_STATE__JOB_ENDED && (all || j->spec->uid == who->uid))
+			add_job(&rs, j);
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (jobid_home(c->key.job) != d->config.self && !c->discarded &&
+		    (all || c->uid == who->uid))
+			add_copy(&rs, c);
+	m.n_jobs = rs.count;
+	m.jobs = list;
+	request_answer(d, who, &m);
 }

@@ -257,10 +257,26 @@ static void route_job_request(struct mosixd *d, const struct requester *who, Mos
 	}
 }
 
+/* Answers "ps" with the running jobs or the ended ones. */
+static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+{
+	const bool all = m->all && who->uid == 0;
+
+	if (m->ended)
+		ended_jobs_report(d, who, all);
+	else
+		report_jobs(d, who, all);
+}
+
 static bool is_about_node(Mosix__RequestOp op)
 {
 	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
-	       op == MOSIX__REQUEST_OP__OP_FORGET;
+	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS;
+}
+
+static bool needs_root(Mosix__RequestOp op)
+{
+	return op != MOSIX__REQUEST_OP__OP_BRING && op != MOSIX__REQUEST_OP__OP_PS;
 }
 
 /* Handles a request about this node. */
@@ -271,6 +287,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		check_request(d, who);
 	else if (m->op == MOSIX__REQUEST_OP__OP_FORGET)
 		forget_request(d, who, m);
+	else if (m->op == MOSIX__REQUEST_OP__OP_PS)
+		answer_ps(d, who, m);
 	else
 		admin_request(d, who, m);
 }
@@ -287,34 +305,10 @@ static void route_node_request(struct mosixd *d, const struct requester *who, Mo
 		n = nodes_find_text(d, m->node);
 	if (!n)
 		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
-	else if (n->self || (who->uid != 0 && m->op != MOSIX__REQUEST_OP__OP_BRING))
+	else if (n->self || (who->uid != 0 && needs_root(m->op)))
 		handle_node_request(d, who, m);
 	else
 		forward_request(d, who, n->number, m);
-}
-
-/* Answers "ps" with the running jobs or the ended ones. */
-static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
-{
-	const bool all = m->all && who->uid == 0;
-
-	if (m->ended)
-		ended_jobs_report(d, who, all);
-	else
-		report_jobs(d, who, all);
-}
-
-/* Routes "ps" to the node that the request names, by default this one. */
-static void route_ps(struct mosixd *d, const struct requester *who, Mosix__Request *m)
-{
-	struct node *n = m->node && m->node[0] ? nodes_find_text(d, m->node) : NULL;
-
-	if (m->node && m->node[0] && !n)
-		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
-	else if (n && !n->self)
-		forward_request(d, who, n->number, m);
-	else
-		answer_ps(d, who, m);
 }
 
 static void answer_mfs(struct mosixd *d, const struct requester *who)
@@ -346,9 +340,6 @@ void request_from_client(struct client *c, Mosix__Request *m)
 	case MOSIX__REQUEST_OP__OP_NODES:
 		report_nodes(d, &who);
 		break;
-	case MOSIX__REQUEST_OP__OP_PS:
-		route_ps(d, &who, m);
-		break;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		metrics_answer(d, &who, m->openmetrics ? METRICS_OPEN : METRICS_PROMETHEUS);
 		break;
@@ -377,8 +368,6 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 		handle_job_request(d, &who, m->request->job, m->request);
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
-	} else if (m->request->op == MOSIX__REQUEST_OP__OP_PS) {
-		answer_ps(d, &who, m->request);
 	} else {
 		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
 	}

@@ -15,7 +15,6 @@
 
 struct client;
 struct mosixd;
-struct node;
 
 void request_from_client(struct client *c, Mosix__Request *m);
 

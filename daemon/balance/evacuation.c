@@ -51,7 +51,7 @@ struct evacuation {
 	bool all_users;                      /* bring: the jobs of all users */
 	uint32_t initial_count;              /* jobs at the start */
 	uint32_t left, reported_left, stuck; /* jobs left now, in the last reply, and stuck */
-	struct staying_job *stays;           /* array of STAYS_MAX */
+	struct staying_job stays[STAYS_MAX];
 	unsigned int stay_count, ticks;
 	uint64_t reported_stays_hash; /* hash of the stays in the last reply */
 	struct evacuation *next;
@@ -132,7 +132,7 @@ static void count_remaining(struct mosixd *d, struct evacuation *w)
 
 /* ------------------------------------------------------------------ replies */
 
-static void fill_reply(Mosix__Reply *m, const struct evacuation *w, Mosix__JobStays rows[STAYS_MAX],
+static void fill_reply(Mosix__Reply *m, struct evacuation *w, Mosix__JobStays rows[STAYS_MAX],
 		       Mosix__JobStays *list[STAYS_MAX])
 {
 	m->has_left = m->has_done = true;
@@ -233,7 +233,6 @@ static void reply_done(struct mosixd *d, struct evacuation *w)
 static void evacuation_free(struct mosixd *d, struct evacuation *w)
 {
 	LL_DELETE(d->evacuations->list, w);
-	free(w->stays);
 	free(w);
 	if (!d->evacuations->list)
 		ev_timer_stop(d->loop, &d->evacuations->timer);
@@ -293,16 +292,6 @@ static void evacuation_step(struct mosixd *d, struct evacuation *w)
 	}
 }
 
-static void evacuation_step_all(struct mosixd *d)
-{
-	struct evacuation *w, *next;
-
-	for (w = d->evacuations->list; w; w = next) {
-		next = w->next;
-		evacuation_step(d, w);
-	}
-}
-
 void evacuation_update_soon(struct mosixd *d)
 {
 	if (d->evacuations->list)
@@ -311,7 +300,11 @@ void evacuation_update_soon(struct mosixd *d)
 
 static void evacuation_on_timer(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
-	evacuation_step_all(t->data);
+	struct mosixd *d = t->data;
+	struct evacuation *w, *next;
+
+	LL_FOREACH_SAFE (d->evacuations->list, w, next)
+		evacuation_step(d, w);
 }
 
 static bool has_too_many_waiters(const struct mosixd *d, uid_t uid)
@@ -331,10 +324,7 @@ static struct evacuation *evacuation_new(struct mosixd *d, const struct requeste
 {
 	struct evacuation *w = has_too_many_waiters(d, who->uid) ? NULL : calloc(1, sizeof(*w));
 
-	if (w)
-		w->stays = calloc(STAYS_MAX, sizeof(*w->stays));
-	if (!w || !w->stays) {
-		free(w);
+	if (!w) {
 		request_fail(d, who, EAGAIN,
 			     "Too many requests are waiting for jobs to move; try again");
 		return NULL;
@@ -391,8 +381,7 @@ void evacuation_cancel(struct mosixd *d, Mosix__RequestOp op, const char *why)
 {
 	struct evacuation *w, *next;
 
-	for (w = d->evacuations->list; w; w = next) {
-		next = w->next;
+	LL_FOREACH_SAFE (d->evacuations->list, w, next) {
 		if (w->op != op)
 			continue;
 		request_fail(d, &w->who, ECANCELED, "%s", why);
@@ -413,6 +402,8 @@ void evacuation_mark_links(struct mosixd *d)
 {
 	struct evacuation *w;
 
+	if (!d->evacuations) /* the daemon is starting */
+		return;
 	LL_FOREACH (d->evacuations->list, w)
 		links_mark(d, w->who.node);
 }
@@ -422,10 +413,7 @@ void evacuation_free_all(struct mosixd *d)
 	struct evacuation *w, *next;
 
 	ev_timer_stop(d->loop, &d->evacuations->timer);
-	for (w = d->evacuations->list; w; w = next) {
-		next = w->next;
-		free(w->stays);
+	LL_FOREACH_SAFE (d->evacuations->list, w, next)
 		free(w);
-	}
 	d->evacuations->list = NULL;
 }

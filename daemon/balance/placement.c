@@ -78,13 +78,6 @@ static bool has_sibling(struct mosixd *d, const Mosix__JobSpec *s, uint32_t node
 	return false;
 }
 
-static int compare_numbers(const void *a, const void *b)
-{
-	const uint32_t *x = a, *y = b;
-
-	return (*x > *y) - (*x < *y);
-}
-
 /*
  * Places a replica on the best node that has none of its service, because idle replicas make no
  * load that would keep them apart. Returns false if no such node can take it.
@@ -106,7 +99,7 @@ static bool place_apart(struct mosixd *d, const Mosix__JobSpec *s, const struct 
 	}
 	if (!count)
 		return false;
-	qsort(free_nodes, count, sizeof(*free_nodes), compare_numbers);
+	node_numbers_sort(free_nodes, count);
 	rq.job.allowed = free_nodes;
 	rq.job.allowed_count = count;
 	rq.any_home = rq.any_home && !has_sibling(d, s, d->config.self);

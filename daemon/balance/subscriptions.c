@@ -11,12 +11,6 @@ static void on_link_down(struct node *n)
 	evacuation_on_link_down(n);
 }
 
-static void mark_links(struct mosixd *d)
-{
-	if (d->evacuations) /* NULL while the daemon starts */
-		evacuation_mark_links(d);
-}
-
 MESSAGE_HANDLER(balancer_on_move_result)
 
 static const struct message_handler messages[] = {
@@ -27,7 +21,7 @@ static const struct message_handler messages[] = {
 const struct subscriptions balance_subscriptions = {
 	.messages = messages,
 	.link_down = on_link_down,
-	.mark_links = mark_links,
+	.mark_links = evacuation_mark_links,
 	.describe_load = balancer_describe_load,
 	.sampled = admin_publish_flags,
 	.copy_added = balancer_on_copy_added,

@@ -20,11 +20,6 @@ void config_done(struct config *c)
 	explicit_bzero(c, sizeof(*c));
 }
 
-const struct map_node *config_self(const struct config *c)
-{
-	return &c->own_node;
-}
-
 static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err *e)
 {
 	int r;

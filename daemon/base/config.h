@@ -37,6 +37,4 @@ int config_load(struct config *ret, const char *path, struct err *e);
 int config_reload(struct config *ret, const struct config *old, const char *path, struct err *e);
 void config_done(struct config *c);
 
-const struct map_node *config_self(const struct config *c);
-
 #endif

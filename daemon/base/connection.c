@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "common/net/message.h"
 
@@ -48,19 +49,6 @@ static void conn_unblock_others(struct conn *c)
 		b->blocked_next = NULL;
 		conn_kick(b);
 	}
-}
-
-static void conn_unblock_self(struct conn *c)
-{
-	struct conn **p;
-
-	if (!c->blocked_on)
-		return;
-	for (p = &c->blocked_on->blocked; *p != c; p = &(*p)->blocked_next)
-		;
-	*p = c->blocked_next;
-	c->blocked_on = NULL;
-	c->blocked_next = NULL;
 }
 
 static void conn_destroy(struct conn *c)
@@ -170,7 +158,9 @@ struct conn *conn_free(struct conn *c)
 	if (!c || c->freed)
 		return NULL;
 	ev_io_stop(c->loop, &c->io);
-	conn_unblock_self(c);
+	if (c->blocked_on)
+		LL_DELETE2(c->blocked_on->blocked, c, blocked_next);
+	c->blocked_on = NULL;
 	conn_unblock_others(c);
 	c->freed = true;
 	if (!c->depth)

@@ -19,15 +19,6 @@
 #define FANOTIFY_GROUPS "/proc/sys/fs/fanotify/max_user_groups"
 #define WATCHERS_WANTED 32768ul
 
-static int write_number(const char *path, unsigned long n)
-{
-	_cleanup_fd_ int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -errno;
-	return dprintf(fd, "%lu\n", n) < 0 ? -errno : 0;
-}
-
 /* Raises the soft limit to the hard limit: the daemon holds several descriptors per job. */
 static void raise_descriptors(void)
 {
@@ -41,14 +32,16 @@ static void raise_descriptors(void)
 
 static void raise_watchers(const char *path, const char *needed_by)
 {
+	char text[32];
 	uint64_t limit;
 	int r;
 
 	r = file_read_number(AT_FDCWD, path, 10, &limit);
 	if (r >= 0 && limit >= WATCHERS_WANTED)
 		return;
+	snprintf(text, sizeof(text), "%lu\n", WATCHERS_WANTED);
 	if (r >= 0)
-		r = write_number(path, WATCHERS_WANTED);
+		r = file_write_at(AT_FDCWD, path, text);
 	if (r < 0)
 		log_warn("Cannot raise %s, of which %s needs one: %s", path, needed_by,
 			 strerror(-r));

@@ -28,9 +28,9 @@ bool process_has_ended(const struct process *p)
 
 /*
  * Reads the start time from /proc and compares it with @start, if given. The data belongs to the
- * right process only if @pidfd can still be signalled afterwards.
+ * right process only if @pidfd can still be signalled afterwards. Takes *@pidfd on success.
  */
-static int process_fill(struct process *ret, pid_t pid, uint64_t start, int pidfd)
+static int process_fill(struct process *ret, pid_t pid, uint64_t start, int *pidfd)
 {
 	struct proc_stat st;
 	int r;
@@ -38,30 +38,26 @@ static int process_fill(struct process *ret, pid_t pid, uint64_t start, int pidf
 	r = proc_stat(pid, &st);
 	if (r < 0)
 		return r;
-	if (has_ended(pidfd))
+	if (has_ended(*pidfd))
 		return -ESRCH;
 	if (start && st.start != start)
 		return -ESRCH;
 	ret->pid = pid;
 	ret->start = st.start;
+	ret->pidfd = steal_fd(pidfd);
 	return 0;
 }
 
 int process_open(struct process *ret, pid_t pid, uint64_t start)
 {
 	_cleanup_fd_ int pidfd = -1;
-	int r;
 
 	if (pid <= 0)
 		return -ESRCH;
 	pidfd = pidfd_open(pid, 0);
 	if (pidfd < 0)
 		return -errno;
-	r = process_fill(ret, pid, start, pidfd);
-	if (r < 0)
-		return r;
-	ret->pidfd = steal_fd(&pidfd);
-	return 0;
+	return process_fill(ret, pid, start, &pidfd);
 }
 
 int process_open_peer(struct process *ret, int sock)
@@ -69,7 +65,6 @@ int process_open_peer(struct process *ret, int sock)
 	_cleanup_fd_ int pidfd = -1;
 	struct ucred cred;
 	socklen_t len;
-	int r;
 
 	len = sizeof(pidfd);
 	if (getsockopt(sock, SOL_SOCKET, SO_PEERPIDFD, &pidfd, &len) < 0)
@@ -77,11 +72,7 @@ int process_open_peer(struct process *ret, int sock)
 	len = sizeof(cred);
 	if (getsockopt(sock, SOL_SOCKET, SO_PEERCRED, &cred, &len) < 0)
 		return -errno;
-	r = process_fill(ret, cred.pid, 0, pidfd);
-	if (r < 0)
-		return r;
-	ret->pidfd = steal_fd(&pidfd);
-	return 0;
+	return process_fill(ret, cred.pid, 0, &pidfd);
 }
 
 void process_close(struct process *p)

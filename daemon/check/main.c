@@ -6,13 +6,6 @@
  * network and on the user database. It reads one "NUMBER ADDRESS PORT" line per node from
  * descriptor 4 and the list of old_processes.h from 5, and writes a JSON object to descriptor 3.
  */
-/*
- * mosix-check collects this node's part of "mosixctl check": which nodes it reaches (ports.c), its
- * users, host name, CPU and clock, and whether mosixd starts at boot. mosixd runs it as a separate
- * process (daemon/api/check_request.c) because it blocks on the network and on the user database.
- * It reads one "NUMBER ADDRESS PORT" line per node from descriptor 4 and writes a JSON object to
- * descriptor 3.
- */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -91,18 +84,14 @@ static json_t *probe_results_json(const struct check_targets *t)
 
 	for (size_t i = 0; i < t->count; i++) {
 		const struct check_target *target = &t->list[i];
+		const char *error = target->tcp_error ? strerror(target->tcp_error) : "";
 		char text[INET_ADDRSTRLEN];
-		json_t *o = json_object();
 
 		inet_ntop(AF_INET, &target->addr.sin_addr, text, sizeof(text));
-		json_object_set_new(o, "node", json_integer(target->node));
-		json_object_set_new(o, "address", json_string(text));
-		json_object_set_new(
-			o, "tcp",
-			json_string(target->tcp_error ? strerror(target->tcp_error) : ""));
-		json_object_set_new(o, "udp", json_boolean(target->udp_answered));
-		json_object_set_new(o, "foreign", json_boolean(target->has_other_key));
-		json_array_append_new(rows, o);
+		json_array_append_new(rows, json_pack("{s:I, s:s, s:s, s:b, s:b}", "node",
+						      (json_int_t)target->node, "address", text,
+						      "tcp", error, "udp", target->udp_answered,
+						      "foreign", target->has_other_key));
 	}
 	return rows;
 }

@@ -13,11 +13,11 @@
 /* A copy whose home is lost is killed after this many grace periods. */
 #define END_GRACES TEST_NUMBER("dead-nodes/end-graces", 2)
 /* A detached job waits longer, because its home may be repaired or relocated. */
-#define DETACHED_MS ((int64_t)TEST_NUMBER("dead-nodes/detached-seconds", 7 * 24 * 3600) * 1000)
+#define DETACHED_MS (INT64_C(7) * 24 * 3600 * 1000)
 /* Two nodes may notice the same failure this far apart. */
 #define MARGIN_MS TEST_NUMBER("dead-nodes/margin-ms", 10000)
 
-static bool is_lost(const struct node *n)
+bool node_is_lost(const struct node *n)
 {
 	return !n->peer && !gossip_io_is_alive(n);
 }
@@ -27,7 +27,7 @@ static void track_node(struct node *n, int64_t now)
 	int64_t grace = (int64_t)n->d->config.conf.grace * 1000, lost;
 	int64_t end_ms = grace * END_GRACES;
 
-	if (!is_lost(n)) {
+	if (!node_is_lost(n)) {
 		n->alive_since_ms = n->alive_since_ms ? n->alive_since_ms : now;
 		n->lost_since_ms = 0;
 		n->reported_lost = false;

@@ -20,6 +20,7 @@ struct node;
 
 /* Updates the timers and publishes node_lost and node_given_up. Runs at each gossip step. */
 void dead_nodes_tick(struct mosixd *d);
+bool node_is_lost(const struct node *n);
 /* Returns true if @n has been lost for so long that even detached jobs are given up. */
 bool node_is_lost_for_good(const struct node *n);
 

@@ -87,8 +87,9 @@ static int send_preamble(int fd)
 	return n == (ssize_t)sizeof(buf) ? 0 : -EIO;
 }
 
-static void dial_connected(struct dial *dl)
+static void dial_on_connecting(struct ev_loop *loop, struct ev_io *w, int revents)
 {
+	struct dial *dl = w->data;
 	int error = 0, r;
 	socklen_t len = sizeof(error);
 
@@ -106,16 +107,11 @@ static void dial_connected(struct dial *dl)
 		dial_failed(dl, -ENOMEM);
 }
 
-static void dial_on_connecting(struct ev_loop *loop, struct ev_io *w, int revents)
-{
-	dial_connected(w->data);
-}
-
 /* Starts to connect. Binds to this node's address in the map, which the peer verifies. */
 static int dial_socket(struct dial *dl)
 {
 	struct mosixd *d = dl->node->d;
-	const struct map_node *self = config_self(&d->config);
+	const struct map_node *self = &d->config.own_node;
 	struct sockaddr_in sin = {.sin_family = AF_INET};
 	_cleanup_fd_ int fd = -1;
 

@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
@@ -33,19 +34,14 @@ static void leaving_free(struct departure *l)
 	free(l);
 }
 
-static bool is_node_gone(const struct node *n)
-{
-	return !n->peer && !gossip_io_is_alive(n);
-}
-
 static void leaving_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct departure *l = w->data;
 	struct node *n = nodes_find(l->d, l->number);
 
-	if (n && !is_node_gone(n) && ++l->tries < TRIES)
+	if (n && !node_is_lost(n) && ++l->tries < TRIES)
 		return;
-	if (n && is_node_gone(n) && !n->in_map) {
+	if (n && node_is_lost(n) && !n->in_map) {
 		log_info("%s has left the cluster for good", node_title(l->d, n->number));
 		gossip_io_forget(n);
 		n->addr_from_gossip = false;
@@ -73,7 +69,6 @@ static int leaving_new(struct mosixd *d, uint32_t number)
 void forget_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
 	struct node *n = nodes_find(d, m->value);
-	Mosix__Reply answer = MOSIX__REPLY__INIT;
 
 	if (who->uid != 0)
 		request_fail_not_root(d, who);
@@ -87,5 +82,5 @@ void forget_request(struct mosixd *d, const struct requester *who, const Mosix__
 	else if (leaving_new(d, m->value) < 0)
 		request_fail(d, who, ENOMEM, "Out of memory");
 	else
-		request_answer(d, who, &answer);
+		request_done(d, who, NULL);
 }

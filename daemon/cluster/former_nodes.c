@@ -22,9 +22,18 @@
 #define LINE_SIZE 40
 #define FILE_SIZE_MAX (65535 * LINE_SIZE)
 
-/* Calls @take for each line. */
-static void read_file(void (*take)(void *arg, uint32_t number, struct in_addr addr, bool in_map),
-		      void *arg)
+static void restore_node(struct mosixd *d, uint32_t number, struct in_addr addr, bool in_map)
+{
+	struct node *n = nodes_get(d, number);
+
+	if (!n || n->self)
+		return;
+	n->addr = addr;
+	n->in_map = in_map;
+	n->removed_from_map = !in_map;
+}
+
+void former_nodes_load(struct mosixd *d)
 {
 	_cleanup_free_ char *text = NULL;
 	char *rest, *line;
@@ -39,24 +48,8 @@ static void read_file(void (*take)(void *arg, uint32_t number, struct in_addr ad
 
 		if (sscanf(line, "%u %15s %7s", &number, address, where) == 3 && number &&
 		    number <= UINT16_MAX && inet_pton(AF_INET, address, &a) == 1)
-			take(arg, number, a, !strcmp(where, "map"));
+			restore_node(d, number, a, !strcmp(where, "map"));
 	}
-}
-
-static void restore_node(void *arg, uint32_t number, struct in_addr addr, bool in_map)
-{
-	struct node *n = nodes_get(arg, number);
-
-	if (!n || n->self)
-		return;
-	n->addr = addr;
-	n->in_map = in_map;
-	n->removed_from_map = !in_map;
-}
-
-void former_nodes_load(struct mosixd *d)
-{
-	read_file(restore_node, d);
 }
 
 static int write_file(const char *text, size_t len)

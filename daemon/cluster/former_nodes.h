@@ -16,7 +16,6 @@
 #include "policy/gossip/wire.h"
 
 struct mosixd;
-struct node;
 
 /* Restores in_map and former of each recorded node. Call it at start-up, before nodes_sync(). */
 void former_nodes_load(struct mosixd *d);

@@ -11,6 +11,7 @@
 #include "common/pack.h"
 
 #define MAGIC "MXG\1"
+#define NONCE_AT 4 /* the session and the counter in the head form the nonce */
 #define INNER (2 + 8)
 #define HELLO_BODY (1 + 8 + 4)
 #define SENT_COUNTERS 8   /* recent datagrams per node that a hello may answer */
@@ -49,10 +50,8 @@ int sessions_new(struct sessions **ret, const uint8_t key[KEY_SIZE], uint32_t se
 	s->self = self;
 	s->hello_credit_ms = HELLO_BURST * HELLO_COST_MS;
 	r = seal_new(&s->seal, key);
-	do {
-		if (r == 0)
-			r = key_random((uint8_t *)&s->session, sizeof(s->session));
-	} while (r == 0 && s->session == 0);
+	while (r == 0 && s->session == 0)
+		r = key_random((uint8_t *)&s->session, sizeof(s->session));
 	if (r < 0) {
 		sessions_free(s);
 		return r;
@@ -107,15 +106,10 @@ bool sessions_is_own(const struct sessions *s, uint64_t session)
 
 /* ------------------------------------------------------------------ sealing */
 
-static void make_nonce(const uint8_t *head, uint8_t nonce[SEAL_NONCE])
-{
-	memcpy(nonce, head + 4, SEAL_NONCE);
-}
-
 static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, size_t len,
 		    uint8_t *out)
 {
-	uint8_t in[SESSION_DATAGRAM_MAX] = {0}, nonce[SEAL_NONCE];
+	uint8_t in[SESSION_DATAGRAM_MAX] = {0};
 	size_t body_len = len < SESSION_BODY_MIN ? SESSION_BODY_MIN : len;
 
 	memcpy(out, MAGIC, 4);
@@ -124,8 +118,7 @@ static int seal_for(struct sessions *s, uint64_t session, const uint8_t *body, s
 	le_put(in, s->self, 2);
 	le_put(in + 2, session, 8);
 	memcpy(in + INNER, body, len);
-	make_nonce(out, nonce);
-	if (seal_encrypt(s->seal, nonce, out, SESSION_HEAD, in, INNER + body_len,
+	if (seal_encrypt(s->seal, out + NONCE_AT, out, SESSION_HEAD, in, INNER + body_len,
 			 out + SESSION_HEAD) < 0)
 		return -EIO;
 	return (int)(SESSION_OVERHEAD + body_len);
@@ -174,13 +167,12 @@ int sessions_hello(struct sessions *s, const struct session_opened *o, uint8_t *
 static int unseal(struct sessions *s, const uint8_t *in, size_t len, struct session_opened *ret,
 		  uint64_t *ret_to)
 {
-	uint8_t plain[SESSION_DATAGRAM_MAX], nonce[SEAL_NONCE];
+	uint8_t plain[SESSION_DATAGRAM_MAX];
 
 	if (len < SESSION_OVERHEAD + SESSION_BODY_MIN || len > SESSION_DATAGRAM_MAX ||
 	    memcmp(in, MAGIC, 4) != 0)
 		return -EBADMSG;
-	make_nonce(in, nonce);
-	ret->bad_seal = seal_decrypt(s->seal, nonce, in, SESSION_HEAD, in + SESSION_HEAD,
+	ret->bad_seal = seal_decrypt(s->seal, in + NONCE_AT, in, SESSION_HEAD, in + SESSION_HEAD,
 				     len - SESSION_HEAD, plain) < 0;
 	if (ret->bad_seal)
 		return -EBADMSG;

@@ -153,8 +153,6 @@ static struct invitation *invitation_new(struct mosixd *d, const Mosix__Request 
 
 void invite_request(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	Mosix__Reply answer = MOSIX__REPLY__INIT;
-
 	if (who->uid != 0 || !who->client_serial)
 		request_fail_not_root(d, who);
 	else if (m->secret.len != PREAMBLE_TOKEN + KEY_SIZE || !m->letter || !m->value ||
@@ -165,5 +163,5 @@ void invite_request(struct mosixd *d, const struct requester *who, const Mosix__
 			     "There are too many invitations: wait until some are "
 			     "used");
 	else
-		request_answer(d, who, &answer);
+		request_done(d, who, NULL);
 }

@@ -148,7 +148,7 @@ static void leave_map(struct node *n)
 /* Adds this node to the table even if the map does not list it. */
 static int sync_self(struct mosixd *d)
 {
-	const struct map_node *self = config_self(&d->config);
+	const struct map_node *self = &d->config.own_node;
 	struct node *n = nodes_get(d, self->number);
 
 	if (!n)

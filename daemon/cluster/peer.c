@@ -79,7 +79,7 @@ static bool is_vague_reason(const char *why)
 }
 
 /* Ends the link and frees @p. Logs @why and tells the other parts if the link was up. */
-static void peer_lost(struct peer *p, const char *why)
+void peer_drop(struct peer *p, const char *why)
 {
 	struct node *n = p->node;
 	bool up = p->up;
@@ -115,12 +115,7 @@ static void peer_refuse(struct peer *p, const char *why)
 		p->end_logged = !strcmp(n->link_problem, why);
 		node_set_problem(n, "%s", why);
 	}
-	peer_lost(p, why);
-}
-
-void peer_drop(struct peer *p, const char *why)
-{
-	peer_lost(p, why);
+	peer_drop(p, why);
 }
 
 struct conn *peer_conn(struct peer *p)
@@ -167,7 +162,7 @@ static void peer_on_deadline(struct ev_loop *loop, struct ev_timer *w, int reven
 {
 	struct peer *p = w->data;
 
-	peer_lost(p, "no answer to the handshake");
+	peer_drop(p, "no answer to the handshake");
 }
 
 static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
@@ -175,7 +170,7 @@ static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revent
 	struct peer *p = w->data;
 
 	if (++p->silent_seconds > SILENT_SECONDS) {
-		peer_lost(p, SILENT);
+		peer_drop(p, SILENT);
 		return;
 	}
 	peer_send_ping(p);
@@ -304,11 +299,11 @@ static void peer_on_closed(struct conn *c, int error)
 	if (error == -EACCES)
 		peer_refuse(p, NODE_OTHER_KEY);
 	else if (error == -EPIPE)
-		peer_lost(p, CLOSED);
+		peer_drop(p, CLOSED);
 	else if (error == -ETIMEDOUT) /* TCP timed out before peer_on_tick() did */
-		peer_lost(p, SILENT);
+		peer_drop(p, SILENT);
 	else
-		peer_lost(p, strerror(-error));
+		peer_drop(p, strerror(-error));
 }
 
 static const struct conn_ops peer_ops = {

@@ -59,10 +59,9 @@ unsigned int copies_count(struct mosixd *d)
 
 unsigned int copies_count_foreign(struct mosixd *d)
 {
-	struct copy *c, *tmp;
 	unsigned int n = 0;
 
-	HASH_ITER (hh, d->copies->table, c, tmp)
+	for (struct copy *c = d->copies->table; c; c = c->hh.next)
 		n += jobid_home(c->key.job) != d->config.self &&
 		     c->state != MOSIX__GUEST_STATE__GUEST_ENDED;
 	return n;
@@ -384,10 +383,9 @@ static bool is_same_token(const uint8_t a[PREAMBLE_TOKEN], const uint8_t b[PREAM
 void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd)
 {
 	_cleanup_fd_ int owned = fd;
-	struct copy *c, *tmp;
 	Mosix__MoveRef m = MOSIX__MOVE_REF__INIT;
 
-	HASH_ITER (hh, d->copies->table, c, tmp) {
+	for (struct copy *c = d->copies->table; c; c = c->hh.next) {
 		if (!c->has_token || !is_same_token(c->token, token))
 			continue;
 		/* A token is valid for one connection only. */
@@ -405,12 +403,11 @@ void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid)
 {
 	char path[CGROUP_PATH_MAX];
-	struct copy *c, *tmp;
 	size_t len = strlen(d->cgroup_name);
 	uint64_t job;
 	uint32_t gen;
 
-	HASH_ITER (hh, d->copies->table, c, tmp)
+	for (struct copy *c = d->copies->table; c; c = c->hh.next)
 		if (c->process.pid == pid && !c->process_ended)
 			return c;
 	if (cgroup_name_of(pid, path, sizeof(path)) < 0 ||

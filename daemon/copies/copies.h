@@ -93,8 +93,8 @@ struct copy {
 /* Recovers the copies that an earlier daemon left, and opens guest.sock. */
 int copies_new(struct mosixd *d, struct err *e);
 void copies_free(struct mosixd *d);
-/* Call it when the daemon has started. Sends homes their lists if no guest is still awaited. */
-void copies_recovered(struct mosixd *d);
+/* Sends all homes their lists, once, as soon as every inherited copy is accounted for. */
+void copies_check_all_known(struct mosixd *d);
 
 /* copies.c */
 

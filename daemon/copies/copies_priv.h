@@ -75,10 +75,6 @@ void copy_report_exited(struct copy *c);
 /* Marks the copy as ended and reports that to its home. Takes @exited. */
 void copy_ended(struct copy *c, Mosix__GuestExited *exited);
 
-/* restart.c */
-/* Sends all homes their lists, once, as soon as every inherited copy is accounted for. */
-void copies_check_all_known(struct mosixd *d);
-
 /* dead_home.c */
 /* Freezes the copies of @home, or kills them if their time has @expired. */
 void copies_home_lost(struct node *home, bool expired);
@@ -125,7 +121,6 @@ struct copy_traffic *copy_usage_traffic(struct copy *c);
 /* traffic.c */
 void copies_sample_traffic(struct mosixd *d, int64_t now_ms);
 void copy_traffic_on_stats(struct copy *c, const Mosix__GuestStats *m);
-void copies_free_traffic(struct mosixd *d);
 
 /* checkpoint.c */
 int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m);

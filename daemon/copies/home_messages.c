@@ -279,11 +279,10 @@ void copies_send_list(struct mosixd *d, uint32_t home)
 	_cleanup_free_ Mosix__GuestHello *rows = calloc(max ? max : 1, sizeof(*rows));
 	_cleanup_free_ Mosix__GuestHello **list = calloc(max ? max : 1, sizeof(*list));
 	Mosix__GuestList m = MOSIX__GUEST_LIST__INIT;
-	struct copy *c, *tmp;
 
 	if (!rows || !list)
 		return;
-	HASH_ITER (hh, d->copies->table, c, tmp) {
+	for (struct copy *c = d->copies->table; c; c = c->hh.next) {
 		if (jobid_home(c->key.job) != home || c->discarded)
 			continue;
 		fill_hello(&rows[n], c);
@@ -318,10 +317,8 @@ void copies_node_down(struct node *n)
 
 void copies_mark_links(struct mosixd *d)
 {
-	struct copy *c, *tmp;
-
 	if (!d->copies) /* the daemon is starting */
 		return;
-	HASH_ITER (hh, d->copies->table, c, tmp)
+	for (struct copy *c = d->copies->table; c; c = c->hh.next)
 		links_mark(d, jobid_home(c->key.job));
 }

@@ -22,6 +22,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/journal.pb-c.h"
+#include "daemon/sample/tcp_bytes.h"
 
 static void recover_record(void *arg, void *message)
 {
@@ -94,33 +95,19 @@ static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
 	return 0;
 }
 
-static int copies_recover(struct mosixd *d)
-{
-	int r;
-
-	r = journal_read(JOURNAL_GUESTS, &mosix__guest_record__descriptor, recover_record, d);
-	return r < 0 ? r : recover_cgroups(d, "", 0);
-}
-
 void copies_check_all_known(struct mosixd *d)
 {
-	struct copy *c, *tmp;
 	struct node *n;
 
 	if (d->copies->all_known)
 		return;
-	HASH_ITER (hh, d->copies->table, c, tmp)
+	for (struct copy *c = d->copies->table; c; c = c->hh.next)
 		if (!c->state_known)
 			return;
 	d->copies->all_known = true;
 	for (n = nodes_first(d); n; n = n->hh.next)
 		if (node_is_linked(n))
 			copies_send_list(d, n->number);
-}
-
-void copies_recovered(struct mosixd *d)
-{
-	copies_check_all_known(d);
 }
 
 int copies_new(struct mosixd *d, struct err *e)
@@ -130,7 +117,9 @@ int copies_new(struct mosixd *d, struct err *e)
 	d->copies = calloc(1, sizeof(*d->copies));
 	if (!d->copies)
 		return err_sys(e, -ENOMEM, "Cannot create the table of copies");
-	r = copies_recover(d);
+	r = journal_read(JOURNAL_GUESTS, &mosix__guest_record__descriptor, recover_record, d);
+	if (r == 0)
+		r = recover_cgroups(d, "", 0);
 	if (r < 0)
 		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
 	return guest_socket_new(d, e);
@@ -145,7 +134,7 @@ void copies_free(struct mosixd *d)
 	local_socket_free(d->copies->socket);
 	HASH_ITER (hh, d->copies->table, c, tmp)
 		copy_drop(c);
-	copies_free_traffic(d);
+	tcp_bytes_free(d->copies->traffic.tcp);
 	free(d->copies);
 	d->copies = NULL;
 }

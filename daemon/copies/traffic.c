@@ -138,8 +138,3 @@ void copy_traffic_on_stats(struct copy *c, const Mosix__GuestStats *m)
 	u->has_earlier_bytes = true;
 	u->bytes += m->net_bytes;
 }
-
-void copies_free_traffic(struct mosixd *d)
-{
-	d->copies->traffic.tcp = tcp_bytes_free(d->copies->traffic.tcp);
-}

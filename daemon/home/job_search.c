@@ -345,9 +345,7 @@ void jobs_search_tick(struct mosixd *d)
 
 void jobs_search_node_down(const struct node *n)
 {
-	struct job *j, *tmp;
-
-	HASH_ITER (hh, n->d->jobs->table, j, tmp)
+	for (struct job *j = n->d->jobs->table; j; j = j->hh.next)
 		if (j->search)
 			forget_copies(j->search, n->number);
 }

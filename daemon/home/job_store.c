@@ -18,11 +18,12 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/scope_lock.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
-#define RETRY_SECONDS (TEST_NUMBER("job-store/again-ms", 10000) / 1000.0)
+#define RETRY_SECONDS 10.0
 
 /* A write or removal. At most one per job is queued: a later order replaces the earlier. */
 struct store_request {
@@ -72,14 +73,13 @@ static struct store_request *next_order(struct job_store *s)
 {
 	struct store_request *o;
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	while (!s->queued && !s->stopping)
 		pthread_cond_wait(&s->cond, &s->lock);
 	o = s->queued;
 	if (o)
 		DL_DELETE(s->queued, o);
 	s->current = o;
-	pthread_mutex_unlock(&s->lock);
 	return o;
 }
 
@@ -112,13 +112,8 @@ static void log_write_error(struct job_store *s, const struct store_request *o)
 
 static struct store_request *take_done(struct job_store *s)
 {
-	struct store_request *list;
-
-	pthread_mutex_lock(&s->lock);
-	list = s->done;
-	s->done = NULL;
-	pthread_mutex_unlock(&s->lock);
-	return list;
+	LOCK_SCOPE(&s->lock);
+	return steal_ptr(s->done);
 }
 
 static struct store_request *find_order(struct store_request *from, uint64_t job)
@@ -138,7 +133,7 @@ static bool pass_to_later_order(struct job_store *s, const struct store_request 
 {
 	struct store_request *later = find_order(rest, o->job);
 
-	pthread_mutex_lock(&s->lock);
+	LOCK_SCOPE(&s->lock);
 	if (!later)
 		later = find_order(s->done, o->job);
 	if (!later && s->current && s->current->job == o->job)
@@ -147,7 +142,6 @@ static bool pass_to_later_order(struct job_store *s, const struct store_request 
 		later = find_order(s->queued, o->job);
 	if (later)
 		later->writes += o->writes;
-	pthread_mutex_unlock(&s->lock);
 	return later;
 }
 
@@ -174,30 +168,23 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 	}
 }
 
-/* Unlinks and returns the order for @job, or NULL. */
-static struct store_request *take_earlier(struct store_request **list, uint64_t job)
+/* Replaces the order for the same job in *@list, if there is one: @o takes over its writes. */
+static void absorb_order(struct store_request **list, struct store_request *o)
 {
-	struct store_request *o;
+	struct store_request *earlier = find_order(*list, o->job);
 
-	DL_SEARCH_SCALAR(*list, o, job, job);
-	if (o)
-		DL_DELETE(*list, o);
-	return o;
-}
-
-static void absorb_order(struct store_request *earlier, struct store_request *o)
-{
 	if (!earlier)
 		return;
+	DL_DELETE(*list, earlier);
 	o->writes += earlier->writes;
 	order_free(earlier);
 }
 
 static void queue_order(struct job_store *s, struct store_request *o)
 {
-	absorb_order(take_earlier(&s->failed, o->job), o);
+	absorb_order(&s->failed, o);
 	pthread_mutex_lock(&s->lock);
-	absorb_order(take_earlier(&s->queued, o->job), o);
+	absorb_order(&s->queued, o);
 	DL_APPEND(s->queued, o);
 	pthread_cond_signal(&s->cond);
 	pthread_mutex_unlock(&s->lock);

@@ -46,9 +46,7 @@ struct job *jobs_first(struct mosixd *d)
 
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid)
 {
-	struct job *j, *tmp;
-
-	HASH_ITER (hh, d->jobs->table, j, tmp)
+	for (struct job *j = d->jobs->table; j; j = j->hh.next)
 		if (j->deputy.pid == pid && j->state != MOSIX__JOB_STATE__JOB_ENDED)
 			return j;
 	return NULL;
@@ -61,10 +59,9 @@ unsigned int jobs_count(struct mosixd *d)
 
 unsigned int jobs_count_user(struct mosixd *d, uint32_t uid)
 {
-	struct job *j, *tmp;
 	unsigned int n = 0;
 
-	HASH_ITER (hh, d->jobs->table, j, tmp)
+	for (struct job *j = d->jobs->table; j; j = j->hh.next)
 		n += j->spec && j->spec->uid == uid;
 	return n;
 }
@@ -76,10 +73,9 @@ int jobs_next_move(struct mosixd *d, uint64_t *ret)
 
 size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid)
 {
-	struct job *j, *tmp;
 	size_t n = 0;
 
-	HASH_ITER (hh, d->jobs->table, j, tmp)
+	for (struct job *j = d->jobs->table; j; j = j->hh.next)
 		n += j->spec_bytes && j->spec->uid == uid ? j->spec_bytes : 0;
 	return n;
 }

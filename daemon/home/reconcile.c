@@ -172,9 +172,9 @@ void jobs_node_dead(struct node *n, bool detached)
 
 void jobs_mark_links(struct mosixd *d)
 {
-	struct job *j, *tmp;
-
-	HASH_ITER (hh, d->jobs->table, j, tmp) {
+	if (!d->jobs) /* the daemon is starting */
+		return;
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
 		links_mark(d, j->copy.node);
 		if (j->move)
 			links_mark(d, j->move_destination);

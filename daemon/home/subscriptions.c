@@ -4,12 +4,6 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/jobs_priv.h"
 
-static void mark_links(struct mosixd *d)
-{
-	if (d->jobs) /* NULL while the daemon starts */
-		jobs_mark_links(d);
-}
-
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
 {
 	counts->home_jobs = jobs_count(d);
@@ -42,7 +36,7 @@ const struct subscriptions home_subscriptions = {
 	.messages = messages,
 	.link_down = jobs_node_down,
 	.link_failed = jobs_link_failed,
-	.mark_links = mark_links,
+	.mark_links = jobs_mark_links,
 	.node_given_up = jobs_node_dead,
 	.count_jobs = count_home_jobs,
 };

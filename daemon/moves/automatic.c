@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
@@ -95,10 +96,8 @@ static int start_requested_move(struct job *j, uint32_t from, const Mosix__MoveR
 	if (from != j->d->config.self)
 		decision_log(j->d, j->id, &a->decision, "is to move");
 	r = move_start(j, target, &who, e);
-	if (r < 0) {
-		free(j->move_request);
-		j->move_request = NULL;
-	}
+	if (r < 0)
+		free(steal_ptr(j->move_request));
 	return r;
 }
 
@@ -123,34 +122,34 @@ int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 
 /* ------------------------------------------------------------------ reporting the result */
 
-static void record_decision(struct job *j, const struct move_request *a, bool ok, const char *text)
+/* Records how the job's requested move has ended, and sends @m to the node that asked for it. */
+static void finish_request(struct job *j, Mosix__MoveResult *m)
 {
+	_cleanup_free_ struct move_request *a = steal_ptr(j->move_request);
 	const char *sentence = balance_reason_sentence(a->decision.reason);
 	char all[ERR_MAX * 2];
 
-	if (ok)
+	if (m->moved)
 		snprintf(all, sizeof(all), "%s: moved to %s", sentence,
 			 node_title(j->d, a->decision.to));
 	else
-		snprintf(all, sizeof(all), "%s, but it did not move: %s", sentence, text);
+		snprintf(all, sizeof(all), "%s, but it did not move: %s", sentence, m->text);
 	decision_keep(j, &a->decision, all);
+	m->job = j->id;
+	send_move_result(j->d, a->from, m);
 }
 
 void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct job *j = mv->job;
-	struct move_request *a = j->move_request;
 
 	if (mv->who.brings_home) {
 		snprintf(j->bring_problem, sizeof(j->bring_problem), "%s", ok ? "" : text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
-	if (!a)
+	if (!j->move_request)
 		return;
-	j->move_request = NULL;
-	record_decision(j, a, ok, text);
-	m.job = j->id;
 	m.gen = mv->machine.ref.gen - 1;
 	m.to = mv->machine.destination;
 	m.moved = ok;
@@ -159,28 +158,22 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 	m.has_total_usec = m.has_bytes = ok;
 	m.total_usec = total_usec;
 	m.bytes = mv->bytes;
-	send_move_result(j->d, a->from, &m);
-	free(a);
+	finish_request(j, &m);
 }
 
 void automatic_move_refused(struct job *j, const struct requester *who, int error, const char *text)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
-	struct move_request *a = j->move_request;
 
 	if (who->brings_home) {
 		snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
-	if (!a)
+	if (!j->move_request)
 		return;
-	j->move_request = NULL;
-	record_decision(j, a, false, text);
-	m.job = j->id;
 	m.gen = j->copy.gen;
-	m.to = a->decision.to;
+	m.to = j->move_request->decision.to;
 	m.refused = is_refusal(error);
 	m.text = (char *)text;
-	send_move_result(j->d, a->from, &m);
-	free(a);
+	finish_request(j, &m);
 }

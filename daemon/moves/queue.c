@@ -108,14 +108,12 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 
 static void report_already_there(struct job *j, const struct requester *who)
 {
-	Mosix__Reply m = MOSIX__REPLY__INIT;
+	static const char text[] = "It is there already";
 
-	if (who->by_daemon) {
-		automatic_move_refused(j, who, ESTALE, "It is there already");
-		return;
-	}
-	m.text = (char *)"It is there already";
-	request_answer(j->d, who, &m);
+	if (who->by_daemon)
+		automatic_move_refused(j, who, ESTALE, text);
+	else
+		request_done(j->d, who, text);
 }
 
 void move_queue_start(struct job *j)

@@ -13,7 +13,7 @@
 #include "policy/balance/share.h"
 
 #define NOTICE_MS 1000 /* for the gateway to change, and for the last client to be reported */
-#define DRAIN_MS ((int64_t)TEST_NUMBER("replicas/drain-ms", 10000))
+#define DRAIN_MS 10000
 /* A replica that outlives its signal this long gets connections again. */
 #define SURVIVOR_MS 30000
 

@@ -137,7 +137,7 @@ static uint64_t meminfo(const char *text, const char *key)
 	return number_after(text, key, 10) << 10;
 }
 
-static void read_memory(struct sample_node *n, struct sample_reading *ret)
+void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 {
 	uint64_t total, free;
 	char text[4096], dir[LIMITS_PATH_MAX];
@@ -290,11 +290,6 @@ static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sampl
 	}
 }
 
-void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
-{
-	read_memory(n, ret);
-}
-
 void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret)
 {
@@ -309,7 +304,7 @@ void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample
 		ret->details.limited = true;
 		ret->cpus = n->quota < ret->cpus ? n->quota : ret->cpus;
 	}
-	read_memory(n, ret);
+	sample_node_memory(n, ret);
 	p->cpu = read_pressure(n, PRESSURE_CPU, ns);
 	p->memory = read_pressure(n, PRESSURE_MEMORY, ns);
 	p->io = read_pressure(n, PRESSURE_IO, ns);
