@@ -168,7 +168,6 @@ int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 	j->slot = n->count++;
 	n->jobs[j->slot] = job;
 	j->node = node;
-	j->since_clock = n->clock;
 	j->finish_clock = n->clock + j->work_left;
 	j->arrived_us = now_us;
 	j->state = JOB_RUNS;

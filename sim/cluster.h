@@ -25,16 +25,14 @@ enum job_state {
 };
 
 struct sim_job {
-	double work_left; /* standard CPU seconds, when the node's clock read @since_clock */
-	double since_clock;
-	double finish_clock; /* the node's clock value at which the job ends */
-	int64_t released_us; /* when it was started, after any waiting */
-	uint32_t home;       /* the node that started it */
-	int64_t arrived_us;  /* when it came to its node */
-	uint32_t node;       /* where it runs, or from where it moves */
-	uint32_t to;         /* where it starts or moves to */
-	uint32_t slot;       /* index in its node's list */
-	uint32_t moves;
+	double work_left;      /* standard CPU seconds, when it last came to a node or left one */
+	double finish_clock;   /* the node's clock value at which the job ends */
+	int64_t released_us;   /* when it was started, after any waiting */
+	uint32_t home;         /* the node that started it */
+	int64_t arrived_us;    /* when it came to its node */
+	uint32_t node;         /* where it runs, or from where it moves */
+	uint32_t to;           /* where it starts or moves to */
+	uint32_t slot;         /* index in its node's list */
 	uint16_t demand, used; /* smoothed, 1/1000 */
 	uint8_t state;         /* enum job_state */
 	bool copying;          /* it runs while a move copies its memory */
@@ -62,7 +60,6 @@ struct sim_node {
 	uint32_t heap_index; /* index in cluster.heap */
 	bool alive, full /* memory exceeded */, oom;
 	struct load_views views;
-	uint32_t sample; /* runnable tasks in 1/1000, with noise */
 };
 
 struct cluster {

@@ -12,14 +12,15 @@
 static const struct {
 	const char *name;
 	unsigned int params;
+	bool is_size[3]; /* the parameter has the same unit as the values drawn */
 } kinds[DIST_KINDS] = {
-	[DIST_FIXED] = {"fixed", 1},
-	[DIST_UNIFORM] = {"uniform", 2},
-	[DIST_EXP] = {"exp", 1},
-	[DIST_PARETO] = {"pareto", 2},
-	[DIST_BPARETO] = {"bpareto", 3},
-	[DIST_HYPER] = {"hyper", 2},
-	[DIST_LOGNORMAL] = {"lognormal", 2},
+	[DIST_FIXED] = {"fixed", 1, {true}},
+	[DIST_UNIFORM] = {"uniform", 2, {true, true}},
+	[DIST_EXP] = {"exp", 1, {true}},
+	[DIST_PARETO] = {"pareto", 2, {false, true}},
+	[DIST_BPARETO] = {"bpareto", 3, {false, true, true}},
+	[DIST_HYPER] = {"hyper", 2, {true, false}},
+	[DIST_LOGNORMAL] = {"lognormal", 2, {true, false}},
 };
 
 /* ------------------------------------------------------------------ parsing */
@@ -89,32 +90,13 @@ static bool has_valid_params(const struct dist *d)
 	return false;
 }
 
-/* Returns true if parameter @i of @kind has the same unit as the values drawn. */
-static bool is_size(enum dist_kind kind, unsigned int i)
-{
-	switch (kind) {
-	case DIST_PARETO:
-	case DIST_BPARETO:
-		return i > 0;
-	case DIST_HYPER:
-	case DIST_LOGNORMAL:
-		return i == 0;
-	case DIST_FIXED:
-	case DIST_UNIFORM:
-	case DIST_EXP:
-	case DIST_KINDS:
-		break;
-	}
-	return true;
-}
-
 static bool parse_params(struct dist *d, const char *p, bool units)
 {
 	for (unsigned int i = 0; i < kinds[d->kind].params; i++) {
 		if (i && *p++ != ',')
 			return false;
-		if (!(units && is_size(d->kind, i) ? size_parse(&d->p[i], p, &p)
-						   : plain_parse(&d->p[i], p, &p)))
+		if (!(units && kinds[d->kind].is_size[i] ? size_parse(&d->p[i], p, &p)
+							 : plain_parse(&d->p[i], p, &p)))
 			return false;
 	}
 	return !*p && has_valid_params(d);

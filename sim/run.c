@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Each purpose has its own random stream, so that it does not depend on the others' draws. */
 enum stream { STREAM_POLICY = 201, STREAM_NOISE = 202, STREAM_PHASE = 203 };
@@ -113,18 +114,13 @@ static void on_end(struct sim *s)
 		run_ended(s, job);
 }
 
-static int64_t earlier(int64_t a, int64_t b)
-{
-	return a < b ? a : b;
-}
-
 /* Handles the next event. At equal times, the end of a job comes before the arrival of another. */
 static void next_event(struct sim *s)
 {
 	int64_t fault = next_fault(s), end = s->c.nodes[cluster_next(&s->c)].next_us;
 	int64_t transit = transit_next(s), arrival = next_arrival(s);
 	int64_t slot = (int64_t)s->slot * SLOT_US;
-	int64_t now = earlier(earlier(fault, end), earlier(earlier(transit, arrival), slot));
+	int64_t now = MIN(MIN(fault, end), MIN(MIN(transit, arrival), slot));
 
 	s->now_us = now;
 	if (fault == now) {
@@ -190,7 +186,6 @@ static void summarise_gossip(struct sim *s)
 {
 	struct result *r = s->result;
 
-	r->gossip = *s->know_ops->stats(s->know);
 	know_formula(s->c.count, r->gossip.window, &r->age_average, &r->age_bound);
 	if (r->gossip.node_seconds > 0)
 		r->bytes_per_node = (double)r->gossip.bytes / r->gossip.node_seconds;

@@ -183,7 +183,6 @@ static void remember_move(struct sim *s, uint32_t job, const struct transit_move
 	s->result->load_moves += m->for_load;
 	s->result->memory_moves += !m->for_load;
 	s->result->moves++;
-	j->moves++;
 }
 
 /* Computes the copying time and downtime of @m. Each round sends what the job wrote in the last. */

@@ -114,8 +114,7 @@ static void sample_node(struct sim *s, uint32_t node)
 	run_check_memory(s, node, full, oom);
 	s->result->full_seconds += n->full;
 	sample_jobs(s, n);
-	n->sample = (uint32_t)runnable;
-	load_sample(&n->views, n->sample);
+	load_sample(&n->views, (uint32_t)runnable);
 	sim_self_facts(s, node, &f);
 	f.runnable =
 		s->policy->reported_tasks ? s->policy->reported_tasks(s, node) : n->views.exporting;
@@ -126,7 +125,7 @@ void run_decide(struct sim *s, uint32_t node)
 {
 	struct sim_move m;
 
-	if (!s->policy->moves || s->outgoing[node] || !s->c.nodes[node].count)
+	if (!s->policy->decide || s->outgoing[node] || !s->c.nodes[node].count)
 		return;
 	if (s->policy->decide(s, node, &m))
 		run_move(s, node, &m);

@@ -55,6 +55,7 @@ static int make_nodes(struct trace *t, const struct sim_conf *c)
 			t->nodes[i].cpus = c->cpus.low;
 		t->nodes[i].speed = draw_uniform(&r, c->speed);
 		t->nodes[i].memory = floor(draw_log(&r, c->memory));
+		t->capacity += t->nodes[i].cpus * t->nodes[i].speed;
 		t->fastest = fmax(t->fastest, t->nodes[i].speed * fmin(t->nodes[i].cpus, 1));
 	}
 	return 0;
@@ -69,11 +70,6 @@ static int compare_faults(const void *a, const void *b)
 	if (x->at_us != y->at_us)
 		return x->at_us < y->at_us ? -1 : 1;
 	return x->node < y->node ? -1 : x->node > y->node;
-}
-
-static int add_fault(struct trace *t, size_t *room, struct trace_fault f)
-{
-	return ARRAY_APPEND(t->faults, *room, t->fault_count, f);
 }
 
 static int make_faults(struct trace *t, const struct sim_conf *c)
@@ -92,7 +88,7 @@ static int make_faults(struct trace *t, const struct sim_conf *c)
 		for (bool is_up = false; at < end || is_up; is_up = !is_up) {
 			struct trace_fault f = {(int64_t)(at * 1e6), n, is_up};
 
-			if (add_fault(t, &room, f) < 0)
+			if (ARRAY_APPEND(t->faults, room, t->fault_count, f) < 0)
 				return -ENOMEM;
 			at += dist_draw(is_up ? &up : &down, &r);
 		}
@@ -170,16 +166,14 @@ static double longest_chain(const struct trace *t, double *ready)
 double trace_lower_bound(const struct trace *t)
 {
 	_cleanup_free_ double *ready = calloc((size_t)t->job_count + 1, sizeof(*ready));
-	double capacity = 0, rest = 0, bound = 0;
+	double rest = 0, bound = 0;
 
-	for (uint32_t i = 0; i < t->node_count; i++)
-		capacity += t->nodes[i].cpus * t->nodes[i].speed;
 	/*
 	 * The work that arrives from any moment on takes at least this long on the whole cluster.
 	 */
 	for (uint32_t j = t->job_count; j-- > 0;) {
 		rest += (double)t->jobs[j].length;
-		bound = fmax(bound, (double)t->jobs[j].at_us / 1e6 + rest / capacity);
+		bound = fmax(bound, (double)t->jobs[j].at_us / 1e6 + rest / t->capacity);
 	}
 	if (ready)
 		bound = fmax(bound, longest_chain(t, ready));

@@ -31,6 +31,7 @@ struct trace_fault {
 struct trace {
 	struct trace_node *nodes;
 	uint32_t node_count;
+	double capacity;        /* standard CPUs of all nodes */
 	double fastest;         /* speed of a job alone on the fastest node */
 	struct trace_job *jobs; /* sorted by at_us */
 	uint32_t job_count;

@@ -93,20 +93,16 @@ static int make_job(struct maker *m, double at, const struct dist *length, uint3
 	return 0;
 }
 
-static double arrival_rate(const struct maker *m)
+static double arrival_rate(const struct sim_conf *c, const struct trace *t)
 {
-	double capacity = 0;
-
-	if (m->c->arrivals == ARRIVALS_RATE)
-		return m->c->arrivals_a;
-	for (uint32_t i = 0; i < m->t->node_count; i++)
-		capacity += m->t->nodes[i].cpus * m->t->nodes[i].speed;
-	return m->c->arrivals_a * capacity / dist_mean(&m->c->length);
+	if (c->arrivals == ARRIVALS_RATE)
+		return c->arrivals_a;
+	return c->arrivals_a * t->capacity / dist_mean(&c->length);
 }
 
 static int make_stream(struct maker *m)
 {
-	const struct dist gap = {DIST_EXP, {1 / arrival_rate(m)}};
+	const struct dist gap = {DIST_EXP, {1 / arrival_rate(m->c, m->t)}};
 	double end = m->c->hours * 3600;
 
 	for (double at = dist_draw(&gap, &m->random); at < end; at += dist_draw(&gap, &m->random))
@@ -166,7 +162,7 @@ static bool has_too_many_jobs(const struct sim_conf *c, const struct trace *t)
 	else if (c->arrivals == ARRIVALS_ONCE)
 		n = c->arrivals_a;
 	else
-		n *= arrival_rate(&(struct maker){.c = c, .t = (struct trace *)t});
+		n *= arrival_rate(c, t);
 	return n > SIM_JOBS_MAX;
 }
 

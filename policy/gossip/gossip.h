@@ -90,7 +90,6 @@ struct gossip_news {
 	enum gossip_state was, is; /* from UNKNOWN to ALIVE: the node joined */
 	uint32_t incarnation;
 	uint32_t from; /* the node that reported it; self = found out here */
-	bool added;    /* was not a member until now */
 };
 
 /* Called during gossip_tick(), gossip_receive(), …; must not call back into the same gossip. */

@@ -132,15 +132,13 @@ static void forget_facts(struct gossip *g, uint32_t node, struct member *m)
 	m->slot = MEMBER_NO_SLOT;
 }
 
-static void change_state(struct gossip *g, uint32_t node, struct member *m, enum gossip_state state,
-			 bool added)
+static void change_state(struct gossip *g, uint32_t node, struct member *m, enum gossip_state state)
 {
 	struct gossip_news news = {.node = node,
 				   .was = m->state,
 				   .is = state,
 				   .incarnation = m->incarnation,
-				   .from = g->from ? g->from : g->config.self,
-				   .added = added};
+				   .from = g->from ? g->from : g->config.self};
 
 	if (m->state == state)
 		return;
@@ -185,7 +183,7 @@ static struct member *member_new(struct gossip *g, uint32_t node, uint32_t incar
 	if (!m)
 		return NULL;
 	m->incarnation = incarnation;
-	change_state(g, node, m, GOSSIP_ALIVE, true);
+	change_state(g, node, m, GOSSIP_ALIVE);
 	news_add(g, node, incarnation, GOSSIP_ALIVE, 0, true);
 	return m;
 }
@@ -203,7 +201,7 @@ static void update_alive(struct gossip *g, const struct gossip_update *u, struct
 		g->hopeful = HOPE_STEPS;
 	if (!expected)
 		news_add(g, u->node, u->incarnation, GOSSIP_ALIVE, 0, m->state != GOSSIP_ALIVE);
-	change_state(g, u->node, m, GOSSIP_ALIVE, false);
+	change_state(g, u->node, m, GOSSIP_ALIVE);
 }
 
 static void raise_suspicion(struct gossip *g, uint32_t node, struct member *m, uint32_t by)
@@ -211,9 +209,9 @@ static void raise_suspicion(struct gossip *g, uint32_t node, struct member *m, u
 	struct suspicion *s;
 
 	if (m->state == GOSSIP_ALIVE) {
-		change_state(g, node, m, GOSSIP_SUSPECT, false);
+		change_state(g, node, m, GOSSIP_SUSPECT);
 		if (!suspicion_add(g, node))
-			change_state(g, node, m, GOSSIP_ALIVE, false);
+			change_state(g, node, m, GOSSIP_ALIVE);
 	}
 	s = suspicion_find(g, node);
 	if (s && suspicion_confirm(s, by))
@@ -246,7 +244,7 @@ static void update_gone(struct gossip *g, const struct gossip_update *u, struct 
 	if (m->state != GOSSIP_DEAD && m->state != GOSSIP_LEFT && m->state != GOSSIP_UNKNOWN)
 		news_add(g, u->node, u->incarnation, u->state, u->by, true);
 	if (m->state != GOSSIP_LEFT)
-		change_state(g, u->node, m, u->state, false);
+		change_state(g, u->node, m, u->state);
 }
 
 static void update_self(struct gossip *g, const struct gossip_update *u)
@@ -298,16 +296,7 @@ static void sign_of_life(struct gossip *g, uint32_t node, struct member *m)
 {
 	m->heard = (uint16_t)g->step;
 	if (m->state == GOSSIP_SUSPECT)
-		change_state(g, node, m, GOSSIP_ALIVE, false);
-}
-
-/*
- * Arranges to tell @node what this node believed of it. Only a new incarnation from @node corrects
- * that belief everywhere.
- */
-static void queue_own_state_update(struct gossip *g, uint32_t node, const struct member *m)
-{
-	g->told = member_as_update(g, node, m);
+		change_state(g, node, m, GOSSIP_ALIVE);
 }
 
 void member_heard(struct gossip *g, uint32_t node, uint32_t incarnation)
@@ -321,8 +310,12 @@ void member_heard(struct gossip *g, uint32_t node, uint32_t incarnation)
 	m = members_find(&g->members, node);
 	if (!m)
 		return;
+	/*
+	 * Arrange to tell @node what this node believed of it. Only a new incarnation from @node
+	 * corrects that belief everywhere.
+	 */
 	if (m->state != GOSSIP_ALIVE || m->incarnation > incarnation)
-		queue_own_state_update(g, node, m);
+		g->told = member_as_update(g, node, m);
 	if (member_is_up(m) && m->incarnation <= incarnation)
 		sign_of_life(g, node, m);
 }
@@ -404,12 +397,12 @@ void lonely_begin(struct gossip *g)
 
 		if (m->state != GOSSIP_ALIVE)
 			continue;
-		change_state(g, node, m, GOSSIP_SUSPECT, false);
+		change_state(g, node, m, GOSSIP_SUSPECT);
 		s = suspicion_add(g, node);
 		if (s)
 			s->lonely = true;
 		else
-			change_state(g, node, m, GOSSIP_ALIVE, false);
+			change_state(g, node, m, GOSSIP_ALIVE);
 	}
 }
 
@@ -421,7 +414,7 @@ void lonely_end(struct gossip *g)
 
 		/* Removing the suspicion moves another one to index i. */
 		if (g->suspicions[i].lonely)
-			change_state(g, node, members_find(&g->members, node), GOSSIP_ALIVE, false);
+			change_state(g, node, members_find(&g->members, node), GOSSIP_ALIVE);
 		else
 			i++;
 	}
@@ -432,7 +425,7 @@ static void declare_dead(struct gossip *g, uint32_t node)
 	struct member *m = members_find(&g->members, node);
 
 	news_add(g, node, m->incarnation, GOSSIP_DEAD, g->config.self, true);
-	change_state(g, node, m, GOSSIP_DEAD, false);
+	change_state(g, node, m, GOSSIP_DEAD);
 }
 
 void suspicions_run(struct gossip *g)

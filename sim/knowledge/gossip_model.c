@@ -26,7 +26,7 @@ struct load_sample {
 
 struct know {
 	struct sim *s;
-	struct know_stats stats;
+	struct know_stats *stats;
 	struct random random;
 	uint32_t count, list_max, window, ring;
 	uint32_t *stamps; /* count × count: slot + 1 of the other node's report; 0: none */
@@ -82,11 +82,12 @@ static struct know *model_new(struct sim *s)
 	if (!k)
 		return NULL;
 	k->s = s;
+	k->stats = &s->result->gossip;
 	k->count = s->c.count;
 	k->list_max = k->count <= LIST_MAX ? k->count : LIST_LARGE;
 	k->ring = k->count <= LIST_MAX ? 1024 : 128;
 	k->window = know_window(s->conf->window);
-	k->stats.window = k->window;
+	k->stats->window = k->window;
 	random_seed(&k->random, s->conf->seed * 1000 + STREAM_GOSSIP);
 	if (!alloc_tables(k)) {
 		model_free(k);
@@ -160,8 +161,8 @@ static void merge_news(struct know *k, uint32_t to, const uint64_t *news, uint32
 
 static void count_message(struct know *k, uint32_t entries)
 {
-	k->stats.messages++;
-	k->stats.bytes += GOSSIP_WIRE_AROUND + GOSSIP_WIRE_HEAD + entries * GOSSIP_WIRE_ENTRY;
+	k->stats->messages++;
+	k->stats->bytes += GOSSIP_WIRE_AROUND + GOSSIP_WIRE_HEAD + entries * GOSSIP_WIRE_ENTRY;
 }
 
 static bool lose_message(struct know *k, uint32_t from, uint32_t to)
@@ -228,7 +229,7 @@ static void model_step(struct know *k, uint32_t node)
 
 	if (k->count < 2)
 		return;
-	k->stats.node_seconds += (double)GOSSIP_STEP_MS / 1000;
+	k->stats->node_seconds += (double)GOSSIP_STEP_MS / 1000;
 	k->pulls[node] = !k->pulls[node];
 	peer = k->pulls[node] ? random_peer(k, node) : oldest_peer(k, node);
 	count_message(k, 0); /* the request of a pull, or the ACK of a push */
@@ -319,23 +320,17 @@ static void model_ages(struct know *k, uint32_t node)
 	for (uint32_t i = 0; i < k->count; i++) {
 		if (i == node || !stamps[i] || !is_believed_up(k, i))
 			continue;
-		know_count_age(&k->stats, (double)(now - stamps[i]) / STEP_SLOTS);
+		know_count_age(k->stats, (double)(now - stamps[i]) / STEP_SLOTS);
 		oldest = now - stamps[i] > oldest ? now - stamps[i] : oldest;
 	}
-	know_count_max(&k->stats, (double)oldest / STEP_SLOTS);
+	know_count_max(k->stats, (double)oldest / STEP_SLOTS);
 }
 
 static void model_until(struct know *k, int64_t us)
 {
 }
 
-static struct know_stats *model_stats(struct know *k)
-{
-	return &k->stats;
-}
-
 const struct know_ops know_model = {
-	.name = "model",
 	.new = model_new,
 	.free = model_free,
 	.deliver_until = model_until,
@@ -346,5 +341,4 @@ const struct know_ops know_model = {
 	.view = model_view,
 	.alive_count = model_alive,
 	.record_ages = model_ages,
-	.stats = model_stats,
 };

@@ -18,7 +18,6 @@
 
 struct know {
 	struct sim *s;
-	struct know_stats stats;
 };
 
 static struct know *exact_new(struct sim *s)
@@ -27,7 +26,7 @@ static struct know *exact_new(struct sim *s)
 
 	if (k) {
 		k->s = s;
-		k->stats.window = s->c.count;
+		s->result->gossip.window = s->c.count;
 	}
 	return k;
 }
@@ -72,13 +71,7 @@ static uint32_t exact_alive(struct know *k, uint32_t node)
 	return alive;
 }
 
-static struct know_stats *exact_stats(struct know *k)
-{
-	return &k->stats;
-}
-
 const struct know_ops know_exact = {
-	.name = "exact",
 	.new = exact_new,
 	.free = exact_free,
 	.deliver_until = exact_until,
@@ -89,7 +82,6 @@ const struct know_ops know_exact = {
 	.view = exact_view,
 	.alive_count = exact_alive,
 	.record_ages = exact_step,
-	.stats = exact_stats,
 };
 
 /* ------------------------------------------------------------------ common */
@@ -123,7 +115,6 @@ void know_count_age(struct know_stats *s, double steps)
 	s->ages[bin]++;
 	s->age_count++;
 	s->age_sum += steps;
-	s->age_max = fmax(s->age_max, steps);
 }
 
 void know_count_max(struct know_stats *s, double steps)

@@ -24,14 +24,14 @@ struct know_stats {
 	/* Ages of the entries that nodes hold, in steps. */
 	uint64_t ages[KNOW_AGE_BINS];
 	uint64_t age_count;
-	double age_sum, age_max;
+	double age_sum;
 	double max_sum; /* sum of each node's largest age, over max_count samples */
 	uint64_t max_count;
 	uint32_t window;
 };
 
 struct know_ops {
-	const char *name;
+	/* The new object keeps its statistics in s->result->gossip. */
 	struct know *(*new)(struct sim *s);
 	void (*free)(struct know *k);
 	/* Delivers all messages that are due by @us. */
@@ -47,7 +47,6 @@ struct know_ops {
 	uint32_t (*alive_count)(struct know *k, uint32_t node);
 	/* Adds the ages of @node's entries to the statistics. */
 	void (*record_ages)(struct know *k, uint32_t node);
-	struct know_stats *(*stats)(struct know *k);
 };
 
 extern const struct know_ops know_exact, know_model, know_real;

@@ -28,7 +28,7 @@ struct post {
 
 struct know {
 	struct sim *s;
-	struct know_stats stats;
+	struct know_stats *stats;
 	struct random random;
 	struct gossip_ops ops;
 	struct real_node *nodes;
@@ -57,8 +57,8 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 	struct post post = {k->s->now_us + (int64_t)(k->s->conf->latency * 1e6), n->index,
 			    node_index(to), (uint32_t)gossip_size(dg)};
 
-	k->stats.messages++;
-	k->stats.bytes += post.length + GOSSIP_WIRE_AROUND;
+	k->stats->messages++;
+	k->stats->bytes += post.length + GOSSIP_WIRE_AROUND;
 	if (post.to >= k->s->c.count ||
 	    (k->s->conf->loss > 0 && random_unit(&k->random) < k->s->conf->loss))
 		return;
@@ -114,7 +114,7 @@ static bool node_start(struct know *k, uint32_t node)
 
 	gossip_config_init(&c, node_number(node), n->lives);
 	c.window = know_window(k->s->conf->window);
-	k->stats.window = c.window;
+	k->stats->window = c.window;
 	n->gossip = gossip_new(&c, random_next(&k->random), sim_now_ms(k->s), &k->ops, n);
 	if (!n->gossip)
 		return false;
@@ -143,6 +143,7 @@ static struct know *real_new(struct sim *s)
 	if (!k)
 		return NULL;
 	k->s = s;
+	k->stats = &s->result->gossip;
 	k->ops.send = on_send;
 	random_seed(&k->random, s->conf->seed * 1000 + STREAM_GOSSIP);
 	k->nodes = calloc(s->c.count, sizeof(*k->nodes));
@@ -161,7 +162,7 @@ static struct know *real_new(struct sim *s)
 
 static void real_step(struct know *k, uint32_t node)
 {
-	k->stats.node_seconds += GOSSIP_STEP_MS / 1000.0;
+	k->stats->node_seconds += GOSSIP_STEP_MS / 1000.0;
 	gossip_tick(k->nodes[node].gossip, sim_now_ms(k->s));
 }
 
@@ -201,19 +202,13 @@ static void real_ages(struct know *k, uint32_t node)
 	for (size_t i = 0; i < count; i++) {
 		double steps = k->facts[i].age_ms / (double)GOSSIP_STEP_MS;
 
-		know_count_age(&k->stats, steps);
+		know_count_age(k->stats, steps);
 		oldest = steps > oldest ? steps : oldest;
 	}
-	know_count_max(&k->stats, oldest);
-}
-
-static struct know_stats *real_stats(struct know *k)
-{
-	return &k->stats;
+	know_count_max(k->stats, oldest);
 }
 
 const struct know_ops know_real = {
-	.name = "real",
 	.new = real_new,
 	.free = real_free,
 	.deliver_until = real_until,
@@ -224,5 +219,4 @@ const struct know_ops know_real = {
 	.view = real_view,
 	.alive_count = real_alive,
 	.record_ages = real_ages,
-	.stats = real_stats,
 };

@@ -17,7 +17,6 @@ struct choice {
 };
 
 /* The state of such a policy, in sim->state. */
-struct chooser;
 
 int chooser_init(struct sim *s);
 void chooser_done(struct sim *s);

@@ -156,7 +156,6 @@ static uint32_t place_best(struct sim *s, uint32_t home, uint32_t job)
 const struct sim_policy policy_mosix = {
 	.name = "mosix",
 	.help = "the classic rule: jobs start at home and move to less loaded nodes",
-	.moves = true,
 	.init = chooser_init,
 	.done = chooser_done,
 	.place = policy_place_home,
@@ -166,7 +165,6 @@ const struct sim_policy policy_mosix = {
 const struct sim_policy policy_mosix_best = {
 	.name = "mosix-best",
 	.help = "the same, but jobs start on the node that seems best (mosrun -b)",
-	.moves = true,
 	.init = chooser_init,
 	.done = chooser_done,
 	.place = place_best,

@@ -11,20 +11,13 @@
 
 #define STREAM_OURS 401u
 
-struct ours {
-	struct balance **nodes;
-};
-
 static void ours_done(struct sim *s)
 {
-	struct ours *o = s->state;
+	struct balance **nodes = s->state;
 
-	if (!o)
-		return;
-	for (uint32_t i = o->nodes ? s->c.count : 0; i-- > 0;)
-		balance_free(o->nodes[i]);
-	free(o->nodes);
-	free(o);
+	for (uint32_t i = nodes ? s->c.count : 0; i-- > 0;)
+		balance_free(nodes[i]);
+	free(nodes);
 	s->state = NULL;
 }
 
@@ -43,27 +36,24 @@ static void ours_configure(struct balance_config *ret, const struct sim_conf *c,
 
 static int ours_init(struct sim *s)
 {
-	struct ours *o = calloc(1, sizeof(*o));
+	struct balance **nodes = calloc(s->c.count, sizeof(struct balance *));
 	struct balance_config c;
 
-	s->state = o;
-	if (!o)
-		return -ENOMEM;
-	o->nodes = calloc(s->c.count, sizeof(struct balance *));
-	for (uint32_t i = 0; o->nodes && i < s->c.count; i++) {
+	s->state = nodes;
+	for (uint32_t i = 0; nodes && i < s->c.count; i++) {
 		uint64_t seed = (s->conf->seed * 1000 + STREAM_OURS) * SIM_NODES_MAX + i;
 
 		ours_configure(&c, s->conf, i);
-		o->nodes[i] = balance_new(&c, seed, i ? o->nodes[0] : NULL);
-		if (!o->nodes[i])
+		nodes[i] = balance_new(&c, seed, i ? nodes[0] : NULL);
+		if (!nodes[i])
 			return -ENOMEM;
 	}
-	return o->nodes ? 0 : -ENOMEM;
+	return nodes ? 0 : -ENOMEM;
 }
 
 static struct balance *balancer_of(struct sim *s, uint32_t node)
 {
-	return ((struct ours *)s->state)->nodes[node];
+	return ((struct balance **)s->state)[node];
 }
 
 static bool view_for(struct sim *s, uint32_t node, enum sim_view_of of, struct sim_view *room,
@@ -187,7 +177,6 @@ static void ours_forget(struct sim *s, uint32_t node, uint32_t job)
 const struct sim_policy policy_ours = {
 	.name = "ours",
 	.help = "what mosixd does",
-	.moves = true,
 	.decides_after_move = true,
 	.init = ours_init,
 	.done = ours_done,

@@ -31,7 +31,6 @@ struct sim_move {
 
 struct sim_policy {
 	const char *name, *help;
-	bool moves;              /* the policy has decide() */
 	bool decides_after_move; /* call decide() after each move, too, not just once a second */
 	/* Returns 0 or -ENOMEM. All callbacks except place() may be NULL. */
 	int (*init)(struct sim *s);

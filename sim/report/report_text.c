@@ -11,18 +11,17 @@ static double share(uint64_t a, uint64_t b)
 
 static void print_cluster(const struct report *r, FILE *out)
 {
-	double cpus = 0, capacity = 0, memory = 0, work = 0;
+	double cpus = 0, memory = 0, work = 0;
 	const struct trace *t = r->trace;
 
 	for (uint32_t i = 0; i < t->node_count; i++) {
 		cpus += t->nodes[i].cpus;
-		capacity += t->nodes[i].cpus * t->nodes[i].speed;
 		memory += t->nodes[i].memory;
 	}
 	for (uint32_t j = 0; j < t->job_count; j++)
 		work += (double)t->jobs[j].length;
 	fprintf(out, "%u nodes, %.4g CPUs (%.1f standard ones), %.1f GiB; ", t->node_count, cpus,
-		capacity, memory / 1024);
+		t->capacity, memory / 1024);
 	fprintf(out, "%u jobs, %.1f CPU hours; seed %" PRIu64 "\n\n", t->job_count, work / 3600,
 		r->conf->seed);
 }
