@@ -7,10 +7,8 @@
  */
 #include "daemon/lifecycle.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/array.h"

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/version.h"
 #include "sim/policies/policy.h"
 #include "sim/report/report.h"

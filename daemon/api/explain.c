@@ -6,7 +6,6 @@
 #include "daemon/api/explain.h"
 
 #include <errno.h>
-#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "daemon/api/requests.h"

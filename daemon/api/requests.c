@@ -13,17 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <utlist.h>
 
 #include "common/job_id.h"
-#include "common/log.h"
 #include "daemon/api/check_request.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/explain.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/report.h"
 #include "daemon/balance/admin_commands.h"
-#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/forget.h"
 #include "daemon/cluster/invite.h"

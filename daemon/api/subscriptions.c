@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the messages and events to which users' requests react (daemon/base/events.h). */
 #include "daemon/api/requests.h"
-#include "daemon/base/mosixd.h"
+#include "daemon/base/events.h"
 #include "daemon/cluster/dispatch.h"
 
 MESSAGE_HANDLER(requests_on_forward)

@@ -5,11 +5,9 @@
  * the limit on guests and the load of the node's own users.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/config/settings.h"
 #include "common/job_id.h"

@@ -16,7 +16,6 @@
 #include <xxhash.h>
 
 #include "common/job_id.h"
-#include "common/log.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"

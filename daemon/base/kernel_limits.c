@@ -2,15 +2,11 @@
 /* Raises the limits on file descriptors, inotify and fanotify (kernel_limits.h). */
 #include "daemon/base/kernel_limits.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
 

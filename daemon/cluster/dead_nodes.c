@@ -2,9 +2,6 @@
 /* Times how long each node has been lost, and tells the other parts (dead_nodes.h). */
 #include "daemon/cluster/dead_nodes.h"
 
-#include <errno.h>
-#include <string.h>
-
 #include "common/fail_point.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io.h"

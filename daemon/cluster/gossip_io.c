@@ -4,7 +4,6 @@
  * and the links (gossip_io.h). Also pings the seeds, so that a node that is alone finds the cluster
  * again, and answers the other parts' queries about members.
  */
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

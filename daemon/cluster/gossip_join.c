@@ -4,13 +4,10 @@
  * assigns. Gives up a number that the map now assigns to another machine, and fails if jobs still
  * use it. Runs before the event loop starts, because all parts of mosixd depend on the number.
  */
-#include <arpa/inet.h>
-#include <endian.h>
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -19,7 +16,6 @@
 #include "common/net/own_address.h"
 #include "daemon/base/config.h"
 #include "daemon/base/journal.h"
-#include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/journal.pb-c.h"

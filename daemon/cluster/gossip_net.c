@@ -4,17 +4,14 @@
  * gossip_card.c. Resends recent datagrams when their receiver has a new session, and notes the
  * nodes that have another cluster key.
  */
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip_io_priv.h"

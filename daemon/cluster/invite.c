@@ -7,7 +7,6 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"

@@ -6,18 +6,15 @@
  */
 #include "daemon/cluster/listener.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/log.h"
 #include "common/net/preamble.h"
 #include "daemon/base/acceptor.h"
 #include "daemon/base/mosixd.h"

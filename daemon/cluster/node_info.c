@@ -15,7 +15,6 @@
 
 #include "ckpt/criu/criu_usable.h"
 #include "ckpt/process/cpu_features.h"
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"

@@ -16,7 +16,6 @@
 
 #include "common/cleanup.h"
 #include "common/config/hosts.h"
-#include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"

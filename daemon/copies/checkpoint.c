@@ -5,9 +5,7 @@
  */
 #include <errno.h>
 
-#include "common/cleanup.h"
 #include "common/job_id.h"
-#include "common/net/message.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
 

@@ -17,7 +17,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
-#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"

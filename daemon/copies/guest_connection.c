@@ -6,7 +6,6 @@
  * repeats the orders and reports that may have been lost.
  */
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>

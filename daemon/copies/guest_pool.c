@@ -14,13 +14,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
 

@@ -11,8 +11,6 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
-#include "common/log.h"
-#include "common/net/message.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"

@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "daemon/base/connection.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"

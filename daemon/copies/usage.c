@@ -17,7 +17,6 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/system/cgroup_limits.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/sample/machine.h"

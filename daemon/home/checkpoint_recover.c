@@ -5,7 +5,6 @@
  * copy before it starts. By then the old copy is dead or its lease has expired. If the daemon
  * restarts earlier, it detects the loss again.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <sys/param.h>
 

@@ -5,14 +5,12 @@
  * keeps the report. Also stores the usage that a running copy reports, and sends the orders that
  * were deferred while the job's location was uncertain (job_catch_up()).
  */
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/net/message.h"
 #include "common/system/wait_status.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"

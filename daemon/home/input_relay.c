@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"

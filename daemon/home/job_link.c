@@ -12,7 +12,6 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"

@@ -13,7 +13,6 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "common/job_id.h"
-#include "common/log.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"

@@ -15,7 +15,6 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"

@@ -2,17 +2,13 @@
 /* Sends barrier requests (MfsBarrier) to mosix-mfsd and runs their callbacks (barrier.h). */
 #include "daemon/mfs/barrier.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "common/cleanup.h"
 #include "common/log.h"
-#include "common/net/message.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/mfs/mfs.h"
-#include "proto/messages.h"
 
 #define WAIT_SECONDS 2.0
 

@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "daemon/base/service_manager.h"
-#include "daemon/base/spawn.h"
 
 /* The number that spawn_process() gives the first of them in the child. */
 #define FIRST_FD 4

@@ -11,7 +11,6 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
-#include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"

@@ -5,13 +5,11 @@
  * outcome is the machine's next event. Also keeps the list of this node's moves and their timers,
  * and tells them when a link comes up or goes down, or a node is given up.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"

@@ -12,12 +12,10 @@
 #include <string.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/channel.h"
-#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"

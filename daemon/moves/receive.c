@@ -9,7 +9,6 @@
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
-#include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/moves/move_priv.h"

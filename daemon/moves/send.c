@@ -5,7 +5,6 @@
  * to this node's files.
  */
 #include "common/fail_point.h"
-#include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"

@@ -17,7 +17,6 @@
 #include "daemon/copies/usage.h"
 #include "daemon/network/network_priv.h"
 #include "daemon/network/relay_upgrade.h"
-#include "proto/messages.h"
 
 #define QUEUE_MAX (16u << 20)
 #define EARLY_MS 100 /* a relay that ends sooner is restarted after a pause */

@@ -6,7 +6,6 @@
  */
 #include <signal.h>
 
-#include "common/fail_point.h"
 #include "daemon/balance/balancer.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/network/network_priv.h"

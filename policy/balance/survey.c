@@ -8,7 +8,6 @@
 #include <stdlib.h>
 
 #include "policy/balance/balance_priv.h"
-#include "policy/balance/load.h"
 
 /* Slots of the survey that are reserved for one job's home, file nodes and allowed nodes. */
 #define TARGETS_FOR_JOB 16

@@ -5,7 +5,6 @@
  * reports themselves are stored once for all nodes. Messages arrive at once, and a death is known
  * after a fixed time. Use real_gossip.c to study the membership protocol.
  */
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
