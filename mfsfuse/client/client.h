@@ -11,7 +11,7 @@
  * Lock order. A thread may take a lock only while it holds none of the same or a later line:
  *
  *  1. the lock of wire/upgrade.c, which the main thread holds during an upgrade
- *  2. peer->grants_lock; the lock in watchdog_interrupt()
+ *  2. peer->grants_lock
  *  3. the locks of cache/cached_names.c, peer/node_table.c and inotify/subscriptions.c
  *  4. peer->lock
  *  5. the lock of inodes.c
@@ -166,13 +166,13 @@ struct peer {
 
 /* Sends a message that has no reply: op, node, a and b of @h. Drops it if memory is short. */
 void peer_notify(struct peer *p, const struct mfs_hdr *h);
+/* The same for a caller that holds the peer's lock. */
+void peer_notify_locked(struct peer *p, const struct mfs_hdr *h);
 
 /* peer/node_table.c */
 
 /* Queues the task for one of the peer's threads. */
 void peer_work(struct peer *p, enum task_kind kind, struct task *t);
-/* Limits each peer's threads for this kind of task. Call it before the first peer exists. */
-void peers_set_threads(enum task_kind kind, unsigned int max);
 
 /* Returns the peer with that node number, or NULL. Peers are never freed. */
 struct peer *peer_find(uint32_t number);
@@ -193,7 +193,8 @@ struct peer *peer_after(uint32_t number);
 /* Copies the name of the node, which a new configuration may change. */
 void peer_name(const struct peer *p, char ret[NODE_NAME_MAX]);
 bool peer_is_self(struct peer *p);
-void peers_each(void (*fn)(struct peer *p));
+/* Walks all peers and their views. NULL stands before the first and after the last. */
+struct peer *peer_next(const struct peer *p);
 struct node_config {
 	uint32_t number;
 	const char *name;
@@ -569,8 +570,6 @@ void done_err(struct call *c, struct result *r);
 
 /* peer/recover_inodes.c */
 
-/* Sets up the recovery, by name, of inodes that the server no longer holds. */
-void recover_start(void);
 /* Returns true if it takes over a call that failed with ESTALE, to retry it after recovery. */
 bool recover_take(struct call *c);
 /* Looks up @name in @dir as the user @uid. Returns 0 or a negative errno. */

@@ -203,14 +203,12 @@ static void fill_row_message(Mosix__MfsUseRow *m, const struct row *r)
 	m->requests = r->requests;
 }
 
-static struct status_rows *collected;
-
-static void collect_peer(struct peer *p)
+static void collect_peer(struct status_rows *rows, struct peer *p)
 {
 	Mosix__MfsPeerRow *row;
 
 	LOCK_SCOPE(&p->lock);
-	row = p->wake_fd < 0 ? NULL : status_add(collected, p->number);
+	row = p->wake_fd < 0 ? NULL : status_add(rows, p->number);
 	if (row) {
 		row->view = p->view;
 		row->connected = p->stream != NULL;
@@ -222,13 +220,6 @@ static void collect_peer(struct peer *p)
 		row->early_writes = p->write_window.total;
 		row->unsent_bytes = p->write_window.bytes;
 	}
-}
-
-static void status_collect(struct status_rows *rows)
-{
-	rows->count = 0;
-	collected = rows;
-	peers_each(collect_peer);
 }
 
 int usage_report(struct chan *c)
@@ -252,7 +243,9 @@ int usage_report(struct chan *c)
 	}
 	m.fetched = session_fetched();
 	m.has_fetched = m.fetched != sent_fetched;
-	status_collect(&status);
+	status.count = 0;
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+		collect_peer(&status, p);
 	m.n_servers = status.count;
 	m.servers = status.list;
 	if (!status_check_changed(&status) && !i && !m.has_fetched)

@@ -35,6 +35,7 @@
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
+#include "mfsfuse/wire/thread.h"
 #include "mfsfuse/wire/upgrade.h"
 
 #define CONFIG_SECONDS 5
@@ -225,18 +226,6 @@ static void block_signals(void)
 	pthread_sigmask(SIG_BLOCK, &term_signals, NULL);
 }
 
-static int start_threads(void)
-{
-	pthread_t t;
-	int r = watchdog_start();
-
-	recover_start();
-	deleg_start();
-	maps_start();
-	pages_start();
-	return r < 0 ? r : -pthread_create(&t, NULL, wait_for_term, &term_signals);
-}
-
 /*
  * Runs "mount.mfs --again", so that other mount points such as /mfs show the new mount. It needs
  * its own process because it blocks until we serve. It must not inherit /dev/fuse: our death goes
@@ -266,9 +255,10 @@ static int start_client(struct err *e)
 	static const struct dlink_ops ops = {.config = take_config, .tick = usage_report};
 	uint8_t key[KEY_SIZE];
 	bool resumed;
-	pthread_t t;
-	int r = start_threads();
+	int r = watchdog_start();
 
+	if (r == 0)
+		r = thread_start(wait_for_term, &term_signals, 0);
 	if (r < 0)
 		return err_sys(e, r, "cannot start a thread");
 	if (opt.key_path) {
@@ -298,7 +288,7 @@ static int start_client(struct err *e)
 		mount_again();
 	if (r < 0)
 		return r;
-	r = -pthread_create(&t, NULL, serve_kernel, NULL);
+	r = thread_start(serve_kernel, NULL, 0);
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 

@@ -17,7 +17,7 @@ struct saved_copy {
 	uint8_t data[PAGE];
 };
 
-/* The walks over peers and inodes pass no argument. */
+/* The walks over inodes and copies pass no argument. */
 static int out_fd, out_result;
 
 static void save_copy(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data)
@@ -34,11 +34,6 @@ static void save_inode(struct inode *i)
 	page_copies_each(i, save_copy);
 }
 
-static void save_peer(struct peer *p)
-{
-	inodes_each(p, save_inode);
-}
-
 int saved_copies_write(void)
 {
 	_cleanup_fd_ int fd = memfd_create("mosix-mfs-copies", MFD_CLOEXEC);
@@ -47,7 +42,8 @@ int saved_copies_write(void)
 		return -errno;
 	out_fd = fd;
 	out_result = 0;
-	peers_each(save_peer);
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+		inodes_each(p, save_inode);
 	return out_result < 0 ? out_result : steal_fd(&fd);
 }
 

@@ -12,6 +12,7 @@
 
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/wire/thread.h"
 
 static int pipe_out = -1, pipe_in = -1;
 
@@ -31,7 +32,6 @@ static void *close_thread(void *arg)
 
 int closer_start(void)
 {
-	pthread_t t;
 	int fds[2];
 
 	if (pipe2(fds, O_CLOEXEC) < 0)
@@ -41,7 +41,7 @@ int closer_start(void)
 	/* If the pipe is full, the caller of close_later() closes the descriptor itself. */
 	if (fcntl(pipe_in, F_SETFL, O_NONBLOCK) < 0)
 		return -errno;
-	return -pthread_create(&t, NULL, close_thread, NULL);
+	return thread_start(close_thread, NULL, 0);
 }
 
 void close_later(int fd)

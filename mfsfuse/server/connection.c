@@ -29,6 +29,7 @@
 #include "mfsfuse/server/request_order.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
+#include "mfsfuse/wire/thread.h"
 
 #define THREADS_MAX 512
 #define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */
@@ -226,20 +227,14 @@ static void *callback_thread(void *arg)
 
 static int callback_thread_start(struct conn *c)
 {
-	pthread_attr_t a;
-	pthread_t t;
 	int r;
 
 	conn_get(c);
-	pthread_attr_init(&a);
-	pthread_attr_setdetachstate(&a, PTHREAD_CREATE_DETACHED);
-	pthread_attr_setstacksize(&a, THREAD_STACK);
-	r = pthread_create(&t, &a, callback_thread, c);
-	pthread_attr_destroy(&a);
+	r = thread_start(callback_thread, c, THREAD_STACK);
 	/* Not the last reference: the calling thread has one. */
 	if (r)
 		atomic_fetch_sub(&c->refs, 1);
-	return -r;
+	return r;
 }
 
 bool conn_callback(struct session *s, const struct mfs_hdr *h, const char *name)
@@ -395,8 +390,6 @@ static void *conn_thread(void *arg);
 
 static int conn_thread_start(struct conn *c)
 {
-	pthread_attr_t a;
-	pthread_t t;
 	int r;
 
 	if (atomic_fetch_add(&c->threads, 1) >= THREADS_MAX) {
@@ -404,16 +397,12 @@ static int conn_thread_start(struct conn *c)
 		return -EAGAIN;
 	}
 	conn_get(c);
-	pthread_attr_init(&a);
-	pthread_attr_setdetachstate(&a, PTHREAD_CREATE_DETACHED);
-	pthread_attr_setstacksize(&a, THREAD_STACK);
-	r = pthread_create(&t, &a, conn_thread, c);
-	pthread_attr_destroy(&a);
+	r = thread_start(conn_thread, c, THREAD_STACK);
 	if (r) {
 		atomic_fetch_sub(&c->threads, 1);
 		conn_put(c);
 	}
-	return -r;
+	return r;
 }
 
 /*

@@ -25,6 +25,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/wire/thread.h"
 
 #define BOOT_FILE CONF_RUN "/mfs-era"
 #define DISK_FILE CONF_STATE "/mfs-era"
@@ -113,7 +114,6 @@ int era_start(void)
 {
 	uint64_t number = read_number(BOOT_FILE);
 	sigset_t set;
-	pthread_t t;
 
 	if (!number)
 		number = read_number(DISK_FILE);
@@ -128,7 +128,7 @@ int era_start(void)
 	(void)write_era_file(BOOT_FILE, server.era);
 	end_signals(&set);
 	pthread_sigmask(SIG_BLOCK, &set, NULL);
-	return -pthread_create(&t, NULL, era_thread, NULL);
+	return thread_start(era_thread, NULL, 0);
 }
 
 void era_end(bool ends)

@@ -17,6 +17,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/wire/thread.h"
 
 #define DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32
@@ -56,16 +57,12 @@ static void *gate_decider(void *arg)
 static bool gate_start_decider(const struct gate_event *event)
 {
 	struct gate_event *copy = malloc(sizeof(*copy));
-	pthread_t thread;
 
 	if (!copy)
 		return false;
 	*copy = *event;
-	if (event->gate->deciding++ < DECIDING_MAX &&
-	    pthread_create(&thread, NULL, gate_decider, copy) == 0) {
-		pthread_detach(thread);
+	if (event->gate->deciding++ < DECIDING_MAX && thread_start(gate_decider, copy, 0) == 0)
 		return true;
-	}
 	event->gate->deciding--;
 	free(copy);
 	return false;
@@ -113,16 +110,15 @@ static void *gate_thread(void *arg)
 
 void gate_start(struct gate *gate)
 {
-	pthread_t thread;
 	int r;
 
 	gate->fan = fanotify_init(FAN_CLASS_PRE_CONTENT | FAN_REPORT_TID | FAN_UNLIMITED_MARKS |
 					  FAN_UNLIMITED_QUEUE | FAN_CLOEXEC,
 				  O_RDONLY | O_CLOEXEC | (gate->waits_for_leases ? 0 : O_NONBLOCK));
-	r = gate->fan < 0 ? errno : pthread_create(&thread, NULL, gate_thread, gate);
+	r = gate->fan < 0 ? -errno : thread_start(gate_thread, gate, 0);
 	if (r == 0)
 		return;
 	log_warn("Cannot watch how local programs open files that other nodes use: %s",
-		 strerror(r));
+		 strerror(-r));
 	gate->fan = fd_close(gate->fan);
 }

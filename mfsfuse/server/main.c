@@ -42,6 +42,7 @@
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
+#include "mfsfuse/wire/thread.h"
 
 /* Descriptors that pins may not use: they are reserved for open files and connections. */
 #define RESERVED_FDS 8192u
@@ -175,11 +176,9 @@ static void *listen_thread(void *arg)
 
 static int start_listener(struct listener *l, int fd, void (*take)(int fd))
 {
-	pthread_t t;
-
 	l->fd = fd;
 	l->accepted = take;
-	return -pthread_create(&t, NULL, listen_thread, l);
+	return thread_start(listen_thread, l, 0);
 }
 
 static int tcp_listen(const char *text, struct err *e)

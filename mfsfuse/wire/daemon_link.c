@@ -21,6 +21,7 @@
 #include "common/log.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
+#include "mfsfuse/wire/thread.h"
 #include "mfsfuse/wire/upgrade.h"
 
 #define FIRST_FD 3
@@ -170,7 +171,5 @@ static void *dlink_thread(void *arg)
 
 int dlink_start(const struct dlink_ops *ops)
 {
-	pthread_t t;
-
-	return -pthread_create(&t, NULL, dlink_thread, (void *)(uintptr_t)ops);
+	return thread_start(dlink_thread, (void *)(uintptr_t)ops, 0);
 }

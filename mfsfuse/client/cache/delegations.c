@@ -20,8 +20,6 @@
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/new_directories.h"
 
-#define THREADS 12
-
 /* A task that makes the kernel drop something from its caches. */
 struct invalidation {
 	struct task t;
@@ -115,11 +113,6 @@ static void run_invalidation(struct task *t)
 
 	carry_out(inv);
 	invalidation_done(inv);
-}
-
-void deleg_start(void)
-{
-	peers_set_threads(TASK_DELEG, THREADS);
 }
 
 /* Takes over the caller's reference to the inode. */
@@ -228,16 +221,13 @@ void deleg_lost(struct peer *p)
 		inodes_each_cached(p, drop_inode);
 }
 
-static void take_over_peer(struct peer *p)
-{
-	inodes_each_cached(p, drop_inode);
-}
-
 void deleg_take_over(void)
 {
-	peers_each(take_over_peer);
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+		inodes_each_cached(p, drop_inode);
 	ready = true;
-	peers_each(deleg_ask);
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+		deleg_ask(p);
 }
 
 /* ------------------------------------------------------------------ grants */

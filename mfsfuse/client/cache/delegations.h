@@ -14,7 +14,6 @@
 
 /* Says whether the kernel has the features that delegations need. */
 void deleg_allow(bool allowed);
-void deleg_start(void);
 /* Drops what the kernel caches from an earlier process, then enables delegations. */
 void deleg_take_over(void);
 

@@ -268,8 +268,3 @@ void maps_take_question(struct peer *p, const struct mfs_hdr *h)
 	*q = (struct mapping_query){.task.run = answer_question, .peer = p, .h = *h};
 	peer_work(p, TASK_MAPPED, &q->task);
 }
-
-void maps_start(void)
-{
-	peers_set_threads(TASK_MAPPED, 1);
-}

@@ -16,7 +16,6 @@
 
 #include "mfsfuse/client/client.h"
 
-void maps_start(void);
 /* Queues an MFS_OP_ASK_MAPPED, which another thread answers. */
 void maps_take_question(struct peer *p, const struct mfs_hdr *h);
 

@@ -17,7 +17,6 @@
 #include "mfsfuse/client/cache/page_copies.h"
 
 #define PATCH_PAGES 64u
-#define THREADS 8
 
 static_assert(PATCH_PAGES * COPIES_PATCH_MAX <= MFS_DATA_MAX, "a patch fits into a request");
 
@@ -73,16 +72,6 @@ static struct call *make_patch(struct write_back *w, struct file *f, uint64_t of
 	c->h.a = off;
 	page_copies_patch(&c->out, f->inode, off, data, len);
 	return c;
-}
-
-/*
- * A page drop waits for the kernel's write requests, which the FUSE threads receive. It cannot end
- * until the first page is sent, so sending that has its own threads.
- */
-void pages_start(void)
-{
-	peers_set_threads(TASK_PAGES, THREADS);
-	peers_set_threads(TASK_FIRST_PAGES, THREADS);
 }
 
 /* ------------------------------------------------------------------ the first page */

@@ -16,8 +16,6 @@
 
 #include "mfsfuse/client/client.h"
 
-void pages_start(void);
-
 /* Records that the kernel is about to cache pages of @i. */
 void pages_expect(struct inode *i);
 /*

@@ -19,6 +19,7 @@
 #include "common/scope_lock.h"
 #include "common/system/child.h"
 #include "mfsfuse/client/inotify/replay.h"
+#include "mfsfuse/wire/thread.h"
 
 #define PROGRAM "mosix-mfs-inotify"
 #define RESTART_SECONDS 5
@@ -359,8 +360,6 @@ static void *program_thread(void *arg)
 
 int subscriptions_start(const char *path)
 {
-	pthread_t t;
-
 	mountpoint = path;
-	return -pthread_create(&t, NULL, program_thread, NULL);
+	return thread_start(program_thread, NULL, 0);
 }

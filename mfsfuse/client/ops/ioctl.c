@@ -30,15 +30,16 @@ static void list_locks(const struct file *f, struct mfs_locks *ret)
 }
 
 /* Counts the locked files on all nodes. The caller checks no further files if there are none. */
-static _Thread_local uint32_t locked_files;
-
-static void count_locked(struct peer *p)
+static uint32_t count_locked_files(void)
 {
-	struct file *f, *next;
+	uint32_t count = 0;
 
-	LOCK_SCOPE(&p->lock);
-	HASH_ITER (hh, p->files, f, next)
-		locked_files += f->rec->flock || f->locks;
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		LOCK_SCOPE(&p->lock);
+		for (const struct file *f = p->files; f; f = f->hh.next)
+			count += f->rec->flock || f->locks;
+	}
+	return count;
 }
 
 static void answer_locks(fuse_req_t req, struct file *f)
@@ -49,9 +50,7 @@ static void answer_locks(fuse_req_t req, struct file *f)
 	l.flock = (uint32_t)f->rec->flock;
 	list_locks(f, &l);
 	pthread_mutex_unlock(&f->peer->lock);
-	locked_files = 0;
-	peers_each(count_locked);
-	l.files = locked_files;
+	l.files = count_locked_files();
 	fuse_reply_ioctl(req, 0, &l, sizeof(l));
 }
 

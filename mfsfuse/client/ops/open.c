@@ -541,13 +541,6 @@ static void restore_released(void *data)
 		send_release(p, rec);
 }
 
-static void connect_peer(struct peer *p)
-{
-	LOCK_SCOPE(&p->lock);
-	if (p->files)
-		peer_want(p);
-}
-
 /* Connects last, when everything that must be reopened has been restored. */
 int files_restore(void)
 {
@@ -555,6 +548,10 @@ int files_restore(void)
 	state_each(STATE_LOCKS, lock_table_restore);
 	behind_restore();
 	state_each(STATE_FILES, restore_released);
-	peers_each(connect_peer);
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		LOCK_SCOPE(&p->lock);
+		if (p->files)
+			peer_want(p);
+	}
 	return restore_result;
 }

@@ -13,6 +13,7 @@
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
+#include "mfsfuse/wire/thread.h"
 
 #define IDLE_SECONDS 10
 
@@ -85,28 +86,25 @@ bool peer_is_self(struct peer *p)
 	return p->self;
 }
 
-void peers_each(void (*fn)(struct peer *p))
+struct peer *peer_next(const struct peer *p)
 {
-	for (uint32_t n = 1; n <= highest; n++) {
-		for (struct peer *p = peer_find(n); p; p = next_view(p))
-			fn(p);
-	}
+	struct peer *next = p ? next_view(p) : NULL;
+
+	for (uint32_t n = p ? p->number + 1 : 1; !next && n <= highest; n++)
+		next = peer_find(n);
+	return next;
 }
 
 /* ------------------------------------------------------------------ threads */
 
-static unsigned int threads_max[TASK_KINDS];
-
-void peers_set_threads(enum task_kind kind, unsigned int max)
-{
-	threads_max[kind] = max;
-}
-
-static void workers_init(struct workers *w)
-{
-	pthread_mutex_init(&w->lock, NULL);
-	pthread_cond_init(&w->cond, NULL);
-}
+/*
+ * For each peer. A page drop waits for the kernel's write requests, which the FUSE threads receive.
+ * It cannot end until the first page is sent, so sending that has its own threads.
+ */
+static const unsigned int threads_max[TASK_KINDS] = {
+	[TASK_DELEG] = 12,  [TASK_PAGES] = 8,  [TASK_FIRST_PAGES] = 8,
+	[TASK_RECOVER] = 1, [TASK_MAPPED] = 1,
+};
 
 /* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
 static struct task *take_task(struct workers *w)
@@ -143,18 +141,6 @@ static void *worker_thread(void *arg)
 	return NULL;
 }
 
-static int start_worker(struct workers *w)
-{
-	pthread_t t;
-	int r = -pthread_create(&t, NULL, worker_thread, w);
-
-	if (r == 0) {
-		pthread_detach(t);
-		w->threads++;
-	}
-	return r;
-}
-
 void peer_work(struct peer *p, enum task_kind kind, struct task *t)
 {
 	struct workers *w = &p->workers[kind];
@@ -163,8 +149,10 @@ void peer_work(struct peer *p, enum task_kind kind, struct task *t)
 	pthread_mutex_lock(&w->lock);
 	DL_APPEND(w->tasks, t);
 	w->waiting++;
-	if (w->waiting > w->idle && w->threads < threads_max[kind])
-		r = start_worker(w);
+	if (w->waiting > w->idle && w->threads < threads_max[kind]) {
+		r = thread_start(worker_thread, w, 0);
+		w->threads += r == 0;
+	}
 	pthread_cond_signal(&w->cond);
 	pthread_mutex_unlock(&w->lock);
 	if (r < 0)
@@ -179,8 +167,10 @@ static struct peer *peer_new(uint32_t number)
 
 	if (!p)
 		return NULL;
-	for (int k = 0; k < TASK_KINDS; k++)
-		workers_init(&p->workers[k]);
+	for (int k = 0; k < TASK_KINDS; k++) {
+		pthread_mutex_init(&p->workers[k].lock, NULL);
+		pthread_cond_init(&p->workers[k].cond, NULL);
+	}
 	p->number = number;
 	p->down_since = (uint64_t)clock_ms();
 	pthread_mutex_init(&p->lock, NULL);

@@ -148,8 +148,3 @@ bool recover_take(struct call *c)
 	peer_work(l->peer, TASK_RECOVER, &l->t);
 	return true;
 }
-
-void recover_start(void)
-{
-	peers_set_threads(TASK_RECOVER, 1);
-}

@@ -3,6 +3,8 @@
  * The peer's thread in mosix-mfs: connects on demand, flushes the send queue, dispatches replies
  * and callbacks, and detects a dead connection.
  */
+#include "mfsfuse/wire/thread.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -57,10 +59,8 @@ struct receiver {
 
 void peer_kick(struct peer *p)
 {
-	const uint64_t one = 1;
-
-	if (write(p->wake_fd, &one, sizeof(one)) < 0)
-		return; /* the eventfd is full: the thread will wake up anyway */
+	/* If the eventfd is full, the thread will wake up anyway. */
+	(void)eventfd_write(p->wake_fd, 1);
 }
 
 static void mark_sent(struct call *c)
@@ -93,13 +93,12 @@ static void *peer_thread(void *arg);
 /* The first call starts the thread, because most nodes of a large cluster are never used. */
 static int start_thread(struct peer *p)
 {
-	pthread_t t;
 	int r;
 
 	p->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (p->wake_fd < 0)
 		return -errno;
-	r = -pthread_create(&t, NULL, peer_thread, p);
+	r = thread_start(peer_thread, p, 0);
 	if (r < 0)
 		p->wake_fd = fd_close(p->wake_fd);
 	return r;
@@ -217,7 +216,7 @@ static int receive_all(struct peer *p, struct receiver *rx)
 	return r;
 }
 
-void peer_notify(struct peer *p, const struct mfs_hdr *h)
+void peer_notify_locked(struct peer *p, const struct mfs_hdr *h)
 {
 	struct call *c = call_new_internal(p, h->op, &h->node, 0);
 
@@ -228,8 +227,13 @@ void peer_notify(struct peer *p, const struct mfs_hdr *h)
 	c->no_reply = true;
 	c->len = MFS_HDR_SIZE;
 	mfs_hdr_pack(&c->h, c->msg);
-	LOCK_SCOPE(&p->lock);
 	peer_send(p, c);
+}
+
+void peer_notify(struct peer *p, const struct mfs_hdr *h)
+{
+	LOCK_SCOPE(&p->lock);
+	peer_notify_locked(p, h);
 }
 
 /*
@@ -286,8 +290,8 @@ static int wait_event(struct peer *p)
 	if (poll(fds, 2, (int)(p->deleg_supported ? DELEG_PING_MS : PING_MS) / 2) < 0 &&
 	    errno != EINTR)
 		return -errno;
-	if (fds[1].revents & POLLIN && read(p->wake_fd, &drop, sizeof(drop)) < 0)
-		return 0; /* the eventfd was empty */
+	if (fds[1].revents & POLLIN)
+		(void)eventfd_read(p->wake_fd, &drop);
 	return 0;
 }
 
@@ -437,8 +441,6 @@ static void wait_wanted(struct peer *p)
 
 static void note_failure(struct peer *p, int r)
 {
-	static const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
-
 	pthread_mutex_lock(&p->lock);
 	if (!p->connect_failed || (uint64_t)clock_ms() - p->last_connect_ms > RESTART_MS)
 		p->connect_failed_since = (uint64_t)clock_ms();
@@ -449,7 +451,7 @@ static void note_failure(struct peer *p, int r)
 	p->connect_failed = true;
 	pthread_mutex_unlock(&p->lock);
 	watchdog_kick();
-	nanosleep(&pause, NULL);
+	usleep(RETRY_MS * 1000);
 }
 
 /* Runs the peer's thread; @arg is the peer. */

@@ -21,6 +21,7 @@
 #include "common/system/proc.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/wire/thread.h"
 
 #define TICK_MS 100
 #define STATUS_MAX 16384
@@ -31,7 +32,6 @@ static bool kicked;
 
 /* Set by a tick that leaves calls to check at the next one. */
 static bool pending;
-static uint64_t interrupted_xid;
 
 void watchdog_kick(void)
 {
@@ -56,17 +56,10 @@ static bool was_killed(pid_t pid)
 	return has_sigkill(text, "\nSigPnd:") || has_sigkill(text, "\nShdPnd:");
 }
 
-static void send_cancel(struct peer *p, const struct call *lock_call)
+static void send_cancel(struct peer *p, const struct call *c)
 {
-	struct call *c = call_new_internal(p, MFS_OP_CANCEL, &lock_call->h.node, 0);
-
-	if (!c)
-		return;
-	c->h.a = lock_call->h.xid;
-	c->len = MFS_HDR_SIZE;
-	c->no_reply = true;
-	mfs_hdr_pack(&c->h, c->msg);
-	peer_send(p, c);
+	peer_notify_locked(
+		p, &(struct mfs_hdr){.op = MFS_OP_CANCEL, .node = c->h.node, .a = c->h.xid});
 }
 
 /*
@@ -89,24 +82,16 @@ static bool handle_interrupt(struct peer *p, struct call *c)
 	return false;
 }
 
-static void mark_interrupted(struct peer *p)
-{
-	struct call *c;
-
-	LOCK_SCOPE(&p->lock);
-	c = call_find(p, interrupted_xid);
-	if (c)
-		c->interrupted = true;
-}
-
 void watchdog_interrupt(uint64_t xid)
 {
-	static pthread_mutex_t one = PTHREAD_MUTEX_INITIALIZER;
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		struct call *c;
 
-	pthread_mutex_lock(&one);
-	interrupted_xid = xid;
-	peers_each(mark_interrupted);
-	pthread_mutex_unlock(&one);
+		LOCK_SCOPE(&p->lock);
+		c = call_find(p, xid);
+		if (c)
+			c->interrupted = true;
+	}
 	watchdog_kick();
 }
 
@@ -222,14 +207,13 @@ static void *watchdog_thread(void *arg)
 	for (;;) {
 		sleep_until_needed(pending);
 		pending = false;
-		peers_each(check_peer);
+		for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+			check_peer(p);
 	}
 	return NULL;
 }
 
 int watchdog_start(void)
 {
-	pthread_t t;
-
-	return -pthread_create(&t, NULL, watchdog_thread, NULL);
+	return thread_start(watchdog_thread, NULL, 0);
 }

@@ -24,6 +24,7 @@
 #include "mfsfuse/server/fanotify.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/signals.h"
+#include "mfsfuse/wire/thread.h"
 
 #define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
 #define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)
@@ -233,7 +234,6 @@ static int open_event_sources(void)
 
 void deleg_start(void)
 {
-	pthread_t t;
 	int r;
 
 	pthread_cond_init(&deleg.cond, NULL);
@@ -242,7 +242,7 @@ void deleg_start(void)
 	behind_start();
 	r = open_event_sources();
 	if (r == 0)
-		r = -pthread_create(&t, NULL, watch_thread, NULL);
+		r = thread_start(watch_thread, NULL, 0);
 	if (r == 0)
 		return;
 	log_warn("Cannot watch files for changes, so other nodes will not cache them: %s",

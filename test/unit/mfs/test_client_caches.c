@@ -227,7 +227,6 @@ static int start_client(void **state)
 	kernel_asks(FUSE_INIT, 0, 0, &init, sizeof(init));
 	assert_int_equal(kernel_got().h.error, 0);
 	deleg_allow(true);
-	deleg_start();
 	deleg_take_over();
 	return 0;
 }
