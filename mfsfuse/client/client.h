@@ -533,7 +533,11 @@ void call_set_file(struct call *c, struct file *f);
  * and leaves @c unchanged if out of memory.
  */
 struct call *call_again(struct call *c);
-int call_set_name(struct call *c, const char *name);
+/* Like call_new(), for a call about @name in @dir. Keeps a copy of the name in c->name. */
+struct call *call_new_named(fuse_req_t req, enum mfs_op op, struct inode *dir, const char *name,
+			    size_t room);
+/* Answers the kernel with @err and frees a call that was not sent. */
+void call_refuse(struct call *c, int err);
 /* Returns the new name of a RENAME. */
 const char *call_second_name(const struct call *c); /* ops/names.c */
 /*
@@ -565,6 +569,8 @@ bool lock_must_wait(const struct peer *p, const struct call *c); /* ops/lock.c *
 void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len);
 /* Removes a call from the peer's table. Needs the peer's lock. */
 void call_remove(struct call *c);
+/* Like attr_get(), for the result of a call. Returns false, with r->err set, if it has none. */
+bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret);
 /* Answers the kernel with r->err, which may be 0. */
 void done_err(struct call *c, struct result *r);
 

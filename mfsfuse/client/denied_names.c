@@ -291,9 +291,7 @@ void denied_recheck(struct peer *p)
 
 /* ------------------------------------------------------------------ after a restart */
 
-static int restore_result;
-
-static void restore_denial(void *data)
+static int restore_denial(void *data)
 {
 	struct denied_rec *rec = data;
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
@@ -301,11 +299,11 @@ static void restore_denial(void *data)
 	if (!i || !i->peer)
 		state_put(STATE_DENIED, rec);
 	else if (!insert_denial(i, rec))
-		restore_result = -ENOMEM;
+		return -ENOMEM;
+	return 0;
 }
 
 int denied_restore(void)
 {
-	state_each(STATE_DENIED, restore_denial);
-	return restore_result;
+	return state_each(STATE_DENIED, restore_denial);
 }

@@ -501,18 +501,14 @@ bool inode_is_dir(const struct inode *i)
 
 /* ------------------------------------------------------------------ after a restart */
 
-static int restore_result;
-
 /* Restores an inode, assuming nothing about the validity of its cached contents. */
-static void restore_inode(void *data)
+static int restore_inode(void *data)
 {
 	struct inode_rec *rec = data;
 	struct inode *i = calloc(1, sizeof(*i));
 
-	if (!i) {
-		restore_result = -ENOMEM;
-		return;
-	}
+	if (!i)
+		return -ENOMEM;
 	i->rec = rec;
 	i->id = rec->id;
 	i->peer = peer_by_record(rec->peer);
@@ -526,16 +522,15 @@ static void restore_inode(void *data)
 	i->kernel_caches = rec->kernel_caches;
 	if (!i->peer || !table_add(i)) {
 		free(i);
-		restore_result = -ENOMEM;
-		return;
+		return -ENOMEM;
 	}
 	place_restore(i);
+	return 0;
 }
 
 int inodes_restore(void)
 {
-	state_each(STATE_INODES, restore_inode);
-	return restore_result;
+	return state_each(STATE_INODES, restore_inode);
 }
 
 /* The peers' threads run already, and change the table while they reopen files. */

@@ -148,7 +148,7 @@ void lock_table_free(struct file *f)
 	}
 }
 
-void lock_table_restore(void *rec)
+int lock_table_restore(void *rec)
 {
 	struct held_lock *h = rec;
 	const struct file_rec *f = state_at(STATE_FILES, h->record);
@@ -157,4 +157,5 @@ void lock_table_restore(void *rec)
 		LL_PREPEND(f->file->locks, h);
 	else
 		state_put(STATE_LOCKS, h);
+	return 0;
 }

@@ -38,6 +38,6 @@ uint64_t lock_table_file_owner(const struct file *f, pid_t closer);
 void lock_table_drop_owner(struct file *f, uint64_t owner);
 void lock_table_free(struct file *f);
 /* Restores a record of STATE_LOCKS that an earlier process left. */
-void lock_table_restore(void *rec);
+int lock_table_restore(void *rec);
 
 #endif

@@ -190,12 +190,16 @@ void state_put(enum state_kind kind, void *rec)
 	freed[kind] = f;
 }
 
-void state_each(enum state_kind kind, void (*fn)(void *rec))
+int state_each(enum state_kind kind, int (*fn)(void *rec))
 {
+	int last_error = 0;
+
 	for (uint64_t n = 0; n < *used_of(kind); n++) {
 		struct free_rec *f = state_at(kind, n);
+		const int r = f->id ? fn(f) : 0;
 
-		if (f->id)
-			fn(f);
+		if (r < 0)
+			last_error = r;
 	}
+	return last_error;
 }

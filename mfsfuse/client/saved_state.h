@@ -112,7 +112,7 @@ void state_put(enum state_kind kind, void *rec);
 /* Returns the record with that index, or NULL if it was never allocated. */
 void *state_at(enum state_kind kind, uint64_t number);
 uint64_t state_number(enum state_kind kind, const void *rec);
-/* Calls @fn for each record in use. @fn may free its record. */
-void state_each(enum state_kind kind, void (*fn)(void *rec));
+/* Calls @fn for each record in use. @fn may free its record. Returns 0 or the last error of @fn. */
+int state_each(enum state_kind kind, int (*fn)(void *rec));
 
 #endif

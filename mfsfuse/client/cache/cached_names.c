@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
@@ -32,7 +33,6 @@ struct cached_name {
 	bool revoked;
 	struct cached_name *prev, *next;
 	UT_hash_handle hh;
-	size_t key_len;
 	struct {
 		uint64_t dir;
 		char name[STATE_NAME_MAX + 1];
@@ -245,13 +245,6 @@ static void drop_revoked(struct inode *dir, const char *name)
 		drop_name(k);
 }
 
-static void wait_for_kernel(void)
-{
-	static const struct timespec pause = {.tv_nsec = KERNEL_APPLY_MS * 1000000};
-
-	nanosleep(&pause, NULL);
-}
-
 void name_cache_expire(struct inode *dir, const char *name)
 {
 	struct cached_name *k;
@@ -263,7 +256,7 @@ void name_cache_expire(struct inode *dir, const char *name)
 	pthread_mutex_unlock(&lock);
 	notify_expire(dir->id, name);
 	if (known) {
-		wait_for_kernel();
+		usleep(KERNEL_APPLY_MS * 1000);
 		notify_expire(dir->id, name);
 	}
 	drop_revoked(dir, name);
@@ -289,7 +282,7 @@ void name_cache_expire_revoked(struct inode *dir)
 		LL_PREPEND(again, l);
 	}
 	if (again)
-		wait_for_kernel();
+		usleep(KERNEL_APPLY_MS * 1000);
 	LL_FOREACH_SAFE (again, l, tmp) {
 		notify_expire(dir->id, l->name);
 		free(l);
@@ -335,9 +328,7 @@ bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 
 /* ------------------------------------------------------------------ after a restart */
 
-static int restore_result;
-
-static void restore_name(void *data)
+static int restore_name(void *data)
 {
 	struct name_rec *rec = data;
 	_cleanup_inode_ struct inode *dir = inode_get(rec->dir);
@@ -346,21 +337,20 @@ static void restore_name(void *data)
 	rec->name[STATE_NAME_MAX] = '\0';
 	if (!dir || !dir->peer) {
 		state_put(STATE_NAMES, rec);
-		return;
+		return 0;
 	}
 	k = calloc(1, sizeof(*k));
 	if (!k || !insert_name(k, dir, rec->name)) {
-		restore_result = -ENOMEM;
 		free(k);
-		return;
+		return -ENOMEM;
 	}
 	k->rec = rec;
 	k->revoked = true;
 	k->known_until = UINT64_MAX;
+	return 0;
 }
 
 int name_cache_restore(void)
 {
-	state_each(STATE_NAMES, restore_name);
-	return restore_result;
+	return state_each(STATE_NAMES, restore_name);
 }

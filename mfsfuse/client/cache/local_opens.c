@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
@@ -105,19 +106,6 @@ bool local_release(struct file *f)
 
 /* ------------------------------------------------------------------ the server */
 
-struct waiter {
-	pthread_mutex_t lock;
-	pthread_cond_t cond;
-	unsigned int left;
-};
-
-static void waiter_signal(struct waiter *w)
-{
-	LOCK_SCOPE(&w->lock);
-	w->left--;
-	pthread_cond_signal(&w->cond);
-}
-
 static void done_reopen(struct call *c, struct result *r)
 {
 	struct file *f = c->file;
@@ -143,7 +131,7 @@ static void done_reopen(struct call *c, struct result *r)
 	if (gone)
 		file_free(f, true);
 	if (c->off)
-		waiter_signal((struct waiter *)(uintptr_t)c->off);
+		sem_post((sem_t *)(uintptr_t)c->off);
 	deleg_ask(p);
 }
 
@@ -199,20 +187,19 @@ static struct call *next_reopen_call(struct inode *i)
 
 void local_open_at_server(struct inode *i, bool wait)
 {
-	struct waiter w = {.lock = PTHREAD_MUTEX_INITIALIZER, .cond = PTHREAD_COND_INITIALIZER};
+	unsigned int awaited = 0;
 	struct call *c;
+	sem_t ended;
 
+	sem_init(&ended, 0, 0);
 	while ((c = next_reopen_call(i))) {
 		if (wait) {
-			c->off = (uint64_t)(uintptr_t)&w;
-			pthread_mutex_lock(&w.lock);
-			w.left++;
-			pthread_mutex_unlock(&w.lock);
+			c->off = (uint64_t)(uintptr_t)&ended;
+			awaited++;
 		}
 		call_send(c, done_reopen);
 	}
-	pthread_mutex_lock(&w.lock);
-	while (w.left)
-		pthread_cond_wait(&w.cond, &w.lock);
-	pthread_mutex_unlock(&w.lock);
+	while (awaited)
+		if (sem_wait(&ended) == 0)
+			awaited--;
 }

@@ -217,7 +217,7 @@ static void leave_window(struct call *c, struct file *f, int err)
 	state_put(STATE_WRITES, steal_ptr(c->rec));
 }
 
-void behind_written(struct call *c, const struct result *r)
+void behind_written(struct call *c, struct result *r)
 {
 	const int err = r->err ? r->err : r->h->a < c->size ? ENOSPC : 0;
 	struct peer *p = c->peer;
@@ -284,11 +284,6 @@ void behind_flush(fuse_req_t req, struct file *f)
 
 /* ------------------------------------------------------------------ after a restart */
 
-static void done_restored(struct call *c, struct result *r)
-{
-	behind_written(c, r);
-}
-
 static void restore_write(struct write_rec *rec)
 {
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
@@ -311,7 +306,7 @@ static void restore_write(struct write_rec *rec)
 	pthread_mutex_lock(&c->peer->lock);
 	enter_window(c, rec, file_find(c->peer, h.file));
 	pthread_mutex_unlock(&c->peer->lock);
-	call_send(c, done_restored);
+	call_send(c, behind_written);
 }
 
 static int compare_ids(const void *a, const void *b)

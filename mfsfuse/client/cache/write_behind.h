@@ -46,7 +46,7 @@ bool behind_intercept(struct fuse_req *req, struct file *f, size_t size);
 /* Sends a WRITE, and answers it at once if the grant allows that. */
 void behind_write(struct call *c, int flags, void (*done)(struct call *c, struct result *r));
 /* Updates grant and window. Call it at the end of every WRITE. */
-void behind_written(struct call *c, const struct result *r);
+void behind_written(struct call *c, struct result *r);
 
 /* Answers a FLUSH once the server has the file's writes. */
 void behind_flush(struct fuse_req *req, struct file *f);

@@ -27,15 +27,17 @@ static uint32_t flags_of(fuse_req_t req)
 /* ------------------------------------------------------------------ asking the server */
 
 /* Creates a call as root, because the replay user does not exist at the server. */
-static struct call *inode_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, size_t room)
+static struct call *inode_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, const char *name)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	struct call *c = NULL;
 
 	if (!i || !i->peer)
 		fuse_reply_err(req, ESTALE);
+	else if (name)
+		c = call_new_named(req, op, i, name, MFS_NAME_MAX);
 	else
-		c = call_new(req, op, i, room);
+		c = call_new(req, op, i, 0);
 	if (c)
 		c->h.uid = c->h.gid = 0;
 	return c;
@@ -45,15 +47,10 @@ static struct call *inode_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, s
 static void send_lookup(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type,
 			call_fn *done)
 {
-	struct call *c = inode_call(req, MFS_OP_LOOKUP, parent, MFS_NAME_MAX);
+	struct call *c = inode_call(req, MFS_OP_LOOKUP, parent, name);
 
 	if (!c)
 		return;
-	if (call_set_name(c, name) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
-		return;
-	}
 	c->off = type;
 	pack_raw(&c->out, name, strlen(name));
 	call_send(c, done);
@@ -281,7 +278,7 @@ void replay_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino
 
 static void answer_attr(fuse_req_t req, fuse_ino_t ino)
 {
-	struct call *c = inode_call(req, MFS_OP_GETATTR, ino, 0);
+	struct call *c = inode_call(req, MFS_OP_GETATTR, ino, NULL);
 
 	if (c)
 		call_send(c, done_attr);

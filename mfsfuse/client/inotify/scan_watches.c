@@ -163,23 +163,15 @@ static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
 
 static void scan_process(pid_t pid, const char *cgroup)
 {
-	_cleanup_dir_ DIR *d = NULL;
+	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
 	struct owner o = {.seconds = 0};
-	const struct dirent *e;
-	char target[32];
 
-	if (fd_opendir(AT_FDCWD, proc_path(pid, "fd").s, &d) < 0)
+	if (proc_fds_open(&fds, pid) < 0)
 		return;
-	while ((e = readdir(d))) {
-		ssize_t n = readlinkat(dirfd(d), e->d_name, target, sizeof(target) - 1);
-
-		if (n <= 0)
-			continue;
-		target[n] = '\0';
-		if (strcmp(target, "anon_inode:inotify") == 0 &&
+	while (proc_fds_next(&fds))
+		if (proc_fds_is(&fds, "anon_inode:inotify") &&
 		    (o.seconds || owner_of(pid, cgroup, &o)))
-			scan_descriptor(pid, e->d_name, &o);
-	}
+			scan_descriptor(pid, fds.name, &o);
 }
 
 /* ------------------------------------------------------------------ all processes */

@@ -179,8 +179,7 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	if (!c)
 		return;
 	if (to->peer != c->peer) {
-		fuse_reply_err(req, EXDEV);
-		call_free(c);
+		call_refuse(c, EXDEV);
 		return;
 	}
 	/* c->inode must be the inode that changes: the destination. */

@@ -101,13 +101,8 @@ void done_entry(struct call *c, struct result *r)
 	bool known;
 	double seconds;
 
-	if (r->err == 0) {
-		attr_get(c->peer, &r->in, &a);
+	if (result_attr(c, r, &a)) {
 		a.fh.barred = a.flags & MFS_ATTR_BARRED;
-		if (r->in.failed)
-			r->err = EIO;
-	}
-	if (r->err == 0) {
 		i = inode_learn(c->peer, &a, c->inode->id, c->name, &known);
 		if (!i)
 			r->err = ENOMEM;
@@ -135,37 +130,41 @@ void done_entry(struct call *c, struct result *r)
  * prove. A notification would not do: it would wait for pages that the kernel writes back only
  * after this answer (to a truncation), and would make the kernel ignore the size in the answer.
  */
-static void reply_shifted(fuse_req_t req, struct inode *i, struct stat *st)
+static void reply_shifted(fuse_req_t req, struct inode *i, const struct mfs_attr *a)
 {
-	inode_shift_time(i, st);
-	fuse_reply_attr(req, st, 0.0);
+	struct stat st;
+
+	attr_to_stat(a, &st);
+	inode_shift_time(i, &st);
+	fuse_reply_attr(req, &st, 0.0);
+}
+
+static void reply_attr(fuse_req_t req, const struct mfs_attr *a, double seconds)
+{
+	struct stat st;
+
+	attr_to_stat(a, &st);
+	fuse_reply_attr(req, &st, seconds);
 }
 
 void done_attr(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
-	struct stat st;
 	bool valid;
 
-	if (r->err == 0) {
-		attr_get(c->peer, &r->in, &a);
-		if (r->in.failed)
-			r->err = EIO;
-	}
-	if (r->err) {
+	if (!result_attr(c, r, &a)) {
 		done_err(c, r);
 		return;
 	}
 	valid = inode_update(c->inode, &a, false);
-	attr_to_stat(&a, &st);
 	if (!c->req)
 		return;
 	if (a.flags & MFS_ATTR_FIXED)
-		fuse_reply_attr(c->req, &st, FIXED_SECONDS);
+		reply_attr(c->req, &a, FIXED_SECONDS);
 	else if (valid || !S_ISREG(a.mode))
-		fuse_reply_attr(c->req, &st, deleg_attr_seconds(c, r, c->inode, &a));
+		reply_attr(c->req, &a, deleg_attr_seconds(c, r, c->inode, &a));
 	else
-		reply_shifted(c->req, c->inode, &st);
+		reply_shifted(c->req, c->inode, &a);
 }
 
 /* ------------------------------------------------------------------ lookup */
@@ -282,15 +281,10 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		fuse_reply_err(req, ENOENT);
 		return;
 	}
-	c = call_new(req, MFS_OP_LOOKUP, dir, MFS_NAME_MAX);
+	c = call_new_named(req, MFS_OP_LOOKUP, dir, name, MFS_NAME_MAX);
 	if (!c)
 		return;
 	pack_raw(&c->out, name, strlen(name));
-	if (call_set_name(c, name) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
-		return;
-	}
 	call_send(c, done_lookup);
 }
 
@@ -316,14 +310,12 @@ void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *
 static void reply_attr_or_deleted(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
-	struct stat st;
 
 	if (r->err != ESTALE || !c->req || c->h.file || !inode_deleted_attr(c->inode, &a)) {
 		done_attr(c, r);
 		return;
 	}
-	attr_to_stat(&a, &st);
-	fuse_reply_attr(c->req, &st, 0.0);
+	reply_attr(c->req, &a, 0.0);
 }
 
 static void done_getattr(struct call *c, struct result *r)
@@ -334,10 +326,8 @@ static void done_getattr(struct call *c, struct result *r)
 	/* "ls -l" of all nodes must not fail because one is unreachable. */
 	if (r->err == EHOSTUNREACH && !r->h && c->req && c->inode->fh.kind == MFS_FH_ROOT) {
 		struct mfs_attr a = inode_attr(c->inode);
-		struct stat st;
 
-		attr_to_stat(&a, &st);
-		fuse_reply_attr(c->req, &st, 0.0);
+		reply_attr(c->req, &a, 0.0);
 		return;
 	}
 	/* A job must not move away from an unreported write error; EIO makes criu give up. */
@@ -358,12 +348,10 @@ static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 {
 	struct mfs_attr a;
 	const double seconds = i->peer ? deleg_attr(i, &a) : 0.0;
-	struct stat st;
 
 	if (seconds <= 0)
 		return false;
-	attr_to_stat(&a, &st);
-	fuse_reply_attr(req, &st, seconds);
+	reply_attr(req, &a, seconds);
 	return true;
 }
 

@@ -354,15 +354,13 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct file *f = file_of(fi);
 	struct call *c;
 
-	if (f) {
-		pthread_mutex_lock(&f->peer->lock);
-		f->flushed = true;
-		pthread_mutex_unlock(&f->peer->lock);
-	}
 	if (!f) {
 		fuse_reply_err(req, 0);
 		return;
 	}
+	pthread_mutex_lock(&f->peer->lock);
+	f->flushed = true;
+	pthread_mutex_unlock(&f->peer->lock);
 	/* A close must reach the server only if it may release record locks. */
 	if (!f->inode->locks) {
 		behind_flush(req, f);

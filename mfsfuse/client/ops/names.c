@@ -14,7 +14,6 @@ static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, 
 			     size_t room)
 {
 	_cleanup_inode_ struct inode *dir = inode_get(parent);
-	struct call *c;
 
 	if (!dir || !dir->peer) {
 		fuse_reply_err(req, dir ? EROFS : ESTALE);
@@ -26,13 +25,7 @@ static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, 
 		fuse_reply_err(req, ENAMETOOLONG);
 		return NULL;
 	}
-	c = call_new(req, op, dir, room);
-	if (c && call_set_name(c, name) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
-		return NULL;
-	}
-	return c;
+	return call_new_named(req, op, dir, name, room);
 }
 
 static void send_with_name(struct call *c, call_fn *done)
@@ -103,40 +96,26 @@ void client_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const
 void client_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
-	struct inode *dir = inode_get(parent);
+	_cleanup_inode_ struct inode *dir = inode_get(parent);
 	struct call *c;
 
 	if (!i || !dir || !i->peer || i->peer != dir->peer) {
 		fuse_reply_err(req, i && dir ? EXDEV : ESTALE);
-		inode_put(dir);
 		return;
 	}
-	if (denied_answer(req, ino) || denied_answer(req, parent)) {
-		inode_put(dir);
+	if (denied_answer(req, ino))
 		return;
-	}
-	if (strlen(name) > MFS_NAME_MAX) {
-		fuse_reply_err(req, ENAMETOOLONG);
-		inode_put(dir);
-		return;
-	}
 	/* c->inode is the directory, because done_entry() takes it as the new entry's parent. */
-	c = call_new(req, MFS_OP_LINK, dir, MFS_FH_SIZE + MFS_NAME_MAX + 2);
-	if (c && call_set_name(c, name) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
-		c = NULL;
-	}
-	if (c) {
-		inode_ref(i);
-		c->inode2 = i;
-		c->h.node = i->fh;
-		c->h.file = file_hint(i);
-		mfs_put_fh(&c->out, &dir->fh);
-		mfs_put_string(&c->out, name, strlen(name));
-		call_send(c, done_entry);
-	}
-	inode_put(dir);
+	c = dir_call(req, MFS_OP_LINK, parent, name, MFS_FH_SIZE + MFS_NAME_MAX + 2);
+	if (!c)
+		return;
+	inode_ref(i);
+	c->inode2 = i;
+	c->h.node = i->fh;
+	c->h.file = file_hint(i);
+	mfs_put_fh(&c->out, &dir->fh);
+	mfs_put_string(&c->out, name, strlen(name));
+	call_send(c, done_entry);
 }
 
 const char *call_second_name(const struct call *c)
@@ -182,8 +161,7 @@ void client_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino
 	if (!c)
 		return;
 	if (!dir2 || dir2->peer != c->peer || strlen(name2) > MFS_NAME_MAX) {
-		fuse_reply_err(req, !dir2 ? ESTALE : dir2->peer != c->peer ? EXDEV : ENAMETOOLONG);
-		call_free(c);
+		call_refuse(c, !dir2 ? ESTALE : dir2->peer != c->peer ? EXDEV : ENAMETOOLONG);
 		return;
 	}
 	if (denied_answer(req, parent2)) {
@@ -191,8 +169,7 @@ void client_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino
 		return;
 	}
 	if (set_names(c, name, name2) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
+		call_refuse(c, ENOMEM);
 		return;
 	}
 	inode_ref(dir2);

@@ -247,16 +247,6 @@ static bool may_be_open(const struct call *c, const struct result *r)
 	return r->err == 0 || (!r->h && c->sent_once);
 }
 
-static bool get_attr(const struct call *c, struct result *r, struct mfs_attr *ret)
-{
-	if (r->err)
-		return false;
-	attr_get(c->peer, &r->in, ret);
-	if (r->in.failed)
-		r->err = EIO;
-	return r->err == 0;
-}
-
 static bool note_opened(struct call *c, struct inode *i, struct result *r)
 {
 	if (!file_opened(c->file, i))
@@ -269,7 +259,7 @@ static void done_open(struct call *c, struct result *r)
 	const bool opened = may_be_open(c, r);
 	struct mfs_attr a;
 
-	if (!get_attr(c, r, &a) || !note_opened(c, c->inode, r)) {
+	if (!result_attr(c, r, &a) || !note_opened(c, c->inode, r)) {
 		drop_file(c, opened);
 		done_err(c, r);
 		return;
@@ -323,7 +313,7 @@ static void done_create(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	if (get_attr(c, r, &a)) {
+	if (result_attr(c, r, &a)) {
 		i = inode_learn(c->peer, &a, c->inode->id, c->name, NULL);
 		if (!i)
 			r->err = ENOMEM;
@@ -346,23 +336,24 @@ static void done_create(struct call *c, struct result *r)
 
 /* ------------------------------------------------------------------ operations */
 
-static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, bool dir,
-			      const struct fuse_file_info *fi, size_t room)
+/* @name is that of a file to create in the directory @ino, or NULL. */
+static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, const char *name,
+			      const struct fuse_file_info *fi)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
+	const bool dir = op == MFS_OP_OPENDIR;
 	struct call *c;
 
 	if (!i || !i->peer) {
 		fuse_reply_err(req, i ? EROFS : ESTALE);
 		return NULL;
 	}
-	c = call_new(req, op, i, room);
+	c = name ? call_new_named(req, op, i, name, MFS_NAME_MAX) : call_new(req, op, i, 0);
 	if (!c)
 		return NULL;
 	c->file = file_new(req, i, fi->flags, dir);
 	if (!c->file) {
-		fuse_reply_err(req, ENOMEM);
-		call_free(c);
+		call_refuse(c, ENOMEM);
 		return NULL;
 	}
 	c->fi = *fi;
@@ -403,7 +394,7 @@ void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	if (denied_answer(req, ino) || (i && i->peer && local_open(req, i, fi)))
 		return;
-	c = open_call(req, MFS_OP_OPEN, ino, false, fi, 0);
+	c = open_call(req, MFS_OP_OPEN, ino, NULL, fi);
 	if (!c)
 		return;
 	if (fi->flags & O_TRUNC)
@@ -423,17 +414,11 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 		fuse_reply_err(req, ENAMETOOLONG);
 		return;
 	}
-	c = open_call(req, MFS_OP_CREATE, parent, false, fi, MFS_NAME_MAX);
+	c = open_call(req, MFS_OP_CREATE, parent, name, fi);
 	if (!c)
 		return;
 	c->h.b = mode;
 	pack_raw(&c->out, name, strlen(name));
-	if (call_set_name(c, name) < 0) {
-		fuse_reply_err(req, ENOMEM);
-		drop_file(c, false);
-		call_free(c);
-		return;
-	}
 	behind_ask(c, fi->flags);
 	call_send(c, done_create);
 }
@@ -444,7 +429,7 @@ void client_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_
 
 	if (denied_answer(req, parent))
 		return;
-	c = open_call(req, MFS_OP_TMPFILE, parent, false, fi, 0);
+	c = open_call(req, MFS_OP_TMPFILE, parent, NULL, fi);
 	if (!c)
 		return;
 	c->h.b = mode;
@@ -472,7 +457,7 @@ void client_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	if (denied_answer(req, ino) || (i && local_opendir(req, i, fi)))
 		return;
-	c = open_call(req, MFS_OP_OPENDIR, ino, true, fi, 0);
+	c = open_call(req, MFS_OP_OPENDIR, ino, NULL, fi);
 	if (c)
 		call_send(c, done_opendir);
 }
@@ -490,20 +475,23 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 /* ------------------------------------------------------------------ after a restart */
 
-static int restore_result;
-
-static void restore_file(void *data)
+static int restore_file(void *data)
 {
 	struct file_rec *rec = data;
-	struct inode *i = inode_get(rec->inode);
-	struct file *f = calloc(1, sizeof(*f));
+	struct inode *i;
+	struct file *f;
 
+	if (rec->released)
+		return 0;
 	rec->file = NULL; /* it points into the earlier process */
-	if (!f || !i || !i->peer || peer_record(i->peer) != rec->peer) {
-		restore_result = f ? -EINVAL : -ENOMEM;
+	f = calloc(1, sizeof(*f));
+	if (!f)
+		return -ENOMEM;
+	i = inode_get(rec->inode);
+	if (!i || !i->peer || peer_record(i->peer) != rec->peer) {
 		inode_put(i);
 		free(f);
-		return;
+		return -EINVAL;
 	}
 	f->id = rec->id;
 	f->inode = i;
@@ -522,29 +510,24 @@ static void restore_file(void *data)
 	if (!f->dir)
 		maps_restore(f);
 	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
+	return 0;
 }
 
-static void restore_open(void *data)
-{
-	const struct file_rec *rec = data;
-
-	if (!rec->released)
-		restore_file(data);
-}
-
-static void restore_released(void *data)
+static int restore_released(void *data)
 {
 	struct file_rec *rec = data;
 	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
 
 	if (p)
 		send_release(p, rec);
+	return 0;
 }
 
 /* Connects last, when everything that must be reopened has been restored. */
 int files_restore(void)
 {
-	state_each(STATE_FILES, restore_open);
+	const int r = state_each(STATE_FILES, restore_file);
+
 	state_each(STATE_LOCKS, lock_table_restore);
 	behind_restore();
 	state_each(STATE_FILES, restore_released);
@@ -553,5 +536,5 @@ int files_restore(void)
 		if (p->files)
 			peer_want(p);
 	}
-	return restore_result;
+	return r;
 }

@@ -115,10 +115,24 @@ struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_fil
 	return c;
 }
 
-int call_set_name(struct call *c, const char *name)
+struct call *call_new_named(fuse_req_t req, enum mfs_op op, struct inode *dir, const char *name,
+			    size_t room)
 {
+	struct call *c = call_new(req, op, dir, room);
+
+	if (!c)
+		return NULL;
 	c->name = strdup(name);
-	return c->name ? 0 : -ENOMEM;
+	if (c->name)
+		return c;
+	call_refuse(c, ENOMEM);
+	return NULL;
+}
+
+void call_refuse(struct call *c, int err)
+{
+	fuse_reply_err(c->req, err);
+	call_free(c);
 }
 
 /* Copies no body, because none of the retried calls has one. */
@@ -148,14 +162,6 @@ void call_free(struct call *c)
 }
 
 /* ------------------------------------------------------------------ sending */
-
-static void fail_early(struct call *c, int err)
-{
-	struct result r = {.err = err};
-
-	c->done(c, &r);
-	call_free(c);
-}
 
 /* libfuse may call this at once, before the call is sent. The watchdog does the rest. */
 static void on_interrupt(fuse_req_t req, void *data)
@@ -212,7 +218,8 @@ void call_send(struct call *c, call_fn *done)
 {
 	c->done = done;
 	if (c->out.failed) {
-		fail_early(c, EINVAL);
+		done(c, &(struct result){.err = EINVAL});
+		call_free(c);
 		return;
 	}
 	c->h.len = (uint32_t)c->out.len;
@@ -331,6 +338,16 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 		unsynced_note(c);
 	c->done(c, &r);
 	retire_call(c);
+}
+
+bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret)
+{
+	if (r->err)
+		return false;
+	attr_get(c->peer, &r->in, ret);
+	if (r->in.failed)
+		r->err = EIO;
+	return r->err == 0;
 }
 
 void done_err(struct call *c, struct result *r)

@@ -8,10 +8,10 @@
  * that the server still knows, and retries the calls.
  */
 #include <errno.h>
+#include <semaphore.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
-#include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
 
 #define DEPTH_MAX 200u
@@ -65,9 +65,7 @@ bool recover_inode(struct inode *i, lookup_fn *fn, void *data)
 /* ------------------------------------------------------------------ by ordinary calls */
 
 struct lookup_result {
-	pthread_mutex_t lock;
-	pthread_cond_t cond;
-	bool arrived;
+	sem_t arrived;
 	int err;
 	struct mfs_attr attr;
 };
@@ -77,22 +75,15 @@ static void done_answer(struct call *c, struct result *r)
 {
 	struct lookup_result *a = (struct lookup_result *)(uintptr_t)c->off;
 
-	LOCK_SCOPE(&a->lock);
+	(void)result_attr(c, r, &a->attr);
 	a->err = r->err;
-	if (r->err == 0) {
-		attr_get(c->peer, &r->in, &a->attr);
-		if (r->in.failed)
-			a->err = EIO;
-	}
-	a->arrived = true;
-	pthread_cond_signal(&a->cond);
+	sem_post(&a->arrived);
 }
 
 static int lookup_wait(void *data, const struct inode *dir, const char *name, uint32_t uid,
 		       struct mfs_attr *ret)
 {
-	struct lookup_result a = {.lock = PTHREAD_MUTEX_INITIALIZER,
-				  .cond = PTHREAD_COND_INITIALIZER};
+	struct lookup_result a = {.err = 0};
 	struct call *c = call_new_internal(dir->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
 
 	if (!c)
@@ -101,11 +92,10 @@ static int lookup_wait(void *data, const struct inode *dir, const char *name, ui
 	c->off = (uint64_t)(uintptr_t)&a;
 	c->stale_retried = true;
 	pack_raw(&c->out, name, strlen(name));
+	sem_init(&a.arrived, 0, 0);
 	call_send(c, done_answer);
-	pthread_mutex_lock(&a.lock);
-	while (!a.arrived)
-		pthread_cond_wait(&a.cond, &a.lock);
-	pthread_mutex_unlock(&a.lock);
+	while (sem_wait(&a.arrived) < 0)
+		;
 	*ret = a.attr;
 	return -a.err;
 }
