@@ -38,11 +38,8 @@ static struct denied *find_denial(uint32_t uid, const struct inode *i)
 {
 	struct denied *d;
 
-	DL_FOREACH (i->denied, d) {
-		if (d->rec->uid == uid)
-			return d;
-	}
-	return NULL;
+	DL_SEARCH_SCALAR(i->denied, d, rec->uid, uid);
+	return d;
 }
 
 static void set_error(struct denied *d, int err)
@@ -265,11 +262,7 @@ static bool next_recheck(const struct peer *p, struct denied_rec *ret)
 	struct denied *d;
 
 	LOCK_SCOPE(&lock);
-	DL_FOREACH2(late, d, late_next)
-	{
-		if (d->inode->peer == p)
-			break;
-	}
+	DL_SEARCH_SCALAR2(late, d, inode->peer, p, late_next);
 	if (d) {
 		*ret = *d->rec;
 		set_error(d, EACCES);

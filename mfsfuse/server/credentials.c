@@ -195,14 +195,10 @@ static int user_read(uid_t uid, gid_t wanted, struct user **ret)
 	return 0;
 }
 
-static void users_clear(void)
+static void user_drop(struct user *u)
 {
-	struct user *u, *next;
-
-	HASH_ITER (hh, users, u, next) {
-		HASH_DEL(users, u);
-		user_free(u);
-	}
+	HASH_DEL(users, u);
+	user_free(u);
 }
 
 static struct user *user_find(uid_t uid, gid_t wanted)
@@ -211,8 +207,7 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 
 	HASH_FIND(hh, users, &uid, sizeof(uid), u);
 	if (u && (u->expires_ms < clock_ms() || (!u->known && u->requested_gid != wanted))) {
-		HASH_DEL(users, u);
-		user_free(u);
+		user_drop(u);
 		return NULL;
 	}
 	return u;
@@ -220,8 +215,10 @@ static struct user *user_find(uid_t uid, gid_t wanted)
 
 static int user_cache_add(struct user *u)
 {
-	if (HASH_COUNT(users) >= USERS_MAX)
-		users_clear();
+	if (HASH_COUNT(users) >= USERS_MAX) {
+		while (users)
+			user_drop(users);
+	}
 	u->serial = ++last_serial;
 	HASH_ADD(hh, users, uid, sizeof(u->uid), u);
 	if (!u->hh.tbl) {
@@ -265,10 +262,8 @@ void credentials_expire(void)
 
 	LOCK_SCOPE(&lock);
 	HASH_ITER (hh, users, u, next) {
-		if (u->expires_ms < t) {
-			HASH_DEL(users, u);
-			user_free(u);
-		}
+		if (u->expires_ms < t)
+			user_drop(u);
 	}
 }
 

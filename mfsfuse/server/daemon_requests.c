@@ -58,7 +58,7 @@ int daemon_barrier_begin(struct chan *c, uint64_t number)
 	*s = (struct pending_barrier){.c = c, .number = number, .mark = mark};
 	LL_PREPEND(barriers, s);
 	count++;
-	deleg_barrier_notify(wake, true);
+	deleg_barrier_notify(wake);
 	/* The recalls may have completed before the wake-up was enabled. */
 	return daemon_barrier_poll(c);
 }
@@ -78,7 +78,7 @@ int daemon_barrier_poll(struct chan *c)
 		free(s);
 	}
 	if (!barriers)
-		deleg_barrier_notify(wake, false);
+		deleg_barrier_notify(-1);
 	return r;
 }
 

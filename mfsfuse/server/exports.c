@@ -256,7 +256,7 @@ static bool is_open(const struct request *rq)
 	h = hold_find(rq->s, &rq->h.node);
 	delegated = h && (h->contents || h->o->dir);
 	pthread_mutex_unlock(&deleg.lock);
-	return delegated || session_has_open_file(rq->s, &rq->h.node);
+	return delegated || session_uses(rq->s, &rq->h.node);
 }
 
 /*

@@ -234,7 +234,6 @@ static void handle_watch_event(const struct fan_event *e, void *arg)
 
 static void *event_thread(void *arg)
 {
-	static const struct timespec pause = {.tv_nsec = GATHER_MS * 1000000};
 	struct events *ev = arg;
 	struct pollfd fds[] = {
 		{.fd = ev->fan, .events = POLLIN},
@@ -244,7 +243,7 @@ static void *event_thread(void *arg)
 	while (!fds[1].revents) {
 		if (poll(fds, 2, -1) <= 0 || !fds[0].revents)
 			continue;
-		nanosleep(&pause, NULL);
+		usleep(GATHER_MS * 1000);
 		pthread_mutex_lock(&ev->lock);
 		fan_read(ev->fan, &ev->buffer, handle_watch_event, ev);
 		pthread_mutex_unlock(&ev->lock);
@@ -279,11 +278,9 @@ static void events_free(struct events *ev)
 
 void events_end(struct session *s)
 {
-	const uint64_t one = 1;
-
 	if (!s->events)
 		return;
-	while (write(s->events->stop, &one, sizeof(one)) < 0 && errno == EINTR)
+	while (eventfd_write(s->events->stop, 1) < 0 && errno == EINTR)
 		;
 	pthread_join(s->events->thread, NULL);
 	events_free(s->events);

@@ -281,7 +281,7 @@ int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *r
 	case MFS_FH_PIN:
 		return pin_use(s, fh, ret);
 	case MFS_FH_HANDLE:
-		fd = mounts_open_handle(fh->mount, fh->type, fh->data, fh->len);
+		fd = mounts_open_handle(fh);
 		if (fd == -ESTALE)
 			fd = fleeting_open(fh);
 		if (fd < 0)
@@ -340,11 +340,6 @@ static bool has_recent_mtime(const struct statx *x)
 	return now - x->stx_mtime.tv_sec * 1000000000 - x->stx_mtime.tv_nsec < limit;
 }
 
-static uint32_t device_flags(const struct statx *x)
-{
-	return file_device(x) << MFS_ATTR_DEVICE_SHIFT;
-}
-
 static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 {
 	*a = (struct mfs_attr){
@@ -362,7 +357,8 @@ static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 		.uid = x->stx_uid,
 		.gid = x->stx_gid,
 		.rdev = (uint32_t)makedev(x->stx_rdev_major, x->stx_rdev_minor),
-		.flags = (has_recent_mtime(x) ? MFS_ATTR_RECENT : 0) | device_flags(x),
+		.flags = (has_recent_mtime(x) ? MFS_ATTR_RECENT : 0) |
+			 file_device(x) << MFS_ATTR_DEVICE_SHIFT,
 	};
 }
 
@@ -389,33 +385,19 @@ int inode_stat(int fd, struct mfs_attr *ret)
 	return r;
 }
 
-static void attr_empty(uint64_t ino, struct mfs_attr *ret)
-{
-	*ret = (struct mfs_attr){
-		.ino = ino,
-		.mode = S_IFDIR | 0755,
-		.nlink = 2,
-		.flags = MFS_ATTR_FIXED,
-	};
-}
-
 void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret)
 {
-	uint64_t ino = 0;
-
-	memcpy(&ino, fh->data, sizeof(ino));
-	attr_empty(ino, ret);
-	ret->fh = *fh;
+	*ret = (struct mfs_attr){
+		.fh = *fh, .mode = S_IFDIR | 0755, .nlink = 2, .flags = MFS_ATTR_FIXED};
+	memcpy(&ret->ino, fh->data, sizeof(ret->ino));
 }
 
 static void describe_empty(uint64_t ino, uint64_t mount, bool loop, struct mfs_attr *ret)
 {
-	attr_empty(ino, ret);
-	ret->fh.mount = mount;
-	ret->fh.kind = MFS_FH_EMPTY;
-	ret->fh.len = sizeof(ino);
-	ret->fh.type = loop;
-	memcpy(ret->fh.data, &ino, sizeof(ino));
+	struct mfs_fh fh = {.mount = mount, .kind = MFS_FH_EMPTY, .len = sizeof(ino), .type = loop};
+
+	memcpy(fh.data, &ino, sizeof(ino));
+	inode_stat_empty(&fh, ret);
 }
 
 /* Makes a persistent handle. Returns 1, 0 if the file system has none, or a negative errno. */

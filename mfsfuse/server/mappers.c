@@ -9,6 +9,7 @@
 #include <utlist.h>
 
 #include "common/clock.h"
+#include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 
@@ -26,22 +27,12 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the list an
 static pthread_cond_t answered = PTHREAD_COND_INITIALIZER;
 static struct mapping_query *questions;
 
-static bool has_file_open_for_writing(struct session *s, const struct mfs_fh *node)
-{
-	LOCK_SCOPE(&s->lock);
-	for (const struct served_file *f = s->files; f; f = f->hh.next) {
-		if (f->writer && mfs_fh_equal(&f->node, node))
-			return true;
-	}
-	return false;
-}
-
 static void ask_session(struct session *s, void *arg)
 {
 	struct mapping_query *q = arg;
 
 	if (s != q->asker && s->features & MFS_FEATURE_MAPPERS &&
-	    has_file_open_for_writing(s, &q->callback.node))
+	    session_uses(s, &q->callback.node) & MFS_USE_WRITE)
 		q->asked += conn_callback(s, &q->callback, NULL);
 }
 

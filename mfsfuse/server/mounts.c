@@ -15,6 +15,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -172,8 +173,7 @@ static void add_mountinfo_line(const struct mountinfo_line *l)
 	m->fd = m->detached_fd = -1;
 	m->listed = true;
 	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */
-	m->next = mounts;
-	mounts = m;
+	LL_PREPEND(mounts, m);
 }
 
 static void drop_unlisted(void)
@@ -218,15 +218,6 @@ static int read_mountinfo(void)
 
 /* ------------------------------------------------------------------ finding */
 
-static struct mnt *find_by_unique_id(uint64_t unique)
-{
-	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->unique_id == unique)
-			return m;
-	}
-	return NULL;
-}
-
 /*
  * Finds the entry for @fd and gives it its unique id. The ids in mountinfo are reused, so this is
  * correct only right after reading mountinfo.
@@ -251,7 +242,7 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 	const struct mnt *m;
 
 	LOCK_SCOPE(&lock);
-	m = find_by_unique_id(unique);
+	LL_SEARCH_SCALAR(mounts, m, unique_id, unique);
 	if (!m) {
 		const int r = read_mountinfo();
 
@@ -338,22 +329,28 @@ static void mount_put(struct mnt *m)
 	m->users--;
 }
 
-int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len)
+static int open_by_handle(int mount, const struct mfs_fh *handle, int flags)
 {
-	struct mnt *m = mount_get(wire);
 	union kernel_handle u;
+	int fd;
+
+	u.fh.handle_bytes = handle->len;
+	u.fh.handle_type = handle->type;
+	memcpy(u.fh.f_handle, handle->data, handle->len);
+	fd = open_by_handle_at(mount, &u.fh, flags | O_NOFOLLOW | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
+int mounts_open_handle(const struct mfs_fh *handle)
+{
+	struct mnt *m = mount_get(handle->mount);
 	int fd;
 
 	if (!m)
 		return -ESTALE;
-	u.fh.handle_bytes = len;
-	u.fh.handle_type = type;
-	memcpy(u.fh.f_handle, data, len);
-	fd = open_by_handle_at(m->fd, &u.fh, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0)
-		fd = errno == EINVAL ? -ESTALE : -errno;
+	fd = open_by_handle(m->fd, handle, O_PATH);
 	mount_put(m);
-	return fd;
+	return fd == -EINVAL ? -ESTALE : fd;
 }
 
 int mounts_path(uint64_t wire, char ret[PATH_MAX])
@@ -402,19 +399,13 @@ uint64_t mounts_detached_id(uint64_t wire)
 
 int mounts_open_detached(const struct mfs_fh *handle, int flags)
 {
-	union kernel_handle u;
 	struct mnt *m;
-	int fd;
-	u.fh.handle_bytes = handle->len;
-	u.fh.handle_type = handle->type;
-	memcpy(u.fh.f_handle, handle->data, handle->len);
+
 	LOCK_SCOPE(&lock);
 	m = find_by_wire_id(handle->mount);
 	if (!m || make_detached_copy(m) < 0)
 		return -ESTALE;
-	fd = open_by_handle_at(m->detached_fd, &u.fh,
-			       flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
-	return fd < 0 ? -errno : fd;
+	return open_by_handle(m->detached_fd, handle, flags | O_NONBLOCK | O_NOCTTY);
 }
 
 void mounts_reload(void)
@@ -422,10 +413,8 @@ void mounts_reload(void)
 	LOCK_SCOPE(&lock);
 	read_mountinfo();
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (!m->listed) {
-			close_later(m->detached_fd);
-			m->detached_fd = -1;
-		}
+		if (!m->listed)
+			close_later(steal_fd(&m->detached_fd));
 	}
 }
 
@@ -477,9 +466,7 @@ void mounts_close_idle(void)
 
 	LOCK_SCOPE(&lock);
 	for (struct mnt *m = mounts; m; m = m->next) {
-		if (m->fd >= 0 && !m->users && m->used_ms < t) {
-			close_later(m->fd);
-			m->fd = -1;
-		}
+		if (m->fd >= 0 && !m->users && m->used_ms < t)
+			close_later(steal_fd(&m->fd));
 	}
 }

@@ -44,7 +44,7 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret);
  * Opens a file handle in a mount. Returns an O_PATH descriptor or a negative errno (-ESTALE). Needs
  * CAP_DAC_READ_SEARCH.
  */
-int mounts_open_handle(uint64_t wire, int type, const void *data, unsigned int len);
+int mounts_open_handle(const struct mfs_fh *handle);
 
 /* Gets the present path of a mount that has handles. Returns 0 or -ESTALE. */
 int mounts_path(uint64_t wire, char ret[PATH_MAX]);

@@ -140,7 +140,7 @@ struct request {
 
 	/* Protected by the session's lock. */
 	bool cancelled;
-	bool waiting;    /* blocked on a file lock: lock_wake() is allowed */
+	bool waiting;    /* blocked on a file lock: a signal may wake its thread */
 	bool is_ordered; /* this and the next three lines belong to request_order.c */
 	struct request *prev, *next;
 	const struct request *waits_for;
@@ -297,8 +297,8 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 /* Finds an open file and takes a reference. Returns 0 or -EBADF. */
 int served_file_get(struct session *s, uint64_t id, struct served_file **ret);
 void served_file_put(struct session *s, struct served_file *f);
-/* True if the session has the inode open. Searches all its files. */
-bool session_has_open_file(struct session *s, const struct mfs_fh *node);
+/* Returns how the session has the inode open (enum mfs_use), or 0. Searches all its files. */
+unsigned int session_uses(struct session *s, const struct mfs_fh *node);
 void served_file_release(struct session *s, uint64_t id);
 
 struct file_ref {
@@ -376,11 +376,8 @@ void lock_owners_release(struct session *s, uint64_t file);
 void lock_owners_free(struct session *s);
 /* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
 void lock_signal_init(void);
-/*
- * Wakes a request that waits for a lock, so that it checks for cancellation. The caller holds the
- * session's lock.
- */
-void lock_wake(struct request *rq);
+/* Cancels the request, and wakes it if it waits for a lock. The caller holds the session's lock. */
+void request_cancel(struct request *rq);
 
 /* ops/table.c, unless another file is named */
 
@@ -396,6 +393,11 @@ bool request_has_feature(const struct request *rq, uint64_t feature);
  * otherwise.
  */
 int request_file(struct request *rq, bool dir, struct file_ref *ret); /* ops/data.c */
+/*
+ * Returns a descriptor for the request's inode. It prefers that of the open file, which works even
+ * after the last unlink. @empty is the error for a directory that is shown empty.
+ */
+int request_inode(struct request *rq, int empty, struct file_ref *file, struct inode_fd *node);
 /* Opens the request's directory as the request's user. */
 int request_opendir(struct request *rq); /* ops/open.c */
 /* Puts the attributes of @fd, which is the request's own inode, into the reply. */

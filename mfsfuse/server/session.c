@@ -9,11 +9,13 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/param.h>
+#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
@@ -51,8 +53,7 @@ int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *
 		memcpy(s->id, id, MFS_SESSION_SIZE);
 		pthread_mutex_init(&s->lock, NULL);
 		s->refs = 1; /* the table's reference */
-		s->next = sessions;
-		sessions = s;
+		LL_PREPEND(sessions, s);
 		session_count++;
 	}
 	s->refs++;
@@ -140,11 +141,8 @@ static bool session_cancel_if_expired(struct session *s)
 	if (s->conn ||
 	    s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) >= (uint64_t)clock_ms())
 		return false;
-	HASH_ITER (hh, s->in_flight, rq, next) {
-		rq->cancelled = true;
-		if (rq->waiting)
-			lock_wake(rq);
-	}
+	HASH_ITER (hh, s->in_flight, rq, next)
+		request_cancel(rq);
 	return true;
 }
 
@@ -314,14 +312,16 @@ int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 	return 0;
 }
 
-bool session_has_open_file(struct session *s, const struct mfs_fh *node)
+unsigned int session_uses(struct session *s, const struct mfs_fh *node)
 {
-	const struct served_file *f;
+	unsigned int uses = 0;
 
 	LOCK_SCOPE(&s->lock);
-	for (f = s->files; f && !mfs_fh_equal(&f->node, node);)
-		f = f->hh.next;
-	return f != NULL;
+	for (const struct served_file *f = s->files; f; f = f->hh.next) {
+		if (mfs_fh_equal(&f->node, node))
+			uses |= f->writer ? MFS_USE_WRITE : MFS_USE_READ;
+	}
+	return uses;
 }
 
 void served_file_put(struct session *s, struct served_file *f)

@@ -331,7 +331,6 @@ bool writers_exist(int fd)
 
 bool writers_are_local(const struct session *s, int fd, bool patient)
 {
-	static const struct timespec tick = {.tv_nsec = 1000 * 1000};
 	_cleanup_fd_ int file = -1;
 	struct file_key key;
 	uint64_t end;
@@ -355,7 +354,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 			pthread_mutex_unlock(&lock);
 			return true;
 		}
-		nanosleep(&tick, NULL);
+		usleep(1000);
 	}
 	return false;
 }

@@ -27,6 +27,7 @@
 #define FIRST_FD 3
 #define QUEUE_MAX (64u << 10)
 #define TICK_MS 1000
+#define RETRY_MS 300
 
 static unsigned int connection_count;
 
@@ -156,14 +157,13 @@ static void dlink_serve(int fd, const struct dlink_ops *ops)
 
 static void *dlink_thread(void *arg)
 {
-	static const struct timespec pause = {.tv_nsec = 300 * 1000 * 1000};
 	const struct dlink_ops *ops = arg;
 	int fd = first_connection();
 
 	for (;;) {
 		if (fd >= 0)
 			dlink_serve(fd, ops);
-		nanosleep(&pause, NULL);
+		usleep(RETRY_MS * 1000);
 		fd = unix_connect(CONF_MFS_SOCK);
 	}
 	return NULL;

@@ -47,10 +47,9 @@ const char *mfs_get_string(struct unpacker *in, size_t *ret_len)
 
 void mfs_put_fh(struct packer *o, const struct mfs_fh *fh)
 {
-	const uint8_t kind_len[2] = {fh->kind, fh->len};
-
 	pack_u64(o, fh->mount);
-	pack_raw(o, kind_len, sizeof(kind_len));
+	pack_u8(o, fh->kind);
+	pack_u8(o, fh->len);
 	pack_u16(o, fh->type);
 	pack_u32(o, 0);
 	pack_raw(o, fh->data, sizeof(fh->data));
@@ -69,12 +68,9 @@ static bool fh_canonical(const struct mfs_fh *fh)
 
 void mfs_get_fh(struct unpacker *in, struct mfs_fh *fh)
 {
-	uint8_t kind_len[2];
-
 	fh->mount = unpack_u64(in);
-	unpack_copy(in, kind_len, sizeof(kind_len));
-	fh->kind = kind_len[0];
-	fh->len = kind_len[1];
+	fh->kind = unpack_u8(in);
+	fh->len = unpack_u8(in);
 	fh->type = unpack_u16(in);
 	fh->barred = unpack_u32(in);
 	unpack_copy(in, fh->data, sizeof(fh->data));
@@ -302,7 +298,7 @@ bool mfs_put_dirent(struct packer *o, const struct mfs_dirent *d)
 	pack_u64(o, d->ino);
 	pack_u64(o, d->off);
 	pack_u16(o, d->name_len);
-	pack_raw(o, &d->type, 1);
+	pack_u8(o, d->type);
 	pack_raw(o, d->name, d->name_len);
 	return true;
 }
@@ -316,12 +312,10 @@ int mfs_get_dirent(struct unpacker *in, struct mfs_dirent *ret)
 	d.ino = unpack_u64(in);
 	d.off = unpack_u64(in);
 	d.name_len = unpack_u16(in);
-	unpack_copy(in, &d.type, 1);
-	if (in->failed || d.name_len == 0 || d.name_len > MFS_NAME_MAX || d.name_len > in->len)
+	d.type = unpack_u8(in);
+	d.name = (const char *)unpack_raw(in, d.name_len);
+	if (in->failed || d.name_len == 0 || d.name_len > MFS_NAME_MAX)
 		return -EPROTO;
-	d.name = (const char *)in->data;
-	in->data += d.name_len;
-	in->len -= d.name_len;
 	*ret = d;
 	return 1;
 }
@@ -330,7 +324,7 @@ void mfs_put_listed(struct packer *o, const struct mfs_listed *l)
 {
 	if (!mfs_put_dirent(o, &l->entry))
 		o->failed = true;
-	pack_raw(o, &l->kind, 1);
+	pack_u8(o, l->kind);
 	if (l->kind != MFS_LISTED_NAME)
 		mfs_put_attr(o, &l->attr);
 }
@@ -342,7 +336,7 @@ int mfs_get_listed(struct unpacker *in, struct mfs_listed *ret)
 
 	if (r <= 0)
 		return r;
-	unpack_copy(in, &ret->kind, 1);
+	ret->kind = unpack_u8(in);
 	if (ret->kind == MFS_LISTED_NAME)
 		return in->failed ? -EPROTO : 1;
 	mfs_get_attr(in, &ret->attr);

@@ -223,10 +223,7 @@ static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], b
 	struct cached_name *k;
 
 	LOCK_SCOPE(&lock);
-	DL_FOREACH (dir->cached_names, k) {
-		if (k->revoked)
-			break;
-	}
+	DL_SEARCH_SCALAR(dir->cached_names, k, revoked, true);
 	if (k) {
 		strcpy(ret_name, k->key.name);
 		*ret_known = k->known_until > (uint64_t)clock_ms();

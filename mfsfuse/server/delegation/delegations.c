@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -26,7 +27,6 @@ struct deleg deleg = {
 
 /* For deleg_barrier_notify(); protected by deleg.lock. */
 static int wake_fd = -1;
-static bool waiting;
 
 uint64_t deleg_features(void)
 {
@@ -52,12 +52,9 @@ static void recall_end(struct recall *r)
 		hold_free(h);
 	free(r);
 	pthread_cond_broadcast(&deleg.cond);
-	if (waiting && wake_fd >= 0) {
-		const uint64_t one = 1;
-
-		if (write(wake_fd, &one, sizeof(one)) < 0)
-			return; /* the eventfd is full, so a wake-up is pending */
-	}
+	/* If the eventfd is full, a wake-up is pending. */
+	if (wake_fd >= 0)
+		(void)eventfd_write(wake_fd, 1);
 }
 
 /* Stops granting and disconnects the client, which then drops its whole cache. */
@@ -304,11 +301,7 @@ int op_recalled(struct request *rq, struct reply *rp)
 	struct recall *r;
 
 	LOCK_SCOPE(&deleg.lock);
-	DL_FOREACH2(rq->s->recalls, r, s_next)
-	{
-		if (r->number == rq->h.a)
-			break;
-	}
+	DL_SEARCH_SCALAR2(rq->s->recalls, r, number, rq->h.a, s_next);
 	if (r)
 		recall_end(r);
 	return 0;
@@ -343,9 +336,8 @@ bool deleg_barrier_is_done(uint64_t mark)
 	return !deleg.recalls || deleg.recalls->number > mark;
 }
 
-void deleg_barrier_notify(int fd, bool is_waiting)
+void deleg_barrier_notify(int fd)
 {
 	LOCK_SCOPE(&deleg.lock);
 	wake_fd = fd;
-	waiting = is_waiting;
 }

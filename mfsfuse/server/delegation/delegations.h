@@ -162,7 +162,7 @@ void mutation_end(struct mutation *m);
 uint64_t deleg_barrier_begin(void);
 /* True if all recalls that were outstanding at deleg_barrier_begin() have ended. */
 bool deleg_barrier_is_done(uint64_t mark);
-/* While @waiting is set, the end of each recall writes to the eventfd @fd. */
-void deleg_barrier_notify(int fd, bool waiting);
+/* From now on the end of each recall writes to the eventfd @fd, unless that is -1. */
+void deleg_barrier_notify(int fd);
 
 #endif

@@ -102,10 +102,7 @@ static void handle_change_event(const struct fan_event *e, void *arg)
 		objects_recall(true);
 		return;
 	}
-	DL_FOREACH (deleg.mutations, m) {
-		if (m->tid == e->tid)
-			break;
-	}
+	DL_SEARCH_SCALAR(deleg.mutations, m, tid, e->tid);
 	if (self && !self->dir)
 		object_recall(self, m);
 	if (e->mask & NAME_EVENTS && dir && !is_self_event(&e->dir)) {

@@ -122,11 +122,8 @@ static struct session *find_late_session(const struct mutation *m)
 {
 	const struct recall *r;
 
-	DL_FOREACH (deleg.recalls, r) {
-		if (r->m == m)
-			return r->s;
-	}
-	return NULL;
+	DL_SEARCH_SCALAR(deleg.recalls, r, m, m);
+	return r ? r->s : NULL;
 }
 
 /* True if a late client waits for a change of its own, for which its kernel may hold the lock that

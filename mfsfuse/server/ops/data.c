@@ -171,14 +171,13 @@ static int write_patch_runs(int fd, const struct request *rq)
 
 	while (r == 0 && in.len) {
 		const uint32_t off = unpack_u32(&in), len = unpack_u32(&in);
+		const uint8_t *data = unpack_raw(&in, len);
 
-		if (in.failed || len > in.len)
+		if (in.failed)
 			return -EPROTO;
-		r = pwrite_full(fd, in.data, len, (off_t)(rq->h.a + off), &done);
+		r = pwrite_full(fd, data, len, (off_t)(rq->h.a + off), &done);
 		if (r == 0 && done < len)
 			r = -ENOSPC;
-		in.data += len;
-		in.len -= len;
 	}
 	return r;
 }

@@ -99,23 +99,6 @@ int op_parent(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ attributes */
 
-/*
- * Returns a descriptor for the request's inode. It prefers that of the open file, which works even
- * after the last unlink.
- */
-static int inode_open(struct request *rq, struct file_ref *file, struct inode_fd *node)
-{
-	int r;
-
-	if (rq->h.file) {
-		file->s = rq->s;
-		if (served_file_get(rq->s, rq->h.file, &file->f) == 0)
-			return file->f->fd;
-	}
-	r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, node);
-	return r < 0 ? r : node->fd;
-}
-
 int op_getattr(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
@@ -128,7 +111,7 @@ int op_getattr(struct request *rq, struct reply *rp)
 		mfs_put_attr(&rp->out, &a);
 		return 0;
 	}
-	fd = inode_open(rq, &file, &node);
+	fd = request_inode(rq, -EROFS, &file, &node);
 	if (fd < 0)
 		return fd;
 	if (!file.f) {
@@ -228,7 +211,7 @@ int op_setattr(struct request *rq, struct reply *rp)
 	mfs_get_setattr(&in, &s);
 	if (in.failed || s.atime_ns > 999999999 || s.mtime_ns > 999999999)
 		return -EINVAL;
-	fd = inode_open(rq, &file, &node);
+	fd = request_inode(rq, -EROFS, &file, &node);
 	if (fd < 0)
 		return fd;
 	behind_flush_others(rq, fd);

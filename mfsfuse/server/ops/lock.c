@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -210,11 +211,6 @@ static bool has_closing_owner(const struct request *rq)
 	return o != NULL;
 }
 
-static void pause_1_ms(void)
-{
-	nanosleep(&(struct timespec){.tv_nsec = 1000 * 1000}, NULL);
-}
-
 /*
  * Like lock_owner_find(), for an owner that will take a lock through the request's file. A new open
  * file may have the same owner number as one that was just closed, so this waits for its end.
@@ -230,7 +226,7 @@ static struct lock_owner *lock_owner_claim(const struct request *rq,
 		if (!o || !is_closing(o, rq))
 			break;
 		pthread_mutex_unlock(&rq->s->lock);
-		pause_1_ms();
+		usleep(1000);
 		pthread_mutex_lock(&rq->s->lock);
 	}
 	if (o && o->file != rq->h.file) {
@@ -294,9 +290,11 @@ void lock_signal_init(void)
 	sigaction(SIGUSR1, &sa, NULL);
 }
 
-void lock_wake(struct request *rq)
+void request_cancel(struct request *rq)
 {
-	pthread_kill(rq->thread, SIGUSR1);
+	rq->cancelled = true;
+	if (rq->waiting)
+		pthread_kill(rq->thread, SIGUSR1);
 }
 
 static int lock_wait_begin(struct request *rq)
@@ -311,37 +309,45 @@ static int lock_wait_begin(struct request *rq)
 	return 0;
 }
 
-static void lock_wait_end(struct request *rq)
-{
-	LOCK_SCOPE(&rq->s->lock);
-	rq->s->lock_waiters--;
-	rq->waiting = false;
-}
-
 static bool is_cancelled(struct request *rq)
 {
 	LOCK_SCOPE(&rq->s->lock);
 	return rq->cancelled;
 }
 
+/* Waits for the record lock @fl or, if that is NULL, for the flock @op. */
+static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
+{
+	int r = lock_wait_begin(rq);
+
+	if (r < 0)
+		return r;
+	do {
+		if (fl)
+			r = fcntl(fd, F_OFD_SETLKW, fl) < 0 ? -errno : 0;
+		else
+			r = flock(fd, op) < 0 ? -errno : 0;
+	} while (r == -EINTR && !is_cancelled(rq));
+	LOCK_SCOPE(&rq->s->lock);
+	rq->s->lock_waiters--;
+	rq->waiting = false;
+	return r;
+}
+
 /* The signal may arrive just before the thread blocks, so repeat it until the request has ended. */
 int op_cancel(struct request *rq, struct reply *rp)
 {
-	static const struct timespec tick = {.tv_nsec = 2 * 1000 * 1000};
 	struct request *other;
 
 	for (int i = 0; i < CANCEL_TRIES; i++) {
 		pthread_mutex_lock(&rq->s->lock);
 		HASH_FIND(hh, rq->s->in_flight, &rq->h.a, sizeof(rq->h.a), other);
-		if (other) {
-			other->cancelled = true;
-			if (other->waiting)
-				lock_wake(other);
-		}
+		if (other)
+			request_cancel(other);
 		pthread_mutex_unlock(&rq->s->lock);
 		if (!other)
 			break;
-		nanosleep(&tick, NULL);
+		usleep(2000);
 	}
 	return 0;
 }
@@ -393,7 +399,7 @@ static int record_try(const struct request *rq, int fd, int command, struct floc
 	const int64_t end = clock_ms() + REPORTED_CLOSE_MS;
 	const struct flock wanted = *fl;
 
-	for (;; pause_1_ms()) {
+	for (;; usleep(1000)) {
 		const bool may_end = has_closing_owner(rq) && clock_ms() < end;
 		const int r = fcntl(fd, command, fl) < 0 ? -errno : 0;
 		const bool conflicts = command == F_OFD_GETLK ? r == 0 && fl->l_type != F_UNLCK
@@ -433,19 +439,6 @@ int op_getlk(struct request *rq, struct reply *rp)
 	return 0;
 }
 
-static int record_wait(struct request *rq, int fd, struct flock *fl)
-{
-	int r = lock_wait_begin(rq);
-
-	if (r < 0)
-		return r;
-	do
-		r = fcntl(fd, F_OFD_SETLKW, fl) < 0 ? -errno : 0;
-	while (r == -EINTR && !is_cancelled(rq));
-	lock_wait_end(rq);
-	return r;
-}
-
 static int record_lock(struct request *rq, int fd, struct flock *fl)
 {
 	int r;
@@ -453,7 +446,7 @@ static int record_lock(struct request *rq, int fd, struct flock *fl)
 	if (!rq->h.b)
 		return record_try(rq, fd, F_OFD_SETLK, fl);
 	r = fcntl(fd, F_OFD_SETLK, fl) < 0 ? -errno : 0;
-	return r == -EAGAIN || r == -EACCES ? record_wait(rq, fd, fl) : r;
+	return r == -EAGAIN || r == -EACCES ? wait_for_lock(rq, fd, fl, 0) : r;
 }
 
 /*
@@ -539,19 +532,6 @@ int op_flush(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ flock */
 
-static int flock_wait(struct request *rq, int fd, int op)
-{
-	int r = lock_wait_begin(rq);
-
-	if (r < 0)
-		return r;
-	do
-		r = flock(fd, op) < 0 ? -errno : 0;
-	while (r == -EINTR && !is_cancelled(rq));
-	lock_wait_end(rq);
-	return r;
-}
-
 /* True if the client holds a flock through another open file of this inode. */
 static bool is_locked_by_client(struct session *s, const struct served_file *own)
 {
@@ -573,7 +553,7 @@ static int flock_retry(struct session *s, const struct served_file *f, int op, u
 	int r = -EAGAIN;
 
 	for (unsigned int i = 0; r == -EAGAIN && i < ticks && is_locked_by_client(s, f); i++) {
-		pause_1_ms();
+		usleep(1000);
 		r = flock(f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	}
 	/* The lock may have been released between the last attempt and the check. */
@@ -593,7 +573,7 @@ int op_flock(struct request *rq, struct reply *rp)
 		return r;
 	r = flock(file.f->fd, op | LOCK_NB) < 0 ? -errno : 0;
 	if (r == -EAGAIN)
-		r = rq->h.b ? flock_wait(rq, file.f->fd, op)
+		r = rq->h.b ? wait_for_lock(rq, file.f->fd, NULL, op)
 			    : flock_retry(rq->s, file.f, op,
 					  rq->h.c ? REPORTED_CLOSE_MS : UNREPORTED_CLOSE_MS);
 	if (r == 0)

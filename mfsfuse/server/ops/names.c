@@ -181,7 +181,7 @@ int op_link(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL, node = INODE_FD_NULL;
 	_cleanup_mutation_ struct mutation m = {.begun = false};
-	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	_cleanup_file_ref_ struct file_ref file = {0};
 	struct unpacker in = {.data = rq->body, .len = rq->h.len};
 	char name[MFS_NAME_MAX + 1];
 	struct mfs_fh to;
@@ -191,14 +191,9 @@ int op_link(struct request *rq, struct reply *rp)
 	r = get_name(&in, name);
 	if (r < 0)
 		return r;
-	if (rq->h.file && served_file_get(rq->s, rq->h.file, &file.f) == 0) {
-		fd = file.f->fd;
-	} else {
-		r = inode_fd_open_real(rq->s, &rq->h.node, -EPERM, &node);
-		if (r < 0)
-			return r;
-		fd = node.fd;
-	}
+	fd = request_inode(rq, -EPERM, &file, &node);
+	if (fd < 0)
+		return fd;
 	r = dir_open(rq, &to, &m, &dir);
 	if (r < 0)
 		return r;

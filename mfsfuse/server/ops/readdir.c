@@ -3,6 +3,7 @@
  * The server's operations that read directories: READDIR, and LIST, which adds attributes and
  * grants.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -18,14 +19,6 @@
 
 /* ------------------------------------------------------------------ names */
 
-struct linux_dirent64 {
-	uint64_t d_ino;
-	int64_t d_off;
-	uint16_t d_reclen;
-	uint8_t d_type;
-	char d_name[];
-};
-
 /*
  * Copies entries from getdents64() to @out. Returns false if one does not fit; *@pos is then its
  * offset.
@@ -33,7 +26,7 @@ struct linux_dirent64 {
 static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct packer *out)
 {
 	for (size_t at = 0; at < len;) {
-		const struct linux_dirent64 *e = (const void *)(buf + at);
+		const struct dirent64 *e = (const void *)(buf + at);
 		struct mfs_dirent d = {
 			.ino = e->d_ino,
 			.off = (uint64_t)e->d_off,
@@ -62,7 +55,7 @@ static int read_dir(int fd, uint64_t *pos, uint64_t off, struct packer *out)
 		return -errno;
 	*pos = off;
 	for (;;) {
-		long n = syscall(SYS_getdents64, fd, buf, sizeof(buf));
+		const ssize_t n = getdents64(fd, buf, sizeof(buf));
 
 		if (n < 0)
 			return out->len ? 0 : -errno;

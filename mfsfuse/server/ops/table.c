@@ -150,6 +150,17 @@ bool request_has_feature(const struct request *rq, uint64_t feature)
 	return rq->s->features & feature;
 }
 
+int request_inode(struct request *rq, int empty, struct file_ref *file, struct inode_fd *node)
+{
+	int r;
+
+	file->s = rq->s;
+	if (rq->h.file && served_file_get(rq->s, rq->h.file, &file->f) == 0)
+		return file->f->fd;
+	r = inode_fd_open_real(rq->s, &rq->h.node, empty, node);
+	return r < 0 ? r : node->fd;
+}
+
 int request_put_attr(const struct request *rq, int fd, struct reply *rp)
 {
 	struct mfs_attr a;

@@ -8,7 +8,6 @@
 #include <sys/sysmacros.h>
 
 #include "common/mfs_ioctl.h"
-#include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/server/server.h"
 
@@ -20,23 +19,12 @@ struct use_search {
 	unsigned int uses; /* enum mfs_use */
 };
 
-static void add_use(struct use_search *search, bool writes)
-{
-	search->uses |= writes ? MFS_USE_WRITE : MFS_USE_READ;
-}
-
 static void add_session_uses(struct session *s, void *arg)
 {
 	struct use_search *search = arg;
-	struct served_file *f, *next;
 
-	if (s == search->asker)
-		return;
-	LOCK_SCOPE(&s->lock);
-	HASH_ITER (hh, s->files, f, next) {
-		if (mfs_fh_equal(&f->node, search->node))
-			add_use(search, f->writer);
-	}
+	if (s != search->asker)
+		search->uses |= session_uses(s, search->node);
 }
 
 static int add_local_use(void *arg, const struct proc_file *file)
@@ -44,7 +32,7 @@ static int add_local_use(void *arg, const struct proc_file *file)
 	struct use_search *search = arg;
 
 	if (file->dev == search->dev && file->ino == search->ino)
-		add_use(search, file->writable);
+		search->uses |= file->writable ? MFS_USE_WRITE : MFS_USE_READ;
 	return 0;
 }
 
