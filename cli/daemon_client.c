@@ -42,6 +42,22 @@ int client_connect(struct chan **ret, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot talk to mosixd") : 0;
 }
 
+struct pollfd client_pollfd(const struct chan *c)
+{
+	if (!c)
+		return (struct pollfd){.fd = -1};
+	return (struct pollfd){.fd = chan_fd(c), .events = chan_events(c)};
+}
+
+Mosix__Request client_request(Mosix__RequestOp op)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+
+	q.has_op = true;
+	q.op = op;
+	return q;
+}
+
 static int connection_lost_error(int r, struct err *e)
 {
 	return err_sys(e, r == -EPIPE ? -ECONNRESET : r, "mosixd went away before it answered");
@@ -105,15 +121,19 @@ int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *prog
 	}
 }
 
-int client_ask_nodes(Mosix__Reply **ret, struct err *e)
+int client_ask_once(const Mosix__Request *q, Mosix__Reply **ret, struct err *e)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	int r = client_connect(&c, e);
+	const int r = client_connect(&c, e);
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_NODES;
-	return r < 0 ? r : client_ask(c, &q, NULL, NULL, ret, e);
+	return r < 0 ? r : client_ask(c, q, NULL, NULL, ret, e);
+}
+
+int client_ask_nodes(Mosix__Reply **ret, struct err *e)
+{
+	const Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_NODES);
+
+	return client_ask_once(&q, ret, e);
 }
 
 const char *client_node_name(const Mosix__Reply *nodes, uint32_t node, char *buf, size_t size)

@@ -6,6 +6,7 @@
 #ifndef MOSIX_CLI_DAEMON_CLIENT_H
 #define MOSIX_CLI_DAEMON_CLIENT_H
 
+#include <poll.h>
 #include <stdbool.h>
 
 #include "common/err.h"
@@ -18,6 +19,11 @@
  * Connects to the local daemon. Returns -ENOENT or -ECONNREFUSED if none runs, with advice in @e.
  */
 int client_connect(struct chan **ret, struct err *e);
+
+/* Returns what to poll() for on @c. poll() ignores the result if @c is NULL. */
+struct pollfd client_pollfd(const struct chan *c);
+
+Mosix__Request client_request(Mosix__RequestOp op);
 
 /*
  * Receives each reply that has `more` set. Returning false stops the wait and makes that reply the
@@ -32,7 +38,8 @@ typedef bool client_progress_fn(const Mosix__Reply *r, void *data);
  */
 int client_ask(struct chan *c, const Mosix__Request *q, client_progress_fn *progress, void *data,
 	       Mosix__Reply **ret, struct err *e);
-/* Like client_ask() for OP_NODES, on a connection of its own. */
+/* Like client_ask(), on a connection of its own. The second asks for OP_NODES. */
+int client_ask_once(const Mosix__Request *q, Mosix__Reply **ret, struct err *e);
 int client_ask_nodes(Mosix__Reply **ret, struct err *e);
 /* Returns the reply's error as -errno with its message in @e, or 0 if it reports success. */
 int client_error(const Mosix__Reply *m, struct err *e);

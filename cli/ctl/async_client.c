@@ -38,17 +38,6 @@ void async_client_abandon(struct async_client *a)
 		async_client_done(a);
 }
 
-struct pollfd async_client_pollfd(const struct async_client *a)
-{
-	struct pollfd p = {.fd = -1};
-
-	if (a->chan) {
-		p.fd = chan_fd(a->chan);
-		p.events = chan_events(a->chan);
-	}
-	return p;
-}
-
 static int connection_lost(struct async_client *a, int r, struct err *e)
 {
 	async_client_done(a);

@@ -7,8 +7,6 @@
 #ifndef MOSIX_CLI_CTL_ASYNC_CLIENT_H
 #define MOSIX_CLI_CTL_ASYNC_CLIENT_H
 
-#include <poll.h>
-
 #include "cli/daemon_client.h"
 
 struct async_client {
@@ -24,7 +22,6 @@ void async_client_done(struct async_client *a);
 int async_client_send(struct async_client *a, const Mosix__Request *q, struct err *e);
 /* Abandons the reply to the request in flight. The daemon still carries out the request. */
 void async_client_abandon(struct async_client *a);
-struct pollfd async_client_pollfd(const struct async_client *a);
 /*
  * Reads the next reply, if there is one. Returns 1 with the reply in *ret (msg_free()); it is the
  * last one unless its `more` is set. Returns 0 if no reply has arrived yet, or a negative errno

@@ -22,7 +22,7 @@ static int saved_json(const char *path, const Mosix__Reply *m)
 int ctl_checkpoint(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_CHECKPOINT);
 	char path[PATH_MAX];
 	struct err e;
 	int r;
@@ -34,8 +34,6 @@ int ctl_checkpoint(struct ctl *ctl)
 		err_sys(&e, r, "cannot write %s", ctl->argv[1]);
 		return ctl_fail(CTL_FAILED, &e);
 	}
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_CHECKPOINT;
 	q.path = path;
 	r = ctl_parse_job(ctl->argv[0], &q);
 	if (!r)

@@ -101,6 +101,8 @@ void ctl_set_error_context(const struct subcommand *sub, bool json);
 void ctl_warn(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Prints @e with ctl_warn(), also as JSON if that was requested, and returns @status. */
 int ctl_fail(int status, const struct err *e);
+/* Like ctl_fail() with CTL_FAILED, for a message that the command words itself. */
+int ctl_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 int ctl_usage(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* requests.c */

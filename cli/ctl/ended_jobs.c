@@ -103,15 +103,14 @@ int ctl_ps_ended(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
 	json_t *o, *rows;
 	int r;
 
 	if (ctl->cluster || ctl->wide || ctl->fields || ctl->sort)
 		return ctl_usage("ps --ended lists the jobs of this node with fixed columns; it "
 				 "can be combined only with --all and --json");
-	q.has_op = q.has_all = q.has_ended = true;
-	q.op = MOSIX__REQUEST_OP__OP_PS;
+	q.has_all = q.has_ended = true;
 	q.all = ctl->all;
 	q.ended = true;
 	r = ctl_ask(ctl, &q, NULL, NULL, &m);

@@ -170,7 +170,7 @@ int ctl_explain(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_EXPLAIN);
 	int r;
 
 	if (ctl->argc != 1)
@@ -178,8 +178,6 @@ int ctl_explain(struct ctl *ctl)
 	r = ctl_parse_job(ctl->argv[0], &q);
 	if (r)
 		return r;
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_EXPLAIN;
 	r = ctl_ask(ctl, &q, NULL, NULL, &reply);
 	if (!r && !ctl->json && reply->n_decisions)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);

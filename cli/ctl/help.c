@@ -5,6 +5,7 @@
  */
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
@@ -18,11 +19,6 @@ static struct {
 /* ------------------------------------------------------------------ typing mistakes */
 
 #define GUESS_MAX 24
-
-static unsigned int least(unsigned int a, unsigned int b)
-{
-	return a < b ? a : b;
-}
 
 /*
  * Returns the edit distance: how many insertions, deletions, replacements and swaps turn @a into
@@ -43,10 +39,9 @@ static unsigned int edit_distance(const char *a, const char *b)
 		for (size_t j = 1; j <= lb; j++) {
 			unsigned int other = a[i - 1] != b[j - 1];
 
-			d[i][j] =
-				least(least(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + other);
+			d[i][j] = MIN(MIN(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + other);
 			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-				d[i][j] = least(d[i][j], d[i - 2][j - 2] + 1);
+				d[i][j] = MIN(d[i][j], d[i - 2][j - 2] + 1);
 		}
 	}
 	return d[la][lb];
@@ -117,6 +112,17 @@ int ctl_usage(const char *fmt, ...)
 int ctl_fail(int status, const struct err *e)
 {
 	return print_error(status, e->text, "");
+}
+
+int ctl_error(const char *fmt, ...)
+{
+	struct err e;
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(e.text, sizeof(e.text), fmt, ap);
+	va_end(ap);
+	return ctl_fail(CTL_FAILED, &e);
 }
 
 int ctl_unknown_command(const char *name)

@@ -36,7 +36,7 @@ static int signal_number(const char *text)
 int ctl_kill(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_KILL);
 	int sig = SIGTERM, i = 0, r;
 
 	if (ctl->argc && ctl->argv[0][0] == '-') {
@@ -53,8 +53,7 @@ int ctl_kill(struct ctl *ctl)
 	r = ctl_parse_job(ctl->argv[i], &q);
 	if (r)
 		return r;
-	q.has_op = q.has_signal = true;
-	q.op = MOSIX__REQUEST_OP__OP_KILL;
+	q.has_signal = true;
 	q.signal = (uint32_t)sig;
 	return ctl_ask(ctl, &q, NULL, NULL, &reply);
 }

@@ -177,7 +177,7 @@ int ctl_migrate(struct ctl *ctl)
 {
 	_cleanup_(move_context_done) struct move_context x = {0};
 	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_MIGRATE);
 	int r;
 
 	if (ctl->argc != 2)
@@ -192,8 +192,6 @@ int ctl_migrate(struct ctl *ctl)
 	if (r)
 		return r;
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_MIGRATE;
 	q.node = ctl->argv[1];
 	r = ctl_ask_cancellable(ctl, &q, &reply);
 	if (!r && reply->n_steps)

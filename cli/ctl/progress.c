@@ -106,21 +106,14 @@ static void catch_interrupts(struct interrupts *in)
 static void cancel_request(const Mosix__Request *request)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	_cleanup_(chan_freep) struct chan *chan = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_CANCEL);
 	struct err e;
-	int r;
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_CANCEL;
 	q.has_job = request->has_job;
 	q.job = request->job;
 	q.has_pid = request->has_pid;
 	q.pid = request->pid;
-	r = client_connect(&chan, &e);
-	if (r == 0)
-		r = client_ask(chan, &q, NULL, NULL, &m, &e);
-	if (r < 0) {
+	if (client_ask_once(&q, &m, &e) < 0) {
 		fputc('\n', stderr);
 		ctl_warn("%s (press ^C again to stop waiting without cancelling)", e.text);
 	}
@@ -156,7 +149,7 @@ static int wait_for_reply(struct async_client *a, struct interrupts *in,
 {
 	for (;;) {
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-		struct pollfd p[] = {async_client_pollfd(a), {in->fd, POLLIN, 0}};
+		struct pollfd p[] = {client_pollfd(a->chan), {in->fd, POLLIN, 0}};
 		int r = async_client_receive(a, &m, e);
 
 		if (r < 0)

@@ -56,10 +56,8 @@ int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progre
 
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(op);
 
-	q.has_op = true;
-	q.op = op;
 	/* Root may name any user's job. */
 	q.has_all = true;
 	q.all = geteuid() == 0;

@@ -206,14 +206,13 @@ int ctl_status(struct ctl *ctl)
 int ctl_metrics(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_METRICS);
 	bool is_openmetrics;
 	int r;
 
 	if (ctl->argc)
 		return ctl_usage("metrics takes no argument");
-	q.has_op = q.has_openmetrics = true;
-	q.op = MOSIX__REQUEST_OP__OP_METRICS;
+	q.has_openmetrics = true;
 	q.openmetrics = ctl->openmetrics;
 	r = ctl_ask(ctl, &q, NULL, NULL, &m);
 	if (r)
@@ -332,12 +331,11 @@ static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__
 static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missing)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
 	struct err e;
 	int r;
 
-	q.has_op = q.has_all = true;
-	q.op = MOSIX__REQUEST_OP__OP_PS;
+	q.has_all = true;
 	q.all = ctl->all;
 	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask(ctl, &q, NULL, NULL, &m);
 	if (r)

@@ -188,7 +188,6 @@ static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 	int r;
 
 	progress_init(&w.progress, ctl, name);
-	q->has_op = true;
 	r = ctl_ask(ctl, q, show_waiting, &w, &m);
 	progress_wipe(&w.progress);
 	free(w.last_printed);
@@ -208,11 +207,10 @@ static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 
 static int control_node(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(op);
 
 	if (ctl->argc > 1)
 		return ctl_usage("%s takes at most one node", name);
-	q.op = op;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	q.has_all = q.all = ctl->all;
 	return send_control(ctl, &q, name);
@@ -267,7 +265,7 @@ int ctl_unstay(struct ctl *ctl)
 
 int ctl_speed(struct ctl *ctl)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_SPEED);
 	const char *value;
 	int64_t v;
 
@@ -279,7 +277,6 @@ int ctl_speed(struct ctl *ctl)
 		return ctl_usage("'%s' is not a valid speed: use a number up to 10000000, where "
 				 "10000 is the standard CPU",
 				 value);
-	q.op = MOSIX__REQUEST_OP__OP_SPEED;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	q.has_value = true;
 	q.value = (uint32_t)v;
@@ -288,7 +285,7 @@ int ctl_speed(struct ctl *ctl)
 
 int ctl_balance(struct ctl *ctl)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_BALANCE);
 
 	if (ctl->argc < 1 || ctl->argc > 2)
 		return ctl_usage("balance needs 'on' or 'off', optionally followed by a node");
@@ -298,7 +295,6 @@ int ctl_balance(struct ctl *ctl)
 		return ctl_usage("balance must be 'on' or 'off', not '%s'", ctl->argv[0]);
 	ctl->argv++;
 	ctl->argc--;
-	q.op = MOSIX__REQUEST_OP__OP_BALANCE;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	return send_control(ctl, &q, "balance");
 }
@@ -314,14 +310,12 @@ static void control_job(struct ctl *ctl, Mosix__RequestOp op, const char *text,
 			struct job_result *res)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(op);
 	struct err e = {0};
 	json_t *row;
 	int r;
 
 	(void)ctl_parse_job(text, &q);
-	q.has_op = true;
-	q.op = op;
 	r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
 	if (r < 0)
 		res->status = ctl->json ? CTL_FAILED : ctl_fail(CTL_FAILED, &e);

@@ -88,13 +88,11 @@ static int wait_failed(const struct ctl *ctl, const char *target, json_t *rows, 
 static int wait_for_job(struct ctl *ctl, const char *target, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_WAIT);
 	struct err e = {0};
 	int r;
 
 	(void)ctl_parse_job(target, &q);
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_WAIT;
 	r = ask_with_retries(ctl, &q, &m, &e);
 	if (r == 0 && !m->n_jobs)
 		r = err_set(&e, -EPROTO, "mosixd did not report how job %s ended", target);

@@ -240,13 +240,6 @@ enum {
 	SLOTS = SLOT_STREAMS + DEPUTY_STREAMS
 };
 
-static void set_chan_pollfd(struct pollfd *p, const struct chan *c)
-{
-	*p = (struct pollfd){.fd = -1};
-	if (c)
-		*p = (struct pollfd){.fd = chan_fd(c), .events = chan_events(c)};
-}
-
 /*
  * Processes pending work until none is left. A received frame may end a stream or stop the deputy,
  * and that in turn may queue frames to send.
@@ -269,8 +262,8 @@ static void poll_once(struct deputy *d)
 	struct deputy_poll streams;
 
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
-	set_chan_pollfd(&p[SLOT_CONTROL], d->daemon);
-	set_chan_pollfd(&p[SLOT_DIRECT], d->direct);
+	p[SLOT_CONTROL] = client_pollfd(d->daemon);
+	p[SLOT_DIRECT] = client_pollfd(d->direct);
 	deputy_stream_want(d, &streams);
 	for (int i = 0; i < DEPUTY_STREAMS; i++)
 		p[SLOT_STREAMS + i] =

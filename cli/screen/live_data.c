@@ -43,11 +43,10 @@ static void note_failure(struct live *l, const struct err *e)
 
 static void request_list(struct live *l, struct async_client *a, Mosix__RequestOp op)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(op);
 	struct err e = {0};
 
-	q.has_op = q.has_all = true;
-	q.op = op;
+	q.has_all = true;
 	q.all = l->all;
 	if (!a->busy && async_client_send(a, &q, &e) < 0)
 		note_failure(l, &e);
@@ -111,9 +110,9 @@ void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer)
 
 	*ret_answer = NULL;
 	refresh_if_due(l);
-	p[0] = async_client_pollfd(&l->nodes_client);
-	p[1] = async_client_pollfd(&l->jobs_client);
-	p[2] = async_client_pollfd(&l->action);
+	p[0] = client_pollfd(l->nodes_client.chan);
+	p[1] = client_pollfd(l->jobs_client.chan);
+	p[2] = client_pollfd(l->action.chan);
 	p[3] = (struct pollfd){.fd = fd, .events = POLLIN};
 	left = l->next_ms - clock_ms();
 	/* A signal also ends the wait: the terminal was resized, or the program must stop. */

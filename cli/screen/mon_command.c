@@ -20,12 +20,10 @@ struct monitor {
 
 static void start_action(struct monitor *x, const struct mon_action *a)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(a->op);
 	struct err e = {0};
 	char text[128];
 
-	q.has_op = true;
-	q.op = a->op;
 	q.has_job = a->job != 0;
 	q.job = a->job;
 	q.has_signal = a->signal != 0;

@@ -249,7 +249,7 @@ static int read_count(const char *text, unsigned long *ret)
 static int print_once(struct ctl *ctl, struct top *t)
 {
 	_cleanup_(table_freep) struct table *table = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
 	const char *spare[JOB_FIELDS_MAX + 1];
 	struct err e = {0};
 	char text[256];
@@ -257,8 +257,7 @@ static int print_once(struct ctl *ctl, struct top *t)
 
 	msg_free(steal_ptr(t->live.jobs));
 	msg_free(steal_ptr(t->live.nodes));
-	q.has_op = q.has_all = true;
-	q.op = MOSIX__REQUEST_OP__OP_PS;
+	q.has_all = true;
 	q.all = t->live.all;
 	r = ctl_ask(ctl, &q, NULL, NULL, &t->live.jobs);
 	if (!r)

@@ -63,13 +63,11 @@ static void hang_up(struct node_request *a, int r)
 
 static void request_report(struct node_request *a)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_CHECK);
 	char number[16];
 	int r;
 
 	snprintf(number, sizeof(number), "%u", a->node.number);
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_CHECK;
 	q.node = number;
 	a->node.asked_ms = wall_ms();
 	r = client_connect(&a->chan, &a->e);
@@ -114,11 +112,8 @@ static void wait_for_all(struct round *r)
 		size_t waiting = 0;
 
 		for (size_t i = 0; i < r->count; i++) {
-			const struct chan *c = r->list[i].chan;
-
-			p[i] = (struct pollfd){.fd = c ? chan_fd(c) : -1};
-			p[i].events = c ? chan_events(c) : 0;
-			waiting += c != NULL;
+			p[i] = client_pollfd(r->list[i].chan);
+			waiting += r->list[i].chan != NULL;
 		}
 		if (!waiting || poll(p, r->count, (int)left) <= 0)
 			break;
@@ -140,11 +135,8 @@ static int ask_all(struct ctl *ctl, struct round *r)
 		return status;
 	r->list = calloc(count + 1, sizeof(*r->list));
 	r->checked = calloc(count + 1, sizeof(*r->checked));
-	if (!r->list || !r->checked) {
-		struct err e;
-
-		return ctl_fail(CTL_FAILED, (err_set(&e, -ENOMEM, "out of memory"), &e));
-	}
+	if (!r->list || !r->checked)
+		return ctl_error("out of memory");
 	r->count = count;
 	for (size_t i = 0; i < count; i++) {
 		const Mosix__NodeRow *row = r->nodes->nodes[i];
@@ -256,7 +248,6 @@ static int print_result(const struct ctl *ctl, const struct findings *f, size_t 
 static int collect_findings(struct ctl *ctl, struct findings *ret, size_t *ret_nodes)
 {
 	_cleanup_(round_done) struct round r = {0};
-	struct err e;
 	int status = ask_all(ctl, &r);
 
 	if (status)
@@ -266,21 +257,19 @@ static int collect_findings(struct ctl *ctl, struct findings *ret, size_t *ret_n
 	if (!ret->out_of_memory)
 		return 0;
 	findings_done(ret);
-	return ctl_fail(CTL_FAILED, (err_set(&e, -ENOMEM, "out of memory"), &e));
+	return ctl_error("out of memory");
 }
 
 int ctl_check(struct ctl *ctl)
 {
 	struct findings f;
 	size_t nodes;
-	struct err e;
 	int status;
 
 	if (ctl->argc)
 		return ctl_usage("check takes no argument");
 	if (geteuid() != 0)
-		return ctl_fail(CTL_FAILED,
-				(err_set(&e, -EPERM, "only root can check the cluster"), &e));
+		return ctl_error("only root can check the cluster");
 	status = collect_findings(ctl, &f, &nodes);
 	if (status)
 		return status;

@@ -18,14 +18,11 @@
 
 int setup_parse_address(const char *text, struct in_addr *ret)
 {
-	struct err e;
-
 	if (inet_pton(AF_INET, text, ret) != 1)
 		return ctl_usage("'%s' is not an IPv4 address", text);
 	if (address_is_own(*ret))
 		return 0;
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -1, "this machine does not have the address %s", text), &e));
+	return ctl_error("this machine does not have the address %s", text);
 }
 
 /*
@@ -36,7 +33,6 @@ static int choose_address(struct setup *s, struct in_addr *ret)
 {
 	char others[256], text[24];
 	struct in_addr none = {0};
-	struct err e;
 
 	if (s->ctl->address)
 		return setup_parse_address(s->ctl->address, ret);
@@ -53,14 +49,11 @@ static int choose_address(struct setup *s, struct in_addr *ret)
 				   address_text(*ret, CONF_PORT, text), others);
 		return 0;
 	}
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -1,
-				 others[0] ? "cannot tell at which address the other nodes reach "
-					     "this machine; use --address with one of: %s"
-					   : "this machine has no IPv4 address%s: connect it to a "
-					     "network first",
-				 others),
-			 &e));
+	if (!others[0])
+		return ctl_error("this machine has no IPv4 address: connect it to a network first");
+	return ctl_error("cannot tell at which address the other nodes reach this machine; use "
+			 "--address with one of: %s",
+			 others);
 }
 
 /* ------------------------------------------------------------------ map and seeds */
@@ -133,7 +126,6 @@ int setup_report(struct setup *s, bool first)
 	const Mosix__NodeRow *self;
 	unsigned int count = 0;
 	json_t *o, *problems;
-	struct err e;
 	int r;
 
 	r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
@@ -142,10 +134,8 @@ int setup_report(struct setup *s, bool first)
 	for (size_t i = 0; i < nodes->n_nodes; i++)
 		count += nodes->nodes[i]->up != 0;
 	self = node_find_self(nodes);
-	if (!self) {
-		err_set(&e, -EPROTO, "the node list from mosixd does not include this node");
-		return ctl_fail(CTL_FAILED, &e);
-	}
+	if (!self)
+		return ctl_error("the node list from mosixd does not include this node");
 	/* The machine is a node even if the check cannot run, which prints its own error. */
 	if (ctl_check_problems(s->ctl, &problems) != 0)
 		problems = json_array();

@@ -64,13 +64,9 @@ int ctl_invite(struct ctl *ctl)
 		return ctl_usage(
 			"invite takes at most the host name and the IPv4 address of one machine");
 	if (geteuid() != 0)
-		return ctl_fail(CTL_FAILED, (err_set(&e, -EPERM, "only root can invite"), &e));
+		return ctl_error("only root can invite");
 	if (ctl->print_key && isatty(STDOUT_FILENO))
-		return ctl_fail(
-			CTL_FAILED,
-			(err_set(&e, -EINVAL,
-				 "the cluster key is not shown on a terminal: redirect the output"),
-			 &e));
+		return ctl_error("the cluster key is not shown on a terminal: redirect the output");
 	r = letter_write(ctl, name, &l);
 	if (r)
 		return r;

@@ -120,18 +120,13 @@ static void list_settings(const struct setup *s, const struct letter *l,
 static int check_settings(const struct setup *s, const struct letter *l)
 {
 	struct common_setting list[2];
-	struct err e;
 
 	list_settings(s, l, list);
 	for (size_t i = 0; i < 2; i++)
 		if (list[i].wanted != list[i].own && list[i].own != list[i].usual)
-			return ctl_fail(
-				CTL_FAILED,
-				(err_set(&e, -EINVAL,
-					 "%s has %s = %u, but the cluster has %u: change the "
+			return ctl_error("%s has %s = %u, but the cluster has %u: change the "
 					 "setting, then join again",
-					 CONF_FILE, list[i].key, list[i].own, list[i].wanted),
-				 &e));
+					 CONF_FILE, list[i].key, list[i].own, list[i].wanted);
 	return 0;
 }
 
@@ -221,9 +216,7 @@ static int seeds_with_address(const struct setup *s, const struct letter *l, cha
 /* Waits until this node has a link to another node. */
 static int wait_for_others(struct setup *s, const struct letter *l)
 {
-	const struct timespec pause = {.tv_nsec = 200000000};
 	time_t end = time(NULL) + JOIN_SECONDS;
-	struct err e;
 
 	for (;;) {
 		_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -236,14 +229,11 @@ static int wait_for_others(struct setup *s, const struct letter *l)
 				return 0;
 		if (time(NULL) >= end)
 			break;
-		nanosleep(&pause, NULL);
+		usleep(200 * 1000);
 	}
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -ETIMEDOUT,
-				 "mosixd runs here, but no other node answers it: open port %u for "
-				 "TCP and UDP on this machine and on the others",
-				 l->port),
-			 &e));
+	return ctl_error("mosixd runs here, but no other node answers it: open port %u for "
+			 "TCP and UDP on this machine and on the others",
+			 l->port);
 }
 
 /* ------------------------------------------------------------------ the command */

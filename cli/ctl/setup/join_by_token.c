@@ -27,7 +27,7 @@
 static int deposit_letter(struct ctl *ctl, const char *token, char *text)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_INVITE);
 	uint8_t secret[PREAMBLE_TOKEN + KEY_SIZE];
 	struct token t;
 	struct err e;
@@ -38,8 +38,7 @@ static int deposit_letter(struct ctl *ctl, const char *token, char *text)
 		return ctl_fail(CTL_FAILED, (err_sys(&e, r, "cannot use the token"), &e));
 	memcpy(secret, t.id, sizeof(t.id));
 	memcpy(secret + sizeof(t.id), t.key, sizeof(t.key));
-	q.has_op = q.has_secret = q.has_value = true;
-	q.op = MOSIX__REQUEST_OP__OP_INVITE;
+	q.has_secret = q.has_value = true;
 	q.secret = (ProtobufCBinaryData){.len = sizeof(secret), .data = secret};
 	q.letter = text;
 	q.value = VALID_SECONDS;

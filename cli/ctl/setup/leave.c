@@ -24,13 +24,6 @@
 #define FSTAB_MAX (1 << 20)
 #define OLD_MAX 1000u
 
-static int leave_fail(int r, const char *text)
-{
-	struct err e;
-
-	return ctl_fail(CTL_FAILED, (err_set(&e, r, "%s", text), &e));
-}
-
 /* ------------------------------------------------------------------ /mfs */
 
 /* Returns the place where @line is a whole line of @text, or NULL. */
@@ -110,12 +103,11 @@ static int remove_mfs(struct setup *s)
 static unsigned int ask_nodes_to_forget(struct setup *s, const Mosix__Reply *nodes, uint32_t number,
 					struct err *e)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_FORGET);
 	unsigned int told = 0, kept = 0;
 	char name[16];
 
-	q.has_op = q.has_value = true;
-	q.op = MOSIX__REQUEST_OP__OP_FORGET;
+	q.has_value = true;
 	q.value = number;
 	q.node = name;
 	for (size_t i = 0; i < nodes->n_nodes; i++) {
@@ -141,7 +133,7 @@ static int forget_dead_node(struct setup *s, const char *text)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	const Mosix__NodeRow *row;
-	struct err e, why = {0};
+	struct err why = {0};
 	unsigned int kept;
 	int r;
 
@@ -150,19 +142,14 @@ static int forget_dead_node(struct setup *s, const char *text)
 		return r;
 	row = node_find(nodes, text);
 	if (!row)
-		return ctl_fail(CTL_FAILED,
-				(err_set(&e, -ENOENT, "there is no node %s", text), &e));
+		return ctl_error("there is no node %s", text);
 	if (ctl_can_answer(row))
-		return ctl_fail(
-			CTL_FAILED,
-			(err_set(&e, -EBUSY, "%s is alive: run 'mosixctl leave' there", text), &e));
+		return ctl_error("%s is alive: run 'mosixctl leave' there", text);
 	kept = ask_nodes_to_forget(s, nodes, row->node, &why);
 	if (!kept)
 		return 0;
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -EBUSY, "%u node%s still list%s %s: %s", kept,
-				 kept == 1 ? "" : "s", kept == 1 ? "s" : "", text, why.text),
-			 &e));
+	return ctl_error("%u node%s still list%s %s: %s", kept, kept == 1 ? "" : "s",
+			 kept == 1 ? "s" : "", text, why.text);
 }
 
 /* ------------------------------------------------------------------ the daemon */
@@ -197,9 +184,9 @@ static int stop_service(struct setup *s)
 	char gateway[PATH_MAX];
 
 	if (!run_succeeds(disable))
-		return leave_fail(
-			-EIO, "'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
-			      "takes this machine back into the cluster");
+		return ctl_error(
+			"'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
+			"takes this machine back into the cluster");
 	(void)run_succeeds(end);
 	snprintf(gateway, sizeof(gateway), "%s/mosix-gateway", libexec_dir());
 	(void)run_succeeds((const char *const[]){gateway, "--remove", NULL});
@@ -321,7 +308,7 @@ static int leave_with_daemon(struct setup *s)
 	l.nodes = nodes;
 	l.self = node_find_self(nodes);
 	if (!l.self)
-		return leave_fail(-EPROTO, "the node list from mosixd does not include this node");
+		return ctl_error("the node list from mosixd does not include this node");
 	r = leave_jobs(&l);
 	if (!r)
 		r = remove_mfs(s);

@@ -78,11 +78,10 @@ static int list_jobs(const struct leaving *l, enum whose whose, struct jobs *ret
 
 static void kill_own_jobs(const struct leaving *l, const Mosix__Reply *ps)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_KILL);
 	struct err e;
 
-	q.has_op = q.has_job = q.has_signal = true;
-	q.op = MOSIX__REQUEST_OP__OP_KILL;
+	q.has_job = q.has_signal = true;
 	q.signal = SIGKILL;
 	for (size_t i = 0; i < ps->n_jobs; i++) {
 		Mosix__Reply *m = NULL;
@@ -102,7 +101,6 @@ static void kill_own_jobs(const struct leaving *l, const Mosix__Reply *ps)
  */
 static int wait_until_gone(const struct leaving *l, enum whose whose, struct jobs *ret)
 {
-	const struct timespec pause = {.tv_nsec = POLL_MS * 1000000};
 	int64_t changed = clock_ms();
 	unsigned int least = UINT32_MAX;
 
@@ -119,7 +117,7 @@ static int wait_until_gone(const struct leaving *l, enum whose whose, struct job
 		least = ret->count < least ? ret->count : least;
 		if (whose == OWN && polls % KILL_POLLS == 0)
 			kill_own_jobs(l, ps);
-		nanosleep(&pause, NULL);
+		usleep(POLL_MS * 1000);
 	}
 }
 
@@ -128,20 +126,15 @@ static int wait_until_gone(const struct leaving *l, enum whose whose, struct job
 static int end_own_jobs(struct leaving *l)
 {
 	struct jobs before, left;
-	struct err e;
 	int r = list_jobs(l, OWN, &before, NULL);
 
 	if (r || before.count <= l->unreachable_jobs)
 		return r;
 	if (!l->s->ctl->force)
-		return ctl_fail(
-			CTL_FAILED,
-			(err_set(&e, -EBUSY,
-				 "%u job%s started on this machine would end with it: wait "
+		return ctl_error("%u job%s started on this machine would end with it: wait "
 				 "for them, or end them with 'mosixctl leave --force' (%s)",
 				 before.count, before.count == 1 ? " that was" : "s that were",
-				 before.list),
-			 &e));
+				 before.list);
 	r = wait_until_gone(l, OWN, &left);
 	if (r)
 		return r;
@@ -170,13 +163,11 @@ static bool stop_at_first_reply(const Mosix__Reply *m, void *data)
  */
 static int drain_node(struct leaving *l, Mosix__Reply **ret)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_DRAIN);
 	struct ctl *ctl = l->s->ctl;
 	struct progress progress;
 	int r;
 
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_DRAIN;
 	l->started_drain = !(node_load_of(l->self)->flags & NODE_DRAINING);
 	if (l->started_drain)
 		ctl_set_interrupt_message("this machine stays drained", "undrain");
@@ -187,18 +178,6 @@ static int drain_node(struct leaving *l, Mosix__Reply **ret)
 	if (!r && (*ret)->more)
 		ctl->chan = chan_free(ctl->chan);
 	return r;
-}
-
-static int cannot_leave(unsigned int count, const char *list)
-{
-	struct err e;
-
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -EBUSY,
-				 "%u job%s of other nodes cannot leave this machine (see 'mosixctl "
-				 "ps -a'); 'mosixctl leave --force' ends them: %s",
-				 count, count == 1 ? "" : "s", list),
-			 &e));
 }
 
 static int send_guests_away(struct leaving *l)
@@ -221,7 +200,9 @@ static int send_guests_away(struct leaving *l)
 	if (r)
 		return r;
 	if (left.count && !l->s->ctl->force)
-		return cannot_leave(left.count, left.list);
+		return ctl_error("%u job%s of other nodes cannot leave this machine (see 'mosixctl "
+				 "ps -a'); 'mosixctl leave --force' ends them: %s",
+				 left.count, left.count == 1 ? "" : "s", left.list);
 	if (before.count > left.count || !left.count)
 		setup_note(l->s, "jobs", before.count > left.count, "%u moved to other nodes",
 			   before.count - left.count);
@@ -246,22 +227,16 @@ int leave_jobs(struct leaving *l)
 
 void leave_jobs_undo(struct leaving *l)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_UNDRAIN);
 	struct ctl *ctl = l->s->ctl;
 	Mosix__Reply *m = NULL;
 	struct err e;
-	int r;
 
 	if (!l->started_drain)
 		return;
-	q.has_op = true;
-	q.op = MOSIX__REQUEST_OP__OP_UNDRAIN;
 	/* The old connection may be what has failed. */
 	ctl->chan = chan_free(ctl->chan);
-	r = client_connect(&ctl->chan, &e);
-	if (r >= 0)
-		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
-	if (r < 0)
+	if (client_ask_once(&q, &m, &e) < 0)
 		ctl_warn("this machine stays drained until 'mosixctl undrain': %s", e.text);
 	msg_free(m);
 }
@@ -287,17 +262,12 @@ static unsigned int scan_records(const char *path, bool remove)
 
 int leave_jobs_without_daemon(struct setup *s)
 {
-	struct err e;
-
 	if (s->ctl->force ||
 	    scan_records(RECORDS_OF_JOBS, false) + scan_records(RECORDS_OF_GUESTS, false) == 0)
 		return 0;
-	return ctl_fail(CTL_FAILED,
-			(err_set(&e, -EBUSY,
-				 "mosixd is not running, and leaving would kill the jobs on this "
-				 "machine: start mosixd first ('systemctl start mosixd') so that "
-				 "they can move away, or end them with 'mosixctl leave --force'"),
-			 &e));
+	return ctl_error("mosixd is not running, and leaving would kill the jobs on this "
+			 "machine: start mosixd first ('systemctl start mosixd') so that "
+			 "they can move away, or end them with 'mosixctl leave --force'");
 }
 
 void leave_jobs_forget(void)

@@ -29,9 +29,7 @@ int setup_begin(struct setup *s, struct ctl *ctl)
 
 	*s = (struct setup){.ctl = ctl, .steps = json_array()};
 	if (geteuid() != 0)
-		return ctl_fail(
-			CTL_FAILED,
-			(err_set(&e, -EPERM, "only root can do this: try again with sudo"), &e));
+		return ctl_error("only root can do this: try again with sudo");
 	conf_init(&s->conf);
 	r = conf_load(&s->conf, CONF_FILE, &e);
 	return r < 0 && r != -ENOENT ? ctl_fail(CTL_FAILED, &e) : 0;
@@ -66,11 +64,6 @@ int setup_end(struct setup *s, json_t *o)
 		return ctl_json_print(o);
 	json_decref(o);
 	return CTL_OK;
-}
-
-static int step_fail(const struct err *e)
-{
-	return ctl_fail(CTL_FAILED, e);
 }
 
 /* ------------------------------------------------------------------ key */
@@ -140,7 +133,7 @@ int setup_check_key(const struct setup *s, const struct letter *l)
 	struct err e;
 	int r = compare_key(s, l, &e);
 
-	return r < 0 && r != -ENOENT ? step_fail(&e) : 0;
+	return r < 0 && r != -ENOENT ? ctl_fail(CTL_FAILED, &e) : 0;
 }
 
 int setup_key(struct setup *s, const struct letter *l)
@@ -149,9 +142,9 @@ int setup_key(struct setup *s, const struct letter *l)
 	int r = compare_key(s, l, &e);
 
 	if (r == -ENOENT)
-		return make_key(s, l, &e) < 0 ? step_fail(&e) : 0;
+		return make_key(s, l, &e) < 0 ? ctl_fail(CTL_FAILED, &e) : 0;
 	if (r < 0)
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	setup_note(s, "key", false, "kept: %s", s->conf.key_path);
 	return 0;
 }
@@ -168,7 +161,7 @@ int setup_seeds(struct setup *s, const char *seeds)
 	}
 	if (make_conf_dir(&e) < 0 || conf_file_set(CONF_FILE, "cluster", "seeds", seeds, &e) < 0 ||
 	    conf_load(&s->conf, CONF_FILE, &e) < 0)
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	s->restart = true;
 	setup_note(s, "seeds", true, "%s, in %s", seeds, CONF_FILE);
 	return 0;
@@ -188,7 +181,8 @@ int setup_number(struct setup *s, uint32_t number)
 	if (r == 0)
 		r = file_replace_at(AT_FDCWD, SETUP_NODE_FILE, text, strlen(text), 0600);
 	if (r < 0)
-		return step_fail((err_sys(&e, r, "cannot write %s", SETUP_NODE_FILE), &e));
+		return ctl_fail(CTL_FAILED,
+				(err_sys(&e, r, "cannot write %s", SETUP_NODE_FILE), &e));
 	return 0;
 }
 
@@ -233,10 +227,10 @@ int setup_service(struct setup *s)
 	struct err e;
 
 	if (!enabled && systemctl("enable", &e) < 0)
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	if ((!active || s->restart) && systemctl("restart", &e) < 0) {
 		explain_start_failure(&e);
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	}
 	if (active && !s->restart)
 		setup_note(s, "service", !enabled, "mosixd runs%s",
@@ -297,7 +291,6 @@ static int add_fstab_line(struct err *e)
 static int mount_dir(const char *dir, struct err *e)
 {
 	const char *const argv[] = {"mount", dir, NULL};
-	const struct timespec pause = {.tv_nsec = 100000000};
 	time_t end = time(NULL) + MOUNT_SECONDS;
 
 	for (;;) {
@@ -315,7 +308,7 @@ static int mount_dir(const char *dir, struct err *e)
 			r.output[strcspn(r.output, "\n")] = '\0';
 			return err_set(e, -EIO, "cannot mount %s: %s", dir, r.output);
 		}
-		nanosleep(&pause, NULL);
+		usleep(100 * 1000);
 	}
 }
 
@@ -361,16 +354,16 @@ int setup_mfs(struct setup *s)
 	}
 	r = mkdir_p(dir, 0755);
 	if (r < 0)
-		return step_fail((err_sys(&e, r, "cannot create %s", dir), &e));
+		return ctl_fail(CTL_FAILED, (err_sys(&e, r, "cannot create %s", dir), &e));
 	if (!listed && add_boot_mount(&e) < 0)
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	if (find_mount("/proc/self/mounts", NULL, dir, NULL)) {
 		setup_note(s, "/mfs", !listed, "%s is mounted%s", dir,
 			   listed ? "" : ", and will be after each boot");
 		return 0;
 	}
 	if (mount_dir(dir, &e) < 0)
-		return step_fail(&e);
+		return ctl_fail(CTL_FAILED, &e);
 	setup_note(s, "/mfs", true, "%s is mounted%s", dir,
 		   listed ? " by its line in " FSTAB : ", and will be after each boot");
 	return 0;
