@@ -35,20 +35,14 @@ struct table *table_new(const char *const columns[])
 	return t;
 }
 
-static struct table *table_free(struct table *t)
-{
-	if (!t)
-		return NULL;
-	for (size_t i = 0; i < t->count; i++)
-		free(t->cells[i]);
-	free(t->cells);
-	free(t);
-	return NULL;
-}
-
 void table_freep(struct table **t)
 {
-	*t = table_free(*t);
+	if (!*t)
+		return;
+	for (size_t i = 0; i < (*t)->count; i++)
+		free((*t)->cells[i]);
+	free((*t)->cells);
+	free(steal_ptr(*t));
 }
 
 void table_add(struct table *t, const char *fmt, ...)

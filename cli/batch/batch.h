@@ -60,7 +60,6 @@ struct batch_line {
 /* A deputy's report on its job, in memory shared with the parent. */
 struct batch_report {
 	uint64_t job;
-	uint32_t node;
 	bool lost;
 	char text[ERR_MAX]; /* why the job is lost, did not start, or lost its output */
 };

@@ -69,9 +69,7 @@ static int run_deputy(struct deputy *d, struct batch_report *report)
 		return status;
 	}
 	report->job = d->job;
-	report->node = d->node;
 	end = deputy_run(d);
-	report->node = d->node;
 	report->lost = d->lost || d->own_error;
 	if (report->lost)
 		snprintf(report->text, sizeof(report->text), "%s",

@@ -305,11 +305,6 @@ static json_t *jobs_json(const Mosix__Reply *m, json_t *missing)
 	return o;
 }
 
-static int bad_fields(const struct err *e)
-{
-	return ctl_usage("%s", e->text);
-}
-
 static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__Reply *m)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -362,7 +357,7 @@ int ctl_ps(struct ctl *ctl)
 					 : JOB_FIELDS_SHORT,
 			     &f, &e) < 0 ||
 	    (ctl->sort && job_rows_sort(NULL, 0, ctl->sort, &e) < 0))
-		return bad_fields(&e);
+		return ctl_usage("%s", e.text);
 	missing = ctl->cluster ? json_array() : NULL;
 	r = list_jobs(ctl, &f, missing);
 	json_decref(missing);

@@ -23,6 +23,7 @@
 #include "common/net/message.h"
 #include "common/safe_text.h"
 #include "common/version.h"
+#include "common/word_list.h"
 
 #define PRELOAD_LIBRARY MOSIX_LIBEXECDIR "/mosix-make.so"
 
@@ -94,21 +95,14 @@ static int count_own_arguments(int argc, char **argv, bool *ret_dashes)
 					    "--usage", "--version", "-V", NULL};
 	int n = 1;
 
-	*ret_dashes = false;
 	while (n < argc) {
-		const char *const *o;
-
-		for (o = with_value; *o && strcmp(argv[n], *o) != 0; o++)
-			;
-		if (*o) {
+		if (word_list_has(with_value, argv[n]))
 			n += 2;
-			continue;
-		}
-		for (o = alone; *o && strcmp(argv[n], *o) != 0; o++)
-			;
-		if (!*o && strncmp(argv[n], "--local=", 8) && strncmp(argv[n], "--nodes=", 8))
+		else if (word_list_has(alone, argv[n]) || !strncmp(argv[n], "--local=", 8) ||
+			 !strncmp(argv[n], "--nodes=", 8))
+			n++;
+		else
 			break;
-		n++;
 	}
 	*ret_dashes = n < argc && !strcmp(argv[n], "--");
 	return n < argc ? n : argc;

@@ -37,24 +37,21 @@ bool deputy_daemon_is_lost(const struct deputy *d)
 	return !endpoint_is_synced(d->ep) && clock_ms() - d->path_down_at >= LOST_MS;
 }
 
-/* Drops a path after a protocol or I/O error. The daemon sets up the next one. */
-static void path_failed(struct deputy *d)
-{
-	bool relayed = d->path_up && !d->direct;
-
-	path_down(d);
-	if (!relayed)
-		return;
-	d->daemon = chan_free(d->daemon);
-	d->redial_at = clock_ms() + REDIAL_MS;
-}
-
 static void control_lost(struct deputy *d)
 {
 	if (d->path_up && !d->direct)
 		path_down(d);
 	d->daemon = chan_free(d->daemon);
 	d->redial_at = clock_ms() + REDIAL_MS;
+}
+
+/* Drops a path after a protocol or I/O error. The daemon sets up the next one. */
+static void path_failed(struct deputy *d)
+{
+	if (d->path_up && !d->direct)
+		control_lost(d);
+	else
+		path_down(d);
 }
 
 void deputy_daemon_redial(struct deputy *d)

@@ -96,13 +96,13 @@ static uint32_t parse_seconds(struct argp_state *state, const char *text)
 	return (uint32_t)seconds;
 }
 
-static uint32_t parse_keep(struct argp_state *state, const char *text)
+static uint32_t parse_count(struct argp_state *state, const char *option, const char *text,
+			    uint32_t max)
 {
-	const int64_t n = number_parse_lax(text, 1, CHECKPOINT_KEEP_MAX);
+	const int64_t n = number_parse_lax(text, 1, max);
 
 	if (n < 0)
-		argp_error(state, "--keep needs a number from 1 to %u, not '%s'",
-			   CHECKPOINT_KEEP_MAX, text);
+		argp_error(state, "%s needs a number from 1 to %u, not '%s'", option, max, text);
 	return (uint32_t)n;
 }
 
@@ -113,7 +113,7 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	if (key == OPT_EVERY)
 		o->checkpoint_every = parse_seconds(state, arg);
 	else if (key == OPT_KEEP)
-		o->keep = parse_keep(state, arg);
+		o->keep = parse_count(state, "--keep", arg, CHECKPOINT_KEEP_MAX);
 	else if (key == OPT_FILE)
 		o->checkpoint_file = arg;
 	else if (key == OPT_RESTORE)
@@ -125,16 +125,6 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	return 0;
 }
 
-static uint32_t parse_replicas(struct argp_state *state, const char *text)
-{
-	const int64_t n = number_parse_lax(text, 1, RUN_REPLICAS_MAX);
-
-	if (n < 0)
-		argp_error(state, "--replicas needs a number from 1 to %d, not '%s'",
-			   RUN_REPLICAS_MAX, text);
-	return (uint32_t)n;
-}
-
 static error_t parse_network_option(int key, const char *arg, struct argp_state *state)
 {
 	static Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
@@ -144,7 +134,7 @@ static error_t parse_network_option(int key, const char *arg, struct argp_state 
 	if (key == OPT_NO_NET)
 		o->shared_network = true;
 	else if (key == OPT_REPLICAS)
-		o->replicas = parse_replicas(state, arg);
+		o->replicas = parse_count(state, "--replicas", arg, RUN_REPLICAS_MAX);
 	else if (key == OPT_NET || key == 'p')
 		o->network = &network;
 	else

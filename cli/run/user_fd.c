@@ -32,14 +32,6 @@ static bool open_own(struct ufd *u)
 	return true;
 }
 
-static void init_char_device(struct ufd *u)
-{
-	u->way = UFD_SMALL;
-	/* Reopen only terminals: opening another device may have side effects. */
-	if (isatty(u->fd))
-		open_own(u);
-}
-
 void ufd_init(struct ufd *ret, int fd, bool write)
 {
 	struct ufd u = {.fd = fd, .io_fd = fd, .way = UFD_SMALL, .write = write};
@@ -55,8 +47,9 @@ void ufd_init(struct ufd *ret, int fd, bool write)
 		u.seekable = u.start_offset >= 0;
 	} else if (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)) {
 		u.way = UFD_NOWAIT;
-	} else if (S_ISCHR(st.st_mode)) {
-		init_char_device(&u);
+	} else if (S_ISCHR(st.st_mode) && isatty(fd)) {
+		/* Reopen only terminals: opening another device may have side effects. */
+		open_own(&u);
 	}
 	*ret = u;
 }
@@ -76,30 +69,20 @@ void ufd_close(struct ufd *u)
 	*u = UFD_NULL;
 }
 
-/* Chooses another method for a FIFO that does not support RWF_NOWAIT. */
-static void fall_back_from_nowait(struct ufd *u)
-{
-	if (!open_own(u))
-		u->way = UFD_SMALL;
-}
-
-static ssize_t transfer_nowait(struct ufd *u, struct iovec *v)
-{
-	return u->write ? pwritev2(u->io_fd, v, 1, -1, RWF_NOWAIT)
-			: preadv2(u->io_fd, v, 1, -1, RWF_NOWAIT);
-}
-
 static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 {
 	struct iovec v = {.iov_base = buf, .iov_len = len};
 	ssize_t n;
 
 	if (u->way == UFD_NOWAIT) {
-		n = transfer_nowait(u, &v);
+		n = u->write ? pwritev2(u->io_fd, &v, 1, -1, RWF_NOWAIT)
+			     : preadv2(u->io_fd, &v, 1, -1, RWF_NOWAIT);
 		if (n >= 0 || (errno != EOPNOTSUPP && errno != EINVAL))
 			return n;
+		/* This FIFO does not support RWF_NOWAIT. */
+		if (!open_own(u))
+			u->way = UFD_SMALL;
 		/* Report EAGAIN: the new method may block unless poll() comes first. */
-		fall_back_from_nowait(u);
 		errno = EAGAIN;
 		return -1;
 	}

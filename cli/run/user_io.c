@@ -30,7 +30,6 @@ static Mosix__StdioKind classify_descriptor(struct user_io *io, int fd, bool ter
 {
 	struct stat st;
 
-	io->std[fd] = UFD_NULL;
 	if (fstat(fd, &st) < 0) {
 		/* open() returns this number, because the lower ones are open. */
 		(void)!open("/dev/null", O_RDWR);
@@ -71,15 +70,12 @@ static void note_background_and_pipe(struct user_io *io)
 
 void user_io_init(struct user_io *ret, bool terminal)
 {
-	struct user_io io = {0};
-
-	term_init(&io.term);
+	user_io_init_null(ret);
 	for (int fd = 0; fd < 3; fd++)
-		io.kind[fd] = classify_descriptor(&io, fd, terminal);
-	io.err_to_out = io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
-			io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && is_same_open_file(1, 2);
-	note_background_and_pipe(&io);
-	*ret = io;
+		ret->kind[fd] = classify_descriptor(ret, fd, terminal);
+	ret->err_to_out = ret->kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
+			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && is_same_open_file(1, 2);
+	note_background_and_pipe(ret);
 }
 
 void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved)

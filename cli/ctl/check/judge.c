@@ -82,6 +82,7 @@ void names_add(struct node_names *n, const char *name)
 struct reach {
 	struct node_names tcp, udp, foreign, silent;
 	unsigned int tried;
+	const char *tcp_error; /* the first; "" if all reached it by TCP, or none has tried */
 };
 
 static void add_attempt(struct reach *r, const char *from, const json_t *row)
@@ -90,6 +91,8 @@ static void add_attempt(struct reach *r, const char *from, const json_t *row)
 	bool udp = json_is_true(json_object_get(row, "udp"));
 
 	r->tried++;
+	if (!*r->tcp_error)
+		r->tcp_error = report_text(row, "tcp");
 	if (json_is_true(json_object_get(row, "foreign")))
 		names_add(&r->foreign, from);
 	else if (!tcp && !udp)
@@ -111,7 +114,7 @@ static bool is_valid_row(const json_t *row)
 static void collect_attempts(const struct checked_node *nodes, size_t count, uint32_t number,
 			     struct reach *ret)
 {
-	*ret = (struct reach){0};
+	*ret = (struct reach){.tcp_error = ""};
 	for (size_t i = 0; i < count; i++) {
 		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
 		size_t at;
@@ -217,33 +220,17 @@ static void judge_ports(const struct checked_node *nodes, size_t count, struct f
 
 /* ------------------------------------------------------------------ nodes without a report */
 
-/* Returns why other nodes cannot reach node @number by TCP; "" if they can or none has tried. */
-static const char *why_unreachable(const struct checked_node *nodes, size_t count, uint32_t number)
-{
-	const char *why = "";
-
-	for (size_t i = 0; i < count; i++) {
-		const json_t *rows = json_object_get(nodes[i].report, "reached"), *row;
-		size_t at;
-
-		json_array_foreach(rows, at, row) if (is_valid_row(row) && !*why &&
-						      json_integer_value(json_object_get(
-							      row, "node")) == number) why =
-			json_string_value(json_object_get(row, "tcp"));
-	}
-	return why;
-}
-
 static void add_absent(const struct checked_node *nodes, size_t count, const struct checked_node *n,
 		       struct findings *f)
 {
-	const char *why = why_unreachable(nodes, count, n->number);
+	const char *why;
 	struct reach r;
 
 	/* judge_port() reports a different key or a closed UDP port. */
 	collect_attempts(nodes, count, n->number, &r);
 	if (r.foreign.count || r.udp.count)
 		return;
+	why = r.tcp_error;
 	finding_add(
 		f, "nodes", false,
 		format_text("%s is %s%s%s%s", n->name,
