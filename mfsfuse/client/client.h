@@ -39,9 +39,7 @@
 #include "mfsfuse/client/cache/write_behind.h"
 #include "mfsfuse/client/saved_state.h"
 #include "mfsfuse/client/unsynced.h"
-
-#define HASH_NONFATAL_OOM 1
-#include <uthash.h>
+#include "mfsfuse/wire/hash_table.h"
 
 #define NODE_MAX 65535u
 #define NODE_NAME_MAX 64

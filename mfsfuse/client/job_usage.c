@@ -97,15 +97,9 @@ static struct caller *caller_of(pid_t pid)
 	if (!c) {
 		if (HASH_COUNT(usage.callers) >= CALLERS_MAX)
 			forget_callers(now, true);
-		c = calloc(1, sizeof(*c));
+		HASH_ADD_NEW(usage.callers, pid, pid, c);
 		if (!c)
 			return NULL;
-		c->pid = pid;
-		HASH_ADD(hh, usage.callers, pid, sizeof(pid), c);
-		if (!c->hh.tbl) {
-			free(c);
-			return NULL;
-		}
 	}
 	c->until_ms = now + CALLER_CACHE_MS;
 	find_job(c);
@@ -118,17 +112,8 @@ static struct row *row_of(const struct caller *c, uint32_t node)
 	struct row *r;
 
 	HASH_FIND(hh, usage.rows, &key, sizeof(key), r);
-	if (r || HASH_COUNT(usage.rows) >= ROWS_MAX)
-		return r;
-	r = calloc(1, sizeof(*r));
-	if (!r)
-		return NULL;
-	r->key = key;
-	HASH_ADD(hh, usage.rows, key, sizeof(r->key), r);
-	if (!r->hh.tbl) {
-		free(r);
-		return NULL;
-	}
+	if (!r && HASH_COUNT(usage.rows) < ROWS_MAX)
+		HASH_ADD_NEW(usage.rows, key, key, r);
 	return r;
 }
 

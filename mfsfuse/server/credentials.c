@@ -21,9 +21,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
-
-#define HASH_NONFATAL_OOM 1
-#include <uthash.h>
+#include "mfsfuse/wire/hash_table.h"
 
 #define USER_CACHE_MS 60000
 #define RETRY_MS 1000 /* after a failed lookup */

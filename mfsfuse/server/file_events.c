@@ -350,17 +350,9 @@ static struct watched_object *watched_get(struct events *ev, const struct object
 	struct watched_object *w = NULL;
 
 	HASH_FIND(hh, ev->watched, key, sizeof(*key), w);
-	if (w)
-		return w;
-	w = calloc(1, sizeof(*w));
 	if (!w)
-		return NULL;
-	w->key = *key;
-	HASH_ADD(hh, ev->watched, key, sizeof(w->key), w);
-	if (w->hh.tbl)
-		return w;
-	free(w);
-	return NULL;
+		HASH_ADD_NEW(ev->watched, key, *key, w);
+	return w;
 }
 
 static struct watched_handle *handle_new(struct events *ev, const struct mfs_fh *fh,
@@ -370,15 +362,9 @@ static struct watched_handle *handle_new(struct events *ev, const struct mfs_fh 
 
 	if (HASH_COUNT(ev->handles) >= WATCHED_MAX)
 		return NULL;
-	h = calloc(1, sizeof(*h));
+	HASH_ADD_NEW(ev->handles, fh, *fh, h);
 	if (!h)
 		return NULL;
-	h->fh = *fh;
-	HASH_ADD(hh, ev->handles, fh, sizeof(h->fh), h);
-	if (!h->hh.tbl) {
-		free(h);
-		return NULL;
-	}
 	h->w = watched_get(ev, key);
 	if (!h->w) {
 		HASH_DEL(ev->handles, h);

@@ -33,10 +33,8 @@
 
 #include "common/cleanup.h"
 #include "common/net/stream.h"
+#include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/wire.h"
-
-#define HASH_NONFATAL_OOM 1
-#include <uthash.h>
 
 struct server {
 	int root;         /* O_PATH of the served "/" */

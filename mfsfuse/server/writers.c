@@ -107,20 +107,6 @@ static struct written_file *find_written_file(const struct file_key *key)
 	return f;
 }
 
-static struct written_file *written_file_new(const struct file_key *key)
-{
-	struct written_file *f = calloc(1, sizeof(*f));
-
-	if (!f)
-		return NULL;
-	f->key = *key;
-	HASH_ADD(hh, files, key, sizeof(f->key), f);
-	if (f->hh.tbl)
-		return f;
-	free(f);
-	return NULL;
-}
-
 struct writer *writer_new(struct session *s, int fd, int flags)
 {
 	struct file_key key;
@@ -137,7 +123,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	pthread_mutex_lock(&lock);
 	w->file = find_written_file(&key);
 	if (!w->file)
-		w->file = written_file_new(&key);
+		HASH_ADD_NEW(files, key, key, w->file);
 	if (w->file)
 		DL_APPEND(w->file->writers, w);
 	pthread_mutex_unlock(&lock);

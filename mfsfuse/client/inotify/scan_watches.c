@@ -29,9 +29,7 @@
 #include "common/user_count.h"
 #include "mfsfuse/client/inotify/scan_and_replay.h"
 #include "mfsfuse/client/job_groups.h"
-
-#define HASH_NONFATAL_OOM 1
-#include <uthash.h>
+#include "mfsfuse/wire/hash_table.h"
 
 #define PROCESSES_MAX 4096 /* per job */
 #define USER_ROWS_MAX 10000u
@@ -71,22 +69,18 @@ static struct row *row_new(const struct row_key *key, const struct owner *o)
 
 	if (!user_count_add(&users, o->uid, USER_ROWS_MAX))
 		return NULL;
-	r = calloc(1, sizeof(*r));
-	if (r) {
-		r->key = *key;
-		r->w = (struct watcher){
-			.inode = key->inode,
-			.uid = o->uid,
-			.gid = o->gid,
-			.seconds = o->seconds,
-		};
-		HASH_ADD(hh, rows, key, sizeof(r->key), r);
-		if (r->hh.tbl)
-			return r;
-		free(r);
+	HASH_ADD_NEW(rows, key, *key, r);
+	if (!r) {
+		user_count_remove(&users, o->uid);
+		return NULL;
 	}
-	user_count_remove(&users, o->uid);
-	return NULL;
+	r->w = (struct watcher){
+		.inode = key->inode,
+		.uid = o->uid,
+		.gid = o->gid,
+		.seconds = o->seconds,
+	};
+	return r;
 }
 
 static void row_free(struct row *r)

@@ -161,16 +161,12 @@ static void subscribe_new_rows(void)
 
 static struct row *row_new(const struct watcher *w, struct inode *i)
 {
-	struct row *r = calloc(1, sizeof(*r));
+	const struct row_key key = {.inode = w->inode, .uid = w->uid};
+	struct row *r;
 
+	HASH_ADD_NEW(rows, key, key, r);
 	if (!r)
 		return NULL;
-	r->key = (struct row_key){.inode = w->inode, .uid = w->uid};
-	HASH_ADD(hh, rows, key, sizeof(r->key), r);
-	if (!r->hh.tbl) {
-		free(r);
-		return NULL;
-	}
 	inode_ref(i);
 	r->inode = i;
 	i->watchers++;
