@@ -3,7 +3,6 @@
 #include "cli/human.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/array.h"

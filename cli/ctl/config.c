@@ -4,7 +4,6 @@
  * Both work without a running daemon.
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 

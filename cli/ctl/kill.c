@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosixctl kill: parses the signal and asks mosixd to send it to a job. */
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/ctl/ctl.h"

@@ -8,7 +8,6 @@
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/net/message.h"
 
 static json_t *list_mounts(void)

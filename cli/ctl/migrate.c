@@ -3,7 +3,6 @@
  * mosixctl migrate: asks mosixd to move a job, and reports the downtime, total time and bytes.
  * --trace adds the time of each step.
  */
-#include <inttypes.h>
 #include <langinfo.h>
 #include <stdlib.h>
 #include <string.h>

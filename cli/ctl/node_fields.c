@@ -2,7 +2,6 @@
 /* Formats the state of nodes and the columns of the node table; see node_fields.h. */
 #include "cli/ctl/node_fields.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/human.h"

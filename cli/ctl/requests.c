@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -16,7 +15,6 @@
 #include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/job_id.h"
-#include "common/net/message.h"
 #include "common/number.h"
 
 static bool is_hung_up(const struct chan *c)

@@ -3,7 +3,6 @@
  * mosixctl status, nodes, metrics and ps: fetch the state of nodes and jobs from mosixd, and print
  * it as text or JSON.
  */
-#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 

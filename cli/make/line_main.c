@@ -5,7 +5,6 @@
  * home instead if the line needs that, or if no job can be started.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -13,7 +13,6 @@
 #include "cli/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 

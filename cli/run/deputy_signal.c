@@ -7,13 +7,10 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fd.h"
 
 /* How long the job may take to report its stop before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300

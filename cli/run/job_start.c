@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/daemon_client.h"
 #include "cli/run/find_program.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"

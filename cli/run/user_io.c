@@ -2,7 +2,6 @@
 /* Classifies the deputy's standard descriptors as /dev/null, pipe or terminal; see user_io.h. */
 #include "cli/run/user_io.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>

@@ -2,8 +2,6 @@
 /* Polls mosixd for nodes and jobs; see live_data.h. */
 #include "cli/screen/live_data.h"
 
-#include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"

@@ -13,7 +13,6 @@
 
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/node_fields.h"
-#include "cli/daemon_client.h"
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/array.h"

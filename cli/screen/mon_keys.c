@@ -9,11 +9,9 @@
 #include "cli/screen/mon.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/ctl/node_fields.h"
-#include "cli/human.h"
 #include "cli/screen/screen.h"
 #include "common/array.h"
 #include "common/cleanup.h"

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/human.h"
-
 static const char *name_of(const Mosix__NodeRow *row)
 {
 	return row->name ? row->name : "";

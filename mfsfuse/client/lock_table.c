@@ -7,7 +7,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/file.h>
 #include <utlist.h>
 
 static uint64_t end_of(uint64_t start, uint64_t len)

@@ -22,8 +22,6 @@
 #include "common/system/child.h"
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/job_usage.h"

@@ -18,7 +18,6 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/log.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/event_record.h"

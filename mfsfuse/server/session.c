@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"

@@ -4,7 +4,6 @@
  */
 #include "mfsfuse/server/writers.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <time.h>
@@ -16,7 +15,6 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/local_mappings.h"
 

@@ -11,7 +11,6 @@
 
 #include "common/net/flow.h"
 #include "common/net/interface.h"
-#include "common/net/published_port.h"
 #include "relay/gateway/gateway.h"
 
 #define TCP_TIMEOUT "netfilter/nf_conntrack_tcp_timeout_"

@@ -12,7 +12,6 @@
 
 #include "cli/ctl/check/judge_priv.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/config/settings.h"
 
 #define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "cli/ctl/setup/setup.h"
-#include "cli/human.h"
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"

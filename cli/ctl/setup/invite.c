@@ -5,7 +5,6 @@
  * its own only seed, it also adds the other nodes to the seeds in mosixd.conf.
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "cli/ctl/setup/setup.h"
-#include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"

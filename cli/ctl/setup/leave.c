@@ -15,7 +15,6 @@
 
 #include "ckpt/process/program_paths.h"
 #include "cli/ctl/cluster_jobs.h"
-#include "cli/human.h"
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

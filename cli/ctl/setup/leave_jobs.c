@@ -7,11 +7,9 @@
  */
 #include "cli/ctl/setup/leave.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/ctl/node_fields.h"

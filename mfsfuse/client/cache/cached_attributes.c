@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/client.h"
 
 uint64_t attr_cache_ms(void)
 {

@@ -6,9 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <semaphore.h>
-#include <stdlib.h>
 
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"

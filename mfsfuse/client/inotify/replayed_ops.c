@@ -6,7 +6,6 @@
 #include "mfsfuse/client/inotify/replayed_ops.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
 #include "common/cleanup.h"
 #include "common/number.h"

@@ -4,10 +4,8 @@
  * and copy_file_range.
  */
 #include <errno.h>
-#include <stdlib.h>
 #include <unistd.h>
 
-#include "common/cleanup.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"

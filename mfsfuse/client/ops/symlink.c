@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and caches the targets of symbolic links for mosix-mfs. */
 #include <errno.h>
-#include <stdlib.h>
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"

@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/fanotify.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
@@ -18,7 +17,6 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/fanotify.h"

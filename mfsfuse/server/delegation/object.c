@@ -18,7 +18,6 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/mounts.h"
 
