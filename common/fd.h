@@ -29,7 +29,7 @@ struct fd_link fd_link(int fd);
 /* Opens the file behind @fd anew, with @flags. Returns the new descriptor or a negative errno. */
 int fd_reopen(int fd, int flags);
 
-/* Waits for the poll(2) @events, even if signals arrive. Returns -ETIMEDOUT after @timeout_ms. */
+/* Waits for the poll(2) @events. Returns -ETIMEDOUT after @timeout_ms without one or a signal. */
 int fd_wait(int fd, short events, int timeout_ms);
 /* Like fd_wait(), but returns the events that have occurred, or 0. */
 int fd_poll(int fd, short events, int timeout_ms);

@@ -68,8 +68,9 @@ static int visit_mapping(void *arg, const struct proc_mapping *m)
 
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)
 {
-	struct mapping_walk w = {fn, arg, walk_descriptors(pid, fn, arg)};
+	struct mapping_walk w = {.fn = fn, .arg = arg};
 
+	w.result = walk_descriptors(pid, fn, arg);
 	if (w.result == 0)
 		(void)proc_maps_each(pid, visit_mapping, &w);
 	return w.result;

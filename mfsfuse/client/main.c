@@ -33,7 +33,7 @@
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 #include "mfsfuse/wire/upgrade.h"
 
 #define CONFIG_SECONDS 5

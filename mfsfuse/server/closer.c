@@ -11,7 +11,7 @@
 
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 static int pipe_out = -1, pipe_in = -1;
 

@@ -29,7 +29,7 @@
 #include "mfsfuse/server/request_order.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define THREADS_MAX 512
 #define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */

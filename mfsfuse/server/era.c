@@ -25,7 +25,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/server.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define BOOT_FILE CONF_RUN "/mfs-era"
 #define DISK_FILE CONF_STATE "/mfs-era"

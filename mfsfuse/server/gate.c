@@ -17,7 +17,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/server.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32

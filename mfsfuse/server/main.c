@@ -42,7 +42,7 @@
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 /* Descriptors that pins may not use: they are reserved for open files and connections. */
 #define RESERVED_FDS 8192u

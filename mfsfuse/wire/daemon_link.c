@@ -19,7 +19,7 @@
 #include "common/log.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 #include "mfsfuse/wire/upgrade.h"
 
 #define FIRST_FD 3

@@ -24,6 +24,7 @@ struct sender {
 	uint32_t counter;
 };
 
+/* The state of such a policy, in sim->state. */
 struct chooser {
 	struct sender **senders; /* per node; NULL until first used */
 	struct choice *choices;

@@ -16,8 +16,6 @@ struct choice {
 	double memory, free; /* MiB */
 };
 
-/* The state of such a policy, in sim->state. */
-
 int chooser_init(struct sim *s);
 void chooser_done(struct sim *s);
 /*

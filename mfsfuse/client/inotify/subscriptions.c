@@ -19,7 +19,7 @@
 #include "common/scope_lock.h"
 #include "common/system/child.h"
 #include "mfsfuse/client/inotify/replay.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define PROGRAM "mosix-mfs-inotify"
 #define RESTART_SECONDS 5

@@ -13,7 +13,7 @@
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/client.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define IDLE_SECONDS 10
 

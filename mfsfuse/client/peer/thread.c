@@ -3,8 +3,6 @@
  * The peer's thread in mosix-mfs: connects on demand, flushes the send queue, dispatches replies
  * and callbacks, and detects a dead connection.
  */
-#include "mfsfuse/wire/thread.h"
-
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -27,6 +25,7 @@
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/peer/connect.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define PING_MS 1500u
 #define RETRY_MS 500u

@@ -18,7 +18,7 @@
 #include "common/system/proc.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define TICK_MS 100
 #define STATUS_MAX 16384

@@ -22,7 +22,7 @@
 #include "mfsfuse/server/fanotify.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/signals.h"
-#include "mfsfuse/wire/thread.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
 #define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts the threads of mosix-mfs and mosix-mfsd that nobody joins. */
-#ifndef MOSIX_MFSFUSE_WIRE_THREAD_H
-#define MOSIX_MFSFUSE_WIRE_THREAD_H
+#ifndef MOSIX_MFSFUSE_WIRE_START_THREAD_H
+#define MOSIX_MFSFUSE_WIRE_START_THREAD_H
 
 #include <pthread.h>
 
