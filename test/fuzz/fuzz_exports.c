@@ -19,7 +19,9 @@ static void check_line(const struct exports *all, const struct export *x)
 	for (size_t i = 0; i < x->node_words; i += 2)
 		fuzz_check(x->nodes[i] && x->nodes[i] <= x->nodes[i + 1] &&
 			   x->nodes[i + 1] <= 65535);
-	fuzz_check(exports_has_access_below(all, x->nodes[0], "/", x->access));
+	/* A later line may override this one. */
+	fuzz_check(exports_has_access_below(all, x->nodes[0], "/",
+					    exports_access(all, x->nodes[0], x->path)));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
