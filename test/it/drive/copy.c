@@ -83,9 +83,10 @@ static void make_dev(const char *dir)
 static void add_mount(struct copy *c, const char *key, const char *mountpoint)
 {
 	size_t i = c->mount_count++;
+	char source[sizeof(c->sources[i])]; /* @key may lie in @c too */
 
-	snprintf(c->sources[i], sizeof(c->sources[i]), "/run/drive.%d.%d/%s", (int)getpid(),
-		 c->number, key);
+	snprintf(source, sizeof(source), "/run/drive.%d.%d/%s", (int)getpid(), c->number, key);
+	memcpy(c->sources[i], source, sizeof(source));
 	c->mounts[i].key = key;
 	c->mounts[i].mountpoint = mountpoint;
 	c->mounts[i].source = c->sources[i];
