@@ -166,7 +166,8 @@ no_reports() {
 	# shellcheck disable=SC2016
 	found=$(each_node_up bash -c '
 		cd /var/log/sanitizers && for f in report.*; do
-			[ ! -s "$f" ] || { echo "--- $HOSTNAME: $f" && head -n 60 "$f"; }
+			# The search for leaks says this if its process is killed while it exits.
+			! grep -qsv "Unable to get registers from thread" "$f" || { echo "--- $HOSTNAME: $f" && head -n 60 "$f"; }
 		done
 		journalctl -q -b -o cat | grep -E -A 20 "Sanitizer|runtime error:"; true')
 	[ -z "$found" ] || {
