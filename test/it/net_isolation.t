@@ -121,7 +121,7 @@ reserved_ports() {
 		all_seen high job_of $user n2 "$netprobe" seen $((port++)) "${far_mirrors[@]}" \
 			{$gateway4,$gateway6}:7002 {$home4,$home6}:7003
 	done
-	mock_says n1 mirror "from ${gateway4%1}"
+	mock_says n1 mirror "from ${pool4%0.0/16}"
 	fails mock_says n1 mirror "from ($home4|$home6|$gateway4|$gateway6)\$"
 }
 step "a job's port below 1024 reaches no other machine, nor home, nor a published port" reserved_ports
