@@ -166,7 +166,7 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
 		return -errno;
 	r = connect(at->fd, &remote.sa, sizeof(remote));
-	/* The old connection may be in TIME_WAIT here. The job cannot see the remote port. */
+	/* The old connection may be in TIME_WAIT here. Only SO_PEERNAME shows the remote port. */
 	remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
 	if (r < 0)
 		r = connect(at->fd, &remote.sa, sizeof(remote));

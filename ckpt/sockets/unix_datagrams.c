@@ -111,8 +111,7 @@ static bool is_addressable(int fd)
 	       (!peer.len || is_named(&peer));
 }
 
-/* True if @fd is a sequenced socket whose peer has shut down: it reads as empty datagrams at last.
- */
+/* True for a sequenced socket whose peer has shut down. Its end reads as empty datagrams. */
 static bool has_end(int fd)
 {
 	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_SEQPACKET &&

@@ -34,7 +34,7 @@ int unread_input_save(const char *cgroup, bool own_network, ProtobufCBinaryData 
 /* True if criu must restore the job's TCP connections as sockets without addresses. */
 bool unread_input_has_connections(const ProtobufCBinaryData *saved);
 
-/* What the job may find changed. */
+/* These flags name the changes that the job may find at its sockets. */
 enum unread_change {
 	/* An ended TCP connection has other addresses, or another error. */
 	UNREAD_OTHER_ADDRESS = 1,

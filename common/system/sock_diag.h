@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What the kernel says about one socket. It is valid until the callback returns. */
+/* The kernel describes one socket in a report, which is valid until the callback returns. */
 struct sock_diag_report {
 	const void *head; /* a struct inet_diag_msg or unix_diag_msg, of the reader's @head_size */
 	struct nlattr *attributes;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the guest's modules may know about the copy that they serve. They borrow it as const; only
- * the files of guest.h change it. It is empty until mosixd assigns a job to the guest.
+ * This record describes the copy to the guest's modules. They borrow it as const; only the files
+ * that include guest.h change it. It is empty until mosixd assigns a job to the guest.
  */
 #ifndef MOSIX_JOB_GUEST_JOB_COPY_H
 #define MOSIX_JOB_GUEST_JOB_COPY_H

@@ -16,7 +16,7 @@
 
 struct streams;
 
-/* What the deputy asks of the job's processes. */
+/* These callbacks pass the deputy's requests on to the job's processes. */
 struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
 	void (*on_ground)(void *arg, bool foreground);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fuzzes the sessions that mosix-mfsd takes over from its previous program. What it accepts it must
- * be able to save again, and the sessions must close all their descriptors when they expire.
+ * Fuzzes the sessions that mosix-mfsd takes over from its previous program. The server must be able
+ * to save each accepted session again, and a session must close its descriptors when it expires.
  *
  * The input is the memory file. The server trusts the descriptors that the file names, so this
  * target replaces each by one that it has opened for that record.

@@ -56,7 +56,7 @@ enum body {
 
 enum worker { WORKER_NONE, WORKER_IDLE, WORKER_HOLDS_JOB };
 
-/* What a guest's worker, inspector or timer will complete next. */
+/* A guest's worker, inspector or timer completes one of these tasks next. */
 enum work {
 	WORK_NONE,
 	WORK_SEARCH,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What source and destination share: the worker and its events, progress reports, and the actions
- * that end a move.
+ * Source and destination share this code. It runs the worker, handles its events, reports progress
+ * and ends a move.
  */
 #include "job/guest/move/move.h"
 

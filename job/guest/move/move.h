@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of move/ call in each other. Each of them keeps its state to itself. */
+/* The files of move/ call each other through these functions. Each file keeps its own state. */
 #ifndef MOSIX_JOB_GUEST_MOVE_MOVE_H
 #define MOSIX_JOB_GUEST_MOVE_MOVE_H
 
