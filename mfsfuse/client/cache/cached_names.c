@@ -29,6 +29,7 @@ struct cached_name {
 	uint64_t known_until;  /* ms until which the kernel may cache it as "known" */
 	struct name_user user; /* the user, if it is granted to only one */
 	uint64_t user_until;   /* ms until which that user has it; 0: granted to all */
+	uint64_t answer;       /* number of the last answer that let the kernel cache it */
 	bool revoked;
 	struct cached_name *prev, *next;
 	UT_hash_handle hh;
@@ -40,6 +41,7 @@ struct cached_name {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table and its names */
 static struct cached_name *table;
+static uint64_t answers;
 
 #define KEY_LEN(name) (sizeof(uint64_t) + strlen(name))
 
@@ -108,6 +110,7 @@ double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool 
 	if (!k)
 		return 0.0;
 	k->child = child;
+	k->answer = ++answers;
 	k->revoked = false;
 	/* A listing can arrive before the kernel has applied a "known" answer. */
 	if (known || k->known_until)
@@ -136,6 +139,7 @@ bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, co
 		k->known_until = old->known_until;
 		k->user = old->user;
 		k->user_until = old->user_until;
+		k->answer = ++answers;
 		k->revoked = false;
 	}
 	return k && k != old;
@@ -216,72 +220,87 @@ static void notify_expire(uint64_t dir, const char *name)
 	fuse_lowlevel_notify_expire_entry(client.se, dir, name, strlen(name));
 }
 
-/* Copies the next revoked name. Returns false if there is none. */
-static bool next_revoked(struct inode *dir, char ret_name[STATE_NAME_MAX + 1], bool *ret_known)
+/* The state of a name at the moment when its expiry began. */
+struct expiry {
+	char name[MFS_NAME_MAX + 1];
+	uint64_t answer;
+	bool known;
+	struct expiry *next;
+};
+
+/* Needs the lock. */
+static void expiry_begin(struct expiry *e, const struct cached_name *k)
+{
+	e->answer = k->answer;
+	e->known = k->known_until > (uint64_t)clock_ms();
+}
+
+/*
+ * Drops the name, unless the kernel has learnt it again meanwhile. That counts even if the name is
+ * revoked once more, because the next expiry must find it.
+ */
+static void expiry_end(struct inode *dir, const struct expiry *e)
+{
+	struct cached_name *k;
+
+	LOCK_SCOPE(&lock);
+	k = find_name(dir, e->name);
+	if (k && k->revoked && k->answer == e->answer)
+		drop_name(k);
+}
+
+/* Begins the expiry of the next revoked name. Returns false if there is none. */
+static bool next_revoked(struct inode *dir, struct expiry *e)
 {
 	struct cached_name *k;
 
 	LOCK_SCOPE(&lock);
 	DL_SEARCH_SCALAR(dir->cached_names, k, revoked, true);
 	if (k) {
-		strcpy(ret_name, k->key.name);
-		*ret_known = k->known_until > (uint64_t)clock_ms();
+		strcpy(e->name, k->key.name);
+		expiry_begin(e, k);
 	}
 	return k;
 }
 
-/* Drops the name, unless it was granted again meanwhile. */
-static void drop_revoked(struct inode *dir, const char *name)
-{
-	struct cached_name *k;
-
-	LOCK_SCOPE(&lock);
-	k = find_name(dir, name);
-	if (k && k->revoked)
-		drop_name(k);
-}
-
 void name_cache_expire(struct inode *dir, const char *name)
 {
-	struct cached_name *k;
-	bool known;
+	struct expiry e = {.known = false};
+	const struct cached_name *k;
 
+	strlcpy(e.name, name, sizeof(e.name));
 	pthread_mutex_lock(&lock);
 	k = find_name(dir, name);
-	known = k && k->known_until > (uint64_t)clock_ms();
+	if (k)
+		expiry_begin(&e, k);
 	pthread_mutex_unlock(&lock);
 	notify_expire(dir->id, name);
-	if (known) {
+	if (e.known) {
 		usleep(KERNEL_APPLY_MS * 1000);
 		notify_expire(dir->id, name);
 	}
-	drop_revoked(dir, name);
+	expiry_end(dir, &e);
 }
 
 /* "Known" names must be expired twice; they share one wait before the second round. */
 void name_cache_expire_revoked(struct inode *dir)
 {
-	char name[STATE_NAME_MAX + 1];
-	struct list {
-		struct list *next;
-		char name[STATE_NAME_MAX + 1];
-	} *again = NULL, *l, *tmp;
-	bool known;
+	struct expiry e, *again = NULL, *copy, *next;
 
-	while (next_revoked(dir, name, &known)) {
-		notify_expire(dir->id, name);
-		drop_revoked(dir, name);
-		l = known ? malloc(sizeof(*l)) : NULL;
-		if (!l)
+	while (next_revoked(dir, &e)) {
+		notify_expire(dir->id, e.name);
+		expiry_end(dir, &e);
+		copy = e.known ? malloc(sizeof(*copy)) : NULL;
+		if (!copy)
 			continue;
-		strcpy(l->name, name);
-		LL_PREPEND(again, l);
+		*copy = e;
+		LL_PREPEND(again, copy);
 	}
 	if (again)
 		usleep(KERNEL_APPLY_MS * 1000);
-	LL_FOREACH_SAFE (again, l, tmp) {
-		notify_expire(dir->id, l->name);
-		free(l);
+	LL_FOREACH_SAFE (again, copy, next) {
+		notify_expire(dir->id, copy->name);
+		free(copy);
 	}
 }
 

@@ -267,13 +267,32 @@ void deleg_take_dir(const struct result *r, struct inode *dir)
 		deleg_open_dir(dir, r->h->b);
 }
 
+/*
+ * The kernel revalidates a name without the directory's lock, so a lookup can overlap one of our
+ * own changes, for which the server sends no recall.
+ */
+static bool may_predate_own_change(const struct call *c)
+{
+	LOCK_SCOPE(&c->peer->lock);
+	return c->h.op == MFS_OP_LOOKUP && c->inode->dir_changes > c->dir_changes;
+}
+
+void deleg_refuse_name(const struct call *c)
+{
+	/* Lookups overlap, so the kernel may cache the name from the answer to another one. */
+	if (c->h.op == MFS_OP_LOOKUP)
+		name_cache_revoke(c->inode, c->name);
+	else
+		name_cache_remove(c->inode, c->name);
+}
+
 double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known)
 {
 	const struct name_user user = {c->h.uid, c->h.gid};
 
-	if ((!child && !client.expires_absence) ||
+	if ((!child && !client.expires_absence) || may_predate_own_change(c) ||
 	    !deleg_granted(r, c->inode, MFS_GRANT_NAME | MFS_GRANT_OWN)) {
-		name_cache_remove(c->inode, c->name);
+		deleg_refuse_name(c);
 		return 0.0;
 	}
 	deleg_open_dir(c->inode, r->h->b);
@@ -320,7 +339,7 @@ static void drop_attr(struct inode *i)
 {
 	if (i && inode_is_dir(i)) {
 		i->grant = 0;
-		i->dir_changes++;
+		i->dir_changes = i->peer->dir_changes;
 	}
 }
 

@@ -42,6 +42,8 @@ void deleg_open_dir(struct inode *dir, uint64_t grants);
  * cache that. For @known see cached_names.h.
  */
 double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known);
+/* Records that the kernel must not cache this answer about the call's name. */
+void deleg_refuse_name(const struct call *c);
 /* Records that the directory may be opened without the server, if the reply grants that. */
 void deleg_take_dir(const struct result *r, struct inode *dir);
 /* Stores the reply's grant of @i's attributes and returns how long the kernel may cache them. */

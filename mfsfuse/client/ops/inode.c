@@ -83,7 +83,7 @@ static double name_seconds(struct call *c, const struct result *r, const struct 
 		return 0.0;
 	if (!is_fifo_or_socket(child->mode))
 		return deleg_take_name(c, r, id, known);
-	name_cache_remove(c->inode, c->name);
+	deleg_refuse_name(c);
 	return 0.0;
 }
 

@@ -163,16 +163,22 @@ static struct call *take_call(uint64_t xid)
 	return c;
 }
 
-/* Answers the next request, which must be @op: with @a or, if that is NULL, with ENOENT. */
-static void server_answers(enum mfs_op op, const struct mfs_attr *a, uint64_t grants, uint64_t age)
+/* Answers the request @xid with @a or, if that is NULL, with ENOENT. */
+static void server_replies(uint64_t xid, const struct mfs_attr *a, uint64_t grants, uint64_t age)
 {
-	const struct mfs_hdr h = {.xid = server_gets(op).xid, .b = grants, .c = age};
+	const struct mfs_hdr h = {.xid = xid, .b = grants, .c = age};
 	uint8_t body[MFS_ATTR_SIZE];
 	struct packer out = packer_on(body, sizeof(body));
 
 	if (a)
 		mfs_put_attr(&out, a);
 	call_finish(take_call(h.xid), a ? 0 : ENOENT, &h, body, out.len);
+}
+
+/* Answers the next request, which must be @op. */
+static void server_answers(enum mfs_op op, const struct mfs_attr *a, uint64_t grants, uint64_t age)
+{
+	server_replies(server_gets(op).xid, a, grants, age);
 }
 
 /* Sends a recall and waits for its acknowledgement. */
@@ -332,6 +338,37 @@ static void test_reply_that_a_recall_has_overtaken_grants_nothing(void **state)
 		CACHED_SECONDS);
 }
 
+static void test_late_reply_does_not_hide_a_cached_name_from_its_recall(void **state)
+{
+	uint64_t slow;
+
+	look_up(ALICE, top, "new");
+	slow = server_gets(MFS_OP_LOOKUP).xid;
+	server_recalls(&top->fh, MFS_RECALL_NAME, "new", FIRST_AGE + 1);
+	assert_int_equal(
+		look_up_at_server("new", &a_file, MFS_GRANT_NAME, FIRST_AGE + 1).entry.entry_valid,
+		CACHED_SECONDS);
+	server_replies(slow, NULL, MFS_GRANT_NAME, FIRST_AGE);
+	assert_int_equal(kernel_got().h.error, -ENOENT);
+	server_recalls(&top->fh, MFS_RECALL_NAME, "new", FIRST_AGE + 2);
+	assert_name_expired("new");
+}
+
+static void test_late_reply_does_not_undo_an_own_change(void **state)
+{
+	uint64_t slow;
+
+	look_up(ALICE, top, "d");
+	slow = server_gets(MFS_OP_LOOKUP).xid;
+	make_directory(top, "d");
+	server_answers(MFS_OP_MKDIR, &a_directory, MFS_GRANT_NAME, FIRST_AGE);
+	assert_int_equal(kernel_got().h.error, 0);
+	server_replies(slow, NULL, MFS_GRANT_NAME, FIRST_AGE);
+	assert_int_equal(kernel_got().h.error, -ENOENT);
+	assert_int_not_equal(
+		look_up_at_server("d", &a_directory, MFS_GRANT_NAME, FIRST_AGE).entry.nodeid, 0);
+}
+
 static void test_lost_delegations_are_dropped_before_new_ones_begin(void **state)
 {
 	look_up_at_server("one", NULL, MFS_GRANT_NAME, FIRST_AGE);
@@ -397,6 +434,8 @@ int main(void)
 		TEST(test_recall_expires_only_its_name),
 		TEST(test_recall_of_directory_expires_all_names),
 		TEST(test_reply_that_a_recall_has_overtaken_grants_nothing),
+		TEST(test_late_reply_does_not_hide_a_cached_name_from_its_recall),
+		TEST(test_late_reply_does_not_undo_an_own_change),
 		TEST(test_lost_delegations_are_dropped_before_new_ones_begin),
 		TEST(test_attributes_are_answered_until_their_recall),
 		TEST(test_recall_covers_an_inode_that_is_not_known_yet),
