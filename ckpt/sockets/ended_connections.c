@@ -147,6 +147,21 @@ static int wish_port(int fd, uint16_t port)
 }
 
 /*
+ * Ends the TIME_WAIT that a job finds when it returns to the node where its connection has ended. A
+ * socket that is bound to its port takes over such a connection, but never an open one.
+ */
+static void end_time_wait(const struct job_socket *at, const struct flow *f)
+{
+	const union socket_address local = address_for(at, &f->local, f->local_port),
+				   remote = address_for(at, &f->remote, f->remote_port);
+	_cleanup_fd_ int fd = socket(at->family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 && socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) == 0 &&
+	    bind(fd, &local.sa, sizeof(local)) == 0)
+		(void)connect(fd, &remote.sa, sizeof(remote));
+}
+
+/*
  * Opens a connection in repair mode, which sends nothing. Only loopback addresses are kept.
  *
  * In that mode bind() takes any port, even one on which another user listens, and the job would
@@ -166,7 +181,11 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
 		return -errno;
 	r = connect(at->fd, &remote.sa, sizeof(remote));
-	/* The old connection may be in TIME_WAIT here. Only SO_PEERNAME shows the remote port. */
+	if (r < 0) {
+		end_time_wait(at, &f);
+		r = connect(at->fd, &remote.sa, sizeof(remote));
+	}
+	/* Another connection has these ports. Only SO_PEERNAME shows the remote one. */
 	remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
 	if (r < 0)
 		r = connect(at->fd, &remote.sa, sizeof(remote));
@@ -220,10 +239,12 @@ static int play_reset(const struct job_socket *at, const Sockets__Ended *m)
 
 static bool has_addresses_of(int fd, const Sockets__Ended *m)
 {
+	union socket_address peer;
 	struct flow before, now;
 
 	return state_flow(&m->flow, &before) == 0 && is_on_loopback(&before) &&
-	       socket_flow(fd, &now) == 0 && now.local_port == before.local_port;
+	       socket_flow(fd, &now) == 0 && now.local_port == before.local_port &&
+	       socket_last_peer(fd, &peer) && peer.in.sin_port == before.remote_port;
 }
 
 int ended_put_back(const struct job_sockets *s, const Sockets__Ended *m)

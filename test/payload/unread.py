@@ -11,6 +11,8 @@ import sys
 
 from odd import gate
 
+SO_PEERNAME = 28
+
 
 def hung_up(s):
     p = select.poll()
@@ -64,7 +66,7 @@ def connections(address):
     }
     on_loopback = ended_connection("127.0.0.2", b"", False)
     wanted[on_loopback] = b"", 0
-    name = on_loopback.getsockname()
+    names = on_loopback.getsockname(), on_loopback.getsockopt(socket.SOL_SOCKET, SO_PEERNAME, 16)
     with socket.socket() as deaf:
         deaf.bind((address, 0))
         refused = socket.socket()
@@ -72,7 +74,7 @@ def connections(address):
         refused.connect_ex(deaf.getsockname())
         wanted[hung_up(refused)] = b"", errno.ECONNREFUSED
     gate()
-    assert on_loopback.getsockname() == name
+    assert (on_loopback.getsockname(), on_loopback.getsockopt(socket.SOL_SOCKET, SO_PEERNAME, 16)) == names
     for i, (s, rest) in enumerate(wanted.items()):
         got = rest_of(s)
         assert got == (*rest, errno.EPIPE), (i, len(got[0]), got[1:])
