@@ -60,17 +60,32 @@ static bool is_terminal(const struct statx *st)
 	return S_ISCHR(st->stx_mode) && st->stx_rdev_major >= 136;
 }
 
+/*
+ * Gets the attributes of the file at @path. Since its name was read, a running process may have
+ * reused the descriptor for a socket or a pipe, which lies on no mount; the result is then -ESRCH.
+ *
+ * This causes no round trip to a file server, and follows none of the job's symbolic links.
+ */
+static int stat_file(const char *path, struct statx *ret)
+{
+	_cleanup_fd_ int fd = open(path, O_PATH | O_CLOEXEC);
+	char first;
+
+	if (fd < 0 || statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
+			    STATX_BASIC_STATS | STATX_MNT_ID, ret) < 0)
+		return errno == ENOENT ? -ESRCH : -errno;
+	return readlink(fd_link(fd).s, &first, 1) == 1 && first != '/' ? -ESRCH : 0;
+}
+
 int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
 	      const char *what)
 {
 	const char *lacking;
 	struct statx st;
+	const int r = stat_file(path, &st);
 
-	/*
-	 * This causes no round trip to a file server, and follows none of the job's symbolic links.
-	 */
-	if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_BASIC_STATS | STATX_MNT_ID, &st) < 0)
-		return errno == ENOENT || errno == ESRCH ? -ESRCH : 0;
+	if (r < 0)
+		return r == -ESRCH ? r : 0;
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		scan_add_reason(scan, p, "uses the device %s %s: devices cannot move, close it.",

@@ -778,6 +778,43 @@ static void test_gone(void **state)
 	assert_int_equal(m.count, 0);
 }
 
+static void *swap_descriptor(void *arg)
+{
+	const int *fds = arg;
+
+	for (int i = 0;; i ^= 1)
+		dup2(fds[i], fds[2]);
+	return NULL;
+}
+
+/* As in a busy web server, one number is now a file and now a socket. */
+static int make_reused_descriptor(void)
+{
+	static int fds[3];
+	pthread_t thread;
+
+	close_others();
+	fds[0] = open("/proc/self/exe", O_RDONLY);
+	fds[1] = socket(AF_INET, SOCK_DGRAM, 0);
+	fds[2] = dup(fds[0]);
+	return fds[1] < 0 || fds[2] < 0 || pthread_create(&thread, NULL, swap_descriptor, fds);
+}
+
+static void test_reused_descriptor(void **state)
+{
+	struct child c = start(make_reused_descriptor);
+
+	assert_true(c.made);
+	for (int i = 0; i < 200; i++) {
+		struct movable m = {0};
+
+		assert_int_equal(movable_check(&m, c.pid, group, NULL, 0), 0);
+		if (m.count)
+			fail_msg("%s", m.reasons[0]);
+	}
+	stop(&c);
+}
+
 static int set_up(void **state)
 {
 	char self[2900];
@@ -802,17 +839,29 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_movable),       cmocka_unit_test(test_sockets),
-		cmocka_unit_test(test_packet),        cmocka_unit_test(test_vsock),
-		cmocka_unit_test(test_pipe),          cmocka_unit_test(test_device),
-		cmocka_unit_test(test_userfaultfd),   cmocka_unit_test(test_io_uring),
-		cmocka_unit_test(test_secret),        cmocka_unit_test(test_traced),
-		cmocka_unit_test(test_namespace),     cmocka_unit_test(test_deleted),
-		cmocka_unit_test(test_foreign_mount), cmocka_unit_test(test_busy_family),
-		cmocka_unit_test(test_gone),          cmocka_unit_test(test_timer),
-		cmocka_unit_test(test_unread),        cmocka_unit_test(test_pidfd),
-		cmocka_unit_test(test_trap),          cmocka_unit_test(test_lease),
-		cmocka_unit_test(test_sessions),      cmocka_unit_test(test_vfork),
+		cmocka_unit_test(test_movable),
+		cmocka_unit_test(test_sockets),
+		cmocka_unit_test(test_packet),
+		cmocka_unit_test(test_vsock),
+		cmocka_unit_test(test_pipe),
+		cmocka_unit_test(test_device),
+		cmocka_unit_test(test_userfaultfd),
+		cmocka_unit_test(test_io_uring),
+		cmocka_unit_test(test_secret),
+		cmocka_unit_test(test_traced),
+		cmocka_unit_test(test_namespace),
+		cmocka_unit_test(test_deleted),
+		cmocka_unit_test(test_foreign_mount),
+		cmocka_unit_test(test_busy_family),
+		cmocka_unit_test(test_gone),
+		cmocka_unit_test(test_timer),
+		cmocka_unit_test(test_unread),
+		cmocka_unit_test(test_pidfd),
+		cmocka_unit_test(test_trap),
+		cmocka_unit_test(test_lease),
+		cmocka_unit_test(test_sessions),
+		cmocka_unit_test(test_vfork),
+		cmocka_unit_test(test_reused_descriptor),
 	};
 
 	/* Inherited descriptors must not count as the job's. */
