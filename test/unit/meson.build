@@ -121,7 +121,7 @@ if dep_cmocka.found()
       protocol: 'tap',
       env: test_env,
       suite: ['unit', area] + (name in searches ? ['search'] : []),
-      timeout: 60,
+      timeout: name in searches ? 300 : 60,
     )
   endforeach
 endif
