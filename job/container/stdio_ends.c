@@ -38,7 +38,7 @@ bool stdio_has_tty(const struct stdio *s)
 	return false;
 }
 
-int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job)
+int stdio_make_pipe(struct stdio *s, int i, uid_t owner, int *ret_guest, int *ret_job)
 {
 	struct stat st;
 	int fds[2];
@@ -47,7 +47,9 @@ int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job)
 		return -errno;
 	*ret_guest = fds[i == 0];
 	*ret_job = fds[i != 0];
-	if (fstat(fds[0], &st) < 0 || fd_set_nonblock(*ret_guest, true) < 0) {
+	/* Opening /dev/stdout needs the permission of the pipe. */
+	if (fchown(fds[0], owner, (gid_t)-1) < 0 || fstat(fds[0], &st) < 0 ||
+	    fd_set_nonblock(*ret_guest, true) < 0) {
 		fd_close(fds[0]);
 		fd_close(fds[1]);
 		return -errno;
@@ -70,7 +72,7 @@ static int create_streams(struct stdio *s, const struct stdio_spec *spec, const 
 		if (i == 2 && s->err_to_out)
 			child[2] = fcntl(child[1], F_DUPFD_CLOEXEC, 3);
 		else
-			r = stdio_make_pipe(s, i, &s->pipes[i], &child[i]);
+			r = stdio_make_pipe(s, i, spec->owner, &s->pipes[i], &child[i]);
 		if (r < 0 || child[i] < 0)
 			return err_sys(e, r < 0 ? r : -errno, "cannot create a pipe for the job");
 	}

@@ -29,7 +29,7 @@ enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_
 struct stdio_spec {
 	enum stdio_kind kinds[3];
 	bool err_to_out;               /* stdout and stderr share one pipe */
-	uid_t owner;                   /* of the terminal */
+	uid_t owner;                   /* of the pipes and the terminal */
 	const struct winsize *winsize; /* or NULL */
 	const struct termios *termios; /* or NULL */
 };
@@ -72,7 +72,7 @@ int stdio_end_input(struct stdio *s);
 /* Returns the bytes in the stdin pipe that the job has not read. */
 uint64_t stdio_unread(const struct stdio *s);
 /* Creates the pipe for descriptor @i and sets its key. The guest's end is non-blocking. */
-int stdio_make_pipe(struct stdio *s, int i, int *ret_guest, int *ret_job);
+int stdio_make_pipe(struct stdio *s, int i, uid_t owner, int *ret_guest, int *ret_job);
 /*
  * Stores the inode numbers of the pipes that the guest holds an end of. Returns their count, 0 to
  * 3.

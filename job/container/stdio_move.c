@@ -144,7 +144,8 @@ static int fill_pipe(int fd, uint32_t size, const uint8_t *data, size_t len)
 	return fd_write_full(out, data, len);
 }
 
-static int restore_pipe(struct stdio *s, int i, struct unpacker *u, struct engine_inherit *inherit)
+static int restore_pipe(struct stdio *s, int i, struct unpacker *u, uid_t owner,
+			struct engine_inherit *inherit)
 {
 	const char *key = unpack_key(u);
 	uint32_t size = unpack_u32(u);
@@ -154,7 +155,7 @@ static int restore_pipe(struct stdio *s, int i, struct unpacker *u, struct engin
 
 	if (u->failed)
 		return -EPROTO;
-	r = stdio_make_pipe(s, i, &s->pipes[i], &inherit->fd);
+	r = stdio_make_pipe(s, i, owner, &s->pipes[i], &inherit->fd);
 	if (r < 0)
 		return r;
 	inherit->key = key;
@@ -211,7 +212,7 @@ static int restore_streams(struct stdio *s, struct unpacker *u, const struct con
 		if (!unpack_bool(u))
 			continue;
 		inherit[*count].fd = -1;
-		r = restore_pipe(s, i, u, &inherit[(*count)++]);
+		r = restore_pipe(s, i, u, owner, &inherit[(*count)++]);
 	}
 	if (r >= 0 && stdio_has_tty(s)) {
 		inherit[*count].fd = -1;
