@@ -64,7 +64,9 @@ Each job runs in its own container.
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The IDs start
-  at a random number, because programs use them to name files in _/tmp_.
+  at a random number, because programs use them to name files in _/tmp_. They mean nothing outside
+  the job, and the job cannot signal other processes, so a PID file does not keep a server from
+  starting twice.
 - _/dev/shm_ is private to the job. _/dev_ contains null, zero, full, random, urandom, tty and the
   job's terminals.
 - _/run_ is empty, so the job cannot talk to the daemons of the host.

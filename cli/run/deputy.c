@@ -64,6 +64,8 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 void deputy_done(struct deputy *d)
 {
 	term_done(&d->io.term);
+	group_witness_stop(&d->witness);
+	d->peek = input_peek_free(d->peek);
 	d->daemon = chan_free(d->daemon);
 	d->direct = chan_free(d->direct);
 	d->ep = endpoint_free(d->ep);
@@ -178,6 +180,8 @@ static int request_job(struct deputy *d, struct err *e)
 		return RUN_EXIT_CANNOT_RUN;
 	if (r < 0)
 		return RUN_EXIT_FAILED;
+	if (!d->opts->detach)
+		group_witness_start(&d->witness);
 	r = wait_started(d, e);
 	if (!r && d->opts->verbose)
 		say_start(d);
@@ -251,6 +255,7 @@ static void process_pending(struct deputy *d)
 	deputy_signal_update_terminal(d);
 	do {
 		deputy_daemon_run(d);
+		deputy_stream_settle_input(d);
 		again = deputy_stream_close_ended(d);
 		again |= deputy_signal_handle_stops(d);
 	} while (again);
@@ -316,8 +321,8 @@ static struct deputy_end end_of_job(struct deputy *d)
 			   d->error_text ? d->error_text : "its node does not answer");
 	else if (WIFSIGNALED(status))
 		end.signal = WTERMSIG(status);
-	/* Lost output turns success into failure: a program that wrote directly would fail. */
-	else if (WEXITSTATUS(status) || !d->output_error)
+	/* Lost output or doubled input turns success into failure. */
+	else if (WEXITSTATUS(status) || !(d->output_error || d->input_doubled))
 		end.exit_status = WEXITSTATUS(status);
 	return end;
 }

@@ -15,6 +15,8 @@
 #include <stdint.h>
 #include <sys/signalfd.h>
 
+#include "cli/run/group_witness.h"
+#include "cli/run/input_peek.h"
 #include "cli/run/job_start.h"
 #include "cli/run/options.h"
 #include "cli/run/user_io.h"
@@ -46,9 +48,13 @@ struct deputy {
 
 	struct ufd tty_in, tty_out;
 	uint64_t stdin_read;
+	struct input_peek *peek;   /* NULL: reading standard input consumes it */
+	bool input_doubled;        /* the job has read input that another process got too */
 	int64_t keyboard_check_at; /* when to check again whether we may read the keyboard */
 
 	int sigfd;
+	uint64_t ignored_signals; /* by the caller; signal n is bit n - 1 */
+	struct group_witness witness;
 	int64_t stop_deadline;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
 	bool cont_again;             /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	int64_t stale_stop_until;    /* until then, LINK_STOPPED belongs to a stop that is over */
@@ -129,6 +135,8 @@ struct deputy_poll {
 void deputy_stream_init(struct deputy *d);
 void deputy_stream_want(struct deputy *d, struct deputy_poll *p);
 void deputy_stream_transfer(struct deputy *d, const struct deputy_poll *p);
+/* Leaves standard input just behind the last byte that the job is known to have read. */
+void deputy_stream_settle_input(struct deputy *d);
 /* Writes as much received output as possible without blocking. */
 void deputy_stream_flush(struct deputy *d);
 /* Closes the outputs that have reached their end. Returns true if it closed any. */

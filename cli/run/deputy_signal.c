@@ -19,17 +19,10 @@
 /* The same for a stop by SIGSTOP, which mosixd passes on: it checks the deputy once a second. */
 #define STALE_SIGSTOP_MS 5000
 
-static bool is_ignored(int sig)
-{
-	struct sigaction sa;
-
-	return sigaction(sig, NULL, &sa) == 0 && sa.sa_handler == SIG_IGN;
-}
-
 /*
- * Returns the signals to forward. Leaves out the deputy's own crashes, stops by the terminal, which
- * the kernel handles, and signals that the caller ignores (nohup): the kernel would queue those if
- * they were blocked.
+ * Returns the signals to forward. Leaves out the deputy's own crashes, and stops by the terminal,
+ * which the kernel handles. The job starts by ignoring what the caller ignores (nohup, "&" in a
+ * script), but may install a handler, so it gets those signals too.
  */
 static void forwarded_signals(sigset_t *ret)
 {
@@ -39,9 +32,6 @@ static void forwarded_signals(sigset_t *ret)
 	sigfillset(ret);
 	for (size_t i = 0; i < ARRAY_SIZE(not); i++)
 		sigdelset(ret, not[i]);
-	for (int sig = 1; sig <= SIGSYS; sig++)
-		if (is_ignored(sig))
-			sigdelset(ret, sig);
 }
 
 int deputy_signal_init(struct deputy *d)
@@ -49,6 +39,7 @@ int deputy_signal_init(struct deputy *d)
 	sigset_t set;
 
 	forwarded_signals(&set);
+	d->ignored_signals = job_start_ignored_signals();
 	/* write() reports both as errors. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
@@ -245,7 +236,9 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 {
 	int sig = (int)info->ssi_signo;
 	bool typed = info->ssi_code == SI_KERNEL;
+	const bool ignored = d->ignored_signals >> (sig - 1) & 1;
 	struct winsize w;
+	bool group;
 
 	if (sig == SIGCONT) {
 		/* Our group was stopped and continued before the job reported its stop. */
@@ -265,12 +258,14 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	}
 	/* The job has ended and only undelivered output is left: take the signal ourselves. */
 	if (d->ended) {
-		restore_terminal_and_die(d, sig);
+		if (!ignored)
+			restore_terminal_and_die(d, sig);
 		return;
 	}
+	group = group_witness_saw(&d->witness, sig) || typed;
 	if (!typed || !send_as_key(d, sig))
-		forward_signal(d, sig, typed);
-	if (sig == SIGTSTP)
+		forward_signal(d, sig, group);
+	if (sig == SIGTSTP && !ignored)
 		d->stop_deadline = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
 }
 

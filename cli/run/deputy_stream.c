@@ -29,6 +29,8 @@ void deputy_stream_init(struct deputy *d)
 	const struct term *t = &d->io.term;
 	enum ufd_way way = t->shared ? UFD_SMALL : UFD_OWN;
 
+	if (d->io.std[0].fd >= 0 && !d->opts->read_ahead)
+		d->peek = input_peek_new(d->io.std[0].fd);
 	d->tty_in = d->tty_out = UFD_NULL;
 	if (!has_terminal(d))
 		return;
@@ -118,10 +120,20 @@ static void read_keys(struct deputy *d, short events)
 		end_keys(d);
 }
 
+void deputy_stream_settle_input(struct deputy *d)
+{
+	if (!d->peek || input_peek_remove(d->peek, endpoint_taken(d->ep, LINK_IN)))
+		return;
+	d->peek = input_peek_free(d->peek);
+	d->input_doubled = true;
+	deputy_say(d, "the job has read input that another process has read too; if they are to "
+		      "share a pipe at the same time, use mosix-run --read-ahead");
+}
+
 static void end_stdin(struct deputy *d)
 {
-	/* Keep a seekable file open, to rewind it to the first byte that the job did not read. */
-	if (!d->io.std[0].seekable)
+	/* Keep the descriptor if its position depends on how much the job reads. */
+	if (!d->io.std[0].seekable && !d->peek)
 		ufd_close(&d->io.std[0]);
 	d->io.in_ended = true;
 }
@@ -132,7 +144,9 @@ static void read_stdin(struct deputy *d)
 	size_t space = endpoint_space(d->ep, LINK_IN);
 	ssize_t n;
 
-	n = ufd_read(&d->io.std[0], buf, space < sizeof(buf) ? space : sizeof(buf));
+	if (space > sizeof(buf))
+		space = sizeof(buf);
+	n = d->peek ? input_peek_read(d->peek, buf, space) : ufd_read(&d->io.std[0], buf, space);
 	if (n == -EAGAIN)
 		return;
 	if (n > 0) {
@@ -265,14 +279,15 @@ static bool wants_keys(struct deputy *d)
 
 static bool wants_stdin(struct deputy *d)
 {
-	if (d->io.in_ended || d->io.std[0].fd < 0)
+	if (d->io.std[0].fd < 0)
 		return false;
 	if (d->ended || endpoint_is_broken(d->ep, LINK_IN)) {
 		/* Close it, so that the writer notices that nobody reads any more. */
+		deputy_stream_settle_input(d);
+		d->peek = input_peek_free(d->peek);
 		end_stdin(d);
-		return false;
 	}
-	return endpoint_space(d->ep, LINK_IN) > 0;
+	return !d->io.in_ended && endpoint_space(d->ep, LINK_IN) > 0;
 }
 
 void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
@@ -281,7 +296,7 @@ void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
 
 	*p = (struct deputy_poll){.fd = {-1, -1, -1, -1, -1}};
 	if (wants_stdin(d)) {
-		p->fd[LINK_IN] = d->io.std[0].io_fd;
+		p->fd[LINK_IN] = d->peek ? input_peek_fd(d->peek) : d->io.std[0].io_fd;
 		p->events[LINK_IN] = POLLIN;
 	}
 	if (wants_keys(d)) {

@@ -25,22 +25,31 @@ struct parts {
 	Mosix__WinSize winsize;
 	Mosix__Rlimit limits[RLIM_NLIMITS];
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
-	uint32_t ignored[3];
+	uint32_t ignored[NSIG];
 	struct termios termios;
 	char cwd[PATH_MAX];
 	char program[PATH_MAX];
 };
 
-/* Lists the signals that the caller ignores and the job must ignore too (nohup). */
-static size_t list_ignored_signals(uint32_t ret[3])
+uint64_t job_start_ignored_signals(void)
 {
-	static const int asked[] = {SIGHUP, SIGINT, SIGQUIT};
+	uint64_t set = 0;
 	struct sigaction sa;
+
+	for (int sig = 1; sig < NSIG; sig++)
+		if (sigaction(sig, NULL, &sa) == 0 && sa.sa_handler == SIG_IGN)
+			set |= UINT64_C(1) << (sig - 1);
+	return set;
+}
+
+static size_t list_ignored_signals(uint32_t ret[NSIG])
+{
+	const uint64_t set = job_start_ignored_signals();
 	size_t n = 0;
 
-	for (size_t i = 0; i < 3; i++)
-		if (sigaction(asked[i], NULL, &sa) == 0 && sa.sa_handler == SIG_IGN)
-			ret[n++] = (uint32_t)asked[i];
+	for (uint32_t sig = 1; sig < NSIG; sig++)
+		if (set >> (sig - 1) & 1)
+			ret[n++] = sig;
 	return n;
 }
 

@@ -24,5 +24,7 @@ struct job_nodes {
  */
 int job_start_send(struct chan *c, const struct run_opts *o, const struct job_nodes *allowed,
 		   const struct user_io *io, struct err *e);
+/* Returns the signals that this process ignores, and so the job. Signal n is bit n - 1. */
+uint64_t job_start_ignored_signals(void);
 
 #endif

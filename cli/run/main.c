@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
@@ -23,6 +24,10 @@ static int run_job(struct deputy *d)
 		return status;
 	}
 	if (d->opts->detach) {
+		if (!d->opts->output && !d->opts->restore && isatty(STDERR_FILENO))
+			deputy_say(d,
+				   "the output of job %s is dropped; --output FILE would keep it",
+				   jobid_str(d->job).s);
 		if (printf("%s\n", jobid_str(d->job).s) > 0 && fflush(stdout) == 0)
 			return EXIT_SUCCESS;
 		deputy_say(d, "job %s runs, but cannot write its number to standard output: %s",

@@ -26,7 +26,8 @@ enum {
 	OPT_RESTORE,
 	OPT_NET,
 	OPT_NO_NET,
-	OPT_REPLICAS
+	OPT_REPLICAS,
+	OPT_READ_AHEAD
 };
 
 static const struct argp_option options[] = {
@@ -44,6 +45,8 @@ static const struct argp_option options[] = {
 	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", 0},
 	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
 	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
+	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
+	 "take input from a pipe before the job reads it; for jobs that read one pipe at once", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
 	{NULL, 0, NULL, 0, "Servers:", 2},
 	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
@@ -190,6 +193,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 static bool *option_flag(struct run_opts *o, int key)
 {
 	switch (key) {
+	case OPT_READ_AHEAD:
+		return &o->read_ahead;
 	case 'b':
 		return &o->best;
 	case 'F':

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -17,6 +18,10 @@
 #define READ_SIZE (64u << 10)
 /* Frames wait in the endpoint while a channel has this many bytes queued. */
 #define PATH_QUEUE (128u << 10)
+/* No event says that the job has read some input, so we look, ever more rarely while it does not.
+ */
+#define UNREAD_FIRST_SECONDS 0.001
+#define UNREAD_LAST_SECONDS 0.5
 
 struct streams {
 	const struct job_copy *copy;
@@ -27,6 +32,9 @@ struct streams {
 	struct stdio stdio;
 	ev_io pipe_io[3], tty_io;
 	bool write_waits[LINK_STREAMS]; /* the job's pipe or terminal takes no more input now */
+	bool has_unread;                /* the job's pipe may hold standard input */
+	uint64_t unread;                /* that many bytes at the last look */
+	ev_timer unread_timer;
 	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
 	bool ended;          /* init is gone; only remaining output is relayed */
 
@@ -100,6 +108,26 @@ static bool skip_input(struct streams *s)
 	return !s->input_skip;
 }
 
+/* Lets the link acknowledge only what the job has read: the deputy leaves the rest to others. */
+static void note_unread(struct streams *s)
+{
+	const uint64_t unread = stdio_unread(&s->stdio);
+
+	endpoint_set_unread(s->ep, LINK_IN, unread);
+	s->has_unread = unread > 0;
+	if (unread != s->unread) {
+		s->unread_timer.repeat = unread ? UNREAD_FIRST_SECONDS : 0;
+		ev_timer_again(event_loop, &s->unread_timer);
+	}
+	s->unread = unread;
+}
+
+/* streams_before_wait() follows, and looks. */
+static void unread_event(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	w->repeat = MIN(w->repeat * 1.5, UNREAD_LAST_SECONDS);
+}
+
 static void give_input(struct streams *s, unsigned int stream)
 {
 	int fd = input_fd(s, stream);
@@ -112,6 +140,7 @@ static void give_input(struct streams *s, unsigned int stream)
 	s->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !flush_typed_ahead(s);
 	while (!s->write_waits[stream] && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);
+		s->has_unread |= n > 0 && stream == LINK_IN;
 		if (n > 0)
 			endpoint_delivered(s->ep, stream, (size_t)n);
 		else if (fd >= 0 && (errno == EAGAIN || errno == EINTR))
@@ -386,6 +415,8 @@ void streams_before_wait(struct streams *s)
 	if (on) {
 		handle_link_controls(s);
 		give_input(s, LINK_IN);
+		if (s->has_unread)
+			note_unread(s);
 		give_input(s, LINK_TTY_IN);
 		close_broken_outputs(s);
 		if (s->ended && s->stdio.master >= 0)
@@ -449,6 +480,7 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 	s->ep = steal_ptr(ep);
 	if (from_checkpoint)
 		s->input_skip = endpoint_restart(s->ep);
+	note_unread(s);
 	return 0;
 }
 
@@ -481,6 +513,7 @@ struct streams *streams_new(const struct job_copy *copy, struct daemon_connectio
 	}
 	ev_io_init(&s->tty_io, tty_event, -1, 0);
 	ev_io_init(&s->direct_io, direct_event, -1, 0);
+	ev_timer_init(&s->unread_timer, unread_event, 0, 0);
 	s->tty_io.data = s->direct_io.data = s;
 	return steal_ptr(s);
 }

@@ -158,6 +158,16 @@ void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len)
 	in->ack_due = true;
 }
 
+void endpoint_set_unread(struct endpoint *ep, unsigned int stream, uint64_t unread)
+{
+	struct receiver *in = receiver_of(ep, stream);
+
+	if (unread > in->delivered)
+		unread = in->delivered;
+	in->ack_due |= unread < in->unread;
+	in->unread = unread;
+}
+
 bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
@@ -197,6 +207,7 @@ void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t un
 		return;
 	in->consumed = in->delivered - (unread < in->delivered ? unread : in->delivered);
 	in->delivered += in->queue.len;
+	in->unread = 0;
 	fifo_clear(&in->queue);
 	in->broken = true;
 	in->broken_due = true;
@@ -459,8 +470,8 @@ static bool next_from_receiver(struct receiver *in, uint8_t stream, struct link_
 	}
 	if (in->ack_due) {
 		*ret = (struct link_frame){.kind = LINK_ACK, .stream = stream};
-		ret->seq = in->delivered;
-		ret->arg = in->eof_delivered ? LINK_ACK_EOF : 0;
+		ret->seq = in->delivered - in->unread;
+		ret->arg = in->eof_delivered && !in->unread ? LINK_ACK_EOF : 0;
 		in->ack_due = false;
 		return true;
 	}

@@ -23,7 +23,7 @@
  * others; assertions check this.
  *
  * A byte is "delivered" once the receiving owner has written it to its descriptor. It counts as
- * "consumed" too, unless the stream breaks while the byte is still unread in the job's pipe.
+ * "consumed" too, unless the owner reports that it is still unread in the job's pipe.
  * endpoint_taken() is the sender's count of consumed bytes. Four tests tell how far a stream is:
  *
  *	sender    is_flushed   all bytes put so far are delivered or dropped; more may follow
@@ -102,6 +102,11 @@ uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream);
 size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const uint8_t **ret_data);
 /* Reports that the owner has written the first @len pending bytes to its descriptor. */
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
+/*
+ * Reports that the last @unread delivered bytes still wait in the job's pipe. They are acknowledged
+ * only once they are read. endpoint_pack() does not save this number.
+ */
+void endpoint_set_unread(struct endpoint *ep, unsigned int stream, uint64_t unread);
 /*
  * True if the peer sent EOF and all data was delivered, until endpoint_end_delivered() is called.
  */

@@ -21,6 +21,7 @@ struct sender {
 struct receiver {
 	struct fifo queue;  /* received, not delivered */
 	uint64_t delivered; /* bytes passed to the owner, or dropped once broken */
+	uint64_t unread;    /* the last of those, which the job has not read yet */
 	bool eof;           /* the stream ends after the queued bytes */
 	bool eof_delivered; /* the EOF was delivered */
 	bool broken;

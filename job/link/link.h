@@ -15,8 +15,9 @@
  *
  * DATA: seq is the stream offset of the first byte, counted from the job's start.
  *
- * ACK: all bytes before seq are delivered. For input that means written to the job's pipe or
- * terminal, and so part of the guest's state; for output, written to the user's descriptor. With
+ * ACK: all bytes before seq are delivered. For standard input that means read by the job (before
+ * 0.4.0: written to its pipe); for keys, written to its terminal; for output, written to the user's
+ * descriptor. With
  * arg = LINK_ACK_EOF the end of the stream is delivered too. For the stream LINK_CONTROL, seq is
  * the number of the last control message that was acted upon.
  *
@@ -33,7 +34,7 @@
  *
  * Control messages have seq = 1, 2, … in each direction. From the deputy to the guest:
  * - SIGNAL: send the signal arg to the job's main process, or with LINK_SIGNAL_GROUP to its process
- *   group (for signals from a terminal that is not the job's own).
+ *   group (for signals that the deputy's whole group got).
  * - WINSIZE: the body is a struct winsize.
  * - TERMIOS: the body is a struct termios.
  * - CONT: the deputy was continued; continue the job's processes.
