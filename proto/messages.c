@@ -101,6 +101,9 @@ static const struct message_info table[] = {
 	ROW(LEASE_REQUEST,       D(lease),               SMALL,       0,          PEER | FROM_GUEST),
 	ROW(LEASE_GRANT,         D(lease),               SMALL,       0,          PEER | TO_GUEST),
 
+	ROW(NAME_REQUEST,        D(name_lookup),         2 * KIB,     0,          PEER | FROM_GUEST),
+	ROW(NAME_REPLY,          D(name_lookup),         LARGE,       0,          PEER | TO_GUEST),
+
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),

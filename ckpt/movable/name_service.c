@@ -5,6 +5,8 @@
  */
 #include "ckpt/movable/name_service.h"
 
+#include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -12,7 +14,9 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "common/word_list.h"
 
 /* How long to wait for the services to close their ends. They hardly ever need a millisecond. */
@@ -26,20 +30,40 @@ static const char *const service_directories[] = {
 	NULL,
 };
 
+/* Fills the zeroed @ret. */
+static bool get_unix_peer(int fd, struct sockaddr_un *ret)
+{
+	socklen_t len = sizeof(*ret) - 1;
+
+	return getpeername(fd, (struct sockaddr *)ret, &len) == 0 && ret->sun_family == AF_UNIX;
+}
+
+static bool is_guest_socket(const char *path)
+{
+	return path_is_within(path, CONF_JOB_DIR) && strstr(path, NAME_SERVICE_GUEST_SOCKET);
+}
+
+bool name_service_is_guest(int fd)
+{
+	struct sockaddr_un a = {0};
+
+	return get_unix_peer(fd, &a) && is_guest_socket(a.sun_path);
+}
+
 bool name_service_is_connection(int fd)
 {
 	struct sockaddr_un a = {0};
-	socklen_t len = sizeof(a) - 1;
 
-	if (getpeername(fd, (struct sockaddr *)&a, &len) < 0 || a.sun_family != AF_UNIX)
-		return false;
-	return word_list_has_prefix_of(service_directories, a.sun_path);
+	return get_unix_peer(fd, &a) && (is_guest_socket(a.sun_path) ||
+					 word_list_has_prefix_of(service_directories, a.sun_path));
 }
 
 bool name_service_is_awaited(pid_t pid, int number)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(pid, number);
 
+	if (fd >= 0 && name_service_is_guest(fd))
+		return !(fd_poll(fd, 0, 0) & POLLHUP);
 	return fd >= 0 && name_service_is_connection(fd) && call_waits_for(pid, number);
 }
 

@@ -97,6 +97,11 @@ static int on_serving(struct copy *c, const struct chan_frame *f, const Mosix__G
 	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
+static int on_lookup(struct copy *c, const struct chan_frame *f, const Mosix__NameLookup *m)
+{
+	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
+}
+
 static int on_check_result(struct copy *c, Mosix__GuestCheckResult *m)
 {
 	Mosix__Decision decision;
@@ -188,6 +193,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_stats(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
 		return on_serving(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_NAME_REQUEST:
+		return on_lookup(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
 		return on_signal_ack(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:

@@ -211,6 +211,18 @@ int copies_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRe
 	return 0;
 }
 
+int copies_on_name_reply(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
+{
+	struct copy *c;
+
+	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
+		return -EPROTO;
+	/* Drop the reply rather than overflow the connection: the guest repeats the lookup. */
+	if (c && c->conn && chan_queued(c->conn->chan) < CONN_HIGH_WATER)
+		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &m->base);
+	return 0;
+}
+
 int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
 {
 	struct copy *c;

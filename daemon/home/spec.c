@@ -20,6 +20,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/user_names.h"
 #include "job/container/home_mounts.h"
 
 #define NAME_LEN 63
@@ -197,6 +198,7 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 
 	if (uname(&u) < 0)
 		return -errno;
+	s->has_home_names = s->home_names = user_names_are_needed();
 	r = set_caller(c, s);
 	if (r == 0)
 		r = set_name(s);

@@ -3,6 +3,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/user_names.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
 {
@@ -16,6 +17,7 @@ MESSAGE_HANDLER(jobs_on_signal_ack)
 MESSAGE_HANDLER(jobs_on_list)
 MESSAGE_HANDLER(checkpoints_on_result)
 MESSAGE_HANDLER(recovery_on_lease_request)
+MESSAGE_HANDLER(user_names_on_request)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
 
@@ -27,6 +29,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
 	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_result},
 	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease_request},
+	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
 	{0},

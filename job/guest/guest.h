@@ -36,10 +36,12 @@
 #include "job/guest/socket_names.h"
 #include "job/guest/store_process.h"
 #include "job/guest/streams.h"
+#include "job/guest/user_names.h"
 
 struct guest {
 	struct job_copy copy;
 	char **restricted_trees, **read_only_trees; /* see struct container_trees */
+	bool relays_names;                          /* see GuestAssign */
 	uint32_t state_serial; /* serial of the last change that init reported */
 	uint64_t signal_seq;   /* number of the last signal accepted from home */
 
@@ -53,6 +55,7 @@ struct guest {
 	struct stats *stats;
 	struct store_process *store;
 	struct streams *streams;
+	struct user_names *names;
 };
 
 /* move/step.c */

@@ -135,7 +135,10 @@ int guest_build_container(struct guest *g, struct err *e)
 	t.restricted = (const char *const *)g->restricted_trees;
 	t.read_only = (const char *const *)g->read_only_trees;
 	t.mfs = (const char *const *)mfs;
-	return container_build(&g->copy.container, g->copy.job, g->copy.gen, &t, e);
+	r = container_build(&g->copy.container, g->copy.job, g->copy.gen, &t, e);
+	if (r >= 0 && g->copy.spec->home_names && g->relays_names)
+		r = user_names_listen(g->names, e);
+	return r;
 }
 
 static int start_container(struct guest *g, struct err *e)

@@ -131,8 +131,9 @@ static bool create_modules(struct guest *g)
 	g->socket_names = socket_names_new(c);
 	g->stats = stats_new(c, g->daemon, g->probes);
 	g->store = store_process_new(c, guest_save_stored, g);
+	g->names = user_names_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store;
+	       g->stats && g->store && g->names;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

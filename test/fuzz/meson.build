@@ -19,6 +19,7 @@ fuzz_targets = {
   'map': [[], [dep_common]],
   'message': [[], [dep_common]],
   'mfs': [[], [dep_mfs_wire]],
+  'nscd': [[], [dep_job]],
   'packet': [[], [dep_common]],
   'port': [[], [dep_common]],
   'preamble': [[], [dep_common]],

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts mosix-names processes, and relays their lookups and answers; see user_names.h. */
+#include "daemon/home/user_names.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "daemon/base/connection.h"
+#include "daemon/base/local_socket.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/reaper.h"
+#include "daemon/base/spawn.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+#include "job/names/nscd.h"
+#include "proto/messages.h"
+
+#define IDLE_SECONDS 10.0
+#define QUEUE_MAX (1u << 20)
+#define NSSWITCH_MAX (64u << 10)
+
+struct helper {
+	struct helper *next;
+	struct mosixd *d;
+	Mosix__JobSpec *user; /* only uid, gid and groups */
+	struct process process;
+	struct conn *conn;
+	struct ev_timer idle;
+};
+
+static struct helper *helpers;
+
+bool user_names_are_needed(void)
+{
+	_cleanup_free_ char *text = NULL;
+
+	return file_read_at(AT_FDCWD, "/etc/nsswitch.conf", NSSWITCH_MAX, &text, NULL) >= 0 &&
+	       nscd_is_needed(text);
+}
+
+static bool serves(const struct helper *h, const Mosix__JobSpec *s)
+{
+	const Mosix__JobSpec *u = h->user;
+
+	return u->uid == s->uid && u->gid == s->gid && u->n_groups == s->n_groups &&
+	       (!u->n_groups || !memcmp(u->groups, s->groups, u->n_groups * sizeof(*u->groups)));
+}
+
+static void helper_free(struct helper *h)
+{
+	LL_DELETE(helpers, h);
+	ev_timer_stop(h->d->loop, &h->idle);
+	conn_free(h->conn);
+	process_kill(&h->process);
+	(void)reaper_take(h->d->loop, &h->process);
+	process_close(&h->process);
+	msg_free(h->user);
+	free(h);
+}
+
+static void on_idle(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	helper_free(w->data);
+}
+
+static void on_closed(struct conn *conn, int error)
+{
+	helper_free(conn->owner);
+}
+
+/* The process has the user's rights, so it may answer only that user's jobs. */
+static int on_reply(struct conn *conn, struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__NameLookup *m = NULL;
+	const struct helper *h = conn->owner;
+	const struct conn *link;
+	const struct job *j;
+
+	if (f->type == MOSIX__MSG_TYPE__MSG_NAME_REPLY && f->len <= message_info(f->type)->max)
+		m = msg_unpack(&mosix__name_lookup__descriptor, f->body, f->len);
+	if (!m)
+		return -EPROTO;
+	j = jobs_find(h->d, m->job);
+	if (!j || j->copy.gen != m->gen || !serves(h, j->spec))
+		return 0;
+	/* One user's large replies must not overflow a link that all jobs share. */
+	link = node_conn(h->d, j->copy.node);
+	if (!link || chan_queued(link->chan) < CONN_HIGH_WATER)
+		(void)node_send(h->d, j->copy.node, f->type, &m->base);
+	return 0;
+}
+
+static int helper_start(struct helper *h, const Mosix__JobSpec *s)
+{
+	static const char *const argv[] = {LIBEXECDIR "/mosix-names", NULL};
+	static const struct conn_ops ops = {.frame = on_reply, .closed = on_closed};
+	Mosix__JobSpec user = MOSIX__JOB_SPEC__INIT;
+	int fd, r;
+
+	user.has_uid = user.has_gid = true;
+	user.uid = s->uid;
+	user.gid = s->gid;
+	user.groups = s->groups;
+	user.n_groups = s->n_groups;
+	h->user = msg_copy(&user.base);
+	if (!h->user)
+		return -ENOMEM;
+	fd = spawn_connected(h->d, &h->process, (struct spawn){.argv = argv});
+	if (fd < 0)
+		return fd;
+	r = local_conn_new(&h->conn, h->d, fd, QUEUE_MAX, &ops, h);
+	return r < 0 ? r : conn_send(h->conn, MOSIX__MSG_TYPE__MSG_NONE, &user.base, -1);
+}
+
+/* Finds or starts the process for the user of @s. Returns NULL if that fails. */
+static struct helper *helper_get(struct mosixd *d, const Mosix__JobSpec *s)
+{
+	struct helper *h;
+	int r;
+
+	for (h = helpers; h; h = h->next)
+		if (serves(h, s))
+			return h;
+	h = malloc(sizeof(*h));
+	if (!h)
+		return NULL;
+	*h = (struct helper){.d = d, .process = PROCESS_NULL};
+	timer_init(&h->idle, on_idle, h);
+	LL_PREPEND(helpers, h);
+	r = helper_start(h, s);
+	if (r >= 0)
+		return h;
+	log_warn("Cannot start mosix-names for user %u: %s", s->uid, strerror(-r));
+	helper_free(h);
+	return NULL;
+}
+
+int user_names_on_request(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
+{
+	const struct job *j = jobs_find(d, m->job);
+	struct helper *h;
+
+	if (!j || j->copy.gen != m->gen || j->copy.node != from)
+		return 0;
+	h = helper_get(d, j->spec);
+	if (!h)
+		return 0;
+	timer_restart(d->loop, &h->idle, IDLE_SECONDS, 0.0);
+	(void)conn_send(h->conn, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m->base, -1);
+	return 0;
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-names answers the lookups of one user's jobs at their home, with that user's rights
+ * (daemon/home/user_names.h). Each lookup has a thread, so that a slow one delays no other. The
+ * process ends when mosixd closes descriptor 3.
+ */
+#include <argp.h>
+#include <grp.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "common/version.h"
+#include "job/names/nscd.h"
+#include "proto/mosix.pb-c.h"
+
+#define DAEMON_FD 3
+#define THREADS_MAX 256
+
+/* The only lock. It guards @output and @running. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct chan *output;
+static Mosix__NameLookup *running[THREADS_MAX];
+
+static void *answer_lookup(void *arg)
+{
+	Mosix__NameLookup **slot = arg, reply = **slot;
+	struct packer p = {0};
+	struct nscd_request q;
+
+	if (nscd_parse(reply.data.data, reply.data.len, &q) == 0)
+		nscd_answer(&q, &p);
+	reply.data = (ProtobufCBinaryData){p.len, p.data};
+	pthread_mutex_lock(&lock);
+	if (!p.failed && msg_send(output, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &reply.base, -1) >= 0)
+		(void)chan_flush(output, -1);
+	msg_free(steal_ptr(*slot));
+	pthread_mutex_unlock(&lock);
+	free(p.data);
+	return NULL;
+}
+
+/* Returns NULL if @m repeats a lookup that runs, or if all slots are taken. */
+static Mosix__NameLookup **find_slot(const Mosix__NameLookup *m)
+{
+	Mosix__NameLookup **slot = NULL;
+
+	for (size_t i = 0; i < THREADS_MAX; i++) {
+		const Mosix__NameLookup *other = running[i];
+
+		if (!other)
+			slot = &running[i];
+		else if (other->job == m->job && other->gen == m->gen && other->serial == m->serial)
+			return NULL;
+	}
+	return slot;
+}
+
+/* Takes @m. It may drop the lookup, because the guest repeats it. */
+static void start_lookup(Mosix__NameLookup *m)
+{
+	Mosix__NameLookup **slot;
+	pthread_t thread;
+
+	pthread_mutex_lock(&lock);
+	slot = find_slot(m);
+	if (!slot) {
+		msg_free(m);
+	} else {
+		*slot = m;
+		if (pthread_create(&thread, NULL, answer_lookup, (void *)slot) == 0)
+			pthread_detach(thread);
+		else
+			msg_free(steal_ptr(*slot));
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+/* The first frame is a JobSpec that holds only the user's IDs. */
+static bool become_user(struct chan *input)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *s = NULL;
+	struct chan_frame f;
+
+	if (chan_recv(input, &f, -1) < 0)
+		return false;
+	s = msg_unpack(&mosix__job_spec__descriptor, f.body, f.len);
+	return s && s->has_uid && s->has_gid && setgroups(s->n_groups, s->groups) == 0 &&
+	       setresgid(s->gid, s->gid, s->gid) == 0 && setresuid(s->uid, s->uid, s->uid) == 0 &&
+	       prctl(PR_SET_DUMPABLE, 0) == 0;
+}
+
+static bool open_chan(struct chan **ret, int fd)
+{
+	struct stream *s;
+
+	return fd >= 0 && fd_set_cloexec(fd, true) == 0 && stream_new_plain(&s, fd) >= 0 &&
+	       chan_new(ret, s, CHAN_FRAME_MAX, CHAN_FRAME_MAX) >= 0;
+}
+
+const char *argp_program_version = "mosix-names " MOSIX_VERSION;
+
+int main(int argc, char **argv)
+{
+	static const struct argp argp = {
+		.doc = "Looks up users and groups for MOSIX jobs. Started by mosixd, not by hand."};
+	static struct chan *input;
+	struct chan_frame f;
+
+	argp_parse(&argp, argc, argv, 0, NULL, NULL);
+	if (!open_chan(&output, dup(DAEMON_FD)) || !open_chan(&input, DAEMON_FD) ||
+	    !become_user(input)) {
+		log_err("mosix-names: cannot become the user whom mosixd names on descriptor 3");
+		return 1;
+	}
+	while (chan_recv(input, &f, -1) > 0) {
+		Mosix__NameLookup *m = msg_unpack(&mosix__name_lookup__descriptor, f.body, f.len);
+
+		if (m)
+			start_lookup(m);
+	}
+	_exit(0); /* threads may still wait in a name service */
+}
