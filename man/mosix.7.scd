@@ -217,7 +217,9 @@ newer. On other kernels they fail with ENOTCONN.
 
 ## Devices
 
-A job cannot use a GPU or any other device that is missing from its _/dev_, not even at home.
+Only a job that is bound to its home (*mosix-run -h*) can use a GPU or another device that its user
+may open. It sees the _/dev_ of its home, but has its own terminals and _/dev/shm_. It cannot be
+saved while it uses such a device.
 
 ## Trust
 

@@ -337,8 +337,69 @@ static int build_resolver(struct container *c, const struct container_trees *t, 
 	return in_run ? 0 : build_bind(c, "resolver", path, t->resolver_path, false, e);
 }
 
+/*
+ * False if this node's /dev would be of no use without the mounts below it. That is so in a
+ * container whose devices are bound over empty files.
+ */
+static bool can_share_dev(void)
+{
+	struct statx dev, null;
+
+	return statx(AT_FDCWD, "/dev", 0, STATX_MNT_ID, &dev) == 0 &&
+	       statx(AT_FDCWD, "/dev/null", 0, STATX_MNT_ID, &null) == 0 &&
+	       dev.stx_mnt_id == null.stx_mnt_id;
+}
+
+/* Gives the job this node's /dev, with the key and flags of an own one: a checkpoint fits both. */
+static int share_dev(struct container *c, struct err *e)
+{
+	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC |
+					      MOUNT_ATTR_NOSYMFOLLOW};
+	_cleanup_free_ char *target = NULL;
+	int r = path_join(&target, c->dir, "/ext/dev");
+
+	if (r >= 0)
+		r = bind_private("/dev", target);
+	if (r >= 0 && mount_setattr(AT_FDCWD, target, 0, &attr, sizeof(attr)) < 0)
+		r = -errno;
+	if (r >= 0)
+		r = container_add(c, "dev", "/dev", target, false);
+	return r < 0 ? err_sys(e, r, "cannot bind /dev for the job") : 0;
+}
+
+/*
+ * Gives the job this node's directory @point, which lies in /run. If that is missing, as after a
+ * logout, the job gets an empty one: the restore of a checkpoint needs all of its mounts.
+ */
+static int share_run_directory(struct container *c, const char *point, struct err *e)
+{
+	_cleanup_free_ char *own = NULL;
+	struct stat st;
+	int r;
+
+	if (asprintf(&own, "%s/ext%s", c->dir, point) < 0)
+		return -ENOMEM;
+	r = mkdir_p(own, 0755);
+	if (r < 0)
+		return err_sys(e, r, "cannot create %s for the job", point);
+	if (lstat(point, &st) == 0 && S_ISDIR(st.st_mode))
+		return build_bind(c, "home", point, point, true, e);
+	return build_bind(c, "home", own, point, false, e);
+}
+
+static int share_run(struct container *c, uid_t uid, struct err *e)
+{
+	const int r = share_run_directory(c, "/run/lock", e);
+	char point[32];
+
+	snprintf(point, sizeof(point), "/run/user/%u", uid);
+	return r < 0 ? r : share_run_directory(c, point, e);
+}
+
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
+	/* The fail point builds the container of an older version. */
+	const bool shares = t->bound_to_home && FAIL_POINT("container/share") >= 0;
 	char pts[64];
 	int r;
 
@@ -355,8 +416,12 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	r = r < 0 ? r
 		  : build_node_mount(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
 				     fill_run, e);
-	r = r < 0 ? r
-		  : build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,
+	if (r >= 0 && shares)
+		r = share_run(c, t->uid, e);
+	if (r >= 0 && shares && can_share_dev())
+		r = share_dev(c, e);
+	else if (r >= 0)
+		r = build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,
 				     e);
 	r = r < 0 ? r
 		  : build_node_mount(c, "pts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, pts,

@@ -79,6 +79,9 @@ struct container_trees {
 	const char *const *read_only;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
+	/* If set, the job gets this node's /dev, /run/lock and the /run/user directory of @uid. */
+	bool bound_to_home;
+	uid_t uid;
 };
 
 /* Creates the mounts for one copy of a job. */

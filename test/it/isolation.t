@@ -310,6 +310,7 @@ filter_forgotten() {
 	needs_fail_points
 	on_exit "lab sh n1 rm -rf /run/mosix-fail"
 	test_number restore/forgets-home 1 n1
+	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.share' # as an older mosix-guest
 	job_dir saved
 	save_job -h sleep 1000
 	save_job --restore saved -n n1

@@ -1,0 +1,58 @@
+#!/bin/bash
+# Checks what a job that is bound to its home (mosix-run -h) shares with it.
+# everyday: home's devices, /run/lock and /run/user/UID; checkpoints of such jobs, old ones too
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 2
+unbalanced
+needs_fail_points
+
+runtime=/run/user/$(lab sh n1 id -u alice)
+on_exit "lab sh n1 rm -rf /run/mosix-fail /dev/test-open /dev/test-closed /run/lock/test $runtime"
+bound() { lab sh -u alice n1 mosix-run -h "$@"; }
+
+devices() {
+	lab sh n1 sh -c 'mknod -m 600 /dev/test-open c 1 5 && chown alice /dev/test-open && mknod -m 600 /dev/test-closed c 1 5'
+	assert_eq "$(bound head -c 3 /dev/test-open | wc -c)" 3
+	assert_match "$(bound head -c 3 /dev/test-closed 2>&1)" 'Permission denied'
+	assert_match "$(bound script -qc tty /dev/null)" '^/dev/pts/0'
+	lab sh -u alice n1 mosix-run test ! -e /dev/test-open
+}
+try "a bound job can open the devices that its user can, and another job has none" devices
+
+run_directories() {
+	lab sh n1 install -d -m 700 -o alice "$runtime"
+	bound sh -c "echo shared >$runtime/file"
+	assert_eq "$(lab sh n1 cat "$runtime/file")" shared
+	assert_status 7 lab sh -u alice n1 flock /run/lock/test mosix-run -h flock -n -E 7 /run/lock/test true
+}
+try "a bound job shares /run/lock and /run/user/UID with home" run_directories
+
+saved_and_restored() { # COMMAND: root runs it before the restore
+	new_directory
+	job=$(here mosix-run -h -d -J "$name" -o out python3 -c '
+import os, time
+held = open("/dev/urandom"), os.openpty()
+while not os.path.exists("stop"):
+    print("running", flush=True)
+    time.sleep(0.02)')
+	job_goes_on "$name"
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	here sh -c "touch stop && mosixctl wait $job && rm stop"
+	lab sh n1 sh -c "$1"
+	job=$(here mosix-run -d --restore saved)
+	job_goes_on "$name"
+	wait_for 20 here mosixctl checkpoint "$job" again
+	here sh -c "touch stop && mosixctl wait $job && rm stop"
+	job=$(here mosix-run -d --restore again)
+	here sh -c "touch stop && mosixctl wait $job"
+}
+try "a bound job is restored after its user has logged out" saved_and_restored "rm -r $runtime"
+
+old_checkpoint() {
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo error >/run/mosix-fail/container.share'
+	bound test ! -e /run/lock
+	saved_and_restored 'rm -r /run/mosix-fail'
+}
+try "the checkpoint of a bound job that shared nothing is restored" old_checkpoint
