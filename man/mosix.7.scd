@@ -67,9 +67,16 @@ Each job runs in its own container.
   at a random number, because programs use them to name files in _/tmp_. They mean nothing outside
   the job, and the job cannot signal other processes, so a PID file does not keep a server from
   starting twice.
-- _/dev/shm_ is private to the job. _/dev_ contains null, zero, full, random, urandom, tty and the
-  job's terminals.
-- _/run_ is empty, so the job cannot talk to the daemons of the host.
+- _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
+  _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own. The
+  second warning appears only if standard error is a terminal or a file.
+- _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
+- _/run_ is the job's own, so the job cannot talk to the daemons of the host. A job that is bound
+  to its home shares _/run/lock_ and _/run/user/UID_ with it.
+- The home answers lookups of users and groups, from whichever source it uses, such as LDAP. Unless
+  it uses only files, a lookup waits while *mosixd*(8) is stopped there or on the job's node. A list
+  of all users or groups (*getent passwd*, *getpwent*(3)) may lack those that are not in _/etc_.
+  As with *nscd*(8), *id* _USER_ may print the primary group last.
 - _/sys_ belongs to the node where the job runs. The host name is that of the home node.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6

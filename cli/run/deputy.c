@@ -314,6 +314,8 @@ static struct deputy_end end_of_job(struct deputy *d)
 	struct deputy_end end = {.exit_status = RUN_EXIT_FAILED};
 	int status = (int)(d->ended ? d->status : d->main_status);
 
+	if (d->ended && !d->lost && d->error_text)
+		deputy_say(d, "%s", d->error_text);
 	if (d->own_error)
 		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->own_error));
 	else if (d->lost)

@@ -8,6 +8,7 @@
 
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
+#include "cli/run/home_shm.h"
 #include "cli/run/replicas.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
@@ -53,6 +54,10 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return RUN_EXIT_FAILED;
 	}
+	if (home_shm_is_named(opts.argv))
+		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
+		      "command names there; put them into /tmp\n",
+		      stderr);
 	if (opts.replicas)
 		return replicas_run(&opts);
 	deputy_init(&d, &opts);

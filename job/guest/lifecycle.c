@@ -414,6 +414,10 @@ static void send_exited(struct guest *g, const struct guest_event *ev)
 				  "it the same input again";
 	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";
+	else if (!g->copy.spec->detach && WIFEXITED(life.status) &&
+		 container_has_shm_files(&g->copy.container))
+		m->text = (char *)"the job has left files in its own /dev/shm, which are lost; "
+				  "write results to another directory";
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);
