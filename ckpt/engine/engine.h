@@ -43,7 +43,7 @@
 
 struct late_pages;
 
-#define ENGINE_STREAM_VERSION 3         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 4         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 

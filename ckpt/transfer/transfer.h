@@ -22,9 +22,11 @@
  *	REPEAT body = as PAGES, but for each page the u64 address of an equal page of that process
  *	PACKED body = frames PAGES, REPEAT and MAP, compressed; id = enum codec
  *
- * Version 3 (ENGINE_STREAM_VERSION) adds:
+ * Version 3 adds:
  *
  *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
+ *
+ * In version 4 (ENGINE_STREAM_VERSION), EXTRA may offer write locks (ckpt/state/lock_handover.h).
  *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
