@@ -124,14 +124,22 @@ refused move does not affect the job.
 - a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
   of its own;
 - a timer that signals a thread which has ended, a pidfd of a single thread, or a pending SIGTRAP;
+- *tail -F* at home, because it would give up its file at the next rotation on another node;
 - a child of *vfork*(2) that does not execute a program within a second;
 - *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
 - a process whose session does not come from its present parent, such as a daemon that a subreaper
   has adopted, or whose process group was left by its leader.
 
-A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do), or while it holds
-an exclusive lock or a write lock on a file (*flock*(2), *fcntl*(2)). A move waits up to two seconds
-for that to end. Shared locks move with the job. A job with its own network also cannot move while a
+Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free in between. An exclusive lock or
+a write lock prevents a move in these cases:
+
+- the job would move home;
+- it is a POSIX lock (F_SETLK, *lockf*(3)), and the job is at home;
+- the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
+- the source, the destination or the file's node runs a version before 0.4.0.
+
+A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
+two seconds for that or such a lock to end. A job with its own network also cannot move while a
 connection to itself that it has closed still has data to deliver.
 
 A job keeps its open files, whatever happens to their names. However, the job may be unable to move

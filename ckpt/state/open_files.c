@@ -15,6 +15,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
+#include "common/number.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 
@@ -212,6 +213,48 @@ int open_files_record(const struct open_files_job *job, Worker__Extra *extra)
 		r = record_process((struct record){.job = job, .mounts = &mounts, .extra = extra},
 				   pids[i]);
 	return r;
+}
+
+struct inode_search {
+	uint32_t inode; /* criu prints only these bits */
+	const struct file_places *places;
+	struct place_name name;
+};
+
+static int match_inode(void *arg, uint64_t place)
+{
+	struct inode_search *s = arg;
+	struct statx st;
+
+	if (file_places_stat(s->places, place, &st) < 0 || (uint32_t)st.stx_ino != s->inode)
+		return 0;
+	s->name = file_places_name(s->places, place);
+	return 1;
+}
+
+/* criu says "Unaccessible path opened DEVICE:INODE, need DEVICE:INODE". */
+void open_files_explain(const char *cgroup, struct err *e)
+{
+	const char *need = strstr(e->text, "Unaccessible path") ? strstr(e->text, "need ") : NULL;
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = need ? tasks_list(cgroup, &pids) : 0;
+
+	for (int i = 0; i < n; i++) {
+		_cleanup_(file_places_freep) struct file_places *places = NULL;
+		struct inode_search s = {.inode = (uint32_t)number_after(need, ":", 10)};
+		pid_t inner;
+
+		if (proc_ns_pid(pids[i], &inner) < 0 || file_places_open(&places, pids[i]) < 0)
+			continue;
+		s.places = places;
+		if (file_places_each(places, match_inode, &s) <= 0)
+			continue;
+		err_set(e, 0,
+			"process %d uses %.*s, whose name now belongs to another file; try again "
+			"when it has closed the file",
+			(int)inner, (int)proc_name_length(s.name.s), s.name.s);
+		return;
+	}
 }
 
 /* ------------------------------------------------------------------ the destination */

@@ -24,6 +24,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/named_sockets.h"
+#include "ckpt/state/open_files.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -207,6 +208,7 @@ static int on_criu(struct source *s)
 		return take_notify(s, ev.script);
 	worker_criu_error(s->w, s->images_fd, ev.errmsg, "criu could not save the job", &s->err);
 	criu_log_translate_pids(&s->err, job_pid_of, s);
+	open_files_explain(s->cmd->cgroup, &s->err);
 	return -EIO;
 }
 

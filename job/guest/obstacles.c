@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tree_walks.h"
@@ -45,6 +47,7 @@ struct findings {
 	int fd;
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
+	bool follows_name; /* tail -F would give up on another node */
 	bool name_lookup;  /* a process waits for the name service */
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
@@ -85,6 +88,11 @@ static void explain_moment(const struct findings *m, struct err *e)
 			"it holds a file locked for writing: %s, in %s; %s; try again when it does "
 			"not",
 			descriptor_name(m->pid, m->fd).s, process_name(m->pid).s, m->write_lock);
+	else if (m->follows_name)
+		err_set(e, 0,
+			"%s follows a file by its name, and would give it up at the next rotation "
+			"on another node; use tail -f, or start the job on that node",
+			process_name(m->pid).s);
 	else if (m->waiting == MOVABLE_CONNECTION)
 		err_set(e, 0,
 			"it has not accepted a connection to one of its unix sockets yet; try "
@@ -161,10 +169,25 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
+/*
+ * Detects GNU tail -F, which watches directories for new names. It chooses inotify at its start,
+ * and then abandons a file that reappears on FUSE. Linux lets no FUSE file system hide its type.
+ */
+static bool is_tail_by_name(pid_t pid, const char *info)
+{
+	_cleanup_free_ char *comm = NULL;
+
+	for (const char *p = info; (p = strstr(p, "\ninotify wd:")); p++) {
+		if (number_after(p, " mask:", 16) & IN_CREATE)
+			return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, "tail\n") == 0;
+	}
+	return false;
+}
+
 static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
-	       m->waiting || m->fd_in_flight || m->name_lookup;
+	       m->waiting || m->fd_in_flight || m->name_lookup || m->follows_name;
 }
 
 static void check_descriptors(const struct job_copy *c, enum obstacle_target target, pid_t pid,
@@ -187,6 +210,8 @@ static void check_descriptors(const struct job_copy *c, enum obstacle_target tar
 			m->write_lock = lock_obstacle(c, target, pid, f.number, &locks);
 			m->has_lock_to_offer = true;
 		}
+		m->follows_name = job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
+				  is_tail_by_name(pid, info);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);

@@ -103,6 +103,36 @@ lock_kinds() {
 }
 try "locks of open files and of the process come home as what they were, and leave none behind" lock_kinds
 
+# ---------------------------------------------------------------- rotated logs
+
+in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
+follows_rotation() {
+	job_dir log
+	in_log 'echo old >log'
+	job_start log -- 'tail -F log'
+	wait_for 10 lab sh n1 sh -c "mosixctl explain $(job_id log) 2>&1 | grep 'follows a file'"
+	fails lab sh n1 mosixctl migrate "$(job_id log)" n2 >"$test_tmp/out" 2>&1
+	assert_match "$(cat "$test_tmp/out")" 'process [0-9]+ \(tail\) follows a file by its name'
+	in_log 'mv log log.1 && echo new >log'
+	wait_for 10 in_log 'grep -x new out'
+	lab sh n1 mosixctl kill -TERM "$(job_id log)"
+	wait_for 10 job_ended log
+}
+try "tail -F stays at home, where it can follow a rotation" follows_rotation
+
+names_rotated_file() {
+	job_dir log
+	in_log 'echo old >log'
+	job_start log -n n2 -- "sh -c 'exec 3<log; echo ready; exec sleep 1000'"
+	wait_for 10 job_more_lines log 0
+	in_log 'mv log log.1 && echo new >log'
+	fails lab sh n1 mosixctl migrate "$(job_id log)" n3 >"$test_tmp/out" 2>&1
+	assert_match "$(cat "$test_tmp/out")" "process [0-9]+ uses $job_base/work/log/log, whose name now belongs to another"
+	lab sh n1 mosixctl kill -TERM "$(job_id log)"
+	wait_for 10 job_ended log
+}
+try "a move that a rotation prevents names the file and the process" names_rotated_file
+
 # ---------------------------------------------------------------- pipes
 
 # Nothing reads the job's output, and the job reads no input, until the file "go" exists.
