@@ -103,6 +103,15 @@ bool balancer_is_urgent(struct copy *c)
 	       (requested_copy(c->d) == c && c->d->balancer->move_request.reason == BALANCE_MEMORY);
 }
 
+bool balancer_keeps_listener(struct copy *c, uint32_t to)
+{
+	const struct balancer *b = c->d->balancer;
+	const bool forced = b->move_request.reason == BALANCE_DRAIN ||
+			    (b->move_request.reason == BALANCE_OWNER && admin_must_expel(c->d));
+
+	return balancer_has_requested_move(c) && b->move_request.to == to && !forced;
+}
+
 static void forget_move_request(struct mosixd *d)
 {
 	d->balancer->move_request.job = 0;

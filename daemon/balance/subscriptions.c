@@ -34,5 +34,6 @@ const struct subscriptions balance_subscriptions = {
 	.move_measured = balancer_on_move_measured,
 	.bring_ended = evacuation_update_soon,
 	.is_urgent = balancer_is_urgent,
+	.keeps_listener = balancer_keeps_listener,
 	.is_wanted_home = evacuation_is_bringing,
 };

@@ -62,7 +62,7 @@ void balancer_job_facts(const struct copy *c, struct job_facts *ret)
 	int64_t age = (clock_usec() - c->settings.born_usec) / 1000;
 
 	copy_usage_facts((struct copy *)c, ret);
-	ret->flags = flags_of(c);
+	ret->flags |= flags_of(c);
 	if (!c->settings.received) {
 		/*
 		 * Home has not sent the settings yet, so the job is just starting. Its expected

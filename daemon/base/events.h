@@ -146,6 +146,8 @@ struct subscriptions {
 	void (*bring_ended)(struct mosixd *d);
 	/* Asks whether @c must leave urgently. */
 	bool (*is_urgent)(struct copy *c);
+	/* Asks whether the move of @c to the node @to must not happen if the job listens. */
+	bool (*keeps_listener)(struct copy *c, uint32_t to);
 	/* Asks whether a user waits for @j to come home. */
 	bool (*is_wanted_home)(const struct job *j);
 };

@@ -104,6 +104,8 @@ static void begin_source(struct move *mv)
 	mv->begin->has_port = true;
 	mv->begin->port = n->port;
 	mv->begin->urgent = ASK(c->d, is_urgent, c);
+	mv->begin->has_unless_listening = true;
+	mv->begin->unless_listening = ASK(c->d, keeps_listener, c, mv->begin->destination);
 	mv->begin->has_urgent = mv->begin->has_bandwidth = mv->begin->has_downtime = true;
 	mv->begin->bandwidth = mv->d->config.conf.move_bandwidth;
 	mv->begin->downtime = mv->d->config.conf.move_downtime;

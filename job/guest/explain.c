@@ -20,7 +20,7 @@ struct explain {
 	size_t served; /* the first requests, which the current search serves */
 };
 
-static void send_result(struct explain *x, uint64_t req, char **reasons, size_t count)
+static void send_result(struct explain *x, uint64_t req, char **reasons, size_t count, bool movable)
 {
 	Mosix__GuestCheckResult a = MOSIX__GUEST_CHECK_RESULT__INIT;
 
@@ -30,14 +30,14 @@ static void send_result(struct explain *x, uint64_t req, char **reasons, size_t 
 	a.gen = x->copy->gen;
 	a.reasons = reasons;
 	a.n_reasons = count;
-	a.movable = !count;
+	a.movable = movable;
 	daemon_send(x->daemon, MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT, &a.base);
 }
 
 static void refuse_all(struct explain *x, const char *why)
 {
 	for (size_t i = 0; i < x->count; i++)
-		send_result(x, x->requests[i], &(char *){(char *)why}, 1);
+		send_result(x, x->requests[i], &(char *){(char *)why}, 1, false);
 	x->count = 0;
 }
 
@@ -59,8 +59,10 @@ static void on_found(void *arg, void *answer)
 {
 	struct explain *x = arg;
 	struct obstacles *o = obstacles_from(answer);
-	char *reasons[MOVABLE_REASONS_MAX];
+	char *reasons[MOVABLE_REASONS_MAX + 1];
+	struct err note;
 	size_t count;
+	bool movable;
 
 	inspector_stop(&x->inspector);
 	if (!o) {
@@ -71,8 +73,14 @@ static void on_found(void *arg, void *answer)
 		reasons[count] = o->reasons[count];
 	if (!count && o->moment.kind != MOMENT_GOOD && o->moment.kind != MOMENT_VFORK)
 		reasons[count++] = o->moment.why.text;
+	movable = !count;
+	if (movable && o->listening.text[0]) {
+		err_set(&note, 0, "%s, so balancing leaves the job where its clients find it.",
+			o->listening.text);
+		reasons[count++] = note.text;
+	}
 	for (size_t i = 0; i < x->served; i++)
-		send_result(x, x->requests[i], reasons, count);
+		send_result(x, x->requests[i], reasons, count, movable);
 	x->count -= x->served;
 	memmove(x->requests, x->requests + x->served, x->count * sizeof(*x->requests));
 	search_if_asked(x);
@@ -83,7 +91,7 @@ void explain_request(struct explain *x, const Mosix__GuestCheckRequest *m)
 	const int r = ARRAY_APPEND(x->requests, x->size, x->count, m->req);
 
 	if (r < 0) {
-		send_result(x, m->req, &(char *){(char *)OBSTACLES_UNKNOWN}, 1);
+		send_result(x, m->req, &(char *){(char *)OBSTACLES_UNKNOWN}, 1, false);
 		return;
 	}
 	search_if_asked(x);

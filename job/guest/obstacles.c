@@ -315,6 +315,8 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 
 	if (r < 0)
 		return r;
+	if (!c->spec->network)
+		(void)listening_find(c->cgroup, &ret->listening);
 	if (q->search == SEARCH_FROZEN) {
 		find_moment(c, q, &ret->moment);
 		return FAIL_POINT("inspect/frozen");
@@ -354,6 +356,7 @@ struct obstacles *obstacles_from(void *answer)
 	if (!o || o->count > MOVABLE_REASONS_MAX)
 		return NULL;
 	o->moment.why.text[ERR_MAX - 1] = '\0';
+	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';
 	return o;

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "ckpt/movable/movable.h"
+#include "ckpt/sockets/listening.h"
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
@@ -38,6 +39,7 @@ struct moment {
 
 struct obstacles {
 	struct moment moment;
+	struct listening listening; /* of a job without its own network; no obstacle by itself */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };

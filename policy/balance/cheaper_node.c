@@ -192,6 +192,8 @@ static enum balance_reason hold_reason(const struct balance *b, const struct bal
 		return BALANCE_STAYS_BUSY;
 	if (j->flags & (JOB_LOCKED | JOB_STAYS | JOB_FROZEN))
 		return BALANCE_STAYS_LOCKED;
+	if (j->flags & JOB_LISTENS)
+		return BALANCE_STAYS_LISTENS;
 	if (v->off || (v->self->flags & NODE_NO_BALANCE))
 		return BALANCE_STAYS_OFF;
 	if (j->here_ms < b->config.residency_ms)

@@ -48,7 +48,7 @@ static bool pick_first_to_leave(struct balance *b, const struct balance_view *v,
 	bool found = false;
 
 	/* Moving a frozen job frees no CPU. */
-	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN;
+	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN | JOB_LISTENS;
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 		struct pick p;
@@ -120,18 +120,18 @@ bool leave_explain(struct balance *b, const struct balance_view *v, const struct
 		   struct balance_decision *ret)
 {
 	struct balance_view alone = *v;
-	bool drain = leave_is_drained(v);
+	const bool drain = leave_is_drained(v), forced = drain || v->expel;
 
 	if (!drain && (j->home == v->self->node || !is_needed_by_owner(b, v)))
 		return false;
 	alone.jobs = j;
 	alone.job_count = 1;
 	ret->reason = drain ? BALANCE_DRAIN : BALANCE_OWNER;
-	if (pick_first_to_leave(b, &alone, !drain, drain || v->expel, ret))
+	if (pick_first_to_leave(b, &alone, !drain, forced, ret))
 		return true;
 	load_explain(b, v, j, ret);
 	ret->to = v->self->node;
-	if (!is_hold(ret->reason))
+	if (!is_hold(ret->reason) && (forced || ret->reason != BALANCE_STAYS_LISTENS))
 		ret->reason = BALANCE_STAYS_NOWHERE;
 	return true;
 }

@@ -25,6 +25,7 @@ static const struct {
 				"The job stays for now because another job is leaving its node"},
 	[BALANCE_STAYS_UNMOVABLE] = {"unmovable", "The job stays because it could not move"},
 	[BALANCE_STAYS_OFF] = {"off", "The job stays because balancing is off on its node"},
+	[BALANCE_STAYS_LISTENS] = {"listens", "The job stays where its clients find it"},
 };
 
 const char *balance_reason_name(enum balance_reason r)

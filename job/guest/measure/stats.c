@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "ckpt/sockets/listening.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "job/guest/event_loop.h"
@@ -19,11 +20,13 @@
 #define SAMPLE_SECONDS TEST_NUMBER("guest/inspect-seconds", 20)
 #define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses less may be stopped */
 #define SUSPECT_MS 10000
+#define SOCKETS_SHARE 200 /* looking for listeners takes at most this fraction of a CPU */
 
 struct sample {
 	struct usage_numbers numbers;
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
+	bool listens;
 };
 
 struct stats {
@@ -36,10 +39,28 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
+	bool listens;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
 };
+
+/* Runs in the inspector. Repeats its last answer for a while if the job has many descriptors. */
+static bool is_listening(const struct job_copy *c)
+{
+	static int64_t next_usec;
+	static bool listens;
+	struct listening found;
+	int64_t cpu_nsec;
+
+	if (c->spec->network || clock_usec() < next_usec)
+		return listens;
+	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	listens = listening_find(c->cgroup, &found);
+	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - cpu_nsec;
+	next_usec = clock_usec() + cpu_nsec / 1000 * SOCKETS_SHARE;
+	return listens;
+}
 
 /* Runs in the inspector. The question says whether a stop is suspected. */
 static int take_sample(const struct job_copy *c, const void *question, void *answer)
@@ -54,6 +75,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		r = usage_sample(&usage, &ret->numbers);
 	if (r == 0 && !ret->is_first && (ret->numbers.used <= STOPPED_MOST || *suspected))
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
+	ret->listens = !ret->is_first && is_listening(c);
 	return r;
 }
 
@@ -80,7 +102,7 @@ static bool has_changed(const struct stats *s, const Mosix__GuestStats *m)
 
 	return m->demand >= IDLE_DEMAND || s->reported.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
 	       m->net_rate != s->reported.net_rate || m->stopped != s->reported.stopped ||
-	       m->processes != s->reported.processes;
+	       m->processes != s->reported.processes || m->listens != s->reported.listens;
 }
 
 static void send_stats(struct stats *s, const struct usage_numbers *n)
@@ -101,6 +123,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.has_net_bytes = m.has_net_rate = true;
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
+	m.has_listens = m.listens = s->listens;
 	probes_report(s->probes, &m);
 	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
 	if (has_changed(s, &m))
@@ -126,6 +149,7 @@ static void on_sample(void *arg, void *answer)
 		stats_note_rss(s, sample->numbers.rss);
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
+		s->listens = sample->listens;
 		send_stats(s, &sample->numbers);
 		probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);
 	} else if (!sample) {

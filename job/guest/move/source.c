@@ -41,6 +41,7 @@ static struct {
 		uint16_t port;
 		uint32_t node;
 		bool takes_pages, urgent;     /* see MovePrepareResult and MoveBegin */
+		bool unless_listening;        /* see MoveBegin */
 		uint32_t stream_version;      /* the destination's ENGINE_STREAM_VERSION */
 		uint32_t bandwidth, downtime; /* Mbit/s and ms; [moves] in mosixd.conf(5) */
 	} to;
@@ -76,6 +77,7 @@ static void take_move_target(const Mosix__MoveBegin *m)
 		.node = m->destination,
 		.takes_pages = m->takes_pages,
 		.urgent = m->urgent,
+		.unless_listening = m->unless_listening,
 		.stream_version = m->stream_version,
 		.bandwidth = m->bandwidth,
 		.downtime = m->downtime,
@@ -112,6 +114,32 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 
 /* ---------------------------------------------------------------------- before the freeze */
 
+/* Fails the move and returns true if balancing would take the job away from its clients. */
+static bool refuse_if_listening(struct guest *g, const struct obstacles *o)
+{
+	struct err e;
+
+	if (!source.to.unless_listening || !o->listening.text[0])
+		return false;
+	err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
+		o->listening.text);
+	GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+	return true;
+}
+
+static void warn_if_listening(struct guest *g, const struct obstacles *o)
+{
+	struct err e;
+
+	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
+		return;
+	err_set(&e, 0,
+		"%s: clients that look for it on the node that it leaves will not find it. "
+		"mosix-run -p keeps a port at home.",
+		o->listening.text);
+	move_warn(g, e.text);
+}
+
 /* Returns true if the search has found that the job can move. Otherwise it fails the move. */
 static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 {
@@ -131,7 +159,7 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 						i ? " " : "", o->reasons[i]);
 	if (*text)
 		GUEST_STEP(g, FAILED, .refused = true, .text = text);
-	return !*text;
+	return !*text && !refuse_if_listening(g, o);
 }
 
 static void on_retry_timer(struct ev_loop *loop, ev_timer *w, int revents)
@@ -392,8 +420,9 @@ static void on_frozen_search(void *arg, void *answer)
 		GUEST_STEP(g, FAILED, .refused = true, .text = OBSTACLES_UNKNOWN);
 		return;
 	}
-	if (postpone_if_bad_moment(g, &o->moment))
+	if (refuse_if_listening(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
+	warn_if_listening(g, o);
 	/* Home counts the downtime from the freeze. */
 	move_note_step("frozen");
 	m.phase = (char *)"frozen";

@@ -180,13 +180,40 @@ static void test_order(void **state)
 	}
 }
 
+/* Neither load, memory nor the owner's work moves a job that listens, but drain and expel do. */
+static void test_listener(void **state)
+{
+	struct world w;
+
+	world_init(&w, 4, 3);
+	for (size_t i = 0; i < 3; i++) {
+		w.jobs[i].flags = JOB_LISTENS;
+		w.jobs[i].home = 3;
+		w.jobs[i].memory = 300;
+	}
+	w.self.runnable = 5000;
+	w.self.mem_free = 100;
+	w.self.flags = NODE_OWNER_BUSY;
+	assert_false(world_decide(&w));
+	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
+	assert_reason(&w, BALANCE_STAYS_LISTENS);
+	w.view.expel = true;
+	assert_true(world_decide(&w));
+	assert_reason(&w, BALANCE_OWNER);
+	finish_move(&w);
+	w.view.drain = true;
+	assert_true(world_decide(&w));
+	assert_reason(&w, BALANCE_DRAIN);
+	world_done(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_drain),      cmocka_unit_test(test_drain_order),
 		cmocka_unit_test(test_nowhere),    cmocka_unit_test(test_expel),
 		cmocka_unit_test(test_expel_home), cmocka_unit_test(test_owner),
-		cmocka_unit_test(test_order),
+		cmocka_unit_test(test_order),      cmocka_unit_test(test_listener),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares the job's descriptors with the node's lists of sockets; see listening.h. */
+#include "ckpt/sockets/listening.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <linux/unix_diag.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/safe_text.h"
+#include "common/system/proc.h"
+#include "common/system/sock_diag.h"
+
+struct held_socket {
+	uint64_t inode;
+	pid_t pid;
+};
+
+struct search {
+	struct held_socket *list;
+	size_t count, capacity;
+	const char *protocol; /* of the list that is being read */
+	struct listening *result;
+};
+
+static int compare_inodes(const void *a, const void *b)
+{
+	const struct held_socket *x = a, *y = b;
+
+	return (x->inode > y->inode) - (x->inode < y->inode);
+}
+
+static void add_sockets_of(struct search *s, pid_t pid)
+{
+	static const char prefix[] = "socket:[";
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f)) {
+		struct held_socket held = {.pid = pid};
+		char link[32] = "";
+
+		if (readlinkat(f.dir, f.name, link, sizeof(link) - 1) < 0 ||
+		    strncmp(link, prefix, strlen(prefix)) != 0)
+			continue;
+		held.inode = number_after(link, prefix, 10);
+		if (ARRAY_APPEND(s->list, s->capacity, s->count, held) < 0)
+			return;
+	}
+}
+
+/* Returns the job's own number for a process that holds the socket, or 0 if the job has none. */
+static pid_t find_holder(const struct search *s, uint32_t inode)
+{
+	const struct held_socket key = {.inode = inode};
+	const struct held_socket *at =
+		bsearch(&key, s->list, s->count, sizeof(key), compare_inodes);
+	pid_t inner;
+
+	return at && proc_ns_pid(at->pid, &inner) == 0 ? inner : 0;
+}
+
+static int take_ip_socket(void *arg, const struct sock_diag_report *report)
+{
+	const struct inet_diag_msg *m = report->head;
+	const struct search *s = arg;
+	const pid_t pid = s->result->text[0] ? 0 : find_holder(s, m->idiag_inode);
+
+	if (pid)
+		snprintf(s->result->text, sizeof(s->result->text),
+			 "Process %d listens at %s port %u", (int)pid, s->protocol,
+			 ntohs(m->id.idiag_sport));
+	return 0;
+}
+
+/* A datagram socket is in the state "established" once a client has connected to it. */
+static bool takes_clients(const struct sock_diag_report *report)
+{
+	const struct unix_diag_msg *m = report->head;
+
+	if (m->udiag_type != SOCK_DGRAM)
+		return m->udiag_state == TCP_LISTEN;
+	return !sock_diag_attribute(report, UNIX_DIAG_PEER, sizeof(uint32_t), NULL);
+}
+
+static int take_unix_socket(void *arg, const struct sock_diag_report *report)
+{
+	const struct unix_diag_msg *m = report->head;
+	const struct search *s = arg;
+	size_t len = 0;
+	const char *name = sock_diag_attribute(report, UNIX_DIAG_NAME, 1, &len);
+	const pid_t pid = name && takes_clients(report) ? find_holder(s, m->udiag_ino) : 0;
+	bool abstract;
+
+	if (!pid || s->result->text[0])
+		return 0;
+	abstract = !name[0];
+	snprintf(s->result->text, sizeof(s->result->text),
+		 "Process %d listens at the unix socket %s%.*s", (int)pid, abstract ? "@" : "",
+		 (int)MIN(len - abstract, 108), name + abstract);
+	text_make_safe(s->result->text);
+	return 0;
+}
+
+/* A UDP socket is in the list once it has a port, and in the state "closed" unless it has a peer.
+ */
+static void search_ip(struct search *s, int diag, int family, bool tcp)
+{
+	const struct inet_diag_req_v2 q = {
+		.sdiag_family = (uint8_t)family,
+		.sdiag_protocol = tcp ? IPPROTO_TCP : IPPROTO_UDP,
+		.idiag_states = 1u << (tcp ? TCP_LISTEN : TCP_CLOSE),
+	};
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), take_ip_socket, s};
+
+	s->protocol = tcp ? "TCP" : "UDP";
+	if (!s->result->text[0])
+		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+}
+
+static void search_lists(struct search *s)
+{
+	const struct unix_diag_req q = {.sdiag_family = AF_UNIX,
+					.udiag_states = ~0u,
+					.udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER};
+	const struct sock_diag_reader reader = {sizeof(struct unix_diag_msg), take_unix_socket, s};
+	_cleanup_fd_ int diag = sock_diag_open(0);
+
+	if (diag < 0)
+		return;
+	qsort(s->list, s->count, sizeof(*s->list), compare_inodes);
+	search_ip(s, diag, AF_INET, true);
+	search_ip(s, diag, AF_INET6, true);
+	search_ip(s, diag, AF_INET, false);
+	search_ip(s, diag, AF_INET6, false);
+	if (!s->result->text[0])
+		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+}
+
+bool listening_find(const char *cgroup, struct listening *ret)
+{
+	struct search s = {.result = ret};
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = tasks_list(cgroup, &pids);
+
+	ret->text[0] = '\0';
+	for (int i = 0; i < n; i++)
+		add_sockets_of(&s, pids[i]);
+	if (s.count)
+		search_lists(&s);
+	free(s.list);
+	return ret->text[0] != '\0';
+}
