@@ -12,6 +12,7 @@ dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc
 lib_job = static_library('job',
   'container/container.c', 'container/container_start.c', 'container/job_spec.c', 'init/spec.c', 'container/home_mounts.c', 'container/stdio_ends.c',
   'container/stdio_move.c', 'container/terminal.c', 'container/usage.c', 'container/network.c',
+  'container/loopback_servers.c',
   'names/nscd.c',
   c_args: job_args,
   include_directories: root_inc,

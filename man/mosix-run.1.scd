@@ -223,9 +223,9 @@ mosix-run --net curl -O https://example.org/large.iso
 mosix-run --replicas 4 -p 8080:80 ./server
 ```
 
-A server must stay in the foreground, because a job ends with its first process. It must listen on
-all addresses or on the job's own, not only on 127.0.0.1. If clients get no answer, see FIREWALLS in
-*mosix-gateway*(8).
+A server must stay in the foreground, because a job ends with its first process. If it listens
+only on 127.0.0.1 or ::1, as Jupyter does, its published TCP port answers only clients on the home.
+If clients get no answer, see FIREWALLS in *mosix-gateway*(8).
 
 ## Replicas
 

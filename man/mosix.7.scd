@@ -190,7 +190,10 @@ that they already have open. This limit does not apply to the job's own terminal
 - The requests that arrive during a move reach the server all at once, and away from home each
   write to a log waits for the home. Apache's event module closes idle connections when all its
   threads are busy, so give it more threads than it has clients, and set *BufferedLogs On*.
-- A port cannot be published on ::1. Clients on the home must use 127.0.0.1 or another address.
+- A server that listens only on 127.0.0.1 or ::1 gets the TCP connections that reach its published
+  port from the home and its jobs, in the same version of IP. Other machines are refused, and UDP does
+  not reach it. The job cannot move while such a connection waits to be accepted.
+- Replicas answer on the home's ::1 only if their port is published on that very address.
 - A client that connects to a published port from loopback or from a job of the same home appears
   to the server as the gateway (see _pool_ in *mosixd.conf*(5)). Other clients keep their addresses.
 - TCP connections use neither timestamps nor ECN.

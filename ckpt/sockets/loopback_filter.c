@@ -47,22 +47,6 @@ static const struct sock_filter drop_resets[] = {
 	BPF_STMT(BPF_RET | BPF_K, TC_ACT_OK),
 };
 
-static int add_hook(void)
-{
-	const struct tcmsg h = {
-		.tcm_ifindex = LOOPBACK_INDEX,
-		.tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
-		.tcm_parent = TC_H_CLSACT,
-	};
-	struct nl_msg *m = netlink_message(RTM_NEWQDISC, NLM_F_CREATE | NLM_F_EXCL, &h, sizeof(h));
-	int r;
-
-	if (m)
-		nla_put_string(m, TCA_KIND, "clsact");
-	r = netlink_route_request(m);
-	return r == -EEXIST ? 0 : r;
-}
-
 int loopback_filter_set(enum loopback_filter filter)
 {
 	const bool all = filter == LOOPBACK_DROPS_ALL;
@@ -79,7 +63,7 @@ int loopback_filter_set(enum loopback_filter filter)
 
 	if (filter == LOOPBACK_OPEN)
 		return netlink_route_request(netlink_message(RTM_DELTFILTER, 0, &h, sizeof(h)));
-	r = add_hook();
+	r = interface_add_filter_hook(LOOPBACK_INDEX);
 	if (r < 0)
 		return r;
 	m = netlink_message(RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_REPLACE, &h, sizeof(h));

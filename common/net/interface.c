@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <sys/ioctl.h>
 #include <linux/if_tun.h>
+#include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
 
 #include "common/cleanup.h"
@@ -147,6 +148,42 @@ int interface_add_default_route(unsigned int index, int family)
 	if (m)
 		nla_put_u32(m, RTA_OIF, index);
 	return netlink_route_request(m);
+}
+
+int interface_add_loopback_route(unsigned int index)
+{
+	const struct rtmsg h = {
+		.rtm_family = AF_INET6,
+		.rtm_dst_len = 128,
+		.rtm_table = RT_TABLE_LOCAL,
+		.rtm_protocol = RTPROT_STATIC,
+		.rtm_type = RTN_LOCAL,
+	};
+	struct nl_msg *m = netlink_message(RTM_NEWROUTE, NLM_F_CREATE, &h, sizeof(h));
+	int r;
+
+	if (m) {
+		nla_put(m, RTA_DST, sizeof(in6addr_loopback), &in6addr_loopback);
+		nla_put_u32(m, RTA_OIF, index);
+	}
+	r = netlink_route_request(m);
+	return r == -EEXIST ? 0 : r;
+}
+
+int interface_add_filter_hook(unsigned int index)
+{
+	const struct tcmsg h = {
+		.tcm_ifindex = (int)index,
+		.tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
+		.tcm_parent = TC_H_CLSACT,
+	};
+	struct nl_msg *m = netlink_message(RTM_NEWQDISC, NLM_F_CREATE | NLM_F_EXCL, &h, sizeof(h));
+	int r;
+
+	if (m)
+		nla_put_string(m, TCA_KIND, "clsact");
+	r = netlink_route_request(m);
+	return r == -EEXIST ? 0 : r;
 }
 
 int interface_remove(unsigned int index)

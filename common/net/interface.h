@@ -37,6 +37,10 @@ int interface_up(unsigned int index, uint32_t mtu);
 /* Gives a device an address of @family in a pool (common/net/job_address.h). */
 int interface_add_address(unsigned int index, int family, uint32_t address, uint32_t prefix);
 int interface_add_default_route(unsigned int index, int family);
+/* Lets packets from a device reach ::1 once NAT has given them that address. */
+int interface_add_loopback_route(unsigned int index);
+/* Gives a device the queueing discipline to which tc filters attach, unless it has it. */
+int interface_add_filter_hook(unsigned int index);
 int interface_remove(unsigned int index);
 
 /* Begins a request that consists of @header. Returns NULL when out of memory. */

@@ -126,7 +126,7 @@ int published_port_check(const Mosix__PublishedPort *p, struct err *e)
 	if (p->base.n_unknown_fields || (p->host.len && family == AF_UNSPEC) || !p->port ||
 	    p->port > UINT16_MAX || p->host_port > UINT16_MAX)
 		return err_set(e, -EINVAL, "a published port must be a number from 1 to 65535");
-	if (family == AF_INET6 && (IN6_IS_ADDR_LOOPBACK(&host) || IN6_IS_ADDR_V4MAPPED(&host)))
+	if (family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&host))
 		return err_set(e, -EINVAL,
 			       "Linux cannot forward from [%s]; publish the port on an IPv4 "
 			       "address, such as 127.0.0.1",

@@ -219,6 +219,7 @@ static int add_entry(Mosix__GatewayConfig *to, struct reservation *r, Mosix__Pub
 	Mosix__GatewayPort entry = MOSIX__GATEWAY_PORT__INIT;
 
 	entry.port = p;
+	entry.has_replicas = entry.replicas = r->service != 0;
 	r->entry = MSG_APPEND(to, ports, &entry);
 	return r->entry ? 0 : -ENOMEM;
 }

@@ -10,7 +10,6 @@
 #include "common/fd.h"
 #include "common/net/interface.h"
 
-#define DEVICE "eth0"
 #define LOOPBACK_INDEX 1
 
 /* A kernel that lacks one of these lacks the feature too. */
@@ -29,7 +28,7 @@ static const struct {
 
 static int configure_device(uint32_t address, uint32_t prefix, uint32_t mtu)
 {
-	const unsigned int index = if_nametoindex(DEVICE);
+	const unsigned int index = if_nametoindex(NETWORK_DEVICE);
 	int r = interface_up(LOOPBACK_INDEX, 0);
 
 	if (r == 0)
@@ -51,7 +50,7 @@ int network_set_up(uint32_t address, uint32_t prefix, bool restoring, struct err
 
 	for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
 		(void)net_setting_write(settings[i].name, settings[i].value);
-	tun = tun_open(DEVICE);
+	tun = tun_open(NETWORK_DEVICE);
 	if (tun < 0)
 		return err_sys(e, tun, "cannot create the job's network device with /dev/net/tun");
 	r = configure_device(address, prefix, TUN_MTU - restoring);
@@ -61,5 +60,5 @@ int network_set_up(uint32_t address, uint32_t prefix, bool restoring, struct err
 /* A restored connection sends segments of 536 bytes until its MTU changes. */
 int network_finish_restore(void)
 {
-	return interface_up(if_nametoindex(DEVICE), TUN_MTU);
+	return interface_up(if_nametoindex(NETWORK_DEVICE), TUN_MTU);
 }

@@ -15,6 +15,8 @@
 
 #include "common/err.h"
 
+#define NETWORK_DEVICE "eth0"
+
 /*
  * Returns the descriptor of eth0, or a negative errno with a message in @e. After @restoring, call
  * network_finish_restore().

@@ -14,6 +14,7 @@
 #include "common/net/interface.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
+#include "job/container/loopback_servers.h"
 #include "job/container/network.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/measure/serving.h"
@@ -72,6 +73,10 @@ static int set_up_namespace(struct network *n, pid_t pid, bool restoring, struct
 	n->report.device = network_set_up(n->spec->address, n->spec->prefix, restoring, e);
 	if (n->report.device < 0)
 		return n->report.device;
+	r = loopback_servers_open(n->spec);
+	if (r < 0)
+		log_warn("Job %s: its published ports cannot reach servers on its loopback: %s",
+			 jobid_str(n->copy->job).s, strerror(-r));
 	r = restoring ? live_sockets_prepare(&n->sockets) : 0;
 	return r < 0 ? err_sys(e, r, "cannot protect the connections inside the job") : 0;
 }
@@ -130,6 +135,15 @@ int network_hold(struct network *n, struct err *e)
 	if (r < 0)
 		return r;
 	r = survey_sockets(n);
+	if (r == -EAGAIN)
+		return err_set(e, r,
+			       "it has closed a connection to itself whose data is not read yet; "
+			       "try again in a moment");
+	if (r == 0 && loopback_servers_have_waiting(n->spec, &n->table))
+		return err_set(
+			e, -EAGAIN,
+			"it has not accepted a connection to its server on loopback yet; try "
+			"again in a moment, or let it listen on all addresses");
 	return r < 0 ? err_sys(e, r, "cannot list the job's connections") : 0;
 }
 

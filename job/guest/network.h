@@ -25,8 +25,8 @@ void network_begin(struct network *n, uint32_t source);
 int network_start(void *n, pid_t pid, struct err *e);
 
 /*
- * Source: has the relay hold the input of the frozen job. Returns -EAGAIN if a closed connection
- * inside the job has not delivered its data yet.
+ * Source: has the relay hold the input of the frozen job. Returns -EAGAIN, with the reason in
+ * @e, if one of the job's connections cannot move just now.
  */
 int network_hold(struct network *n, struct err *e);
 /* Source: takes what criu cannot save; network_pack() then adds it to the carried state. */

@@ -130,7 +130,8 @@ static int configure_device(struct pool pool, bool *ret_ipv6)
 	if (r == 0)
 		r = net_setting_write("ipv4/conf/" GATEWAY_DEVICE "/route_localnet", "1");
 	*ret_ipv6 = interface_add_address(index, AF_INET6, pool_gateway(pool), pool.prefix) == 0;
-	return r;
+	/* Likewise for ::1. Linux drops packets that arrive with that address before NAT. */
+	return r == 0 && *ret_ipv6 ? interface_add_loopback_route(index) : r;
 }
 
 int device_prepare(struct pool pool, struct err *e)
@@ -149,6 +150,13 @@ int device_prepare(struct pool pool, struct err *e)
 		return err_sys(e, r, "cannot create the TUN device " GATEWAY_DEVICE);
 	r = start_forwarding("ipv4", "ipv4/ip_forward", e);
 	return r < 0 || !ipv6 ? r : start_forwarding("ipv6", "ipv6/conf/all/forwarding", e);
+}
+
+bool device_has_ipv6(void)
+{
+	const int off = net_setting_read("ipv6/conf/" GATEWAY_DEVICE "/disable_ipv6");
+
+	return (off < 0 ? net_setting_read("ipv6/conf/default/disable_ipv6") : off) == 0;
 }
 
 void device_remove(void)

@@ -24,6 +24,8 @@
 /* device.c */
 /* Creates the gateway device and switches on forwarding. */
 int device_prepare(struct pool pool, struct err *e);
+/* True if the device has IPv6, or will have it once it exists. */
+bool device_has_ipv6(void);
 void device_remove(void);
 
 /* host_routes.c */

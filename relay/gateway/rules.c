@@ -58,7 +58,13 @@ static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
 
 	if (wanted != AF_UNSPEC && wanted != family)
 		return;
-	if (address_is_any(&host))
+	/*
+	 * The relay drops the refusals of replicas. A client of "localhost" needs one at ::1 to try
+	 * IPv4, which may be all that the replicas have.
+	 */
+	if (family == AF_INET6 && p->replicas && address_is_any(&host))
+		fputs("ip6 daddr != ::1 ", f);
+	else if (address_is_any(&host))
 		fprintf(f, "meta nfproto %s ", family == AF_INET ? "ipv4" : "ipv6");
 	else
 		fprintf(f, "%s daddr %s ", ip, published_port_host_text(p->port).s);
@@ -82,17 +88,16 @@ static void write_translation(FILE *f, struct pool pool)
 		"ip daddr 127.0.0.0/8 return\n"
 		"fib daddr type local jump published\n}\n",
 		gateway.s, gateway.s, GATEWAY_DNS_PORT);
-	/* Linux cannot forward from ::1. Clients of "localhost" are refused, and try IPv4 next. */
-	fputs("chain output { type nat hook output priority -100;\n"
-	      "ip6 daddr ::1 return\n"
-	      "fib daddr type local jump published\n}\n",
-	      f);
+	fprintf(f,
+		"chain output { type nat hook output priority -100;\n%s"
+		"fib daddr type local jump published\n}\n",
+		device_has_ipv6() ? "" : "ip6 daddr ::1 return\n");
 	/* A job cannot answer to a loopback address, and would answer another job directly. */
 	fprintf(f,
 		"chain postrouting { type nat hook postrouting priority srcnat;\n" FROM_JOBS
 		"jump " SOURCE_PORT_CHAIN "\n" TO_JOBS
 		"ct status dnat ip saddr { 127.0.0.0/8, %s/%u } snat ip to %s\n" TO_JOBS
-		"ct status dnat ip6 saddr %s/%u snat ip6 to %s\n" FROM_JOBS
+		"ct status dnat ip6 saddr { ::1, %s/%u } snat ip6 to %s\n" FROM_JOBS
 		"oifname != \"" GATEWAY_DEVICE "\" masquerade\n}\n",
 		job_address_text(pool.base, AF_INET).s, pool.prefix, gateway.s,
 		job_address_text(pool.base, AF_INET6).s, JOB_ADDRESS_PREFIX6 + pool.prefix,

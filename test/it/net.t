@@ -124,7 +124,7 @@ bad_ports() {
 		refused 125 "'$text' is not a port to publish: write it like 8080:80" run -p "$text" true
 	done
 	refused 125 'a number from 1 to 65535' run -p 8081:0 true
-	refused 125 'cannot forward from \[::1\]' run -p '[::1]:8081:80' true
+	refused 125 'cannot forward from \[::ffff:127.0.0.1\]' run -p '[::ffff:127.0.0.1]:8081:80' true
 	refused 125 '--no-net excludes --net and --publish' run --no-net -p 8081:80 true
 	ask n4 who $home4 8080
 }

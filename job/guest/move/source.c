@@ -366,21 +366,16 @@ static bool count_doubt(const struct moment *m)
  */
 static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 {
-	static const struct moment inner_closing = {
-		.kind = MOMENT_BAD,
-		.why.text = "it has closed a connection to itself whose data is not read yet; try "
-			    "again in a moment",
-	};
-	struct err e;
+	struct moment of_network = {.kind = MOMENT_BAD};
 
 	if (m->kind == MOMENT_GOOD || count_doubt(m)) {
-		const int r = network_hold(g->network, &e);
+		const int r = network_hold(g->network, &of_network.why);
 
 		if (r < 0 && r != -EAGAIN)
-			GUEST_STEP(g, FAILED, .text = e.text);
+			GUEST_STEP(g, FAILED, .text = of_network.why.text);
 		if (r != -EAGAIN)
 			return r < 0;
-		m = &inner_closing;
+		m = &of_network;
 	}
 	GUEST_STEP(g, BAD_MOMENT, .detail = m);
 	return true;

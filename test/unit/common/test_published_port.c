@@ -22,6 +22,7 @@ static void test_notation(void **state)
 		{"127.0.0.1:5353:53/udp", "127.0.0.1:5353:53/udp "},
 		{"localhost:1:2", "127.0.0.1:1:2 "},
 		{"192.0.2.1::80", "192.0.2.1:0:80 "},
+		{"[::1]:1:2", "[::1]:1:2 "},
 		{"[2001:DB8::1]:443:8443", "[2001:db8::1]:443:8443 "},
 		{"[::]:1:2", "[::]:1:2 "},
 		{"7000-7002:80-82", "7000:80 7001:81 7002:82 "},
@@ -88,7 +89,6 @@ static void test_refusals(void **state)
 	too_long[126] = '1';
 	expect_refusal(too_long, "is not a port to publish");
 	expect_refusal("80:0", "from 1 to 65535");
-	expect_refusal("[::1]:1:2", "cannot forward from [::1]");
 	expect_refusal("[::ffff:192.0.2.1]:1:2", "cannot forward");
 	expect_refusal("1-65535", "at most 256");
 }
