@@ -90,14 +90,24 @@ Each job runs in its own container.
 
 # LIMITS
 
+## Jobs that listen
+
+Unless a job has its own network, its clients find it only on the node where it runs. So balancing
+leaves it there, even when memory is short, while it holds a TCP listener, a UDP socket with a port
+and no peer, or a unix socket that waits at a name. *mosixctl explain* names the socket. *mosixctl
+migrate* moves such a job with a warning. A drain or expel moves it too, and the node's log warns.
+
 ## What prevents a move
 
 A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, and a
 refused move does not affect the job.
 
-- unless the job has its own network: an open TCP connection, a socket bound to an address of the
+- unless the job has its own network: a TCP connection to others, a socket bound to an address of the
   node, a UDP socket with unread datagrams, or urgent data or more than 1 MiB that is unread in TCP
   connections that have ended;
+- unless the job has its own network: a TCP connection to itself that is not on loopback, that one
+  end has shut down, or that holds more than its reader's buffer takes (other connections to itself
+  move, if their ports are free at the destination and at most 1 MiB is unread in all);
 - a UDP socket with the option UDP_CORK;
 - a vsock, SCTP or ping socket, or another unusual kind of socket;
 - a unix socket with a connection that the job has not yet accepted, or with a file descriptor that

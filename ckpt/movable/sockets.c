@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The part of movable_check() that checks sockets and pipes. Refuses those whose other end is
- * outside the job. Unless the job has its own network, also refuses open TCP connections, sockets
- * bound to an address that other nodes lack, and sockets with waiting datagrams or connections.
- * Also implements movable_waiting().
+ * outside the job. Unless the job has its own network, also refuses TCP connections to others,
+ * sockets bound to an address that other nodes lack, and sockets with waiting datagrams or
+ * connections. Also implements movable_waiting().
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -23,6 +23,7 @@
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/array.h"
@@ -91,6 +92,18 @@ static void check_ended(struct scan *scan, const struct scan_end *e, int fd)
 				e->fd);
 }
 
+static bool is_in_job(const struct scan *scan, uint64_t ino)
+{
+	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
+}
+
+static bool is_inner_connection(const struct scan *scan, int fd)
+{
+	const uint32_t peer = inner_connection_peer(fd);
+
+	return peer && is_in_job(scan, peer);
+}
+
 static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	struct tcp_info info = {0};
@@ -109,7 +122,7 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 		check_ended(scan, e, fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
 		check_bound(scan, e, fd, "TCP");
-	} else {
+	} else if (!is_inner_connection(scan, fd)) {
 		len = sizeof(a);
 		if (getpeername(fd, &a.sa, &len) == 0)
 			address_text(&a, text, sizeof(text));
@@ -252,11 +265,6 @@ static bool is_queued_at_own_listener(const struct diag *d, uint64_t ino)
 			return true;
 	}
 	return false;
-}
-
-static bool is_in_job(const struct scan *scan, uint64_t ino)
-{
-	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
 }
 
 static void refuse_outside_peer(struct scan *scan, const struct scan_end *e)

@@ -47,10 +47,39 @@ static bool has_urgent_mark(int fd)
 	return socket_unread_bytes(fd) != other_count;
 }
 
+int refuse_urgent_data(const struct job_socket *at, struct err *e)
+{
+	return err_set(e, -ENOTSUP,
+		       "Process %d has not yet read urgent data (TCP socket, descriptor %d): "
+		       "try again.",
+		       (int)at->pid, at->number);
+}
+
+int ended_append(const struct job_socket *at, const Sockets__Ended *begun, Sockets__Input *to,
+		 struct err *e)
+{
+	_cleanup_free_ uint8_t *data = NULL;
+	Sockets__Ended m = *begun;
+
+	if (has_urgent_mark(at->fd))
+		return refuse_urgent_data(at, e);
+	m.has_pid = m.has_fd = m.has_data = true;
+	m.pid = at->pid;
+	m.fd = at->number;
+	m.data.len = socket_unread_bytes(at->fd);
+	if (m.data.len > UNREAD_INPUT_MAX)
+		return -EFBIG;
+	m.data.data = data = malloc(m.data.len + 1);
+	if (!data)
+		return -ENOMEM;
+	if (m.data.len && peek_from_start(at->fd, data, m.data.len) != (ssize_t)m.data.len)
+		return -EIO;
+	return MSG_APPEND(to, ended, &m) ? 0 : -ENOMEM;
+}
+
 int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 {
 	Sockets__Ended m = SOCKETS__ENDED__INIT;
-	_cleanup_free_ uint8_t *data = NULL;
 	union socket_address peer;
 	struct flow f;
 
@@ -63,29 +92,13 @@ int ended_read(const struct job_socket *at, Sockets__Input *to, struct err *e)
 			(int)at->pid, at->number);
 	if (!socket_last_peer(at->fd, &peer) || socket_flow(at->fd, &f) < 0)
 		return 0;
-	if (has_urgent_mark(at->fd))
-		return err_set(
-			e, -ENOTSUP,
-			"Process %d has not yet read urgent data (TCP socket, descriptor %d): "
-			"try again.",
-			(int)at->pid, at->number);
 	f.remote = socket_address_ip(&peer);
 	f.remote_port = peer.in.sin_port;
 	m.flow = (ProtobufCBinaryData){sizeof(f), (uint8_t *)&f};
-	m.has_flow = m.has_pid = m.has_fd = m.has_failed = m.has_was_open = m.has_data = true;
-	m.pid = at->pid;
-	m.fd = at->number;
+	m.has_flow = m.has_failed = m.has_was_open = true;
 	m.failed = fd_poll(at->fd, 0, 0) & POLLERR;
 	m.was_open = socket_was_open(at->fd);
-	m.data.len = socket_unread_bytes(at->fd);
-	if (m.data.len > UNREAD_INPUT_MAX)
-		return -EFBIG;
-	m.data.data = data = malloc(m.data.len + 1);
-	if (!data)
-		return -ENOMEM;
-	if (m.data.len && peek_from_start(at->fd, data, m.data.len) != (ssize_t)m.data.len)
-		return -EIO;
-	return MSG_APPEND(to, ended, &m) ? 0 : -ENOMEM;
+	return ended_append(at, &m, to, e);
 }
 
 /* ------------------------------------------------------------------ destination */
@@ -98,8 +111,7 @@ static struct in6_addr loopback_for(const struct job_socket *at)
 								      : address_mapped(&ipv4);
 }
 
-/* Returns an address in the family of @at. */
-static union socket_address address_for(const struct job_socket *at, const struct in6_addr *ip,
+union socket_address job_socket_address(const struct job_socket *at, const struct in6_addr *ip,
 					uint16_t port)
 {
 	const union socket_address ipv6 = {
@@ -126,16 +138,11 @@ static int play_refusal(const struct job_socket *at)
 	if (deaf < 0 || bind(deaf, &to.sa, len) < 0 || getsockname(deaf, &to.sa, &len) < 0 ||
 	    fcntl(at->fd, F_SETFL, flags | O_NONBLOCK) < 0)
 		return -errno;
-	to = address_for(at, &ip, to.in.sin_port);
+	to = job_socket_address(at, &ip, to.in.sin_port);
 	r = connect(at->fd, &to.sa, sizeof(to)) < 0 && errno != EINPROGRESS ? -errno : 0;
 	if (fcntl(at->fd, F_SETFL, flags) < 0)
 		return -errno;
 	return r < 0 ? r : wait_for_end(at->fd);
-}
-
-static bool is_on_loopback(const struct flow *f)
-{
-	return address_is_loopback(&f->local) && address_is_loopback(&f->remote);
 }
 
 /* Makes connect() take @port (network byte order; 0: any), if this node gives it to clients. */
@@ -152,8 +159,8 @@ static int wish_port(int fd, uint16_t port)
  */
 static void end_time_wait(const struct job_socket *at, const struct flow *f)
 {
-	const union socket_address local = address_for(at, &f->local, f->local_port),
-				   remote = address_for(at, &f->remote, f->remote_port);
+	const union socket_address local = job_socket_address(at, &f->local, f->local_port),
+				   remote = job_socket_address(at, &f->remote, f->remote_port);
 	_cleanup_fd_ int fd = socket(at->family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd >= 0 && socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) == 0 &&
@@ -172,10 +179,10 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	union socket_address local, remote;
 	int r;
 
-	if (!is_on_loopback(&f))
+	if (!flow_is_on_loopback(&f))
 		f.local = f.remote = loopback_for(at);
-	local = address_for(at, &f.local, 0);
-	remote = address_for(at, &f.remote, f.remote_port);
+	local = job_socket_address(at, &f.local, 0);
+	remote = job_socket_address(at, &f.remote, f.remote_port);
 	if (socket_set_int(at->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1) < 0 ||
 	    bind(at->fd, &local.sa, sizeof(local)) < 0 || wish_port(at->fd, f.local_port) < 0 ||
 	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
@@ -194,7 +201,7 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	return socket_set_int(at->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 0);
 }
 
-static int fill_queue(int fd, const ProtobufCBinaryData *data)
+int socket_fill_queue(int fd, const ProtobufCBinaryData *data)
 {
 	const int size = socket_get_int(fd, SOL_SOCKET, SO_RCVBUF);
 	int r = socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR_QUEUE, TCP_RECV_QUEUE);
@@ -221,7 +228,7 @@ static int play_reset(const struct job_socket *at, const Sockets__Ended *m)
 	if (r == 0)
 		r = open_silently(at, f);
 	if (r == 0)
-		r = fill_queue(at->fd, &m->data);
+		r = socket_fill_queue(at->fd, &m->data);
 	if (r == 0)
 		r = socket_flow(at->fd, &f);
 	if (r < 0)
@@ -242,7 +249,7 @@ static bool has_addresses_of(int fd, const Sockets__Ended *m)
 	union socket_address peer;
 	struct flow before, now;
 
-	return state_flow(&m->flow, &before) == 0 && is_on_loopback(&before) &&
+	return state_flow(&m->flow, &before) == 0 && flow_is_on_loopback(&before) &&
 	       socket_flow(fd, &now) == 0 && now.local_port == before.local_port &&
 	       socket_last_peer(fd, &peer) && peer.in.sin_port == before.remote_port;
 }

@@ -97,6 +97,33 @@ int unix_datagrams_read(const struct job_sockets *s, const struct job_socket *at
 			Sockets__Input *to, struct err *e);
 int unix_datagrams_put_back(const struct job_sockets *s, const Sockets__Queue *q);
 
+/* ended_connections.c */
+
+/* Appends @begun to @to, with the socket's place and its unread data. */
+int ended_append(const struct job_socket *at, const Sockets__Ended *begun, Sockets__Input *to,
+		 struct err *e);
+int refuse_urgent_data(const struct job_socket *at, struct err *e);
+/* Returns an address in the family of @at. */
+union socket_address job_socket_address(const struct job_socket *at, const struct in6_addr *ip,
+					uint16_t port);
+/* Gives a socket in repair mode @data to read. */
+int socket_fill_queue(int fd, const ProtobufCBinaryData *data);
+
+static inline bool flow_is_on_loopback(const struct flow *f)
+{
+	return address_is_loopback(&f->local) && address_is_loopback(&f->remote);
+}
+
+/* inner_connections.c */
+
+/* Returns the job's socket at the other end of @at, or NULL; see inner_connection_peer(). */
+const struct job_socket *inner_find_peer(const struct job_sockets *s, const struct job_socket *at);
+/* Like ended_read(), for one end of a connection inside the job. */
+int inner_read(const struct job_socket *at, const struct job_socket *peer, Sockets__Input *to,
+	       struct err *e);
+/* Returns -EADDRINUSE if somebody else has one of the ports. */
+int inner_put_back(const struct job_sockets *s, const Sockets__Input *from);
+
 /* socket_options.c */
 int options_read(const struct job_sockets *s, Sockets__State *to);
 /* Skips options that this node's kernel refuses, such as a congestion control that it lacks. */

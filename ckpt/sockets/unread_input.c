@@ -7,16 +7,32 @@
 #include "ckpt/sockets/sockets_priv.h"
 #include "common/cleanup.h"
 
+static int read_connection(const struct job_sockets *s, struct job_socket *at, Sockets__Input *to,
+			   struct err *e)
+{
+	const struct job_socket *peer = inner_find_peer(s, at);
+	const struct job_sockets one = {.list = at, .count = 1};
+	const Sockets__State empty = SOCKETS__STATE__INIT;
+	int r;
+
+	if (!peer)
+		return ended_read(at, to, e);
+	if (!to->options)
+		to->options = msg_copy(&empty.base);
+	r = to->options ? options_read(&one, to->options) : -ENOMEM;
+	return r < 0 ? r : inner_read(at, peer, to, e);
+}
+
 static int read_input(const char *cgroup, bool own_network, Sockets__Input *to, struct err *e)
 {
 	_cleanup_(job_sockets_close) struct job_sockets s = {0};
 	int r = job_sockets_open_with_unix(&s, cgroup);
 
-	for (const struct job_socket *at = s.list; r == 0 && at < s.list + s.count; at++) {
+	for (struct job_socket *at = s.list; r == 0 && at < s.list + s.count; at++) {
 		if (at->family == AF_UNIX)
 			r = unix_datagrams_read(&s, at, to, e);
 		else if (at->tcp && !at->listens && !own_network)
-			r = ended_read(at, to, e);
+			r = read_connection(&s, at, to, e);
 	}
 	return r == 0 && sockets__input__get_packed_size(to) > UNREAD_INPUT_MAX ? -EFBIG : r;
 }
@@ -58,7 +74,13 @@ int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved)
 		return 0;
 	input = unpack(saved);
 	r = input ? job_sockets_open_with_unix(&s, cgroup) : -EBADMSG;
+	if (r >= 0)
+		r = inner_put_back(&s, input);
+	if (r >= 0 && input->options)
+		options_put_back(&s, input->options);
 	for (size_t i = 0; r >= 0 && i < input->n_ended; i++) {
+		if (input->ended[i]->has_open_flow)
+			continue;
 		r = ended_put_back(&s, input->ended[i]);
 		changed |= r;
 	}

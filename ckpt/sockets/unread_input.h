@@ -4,7 +4,8 @@
  *
  * - the datagrams in unix sockets, to which criu gives one sender for all;
  * - the rest of TCP connections that have ended, if the job has no network of its own. criu could
- *   only restore them at their old addresses, which belong to the former node.
+ *   only restore them at their old addresses, which belong to the former node;
+ * - the open TCP connections of such a job to itself (inner_connections.h).
  *
  * The source's worker only reads, so a job that stays needs no repair. The destination's worker
  * completes the sockets that criu has restored. Both need a frozen job.
@@ -45,7 +46,10 @@ enum unread_change {
 	UNREAD_LATE_DATAGRAM = 2,
 };
 
-/* Returns flags of enum unread_change, or a negative errno. */
+/*
+ * Returns flags of enum unread_change, or a negative errno: -EADDRINUSE if somebody else has a port
+ * of a connection inside the job.
+ */
 int unread_input_restore(const char *cgroup, const ProtobufCBinaryData *saved);
 
 /* job_sockets.c */

@@ -184,6 +184,11 @@ static int put_back_extra(struct destination *d)
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore process numbers and priorities");
 	r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
+	if (r == -EADDRINUSE)
+		return err_set(
+			&d->err, r,
+			"the job has a TCP connection to itself, and one of its ports is in use on "
+			"the destination; choose another node, or try again in a minute");
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore what waited at the job's sockets");
 	if (r & UNREAD_LATE_DATAGRAM && !d->checkpoint)

@@ -22,6 +22,7 @@
 #include "ckpt/movable/amx.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/inner_connections.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/named_sockets.h"
 #include "ckpt/state/open_files.h"
@@ -51,6 +52,9 @@ static int request_dump(struct source *s)
 	int r = 0;
 
 	worker_criu_opts(&opts, s->images_fd, s->cmd->own_network);
+	/* Not always: criu would then refuse a restore without it, as older nodes ask for. */
+	opts.has_tcp_close = opts.tcp_close =
+		!s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
 	opts.has_pid = true;
 	opts.pid = s->cmd->init;
 	opts.freeze_cgroup = s->cmd->cgroup;

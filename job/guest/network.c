@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/live_sockets.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -188,8 +189,10 @@ int network_mute(struct network *n, struct err *e)
 
 void network_leave(struct network *n, uint32_t destination)
 {
-	if (!n->spec)
+	if (!n->spec) {
+		inner_connections_reset(n->copy->cgroup);
 		return;
+	}
 	n->report.other = destination;
 	(void)report_and_wait(n, MOSIX__COPY_STATE__COPY_LEFT);
 }

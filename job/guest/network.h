@@ -7,7 +7,7 @@
  * 	destination  begin ── arrive ── criu's restore ── restore ── run
  *
  * The guest takes and restores the sockets itself, because the worker may be killed at any time.
- * These functions do nothing for a job that shares the node's network.
+ * Except for network_leave(), these functions do nothing for a job that shares the node's network.
  */
 #ifndef MOSIX_JOB_GUEST_NETWORK_H
 #define MOSIX_JOB_GUEST_NETWORK_H

@@ -98,6 +98,14 @@ static void try_queue(const Sockets__Queue *q)
 	fuzz_check(recv(fd, &(char){0}, 1, MSG_DONTWAIT) < 0);
 }
 
+static void try_inner(const Sockets__Input *input)
+{
+	_cleanup_(job_sockets_close) struct job_sockets s = {0};
+
+	make_sockets(&s);
+	(void)inner_put_back(&s, input);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const ProtobufCBinaryData saved = {size, (uint8_t *)data};
@@ -109,6 +117,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	for (size_t i = 0; i < input->n_ended; i++)
 		try_ended(input->ended[i]);
+	try_inner(input);
 	for (size_t i = 0; i < input->n_queues; i++)
 		try_queue(input->queues[i]);
 	return 0;

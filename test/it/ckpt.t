@@ -236,16 +236,18 @@ reports_connection() {
 	moved -r -n 1 -- /usr/bin/python3 -c '
 import socket, time
 a = socket.create_server(("127.0.0.1", 0)); b = socket.create_connection(a.getsockname()); c = a.accept()
+b.shutdown(socket.SHUT_WR)
 print("connected", flush=True); time.sleep(0.3); print("goes on")' >"$test_tmp/got"
 	assert_eq "$(tail -n 1 "$test_tmp/got")" "goes on"
 	assert_match "$(cat "$test_tmp/moves")" 'cannot move: Process 2 \(python3\) has a TCP connection to 127.0.0.1:'
 }
-try "an open TCP connection is reported before the job is disturbed" reports_connection
+try "a half-closed TCP connection is reported before the job is disturbed" reports_connection
 
 failed_dump() {
 	moved -r -x -n 2 -w 100 -- /usr/bin/python3 -c '
 import os, socket, time
 a = socket.create_server(("127.0.0.1", 0)); b = socket.create_connection(a.getsockname()); c = a.accept()[0]
+c.shutdown(socket.SHUT_WR)
 for i in range(10): b.send(b"%d" % i); print(c.recv(10), flush=True); time.sleep(0.1)
 while not os.path.exists("/root/ckpt/moved"): time.sleep(0.02)' >"$test_tmp/got"
 	assert_eq "$(wc -l <"$test_tmp/got")" 10 "lines"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the input at sockets that criu alone would lose or falsify (ckpt/sockets/unread_input.h).
-# everyday: ended TCP connections and unix datagrams keep their data, errors and senders in moves and checkpoints
+# everyday: ended and inner TCP connections and unix datagrams keep data, errors and senders in moves and checkpoints
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2
@@ -62,10 +62,13 @@ try "also if only the sender has asked for them" stays own_credentials "a messag
 try "or an empty record from a peer that has closed" stays records 'an empty datagram'
 try "or urgent data in a connection that has ended" stays urgent 'urgent data'
 
-foreign_port() { # PORT
+bob_listens() { # PORT
 	lab sh n2 systemd-run -q --collect -u "listener-$1" --uid bob socat "TCP-LISTEN:$1,bind=127.0.0.1,fork" EXEC:'echo bob'
 	on_exit "lab sh n2 systemctl stop listener-$1"
 	wait_for 10 lab sh n2 socat -u "TCP:127.0.0.1:$1" -
+}
+foreign_port() { # PORT
+	bob_listens "$1"
 	start "port$1" "port $1"
 	lab sh n1 mosixctl migrate "$(job_id "port$1")" n2
 	go "port$1"
@@ -91,3 +94,40 @@ is_saved() { lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id "$1")" "work
 is_refused() { fails lab sh n1 mosixctl migrate "$(job_id "$1")" n2; }
 try "a move after a checkpoint loses no empty datagram" second_attempt after_saving named is_saved
 try "a move after a refused one loses no empty datagram" second_attempt after_refusal pair is_refused
+
+lab push n1 "$test_dir/../payload/inner.py" "$job_base/unread/inner.py"
+inner_start() { # NAME PORT
+	job_dir "$1"
+	job_start "$1" -n n1 -- "python3 $job_base/unread/inner.py $2"
+	on_exit "lab sh n1 mosixctl kill -KILL $(job_id "$1") 2>/dev/null"
+	wait_for 20 is_ready "$1"
+}
+inner_checks() { # NAME
+	local lines
+	lines=$(job_lines "$1")
+	go "$1"
+	wait_for 5 job_more_lines "$1" "$lines" || { lab sh n1 cat "$job_base/work/$1/err" && false; }
+}
+inner_moves() {
+	local node
+	inner_start inner 4720
+	for node in n2 n1 n2; do
+		lab sh n1 mosixctl migrate "$(job_id inner)" $node
+		inner_checks inner
+	done
+	lab sh n1 mosixctl migrate "$(job_id inner)" n1
+	lab sh n1 mosixctl migrate "$(job_id inner)" n2
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id inner)" work/inner/saved
+	inner_checks inner
+}
+try "TCP connections inside a job keep their data, addresses and options" inner_moves
+
+inner_refused() {
+	bob_listens 4721
+	inner_start taken 4721
+	fails lab sh n1 mosixctl migrate "$(job_id taken)" n2 2>"$test_tmp/taken"
+	assert_match "$(<"$test_tmp/taken")" 'one of its ports is in use on the destination'
+	assert_eq "$(lab sh n2 socat -u TCP:127.0.0.1:4721 -)" bob
+	inner_checks taken
+}
+try "such a job stays, unharmed, if another user has one of their ports at the destination" inner_refused

@@ -224,7 +224,8 @@ static int make_tcp(void)
 		return -1;
 	if (connect(c, (struct sockaddr *)&a, sizeof(a)) < 0)
 		return -1;
-	return accept(l, NULL, NULL) < 0;
+	/* A connection inside the job moves unless an end has shut it down. */
+	return accept(l, NULL, NULL) < 0 || shutdown(c, SHUT_WR) < 0;
 }
 
 static int make_tcp_queue(void)
