@@ -124,6 +124,7 @@ struct engine_restore {
 	struct file_user user; /* criu uses paths with these rights */
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
+	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
 };
 
 /*

@@ -231,7 +231,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	if (err < 0)
 		return err;
 	m->cgroup = as_proto_string(r->cgroup);
-	m->has_late = m->late = true;
+	m->has_late = m->late = !r->shares_dev;
 	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
 	return engine_command(en, WORKER_RESTORE, &m->base, -1);

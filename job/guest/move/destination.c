@@ -80,6 +80,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit = destination.inherit;
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
+	restore.shares_dev = g->copy.spec->home_only;
 	restore.own_network = g->copy.spec->network != NULL;
 	r = engine_restore(move_engine(), &restore);
 	if (move_call_has_failed(r))
