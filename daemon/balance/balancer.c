@@ -107,6 +107,7 @@ bool balancer_keeps_listener(struct copy *c, uint32_t to)
 {
 	const struct balancer *b = c->d->balancer;
 	const bool forced = b->move_request.reason == BALANCE_DRAIN ||
+			    b->move_request.reason == BALANCE_MEMORY ||
 			    (b->move_request.reason == BALANCE_OWNER && admin_must_expel(c->d));
 
 	return balancer_has_requested_move(c) && b->move_request.to == to && !forced;

@@ -44,8 +44,7 @@ void balancer_on_move_measured(struct mosixd *d, uint64_t total_usec, uint64_t b
 int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m);
 /* Returns true if the copy has to leave because this node is drained or its memory runs out. */
 bool balancer_is_urgent(struct copy *c);
-/* Returns true if this node has asked for the copy's move to @to, and no drain or expel forces it.
- */
+/* Returns true if this node has asked for the copy's move to @to, and could do without. */
 bool balancer_keeps_listener(struct copy *c, uint32_t to);
 /* Returns true, and fills in @why, if the copy may not move or has failed to move @tries times. */
 bool balancer_is_stuck(const struct copy *c, uint32_t tries, char why[ERR_MAX]);

@@ -26,8 +26,7 @@ struct pressure {
  */
 static bool can_usher(const struct job_facts *j)
 {
-	return !(j->flags & (JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS)) &&
-	       j->memory;
+	return !(j->flags & (JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS)) && j->memory;
 }
 
 static struct pressure pressure_here(const struct balance *b, const struct balance_view *v)

@@ -180,9 +180,10 @@ static void test_order(void **state)
 	}
 }
 
-/* Neither load, memory nor the owner's work moves a job that listens, but drain and expel do. */
+/* Neither load nor the owner's work moves a job that listens, but memory, expel and drain do. */
 static void test_listener(void **state)
 {
+	uint32_t mem_free;
 	struct world w;
 
 	world_init(&w, 4, 3);
@@ -192,11 +193,16 @@ static void test_listener(void **state)
 		w.jobs[i].memory = 300;
 	}
 	w.self.runnable = 5000;
-	w.self.mem_free = 100;
 	w.self.flags = NODE_OWNER_BUSY;
 	assert_false(world_decide(&w));
 	balance_explain(w.balance, &w.view, &w.jobs[0], &w.decision);
 	assert_reason(&w, BALANCE_STAYS_LISTENS);
+	mem_free = w.self.mem_free;
+	w.self.mem_free = 100;
+	assert_true(world_decide(&w));
+	assert_reason(&w, BALANCE_MEMORY);
+	finish_move(&w);
+	w.self.mem_free = mem_free;
 	w.view.expel = true;
 	assert_true(world_decide(&w));
 	assert_reason(&w, BALANCE_OWNER);
