@@ -6,8 +6,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
@@ -37,12 +39,27 @@ struct helper {
 
 static struct helper *helpers;
 
+/*
+ * Most systems list systemd as a source, but have only services there. Their jobs shall not depend
+ * on mosixd for a lookup.
+ */
+static bool systemd_has_users(void)
+{
+	static const char *const signs[] = {"/run/systemd/userdb/io.systemd.Home", "/etc/userdb",
+					    "/run/userdb"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(signs); i++)
+		if (access(signs[i], F_OK) == 0)
+			return true;
+	return false;
+}
+
 bool user_names_are_needed(void)
 {
 	_cleanup_free_ char *text = NULL;
 
 	return file_read_at(AT_FDCWD, "/etc/nsswitch.conf", NSSWITCH_MAX, &text, NULL) >= 0 &&
-	       nscd_is_needed(text);
+	       nscd_is_needed(text, systemd_has_users());
 }
 
 static bool serves(const struct helper *h, const Mosix__JobSpec *s)

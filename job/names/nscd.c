@@ -159,7 +159,7 @@ void nscd_answer(const struct nscd_request *q, struct packer *ret)
 	pack_bare_header(ret, q->type, r != 0);
 }
 
-static bool has_other_source(char *line)
+static bool has_other_source(char *line, bool systemd_has_users)
 {
 	static const char *const databases[] = {"passwd", "group", "initgroups", NULL};
 	const char *word;
@@ -170,18 +170,19 @@ static bool has_other_source(char *line)
 	if (!word || !word_list_has(databases, word))
 		return false;
 	while ((word = strtok_r(NULL, ": \t", &rest)))
-		if (strcmp(word, "files") != 0)
+		if (strcmp(word, "files") != 0 && *word != '[' &&
+		    (systemd_has_users || strcmp(word, "systemd") != 0))
 			return true;
 	return false;
 }
 
-bool nscd_is_needed(const char *nsswitch)
+bool nscd_is_needed(const char *nsswitch, bool systemd_has_users)
 {
 	_cleanup_free_ char *copy = strdup(nsswitch);
 	char *rest = copy;
 
 	while (rest)
-		if (has_other_source(strsep(&rest, "\n")))
+		if (has_other_source(strsep(&rest, "\n"), systemd_has_users))
 			return true;
 	return false;
 }

@@ -33,6 +33,6 @@ int nscd_parse(const uint8_t *data, size_t len, struct nscd_request *ret);
 /* Asks this node's name services, which may take any time, and fills the zeroed @ret. */
 void nscd_answer(const struct nscd_request *q, struct packer *ret);
 /* True if the text of an nsswitch.conf takes users or groups from more than the files in /etc. */
-bool nscd_is_needed(const char *nsswitch);
+bool nscd_is_needed(const char *nsswitch, bool systemd_has_users);
 
 #endif

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (nscd_parse(data, size, &q) == 0)
 		fuzz_check(q.key + strlen(q.key) + 1 == (const char *)data + size);
-	if (text && nscd_is_needed(text))
+	if (text && nscd_is_needed(text, false))
 		fuzz_check(strstr(text, "passwd") || strstr(text, "group"));
 	return 0;
 }

@@ -17,12 +17,12 @@ unbalanced
 as_carol() { lab sh n1 env -C / setpriv --reuid 5001 --regid 5001 --init-groups "$@"; }
 
 only_files() {
-	lab sh n1 sed -Ei 's/^(passwd|group):.*/\1: files/' /etc/nsswitch.conf
+	lab sh n1 sed -Ei 's/^(passwd|group):.*/\1: files systemd/' /etc/nsswitch.conf
 	lab sh -u alice n1 mosix-run test ! -e /run/nscd
 }
 lab sh n1 cp /etc/nsswitch.conf /etc/nsswitch.conf.saved
 on_exit 'lab sh n1 mv /etc/nsswitch.conf.saved /etc/nsswitch.conf'
-try "a job of a home with only files has no name service" only_files
+try "a job of a home with only files and an idle systemd has no name service" only_files
 
 use_compat() {
 	on_exit 'lab sh n1 sh -c "mv /etc/passwd.saved /etc/passwd; mv /etc/group.saved /etc/group"'
