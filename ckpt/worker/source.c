@@ -55,6 +55,11 @@ static int request_dump(struct source *s)
 	/* Not always: criu would then refuse a restore without it, as older nodes ask for. */
 	opts.has_tcp_close = opts.tcp_close =
 		!s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
+	if (opts.tcp_close && !s->cmd->checkpoint && s->cmd->stream_version < 4)
+		return err_set(
+			&s->err, -ENOTSUP,
+			"The job has TCP connections to itself, which the destination cannot "
+			"restore: upgrade MOSIX there.");
 	opts.has_pid = true;
 	opts.pid = s->cmd->init;
 	opts.freeze_cgroup = s->cmd->cgroup;
@@ -72,7 +77,7 @@ static int request_dump(struct source *s)
 	if (r == 0)
 		r = criu_request(s->criu, &req);
 	s->dump_requested = r == 0;
-	return r;
+	return r < 0 ? err_sys(&s->err, r, "Cannot ask criu to save the job") : 0;
 }
 
 const char *source_shm_path(const struct source *s)
@@ -455,9 +460,7 @@ static int start_dump(struct source *s)
 	named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
 	name_service_disconnect(s->cmd->cgroup);
 	r = request_dump(s);
-	if (r < 0)
-		return err_sys(&s->err, r, "Cannot ask criu to save the job");
-	return source_queue_extra(s);
+	return r < 0 ? r : source_queue_extra(s);
 }
 
 static int run_dump(struct source *s)
