@@ -166,7 +166,8 @@ output and standard error are the same open file (*2>&1*), writes to them keep t
 - The job consumes only the input that it reads. The rest of a file, pipe or stream socket stays
   for the next reader, as in *find | while read f; do mosix-run gzip "$f"; done*. For that,
   *mosix-run* sends the job a copy of the waiting input. If the job and another process both read
-  those bytes, *mosix-run* says so and does not exit with 0; see *--read-ahead*.
+  those bytes, *mosix-run* says so, ends the input and does not exit with 0. It cannot tell if the
+  input repeats itself, as tokens do. Such readers need *--read-ahead*.
 - The job cannot seek in its standard descriptors, because it sees a pipe even where the caller
   passed a file. So *head -n 1 <file* cannot give back what it has read too much. If the program
   needs to seek, let it open the file itself.

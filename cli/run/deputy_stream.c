@@ -126,6 +126,9 @@ void deputy_stream_settle_input(struct deputy *d)
 		return;
 	d->peek = input_peek_free(d->peek);
 	d->input_doubled = true;
+	/* Nobody knows where the copied bytes end now, so more input could double more. */
+	endpoint_put_eof(d->ep, LINK_IN);
+	d->io.in_ended = true;
 	deputy_say(d, "the job has read input that another process has read too; if they are to "
 		      "share a pipe at the same time, use mosix-run --read-ahead");
 }

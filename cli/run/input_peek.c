@@ -17,7 +17,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-#define HEAD_MAX 64
+#define HEAD_MAX 4096
 /* The pipe holds all bytes in flight, so a job that reads this much gets a pipe of this size. */
 #define BULK_BYTES (512 << 10)
 

@@ -5,7 +5,8 @@
  * reader, such as the shell in "find | while read f; do mosix-run x; done".
  *
  * A process that reads at the same time takes bytes of which the job has a copy. That does no harm
- * unless the job reads them too, which input_peek_remove() reports.
+ * unless the job reads them too, which input_peek_remove() reports. It compares the next 4096
+ * bytes, so it misses the theft from input that repeats itself.
  */
 #ifndef MOSIX_CLI_RUN_INPUT_PEEK_H
 #define MOSIX_CLI_RUN_INPUT_PEEK_H

@@ -3,6 +3,7 @@
 #include "job/guest/streams.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,7 @@
 /* No event says that the job has read some input, so we look, ever more rarely while it does not.
  */
 #define UNREAD_FIRST_SECONDS 0.001
-#define UNREAD_LAST_SECONDS 0.5
+#define UNREAD_LAST_SECONDS 0.25
 
 struct streams {
 	const struct job_copy *copy;
@@ -120,6 +121,19 @@ static void note_unread(struct streams *s)
 		ev_timer_again(event_loop, &s->unread_timer);
 	}
 	s->unread = unread;
+}
+
+/* The user's pipe may be full, so no further write would show that the job has read or closed. */
+static void watch_unread(struct streams *s)
+{
+	const int fd = input_fd(s, LINK_IN);
+	const int events = fd < 0 ? POLLOUT : fd_poll(fd, POLLOUT, 0);
+
+	if (events & POLLERR)
+		close_input(s, LINK_IN);
+	else if (!(events & POLLOUT))
+		s->write_waits[LINK_IN] = true;
+	note_unread(s);
 }
 
 /* streams_before_wait() follows, and looks. */
@@ -416,7 +430,7 @@ void streams_before_wait(struct streams *s)
 		handle_link_controls(s);
 		give_input(s, LINK_IN);
 		if (s->has_unread)
-			note_unread(s);
+			watch_unread(s);
 		give_input(s, LINK_TTY_IN);
 		close_broken_outputs(s);
 		if (s->ended && s->stdio.master >= 0)
