@@ -93,9 +93,9 @@ Each job runs in its own container.
 ## Jobs that listen
 
 Unless a job has its own network, its clients find it only on the node where it runs. So balancing
-leaves it there, even when memory is short, while it holds a TCP listener, a UDP socket with a port
-and no peer, or a unix socket that waits at a name. *mosixctl explain* names the socket. *mosixctl
-migrate* moves such a job with a warning. A drain or expel moves it too, and the node's log warns.
+leaves it there while it holds a TCP listener, a UDP socket with a port and no peer, or a unix socket
+that waits at a name. *mosixctl explain* names the socket. *mosixctl migrate* moves such a job with a
+warning. A drain, an expel or a shortage of memory moves it too, and the node's log warns.
 
 ## What prevents a move
 
@@ -134,7 +134,6 @@ refused move does not affect the job.
 - a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
   of its own;
 - a timer that signals a thread which has ended, a pidfd of a single thread, or a pending SIGTRAP;
-- *tail -F* at home, because it would give up its file at the next rotation on another node;
 - a child of *vfork*(2) that does not execute a program within a second;
 - *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
 - a process whose session does not come from its present parent, such as a daemon that a subreaper
@@ -147,6 +146,10 @@ a write lock prevents a move in these cases:
 - it is a POSIX lock (F_SETLK, *lockf*(3)), and the job is at home;
 - the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
 - the source, the destination or the file's node runs a version before 0.4.0.
+
+Balancing leaves a job with such a lock at home unless memory is short there. It does the same with
+*tail -F*, which gives its file up at the first rotation after it has left home; *mosixctl migrate*
+warns of that.
 
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
 two seconds for that or such a lock to end. A job with its own network also cannot move while a

@@ -48,10 +48,11 @@ struct findings {
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
 	bool follows_name; /* tail -F would give up on another node */
-	bool name_lookup;  /* a process waits for the name service */
-	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
-	char *walked_dir;  /* a directory that is being read; the caller frees the path */
-	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
+	bool stays_for_tail;
+	bool name_lookup;      /* a process waits for the name service */
+	bool dev_tty_open;     /* /dev/tty is open and refers to the job's own terminal */
+	char *walked_dir;      /* a directory that is being read; the caller frees the path */
+	bool dir_stat;         /* a thread has just stat()ed a directory (known only if frozen) */
 	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
 	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
@@ -88,7 +89,7 @@ static void explain_moment(const struct findings *m, struct err *e)
 			"it holds a file locked for writing: %s, in %s; %s; try again when it does "
 			"not",
 			descriptor_name(m->pid, m->fd).s, process_name(m->pid).s, m->write_lock);
-	else if (m->follows_name)
+	else if (m->stays_for_tail)
 		err_set(e, 0,
 			"%s follows a file by its name, and would give it up at the next rotation "
 			"on another node; use tail -f, or start the job on that node",
@@ -142,6 +143,8 @@ static const char *lock_obstacle(const struct job_copy *c, enum obstacle_target 
 
 	if (target == TARGET_HOME)
 		return "such a lock cannot move home";
+	if (target == TARGET_OPTIONAL)
+		return "balancing leaves it at home, because it could not come back";
 	if (l->incomplete)
 		return "not all of its locks can be listed";
 	if (l->exclusive & LOCK_KIND_LEASE)
@@ -187,7 +190,7 @@ static bool is_tail_by_name(pid_t pid, const char *info)
 static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
-	       m->waiting || m->fd_in_flight || m->name_lookup || m->follows_name;
+	       m->waiting || m->fd_in_flight || m->name_lookup || m->stays_for_tail;
 }
 
 static void check_descriptors(const struct job_copy *c, enum obstacle_target target, pid_t pid,
@@ -210,8 +213,9 @@ static void check_descriptors(const struct job_copy *c, enum obstacle_target tar
 			m->write_lock = lock_obstacle(c, target, pid, f.number, &locks);
 			m->has_lock_to_offer = true;
 		}
-		m->follows_name = job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
-				  is_tail_by_name(pid, info);
+		m->follows_name |= job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
+				   is_tail_by_name(pid, info);
+		m->stays_for_tail = m->follows_name && target == TARGET_OPTIONAL;
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
@@ -292,6 +296,7 @@ static void find_moment(const struct job_copy *c, const struct question *q, stru
 	if (ret->kind >= MOMENT_WALK)
 		explain_moment(&m, &ret->why);
 	ret->faults = m.faults;
+	ret->follows_name = m.follows_name;
 	free(m.walked_dir);
 }
 

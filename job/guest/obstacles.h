@@ -33,8 +33,9 @@ struct moment {
 		MOMENT_VFORK,
 		MOMENT_BAD, /* for another reason */
 	} kind;
-	uint64_t faults; /* how often the processes have waited for a page, unless MOMENT_VFORK */
-	struct err why;  /* for the user, from MOMENT_WALK on */
+	bool follows_name; /* tail -F will give its file up at the next rotation */
+	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
+	struct err why;    /* for the user, from MOMENT_WALK on */
 };
 
 struct obstacles {
@@ -44,11 +45,12 @@ struct obstacles {
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };
 
-/* What the destination of a move means for the job's write locks. */
+/* The kind of destination decides whether write locks and tail -F prevent the move. */
 enum obstacle_target {
 	TARGET_AWAY,
 	TARGET_HOME,
-	TARGET_OLDER, /* it cannot take them over */
+	TARGET_OPTIONAL, /* away from home, by a move that balancing could do without */
+	TARGET_OLDER,    /* it cannot take them over */
 };
 
 /* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */

@@ -106,19 +106,16 @@ try "locks of open files and of the process come home as what they were, and lea
 # ---------------------------------------------------------------- rotated logs
 
 in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
-follows_rotation() {
+warns_of_rotation() {
 	job_dir log
 	in_log 'echo old >log'
 	job_start log -- 'tail -F log'
-	wait_for 10 lab sh n1 sh -c "mosixctl explain $(job_id log) 2>&1 | grep 'follows a file'"
-	fails lab sh n1 mosixctl migrate "$(job_id log)" n2 >"$test_tmp/out" 2>&1
-	assert_match "$(cat "$test_tmp/out")" 'process [0-9]+ \(tail\) follows a file by its name'
-	in_log 'mv log log.1 && echo new >log'
-	wait_for 10 in_log 'grep -x new out'
+	wait_for 10 lab sh n1 sh -c 'grep -q "^inotify wd:2 " /proc/$(pgrep -nf "^tail -F log")/fdinfo/*'
+	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
 	lab sh n1 mosixctl kill -TERM "$(job_id log)"
 	wait_for 10 job_ended log
 }
-try "tail -F stays at home, where it can follow a rotation" follows_rotation
+try "a move warns that tail -F will miss the next rotation" warns_of_rotation
 
 names_rotated_file() {
 	job_dir log

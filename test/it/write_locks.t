@@ -51,6 +51,21 @@ aborted() { # NODE POINT ACTION [NODE-OF-THE-FAULT]
 	wait_for 20 has_no_copy "$1"
 	nobody_got_in
 }
+# The owner's work makes balancing ask for a move.
+left_at_home() {
+	needs_fail_points
+	on_exit 'lab sh n1 systemctl stop owner 2>/dev/null'
+	test_number balance/age-factor 1000 n1
+	job_dir kept
+	job_start kept -n n1 -c -- "flock lock sh -c 'until [ -e end ]; do :; done'"
+	# shellcheck disable=SC2016
+	lab sh n1 systemd-run -q --collect --unit owner sh -c 'for i in $$(seq $$((3 * $$(nproc)))); do while :; do :; done & done; wait'
+	each_node_up mosixctl balance on
+	wait_for 60 lab sh n1 sh -c "mosixctl explain $(job_id kept) | tr -s '\n ' ' ' | grep 'could not come back'"
+	each_node_up mosixctl balance off
+	lab sh n1 sh -c "systemctl stop owner; rm -r /run/mosix-fail; touch $job_base/work/kept/end"
+	job_wait kept 20
+}
 older_destination() {
 	needs_fail_points
 	test_number destination/stream-version 3 "$1"
@@ -159,3 +174,4 @@ transaction() {
 sql() { here "python3 -c 'import sqlite3; print(sqlite3.connect(\"db\", timeout=0).execute(\"$1\").fetchall())'"; }
 job=sqlite
 try "SQLite moves within a transaction, and keeps other writers out" transaction
+try "balancing leaves a job with a write lock at home, to which it could not return" left_at_home

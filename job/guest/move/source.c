@@ -198,6 +198,8 @@ static void start_search(struct guest *g, enum obstacle_search search, inspector
 
 	if (source.to.node == jobid_home(g->copy.job))
 		target = TARGET_HOME;
+	else if (source.to.unless_listening && job_copy_is_at_home(&g->copy))
+		target = TARGET_OPTIONAL;
 	else if (source.to.stream_version < 4)
 		target = TARGET_OLDER;
 	obstacles_search(&source.inspector, streams_stdio(g->streams), search, target, done);
@@ -418,6 +420,9 @@ static void on_frozen_search(void *arg, void *answer)
 	if (refuse_if_listening(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
 	warn_if_listening(g, o);
+	if (o->moment.follows_name)
+		move_warn(g, "tail -F will give its file up at the next rotation; use tail -f, or "
+			     "start the job on the other node.");
 	/* Home counts the downtime from the freeze. */
 	move_note_step("frozen");
 	m.phase = (char *)"frozen";
