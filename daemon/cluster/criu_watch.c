@@ -22,7 +22,7 @@ struct stamp {
 
 static struct ev_periodic tick;
 static struct stamp known[CRIU_PATH_COUNT];
-static bool must_ask, is_asking;
+static bool must_ask, is_asking, has_ticked;
 static pthread_t asker;
 /* The asker's, until it is joined. */
 static uint32_t answer;
@@ -66,6 +66,11 @@ static void take_answer(struct mosixd *d)
 
 static void on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
 {
+	const struct mosixd *d = w->data;
+
+	/* On a busy boot, criu may have been too slow for the question at the daemon's start. */
+	must_ask |= !has_ticked && !d->own_info->criu_version;
+	has_ticked = true;
 	if (is_asking) {
 		if (pthread_tryjoin_np(asker, NULL) != 0)
 			return;

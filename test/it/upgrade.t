@@ -332,6 +332,19 @@ new_criu() {
 }
 try "other nodes learn that criu was removed and installed, without a reload" new_criu
 
+criu_fails_once() {
+	on_exit 'lab sh n2 rm -f /usr/local/sbin/criu'
+	lab sh n2 sh -ec 'systemctl stop mosixd
+		printf "#!/bin/sh\nrm /run/criu-fails && exit 1\nexec %s \"\$@\"\n" "$(command -v criu)" >/run/criu
+		install /run/criu /usr/local/sbin/criu
+		touch /run/criu-fails
+		systemctl start mosixd'
+	wait_for 10 lab sh n2 test ! -e /run/criu-fails
+	wait_for 20 has_no_findings criu
+	lab sh n2 rm /usr/local/sbin/criu
+}
+try "a node asks criu again if it did not answer when the daemon started" criu_fails_once
+
 oomd() {
 	assert_eq "$(lab sh n1 systemctl show -P ManagedOOMPreference mosixd)" omit
 	lab sh n1 python3 -c 'import os
