@@ -415,6 +415,16 @@ static bool delivered(const struct job *j)
 	return !j->used[LINK_IN] || endpoint_is_break_acked(j->ep, LINK_IN);
 }
 
+static uint64_t unread_input(const struct job *j)
+{
+	int n = 0;
+
+	if (!j->used[LINK_IN] || endpoint_is_break_acked(j->ep, LINK_IN) ||
+	    ioctl(j->stdin_peek, FIONREAD, &n) < 0)
+		return 0;
+	return (uint64_t)n;
+}
+
 static void tell_end(struct job *j)
 {
 	Mosix__JobEnded e = MOSIX__JOB_ENDED__INIT;
@@ -548,7 +558,7 @@ static void step(struct job *j, struct stream *redials, int sigfd)
 
 	if (endpoint_pending(j->ep, LINK_IN, &data))
 		p[6].events = POLLOUT;
-	poll(p, 7, cut || restart || !j->path ? 20 : 1000);
+	poll(p, 7, unread_input(j) ? 2 : cut || restart || !j->path ? 20 : 1000);
 	(void)!read(sigfd, &info, sizeof(info));
 	if (!j->control)
 		take_control(j, redials);
@@ -558,6 +568,7 @@ static void step(struct job *j, struct stream *redials, int sigfd)
 		path_up(j);
 	control_messages(j);
 	feed(j, LINK_IN, &j->stdin_fd);
+	endpoint_set_unread(j->ep, LINK_IN, unread_input(j));
 	feed(j, LINK_TTY_IN, &j->pty_in);
 	reap(j);
 	drain(j, LINK_OUT, &j->out_fd);
