@@ -108,9 +108,9 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	if (m && m->cpu_usec)
 		j->cpu_usec = m->cpu_usec;
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s",
-		 m && m->text ? m->text
-		 : text       ? text
-			      : "");
+		 m && m->text      ? m->text
+		 : j->lost && text ? text
+				   : "");
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);

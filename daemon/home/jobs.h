@@ -96,7 +96,7 @@ struct job {
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
 	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
 	struct job_search *search;   /* set after a reboot until the job is found (job_search.c) */
-	char end_reason[ERR_MAX];    /* why it was lost or did not start, for the user */
+	char end_reason[ERR_MAX];    /* why it was lost or did not start, or a warning */
 
 	uint64_t start_time;                          /* seconds since the epoch */
 	int64_t born_usec;                            /* the same, by clock_usec() */
