@@ -55,7 +55,7 @@ static int request_dump(struct source *s)
 	/* Not always: criu would then refuse a restore without it, as older nodes ask for. */
 	opts.has_tcp_close = opts.tcp_close =
 		!s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
-	if (opts.tcp_close && !s->cmd->checkpoint && s->cmd->stream_version < 4)
+	if (opts.tcp_close && !s->cmd->checkpoint && !s->takes_inner_connections)
 		return err_set(
 			&s->err, -ENOTSUP,
 			"The job has TCP connections to itself, which the destination cannot "
@@ -498,6 +498,7 @@ static int run_copy(struct source *s)
 	r = s->cmd->checkpoint ? source_connect_store(s) : source_connect(s);
 	s->precopies = s->cmd->copy;
 	s->can_pack = s->cmd->stream_version >= 2;
+	s->takes_inner_connections = s->cmd->stream_version >= 4;
 	if (r == 0 && s->can_pack)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);
