@@ -157,15 +157,15 @@ static int wish_port(int fd, uint16_t port)
  * Ends the TIME_WAIT that a job finds when it returns to the node where its connection has ended. A
  * socket that is bound to its port takes over such a connection, but never an open one.
  */
-static void end_time_wait(const struct job_socket *at, const struct flow *f)
+static bool end_time_wait(const struct job_socket *at, const struct flow *f)
 {
 	const union socket_address local = job_socket_address(at, &f->local, f->local_port),
 				   remote = job_socket_address(at, &f->remote, f->remote_port);
 	_cleanup_fd_ int fd = socket(at->family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	if (fd >= 0 && socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) == 0 &&
-	    bind(fd, &local.sa, sizeof(local)) == 0)
-		(void)connect(fd, &remote.sa, sizeof(remote));
+	return fd >= 0 && socket_set_int(fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) == 0 &&
+	       bind(fd, &local.sa, sizeof(local)) == 0 &&
+	       connect(fd, &remote.sa, sizeof(remote)) == 0;
 }
 
 /*
@@ -188,10 +188,8 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
 		return -errno;
 	r = connect(at->fd, &remote.sa, sizeof(remote));
-	if (r < 0) {
-		end_time_wait(at, &f);
+	if (r < 0 && end_time_wait(at, &f))
 		r = connect(at->fd, &remote.sa, sizeof(remote));
-	}
 	/* Another connection has these ports. Only SO_PEERNAME shows the remote one. */
 	remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);
 	if (r < 0)
