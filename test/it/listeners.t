@@ -67,7 +67,7 @@ drained() {
 	local warnings
 	warnings=$(log_count n1 'port 7005: clients')
 	after_step "lab sh n1 mosixctl undrain"
-	start drained "socat -u TCP4-LISTEN:7005 /dev/null"
+	start drained "socat -u TCP4-LISTEN:7005 /dev/null" -r n1,n2
 	wait_for 20 explains drained '"reason": "listens"' --json
 	lab sh n1 mosixctl drain -W
 	wait_for 20 prints 2 job_field drained node
