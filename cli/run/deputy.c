@@ -94,23 +94,25 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	d->daemon = chan_free(d->daemon);
 	while (!d->daemon && clock_ms() < *until) {
 		poll(NULL, 0, TICK_MS);
+		deputy_signal_release_late(d);
 		deputy_daemon_redial(d);
 	}
 	return d->daemon;
 }
 
-/*
- * Waits for JobStartResult. Signals still have their default actions: if one kills the deputy, the
- * job ends too.
- */
+/* Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. */
 static int wait_started(struct deputy *d, struct err *e)
 {
 	int64_t until = 0;
 
 	while (!d->started) {
 		struct chan_frame f;
-		int r = chan_recv(d->daemon, &f, -1);
+		int r = chan_recv(d->daemon, &f, TICK_MS);
 
+		if (r == -ETIMEDOUT) {
+			deputy_signal_release_late(d);
+			continue;
+		}
 		if (r >= 0) {
 			deputy_daemon_message(d, &f);
 			continue;
@@ -171,6 +173,8 @@ static int request_job(struct deputy *d, struct err *e)
 		return RUN_EXIT_CANNOT_RUN;
 	if (find_allowed(d, e) < 0)
 		return RUN_EXIT_FAILED;
+	if (!d->opts->detach)
+		deputy_signal_hold();
 	r = endpoint_new(&d->ep, ENDPOINT_DEPUTY);
 	if (r < 0)
 		err_sys(e, r, "cannot start a job");
@@ -190,16 +194,12 @@ static int request_job(struct deputy *d, struct err *e)
 
 int deputy_start(struct deputy *d, struct err *e)
 {
-	sigset_t cont, before;
 	int status;
 
-	/* Home stops the job if we get SIGSTOP meanwhile. Keep the SIGCONT for deputy_run(). */
-	sigemptyset(&cont);
-	sigaddset(&cont, SIGCONT);
-	sigprocmask(SIG_BLOCK, &cont, &before);
+	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
 	status = request_job(d, e);
 	if (status)
-		sigprocmask(SIG_SETMASK, &before, NULL);
+		sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
 	return status;
 }
 

@@ -11,6 +11,7 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
 #define MOSIX_CLI_RUN_DEPUTY_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/signalfd.h>
@@ -53,6 +54,8 @@ struct deputy {
 	int64_t keyboard_check_at; /* when to check again whether we may read the keyboard */
 
 	int sigfd;
+	sigset_t caller_mask;
+	int64_t held_since;       /* when a signal was first seen to wait for the start; 0 = none */
 	uint64_t ignored_signals; /* by the caller; signal n is bit n - 1 */
 	struct group_witness witness;
 	int64_t stop_deadline;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
@@ -149,6 +152,11 @@ bool deputy_stream_is_delivered(struct deputy *d);
 bool deputy_stream_is_idle(struct deputy *d);
 
 /* deputy_signal.c */
+
+/* Holds signals back during the start: the program runs before the deputy learns of that. */
+void deputy_signal_hold(void);
+/* Gives signals their usual effect on the deputy once one has waited for a second. */
+void deputy_signal_release_late(struct deputy *d);
 int deputy_signal_init(struct deputy *d);
 void deputy_signal_read(struct deputy *d);
 /*

@@ -12,6 +12,8 @@
 #include "common/array.h"
 #include "common/clock.h"
 
+/* How long a signal waits for the news that the job has started. */
+#define HOLD_MS 1000
 /* How long the job may take to report its stop before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300
 /* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
@@ -32,6 +34,30 @@ static void forwarded_signals(sigset_t *ret)
 	sigfillset(ret);
 	for (size_t i = 0; i < ARRAY_SIZE(not); i++)
 		sigdelset(ret, not[i]);
+}
+
+void deputy_signal_hold(void)
+{
+	sigset_t set;
+
+	forwarded_signals(&set);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+}
+
+void deputy_signal_release_late(struct deputy *d)
+{
+	sigset_t set;
+
+	if (sigpending(&set) < 0 || sigdelset(&set, SIGCONT) < 0 || sigisemptyset(&set))
+		return;
+	if (!d->held_since)
+		d->held_since = clock_ms();
+	if (clock_ms() - d->held_since < HOLD_MS)
+		return;
+	/* Home stops the job if we get SIGSTOP meanwhile, so keep the SIGCONT for deputy_run(). */
+	set = d->caller_mask;
+	sigaddset(&set, SIGCONT);
+	sigprocmask(SIG_SETMASK, &set, NULL);
 }
 
 int deputy_signal_init(struct deputy *d)
