@@ -340,7 +340,11 @@ second_node() {
 	user=$!
 	wait_for 10 lab sh n2 test -e /run/locked
 	to_package n1
-	wait_for 30 has_finding upgrade 'problem: mosix-mfsd on n1 .*holds a lock on /srv/locked'
+	if old_is_since 0.3.0; then
+		wait_for 30 old_helpers_are n1 ""
+	else
+		wait_for 30 has_finding upgrade 'problem: mosix-mfsd on n1 .*holds a lock on /srv/locked'
+	fi
 	fails lab sh n1 flock -n /srv/locked true
 	lab sh n2 touch /run/unlock
 	wait_for 30 old_helpers_are n1 ""
@@ -400,7 +404,7 @@ for release in "${releases[@]}"; do
 		step=first_node_with_network
 	fi
 	needed "one node is upgraded from $old while jobs and mounts are in use" $step
-	needed "the old mosix-mfsd of the other stays while it holds a lock, and passes a deleted file on" second_node
+	needed "the other is upgraded, and its mosix-mfsd loses neither a lock nor a deleted file" second_node
 	old_is_since 0.2.0 || continue
 	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" series_restored
 	try "threads, children and pipes continue from a checkpoint of $old" old_file_restored
