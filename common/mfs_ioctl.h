@@ -34,45 +34,6 @@ struct mfs_locks {
  */
 #define MFS_LOCK_PROBE INT64_C(0x7fffff6d66730000)
 
-/* Names an offer of locks (mfsfuse/server/lock_offers.h). */
-struct mfs_ticket {
-	uint8_t bytes[16];
-};
-
-#define MFS_OFFER_FLOCK UINT32_MAX
-#define MFS_OFFER_NOTHING (UINT32_MAX - 1) /* only asks whether the server takes offers */
-
-struct mfs_offer {
-	uint32_t lock; /* the above, or an index into mfs_locks.list: all locks of that owner */
-	struct mfs_ticket ticket; /* the result */
-};
-
-/* Offers locks of this open file to the job's next copy. */
-#define MFS_IOC_OFFER _IOWR('m', 0x4f, struct mfs_offer)
-/*
- * Here mosix-mfsd takes offers of its node's own files. It answers each byte that carries a
- * descriptor with a ticket, which is valid until the connection ends.
- */
-#define MFS_LOCKS_SOCK "/run/mosix/mfs-locks.sock"
-
-/*
- * The kernel reveals a lock owner only in its own requests. So criu makes the restored process lock
- * the single byte at MFS_LOCK_MARKER + i, which mosix-mfs records without telling the server.
- */
-#define MFS_LOCK_MARKER INT64_C(0x7fffff6d67000000)
-#define MFS_LOCK_MARKERS (1 << 20)
-
-struct mfs_join {
-	struct mfs_ticket ticket;
-	uint32_t flock;  /* LOCK_SH or LOCK_EX; 0: the record locks below */
-	uint32_t marker; /* the i that their owner has locked */
-	uint32_t count;
-	struct mfs_record_lock list[MFS_LOCKS_MAX];
-};
-
-/* Makes this open file a further holder of offered locks. */
-#define MFS_IOC_JOIN _IOW('m', 0x4a, struct mfs_join)
-
 enum mfs_use {
 	MFS_USE_READ = 1,
 	MFS_USE_WRITE = 2,

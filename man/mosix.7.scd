@@ -139,20 +139,9 @@ refused move does not affect the job.
 - a process whose session does not come from its present parent, such as a daemon that a subreaper
   has adopted, or whose process group was left by its leader.
 
-Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free in between. An exclusive lock or
-a write lock prevents a move in these cases:
-
-- the job would move home;
-- it is a POSIX lock (F_SETLK, *lockf*(3)), and the job is at home;
-- the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
-- the source, the destination or the file's node runs a version before 0.4.0.
-
-Balancing leaves a job with such a lock at home unless memory is short there. It does the same with
-*tail -F*, which gives its file up at the first rotation after it has left home; *mosixctl migrate*
-warns of that.
-
-A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
-two seconds for that or such a lock to end. A job with its own network also cannot move while a
+A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do), or while it holds
+an exclusive lock or a write lock on a file (*flock*(2), *fcntl*(2)). A move waits up to two seconds
+for that to end. Shared locks move with the job. A job with its own network also cannot move while a
 connection to itself that it has closed still has data to deliver.
 
 A job keeps its open files, whatever happens to their names. However, the job may be unable to move
@@ -170,6 +159,9 @@ hypervisor do not count. *mosixctl check* names the nodes that cannot exchange j
 Before a move begins, the destination must have enough free memory for the whole job.
 
 ## What a move changes
+
+*tail -F* gives its file up at the first rotation after it has left home. *mosixctl migrate* and the
+log warn of that.
 
 The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
 

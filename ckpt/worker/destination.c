@@ -23,7 +23,6 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/extra_state.h"
-#include "ckpt/state/lock_handover.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
 #include "common/array.h"
@@ -302,8 +301,6 @@ static int complete_restore(struct destination *d)
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
 	r = destination_compare_files(d);
-	if (r == 0)
-		r = lock_handover_join(d->w->cgroup, d->extra, &d->err);
 	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)
 		r = tell_missed_events(d);
 	return r < 0 ? r : shorten_waits(d);

@@ -16,64 +16,41 @@
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/descriptor_locks.h"
+#include "ckpt/state/remote_locks.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tree_walks.h"
 
+#define FDINFO_MAX 65536
 /* Less than home waits for a reply to explain, and for progress of a move. */
 #define RUNNING_SECONDS TEST_NUMBER("guest/inspect-seconds", 18)
 #define FROZEN_SECONDS TEST_NUMBER("guest/inspect-seconds", 10)
 
 struct question {
 	enum obstacle_search search;
-	enum obstacle_target target;
 	ino_t stdio[3];
 	size_t stdio_count;
 };
 
 /* Short-lived reasons not to freeze the job for a move just now. */
 struct findings {
-	bool unknown;           /* the processes cannot be listed */
-	bool vfork;             /* criu cannot stop a parent until its vfork() child has executed */
-	const char *write_lock; /* why a write lock cannot move */
-	bool has_lock_to_offer; /* one can, but the job may be about to release it */
-	pid_t pid;              /* with @fd: the descriptor that was checked last */
-	int fd;
+	bool unknown;    /* the processes cannot be listed */
+	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
+	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
-	bool follows_name; /* tail -F would give up on another node */
-	bool stays_for_tail;
-	bool name_lookup;      /* a process waits for the name service */
-	bool dev_tty_open;     /* /dev/tty is open and refers to the job's own terminal */
-	char *walked_dir;      /* a directory that is being read; the caller frees the path */
-	bool dir_stat;         /* a thread has just stat()ed a directory (known only if frozen) */
+	bool follows_name; /* no reason by itself: see struct moment */
+	bool name_lookup;  /* a process waits for the name service */
+	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
+	char *walked_dir;  /* a directory that is being read; the caller frees the path */
+	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
 	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
 	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
-
-struct process_name {
-	char s[64];
-};
-
-/* Names the process as the job sees it. */
-static struct process_name process_name(pid_t pid)
-{
-	_cleanup_free_ char *comm = NULL;
-	struct process_name name;
-	pid_t inner = 0;
-
-	(void)proc_ns_pid(pid, &inner);
-	if (proc_read(pid, "comm", &comm) == 0)
-		comm[strcspn(comm, "\n")] = '\0';
-	snprintf(name.s, sizeof(name.s), "process %d (%.16s)", (int)inner, comm ? comm : "ended");
-	return name;
-}
 
 /* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
 static void explain_moment(const struct findings *m, struct err *e)
@@ -85,15 +62,7 @@ static void explain_moment(const struct findings *m, struct err *e)
 			"one of its processes waits for a child that has not executed its "
 			"program yet (vfork); try again in a moment");
 	else if (m->write_lock)
-		err_set(e, 0,
-			"it holds a file locked for writing: %s, in %s; %s; try again when it does "
-			"not",
-			descriptor_name(m->pid, m->fd).s, process_name(m->pid).s, m->write_lock);
-	else if (m->stays_for_tail)
-		err_set(e, 0,
-			"%s follows a file by its name, and would give it up at the next rotation "
-			"on another node; use tail -f, or start the job on that node",
-			process_name(m->pid).s);
+		err_set(e, 0, "it holds a file locked for writing; try again when it does not");
 	else if (m->waiting == MOVABLE_CONNECTION)
 		err_set(e, 0,
 			"it has not accepted a connection to one of its unix sockets yet; try "
@@ -111,53 +80,26 @@ static void explain_moment(const struct findings *m, struct err *e)
 	else if (m->dev_tty_open)
 		err_set(e, 0, "it has /dev/tty open; try again when that is closed");
 	else if (m->dir_stat)
-		err_set(e, 0, "it is about to read a directory, in %s; try again in a moment",
-			process_name(m->pid).s);
+		err_set(e, 0, "it is about to read a directory; try again in a moment");
 	else
 		err_set(e, 0,
 			"it is reading the directory %s, whose device differs on another "
-			"node, in %s; try again in a moment",
-			m->walked_dir, process_name(m->pid).s);
+			"node; try again in a moment",
+			m->walked_dir);
 }
 
-/* True if other nodes reach the file through this node's mosix-mfsd. */
-static bool is_served_here(const struct job_copy *c, const char *name)
+/*
+ * Scans fdinfo, which has a line like "lock:\t1: POSIX ADVISORY WRITE 359 00:13:11691 0 EOF" for
+ * each lock.
+ */
+static bool has_write_lock(const char *info)
 {
-	const struct engine_mount *best = NULL;
+	char mode[16];
 
-	for (size_t i = 0; i < c->container.mount_count; i++) {
-		const struct engine_mount *m = &c->container.mounts[i];
-
-		if (path_is_within(name, m->mountpoint) &&
-		    (!best || strlen(m->mountpoint) >= strlen(best->mountpoint)))
-			best = m;
-	}
-	return job_copy_is_at_home(c) && (!best || best->of_home) && !path_is_within(name, "/proc");
-}
-
-/* Returns why the write locks @l cannot move without being free for a moment, or NULL. */
-static const char *lock_obstacle(const struct job_copy *c, enum obstacle_target target, pid_t pid,
-				 int fd, const struct descriptor_locks *l)
-{
-	struct stat st;
-
-	if (target == TARGET_HOME)
-		return "such a lock cannot move home";
-	if (target == TARGET_OPTIONAL)
-		return "balancing leaves it at home, because it could not come back";
-	if (l->incomplete)
-		return "not all of its locks can be listed";
-	if (l->exclusive & LOCK_KIND_LEASE)
-		return "a lease cannot move";
-	if (stat(proc_path(pid, "fd/%d", fd).s, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_nlink ||
-	    (!l->remote && !is_served_here(c, descriptor_name(pid, fd).s)))
-		return "only locks on regular files that all nodes share can move";
-	if (!l->remote && l->exclusive & LOCK_KIND_POSIX)
-		return "Linux cannot pass on a POSIX lock";
-	if (target == TARGET_OLDER ||
-	    (l->remote ? !remote_locks_can_offer(pid, fd) : stat(MFS_LOCKS_SOCK, &st) < 0))
-		return "the destination or the file's node runs an older version";
-	return NULL;
+	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
+		if (sscanf(p, "\nlock: %*u: %*s %*s %15s", mode) == 1 && !strcmp(mode, "WRITE"))
+			return true;
+	return false;
 }
 
 /*
@@ -190,32 +132,31 @@ static bool is_tail_by_name(pid_t pid, const char *info)
 static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
-	       m->waiting || m->fd_in_flight || m->name_lookup || m->stays_for_tail;
+	       m->waiting || m->fd_in_flight || m->name_lookup;
 }
 
-static void check_descriptors(const struct job_copy *c, enum obstacle_target target, pid_t pid,
-			      struct remote_locks *remote, struct findings *m)
+/*
+ * Checks the descriptors of one process. Takes locks from fdinfo, because reading /proc/locks
+ * stalls all locking in the system for some milliseconds.
+ */
+static void check_descriptors(const struct job_copy *c, pid_t pid, struct remote_locks *remote,
+			      struct findings *m)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	char path[PATH_MAX];
+	char path[PATH_MAX], where[64];
 
 	(void)proc_fds_open(&f, pid);
 	while (proc_fds_next(&f) && !has_obstacle(m)) {
-		_cleanup_free_ char *info = descriptor_info(&f);
-		struct descriptor_locks locks;
+		_cleanup_free_ char *info = NULL;
 
-		if (!info)
+		snprintf(where, sizeof(where), "../fdinfo/%d", f.number);
+		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
-		m->pid = pid;
-		m->fd = f.number;
-		if (!job_copy_is_saving(c) &&
-		    descriptor_locks_get(remote, pid, f.number, info, &locks)) {
-			m->write_lock = lock_obstacle(c, target, pid, f.number, &locks);
-			m->has_lock_to_offer = true;
-		}
+		m->write_lock =
+			!job_copy_is_saving(c) &&
+			(has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
 		m->follows_name |= job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
 				   is_tail_by_name(pid, info);
-		m->stays_for_tail = m->follows_name && target == TARGET_OPTIONAL;
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
@@ -250,9 +191,8 @@ static bool uses_mfs(const struct job_copy *c)
 }
 
 /* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
-static bool check_moment(const struct job_copy *c, const struct question *q, struct findings *ret)
+static bool check_moment(const struct job_copy *c, bool frozen, struct findings *ret)
 {
-	const bool frozen = q->search == SEARCH_FROZEN;
 	struct remote_locks remote = {.mfs_has_none = !uses_mfs(c)};
 	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
@@ -266,13 +206,12 @@ static bool check_moment(const struct job_copy *c, const struct question *q, str
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
 	for (int i = 0; i < n && !has_obstacle(ret); i++)
-		check_descriptors(c, q->target, pids[i], &remote, ret);
+		check_descriptors(c, pids[i], &remote, ret);
 	if (has_obstacle(ret))
 		return false;
 	for (int i = 0; i < n && frozen && !ret->dir_stat; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);
 
-		ret->pid = pids[i];
 		ret->dir_stat = begun == WALK_BEGUN;
 		ret->dir_stat_unknown =
 			!ret->dir_stat && (ret->dir_stat_unknown || begun == WALK_PERHAPS_BEGUN);
@@ -280,13 +219,12 @@ static bool check_moment(const struct job_copy *c, const struct question *q, str
 	return !ret->dir_stat && !ret->dir_stat_unknown;
 }
 
-static void find_moment(const struct job_copy *c, const struct question *q, struct moment *ret)
+static void find_moment(const struct job_copy *c, bool frozen, struct moment *ret)
 {
 	struct findings m;
 
-	if (check_moment(c, q, &m))
-		ret->kind = m.has_lock_to_offer && q->search == SEARCH_FROZEN ? MOMENT_DOUBT
-									      : MOMENT_GOOD;
+	if (check_moment(c, frozen, &m))
+		ret->kind = MOMENT_GOOD;
 	else if (m.dir_stat_unknown)
 		ret->kind = MOMENT_DOUBT;
 	else if (m.walked_dir)
@@ -323,19 +261,19 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	if (!c->spec->network)
 		(void)listening_find(c->cgroup, &ret->listening);
 	if (q->search == SEARCH_FROZEN) {
-		find_moment(c, q, &ret->moment);
+		find_moment(c, true, &ret->moment);
 		return FAIL_POINT("inspect/frozen");
 	}
 	FAIL_POINT("inspect/running");
 	if (q->search == SEARCH_BEFORE_MOVE)
-		find_moment(c, q, &ret->moment);
+		find_moment(c, false, &ret->moment);
 	if (ret->moment.kind == MOMENT_WALK)
 		return 0;
 	r = find_lasting(c, q, ret);
 	if (r < 0)
 		return r;
 	if (q->search == SEARCH_TO_EXPLAIN && !ret->count)
-		find_moment(c, q, &ret->moment);
+		find_moment(c, false, &ret->moment);
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
 	return q->search != SEARCH_TO_EXPLAIN && ret->count ? find_lasting(c, q, ret) : 0;
 }
@@ -343,11 +281,11 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 /* ------------------------------------------------------------------ in the guest */
 
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      enum obstacle_target target, inspector_done_fn *done)
+		      inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
 					       sizeof(struct question), sizeof(struct obstacles)};
-	struct question q = {.search = search, .target = target};
+	struct question q = {.search = search};
 
 	q.stdio_count = stdio_inodes(stdio, q.stdio);
 	inspector_ask(i, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,

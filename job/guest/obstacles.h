@@ -28,7 +28,7 @@ enum obstacle_search {
 struct moment {
 	enum {
 		MOMENT_GOOD,
-		MOMENT_DOUBT, /* a walk may begin (tree_walks.c), or a write lock may end soon */
+		MOMENT_DOUBT, /* a thread may be beginning a walk (tree_walks.c) */
 		MOMENT_WALK,
 		MOMENT_VFORK,
 		MOMENT_BAD, /* for another reason */
@@ -45,17 +45,9 @@ struct obstacles {
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };
 
-/* The kind of destination decides whether write locks and tail -F prevent the move. */
-enum obstacle_target {
-	TARGET_AWAY,
-	TARGET_HOME,
-	TARGET_OPTIONAL, /* away from home, by a move that balancing could do without */
-	TARGET_OLDER,    /* it cannot take them over */
-};
-
 /* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      enum obstacle_target target, inspector_done_fn *done);
+		      inspector_done_fn *done);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */
 struct obstacles *obstacles_from(void *answer);
 

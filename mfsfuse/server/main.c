@@ -35,7 +35,6 @@
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/local_mappings.h"
-#include "mfsfuse/server/lock_offers.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
@@ -300,18 +299,13 @@ static int server_start(struct err *e)
 		.barrier = daemon_barrier_begin,
 		.woken = daemon_barrier_poll,
 	};
-	static struct listener local, tcp, offers;
-	int local_fd = -1, offers_fd = -1, tcp_fd = -1, r;
+	static struct listener local, tcp;
+	int local_fd = -1, tcp_fd = -1, r;
 
 	/*
 	 * Open the sockets first, as their paths lie outside the served tree. Start threads last.
 	 */
 	r = open_listeners(&local_fd, &tcp_fd, e);
-	if (r == 0 && !opt.listen) {
-		offers_fd = unix_listen(MFS_LOCKS_SOCK, 0600);
-		if (offers_fd < 0)
-			r = err_sys(e, offers_fd, "cannot listen on " MFS_LOCKS_SOCK);
-	}
 	if (r == 0)
 		r = server_init(e);
 	if (r < 0)
@@ -321,8 +315,6 @@ static int server_start(struct err *e)
 		exports_configure(&(Mosix__MfsConfig)MOSIX__MFS_CONFIG__INIT);
 	if (local_fd >= 0)
 		r = start_listener(&local, local_fd, accept_local);
-	if (r == 0 && offers_fd >= 0)
-		r = start_listener(&offers, offers_fd, lock_offers_accept);
 	if (r == 0 && tcp_fd >= 0)
 		r = start_listener(&tcp, tcp_fd, accept_standalone);
 	if (r == 0 && !opt.listen) {

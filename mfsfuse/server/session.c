@@ -6,23 +6,19 @@
  */
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/param.h>
-#include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
-#include "mfsfuse/server/lock_offers.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/writers.h"
 
@@ -259,10 +255,6 @@ static void served_file_free(struct session *s, struct served_file *f)
 		grant_end(s, f);
 	if (f->has_write_gate)
 		behind_ungate(f->fd);
-	if (f->flock_shared)
-		lock_offer_withdraw(f->flock_fd);
-	if (f->flock_fd != f->fd)
-		fd_close(f->flock_fd);
 	writer_close(f->writer, f->fd);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
@@ -284,7 +276,6 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	f->id = id;
 	f->node = *node;
 	f->fd = n->fd;
-	f->flock_fd = n->fd;
 	f->flags = n->flags;
 	f->writer = n->writer;
 	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
@@ -353,13 +344,7 @@ static void end_flock(struct session *s, uint64_t id)
 	if (served_file_get(s, id, &file.f) < 0 || !file.f->flocked)
 		return;
 	FAIL_POINT("mfs/flock-ends");
-	if (!file.f->flock_shared) {
-		(void)flock(file.f->fd, LOCK_UN);
-	} else if (file.f->flock_fd != file.f->fd) {
-		/* Only let go of the description: the lock ends with its last holder. */
-		lock_offer_withdraw(file.f->flock_fd);
-		(void)dup3(file.f->fd, file.f->flock_fd, O_CLOEXEC);
-	}
+	(void)flock(file.f->fd, LOCK_UN);
 }
 
 void served_file_release(struct session *s, uint64_t id)

@@ -194,15 +194,7 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 
 static void start_search(struct guest *g, enum obstacle_search search, inspector_done_fn *done)
 {
-	enum obstacle_target target = TARGET_AWAY;
-
-	if (source.to.node == jobid_home(g->copy.job))
-		target = TARGET_HOME;
-	else if (source.to.unless_listening && job_copy_is_at_home(&g->copy))
-		target = TARGET_OPTIONAL;
-	else if (source.to.stream_version < 4)
-		target = TARGET_OLDER;
-	obstacles_search(&source.inspector, streams_stdio(g->streams), search, target, done);
+	obstacles_search(&source.inspector, streams_stdio(g->streams), search, done);
 }
 
 static void on_first_search(void *g, void *answer)
