@@ -13,10 +13,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <linux/sock_diag.h>
+#include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <linux/unix_diag.h>
 
@@ -104,6 +106,21 @@ static bool is_inner_connection(const struct scan *scan, int fd)
 	return peer && is_in_job(scan, peer);
 }
 
+/* The move can carry only data that has reached the reader's buffer. */
+static void check_inner(struct scan *scan, const struct scan_end *e, int fd)
+{
+	const size_t unread = socket_unread_bytes(fd);
+	int unsent = 0;
+
+	scan->unread_bytes += unread;
+	if ((ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent) ||
+	    (unread && scan->unread_bytes > UNREAD_INPUT_MAX))
+		scan_add_reason(scan, &e->proc,
+				"has too much unread data in a TCP connection within the job "
+				"(descriptor %d): try again" NET_ADVICE,
+				e->fd);
+}
+
 static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 {
 	struct tcp_info info = {0};
@@ -122,7 +139,9 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 		check_ended(scan, e, fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
 		check_bound(scan, e, fd, "TCP");
-	} else if (!is_inner_connection(scan, fd)) {
+	} else if (is_inner_connection(scan, fd)) {
+		check_inner(scan, e, fd);
+	} else {
 		len = sizeof(a);
 		if (getpeername(fd, &a.sa, &len) == 0)
 			address_text(&a, text, sizeof(text));
