@@ -47,12 +47,11 @@ struct findings {
 	bool name_lookup;  /* a process waits for the name service */
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
-	bool dir_stat;     /* a thread has just stat()ed a directory (known only if frozen) */
-	bool dir_stat_unknown; /* @dir_stat cannot be determined; never set with another reason */
+	enum walk_begun begun; /* known only if frozen; never set with another reason */
 	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
 
-/* Describes the reason in @m for the user. Must not be called if only @dir_stat_unknown is set. */
+/* Describes the reason in @m for the user. Must not be called for a mere doubt. */
 static void explain_moment(const struct findings *m, struct err *e)
 {
 	if (m->unknown)
@@ -79,7 +78,7 @@ static void explain_moment(const struct findings *m, struct err *e)
 		err_set(e, 0, "it waits for a reply from the name service; try again in a moment");
 	else if (m->dev_tty_open)
 		err_set(e, 0, "it has /dev/tty open; try again when that is closed");
-	else if (m->dir_stat)
+	else if (m->begun == WALK_BEGUN)
 		err_set(e, 0, "it is about to read a directory; try again in a moment");
 	else
 		err_set(e, 0,
@@ -209,14 +208,12 @@ static bool check_moment(const struct job_copy *c, bool frozen, struct findings 
 		check_descriptors(c, pids[i], &remote, ret);
 	if (has_obstacle(ret))
 		return false;
-	for (int i = 0; i < n && frozen && !ret->dir_stat; i++) {
+	for (int i = 0; i < n && frozen && ret->begun != WALK_BEGUN; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);
 
-		ret->dir_stat = begun == WALK_BEGUN;
-		ret->dir_stat_unknown =
-			!ret->dir_stat && (ret->dir_stat_unknown || begun == WALK_PERHAPS_BEGUN);
+		ret->begun = begun > ret->begun ? begun : ret->begun;
 	}
-	return !ret->dir_stat && !ret->dir_stat_unknown;
+	return ret->begun == WALK_NOT_BEGUN;
 }
 
 static void find_moment(const struct job_copy *c, bool frozen, struct moment *ret)
@@ -225,8 +222,10 @@ static void find_moment(const struct job_copy *c, bool frozen, struct moment *re
 
 	if (check_moment(c, frozen, &m))
 		ret->kind = MOMENT_GOOD;
-	else if (m.dir_stat_unknown)
+	else if (m.begun == WALK_PERHAPS_BEGUN)
 		ret->kind = MOMENT_DOUBT;
+	else if (m.begun == WALK_AT_FILE)
+		ret->kind = MOMENT_FILE;
 	else if (m.walked_dir)
 		ret->kind = MOMENT_WALK;
 	else

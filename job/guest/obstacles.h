@@ -29,6 +29,7 @@ struct moment {
 	enum {
 		MOMENT_GOOD,
 		MOMENT_DOUBT, /* a thread may be beginning a walk (tree_walks.c) */
+		MOMENT_FILE,  /* a thread may be about to compare a file's device numbers */
 		MOMENT_WALK,
 		MOMENT_VFORK,
 		MOMENT_BAD, /* for another reason */

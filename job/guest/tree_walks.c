@@ -9,6 +9,9 @@
  * directories are open. opendir(3) and fts(3) pass O_NONBLOCK when they open a directory to read
  * it; programs that open one as a base for paths do not.
  *
+ * cp, mv and install compare in the same way for a single file: they stat() its name, open it, and
+ * skip it if fstat() gives another device.
+ *
  * The kernel reports a thread's last system call only if the thread was stopped as that call ended.
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
  * directory.
@@ -80,6 +83,57 @@ static uint64_t stat_mode_address(long nr, const uint64_t arg[6])
 	}
 }
 
+/* Reads the name at address @at into @name (PATH_MAX bytes). Returns false if there is none. */
+static bool read_name(int mem, uint64_t at, char *name)
+{
+	const ssize_t n = pread(mem, name, PATH_MAX - 1, (off_t)at);
+
+	name[n > 0 ? n : 0] = '\0';
+	return name[0];
+}
+
+/* Tells an open() of a regular file from one that has failed, or that waits at a FIFO for hours. */
+static bool is_regular(int tasks, const char *tid, int dir, const char *name)
+{
+	_cleanup_fd_ int base = -1;
+	char link[64];
+	struct stat st;
+
+	if (name[0] == '/' || dir == AT_FDCWD)
+		snprintf(link, sizeof(link), "%.20s/%s", tid, name[0] == '/' ? "root" : "cwd");
+	else
+		snprintf(link, sizeof(link), "%.20s/fd/%d", tid, dir);
+	base = openat(tasks, link, O_PATH | O_CLOEXEC);
+	return base >= 0 && fstatat(base, name + strspn(name, "/"), &st, 0) == 0 &&
+	       S_ISREG(st.st_mode);
+}
+
+/* True for the calls that cp and mv make from the stat() of their source to its open(). */
+static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint64_t arg[6])
+{
+	char name[PATH_MAX];
+
+	switch (nr) {
+#ifdef SYS_stat
+	case SYS_open:
+		return read_name(mem, arg[0], name) && is_regular(tasks, tid, AT_FDCWD, name);
+	case SYS_stat:
+	case SYS_lstat:
+	case SYS_renameat:
+#endif
+	case SYS_renameat2:
+	case SYS_unlinkat:
+		return true;
+	case SYS_newfstatat:
+	case SYS_statx:
+		return read_name(mem, arg[1], name);
+	case SYS_openat:
+		return read_name(mem, arg[1], name) && is_regular(tasks, tid, (int)arg[0], name);
+	default:
+		return false;
+	}
+}
+
 /*
  * Reads the system call that a stopped thread returns from: "262 0x3 0x7ffc… …", or "-1 …" for
  * none. A thread that was thawed and frozen again at once may show as "running" for a moment,
@@ -118,10 +172,12 @@ static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 		   &nr, &arg[0], &arg[1], &arg[2], &arg[3], &arg[4], &arg[5]);
 	if (n > 0 && nr < 0)
 		return WALK_PERHAPS_BEGUN;
-	at = n == 7 ? stat_mode_address(nr, arg) : 0;
+	if (n != 7)
+		return WALK_NOT_BEGUN;
+	at = stat_mode_address(nr, arg);
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
-	return WALK_NOT_BEGUN;
+	return is_at_file(tasks, tid, mem, nr, arg) ? WALK_AT_FILE : WALK_NOT_BEGUN;
 }
 
 enum walk_begun walk_begun(pid_t pid)

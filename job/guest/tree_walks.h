@@ -12,9 +12,12 @@
  */
 bool walk_is_open(int fds, const char *name, const char *info, char *path);
 
-enum walk_begun { WALK_NOT_BEGUN, WALK_PERHAPS_BEGUN, WALK_BEGUN };
+enum walk_begun { WALK_NOT_BEGUN, WALK_PERHAPS_BEGUN, WALK_AT_FILE, WALK_BEGUN };
 
-/* Tells whether a thread of the stopped process has just stat()ed a directory. */
+/*
+ * Tells whether a thread of the stopped process has just stat()ed a directory (WALK_BEGUN), or may
+ * be between the stat() of a file's name and the fstat() of that file (WALK_AT_FILE).
+ */
 enum walk_begun walk_begun(pid_t pid);
 
 #endif

@@ -31,6 +31,7 @@
 #define DOUBT_SECONDS 0.01
 #define TIDY_MS 10000
 #define DOUBTS_MAX 5 /* in a row */
+#define FILE_MOMENTS_MAX 100
 
 static struct {
 	/* Where the job goes, and how. */
@@ -51,6 +52,7 @@ static struct {
 	ev_tstamp checked_at;       /* time of the last check that the job can move */
 	ev_tstamp give_up_at;       /* when waiting for a better moment fails the move */
 	unsigned int doubts;        /* checks in a row that ended in doubt */
+	unsigned int file_moments;  /* checks that ended in MOMENT_FILE */
 	uint64_t faults;            /* page faults at the last check */
 
 	int64_t frozen_at_usec;
@@ -97,7 +99,7 @@ static void take_checkpoint_target(const Mosix__CheckpointRequest *m)
 static void begin_waiting(void)
 {
 	source.give_up_at = ev_time() + GIVE_UP_SECONDS;
-	source.doubts = 0;
+	source.doubts = source.file_moments = 0;
 }
 
 static void begin_source(struct guest *g, const struct guest_event *ev)
@@ -181,7 +183,7 @@ static void retry_after(double seconds)
  */
 static void retry_or_give_up(struct guest *g, const struct moment *m)
 {
-	if (m->kind == MOMENT_DOUBT) {
+	if (m->kind == MOMENT_DOUBT || m->kind == MOMENT_FILE) {
 		retry_after(DOUBT_SECONDS);
 	} else if (ev_time() < source.give_up_at) {
 		retry_after(m->kind == MOMENT_WALK ? WALK_SECONDS : SHORT_SECONDS);
@@ -340,6 +342,9 @@ static void search_again(struct guest *g, const struct guest_event *ev)
  * at once, unless it waits for a page of its code or data. So several doubts in a row without a
  * page fault mean that no walk begins. Faults count only for a while: a job that faults all the
  * time must be able to move too, perhaps just because memory is short.
+ *
+ * A job that is found at a file's name again and again must move too. It gets a moment of doubt if
+ * there is one, which is far less likely to lie between a stat() and an fstat().
  */
 static bool count_doubt(const struct moment *m)
 {
@@ -351,7 +356,9 @@ static bool count_doubt(const struct moment *m)
 	else
 		source.doubts = 0;
 	source.faults = m->faults;
-	return source.doubts > DOUBTS_MAX;
+	if (m->kind == MOMENT_FILE)
+		return ++source.file_moments > FILE_MOMENTS_MAX;
+	return source.doubts > (source.file_moments > FILE_MOMENTS_MAX / 2 ? 0 : DOUBTS_MAX);
 }
 
 /*
