@@ -87,6 +87,9 @@ class Job:
             if reasons := self.obstacle():
                 return "refused", f"(to {node}) {reasons[:300]}"
             move = mosixctl("migrate", str(self.run.pid), node)
+            # Some tests change their state after they have said "ready": pthread02 ends its main thread.
+            if move.returncode and (reasons := self.obstacle()) and reasons in move.stderr:
+                return "refused", f"(to {node}) {reasons[:300]}"
             if move.returncode:
                 return "frozen" if "no progress" in move.stderr else "failed", move.stderr
         return "passed", ""
