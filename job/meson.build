@@ -5,6 +5,7 @@ job_args = ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)]
 # The job link, which the deputy uses too. It depends on neither protobuf nor the daemon.
 lib_link = static_library('job-link',
   'link/endpoint.c', 'link/endpoint_control.c', 'link/endpoint_pack.c', 'link/fifo.c', 'link/link.c',
+  'link/pieces.c',
   include_directories: root_inc,
 )
 dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc)
@@ -12,7 +13,7 @@ dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc
 lib_job = static_library('job',
   'container/container.c', 'container/container_start.c', 'container/job_spec.c', 'init/spec.c', 'container/home_mounts.c', 'container/stdio_ends.c',
   'container/stdio_move.c', 'container/terminal.c', 'container/usage.c', 'container/network.c',
-  'container/loopback_servers.c',
+  'container/descriptor_spec.c', 'container/loopback_servers.c', 'container/pipe_pieces.c',
   'names/nscd.c',
   c_args: job_args,
   include_directories: root_inc,
@@ -22,7 +23,8 @@ dep_job = declare_dependency(link_with: lib_job, dependencies: [dep_common, dep_
 
 # mosix-init runs inside the container and is part of every image, so it is static and small. It is
 # never built with sanitizers, because their runtimes cannot be linked statically.
-executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/syscall_filter.c', 'init/spec.c',
+executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/descriptors.c', 'init/spec.c', 'init/start.c',
+  'init/syscall_filter.c',
   c_args: job_args,
   link_args: ['-static'],
   override_options: ['b_sanitize=none'],

@@ -332,7 +332,7 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 	name = file_places_name(places, f->places[i]);
 	if (name.s[proc_name_length(name.s)] && ghost_files_has_inode(c->ghosts, f->inodes[i]))
 		return 0;
-	if (c->job->checkpoint && f->pid == 1 && is_former_init(name.s))
+	if (c->job->checkpoint && is_former_init(name.s))
 		return 0;
 	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name.s,
 		       c->job->checkpoint ? "after the checkpoint."

@@ -8,7 +8,7 @@
 #define MOSIX_CKPT_WORKER_PROTOCOL_H
 
 #define ENGINE_KEY_SIZE 32
-#define ENGINE_INHERIT_MAX 4
+#define ENGINE_INHERIT_MAX 36
 #define ENGINE_MOUNTS_MAX 1024
 /*
  * Key of the mount whose contents move with the job: its /dev/shm. Each guest has its own tmpfs for

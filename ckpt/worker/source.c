@@ -411,16 +411,23 @@ static int check_command(const Worker__Dump *d)
 static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_groups)
 {
 	_cleanup_free_ pid_t *pids = NULL;
-	int n;
+	int n, r = -ESRCH;
 
 	*ret = (struct file_user){d->uid, d->gid, d->groups, d->n_groups};
 	if (d->has_uid)
 		return 0;
 	n = tasks_list(d->cgroup, &pids);
-	for (int i = 0; i < n; i++)
-		if (pids[i] != d->init)
-			return tasks_user(pids[i], ret, ret_groups);
-	return n < 0 ? n : -ESRCH;
+	/* The placeholder for the program's parent is root's, like init, so prefer any other user.
+	 */
+	for (int i = 0; i < n && (r < 0 || ret->uid == 0); i++) {
+		if (pids[i] == d->init)
+			continue;
+		free(steal_ptr(*ret_groups));
+		r = tasks_user(pids[i], ret, ret_groups);
+		if (r < 0)
+			return r;
+	}
+	return n < 0 ? n : r;
 }
 
 static int brief_criu(struct source *s)

@@ -44,6 +44,10 @@ json_t *ended_json(const Mosix__JobRow *row)
 	json_object_set_new(o, "lost", json_boolean(row->lost));
 	json_object_set_new(o, "problem", row->lost ? ctl_json_str(row->problem) : json_null());
 	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
+	if (row->has_max_rss)
+		ctl_json_put_uint(o, "max_rss_bytes", row->max_rss);
+	else
+		json_object_set_new(o, "max_rss_bytes", json_null());
 	json_object_set_new(o, "moves", json_integer(row->moves));
 	ctl_json_put_uint(o, "started", row->started);
 	ctl_json_put_uint(o, "ended", row->ended);
@@ -76,11 +80,13 @@ static void add_time(struct table *t, uint64_t seconds)
 	table_add(t, "%s", text);
 }
 
-static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes)
+static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bool wide)
 {
 	static const char *const columns[] = {"JOB",  "USER", "NODE",    ">STATUS", "ENDED",
 					      ">CPU", ">RAN", "COMMAND", NULL};
-	_cleanup_(table_freep) struct table *t = table_new(columns);
+	static const char *const wide_columns[] = {"JOB",  "USER",  "NODE", ">STATUS", "ENDED",
+						   ">CPU", ">PEAK", ">RAN", "COMMAND", NULL};
+	_cleanup_(table_freep) struct table *t = table_new(wide ? wide_columns : columns);
 	char buf[64];
 
 	for (size_t i = 0; t && i < m->n_jobs; i++) {
@@ -93,6 +99,8 @@ static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes)
 		add_status(t, row);
 		add_time(t, row->ended);
 		table_add(t, "%s", human_usec(row->cpu_usec).s);
+		if (wide)
+			table_add(t, "%s", row->has_max_rss ? human_bytes(row->max_rss).s : "-");
 		table_add(t, "%s", human_usec(ran * 1000000).s);
 		table_add(t, "%s", row->command ? row->command : "");
 	}
@@ -107,9 +115,9 @@ int ctl_ps_ended(struct ctl *ctl)
 	json_t *o, *rows;
 	int r;
 
-	if (ctl->cluster || ctl->wide || ctl->fields || ctl->sort)
+	if (ctl->cluster || ctl->fields || ctl->sort)
 		return ctl_usage("ps --ended lists the jobs of this node with fixed columns; it "
-				 "can be combined only with --all and --json");
+				 "can be combined only with --all, --long and --json");
 	q.has_all = q.has_ended = true;
 	q.all = ctl->all;
 	q.ended = true;
@@ -119,7 +127,7 @@ int ctl_ps_ended(struct ctl *ctl)
 	if (r)
 		return r;
 	if (!ctl->json)
-		return print_ended_jobs(m, nodes);
+		return print_ended_jobs(m, nodes, ctl->wide);
 	o = json_object();
 	rows = json_array();
 	for (size_t i = 0; i < m->n_jobs; i++)

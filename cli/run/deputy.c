@@ -65,7 +65,9 @@ void deputy_done(struct deputy *d)
 {
 	term_done(&d->io.term);
 	group_witness_stop(&d->witness);
-	d->peek = input_peek_free(d->peek);
+	for (size_t i = 0; i < LINK_STREAM_END; i++)
+		d->inputs[i].peek = input_peek_free(d->inputs[i].peek);
+	user_descriptors_done(&d->descriptors);
 	d->daemon = chan_free(d->daemon);
 	d->direct = chan_free(d->direct);
 	d->ep = endpoint_free(d->ep);
@@ -171,7 +173,7 @@ static int request_job(struct deputy *d, struct err *e)
 	r = client_connect(&d->daemon, e);
 	if (r < 0)
 		return RUN_EXIT_CANNOT_RUN;
-	if (find_allowed(d, e) < 0)
+	if (find_allowed(d, e) < 0 || deputy_descriptors_find(d, e) < 0)
 		return RUN_EXIT_FAILED;
 	if (!d->opts->detach)
 		deputy_signal_hold();
@@ -179,7 +181,7 @@ static int request_job(struct deputy *d, struct err *e)
 	if (r < 0)
 		err_sys(e, r, "cannot start a job");
 	else
-		r = job_start_send(d->daemon, d->opts, &d->allowed, &d->io, e);
+		r = job_start_send(d->daemon, d->opts, &d->allowed, &d->io, &d->descriptors, e);
 	if (r == -E2BIG)
 		return RUN_EXIT_CANNOT_RUN;
 	if (r < 0)
@@ -224,6 +226,7 @@ static int poll_timeout(const struct deputy *d)
 	if (!d->daemon)
 		at = earlier(at, d->redial_at);
 	at = earlier(at, d->stop_deadline);
+	at = earlier(at, d->last_words_until);
 	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
 	if (term_exists(&d->io.term) && !d->io.term.raw &&
 	    (d->io.background || user_io_owns_keys(&d->io)))
@@ -241,7 +244,7 @@ enum {
 	SLOT_CONTROL,
 	SLOT_DIRECT,
 	SLOT_STREAMS,
-	SLOTS = SLOT_STREAMS + DEPUTY_STREAMS
+	SLOTS = SLOT_STREAMS + LINK_STREAM_END
 };
 
 /*
@@ -255,7 +258,7 @@ static void process_pending(struct deputy *d)
 	deputy_signal_update_terminal(d);
 	do {
 		deputy_daemon_run(d);
-		deputy_stream_settle_input(d);
+		deputy_input_settle(d);
 		again = deputy_stream_close_ended(d);
 		again |= deputy_signal_handle_stops(d);
 	} while (again);
@@ -264,26 +267,19 @@ static void process_pending(struct deputy *d)
 static void poll_once(struct deputy *d)
 {
 	struct pollfd p[SLOTS];
-	struct deputy_poll streams;
 
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
 	p[SLOT_CONTROL] = client_pollfd(d->daemon);
 	p[SLOT_DIRECT] = client_pollfd(d->direct);
-	deputy_stream_want(d, &streams);
-	for (int i = 0; i < DEPUTY_STREAMS; i++)
-		p[SLOT_STREAMS + i] =
-			(struct pollfd){.fd = streams.fd[i], .events = streams.events[i]};
-
-	if (poll(p, SLOTS, poll_timeout(d)) < 0) {
+	deputy_stream_want(d, p + SLOT_STREAMS);
+	if (poll(p, SLOT_STREAMS + endpoint_stream_end(d->ep), poll_timeout(d)) < 0) {
 		if (errno != EINTR)
 			d->own_error = -errno;
 		return;
 	}
-	for (int i = 0; i < DEPUTY_STREAMS; i++)
-		streams.events[i] = p[SLOT_STREAMS + i].revents;
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
-	deputy_stream_transfer(d, &streams);
+	deputy_stream_transfer(d, p + SLOT_STREAMS);
 	if (!d->daemon && clock_ms() >= d->redial_at)
 		deputy_daemon_redial(d);
 	process_pending(d);
@@ -301,14 +297,6 @@ static bool is_finished(struct deputy *d)
 	return d->lost ? deputy_stream_is_idle(d) : deputy_stream_is_delivered(d);
 }
 
-static void give_back_stdin(struct deputy *d)
-{
-	uint64_t taken = endpoint_taken(d->ep, LINK_IN);
-
-	if (taken <= d->stdin_read)
-		ufd_give_back(&d->io.std[0], (off_t)d->stdin_read, (off_t)taken);
-}
-
 static struct deputy_end end_of_job(struct deputy *d)
 {
 	struct deputy_end end = {.exit_status = RUN_EXIT_FAILED};
@@ -316,6 +304,10 @@ static struct deputy_end end_of_job(struct deputy *d)
 
 	if (d->ended && !d->lost && d->error_text)
 		deputy_say(d, "%s", d->error_text);
+	if (d->opts->verbose && d->max_rss)
+		deputy_say(d, "job %s has used %s of CPU time and at most %s of memory",
+			   jobid_str(d->job).s, human_usec(d->cpu_usec).s,
+			   human_bytes(d->max_rss).s);
 	if (d->own_error)
 		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->own_error));
 	else if (d->lost)
@@ -340,12 +332,12 @@ struct deputy_end deputy_run(struct deputy *d)
 		poll_once(d);
 
 	term_set_cooked(&d->io.term);
+	deputy_input_give_back(d);
 	end = end_of_job(d);
 	if (d->ended && d->daemon) {
 		deputy_daemon_send_ack(d);
 		chan_flush(d->daemon, ACK_FLUSH_MS);
 	}
-	give_back_stdin(d);
 	return end;
 }
 

@@ -5,12 +5,15 @@
  *
  *	deputy.c         the loop, start and end
  *	deputy_daemon.c  the daemon's messages, the path of the job link, reconnecting
- *	deputy_stream.c  copies bytes between the user's descriptors and the link
+ *	deputy_descriptors.c  which descriptors the job gets, and what the user is told of that
+ *	deputy_stream.c  copies output and keys between the user's descriptors and the link
+ *	deputy_input.c   copies input from pipes and files
  *	deputy_signal.c  signals, job control, foreground and background
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
 #define MOSIX_CLI_RUN_DEPUTY_H
 
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,15 +23,29 @@
 #include "cli/run/input_peek.h"
 #include "cli/run/job_start.h"
 #include "cli/run/options.h"
+#include "cli/run/user_descriptors.h"
 #include "cli/run/user_io.h"
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "job/link/endpoint.h"
 
+/* A pipe or file that the job reads. */
+struct deputy_input {
+	struct ufd *from;        /* NULL: the stream is no such input */
+	struct input_peek *peek; /* NULL: reading it consumes it, unless @is_reopened */
+	uint64_t read;
+	bool ended;
+	bool is_reopened; /* the job may have opened the file itself, so we leave its offset alone
+			   */
+	bool has_offset;  /* it has, and has left it at @offset */
+	off_t offset;
+};
+
 struct deputy {
 	const struct run_opts *opts;
 	struct job_nodes allowed;
 	struct user_io io;
+	struct user_descriptors descriptors;
 
 	struct chan *daemon; /* NULL while there is no daemon */
 	int64_t redial_at;   /* ms, as clock_ms() */
@@ -48,8 +65,12 @@ struct deputy {
 	struct chan *direct;  /* direct path to the guest; NULL: through the daemon */
 
 	struct ufd tty_in, tty_out;
-	uint64_t stdin_read;
-	struct input_peek *peek;   /* NULL: reading standard input consumes it */
+	struct ufd extra[LINK_STREAM_END - LINK_EXTRA];
+	struct ufd *outputs[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
+	struct deputy_input inputs[LINK_STREAM_END];
+	size_t input_count;
+	struct ufd last_words;     /* standard error, which the job has closed … */
+	int64_t last_words_until;  /* … and when we close it too; 0 = not pending */
 	bool input_doubled;        /* the job has read input that another process got too */
 	int64_t keyboard_check_at; /* when to check again whether we may read the keyboard */
 
@@ -73,9 +94,10 @@ struct deputy {
 	int64_t output_at;          /* when output last made progress */
 
 	bool ended, lost;
-	uint32_t status;  /* as wait(2) returns it */
+	uint32_t status; /* as wait(2) returns it */
+	uint64_t cpu_usec, max_rss;
 	int own_error;    /* negative errno: the deputy itself has failed */
-	int output_error; /* negative errno: standard output could not be written */
+	int output_error; /* negative errno: output could not be written */
 };
 
 /*
@@ -127,19 +149,34 @@ void deputy_daemon_send_ack(struct deputy *d);
 /* Sends a signal through the daemon instead of the job link. Returns false without a daemon. */
 bool deputy_daemon_signal(struct deputy *d, int sig);
 
-/* deputy_stream.c */
-enum { DEPUTY_STREAMS = 5 };
+/* deputy_descriptors.c */
 
-struct deputy_poll {
-	short events[DEPUTY_STREAMS]; /* by link_stream: wanted events, later poll()'s results */
-	int fd[DEPUTY_STREAMS];       /* -1 = nothing to wait for */
-};
+/* Finds the descriptors for the job. Returns 0, or a negative errno with @e set. */
+int deputy_descriptors_find(struct deputy *d, struct err *e);
+/* Begins to serve them once the job runs. @taken is JobStartResult.descriptors. */
+void deputy_descriptors_start(struct deputy *d, bool taken);
+
+/* deputy_input.c */
+
+void deputy_input_add(struct deputy *d, unsigned int stream, struct ufd *from);
+/* Returns the descriptor to poll before deputy_input_read(), or -1. */
+int deputy_input_wanted(struct deputy *d, unsigned int stream);
+void deputy_input_read(struct deputy *d, unsigned int stream);
+/* Leaves each pipe just behind the last byte that the job is known to have read. */
+void deputy_input_settle(struct deputy *d);
+/* Handles LINK_OFFSET. */
+void deputy_input_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);
+/* Does the same as deputy_input_settle() for files, once the job has ended. */
+void deputy_input_give_back(struct deputy *d);
+
+/* deputy_stream.c */
 
 void deputy_stream_init(struct deputy *d);
-void deputy_stream_want(struct deputy *d, struct deputy_poll *p);
-void deputy_stream_transfer(struct deputy *d, const struct deputy_poll *p);
-/* Leaves standard input just behind the last byte that the job is known to have read. */
-void deputy_stream_settle_input(struct deputy *d);
+/* Adds a descriptor of the kind DESCRIPTOR_STREAM. */
+void deputy_stream_add(struct deputy *d, const Mosix__Descriptor *from);
+/* These use one struct pollfd for each stream below endpoint_stream_end(). */
+void deputy_stream_want(struct deputy *d, struct pollfd *ret);
+void deputy_stream_transfer(struct deputy *d, const struct pollfd *p);
 /* Writes as much received output as possible without blocking. */
 void deputy_stream_flush(struct deputy *d);
 /* Closes the outputs that have reached their end. Returns true if it closed any. */

@@ -84,6 +84,8 @@ static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 	d->node = m->node;
 	d->start_error = m->error;
 	take_text(d, &m->text);
+	if (!m->error)
+		deputy_descriptors_start(d, m->descriptors);
 }
 
 static void on_ended(struct deputy *d, Mosix__JobEnded *m)
@@ -94,6 +96,8 @@ static void on_ended(struct deputy *d, Mosix__JobEnded *m)
 	d->ended = true;
 	d->lost = m->lost;
 	d->status = m->status;
+	d->cpu_usec = m->cpu_usec;
+	d->max_rss = m->max_rss;
 	take_text(d, &m->text);
 }
 

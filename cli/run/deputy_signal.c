@@ -193,6 +193,8 @@ bool deputy_signal_handle_stops(struct deputy *d)
 	while (endpoint_control_next(d->ep, &f)) {
 		int kind = f.kind, arg = f.arg;
 
+		if (kind == LINK_OFFSET)
+			deputy_input_note_offset(d, f.arg, le_get64(f.data));
 		endpoint_control_done(d->ep);
 		any = true;
 		if (kind == LINK_STOPPED && !d->ended)

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Copies bytes between the user's descriptors and the job link, in the deputy. Reads only as much
- * as the link has room for, and acknowledges only bytes that were written. Also decides when the
- * keyboard may be read, and handles ^Z itself while the job is unreachable.
+ * Serves the streams of the job link, in the deputy: writes the job's output to the user's
+ * descriptors and acknowledges only bytes that were written. Also decides when the keyboard may be
+ * read, and handles ^Z itself while the job is unreachable.
  */
 #include "cli/run/deputy.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/array.h"
 #include "common/clock.h"
 
-#define READ_SIZE (64u << 10)
 #define KEYS_MS 250
+/* How long we keep standard error for our own last words, after the job has closed it. */
+#define LAST_WORDS_MS 2000
 
 static bool has_terminal(const struct deputy *d)
 {
@@ -29,16 +30,38 @@ void deputy_stream_init(struct deputy *d)
 	const struct term *t = &d->io.term;
 	enum ufd_way way = t->shared ? UFD_SMALL : UFD_OWN;
 
-	if (d->io.std[0].fd >= 0 && !d->opts->read_ahead)
-		d->peek = input_peek_new(d->io.std[0].fd);
-	d->tty_in = d->tty_out = UFD_NULL;
+	if (d->io.std[0].fd >= 0)
+		deputy_input_add(d, LINK_IN, &d->io.std[0]);
+	if (d->io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE)
+		d->outputs[LINK_OUT] = &d->io.std[1];
+	if (d->io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && !d->io.err_to_out)
+		d->outputs[LINK_ERR] = &d->io.std[2];
+	d->tty_in = d->tty_out = d->last_words = UFD_NULL;
 	if (!has_terminal(d))
 		return;
 	d->tty_in = (struct ufd){.fd = -1, .io_fd = t->fd, .way = way};
 	d->tty_out = (struct ufd){.fd = -1, .io_fd = t->fd, .way = way, .write = true};
+	d->outputs[LINK_TTY_OUT] = &d->tty_out;
 }
 
-/* ------------------------------------------------------------------------------- input */
+void deputy_stream_add(struct deputy *d, const Mosix__Descriptor *from)
+{
+	const unsigned int stream = from->source;
+
+	if (stream >= LINK_EXTRA) {
+		struct ufd *u = &d->extra[stream - LINK_EXTRA];
+
+		ufd_init(u, user_descriptors_open_stream(from), !link_is_input(stream));
+		endpoint_add_stream(d->ep, stream);
+		if (link_is_input(stream))
+			deputy_input_add(d, stream, u);
+		else
+			d->outputs[stream] = u;
+	}
+	d->inputs[stream].is_reopened = from->has_path && link_is_input(stream);
+}
+
+/* -------------------------------------------------------------------------------- keys */
 
 /* Sends the control character @which: the job's line discipline knows end of file only as a key. */
 static void put_key(struct deputy *d, unsigned int which)
@@ -120,141 +143,91 @@ static void read_keys(struct deputy *d, short events)
 		end_keys(d);
 }
 
-void deputy_stream_settle_input(struct deputy *d)
-{
-	if (!d->peek || input_peek_remove(d->peek, endpoint_taken(d->ep, LINK_IN)))
-		return;
-	d->peek = input_peek_free(d->peek);
-	d->input_doubled = true;
-	/* Nobody knows where the copied bytes end now, so more input could double more. */
-	endpoint_put_eof(d->ep, LINK_IN);
-	d->io.in_ended = true;
-	deputy_say(d, "the job has read input that another process has read too; if they are to "
-		      "share a pipe at the same time, use mosix-run --read-ahead");
-}
-
-static void end_stdin(struct deputy *d)
-{
-	/* Keep the descriptor if its position depends on how much the job reads. */
-	if (!d->io.std[0].seekable && !d->peek)
-		ufd_close(&d->io.std[0]);
-	d->io.in_ended = true;
-}
-
-static void read_stdin(struct deputy *d)
-{
-	uint8_t buf[READ_SIZE];
-	size_t space = endpoint_space(d->ep, LINK_IN);
-	ssize_t n;
-
-	if (space > sizeof(buf))
-		space = sizeof(buf);
-	n = d->peek ? input_peek_read(d->peek, buf, space) : ufd_read(&d->io.std[0], buf, space);
-	if (n == -EAGAIN)
-		return;
-	if (n > 0) {
-		d->stdin_read += (uint64_t)n;
-		n = endpoint_put(d->ep, LINK_IN, buf, (size_t)n);
-		if (n < 0)
-			d->own_error = (int)n;
-		return;
-	}
-	/* Treat an error as end of file: the link cannot report it to the job. */
-	endpoint_put_eof(d->ep, LINK_IN);
-	end_stdin(d);
-}
-
 /* ------------------------------------------------------------------------------ output */
 
-static const char *const stream_names[] = {
-	[LINK_OUT] = "standard output",
-	[LINK_ERR] = "standard error",
-};
-
-static struct ufd *output_fd(struct deputy *d, unsigned int stream)
+/* Takes standard error from the job. We keep it for a moment: we may have something to say. */
+static void release_stderr(struct deputy *d)
 {
-	if (stream == LINK_TTY_OUT)
-		return &d->tty_out;
-	return &d->io.std[stream == LINK_OUT ? 1 : 2];
+	/* Nobody waits for the end of a regular file. */
+	if (!d->io.std[2].seekable) {
+		d->last_words = d->io.std[2];
+		d->last_words_until = clock_ms() + LAST_WORDS_MS;
+	}
+	d->io.std[2] = UFD_NULL;
 }
 
+/* The reader of a pipe must see its end now, not when the job ends. */
 static void close_output(struct deputy *d, unsigned int stream)
 {
-	if (stream == LINK_TTY_OUT) {
+	if (stream == LINK_ERR || (stream == LINK_OUT && d->io.err_to_out))
+		release_stderr(d);
+	if (stream == LINK_TTY_OUT)
 		d->tty_out = UFD_NULL;
-		return;
-	}
-	/* Nobody waits for the end of a regular file, and we may still print a message there. */
-	if (stream == LINK_ERR && d->io.std[2].seekable) {
-		d->io.std[2] = UFD_NULL;
-		return;
-	}
-	/* The reader of a pipe must see its end now, not when the job ends. */
-	if (stream == LINK_OUT && d->io.err_to_out)
-		ufd_close(&d->io.std[2]);
-	ufd_close(output_fd(d, stream));
+	else
+		ufd_close(d->outputs[stream]);
 }
 
 static void output_failed(struct deputy *d, unsigned int stream, int r)
 {
-	if (r != -EPIPE && r != -EIO && stream_names[stream]) {
-		deputy_say(d, "cannot write to %s: %s", stream_names[stream], strerror(-r));
-		d->output_error = stream == LINK_OUT ? r : d->output_error;
+	char name[32];
+
+	if (stream <= LINK_ERR)
+		snprintf(name, sizeof(name), "standard %s",
+			 stream == LINK_OUT ? "output" : "error");
+	else
+		snprintf(name, sizeof(name), "descriptor %d", d->outputs[stream]->fd);
+	if (r != -EPIPE && r != -EIO && stream != LINK_TTY_OUT) {
+		deputy_say(d, "cannot write to %s: %s", name, strerror(-r));
+		d->output_error = stream == LINK_ERR ? d->output_error : r;
 	}
 	endpoint_break(d->ep, stream);
 	close_output(d, stream);
 }
 
+/* Writes the pending output: all at once, or to a pipe piece by piece while it has room. */
 static void write_output(struct deputy *d, unsigned int stream)
 {
+	struct ufd *to = d->outputs[stream];
 	const uint8_t *data;
-	size_t len = endpoint_pending(d->ep, stream, &data);
-	ssize_t n;
+	size_t len;
 
-	if (!len)
-		return;
-	n = ufd_write(output_fd(d, stream), data, len);
-	if (n > 0) {
+	while ((len = endpoint_pending(d->ep, stream, &data)) > 0) {
+		const ssize_t n =
+			ufd_write(to, data, to->is_pipe ? endpoint_next_write(d->ep, stream) : len);
+
+		if (n < 0 && n != -EAGAIN)
+			output_failed(d, stream, (int)n);
+		if (n <= 0)
+			return;
 		endpoint_delivered(d->ep, stream, (size_t)n);
 		d->output_at = clock_ms();
+		if (!to->is_pipe || to->way == UFD_SMALL)
+			return;
 	}
-	if (n < 0 && n != -EAGAIN)
-		output_failed(d, stream, (int)n);
 }
 
 /* -------------------------------------------------------------------------------- both */
 
-static bool is_output_used(const struct deputy *d, unsigned int stream)
-{
-	switch (stream) {
-	case LINK_OUT:
-		return d->io.kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE;
-	case LINK_ERR:
-		return d->io.kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && !d->io.err_to_out;
-	case LINK_TTY_OUT:
-		return has_terminal(d);
-	default:
-		return false;
-	}
-}
-
-static const unsigned int outputs[] = {LINK_OUT, LINK_ERR, LINK_TTY_OUT};
-#define OUTPUTS ARRAY_SIZE(outputs)
-
-bool deputy_stream_is_idle(struct deputy *d)
+/* Returns how many bytes wait to be written, if @stream is an output. */
+static size_t pending_output(const struct deputy *d, unsigned int stream)
 {
 	const uint8_t *data;
 
-	for (size_t i = 0; i < OUTPUTS; i++)
-		if (endpoint_pending(d->ep, outputs[i], &data))
+	return d->outputs[stream] ? endpoint_pending(d->ep, stream, &data) : 0;
+}
+
+bool deputy_stream_is_idle(struct deputy *d)
+{
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
+		if (pending_output(d, s))
 			return false;
 	return true;
 }
 
 bool deputy_stream_is_delivered(struct deputy *d)
 {
-	for (size_t i = 0; i < OUTPUTS; i++)
-		if (is_output_used(d, outputs[i]) && !endpoint_is_closed(d->ep, outputs[i]))
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
+		if (d->outputs[s] && !endpoint_is_closed(d->ep, s))
 			return false;
 	return true;
 }
@@ -280,67 +253,44 @@ static bool wants_keys(struct deputy *d)
 	       (d->io.kind[0] == MOSIX__STDIO_KIND__STDIO_TTY && !user_io_owns_keys(&d->io));
 }
 
-static bool wants_stdin(struct deputy *d)
+void deputy_stream_want(struct deputy *d, struct pollfd *ret)
 {
-	if (d->io.std[0].fd < 0)
-		return false;
-	if (d->ended || endpoint_is_broken(d->ep, LINK_IN)) {
-		/* Close it, so that the writer notices that nobody reads any more. */
-		deputy_stream_settle_input(d);
-		d->peek = input_peek_free(d->peek);
-		end_stdin(d);
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
+		if (pending_output(d, s))
+			ret[s] = (struct pollfd){.fd = d->outputs[s]->io_fd, .events = POLLOUT};
+		else
+			ret[s] = (struct pollfd){.fd = deputy_input_wanted(d, s), .events = POLLIN};
 	}
-	return !d->io.in_ended && endpoint_space(d->ep, LINK_IN) > 0;
+	if (wants_keys(d))
+		ret[LINK_TTY_IN].fd = d->tty_in.io_fd;
 }
 
-void deputy_stream_want(struct deputy *d, struct deputy_poll *p)
+void deputy_stream_transfer(struct deputy *d, const struct pollfd *p)
 {
-	const uint8_t *data;
-
-	*p = (struct deputy_poll){.fd = {-1, -1, -1, -1, -1}};
-	if (wants_stdin(d)) {
-		p->fd[LINK_IN] = d->peek ? input_peek_fd(d->peek) : d->io.std[0].io_fd;
-		p->events[LINK_IN] = POLLIN;
-	}
-	if (wants_keys(d)) {
-		p->fd[LINK_TTY_IN] = d->tty_in.io_fd;
-		p->events[LINK_TTY_IN] = POLLIN;
-	}
-	for (size_t i = 0; i < OUTPUTS; i++) {
-		unsigned int s = outputs[i];
-
-		if (!endpoint_pending(d->ep, s, &data))
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
+		if (!p[s].revents)
 			continue;
-		p->fd[s] = output_fd(d, s)->io_fd;
-		p->events[s] = POLLOUT;
+		if (s == LINK_TTY_IN)
+			read_keys(d, p[s].revents);
+		else if (link_is_input(s))
+			deputy_input_read(d, s);
+		else
+			write_output(d, s);
 	}
-}
-
-void deputy_stream_transfer(struct deputy *d, const struct deputy_poll *p)
-{
-	if (p->events[LINK_IN])
-		read_stdin(d);
-	if (p->events[LINK_TTY_IN])
-		read_keys(d, p->events[LINK_TTY_IN]);
-	for (size_t i = 0; i < OUTPUTS; i++)
-		if (p->events[outputs[i]])
-			write_output(d, outputs[i]);
 }
 
 void deputy_stream_flush(struct deputy *d)
 {
-	for (size_t i = 0; i < OUTPUTS; i++) {
-		unsigned int s = outputs[i];
-		const uint8_t *data;
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
 		size_t len;
 
-		while ((len = endpoint_pending(d->ep, s, &data)) > 0) {
-			struct pollfd p = {.fd = output_fd(d, s)->io_fd, .events = POLLOUT};
+		while ((len = pending_output(d, s)) > 0) {
+			struct pollfd p = {.fd = d->outputs[s]->io_fd, .events = POLLOUT};
 
 			if (poll(&p, 1, 0) <= 0)
 				break;
 			write_output(d, s);
-			if (endpoint_pending(d->ep, s, &data) == len)
+			if (pending_output(d, s) == len)
 				break;
 		}
 	}
@@ -350,12 +300,16 @@ bool deputy_stream_close_ended(struct deputy *d)
 {
 	bool any = false;
 
-	for (size_t i = 0; i < OUTPUTS; i++) {
-		if (!endpoint_is_at_end(d->ep, outputs[i]))
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
+		if (!d->outputs[s] || !endpoint_is_at_end(d->ep, s))
 			continue;
-		endpoint_end_delivered(d->ep, outputs[i]);
-		close_output(d, outputs[i]);
+		endpoint_end_delivered(d->ep, s);
+		close_output(d, s);
 		any = true;
+	}
+	if (d->last_words_until && clock_ms() >= d->last_words_until) {
+		ufd_close(&d->last_words);
+		d->last_words_until = 0;
 	}
 	return any;
 }

@@ -17,6 +17,7 @@
 #include "cli/run/find_program.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/net/message.h"
 
 struct parts {
@@ -198,6 +199,19 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	}
 }
 
+/* Sets what ties the job to the caller's other processes: descriptors and process IDs. */
+static void set_family(struct parts *p, const struct run_opts *o, const struct user_descriptors *ud)
+{
+	p->start.descriptors = (Mosix__Descriptor **)ud->list;
+	p->start.n_descriptors = ud->count;
+	p->spec.home_only |= ud->first_real != 0;
+	p->spec.has_wait_all = p->spec.wait_all = o->wait_all;
+	/* The PID of a mosix-run that exits at once will soon be another process's. */
+	p->start.has_pid = p->start.has_parent_pid = !o->detach;
+	p->start.pid = (uint32_t)getpid();
+	p->start.parent_pid = (uint32_t)getppid();
+}
+
 static int start_request_error(int r, struct err *e)
 {
 	if (r == -EMSGSIZE || r == -ENOBUFS)
@@ -207,13 +221,16 @@ static int start_request_error(int r, struct err *e)
 }
 
 int job_start_send(struct chan *c, const struct run_opts *o, const struct job_nodes *allowed,
-		   const struct user_io *io, struct err *e)
+		   const struct user_io *io, const struct user_descriptors *ud, struct err *e)
 {
+	_cleanup_fd_ int bundle = ud->first_real ? user_descriptors_bundle(ud) : -1;
 	_cleanup_free_ ProtobufCBinaryData *argv = NULL;
 	_cleanup_free_ ProtobufCBinaryData *envp = NULL;
 	struct parts p = {0};
 	int r;
 
+	if (ud->first_real && bundle < 0)
+		return err_sys(e, bundle, "cannot pass descriptor %d to the job", ud->first_real);
 	mosix__job_start__init(&p.start);
 	mosix__job_spec__init(&p.spec);
 	mosix__win_size__init(&p.winsize);
@@ -233,6 +250,7 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_options(&p, o, io);
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
-	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, -1);
+	set_family(&p, o, ud);
+	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, bundle);
 	return r < 0 ? start_request_error(r, e) : 0;
 }

@@ -9,6 +9,7 @@
 #define MOSIX_CLI_RUN_JOB_START_H
 
 #include "cli/run/options.h"
+#include "cli/run/user_descriptors.h"
 #include "cli/run/user_io.h"
 #include "common/err.h"
 #include "common/net/channel.h"
@@ -23,7 +24,7 @@ struct job_nodes {
  * Sends JobStart. Returns 0, or -E2BIG or an error of chan_send() or getcwd() with a message in @e.
  */
 int job_start_send(struct chan *c, const struct run_opts *o, const struct job_nodes *allowed,
-		   const struct user_io *io, struct err *e);
+		   const struct user_io *io, const struct user_descriptors *ud, struct err *e);
 /* Returns the signals that this process ignores, and so the job. Signal n is bit n - 1. */
 uint64_t job_start_ignored_signals(void);
 

@@ -27,7 +27,9 @@ enum {
 	OPT_NET,
 	OPT_NO_NET,
 	OPT_REPLICAS,
-	OPT_READ_AHEAD
+	OPT_READ_AHEAD,
+	OPT_CLOSE_FDS,
+	OPT_WAIT_ALL
 };
 
 static const struct argp_option options[] = {
@@ -46,8 +48,12 @@ static const struct argp_option options[] = {
 	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
 	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
 	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
-	 "take input from a pipe before the job reads it; for jobs that read one pipe at once", 0},
-	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and moves", 0},
+	 "take input before the job reads it; for jobs that read one pipe or file at once", 0},
+	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},
+	{"wait-all", OPT_WAIT_ALL, NULL, 0,
+	 "wait for the processes that the program leaves running", 0},
+	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
+	 0},
 	{NULL, 0, NULL, 0, "Servers:", 2},
 	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
 	 2},
@@ -156,6 +162,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{!o->argc && !o->restore, "no program was given"},
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
+		{o->restore && o->wait_all,
+		 "--restore takes no --wait-all: the job keeps its own choice"},
 		{!o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover),
 		 "--keep, --checkpoint-file and --recover need --checkpoint-every"},
 		{o->checkpoint_file && !*basename(o->checkpoint_file),
@@ -195,6 +203,10 @@ static bool *option_flag(struct run_opts *o, int key)
 	switch (key) {
 	case OPT_READ_AHEAD:
 		return &o->read_ahead;
+	case OPT_CLOSE_FDS:
+		return &o->close_fds;
+	case OPT_WAIT_ALL:
+		return &o->wait_all;
 	case 'b':
 		return &o->best;
 	case 'F':
@@ -269,5 +281,6 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &o);
+	o.inherits = !o.detach && !o.replicas;
 	*ret = o;
 }

@@ -47,7 +47,10 @@ struct run_opts {
 	Mosix__JobNetwork *network; /* NULL: as [network] default says, … */
 	bool shared_network;        /* … unless this is set */
 	uint32_t replicas;          /* 0: a single job */
-	bool read_ahead;            /* consume standard input before the job reads it */
+	bool read_ahead;            /* consume input before the job reads it */
+	bool inherits;              /* the job gets the caller's files and further descriptors, … */
+	bool close_fds;             /* … but none above 2 */
+	bool wait_all;              /* the job ends with its last process */
 	bool verbose;
 	bool no_terminal; /* give the job no terminal; treat one as a pipe */
 	char **argv;      /* the program and its arguments, NULL-terminated */

@@ -7,6 +7,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -46,6 +48,7 @@ void ufd_init(struct ufd *ret, int fd, bool write)
 		u.seekable = u.start_offset >= 0;
 	} else if (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)) {
 		u.way = UFD_NOWAIT;
+		u.is_pipe = S_ISFIFO(st.st_mode);
 	} else if (S_ISCHR(st.st_mode) && isatty(fd)) {
 		/* Reopen only terminals: opening another device may have side effects. */
 		open_own(&u);
@@ -85,8 +88,8 @@ static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 		errno = EAGAIN;
 		return -1;
 	}
-	if (u->way == UFD_SMALL && u->write && len > SMALL_WRITE)
-		len = SMALL_WRITE;
+	if (u->way == UFD_SMALL && u->write)
+		len = MIN(len, u->is_pipe ? PIPE_BUF : SMALL_WRITE);
 	return u->write ? write(u->io_fd, buf, len) : read(u->io_fd, buf, len);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One of the user's standard descriptors, in the deputy. Other processes share it (the shell, the
+ * One of the user's descriptors, in the deputy. Other processes share it (the shell, the
  * rest of a pipeline), so the deputy must not change its flags. Yet no read or write may block,
  * because signals and the job's other streams must keep flowing.
  */
@@ -23,6 +23,7 @@ struct ufd {
 	int io_fd; /* used for I/O: @fd, or our private one (UFD_OWN) */
 	enum ufd_way way;
 	bool write;
+	bool is_pipe;
 	bool seekable;      /* a regular file */
 	off_t start_offset; /* file offset at ufd_init() */
 };

@@ -4,12 +4,12 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
-#include <linux/kcmp.h>
 
-static bool is_null(const struct stat *st)
+#include "cli/run/open_file.h"
+
+bool user_io_is_null(const struct stat *st)
 {
 	return S_ISCHR(st->st_mode) && st->st_rdev == makedev(1, 3);
 }
@@ -34,7 +34,7 @@ static Mosix__StdioKind classify_descriptor(struct user_io *io, int fd, bool ter
 		(void)!open("/dev/null", O_RDWR);
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	}
-	if (is_null(&st))
+	if (user_io_is_null(&st))
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	if (terminal && S_ISCHR(st.st_mode) && take_terminal(io, fd))
 		return MOSIX__STDIO_KIND__STDIO_TTY;
@@ -43,22 +43,6 @@ static Mosix__StdioKind classify_descriptor(struct user_io *io, int fd, bool ter
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	ufd_init(&io->std[fd], fd, fd != 0);
 	return MOSIX__STDIO_KIND__STDIO_PIPE;
-}
-
-/*
- * Returns true if @a and @b share one open file description. Without kcmp(2), the same pipe or
- * socket is good enough; the same regular file is not, because each description has its own offset.
- */
-static bool is_same_open_file(int a, int b)
-{
-	struct stat sa, sb;
-	long r;
-
-	if (fstat(a, &sa) < 0 || fstat(b, &sb) < 0 || sa.st_dev != sb.st_dev ||
-	    sa.st_ino != sb.st_ino)
-		return false;
-	r = syscall(SYS_kcmp, getpid(), getpid(), KCMP_FILE, a, b);
-	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
 }
 
 static void note_background_and_pipe(struct user_io *io)
@@ -73,7 +57,7 @@ void user_io_init(struct user_io *ret, bool terminal)
 	for (int fd = 0; fd < 3; fd++)
 		ret->kind[fd] = classify_descriptor(ret, fd, terminal);
 	ret->err_to_out = ret->kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
-			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && is_same_open_file(1, 2);
+			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && open_file_is_same(1, 2);
 	note_background_and_pipe(ret);
 }
 

@@ -4,6 +4,7 @@
 #define MOSIX_CLI_RUN_USER_IO_H
 
 #include <stdbool.h>
+#include <sys/stat.h>
 
 #include "cli/run/user_fd.h"
 #include "cli/run/user_terminal.h"
@@ -29,6 +30,8 @@ void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved);
 /* Carries no descriptor at all, as for a detached job. */
 void user_io_init_null(struct user_io *ret);
 
+/* Returns true for /dev/null. */
+bool user_io_is_null(const struct stat *st);
 /*
  * Returns true if the terminal's keys belong to the job alone: no pipe leads to or from another
  * program of the same command line, which might read them.

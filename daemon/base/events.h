@@ -83,6 +83,8 @@ struct subscriptions {
 	/* ---- published by copies/ */
 
 	void (*copy_added)(struct mosixd *d);
+	/* Asks for the bundle (job/init/init.h) of a job that starts. The asker closes it. */
+	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
 	/* @c has left the table and is about to be freed. */
 	void (*copy_removed)(struct copy *c);
 	/* The job has exited by itself. */

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
@@ -84,6 +85,7 @@ static int check_admission(struct mosixd *d, uint32_t home, const Mosix__GuestSt
 
 int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 {
+	_cleanup_fd_ int bundle = -1;
 	struct copy *c;
 	struct err e;
 	int r;
@@ -103,7 +105,8 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		refuse_start(d, from, m, r, &e);
 		return 0;
 	}
-	copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
+	PUBLISH(d, take_bundle, d, m->job, &bundle);
+	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base, bundle);
 	return 0;
 }
 

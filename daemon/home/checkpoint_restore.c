@@ -18,6 +18,7 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "job/container/descriptor_spec.h"
 
 #define KEEP_DEFAULT 2u
 
@@ -77,7 +78,8 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 	for (size_t i = 0; r == 0 && i < saved->n_groups; i++)
 		r = check_group(caller, saved->groups[i], e);
 	if (r == 0 && (memcmp(caller->stdio, saved->stdio, 3 * sizeof(*saved->stdio)) != 0 ||
-		       caller->err_to_out != saved->err_to_out))
+		       caller->err_to_out != saved->err_to_out ||
+		       descriptor_spec_streams(caller) != descriptor_spec_streams(saved)))
 		r = err_set(e, -EINVAL,
 			    "The saved job needs its standard input and output; restore it without "
 			    "--detach");
@@ -120,7 +122,7 @@ static bool is_unfiltered(const Mosix__JobSpec *saved)
 	return saved->has_unfiltered ? saved->unfiltered : saved->home_only;
 }
 
-/* Takes the mounts, id, command and CPU features from @head. criu needs the saved mounts. */
+/* Takes the mounts, PIDs, id, command and CPU features from @head. criu needs the saved mounts. */
 static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
 	Mosix__JobSpec *s = j->spec, *saved = head->spec;
@@ -132,6 +134,9 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
 	SWAP(s->restore_id, head->id);
+	s->has_pid = s->has_parent_pid = saved->has_pid;
+	s->pid = saved->pid;
+	s->parent_pid = saved->parent_pid;
 	s->has_restore_id = s->has_unfiltered = true;
 	s->unfiltered = is_unfiltered(saved);
 	snprintf(j->command, sizeof(j->command), "%s", head->command);

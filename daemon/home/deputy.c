@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -133,11 +134,12 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 static int on_start(struct client *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
+	_cleanup_fd_ int bundle = chan_take_fd(c->conn->chan);
 
 	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	job_start(c, m);
+	job_start(c, m, &bundle);
 	return 0;
 }
 
@@ -154,6 +156,11 @@ static int on_signal(struct client *c, const struct chan_frame *f)
 	return 0;
 }
 
+static bool knows_extra_frames(const struct node *n)
+{
+	return n && node_info(n) && node_info(n)->descriptors;
+}
+
 static int on_link(struct client *c, const struct chan_frame *f)
 {
 	struct job *j = c->job;
@@ -166,6 +173,9 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	/* Silently drop a frame that was sent before the path changed. */
 	if (!j->job_link_up || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
+	/* An older node would close its link to this one. */
+	if (link_frame_is_extra(&frame) && !knows_extra_frames(nodes_find(c->d, j->copy.node)))
+		return -EPROTO;
 	input_relay_send(j, frame.kind, f);
 	conn_push_back(c->conn, node_conn(c->d, j->copy.node));
 	return 0;

@@ -43,6 +43,9 @@ void job_send_ended(struct job *j)
 	m.gen = j->copy.gen;
 	m.status = j->status;
 	m.lost = j->lost;
+	m.has_cpu_usec = m.has_max_rss = true;
+	m.cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
+	m.max_rss = j->max_rss;
 	m.text = j->end_reason[0] ? j->end_reason : NULL;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_ENDED, &m.base, -1);
 }
@@ -105,6 +108,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
 	j->status = m ? m->status : SIGKILL;
 	j->lost = !m || m->lost;
+	j->max_rss = m ? m->max_rss : 0;
 	if (m && m->cpu_usec)
 		j->cpu_usec = m->cpu_usec;
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s",

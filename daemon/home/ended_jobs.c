@@ -119,6 +119,8 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 	m->start_node = j->start_node;
 	m->moves = j->move_count;
 	m->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
+	m->has_max_rss = j->max_rss != 0;
+	m->max_rss = j->max_rss;
 	m->uid = j->spec->uid;
 	m->name = j->spec->name;
 	m->ended = (uint64_t)time(NULL);
@@ -150,6 +152,8 @@ static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
 	row->node = m->node;
 	row->state = (char *)(m->lost ? "lost" : "ended");
 	row->cpu_usec = m->cpu_usec;
+	row->has_max_rss = m->has_max_rss;
+	row->max_rss = m->max_rss;
 	row->moves = m->moves;
 	row->name = m->name;
 	row->command = m->command;

@@ -89,7 +89,7 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 	j->d = d;
 	j->id = id;
 	j->copy.job = id;
-	j->deputy.pidfd = -1;
+	j->deputy.pidfd = j->bundle = -1;
 	HASH_ADD(hh, d->jobs->table, id, sizeof(j->id), j);
 	return j;
 }
@@ -127,6 +127,7 @@ void job_drop(struct job *j)
 	process_close(&j->deputy);
 	if (j->client)
 		j->client->job = NULL;
+	fd_close(j->bundle);
 	msg_free(j->spec);
 	decisions_done(j);
 	free(j->move_request);
@@ -198,6 +199,9 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->start_node = j->start_node;
 	m->moves = j->move_count;
 	m->cpu_usec = j->earlier_cpu_usec;
+	m->has_max_rss = m->has_last_cpu_usec = j->state == MOSIX__JOB_STATE__JOB_ENDED;
+	m->max_rss = j->max_rss;
+	m->last_cpu_usec = j->cpu_usec;
 	m->has_net_bytes = true;
 	m->net_bytes = j->earlier_net_bytes;
 	m->has_xfeatures = true;
@@ -286,6 +290,8 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->start_node = m->start_node;
 	j->move_count = m->moves;
 	j->earlier_cpu_usec = m->cpu_usec;
+	j->cpu_usec = m->last_cpu_usec;
+	j->max_rss = m->max_rss;
 	j->earlier_net_bytes = m->net_bytes;
 	j->frozen = m->frozen;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)

@@ -62,6 +62,7 @@ struct job {
 	struct handover_job copy;
 	Mosix__JobSpec *spec; /* argv and envp are freed once the job has started */
 	size_t spec_bytes;    /* size of argv and envp; 0 unless the job is starting */
+	int bundle;           /* its real descriptors, until its guest has them; or -1 */
 	char command[256];
 	struct process deputy; /* pid 0 = detached */
 	struct ev_io deputy_died;
@@ -90,6 +91,7 @@ struct job {
 	uint32_t move_source, move_destination;
 
 	uint32_t status;             /* in JOB_ENDED: the status as from wait(2) */
+	uint64_t max_rss;            /* in JOB_ENDED: bytes */
 	bool lost;                   /* it ended without an exit status, as when its node died */
 	bool end_saved;              /* the journal has recorded the end */
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */
@@ -148,8 +150,8 @@ int job_write_record(struct job *j);
 
 /* start.c */
 
-/* Starts a job for the deputy @c and replies to it. May steal fields of @m. */
-void job_start(struct client *c, Mosix__JobStart *m);
+/* Starts a job for the deputy @c and replies to it. May steal fields of @m, and *@bundle. */
+void job_start(struct client *c, Mosix__JobStart *m, int *bundle);
 
 /* Asks the chosen node to start a job that is recorded. May free @j. */
 void job_begin(struct job *j);
@@ -158,8 +160,7 @@ void job_start_failed(struct job *j, uint32_t status, const char *text);
 
 /* spec.c */
 
-/* Returns 0, or -ENOTSUP if the job needs its own network and @n is known to be too old for that.
- */
+/* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
 
 /* Returns true if the job may run on @node (mosix-run --on). */

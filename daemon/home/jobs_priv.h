@@ -48,6 +48,8 @@ int64_t job_record_born_usec(const Mosix__JobRecord *m);
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 /* Gives the job its own network if that is the default and its user has not declined it. */
 int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e);
+/* Moves the descriptors and process IDs of @m into its spec, and checks them. */
+int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e);
 
 /* caller_limits.c */
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
@@ -61,6 +63,7 @@ void job_charge_bytes(struct job *j, size_t bytes);
 /* Sends JobStartResult. @status is 0 if the job runs, else the exit status, and @text says why. */
 void job_send_start_result(struct job *j, uint32_t status, const char *text);
 void job_started(struct job *j);
+void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd);
 /* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
 int job_send_start(struct job *j);
 /* Starts the timeout that kills the job if it does not start. */

@@ -9,10 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/utsname.h>
 #include <termios.h>
 
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
 #include "daemon/base/clients.h"
@@ -21,6 +23,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
+#include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
 
 #define NAME_LEN 63
@@ -242,6 +245,25 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot describe the job") : 0;
 }
 
+/* The process IDs mean something only inside the job, so a false one harms nobody else. */
+int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
+{
+	Mosix__JobSpec *s = m->spec;
+
+	descriptor_spec_drop(s);
+	s->descriptors = steal_ptr(m->descriptors);
+	s->n_descriptors = m->n_descriptors;
+	m->n_descriptors = 0;
+	s->has_pid = m->has_pid;
+	s->pid = m->pid;
+	s->has_parent_pid = m->has_parent_pid;
+	s->parent_pid = m->parent_pid;
+	if (descriptor_spec_first_real(s) >= 0 &&
+	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
+		return err_set(e, -EINVAL, "The job's descriptors have not arrived");
+	return descriptor_spec_check(s, e);
+}
+
 int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobNetwork plain = MOSIX__JOB_NETWORK__INIT;
@@ -255,11 +277,18 @@ int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct 
 
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e)
 {
-	if (!s->network || !n || !node_info(n) || node_info(n)->networks)
-		return 0;
-	return err_set(e, -ENOTSUP,
-		       "%s cannot give a job its own network (--net); upgrade MOSIX there",
-		       node_title(n->d, n->number));
+	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
+	const char *lack = NULL;
+
+	if (info && s->network && !info->networks)
+		lack = "give a job its own network (--net)";
+	else if (info && s->wait_all && !info->descriptors)
+		lack = "wait for all processes of a job (--wait-all)";
+	else if (info && descriptor_spec_streams(s) && !info->descriptors)
+		lack = "carry a job's descriptors above 2";
+	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
+			      node_title(n->d, n->number), lack)
+		    : 0;
 }
 
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)

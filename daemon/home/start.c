@@ -13,6 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/clients.h"
@@ -25,6 +26,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
+#include "job/container/descriptor_spec.h"
 
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096
@@ -43,6 +45,7 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.error = status;
 	m.text = (char *)text;
 	m.node = j->copy.node;
+	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
@@ -59,6 +62,7 @@ static void free_args(struct job *j)
 {
 	free_list(&j->spec->argv, &j->spec->n_argv);
 	free_list(&j->spec->envp, &j->spec->n_envp);
+	descriptor_spec_drop_paths(j->spec);
 }
 
 static size_t list_bytes(const ProtobufCBinaryData *list, size_t count)
@@ -72,7 +76,11 @@ static size_t list_bytes(const ProtobufCBinaryData *list, size_t count)
 
 static size_t args_bytes(const Mosix__JobSpec *s)
 {
-	return list_bytes(s->argv, s->n_argv) + list_bytes(s->envp, s->n_envp);
+	size_t n = list_bytes(s->argv, s->n_argv) + list_bytes(s->envp, s->n_envp);
+
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		n += s->descriptors[i]->path.len;
+	return n;
 }
 
 void job_charge_bytes(struct job *j, size_t bytes)
@@ -90,12 +98,30 @@ static void drop_args(struct job *j)
 	job_charge_bytes(j, 0);
 }
 
+void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd)
+{
+	struct job *j = jobs_find(d, job);
+
+	if (j)
+		*ret_fd = steal_fd(&j->bundle);
+}
+
+/* Drops the descriptors of a job that starts on a node which is too old for them. */
+static void fit_descriptors(struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	if (!j->spec->restore_file && n && node_info(n) && !node_info(n)->descriptors)
+		descriptor_spec_drop(j->spec);
+}
+
 void job_started(struct job *j)
 {
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
 		return;
 	ev_timer_stop(j->d->loop, &j->start_timer);
 	drop_args(j);
+	fit_descriptors(j);
 	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
@@ -327,8 +353,8 @@ void job_arm_start_timeout(struct job *j)
 }
 
 /* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */
-static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balance_decision *dec,
-			      struct err *e)
+static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
+			      struct balance_decision *dec, struct err *e)
 {
 	struct node *n = NULL;
 	struct job *j;
@@ -337,10 +363,10 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 		err_set(e, 0, "This request is not valid");
 		return NULL;
 	}
-	if (check_room(c, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
-	    job_spec_check(c, m->spec, e) < 0 || job_spec_default_network(c->d, m, e) < 0 ||
-	    checkpoint_bind_to_home(c->d, m, e) < 0 || set_number(c->d, m->spec, e) < 0 ||
-	    job_choose_node(c->d, m, &n, dec, e) < 0)
+	if (check_room(c, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
+	    check_bytes(c, m->spec, e) < 0 || job_spec_check(c, m->spec, e) < 0 ||
+	    job_spec_default_network(c->d, m, e) < 0 || checkpoint_bind_to_home(c->d, m, e) < 0 ||
+	    set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
 	j = new_job(c, m, n, e);
 	if (!j)
@@ -349,6 +375,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, struct balan
 	j->best = m->best;
 	j->or_home = m->or_home;
 	j->claimed_load = dec->load_there;
+	fit_descriptors(j);
 	if (checkpoint_accept_job(j, m, e) < 0 ||
 	    job_spec_check_node(j->spec, nodes_find(c->d, j->copy.node), e) < 0 ||
 	    (j->spec->network && ASK(c->d, admit_network, j, e) < 0)) {
@@ -367,7 +394,7 @@ void job_begin(struct job *j)
 		on_send_failed(j, r);
 }
 
-void job_start(struct client *c, Mosix__JobStart *m)
+void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
 {
 	struct balance_decision dec;
 	struct job *j;
@@ -375,11 +402,13 @@ void job_start(struct client *c, Mosix__JobStart *m)
 	int r;
 
 	FAIL_POINT("daemon/job/start");
-	j = accept_job(c, m, &dec, &e);
+	j = accept_job(c, m, *bundle, &dec, &e);
 	if (!j) {
 		deputy_refuse(c, EXIT_FAILED, e.text);
 		return;
 	}
+	if (descriptor_spec_first_real(j->spec) >= 0)
+		j->bundle = steal_fd(bundle);
 	deputy_attach(j, c);
 	r = job_write_record(j);
 	if (r < 0) {

@@ -41,5 +41,6 @@ const struct subscriptions home_subscriptions = {
 	.link_failed = jobs_link_failed,
 	.mark_links = jobs_mark_links,
 	.node_given_up = jobs_node_dead,
+	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
 };

@@ -19,6 +19,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
+#include "job/container/descriptor_spec.h"
 
 /* ------------------------------------------------------------------ state machines */
 
@@ -313,6 +314,12 @@ static int check_job(const struct job *j, const struct node *target, const struc
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
 			       id.s);
+	if (descriptor_spec_first_real(j->spec) >= 0 && target->number != j->d->config.self)
+		return err_set(
+			e, -EPERM,
+			"Job %s stays at home, because it has inherited descriptor %d, which "
+			"cannot travel (see mosix-run --close-fds)",
+			id.s, descriptor_spec_first_real(j->spec));
 	if (j->spec->home_only && target->number != j->d->config.self)
 		return err_set(e, -EPERM, "Job %s was started to stay at home", id.s);
 	if (!job_spec_allows(j->spec, target->number))

@@ -36,8 +36,12 @@ struct container {
 struct container_start {
 	const char *cgroup; /* cgroup v2 path; must exist */
 	const char *hostname;
-	const int *stdio; /* three descriptors; -1 for /dev/null, or CONTAINER_TTY */
-	const char *tty;  /* path of the terminal's slave in the job, for CONTAINER_TTY */
+	/*
+	 * What mosix-init gets under each number below LINK_STREAM_END, or -1. For 0 to 2, -1
+	 * stands for /dev/null and CONTAINER_TTY for the terminal.
+	 */
+	const int *fds;
+	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
 	const struct init_spec *spec;
 	/*

@@ -120,33 +120,33 @@ static void child_fail(const struct child *k, enum init_stage stage, uint32_t de
 }
 
 /*
- * Installs descriptors 0 to 4 and closes all others. Moves them to high numbers first, because one
- * may occupy another's target number.
+ * Installs the descriptors of mosix-init and closes all others. Moves them to high numbers first,
+ * because one may occupy another's target number.
  */
 static int child_fds(const struct child *k)
 {
-	const int *stdio = k->s->stdio;
-	int want[5] = {stdio[0], stdio[1], stdio[2], k->spec_fd, k->error_fd};
+	int want[LINK_STREAM_END];
 
-	for (int i = 0; i < 5; i++) {
+	memcpy(want, k->s->fds, sizeof(want));
+	want[INIT_SPEC_FD] = k->spec_fd;
+	want[INIT_ERROR_FD] = k->error_fd;
+	for (int i = 0; i < LINK_STREAM_END; i++) {
 		int fd = want[i];
 
-		if (fd == CONTAINER_TTY)
-			fd = open(k->s->tty, O_RDWR | O_NOCTTY);
-		else if (fd < 0)
-			fd = open("/dev/null", O_RDWR);
-		else
-			fd = dup(fd);
+		if (fd < 0 && i > STDERR_FILENO)
+			continue;
 		if (fd < 0)
-			return errno;
-		want[i] = fcntl(fd, F_DUPFD, 100);
+			fd = open(fd == CONTAINER_TTY ? k->s->tty : "/dev/null", O_RDWR | O_NOCTTY);
+		want[i] = fd < 0 ? -1 : fcntl(fd, F_DUPFD, LINK_STREAM_END);
 		if (want[i] < 0)
 			return errno;
 	}
-	for (int i = 0; i < 5; i++)
-		if (dup2(want[i], i) < 0)
+	if (close_range(0, LINK_STREAM_END - 1, CLOSE_RANGE_CLOEXEC) < 0)
+		return errno;
+	for (int i = 0; i < LINK_STREAM_END; i++)
+		if (want[i] >= 0 && dup2(want[i], i) < 0)
 			return errno;
-	return close_range(5, ~0U, 0) < 0 ? errno : 0;
+	return close_range(LINK_STREAM_END, ~0U, 0) < 0 ? errno : 0;
 }
 
 static void child_run(struct child *k)
@@ -324,6 +324,9 @@ void container_explain(const struct container *c, const struct init_spec *spec,
 		break;
 	case INIT_STAGE_OUTPUT:
 		err_sys(e, -error, "cannot write the job's output to %s", spec->output);
+		break;
+	case INIT_STAGE_DESCRIPTOR:
+		err_sys(e, -error, "cannot give the job descriptor %u", ie->detail);
 		break;
 	case INIT_STAGE_EXEC:
 		err_sys(e, -error, "cannot run %s", spec->argv[0]);

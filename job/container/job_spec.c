@@ -12,6 +12,7 @@
 
 #include "common/cleanup.h"
 #include "common/mount_point.h"
+#include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
 
 static char *string_from(const ProtobufCBinaryData *b)
@@ -65,6 +66,12 @@ int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, 
 	return 0;
 }
 
+bool job_spec_has_placeholder(const Mosix__JobSpec *spec)
+{
+	return spec->pid > 1 && spec->pid <= INT32_MAX && spec->parent_pid > 1 &&
+	       spec->parent_pid != spec->pid;
+}
+
 static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 {
 	if (!spec->has_uid || !spec->has_gid || !spec->has_cwd || !spec->n_argv ||
@@ -85,7 +92,10 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 			s->ignored_signals |= 1ull << (spec->ignored_signals[i] - 1);
 	s->background = spec->background;
 	s->never_moves = spec->home_only;
-	return 0;
+	s->pid = spec->pid > 1 && spec->pid <= INT32_MAX ? spec->pid : 0;
+	s->parent_pid = job_spec_has_placeholder(spec) ? spec->parent_pid : 0;
+	s->wait_all = spec->wait_all;
+	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }
 
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e)
@@ -125,6 +135,9 @@ void job_spec_init_done(struct init_spec *s)
 	free((char *)s->cwd);
 	free((char *)s->output);
 	free((char *)s->program);
+	for (size_t i = 0; i < s->descriptor_count; i++)
+		free((char *)s->descriptors[i].path);
+	free(s->descriptors);
 	*s = (struct init_spec){0};
 }
 
@@ -137,6 +150,7 @@ void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret)
 		if ((int)spec->stdio[i] > 0 && (int)spec->stdio[i] < _STDIO_KIND_MAX)
 			ret->spec.kinds[i] = (enum stdio_kind)spec->stdio[i];
 	ret->spec.err_to_out = spec->err_to_out;
+	ret->spec.extra = descriptor_spec_streams(spec);
 	if (spec->winsize) {
 		ret->winsize.ws_row = (unsigned short)spec->winsize->rows;
 		ret->winsize.ws_col = (unsigned short)spec->winsize->cols;

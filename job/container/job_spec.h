@@ -30,6 +30,9 @@ int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, 
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
 void job_spec_init_done(struct init_spec *s);
 
+/* True if a placeholder stands between mosix-init and the program (job/init/start.c). */
+bool job_spec_has_placeholder(const Mosix__JobSpec *spec);
+
 /* Returns the identity with which the job accesses files. The groups are borrowed from @spec. */
 struct file_user job_spec_user(const Mosix__JobSpec *spec);
 

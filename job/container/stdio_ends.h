@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The guest's ends of a job's standard streams and terminal, and their transfer in a move. Unread
+ * The guest's ends of a job's pipes and terminal, and their transfer in a move. Unread
  * pipe contents and type-ahead live in the node's kernel. The guest must carry them itself, because
  * criu does not save them when the other end is outside the dumped processes.
  */
@@ -24,11 +24,13 @@
 enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_MAX };
 
 #define STDIO_KEY_MAX 64
+#define STDIO_PIPES_MAX (3 + LINK_EXTRA_MAX)
 #define STDIO_PIPE_MAX (1u << 20) /* most bytes that one pipe can carry across a move */
 
 struct stdio_spec {
 	enum stdio_kind kinds[3];
 	bool err_to_out;               /* stdout and stderr share one pipe */
+	uint64_t extra;                /* see struct stdio */
 	uid_t owner;                   /* of the pipes and the terminal */
 	const struct winsize *winsize; /* or NULL */
 	const struct termios *termios; /* or NULL */
@@ -37,14 +39,15 @@ struct stdio_spec {
 struct stdio {
 	enum stdio_kind kinds[3];
 	bool err_to_out;
+	uint64_t extra; /* bit n: the job has the stream LINK_EXTRA + n */
 	/*
-	 * The guest's ends: the write end for stdin, the read end for the others, or -1 if absent
-	 * or closed. After the end of input, pipes[0] is a read end that only serves to inspect the
-	 * unread bytes.
+	 * The guest's ends, by the number of their stream: the write end for input, the read end
+	 * for output, or -1 if absent or closed. After the end of an input it is a read end, which
+	 * only serves to inspect the unread bytes.
 	 */
-	int pipes[3];
-	bool input_ended;
-	char pipe_keys[3][STDIO_KEY_MAX]; /* "pipe:[INO]" */
+	int pipes[LINK_STREAM_END];
+	bool input_ended[LINK_STREAM_END];
+	char pipe_keys[LINK_STREAM_END][STDIO_KEY_MAX]; /* "pipe:[INO]" */
 	/*
 	 * The guest keeps the slave open, so that the job can close all its own descriptors of it.
 	 */
@@ -59,25 +62,24 @@ struct stdio {
 void stdio_init(struct stdio *s);
 /*
  * Creates the pipes and the terminal. @ret_child receives the job's ends, in the form of
- * container_start.stdio. The caller closes those >= 0 once the process has started.
+ * container_start.fds. The caller closes those >= 0 once the process has started.
  */
 int stdio_create(struct stdio *ret, const struct stdio_spec *spec, const struct container *c,
-		 int ret_child[3], struct err *e);
+		 int ret_child[LINK_STREAM_END], struct err *e);
 /* Closes all descriptors and drops the saved type-ahead. */
 void stdio_done(struct stdio *s);
 
 bool stdio_has_tty(const struct stdio *s);
-/* Closes the write end of stdin, so that the job reads end of file. */
-int stdio_end_input(struct stdio *s);
-/* Returns the bytes in the stdin pipe that the job has not read. */
-uint64_t stdio_unread(const struct stdio *s);
-/* Creates the pipe for descriptor @i and sets its key. The guest's end is non-blocking. */
-int stdio_make_pipe(struct stdio *s, int i, uid_t owner, int *ret_guest, int *ret_job);
-/*
- * Stores the inode numbers of the pipes that the guest holds an end of. Returns their count, 0 to
- * 3.
- */
-size_t stdio_inodes(const struct stdio *s, ino_t ret[3]);
+/* True if the job was given a pipe for this stream of the job link, even if it is closed now. */
+bool stdio_has_pipe(const struct stdio *s, unsigned int stream);
+/* Closes the write end of an input, so that the job reads end of file. */
+int stdio_end_input(struct stdio *s, unsigned int stream);
+/* Returns the bytes in the pipe of an input that the job has not read. */
+uint64_t stdio_unread(const struct stdio *s, unsigned int stream);
+/* Creates the pipe for @stream and sets its key. The guest's end is non-blocking. */
+int stdio_make_pipe(struct stdio *s, unsigned int stream, uid_t owner, int *ret_job);
+/* Stores the inode numbers of the pipes that the guest holds an end of. Returns their count. */
+size_t stdio_inodes(const struct stdio *s, ino_t ret[STDIO_PIPES_MAX]);
 
 /* stdio_move.c */
 
@@ -102,5 +104,9 @@ int stdio_thaw(struct stdio *s);
  */
 int stdio_restore(struct stdio *ret, struct unpacker *u, const struct container *c, uid_t owner,
 		  struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e);
+
+/* These carry the pieces (job/link/pieces.h) in the pipes of output, after the two calls above. */
+int stdio_pack_pieces(const struct stdio *s, struct packer *p);
+int stdio_restore_pieces(const struct stdio *s, struct unpacker *u);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -29,6 +30,7 @@ static void on_assign(struct guest *g, void *m)
 		return;
 	}
 	g->relays_names = a->relays_names;
+	g->relays_descriptors = a->relays_descriptors;
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
 	if (a->log_level == LOG_DEBUG)
@@ -38,7 +40,9 @@ static void on_assign(struct guest *g, void *m)
 
 static void on_start(struct guest *g, void *m)
 {
-	guest_start(g, m);
+	_cleanup_fd_ int bundle = chan_take_fd(daemon_chan(g->daemon));
+
+	guest_start(g, m, bundle);
 }
 
 static void on_signal(struct guest *g, void *m)

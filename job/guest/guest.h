@@ -41,7 +41,7 @@
 struct guest {
 	struct job_copy copy;
 	char **restricted_trees, **read_only_trees; /* see struct container_trees */
-	bool relays_names;                          /* see GuestAssign */
+	bool relays_names, relays_descriptors;      /* see GuestAssign */
 	uint32_t state_serial; /* serial of the last change that init reported */
 	uint64_t signal_seq;   /* number of the last signal accepted from home */
 
@@ -81,7 +81,8 @@ extern const struct daemon_handlers guest_daemon_handlers;
 
 /* lifecycle.c */
 void guest_job_init(struct guest *g);
-void guest_start(struct guest *g, Mosix__GuestStart *m); /* takes m->spec */
+/* Takes m->spec. Borrows @bundle, which may be -1; see job/init/init.h. */
+void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle);
 /* Tells home that GuestStart has failed. The process then ends. */
 void guest_start_failed(struct guest *g, int error, bool exec, const char *text);
 int guest_build_container(struct guest *g, struct err *e);

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -25,6 +26,7 @@
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
@@ -44,6 +46,7 @@ static struct {
 	bool killed;      /* the job has got SIGKILL */
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
+	struct init_end end;
 	Mosix__GuestExited exited;
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
@@ -143,14 +146,14 @@ int guest_build_container(struct guest *g, struct err *e)
 	return r;
 }
 
-static int start_container(struct guest *g, struct err *e)
+static int start_container(struct guest *g, int bundle, struct err *e)
 {
 	struct job_stdio_spec stdio;
-	int child[3], r;
+	int child[LINK_STREAM_END], r;
 	struct container_start s = {
 		.cgroup = g->copy.cgroup,
 		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
-		.stdio = child,
+		.fds = child,
 		.nice = g->copy.spec->nice,
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
@@ -165,18 +168,19 @@ static int start_container(struct guest *g, struct err *e)
 	if (r < 0)
 		return r;
 	job_spec_to_stdio(g->copy.spec, &stdio);
-	r = stdio_create(streams_stdio(g->streams), &stdio.spec, &g->copy.container, child, e);
+	r = streams_create(g->streams, &stdio.spec, child, e);
 	if (r < 0)
 		return r;
+	child[INIT_BUNDLE_FD] = bundle;
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
-	for (int i = 0; i < 3; i++)
-		if (child[i] >= 0)
-			close(child[i]);
+	for (int i = 0; i < LINK_STREAM_END; i++)
+		if (i != INIT_BUNDLE_FD)
+			fd_close(child[i]);
 	return r;
 }
 
-void guest_start(struct guest *g, Mosix__GuestStart *m)
+void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 {
 	struct err e = {0};
 	int r;
@@ -193,7 +197,9 @@ void guest_start(struct guest *g, Mosix__GuestStart *m)
 		GUEST_STEP(g, LOAD, .detail = m->restore);
 		return;
 	}
-	r = start_container(g, &e);
+	if (!g->relays_descriptors)
+		descriptor_spec_drop(g->copy.spec);
+	r = start_container(g, bundle, &e);
 	if (r < 0) {
 		guest_start_failed(g, -r, false, e.text);
 		return;
@@ -226,14 +232,15 @@ static void on_main_status(struct guest *g, int status)
 void guest_job_read_state(struct guest *g)
 {
 	_cleanup_fd_ int fd = container_open_state(&g->copy.container, O_RDONLY);
-	struct init_state state;
+	struct init_report report = {0};
 
-	if (fd < 0 || pread(fd, &state, sizeof(state), 0) != sizeof(state))
+	if (fd < 0 || pread(fd, &report, sizeof(report), 0) < (ssize_t)sizeof(report.state))
 		return;
-	if (!state.serial || state.serial == g->state_serial)
+	if (!report.state.serial || report.state.serial == g->state_serial)
 		return;
-	g->state_serial = state.serial;
-	on_main_status(g, (int)state.status);
+	g->state_serial = report.state.serial;
+	life.end = report.end;
+	on_main_status(g, (int)report.state.status);
 }
 
 static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
@@ -398,6 +405,32 @@ Mosix__GuestExited *guest_job_exited(void)
 	return life.exited.has_job ? &life.exited : NULL;
 }
 
+/* Returns what the user must know about the end of the job, or NULL. */
+static char *list_warnings(const struct guest *g)
+{
+	const struct {
+		bool applies;
+		const char *text;
+	} warnings[] = {
+		{life.end.killed_others,
+		 "the program has left processes running, which were killed; "
+		 "--wait-all waits for them"},
+		{WIFEXITED(life.status) && container_has_shm_files(&g->copy.container),
+		 "the job has left files in its own /dev/shm, which are lost; write results to "
+		 "another directory"},
+		{life.end.other_pid, "the program did not have the PID of mosix-run, because "
+				     "kernel.pid_max is too low where it started"},
+	};
+	static char text[ERR_MAX];
+	size_t len = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(warnings); i++)
+		if (warnings[i].applies)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
+						len ? "; also, " : "", warnings[i].text);
+	return len ? text : NULL;
+}
+
 static void send_exited(struct guest *g, const struct guest_event *ev)
 {
 	Mosix__GuestExited *m = &life.exited;
@@ -410,14 +443,12 @@ static void send_exited(struct guest *g, const struct guest_event *ev)
 	m->status = life.status;
 	m->lost = !life.main_ended;
 	if (m->lost && streams_is_skipping(g->streams))
-		m->text = (char *)"its standard input is shorter than before the checkpoint; give "
+		m->text = (char *)"its input is shorter than before the checkpoint; give "
 				  "it the same input again";
 	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";
-	else if (!g->copy.spec->detach && WIFEXITED(life.status) &&
-		 container_has_shm_files(&g->copy.container))
-		m->text = (char *)"the job has left files in its own /dev/shm, which are lost; "
-				  "write results to another directory";
+	else if (!g->copy.spec->detach)
+		m->text = list_warnings(g);
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);
@@ -433,6 +464,9 @@ void guest_job_before_wait(struct guest *g)
 		guest_job_read_state(g);
 		if (life.killed && !life.main_ended)
 			on_main_status(g, SIGKILL);
+		for (size_t i = 0; i < life.end.file_count && i < INIT_FILES_MAX; i++)
+			streams_tell_offset(g->streams, (unsigned int)life.end.files[i].stream,
+					    life.end.files[i].offset);
 		streams_end(g->streams);
 		network_end(g->network);
 		life.init_exited = true;

@@ -32,7 +32,7 @@
 
 struct question {
 	enum obstacle_search search;
-	ino_t stdio[3];
+	ino_t stdio[STDIO_PIPES_MAX];
 	size_t stdio_count;
 };
 

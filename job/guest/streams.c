@@ -3,6 +3,7 @@
 #include "job/guest/streams.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "job/container/pipe_pieces.h"
 #include "job/guest/event_loop.h"
 
 #define READ_SIZE (64u << 10)
@@ -24,6 +26,12 @@
 #define UNREAD_FIRST_SECONDS 0.001
 #define UNREAD_LAST_SECONDS 0.25
 
+struct input {
+	bool write_waits; /* the job's pipe or terminal takes no more now */
+	bool has_unread;  /* the job's pipe may hold some */
+	uint64_t unread;  /* that many bytes at the last look */
+};
+
 struct streams {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
@@ -31,13 +39,13 @@ struct streams {
 	void *arg;
 
 	struct stdio stdio;
-	ev_io pipe_io[3], tty_io;
-	bool write_waits[LINK_STREAMS]; /* the job's pipe or terminal takes no more input now */
-	bool has_unread;                /* the job's pipe may hold standard input */
-	uint64_t unread;                /* that many bytes at the last look */
+	ev_io pipe_io[LINK_STREAM_END], tty_io;
+	struct input inputs[LINK_STREAM_END];
 	ev_timer unread_timer;
-	uint64_t input_skip; /* bytes of standard input that the job got before its checkpoint */
-	bool ended;          /* init is gone; only remaining output is relayed */
+	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
+	bool ended;                           /* init is gone; only remaining output is relayed */
+
+	bool told_offset; /* the deputy must get LINK_OFFSET before the job's end */
 
 	struct endpoint *ep;
 	bool path_up;        /* the job link has a path (LinkUp) */
@@ -52,20 +60,29 @@ static bool are_streams_active(const struct streams *s)
 		job_copy_state(s->copy) == MOSIX__GUEST_STATE__GUEST_DUMPING);
 }
 
+static bool is_input_pipe(const struct streams *s, unsigned int stream)
+{
+	return link_is_input(stream) && stdio_has_pipe(&s->stdio, stream);
+}
+
+static bool is_output_pipe(const struct streams *s, unsigned int stream)
+{
+	return !link_is_input(stream) && stdio_has_pipe(&s->stdio, stream);
+}
+
 /* --------------------------------------------------------------------------------- input */
 
 static int input_fd(const struct streams *s, unsigned int stream)
 {
 	if (stream == LINK_TTY_IN)
 		return s->stdio.master;
-	return s->stdio.input_ended ? -1 : s->stdio.pipes[0];
+	return s->stdio.input_ended[stream] ? -1 : s->stdio.pipes[stream];
 }
 
 static void close_input(struct streams *s, unsigned int stream)
 {
-	endpoint_break_unread(s->ep, stream, stream == LINK_IN ? stdio_unread(&s->stdio) : 0);
-	if (stream == LINK_IN)
-		watch_close(&s->pipe_io[0], &s->stdio.pipes[0]);
+	endpoint_break_unread(s->ep, stream, stdio_unread(&s->stdio, stream));
+	watch_close(&s->pipe_io[stream], &s->stdio.pipes[stream]);
 }
 
 /*
@@ -90,50 +107,52 @@ static bool flush_typed_ahead(struct streams *s)
  * Drops input that a restored job read before its checkpoint, because the deputy sends it from the
  * start again. Returns false while more has to be skipped.
  */
-static bool skip_input(struct streams *s)
+static bool skip_input(struct streams *s, unsigned int stream)
 {
+	uint64_t *skip = &s->input_skip[stream];
 	const uint8_t *data;
 	size_t len;
 
-	while (s->input_skip && (len = endpoint_pending(s->ep, LINK_IN, &data)) > 0) {
-		len = len < s->input_skip ? len : (size_t)s->input_skip;
-		endpoint_delivered(s->ep, LINK_IN, len);
-		s->input_skip -= len;
+	while (*skip && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
+		len = len < *skip ? len : (size_t)*skip;
+		endpoint_delivered(s->ep, stream, len);
+		*skip -= len;
 	}
 	/*
 	 * The input ends too early. The job would take that for its true end and give a wrong
 	 * result, so kill it.
 	 */
-	if (s->input_skip && s->copy->init && endpoint_is_at_end(s->ep, LINK_IN))
+	if (*skip && s->copy->init && endpoint_is_at_end(s->ep, stream))
 		kill(s->copy->init, SIGKILL);
-	return !s->input_skip;
+	return !*skip;
 }
 
 /* Lets the link acknowledge only what the job has read: the deputy leaves the rest to others. */
-static void note_unread(struct streams *s)
+static void note_unread(struct streams *s, unsigned int stream)
 {
-	const uint64_t unread = stdio_unread(&s->stdio);
+	const uint64_t unread = stdio_unread(&s->stdio, stream);
+	struct input *in = &s->inputs[stream];
 
-	endpoint_set_unread(s->ep, LINK_IN, unread);
-	s->has_unread = unread > 0;
-	if (unread != s->unread) {
-		s->unread_timer.repeat = unread ? UNREAD_FIRST_SECONDS : 0;
+	endpoint_set_unread(s->ep, stream, unread);
+	in->has_unread = unread > 0;
+	if (unread && unread != in->unread) {
+		s->unread_timer.repeat = UNREAD_FIRST_SECONDS;
 		ev_timer_again(event_loop, &s->unread_timer);
 	}
-	s->unread = unread;
+	in->unread = unread;
 }
 
 /* The user's pipe may be full, so no further write would show that the job has read or closed. */
-static void watch_unread(struct streams *s)
+static void watch_unread(struct streams *s, unsigned int stream)
 {
-	const int fd = input_fd(s, LINK_IN);
+	const int fd = input_fd(s, stream);
 	const int events = fd < 0 ? POLLOUT : fd_poll(fd, POLLOUT, 0);
 
 	if (events & POLLERR)
-		close_input(s, LINK_IN);
+		close_input(s, stream);
 	else if (!(events & POLLOUT))
-		s->write_waits[LINK_IN] = true;
-	note_unread(s);
+		s->inputs[stream].write_waits = true;
+	note_unread(s, stream);
 }
 
 /* streams_before_wait() follows, and looks. */
@@ -144,31 +163,49 @@ static void unread_event(struct ev_loop *loop, ev_timer *w, int revents)
 
 static void give_input(struct streams *s, unsigned int stream)
 {
+	struct input *in = &s->inputs[stream];
+	const bool is_pipe = stream != LINK_TTY_IN;
 	int fd = input_fd(s, stream);
 	const uint8_t *data;
 	size_t len;
 	ssize_t n;
 
-	if (stream == LINK_IN && !skip_input(s))
+	if (!skip_input(s, stream))
 		return;
-	s->write_waits[stream] = stream == LINK_TTY_IN && fd >= 0 && !flush_typed_ahead(s);
-	while (!s->write_waits[stream] && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
+	in->write_waits = !is_pipe && fd >= 0 && !flush_typed_ahead(s);
+	while (!in->write_waits && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);
-		s->has_unread |= n > 0 && stream == LINK_IN;
+		in->has_unread |= n > 0 && is_pipe;
 		if (n > 0)
 			endpoint_delivered(s->ep, stream, (size_t)n);
 		else if (fd >= 0 && (errno == EAGAIN || errno == EINTR))
-			s->write_waits[stream] = true;
+			in->write_waits = true;
 		else
 			close_input(s, stream);
 	}
 	if (!endpoint_is_at_end(s->ep, stream))
 		return;
-	if (stream == LINK_IN && fd >= 0) {
-		watch_io(&s->pipe_io[0], -1, 0);
-		(void)stdio_end_input(&s->stdio);
+	if (is_pipe && fd >= 0) {
+		watch_io(&s->pipe_io[stream], -1, 0);
+		(void)stdio_end_input(&s->stdio, stream);
 	}
 	endpoint_end_delivered(s->ep, stream);
+}
+
+static void give_inputs(struct streams *s)
+{
+	bool any_unread = false;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		if (!link_is_input(i))
+			continue;
+		give_input(s, i);
+		if (s->inputs[i].has_unread)
+			watch_unread(s, i);
+		any_unread |= s->inputs[i].has_unread;
+	}
+	if (!any_unread)
+		ev_timer_stop(event_loop, &s->unread_timer);
 }
 
 /* -------------------------------------------------------------------------------- output */
@@ -180,23 +217,31 @@ static size_t output_room(const struct streams *s, unsigned int stream)
 	return space < READ_SIZE ? space : READ_SIZE;
 }
 
-static void take_pipe(struct streams *s, int i)
+static bool has_room_for_piece(const struct streams *s, unsigned int stream)
 {
-	unsigned int stream = i == 1 ? LINK_OUT : LINK_ERR;
-	uint8_t buf[READ_SIZE];
-	size_t len = output_room(s, stream);
-	ssize_t n;
+	return endpoint_space(s->ep, stream) >= PIPE_BUF;
+}
 
-	if (!len)
-		return;
-	n = read(s->stdio.pipes[i], buf, len);
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return;
-	if (n > 0 && endpoint_put(s->ep, stream, buf, (size_t)n) >= 0)
-		return;
-	/* End of file, or out of memory: a closed pipe is better for the job than lost bytes. */
-	watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
-	endpoint_put_eof(s->ep, stream);
+static void take_pipe(struct streams *s, unsigned int stream)
+{
+	uint8_t buf[READ_SIZE];
+	bool more = true;
+
+	for (size_t total = 0; more && total < READ_SIZE && has_room_for_piece(s, stream);) {
+		const ssize_t n =
+			pipe_read_piece(s->stdio.pipes[stream], buf, output_room(s, stream), &more);
+
+		if (n == -EAGAIN)
+			return;
+		/* End of file, or no memory: a closed pipe is better for the job than lost bytes.
+		 */
+		if (n <= 0 || endpoint_put(s->ep, stream, buf, (size_t)n) < 0) {
+			watch_close(&s->pipe_io[stream], &s->stdio.pipes[stream]);
+			endpoint_put_eof(s->ep, stream);
+			return;
+		}
+		total += (size_t)n;
+	}
 }
 
 /*
@@ -224,10 +269,10 @@ static bool take_tty(struct streams *s)
 static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct streams *s = w->data;
-	int i = (int)(w - s->pipe_io);
+	const unsigned int stream = (unsigned int)(w - s->pipe_io);
 
-	if (i > 0 && are_streams_active(s))
-		take_pipe(s, i);
+	if (!link_is_input(stream) && are_streams_active(s))
+		take_pipe(s, stream);
 }
 
 static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -240,8 +285,9 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 
 void streams_end(struct streams *s)
 {
-	if (s->stdio.kinds[0] == STDIO_KIND_PIPE)
-		close_input(s, LINK_IN);
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i))
+			close_input(s, i);
 	if (stdio_has_tty(&s->stdio))
 		endpoint_break(s->ep, LINK_TTY_IN);
 	s->ended = true;
@@ -268,17 +314,16 @@ static void end_tty(struct streams *s)
 
 bool streams_is_finished(const struct streams *s)
 {
-	const struct stdio *ends = &s->stdio;
-
-	/* The deputy must learn how much the job read, to rewind the user's file. */
-	if (ends->kinds[0] == STDIO_KIND_PIPE && !endpoint_is_break_acked(s->ep, LINK_IN))
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		/* The deputy must learn how much the job read, to rewind the user's file. */
+		if (is_input_pipe(s, i) && !endpoint_is_break_acked(s->ep, i))
+			return false;
+		if (is_output_pipe(s, i) && !endpoint_is_finished(s->ep, i))
+			return false;
+	}
+	if (s->told_offset && !endpoint_control_is_finished(s->ep))
 		return false;
-	if (ends->kinds[1] == STDIO_KIND_PIPE && !endpoint_is_finished(s->ep, LINK_OUT))
-		return false;
-	if (ends->kinds[2] == STDIO_KIND_PIPE && !ends->err_to_out &&
-	    !endpoint_is_finished(s->ep, LINK_ERR))
-		return false;
-	return !stdio_has_tty(ends) || endpoint_is_finished(s->ep, LINK_TTY_OUT);
+	return !stdio_has_tty(&s->stdio) || endpoint_is_finished(s->ep, LINK_TTY_OUT);
 }
 
 /* ------------------------------------------------------------------------------- control */
@@ -288,6 +333,19 @@ void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg)
 	if (endpoint_control_put(s->ep, kind, (uint16_t)arg, NULL, 0) < 0)
 		log_warn("Job %s: cannot tell its deputy that it has %s", jobid_str(s->copy->job).s,
 			 kind == LINK_STOPPED ? "stopped" : "ended");
+}
+
+void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset)
+{
+	uint8_t body[sizeof(offset)];
+
+	if (stream >= endpoint_stream_end(s->ep) || !is_input_pipe(s, stream))
+		return;
+	le_put(body, offset, sizeof(body));
+	s->told_offset = true;
+	if (endpoint_control_put(s->ep, LINK_OFFSET, (uint16_t)stream, body, sizeof(body)) < 0)
+		log_warn("Job %s: cannot tell its deputy how far it has read a file",
+			 jobid_str(s->copy->job).s);
 }
 
 static void handle_link_controls(struct streams *s)
@@ -402,13 +460,16 @@ static void fill_path(struct streams *s)
 
 static void update_stdio_watchers(struct streams *s, bool on)
 {
-	static const unsigned int streams[3] = {LINK_IN, LINK_OUT, LINK_ERR};
-	int tty = s->write_waits[LINK_TTY_IN] ? EV_WRITE : 0;
+	int tty = s->inputs[LINK_TTY_IN].write_waits ? EV_WRITE : 0;
 
-	watch_io(&s->pipe_io[0], s->stdio.pipes[0], on && s->write_waits[LINK_IN] ? EV_WRITE : 0);
-	for (int i = 1; i < 3; i++)
-		watch_io(&s->pipe_io[i], s->stdio.pipes[i],
-			 on && endpoint_space(s->ep, streams[i]) ? EV_READ : 0);
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		if (is_input_pipe(s, i))
+			watch_io(&s->pipe_io[i], s->stdio.pipes[i],
+				 on && s->inputs[i].write_waits ? EV_WRITE : 0);
+		else if (is_output_pipe(s, i))
+			watch_io(&s->pipe_io[i], s->stdio.pipes[i],
+				 on && has_room_for_piece(s, i) ? EV_READ : 0);
+	}
 	if (endpoint_space(s->ep, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT))
 		tty |= EV_READ;
 	watch_io(&s->tty_io, s->stdio.master, on ? tty : 0);
@@ -416,9 +477,8 @@ static void update_stdio_watchers(struct streams *s, bool on)
 
 static void close_broken_outputs(struct streams *s)
 {
-	for (int i = 1; i < 3; i++)
-		if (s->stdio.pipes[i] >= 0 &&
-		    endpoint_is_broken(s->ep, i == 1 ? LINK_OUT : LINK_ERR))
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i) && s->stdio.pipes[i] >= 0 && endpoint_is_broken(s->ep, i))
 			watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
 }
 
@@ -428,10 +488,7 @@ void streams_before_wait(struct streams *s)
 
 	if (on) {
 		handle_link_controls(s);
-		give_input(s, LINK_IN);
-		if (s->has_unread)
-			watch_unread(s);
-		give_input(s, LINK_TTY_IN);
+		give_inputs(s);
 		close_broken_outputs(s);
 		if (s->ended && s->stdio.master >= 0)
 			end_tty(s);
@@ -476,6 +533,13 @@ int streams_pack(const struct streams *s, struct packer *p)
 	return stdio_pack(&s->stdio, p);
 }
 
+static void add_pipes_to_link(struct streams *s)
+{
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (stdio_has_pipe(&s->stdio, i))
+			endpoint_add_stream(s->ep, i);
+}
+
 int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 		   struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e)
 {
@@ -492,15 +556,36 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 		return r;
 	endpoint_free(s->ep);
 	s->ep = steal_ptr(ep);
+	add_pipes_to_link(s);
 	if (from_checkpoint)
-		s->input_skip = endpoint_restart(s->ep);
-	note_unread(s);
+		endpoint_restart(s->ep, s->input_skip);
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i))
+			note_unread(s, i);
 	return 0;
+}
+
+int streams_pack_pieces(const struct streams *s, struct packer *p)
+{
+	endpoint_pack_pieces(s->ep, p);
+	return stdio_pack_pieces(&s->stdio, p);
+}
+
+int streams_unpack_pieces(struct streams *s, struct unpacker *u, struct err *e)
+{
+	int r;
+
+	endpoint_unpack_pieces(s->ep, u);
+	r = stdio_restore_pieces(&s->stdio, u);
+	return r < 0 ? err_sys(e, r, "cannot restore the job's unread output") : 0;
 }
 
 bool streams_is_skipping(const struct streams *s)
 {
-	return s->input_skip;
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (s->input_skip[i])
+			return true;
+	return false;
 }
 
 /* -------------------------------------------------------------------------------- set-up */
@@ -508,6 +593,20 @@ bool streams_is_skipping(const struct streams *s)
 struct stdio *streams_stdio(struct streams *s)
 {
 	return &s->stdio;
+}
+
+int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_child[LINK_STREAM_END],
+		   struct err *e)
+{
+	const int r = stdio_create(&s->stdio, spec, &s->copy->container, ret_child, e);
+
+	if (r < 0)
+		return r;
+	add_pipes_to_link(s);
+	/* Look once at each pipe: the job may have got a file in its place. */
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		s->inputs[i].has_unread = is_input_pipe(s, i);
+	return 0;
 }
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
@@ -521,7 +620,7 @@ struct streams *streams_new(const struct job_copy *copy, struct daemon_connectio
 	if (endpoint_new(&s->ep, ENDPOINT_GUEST) < 0)
 		return NULL;
 	stdio_init(&s->stdio);
-	for (int i = 0; i < 3; i++) {
+	for (int i = 0; i < LINK_STREAM_END; i++) {
 		ev_io_init(&s->pipe_io[i], pipe_event, -1, 0);
 		s->pipe_io[i].data = s;
 	}

@@ -24,7 +24,10 @@ struct streams_handlers {
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
 			    const struct streams_handlers *handlers, void *arg);
-/* Returns the guest's ends of the streams. For a new job the caller fills them: stdio_create(). */
+/* Creates the pipes and the terminal of a new job; see stdio_create(). */
+int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_child[LINK_STREAM_END],
+		   struct err *e);
+/* Returns the guest's ends of the streams. */
 struct stdio *streams_stdio(struct streams *s);
 /* Does the I/O that the last events made possible. Call it before the loop waits. */
 void streams_before_wait(struct streams *s);
@@ -33,6 +36,8 @@ void streams_before_wait(struct streams *s);
 void streams_take_tty(struct streams *s);
 /* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
+/* Sends LINK_OFFSET. */
+void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset);
 /* Closes the job's input. Call it once, when init is gone. */
 void streams_end(struct streams *s);
 /* True once the deputy has all output of the ended job. */
@@ -53,6 +58,9 @@ void streams_thaw(struct streams *s);
 int streams_pack(const struct streams *s, struct packer *p);
 int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 		   struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e);
+/* These carry where the unread output may be cut. Call them after the two calls above. */
+int streams_pack_pieces(const struct streams *s, struct packer *p);
+int streams_unpack_pieces(struct streams *s, struct unpacker *u, struct err *e);
 /* True while the job has not yet got the input that follows its checkpoint. */
 bool streams_is_skipping(const struct streams *s);
 

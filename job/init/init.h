@@ -5,7 +5,10 @@
  * Start: the guest executes mosix-init inside the finished container, with the job's standard
  * descriptors as 0, 1 and 2, the specification on INIT_SPEC_FD (a memfd, see init_spec_pack()) and
  * the write end of a pipe on INIT_ERROR_FD. If the pipe closes without data, the program is
- * running; otherwise the pipe holds one struct init_error.
+ * running; otherwise the pipe holds one struct init_error. The pipe of each extra stream of the job
+ * link has the stream's number as its descriptor. If some descriptors are real, INIT_BUNDLE_FD is a
+ * *bundle*: a socket in which they wait in rising order, one per message. The deputy fills it, and
+ * nobody but mosix-init opens it.
  *
  * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
  * main process, plus INIT_TO_GROUP to signal its process group. The values INIT_FOREGROUND and
@@ -15,6 +18,7 @@
  *
  * State: mosix-init writes each state change of the main process to INIT_STATE_FILE. The guest
  * creates that file at its full size beforehand, so that it looks the same on every node of a move.
+ * When the job ends, a struct init_end follows the state.
  */
 #ifndef MOSIX_JOB_INIT_INIT_H
 #define MOSIX_JOB_INIT_INIT_H
@@ -22,12 +26,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "common/pack.h"
+#include "job/link/link.h"
 
 #define INIT_PATH MOSIX_LIBEXECDIR "/mosix-init"
 #define INIT_SPEC_FD 3
 #define INIT_ERROR_FD 4
+#define INIT_BUNDLE_FD 5
 #define INIT_TO_GROUP 0x100
 #define INIT_FOREGROUND 0x200
 #define INIT_BACKGROUND 0x400
@@ -42,6 +49,22 @@ struct init_state {
 	uint32_t status; /* wait(2) status: exited, killed, stopped or continued */
 };
 
+#define INIT_FILES_MAX (1 + LINK_EXTRA_MAX)
+
+struct init_end {
+	uint32_t killed_others; /* processes were left, and die with mosix-init */
+	uint32_t other_pid;     /* the program could not get the PID that was asked for */
+	uint64_t file_count;
+	struct {
+		uint64_t stream, offset;
+	} files[INIT_FILES_MAX]; /* the files that the job had in place of input streams */
+};
+
+struct init_report {
+	struct init_state state;
+	struct init_end end;
+};
+
 enum init_stage {
 	INIT_STAGE_CONTAINER = 1, /* detail: which step (enum container_step) */
 	INIT_STAGE_INIT,          /* mosix-init could not run, or rejected the specification */
@@ -50,6 +73,7 @@ enum init_stage {
 	INIT_STAGE_CWD,
 	INIT_STAGE_EXEC,
 	INIT_STAGE_OUTPUT,
+	INIT_STAGE_DESCRIPTOR, /* detail: its number */
 	_INIT_STAGE_MAX,
 };
 
@@ -64,6 +88,16 @@ struct init_limit {
 	uint64_t soft, hard;
 };
 
+/* The same as in the message Descriptor, which describes the fields. */
+enum init_descriptor_kind { INIT_NULL, INIT_COPY, INIT_STREAM, INIT_REAL };
+
+struct init_descriptor {
+	uint32_t number, kind, source, flags;
+	const char *path; /* or NULL */
+	uint64_t inode, offset;
+};
+
+#define INIT_DESCRIPTORS_MAX 250
 #define INIT_LIMITS_MAX 32
 #define INIT_GROUPS_MAX 65536
 #define INIT_SPEC_MAX (8u << 20)
@@ -79,6 +113,10 @@ struct init_spec {
 	uint64_t ignored_signals; /* bit n - 1: signal n is ignored */
 	bool background;          /* start in the background, without the terminal */
 	bool never_moves;         /* the job never moves, so it needs no system-call filter */
+	uint32_t pid, parent_pid; /* 0: any, and no placeholder for the parent */
+	bool wait_all;            /* the job ends with its last process */
+	struct init_descriptor *descriptors;
+	size_t descriptor_count;
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	const char *program; /* a path, or a name to look up in PATH */
@@ -89,11 +127,12 @@ struct init_spec {
 
 void init_spec_pack(struct packer *p, const struct init_spec *s);
 /*
- * Unpacks a specification. Its strings point into @data, which must stay valid. Its three arrays
- * are allocated and never freed, because the caller is about to exec. Returns 0, -EPROTO or
- * -ENOMEM.
+ * Unpacks a specification. Its strings point into @data, which must stay valid. Returns 0,
+ * -EPROTO or -ENOMEM.
  */
 int init_spec_unpack(struct init_spec *ret, const uint8_t *data, size_t len);
+/* Frees the arrays that init_spec_unpack() has allocated. */
+void init_spec_done(struct init_spec *s);
 
 /* syscall_filter.c */
 

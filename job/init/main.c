@@ -1,162 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-init is pid 1 of a job; init.h describes how the guest drives it. It leads the session and
- * starts the program in a separate process group, as a shell would, so that job control works. The
- * program gets the user's identity, limits and directory, and a random first pid. mosix-init then
- * reaps children, forwards signals, hands over the terminal and writes each state change of the
- * program to a file. It uses little memory and holds no descriptors that a move would have to
- * handle.
+ * starts the program (start.c). It then reaps children, forwards signals, hands over the terminal
+ * and writes each state change of the program to a file. It uses little memory.
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <signal.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/random.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "common/version.h"
-#include "job/init/init.h"
-
-/* From linux/close_range.h, which clashes with glibc's unistd.h on some releases. */
-#ifndef CLOSE_RANGE_CLOEXEC
-#define CLOSE_RANGE_CLOEXEC (1U << 2)
-#endif
+#include "job/init/init_priv.h"
 
 #define STATE_TRIES 100
 #define STATE_RETRY_USEC 100000
+/* How long the program's last children may take to end, such as the gzip of ">(gzip)". */
+#define GRACE_SECONDS 1
 
-static void exit_with_error(enum init_stage stage, uint32_t detail, int error)
-{
-	struct init_error e = {stage, detail, (uint32_t)error};
-
-	if (write(INIT_ERROR_FD, &e, sizeof(e)) != sizeof(e))
-		_exit(125);
-	_exit(126);
-}
-
-static void load_spec(struct init_spec *ret)
-{
-	struct stat st;
-	void *data;
-	int r;
-
-	if (fstat(INIT_SPEC_FD, &st) < 0 || st.st_size <= 0 || st.st_size > INIT_SPEC_MAX)
-		exit_with_error(INIT_STAGE_INIT, 0, EINVAL);
-	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, INIT_SPEC_FD, 0);
-	if (data == MAP_FAILED)
-		exit_with_error(INIT_STAGE_INIT, 0, errno);
-	r = init_spec_unpack(ret, data, (size_t)st.st_size);
-	if (r < 0)
-		exit_with_error(INIT_STAGE_INIT, 0, -r);
-}
-
-static void reset_signals(uint64_t ignored)
-{
-	for (int sig = 1; sig <= SIGRTMAX; sig++) {
-		struct sigaction sa = {.sa_handler = SIG_DFL};
-
-		if (ignored >> (sig - 1) & 1)
-			sa.sa_handler = SIG_IGN;
-		(void)sigaction(sig, &sa, NULL); /* fails for KILL, STOP and libc's signals */
-	}
-}
-
-/* Sets a resource limit, capped at this node's hard limit if that is lower. */
-static void set_limit(const struct init_limit *want)
-{
-	__rlimit_resource_t resource = (__rlimit_resource_t)want->resource;
-	struct rlimit l = {want->soft, want->hard}, have;
-
-	if (setrlimit(resource, &l) >= 0)
-		return;
-	if (errno == EPERM && getrlimit(resource, &have) >= 0) {
-		l.rlim_max = l.rlim_max < have.rlim_max ? l.rlim_max : have.rlim_max;
-		l.rlim_cur = l.rlim_cur < l.rlim_max ? l.rlim_cur : l.rlim_max;
-		if (setrlimit(resource, &l) >= 0)
-			return;
-	}
-	exit_with_error(INIT_STAGE_LIMITS, want->resource, errno);
-}
-
-static void become_user(const struct init_spec *s)
-{
-	int r;
-
-	if (setgroups(s->group_count, s->groups) < 0 || setresgid(s->gid, s->gid, s->gid) < 0)
-		exit_with_error(INIT_STAGE_CREDENTIALS, 0, errno);
-	for (size_t i = 0; i < s->limit_count; i++)
-		set_limit(&s->limits[i]);
-	/* A job that never moves needs no filter, but must not gain privileges either. */
-	if (s->never_moves)
-		r = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ? -errno : 0;
-	else
-		r = init_install_filter();
-	if (r < 0)
-		exit_with_error(INIT_STAGE_CREDENTIALS, 1, -r);
-	if (setresuid(s->uid, s->uid, s->uid) < 0)
-		exit_with_error(INIT_STAGE_CREDENTIALS, 0, errno);
-}
-
-static void open_output(const char *path)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOCTTY | O_CLOEXEC, 0666);
-
-	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
-		exit_with_error(INIT_STAGE_OUTPUT, 0, errno);
-}
-
-static int terminal_fd(void)
-{
-	for (int fd = 0; fd < 3; fd++)
-		if (isatty(fd))
-			return fd;
-	return -1;
-}
-
-static void exec_program(int tty)
-{
-	struct init_spec s = {0};
-	sigset_t none;
-
-	load_spec(&s);
-	(void)setpgid(0, 0);
-	if (tty >= 0 && !s.background)
-		(void)tcsetpgrp(tty, getpid());
-	reset_signals(s.ignored_signals);
-	umask((mode_t)s.umask);
-	become_user(&s);
-	if (chdir(s.cwd) < 0)
-		exit_with_error(INIT_STAGE_CWD, 0, errno);
-	if (s.output)
-		open_output(s.output);
-	if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
-		exit_with_error(INIT_STAGE_EXEC, 0, errno);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	environ = (char **)s.envp;
-	execvp(s.program, (char **)s.argv);
-	/* A program below /dev or /run of the home node does not exist here: try argv[0]. */
-	if (errno == ENOENT)
-		execvp(s.argv[0], (char **)s.argv);
-	exit_with_error(INIT_STAGE_EXEC, 0, errno);
-}
-
-/* Points 0, 1 and 2 at /dev/null and closes all other descriptors. */
-static void release_descriptors(void)
-{
-	int fd = open("/dev/null", O_RDWR);
-
-	for (int i = 0; i < 3; i++)
-		(void)dup2(fd, i);
-	(void)close_range(3, ~0U, 0);
-}
+static struct started job;
+static struct init_report report;
+/* True while the program is stopped and that stop has been reported to the guest. */
+static bool stopped;
+/* True once the program has ended with @end_status. */
+static bool ended;
+static int end_status;
 
 /* Waits while the node lacks memory or open files: the job's exit status would be lost. */
 static int open_state(void)
@@ -171,42 +41,80 @@ static int open_state(void)
 }
 
 /* If init exits without leaving a status, the guest treats the job as killed. */
-static void write_state(int status)
+static void write_state(int status, size_t size)
 {
-	static struct init_state state;
 	int fd = open_state();
 
-	state.serial++;
-	state.status = (uint32_t)status;
+	report.state.serial++;
+	report.state.status = (uint32_t)status;
 	if (fd < 0)
 		return;
-	if (pwrite(fd, &state, sizeof(state), 0) < 0)
+	if (pwrite(fd, &report, size, 0) < 0)
 		_exit(125);
 	close(fd);
 }
 
-/* True while the main process is stopped and that stop has been reported to the guest. */
-static bool stopped;
+static _Noreturn void end_job(bool has_others)
+{
+	report.end.killed_others = has_others;
+	report.end.other_pid = job.other_pid;
+	descriptors_report(&report.end);
+	write_state(end_status, sizeof(report));
+	_exit(0); /* the kernel kills the rest of the container */
+}
 
-static void reap_children(pid_t main_pid)
+/* False if the program has been continued while the news of its stop was on its way. */
+static bool is_still_stopped(void)
+{
+	char path[32], text[128] = "";
+	const char *name_end;
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)job.program);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return errno != ENOENT;
+	name_end = read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
+	close(fd);
+	return !name_end || !strchr("RSD", name_end[2]);
+}
+
+static void on_status(int status)
+{
+	if (ended)
+		return;
+	if (WIFEXITED(status) || WIFSIGNALED(status)) {
+		ended = true;
+		end_status = status;
+		if (!job.wait_all && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
+			end_job(false);
+		if (!job.wait_all)
+			alarm(GRACE_SECONDS);
+		return;
+	}
+	/*
+	 * After a move the kernel reports the same stop again. The user may have continued the job
+	 * meanwhile, and a second report would stop it again.
+	 */
+	if (WIFSTOPPED(status) && (stopped || !is_still_stopped()))
+		return;
+	stopped = WIFSTOPPED(status);
+	write_state(status, sizeof(report.state));
+}
+
+/* Returns true if any process is left. The program is our child if it has no placeholder. */
+static bool reap_children(void)
 {
 	int status;
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0) {
-		if (pid != main_pid)
-			continue;
-		/*
-		 * After a move the kernel reports the same stop again. The user may have continued
-		 * the job meanwhile, and a second report would stop it again.
-		 */
-		if (WIFSTOPPED(status) && stopped)
-			continue;
-		stopped = WIFSTOPPED(status);
-		write_state(status);
-		if (WIFEXITED(status) || WIFSIGNALED(status))
-			_exit(0); /* the kernel kills the rest of the container */
+		if (pid == job.program)
+			on_status(status);
+		else if (pid == job.parent && WIFSTOPPED(status))
+			(void)kill(pid, SIGCONT);
 	}
+	return pid == 0;
 }
 
 /* Makes @group the foreground group. This works from the background too: init blocks SIGTTOU. */
@@ -220,82 +128,62 @@ static void give_terminal(pid_t group)
 	close(fd);
 }
 
-static void forward_signal(pid_t main_pid, const siginfo_t *si)
+static void forward_signal(int value)
 {
-	int value = si->si_value.sival_int, sig = value & 0xff;
+	const int sig = value & 0xff;
 
-	/* Accept only senders outside the pid namespace; their si_pid is 0. */
-	if (si->si_code != SI_QUEUE || si->si_pid)
-		return;
 	if (value & (INIT_FOREGROUND | INIT_BACKGROUND))
-		give_terminal(value & INIT_FOREGROUND ? main_pid : getpid());
+		give_terminal(value & INIT_FOREGROUND ? job.program : getpid());
 	if (sig < 1 || sig > SIGRTMAX)
 		return;
 	if (sig == SIGCONT)
 		stopped = false;
-	if (value & INIT_TO_GROUP)
-		(void)kill(-main_pid, sig);
+	if (ended)
+		(void)kill(-1, sig);
 	else
-		(void)kill(main_pid, sig);
+		(void)kill(value & INIT_TO_GROUP ? -job.program : job.program, sig);
 }
 
-/*
- * Makes the job's pids start at a random number. Programs name files in /tmp after their pid, and
- * jobs share /tmp, so the names would collide if every job counted from 1.
- */
-static void randomise_first_pid(void)
+static void on_signal(const siginfo_t *si)
 {
-	int fd = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
-	unsigned char digits[5];
+	const bool queued = si->si_code == SI_QUEUE;
 
-	if (fd < 0)
-		return;
-	if (getrandom(digits, sizeof(digits), GRND_NONBLOCK) == sizeof(digits)) {
-		/* 10000 to 29999, because pid_max may be as low as 32768. */
-		digits[0] = '1' + digits[0] % 2;
-		for (size_t i = 1; i < sizeof(digits); i++)
-			digits[i] = '0' + digits[i] % 10;
-		if (write(fd, digits, sizeof(digits)) < 0)
-			errno = 0; /* harmless: pids then start at 2 */
+	/* The si_pid of a sender outside the pid namespace is 0. */
+	if (si->si_signo == INIT_SIGNAL && queued && !si->si_pid)
+		forward_signal(si->si_value.sival_int);
+	else if (si->si_signo == STATUS_SIGNAL && queued && job.parent && si->si_pid == job.parent)
+		on_status(si->si_value.sival_int);
+	if (si->si_signo == SIGCHLD || ended) {
+		const bool has_others = reap_children();
+		sigset_t pending;
+
+		if (ended && (!has_others || (si->si_signo == SIGALRM && !job.wait_all)))
+			end_job(has_others);
+		/* Somebody has killed the placeholder just as it learnt the status. */
+		if (!has_others && sigpending(&pending) == 0 &&
+		    !sigismember(&pending, STATUS_SIGNAL))
+			_exit(0);
 	}
-	close(fd);
 }
 
 int main(int argc, char **argv)
 {
 	sigset_t set;
-	pid_t main_pid;
-	int tty, r;
 
 	version_exit_if_asked(argc, argv);
 	sigfillset(&set);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	(void)setsid();
-	tty = terminal_fd();
-	if (tty >= 0)
-		(void)ioctl(tty, TIOCSCTTY, 0);
-	randomise_first_pid();
-	r = init_drop_capabilities();
-	if (r < 0)
-		exit_with_error(INIT_STAGE_CREDENTIALS, 0, -r);
-	main_pid = fork();
-	if (main_pid < 0)
-		exit_with_error(INIT_STAGE_INIT, 1, errno);
-	if (!main_pid)
-		exec_program(tty);
-	(void)setpgid(main_pid, main_pid);
-	release_descriptors();
+	job = init_start();
 
 	sigemptyset(&set);
+	sigaddset(&set, SIGALRM);
 	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, STATUS_SIGNAL);
 	sigaddset(&set, INIT_SIGNAL);
 	for (;;) {
 		siginfo_t si;
-		int sig = sigwaitinfo(&set, &si);
 
-		if (sig == SIGCHLD)
-			reap_children(main_pid);
-		else if (sig == INIT_SIGNAL)
-			forward_signal(main_pid, &si);
+		if (sigwaitinfo(&set, &si) > 0)
+			on_signal(&si);
 	}
 }

@@ -8,10 +8,12 @@
 
 /*
  * The guest passes the specification to the mosix-init of the job's home, which may be older or
- * newer. The new format is therefore used only for jobs that stay at home.
+ * newer. A newer format is therefore used only if the job needs it, which only such a home asks
+ * for.
  */
 #define SPEC_VERSION 2u
 #define SPEC_VERSION_STAYS 3u
+#define SPEC_VERSION_INHERITS 4u
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -29,9 +31,39 @@ static void pack_strings(struct packer *p, const char *const *v)
 		pack_string(p, v[i]);
 }
 
+static void pack_inherited(struct packer *p, const struct init_spec *s)
+{
+	pack_u32(p, s->pid);
+	pack_u32(p, s->parent_pid);
+	pack_u8(p, s->wait_all);
+	pack_u32(p, (uint32_t)s->descriptor_count);
+	for (size_t i = 0; i < s->descriptor_count; i++) {
+		const struct init_descriptor *d = &s->descriptors[i];
+
+		pack_u32(p, d->number);
+		pack_u32(p, d->kind);
+		pack_u32(p, d->source);
+		pack_u32(p, d->flags);
+		pack_u64(p, d->inode);
+		pack_u64(p, d->offset);
+		pack_u8(p, d->path != NULL);
+		if (d->path)
+			pack_string(p, d->path);
+	}
+}
+
+static uint32_t lowest_version(const struct init_spec *s)
+{
+	if (s->pid || s->wait_all || s->descriptor_count)
+		return SPEC_VERSION_INHERITS;
+	return s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION;
+}
+
 void init_spec_pack(struct packer *p, const struct init_spec *s)
 {
-	pack_u32(p, s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION);
+	const uint32_t version = lowest_version(s);
+
+	pack_u32(p, version);
 	pack_u32(p, s->uid);
 	pack_u32(p, s->gid);
 	pack_u32(p, (uint32_t)s->group_count);
@@ -46,8 +78,10 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	}
 	pack_u64(p, s->ignored_signals);
 	pack_u8(p, s->background);
-	if (s->never_moves)
-		pack_u8(p, true);
+	if (version >= SPEC_VERSION_STAYS)
+		pack_u8(p, s->never_moves);
+	if (version >= SPEC_VERSION_INHERITS)
+		pack_inherited(p, s);
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -100,11 +134,35 @@ static const uint32_t *unpack_groups(struct unpacker *u, size_t *ret_count)
 	return groups;
 }
 
+static void unpack_inherited(struct unpacker *u, struct init_spec *s)
+{
+	uint32_t count;
+
+	s->pid = unpack_u32(u);
+	s->parent_pid = unpack_u32(u);
+	s->wait_all = unpack_bool(u);
+	count = unpack_u32(u);
+	if (count <= INIT_DESCRIPTORS_MAX)
+		s->descriptors = calloc(count + 1, sizeof(*s->descriptors));
+	u->failed |= !s->descriptors;
+	while (!u->failed && s->descriptor_count < count) {
+		struct init_descriptor *d = &s->descriptors[s->descriptor_count++];
+
+		d->number = unpack_u32(u);
+		d->kind = unpack_u32(u);
+		d->source = unpack_u32(u);
+		d->flags = unpack_u32(u);
+		d->inode = unpack_u64(u);
+		d->offset = unpack_u64(u);
+		d->path = unpack_bool(u) ? unpack_string(u) : NULL;
+	}
+}
+
 static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
 	const uint32_t version = unpack_u32(u);
 
-	if (version != SPEC_VERSION && version != SPEC_VERSION_STAYS)
+	if (version < SPEC_VERSION || version > SPEC_VERSION_INHERITS)
 		return -EPROTO;
 	s->uid = unpack_u32(u);
 	s->gid = unpack_u32(u);
@@ -120,7 +178,9 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	}
 	s->ignored_signals = unpack_u64(u);
 	s->background = unpack_bool(u);
-	s->never_moves = version == SPEC_VERSION_STAYS && unpack_bool(u);
+	s->never_moves = version >= SPEC_VERSION_STAYS && unpack_bool(u);
+	if (version >= SPEC_VERSION_INHERITS)
+		unpack_inherited(u, s);
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);
@@ -134,6 +194,15 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	return s->argv[0] ? 0 : -EPROTO;
 }
 
+void init_spec_done(struct init_spec *s)
+{
+	free((void *)(uintptr_t)s->groups);
+	free((void *)(uintptr_t)s->argv);
+	free((void *)(uintptr_t)s->envp);
+	free(s->descriptors);
+	*s = (struct init_spec){0};
+}
+
 int init_spec_unpack(struct init_spec *ret, const uint8_t *data, size_t len)
 {
 	struct unpacker u = {.data = data, .len = len};
@@ -141,9 +210,7 @@ int init_spec_unpack(struct init_spec *ret, const uint8_t *data, size_t len)
 	int r = unpack_all(&u, &s);
 
 	if (r < 0) {
-		free((void *)(uintptr_t)s.groups);
-		free((void *)(uintptr_t)s.argv);
-		free((void *)(uintptr_t)s.envp);
+		init_spec_done(&s);
 		return r;
 	}
 	*ret = s;

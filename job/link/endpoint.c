@@ -11,22 +11,27 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/pack.h"
 #include "job/link/endpoint_priv.h"
 
-#define HELLO_LEN (8 * (LINK_STREAMS + 1))
 #define HELLO_ANSWER 1 /* arg of a HELLO that is a reply; it gets no reply itself */
-
-static bool stream_to_guest(unsigned int stream)
-{
-	return stream == LINK_IN || stream == LINK_TTY_IN;
-}
 
 static bool is_sender(const struct endpoint *ep, unsigned int stream)
 {
-	assert(stream < LINK_STREAMS);
-	return stream_to_guest(stream) == (ep->side == ENDPOINT_DEPUTY);
+	assert(stream < ep->stream_end);
+	return link_is_input(stream) == (ep->side == ENDPOINT_DEPUTY);
+}
+
+static bool has_pieces(unsigned int stream)
+{
+	return !link_is_input(stream) && stream != LINK_TTY_OUT;
+}
+
+static uint32_t hello_len(const struct endpoint *ep)
+{
+	return ep->stream_end * (uint32_t)sizeof(uint64_t);
 }
 
 static struct sender *sender_of(const struct endpoint *ep, unsigned int stream)
@@ -48,17 +53,30 @@ int endpoint_new(struct endpoint **ret, enum endpoint_side side)
 	if (!ep)
 		return -ENOMEM;
 	ep->side = side;
+	ep->stream_end = LINK_EXTRA;
 	*ret = ep;
 	return 0;
+}
+
+void endpoint_add_stream(struct endpoint *ep, unsigned int stream)
+{
+	assert(stream < LINK_STREAM_END);
+	ep->stream_end = MAX(ep->stream_end, stream + 1);
+}
+
+unsigned int endpoint_stream_end(const struct endpoint *ep)
+{
+	return ep->stream_end;
 }
 
 struct endpoint *endpoint_free(struct endpoint *ep)
 {
 	if (!ep)
 		return NULL;
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		fifo_clear(&ep->streams[s].out.queue);
 		fifo_clear(&ep->streams[s].in.queue);
+		pieces_done(&ep->streams[s].pieces);
 	}
 	free(ep);
 	return NULL;
@@ -103,11 +121,16 @@ size_t endpoint_space(const struct endpoint *ep, unsigned int stream)
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len)
 {
 	struct sender *o = sender_of(ep, stream);
+	const uint64_t end = o->base + o->queue.len;
+	int r;
 
 	assert(!o->eof);
 	if (o->broken)
 		return -EPIPE;
-	return fifo_put(&o->queue, data, len, ENDPOINT_STREAM_MAX);
+	r = fifo_put(&o->queue, data, len, ENDPOINT_STREAM_MAX);
+	if (r >= 0 && has_pieces(stream))
+		pieces_add(&ep->streams[stream].pieces, end, len);
+	return r;
 }
 
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream)
@@ -149,12 +172,21 @@ size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const ui
 	return in->queue.len;
 }
 
+size_t endpoint_next_write(const struct endpoint *ep, unsigned int stream)
+{
+	const struct receiver *in = receiver_of(ep, stream);
+
+	return pieces_next_write(&ep->streams[stream].pieces, in->delivered,
+				 in->delivered + in->queue.len);
+}
+
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len)
 {
 	struct receiver *in = receiver_of(ep, stream);
 
 	fifo_drop(&in->queue, len);
 	in->delivered += len;
+	pieces_drop(&ep->streams[stream].pieces, in->delivered);
 	in->ack_due = true;
 }
 
@@ -290,6 +322,8 @@ static int receive_data(struct endpoint *ep, const struct link_frame *f)
 		return 0;
 	}
 	r = fifo_put(&in->queue, f->data + skip, f->len - skip, LINK_WINDOW);
+	if (r >= 0 && has_pieces(f->stream))
+		pieces_add(&ep->streams[f->stream].pieces, received, f->len - skip);
 	return r == -ENOBUFS ? -EPROTO : r;
 }
 
@@ -328,6 +362,7 @@ static int receive_ack(struct endpoint *ep, const struct link_frame *f)
 		return -EPROTO;
 	fifo_drop(&o->queue, (size_t)(f->seq - o->base));
 	o->base = f->seq;
+	pieces_drop(&ep->streams[f->stream].pieces, o->base);
 	if (o->sent < o->base)
 		o->sent = o->base;
 	if (f->arg & LINK_ACK_EOF) {
@@ -362,21 +397,24 @@ static uint64_t hello_get(const struct link_frame *f, unsigned int i)
  */
 static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 {
-	if (f->len != HELLO_LEN)
+	if (f->len != hello_len(ep))
 		return -EPROTO;
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		const struct sender *o = &ep->streams[s].out;
 
-		if (is_sender(ep, s) && !o->broken && hello_get(f, s) > o->base + o->queue.len)
+		if (s != LINK_CONTROL && is_sender(ep, s) && !o->broken &&
+		    hello_get(f, s) > o->base + o->queue.len)
 			return -EPROTO;
 	}
 	if (hello_get(f, LINK_CONTROL) > ep->control_sent_max)
 		return -EPROTO;
 
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		struct sender *o = &ep->streams[s].out;
 		struct receiver *in = &ep->streams[s].in;
 
+		if (s == LINK_CONTROL)
+			continue;
 		if (is_sender(ep, s)) {
 			o->sent = hello_get(f, s) > o->base ? hello_get(f, s) : o->base;
 			o->eof_sent = false;
@@ -412,10 +450,13 @@ static int receive_control(struct endpoint *ep, const struct link_frame *f)
 
 int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 {
-	bool sends = f->stream < LINK_STREAMS && is_sender(ep, f->stream);
+	bool sends;
 
 	if (!ep->path_up || (!ep->synced && f->kind != LINK_HELLO))
 		return 0;
+	if (f->stream >= ep->stream_end || (f->stream == LINK_CONTROL && f->kind != LINK_ACK))
+		return -EPROTO;
+	sends = is_sender(ep, f->stream);
 	switch (f->kind) {
 	case LINK_HELLO:
 		return receive_hello(ep, f);
@@ -437,6 +478,7 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_CONT:
 	case LINK_ENDED:
 	case LINK_GROUND:
+	case LINK_OFFSET:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;
@@ -448,15 +490,15 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 
 static void next_hello(struct endpoint *ep, struct link_frame *ret)
 {
-	for (unsigned int s = 0; s <= LINK_STREAMS; s++) {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		uint64_t v = s == LINK_CONTROL ? ep->in.last : 0;
 
-		if (s < LINK_STREAMS && !is_sender(ep, s))
+		if (s != LINK_CONTROL && !is_sender(ep, s))
 			v = ep->streams[s].in.delivered + ep->streams[s].in.queue.len;
 		le_put(&ep->hello[sizeof(v) * s], v, sizeof(v));
 	}
 	*ret = (struct link_frame){
-		.kind = LINK_HELLO, .arg = ep->hello_arg, .data = ep->hello, .len = HELLO_LEN};
+		.kind = LINK_HELLO, .arg = ep->hello_arg, .data = ep->hello, .len = hello_len(ep)};
 	ep->hello_due = false;
 }
 
@@ -503,10 +545,23 @@ static bool next_control(struct endpoint *ep, struct link_frame *ret)
 	return true;
 }
 
-static bool next_from_sender(struct sender *o, uint8_t stream, struct link_frame *ret)
+/* Returns how many bytes the stream's next frame can carry. */
+static size_t next_data_len(const struct endpoint *ep, uint8_t stream)
 {
-	uint64_t end = o->base + o->queue.len, limit = o->base + LINK_WINDOW;
-	uint64_t len = (limit < end ? limit : end) - o->sent;
+	const struct sender *o = &ep->streams[stream].out;
+	const uint64_t end = o->base + o->queue.len, limit = o->base + LINK_WINDOW;
+	const size_t max = o->sent < limit ? (size_t)MIN(limit - o->sent, LINK_DATA_MAX) : 0;
+
+	if (o->sent == end || !has_pieces(stream))
+		return (size_t)MIN(end - o->sent, max);
+	return pieces_next(&ep->streams[stream].pieces, o->sent, end, max);
+}
+
+static bool next_from_sender(struct endpoint *ep, uint8_t stream, struct link_frame *ret)
+{
+	struct sender *o = &ep->streams[stream].out;
+	const uint64_t end = o->base + o->queue.len;
+	const size_t len = next_data_len(ep, stream);
 
 	if (o->answer_due) {
 		*ret = (struct link_frame){
@@ -516,10 +571,10 @@ static bool next_from_sender(struct sender *o, uint8_t stream, struct link_frame
 	}
 	if (o->broken)
 		return false;
-	if (o->sent < limit && len) {
+	if (len) {
 		*ret = (struct link_frame){.kind = LINK_DATA, .stream = stream, .seq = o->sent};
 		ret->data = fifo_data(&o->queue) + (o->sent - o->base);
-		ret->len = (uint32_t)(len < LINK_DATA_MAX ? len : LINK_DATA_MAX);
+		ret->len = (uint32_t)len;
 		o->sent += ret->len;
 		return true;
 	}
@@ -541,16 +596,16 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 	}
 	if (!ep->synced)
 		return false;
-	for (uint8_t s = 0; s < LINK_STREAMS; s++)
+	for (uint8_t s = 0; s < ep->stream_end; s++)
 		if (!is_sender(ep, s) && next_from_receiver(&ep->streams[s].in, s, ret))
 			return true;
 	if (next_control(ep, ret))
 		return true;
 	/* Serve the streams round-robin, so that a busy one cannot starve the others. */
-	for (unsigned int i = 1; i <= LINK_STREAMS; i++) {
-		uint8_t s = (uint8_t)((ep->turn + i) % LINK_STREAMS);
+	for (unsigned int i = 1; i <= ep->stream_end; i++) {
+		uint8_t s = (uint8_t)((ep->turn + i) % ep->stream_end);
 
-		if (is_sender(ep, s) && next_from_sender(&ep->streams[s].out, s, ret)) {
+		if (is_sender(ep, s) && next_from_sender(ep, s, ret)) {
 			ep->turn = s;
 			return true;
 		}

@@ -38,6 +38,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/pack.h"
 #include "job/link/link.h"
 
 /* The most that a sender buffers per stream: the window, plus the output of a drained terminal. */
@@ -54,6 +55,10 @@ enum endpoint_side { ENDPOINT_DEPUTY, ENDPOINT_GUEST };
 int endpoint_new(struct endpoint **ret, enum endpoint_side side);
 struct endpoint *endpoint_free(struct endpoint *ep);
 void endpoint_freep(struct endpoint **ep);
+/* Adds an extra stream. Both ends must add the same ones before their first path. */
+void endpoint_add_stream(struct endpoint *ep, unsigned int stream);
+/* Returns the number after that of the highest stream. */
+unsigned int endpoint_stream_end(const struct endpoint *ep);
 
 /*
  * Starts using a new path. After the HELLOs, anything that was lost on the old path is sent again.
@@ -80,7 +85,7 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret);
 size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
 /*
  * Queues data. Returns 0, -ENOBUFS beyond ENDPOINT_STREAM_MAX, -ENOMEM, or -EPIPE after BROKEN,
- * which discards the data.
+ * which discards the data. Output counts as one piece (job/link/pieces.h).
  */
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
@@ -100,6 +105,8 @@ uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream);
 
 /* Returns the number of received but undelivered bytes. *@ret_data is valid until the next call. */
 size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const uint8_t **ret_data);
+/* Returns how many of the pending bytes of output to give to one write() on a pipe. */
+size_t endpoint_next_write(const struct endpoint *ep, unsigned int stream);
 /* Reports that the owner has written the first @len pending bytes to its descriptor. */
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
 /*
@@ -156,10 +163,13 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len);
  * Prepares an endpoint from a checkpoint for a new deputy: all streams count from 0 again. Keeps
  * the unacknowledged output, and drops undelivered input and all control messages.
  *
- * The new deputy sends standard input from its start, so this returns how many bytes of LINK_IN the
- * caller must skip: those delivered before the checkpoint. If LINK_IN was already closed
- * (endpoint_is_closed()), breaks it, so that the deputy stops sending, and returns 0.
+ * The new deputy sends each input from its start, so @ret_skip says for each stream how many bytes
+ * the caller must skip: those delivered before the checkpoint. An input that was already closed
+ * (endpoint_is_closed()) is broken instead, so that the deputy stops sending.
  */
-uint64_t endpoint_restart(struct endpoint *ep);
+void endpoint_restart(struct endpoint *ep, uint64_t ret_skip[LINK_STREAM_END]);
+/* These carry the pieces of the unacknowledged output. Unpack them after a restart. */
+void endpoint_pack_pieces(const struct endpoint *ep, struct packer *p);
+void endpoint_unpack_pieces(struct endpoint *ep, struct unpacker *u);
 
 #endif

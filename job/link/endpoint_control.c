@@ -42,6 +42,9 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 	case LINK_ENDED:
 		ok = guest && !len;
 		break;
+	case LINK_OFFSET:
+		ok = guest && arg < LINK_STREAM_END && len == sizeof(uint64_t);
+		break;
 	case LINK_DATA:
 	case LINK_ACK:
 	case LINK_EOF:

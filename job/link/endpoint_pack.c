@@ -12,6 +12,8 @@
 #include "job/link/endpoint_priv.h"
 
 #define ENDPOINT_VERSION 1u
+/* Only for an endpoint with extra streams, because older nodes cannot read it. */
+#define ENDPOINT_VERSION_EXTRA 2u
 /* Larger offsets cannot occur in practice and could cause overflows. */
 #define OFFSET_MAX (UINT64_MAX >> 2)
 
@@ -51,11 +53,16 @@ static void control_pack(struct packer *p, const struct control_queue *q)
 
 int endpoint_pack(const struct endpoint *ep, uint8_t **ret, size_t *ret_len)
 {
+	const bool has_extra = ep->stream_end > LINK_EXTRA;
 	struct packer p = {0};
 
-	pack_u32(&p, ENDPOINT_VERSION);
+	pack_u32(&p, has_extra ? ENDPOINT_VERSION_EXTRA : ENDPOINT_VERSION);
 	pack_u8(&p, (uint8_t)ep->side);
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	if (has_extra)
+		pack_u8(&p, (uint8_t)ep->stream_end);
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
+		if (s == LINK_CONTROL)
+			continue;
 		sender_pack(&p, &ep->streams[s].out);
 		receiver_pack(&p, &ep->streams[s].in);
 	}
@@ -130,12 +137,17 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len)
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t version = unpack_u32(&u);
 	uint8_t side = unpack_u8(&u);
+	const uint8_t end = version == ENDPOINT_VERSION_EXTRA ? unpack_u8(&u) : LINK_EXTRA;
 	int r;
 
-	if (version != ENDPOINT_VERSION || side != ENDPOINT_GUEST)
+	if ((version != ENDPOINT_VERSION && version != ENDPOINT_VERSION_EXTRA) ||
+	    side != ENDPOINT_GUEST || end < LINK_EXTRA || end > LINK_STREAM_END)
 		return -EPROTO;
 	r = endpoint_new(&ep, ENDPOINT_GUEST);
-	for (unsigned int s = 0; r >= 0 && s < LINK_STREAMS; s++) {
+	for (unsigned int s = 0; r >= 0 && s < end; s++) {
+		if (s == LINK_CONTROL)
+			continue;
+		endpoint_add_stream(ep, s);
 		r = sender_unpack(&u, &ep->streams[s].out);
 		if (r >= 0)
 			r = receiver_unpack(&u, &ep->streams[s].in);
@@ -151,22 +163,40 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len)
 	return 0;
 }
 
-uint64_t endpoint_restart(struct endpoint *ep)
+void endpoint_restart(struct endpoint *ep, uint64_t ret_skip[LINK_STREAM_END])
 {
-	const struct receiver input = ep->streams[LINK_IN].in;
-
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		struct sender *out = &ep->streams[s].out;
 		struct receiver *in = &ep->streams[s].in;
+		const bool resumes = link_is_input(s) && s != LINK_TTY_IN;
+		const bool closed = in->eof_delivered || in->broken;
 
+		ret_skip[s] = resumes && !closed ? in->delivered : 0;
 		*out = (struct sender){.queue = out->queue, .eof = out->eof || out->broken};
 		fifo_clear(&in->queue);
 		*in = (struct receiver){.queue = in->queue};
+		pieces_done(&ep->streams[s].pieces);
+		if (resumes && closed)
+			endpoint_break(ep, s);
 	}
 	ep->out.done = ep->out.last = ep->in.done = ep->in.last = 0;
 	ep->control_sent = ep->control_sent_max = 0;
-	if (!input.eof_delivered && !input.broken)
-		return input.delivered;
-	endpoint_break(ep, LINK_IN);
-	return 0;
+}
+
+void endpoint_pack_pieces(const struct endpoint *ep, struct packer *p)
+{
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		pieces_pack(&ep->streams[s].pieces, o->base, o->base + o->queue.len, p);
+	}
+}
+
+void endpoint_unpack_pieces(struct endpoint *ep, struct unpacker *u)
+{
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		pieces_unpack(&ep->streams[s].pieces, o->base, o->base + o->queue.len, u);
+	}
 }

@@ -5,6 +5,7 @@
 
 #include "job/link/endpoint.h"
 #include "job/link/fifo.h"
+#include "job/link/pieces.h"
 
 struct sender {
 	struct fifo queue; /* unacknowledged bytes; the first has the offset @base */
@@ -48,15 +49,17 @@ struct endpoint {
 	struct {
 		struct sender out; /* each side uses only one of the two */
 		struct receiver in;
-	} streams[LINK_STREAMS];
+		struct pieces pieces; /* of the queued output */
+	} streams[LINK_STREAM_END];   /* the entry LINK_CONTROL stays empty */
+	unsigned int stream_end;      /* the streams from this number on do not exist */
 	struct control_queue out, in;
 	uint64_t control_sent;     /* on this path */
 	uint64_t control_sent_max; /* highest number sent on any path; sent messages are final */
 	bool control_ack_due;
 	bool path_up, synced, hello_due;
-	uint16_t hello_arg;                    /* arg of the HELLO that is due */
-	unsigned int turn;                     /* the stream that was served last */
-	uint8_t hello[8 * (LINK_STREAMS + 1)]; /* body of the HELLO being sent */
+	uint16_t hello_arg;                 /* arg of the HELLO that is due */
+	unsigned int turn;                  /* the stream that was served last */
+	uint8_t hello[8 * LINK_STREAM_END]; /* body of the HELLO being sent */
 };
 
 /* endpoint_control.c */

@@ -27,11 +27,11 @@ static const struct {
 	uint8_t streams;
 	uint32_t len_min, len_max;
 } link_limits[_LINK_KIND_MAX] = {
-	[LINK_DATA] = {LINK_STREAMS, 1, LINK_DATA_MAX},
-	[LINK_ACK] = {LINK_STREAMS + 1, 0, 0},
-	[LINK_EOF] = {LINK_STREAMS, 0, 0},
-	[LINK_HELLO] = {1, 8 * (LINK_STREAMS + 1), 8 * (LINK_STREAMS + 1)},
-	[LINK_BROKEN] = {LINK_STREAMS, 0, 0},
+	[LINK_DATA] = {LINK_STREAM_END, 1, LINK_DATA_MAX},
+	[LINK_ACK] = {LINK_STREAM_END, 0, 0},
+	[LINK_EOF] = {LINK_STREAM_END, 0, 0},
+	[LINK_HELLO] = {1, 8 * LINK_EXTRA, 8 * LINK_STREAM_END},
+	[LINK_BROKEN] = {LINK_STREAM_END, 0, 0},
 	[LINK_SIGNAL] = {1, 0, 0},
 	[LINK_WINSIZE] = {1, 1, 64},
 	[LINK_TERMIOS] = {1, 1, 64},
@@ -39,6 +39,7 @@ static const struct {
 	[LINK_CONT] = {1, 0, 0},
 	[LINK_ENDED] = {1, 0, 0},
 	[LINK_GROUND] = {1, 0, 0},
+	[LINK_OFFSET] = {1, 8, 8},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,
@@ -61,11 +62,17 @@ int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32
 		return -EPROTO;
 	f.kind = (enum link_kind)kind;
 	if (f.stream >= link_limits[kind].streams || f.len < link_limits[kind].len_min ||
-	    f.len > link_limits[kind].len_max)
+	    f.len > link_limits[kind].len_max || (f.stream == LINK_CONTROL && kind != LINK_ACK))
 		return -EPROTO;
 
 	*ret_job = job;
 	*ret_gen = gen;
 	*ret = f;
 	return 0;
+}
+
+bool link_frame_is_extra(const struct link_frame *f)
+{
+	return f->stream >= LINK_EXTRA || f->kind == LINK_OFFSET ||
+	       (f->kind == LINK_HELLO && f->len > 8 * LINK_EXTRA);
 }

@@ -13,7 +13,8 @@
  *
  *	u8 kind; u8 stream; u16 arg; u32 len; u64 seq		(all little-endian)
  *
- * DATA: seq is the stream offset of the first byte, counted from the job's start.
+ * DATA: seq is the stream offset of the first byte, counted from the job's start. A frame of output
+ * is a piece (job/link/pieces.h).
  *
  * ACK: all bytes before seq are delivered. For standard input that means read by the job (before
  * 0.4.0: written to its pipe); for keys, written to its terminal; for output, written to the user's
@@ -25,8 +26,9 @@
  * BROKEN.
  *
  * HELLO: the first frame on every path, in both directions; other frames are ignored until it
- * arrives. The body is u64 received[LINK_STREAMS + 1]: the next expected offset of each stream that
- * the peer sends (0 for the others), then the last control number received. The peer resumes there.
+ * arrives. The body is one u64 for each stream number up to the job's highest: the next expected
+ * offset if the peer sends that stream, otherwise 0, and for LINK_CONTROL the last control number
+ * received. The peer resumes there.
  *
  * BROKEN: the stream's reader is gone (the deputy got EPIPE, or the job closed its input). The
  * sender drops its data and behaves like a pipe without a reader. As far as the receiver knows, all
@@ -45,12 +47,15 @@
  * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
  * - ENDED: the job's main process ended with the wait(2) status arg. Its last output may still be
  *   in flight.
+ * - OFFSET: the job has ended, and had a file in place of the input stream arg. The body is the
+ *   u64 offset at which the job has left that file.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
 #ifndef MOSIX_JOB_LINK_LINK_H
 #define MOSIX_JOB_LINK_LINK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -65,7 +70,9 @@
 
 /*
  * Three streams serve the job's standard descriptors of kind STDIO_PIPE. Two more serve its
- * terminal if any descriptor is of kind STDIO_TTY.
+ * terminal if any descriptor is of kind STDIO_TTY. The extra streams serve descriptors above 2, and
+ * exist only if the job's node has NodeInfo.descriptors. Each such descriptor takes one number of a
+ * pair: the even one for input, the odd one for output.
  */
 enum link_stream {
 	LINK_IN,      /* deputy -> guest */
@@ -75,7 +82,17 @@ enum link_stream {
 	LINK_TTY_OUT, /* guest -> deputy: terminal output */
 	LINK_STREAMS,
 	LINK_CONTROL = LINK_STREAMS,
+	LINK_EXTRA,
 };
+
+#define LINK_EXTRA_MAX 32 /* pairs */
+#define LINK_STREAM_END (LINK_EXTRA + 2 * LINK_EXTRA_MAX)
+
+/* True if the stream leads from the deputy to the guest. */
+static inline bool link_is_input(unsigned int stream)
+{
+	return stream < LINK_EXTRA ? stream == LINK_IN || stream == LINK_TTY_IN : stream % 2 == 0;
+}
 
 enum link_kind {
 	LINK_DATA = 1,
@@ -90,6 +107,7 @@ enum link_kind {
 	LINK_CONT,
 	LINK_ENDED,
 	LINK_GROUND,
+	LINK_OFFSET,
 	_LINK_KIND_MAX,
 };
 
@@ -110,5 +128,7 @@ void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
  */
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,
 		      struct link_frame *ret);
+/* True if a node without NodeInfo.descriptors would take the frame for a protocol error. */
+bool link_frame_is_extra(const struct link_frame *f);
 
 #endif

@@ -5,8 +5,8 @@
 lab_need 2
 on_exit 'lab sh n1 rm -f /dev/shm/input.dat'
 
-# said NODE SCRIPT: prints the job's messages. They go to a file, because a pipe is closed when the job closes it.
-said() { lab sh -u alice n1 sh -c 'mosix-run -n "$0" sh -c "$1" 2>said; status=$?; cat said; rm said; exit $status' "$@"; }
+# said NODE SCRIPT: prints the job's messages
+said() { lab sh -u alice n1 sh -c 'mosix-run -n "$0" sh -c "$1" 2>&1' "$@"; }
 
 input() {
 	assert_eq "$(said n1 'test ! -e /dev/shm/input.dat')" ''

@@ -260,7 +260,7 @@ end_with_the_guest() {
 	wait_for 10 is_stopped
 	fill_run n1
 	# shellcheck disable=SC2016
-	lab sh n2 sh -c 'kill -KILL $(pgrep -P $(pgrep -x mosix-init))'
+	lab sh n2 sh -c 'kill -KILL $(pgrep -P $(pgrep -x mosix-parent))'
 	wait_for 20 program_is_gone
 	lab net n2 cut
 	wait_for 20 link_is False
@@ -273,7 +273,7 @@ end_with_the_guest() {
 	assert_eq "$(lab sh n1 cat "$job_base/work/kept/rc")" 137 "exit status"
 }
 # shellcheck disable=SC2016
-program_is_gone() { lab sh n2 sh -c '! pgrep -P $(pgrep -x mosix-init)'; }
+program_is_gone() { lab sh n2 sh -c '! pgrep -P $(pgrep -x mosix-parent)'; }
 link_is() {
 	assert_eq "$(lab sh n1 mosixctl nodes --json |
 		python3 -c 'import json, sys; print(*[n["up"] for n in json.load(sys.stdin)["nodes"] if n["node"] == 2])')" "$1" "n2 is up"

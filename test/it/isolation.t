@@ -217,9 +217,9 @@ no_processes() {
 		# shellcheck disable=SC2016
 		out=$(in_job alice $n 'for p in /proc/[0-9]*; do cat $p/comm; done 2>/dev/null | sort -u')
 		fails grep -qE 'systemd|mosixd|mosix-guest|mosix-mfs' <<<"$out"
-		assert_eq "$(grep -cvxE 'sh|cat|sort|mosix-init' <<<"$out" || true)" 0 "$out"
+		assert_eq "$(grep -cvxE 'sh|cat|sort|mosix-(init|parent)' <<<"$out" || true)" 0 "$out"
 		# shellcheck disable=SC2016
-		assert_eq "$(in_job root $n 'n=0; for p in $(seq 3 400); do [ $p = $$ ] || ! kill -0 $p 2>/dev/null || n=$((n+1)); done; echo $n')" 0 "processes that root's job can signal"
+		assert_eq "$(in_job root $n 'n=0; for p in $(seq 3 400); do [ $p = $$ ] || [ $p = $PPID ] || ! kill -0 $p 2>/dev/null || n=$((n+1)); done; echo $n')" 0 "processes that root's job can signal"
 		denied alice $n 'kill -9 1'
 		assert_eq "$(in_job root $n 'ipcs -m | grep -c ^0x || true')" 0 "shared memory of the node"
 	done

@@ -44,6 +44,7 @@ unit_tests = {
   'policy_share': [[], [dep_policy]],
   'job_endpoint': [[], [dep_link]],
   'job_init': [[], [dep_job]],
+  'job_pieces': [[], [dep_job]],
   'job_mounts': [[], [dep_job]],
   'ckpt_amx': [[], [dep_ckpt_worker]],
   'ckpt_page_batch': [[], [dep_ckpt_worker]],

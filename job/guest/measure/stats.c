@@ -7,6 +7,7 @@
 #include "ckpt/sockets/listening.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/stopped_vfork.h"
@@ -115,7 +116,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.gen = s->copy->gen;
 	m.cpu_usec = n->cpu_usec;
 	m.rss = n->rss;
-	m.processes = n->processes;
+	m.processes = n->processes - (n->processes > 2 && job_spec_has_placeholder(s->copy->spec));
 	m.stopped = s->copy->stopped;
 	m.demand = n->demand;
 	m.used = n->used;

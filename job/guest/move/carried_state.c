@@ -27,6 +27,9 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	r = streams_pack(g->streams, &p);
 	if (r >= 0)
 		r = network_pack(g->network, &p);
+	/* An older guest ignores this last part, and does not send it. */
+	if (r >= 0)
+		r = streams_pack_pieces(g->streams, &p);
 	if (r >= 0 && p.failed)
 		r = -ENOMEM;
 	if (r >= 0 && p.len > ENGINE_STATE_MAX)
@@ -62,6 +65,8 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	r = streams_unpack(g->streams, &u, !is_move, ret_inherit, ret_count, e);
 	if (r >= 0)
 		r = network_unpack(g->network, &u, e);
+	if (r >= 0 && u.len)
+		r = streams_unpack_pieces(g->streams, &u, e);
 	if (r < 0)
 		return r;
 	g->state_serial = serial;

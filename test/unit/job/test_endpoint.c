@@ -4,6 +4,7 @@
  * moves. Every byte and control message must arrive once and in order.
  */
 #include <errno.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -24,6 +25,9 @@
 #define WIRE_MAX (8u << 20)
 #define FRAME_HEAD (LINK_REF + LINK_HEADER)
 
+static const unsigned int streams[] = {LINK_IN,      LINK_OUT,   LINK_ERR,           LINK_TTY_IN,
+				       LINK_TTY_OUT, LINK_EXTRA, LINK_STREAM_END - 1};
+
 /* One direction of a path: packed frames, each behind its u32 length. */
 struct wire {
 	struct fifo bytes;
@@ -37,7 +41,8 @@ struct world {
 	bool frozen; /* the guest must not deliver: its state is in transit */
 	uint8_t *blob;
 	size_t blob_len;
-	uint64_t put[LINK_STREAMS], got[LINK_STREAMS], want[LINK_STREAMS];
+	size_t stream_count; /* the first of streams[] */
+	uint64_t put[LINK_STREAM_END], got[LINK_STREAM_END], want[LINK_STREAM_END];
 	unsigned int signals_put, signals_got, stops_put, stops_got;
 	unsigned int cuts, moves, aborts;
 };
@@ -57,7 +62,7 @@ static uint8_t content(unsigned int stream, uint64_t at)
 
 static enum endpoint_side sender_side(unsigned int stream)
 {
-	return stream == LINK_IN || stream == LINK_TTY_IN ? ENDPOINT_DEPUTY : ENDPOINT_GUEST;
+	return link_is_input(stream) ? ENDPOINT_DEPUTY : ENDPOINT_GUEST;
 }
 
 static void wire_send(struct wire *w, const struct link_frame *f)
@@ -219,19 +224,19 @@ static void transmit(struct world *w)
 
 static bool all_done(const struct world *w)
 {
-	for (unsigned int s = 0; s < LINK_STREAMS; s++)
-		if (!endpoint_is_finished(w->ep[sender_side(s)], s))
+	for (size_t i = 0; i < w->stream_count; i++)
+		if (!endpoint_is_finished(w->ep[sender_side(streams[i])], streams[i]))
 			return false;
 	return endpoint_control_is_finished(w->ep[0]) && endpoint_control_is_finished(w->ep[1]);
 }
 
 static void world_step(struct world *w, uint32_t trouble)
 {
-	for (unsigned int s = 0; s < LINK_STREAMS; s++) {
+	for (size_t i = 0; i < w->stream_count; i++) {
 		if (rnd(w, 2))
-			produce(w, s);
+			produce(w, streams[i]);
 		if (rnd(w, 2))
-			consume(w, s);
+			consume(w, streams[i]);
 	}
 	control(w);
 	if (!w->up && rnd(w, 4) == 0)
@@ -257,14 +262,18 @@ static void world_run(uint64_t seed, uint32_t trouble, uint32_t bytes)
 
 	assert_int_equal(endpoint_new(&w.ep[0], ENDPOINT_DEPUTY), 0);
 	assert_int_equal(endpoint_new(&w.ep[1], ENDPOINT_GUEST), 0);
-	for (unsigned int s = 0; s < LINK_STREAMS; s++)
-		w.want[s] = rnd(&w, bytes);
+	w.stream_count = seed % 4 ? LINK_STREAMS : ARRAY_SIZE(streams);
+	for (size_t i = 0; i < w.stream_count; i++) {
+		endpoint_add_stream(w.ep[0], streams[i]);
+		endpoint_add_stream(w.ep[1], streams[i]);
+		w.want[streams[i]] = rnd(&w, bytes);
+	}
 	while (!all_done(&w) || w.frozen) {
 		world_step(&w, trouble);
 		if (++steps > 5000000)
 			fail_msg("seed %llu does not come to an end", (unsigned long long)seed);
 	}
-	for (unsigned int s = 0; s < LINK_STREAMS; s++)
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
 		assert_int_equal(w.got[s], w.want[s]);
 	assert_int_equal(w.signals_got, w.signals_put);
 	assert_int_equal(w.stops_got, w.stops_put);
@@ -344,7 +353,7 @@ static void test_window(void **state)
 	assert_int_equal(endpoint_space(p->guest, LINK_OUT), 0);
 	exchange(p->guest, p->deputy);
 	assert_int_equal(endpoint_pending(p->deputy, LINK_OUT, &data), LINK_WINDOW);
-	endpoint_delivered(p->deputy, LINK_OUT, 1000);
+	endpoint_delivered(p->deputy, LINK_OUT, PIPE_BUF);
 	exchange(p->guest, p->deputy);
 	assert_int_equal(endpoint_pending(p->deputy, LINK_OUT, &data), LINK_WINDOW);
 	assert_int_equal(endpoint_put(p->guest, LINK_OUT, zeros, ENDPOINT_STREAM_MAX), -ENOBUFS);
@@ -431,6 +440,8 @@ static void test_refuses_invalid_frames(void **state)
 		{.kind = LINK_STOPPED, .arg = SIGSTOP, .seq = 2},
 		{.kind = LINK_BROKEN, .stream = LINK_OUT},
 		{.kind = LINK_HELLO, .len = 3},
+		{.kind = LINK_EOF, .stream = LINK_CONTROL},
+		{.kind = LINK_EOF, .stream = LINK_EXTRA + 1},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)

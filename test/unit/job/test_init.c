@@ -26,13 +26,6 @@ static void fill(struct init_spec *s)
 	};
 }
 
-static void done(struct init_spec *s)
-{
-	free((void *)s->groups);
-	free((void *)s->argv);
-	free((void *)s->envp);
-}
-
 static void test_round_trip(void **state)
 {
 	struct packer p = {0};
@@ -57,7 +50,36 @@ static void test_round_trip(void **state)
 	assert_null(b.argv[3]);
 	assert_string_equal(b.envp[1], envp[1]);
 	assert_null(b.envp[2]);
-	done(&b);
+	init_spec_done(&b);
+	free(p.data);
+}
+
+static void test_inherited(void **state)
+{
+	struct init_descriptor list[] = {
+		{0, INIT_STREAM, LINK_IN, 0, "/home/user/input", 77, UINT64_C(1) << 40},
+		{63, INIT_COPY, 1, 0, NULL, 0, 0},
+	};
+	struct packer p = {0};
+	struct init_spec s;
+
+	fill(&s);
+	s.pid = 4000000;
+	s.parent_pid = 900;
+	s.wait_all = true;
+	s.descriptors = list;
+	s.descriptor_count = 2;
+	init_spec_pack(&p, &s);
+	for (size_t cut = 0; cut < p.len; cut++)
+		assert_true(init_spec_unpack(&s, p.data, cut) < 0);
+	assert_int_equal(init_spec_unpack(&s, p.data, p.len), 0);
+	assert_true(s.pid == 4000000 && s.parent_pid == 900 && s.wait_all && !s.never_moves);
+	assert_int_equal(s.descriptor_count, 2);
+	assert_string_equal(s.descriptors[0].path, list[0].path);
+	assert_true(s.descriptors[0].inode == 77 && s.descriptors[0].offset == list[0].offset);
+	assert_true(s.descriptors[1].number == 63 && s.descriptors[1].kind == INIT_COPY);
+	assert_null(s.descriptors[1].path);
+	init_spec_done(&s);
 	free(p.data);
 }
 
@@ -77,10 +99,10 @@ static void test_versions(void **state)
 	assert_int_equal(home.len, elsewhere.len + 1);
 	assert_int_equal(init_spec_unpack(&s, elsewhere.data, elsewhere.len), 0);
 	assert_false(s.never_moves);
-	done(&s);
+	init_spec_done(&s);
 	assert_int_equal(init_spec_unpack(&s, home.data, home.len), 0);
 	assert_true(s.never_moves);
-	done(&s);
+	init_spec_done(&s);
 	free(elsewhere.data);
 	free(home.data);
 }
@@ -157,9 +179,10 @@ static void test_spec_init(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_round_trip),  cmocka_unit_test(test_damaged),
-		cmocka_unit_test(test_versions),    cmocka_unit_test(test_spec_strings),
-		cmocka_unit_test(test_spec_mounts), cmocka_unit_test(test_spec_init),
+		cmocka_unit_test(test_round_trip),   cmocka_unit_test(test_damaged),
+		cmocka_unit_test(test_inherited),    cmocka_unit_test(test_versions),
+		cmocka_unit_test(test_spec_strings), cmocka_unit_test(test_spec_mounts),
+		cmocka_unit_test(test_spec_init),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Weighs the user's descriptors against the options: one that cannot travel binds the job to its
+ * home, unless the user has asked for something that such a job cannot do. Then the job goes
+ * without it, and the user is told.
+ */
+#include "cli/run/deputy.h"
+
+#include <errno.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "cli/daemon_client.h"
+#include "cli/node_list.h"
+#include "common/checkpoint_head.h"
+
+static bool allows(const struct deputy *d, uint32_t node)
+{
+	for (size_t i = 0; i < d->allowed.count; i++)
+		if (d->allowed.nodes[i] == node)
+			return true;
+	return !d->allowed.count;
+}
+
+static bool may_stay_at_home(struct deputy *d)
+{
+	const struct run_opts *o = d->opts;
+	const Mosix__NodeRow *row;
+
+	if (o->checkpoint_every)
+		return false;
+	if (!o->node && !o->on)
+		return true;
+	if (!d->node_table && client_ask_nodes(&d->node_table, NULL) < 0)
+		return false;
+	row = node_find(d->node_table, o->node ? o->node : "home");
+	return row && row->self && allows(d, row->node);
+}
+
+int deputy_descriptors_find(struct deputy *d, struct err *e)
+{
+	const struct run_opts *o = d->opts;
+	struct descriptor_rules rules = {
+		.may_stay = true, .reopen_input = !o->read_ahead, .above_2 = !o->close_fds};
+	int r;
+
+	if (!o->inherits)
+		return 0;
+	if (o->restore_head)
+		return user_descriptors_like(&d->descriptors, o->restore_head->fields->spec, e);
+	r = user_descriptors_find(&d->descriptors, &d->io, rules, e);
+	if (r < 0 || !d->descriptors.first_real || may_stay_at_home(d))
+		return r;
+	rules.may_stay = false;
+	return user_descriptors_find(&d->descriptors, &d->io, rules, e);
+}
+
+static void say_lost(struct deputy *d, const char *why)
+{
+	if (*d->descriptors.lost)
+		deputy_say(d, "the job does not get descriptor %s, %s; --close-fds silences this",
+			   d->descriptors.lost, why);
+	*d->descriptors.lost = '\0';
+}
+
+void deputy_descriptors_start(struct deputy *d, bool taken)
+{
+	struct user_descriptors *ud = &d->descriptors;
+
+	if (d->opts->restore && *ud->lost && !d->opts->close_fds)
+		say_lost(d, "which it had when it was saved");
+	else if (!d->opts->restore)
+		say_lost(d, d->opts->checkpoint_every ? "which a checkpoint cannot hold"
+						      : "which cannot leave this node");
+	if (!taken) {
+		user_descriptors_lose(ud);
+		say_lost(d, "because mosixd is too old where the job runs");
+		return;
+	}
+	for (size_t i = 0; i < ud->count; i++)
+		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM)
+			deputy_stream_add(d, ud->list[i]);
+	user_descriptors_let_go(ud);
+	if (ud->first_real && !d->opts->home && (d->opts->verbose || isatty(STDERR_FILENO)))
+		deputy_say(d,
+			   "the job stays on this node, because descriptor %d cannot travel; with "
+			   "--close-fds it can move",
+			   ud->first_real);
+}

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at open files through /proc and kcmp(2); see open_file.h. */
+#include "cli/run/open_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/kcmp.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+static long compare(int own, pid_t pid, int other)
+{
+	return syscall(SYS_kcmp, getpid(), pid, KCMP_FILE, own, other);
+}
+
+static bool is_same_inode(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+bool open_file_is_same(int a, int b)
+{
+	struct stat sa, sb;
+	long r;
+
+	if (fstat(a, &sa) < 0 || fstat(b, &sb) < 0 || !is_same_inode(&sa, &sb))
+		return false;
+	/* A pipe has no offset, and bash opens that of "< <(command)" twice. */
+	if (S_ISFIFO(sa.st_mode))
+		return (fcntl(a, F_GETFL) & O_ACCMODE) == (fcntl(b, F_GETFL) & O_ACCMODE);
+	r = compare(a, getpid(), b);
+	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
+}
+
+/* Among the processes that we may not look at, only our parent is likely to have the file. */
+static bool may_have(pid_t pid, int fd)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	if (proc_fds_open(&f, pid) < 0)
+		return pid == getppid();
+	while (proc_fds_next(&f)) {
+		const long r = compare(fd, pid, f.number);
+
+		if (r == 0 || (r < 0 && errno != EBADF && pid == getppid()))
+			return true;
+	}
+	return false;
+}
+
+bool open_file_is_shared(int fd)
+{
+	_cleanup_dir_ DIR *proc = opendir("/proc");
+	const struct dirent *entry;
+
+	/* Ask the parent first: it may hand the file to a new child and then close it. */
+	if (!proc || !getppid() || may_have(getppid(), fd))
+		return true;
+	while ((entry = readdir(proc))) {
+		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
+
+		if (pid > 0 && pid != getpid() && may_have(pid, fd))
+			return true;
+	}
+	return false;
+}
+
+bool open_file_is_locked(int fd)
+{
+	_cleanup_free_ char *info = NULL;
+	char name[32];
+
+	snprintf(name, sizeof(name), "fdinfo/%d", fd);
+	return proc_read(getpid(), name, &info) < 0 || strstr(info, "\nlock:");
+}
+
+static bool is_in_tree_of_job(const char *path)
+{
+	static const char *const own[] = {"/dev/", "/proc/", "/run/", "/sys/"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(own); i++)
+		if (strncmp(path, own[i], strlen(own[i])) == 0)
+			return false;
+	return path[0] == '/';
+}
+
+char *open_file_path(int fd)
+{
+	const int rights = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? R_OK : W_OK;
+	char path[PATH_MAX];
+	const ssize_t len = readlink(fd_link(fd).s, path, sizeof(path));
+	struct stat open, named;
+
+	if (len <= 0 || len == sizeof(path))
+		return NULL;
+	path[len] = '\0';
+	if (!is_in_tree_of_job(path) || fstat(fd, &open) < 0 || !S_ISREG(open.st_mode) ||
+	    stat(path, &named) < 0 || !is_same_inode(&open, &named) || access(path, rights) < 0)
+		return NULL;
+	return strdup(path);
+}

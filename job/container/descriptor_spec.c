@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks the descriptors that a user's mosix-run has described; see descriptor_spec.h. */
+#include "job/container/descriptor_spec.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/net/message.h"
+
+_Static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
+		       (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
+		       (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL,
+	       "the kinds have the same numbers");
+
+static bool is_stream(const Mosix__Descriptor *d)
+{
+	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM;
+}
+
+static bool has_valid_path(const Mosix__Descriptor *d)
+{
+	const uint32_t access = link_is_input(d->source) ? O_RDONLY : O_WRONLY;
+
+	return is_stream(d) && d->path.len && d->path.len < PATH_MAX && d->path.data[0] == '/' &&
+	       !memchr(d->path.data, '\0', d->path.len) && (d->flags & O_ACCMODE) == access;
+}
+
+static bool is_listed(const Mosix__JobSpec *s, size_t before, uint32_t number)
+{
+	for (size_t i = 0; i < before; i++)
+		if (s->descriptors[i]->number == number)
+			return true;
+	return false;
+}
+
+/* *@next_stream is the lowest extra stream that is still free. */
+static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_stream)
+{
+	const Mosix__Descriptor *d = s->descriptors[index];
+
+	if (d->base.n_unknown_fields || d->number > INT_MAX ||
+	    (d->has_path && !has_valid_path(d)) ||
+	    (index && d->number <= s->descriptors[index - 1]->number))
+		return false;
+	if (d->number < 3)
+		return d->number == 0 && is_stream(d) && d->source == LINK_IN && s->n_stdio &&
+		       s->stdio[0] == MOSIX__STDIO_KIND__STDIO_PIPE;
+	if (is_stream(d) && d->source >= *next_stream && d->source < LINK_STREAM_END) {
+		*next_stream = (d->source | 1) + 1;
+		return true;
+	}
+	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY)
+		return d->source < 3 || is_listed(s, index, d->source);
+	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL)
+		return s->home_only;
+	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_NULL;
+}
+
+int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e)
+{
+	uint32_t next_stream = LINK_EXTRA;
+
+	if (s->n_descriptors > (s->detach ? 0 : INIT_DESCRIPTORS_MAX))
+		return err_set(e, -EINVAL, "The job has too many descriptors");
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (!is_valid(s, i, &next_stream))
+			return err_set(e, -EINVAL, "The job's descriptor %u is not valid",
+				       s->descriptors[i]->number);
+	return 0;
+}
+
+uint64_t descriptor_spec_streams(const Mosix__JobSpec *s)
+{
+	uint64_t streams = 0;
+
+	for (size_t i = 0; i < s->n_descriptors; i++) {
+		const Mosix__Descriptor *d = s->descriptors[i];
+
+		if (is_stream(d) && d->source >= LINK_EXTRA && d->source < LINK_STREAM_END)
+			streams |= UINT64_C(1) << (d->source - LINK_EXTRA);
+	}
+	return streams;
+}
+
+int descriptor_spec_first_real(const Mosix__JobSpec *s)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (s->descriptors[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL)
+			return (int)s->descriptors[i]->number;
+	return -1;
+}
+
+void descriptor_spec_drop_paths(Mosix__JobSpec *s)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++) {
+		Mosix__Descriptor *d = s->descriptors[i];
+
+		free(steal_ptr(d->path.data));
+		d->path.len = 0;
+		d->has_path = false;
+	}
+}
+
+void descriptor_spec_drop(Mosix__JobSpec *s)
+{
+	while (s->n_descriptors)
+		msg_free(s->descriptors[--s->n_descriptors]);
+	free(steal_ptr(s->descriptors));
+}
+
+int descriptor_spec_to_init(const Mosix__JobSpec *s, struct init_spec *ret)
+{
+	ret->descriptors = calloc(s->n_descriptors + 1, sizeof(*ret->descriptors));
+	if (!ret->descriptors)
+		return -ENOMEM;
+	for (size_t i = 0; i < s->n_descriptors; i++) {
+		const Mosix__Descriptor *d = s->descriptors[i];
+		const char *path = d->has_path ? strndup((char *)d->path.data, d->path.len) : NULL;
+
+		if (d->has_path && !path)
+			return -ENOMEM;
+		ret->descriptors[ret->descriptor_count++] = (struct init_descriptor){
+			d->number, d->kind, d->source, d->flags, path, d->inode, d->offset};
+	}
+	return 0;
+}

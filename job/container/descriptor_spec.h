@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks and converts the descriptors of a JobSpec, for the job's home and for its guest. */
+#ifndef MOSIX_JOB_CONTAINER_DESCRIPTOR_SPEC_H
+#define MOSIX_JOB_CONTAINER_DESCRIPTOR_SPEC_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "job/init/init.h"
+#include "proto/mosix.pb-c.h"
+
+/* Returns 0, or -EINVAL with @e set. The other functions need a spec that has passed. */
+int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e);
+/* Returns the job's extra streams: bit n stands for LINK_EXTRA + n. */
+uint64_t descriptor_spec_streams(const Mosix__JobSpec *s);
+/* Returns the lowest real descriptor, or -1. */
+int descriptor_spec_first_real(const Mosix__JobSpec *s);
+/* Frees the paths, which only the start needs. */
+void descriptor_spec_drop_paths(Mosix__JobSpec *s);
+void descriptor_spec_drop(Mosix__JobSpec *s);
+/* Fills the descriptors of @ret, which job_spec_init_done() frees. Returns 0 or -ENOMEM. */
+int descriptor_spec_to_init(const Mosix__JobSpec *s, struct init_spec *ret);
+
+#endif

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Puts the descriptors that the job inherits at their numbers. mosix-init keeps a copy of each file
+ * that the job reads, so that it can tell at the end how far the job has come; criu keeps the two
+ * descriptors one open file in a move.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/file_identity.h"
+#include "job/init/init_priv.h"
+
+static struct {
+	int fd;
+	uint32_t stream;
+} files[INIT_FILES_MAX];
+static size_t file_count;
+
+/* Leaves the pipe in place if the path no longer leads to the user's file. */
+static void replace_pipe(const struct init_descriptor *d)
+{
+	const int flags = (int)d->flags & (O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC);
+	const int fd = open(d->path, flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	    file_inode(st.st_ino) == file_inode(d->inode) && fcntl(fd, F_SETFL, flags) == 0 &&
+	    lseek(fd, (off_t)d->offset, SEEK_SET) >= 0)
+		(void)dup2(fd, (int)d->source);
+	close(fd);
+}
+
+/* The user's paths need the user's rights, so a child opens them, into a table that we share. */
+static void open_files(const struct init_spec *s)
+{
+	const pid_t child = (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+	int status = 0;
+
+	if (child == 0) {
+		init_become_user(s);
+		for (size_t i = 0; i < s->descriptor_count; i++)
+			if (s->descriptors[i].path)
+				replace_pipe(&s->descriptors[i]);
+		_exit(0);
+	}
+	if (child < 0 || waitpid(child, &status, 0) < 0 || status)
+		init_fail(INIT_STAGE_INIT, 2, status ? EINTR : errno);
+}
+
+static int take_from_bundle(void)
+{
+	union {
+		struct cmsghdr header;
+		char space[CMSG_SPACE(sizeof(int))];
+	} control = {0};
+	char byte;
+	struct iovec data = {&byte, 1};
+	struct msghdr m = {.msg_iov = &data,
+			   .msg_iovlen = 1,
+			   .msg_control = &control,
+			   .msg_controllen = CMSG_LEN(sizeof(int))};
+	int fd;
+
+	if (recvmsg(INIT_BUNDLE_FD, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0)
+		return -1;
+	errno = EBADF;
+	if (control.header.cmsg_level != SOL_SOCKET || control.header.cmsg_type != SCM_RIGHTS ||
+	    control.header.cmsg_len != CMSG_LEN(sizeof(int)))
+		return -1;
+	memcpy(&fd, CMSG_DATA(&control.header), sizeof(fd));
+	return fd;
+}
+
+/* Returns the descriptor that is to become @d, or -1 with errno set. */
+static int find_source(const struct init_descriptor *d)
+{
+	const int fd = (int)d->source;
+
+	if (d->kind == INIT_NULL)
+		return open("/dev/null", O_RDWR | O_CLOEXEC);
+	if (d->kind == INIT_REAL)
+		return take_from_bundle();
+	if (d->flags & O_NONBLOCK && fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) < 0)
+		return -1;
+	return fd;
+}
+
+/* Moves *@fd to a free number if it stands at @wanted. */
+static bool make_way(int *fd, int wanted)
+{
+	const int moved = *fd == wanted ? fcntl(*fd, F_DUPFD_CLOEXEC, 3) : *fd;
+
+	if (moved < 0 && *fd == wanted)
+		return false;
+	*fd = moved;
+	return true;
+}
+
+/* @sources[@index] becomes @d. The later ones, up to @count, may move out of its way. */
+static bool install(const struct init_descriptor *d, int *sources, size_t index, size_t count)
+{
+	const int number = (int)d->number;
+	bool ok = make_way(&init_error_fd, number);
+
+	if (d->kind == INIT_COPY)
+		sources[index] = (int)d->source;
+	for (size_t i = index + 1; ok && i < count; i++)
+		ok = make_way(&sources[i], number);
+	if (!ok || dup2(sources[index], number) < 0 || fcntl(number, F_SETFD, 0) < 0)
+		return false;
+	if (d->kind != INIT_COPY && sources[index] != number)
+		close(sources[index]);
+	return true;
+}
+
+static void note_file(const struct init_descriptor *d)
+{
+	struct stat st;
+
+	if (!d->path || !link_is_input(d->source) || file_count == INIT_FILES_MAX ||
+	    fstat((int)d->number, &st) < 0 || !S_ISREG(st.st_mode))
+		return;
+	files[file_count].fd = (int)d->number;
+	files[file_count++].stream = d->source;
+}
+
+/* The caller may have opened a descriptor before it lowered its limit. */
+static void allow_all_numbers(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
+		return;
+	limit.rlim_cur = limit.rlim_max;
+	(void)setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+void descriptors_install(const struct init_spec *s)
+{
+	const size_t count = s->descriptor_count;
+	int sources[INIT_DESCRIPTORS_MAX];
+	bool has_path = false;
+
+	for (size_t i = 0; i < count; i++)
+		has_path |= s->descriptors[i].path != NULL;
+	if (has_path)
+		open_files(s);
+	if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
+		init_fail(INIT_STAGE_INIT, 3, errno);
+	if (count)
+		allow_all_numbers();
+	for (size_t i = 0; i < count; i++) {
+		const struct init_descriptor *d = &s->descriptors[i];
+
+		sources[i] = d->kind == INIT_COPY ? -1 : find_source(d);
+		if (d->kind != INIT_COPY && sources[i] < 0)
+			init_fail(INIT_STAGE_DESCRIPTOR, d->number, errno);
+	}
+	for (size_t i = 0; i < count; i++) {
+		if (!install(&s->descriptors[i], sources, i, count))
+			init_fail(INIT_STAGE_DESCRIPTOR, s->descriptors[i].number, errno);
+		note_file(&s->descriptors[i]);
+	}
+}
+
+void descriptors_release(void)
+{
+	const int null = open("/dev/null", O_RDWR);
+	unsigned int next = 3;
+
+	for (int fd = 0; fd < 3; fd++)
+		if (!file_count || files[0].fd != fd)
+			(void)dup2(null, fd);
+	for (size_t i = 0; i < file_count; i++) {
+		const unsigned int kept = (unsigned int)files[i].fd;
+
+		if (kept > next)
+			(void)close_range(next, kept - 1, 0);
+		next = kept >= next ? kept + 1 : next;
+	}
+	(void)close_range(next, ~0U, 0);
+}
+
+void descriptors_report(struct init_end *end)
+{
+	for (size_t i = 0; i < file_count; i++) {
+		const off_t offset = lseek(files[i].fd, 0, SEEK_CUR);
+
+		if (offset < 0)
+			continue;
+		end->files[end->file_count].stream = files[i].stream;
+		end->files[end->file_count++].offset = (uint64_t)offset;
+	}
+}

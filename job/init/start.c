@@ -1,0 +1,278 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Starts the job's program, in a separate process group, as a shell would, so that job control
+ * works. The program gets the user's identity, limits and directory, and the PID of its deputy.
+ *
+ * Its parent is a placeholder with the PID of the deputy's parent, because programs take a parent
+ * of 1 for the death of their caller. The placeholder only tells process 1 what the program does.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+#include <linux/sched.h>
+
+#include "job/init/init_priv.h"
+
+#define QUEUE_RETRY_USEC 10000
+
+int init_error_fd = INIT_ERROR_FD;
+
+void init_fail(enum init_stage stage, uint32_t detail, int error)
+{
+	struct init_error e = {stage, detail, (uint32_t)error};
+
+	if (write(init_error_fd, &e, sizeof(e)) != sizeof(e))
+		_exit(125);
+	_exit(126);
+}
+
+struct loaded_spec {
+	struct init_spec spec;
+	void *data;
+	size_t size;
+};
+
+static struct loaded_spec load_spec(void)
+{
+	struct loaded_spec l = {0};
+	struct stat st;
+	int r;
+
+	if (fstat(INIT_SPEC_FD, &st) < 0 || st.st_size <= 0 || st.st_size > INIT_SPEC_MAX)
+		init_fail(INIT_STAGE_INIT, 0, EINVAL);
+	l.size = (size_t)st.st_size;
+	l.data = mmap(NULL, l.size, PROT_READ, MAP_SHARED, INIT_SPEC_FD, 0);
+	if (l.data == MAP_FAILED)
+		init_fail(INIT_STAGE_INIT, 0, errno);
+	r = init_spec_unpack(&l.spec, l.data, l.size);
+	if (r < 0)
+		init_fail(INIT_STAGE_INIT, 0, -r);
+	return l;
+}
+
+static void unload_spec(struct loaded_spec *l)
+{
+	init_spec_done(&l->spec);
+	munmap(l->data, l->size);
+}
+
+/* --------------------------------------------------------------------------- the program */
+
+static void reset_signals(uint64_t ignored)
+{
+	for (int sig = 1; sig <= SIGRTMAX; sig++) {
+		struct sigaction sa = {.sa_handler = SIG_DFL};
+
+		if (ignored >> (sig - 1) & 1)
+			sa.sa_handler = SIG_IGN;
+		(void)sigaction(sig, &sa, NULL); /* fails for KILL, STOP and libc's signals */
+	}
+}
+
+/* Sets a resource limit, capped at this node's hard limit if that is lower. */
+static void set_limit(const struct init_limit *want)
+{
+	__rlimit_resource_t resource = (__rlimit_resource_t)want->resource;
+	struct rlimit l = {want->soft, want->hard}, have;
+
+	if (setrlimit(resource, &l) >= 0)
+		return;
+	if (errno == EPERM && getrlimit(resource, &have) >= 0) {
+		l.rlim_max = l.rlim_max < have.rlim_max ? l.rlim_max : have.rlim_max;
+		l.rlim_cur = l.rlim_cur < l.rlim_max ? l.rlim_cur : l.rlim_max;
+		if (setrlimit(resource, &l) >= 0)
+			return;
+	}
+	init_fail(INIT_STAGE_LIMITS, want->resource, errno);
+}
+
+static void drop_capabilities(void)
+{
+	const int r = init_drop_capabilities();
+
+	if (r < 0)
+		init_fail(INIT_STAGE_CREDENTIALS, 0, -r);
+}
+
+/* A job that never moves needs no filter, but must not gain privileges either. */
+static void restrict_calls(const struct init_spec *s)
+{
+	int r;
+
+	if (s->never_moves)
+		r = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ? -errno : 0;
+	else
+		r = init_install_filter();
+	if (r < 0)
+		init_fail(INIT_STAGE_CREDENTIALS, 1, -r);
+}
+
+void init_become_user(const struct init_spec *s)
+{
+	drop_capabilities();
+	if (setgroups(s->group_count, s->groups) < 0 || setresgid(s->gid, s->gid, s->gid) < 0 ||
+	    setresuid(s->uid, s->uid, s->uid) < 0)
+		init_fail(INIT_STAGE_CREDENTIALS, 0, errno);
+}
+
+static void open_output(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOCTTY | O_CLOEXEC, 0666);
+
+	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
+		init_fail(INIT_STAGE_OUTPUT, 0, errno);
+}
+
+static int terminal_fd(void)
+{
+	for (int fd = 0; fd < 3; fd++)
+		if (isatty(fd))
+			return fd;
+	return -1;
+}
+
+static _Noreturn void exec_program(const struct init_spec *s, int tty)
+{
+	sigset_t none;
+
+	(void)setpgid(0, 0);
+	if (tty >= 0 && !s->background)
+		(void)tcsetpgrp(tty, getpid());
+	reset_signals(s->ignored_signals);
+	umask((mode_t)s->umask);
+	for (size_t i = 0; i < s->limit_count; i++)
+		set_limit(&s->limits[i]);
+	init_become_user(s);
+	if (chdir(s->cwd) < 0)
+		init_fail(INIT_STAGE_CWD, 0, errno);
+	if (s->output)
+		open_output(s->output);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	environ = (char **)s->envp;
+	execvp(s->program, (char **)s->argv);
+	/* A program below /dev or /run of the home node does not exist here: try argv[0]. */
+	if (errno == ENOENT)
+		execvp(s->argv[0], (char **)s->argv);
+	init_fail(INIT_STAGE_EXEC, 0, errno);
+}
+
+/* --------------------------------------------------------------------------- process IDs */
+
+/*
+ * Makes the pids of the job's other processes start at a random number. Programs name files in /tmp
+ * after their pid, and jobs share /tmp, so the names would collide if every job counted from 1.
+ */
+static void randomise_first_pid(void)
+{
+	int fd = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
+	unsigned char digits[5];
+
+	if (fd < 0)
+		return;
+	if (getrandom(digits, sizeof(digits), GRND_NONBLOCK) == sizeof(digits)) {
+		/* 10000 to 29999, because pid_max may be as low as 32768. */
+		digits[0] = '1' + digits[0] % 2;
+		for (size_t i = 1; i < sizeof(digits); i++)
+			digits[i] = '0' + digits[i] % 10;
+		if (write(fd, digits, sizeof(digits)) < 0)
+			errno = 0; /* harmless: pids then start at 2 */
+	}
+	close(fd);
+}
+
+/* True if this node has PIDs as high as @pid. */
+static bool is_possible_pid(uint32_t pid)
+{
+	const int fd = open("/proc/sys/kernel/pid_max", O_RDONLY | O_CLOEXEC);
+	char text[16] = "";
+
+	if (fd < 0)
+		return false;
+	if (read(fd, text, sizeof(text) - 1) < 0)
+		text[0] = '\0';
+	close(fd);
+	return pid < strtoul(text, NULL, 10);
+}
+
+/* Forks a child with the PID @pid, or with any if that is 0. */
+static pid_t fork_as(pid_t pid)
+{
+	struct clone_args args = {
+		.exit_signal = SIGCHLD, .set_tid = (uintptr_t)&pid, .set_tid_size = 1};
+	const pid_t child = pid ? (pid_t)syscall(SYS_clone3, &args, sizeof(args)) : fork();
+
+	if (child < 0)
+		init_fail(INIT_STAGE_INIT, 1, errno);
+	return child;
+}
+
+static void tell_status(int status)
+{
+	while (sigqueue(1, STATUS_SIGNAL, (union sigval){.sival_int = status}) < 0 &&
+	       errno == EAGAIN)
+		usleep(QUEUE_RETRY_USEC);
+}
+
+static _Noreturn void be_parent(struct loaded_spec *l, int tty)
+{
+	pid_t program;
+	int status;
+
+	restrict_calls(&l->spec);
+	program = fork_as((pid_t)l->spec.pid);
+	if (!program)
+		exec_program(&l->spec, tty);
+	drop_capabilities();
+	(void)prctl(PR_SET_NAME, "mosix-parent");
+	unload_spec(l);
+	(void)close_range(0, ~0U, 0);
+	for (;;) {
+		if (waitpid(program, &status, WUNTRACED | WCONTINUED) == program)
+			tell_status(status);
+		else if (errno != EINTR)
+			_exit(0);
+	}
+}
+
+struct started init_start(void)
+{
+	struct loaded_spec l = load_spec();
+	const struct init_spec *s = &l.spec;
+	const int tty = terminal_fd();
+	struct started job = {.wait_all = s->wait_all};
+
+	(void)setsid();
+	if (tty >= 0)
+		(void)ioctl(tty, TIOCSCTTY, 0);
+	descriptors_install(s);
+	randomise_first_pid();
+	job.other_pid = s->pid && !is_possible_pid(s->pid > s->parent_pid ? s->pid : s->parent_pid);
+	if (s->parent_pid && !job.other_pid) {
+		job.program = (pid_t)s->pid;
+		job.parent = fork_as((pid_t)s->parent_pid);
+		if (!job.parent)
+			be_parent(&l, tty);
+	} else {
+		job.program = fork_as(job.other_pid ? 0 : (pid_t)s->pid);
+		if (!job.program) {
+			restrict_calls(s);
+			exec_program(s, tty);
+		}
+	}
+	drop_capabilities();
+	unload_spec(&l);
+	descriptors_release();
+	return job;
+}

@@ -1,0 +1,194 @@
+#!/bin/bash
+# Checks what a job inherits from its caller where it cannot be the same as without MOSIX, and across moves and
+# checkpoints. it/differential covers the rest.
+# everyday: descriptors that cannot travel; further pipes in moves and checkpoints; processes that a program leaves
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+lab_need 2
+unbalanced
+
+# script: runs the bash script on standard input as alice, in an empty directory, and prints all its output
+script() {
+	# shellcheck disable=SC2016
+	lab sh -u alice n1 timeout 200 bash -ec 'cd "$(mktemp -d -p ~)"; trap "rm -r $PWD" EXIT
+		await() { until [ -e "$1" ]; do sleep 0.02; done; }
+		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
+		export waits=": >ready; until [ -e go ]; do sleep 0.02; done"
+		eval "$0"' "$(cat)" 2>&1 </dev/null
+}
+
+real_socket() {
+	local out
+	out=$(script <<-'SH'
+		python3 -c 'import os, socket, subprocess, time
+		a, b = socket.socketpair()
+		job = subprocess.Popen(["mosix-run", "-v", "-b", "sh", "-c", f"echo ping >&{b.fileno()}; head -n 1 <&{b.fileno()}"],
+		                       pass_fds=[b.fileno()])
+		b.close()
+		print(a.recv(9), flush=True)
+		subprocess.run(["mosixctl", "migrate", str(job.pid), "n2"])
+		a.send(b"pong\n")
+		assert a.recv(9) == b"" and job.wait() == 0'
+	SH
+	)
+	assert_match "$out" "the job stays on this node, because descriptor 4 cannot travel"
+	assert_match "$out" "b'ping.*stays at home, because it has inherited descriptor 4.*pong"
+}
+try "a socket keeps the job at home, which gets the socket itself" real_socket
+
+real_lock() {
+	assert_eq "$(script <<-'SH'
+		(flock 9; exec mosix-run sh -c "$waits; flock -u 9; : >free; until [ -e end ]; do sleep 0.02; done") 9>lock &
+		await ready; flock -n lock true || echo held
+		: >go; await free; flock -n lock echo free
+		: >end; wait $!
+	SH
+	)" $'held\nfree'
+}
+try "a job can give up a lock that it has inherited" real_lock
+
+jobserver() {
+	assert_eq "$(script <<-'SH'
+		printf 'all:\n\t+@mosix-run $(MAKE) a b\na b:\n\t@: >$@; until [ -e a -a -e b ]; do sleep 0.02; done\n' >Makefile
+		make -s -j3 --jobserver-style=pipe; echo [ab]
+	SH
+	)" 'a b'
+}
+try "a make below make shares its jobserver" jobserver
+
+cannot_travel() {
+	local out
+	out=$(script <<-'SH'
+		mosix-run -n n2 sh -c 'ls /proc/$$/fd; :' 3<>file 4<file 5<. | xargs
+		mosix-run -n n2 --close-fds sh -c 'ls /proc/$$/fd; :' 3<>file 4<file | xargs
+		mosix-run -n n1 sh -c 'ls /proc/$$/fd; :' 3<>file | xargs
+	SH
+	)
+	assert_eq "$out" "mosix-run: the job does not get descriptor 3, 5, which cannot leave this node; --close-fds silences this
+0 1 2 4
+0 1 2
+0 1 2 3"
+}
+try "a job that must start elsewhere goes without such a descriptor, and the user is told" cannot_travel
+
+many() {
+	assert_eq "$(script <<-'SH'
+		eval "mosix-run cat $(seq -f '<(echo %g)' 40 | xargs)" | sha1sum | cmp - <(seq 40 | sha1sum)
+		for i in $(seq 250); do exec {fd}</dev/null; done
+		mosix-run true || echo $?
+	SH
+	)" $'mosix-run: a job can inherit 249 descriptors above 2 at most; close some, or use --close-fds\n125'
+}
+try "more pipes than the link has streams keep the job at home; too many descriptors are refused" many
+
+moves() {
+	assert_eq "$(script <<-'SH'
+		seq 300000 >file
+		{
+			mosix-run -n n1 bash -c "read a; read b <&3; echo \$a \$b; seq 20000 >&4; $waits
+				read a; echo \$a; sha1sum <&3; seq 20001 90000 >&4" 3< <(seq 300000) 4> >(await go; sha1sum >sum; : >done) &
+			await ready; move $! n2; move $! n1; move $! n2
+			: >go; wait $!; read -r next; echo "$next"
+		} <file <&0 | cmp - <(echo 1 1; echo 2; seq 2 300000 | sha1sum; echo 3)
+		await done; seq 90000 | sha1sum | cmp - sum; echo same
+	SH
+	)" same
+}
+try "further pipes and a shared file keep their places in moves" moves
+
+whole_writes() {
+	assert_eq "$(script <<-'SH'
+		for c in a b; do
+			mosix-run -n n1 python3 -c 'import os, select, sys
+		for i in range(3000):
+		    if not select.select([], [1], [], 0.5)[1]: open(sys.argv[1], "w").close()
+		    os.write(1, sys.argv[1].encode() * 299 + b"\n")' $c &
+			echo $! >$c.pid
+		done | { await go; dd bs=512 status=none; } | grep -cxE 'a{299}|b{299}' &
+		for c in a b; do await $c; move "$(cat $c.pid)" n2; done
+		: >go; wait $!
+	SH
+	)" 6000
+}
+try "small writes that wait for a slow reader stay whole in a move" whole_writes
+
+shared_file() {
+	assert_match "$(script <<-'SH'
+		seq 9 >list
+		{ mosix-run sh -c "$waits; read x" <&0 & await ready; read -r x; : >go; wait $! || echo $?; } <list
+	SH
+	)" 'another process has read too; if they are to share a file at the same time.*125$'
+}
+try "the user is told if a job and another process read one open file at once" shared_file
+
+checkpoint() {
+	assert_eq "$(script <<-'SH'
+		mosix-run sh -c "read a <&3; $waits; read b <&3; echo \$a \$b >&4; echo end" 3< <(seq 5) 4> >(cat) &
+		await ready; mosixctl checkpoint $! saved >/dev/null; kill -9 $!; wait $! 2>/dev/null || true
+		: >go
+		mosix-run -n n2 --restore saved 3< <(seq 5) 4>result; cat result
+		mosix-run --restore saved 3< <(seq 5)
+	SH
+	)" "end
+1 2
+mosix-run: the job does not get descriptor 4, which it had when it was saved; --close-fds silences this
+end"
+}
+try "a restored job goes on with the pipes that it is given" checkpoint
+
+leftovers() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n2 sh -c 'nohup sleep 100 >/dev/null 2>&1 & exit 3' || echo $?
+		mosix-run -n n1 --wait-all sh -c "(while kill -0 \$\$ 2>/dev/null; do sleep 0.02; done; $waits; echo late) & exit 4" &
+		await ready; move $! n2; : >go; wait $! || echo $?
+		rm ready go
+		mosix-run --wait-all sh -c "(while kill -0 \$\$ 2>/dev/null; do sleep 0.02; done; $waits) & exit 5" &
+		await ready; kill $!; wait $! || echo $?
+	SH
+	)" "mosix-run: the program has left processes running, which were killed; --wait-all waits for them
+3
+late
+4
+5"
+}
+try "mosix-run says when it kills what the program has left, and --wait-all waits for it" leftovers
+
+placeholder_killed() {
+	# shellcheck disable=SC2016
+	assert_status 6 lab sh n1 bash -c 'mosix-run -n n1 sh -c "while [ -e /proc/\$PPID ]; do sleep 0.02; done; exit 6" &
+		until pkill -KILL -x mosix-parent; do sleep 0.02; done; wait $!'
+}
+try "a job survives the death of its parent's placeholder" placeholder_killed
+
+usage() {
+	local out
+	out=$(script <<-'SH'
+		program='b = bytearray(200 << 20); b[::4096] = bytes(len(b) >> 12)'
+		mosix-run -v -n n2 python3 -c "$program"
+		job=$(mosix-run -d python3 -c "$program"); mosixctl wait -q "$job"
+		until mosixctl ps --ended -l | grep "^ *$job "; do sleep 0.02; done
+		mosixctl wait --json "$job"
+	SH
+	)
+	assert_match "$out" 'has used [0-9.]+ m?s of CPU time and at most 2[0-9.]{2,4} MiB of memory'
+	assert_match "$out" 's +2[0-9.]{2,4} MiB .*"max_rss_bytes": 2[0-9]{8}'
+}
+try "-v and ps --ended report CPU time and peak memory" usage
+
+n2_knows_descriptors() { lab sh -u alice n1 bash -c 'mosix-run -n n2 cat <(:)'; }
+old_node() {
+	needs_fail_points
+	test_number node/descriptors 0 n2
+	on_exit 'lab sh n2 sh -c "rm -rf /run/mosix-fail; systemctl restart mosixd"; wait_for 20 n2_knows_descriptors'
+	lab sh n2 systemctl restart mosixd
+	wait_for 20 lab sh -u alice n1 sh -c 'mosix-run -n n2 --wait-all true 2>&1 | grep "upgrade MOSIX there"'
+	local out
+	out=$(script <<-'SH'
+		seq 3 >list; { mosix-run -n n2 sh -c 'read x; echo $x' 3<list; cat; } <list | xargs
+		mosix-run -n n1 sh -c "$waits" 3< <(:) &
+		await ready; mosixctl migrate $! n2 || : >go; wait $!
+	SH
+	)
+	assert_match "$out" 'does not get descriptor 3, because mosixd is too old.*1 2 3.*cannot carry a job.s descriptors above 2'
+}
+try "a node that is too old for descriptors gets the job as before, and the user is told" old_node
