@@ -431,6 +431,30 @@ ssize_t unix_send_fd(int sk, const void *buf, size_t len, int fd, int flags)
 	return n < 0 ? -errno : n;
 }
 
+ssize_t unix_receive_fd(int sk, void *buf, size_t len, int *ret_fd, int flags)
+{
+	union {
+		struct cmsghdr header;
+		char buf[CMSG_SPACE(sizeof(int))];
+	} control = {0};
+	struct iovec iov = {.iov_base = buf, .iov_len = len};
+	struct msghdr mh = {
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = control.buf,
+		.msg_controllen = CMSG_LEN(sizeof(int)), /* the kernel drops further ones */
+	};
+	const ssize_t n = TEMP_FAILURE_RETRY(recvmsg(sk, &mh, flags | MSG_CMSG_CLOEXEC));
+
+	*ret_fd = -1;
+	if (n < 0)
+		return -errno;
+	if (control.header.cmsg_level == SOL_SOCKET && control.header.cmsg_type == SCM_RIGHTS &&
+	    control.header.cmsg_len == CMSG_LEN(sizeof(int)))
+		memcpy(ret_fd, control.buf + CMSG_LEN(0), sizeof(int));
+	return n;
+}
+
 int open_resolved(int dir, const char *path, int flags, uint64_t resolve)
 {
 	const struct open_how how = {.flags = (unsigned int)(flags | O_CLOEXEC),

@@ -87,6 +87,11 @@ int unix_connect(const char *path);
  * @flags. Returns the number of bytes sent or a negative errno; never raises SIGPIPE.
  */
 ssize_t unix_send_fd(int sk, const void *buf, size_t len, int fd, int flags);
+/*
+ * Receives a message, and into *@ret_fd the one descriptor that it may carry, or -1. Returns the
+ * number of bytes or a negative errno.
+ */
+ssize_t unix_receive_fd(int sk, void *buf, size_t len, int *ret_fd, int flags);
 
 /* Opens @path with openat2(2), under the RESOLVE_ flags in @resolve. Returns the descriptor or a
  * negative errno. */

@@ -20,9 +20,10 @@ other ends of the job's standard input, output and terminal. It starts *mosix-in
 move, *mosix-ckpt*(8). It makes no decisions of its own.
 
 Child processes look at the job's processes, files and sockets: *mosix-inspect* for obstacles to a
-move, *mosix-usage*, *mosix-writes* and *mosix-opens* for its use of resources, and *mosix-ports*
-for the ports of a replica. If one of them crashes, hangs or is killed, the job runs on. *mosixctl
-explain* then cannot tell, and a move is refused, until the next try.
+move, *mosix-usage*, *mosix-writes* and *mosix-opens* for its use of resources, *mosix-ports* for
+the ports of a replica, and *mosix-tether* for calls that may need the job's home. If one of them
+crashes, hangs or is killed, the job runs on. *mosixctl explain* then cannot tell, and a move is
+refused, until the next try.
 
 If *mosixd* is stopped, restarted or killed, the job keeps running, and the guest process connects
 to the new daemon as soon as one starts. If the guest process itself is killed, the job is lost:

@@ -9,12 +9,14 @@ mosix-init - process 1 of a job
 *mosix-guest*(8) starts *mosix-init* as the first process in a job's container. Do not run it by
 hand. It leads the job's session and starts the user's program in a separate process group, with the
 user's identity, resource limits and signal settings. It hides from the program the system calls
-whose state cannot move.
+whose state cannot move. The program's parent is *mosix-parent*, a placeholder with the process ID
+of the caller of *mosix-run*(1).
 
 While the program runs, *mosix-init* reaps orphaned processes and forwards the signals that
 *mosix-guest*(8) sends. It records each change of the program's state (stopped, continued or ended)
-in the container's _/run/mosix.state_. When the program ends, *mosix-init* exits and the kernel
-kills all remaining processes in the container.
+in the container's _/run/mosix.state_. When the program ends, *mosix-init* waits a second for the
+remaining processes, or with *mosix-run --wait-all* until they end. Then it exits, and the kernel
+kills what is left.
 
 *mosix-init* moves with the job.
 

@@ -13,12 +13,12 @@ mosix-run - run a program as a job that can move among the nodes of a cluster
 # DESCRIPTION
 
 *mosix-run* starts _PROGRAM_ as a job on this or another node of the cluster (see *mosix*(7)) and
-represents the job until it ends. It relays the standard descriptors, the terminal and signals to
+represents the job until it ends. It relays the descriptors, the terminal and signals to
 the node where the job currently runs, and exits with the job's exit status. To the shell and to
 other programs, it looks like _PROGRAM_ itself.
 
-The job inherits the arguments, environment, current directory, umask, resource limits and nice
-value. Wherever it runs, it sees the files of its _home_, the node on which it was started. If
+The job inherits the arguments, environment, open descriptors, current directory, umask, resource
+limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was started. If
 _PROGRAM_ contains no slash, *mosix-run* searches *$PATH* for it.
 
 Use *mosixctl*(1) to move a job. It accepts the process ID of *mosix-run* in place of the job
@@ -126,12 +126,25 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	started with *--home* stays at home after a restore too.
 
 *--read-ahead*
-	Take up to 256 KiB from a pipe or socket on standard input before the job reads them. Use this
-	if several processes read that input at the same time: each byte then reaches only one of
-	them. Bytes that the job does not read are lost.
+	Take up to 256 KiB from the job's input before the job reads them. Use this if several
+	processes read one pipe, socket or open file at the same time: each byte then reaches only
+	one of them. Bytes that the job does not read are lost, and a file appears as a pipe.
+
+*--close-fds*
+	Give the job no descriptors above 2.
+
+*--no-tether*
+	Let the job use the loopback and unix sockets of whichever node it runs on, and signal only
+	its own processes (see *mosix*(7)). A program that installs a *seccomp*(2) listener needs
+	this option, as some container tools do; it gets EBUSY otherwise.
+
+*--wait-all*
+	End the job with its last process, not with the program. The exit status is still that of
+	the program. After the program's end, signals go to all remaining processes.
 
 *-v*, *--verbose*
-	Report on standard error where the job starts and where it moves.
+	Report on standard error where the job starts and where it moves, and at its end its CPU
+	time and peak memory.
 
 *-?*, *--help*, *--usage*
 	Print a short help text.
@@ -153,13 +166,15 @@ describes the status with *--replicas*. *mosix-run* reports its own failures as 
 |  *127*
 :  _PROGRAM_ was not found
 
-# STANDARD DESCRIPTORS
+# DESCRIPTORS
 
 The job gets _/dev/null_ for a standard descriptor that is closed or refers to _/dev/null_, and its
-own terminal for one that refers to the user's terminal. For anything else (a pipe, a file or a
-socket) the job gets a pipe, and *mosix-run* copies the data between that pipe and the original
-descriptor. No byte is lost or duplicated when the job moves or a daemon restarts. If standard
-output and standard error are the same open file (*2>&1*), writes to them keep their order.
+own terminal for one that refers to the user's terminal. It opens a file on standard input again, so
+it can seek in it and map it; the caller goes on where the job has stopped. For anything else the job
+gets a pipe, and *mosix-run* copies the data between that pipe and the original descriptor. No byte
+is lost or duplicated when the job moves or a daemon restarts. If standard output and standard error
+are the same open file (*2>&1*), writes to them keep their order. Writes of up to 4096 bytes stay
+whole when several jobs share a pipe.
 
 - If the reader goes away (*mosix-run yes | head*), SIGPIPE ends the job. If the job closes its
   output early, the reader sees end of file.
@@ -168,12 +183,28 @@ output and standard error are the same open file (*2>&1*), writes to them keep t
   *mosix-run* sends the job a copy of the waiting input. If the job and another process both read
   those bytes, *mosix-run* says so, ends the input and does not exit with 0. It cannot tell if the
   input repeats itself, as tokens do. Such readers need *--read-ahead*.
-- The job cannot seek in its standard descriptors, because it sees a pipe even where the caller
-  passed a file. So *head -n 1 <file* cannot give back what it has read too much. If the program
-  needs to seek, let it open the file itself.
-- Descriptors above 2 do not reach the job, so *<(command)* and *3<file* do not work.
+- The job cannot seek in its standard output and standard error, because it sees a pipe even where
+  the caller passed a file.
 - If a signal sent to *mosix-run* kills the program and the reader accepts no output for 2 seconds,
   *mosix-run* discards the remaining output.
+
+The job also inherits up to 249 descriptors above 2, unless it is detached or a replica:
+
+- Pipes, such as those of *<(command)*, travel as standard input and output do, 32 at most.
+- The job opens a file again, as for *3<file* and *3>>log*. It gets a pipe for a file that it would
+  write at an offset which other processes share.
+- Anything else cannot travel: a socket, a directory, a locked file, a file that is open for both
+  reading and writing, or the jobserver of *make*(1). The job gets the descriptor itself and stays at
+  home; *-v* and *mosixctl explain* say so. If *-n*, *-r* or *--checkpoint-every* rules that out, the
+  job goes without the descriptor, and *mosix-run* warns.
+
+# PROCESSES
+
+The program has the process ID of its *mosix-run*, and its parent has that of the caller. So *kill
+$(cat pidfile)* works at home. This does not hold for a detached or restored job.
+
+The job ends with the program. Processes that the program leaves running get one more second. Then
+*mosix-run* has them killed and says so, unless *--wait-all* is given.
 
 # TERMINAL AND JOB CONTROL
 
@@ -224,7 +255,7 @@ mosix-run --net curl -O https://example.org/large.iso
 mosix-run --replicas 4 -p 8080:80 ./server
 ```
 
-A server must stay in the foreground, because a job ends with its first process. If it listens
+A server must stay in the foreground, unless *--wait-all* is given. If it listens
 only on 127.0.0.1 or ::1, as Jupyter does, its published TCP port answers only clients on the home.
 If clients get no answer, see FIREWALLS in *mosix-gateway*(8).
 
@@ -286,8 +317,8 @@ has changed, or if the user no longer has permission to open a file. End the ori
 otherwise both jobs write to the same files.
 
 Only the job's user can restore it, and only on its home node. A job that had a terminal needs one
-again. If the job's standard input was a pipe or a file, supply the same input from the beginning;
-the part that the job has already read is skipped.
+again. If the job read from pipes, supply the same input from the beginning; the part that the job
+has already read is skipped.
 
 A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
 prevent a checkpoint. In addition, a checkpoint cannot hold named pipes, named unix sockets or

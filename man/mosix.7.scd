@@ -63,13 +63,13 @@ Each job runs in its own container.
 
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes.
-- _/proc_ shows only the processes of the job, and a move does not change their IDs. The IDs start
-  at a random number, because programs use them to name files in _/tmp_. They mean nothing outside
-  the job, and the job cannot signal other processes, so a PID file does not keep a server from
-  starting twice.
+- _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
+  the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The IDs of
+  the other processes start at a random number, and mean nothing at home.
+- *kill*(2) reaches the processes of the home, with the rights of the job's user. So a PID file keeps a
+  program from starting twice. A detached job can signal only its own processes.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
-  _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own. The
-  second warning appears only if standard error is a terminal or a file.
+  _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/run_ is the job's own, so the job cannot talk to the daemons of the host. A job that is bound
   to its home shares _/run/lock_ and _/run/user/UID_ with it.
@@ -81,14 +81,37 @@ Each job runs in its own container.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
   address that never change. It may listen on any port, and it uses the name servers of its home.
+- A job without its own network comes home when it connects to a server on the home's loopback or
+  at one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
+  The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
+  there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
+  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
+  there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
+  open a named pipe.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
   TCP. Programs that have a fallback use it. A job that is bound to its home (*mosix-run -h*) can
   use all of them.
-- The job ends when its first process ends. Any remaining background processes are killed.
+- The job ends when its first process ends, unless it was started with *--wait-all*.
 
 # LIMITS
+
+## Where "this machine" is not home
+
+A job on another node does not come home for the following:
+
+- a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
+  the job had open when it left;
+- a datagram that it sends without *connect*(2), as some clients of statsd do;
+- any call of a 32-bit program;
+- a name server on loopback, if the node has one too.
+
+Signals reach the home only by *kill*(2) with the ID of one process, not by a process group or a
+pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
+not find those of the home. A signal that arrives in the first microseconds of such a *kill*(2)
+makes it fail with EINTR, if its handler lacks SA_RESTART. Away from home, the same holds for
+*connect*(2), *bind*(2) and *listen*(2). *mosix-run --no-tether* avoids that.
 
 ## Jobs that listen
 
@@ -118,7 +141,8 @@ refused move does not affect the job.
 - a listening unix socket whose name was removed;
 - a unix socket whose other end is outside the job (connections to SSSD and winbind do not count,
   because the C library reconnects);
-- a pipe to a process outside the job, other than the standard descriptors;
+- an inherited descriptor that cannot travel (see *mosix-run*(1));
+- a named pipe that a process outside the job also has open;
 - a device other than those in the job's _/dev_;
 - an open _/dev/tty_ that refers to the job's own terminal (a move waits briefly for the job to
   close it);
@@ -156,7 +180,8 @@ program reserves room for them when it starts. So jobs move in neither direction
 AVX-512 and one without. The same holds for checkpoints. Flags of the BIOS, the kernel or a
 hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
 
-Before a move begins, the destination must have enough free memory for the whole job.
+Before a move begins, the destination must have enough free memory for the whole job. Its
+_kernel.pid_max_ must lie above the job's process IDs.
 
 ## What a move changes
 

@@ -51,7 +51,7 @@ processes.
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
 	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
 	with status 1. With *-e* (*--ended*), list this node's detached jobs that ended within the
-	last week, and how they ended; only *-a* and *-j* can be combined with it. *-a* includes the
+	last week, and how they ended; only *-a*, *-l* and *-j* can be combined with it. *-a* includes the
 	jobs of all users (root only), and *-l* shows more columns. *-o* selects columns from this
 	table, separated by commas:
 
@@ -453,6 +453,8 @@ have _node_, _name_ and _text_ (the reason).
 :  true if the job was lost instead of ending by itself; the reason, or null
 |  *cpu_usec*, *moves*
 :  as above
+|  *max_rss_bytes*
+:  peak memory, or null if it is not known
 |  *started*, *ended*
 :  start and end time in seconds since 1970
 

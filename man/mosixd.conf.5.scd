@@ -103,8 +103,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	control group. Default: 0 (no limit).
 
 *processes* = _N_
-	The maximum number of processes and threads. Attempts to create more fail. Default: 0 (no
-	limit).
+	The maximum number of processes and threads. Attempts to create more fail. Each job's
+	*mosix-init* and *mosix-parent* count too. Default: 0 (no limit).
 
 *cpus* = _PERCENT_
 	The CPU time limit, in percent of one CPU: 250 means two and a half CPUs. Default: 0 (no

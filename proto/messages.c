@@ -104,6 +104,9 @@ static const struct message_info table[] = {
 	ROW(NAME_REQUEST,        D(name_lookup),         2 * KIB,     0,          PEER | FROM_GUEST),
 	ROW(NAME_REPLY,          D(name_lookup),         LARGE,       0,          PEER | TO_GUEST),
 
+	ROW(PULL_REQUEST,        D(pull),                2 * KIB,     0,          PEER | FROM_GUEST),
+	ROW(PULL_DECLINED,       D(pull),                2 * KIB,     0,          PEER | TO_GUEST),
+
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),
@@ -111,6 +114,7 @@ static const struct message_info table[] = {
 	ROW(DEPUTY_HELLO,        D(deputy_hello),        SMALL,       FROM_USER,  0),
 	ROW(JOB_SIGNAL,          D(guest_signal),        SMALL,       0,          FROM_USER),
 	ROW(JOB_MOVED,           D(job_moved),           SMALL,       0,          TO_USER),
+	ROW(JOB_NOTICE,          D(job_notice),          SMALL,       0,          TO_USER),
 	ROW(REQUEST,             D(request),             REQUEST_MAX, FROM_USER,  FROM_USER),
 	ROW(REPLY,               D(reply),               MESSAGE_MAX, 0,          TO_USER),
 

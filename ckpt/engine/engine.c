@@ -345,11 +345,18 @@ int engine_take_late(struct engine *en, struct late_pages *to)
 }
 
 /*
- * Stores what the guest needs after the worker is gone: a process with late memory, criu's pidfd,
- * or the list of ghost files.
+ * Stores what the guest needs after the worker is gone: a listener, a process with late memory,
+ * criu's pidfd, or the list of ghost files.
  */
 static int store_worker_info(struct engine *en, const Worker__Event *m)
 {
+	if (m->listener && en->restore.take_listener) {
+		const int fd = chan_take_fd(en->chan);
+
+		if (fd >= 0)
+			en->restore.take_listener(en->restore.arg, fd);
+		return fd < 0 ? -EPROTO : 0;
+	}
 	if (m->has_late)
 		return late_list_add_message(&en->late, chan_take_fd(en->chan), m->late.data,
 					     m->late.len);

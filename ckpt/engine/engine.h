@@ -42,6 +42,7 @@
 #include "common/step_times.h"
 
 struct late_pages;
+struct sock_fprog;
 
 #define ENGINE_STREAM_VERSION 4         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
@@ -125,6 +126,13 @@ struct engine_restore {
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
 	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
+	/* A seccomp filter for the job, or NULL. Init and the process @placeholder do not get it.
+	 */
+	const struct sock_fprog *tether;
+	uint32_t placeholder;
+	void (*take_listener)(void *arg,
+			      int fd); /* gets each listener of that filter, and owns it */
+	void *arg;
 };
 
 /*

@@ -2,6 +2,7 @@
 /* Turns the guest's calls (see engine.h) into messages for the worker (ckpt/worker.proto). */
 #include <errno.h>
 #include <poll.h>
+#include <linux/filter.h>
 
 #include "ckpt/engine/engine_priv.h"
 #include "common/cleanup.h"
@@ -234,5 +235,10 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_late = m->late = !r->shares_dev;
 	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
+	m->has_tether = m->has_placeholder = r->tether != NULL;
+	m->placeholder = r->placeholder;
+	if (r->tether)
+		m->tether = as_binary_data((const uint8_t *)r->tether->filter,
+					   r->tether->len * sizeof(*r->tether->filter));
 	return engine_command(en, WORKER_RESTORE, &m->base, -1);
 }

@@ -444,8 +444,8 @@ static int check_processes(struct scan *scan)
 static int check_shared_files(struct scan *scan)
 {
 	struct err e = {0};
-	int r = shared_files_check(scan->init.pid, scan->cgroup, SHARED_DELETED | SHARED_MAPPED,
-				   &e);
+	int r = shared_files_check(scan->init.pid, scan->cgroup,
+				   SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE, &e);
 
 	if (r != -EBUSY)
 		return r;

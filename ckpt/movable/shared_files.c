@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Collects the job's deleted and mapped files, then looks for other processes that use them, on
- * this node and through /mfs. See shared_files.h.
+ * Collects the job's deleted and mapped files and its named pipes, then looks for other processes
+ * that use them, on this node and through /mfs. See shared_files.h.
  */
 #include "ckpt/movable/shared_files.h"
 
@@ -76,8 +76,13 @@ static bool is_job_memory(const struct proc_file *file)
 
 static unsigned int classify_file(const struct proc_file *file)
 {
+	char name[NAME_SHOWN];
 	struct stat st;
 
+	if (file->is_pipe) {
+		read_name(file, name);
+		return name[0] == '/' ? SHARED_PIPE : 0;
+	}
 	/* stat() asks the file server: a process on another node may have deleted the file. */
 	if (stat(file->link, &st) == 0 && !st.st_nlink)
 		return SHARED_DELETED;
@@ -144,6 +149,9 @@ static bool has_record_lock(const struct candidate *c)
 
 static int report_shared(const struct search *s, const struct candidate *c)
 {
+	static const char *const kinds[] = {[SHARED_DELETED] = "the deleted file",
+					    [SHARED_MAPPED] = "memory in the file",
+					    [SHARED_PIPE] = "the named pipe"};
 	char name[NAME_SHOWN];
 	pid_t inner = 0;
 
@@ -152,8 +160,7 @@ static int report_shared(const struct search *s, const struct candidate *c)
 	return err_set(s->e, -EBUSY,
 		       "Process %d shares %s %s with a process outside of the job: the job can "
 		       "move when one of them has closed the file.",
-		       (int)inner,
-		       c->kind == SHARED_DELETED ? "the deleted file" : "memory in the file", name);
+		       (int)inner, kinds[c->kind], name);
 }
 
 /* True if @pid is not part of the job. The caller's children, such as criu, count as part of it. */
@@ -173,6 +180,8 @@ static int check_local_user(void *arg, const struct proc_file *file)
 
 	if (!c || !is_outsider(s, file->pid))
 		return 0;
+	if (c->kind == SHARED_PIPE)
+		return report_shared(s, c);
 	if (c->kind == SHARED_DELETED)
 		return c->use.writable || file->writable ? report_shared(s, c) : 0;
 	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;

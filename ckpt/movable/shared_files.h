@@ -6,6 +6,7 @@
  *   has the file open, or nobody can write to it.
  * - Processes on one node share the pages of a mapped file. Between nodes /mfs exchanges these
  *   pages only when programs take and release locks of the file.
+ * - A named pipe joins only the processes of one node.
  */
 #ifndef MOSIX_CKPT_MOVABLE_SHARED_FILES_H
 #define MOSIX_CKPT_MOVABLE_SHARED_FILES_H
@@ -17,6 +18,7 @@
 enum shared_kind {
 	SHARED_DELETED = 1,
 	SHARED_MAPPED = 2,
+	SHARED_PIPE = 4,
 };
 
 /*

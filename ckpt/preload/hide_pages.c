@@ -18,7 +18,6 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -162,12 +161,8 @@ int ioctl(int fd, unsigned long request, ...)
 	return find_process(fd, &process) ? scan_unhidden(fd, arg, process) : pagemap_scan(fd, arg);
 }
 
-/*
- * Keeps criu from writing into a process whose memory the worker may still be reading: waits for
- * the list, and returns false if it was not completed. The first process is exempt: it is the job's
- * init, whose memory is not pre-copied.
- */
-static bool wait_until_writable(pid_t pid)
+/* The first process is exempt: it is the job's init, whose memory is not pre-copied. */
+bool hide_pages_may_write(pid_t pid)
 {
 	static pid_t init;
 
@@ -176,27 +171,6 @@ static bool wait_until_writable(pid_t pid)
 	if (pid != init)
 		load_list(true);
 	return pid == init || loaded;
-}
-
-long ptrace(enum __ptrace_request request, ...)
-{
-	static long (*next)(enum __ptrace_request, ...);
-	void *address, *data;
-	va_list ap;
-	pid_t pid;
-
-	va_start(ap, request);
-	pid = va_arg(ap, pid_t);
-	address = va_arg(ap, void *);
-	data = va_arg(ap, void *);
-	va_end(ap);
-	if (request == PTRACE_POKEDATA && !wait_until_writable(pid)) {
-		errno = ECANCELED;
-		return -1;
-	}
-	if (!next)
-		*(void **)&next = dlsym(RTLD_NEXT, "ptrace");
-	return next(request, pid, address, data);
 }
 
 /* ------------------------------------------------------------------ files */

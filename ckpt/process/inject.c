@@ -179,6 +179,22 @@ int inject_take_fd(struct injection *in, pid_t pid, long number)
 	return fd;
 }
 
+int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len)
+{
+	uint8_t old[INJECT_SWAP_MAX];
+	struct iovec saved = {old, len}, own = {buf, len},
+		     theirs = {(void *)(uintptr_t)address, len};
+
+	if (len > sizeof(old) || process_vm_readv(pid, &saved, 1, &theirs, 1, 0) != (ssize_t)len)
+		return -EFAULT;
+	if (process_vm_writev(pid, &own, 1, &theirs, 1, 0) != (ssize_t)len) {
+		(void)process_vm_writev(pid, &saved, 1, &theirs, 1, 0); /* a part may be writable */
+		return -EFAULT;
+	}
+	memcpy(buf, old, len);
+	return 0;
+}
+
 int inject_end(const struct injection *in)
 {
 	struct user_regs_struct regs;

@@ -9,10 +9,13 @@
 #define MOSIX_CKPT_PROCESS_INJECT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
+
+#define INJECT_SWAP_MAX 512
 
 struct injection {
 	pid_t tid;
@@ -38,6 +41,11 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d);
  * @pid close its own. Returns the copy, or a negative errno from the call or from copying.
  */
 int inject_take_fd(struct injection *in, pid_t pid, long number);
+/*
+ * Exchanges up to INJECT_SWAP_MAX bytes of @buf with the memory of process @pid, to give a call its
+ * arguments and to undo that. Returns 0, or -EFAULT with nothing changed.
+ */
+int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len);
 /* Restores the thread's saved state. Returns 0 or a negative errno. */
 int inject_end(const struct injection *in);
 

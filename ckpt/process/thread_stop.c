@@ -16,6 +16,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
 #define STOP_TICKS 20000 /* of 100 us each */
@@ -116,6 +117,22 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	return r;
 }
 
+int thread_detour(pid_t tid, void (*wake)(void *arg), void *arg)
+{
+	int r;
+
+	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
+		return -errno;
+	r = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ? -errno : 0;
+	if (r == 0) {
+		wake(arg);
+		r = thread_wait(tid);
+	}
+	/* A signal that has stopped the thread first must still reach it. */
+	ptrace(PTRACE_DETACH, tid, NULL, r < 0 || r >> 8 ? 0L : (long)r);
+	return r < 0 ? r : 0;
+}
+
 int thread_release(const struct thread_stop *t)
 {
 	ptrace(PTRACE_DETACH, t->tid, NULL, NULL);
@@ -147,4 +164,32 @@ int thread_stops_release(struct thread_stops *s)
 	free(s->list);
 	*s = (struct thread_stops){0};
 	return r;
+}
+
+static int hold_thread(void *threads, pid_t pid, pid_t tid)
+{
+	const int r = thread_stops_add(threads, tid);
+
+	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
+		return -errno;
+	return r;
+}
+
+int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg)
+{
+	struct thread_stops threads = {0};
+	int r = tasks_each_thread(cgroup, hold_thread, &threads), e;
+
+	if (r == 0)
+		r = cgroup_thaw(cgroup);
+	if (r == 0)
+		r = fn(arg);
+	e = cgroup_freeze(cgroup, freeze_ms);
+	/* Keep the threads stopped if the freeze failed, or they would run. */
+	if (e < 0) {
+		free(threads.list);
+		return e;
+	}
+	e = thread_stops_release(&threads);
+	return r < 0 ? r : e;
 }

@@ -29,6 +29,11 @@ int thread_stop(struct thread_stop *t, pid_t tid);
  * eight bits, or -ESRCH if the thread has died.
  */
 int thread_wait(pid_t tid);
+/*
+ * Makes a sleeping thread pass through the kernel's signal code, which alone restarts system calls.
+ * @wake must end the sleep. Returns 0, or a negative errno as thread_stop() does.
+ */
+int thread_detour(pid_t tid, void (*wake)(void *arg), void *arg);
 /* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
 
@@ -42,5 +47,12 @@ struct thread_stops {
 int thread_stops_add(struct thread_stops *s, pid_t tid);
 /* Releases all threads and empties the set. Returns 0 or the first error. */
 int thread_stops_release(struct thread_stops *s);
+
+/*
+ * Lets @fn inject calls into the frozen job in @cgroup, which needs a thaw. Meanwhile all threads
+ * are stopped, and die if the caller dies. Even on failure none runs the job's code. Returns the
+ * result of @fn or a negative errno.
+ */
+int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg);
 
 #endif

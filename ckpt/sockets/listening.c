@@ -33,6 +33,8 @@ struct search {
 	size_t count, capacity;
 	const char *protocol; /* of the list that is being read */
 	struct listening *result;
+	const struct service *wanted; /* or NULL, for any socket of the job */
+	uint32_t found_inode;
 };
 
 static int compare_inodes(const void *a, const void *b)
@@ -70,6 +72,46 @@ static pid_t find_holder(const struct search *s, uint32_t inode)
 	pid_t inner;
 
 	return at && proc_ns_pid(at->pid, &inner) == 0 ? inner : 0;
+}
+
+static bool answers_on_loopback(const struct inet_diag_msg *m)
+{
+	struct in6_addr a;
+
+	memcpy(&a, m->id.idiag_src, sizeof(a));
+	if (m->idiag_family == AF_INET6 && !IN6_IS_ADDR_V4MAPPED(&a))
+		return IN6_IS_ADDR_UNSPECIFIED(&a) || IN6_IS_ADDR_LOOPBACK(&a);
+	a.s6_addr32[0] = a.s6_addr32[m->idiag_family == AF_INET6 ? 3 : 0];
+	return !a.s6_addr32[0] || a.s6_addr[0] == IN_LOOPBACKNET;
+}
+
+static int match_ip_socket(void *arg, const struct sock_diag_report *report)
+{
+	const struct inet_diag_msg *m = report->head;
+	struct search *s = arg;
+
+	if (ntohs(m->id.idiag_sport) == s->wanted->number && answers_on_loopback(m))
+		s->found_inode = m->idiag_inode;
+	return 0;
+}
+
+static int match_unix_socket(void *arg, const struct sock_diag_report *report)
+{
+	const struct unix_diag_msg *m = report->head;
+	struct search *s = arg;
+	const struct service *w = s->wanted;
+	const struct unix_diag_vfs *file =
+		sock_diag_attribute(report, UNIX_DIAG_VFS, sizeof(*file), NULL);
+	size_t len = 0;
+	const void *name = sock_diag_attribute(report, UNIX_DIAG_NAME, 1, &len);
+
+	if (m->udiag_type != SOCK_DGRAM && m->udiag_state != TCP_LISTEN)
+		return 0;
+	if (w->kind == SERVICE_FILE ? file && file->udiag_vfs_ino == w->number &&
+					      (!w->device || file->udiag_vfs_dev == w->device)
+				    : name && len == w->name_len && !memcmp(name, w->name, len))
+		s->found_inode = m->udiag_ino;
+	return 0;
 }
 
 static int take_ip_socket(void *arg, const struct sock_diag_report *report)
@@ -123,43 +165,96 @@ static void search_ip(struct search *s, int diag, int family, bool tcp)
 		.sdiag_protocol = tcp ? IPPROTO_TCP : IPPROTO_UDP,
 		.idiag_states = 1u << (tcp ? TCP_LISTEN : TCP_CLOSE),
 	};
-	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), take_ip_socket, s};
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg),
+						s->wanted ? match_ip_socket : take_ip_socket, s};
 
 	s->protocol = tcp ? "TCP" : "UDP";
-	if (!s->result->text[0])
+	if (s->wanted || !s->result->text[0])
 		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+}
+
+static void search_unix(struct search *s, int diag)
+{
+	const struct unix_diag_req q = {
+		.sdiag_family = AF_UNIX,
+		.udiag_states = ~0u,
+		.udiag_show = UDIAG_SHOW_NAME | (s->wanted ? UDIAG_SHOW_VFS : UDIAG_SHOW_PEER)};
+	const struct sock_diag_reader reader = {
+		sizeof(struct unix_diag_msg), s->wanted ? match_unix_socket : take_unix_socket, s};
+
+	(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
 }
 
 static void search_lists(struct search *s)
 {
-	const struct unix_diag_req q = {.sdiag_family = AF_UNIX,
-					.udiag_states = ~0u,
-					.udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER};
-	const struct sock_diag_reader reader = {sizeof(struct unix_diag_msg), take_unix_socket, s};
 	_cleanup_fd_ int diag = sock_diag_open(0);
 
 	if (diag < 0)
 		return;
-	qsort(s->list, s->count, sizeof(*s->list), compare_inodes);
 	search_ip(s, diag, AF_INET, true);
 	search_ip(s, diag, AF_INET6, true);
 	search_ip(s, diag, AF_INET, false);
 	search_ip(s, diag, AF_INET6, false);
 	if (!s->result->text[0])
-		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+		search_unix(s, diag);
+}
+
+static void list_sockets_of_job(struct search *s, const char *cgroup)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = tasks_list(cgroup, &pids);
+
+	for (int i = 0; i < n; i++)
+		add_sockets_of(s, pids[i]);
+	if (s->count)
+		qsort(s->list, s->count, sizeof(*s->list), compare_inodes);
 }
 
 bool listening_find(const char *cgroup, struct listening *ret)
 {
 	struct search s = {.result = ret};
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(cgroup, &pids);
 
 	ret->text[0] = '\0';
-	for (int i = 0; i < n; i++)
-		add_sockets_of(&s, pids[i]);
+	list_sockets_of_job(&s, cgroup);
 	if (s.count)
 		search_lists(&s);
 	free(s.list);
 	return ret->text[0] != '\0';
+}
+
+static bool has_address(const struct service *what)
+{
+	const bool is_v4 = what->name_len == sizeof(struct in_addr);
+	struct sockaddr_in v4 = {.sin_family = AF_INET};
+	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+	_cleanup_fd_ int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	memcpy(&v4.sin_addr, what->name, sizeof(v4.sin_addr));
+	memcpy(&v6.sin6_addr, what->name, sizeof(v6.sin6_addr));
+	return (is_v4 ? bind(fd, (struct sockaddr *)&v4, sizeof(v4))
+		      : bind(fd, (struct sockaddr *)&v6, sizeof(v6))) == 0;
+}
+
+enum service_owner listening_owner(const struct service *what, const char *cgroup)
+{
+	struct search s = {.wanted = what};
+	_cleanup_fd_ int diag = -1;
+	bool is_own;
+
+	if (what->kind == SERVICE_ADDRESS)
+		return has_address(what) ? SERVICE_OF_NODE : SERVICE_ABSENT;
+	diag = sock_diag_open(0);
+	if (what->kind == SERVICE_TCP || what->kind == SERVICE_UDP) {
+		search_ip(&s, diag, AF_INET, what->kind == SERVICE_TCP);
+		search_ip(&s, diag, AF_INET6, what->kind == SERVICE_TCP);
+	} else {
+		search_unix(&s, diag);
+	}
+	if (!s.found_inode)
+		return SERVICE_ABSENT;
+	if (cgroup)
+		list_sockets_of_job(&s, cgroup);
+	is_own = s.count && find_holder(&s, s.found_inode);
+	free(s.list);
+	return is_own ? SERVICE_OF_JOB : SERVICE_OF_NODE;
 }

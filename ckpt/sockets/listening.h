@@ -10,6 +10,8 @@
 #define MOSIX_CKPT_SOCKETS_LISTENING_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 struct listening {
 	char text[224]; /* "Process 12 listens at TCP port 80"; empty if no process listens */
@@ -20,5 +22,28 @@ struct listening {
  * socket in *@ret. Returns false if it finds none.
  */
 bool listening_find(const char *cgroup, struct listening *ret);
+
+/* Something that a program looks for on "this machine". The numbers of the kinds are on the wire.
+ */
+struct service {
+	enum service_kind {
+		SERVICE_NONE,
+		SERVICE_TCP,      /* the port @number, on loopback */
+		SERVICE_UDP,      /* likewise */
+		SERVICE_ABSTRACT, /* a unix socket with the abstract @name */
+		SERVICE_FILE,     /* a unix socket whose inode number ends in the 32 bits @number */
+		SERVICE_ADDRESS,  /* an address to bind to: the 4 or 16 bytes of @name */
+		SERVICE_KINDS,
+	} kind;
+	uint32_t number;
+	uint32_t device; /* of SERVICE_FILE, as the kernel numbers it inside; 0: any */
+	uint8_t name[108];
+	size_t name_len;
+};
+
+enum service_owner { SERVICE_ABSENT, SERVICE_OF_NODE, SERVICE_OF_JOB };
+
+/* Looks for @what in the caller's network namespace. @cgroup is that of the job, or NULL. */
+enum service_owner listening_owner(const struct service *what, const char *cgroup);
 
 #endif

@@ -16,6 +16,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/process/interrupted_calls.h"
+#include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
@@ -28,53 +29,7 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
-#define LAST_PID "/proc/sys/kernel/ns_last_pid"
 #define LOCKS_IMAGE "filelocks.img"
-
-/* ------------------------------------------------------------------ the last pid */
-
-/* Sets the last pid that was allocated. Must run in the job's pid namespace. */
-static int write_last_pid(uint32_t value)
-{
-	char text[16];
-
-	snprintf(text, sizeof(text), "%u", value);
-	return file_write_at(AT_FDCWD, LAST_PID, text);
-}
-
-/*
- * Forks a child into the pid namespace of @init and returns its pid there, which shows how far the
- * numbering has come. If @value is not 0, the child sets the namespace's last pid to it.
- */
-static int probe_pid_namespace(pid_t init, uint32_t value, uint32_t *ret_pid)
-{
-	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
-	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
-	uint32_t pid = 0;
-	int p[2], status;
-	pid_t child;
-
-	if (own < 0 || target < 0 || pipe2(p, O_CLOEXEC) < 0)
-		return -errno;
-	_cleanup_fd_ int rd = p[0], wr = p[1];
-	if (setns(target, CLONE_NEWPID) < 0)
-		return -errno;
-	child = fork();
-	if (child == 0) {
-		pid = (uint32_t)getpid();
-		if (value && write_last_pid(value) < 0)
-			_exit(1);
-		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
-	}
-	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
-		return -errno;
-	FAIL_POINT("ckpt/pid-probe");
-	status = child_wait(child);
-	if (status)
-		return status < 0 ? status : -EIO;
-	*ret_pid = pid;
-	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
-}
 
 /* ------------------------------------------------------------------ locks */
 
@@ -130,7 +85,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	if (!extra)
 		return -ENOMEM;
 	worker__extra__init(extra);
-	r = probe_pid_namespace(job->init, 0, &pid);
+	r = pid_cursor_probe(job->init, 0, &pid);
 	if (r < 0)
 		return r;
 	extra->has_last_pid = true;
@@ -166,7 +121,7 @@ int extra_restore(pid_t init, const char *cgroup, const Worker__Extra *extra)
 	int r = 0;
 
 	if (extra->last_pid)
-		r = probe_pid_namespace(init, extra->last_pid, &pid);
+		r = pid_cursor_probe(init, extra->last_pid, &pid);
 	if (r == 0 && extra->n_threads)
 		r = attributes_restore(cgroup, extra);
 	return r;

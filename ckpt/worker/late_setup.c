@@ -4,9 +4,6 @@
  * has all its memory. The worker makes each such process open /dev/userfaultfd and passes the
  * result to the guest, which serves it (ckpt/memory/late_pages.h). Pages that cannot come late are
  * copied in at once.
- *
- * Injecting these calls needs a thawed cgroup. Meanwhile all threads of the job are in a ptrace
- * stop, and die if the worker dies.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +14,6 @@
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <unistd.h>
 #include <linux/userfaultfd.h>
 
@@ -30,7 +26,6 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
 #define DEVICE "/dev/userfaultfd"
@@ -49,14 +44,13 @@ struct opened {
 
 struct late {
 	struct destination *d;
-	struct thread_stops threads;
 	bool has_32bit_thread; /* a 32-bit thread exists, so @used is incomplete */
 	struct ranges used;    /* pages that the kernel needs for the stopped threads */
 	struct opened *list;   /* processes with a userfaultfd */
 	size_t count;
 };
 
-/* ------------------------------------------------------------------ stopping threads */
+/* ------------------------------------------------------------------ stopped threads */
 
 /* Marks the page of @address as used, and the next page too, since the data may extend into it. */
 static int add_used(struct late *l, uint64_t address)
@@ -71,8 +65,9 @@ static int add_used(struct late *l, uint64_t address)
  * below the stack pointer. Other calls resume with the data that their arguments point to, and some
  * fail on a missing page.
  */
-static int add_syscall_pages(struct late *l, pid_t tid)
+static int add_syscall_pages(void *arg, pid_t pid, pid_t tid)
 {
+	struct late *l = arg;
 	uint64_t used[THREAD_CALL_ADDRESSES];
 	int r = thread_call_addresses(tid, used);
 
@@ -80,16 +75,6 @@ static int add_syscall_pages(struct late *l, pid_t tid)
 		r = add_used(l, used[i]);
 	l->has_32bit_thread |= r == -ENOTSUP;
 	return r == -ESRCH || r == -ENOTSUP ? 0 : r;
-}
-
-static int stop_thread(void *arg, pid_t pid, pid_t tid)
-{
-	struct late *l = arg;
-	int r = thread_stops_add(&l->threads, tid);
-
-	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
-		r = -errno;
-	return r < 0 ? r : add_syscall_pages(l, tid);
 }
 
 /* ------------------------------------------------------------------ opening userfaultfds */
@@ -113,21 +98,6 @@ static int create_device_node(const char *dir, char *ret, size_t size)
 	snprintf(ret, size, "%s/" JOB_NAME, dir);
 	if (mknod(ret, S_IFCHR | 0666, st.st_rdev) < 0 || chmod(ret, 0666) < 0)
 		return -errno;
-	return 0;
-}
-
-/* Exchanges @buf with the scratch area below the thread's stack. */
-static int swap_scratch(pid_t pid, uint64_t address, uint8_t *buf, size_t len)
-{
-	uint8_t old[sizeof(JOB_DEVICE)];
-	struct iovec own = {old, len}, theirs = {(void *)(uintptr_t)address, len};
-
-	if (process_vm_readv(pid, &own, 1, &theirs, 1, 0) != (ssize_t)len)
-		return -EFAULT;
-	own.iov_base = buf;
-	if (process_vm_writev(pid, &own, 1, &theirs, 1, 0) != (ssize_t)len)
-		return -EFAULT;
-	memcpy(buf, old, len);
 	return 0;
 }
 
@@ -161,10 +131,10 @@ static int open_uffd(pid_t pid, int *ret)
 	if (inject_begin(&in, pid, pid, PTRACE_O_EXITKILL) < 0)
 		return 0;
 	scratch = (in.stack_pointer - SCRATCH) & ~15ull;
-	r = swap_scratch(pid, scratch, path, sizeof(path));
+	r = inject_swap(pid, scratch, path, sizeof(path));
 	if (r == 0) {
 		*ret = inject_open_uffd(&in, pid, scratch);
-		r = swap_scratch(pid, scratch, path, sizeof(path));
+		r = inject_swap(pid, scratch, path, sizeof(path));
 	}
 	e = inject_end(&in);
 	return r < 0 ? r : e;
@@ -185,31 +155,30 @@ static int open_owner_uffd(void *arg, const struct page_owner *o)
 	return r;
 }
 
-/*
- * Opens a userfaultfd in each process that waits for pages. Even on failure no thread may run the
- * job's code, and all must end up frozen again.
- */
+static int open_while_stopped(void *arg)
+{
+	struct late *l = arg;
+	const char *cgroup = l->d->w->cgroup;
+	const int r = tasks_each_thread(cgroup, add_syscall_pages, l);
+
+	FAIL_POINT("ckpt/late");
+	if (r < 0 || l->has_32bit_thread)
+		return r;
+	return page_store_each_owner(l->d->pages, cgroup, open_owner_uffd, l);
+}
+
+/* Opens a userfaultfd in each process that waits for pages. */
 static int open_all_uffds(struct late *l)
 {
-	const char *cgroup = l->d->w->cgroup, *dir = device_dir(l->d);
+	const char *dir = device_dir(l->d);
 	char device[512];
-	int r, e;
+	int r;
 
 	if (!dir || create_device_node(dir, device, sizeof(device)) < 0)
 		return 0;
-	r = tasks_each_thread(cgroup, stop_thread, l);
-	if (r == 0)
-		r = cgroup_thaw(cgroup);
-	FAIL_POINT("ckpt/late");
-	if (r == 0 && !l->has_32bit_thread)
-		r = page_store_each_owner(l->d->pages, cgroup, open_owner_uffd, l);
+	r = thread_stops_call(l->d->w->cgroup, WORKER_FREEZE_MS, open_while_stopped, l);
 	unlink(device);
-	e = cgroup_freeze(cgroup, WORKER_FREEZE_MS);
-	/* Keep the threads stopped if the freeze failed, or they would run. */
-	if (e < 0)
-		return e;
-	e = thread_stops_release(&l->threads);
-	return r < 0 ? r : e;
+	return r;
 }
 
 /* ------------------------------------------------------------------ early and late pages */

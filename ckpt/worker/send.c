@@ -8,10 +8,12 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <math.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 #include <linux/tcp.h>
 
 #include "ckpt/criu/ghost_files.h"
@@ -248,12 +250,13 @@ int source_send(struct source *s)
 	return tell_sent_bytes(s);
 }
 
-static int check_deleted_files(struct source *s)
+static int check_shared_files(struct source *s)
 {
 	int r = file_reader_become(&s->user);
 
 	if (r == 0)
-		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED, &s->err);
+		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED | SHARED_PIPE,
+				       &s->err);
 	else
 		err_sys(&s->err, r, "Cannot check the job's files as its user");
 	(void)file_user_become_root();
@@ -267,9 +270,10 @@ static int on_confirmed(struct source *s)
 	r = FAIL_POINT("ckpt/confirmed");
 	if (r < 0)
 		return err_sys(&s->err, r, "The dump was made to fail");
-	/* A file may have been deleted since the guest checked the job. */
-	if (ghost_files_may_exist(s->images_fd))
-		r = check_deleted_files(s);
+	/* A file may have been deleted, or a named pipe opened, since the guest checked the job. */
+	if (ghost_files_may_exist(s->images_fd) ||
+	    faccessat(s->images_fd, "fifo-data.img", F_OK, 0) == 0)
+		r = check_shared_files(s);
 	if (r < 0)
 		return r;
 	assert(s->dumped); /* the vote promises that the job stays frozen */

@@ -157,6 +157,14 @@ int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges 
 	return r < 0 ? r : send_event(w, &second, store);
 }
 
+int worker_tell_listener(struct worker *w, int listener)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_listener = ev.listener = true;
+	return send_event(w, &ev, listener);
+}
+
 int worker_tell_criu(struct worker *w, struct criu *c)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;

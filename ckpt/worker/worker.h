@@ -62,6 +62,8 @@ int worker_tell_ghosts(struct worker *w, const char *list, size_t len);
  * Hands the guest a process that gets the pages in @map while it runs (ckpt/memory/late_pages.h).
  */
 int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map);
+/* Hands the guest the listener of a tether. */
+int worker_tell_listener(struct worker *w, int listener);
 /* Sends criu's pidfd, so that the guest can watch criu if the worker dies. */
 int worker_tell_criu(struct worker *w, struct criu *c);
 

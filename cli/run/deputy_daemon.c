@@ -111,6 +111,12 @@ static void on_moved(struct deputy *d, const Mosix__JobMoved *m)
 	d->node = m->node;
 }
 
+static void on_notice(struct deputy *d, const Mosix__JobNotice *m)
+{
+	if (m->text)
+		deputy_say(d, "%s", m->text);
+}
+
 static void on_link_up(struct deputy *d, const Mosix__LinkUp *m)
 {
 	struct stream *s = NULL;
@@ -161,6 +167,8 @@ static const ProtobufCMessageDescriptor *message_descriptor(uint16_t type)
 		return &mosix__job_ended__descriptor;
 	case MOSIX__MSG_TYPE__MSG_JOB_MOVED:
 		return &mosix__job_moved__descriptor;
+	case MOSIX__MSG_TYPE__MSG_JOB_NOTICE:
+		return &mosix__job_notice__descriptor;
 	case MOSIX__MSG_TYPE__MSG_LINK_UP:
 		return &mosix__link_up__descriptor;
 	case MOSIX__MSG_TYPE__MSG_LINK_DOWN:
@@ -191,6 +199,8 @@ void deputy_daemon_message(struct deputy *d, const struct chan_frame *f)
 		on_ended(d, m);
 	else if (f->type == MOSIX__MSG_TYPE__MSG_JOB_MOVED)
 		on_moved(d, m);
+	else if (f->type == MOSIX__MSG_TYPE__MSG_JOB_NOTICE)
+		on_notice(d, m);
 	else if (f->type == MOSIX__MSG_TYPE__MSG_LINK_UP)
 		on_link_up(d, m);
 	else

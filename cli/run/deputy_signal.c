@@ -180,6 +180,17 @@ static void on_main_ended(struct deputy *d, int status)
 	d->output_at = clock_ms();
 }
 
+/* Sends the signal that the job has meant for a process of this machine. */
+static void kill_for_job(struct deputy *d, uint32_t pid, int sig)
+{
+	int error = ESRCH;
+
+	if (pid > 0 && pid <= INT32_MAX)
+		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
+	if (endpoint_control_put(d->ep, LINK_KILLED, (uint16_t)error, NULL, 0) < 0)
+		d->own_error = -ENOBUFS;
+}
+
 bool deputy_signal_handle_stops(struct deputy *d)
 {
 	struct link_frame f;
@@ -193,6 +204,8 @@ bool deputy_signal_handle_stops(struct deputy *d)
 	while (endpoint_control_next(d->ep, &f)) {
 		int kind = f.kind, arg = f.arg;
 
+		if (kind == LINK_KILL)
+			kill_for_job(d, le_get32(f.data), arg);
 		if (kind == LINK_OFFSET)
 			deputy_input_note_offset(d, f.arg, le_get64(f.data));
 		endpoint_control_done(d->ep);

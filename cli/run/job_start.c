@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/run/find_program.h"
+#include "cli/run/pid_range.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -24,6 +25,7 @@ struct parts {
 	Mosix__JobStart start;
 	Mosix__JobSpec spec;
 	Mosix__WinSize winsize;
+	Mosix__PidRange pids;
 	Mosix__Rlimit limits[RLIM_NLIMITS];
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
 	uint32_t ignored[NSIG];
@@ -210,6 +212,9 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.has_pid = p->start.has_parent_pid = !o->detach;
 	p->start.pid = (uint32_t)getpid();
 	p->start.parent_pid = (uint32_t)getppid();
+	p->start.has_untethered = p->start.untethered = o->no_tether;
+	if (!o->detach && pid_range_choose(&p->pids))
+		p->start.pids = &p->pids;
 }
 
 static int start_request_error(int r, struct err *e)

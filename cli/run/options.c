@@ -29,6 +29,7 @@ enum {
 	OPT_REPLICAS,
 	OPT_READ_AHEAD,
 	OPT_CLOSE_FDS,
+	OPT_NO_TETHER,
 	OPT_WAIT_ALL
 };
 
@@ -50,6 +51,8 @@ static const struct argp_option options[] = {
 	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
 	 "take input before the job reads it; for jobs that read one pipe or file at once", 0},
 	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},
+	{"no-tether", OPT_NO_TETHER, NULL, 0,
+	 "do not lead the job to the servers and processes of this node", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
@@ -205,6 +208,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->read_ahead;
 	case OPT_CLOSE_FDS:
 		return &o->close_fds;
+	case OPT_NO_TETHER:
+		return &o->no_tether;
 	case OPT_WAIT_ALL:
 		return &o->wait_all;
 	case 'b':

@@ -50,7 +50,8 @@ struct run_opts {
 	bool read_ahead;            /* consume input before the job reads it */
 	bool inherits;              /* the job gets the caller's files and further descriptors, … */
 	bool close_fds;             /* … but none above 2 */
-	bool wait_all;              /* the job ends with its last process */
+	bool no_tether;
+	bool wait_all; /* the job ends with its last process */
 	bool verbose;
 	bool no_terminal; /* give the job no terminal; treat one as a pipe */
 	char **argv;      /* the program and its arguments, NULL-terminated */

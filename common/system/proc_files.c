@@ -14,8 +14,8 @@
 #include "common/system/proc.h"
 
 /*
- * Fills in @file from its link. Returns false unless it is a regular file that is open for reading
- * or writing.
+ * Fills in @file from its link. Returns false unless it is a regular file or a pipe that is open
+ * for reading or writing.
  */
 static bool describe_file(struct proc_file *file)
 {
@@ -23,10 +23,12 @@ static bool describe_file(struct proc_file *file)
 	struct stat link;
 
 	if (statx(AT_FDCWD, file->link, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &target) < 0 ||
-	    !S_ISREG(target.stx_mode) || lstat(file->link, &link) < 0)
+	    !(S_ISREG(target.stx_mode) || S_ISFIFO(target.stx_mode)) ||
+	    lstat(file->link, &link) < 0)
 		return false;
 	file->dev = makedev(target.stx_dev_major, target.stx_dev_minor);
 	file->ino = target.stx_ino;
+	file->is_pipe = S_ISFIFO(target.stx_mode);
 	/* The link's mode tells how the file was opened; O_PATH leaves it empty. */
 	file->writable = link.st_mode & S_IWUSR;
 	return link.st_mode & (S_IRUSR | S_IWUSR);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lists the regular files through which processes can exchange data: open files and shared
+ * Lists the files and pipes through which processes can exchange data: open files and shared
  * mappings. The migration engine and the /mfs processes use it to find a file's other users. The
  * walk reads only /proc and cached attributes, so it never waits for a file server.
  */
@@ -17,7 +17,7 @@ struct proc_file {
 	char link[PROC_MAPS_LINK_MAX]; /* /proc/PID/fd/N or /proc/PID/map_files/RANGE */
 	dev_t dev;
 	ino_t ino;
-	bool mapped;
+	bool mapped, is_pipe;
 	bool writable; /* the process opened it for writing */
 };
 

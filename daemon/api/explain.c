@@ -56,13 +56,25 @@ static bool is_stranded(const struct job *j, struct err *e)
 	return stranded;
 }
 
+/* Returns true if the job's tether has recently asked for home, and says with which outcome. */
+static bool describe_pull(const struct job *j, struct err *e)
+{
+	const bool at_home = j->copy.node == j->d->config.self;
+
+	if (at_home ? !j->pull.successes : !j->pull.refusals)
+		return false;
+	err_set(e, 0, at_home ? "It came home because %s." : "It could not come home when %s.",
+		j->pull.why);
+	return true;
+}
+
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
 		    const Mosix__GuestCheckResult *m)
 {
-	_cleanup_free_ char **reasons = calloc(m->n_reasons + 4, sizeof(*reasons));
+	_cleanup_free_ char **reasons = calloc(m->n_reasons + 5, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
-	struct err e, problem, checkpoint;
+	struct err e, problem, checkpoint, pull;
 	bool stranded;
 
 	if (!reasons) {
@@ -83,6 +95,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		err_set(&problem, 0, "The last try to move it failed: %s", j->move_problem);
 		reasons[a.n_reasons++] = problem.text;
 	}
+	if (j && describe_pull(j, &pull))
+		reasons[a.n_reasons++] = pull.text;
 	if (j && checkpoint_describe(j, &checkpoint))
 		a.checkpoint = checkpoint.text;
 	a.has_movable = true;

@@ -50,6 +50,8 @@ static uint32_t flags_of(const struct copy *c)
 	if (!settings->received || balancer_pause_s(c) ||
 	    !node_is_reachable(nodes_find(c->d, jobid_home(c->key.job))))
 		flags |= JOB_UNMOVABLE;
+	if (settings->pulled_until_usec > clock_usec())
+		flags |= JOB_PULLED;
 	if (settings->cpu_bound)
 		flags |= JOB_CPU_BOUND;
 	if (settings->io_bound)

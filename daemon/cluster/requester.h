@@ -37,6 +37,7 @@ struct requester {
 	uint32_t uid;
 	bool by_daemon;           /* no user waits; such a move yields to a user's move */
 	bool brings_home;         /* with @by_daemon: a move for mosixctl bring */
+	bool pulls;               /* with @by_daemon: a move for the job's tether */
 	enum move_mode move_mode; /* only for a move */
 };
 

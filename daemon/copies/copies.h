@@ -37,9 +37,10 @@ struct copy_settings {
 	bool lock, frozen, stay;
 	bool cpu_bound, io_bound;
 	uint8_t job_class;
-	uint32_t memory_hint; /* MiB */
-	int64_t born_usec;    /* start of the job on any node, by clock_usec() */
-	uint32_t *allowed;    /* sorted nodes that it may run on; NULL = any */
+	uint32_t memory_hint;      /* MiB */
+	int64_t born_usec;         /* start of the job on any node, by clock_usec() */
+	int64_t pulled_until_usec; /* see GuestSettings.pulled_seconds */
+	uint32_t *allowed;         /* sorted nodes that it may run on; NULL = any */
 	uint32_t allowed_count;
 };
 

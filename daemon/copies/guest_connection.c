@@ -102,6 +102,11 @@ static int on_lookup(struct copy *c, const struct chan_frame *f, const Mosix__Na
 	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
+static int on_pull(struct copy *c, const struct chan_frame *f, const Mosix__Pull *m)
+{
+	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
+}
+
 static int on_check_result(struct copy *c, Mosix__GuestCheckResult *m)
 {
 	Mosix__Decision decision;
@@ -195,6 +200,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_serving(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_NAME_REQUEST:
 		return on_lookup(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_PULL_REQUEST:
+		return on_pull(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
 		return on_signal_ack(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:

@@ -214,16 +214,27 @@ int copies_on_check_request(struct mosixd *d, uint32_t from, Mosix__GuestCheckRe
 	return 0;
 }
 
-int copies_on_name_reply(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
+/* Drops the reply rather than overflow the connection: the guest repeats its request. */
+static int pass_reply(struct mosixd *d, uint32_t from, uint64_t job, uint32_t gen, uint16_t type,
+		      const ProtobufCMessage *m)
 {
 	struct copy *c;
 
-	if (find_copy_of_home(d, from, m->job, m->gen, &c) < 0)
+	if (find_copy_of_home(d, from, job, gen, &c) < 0)
 		return -EPROTO;
-	/* Drop the reply rather than overflow the connection: the guest repeats the lookup. */
 	if (c && c->conn && chan_queued(c->conn->chan) < CONN_HIGH_WATER)
-		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &m->base);
+		(void)copy_send(c, type, m);
 	return 0;
+}
+
+int copies_on_name_reply(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
+{
+	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &m->base);
+}
+
+int copies_on_pull_declined(struct mosixd *d, uint32_t from, Mosix__Pull *m)
+{
+	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &m->base);
 }
 
 int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)

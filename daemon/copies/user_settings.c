@@ -54,6 +54,7 @@ static void take_settings(struct copy_settings *w, Mosix__GuestSettings *m)
 	w->memory_hint = mib(m->memory_hint);
 	w->born_usec =
 		clock_usec() - (int64_t)(m->age_ms < INT32_MAX ? m->age_ms : INT32_MAX) * 1000;
+	w->pulled_until_usec = clock_usec() + (int64_t)m->pulled_seconds * 1000000;
 	w->allowed_count = (uint32_t)m->n_allowed;
 	w->allowed = steal_ptr(m->allowed);
 	m->n_allowed = 0;

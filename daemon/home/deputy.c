@@ -64,6 +64,15 @@ void deputy_send_moved(struct job *j)
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_MOVED, &m.base, -1);
 }
 
+void deputy_send_notice(struct job *j, const char *text)
+{
+	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
+
+	m.text = (char *)text;
+	if (j->client)
+		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
+}
+
 static void refuse_hello(struct client *c, uint64_t job)
 {
 	Mosix__JobEnded m = MOSIX__JOB_ENDED__INIT;

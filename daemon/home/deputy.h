@@ -15,6 +15,8 @@ void deputy_attach(struct job *j, struct client *c);
 /* Notes that the connection has closed. The deputy itself may live on and reconnect. */
 void deputy_detach(struct job *j, struct client *c);
 void deputy_send_moved(struct job *j);
+/* Has the deputy, if one is connected, print @text. */
+void deputy_send_notice(struct job *j, const char *text);
 /* Sends JobStartResult with an error to a client that has no job. */
 void deputy_refuse(struct client *c, uint32_t status, const char *text);
 

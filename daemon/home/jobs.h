@@ -51,6 +51,16 @@ struct job_network {
 	bool holds_signals; /* its clients may finish first */
 };
 
+/* daemon/moves/pull.c keeps this state for a job whose tether has asked for home. */
+struct job_pull {
+	char why[192];          /* what the job was doing, as in Pull.text */
+	uint8_t successes;      /* how often it has come home */
+	uint8_t failures;       /* moves that have failed in a row */
+	uint8_t refusals;       /* how often home has given up */
+	int64_t stays_until_ms; /* balancing leaves it at home until then, by clock_ms() */
+	int64_t declines_until_ms;
+};
+
 struct job {
 	struct mosixd *d;
 	uint64_t id;
@@ -127,6 +137,7 @@ struct job {
 	struct cpu cpu_features; /* union of the features of all nodes where it has run */
 	struct job_checkpoints checkpoints;
 	struct job_network network;
+	struct job_pull pull;
 	UT_hash_handle hh;
 };
 

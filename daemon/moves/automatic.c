@@ -143,6 +143,8 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct job *j = mv->job;
 
+	if (mv->who.pulls)
+		pull_ended(j, ok, text);
 	if (mv->who.brings_home) {
 		snprintf(j->bring_problem, sizeof(j->bring_problem), "%s", ok ? "" : text);
 		PUBLISH(j->d, bring_ended, j->d);
@@ -164,6 +166,8 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 
+	if (who->pulls)
+		pull_ended(j, false, text);
 	if (who->brings_home) {
 		snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", text);
 		PUBLISH(j->d, bring_ended, j->d);

@@ -148,6 +148,12 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 void automatic_move_refused(struct job *j, const struct requester *who, int error,
 			    const char *text);
 
+/* pull.c */
+/* Handles the request of a job's tether. Returns -EPROTO if it is invalid. */
+int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m);
+/* Notes how a move for the tether has ended. */
+void pull_ended(struct job *j, bool moved, const char *why);
+
 /* participant.c: source and destination */
 void participant_command_guest(struct move *mv, enum handover_guest_command command);
 /* Repeats the decision @commit to the guest, if that was the last command it was sent. */

@@ -23,6 +23,7 @@ MOVE_REF_HANDLER(on_finished, MOVE_FINISHED)
 MOVE_REF_HANDLER(on_query, MOVE_QUERY)
 
 MESSAGE_HANDLER(moves_on_request)
+MESSAGE_HANDLER(moves_on_pull)
 MESSAGE_HANDLER(moves_on_prepare)
 MESSAGE_HANDLER(moves_on_prepare_result)
 MESSAGE_HANDLER(moves_on_begin)
@@ -32,6 +33,7 @@ MESSAGE_HANDLER(moves_on_progress)
 
 static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, call_moves_on_request},
+	{MOSIX__MSG_TYPE__MSG_PULL_REQUEST, call_moves_on_pull},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, call_moves_on_prepare},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, call_moves_on_prepare_result},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, call_moves_on_begin},

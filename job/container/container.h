@@ -43,6 +43,7 @@ struct container_start {
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
+	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
 	/*
 	 * If set, the job gets a network namespace, and this function prepares it for process
@@ -95,8 +96,7 @@ int container_build(struct container *ret, uint64_t job, uint32_t gen,
 /* container_start.c */
 
 /*
- * Starts mosix-init as a child of the caller. *@ret_error_fd delivers one struct init_error if the
- * job's program cannot be started, or end of file once the program runs.
+ * Starts mosix-init as a child of the caller. *@ret_error_fd is the other end of its INIT_ERROR_FD.
  */
 int container_start(const struct container *c, const struct container_start *s, pid_t *ret_pid,
 		    int *ret_error_fd, struct err *e);

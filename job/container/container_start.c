@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -79,10 +80,11 @@ static int protect_proc(void)
 
 /*
  * Runs in the child of container_start(): assembles the mounts in its new mount namespace and makes
- * them its root. If @by_root is set, the job's user is root and parts of /proc become read-only.
+ * them its root. If the job's user is root, parts of /proc become read-only.
  * Returns 0, or a positive errno with the failed step in @ret_step.
  */
-static int container_enter(const struct container *c, bool by_root, uint32_t *ret_step)
+static int container_enter(const struct container *c, const struct container_start *s,
+			   uint32_t *ret_step)
 {
 	struct mount_attr follow = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
 	char path[PATH_MAX];
@@ -99,8 +101,13 @@ static int container_enter(const struct container *c, bool by_root, uint32_t *re
 		if (mount(c->mounts[i].source, path, NULL, MS_BIND, NULL) < 0)
 			return step_failed(ret_step, STEP_MOUNT + (uint32_t)i);
 	}
-	if (mount("proc", "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0 ||
-	    (by_root && protect_proc() < 0))
+	if (mount("proc", "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
+		return step_failed(ret_step, STEP_PROC);
+	/* If this node has no such PIDs, mosix-init chooses others. */
+	snprintf(path, sizeof(path), "%u", s->first_pid - 1);
+	if (s->first_pid)
+		(void)file_write_at(AT_FDCWD, "/proc/sys/kernel/ns_last_pid", path);
+	if (s->spec->uid == 0 && protect_proc() < 0)
 		return step_failed(ret_step, STEP_PROC);
 	if (mount_setattr(AT_FDCWD, ".", AT_RECURSIVE, &follow, sizeof(follow)) < 0)
 		return step_failed(ret_step, STEP_ROOT);
@@ -159,7 +166,7 @@ static void child_run(struct child *k)
 	close(k->go_write);
 	if (read(k->go_fd, &byte, 1) != 1)
 		_exit(125);
-	r = container_enter(k->c, k->s->spec->uid == 0, &detail);
+	r = container_enter(k->c, k->s, &detail);
 	if (r)
 		child_fail(k, INIT_STAGE_CONTAINER, detail, r);
 	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
@@ -257,8 +264,8 @@ int container_start(const struct container *c, const struct container_start *s, 
 
 	if (spec_fd < 0)
 		return err_sys(e, spec_fd, "cannot pass the job's specification to mosix-init");
-	if (pipe2(error_pipe, O_CLOEXEC) < 0)
-		return err_sys(e, -errno, "cannot create a pipe");
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, error_pipe) < 0)
+		return err_sys(e, -errno, "cannot create a pair of sockets");
 	error_read = error_pipe[0];
 	error_write = error_pipe[1];
 	if (pipe2(go_pipe, O_CLOEXEC) < 0)

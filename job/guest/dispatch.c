@@ -31,6 +31,7 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->relays_names = a->relays_names;
 	g->relays_descriptors = a->relays_descriptors;
+	tether_set_relayed(g->tether, a->relays_tether);
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
 	if (a->log_level == LOG_DEBUG)
@@ -101,6 +102,11 @@ static void on_name(struct guest *g, void *m)
 	user_names_on_reply(g->names, m);
 }
 
+static void on_pull_declined(struct guest *g, void *m)
+{
+	tether_on_declined(g->tether, m);
+}
+
 static void on_look(struct guest *g, void *m)
 {
 	stats_wake(g->stats);
@@ -145,6 +151,7 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &mosix__checkpoint_request__descriptor, on_save},
 	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &mosix__lease__descriptor, on_lease},
 	{MOSIX__MSG_TYPE__MSG_NAME_REPLY, &mosix__name_lookup__descriptor, on_name},
+	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &mosix__pull__descriptor, on_pull_declined},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST, &mosix__guest_ref__descriptor, on_look},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, &mosix__link_up__descriptor, on_link_up},

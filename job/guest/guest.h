@@ -36,6 +36,7 @@
 #include "job/guest/socket_names.h"
 #include "job/guest/store_process.h"
 #include "job/guest/streams.h"
+#include "job/guest/tether/tether.h"
 #include "job/guest/user_names.h"
 
 struct guest {
@@ -55,6 +56,7 @@ struct guest {
 	struct stats *stats;
 	struct store_process *store;
 	struct streams *streams;
+	struct tether *tether;
 	struct user_names *names;
 };
 

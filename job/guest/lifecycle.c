@@ -94,8 +94,18 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	struct init_error ie;
 	struct err e = {0};
-	ssize_t n = read(life.error_fd, &ie, sizeof(ie));
+	int listener;
+	const ssize_t n = unix_receive_fd(life.error_fd, &ie, sizeof(ie), &listener, 0);
 
+	if (listener >= 0) {
+		tether_listen(g->tether, listener);
+		life.init_spec.tether_size = 0;
+		return;
+	}
+	if (!n && life.init_spec.tether_size)
+		log_warn("Job %s cannot reach the services and processes of its home: this node "
+			 "allows no seccomp listener",
+			 jobid_str(g->copy.job).s);
 	watch_close(&life.error_io, &life.error_fd);
 	if (n == sizeof(ie)) {
 		container_explain(&g->copy.container, &life.init_spec, &ie, &e);
@@ -148,6 +158,7 @@ int guest_build_container(struct guest *g, struct err *e)
 
 static int start_container(struct guest *g, int bundle, struct err *e)
 {
+	const struct sock_fprog *tether = tether_filter(g->tether);
 	struct job_stdio_spec stdio;
 	int child[LINK_STREAM_END], r;
 	struct container_start s = {
@@ -155,6 +166,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
 		.fds = child,
 		.nice = g->copy.spec->nice,
+		.first_pid = g->copy.spec->pids ? g->copy.spec->pids->first : 0,
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
@@ -167,6 +179,10 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	r = job_spec_to_init(g->copy.spec, &life.init_spec, e);
 	if (r < 0)
 		return r;
+	if (tether) {
+		life.init_spec.tether = tether->filter;
+		life.init_spec.tether_size = tether->len * sizeof(*tether->filter);
+	}
 	job_spec_to_stdio(g->copy.spec, &stdio);
 	r = streams_create(g->streams, &stdio.spec, child, e);
 	if (r < 0)

@@ -109,6 +109,13 @@ static void on_ground(void *g, bool foreground)
 	guest_set_foreground(g, foreground);
 }
 
+static void on_killed(void *arg, int error)
+{
+	const struct guest *g = arg;
+
+	tether_on_killed(g->tether, error);
+}
+
 static void on_lease_expired(void *g)
 {
 	GUEST_STEP(g, LEASE_LOST, .text = "The job's home does not answer");
@@ -117,7 +124,7 @@ static void on_lease_expired(void *g)
 /* The modules last as long as the process. Each of their _new() returns NULL without memory. */
 static bool create_modules(struct guest *g)
 {
-	static const struct streams_handlers deputy = {on_signal, on_ground};
+	static const struct streams_handlers deputy = {on_signal, on_ground, on_killed};
 	const struct job_copy *c = &g->copy;
 
 	g->streams = streams_new(c, g->daemon, &deputy, g);
@@ -129,11 +136,12 @@ static bool create_modules(struct guest *g)
 	g->network = network_new(c, g->daemon);
 	g->probes = probes_new(c, g->late);
 	g->socket_names = socket_names_new(c);
-	g->stats = stats_new(c, g->daemon, g->probes);
+	g->tether = tether_new(c, g->daemon, g->streams);
+	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store && g->names;
+	       g->stats && g->store && g->names && g->tether;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

@@ -21,6 +21,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/safe_text.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tree_walks.h"
@@ -41,6 +42,8 @@ struct findings {
 	bool unknown;    /* the processes cannot be listed */
 	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
 	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
+	pid_t pid;       /* the process that was checked last, and so has the reason */
+	int fd;          /* likewise its descriptor */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
 	bool follows_name; /* no reason by itself: see struct moment */
@@ -51,40 +54,64 @@ struct findings {
 	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
 };
 
+/* Writes what the job does to @e, and returns when to try again. */
+static const char *describe_obstacle(const struct findings *m, struct err *e)
+{
+	char file[200] = "";
+
+	if (m->vfork) {
+		err_set(e, 0,
+			"one of its processes waits for a child that has not executed its program "
+			"yet (vfork)");
+	} else if (m->write_lock) {
+		if (readlink(proc_path(m->pid, "fd/%d", m->fd).s, file, sizeof(file) - 1) < 0)
+			strcpy(file, "now closed");
+		err_set(e, 0, "it holds a file locked for writing, %s", file);
+		return "when it does not";
+	} else if (m->waiting == MOVABLE_CONNECTION) {
+		err_set(e, 0, "it has not accepted a connection to one of its unix sockets yet");
+	} else if (m->waiting == MOVABLE_DATAGRAM) {
+		err_set(e, 0, "it has unread datagrams on a UDP socket");
+		return "in a moment, or start it with mosix-run --net";
+	} else if (m->fd_in_flight) {
+		err_set(e, 0, "a descriptor waits in one of its unix sockets");
+		return "when it has been received";
+	} else if (m->name_lookup) {
+		err_set(e, 0, "it waits for a reply from the name service");
+	} else if (m->dev_tty_open) {
+		err_set(e, 0, "it has /dev/tty open");
+		return "when that is closed";
+	} else if (m->walked_dir) {
+		err_set(e, 0,
+			"it is reading the directory %.200s, whose device differs on another node",
+			m->walked_dir);
+	} else if (m->begun == WALK_AT_FILE) {
+		err_set(e, 0, "it is about to open a file that it has looked at");
+	} else {
+		err_set(e, 0, "it is about to read a directory");
+	}
+	return "in a moment";
+}
+
 /* Describes the reason in @m for the user. Must not be called for a mere doubt. */
 static void explain_moment(const struct findings *m, struct err *e)
 {
-	if (m->unknown)
+	_cleanup_free_ char *comm = NULL;
+	const char *when;
+	struct err what;
+	pid_t inner = 0;
+
+	if (m->unknown) {
 		err_set(e, 0, "its processes cannot be listed");
-	else if (m->vfork)
-		err_set(e, 0,
-			"one of its processes waits for a child that has not executed its "
-			"program yet (vfork); try again in a moment");
-	else if (m->write_lock)
-		err_set(e, 0, "it holds a file locked for writing; try again when it does not");
-	else if (m->waiting == MOVABLE_CONNECTION)
-		err_set(e, 0,
-			"it has not accepted a connection to one of its unix sockets yet; try "
-			"again in a moment");
-	else if (m->waiting == MOVABLE_DATAGRAM)
-		err_set(e, 0,
-			"it has unread datagrams on a UDP socket; try again in a moment, or start "
-			"it with mosix-run --net");
-	else if (m->fd_in_flight)
-		err_set(e, 0,
-			"a descriptor waits in one of its unix sockets; try again when it has been "
-			"received");
-	else if (m->name_lookup)
-		err_set(e, 0, "it waits for a reply from the name service; try again in a moment");
-	else if (m->dev_tty_open)
-		err_set(e, 0, "it has /dev/tty open; try again when that is closed");
-	else if (m->begun == WALK_BEGUN)
-		err_set(e, 0, "it is about to read a directory; try again in a moment");
+		return;
+	}
+	when = describe_obstacle(m, &what);
+	if (proc_ns_pid(m->pid, &inner) < 0 || proc_read(m->pid, "comm", &comm) < 0)
+		err_set(e, 0, "%s; try again %s", what.text, when);
 	else
-		err_set(e, 0,
-			"it is reading the directory %s, whose device differs on another "
-			"node; try again in a moment",
-			m->walked_dir);
+		err_set(e, 0, "%s, in process %d (%.*s); try again %s", what.text, (int)inner,
+			(int)strcspn(comm, "\n"), comm, when);
+	text_make_safe(e->text);
 }
 
 /*
@@ -151,6 +178,8 @@ static void check_descriptors(const struct job_copy *c, pid_t pid, struct remote
 		snprintf(where, sizeof(where), "../fdinfo/%d", f.number);
 		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
 			continue;
+		m->pid = pid;
+		m->fd = f.number;
 		m->write_lock =
 			!job_copy_is_saving(c) &&
 			(has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
@@ -201,6 +230,7 @@ static bool check_moment(const struct job_copy *c, bool frozen, struct findings 
 	for (int i = 0; i < n && !ret->vfork; i++) {
 		if (proc_stat(pids[i], &st) < 0 || st.state == 'Z')
 			continue;
+		ret->pid = pids[i];
 		ret->faults += st.faults;
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
@@ -211,7 +241,10 @@ static bool check_moment(const struct job_copy *c, bool frozen, struct findings 
 	for (int i = 0; i < n && frozen && ret->begun != WALK_BEGUN; i++) {
 		enum walk_begun begun = walk_begun(pids[i]);
 
-		ret->begun = begun > ret->begun ? begun : ret->begun;
+		if (begun > ret->begun) {
+			ret->begun = begun;
+			ret->pid = pids[i];
+		}
 	}
 	return ret->begun == WALK_NOT_BEGUN;
 }

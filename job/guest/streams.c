@@ -348,6 +348,14 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 			 jobid_str(s->copy->job).s);
 }
 
+int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
+{
+	uint8_t body[sizeof(pid)];
+
+	le_put(body, pid, sizeof(body));
+	return endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body));
+}
+
 static void handle_link_controls(struct streams *s)
 {
 	struct link_frame f;
@@ -358,6 +366,8 @@ static void handle_link_controls(struct streams *s)
 					       f.arg & LINK_SIGNAL_GROUP);
 		else if (f.kind == LINK_CONT)
 			s->handlers->on_signal(s->arg, SIGCONT, true);
+		else if (f.kind == LINK_KILLED)
+			s->handlers->on_killed(s->arg, f.arg);
 		else if (f.kind == LINK_GROUND)
 			s->handlers->on_ground(s->arg, f.arg);
 		else if (f.kind == LINK_WINSIZE && s->stdio.master >= 0)

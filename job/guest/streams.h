@@ -20,6 +20,7 @@ struct streams;
 struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
 	void (*on_ground)(void *arg, bool foreground);
+	void (*on_killed)(void *arg, int error); /* answers streams_ask_kill() */
 };
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
@@ -36,6 +37,8 @@ void streams_before_wait(struct streams *s);
 void streams_take_tty(struct streams *s);
 /* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
+/* Sends LINK_KILL. Returns 0 or a negative errno. */
+int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
 /* Sends LINK_OFFSET. */
 void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset);
 /* Closes the job's input. Call it once, when init is gone. */

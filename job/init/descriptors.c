@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -15,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/fd.h"
 #include "common/file_identity.h"
 #include "job/init/init_priv.h"
 
@@ -59,25 +59,11 @@ static void open_files(const struct init_spec *s)
 
 static int take_from_bundle(void)
 {
-	union {
-		struct cmsghdr header;
-		char space[CMSG_SPACE(sizeof(int))];
-	} control = {0};
 	char byte;
-	struct iovec data = {&byte, 1};
-	struct msghdr m = {.msg_iov = &data,
-			   .msg_iovlen = 1,
-			   .msg_control = &control,
-			   .msg_controllen = CMSG_LEN(sizeof(int))};
 	int fd;
+	const ssize_t n = unix_receive_fd(INIT_BUNDLE_FD, &byte, 1, &fd, MSG_DONTWAIT);
 
-	if (recvmsg(INIT_BUNDLE_FD, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0)
-		return -1;
-	errno = EBADF;
-	if (control.header.cmsg_level != SOL_SOCKET || control.header.cmsg_type != SCM_RIGHTS ||
-	    control.header.cmsg_len != CMSG_LEN(sizeof(int)))
-		return -1;
-	memcpy(&fd, CMSG_DATA(&control.header), sizeof(fd));
+	errno = n < 0 ? (int)-n : EBADF;
 	return fd;
 }
 

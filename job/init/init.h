@@ -4,11 +4,11 @@
  *
  * Start: the guest executes mosix-init inside the finished container, with the job's standard
  * descriptors as 0, 1 and 2, the specification on INIT_SPEC_FD (a memfd, see init_spec_pack()) and
- * the write end of a pipe on INIT_ERROR_FD. If the pipe closes without data, the program is
- * running; otherwise the pipe holds one struct init_error. The pipe of each extra stream of the job
- * link has the stream's number as its descriptor. If some descriptors are real, INIT_BUNDLE_FD is a
- * *bundle*: a socket in which they wait in rising order, one per message. The deputy fills it, and
- * nobody but mosix-init opens it.
+ * a socket on INIT_ERROR_FD. The socket may first bring one byte with the listener of the tether.
+ * If it then closes, the program is running; otherwise it brings one struct init_error. The pipe of
+ * each extra stream of the job link has the stream's number as its descriptor. If some descriptors
+ * are real, INIT_BUNDLE_FD is a *bundle*: a socket in which they wait in rising order, one per
+ * message. The deputy fills it, and nobody but mosix-init opens it.
  *
  * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
  * main process, plus INIT_TO_GROUP to signal its process group. The values INIT_FOREGROUND and
@@ -97,6 +97,7 @@ struct init_descriptor {
 	uint64_t inode, offset;
 };
 
+#define INIT_PIDS_MIN 1000 /* the lowest start of a PidRange */
 #define INIT_DESCRIPTORS_MAX 250
 #define INIT_LIMITS_MAX 32
 #define INIT_GROUPS_MAX 65536
@@ -117,6 +118,8 @@ struct init_spec {
 	bool wait_all;            /* the job ends with its last process */
 	struct init_descriptor *descriptors;
 	size_t descriptor_count;
+	const void *tether; /* a seccomp filter for the program (doc/tether.md) */
+	size_t tether_size; /* in bytes; 0: none */
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	const char *program; /* a path, or a name to look up in PATH */

@@ -36,6 +36,7 @@ static void pack_inherited(struct packer *p, const struct init_spec *s)
 	pack_u32(p, s->pid);
 	pack_u32(p, s->parent_pid);
 	pack_u8(p, s->wait_all);
+	pack_blob(p, s->tether, s->tether_size);
 	pack_u32(p, (uint32_t)s->descriptor_count);
 	for (size_t i = 0; i < s->descriptor_count; i++) {
 		const struct init_descriptor *d = &s->descriptors[i];
@@ -54,7 +55,7 @@ static void pack_inherited(struct packer *p, const struct init_spec *s)
 
 static uint32_t lowest_version(const struct init_spec *s)
 {
-	if (s->pid || s->wait_all || s->descriptor_count)
+	if (s->pid || s->wait_all || s->descriptor_count || s->tether_size)
 		return SPEC_VERSION_INHERITS;
 	return s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION;
 }
@@ -141,6 +142,7 @@ static void unpack_inherited(struct unpacker *u, struct init_spec *s)
 	s->pid = unpack_u32(u);
 	s->parent_pid = unpack_u32(u);
 	s->wait_all = unpack_bool(u);
+	s->tether = unpack_blob(u, INIT_SPEC_MAX, &s->tether_size);
 	count = unpack_u32(u);
 	if (count <= INIT_DESCRIPTORS_MAX)
 		s->descriptors = calloc(count + 1, sizeof(*s->descriptors));

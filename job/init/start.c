@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -22,9 +23,12 @@
 #include <unistd.h>
 #include <linux/sched.h>
 
+#include "ckpt/process/tether_mark.h"
+#include "common/fd.h"
 #include "job/init/init_priv.h"
 
 #define QUEUE_RETRY_USEC 10000
+#define LAST_PID "/proc/sys/kernel/ns_last_pid"
 
 int init_error_fd = INIT_ERROR_FD;
 
@@ -142,6 +146,18 @@ static int terminal_fd(void)
 	return -1;
 }
 
+/* This fails if mosixd itself runs under a filter with a listener; the guest then logs that. */
+static void install_tether(const struct init_spec *s)
+{
+	const struct sock_fprog program = {
+		(unsigned short)(s->tether_size / sizeof(struct sock_filter)),
+		(struct sock_filter *)(uintptr_t)s->tether};
+	const long listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &program);
+
+	if (listener >= 0 && unix_send_fd(init_error_fd, "", 1, (int)listener, 0) < 0)
+		init_fail(INIT_STAGE_CREDENTIALS, 1, errno);
+}
+
 static _Noreturn void exec_program(const struct init_spec *s, int tty)
 {
 	sigset_t none;
@@ -149,6 +165,8 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 	(void)setpgid(0, 0);
 	if (tty >= 0 && !s->background)
 		(void)tcsetpgrp(tty, getpid());
+	if (s->tether_size)
+		install_tether(s);
 	reset_signals(s->ignored_signals);
 	umask((mode_t)s->umask);
 	for (size_t i = 0; i < s->limit_count; i++)
@@ -170,40 +188,37 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 
 /* --------------------------------------------------------------------------- process IDs */
 
+/* Returns the number in the file @path, or 0. */
+static uint64_t read_number(const char *path)
+{
+	uint64_t value = 0;
+
+	(void)file_read_number(AT_FDCWD, path, 10, &value);
+	return value;
+}
+
 /*
- * Makes the pids of the job's other processes start at a random number. Programs name files in /tmp
- * after their pid, and jobs share /tmp, so the names would collide if every job counted from 1.
+ * Makes the pids of the job's other processes start at a random number, unless the guest has set
+ * one. Programs name files in /tmp after their pid, and jobs share /tmp, so the names would collide
+ * if every job counted from 1.
  */
 static void randomise_first_pid(void)
 {
-	int fd = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
-	unsigned char digits[5];
+	unsigned int random;
+	char text[16];
 
-	if (fd < 0)
+	if (read_number(LAST_PID) >= INIT_PIDS_MIN - 1 ||
+	    getrandom(&random, sizeof(random), GRND_NONBLOCK) != sizeof(random))
 		return;
-	if (getrandom(digits, sizeof(digits), GRND_NONBLOCK) == sizeof(digits)) {
-		/* 10000 to 29999, because pid_max may be as low as 32768. */
-		digits[0] = '1' + digits[0] % 2;
-		for (size_t i = 1; i < sizeof(digits); i++)
-			digits[i] = '0' + digits[i] % 10;
-		if (write(fd, digits, sizeof(digits)) < 0)
-			errno = 0; /* harmless: pids then start at 2 */
-	}
-	close(fd);
+	/* pid_max may be as low as 32768. */
+	snprintf(text, sizeof(text), "%u", 10000 + random % 20000);
+	(void)file_write_at(AT_FDCWD, LAST_PID, text);
 }
 
 /* True if this node has PIDs as high as @pid. */
 static bool is_possible_pid(uint32_t pid)
 {
-	const int fd = open("/proc/sys/kernel/pid_max", O_RDONLY | O_CLOEXEC);
-	char text[16] = "";
-
-	if (fd < 0)
-		return false;
-	if (read(fd, text, sizeof(text) - 1) < 0)
-		text[0] = '\0';
-	close(fd);
-	return pid < strtoul(text, NULL, 10);
+	return pid < read_number("/proc/sys/kernel/pid_max");
 }
 
 /* Forks a child with the PID @pid, or with any if that is 0. */

@@ -479,6 +479,8 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_ENDED:
 	case LINK_GROUND:
 	case LINK_OFFSET:
+	case LINK_KILL:
+	case LINK_KILLED:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

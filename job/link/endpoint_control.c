@@ -11,6 +11,8 @@
 
 #include "job/link/endpoint_priv.h"
 
+#define ERRNO_END 256
+
 static bool is_signal(uint16_t arg)
 {
 	return arg >= 1 && arg <= 64;
@@ -44,6 +46,12 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		break;
 	case LINK_OFFSET:
 		ok = guest && arg < LINK_STREAM_END && len == sizeof(uint64_t);
+		break;
+	case LINK_KILL:
+		ok = guest && (!arg || is_signal(arg)) && len == sizeof(uint32_t);
+		break;
+	case LINK_KILLED:
+		ok = !guest && arg < ERRNO_END && !len;
 		break;
 	case LINK_DATA:
 	case LINK_ACK:

@@ -40,6 +40,8 @@ static const struct {
 	[LINK_ENDED] = {1, 0, 0},
 	[LINK_GROUND] = {1, 0, 0},
 	[LINK_OFFSET] = {1, 8, 8},
+	[LINK_KILL] = {1, 4, 4},
+	[LINK_KILLED] = {1, 0, 0},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,
@@ -73,6 +75,6 @@ int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32
 
 bool link_frame_is_extra(const struct link_frame *f)
 {
-	return f->stream >= LINK_EXTRA || f->kind == LINK_OFFSET ||
+	return f->stream >= LINK_EXTRA || f->kind >= LINK_OFFSET ||
 	       (f->kind == LINK_HELLO && f->len > 8 * LINK_EXTRA);
 }

@@ -42,6 +42,7 @@
  * - CONT: the deputy was continued; continue the job's processes.
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
  *   must be in the background of its own terminal too.
+ * - KILLED: the answer to KILL; arg is 0 or the errno.
  *
  * From the guest to the deputy:
  * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
@@ -49,6 +50,8 @@
  *   in flight.
  * - OFFSET: the job has ended, and had a file in place of the input stream arg. The body is the
  *   u64 offset at which the job has left that file.
+ * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
+ *   the body. The guest waits for the answer before it asks again, or moves.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
@@ -108,6 +111,8 @@ enum link_kind {
 	LINK_ENDED,
 	LINK_GROUND,
 	LINK_OFFSET,
+	LINK_KILL,
+	LINK_KILLED,
 	_LINK_KIND_MAX,
 };
 

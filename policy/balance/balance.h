@@ -108,6 +108,7 @@ enum balance_reason {
 	BALANCE_STAYS_UNMOVABLE,
 	BALANCE_STAYS_OFF,
 	BALANCE_STAYS_LISTENS,
+	BALANCE_STAYS_PULLED,
 	BALANCE_REASONS,
 };
 
@@ -140,8 +141,8 @@ struct balance_decision {
  * Returns true if a job is to move: @ret names the job and the target, which is debited at once.
  * Otherwise only @ret->reason is valid; balance_explain() gives the numbers.
  *
- * Drain and expel ignore JOB_STAYS, JOB_FROZEN and JOB_LISTENS, but respect JOB_LOCKED. A job may
- * always go home, even if its home takes no guests.
+ * Drain and expel ignore JOB_STAYS, JOB_FROZEN, JOB_LISTENS and JOB_PULLED, but respect JOB_LOCKED.
+ * A job may always go home, even if its home takes no guests.
  */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 

@@ -46,6 +46,7 @@ enum job_flag {
 	JOB_IO_BOUND = 1 << 5,  /* user's hint: files count more, CPU counts less */
 	JOB_STAYS = 1 << 6,     /* its home forbids automatic moves of its jobs (stay) */
 	JOB_LISTENS = 1 << 7,   /* its clients would not find it on another node */
+	JOB_PULLED = 1 << 8,    /* it has recently come home, because it needed something there */
 };
 
 #define JOB_FILE_NODES 4u

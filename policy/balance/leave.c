@@ -48,7 +48,7 @@ static bool pick_first_to_leave(struct balance *b, const struct balance_view *v,
 	bool found = false;
 
 	/* Moving a frozen job frees no CPU. */
-	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN | JOB_LISTENS;
+	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN | JOB_LISTENS | JOB_PULLED;
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 		struct pick p;

@@ -26,6 +26,9 @@ static const struct {
 	[BALANCE_STAYS_UNMOVABLE] = {"unmovable", "The job stays because it could not move"},
 	[BALANCE_STAYS_OFF] = {"off", "The job stays because balancing is off on its node"},
 	[BALANCE_STAYS_LISTENS] = {"listens", "The job stays where its clients find it"},
+	[BALANCE_STAYS_PULLED] =
+		{"pulled",
+		 "The job stays at home for a while, because it has needed something there"},
 };
 
 const char *balance_reason_name(enum balance_reason r)

@@ -43,7 +43,7 @@ exclusive_stays() { # DESTINATION
 	in_work 'touch exclusive'
 	wait_for 10 holds abc
 	fails lab sh n1 mosixctl migrate "$(job_id locks)" "$1" >"$test_tmp/out" 2>&1
-	assert_match "$(cat "$test_tmp/out")" 'locked for writing'
+	assert_match "$(cat "$test_tmp/out")" 'locked for writing, /.*/c, in process [0-9]+ \(python3\)'
 	assert_match "$(lab sh n1 mosixctl explain "$(job_id locks)" 2>&1)" 'locked for writing'
 	fails in_work 'flock -n -s c true'
 	shared_locks_hold

@@ -212,20 +212,22 @@ no_files() {
 try "a job reads and writes no file that its user could not" no_files
 
 no_processes() {
-	local n out
+	local n out pid
 	for n in n2 n3; do
 		# shellcheck disable=SC2016
 		out=$(in_job alice $n 'for p in /proc/[0-9]*; do cat $p/comm; done 2>/dev/null | sort -u')
 		fails grep -qE 'systemd|mosixd|mosix-guest|mosix-mfs' <<<"$out"
 		assert_eq "$(grep -cvxE 'sh|cat|sort|mosix-(init|parent)' <<<"$out" || true)" 0 "$out"
-		# shellcheck disable=SC2016
-		assert_eq "$(in_job root $n 'n=0; for p in $(seq 3 400); do [ $p = $$ ] || [ $p = $PPID ] || ! kill -0 $p 2>/dev/null || n=$((n+1)); done; echo $n')" 0 "processes that root's job can signal"
+		pid=$(lab sh $n sh -c 'sleep 100 >/dev/null 2>&1 & kill -STOP $!; echo $!')
+		in_job root $n "kill -CONT $pid || true"
+		wait_for 5 lab sh $n grep -q '^State:.T' "/proc/$pid/status"
+		lab sh $n kill -KILL "$pid"
 		denied alice $n 'kill -9 1'
 		assert_eq "$(in_job root $n 'ipcs -m | grep -c ^0x || true')" 0 "shared memory of the node"
 	done
 	unharmed
 }
-try "a job sees and signals only its own processes" no_processes
+try "a job sees only its own processes, and cannot signal those of its node" no_processes
 
 no_privileges() {
 	local n

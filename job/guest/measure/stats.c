@@ -11,6 +11,7 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/stopped_vfork.h"
+#include "job/guest/tether/named_pipes.h"
 
 #define FIRST 0.2 /* seconds to the first sample; most short jobs end sooner */
 #define ACTIVE 1.0
@@ -21,19 +22,21 @@
 #define SAMPLE_SECONDS TEST_NUMBER("guest/inspect-seconds", 20)
 #define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses less may be stopped */
 #define SUSPECT_MS 10000
-#define SOCKETS_SHARE 200 /* looking for listeners takes at most this fraction of a CPU */
+#define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
 
 struct sample {
 	struct usage_numbers numbers;
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
 	bool listens;
+	struct pipe_waiter waiter; /* if it has waited since the last search */
 };
 
 struct stats {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct probes *probes;
+	const struct tether *tether;
 	struct inspector inspector;
 	ev_timer timer;
 	double interval;    /* seconds */
@@ -45,6 +48,13 @@ struct stats {
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
 };
+
+/* Returns when a search may run again that began at the CPU time @cpu_nsec. */
+static int64_t next_search_usec(int64_t cpu_nsec)
+{
+	return clock_usec() +
+	       (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - cpu_nsec) / 1000 * SEARCH_SHARE;
+}
 
 /* Runs in the inspector. Repeats its last answer for a while if the job has many descriptors. */
 static bool is_listening(const struct job_copy *c)
@@ -58,9 +68,25 @@ static bool is_listening(const struct job_copy *c)
 		return listens;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
 	listens = listening_find(c->cgroup, &found);
-	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - cpu_nsec;
-	next_usec = clock_usec() + cpu_nsec / 1000 * SOCKETS_SHARE;
+	next_usec = next_search_usec(cpu_nsec);
 	return listens;
+}
+
+/* Runs in the inspector. One search alone may catch a wait for a process of the job itself. */
+static void find_lasting_waiter(const struct job_copy *c, struct pipe_waiter *ret)
+{
+	static struct pipe_waiter found;
+	static int64_t next_usec;
+	const pid_t before = found.tid;
+	int64_t cpu_nsec;
+
+	if (job_copy_is_at_home(c) || !c->spec->tethered || clock_usec() < next_usec)
+		return;
+	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	named_pipes_find_waiter(c->cgroup, &found);
+	next_usec = next_search_usec(cpu_nsec);
+	if (found.tid == before)
+		*ret = found;
 }
 
 /* Runs in the inspector. The question says whether a stop is suspected. */
@@ -77,6 +103,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 	if (r == 0 && !ret->is_first && (ret->numbers.used <= STOPPED_MOST || *suspected))
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
 	ret->listens = !ret->is_first && is_listening(c);
+	find_lasting_waiter(c, &ret->waiter);
 	return r;
 }
 
@@ -144,10 +171,14 @@ static void report_stop(struct stats *s)
 static void on_sample(void *arg, void *answer)
 {
 	struct stats *s = arg;
-	const struct sample *sample = answer;
+	struct sample *sample = answer;
 
 	if (sample)
 		stats_note_rss(s, sample->numbers.rss);
+	if (sample && sample->waiter.tid) {
+		sample->waiter.text[sizeof(sample->waiter.text) - 1] = '\0';
+		tether_pull(s->tether, sample->waiter.text);
+	}
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
@@ -183,13 +214,13 @@ static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 struct stats *stats_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			struct probes *probes)
+			struct probes *probes, const struct tether *tether)
 {
 	struct stats *s = malloc(sizeof(*s));
 
 	if (!s)
 		return NULL;
-	*s = (struct stats){.copy = copy, .daemon = daemon, .probes = probes};
+	*s = (struct stats){.copy = copy, .daemon = daemon, .probes = probes, .tether = tether};
 	s->inspector = (struct inspector){.copy = copy, .arg = s};
 	ev_init(&s->timer, stats_event);
 	s->timer.data = s;

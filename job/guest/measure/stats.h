@@ -9,11 +9,12 @@
 
 #include "job/guest/daemon_connection.h"
 #include "job/guest/measure/probes.h"
+#include "job/guest/tether/tether.h"
 
 struct stats;
 
 struct stats *stats_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			struct probes *probes);
+			struct probes *probes, const struct tether *tether);
 void stats_start(struct stats *s);
 void stats_stop(struct stats *s);
 /* Schedules a report at once. */

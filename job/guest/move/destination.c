@@ -82,6 +82,10 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.checkpoint = !g->copy.machine.move;
 	restore.shares_dev = g->copy.spec->home_only;
 	restore.own_network = g->copy.spec->network != NULL;
+	restore.tether = tether_filter(g->tether);
+	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
+	restore.take_listener = tether_listen;
+	restore.arg = g->tether;
 	r = engine_restore(move_engine(), &restore);
 	if (move_call_has_failed(r))
 		return err_set(e, r, "cannot ask the migration worker to restore the job");

@@ -285,8 +285,10 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
 	d.store_fd = store_process_take_stream(g->store);
-	if (source.to.takes_pages)
+	if (source.to.takes_pages) {
+		tether_restart_calls(g->tether);
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
+	}
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
 	fd_close(d.store_fd);
 	if (move_call_has_failed(r)) {
@@ -299,6 +301,7 @@ static void pause_job(struct guest *g, const struct guest_event *ev)
 {
 	const struct engine_event *request = ev->detail;
 
+	tether_restart_calls(g->tether);
 	write_watch_pause(move_engine(), g->copy.cgroup, &source.waits, request->pid);
 }
 
@@ -367,16 +370,18 @@ static bool count_doubt(const struct moment *m)
  */
 static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 {
-	struct moment of_network = {.kind = MOMENT_BAD};
+	struct moment of_guest = {.kind = MOMENT_BAD};
 
-	if (m->kind == MOMENT_GOOD || count_doubt(m)) {
-		const int r = network_hold(g->network, &of_network.why);
+	if (!tether_lets_go(g->tether, &of_guest.why)) {
+		m = &of_guest;
+	} else if (m->kind == MOMENT_GOOD || count_doubt(m)) {
+		const int r = network_hold(g->network, &of_guest.why);
 
 		if (r < 0 && r != -EAGAIN)
-			GUEST_STEP(g, FAILED, .text = of_network.why.text);
+			GUEST_STEP(g, FAILED, .text = of_guest.why.text);
 		if (r != -EAGAIN)
 			return r < 0;
-		m = &of_network;
+		m = &of_guest;
 	}
 	GUEST_STEP(g, BAD_MOMENT, .detail = m);
 	return true;
@@ -443,6 +448,7 @@ static void freeze_job(struct guest *g, const struct guest_event *ev)
 
 	source.frozen_at_usec = clock_usec();
 	streams_stop(g->streams);
+	tether_restart_calls(g->tether);
 	r = calls_freeze(g->copy.cgroup, &source.waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");

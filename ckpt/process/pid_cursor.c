@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The kernel shows a namespace's last pid only to its members; see pid_cursor.h. */
+#include "ckpt/process/pid_cursor.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/system/child.h"
+#include "common/system/proc.h"
+
+#define LAST_PID "/proc/sys/kernel/ns_last_pid"
+
+/* Sets the last pid that was allocated. Must run in the job's pid namespace. */
+static int write_last_pid(uint32_t value)
+{
+	char text[16];
+
+	snprintf(text, sizeof(text), "%u", value);
+	return file_write_at(AT_FDCWD, LAST_PID, text);
+}
+
+int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid)
+{
+	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
+	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
+	uint32_t pid = 0;
+	int p[2], status;
+	pid_t child;
+
+	if (own < 0 || target < 0 || pipe2(p, O_CLOEXEC) < 0)
+		return -errno;
+	_cleanup_fd_ int rd = p[0], wr = p[1];
+	if (setns(target, CLONE_NEWPID) < 0)
+		return -errno;
+	child = fork();
+	if (child == 0) {
+		pid = (uint32_t)getpid();
+		if (value && write_last_pid(value) < 0)
+			_exit(1);
+		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
+	}
+	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
+		return -errno;
+	FAIL_POINT("ckpt/pid-probe");
+	status = child_wait(child);
+	if (status)
+		return status < 0 ? status : -EIO;
+	*ret_pid = pid;
+	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
+}

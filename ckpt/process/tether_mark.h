@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tells the tether (doc/tether.md) from a job's other seccomp filters. criu cannot carry the
+ * listener of a filter, so a dump leaves the tether out, and the restored job gets a new one.
+ */
+#ifndef MOSIX_CKPT_PROCESS_TETHER_MARK_H
+#define MOSIX_CKPT_PROCESS_TETHER_MARK_H
+
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+
+/*
+ * The tether's first instruction. It has no effect, and is of a kind that lets the kernel still
+ * work out which calls always pass, and skip the filter for them.
+ */
+#define TETHER_MARK BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x4d535854)
+#define TETHER_LENGTH_MAX 32 /* instructions */
+/* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */
+#define TETHER_FLAGS (SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)
+
+#endif

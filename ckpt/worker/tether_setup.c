@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives each process of the restored job the tether that the guest has asked for, and hands the
+ * listeners to the guest. A process can only install a seccomp filter itself, so the worker injects
+ * that call.
+ */
+#include <errno.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <linux/seccomp.h>
+
+#include "ckpt/process/inject.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/process/tether_mark.h"
+#include "ckpt/process/thread_stop.h"
+#include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+
+#define RED_ZONE 128
+
+struct setup {
+	struct destination *d;
+	int untethered; /* why a process goes without a tether, as a negative errno; or 0 */
+};
+
+/* The argument of seccomp(2), as it lies in the process. */
+struct argument {
+	struct sock_fprog head;
+	struct sock_filter program[TETHER_LENGTH_MAX];
+};
+
+/* Swaps @a in near the thread's stack. Returns the address, or 0. */
+static uint64_t place_argument(const struct injection *in, pid_t pid, struct argument *a)
+{
+	const uint64_t places[] = {(in->stack_pointer - RED_ZONE - sizeof(*a)) & ~15ull,
+				   in->stack_pointer & ~15ull};
+
+	for (size_t i = 0; i < 2; i++) {
+		a->head.filter =
+			(void *)(uintptr_t)(places[i] + offsetof(struct argument, program));
+		if (inject_swap(pid, places[i], a, sizeof(*a)) == 0)
+			return places[i];
+	}
+	return 0;
+}
+
+/*
+ * Stores the listener in @ret, or a negative errno if the thread goes without a tether. Returns a
+ * negative errno only if the process may have been left changed.
+ */
+static int inject_filter(const ProtobufCBinaryData *program, pid_t pid, pid_t tid, long flags,
+			 int *ret)
+{
+	struct argument a = {.head.len = (unsigned short)(program->len / sizeof(*a.program))};
+	struct injection in;
+	uint64_t at;
+	int r = 0, e;
+
+	memcpy(a.program, program->data, program->len);
+	*ret = inject_begin(&in, pid, tid, PTRACE_O_EXITKILL);
+	if (*ret < 0)
+		return 0;
+	at = place_argument(&in, pid, &a);
+	*ret = -EFAULT;
+	if (at) {
+		*ret = inject_take_fd(&in, pid,
+				      inject_call(&in, SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+						  flags | (long)TETHER_FLAGS, (long)at, 0));
+		r = inject_swap(pid, at, &a, sizeof(a));
+	}
+	e = inject_end(&in);
+	return r < 0 ? r : e;
+}
+
+static int hand_over(struct setup *s, int listener)
+{
+	if (listener >= 0)
+		return worker_tell_listener(s->d->w, listener);
+	/* The tether does not cover 32-bit programs, and strict mode allows none of its calls. */
+	if (listener != -ENOTSUP && listener != -EINVAL)
+		s->untethered = listener;
+	return 0;
+}
+
+static int tether_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct setup *s = arg;
+	_cleanup_fd_ int listener = -1;
+	const int r = inject_filter(&s->d->cmd->tether, pid, tid, 0, &listener);
+
+	return r < 0 ? r : hand_over(s, listener);
+}
+
+static int tether_process(struct setup *s, pid_t pid)
+{
+	const long all_threads = SECCOMP_FILTER_FLAG_TSYNC | SECCOMP_FILTER_FLAG_TSYNC_ESRCH;
+	_cleanup_fd_ int listener = -1;
+	const int r = inject_filter(&s->d->cmd->tether, pid, pid, all_threads, &listener);
+
+	if (r < 0)
+		return r;
+	/* ESRCH: the threads do not have the same filters. */
+	return listener == -ESRCH ? tasks_each_thread_of(pid, tether_thread, s)
+				  : hand_over(s, listener);
+}
+
+static int tether_all(void *arg)
+{
+	struct setup *s = arg;
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = tasks_list(s->d->w->cgroup, &pids);
+	int r = count < 0 ? count : 0;
+
+	for (int i = 0; r == 0 && i < count; i++) {
+		pid_t inner;
+
+		r = proc_ns_pid(pids[i], &inner);
+		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder)
+			r = tether_process(s, pids[i]);
+	}
+	return r;
+}
+
+int destination_tether(struct destination *d)
+{
+	struct setup s = {.d = d};
+	struct err warning;
+	int r;
+
+	if (!d->cmd->tether.len)
+		return 0;
+	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
+		return -EPROTO;
+	r = thread_stops_call(d->w->cgroup, WORKER_FREEZE_MS, tether_all, &s);
+	if (r < 0 || !s.untethered)
+		return r;
+	err_sys(&warning, s.untethered,
+		"A process of the job no longer reaches the services and processes of its home");
+	return worker_warn(d->w, warning.text);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Brings a job home when its tether (doc/tether.md) holds a call that needs home. The guest repeats
+ * its request twice a second, so home may ignore one, and forget all in a restart. If the job
+ * cannot come, home tells the user and lets the call go on where the job is.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "ckpt/sockets/listening.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/safe_text.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy.h"
+#include "daemon/home/jobs.h"
+#include "daemon/moves/move_priv.h"
+
+#define MOVE_TRIES 3
+/* Both times double with each repetition, this many times at most. */
+#define STAY_MS INT64_C(600000)
+#define DECLINE_MS INT64_C(60000)
+#define DOUBLINGS 6
+
+static void give_up(struct job *j, const char *why)
+{
+	struct err e;
+
+	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
+	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
+	j->pull.failures = 0;
+	err_set(&e, 0, "%s, but does so on %s and not at home, because it cannot move there: %s",
+		j->pull.why, node_title(j->d, j->copy.node), why);
+	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
+	deputy_send_notice(j, e.text);
+}
+
+void pull_ended(struct job *j, bool moved, const char *why)
+{
+	if (!moved) {
+		if (++j->pull.failures >= MOVE_TRIES)
+			give_up(j, why);
+		return;
+	}
+	j->pull.stays_until_ms = clock_ms() + (STAY_MS << j->pull.successes);
+	j->pull.successes = MIN(j->pull.successes + 1, DOUBLINGS);
+	j->pull.failures = 0;
+	log_info("Job %s has come home: %s", jobid_str(j->id).s, j->pull.why);
+}
+
+static bool home_has_service(const Mosix__Pull *m)
+{
+	struct service s = {.kind = (enum service_kind)m->service,
+			    .number = m->number,
+			    .name_len = m->name.len};
+
+	if (m->name.len)
+		memcpy(s.name, m->name.data, m->name.len);
+	return s.kind == SERVICE_NONE || listening_owner(&s, NULL) != SERVICE_ABSENT;
+}
+
+static bool declines(const struct job *j)
+{
+	return clock_ms() < j->pull.declines_until_ms;
+}
+
+static void start_pull(struct job *j, const char *why)
+{
+	const struct requester who = {.by_daemon = true, .pulls = true};
+	struct err e;
+	int r;
+
+	snprintf(j->pull.why, sizeof(j->pull.why), "%s", why);
+	text_make_safe(j->pull.why);
+	FAIL_POINT("daemon/pull");
+	r = move_start(j, nodes_find(j->d, j->d->config.self), &who, &e);
+	if (r < 0 && r != -EAGAIN && r != -EBUSY)
+		give_up(j, e.text);
+}
+
+int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	if (!m->text || m->service >= SERVICE_KINDS ||
+	    m->name.len > sizeof((struct service){0}.name))
+		return -EPROTO;
+	if (!j || j->copy.node != from || j->copy.gen != m->gen || from == d->config.self)
+		return 0;
+	if (!declines(j) && home_has_service(m)) {
+		if (!j->moving && !j->queued_move)
+			start_pull(j, m->text);
+		j = jobs_find(d, m->job); /* a move that fails may free it */
+		if (!j || !declines(j))
+			return 0;
+	}
+	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &m->base);
+	return 0;
+}

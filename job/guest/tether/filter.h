@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Builds the seccomp filter of the tether. */
+#ifndef MOSIX_JOB_GUEST_TETHER_FILTER_H
+#define MOSIX_JOB_GUEST_TETHER_FILTER_H
+
+#include "ckpt/process/tether_mark.h"
+#include "job/guest/job_copy.h"
+
+/* Returns the number of instructions, or 0 if no call of this copy has to be held. */
+unsigned short tether_filter_build(const struct job_copy *c,
+				   struct sock_filter ret[TETHER_LENGTH_MAX]);
+
+#endif

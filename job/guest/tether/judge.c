@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Judges the calls that the tether holds, in an inspector; see judge.h. */
+#include "job/guest/tether/judge.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+#include <sys/uio.h>
+#include <sys/un.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include <linux/magic.h>
+#include <linux/openat2.h>
+
+#include "ckpt/process/file_reader.h"
+#include "ckpt/process/pid_cursor.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+#include "job/container/job_spec.h"
+
+#define DNS_PORT 53
+#define KERNEL_MINOR_BITS 20
+
+struct trial {
+	const struct job_copy *copy;
+	const struct held_call *call;
+	struct verdict *verdict;
+	union {
+		struct sockaddr any;
+		struct sockaddr_in v4;
+		struct sockaddr_in6 v6;
+		struct sockaddr_un local;
+		char text[sizeof(struct sockaddr_un) + 1]; /* so that a path ends */
+	} address;
+	size_t address_len;
+};
+
+__attribute__((format(printf, 2, 3))) static void pull(struct trial *t, const char *fmt, ...)
+{
+	struct verdict *v = t->verdict;
+	pid_t inner = 0;
+	va_list ap;
+	size_t len;
+
+	(void)proc_ns_pid(t->call->tid, &inner);
+	len = (size_t)snprintf(v->text, sizeof(v->text), "process %d ", (int)inner);
+	va_start(ap, fmt);
+	vsnprintf(v->text + len, sizeof(v->text) - len, fmt, ap);
+	va_end(ap);
+	v->kind = VERDICT_PULL;
+}
+
+/* ------------------------------------------------------------------------------- sockets */
+
+/* Returns the protocol of the call's socket, such as "TCPv6" or "UNIX-STREAM", or "". */
+static const char *find_protocol(const struct trial *t, char ret[32])
+{
+	const struct proc_path link = proc_path(t->call->tid, "fd/%d", (int)t->call->args[0]);
+	char target[8] = "";
+
+	memset(ret, 0, 32);
+	if (readlink(link.s, target, sizeof(target) - 1) > 0 && strcmp(target, "socket:") == 0)
+		(void)getxattr(link.s, "system.sockprotoname", ret, 31);
+	return ret;
+}
+
+static bool read_address(struct trial *t)
+{
+	const size_t len = MIN((uint32_t)t->call->args[2], sizeof(t->address.local));
+	const struct iovec own = {&t->address, len};
+	const struct iovec theirs = {(void *)(uintptr_t)t->call->args[1], len};
+
+	t->address_len = len;
+	return process_vm_readv(t->call->tid, &own, 1, &theirs, 1, 0) == (ssize_t)len;
+}
+
+/* Puts the IP address into @ret. Returns true if it is one that every machine has. */
+static bool is_this_machine(const struct trial *t, struct service *ret)
+{
+	const struct in6_addr *v6 = &t->address.v6.sin6_addr;
+	const bool is_v6 = t->address.any.sa_family == AF_INET6;
+
+	if (is_v6 && !IN6_IS_ADDR_V4MAPPED(v6)) {
+		ret->name_len = sizeof(*v6);
+		memcpy(ret->name, v6, ret->name_len);
+		return IN6_IS_ADDR_LOOPBACK(v6) || IN6_IS_ADDR_UNSPECIFIED(v6);
+	}
+	ret->name_len = sizeof(struct in_addr);
+	memcpy(ret->name, is_v6 ? (const void *)&v6->s6_addr32[3] : &t->address.v4.sin_addr,
+	       ret->name_len);
+	return ret->name[0] == IN_LOOPBACKNET || le_get32(ret->name) == INADDR_ANY;
+}
+
+/*
+ * Returns false if the service on this node is the right one: the job's own, or that of a node
+ * which the user has chosen. If another program has the name here, the job must leave in any case.
+ */
+static bool needs_home(struct trial *t, bool any_will_do)
+{
+	struct service *s = &t->verdict->service;
+	const bool takes_any = any_will_do || t->copy->spec->user_placed;
+	const enum service_owner here = listening_owner(s, takes_any ? NULL : t->copy->cgroup);
+
+	if (here == SERVICE_ABSENT)
+		return true;
+	s->kind = SERVICE_NONE;
+	return here == SERVICE_OF_NODE && !takes_any;
+}
+
+static void judge_ip_connect(struct trial *t)
+{
+	struct service *s = &t->verdict->service;
+	const unsigned int port = ntohs(t->address.v4.sin_port);
+	char protocol[32];
+
+	if (!is_this_machine(t, s) || !port)
+		return;
+	if (strncmp(find_protocol(t, protocol), "TCP", 3) == 0)
+		s->kind = SERVICE_TCP;
+	else if (strncmp(protocol, "UDP", 3) == 0)
+		s->kind = SERVICE_UDP;
+	s->number = port;
+	/* This node's resolver knows what that of home knows, and nearly every job asks it. */
+	if (s->kind && needs_home(t, port == DNS_PORT))
+		pull(t, "connects to %.3s port %u of localhost", protocol, port);
+}
+
+struct lookup {
+	int root;
+	char path[2 * PATH_MAX];
+	struct stat st;
+	struct statfs fs;
+};
+
+static int look_up(void *arg)
+{
+	struct lookup *l = arg;
+	_cleanup_fd_ int fd = open_resolved(l->root, l->path, O_PATH, RESOLVE_IN_ROOT);
+
+	return fd < 0 || fstat(fd, &l->st) < 0 || fstatfs(fd, &l->fs) < 0 ? -ENOENT : 0;
+}
+
+/* Finds the call's socket file, with the user's rights. The job's /run and /dev/shm do not count.
+ */
+static bool find_socket_file(const struct trial *t, struct stat *ret)
+{
+	const char *name = t->address.local.sun_path;
+	_cleanup_fd_ int root = open(proc_path(t->call->tid, "root").s, O_PATH | O_CLOEXEC);
+	struct lookup l = {.root = root};
+	const ssize_t len =
+		*name == '/' ? 0 : readlink(proc_path(t->call->tid, "cwd").s, l.path, PATH_MAX);
+
+	if (root < 0 || len < 0)
+		return false;
+	snprintf(l.path + len, sizeof(l.path) - (size_t)len, "/%s", name);
+	if (file_reader_as_user(look_up, &l) < 0)
+		return false;
+	*ret = l.st;
+	return S_ISSOCK(l.st.st_mode) && l.fs.f_type != TMPFS_MAGIC;
+}
+
+static void judge_unix_connect(struct trial *t)
+{
+	const char *name = t->address.text + offsetof(struct sockaddr_un, sun_path);
+	struct service *s = &t->verdict->service;
+	struct stat st;
+
+	if (*name && find_socket_file(t, &st)) {
+		s->kind = SERVICE_FILE;
+		s->number = (uint32_t)st.st_ino;
+		s->device = major(st.st_dev) << KERNEL_MINOR_BITS | minor(st.st_dev);
+		if (needs_home(t, true))
+			pull(t, "connects to the unix socket %s", name);
+	} else if (!*name) {
+		s->kind = SERVICE_ABSTRACT;
+		s->name_len = t->address_len - offsetof(struct sockaddr_un, sun_path);
+		memcpy(s->name, name, s->name_len);
+		if (needs_home(t, false))
+			pull(t, "connects to the unix socket @%s", name + 1);
+	}
+}
+
+static void judge_ip_bind(struct trial *t)
+{
+	struct service *s = &t->verdict->service;
+	const unsigned int port = ntohs(t->address.v4.sin_port);
+	char text[INET6_ADDRSTRLEN] = "";
+
+	if (!is_this_machine(t, s)) {
+		s->kind = SERVICE_ADDRESS;
+		inet_ntop(s->name_len == sizeof(struct in_addr) ? AF_INET : AF_INET6, s->name, text,
+			  sizeof(text));
+		if (listening_owner(s, NULL) == SERVICE_ABSENT) {
+			pull(t, "binds to the address %s", text);
+			return;
+		}
+		s->kind = SERVICE_NONE;
+	}
+	if (port && !t->copy->spec->user_placed)
+		pull(t, "binds to port %u", port);
+}
+
+static void judge_socket_call(struct trial *t)
+{
+	const bool connects = t->call->number == SYS_connect;
+	const char *name = t->address.text + offsetof(struct sockaddr_un, sun_path);
+	char protocol[32];
+
+	if (t->call->number == SYS_listen) {
+		if (*find_protocol(t, protocol))
+			pull(t, "listens for clients");
+	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
+		return;
+	} else if (t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6) {
+		(connects ? judge_ip_connect : judge_ip_bind)(t);
+	} else if (t->address.any.sa_family == AF_UNIX && connects) {
+		judge_unix_connect(t);
+	} else if (t->address.any.sa_family == AF_UNIX && !t->copy->spec->user_placed) {
+		pull(t, "binds to the unix socket %s%s", *name ? "" : "@", name + !*name);
+	}
+}
+
+/* ------------------------------------------------------------------------------- signals */
+
+/*
+ * True if the job has, or once had, a process @pid. A signal for a child that has gone must never
+ * reach the process of home that happens to have its number.
+ */
+static bool is_own_pid(const struct job_copy *c, uint32_t pid)
+{
+	const uint32_t first = c->spec->pids->first;
+	uint32_t last;
+
+	if (access(proc_path(c->init, "root/proc/%u", pid).s, F_OK) == 0 ||
+	    pid_cursor_probe(c->init, 0, &last) < 0)
+		return true;
+	return last >= first ? pid >= first && pid <= last : pid >= first || pid <= last;
+}
+
+static bool is_for_home(const struct job_copy *c, const struct held_call *call)
+{
+	const uint32_t pid = (uint32_t)call->args[0];
+	uid_t uid;
+
+	/* The deputy has the rights of the job's user, which a process of root's job may have shed.
+	 */
+	if (!c->spec->pids || pid <= 1 || pid > INT32_MAX || (uint32_t)call->args[1] >= NSIG ||
+	    proc_uid(call->tid, &uid) < 0 || uid != c->spec->uid ||
+	    tasks_namespace(call->tid, "pid") != tasks_namespace(c->init, "pid"))
+		return false;
+	/* The caller of a restored job is not the one that it remembers. */
+	if (pid == c->spec->parent_pid)
+		return !c->spec->restore_file;
+	return !is_own_pid(c, pid);
+}
+
+static int judge(const struct job_copy *c, const void *question, void *answer)
+{
+	const struct file_user user = job_spec_user(c->spec);
+	struct trial t = {.copy = c, .call = question, .verdict = answer};
+	int r;
+
+	FAIL_POINT("tether/judge");
+	if (t.call->number == SYS_kill) {
+		t.verdict->kind = is_for_home(c, t.call) ? VERDICT_DEPUTY : VERDICT_GO_ON;
+		return 0;
+	}
+	/* A process with a network namespace of its own has its own "this machine". */
+	if (tasks_namespace(t.call->tid, "net") != tasks_namespace(getpid(), "net"))
+		return 0;
+	r = file_reader_become(&user);
+	if (r == 0)
+		judge_socket_call(&t);
+	file_user_become_root();
+	return r;
+}
+
+const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct held_call),
+					sizeof(struct verdict)};

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides what becomes of a held call. That needs the job's memory, descriptors and paths, so it
+ * runs in an inspector. The job may change a call's arguments meanwhile; it then misses a pull or
+ * gets a needless one, and gains no right.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_JUDGE_H
+#define MOSIX_JOB_GUEST_TETHER_JUDGE_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "ckpt/sockets/listening.h"
+#include "job/guest/inspector.h"
+
+#define PULL_TEXT_MAX 192
+
+struct held_call {
+	pid_t tid;
+	int number; /* of the system call */
+	uint64_t args[3];
+};
+
+struct verdict {
+	enum {
+		VERDICT_GO_ON,
+		VERDICT_PULL,   /* if home has @service, or if that is SERVICE_NONE */
+		VERDICT_DEPUTY, /* a kill() for a process of home */
+	} kind;
+	struct service service;
+	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
+};
+
+/* Takes a struct held_call, and gives a struct verdict. */
+extern const struct inspection tether_judge;
+
+#endif

@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps the calls that the tether holds, until they are answered; see tether.h. A thread in such
+ * a call can neither handle signals nor be frozen. So a call that takes long is started again now
+ * and then, and arrives as a new one.
+ */
+#include "job/guest/tether/tether.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <utlist.h>
+#include <linux/seccomp.h>
+
+#include "ckpt/process/thread_stop.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/tether/filter.h"
+#include "job/guest/tether/judge.h"
+
+#define JUDGE_SECONDS 50
+#define JUDGE_TRIES 2
+#define TICK_SECONDS 0.25
+#define ASK_SECONDS 0.5    /* until a judged call starts again, or at least asks again */
+#define ERESTARTNOINTR 513 /* the kernel's: restart the call, whatever the handlers' flags */
+/* How long the result of a signal waits for an interrupted kill() to start again. */
+#define RESULT_SECONDS 1.0
+#define PAUSE_SECONDS 0.2 /* without signals, for a move */
+#define CALLS_MAX 4096    /* further calls wait in the kernel */
+
+struct listener {
+	ev_io io;
+	struct tether *tether;
+	struct listener *prev, *next;
+};
+
+struct call {
+	struct listener *from;
+	uint64_t id;     /* the kernel's */
+	uint64_t serial; /* ours, for the judge */
+	struct held_call what;
+	unsigned int tries;
+	struct verdict verdict;
+	ev_tstamp judged_at, asked_at;
+	struct call *prev, *next;
+};
+
+struct tether {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	struct streams *streams;
+	bool is_relayed; /* mosixd knows the tether's messages */
+	struct sock_filter program[TETHER_LENGTH_MAX];
+	struct sock_fprog filter;
+
+	struct listener *listeners;
+	struct call *calls; /* oldest first */
+	size_t call_count;
+	uint64_t last_serial;
+	ev_timer tick;
+
+	struct inspector judge;
+	uint64_t judged_serial;
+
+	/* The one kill() that the deputy makes, or whose result waits for its caller. */
+	struct {
+		enum { SIGNAL_NONE, SIGNAL_SENT, SIGNAL_DONE } state;
+		struct held_call what;
+		int error;
+		ev_tstamp done_at, paused_until;
+	} signal;
+};
+
+static void advance(struct tether *t);
+
+/* --------------------------------------------------------------------------------- calls */
+
+static void watch_listeners(struct tether *t, bool on)
+{
+	struct listener *l;
+
+	DL_FOREACH (t->listeners, l)
+		watch_io(&l->io, l->io.fd, on ? EV_READ : 0);
+}
+
+static void forget(struct tether *t, struct call *c)
+{
+	DL_DELETE(t->calls, c);
+	free(c);
+	if (t->call_count-- == CALLS_MAX)
+		watch_listeners(t, true);
+}
+
+static bool is_waiting(const struct call *c)
+{
+	return ioctl(c->from->io.fd, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->id) == 0;
+}
+
+/* Ends the wait of @c and forgets it. Returns false if it was not waiting any more. */
+static bool answer(struct tether *t, struct call *c, int error, uint32_t flags)
+{
+	struct seccomp_notif_resp r = {.id = c->id, .error = -error, .flags = flags};
+	const bool taken = ioctl(c->from->io.fd, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
+
+	forget(t, c);
+	return taken;
+}
+
+static void let_go_on(struct tether *t, struct call *c)
+{
+	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+}
+
+static void answer_restart(void *arg)
+{
+	struct call *c = arg;
+
+	(void)answer(c->from->tether, c, ERESTARTNOINTR, 0);
+}
+
+/* Forgets @c, unless a debugger traces its thread. */
+static void restart(struct tether *t, struct call *c)
+{
+	if (is_waiting(c))
+		(void)thread_detour(c->what.tid, answer_restart, c);
+	else
+		forget(t, c);
+}
+
+void tether_restart_calls(struct tether *t)
+{
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next)
+		restart(t, c);
+}
+
+static struct call *find_call(const struct tether *t, uint64_t serial)
+{
+	struct call *c;
+
+	DL_SEARCH_SCALAR(t->calls, c, serial, serial);
+	return c;
+}
+
+/* ------------------------------------------------------------------------------- judging */
+
+static void on_verdict(void *arg, void *answer)
+{
+	struct tether *t = arg;
+	struct call *c = find_call(t, t->judged_serial);
+
+	if (c && answer) {
+		memcpy(&c->verdict, answer, sizeof(c->verdict));
+		c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
+	}
+	if (c && (answer || ++c->tries == JUDGE_TRIES)) {
+		c->judged_at = ev_now(event_loop);
+		if (c->verdict.kind == VERDICT_GO_ON)
+			let_go_on(t, c);
+	}
+	advance(t);
+}
+
+static void judge_call(struct tether *t, const struct call *c)
+{
+	t->judged_serial = c->serial;
+	inspector_ask(&t->judge, &tether_judge, &c->what, JUDGE_SECONDS, on_verdict);
+}
+
+/* --------------------------------------------------------------------------------- pulls */
+
+static void request_pull(const struct tether *t, const char *text, struct service *s)
+{
+	Mosix__Pull m = MOSIX__PULL__INIT;
+
+	m.has_job = m.has_gen = true;
+	m.job = t->copy->job;
+	m.gen = t->copy->gen;
+	m.text = (char *)text;
+	m.has_service = m.has_number = m.has_name = s->kind && s->name_len <= sizeof(s->name);
+	m.service = s->kind;
+	m.number = s->number;
+	m.name = (ProtobufCBinaryData){s->name_len, s->name};
+	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_PULL_REQUEST, &m.base);
+}
+
+static void ask_for_pull(const struct tether *t, struct call *c)
+{
+	request_pull(t, c->verdict.text, &c->verdict.service);
+	c->asked_at = ev_now(event_loop);
+}
+
+void tether_pull(const struct tether *t, const char *why)
+{
+	if (t->is_relayed)
+		request_pull(t, why, &(struct service){0});
+}
+
+void tether_on_declined(struct tether *t, const Mosix__Pull *m)
+{
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
+			let_go_on(t, c);
+}
+
+/* ------------------------------------------------------------------------------- signals */
+
+static bool is_same_kill(const struct held_call *a, const struct held_call *b)
+{
+	return a->tid == b->tid && a->number == b->number &&
+	       (uint32_t)a->args[0] == (uint32_t)b->args[0] &&
+	       (uint32_t)a->args[1] == (uint32_t)b->args[1];
+}
+
+static void send_signal(struct tether *t, const struct call *c)
+{
+	if (t->signal.state != SIGNAL_NONE || job_copy_is_frozen(t->copy) ||
+	    ev_now(event_loop) < t->signal.paused_until || !is_waiting(c) ||
+	    streams_ask_kill(t->streams, (uint32_t)c->what.args[0], (uint16_t)c->what.args[1]) < 0)
+		return;
+	t->signal.state = SIGNAL_SENT;
+	t->signal.what = c->what;
+}
+
+/* Gives the result to the call that has sent the signal, or to its repetition. */
+static void deliver_result(struct tether *t)
+{
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next) {
+		if (is_same_kill(&c->what, &t->signal.what) && answer(t, c, t->signal.error, 0)) {
+			t->signal.state = SIGNAL_NONE;
+			return;
+		}
+	}
+	/* A mere question may be asked again. A frozen or stopped caller is yet to ask. */
+	if (job_copy_is_frozen(t->copy) || t->copy->stopped)
+		t->signal.done_at = ev_now(event_loop);
+	if (!(uint32_t)t->signal.what.args[1] ||
+	    ev_now(event_loop) > t->signal.done_at + RESULT_SECONDS)
+		t->signal.state = SIGNAL_NONE;
+}
+
+void tether_on_killed(struct tether *t, int error)
+{
+	if (t->signal.state != SIGNAL_SENT)
+		return;
+	t->signal.state = SIGNAL_DONE;
+	t->signal.error = error;
+	t->signal.done_at = ev_now(event_loop);
+	advance(t);
+}
+
+bool tether_lets_go(struct tether *t, struct err *why)
+{
+	if (t->signal.state == SIGNAL_NONE)
+		return true;
+	t->signal.paused_until = ev_time() + PAUSE_SECONDS;
+	err_set(why, 0, "it is sending a signal to a process of its home; try again in a moment");
+	return false;
+}
+
+/* ------------------------------------------------------------------------------ the loop */
+
+/* Takes each call as far as it can go now. */
+static void advance(struct tether *t)
+{
+	struct call *c;
+
+	if (t->signal.state == SIGNAL_DONE)
+		deliver_result(t);
+	DL_FOREACH (t->calls, c) {
+		if (!c->judged_at && !inspector_is_busy(&t->judge))
+			judge_call(t, c);
+		else if (c->verdict.kind == VERDICT_DEPUTY)
+			send_signal(t, c);
+		else if (c->verdict.kind == VERDICT_PULL &&
+			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
+			ask_for_pull(t, c);
+	}
+	if (!t->calls && t->signal.state != SIGNAL_DONE)
+		ev_timer_stop(event_loop, &t->tick);
+	else if (!ev_is_active(&t->tick))
+		ev_timer_again(event_loop, &t->tick);
+}
+
+static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct tether *t = w->data;
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (!is_waiting(c) || (c->judged_at && ev_now(loop) > c->judged_at + ASK_SECONDS))
+			restart(t, c);
+	advance(t);
+}
+
+/* All processes that had this filter are gone. */
+static void close_listener(struct tether *t, struct listener *l)
+{
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (c->from == l)
+			forget(t, c);
+	ev_io_stop(event_loop, &l->io);
+	close(l->io.fd);
+	DL_DELETE(t->listeners, l);
+	free(l);
+}
+
+static void take_call(struct tether *t, struct listener *l)
+{
+	struct call *c = calloc(1, sizeof(*c));
+	struct seccomp_notif n = {0};
+
+	if (!c || ioctl(l->io.fd, SECCOMP_IOCTL_NOTIF_RECV, &n) < 0) {
+		free(c);
+		return;
+	}
+	c->from = l;
+	c->id = n.id;
+	c->serial = ++t->last_serial;
+	c->what = (struct held_call){
+		(pid_t)n.pid, n.data.nr, {n.data.args[0], n.data.args[1], n.data.args[2]}};
+	DL_APPEND(t->calls, c);
+	if (++t->call_count == CALLS_MAX)
+		watch_listeners(t, false);
+}
+
+/* Receiving blocks if no call waits, and libev reports a hang-up as readable too. */
+static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct listener *l = w->data;
+	struct tether *t = l->tether;
+	const int events = fd_poll(w->fd, POLLIN, 0);
+
+	if (events & POLLIN)
+		take_call(t, l);
+	else if (events & POLLHUP)
+		close_listener(t, l);
+	advance(t);
+}
+
+void tether_listen(void *tether, int fd)
+{
+	struct listener *l = calloc(1, sizeof(*l));
+	struct tether *t = tether;
+
+	if (!l) {
+		log_err("Job %s: out of memory, its tether fails", jobid_str(t->copy->job).s);
+		close(fd);
+		return;
+	}
+	/* Shortens the time until a call is taken. */
+	(void)ioctl(fd, SECCOMP_IOCTL_NOTIF_SET_FLAGS, SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP);
+	l->tether = t;
+	ev_io_init(&l->io, on_listener, fd, EV_READ);
+	l->io.data = l;
+	ev_io_start(event_loop, &l->io);
+	DL_APPEND(t->listeners, l);
+}
+
+void tether_set_relayed(struct tether *t, bool is_relayed)
+{
+	t->is_relayed = is_relayed;
+}
+
+const struct sock_fprog *tether_filter(struct tether *t)
+{
+	t->filter = (struct sock_fprog){tether_filter_build(t->copy, t->program), t->program};
+	return t->is_relayed && t->filter.len ? &t->filter : NULL;
+}
+
+struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			  struct streams *streams)
+{
+	struct tether *t = malloc(sizeof(*t));
+
+	if (!t)
+		return NULL;
+	*t = (struct tether){.copy = copy, .daemon = daemon, .streams = streams};
+	t->judge = (struct inspector){.copy = copy, .arg = t};
+	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
+	t->tick.data = t;
+	return t;
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Serves the tether (doc/tether.md): a seccomp filter that holds those of the job's calls which may
+ * concern its home. An inspector judges each (judge.h). The call then goes on; or it waits while
+ * home fetches the job, and starts again there; or the deputy makes it.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_TETHER_H
+#define MOSIX_JOB_GUEST_TETHER_TETHER_H
+
+#include <linux/filter.h>
+
+#include "common/err.h"
+#include "job/guest/daemon_connection.h"
+#include "job/guest/streams.h"
+
+struct tether;
+
+struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,
+			  struct streams *streams);
+/* Takes GuestAssign.relays_tether. Without it the tether does nothing. */
+void tether_set_relayed(struct tether *t, bool is_relayed);
+/* Returns the filter for this copy, which lasts as long as @t, or NULL if it needs none. */
+const struct sock_fprog *tether_filter(struct tether *t);
+/* Takes the listener of such a filter. @tether is a struct tether. */
+void tether_listen(void *tether, int fd);
+
+/* Asks once for a move home, for a wait that the filter does not see. */
+void tether_pull(const struct tether *t, const char *why);
+
+/* These handle MSG_PULL_DECLINED and LINK_KILLED. */
+void tether_on_declined(struct tether *t, const Mosix__Pull *m);
+void tether_on_killed(struct tether *t, int error);
+
+/* Call this just before waiting for the job to freeze, which a held call would prevent. */
+void tether_restart_calls(struct tether *t);
+/*
+ * Returns true if the frozen job may leave. Otherwise it waits for the result of a signal, which it
+ * would send again elsewhere; no further one is then sent for a moment.
+ */
+bool tether_lets_go(struct tether *t, struct err *why);
+
+#endif

@@ -1,0 +1,249 @@
+#!/bin/bash
+# Checks the tether (doc/tether.md): "this machine" is home for a job on any node.
+# everyday: home's loopback, unix sockets and processes from another node; crashes while a call is held
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+lab_need 2
+needs_fail_points
+unbalanced
+
+# script: runs the bash script on standard input on n1, in an empty directory of alice, and prints all its output. It
+# runs as root. "$job" runs a job of alice, "$alice" a plain program.
+script() {
+	# shellcheck disable=SC2016
+	lab sh n1 timeout 200 bash -ec 'cd "$(mktemp -d -p ~alice)"; chown alice: .
+		trap "kill \$(jobs -p) 2>/dev/null || true; mosixctl undrain >/dev/null; rm -rf $PWD /run/mosix-fail" EXIT
+		alice="setpriv --reuid alice --regid alice --init-groups" job="$alice mosix-run"
+		export waits=": >ready; until [ -e go ]; do sleep 0.02; done"
+		await() { until [ -e "$1" ]; do sleep 0.02; done; }
+		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
+		serve() { $alice socat -d -d "$1,fork" "SYSTEM:$2" 2>log & until grep -qsE "listening|receiving" log; do sleep 0.02; done; }
+		# Starts a shell command as a job that the cluster, not its user, has put on another node.
+		placed() {
+			mosixctl drain >/dev/null
+			$job sh -c "$waits; $1" &
+			await ready; mosixctl undrain >/dev/null
+		}
+		node() { mosixctl ps -a -o pid,node | awk -v p="$1" "\$1 == p { print \$2 }"; }
+		eval "$0"' "$(cat)" 2>&1 </dev/null
+}
+
+reaches() { # SERVER CLIENT WHY
+	assert_match "$(script <<-SH
+		serve $1 'read x; echo home'
+		\$job -n n2 sh -c "echo | socat -t 100 - $2,readbytes=5; \$waits" &
+		await ready; node \$!; mosixctl explain \$!; : >go; wait \$!
+	SH
+	)" "^home.n1.*It came home because process [0-9]+ connects to $3\\."
+}
+try "a job reaches a TCP server on home's loopback" reaches \
+	TCP4-LISTEN:7101,bind=127.0.0.1,reuseaddr TCP4:localhost:7101 'TCP port 7101 of localhost'
+try "and one on ::1" reaches 'TCP6-LISTEN:7102,bind=[::1],reuseaddr' 'TCP6:[::1]:7102' 'TCP port 7102 of localhost'
+try "and a UDP server" reaches UDP4-RECVFROM:7103 UDP4:127.0.0.1:7103 'UDP port 7103 of localhost'
+try "and a unix socket" reaches UNIX-LISTEN:agent UNIX:agent 'the unix socket agent'
+try "and an abstract one" reaches ABSTRACT-LISTEN:bus ABSTRACT:bus 'the unix socket @bus'
+
+named_pipe() {
+	assert_match "$(script <<-'SH'
+		$alice mkfifo in out
+		$job -n n2 sh -c "cat in; $waits" & echo down >in
+		await ready; mosixctl explain $!; : >go; wait $!
+		$job -n n2 --net sh -c 'echo up >out' & cat out; wait $!
+	SH
+	)" '^down.*came home because process [0-9]+ waits at the named pipe in\..*up$'
+}
+try "and named pipes, in both directions" named_pipe
+
+shared_pipe() {
+	assert_match "$(script <<-'SH'
+		$alice mkfifo pipe
+		$job -n n1 sh -c 'exec <pipe; : >ready; exec cat' >out & exec 3>pipe
+		await ready; mosixctl migrate $! n2 || echo data >&3
+		exec 3>&-; wait $!; cat out
+	SH
+	)" 'Process [0-9]+ shares the named pipe /.*/pipe with a process outside.*data$'
+}
+try "a job stays while it shares a named pipe" shared_pipe
+
+stays_away() {
+	assert_eq "$(script <<-'SH'
+		$job -n n2 sh -c "socat - TCP4:localhost:7104 2>&1 | grep -m 1 -o 'Connection refused'
+			socat -U TCP4-LISTEN:7105,reuseaddr EXEC:'echo own' & socat -u TCP4:localhost:7105,retry=500,interval=0.02 - 2>/dev/null
+			$waits" &
+		await ready; node $!; : >go; wait $!
+	SH
+	)" $'Connection refused\nown\nn2'
+}
+try "a job stays where it is for a port that home lacks, and for its own server" stays_away
+
+whose_service() {
+	local n
+	for n in n1 n2 n3 n4; do
+		on_exit "lab sh $n systemctl stop whose"
+		lab sh $n systemd-run -q --collect --unit whose socat -U TCP4-LISTEN:7106,bind=127.0.0.1,reuseaddr,fork "EXEC:echo $n"
+		wait_for 10 lab sh $n socat -u TCP4:localhost:7106 -
+	done
+	assert_eq "$(script <<-'SH'
+		ask='socat -u TCP4:localhost:7106 -'
+		$job -n n2 $ask; $job -r n3 $ask
+		$job -n n1 sh -c "$waits; $ask" & await ready; move $! n4; : >go; wait $!
+		rm ready go; placed "$ask"; : >go; wait $!
+	SH
+	)" $'n2\nn3\nn4\nn1'
+}
+try "a node's own service answers only the jobs that their user has put there" whose_service
+
+listens_at_home() {
+	assert_match "$(script <<-'SH'
+		placed "socat -U TCP4-LISTEN:7107,bind=127.0.0.1,reuseaddr EXEC:'echo served'; : >done; sleep 100"
+		: >go; socat -u TCP4:localhost:7107,retry=2000,interval=0.02 - 2>/dev/null
+		await done; until mosixctl explain --json $! | grep '"pulled"'; do sleep 0.1; done; mosixctl explain $!
+	SH
+	)" '^served.*came home because process [0-9]+ binds to port 7107.*stays at home for a while'
+}
+try "a server that the cluster has placed comes home to listen, and stays for a while" listens_at_home
+
+finds_tmux() {
+	assert_eq "$(script <<-'SH'
+		tmux="$alice tmux -S socket"
+		$tmux new -d -s first 'sleep 100'
+		$job -n n2 tmux -S socket new -d -s second 'sleep 100'
+		$tmux ls -F '#S'; $tmux kill-server
+	SH
+	)" $'first\nsecond'
+}
+try "tmux on another node finds the server at home" finds_tmux
+
+cannot_come() {
+	assert_match "$(script <<-'SH'
+		serve TCP4-LISTEN:7108,reuseaddr 'echo home'
+		$job -r n2 sh -c "socat -u TCP4:localhost:7108 - 2>/dev/null || echo refused; $waits" >out &
+		await ready; mosixctl explain $! >>why; : >go; wait $!; cat out why
+	SH
+	)" 'connects to TCP port 7108 of localhost, but does so on .*n2.* and not at home, because.*refused.*could not come home'
+}
+try "the user is told if the job cannot come home" cannot_come
+
+threads_and_moves() {
+	assert_eq "$(script <<-'SH'
+		serve TCP4-LISTEN:7109,reuseaddr 'echo home'
+		$job -n n1 python3 -c 'import os, re, socket, threading, time
+		def ask():
+		    open("ready", "w").close()
+		    while not os.path.exists("go"): time.sleep(0.02)
+		    print(socket.create_connection(("127.0.0.1", 7109)).recv(9).decode(), end="")
+		threading.Thread(target=ask).start()' &
+		filters() { awk '/^Seccomp_filters/ { print $2 }' "/proc/$(pgrep -n -u alice -x python3)/status"; }
+		await ready; move $! n2; move $! n1; before=$(filters)
+		move $! n2; move $! n3; move $! n1; [ "$(filters)" = "$before" ] || echo "the filters pile up"
+		move $! n2; : >go; wait $!
+	SH
+	)" home
+}
+try "each thread has the tether after moves, and only once" threads_and_moves
+
+survives() { # FAIL-POINT NODE
+	lab sh "$2" sh -c "install -m 777 -d /run/mosix-fail; echo kill >/run/mosix-fail/$1"
+	assert_eq "$(script <<-'SH'
+		serve TCP4-LISTEN:7110,reuseaddr 'echo >>count; echo home'
+		$job -n n2 socat -u TCP4:localhost:7110 -
+		wc -l <count; [ ! -e /run/mosix-fail/daemon.pull ]
+	SH
+	)" $'home\n1'
+	lab sh "$2" test ! -e "/run/mosix-fail/$1"
+}
+try "a held call is made once if its judge crashes" survives tether.judge n2
+try "and if home's daemon crashes" survives daemon.pull n1
+
+# Python installs its handlers without SA_RESTART, and ctypes does not repeat a call.
+handles_signals() {
+	assert_eq "$(script <<-'SH'
+		serve ABSTRACT-LISTEN:late 'echo home'
+		install -m 777 -d /run/mosix-fail; echo pause >/run/mosix-fail/daemon.pull
+		$job -n n2 python3 -c 'import ctypes, os, signal, socket, threading, time
+		def interrupt():
+		    while not os.path.exists("held"): time.sleep(0.02)
+		    signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+		    wake.recv(1); open("handled", "w").close()
+		signal.signal(signal.SIGUSR1, lambda *_: None)
+		wake, waker = socket.socketpair(); waker.setblocking(False); signal.set_wakeup_fd(waker.fileno())
+		threading.Thread(target=interrupt).start(); s = socket.socket(socket.AF_UNIX)
+		print(ctypes.CDLL(None).connect(s.fileno(), b"\1\0\0late", 7), s.recv(4))' &
+		await /run/mosix-fail/daemon.pull.reached; : >held
+		await handled; rm /run/mosix-fail/daemon.pull; wait $!
+	SH
+	)" "0 b'home'"
+}
+try "a handler runs while a call is held, and the call does not fail" handles_signals
+
+# A process at home that counts its signals. Real-time signals queue, so it sees each repetition.
+counter='import signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [40, 41]); open("counting", "w").close(); n = 0
+while signal.sigwait([40, 41]) == 40: n += 1
+print(n)'
+
+signals_once() {
+	script >"$test_tmp/counted" <<-SH &
+		\$alice python3 -c '$counter' & counter=\$!
+		await counting
+		\$job -n n2 sh -c "n=0; until [ -e go ]; do kill -40 \$counter || exit; n=\\\$((n + 1)); : >ready; sleep 0.01; done
+			echo \\\$n >sent" &
+		await ready; move \$! n1; move \$! n3; move \$! n2
+		: >/run/lock/moved; until [ ! -e /run/lock/moved ]; do sleep 0.02; done
+		rm ready; await ready; : >go; wait \$!; kill -41 \$counter; wait \$counter; cat sent
+	SH
+	wait_for 60 lab sh n1 test -e /run/lock/moved
+	lab sh n2 systemctl kill -s KILL --kill-whom=main mosixd
+	wait_for 20 lab sh -u alice n1 mosix-run -n n2 true
+	lab sh n1 systemctl kill -s KILL --kill-whom=main mosixd
+	wait_for 20 lab sh -u alice n1 mosix-run -n n2 true
+	lab sh n1 rm /run/lock/moved
+	wait $!
+	assert_match "$(xargs <"$test_tmp/counted")" '^([0-9]+) \1$' "signals received and sent"
+}
+try "each signal for a process of home arrives once, despite moves and crashed daemons" signals_once
+
+only_own_rights() {
+	assert_eq "$(script <<-'SH'
+		sleep 100 & of_root=$!
+		$alice sh -c 'exit' & gone=$!; wait $gone
+		for n in n1 n2; do $job -n $n sh -c "kill $of_root; kill $gone" 2>&1 | sed -n 's/.*kill: //p'; done
+		kill -0 $of_root
+	SH
+	)" $'Operation not permitted\nNo such process\nOperation not permitted\nNo such process'
+}
+try "a job signals only what its user may" only_own_rights
+
+pid_file() {
+	assert_eq "$(script <<-'SH'
+		once='! kill -0 "$(cat pid 2>/dev/null)" 2>/dev/null || { echo running; exit; }; echo $$ >pid; echo started'
+		$job -n n2 sh -c "$once; $waits" &
+		await ready; $job -n n3 sh -c "$once"; $job -h sh -c "$once"
+		$job -n n1 sh -c 'kill "$(cat pid)"'; wait $! || echo $?
+		$job -n n3 sh -c "$once"
+	SH
+	)" $'started\nrunning\nrunning\n143\nstarted'
+}
+try "a PID file keeps a second job from starting, and another job can end the first" pid_file
+
+untethered() {
+	assert_eq "$(script <<-'SH'
+		serve TCP4-LISTEN:7112,reuseaddr 'echo home'
+		$job --no-tether -n n2 sh -c "kill -0 $! || socat -u TCP4:localhost:7112 - || echo neither" 2>/dev/null
+	SH
+	)" neither
+}
+try "--no-tether leaves the job to its node" untethered
+
+restored() {
+	assert_eq "$(script <<-'SH'
+		serve TCP4-LISTEN:7111,reuseaddr 'echo home'; server=$!
+		for where in -h '-n n2'; do
+			$job $where sh -c "$waits; kill -0 $server && socat -u TCP4:localhost:7111 -" &
+			await ready; $alice mosixctl checkpoint $! saved >/dev/null; kill -9 $!; wait $! 2>/dev/null || true
+			: >go; $job $where --restore saved; rm ready go saved
+		done
+	SH
+	)" $'home\nhome'
+}
+try "a restored job has the tether too" restored
