@@ -268,6 +268,8 @@ static void measure_all(const char *cgroup, struct call_waits *w)
 		(void)tasks_each_thread(cgroup, measure_thread, &m);
 		(void)sched_setaffinity(0, sizeof(own), &own);
 	}
+	m.now.wake = w->wake;
+	m.now.arg = w->arg;
 	calls_done(w);
 	*w = m.now;
 	w->measured_ms = clock_ms();
@@ -288,7 +290,11 @@ int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
 	int r;
 
 	measure_all(cgroup, w);
-	r = cgroup_freeze(cgroup, timeout_ms);
+	r = cgroup_freeze(cgroup, w->wake ? 0 : timeout_ms);
+	if (r == -ETIMEDOUT && w->wake) {
+		w->wake(w->arg);
+		r = cgroup_freeze(cgroup, timeout_ms);
+	}
 	for (size_t i = 0; i < w->count; i++) {
 		if (is_in_measured_call(&w->list[i]))
 			w->list[kept++] = w->list[i];

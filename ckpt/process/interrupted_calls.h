@@ -27,6 +27,9 @@ struct call_waits {
 	size_t count, size;
 	int64_t measured_ms; /* clock_ms() at the measurement */
 	int64_t thawed_ms;   /* when the threads resumed after the measurement; 0 = not yet */
+	/* Optional: ends the sleeps that a freeze does not interrupt, once that is requested. */
+	void (*wake)(void *arg);
+	void *arg;
 };
 
 /* True if system call @nr can be entered again after a freeze or a dump has made it fail. */

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -25,7 +26,16 @@ static int write_last_pid(uint32_t value)
 	return file_write_at(AT_FDCWD, LAST_PID, text);
 }
 
-int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid)
+/* Gives the caller's own pid back, unless the job has taken a later one. */
+static void give_back(uint32_t pid)
+{
+	uint64_t last = 0;
+
+	if (file_read_number(AT_FDCWD, LAST_PID, 10, &last) == 0 && last == pid)
+		(void)write_last_pid(pid - 1);
+}
+
+static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 {
 	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
 	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
@@ -41,6 +51,8 @@ int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid)
 	child = fork();
 	if (child == 0) {
 		pid = (uint32_t)getpid();
+		if (gives_back)
+			give_back(pid);
 		if (value && write_last_pid(value) < 0)
 			_exit(1);
 		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
@@ -53,4 +65,14 @@ int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid)
 		return status < 0 ? status : -EIO;
 	*ret_pid = pid;
 	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
+}
+
+int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid)
+{
+	return probe(init, value, false, ret_pid);
+}
+
+int pid_cursor_peek(pid_t init, uint32_t *ret_pid)
+{
+	return probe(init, 0, true, ret_pid);
 }

@@ -11,5 +11,7 @@
  * numbering has come. If @value is not 0, the child sets the namespace's last pid to it.
  */
 int pid_cursor_probe(pid_t init, uint32_t value, uint32_t *ret_pid);
+/* Returns the pid that the job's next process would get, without using it up. */
+int pid_cursor_peek(pid_t init, uint32_t *ret_pid);
 
 #endif

@@ -117,22 +117,6 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	return r;
 }
 
-int thread_detour(pid_t tid, void (*wake)(void *arg), void *arg)
-{
-	int r;
-
-	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
-		return -errno;
-	r = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ? -errno : 0;
-	if (r == 0) {
-		wake(arg);
-		r = thread_wait(tid);
-	}
-	/* A signal that has stopped the thread first must still reach it. */
-	ptrace(PTRACE_DETACH, tid, NULL, r < 0 || r >> 8 ? 0L : (long)r);
-	return r < 0 ? r : 0;
-}
-
 int thread_release(const struct thread_stop *t)
 {
 	ptrace(PTRACE_DETACH, t->tid, NULL, NULL);

@@ -29,11 +29,6 @@ int thread_stop(struct thread_stop *t, pid_t tid);
  * eight bits, or -ESRCH if the thread has died.
  */
 int thread_wait(pid_t tid);
-/*
- * Makes a sleeping thread pass through the kernel's signal code, which alone restarts system calls.
- * @wake must end the sleep. Returns 0, or a negative errno as thread_stop() does.
- */
-int thread_detour(pid_t tid, void (*wake)(void *arg), void *arg);
 /* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
 

@@ -51,7 +51,8 @@ void deputy_say(struct deputy *d, const char *fmt, ...)
 
 void deputy_init(struct deputy *d, const struct run_opts *opts)
 {
-	*d = (struct deputy){.opts = opts, .sigfd = -1, .path_down_at = clock_ms()};
+	*d = (struct deputy){
+		.opts = opts, .sigfd = -1, .path_down_at = clock_ms(), .caller = getppid()};
 	if (opts->detach)
 		user_io_init_null(&d->io);
 	else if (opts->restore_head)

@@ -46,6 +46,7 @@ struct deputy {
 	struct job_nodes allowed;
 	struct user_io io;
 	struct user_descriptors descriptors;
+	pid_t caller; /* our parent at the start */
 
 	struct chan *daemon; /* NULL while there is no daemon */
 	int64_t redial_at;   /* ms, as clock_ms() */

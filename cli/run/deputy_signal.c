@@ -185,7 +185,8 @@ static void kill_for_job(struct deputy *d, uint32_t pid, int sig)
 {
 	int error = ESRCH;
 
-	if (pid > 0 && pid <= INT32_MAX)
+	/* The job keeps its parent's PID, which a stranger may have once our caller is gone. */
+	if (pid > 0 && pid <= INT32_MAX && ((pid_t)pid != d->caller || getppid() == d->caller))
 		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
 	if (endpoint_control_put(d->ep, LINK_KILLED, (uint16_t)error, NULL, 0) < 0)
 		d->own_error = -ENOBUFS;

@@ -14,6 +14,7 @@
 
 #include "ckpt/process/cpu_features.h"
 #include "common/err.h"
+#include "common/time_budget.h"
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
 #include "daemon/home/checkpoints.h"
@@ -59,6 +60,7 @@ struct job_pull {
 	uint8_t refusals;       /* how often home has given up */
 	int64_t stays_until_ms; /* balancing leaves it at home until then, by clock_ms() */
 	int64_t declines_until_ms;
+	struct time_budget searches; /* for the servers that it asks for */
 };
 
 struct job {

@@ -16,6 +16,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
@@ -106,13 +107,17 @@ void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd)
 		*ret_fd = steal_fd(&j->bundle);
 }
 
-/* Drops the descriptors of a job that starts on a node which is too old for them. */
+/* Drops the descriptors and PIDs of a job that starts on a node which is too old for them. */
 static void fit_descriptors(struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (!j->spec->restore_file && n && node_info(n) && !node_info(n)->descriptors)
-		descriptor_spec_drop(j->spec);
+	if (j->spec->restore_file || !n || !node_info(n) || node_info(n)->descriptors)
+		return;
+	descriptor_spec_drop(j->spec);
+	j->spec->has_pid = j->spec->has_parent_pid = false;
+	j->spec->pid = j->spec->parent_pid = 0;
+	msg_free(steal_ptr(j->spec->pids));
 }
 
 void job_started(struct job *j)

@@ -26,6 +26,9 @@
 #define STAY_MS INT64_C(600000)
 #define DECLINE_MS INT64_C(60000)
 #define DOUBLINGS 6
+/* Searches for servers take at most these fractions of the daemon's time. */
+#define ALL_JOBS_SHARE 5
+#define ONE_JOB_SHARE 20
 
 static void give_up(struct job *j, const char *why)
 {
@@ -53,15 +56,27 @@ void pull_ended(struct job *j, bool moved, const char *why)
 	log_info("Job %s has come home: %s", jobid_str(j->id).s, j->pull.why);
 }
 
-static bool home_has_service(const Mosix__Pull *m)
+/* Returns 1 if home has the server that @m asks for, 0 if not, or -EAGAIN if it cannot look now. */
+static int find_service(struct job *j, const Mosix__Pull *m)
 {
+	static struct time_budget all_jobs;
 	struct service s = {.kind = (enum service_kind)m->service,
 			    .number = m->number,
 			    .name_len = m->name.len};
+	int64_t usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000;
+	bool found;
 
+	if (s.kind == SERVICE_NONE)
+		return 1;
+	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches))
+		return -EAGAIN;
 	if (m->name.len)
 		memcpy(s.name, m->name.data, m->name.len);
-	return s.kind == SERVICE_NONE || listening_owner(&s, NULL) != SERVICE_ABSENT;
+	found = listening_owner(&s, NULL) != SERVICE_ABSENT;
+	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000 - usec;
+	time_budget_spend(&all_jobs, usec, ALL_JOBS_SHARE);
+	time_budget_spend(&j->pull.searches, usec, ONE_JOB_SHARE);
+	return found;
 }
 
 static bool declines(const struct job *j)
@@ -86,14 +101,16 @@ static void start_pull(struct job *j, const char *why)
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 {
 	struct job *j = jobs_find(d, m->job);
+	int found;
 
 	if (!m->text || m->service >= SERVICE_KINDS ||
 	    m->name.len > sizeof((struct service){0}.name))
 		return -EPROTO;
 	if (!j || j->copy.node != from || j->copy.gen != m->gen || from == d->config.self)
 		return 0;
-	if (!declines(j) && home_has_service(m)) {
-		if (!j->moving && !j->queued_move)
+	found = declines(j) ? 0 : find_service(j, m);
+	if (found) {
+		if (found > 0 && !j->moving && !j->queued_move)
 			start_pull(j, m->text);
 		j = jobs_find(d, m->job); /* a move that fails may free it */
 		if (!j || !declines(j))

@@ -168,3 +168,8 @@ struct file_user job_spec_user(const Mosix__JobSpec *spec)
 {
 	return (struct file_user){spec->uid, spec->gid, spec->groups, spec->n_groups};
 }
+
+uint32_t job_spec_first_pid(const Mosix__JobSpec *spec)
+{
+	return spec->pids ? spec->pids->first + spec->pids->count / 8 : 0;
+}

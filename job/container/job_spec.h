@@ -48,5 +48,10 @@ struct job_stdio_spec {
  * truncates window sizes to 16 bits.
  */
 void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret);
+/*
+ * Returns the PID from which the job counts, or 0. It lies inside the job's range, so that the
+ * latest children are still in that range when the PIDs come round.
+ */
+uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
 
 #endif

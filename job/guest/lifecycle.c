@@ -166,7 +166,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
 		.fds = child,
 		.nice = g->copy.spec->nice,
-		.first_pid = g->copy.spec->pids ? g->copy.spec->pids->first : 0,
+		.first_pid = job_spec_first_pid(g->copy.spec),
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,

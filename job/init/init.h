@@ -97,6 +97,7 @@ struct init_descriptor {
 	uint64_t inode, offset;
 };
 
+#define INIT_PLACEHOLDER_NAME "mosix-parent"
 #define INIT_PIDS_MIN 1000 /* the lowest start of a PidRange */
 #define INIT_DESCRIPTORS_MAX 250
 #define INIT_LIMITS_MAX 32

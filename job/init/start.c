@@ -250,7 +250,7 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 	if (!program)
 		exec_program(&l->spec, tty);
 	drop_capabilities();
-	(void)prctl(PR_SET_NAME, "mosix-parent");
+	(void)prctl(PR_SET_NAME, INIT_PLACEHOLDER_NAME);
 	unload_spec(l);
 	(void)close_range(0, ~0U, 0);
 	for (;;) {

@@ -163,18 +163,16 @@ handles_signals() {
 		$job -n n2 python3 -c 'import ctypes, os, signal, socket, threading, time
 		def interrupt():
 		    while not os.path.exists("held"): time.sleep(0.02)
-		    signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
-		    wake.recv(1); open("handled", "w").close()
-		signal.signal(signal.SIGUSR1, lambda *_: None)
-		wake, waker = socket.socketpair(); waker.setblocking(False); signal.set_wakeup_fd(waker.fileno())
+		    signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1); open("sent", "w").close()
+		signal.signal(signal.SIGUSR1, lambda *_: print("handled", end=" "))
 		threading.Thread(target=interrupt).start(); s = socket.socket(socket.AF_UNIX)
 		print(ctypes.CDLL(None).connect(s.fileno(), b"\1\0\0late", 7), s.recv(4))' &
 		await /run/mosix-fail/daemon.pull.reached; : >held
-		await handled; rm /run/mosix-fail/daemon.pull; wait $!
+		await sent; rm /run/mosix-fail/daemon.pull; wait $!
 	SH
-	)" "0 b'home'"
+	)" "handled 0 b'home'"
 }
-try "a handler runs while a call is held, and the call does not fail" handles_signals
+try "a signal does not make a held call fail" handles_signals
 
 # A process at home that counts its signals. Real-time signals queue, so it sees each repetition.
 counter='import signal, sys
@@ -213,6 +211,25 @@ only_own_rights() {
 	)" $'Operation not permitted\nNo such process\nOperation not permitted\nNo such process'
 }
 try "a job signals only what its user may" only_own_rights
+
+keeps_pids() {
+	assert_eq "$(script <<-'SH'
+		$alice sleep 100 &
+		$job -n n2 sh -c ": & a=\$!; for i in 1 2 3 4 5 6 7 8; do kill -0 $! || exit; done; : & echo \$((\$! - a)); wait"
+	SH
+	)" 1
+}
+try "asking for a process of home uses up none of the job's PIDs" keeps_pids
+
+own_address() {
+	assert_eq "$(script <<-'SH'
+		placed 'python3 -c "import socket as s; u = s.socket(type=s.SOCK_DGRAM); u.connect((\"10.77.0.1\", 9))
+		s.socket().bind((u.getsockname()[0], 7113)); print(\"bound\")"'
+		: >go; wait $!
+	SH
+	)" bound
+}
+try "a job that binds to its node's own address stays there" own_address
 
 pid_file() {
 	assert_eq "$(script <<-'SH'

@@ -110,6 +110,8 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 		take_checkpoint_target(ev->detail);
 	socket_names_stop(g->socket_names);
 	probes_stop_measuring(g->probes);
+	source.waits.wake = tether_restart_calls;
+	source.waits.arg = g->tether;
 	move_begin();
 	begin_waiting();
 }
@@ -285,10 +287,8 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
 	d.store_fd = store_process_take_stream(g->store);
-	if (source.to.takes_pages) {
-		tether_restart_calls(g->tether);
+	if (source.to.takes_pages)
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
-	}
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
 	fd_close(d.store_fd);
 	if (move_call_has_failed(r)) {
@@ -301,7 +301,6 @@ static void pause_job(struct guest *g, const struct guest_event *ev)
 {
 	const struct engine_event *request = ev->detail;
 
-	tether_restart_calls(g->tether);
 	write_watch_pause(move_engine(), g->copy.cgroup, &source.waits, request->pid);
 }
 
@@ -448,7 +447,6 @@ static void freeze_job(struct guest *g, const struct guest_event *ev)
 
 	source.frozen_at_usec = clock_usec();
 	streams_stop(g->streams);
-	tether_restart_calls(g->tether);
 	r = calls_freeze(g->copy.cgroup, &source.waits, FREEZE_MS);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
@@ -539,6 +537,8 @@ static void tidy_up(struct guest *g, const struct guest_event *ev)
 {
 	int r = 0;
 
+	if (g->copy.init && cgroup_freeze(g->copy.cgroup, 0) == -ETIMEDOUT)
+		tether_restart_calls(g->tether);
 	if (g->copy.init && cgroup_freeze(g->copy.cgroup, FREEZE_MS) >= 0)
 		r = child_call("mosix-tidy", tidy_files, &g->copy, TIDY_MS);
 	if (r < 0)

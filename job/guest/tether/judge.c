@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -30,10 +31,12 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
+#include "common/time_budget.h"
 #include "job/container/job_spec.h"
 
 #define DNS_PORT 53
 #define KERNEL_MINOR_BITS 20
+#define JUDGE_SHARE 4 /* it uses at most this fraction of a CPU, which the job's limits miss */
 
 struct trial {
 	const struct job_copy *copy;
@@ -208,7 +211,6 @@ static void judge_ip_bind(struct trial *t)
 			pull(t, "binds to the address %s", text);
 			return;
 		}
-		s->kind = SERVICE_NONE;
 	}
 	if (port && !t->copy->spec->user_placed)
 		pull(t, "binds to port %u", port);
@@ -237,18 +239,29 @@ static void judge_socket_call(struct trial *t)
 /* ------------------------------------------------------------------------------- signals */
 
 /*
- * True if the job has, or once had, a process @pid. A signal for a child that has gone must never
- * reach the process of home that happens to have its number.
+ * True if the job has a process @pid, or has had one since its PIDs last came round. A signal for a
+ * child that has gone must not reach the process of home that happens to have its number.
  */
 static bool is_own_pid(const struct job_copy *c, uint32_t pid)
 {
-	const uint32_t first = c->spec->pids->first;
-	uint32_t last;
+	const uint32_t first = job_spec_first_pid(c->spec);
+	uint32_t next;
 
 	if (access(proc_path(c->init, "root/proc/%u", pid).s, F_OK) == 0 ||
-	    pid_cursor_probe(c->init, 0, &last) < 0)
+	    pid_cursor_peek(c->init, &next) < 0)
 		return true;
-	return last >= first ? pid >= first && pid <= last : pid >= first || pid <= last;
+	return next >= first ? pid >= first && pid < next : pid >= first || pid < next;
+}
+
+/* A node with fewer PIDs than home starts the job without a placeholder. */
+static bool is_placeholder(const struct job_copy *c, uint32_t pid)
+{
+	_cleanup_free_ char *comm = NULL;
+
+	return pid == c->spec->parent_pid &&
+	       file_read_at(AT_FDCWD, proc_path(c->init, "root/proc/%u/comm", pid).s, 32, &comm,
+			    NULL) == 0 &&
+	       strcmp(comm, INIT_PLACEHOLDER_NAME "\n") == 0;
 }
 
 static bool is_for_home(const struct job_copy *c, const struct held_call *call)
@@ -263,12 +276,12 @@ static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 	    tasks_namespace(call->tid, "pid") != tasks_namespace(c->init, "pid"))
 		return false;
 	/* The caller of a restored job is not the one that it remembers. */
-	if (pid == c->spec->parent_pid)
+	if (is_placeholder(c, pid))
 		return !c->spec->restore_file;
 	return !is_own_pid(c, pid);
 }
 
-static int judge(const struct job_copy *c, const void *question, void *answer)
+static int judge_call(const struct job_copy *c, const void *question, void *answer)
 {
 	const struct file_user user = job_spec_user(c->spec);
 	struct trial t = {.copy = c, .call = question, .verdict = answer};
@@ -287,6 +300,29 @@ static int judge(const struct job_copy *c, const void *question, void *answer)
 		judge_socket_call(&t);
 	file_user_become_root();
 	return r;
+}
+
+static int64_t cpu_usec_of(const struct rusage *u)
+{
+	return (u->ru_utime.tv_sec + u->ru_stime.tv_sec) * 1000000 + u->ru_utime.tv_usec +
+	       u->ru_stime.tv_usec;
+}
+
+static int judge(const struct job_copy *c, const void *question, void *answer)
+{
+	static struct time_budget budget;
+	static int64_t booked_usec;
+	struct rusage own, probes;
+	int64_t used_usec;
+
+	if (getrusage(RUSAGE_SELF, &own) == 0 && getrusage(RUSAGE_CHILDREN, &probes) == 0) {
+		used_usec = cpu_usec_of(&own) + cpu_usec_of(&probes);
+		time_budget_spend(&budget, used_usec - booked_usec, JUDGE_SHARE);
+		booked_usec = used_usec;
+	}
+	if (time_budget_wait(&budget))
+		usleep((useconds_t)time_budget_wait(&budget));
+	return judge_call(c, question, answer);
 }
 
 const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct held_call),

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the calls that the tether holds, until they are answered; see tether.h. A thread in such
- * a call can neither handle signals nor be frozen. So a call that takes long is started again now
- * and then, and arrives as a new one.
+ * a call can neither handle signals nor be frozen. So a move makes the call start again, and it
+ * then arrives as a new one.
  */
 #include "job/guest/tether/tether.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -16,10 +17,10 @@
 #include <utlist.h>
 #include <linux/seccomp.h>
 
-#include "ckpt/process/thread_stop.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
@@ -27,10 +28,10 @@
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
-#define ASK_SECONDS 0.5    /* until a judged call starts again, or at least asks again */
+#define ASK_SECONDS 0.5    /* between two requests to home for one call */
 #define ERESTARTNOINTR 513 /* the kernel's: restart the call, whatever the handlers' flags */
 /* How long the result of a signal waits for an interrupted kill() to start again. */
-#define RESULT_SECONDS 1.0
+#define RESULT_SECONDS 5.0
 #define PAUSE_SECONDS 0.2 /* without signals, for a move */
 #define CALLS_MAX 4096    /* further calls wait in the kernel */
 
@@ -46,8 +47,9 @@ struct call {
 	uint64_t serial; /* ours, for the judge */
 	struct held_call what;
 	unsigned int tries;
+	bool is_judged;
 	struct verdict verdict;
-	ev_tstamp judged_at, asked_at;
+	ev_tstamp asked_at;
 	struct call *prev, *next;
 };
 
@@ -117,28 +119,13 @@ static void let_go_on(struct tether *t, struct call *c)
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
-static void answer_restart(void *arg)
+void tether_restart_calls(void *tether)
 {
-	struct call *c = arg;
-
-	(void)answer(c->from->tether, c, ERESTARTNOINTR, 0);
-}
-
-/* Forgets @c, unless a debugger traces its thread. */
-static void restart(struct tether *t, struct call *c)
-{
-	if (is_waiting(c))
-		(void)thread_detour(c->what.tid, answer_restart, c);
-	else
-		forget(t, c);
-}
-
-void tether_restart_calls(struct tether *t)
-{
+	struct tether *t = tether;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next)
-		restart(t, c);
+		(void)answer(t, c, ERESTARTNOINTR, 0);
 }
 
 static struct call *find_call(const struct tether *t, uint64_t serial)
@@ -161,7 +148,7 @@ static void on_verdict(void *arg, void *answer)
 		c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
 	}
 	if (c && (answer || ++c->tries == JUDGE_TRIES)) {
-		c->judged_at = ev_now(event_loop);
+		c->is_judged = true;
 		if (c->verdict.kind == VERDICT_GO_ON)
 			let_go_on(t, c);
 	}
@@ -243,9 +230,9 @@ static void deliver_result(struct tether *t)
 		}
 	}
 	/* A mere question may be asked again. A frozen or stopped caller is yet to ask. */
-	if (job_copy_is_frozen(t->copy) || t->copy->stopped)
+	if (t->copy->stopped || cgroup_is_freeze_requested(t->copy->cgroup))
 		t->signal.done_at = ev_now(event_loop);
-	if (!(uint32_t)t->signal.what.args[1] ||
+	if (!(uint32_t)t->signal.what.args[1] || kill(t->signal.what.tid, 0) < 0 ||
 	    ev_now(event_loop) > t->signal.done_at + RESULT_SECONDS)
 		t->signal.state = SIGNAL_NONE;
 }
@@ -279,7 +266,7 @@ static void advance(struct tether *t)
 	if (t->signal.state == SIGNAL_DONE)
 		deliver_result(t);
 	DL_FOREACH (t->calls, c) {
-		if (!c->judged_at && !inspector_is_busy(&t->judge))
+		if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
 		else if (c->verdict.kind == VERDICT_DEPUTY)
 			send_signal(t, c);
@@ -299,8 +286,8 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next)
-		if (!is_waiting(c) || (c->judged_at && ev_now(loop) > c->judged_at + ASK_SECONDS))
-			restart(t, c);
+		if (!is_waiting(c))
+			forget(t, c);
 	advance(t);
 }
 

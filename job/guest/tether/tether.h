@@ -31,8 +31,11 @@ void tether_pull(const struct tether *t, const char *why);
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);
 void tether_on_killed(struct tether *t, int error);
 
-/* Call this just before waiting for the job to freeze, which a held call would prevent. */
-void tether_restart_calls(struct tether *t);
+/*
+ * Lets the threads in held calls freeze; the calls start again after the thaw. The freeze must have
+ * been requested, or they would fail. @tether is a struct tether.
+ */
+void tether_restart_calls(void *tether);
 /*
  * Returns true if the frozen job may leave. Otherwise it waits for the result of a signal, which it
  * would send again elsewhere; no further one is then sent for a moment.
