@@ -305,7 +305,7 @@ static struct deputy_end end_of_job(struct deputy *d)
 
 	if (d->ended && !d->lost && d->error_text)
 		deputy_say(d, "%s", d->error_text);
-	if (d->opts->verbose && d->max_rss)
+	if (d->opts->reports_usage && d->max_rss)
 		deputy_say(d, "job %s has used %s of CPU time and at most %s of memory",
 			   jobid_str(d->job).s, human_usec(d->cpu_usec).s,
 			   human_bytes(d->max_rss).s);

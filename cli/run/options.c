@@ -287,5 +287,6 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &o);
 	o.inherits = !o.detach && !o.replicas;
+	o.reports_usage = o.verbose;
 	*ret = o;
 }

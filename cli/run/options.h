@@ -53,9 +53,10 @@ struct run_opts {
 	bool no_tether;
 	bool wait_all; /* the job ends with its last process */
 	bool verbose;
-	bool no_terminal; /* give the job no terminal; treat one as a pipe */
-	char **argv;      /* the program and its arguments, NULL-terminated */
-	int argc;         /* at least 1 */
+	bool reports_usage; /* at the job's end */
+	bool no_terminal;   /* give the job no terminal; treat one as a pipe */
+	char **argv;        /* the program and its arguments, NULL-terminated */
+	int argc;           /* at least 1 */
 };
 
 /* Parses the command line. Exits if it is wrong or asks for help. */

@@ -218,7 +218,8 @@ no_processes() {
 		out=$(in_job alice $n 'for p in /proc/[0-9]*; do cat $p/comm; done 2>/dev/null | sort -u')
 		fails grep -qE 'systemd|mosixd|mosix-guest|mosix-mfs' <<<"$out"
 		assert_eq "$(grep -cvxE 'sh|cat|sort|mosix-(init|parent)' <<<"$out" || true)" 0 "$out"
-		pid=$(lab sh $n sh -c 'sleep 100 >/dev/null 2>&1 & kill -STOP $!; echo $!')
+		pid=$(lab sh $n sh -c 'sleep 100 >/dev/null 2>&1 & echo $!')
+		lab sh $n kill -STOP "$pid"
 		in_job root $n "kill -CONT $pid || true"
 		wait_for 5 lab sh $n grep -q '^State:.T' "/proc/$pid/status"
 		lab sh $n kill -KILL "$pid"

@@ -165,7 +165,7 @@ foreign_tracer() {
 	# shellcheck disable=SC2016
 	tracer=$(lab sh n2 sh -c 'python3 -c "import ctypes, signal, sys
 ctypes.CDLL(None).ptrace(0x4206, int(sys.argv[1]), 0, 0) # PTRACE_SEIZE
-signal.pause()" $(pgrep -P $(pgrep -x mosix-parent)) >/dev/null 2>&1 & echo $!')
+signal.pause()" $(pgrep -P $(pgrep -x mosix-init)) >/dev/null 2>&1 & echo $!')
 	on_exit "lab sh n2 kill $tracer 2>/dev/null"
 	wait_for 5 lab sh n2 sh -c "grep -sq '^TracerPid:.$tracer\$' /proc/[0-9]*/status"
 	here mosixctl kill -KILL "$job"

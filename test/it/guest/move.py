@@ -577,16 +577,17 @@ def partly_stopped_in_vfork(w):
     """a busy job with a stopped vfork() child refuses at most one move"""
     g, _, child = start_spawner(w, ["bash", "-c", 'python3 -c "$0" & while :; do :; done', SPAWNER])
     os.kill(child, signal.SIGSTOP)
+    w.wait("the child's stop", lambda: status_field(child, "State") == "T")
     with open(SPAWN_FIFO, "r+b", buffering=0):
         n = w.prepare(g)
         w.begin(g, n)
-        # The guest completes the stop earlier if an overloaded machine makes the job look idle.
-        if not g.got(pb.MSG_MOVE_DUMPED):
-            w.wait("the refusal", lambda: g.got(pb.MSG_MOVE_FAILED))
-            abort_refused_move(w, g, n)
-            w.wait("the child's program", lambda: status_field(child, "Name") == "echo")
-            n = w.prepare(g)
-            w.begin(g, n)
+        # If an overloaded machine makes the job look idle, the guest completes the stop earlier. The move is then
+        # refused because the child shares the named pipe.
+        w.wait("the refusal", lambda: g.got(pb.MSG_MOVE_FAILED))
+        abort_refused_move(w, g, n)
+        w.wait("the child's program", lambda: status_field(child, "Name") == "echo")
+    n = w.prepare(g)
+    w.begin(g, n)
     g = w.decide(g, n, True)
     assert not g.deputy.output[OUT]
 
