@@ -18,8 +18,8 @@ the node where the job currently runs, and exits with the job's exit status. To 
 other programs, it looks like _PROGRAM_ itself.
 
 The job inherits the arguments, environment, open descriptors, current directory, umask, resource
-limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was started. If
-_PROGRAM_ contains no slash, *mosix-run* searches *$PATH* for it.
+limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was
+started. If _PROGRAM_ contains no slash, *mosix-run* searches *$PATH* for it.
 
 Use *mosixctl*(1) to move a job. It accepts the process ID of *mosix-run* in place of the job
 number.
@@ -170,11 +170,11 @@ describes the status with *--replicas*. *mosix-run* reports its own failures as 
 
 The job gets _/dev/null_ for a standard descriptor that is closed or refers to _/dev/null_, and its
 own terminal for one that refers to the user's terminal. It opens a file on standard input again, so
-it can seek in it and map it; the caller goes on where the job has stopped. For anything else the job
-gets a pipe, and *mosix-run* copies the data between that pipe and the original descriptor. No byte
-is lost or duplicated when the job moves or a daemon restarts. If standard output and standard error
-are the same open file (*2>&1*), writes to them keep their order. Writes of up to 4096 bytes stay
-whole when several jobs share a pipe.
+it can seek in it and map it; the caller goes on where the job has stopped. For anything else the
+job gets a pipe, and *mosix-run* copies the data between that pipe and the original descriptor. No
+byte is lost or duplicated when the job moves or a daemon restarts. If standard output and standard
+error are the same open file (*2>&1*), writes to them keep their order. Writes of up to 4096 bytes
+stay whole when several jobs share a pipe.
 
 - If the reader goes away (*mosix-run yes | head*), SIGPIPE ends the job. If the job closes its
   output early, the reader sees end of file.

@@ -64,10 +64,11 @@ Each job runs in its own container.
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
-  the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The IDs of
-  the other processes start at a random number, and mean nothing at home.
-- *kill*(2) reaches the processes of the home, with the rights of the job's user. So a PID file keeps a
-  program from starting twice. A detached job can signal only its own processes.
+  the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
+  IDs of the other processes start at a random number, and mean nothing at home.
+- *kill*(2) reaches the processes of the home, with the rights of the job's user. That includes the
+  first process of another job, so its PID file keeps a program from starting twice. The other
+  processes of that job seem not to exist. A detached job can signal only its own processes.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
   _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
@@ -81,13 +82,13 @@ Each job runs in its own container.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
   address that never change. It may listen on any port, and it uses the name servers of its home.
-- A job without its own network comes home when it connects to a server on the home's loopback or
-  at one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
+- A job without its own network comes home when it connects to a server on the home's loopback or at
+  one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
   The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
-  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
-  there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
-  open a named pipe.
+  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can
+  listen there, and prefers that node's servers. Any job comes home when it has waited for a few
+  seconds to open a named pipe.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
