@@ -170,3 +170,16 @@ int tasks_become_user_of(pid_t pid)
 
 	return r < 0 ? r : file_user_become(&user);
 }
+
+/* Reads line by line, because the list of groups can make the file very long. */
+bool tasks_is_unfiltered(pid_t pid)
+{
+	_cleanup_file_ FILE *f = fopen(proc_path(pid, "status").s, "re");
+	_cleanup_free_ char *line = NULL;
+	size_t size = 0;
+
+	while (f && getline(&line, &size, f) > 0)
+		if (strcmp(line, "Seccomp:\t0\n") == 0)
+			return true;
+	return false;
+}

@@ -47,5 +47,7 @@ int tasks_become_user_of(pid_t pid);
 int tasks_copy_fd(pid_t pid, int number);
 /* Returns the inode of a process's namespace ("pid", "mnt", …); 0 if the process has exited. */
 ino_t tasks_namespace(pid_t pid, const char *name);
+/* True if the process has no seccomp filter. */
+bool tasks_is_unfiltered(pid_t pid);
 
 #endif

@@ -119,7 +119,9 @@ static int tether_all(void *arg)
 		pid_t inner;
 
 		r = proc_ns_pid(pids[i], &inner);
-		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder)
+		/* A tether would hide from the guest that a process lacks the usual filter. */
+		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder &&
+		    !tasks_is_unfiltered(pids[i]))
 			r = tether_process(s, pids[i]);
 	}
 	return r;
