@@ -229,6 +229,8 @@ static bool has_address(const struct service *what)
 	struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
 	_cleanup_fd_ int fd = socket(is_v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
+	if (fd < 0)
+		return false;
 	memcpy(&v4.sin_addr, what->name, sizeof(v4.sin_addr));
 	memcpy(&v6.sin6_addr, what->name, sizeof(v6.sin6_addr));
 	return (is_v4 ? bind(fd, (struct sockaddr *)&v4, sizeof(v4))

@@ -171,7 +171,7 @@ static void output_failed(struct deputy *d, unsigned int stream, int r)
 {
 	char name[32];
 
-	if (stream <= LINK_ERR)
+	if (stream == LINK_OUT || stream == LINK_ERR)
 		snprintf(name, sizeof(name), "standard %s",
 			 stream == LINK_OUT ? "output" : "error");
 	else

@@ -166,7 +166,7 @@ void descriptors_release(void)
 
 	for (int fd = 0; fd < 3; fd++)
 		if (!file_count || files[0].fd != fd)
-			(void)dup2(null, fd);
+			(void)(null < 0 ? close(fd) : dup2(null, fd));
 	for (size_t i = 0; i < file_count; i++) {
 		const unsigned int kept = (unsigned int)files[i].fd;
 
