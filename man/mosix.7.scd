@@ -112,7 +112,8 @@ Signals reach the home only by *kill*(2) with the ID of one process, not by a pr
 pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
 not find those of the home. A signal that arrives in the first microseconds of such a *kill*(2)
 makes it fail with EINTR, if its handler lacks SA_RESTART. Away from home, the same holds for
-*connect*(2), *bind*(2) and *listen*(2). *mosix-run --no-tether* avoids that.
+*connect*(2), *bind*(2) and *listen*(2). *mosix-run --no-tether* avoids that. If the
+node allows no real-time threads, that time can be milliseconds, and its log says so.
 
 ## Jobs that listen
 

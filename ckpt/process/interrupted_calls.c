@@ -40,6 +40,7 @@
 #define SCRATCH 256
 /* How long to wait for a cgroup that was already frozen to be frozen again. */
 #define REFREEZE_MS 100
+#define WAKE_MS 5 /* between two calls of call_waits.wake */
 /* A thread may first run this long after a thaw. */
 #define THAW_LATENCY_USEC 5000
 
@@ -284,17 +285,26 @@ static bool is_in_measured_call(const struct call_wait *wait)
 	       read_sched_history(wait->outer_tid).sleeps <= wait->sleeps + 1;
 }
 
+int calls_wait_frozen(const char *cgroup, const struct call_waits *w, int timeout_ms)
+{
+	const int64_t end_ms = clock_ms() + timeout_ms;
+	int r = cgroup_freeze(cgroup, w->wake ? 0 : timeout_ms);
+
+	/* A thread may begin such a sleep just after the request. */
+	while (r == -ETIMEDOUT && w->wake && clock_ms() < end_ms) {
+		w->wake(w->arg);
+		r = cgroup_freeze(cgroup, WAKE_MS);
+	}
+	return r;
+}
+
 int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
 {
 	size_t kept = 0;
 	int r;
 
 	measure_all(cgroup, w);
-	r = cgroup_freeze(cgroup, w->wake ? 0 : timeout_ms);
-	if (r == -ETIMEDOUT && w->wake) {
-		w->wake(w->arg);
-		r = cgroup_freeze(cgroup, timeout_ms);
-	}
+	r = calls_wait_frozen(cgroup, w, timeout_ms);
 	for (size_t i = 0; i < w->count; i++) {
 		if (is_in_measured_call(&w->list[i]))
 			w->list[kept++] = w->list[i];

@@ -44,6 +44,8 @@ bool call_waits_for(pid_t pid, int fd);
  * the result of cgroup_freeze().
  */
 int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms);
+/* Like calls_freeze(), but records nothing. */
+int calls_wait_frozen(const char *cgroup, const struct call_waits *w, int timeout_ms);
 void calls_done(struct call_waits *w);
 
 /* Makes the threads of a frozen cgroup restart the calls that would return EINTR after the thaw. */

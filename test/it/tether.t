@@ -215,11 +215,22 @@ try "a job signals only what its user may" only_own_rights
 keeps_pids() {
 	assert_eq "$(script <<-'SH'
 		$alice sleep 100 &
-		$job -n n2 sh -c ": & a=\$!; for i in 1 2 3 4 5 6 7 8; do kill -0 $! || exit; done; : & echo \$((\$! - a)); wait"
+		$job -n n2 sh -c ": & a=\$!; wait; for i in 1 2 3 4 5 6 7 8; do kill -0 $! || exit; done; : & echo \$((\$! - a)); wait"
 	SH
 	)" 1
 }
 try "asking for a process of home uses up none of the job's PIDs" keeps_pids
+
+# The end of each child would interrupt a call that the guest has not taken yet.
+takes_at_once() {
+	requires "needs real-time threads" lab sh n2 chrt -f 1 true
+	assert_match "$(script <<-'SH'
+		$job -n n1 sh -c "$waits" &
+		await ready; ps -L -o policy= -C mosix-guest | xargs; : >go; wait $!
+	SH
+	)" FF
+}
+try "a real-time thread takes the held calls" takes_at_once
 
 own_address() {
 	assert_eq "$(script <<-'SH'

@@ -537,9 +537,7 @@ static void tidy_up(struct guest *g, const struct guest_event *ev)
 {
 	int r = 0;
 
-	if (g->copy.init && cgroup_freeze(g->copy.cgroup, 0) == -ETIMEDOUT)
-		tether_restart_calls(g->tether);
-	if (g->copy.init && cgroup_freeze(g->copy.cgroup, FREEZE_MS) >= 0)
+	if (g->copy.init && calls_wait_frozen(g->copy.cgroup, &source.waits, FREEZE_MS) >= 0)
 		r = child_call("mosix-tidy", tidy_files, &g->copy, TIDY_MS);
 	if (r < 0)
 		log_warn("Job %s: cannot remove the temporary files of its move: %s",

@@ -7,7 +7,6 @@
 #include "job/guest/tether/tether.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,13 +16,13 @@
 #include <utlist.h>
 #include <linux/seccomp.h>
 
-#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
+#include "job/guest/tether/receiver.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
@@ -35,14 +34,8 @@
 #define PAUSE_SECONDS 0.2 /* without signals, for a move */
 #define CALLS_MAX 4096    /* further calls wait in the kernel */
 
-struct listener {
-	ev_io io;
-	struct tether *tether;
-	struct listener *prev, *next;
-};
-
 struct call {
-	struct listener *from;
+	int listener;
 	uint64_t id;     /* the kernel's */
 	uint64_t serial; /* ours, for the judge */
 	struct held_call what;
@@ -61,7 +54,8 @@ struct tether {
 	struct sock_filter program[TETHER_LENGTH_MAX];
 	struct sock_fprog filter;
 
-	struct listener *listeners;
+	struct receiver *receiver; /* NULL until the first listener */
+	ev_io received;
 	struct call *calls; /* oldest first */
 	size_t call_count;
 	uint64_t last_serial;
@@ -83,32 +77,24 @@ static void advance(struct tether *t);
 
 /* --------------------------------------------------------------------------------- calls */
 
-static void watch_listeners(struct tether *t, bool on)
-{
-	struct listener *l;
-
-	DL_FOREACH (t->listeners, l)
-		watch_io(&l->io, l->io.fd, on ? EV_READ : 0);
-}
-
 static void forget(struct tether *t, struct call *c)
 {
 	DL_DELETE(t->calls, c);
 	free(c);
 	if (t->call_count-- == CALLS_MAX)
-		watch_listeners(t, true);
+		ev_io_start(event_loop, &t->received);
 }
 
 static bool is_waiting(const struct call *c)
 {
-	return ioctl(c->from->io.fd, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->id) == 0;
+	return ioctl(c->listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->id) == 0;
 }
 
 /* Ends the wait of @c and forgets it. Returns false if it was not waiting any more. */
 static bool answer(struct tether *t, struct call *c, int error, uint32_t flags)
 {
 	struct seccomp_notif_resp r = {.id = c->id, .error = -error, .flags = flags};
-	const bool taken = ioctl(c->from->io.fd, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
+	const bool taken = ioctl(c->listener, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
 
 	forget(t, c);
 	return taken;
@@ -117,15 +103,6 @@ static bool answer(struct tether *t, struct call *c, int error, uint32_t flags)
 static void let_go_on(struct tether *t, struct call *c)
 {
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
-}
-
-void tether_restart_calls(void *tether)
-{
-	struct tether *t = tether;
-	struct call *c, *next;
-
-	DL_FOREACH_SAFE (t->calls, c, next)
-		(void)answer(t, c, ERESTARTNOINTR, 0);
 }
 
 static struct call *find_call(const struct tether *t, uint64_t serial)
@@ -291,70 +268,79 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	advance(t);
 }
 
-/* All processes that had this filter are gone. */
-static void close_listener(struct tether *t, struct listener *l)
+static void close_listener(struct tether *t, int listener)
 {
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next)
-		if (c->from == l)
+		if (c->listener == listener)
 			forget(t, c);
-	ev_io_stop(event_loop, &l->io);
-	close(l->io.fd);
-	DL_DELETE(t->listeners, l);
-	free(l);
+	close(listener);
 }
 
-static void take_call(struct tether *t, struct listener *l)
+static void add_call(struct tether *t, int listener, const struct seccomp_notif *n)
 {
 	struct call *c = calloc(1, sizeof(*c));
-	struct seccomp_notif n = {0};
 
-	if (!c || ioctl(l->io.fd, SECCOMP_IOCTL_NOTIF_RECV, &n) < 0) {
-		free(c);
+	if (!c) {
+		(void)ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND,
+			    &(struct seccomp_notif_resp){.id = n->id, .error = -ENOMEM});
 		return;
 	}
-	c->from = l;
-	c->id = n.id;
+	c->listener = listener;
+	c->id = n->id;
 	c->serial = ++t->last_serial;
 	c->what = (struct held_call){
-		(pid_t)n.pid, n.data.nr, {n.data.args[0], n.data.args[1], n.data.args[2]}};
+		(pid_t)n->pid, n->data.nr, {n->data.args[0], n->data.args[1], n->data.args[2]}};
 	DL_APPEND(t->calls, c);
 	if (++t->call_count == CALLS_MAX)
-		watch_listeners(t, false);
+		ev_io_stop(event_loop, &t->received);
 }
 
-/* Receiving blocks if no call waits, and libev reports a hang-up as readable too. */
-static void on_listener(struct ev_loop *loop, ev_io *w, int revents)
+/* Returns false if nothing has arrived. */
+static bool take_entry(struct tether *t)
 {
-	struct listener *l = w->data;
-	struct tether *t = l->tether;
-	const int events = fd_poll(w->fd, POLLIN, 0);
+	struct received entry;
 
-	if (events & POLLIN)
-		take_call(t, l);
-	else if (events & POLLHUP)
-		close_listener(t, l);
-	advance(t);
+	if (!t->receiver || !receiver_next(t->receiver, &entry))
+		return false;
+	if (entry.is_last)
+		close_listener(t, entry.listener);
+	else
+		add_call(t, entry.listener, &entry.call);
+	return true;
+}
+
+static void on_received(struct ev_loop *loop, ev_io *w, int revents)
+{
+	if (take_entry(w->data))
+		advance(w->data);
+}
+
+void tether_restart_calls(void *tether)
+{
+	struct tether *t = tether;
+	struct call *c, *next;
+
+	do {
+		DL_FOREACH_SAFE (t->calls, c, next)
+			(void)answer(t, c, ERESTARTNOINTR, 0);
+	} while (take_entry(t));
 }
 
 void tether_listen(void *tether, int fd)
 {
-	struct listener *l = calloc(1, sizeof(*l));
 	struct tether *t = tether;
 
-	if (!l) {
-		log_err("Job %s: out of memory, its tether fails", jobid_str(t->copy->job).s);
-		close(fd);
-		return;
+	if (!t->receiver && (t->receiver = receiver_start())) {
+		ev_io_init(&t->received, on_received, receiver_fd(t->receiver), EV_READ);
+		t->received.data = t;
+		ev_io_start(event_loop, &t->received);
 	}
-	/* Shortens the time until a call is taken. */
-	(void)ioctl(fd, SECCOMP_IOCTL_NOTIF_SET_FLAGS, SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP);
-	l->tether = t;
-	ev_io_init(&l->io, on_listener, fd, EV_READ);
-	l->io.data = l;
-	ev_io_start(event_loop, &l->io);
-	DL_APPEND(t->listeners, l);
+	if (t->receiver && receiver_add(t->receiver, fd) == 0)
+		return;
+	log_err("Job %s: out of memory or threads, its tether fails", jobid_str(t->copy->job).s);
+	close(fd);
 }
 
 void tether_set_relayed(struct tether *t, bool is_relayed)

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Takes the calls that the tether holds from the kernel. Until a call is taken, a signal makes it
+ * fail with EINTR, and on a busy node the job's children would run, and end, before the guest does.
+ * So a real-time thread takes each call at once, and queues it for the event loop.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_RECEIVER_H
+#define MOSIX_JOB_GUEST_TETHER_RECEIVER_H
+
+#include <stdbool.h>
+#include <linux/seccomp.h>
+
+struct receiver;
+
+struct received {
+	int listener;
+	bool is_last; /* no call: its processes are gone, and the reader closes the listener */
+	struct seccomp_notif call;
+};
+
+/* Starts the thread, which lasts as long as the process. Returns NULL if that fails. */
+struct receiver *receiver_start(void);
+/* Returns 0 or a negative errno. Keep @listener open until its last entry arrives. */
+int receiver_add(const struct receiver *r, int listener);
+/* Returns the descriptor that is readable while entries wait. */
+int receiver_fd(const struct receiver *r);
+/* Returns false if no entry waits. */
+bool receiver_next(const struct receiver *r, struct received *ret);
+
+#endif
