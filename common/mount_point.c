@@ -43,10 +43,15 @@ void mount_point_unescape(char *s)
 	*to = '\0';
 }
 
-bool mount_point_is_valid(const char *point)
+bool path_is_of_node(const char *path)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(node_trees); i++)
-		if (path_is_within(point, node_trees[i]))
-			return false;
-	return is_normalised_path(point);
+		if (path_is_within(path, node_trees[i]))
+			return true;
+	return false;
+}
+
+bool mount_point_is_valid(const char *point)
+{
+	return !path_is_of_node(point) && is_normalised_path(point);
 }

@@ -22,5 +22,7 @@ void mount_point_unescape(char *s);
 
 /* True if @path is @tree or lies below it. @tree is absolute, and only "/" ends in a slash. */
 bool path_is_within(const char *path, const char *tree);
+/* True if @path lies in a tree that each node provides itself: /proc, /sys, /dev or /run. */
+bool path_is_of_node(const char *path);
 
 #endif

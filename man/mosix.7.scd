@@ -86,9 +86,9 @@ Each job runs in its own container.
   one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
   The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
-  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can
-  listen there, and prefers that node's servers. Any job comes home when it has waited for a few
-  seconds to open a named pipe.
+  where the job is; for a detached job only *mosixctl explain* and the log say so. A job that its
+  user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, and prefers that node's
+  servers. Any job comes home when it has waited for a few seconds to open a named pipe.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
@@ -112,8 +112,8 @@ Signals reach the home only by *kill*(2) with the ID of one process, not by a pr
 pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
 not find those of the home. A signal that arrives in the first microseconds of such a *kill*(2)
 makes it fail with EINTR, if its handler lacks SA_RESTART. Away from home, the same holds for
-*connect*(2), *bind*(2) and *listen*(2). *mosix-run --no-tether* avoids that. If the
-node allows no real-time threads, that time can be milliseconds, and its log says so.
+*connect*(2), *bind*(2) and *listen*(2). If the node allows no real-time threads, the signal may
+also arrive milliseconds later, and the node's log warns. *mosix-run --no-tether* avoids such errors.
 
 ## Jobs that listen
 

@@ -126,12 +126,11 @@ struct engine_restore {
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
 	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
-	/* A seccomp filter for the job, or NULL. Init and the process @placeholder do not get it.
-	 */
+	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
-	void (*take_listener)(void *arg,
-			      int fd); /* gets each listener of that filter, and owns it */
+	/* The engine passes each listener of that filter to this function, which then owns it. */
+	void (*take_listener)(void *arg, int fd);
 	void *arg;
 };
 

@@ -5,7 +5,7 @@
  *
  *	deputy.c         the loop, start and end
  *	deputy_daemon.c  the daemon's messages, the path of the job link, reconnecting
- *	deputy_descriptors.c  which descriptors the job gets, and what the user is told of that
+ *	deputy_descriptors.c  chooses the job's descriptors, and warns of missing ones
  *	deputy_stream.c  copies output and keys between the user's descriptors and the link
  *	deputy_input.c   copies input from pipes and files
  *	deputy_signal.c  signals, job control, foreground and background
@@ -35,9 +35,9 @@ struct deputy_input {
 	struct input_peek *peek; /* NULL: reading it consumes it, unless @is_reopened */
 	uint64_t read;
 	bool ended;
-	bool is_reopened; /* the job may have opened the file itself, so we leave its offset alone
-			   */
-	bool has_offset;  /* it has, and has left it at @offset */
+	/* The job may have opened the file itself, so the deputy leaves its offset alone. */
+	bool is_reopened;
+	bool has_offset; /* the job has opened it, and has left it at @offset */
 	off_t offset;
 };
 

@@ -13,9 +13,9 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 
@@ -85,16 +85,6 @@ bool open_file_is_locked(int fd)
 	return proc_read(getpid(), name, &info) < 0 || strstr(info, "\nlock:");
 }
 
-static bool is_in_tree_of_job(const char *path)
-{
-	static const char *const own[] = {"/dev/", "/proc/", "/run/", "/sys/"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(own); i++)
-		if (strncmp(path, own[i], strlen(own[i])) == 0)
-			return false;
-	return path[0] == '/';
-}
-
 char *open_file_path(int fd)
 {
 	const int rights = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? R_OK : W_OK;
@@ -105,8 +95,9 @@ char *open_file_path(int fd)
 	if (len <= 0 || len == sizeof(path))
 		return NULL;
 	path[len] = '\0';
-	if (!is_in_tree_of_job(path) || fstat(fd, &open) < 0 || !S_ISREG(open.st_mode) ||
-	    stat(path, &named) < 0 || !is_same_inode(&open, &named) || access(path, rights) < 0)
+	if (path[0] != '/' || path_is_of_node(path) || fstat(fd, &open) < 0 ||
+	    !S_ISREG(open.st_mode) || stat(path, &named) < 0 || !is_same_inode(&open, &named) ||
+	    access(path, rights) < 0)
 		return NULL;
 	return strdup(path);
 }

@@ -321,9 +321,7 @@ static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
 	m.has_job = m.has_gen = m.has_log_level = true;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
-	m.has_relays_tether = true;
-	m.relays_tether = m.relays_descriptors =
-		node_info(nodes_find(c->d, c->d->config.self))->descriptors;
+	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;

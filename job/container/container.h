@@ -37,8 +37,8 @@ struct container_start {
 	const char *cgroup; /* cgroup v2 path; must exist */
 	const char *hostname;
 	/*
-	 * What mosix-init gets under each number below LINK_STREAM_END, or -1. For 0 to 2, -1
-	 * stands for /dev/null and CONTAINER_TTY for the terminal.
+	 * mosix-init gets @fds[n] as its descriptor n, for each n below LINK_STREAM_END; -1 leaves
+	 * it closed. For 0 to 2, -1 gives /dev/null and CONTAINER_TTY the terminal.
 	 */
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */

@@ -258,16 +258,16 @@ int container_start(const struct container *c, const struct container_start *s, 
 {
 	_cleanup_fd_ int spec_fd = spec_file(s->spec), error_read = -1, error_write = -1;
 	_cleanup_fd_ int go_read = -1, go_write = -1;
-	int error_pipe[2], go_pipe[2], r;
+	int error_ends[2], go_pipe[2], r;
 	struct child k;
 	pid_t pid;
 
 	if (spec_fd < 0)
 		return err_sys(e, spec_fd, "cannot pass the job's specification to mosix-init");
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, error_pipe) < 0)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, error_ends) < 0)
 		return err_sys(e, -errno, "cannot create a pair of sockets");
-	error_read = error_pipe[0];
-	error_write = error_pipe[1];
+	error_read = error_ends[0];
+	error_write = error_ends[1];
 	if (pipe2(go_pipe, O_CLOEXEC) < 0)
 		return err_sys(e, -errno, "cannot create a pipe");
 	go_read = go_pipe[0];

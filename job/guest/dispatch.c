@@ -31,7 +31,7 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->relays_names = a->relays_names;
 	g->relays_descriptors = a->relays_descriptors;
-	tether_set_relayed(g->tether, a->relays_tether);
+	tether_set_relayed(g->tether, a->relays_descriptors);
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
 	if (a->log_level == LOG_DEBUG)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the files of mosix-init share. */
+/* Declares the functions and state that the files of mosix-init share. */
 #ifndef MOSIX_JOB_INIT_INIT_PRIV_H
 #define MOSIX_JOB_INIT_INIT_PRIV_H
 
@@ -12,7 +12,7 @@
 
 /* start.c */
 
-/* Where a failed start is reported. It is INIT_ERROR_FD until the job needs that number. */
+/* init_fail() writes to this descriptor. It is INIT_ERROR_FD until the job needs that number. */
 extern int init_error_fd;
 
 _Noreturn void init_fail(enum init_stage stage, uint32_t detail, int error);

@@ -84,7 +84,11 @@ python_job() {
 
 # Two open files and the process hold overlapping shared locks. At home, /proc/locks shows their kinds.
 locks_at_home() {
-	lab sh n1 sh -c "grep \":\$(stat -c %i $job_base/work/kinds/file) \" /proc/locks" | awk '{ print $2, $7, $8 }' | sort | xargs
+	local major minor inode file
+	# The list has the OFD locks of other labs too, whose disks use the same inode numbers.
+	read -r major minor inode < <(lab sh n1 stat -c '%Hd %Ld %i' "$job_base/work/kinds/file")
+	printf -v file '%02x:%02x:%d' "$major" "$minor" "$inode"
+	lab sh n1 grep " $file " /proc/locks | awk '{ print $2, $7, $8 }' | sort | xargs
 }
 has_locks_at_home() { assert_eq "$(locks_at_home)" "$1"; }
 lock_kinds() {

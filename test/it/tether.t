@@ -147,7 +147,7 @@ survives() { # FAIL-POINT NODE
 	assert_eq "$(script <<-'SH'
 		serve TCP4-LISTEN:7110,reuseaddr 'echo >>count; echo home'
 		$job -n n2 socat -u TCP4:localhost:7110 -
-		wc -l <count; [ ! -e /run/mosix-fail/daemon.pull ]
+		wc -l <count; [ ! -e /run/mosix-fail/daemon.pull ] || echo "the daemon has not crashed"
 	SH
 	)" $'home\n1'
 	lab sh "$2" test ! -e "/run/mosix-fail/$1"
@@ -223,7 +223,7 @@ try "asking for a process of home uses up none of the job's PIDs" keeps_pids
 
 # The end of each child would interrupt a call that the guest has not taken yet.
 takes_at_once() {
-	requires "needs real-time threads" lab sh n2 chrt -f 1 true
+	requires "needs real-time threads" lab sh n1 chrt -f 1 true
 	assert_match "$(script <<-'SH'
 		$job -n n1 sh -c "$waits" &
 		await ready; ps -L -o policy= -C mosix-guest | xargs; : >go; wait $!

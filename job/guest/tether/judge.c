@@ -36,7 +36,7 @@
 
 #define DNS_PORT 53
 #define KERNEL_MINOR_BITS 20
-#define JUDGE_SHARE 4 /* it uses at most this fraction of a CPU, which the job's limits miss */
+#define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
 
 struct trial {
 	const struct job_copy *copy;

@@ -206,7 +206,7 @@ static void deliver_result(struct tether *t)
 			return;
 		}
 	}
-	/* A mere question may be asked again. A frozen or stopped caller is yet to ask. */
+	/* Keep the result while its caller cannot run. Signal 0 has no effect, so it may repeat. */
 	if (t->copy->stopped || cgroup_is_freeze_requested(t->copy->cgroup))
 		t->signal.done_at = ev_now(event_loop);
 	if (!(uint32_t)t->signal.what.args[1] || kill(t->signal.what.tid, 0) < 0 ||

@@ -17,7 +17,7 @@ struct tether;
 
 struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,
 			  struct streams *streams);
-/* Takes GuestAssign.relays_tether. Without it the tether does nothing. */
+/* Takes GuestAssign.relays_descriptors. Without it the tether does nothing. */
 void tether_set_relayed(struct tether *t, bool is_relayed);
 /* Returns the filter for this copy, which lasts as long as @t, or NULL if it needs none. */
 const struct sock_fprog *tether_filter(struct tether *t);
