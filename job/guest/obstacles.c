@@ -265,6 +265,7 @@ static void find_moment(const struct job_copy *c, bool frozen, struct moment *re
 		ret->kind = m.vfork ? MOMENT_VFORK : MOMENT_BAD;
 	if (ret->kind >= MOMENT_WALK)
 		explain_moment(&m, &ret->why);
+	ret->walks = m.walked_dir || m.begun == WALK_BEGUN;
 	ret->faults = m.faults;
 	ret->follows_name = m.follows_name;
 	free(m.walked_dir);

@@ -34,6 +34,7 @@ struct moment {
 		MOMENT_VFORK,
 		MOMENT_BAD, /* for another reason */
 	} kind;
+	bool walks;        /* the job is in a walk, or has certainly begun one */
 	bool follows_name; /* tail -F will give its file up at the next rotation */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
 	struct err why;    /* for the user, from MOMENT_WALK on */

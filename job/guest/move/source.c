@@ -31,7 +31,9 @@
 #define DOUBT_SECONDS 0.01
 #define TIDY_MS 10000
 #define DOUBTS_MAX 5 /* in a row */
+#define WALKER_DOUBTS_MAX 20
 #define FILE_MOMENTS_MAX 100
+#define RAN_USEC 1000 /* more CPU time than a thaw and a freeze take */
 
 static struct {
 	/* Where the job goes, and how. */
@@ -53,7 +55,9 @@ static struct {
 	ev_tstamp give_up_at;       /* when waiting for a better moment fails the move */
 	unsigned int doubts;        /* checks in a row that ended in doubt */
 	unsigned int file_moments;  /* checks that ended in MOMENT_FILE */
+	bool walks;                 /* a check has found the job in a walk */
 	uint64_t faults;            /* page faults at the last check */
+	uint64_t cpu_usec;          /* the job's CPU time at the last check that counted */
 
 	int64_t frozen_at_usec;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
@@ -100,6 +104,7 @@ static void begin_waiting(void)
 {
 	source.give_up_at = ev_time() + GIVE_UP_SECONDS;
 	source.doubts = source.file_moments = 0;
+	source.walks = false;
 }
 
 static void begin_source(struct guest *g, const struct guest_event *ev)
@@ -336,23 +341,40 @@ static void search_again(struct guest *g, const struct guest_event *ev)
 
 /* ---------------------------------------------------------------------------- the freeze */
 
+/* On a busy node, a thawed job may get no CPU before the next freeze. */
+static bool has_run_since_last_check(const struct job_copy *c)
+{
+	uint64_t usec;
+
+	if (c->stopped || cgroup_cpu_usec(c->cgroup, &usec) < 0)
+		return true;
+	if (usec - source.cpu_usec < RAN_USEC)
+		return false;
+	source.cpu_usec = usec;
+	return true;
+}
+
 /*
  * Counts doubts, and returns true when there were enough to rule out a walk.
  *
  * A computing thread is hardly ever stopped in a system call, so each check leaves in doubt whether
  * it is beginning a walk. But a program goes from its first stat() of a directory to the next call
- * at once, unless it waits for a page of its code or data. So several doubts in a row without a
- * page fault mean that no walk begins. Faults count only for a while: a job that faults all the
- * time must be able to move too, perhaps just because memory is short.
+ * at once, unless it waits for a CPU or for a page of its code or data. So several doubts in a row
+ * without such a wait mean that no walk begins. Waits count only for a while: a job that faults all
+ * the time must be able to move too, perhaps just because memory is short.
  *
  * A job that is found at a file's name again and again must move too. It gets a moment of doubt if
- * there is one, which is far less likely to lie between a stat() and an fstat().
+ * there is one, which is far less likely to lie between a stat() and an fstat(). That does
+ * not hold for a job that has just been found in a walk, whose doubts may well hide the next one.
  */
-static bool count_doubt(const struct moment *m)
+static bool count_doubt(const struct job_copy *c, const struct moment *m)
 {
-	bool waits =
-		m->faults != source.faults && ev_time() < source.give_up_at - GIVE_UP_SECONDS / 2;
+	const bool patient = ev_time() < source.give_up_at - GIVE_UP_SECONDS / 2;
+	const bool waits = patient && m->faults != source.faults;
 
+	source.walks |= m->walks;
+	if (!has_run_since_last_check(c) && patient)
+		return false;
 	if (m->kind == MOMENT_DOUBT)
 		source.doubts = waits ? 1 : source.doubts + 1;
 	else
@@ -360,6 +382,8 @@ static bool count_doubt(const struct moment *m)
 	source.faults = m->faults;
 	if (m->kind == MOMENT_FILE)
 		return ++source.file_moments > FILE_MOMENTS_MAX;
+	if (source.walks)
+		return source.doubts > WALKER_DOUBTS_MAX;
 	return source.doubts > (source.file_moments > FILE_MOMENTS_MAX / 2 ? 0 : DOUBTS_MAX);
 }
 
@@ -373,7 +397,7 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 
 	if (!tether_lets_go(g->tether, &of_guest.why)) {
 		m = &of_guest;
-	} else if (m->kind == MOMENT_GOOD || count_doubt(m)) {
+	} else if (m->kind == MOMENT_GOOD || count_doubt(&g->copy, m)) {
 		const int r = network_hold(g->network, &of_guest.why);
 
 		if (r < 0 && r != -EAGAIN)
