@@ -46,12 +46,17 @@ void fleeting_note_stale(struct session *s)
 	s->retry_until_ms = clock_ms() + KEEP_MS;
 }
 
+bool fleeting_may_be_retry(const struct session *s)
+{
+	return clock_ms() < s->retry_until_ms;
+}
+
 void fleeting_keep(struct session *s, int fd, const struct mfs_attr *a)
 {
 	const int64_t now = clock_ms();
 	struct slot *slot;
 
-	if (now >= s->retry_until_ms || a->fh.kind != MFS_FH_HANDLE ||
+	if (!fleeting_may_be_retry(s) || a->fh.kind != MFS_FH_HANDLE ||
 	    a->ctime < time(NULL) - FRESH_SECONDS)
 		return;
 	LOCK_SCOPE(&lock);

@@ -14,6 +14,8 @@
 
 /* Notes that a request of @s has failed with ESTALE. */
 void fleeting_note_stale(struct session *s);
+/* Returns true if a request of @s may now be the kernel's second attempt. */
+bool fleeting_may_be_retry(const struct session *s);
 /* Keeps the file @fd, which @s has just looked up, if that may be such a second attempt. */
 void fleeting_keep(struct session *s, int fd, const struct mfs_attr *a);
 /* Returns a new O_PATH descriptor of a kept file, or -ESTALE. */

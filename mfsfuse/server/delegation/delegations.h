@@ -136,7 +136,8 @@ void mutation_child(struct mutation *m, int dir, const char *name);
  * Begins the change; call mutation_dir() first. Changes in one directory run one at a time. While
  * the recalls of one change are outstanding, another client's kernel may hold the directory's lock
  * for a change that waits here, and so cannot complete its recall. The waiting change then fails
- * with -ESTALE, which makes that kernel look the path up again and retry.
+ * with -ESTALE, which makes that kernel look the path up again and retry. If the change may be such
+ * a retry already, it becomes brief instead.
  *
  * @brief means that the kernel cannot retry this change. It then waits for no other change, and
  * only briefly for a client that has a change of its own in flight.

@@ -17,6 +17,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/fleeting_files.h"
 
 #define DEADLOCK_MS (RECALL_MS / 20) /* between two checks for a deadlock */
 
@@ -102,9 +103,15 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	DL_APPEND(deleg.mutations, m);
 	m->begun = true;
 	while (mutation_must_wait(m)) {
-		if (try_send_back(m))
+		if (!try_send_back(m)) {
+			pthread_cond_wait(&deleg.cond, &deleg.lock);
+			continue;
+		}
+		if (!fleeting_may_be_retry(m->s))
 			return -ESTALE;
-		pthread_cond_wait(&deleg.cond, &deleg.lock);
+		/* The kernel retries only once, so the program would get this ESTALE. */
+		m->brief = true;
+		break;
 	}
 	return 0;
 }
