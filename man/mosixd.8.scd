@@ -162,6 +162,9 @@ _/run/mosix/jobs_, _/run/mosix/guests_
 	The journal. It records the jobs whose home is this node, and the copies of jobs that are on
 	this node.
 
+_/run/mosix/incarnation_
+	Lets the next daemon announce its start to other nodes, even within the same second.
+
 _/run/mosix/reserved-memory_
 	An empty file. Its locks record the memory that incoming moves have reserved.
 

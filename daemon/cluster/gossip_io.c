@@ -5,12 +5,15 @@
  * again, and answers the other parts' queries about members.
  */
 #include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
@@ -24,6 +27,7 @@
 #define STEP_SECONDS (GOSSIP_STEP_MS / 1000.0)
 #define SEEDS_ALONE 4   /* ticks between pings to the seeds while this node is alone */
 #define SEEDS_OTHER 120 /* the same otherwise, so that a split cluster reunites */
+#define INCARNATION_FILE CONF_RUN "/incarnation"
 
 /* ------------------------------------------------------------------ output of gossip */
 
@@ -190,6 +194,29 @@ void gossip_io_forget(struct node *n)
 
 /* ------------------------------------------------------------------ start and stop */
 
+/*
+ * Other nodes notice a restart by the higher incarnation. The time serves as one, unless the last
+ * daemon has used this second already. If the clock was set back over a reboot, gossip learns the
+ * old incarnation from other nodes and raises it.
+ */
+static uint32_t first_incarnation(void)
+{
+	const uint32_t now = (uint32_t)time(NULL);
+	uint64_t last;
+
+	if (file_read_number(AT_FDCWD, INCARNATION_FILE, 10, &last) < 0 || last >= UINT32_MAX - 1)
+		return now;
+	return last < now ? now : (uint32_t)last + 1;
+}
+
+static void save_incarnation(const struct gossip *g)
+{
+	char text[16];
+	const int len = snprintf(text, sizeof(text), "%u\n", gossip_incarnation(g));
+
+	(void)file_replace_at(AT_FDCWD, INCARNATION_FILE, text, (size_t)len, 0600);
+}
+
 static int gossip_io_start(struct mosixd *d, struct gossip_io *io, struct err *e)
 {
 	struct gossip_config c;
@@ -204,14 +231,11 @@ static int gossip_io_start(struct mosixd *d, struct gossip_io *io, struct err *e
 		r = key_random((uint8_t *)&seed, sizeof(seed));
 	if (r < 0)
 		return err_sys(e, r, "Cannot set up encryption for gossip");
-	/*
-	 * The time serves as the incarnation, so it exceeds that of every earlier run. If the clock
-	 * was set back, gossip learns the old one from other nodes and raises it.
-	 */
-	gossip_config_init(&c, d->config.self, (uint32_t)time(NULL));
+	gossip_config_init(&c, d->config.self, first_incarnation());
 	io->g = gossip_new(&c, seed, clock_ms(), &io_ops, io);
 	if (!io->g)
 		return err_sys(e, -ENOMEM, "Cannot start gossip");
+	save_incarnation(io->g);
 	return gossip_net_open(d, e);
 }
 
@@ -241,6 +265,8 @@ void gossip_io_free(struct mosixd *d)
 	ev_timer_stop(d->loop, &io->tick);
 	gossip_net_close(io);
 	sessions_free(io->sessions);
+	if (io->g)
+		save_incarnation(io->g);
 	gossip_free(io->g);
 	free(io->news);
 	free(io);

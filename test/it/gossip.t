@@ -590,6 +590,20 @@ versions() {
 }
 try "a node's version follows an upgrade without a link" versions
 
+# Without a higher incarnation, other nodes would not ask for the version again.
+quick_restarts() {
+	local seen
+	seen=$(lab sh n4 sh -ec 'for i in 1 2 3 4; do
+		systemctl reset-failed mosixd
+		systemctl restart mosixd
+		mosixctl nodes --json | python3 -c "$0"
+	done' 'import json, sys
+print(*(n["incarnation"] for n in json.load(sys.stdin)["nodes"] if n["name"] == "n4"))')
+	assert_eq "$(sort -nu <<<"$seen" | wc -l)" 4 "different incarnations among ${seen//$'\n'/ }"
+	wait_for 15 all_alive
+}
+try "each start of mosixd has a new incarnation, even within one second" quick_restarts
+
 # No datagram of n4 reaches the restarted n1, which so can learn n4's version only from n2 or n3.
 version_by_hearsay() {
 	local version
