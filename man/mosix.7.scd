@@ -65,10 +65,10 @@ Each job runs in its own container.
   accesses it directly at home, and over the network on other nodes.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
   the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
-  IDs of the other processes start at a random number, and mean nothing at home.
-- *kill*(2) reaches the processes of the home, with the rights of the job's user. That includes the
-  first process of another job, so its PID file keeps a program from starting twice. The other
-  processes of that job seem not to exist. A detached job can signal only its own processes.
+  IDs of the other processes start at a random number, and mean something only to jobs.
+- *kill*(2) reaches the processes of the home and of its other jobs, with the rights of the job's
+  user. So a PID file keeps a second job from starting the same server. It fails with EPERM while the
+  other job's node is dead, and if a detached job signals a process that belongs to no job.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
   _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
@@ -110,7 +110,13 @@ A job on another node does not come home for the following:
 
 Signals reach the home only by *kill*(2) with the ID of one process, not by a process group or a
 pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
-not find those of the home. A signal that arrives in the first microseconds of such a *kill*(2)
+not find those of the home or of other jobs. Of a job's processes, a program that is no job finds
+only the first; so do not start a server as a job (*pg_ctl start*) and then again without
+*mosix-run*. Jobs miss the processes that another job starts after its first 100,000 (with the usual
+_kernel.pid_max_). If a user has more than about ten jobs, an older one may miss those of a younger
+one.
+
+A signal that arrives in the first microseconds of such a *kill*(2)
 makes it fail with EINTR, if its handler lacks SA_RESTART. Away from home, the same holds for
 *connect*(2), *bind*(2) and *listen*(2). If the node allows no real-time threads, the signal may
 also arrive milliseconds later, and the node's log warns. *mosix-run --no-tether* avoids such errors.

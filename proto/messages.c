@@ -106,6 +106,10 @@ static const struct message_info table[] = {
 
 	ROW(PULL_REQUEST,        D(pull),                2 * KIB,     0,          PEER | FROM_GUEST),
 	ROW(PULL_DECLINED,       D(pull),                2 * KIB,     0,          PEER | TO_GUEST),
+	ROW(KILL_ASK,            D(kill),                KIB,         0,          PEER | FROM_GUEST),
+	ROW(KILL_ORDER,          D(kill),                KIB,         0,          PEER | TO_GUEST),
+	ROW(KILL_DONE,           D(kill),                KIB,         0,          PEER | FROM_GUEST),
+	ROW(KILL_ANSWER,         D(kill),                KIB,         0,          PEER | TO_GUEST),
 
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),

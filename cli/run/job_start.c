@@ -25,7 +25,7 @@ struct parts {
 	Mosix__JobStart start;
 	Mosix__JobSpec spec;
 	Mosix__WinSize winsize;
-	Mosix__PidRange pids;
+	Mosix__PidRange pids[JOB_PID_RANGES_MAX], *pid_list[JOB_PID_RANGES_MAX];
 	Mosix__Rlimit limits[RLIM_NLIMITS];
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
 	uint32_t ignored[NSIG];
@@ -213,8 +213,10 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.pid = (uint32_t)getpid();
 	p->start.parent_pid = (uint32_t)getppid();
 	p->start.has_untethered = p->start.untethered = o->no_tether;
-	if (!o->detach && pid_range_choose(&p->pids))
-		p->start.pids = &p->pids;
+	p->start.n_pids = pid_ranges_propose(p->pids);
+	p->start.pids = p->pid_list;
+	for (size_t i = 0; i < p->start.n_pids; i++)
+		p->pid_list[i] = &p->pids[i];
 }
 
 static int start_request_error(int r, struct err *e)

@@ -107,6 +107,11 @@ static int on_pull(struct copy *c, const struct chan_frame *f, const Mosix__Pull
 	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
 }
 
+static int on_kill(struct copy *c, const struct chan_frame *f, const Mosix__Kill *m)
+{
+	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
+}
+
 static int on_check_result(struct copy *c, Mosix__GuestCheckResult *m)
 {
 	Mosix__Decision decision;
@@ -202,6 +207,9 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_lookup(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_PULL_REQUEST:
 		return on_pull(c, f, m);
+	case MOSIX__MSG_TYPE__MSG_KILL_ASK:
+	case MOSIX__MSG_TYPE__MSG_KILL_DONE:
+		return on_kill(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
 		return on_signal_ack(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:

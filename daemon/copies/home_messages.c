@@ -237,6 +237,16 @@ int copies_on_pull_declined(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &m->base);
 }
 
+int copies_on_kill_order(struct mosixd *d, uint32_t from, Mosix__Kill *m)
+{
+	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_KILL_ORDER, &m->base);
+}
+
+int copies_on_kill_answer(struct mosixd *d, uint32_t from, Mosix__Kill *m)
+{
+	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_KILL_ANSWER, &m->base);
+}
+
 int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)
 {
 	struct copy *c;

@@ -27,6 +27,8 @@ MESSAGE_HANDLER(copies_on_checkpoint_request)
 MESSAGE_HANDLER(copies_on_lease_grant)
 MESSAGE_HANDLER(copies_on_name_reply)
 MESSAGE_HANDLER(copies_on_pull_declined)
+MESSAGE_HANDLER(copies_on_kill_order)
+MESSAGE_HANDLER(copies_on_kill_answer)
 MESSAGE_HANDLER(copies_on_link)
 MESSAGE_HANDLER(copies_on_link_up)
 MESSAGE_HANDLER(copies_on_link_down)
@@ -42,6 +44,8 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, call_copies_on_lease_grant},
 	{MOSIX__MSG_TYPE__MSG_NAME_REPLY, call_copies_on_name_reply},
 	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, call_copies_on_pull_declined},
+	{MOSIX__MSG_TYPE__MSG_KILL_ORDER, call_copies_on_kill_order},
+	{MOSIX__MSG_TYPE__MSG_KILL_ANSWER, call_copies_on_kill_answer},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_copies_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_copies_on_link_up},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_copies_on_link_down},

@@ -137,9 +137,7 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	s->has_pid = s->has_parent_pid = saved->has_pid;
 	s->pid = saved->pid;
 	s->parent_pid = saved->parent_pid;
-	/* Without a deputy, nobody could send the job's signals. */
-	if (!s->detach)
-		SWAP(s->pids, saved->pids);
+	SWAP(s->pids, saved->pids);
 	s->has_restore_id = s->has_unfiltered = true;
 	s->unfiltered = is_unfiltered(saved);
 	snprintf(j->command, sizeof(j->command), "%s", head->command);

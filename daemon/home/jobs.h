@@ -19,6 +19,7 @@
 #include "daemon/base/process.h"
 #include "daemon/home/checkpoints.h"
 #include "daemon/home/input_relay.h"
+#include "daemon/home/job_pids.h"
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
@@ -140,6 +141,7 @@ struct job {
 	struct job_checkpoints checkpoints;
 	struct job_network network;
 	struct job_pull pull;
+	struct job_kill kill;
 	UT_hash_handle hh;
 };
 

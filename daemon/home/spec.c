@@ -245,7 +245,7 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot describe the job") : 0;
 }
 
-/* The process IDs mean something only inside the job, so a false one harms nobody else. */
+/* The job has these process IDs only in its own namespace, so a false one gives it no right. */
 int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 {
 	Mosix__JobSpec *s = m->spec;
@@ -258,15 +258,9 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->pid = m->pid;
 	s->has_parent_pid = m->has_parent_pid;
 	s->parent_pid = m->parent_pid;
-	msg_free(s->pids);
-	s->pids = steal_ptr(m->pids);
 	s->has_tethered = s->has_user_placed = true;
 	s->tethered = !m->untethered;
 	s->user_placed = (m->node && *m->node) || s->n_allowed;
-	if (s->pids &&
-	    (s->detach || s->pids->base.n_unknown_fields || s->pids->first < INIT_PIDS_MIN ||
-	     s->pids->first > INT32_MAX || s->pids->count > INT32_MAX))
-		return err_set(e, -EINVAL, "The job's range of process IDs is not valid");
 	if (descriptor_spec_first_real(s) >= 0 &&
 	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
 		return err_set(e, -EINVAL, "The job's descriptors have not arrived");

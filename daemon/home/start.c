@@ -369,9 +369,10 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 		return NULL;
 	}
 	if (check_room(c, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
-	    check_bytes(c, m->spec, e) < 0 || job_spec_check(c, m->spec, e) < 0 ||
-	    job_spec_default_network(c->d, m, e) < 0 || checkpoint_bind_to_home(c->d, m, e) < 0 ||
-	    set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
+	    job_pids_choose(c->d, c->uid, m, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
+	    job_spec_check(c, m->spec, e) < 0 || job_spec_default_network(c->d, m, e) < 0 ||
+	    checkpoint_bind_to_home(c->d, m, e) < 0 || set_number(c->d, m->spec, e) < 0 ||
+	    job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
 	j = new_job(c, m, n, e);
 	if (!j)

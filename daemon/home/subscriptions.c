@@ -18,6 +18,8 @@ MESSAGE_HANDLER(jobs_on_list)
 MESSAGE_HANDLER(checkpoints_on_result)
 MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(user_names_on_request)
+MESSAGE_HANDLER(job_pids_on_ask)
+MESSAGE_HANDLER(job_pids_on_done)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
 
@@ -30,6 +32,8 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_result},
 	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease_request},
 	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
+	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_job_pids_on_ask},
+	{MOSIX__MSG_TYPE__MSG_KILL_DONE, call_job_pids_on_done},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
 	{0},

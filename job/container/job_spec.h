@@ -53,5 +53,6 @@ void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret);
  * latest children are still in that range when the PIDs come round.
  */
 uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
+#define JOB_PID_RANGES_MAX 16 /* in JobStart.pids */
 
 #endif

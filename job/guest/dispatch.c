@@ -107,6 +107,16 @@ static void on_pull_declined(struct guest *g, void *m)
 	tether_on_declined(g->tether, m);
 }
 
+static void on_kill_order(struct guest *g, void *m)
+{
+	kill_orders_take(g->kill_orders, m);
+}
+
+static void on_kill_answer(struct guest *g, void *m)
+{
+	tether_on_kill_answer(g->tether, m);
+}
+
 static void on_look(struct guest *g, void *m)
 {
 	stats_wake(g->stats);
@@ -152,6 +162,8 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &mosix__lease__descriptor, on_lease},
 	{MOSIX__MSG_TYPE__MSG_NAME_REPLY, &mosix__name_lookup__descriptor, on_name},
 	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &mosix__pull__descriptor, on_pull_declined},
+	{MOSIX__MSG_TYPE__MSG_KILL_ORDER, &mosix__kill__descriptor, on_kill_order},
+	{MOSIX__MSG_TYPE__MSG_KILL_ANSWER, &mosix__kill__descriptor, on_kill_answer},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST, &mosix__guest_ref__descriptor, on_look},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, &mosix__link_up__descriptor, on_link_up},

@@ -29,6 +29,7 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/explain.h"
 #include "job/guest/job_copy.h"
+#include "job/guest/kill_orders.h"
 #include "job/guest/late_memory.h"
 #include "job/guest/lease.h"
 #include "job/guest/measure/stats.h"
@@ -48,6 +49,7 @@ struct guest {
 
 	struct daemon_connection *daemon;
 	struct explain *explain;
+	struct kill_orders *kill_orders;
 	struct late_memory *late;
 	struct lease *lease;
 	struct network *network;

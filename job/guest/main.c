@@ -137,11 +137,12 @@ static bool create_modules(struct guest *g)
 	g->probes = probes_new(c, g->late);
 	g->socket_names = socket_names_new(c);
 	g->tether = tether_new(c, g->daemon, g->streams);
+	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store && g->names && g->tether;
+	       g->stats && g->store && g->names && g->tether && g->kill_orders;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

@@ -254,6 +254,56 @@ pid_file() {
 }
 try "a PID file keeps a second job from starting, and another job can end the first" pid_file
 
+# pg_ctl and most start scripts leave the PID of a child in the file.
+pid_file_of_child() { # OPTION...
+	assert_eq "$(script <<-SH
+		echo '! kill -0 "\$(cat pid 2>/dev/null)" 2>/dev/null || { echo running >>said; exit; }
+			sleep 100 & echo \$! >pid; echo started >>said; : >ready; wait \$!; echo \$? >>said; : >ended' >once
+		run() { \$job $* "\$@" >/dev/null 2>&1; }
+		said() { until [ "\$(wc -l <said)" = "\$1" ]; do sleep 0.02; done; }
+		run -n n2 sh once &
+		await ready; run -n n3 sh once; said 2; run -h sh once; said 3
+		setpriv --reuid bob --regid bob --init-groups env -C / mosix-run -n n2 sh -c "kill \$(cat pid)" 2>&1 | sed -n 's/.*kill: //p'
+		run -n n1 sh -c 'kill "\$(cat pid)"'; await ended; wait; rm ready ended
+		run -n n3 sh once &
+		await ready; run -n n3 sh -c 'kill -9 "\$(cat pid)"'; await ended; wait; xargs <said
+	SH
+	)" $'Operation not permitted\nstarted running running 143 started 137'
+}
+try "so does the PID file of a job's later process, which no other user can signal" pid_file_of_child
+try "and that of a detached job" pid_file_of_child -d
+
+# The first answer is lost, and the job that has got the signal moves before the question comes again.
+signals_job_once() {
+	lab sh n2 sh -c 'install -m 777 -d /run/mosix-fail; echo error >/run/mosix-fail/guest.killed'
+	assert_eq "$(script <<-SH
+		\$job -n n2 sh -c 'python3 -c "\$0" & echo \$! >pid; wait' "\$(cat <<'PY'
+		${counter/n += 1/n += 1; open(\"got\", \"w\").close()}
+		PY
+		)" & counting=\$!
+		await counting; await pid
+		\$job -n n3 sh -c 'kill -40 "\$(cat pid)" && kill -40 "\$(cat pid)" && kill -41 "\$(cat pid)"' &
+		await got; move \$counting n1; wait \$!; wait \$counting
+	SH
+	)" 2
+	lab sh n2 rm -f /run/mosix-fail/guest.killed
+}
+try "a signal for another job arrives once, although that job moves" signals_job_once
+
+# Far more jobs than there are ranges of PIDs.
+many_pid_files() {
+	assert_eq "$(script <<-'SH'
+		for i in $(seq 30); do
+			$job -h sh -c "for f in pid.*; do [ ! -e \$f ] || kill -0 \$(cat \$f); done
+				sleep 200 & echo \$! >new; mv new pid.$i; wait \$! 2>/dev/null; :" &
+			await "pid.$i"
+		done
+		$job -h sh -c "kill $(cat pid.* | xargs)"; wait; echo done
+	SH
+	)" "done"
+}
+try "each of 30 jobs finds the processes of those before it" many_pid_files
+
 untethered() {
 	assert_eq "$(script <<-'SH'
 		serve TCP4-LISTEN:7112,reuseaddr 'echo home'

@@ -27,9 +27,11 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	r = streams_pack(g->streams, &p);
 	if (r >= 0)
 		r = network_pack(g->network, &p);
-	/* An older guest ignores this last part, and does not send it. */
+	/* An older guest ignores the last parts, and does not send them. */
 	if (r >= 0)
 		r = streams_pack_pieces(g->streams, &p);
+	if (!job_copy_is_saving(&g->copy))
+		kill_orders_pack(g->kill_orders, &p);
 	if (r >= 0 && p.failed)
 		r = -ENOMEM;
 	if (r >= 0 && p.len > ENGINE_STATE_MAX)
@@ -73,6 +75,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	stats_note_rss(g->stats, max_rss);
 	if (is_move) {
 		g->signal_seq = signal_seq;
+		kill_orders_unpack(g->kill_orders, &u);
 		g->copy.stopped = stopped;
 	}
 	return 0;

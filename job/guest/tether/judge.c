@@ -289,7 +289,7 @@ static int judge_call(const struct job_copy *c, const void *question, void *answ
 
 	FAIL_POINT("tether/judge");
 	if (t.call->number == SYS_kill) {
-		t.verdict->kind = is_for_home(c, t.call) ? VERDICT_DEPUTY : VERDICT_GO_ON;
+		t.verdict->kind = is_for_home(c, t.call) ? VERDICT_SIGNAL : VERDICT_GO_ON;
 		return 0;
 	}
 	/* A process with a network namespace of its own has its own "this machine". */

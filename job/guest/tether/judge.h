@@ -25,7 +25,7 @@ struct verdict {
 	enum {
 		VERDICT_GO_ON,
 		VERDICT_PULL,   /* if home has @service, or if that is SERVICE_NONE */
-		VERDICT_DEPUTY, /* a kill() for a process of home */
+		VERDICT_SIGNAL, /* a kill() for a process of home, or of its other jobs */
 	} kind;
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */

@@ -64,12 +64,18 @@ struct tether {
 	struct inspector judge;
 	uint64_t judged_serial;
 
-	/* The one kill() that the deputy makes, or whose result waits for its caller. */
+	/* The one kill() that is under way, or whose result waits for its caller. */
 	struct {
-		enum { SIGNAL_NONE, SIGNAL_SENT, SIGNAL_DONE } state;
+		enum {
+			SIGNAL_NONE,
+			SIGNAL_AT_DEPUTY, /* who tries the processes of home */
+			SIGNAL_AT_JOBS,   /* home tries those of its other jobs */
+			SIGNAL_DONE,
+		} state;
+		uint64_t serial;
 		struct held_call what;
 		int error;
-		ev_tstamp done_at, paused_until;
+		ev_tstamp asked_at, done_at, paused_until;
 	} signal;
 };
 
@@ -185,14 +191,33 @@ static bool is_same_kill(const struct held_call *a, const struct held_call *b)
 	       (uint32_t)a->args[1] == (uint32_t)b->args[1];
 }
 
+static void ask_other_jobs(struct tether *t)
+{
+	Mosix__Kill m = MOSIX__KILL__INIT;
+
+	m.has_job = m.has_gen = m.has_serial = m.has_pid = m.has_signal = true;
+	m.job = t->copy->job;
+	m.gen = t->copy->gen;
+	m.serial = t->signal.serial;
+	m.pid = (uint32_t)t->signal.what.args[0];
+	m.signal = (uint32_t)t->signal.what.args[1];
+	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_KILL_ASK, &m.base);
+	t->signal.state = SIGNAL_AT_JOBS;
+	t->signal.asked_at = ev_now(event_loop);
+}
+
 static void send_signal(struct tether *t, const struct call *c)
 {
 	if (t->signal.state != SIGNAL_NONE || job_copy_is_frozen(t->copy) ||
-	    ev_now(event_loop) < t->signal.paused_until || !is_waiting(c) ||
-	    streams_ask_kill(t->streams, (uint32_t)c->what.args[0], (uint16_t)c->what.args[1]) < 0)
+	    ev_now(event_loop) < t->signal.paused_until || !is_waiting(c))
 		return;
-	t->signal.state = SIGNAL_SENT;
 	t->signal.what = c->what;
+	t->signal.serial++;
+	if (t->copy->spec->detach)
+		ask_other_jobs(t);
+	else if (!streams_ask_kill(t->streams, (uint32_t)c->what.args[0],
+				   (uint16_t)c->what.args[1]))
+		t->signal.state = SIGNAL_AT_DEPUTY;
 }
 
 /* Gives the result to the call that has sent the signal, or to its repetition. */
@@ -214,14 +239,28 @@ static void deliver_result(struct tether *t)
 		t->signal.state = SIGNAL_NONE;
 }
 
-void tether_on_killed(struct tether *t, int error)
+static void finish_signal(struct tether *t, int error)
 {
-	if (t->signal.state != SIGNAL_SENT)
-		return;
 	t->signal.state = SIGNAL_DONE;
 	t->signal.error = error;
 	t->signal.done_at = ev_now(event_loop);
 	advance(t);
+}
+
+void tether_on_killed(struct tether *t, int error)
+{
+	if (t->signal.state != SIGNAL_AT_DEPUTY)
+		return;
+	if (error == ESRCH)
+		ask_other_jobs(t);
+	else
+		finish_signal(t, error);
+}
+
+void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
+{
+	if (t->signal.state == SIGNAL_AT_JOBS && m->serial == t->signal.serial)
+		finish_signal(t, m->error == ESRCH || !m->error ? (int)m->error : EPERM);
 }
 
 bool tether_lets_go(struct tether *t, struct err *why)
@@ -242,16 +281,19 @@ static void advance(struct tether *t)
 
 	if (t->signal.state == SIGNAL_DONE)
 		deliver_result(t);
+	if (t->signal.state == SIGNAL_AT_JOBS &&
+	    ev_now(event_loop) >= t->signal.asked_at + ASK_SECONDS)
+		ask_other_jobs(t);
 	DL_FOREACH (t->calls, c) {
 		if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
-		else if (c->verdict.kind == VERDICT_DEPUTY)
+		else if (c->verdict.kind == VERDICT_SIGNAL)
 			send_signal(t, c);
 		else if (c->verdict.kind == VERDICT_PULL &&
 			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
 			ask_for_pull(t, c);
 	}
-	if (!t->calls && t->signal.state != SIGNAL_DONE)
+	if (!t->calls && t->signal.state == SIGNAL_NONE)
 		ev_timer_stop(event_loop, &t->tick);
 	else if (!ev_is_active(&t->tick))
 		ev_timer_again(event_loop, &t->tick);

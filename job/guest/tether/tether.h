@@ -2,7 +2,7 @@
 /*
  * Serves the tether (doc/tether.md): a seccomp filter that holds those of the job's calls which may
  * concern its home. An inspector judges each (judge.h). The call then goes on; or it waits while
- * home fetches the job, and starts again there; or the deputy makes it.
+ * home fetches the job, and starts again there; or it is made at home.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_TETHER_H
 #define MOSIX_JOB_GUEST_TETHER_TETHER_H
@@ -27,9 +27,10 @@ void tether_listen(void *tether, int fd);
 /* Asks once for a move home, for a wait that the filter does not see. */
 void tether_pull(const struct tether *t, const char *why);
 
-/* These handle MSG_PULL_DECLINED and LINK_KILLED. */
+/* These handle MSG_PULL_DECLINED, LINK_KILLED and MSG_KILL_ANSWER. */
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);
 void tether_on_killed(struct tether *t, int error);
+void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m);
 
 /*
  * Lets the threads in held calls freeze; the calls start again after the thaw. The freeze must have

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Chooses ranges of PIDs and routes signals between jobs; see job_pids.h. Home asks one job after
+ * the other, and each reply says where the search stands. So home may forget all in a restart.
+ */
+#include "daemon/home/job_pids.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include "common/system/proc.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+#include "daemon/mfs/barrier.h"
+#include "job/container/job_spec.h"
+
+/* -------------------------------------------------------------------------------- ranges */
+
+static bool is_valid_range(const Mosix__PidRange *r)
+{
+	return !r->base.n_unknown_fields && r->first >= INIT_PIDS_MIN && r->first <= INT32_MAX &&
+	       r->count <= INT32_MAX;
+}
+
+struct room {
+	uint32_t below; /* down to where the next job's PIDs begin, or all that a job needs */
+	uint32_t above; /* likewise */
+};
+
+static struct room find_room(struct mosixd *d, uint32_t uid, const Mosix__PidRange *r)
+{
+	struct room room = {r->count, r->count};
+
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
+		const Mosix__PidRange *other = j->spec->pids;
+
+		if (!other || j->spec->uid != uid || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+			continue;
+		if (other->first > r->first)
+			room.above = MIN(room.above, other->first - r->first);
+		else if (r->first - other->first < other->count)
+			room.below = MIN(room.below, r->first - other->first);
+	}
+	return room;
+}
+
+/*
+ * If no proposal is free, takes the one with the most room, and ends it where the next job begins.
+ * The new job then sees the older ones, as the check of a PID file needs it.
+ */
+int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e)
+{
+	struct room best = {0};
+	size_t chosen = 0;
+
+	msg_free(steal_ptr(m->spec->pids));
+	for (size_t i = 0; i < m->n_pids; i++)
+		if (i == JOB_PID_RANGES_MAX || !is_valid_range(m->pids[i]))
+			return err_set(e, -EINVAL, "The job's range of process IDs is not valid");
+	if (!m->n_pids)
+		return 0;
+	for (size_t i = 0; i < m->n_pids && MIN(best.below, best.above) < m->pids[0]->count; i++) {
+		const struct room room = find_room(d, uid, m->pids[i]);
+
+		if (!i || MIN(room.below, room.above) > MIN(best.below, best.above)) {
+			best = room;
+			chosen = i;
+		}
+	}
+	m->spec->pids = m->pids[chosen];
+	m->spec->pids->count = best.above;
+	m->pids[chosen] = m->pids[--m->n_pids];
+	return 0;
+}
+
+/* ------------------------------------------------------------------------------- signals */
+
+#define NO_RANK UINT64_MAX
+
+/*
+ * Returns the place of @j in the search: the user's own jobs come first, so that no other user can
+ * hide them, and among those the ones whose PIDs begin just below @pid.
+ */
+static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t pid)
+{
+	const Mosix__JobSpec *s = j->spec;
+	uint32_t distance;
+
+	if (j == asker || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
+	    (j->state == MOSIX__JOB_STATE__JOB_STARTING && !s->restore_file) || !s->pids)
+		return NO_RANK;
+	distance = pid == s->pid ? 0 : pid - s->pids->first;
+	if (distance >= s->pids->count)
+		return NO_RANK;
+	return (uint64_t)(s->uid != asker->spec->uid) << 63 | (uint64_t)distance << 32 |
+	       (uint32_t)j->id;
+}
+
+/* Returns the job to ask after @last, which may be NULL; or NULL if none is left. */
+static struct job *next_candidate(const struct job *asker, const struct job *last, uint32_t pid)
+{
+	const uint64_t after = last ? rank_of(last, asker, pid) : 0;
+	uint64_t best = NO_RANK;
+	struct job *found = NULL;
+
+	for (struct job *j = jobs_first(asker->d); j; j = j->hh.next) {
+		const uint64_t rank = rank_of(j, asker, pid);
+
+		if (rank > after && rank < best) {
+			best = rank;
+			found = j;
+		}
+	}
+	return found;
+}
+
+static void send_to_copy(const struct job *j, uint16_t type, Mosix__Kill *m)
+{
+	m->job = j->id;
+	m->gen = j->copy.gen;
+	(void)node_send(j->d, j->copy.node, type, &m->base);
+}
+
+static void answer(const struct job *asker, Mosix__Kill *m, uint32_t error)
+{
+	m->has_error = true;
+	m->error = error;
+	send_to_copy(asker, MOSIX__MSG_TYPE__MSG_KILL_ANSWER, m);
+}
+
+/* A detached job has no deputy with its user's rights, so it only learns what lives at home. */
+static uint32_t look_at_home(const struct job *asker, const Mosix__Kill *m)
+{
+	uid_t uid;
+
+	if (!asker->spec->detach || proc_uid((pid_t)m->pid, &uid) < 0)
+		return ESRCH;
+	return m->signal || (asker->spec->uid && asker->spec->uid != uid) ? EPERM : 0;
+}
+
+static bool can_answer(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && n && node_is_reachable(n) &&
+	       (!node_info(n) || node_info(n)->descriptors);
+}
+
+/* If a job cannot be asked, its process may well live. EPERM says so. */
+static void search(const struct job *asker, const struct job *last, Mosix__Kill *m)
+{
+	const struct job *j = next_candidate(asker, last, m->pid);
+
+	if (!j || !can_answer(j)) {
+		answer(asker, m, j ? EPERM : look_at_home(asker, m));
+		return;
+	}
+	m->has_forbidden = true;
+	m->forbidden = asker->spec->uid && asker->spec->uid != j->spec->uid;
+	send_to_copy(j, MOSIX__MSG_TYPE__MSG_KILL_ORDER, m);
+}
+
+static void begin_search(struct mosixd *d, uint64_t job, uint64_t serial)
+{
+	const struct job *asker = jobs_find(d, job);
+	Mosix__Kill m = MOSIX__KILL__INIT;
+
+	if (!asker || asker->kill.serial != serial || asker->kill.gen != asker->copy.gen)
+		return;
+	m.has_job = m.has_gen = m.has_asker = m.has_asker_gen = true;
+	m.has_serial = m.has_pid = m.has_signal = true;
+	m.asker = job;
+	m.asker_gen = asker->kill.gen;
+	m.serial = serial;
+	m.pid = asker->kill.pid;
+	m.signal = asker->kill.signal;
+	search(asker, NULL, &m);
+}
+
+/* Returns the job whose present copy has sent @m, or NULL. */
+static struct job *find_sender(struct mosixd *d, uint32_t from, const Mosix__Kill *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	return j && j->copy.node == from && j->copy.gen == m->gen ? j : NULL;
+}
+
+static bool is_valid(const Mosix__Kill *m)
+{
+	return m->pid > 1 && m->pid <= INT32_MAX && m->signal < NSIG;
+}
+
+int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m)
+{
+	struct job *asker = find_sender(d, from, m);
+
+	if (!is_valid(m))
+		return -EPROTO;
+	if (!asker)
+		return 0;
+	asker->kill = (struct job_kill){m->gen, m->pid, m->signal, m->serial};
+	/* The handler of a signal may read files that its sender has just changed. */
+	if (!m->signal || !mfs_barrier(d, begin_search, asker->id, m->serial))
+		begin_search(d, asker->id, m->serial);
+	return 0;
+}
+
+int job_pids_on_done(struct mosixd *d, uint32_t from, Mosix__Kill *m)
+{
+	const struct job *asked = find_sender(d, from, m), *asker = jobs_find(d, m->asker);
+
+	if (!is_valid(m))
+		return -EPROTO;
+	if (!asked || !asker || asker->kill.gen != m->asker_gen ||
+	    asker->kill.serial != m->serial || asker->copy.gen != m->asker_gen ||
+	    rank_of(asked, asker, m->pid) == NO_RANK)
+		return 0;
+	if (m->error == ESRCH)
+		search(asker, asked, m);
+	else
+		answer(asker, m, m->error ? EPERM : 0);
+	return 0;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Lets the jobs of this home find each other's processes by their PIDs (doc/tether.md). Home keeps
+ * the ranges of a user's jobs apart, and passes a kill() on to the jobs whose range holds its PID.
+ */
+#ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
+#define MOSIX_DAEMON_HOME_JOB_PIDS_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+#include "proto/mosix.pb-c.h"
+
+struct mosixd;
+
+/* The job's last request, while it waits for a barrier of /mfs. */
+struct job_kill {
+	uint32_t gen, pid, signal;
+	uint64_t serial;
+};
+
+/* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */
+int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e);
+
+/* These handle MSG_KILL_ASK and MSG_KILL_DONE. */
+int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m);
+int job_pids_on_done(struct mosixd *d, uint32_t from, Mosix__Kill *m);
+
+#endif
