@@ -214,6 +214,10 @@ to the job's terminal, so *^C*, *^Z*, line editing, editors and shells work as u
 stops, *mosix-run* returns the terminal to the shell and stops its whole process group, including
 itself. *fg* and *bg* continue both *mosix-run* and the job.
 
+When the job ends, the keys that it has not read go back to the shell, 1024 bytes at most. Linux
+allows that only if _dev.tty.legacy_tiocsti_ is 1, which Debian does not set by default. Otherwise
+*mosix-run* says that they are lost.
+
 While the job's node is unreachable, typed input is queued. The exception is *^Z*, which returns to
 the shell at once.
 

@@ -332,7 +332,7 @@ struct deputy_end deputy_run(struct deputy *d)
 	while (!is_finished(d))
 		poll_once(d);
 
-	term_set_cooked(&d->io.term);
+	deputy_stream_leave_terminal(d);
 	deputy_input_give_back(d);
 	end = end_of_job(d);
 	if (d->ended && d->daemon) {

@@ -23,6 +23,7 @@
 #include "cli/run/input_peek.h"
 #include "cli/run/job_start.h"
 #include "cli/run/options.h"
+#include "cli/run/typed_ahead.h"
 #include "cli/run/user_descriptors.h"
 #include "cli/run/user_io.h"
 #include "common/err.h"
@@ -66,6 +67,7 @@ struct deputy {
 	struct chan *direct;  /* direct path to the guest; NULL: through the daemon */
 
 	struct ufd tty_in, tty_out;
+	struct typed_ahead typed_ahead;
 	struct ufd extra[LINK_STREAM_END - LINK_EXTRA];
 	struct ufd *outputs[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
 	struct deputy_input inputs[LINK_STREAM_END];
@@ -180,6 +182,8 @@ void deputy_stream_want(struct deputy *d, struct pollfd *ret);
 void deputy_stream_transfer(struct deputy *d, const struct pollfd *p);
 /* Writes as much received output as possible without blocking. */
 void deputy_stream_flush(struct deputy *d);
+/* Returns the terminal to the user, with the keys that the ended job has not read. */
+void deputy_stream_leave_terminal(struct deputy *d);
 /* Closes the outputs that have reached their end. Returns true if it closed any. */
 bool deputy_stream_close_ended(struct deputy *d);
 /* Returns true if the user killed the job by a signal and nobody reads its remaining output. */

@@ -209,6 +209,8 @@ bool deputy_signal_handle_stops(struct deputy *d)
 			kill_for_job(d, le_get32(f.data), arg);
 		if (kind == LINK_OFFSET)
 			deputy_input_note_offset(d, f.arg, le_get64(f.data));
+		if (kind == LINK_KEYS)
+			typed_ahead_note_unread(&d->typed_ahead, f.data, f.len, f.arg);
 		endpoint_control_done(d->ep);
 		any = true;
 		if (kind == LINK_STOPPED && !d->ended)

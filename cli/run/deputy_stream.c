@@ -63,6 +63,12 @@ void deputy_stream_add(struct deputy *d, const Mosix__Descriptor *from)
 
 /* -------------------------------------------------------------------------------- keys */
 
+static void send_keys(struct deputy *d, const uint8_t *keys, size_t len)
+{
+	(void)endpoint_put(d->ep, LINK_TTY_IN, keys, len);
+	typed_ahead_note_sent(&d->typed_ahead, keys, len);
+}
+
 /* Sends the control character @which: the job's line discipline knows end of file only as a key. */
 static void put_key(struct deputy *d, unsigned int which)
 {
@@ -72,7 +78,7 @@ static void put_key(struct deputy *d, unsigned int which)
 	if (term_modes(&d->io.term, &m) && m.c_cc[which] != _POSIX_VDISABLE)
 		key = m.c_cc[which];
 	if (endpoint_space(d->ep, LINK_TTY_IN))
-		endpoint_put(d->ep, LINK_TTY_IN, &key, 1);
+		send_keys(d, &key, 1);
 }
 
 static void end_keys(struct deputy *d)
@@ -103,7 +109,7 @@ static void keys_typed(struct deputy *d, const uint8_t *buf, size_t len)
 		deputy_signal_stop_now(d, SIGTSTP, true);
 		return;
 	}
-	endpoint_put(d->ep, LINK_TTY_IN, buf, len);
+	send_keys(d, buf, len);
 	/* A line without a newline was ended by the end-of-file key, which read() hides. */
 	if (!d->io.term.raw && buf[len - 1] != '\n')
 		put_key(d, VEOF);
@@ -141,6 +147,17 @@ static void read_keys(struct deputy *d, short events)
 		put_key(d, VEOF);
 	else
 		end_keys(d);
+}
+
+void deputy_stream_leave_terminal(struct deputy *d)
+{
+	if (!has_terminal(d))
+		return;
+	if (endpoint_is_broken(d->ep, LINK_TTY_IN))
+		typed_ahead_note_taken(&d->typed_ahead, endpoint_taken(d->ep, LINK_TTY_IN));
+	if (!typed_ahead_give_back(&d->typed_ahead, &d->io.term))
+		deputy_say(d, "the keys that you typed ahead cannot go back to the shell; type "
+			      "them again");
 }
 
 /* ------------------------------------------------------------------------------ output */

@@ -132,6 +132,24 @@ void term_set_cooked(struct term *t)
 		set_modes(t->fd, &t->saved);
 }
 
+bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len)
+{
+	struct termios saved, silent;
+	size_t done = 0;
+
+	if (!len || !term_is_foreground(t) || tcgetattr(t->fd, &saved) < 0)
+		return !len;
+	silent = saved;
+	silent.c_lflag &= (tcflag_t) ~(ECHO | ECHONL | ISIG);
+	silent.c_iflag &= (tcflag_t)~IXON;
+	if (!set_modes(t->fd, &silent))
+		return false;
+	while (done < len && ioctl(t->fd, TIOCSTI, &keys[done]) == 0)
+		done++;
+	set_modes(t->fd, &saved);
+	return done == len;
+}
+
 static const struct term *crash_term;
 
 static void on_crash(int sig)

@@ -8,6 +8,8 @@
 #define MOSIX_CLI_RUN_USER_TERMINAL_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <sys/ioctl.h>
 #include <termios.h>
 
@@ -46,6 +48,12 @@ bool term_size(const struct term *t, struct winsize *ret);
 /* Both do nothing if the terminal is already in that mode or if we are in the background. */
 void term_set_raw(struct term *t);
 void term_set_cooked(struct term *t);
+
+/*
+ * Puts keys into the terminal's input, without echo. Returns false if that is not allowed, as in
+ * the background or with dev.tty.legacy_tiocsti = 0.
+ */
+bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len);
 
 /* Makes crash signals (SIGSEGV, …) restore the user's modes before they kill the process. */
 void term_restore_on_crash(const struct term *t);

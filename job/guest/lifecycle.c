@@ -483,6 +483,9 @@ void guest_job_before_wait(struct guest *g)
 		for (size_t i = 0; i < life.end.file_count && i < INIT_FILES_MAX; i++)
 			streams_tell_offset(g->streams, (unsigned int)life.end.files[i].stream,
 					    life.end.files[i].offset);
+		/* Only a mosix-run that proposes PIDs knows these messages. */
+		if (g->copy.spec->pids && g->relays_descriptors)
+			streams_return_keys(g->streams);
 		streams_end(g->streams);
 		network_end(g->network);
 		life.init_exited = true;

@@ -16,6 +16,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "job/container/pipe_pieces.h"
+#include "job/container/terminal.h"
 #include "job/guest/event_loop.h"
 
 #define READ_SIZE (64u << 10)
@@ -45,7 +46,7 @@ struct streams {
 	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
 	bool ended;                           /* init is gone; only remaining output is relayed */
 
-	bool told_offset; /* the deputy must get LINK_OFFSET before the job's end */
+	bool told_unread; /* the deputy must get LINK_OFFSET or LINK_KEYS before the job's end */
 
 	struct endpoint *ep;
 	bool path_up;        /* the job link has a path (LinkUp) */
@@ -293,6 +294,22 @@ void streams_end(struct streams *s)
 	s->ended = true;
 }
 
+void streams_return_keys(struct streams *s)
+{
+	struct fifo *keys = &s->stdio.type_ahead;
+	size_t len;
+	bool cut;
+
+	if (s->stdio.slave < 0 || terminal_take_input(&s->stdio) < 0)
+		return;
+	len = MIN(keys->len, LINK_KEYS_MAX);
+	cut = len < keys->len;
+	for (size_t at = 0; at < len; at += ENDPOINT_CONTROL_DATA)
+		s->told_unread |= endpoint_control_put(s->ep, LINK_KEYS, cut, fifo_data(keys) + at,
+						       MIN(len - at, ENDPOINT_CONTROL_DATA)) >= 0;
+	fifo_clear(keys);
+}
+
 void streams_take_tty(struct streams *s)
 {
 	while (are_streams_active(s) && s->stdio.master >= 0 && output_room(s, LINK_TTY_OUT) &&
@@ -321,7 +338,7 @@ bool streams_is_finished(const struct streams *s)
 		if (is_output_pipe(s, i) && !endpoint_is_finished(s->ep, i))
 			return false;
 	}
-	if (s->told_offset && !endpoint_control_is_finished(s->ep))
+	if (s->told_unread && !endpoint_control_is_finished(s->ep))
 		return false;
 	return !stdio_has_tty(&s->stdio) || endpoint_is_finished(s->ep, LINK_TTY_OUT);
 }
@@ -342,7 +359,7 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 	if (stream >= endpoint_stream_end(s->ep) || !is_input_pipe(s, stream))
 		return;
 	le_put(body, offset, sizeof(body));
-	s->told_offset = true;
+	s->told_unread = true;
 	if (endpoint_control_put(s->ep, LINK_OFFSET, (uint16_t)stream, body, sizeof(body)) < 0)
 		log_warn("Job %s: cannot tell its deputy how far it has read a file",
 			 jobid_str(s->copy->job).s);

@@ -41,6 +41,8 @@ void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
 /* Sends LINK_OFFSET. */
 void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset);
+/* Sends LINK_KEYS, just before streams_end(). */
+void streams_return_keys(struct streams *s);
 /* Closes the job's input. Call it once, when init is gone. */
 void streams_end(struct streams *s);
 /* True once the deputy has all output of the ended job. */

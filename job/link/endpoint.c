@@ -481,6 +481,7 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_OFFSET:
 	case LINK_KILL:
 	case LINK_KILLED:
+	case LINK_KEYS:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

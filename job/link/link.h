@@ -52,6 +52,8 @@
  *   u64 offset at which the job has left that file.
  * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
  *   the body. The guest waits for the answer before it asks again, or moves.
+ * - KEYS: the job has ended. The body is the next part of what waits unread in its terminal; arg is
+ *   1 if yet more is lost.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
@@ -70,6 +72,7 @@
 #define LINK_ACK_EOF 1u
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
+#define LINK_KEYS_MAX 1024 /* bytes in all KEYS messages */
 
 /*
  * Three streams serve the job's standard descriptors of kind STDIO_PIPE. Two more serve its
@@ -113,6 +116,7 @@ enum link_kind {
 	LINK_OFFSET,
 	LINK_KILL,
 	LINK_KILLED,
+	LINK_KEYS,
 	_LINK_KIND_MAX,
 };
 

@@ -175,6 +175,22 @@ usage() {
 }
 try "-v and ps --ended report CPU time and peak memory" usage
 
+typed_ahead() {
+	requires "needs dev.tty.legacy_tiocsti = 1" grep -qx 1 /proc/sys/dev/tty/legacy_tiocsti
+	assert_eq "$(script <<-'SH'
+		for how in env 'mosix-run -n n1' 'mosix-run -n n2'; do python3 ~/type_ahead.py $how; done | uniq -c | xargs
+	SH
+	)" "3 shell: two, three."
+}
+lab push n1 "$test_dir/../payload/type_ahead.py" /home/alice/type_ahead.py
+try "the keys that a job has not read reach the shell" typed_ahead
+
+# Only a process with the terminal as its own may put keys into it.
+keys_are_lost() {
+	assert_eq "$(script <<<'python3 ~/type_ahead.py setsid -w mosix-run -n n2')" "shell: ee, lost."
+}
+try "mosix-run says so if the kernel does not take them back" keys_are_lost
+
 n2_knows_descriptors() { lab sh -u alice n1 bash -c 'mosix-run -n n2 cat <(:)'; }
 old_node() {
 	needs_fail_points
