@@ -97,6 +97,11 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	Only root can use a _HOME-PORT_ below 1024 (_net.ipv4.ip_unprivileged_port_start_). Other
 	users can each publish 2048 ports on a node, and all users together 8192.
 
+*--home-port* _PORT_[,_PORT_...]
+	Lead the job's TCP connections to these ports of 127.0.0.1 to the same ports on this node's
+	127.0.0.1, such as those of a database or an *ssh -L* tunnel. This option implies *--net*, and
+	takes up to 16 ports. The job can move while it has such connections.
+
 *--replicas* _N_
 	Keep _N_ copies of the program running, at most 256, and spread the connections to the
 	published ports over them (see SERVERS). Needs *-p* with a _HOME-PORT_, and excludes
@@ -256,6 +261,7 @@ mosix-run -p 8080:80 python3 -m http.server 80 &
 mosixctl migrate $! n2      # downloads from port 8080 go on
 mosix-run -d -p 127.0.0.1:6379:6379 redis-server ./redis.conf
 mosix-run --net curl -O https://example.org/large.iso
+mosix-run --home-port 5432 psql -h localhost -f long.sql
 mosix-run --replicas 4 -p 8080:80 ./server
 ```
 

@@ -221,8 +221,10 @@ that they already have open. This limit does not apply to the job's own terminal
 - All traffic with the outside passes through the home, and those connections end if the home goes
   down.
 - Jobs of different homes reach each other only through published ports.
-- The job cannot reach services that listen only on a node's loopback addresses or on abstract unix
-  sockets.
+- The job reaches a service on the home's 127.0.0.1 only if *mosix-run --home-port* names its TCP
+  port. It reaches none on ::1 or at an abstract unix socket.
+- A TCP connection to the host name reaches the home, or the job itself if no server at home has that
+  port. A TCP socket that the job binds to an IPv4 address of the home gets the job's address.
 - Broadcast and multicast do not reach other jobs or machines. Nor can the job reach link-local
   addresses, such as a cloud's metadata service.
 - The requests that arrive during a move reach the server all at once, and away from home each

@@ -6,11 +6,13 @@
 #include "cli/run/options.h"
 
 #include <argp.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/array.h"
 #include "common/checkpoint_head.h"
+#include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"
 #include "common/number.h"
@@ -26,6 +28,7 @@ enum {
 	OPT_RESTORE,
 	OPT_NET,
 	OPT_NO_NET,
+	OPT_HOME_PORT,
 	OPT_REPLICAS,
 	OPT_READ_AHEAD,
 	OPT_CLOSE_FDS,
@@ -64,6 +67,10 @@ static const struct argp_option options[] = {
 	 2},
 	{"publish", 'p', "PORTS", 0,
 	 "lead a port of this node to the job, like 8080:80 or 127.0.0.1:53:53/udp; implies --net",
+	 2},
+	{"home-port", OPT_HOME_PORT, "PORTS", 0,
+	 "let the job reach these TCP ports of this node's 127.0.0.1, like 5432,6379; implies "
+	 "--net",
 	 2},
 	{"replicas", OPT_REPLICAS, "N", 0,
 	 "keep N copies running, and spread the connections to their ports over them", 2},
@@ -137,6 +144,25 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	return 0;
 }
 
+static void parse_home_ports(struct argp_state *state, Mosix__JobNetwork *to, const char *list)
+{
+	static uint32_t ports[HOME_PORTS_MAX];
+	_cleanup_free_ char *copy = strdup(list);
+	char *text = copy;
+	const char *word;
+
+	if (!copy)
+		argp_failure(state, RUN_EXIT_FAILED, ENOMEM, "--home-port");
+	to->home_ports = ports;
+	while ((word = strsep(&text, ","))) {
+		if (to->n_home_ports == HOME_PORTS_MAX)
+			argp_error(state, "--home-port takes %d ports at most", HOME_PORTS_MAX);
+		else
+			ports[to->n_home_ports++] =
+				parse_count(state, "--home-port", word, UINT16_MAX);
+	}
+}
+
 static error_t parse_network_option(int key, const char *arg, struct argp_state *state)
 {
 	static Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
@@ -147,10 +173,12 @@ static error_t parse_network_option(int key, const char *arg, struct argp_state 
 		o->shared_network = true;
 	else if (key == OPT_REPLICAS)
 		o->replicas = parse_count(state, "--replicas", arg, RUN_REPLICAS_MAX);
-	else if (key == OPT_NET || key == 'p')
+	else if (key == OPT_NET || key == 'p' || key == OPT_HOME_PORT)
 		o->network = &network;
 	else
 		return parse_checkpoint_option(key, arg, state);
+	if (key == OPT_HOME_PORT)
+		parse_home_ports(state, &network, arg);
 	if (key == 'p' && published_port_parse(&network, arg, &e) < 0)
 		argp_error(state, "%s", e.text);
 	return 0;
@@ -183,6 +211,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--output needs --detach; without it, write '>FILE' as usual"},
 		{o->output && !*o->output, "--output needs the name of a file"},
 		{o->cpu_bound && o->io_bound, "--cpu-bound and --io-bound exclude each other"},
+		{o->network && o->shared_network && o->network->n_home_ports,
+		 "--no-net excludes --home-port"},
 		{o->network && o->shared_network, "--no-net excludes --net and --publish"},
 		{o->replicas && (!o->network || !o->network->n_ports),
 		 "--replicas needs a port to spread, like -p 8080:80"},

@@ -13,6 +13,7 @@
 #include "proto/mosix.pb-c.h"
 
 #define PUBLISHED_PORTS_MAX 256 /* of one job */
+#define HOME_PORTS_MAX 16       /* likewise */
 
 /* Adds the ports in @text to @to, which owns them as an unpacked message does. */
 int published_port_parse(Mosix__JobNetwork *to, const char *text, struct err *e);

@@ -108,6 +108,10 @@ static int take_network(Mosix__JobSpec *s, bool shared, Mosix__JobSpec *saved, s
 		SWAP(s->network->ports, saved->network->ports);
 		SWAP(s->network->n_ports, saved->network->n_ports);
 	}
+	if (s->network && s->network->n_home_ports) {
+		SWAP(s->network->home_ports, saved->network->home_ports);
+		SWAP(s->network->n_home_ports, saved->network->n_home_ports);
+	}
 	SWAP(s->network, saved->network);
 	if (s->network)
 		s->network->service = 0;

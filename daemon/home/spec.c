@@ -217,8 +217,12 @@ static int check_network(const Mosix__JobNetwork *n, struct err *e)
 	int r = 0;
 
 	if (n->has_address || n->has_prefix || n->resolver_path || n->resolver ||
-	    n->n_ports > PUBLISHED_PORTS_MAX)
+	    n->n_home_addresses || n->n_ports > PUBLISHED_PORTS_MAX ||
+	    n->n_home_ports > HOME_PORTS_MAX)
 		return err_set(e, -EINVAL, "The job's network options are not valid");
+	for (size_t i = 0; i < n->n_home_ports; i++)
+		if (!n->home_ports[i] || n->home_ports[i] > UINT16_MAX)
+			return err_set(e, -EINVAL, "There is no port %u", n->home_ports[i]);
 	for (size_t i = 0; r == 0 && i < n->n_ports; i++)
 		r = published_port_check(n->ports[i], e);
 	return r;
@@ -285,6 +289,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 
 	if (info && s->network && !info->networks)
 		lack = "give a job its own network (--net)";
+	else if (info && s->network && s->network->n_home_ports && !info->descriptors)
+		lack = "lead a job to the loopback of its home (--home-port)";
 	else if (info && s->wait_all && !info->descriptors)
 		lack = "wait for all processes of a job (--wait-all)";
 	else if (info && descriptor_spec_streams(s) && !info->descriptors)

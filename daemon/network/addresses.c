@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gives each new job that has its own network an address from this node's pool, and a resolv.conf
- * that works from there. The job's record holds both.
+ * Gives each new job that has its own network an address from this node's pool, a resolv.conf
+ * that works from there, and the list of this node's addresses. The job's record holds all three.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
 
 #include "common/cleanup.h"
 #include "common/config/resolver.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "daemon/network/network_priv.h"
+
+#define HOME_ADDRESSES_MAX 64
 
 /* Returns a bitmap of the pool's addresses that other jobs have, or NULL when out of memory. */
 static uint8_t *list_used(const struct job *new, struct pool pool)
@@ -74,6 +77,29 @@ static int set_resolver(Mosix__JobNetwork *n, struct pool pool)
 	return 0;
 }
 
+static int set_home_addresses(Mosix__JobNetwork *n, struct pool pool)
+{
+	struct ifaddrs *all = NULL;
+
+	free(n->home_addresses);
+	n->n_home_addresses = 0;
+	n->home_addresses = calloc(HOME_ADDRESSES_MAX, sizeof(*n->home_addresses));
+	if (!n->home_addresses || getifaddrs(&all) < 0)
+		return -ENOMEM;
+	for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
+		uint32_t address;
+
+		if (!i->ifa_addr || i->ifa_addr->sa_family != AF_INET)
+			continue;
+		address = ntohl(((const struct sockaddr_in *)(void *)i->ifa_addr)->sin_addr.s_addr);
+		if (address >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET &&
+		    address != pool_gateway(pool) && n->n_home_addresses < HOME_ADDRESSES_MAX)
+			n->home_addresses[n->n_home_addresses++] = address;
+	}
+	freeifaddrs(all);
+	return 0;
+}
+
 int address_assign(struct job *j, struct err *e)
 {
 	const struct pool pool = current_pool(j);
@@ -86,7 +112,8 @@ int address_assign(struct job *j, struct err *e)
 			"This node gives jobs no networks of their own ([network] pool is off "
 			"in mosixd.conf)");
 	used = list_used(j, pool);
-	if (!used || (!n->has_address && set_resolver(n, pool) < 0))
+	if (!used || (!n->has_address && set_resolver(n, pool) < 0) ||
+	    set_home_addresses(n, pool) < 0)
 		return err_sys(e, -ENOMEM, "Cannot give the job an address");
 	j->d->network->pool = pool;
 	if (n->has_address && (n->prefix != pool.prefix || !is_free(used, pool, n->address)))

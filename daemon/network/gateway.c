@@ -76,6 +76,22 @@ static void on_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 		finish_run(d, "mosix-gateway has failed; see the log of mosixd");
 }
 
+static int list_home_ports(struct mosixd *d, Mosix__GatewayConfig *to)
+{
+	Mosix__GatewayHomePort entry = MOSIX__GATEWAY_HOME_PORT__INIT;
+
+	entry.has_address = entry.has_port = true;
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
+		for (size_t i = 0; job_has_network(j) && i < j->spec->network->n_home_ports; i++) {
+			entry.address = j->spec->network->address;
+			entry.port = j->spec->network->home_ports[i];
+			if (!MSG_APPEND(to, home_ports, &entry))
+				return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
 /* Returns a file with the GatewayConfig, or a negative errno. */
 static int write_config(struct mosixd *d)
 {
@@ -90,6 +106,8 @@ static int write_config(struct mosixd *d)
 	m->pool = d->network->pool.base;
 	m->prefix = d->network->pool.prefix;
 	r = ports_list(d, m);
+	if (r == 0)
+		r = list_home_ports(d, m);
 	if (r == 0)
 		r = msg_write_file(fd, &m->base);
 	return r < 0 ? r : steal_fd(&fd);
@@ -136,12 +154,17 @@ void gateway_update(struct mosixd *d)
 		ev_timer_start(d->loop, &n->gateway_soon);
 }
 
+bool gateway_has_rules_for(const struct job *j)
+{
+	return j->spec->network->n_ports || j->spec->network->n_home_ports;
+}
+
 void gateway_begin_job(struct job *j)
 {
 	struct network *n = j->d->network;
 
 	/* A recent run serves jobs without ports, so that a burst of them starts at full speed. */
-	if (!j->spec->network->n_ports && !n->gateway_failed &&
+	if (!gateway_has_rules_for(j) && !n->gateway_failed &&
 	    !memcmp(&n->pool, &n->ready_pool, sizeof(n->pool)) &&
 	    clock_ms() - n->gateway_ms < REPEAT_MS) {
 		job_begin(j);

@@ -72,6 +72,8 @@ void gateway_init(struct mosixd *d);
 void gateway_done(struct mosixd *d);
 /* Has mosix-gateway run soon. */
 void gateway_update(struct mosixd *d);
+/* True if the rules change with the start and the end of @j, which has its own network. */
+bool gateway_has_rules_for(const struct job *j);
 /* Starts a new job once the gateway is ready for it. */
 void gateway_begin_job(struct job *j);
 /* Runs once a second. Repeats the last run now and then: a firewall may have removed our rules. */

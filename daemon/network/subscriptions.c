@@ -78,7 +78,7 @@ static void on_job_gone(struct job *j)
 		return;
 	if (j->network.routed_to)
 		relay_route(j, 0);
-	if (j->spec->network->n_ports)
+	if (gateway_has_rules_for(j))
 		gateway_update(j->d);
 }
 

@@ -13,9 +13,6 @@
 #include <net/if.h>
 #include <netlink/attr.h>
 #include <netlink/msg.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-#include <linux/bpf.h>
 #include <linux/if_ether.h>
 #include <linux/pkt_cls.h>
 #include <linux/rtnetlink.h>
@@ -25,11 +22,10 @@
 #include "common/net/interface.h"
 #include "common/net/job_address.h"
 #include "common/net/published_port.h"
+#include "job/container/bpf_program.h"
 #include "job/container/network.h"
 
-#define PROGRAM_MAX (2 * (PUBLISHED_PORTS_MAX + 64))
-#define PACKET (-48)     /* where the stack holds the IP header and the two ports */
-#define TO_END INT16_MAX /* stands for the distance of a jump to the end of the family's part */
+#define PACKET (-48) /* where the stack holds the IP header and the two ports */
 
 /* In both families, the addresses and ports lie in a packet as in a struct bpf_sock_tuple. */
 struct layout {
@@ -39,25 +35,7 @@ struct layout {
 
 static const struct layout ipv4 = {AF_INET, 9, 12, 4}, ipv6 = {AF_INET6, 6, 8, 16};
 
-struct program {
-	struct bpf_insn list[PROGRAM_MAX];
-	int count;
-};
-
-static void emit(struct program *p, int code, uint8_t dst, uint8_t src, int offset, int32_t value)
-{
-	p->list[p->count++] =
-		(struct bpf_insn){(uint8_t)code, dst & 15u, src & 15u, (int16_t)offset, value};
-}
-
-#define SET(p, dst, value) emit(p, BPF_ALU64 | BPF_MOV | BPF_K, dst, 0, 0, value)
-#define COPY(p, dst, src) emit(p, BPF_ALU64 | BPF_MOV | BPF_X, dst, src, 0, 0)
-#define ADD(p, dst, value) emit(p, BPF_ALU64 | BPF_ADD | BPF_K, dst, 0, 0, value)
-#define LOAD(p, size, at) emit(p, BPF_LDX | BPF_MEM | (size), 0, BPF_REG_10, PACKET + (at), 0)
-#define JUMP_IF(p, test, value, skip) emit(p, BPF_JMP32 | (test) | BPF_K, 0, 0, skip, value)
-#define JUMP_IF_NULL(p, skip) emit(p, BPF_JMP | BPF_JEQ | BPF_K, 0, 0, skip, 0)
-#define JUMP(p, skip) emit(p, BPF_JMP | BPF_JA, 0, 0, skip, 0)
-#define CALL(p, function) emit(p, BPF_JMP | BPF_CALL, 0, 0, 0, BPF_FUNC_##function)
+#define LOAD(p, size, at) bpf_emit(p, BPF_LDX | BPF_MEM | (size), 0, BPF_REG_10, PACKET + (at), 0)
 
 /* Returns the word at the offset @at of an address that has the layout's length. */
 static int32_t word_of(const struct layout *l, const struct in6_addr *a, int at)
@@ -66,7 +44,8 @@ static int32_t word_of(const struct layout *l, const struct in6_addr *a, int at)
 }
 
 /* Jumps to the end unless the packet is TCP, from the gateway, and for a published port. */
-static void emit_checks(struct program *p, const struct layout *l, const Mosix__JobNetwork *spec)
+static void emit_checks(struct bpf_program *p, const struct layout *l,
+			const Mosix__JobNetwork *spec)
 {
 	const struct in6_addr gateway =
 		job_address_ipv6(pool_gateway(pool_of(spec->address, spec->prefix)));
@@ -102,7 +81,7 @@ static void emit_checks(struct program *p, const struct layout *l, const Mosix__
 	JUMP(p, TO_END);
 }
 
-static void emit_lookup_arguments(struct program *p, const struct layout *l)
+static void emit_lookup_arguments(struct bpf_program *p, const struct layout *l)
 {
 	COPY(p, 1, 6);
 	COPY(p, 2, BPF_REG_10);
@@ -113,12 +92,12 @@ static void emit_lookup_arguments(struct program *p, const struct layout *l)
 }
 
 /* Register 6 holds the packet. */
-static void emit_family(struct program *p, const struct layout *l, const Mosix__JobNetwork *spec)
+static void emit_family(struct bpf_program *p, const struct layout *l,
+			const Mosix__JobNetwork *spec)
 {
 	const uint32_t localhost = htonl(INADDR_LOOPBACK);
 	const struct in6_addr loopback =
 		l->family == AF_INET ? address_mapped(&localhost) : in6addr_loopback;
-	const int first = p->count;
 
 	emit_checks(p, l, spec);
 	emit_lookup_arguments(p, l);
@@ -129,8 +108,8 @@ static void emit_family(struct program *p, const struct layout *l, const Mosix__
 	JUMP(p, TO_END);
 
 	for (int at = 0; at < l->address_len; at += 4)
-		emit(p, BPF_ST | BPF_MEM | BPF_W, BPF_REG_10, 0,
-		     PACKET + l->source + l->address_len + at, word_of(l, &loopback, at));
+		bpf_emit(p, BPF_ST | BPF_MEM | BPF_W, BPF_REG_10, 0,
+			 PACKET + l->source + l->address_len + at, word_of(l, &loopback, at));
 	emit_lookup_arguments(p, l);
 	CALL(p, sk_lookup_tcp);
 	JUMP_IF_NULL(p, TO_END);
@@ -141,30 +120,18 @@ static void emit_family(struct program *p, const struct layout *l, const Mosix__
 	CALL(p, sk_assign);
 	COPY(p, 1, 7);
 	CALL(p, sk_release);
-	for (int i = first; i < p->count; i++)
-		if (p->list[i].off == TO_END)
-			p->list[i].off = (int16_t)(p->count - i - 1);
+	bpf_end_part(p);
 }
 
 /* Returns the program's descriptor, or a negative errno. */
 static int load_program(const Mosix__JobNetwork *spec)
 {
-	struct program p = {0};
-	union bpf_attr a;
-	int fd;
+	struct bpf_program p = {0};
 
 	COPY(&p, 6, 1);
 	emit_family(&p, &ipv4, spec);
 	emit_family(&p, &ipv6, spec);
-	SET(&p, 0, TC_ACT_OK);
-	emit(&p, BPF_JMP | BPF_EXIT, 0, 0, 0, 0);
-	memset(&a, 0, sizeof(a));
-	a.prog_type = BPF_PROG_TYPE_SCHED_CLS;
-	a.insns = (uintptr_t)p.list;
-	a.insn_cnt = (uint32_t)p.count;
-	a.license = (uintptr_t)"GPL";
-	fd = (int)syscall(SYS_bpf, BPF_PROG_LOAD, &a, sizeof(a));
-	return fd < 0 ? -errno : fd;
+	return bpf_load(&p, TC_ACT_OK, BPF_PROG_TYPE_SCHED_CLS, 0);
 }
 
 static int attach_program(int fd)

@@ -134,7 +134,10 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = cgroup_create(g->copy.cgroup);
 	if (r < 0)
 		return err_sys(e, r, "cannot create the control group %s", g->copy.cgroup);
-	r = job_spec_mounts(g->copy.spec->home_mounts, g->copy.spec->n_home_mounts, &home, e);
+	r = network_prepare(g->network, e);
+	if (r >= 0)
+		r = job_spec_mounts(g->copy.spec->home_mounts, g->copy.spec->n_home_mounts, &home,
+				    e);
 	if (r >= 0)
 		r = job_spec_mounts(g->copy.spec->same_trees, g->copy.spec->n_same_trees, &same, e);
 	if (r >= 0)

@@ -15,6 +15,7 @@
 #include "common/net/interface.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
+#include "job/container/home_addresses.h"
 #include "job/container/loopback_servers.h"
 #include "job/container/network.h"
 #include "job/guest/event_loop.h"
@@ -60,6 +61,20 @@ void network_begin(struct network *n, uint32_t source)
 	n->report.other = source;
 	if (n->spec)
 		report_state(n, ARRIVING);
+}
+
+int network_prepare(struct network *n, struct err *e)
+{
+	int r;
+
+	if (!n->spec)
+		return 0;
+	r = home_addresses_allow_bind(n->spec, n->copy->cgroup);
+	if (r < 0)
+		log_warn("Job %s: it cannot bind to the addresses of its home: %s",
+			 jobid_str(n->copy->job).s, strerror(-r));
+	r = home_addresses_lead_ports(n->spec, n->copy->cgroup);
+	return r < 0 ? err_sys(e, r, "--home-port needs BPF for control groups on this node") : 0;
 }
 
 static int set_up_namespace(struct network *n, pid_t pid, bool restoring, struct err *e)

@@ -21,6 +21,8 @@ struct network;
 struct network *network_new(const struct job_copy *copy, struct daemon_connection *daemon);
 /* Call it once the copy has its spec. @source is the node from which the copy arrives, or 0. */
 void network_begin(struct network *n, uint32_t source);
+/* Call it once the copy has its cgroup. Returns 0, or a negative errno with a message in @e. */
+int network_prepare(struct network *n, struct err *e);
 /* Sets up the namespace of a new job; fits struct container_start. */
 int network_start(void *n, pid_t pid, struct err *e);
 

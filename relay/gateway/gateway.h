@@ -33,11 +33,14 @@ void device_remove(void);
 int routes_check_pool(struct pool pool, struct err *e);
 
 /* rules.c */
-/*
- * Replaces the nftables rules in one transaction. The kernel then remembers the jobs' half-closed
- * connections for @close_wait_seconds, unless that is 0. This needs CONFIG_NF_CONNTRACK_TIMEOUT.
- */
-int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, int close_wait_seconds,
+/* What not every kernel can do. */
+struct rule_extras {
+	int close_wait_seconds; /* for half-closed connections, or 0; CONFIG_NF_CONNTRACK_TIMEOUT */
+	bool own_name;          /* jobs reach themselves at home's addresses; CONFIG_NFT_SOCKET */
+};
+
+/* Replaces the nftables rules in one transaction. */
+int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct rule_extras extras,
 		struct err *e);
 /* Runs nftables commands. */
 int rules_run(const char *commands, struct err *e);

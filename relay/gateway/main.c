@@ -41,11 +41,14 @@ static const struct argp argp = {
 static int apply_rules(const Mosix__GatewayConfig *m, struct pool pool, struct err *e)
 {
 	const int seconds = conntrack_established_seconds();
-	int r = FAIL_POINT("gateway/timeouts");
+	int r = -ENOTSUP;
 
-	if (r == 0 && rules_apply(m, pool, seconds, NULL) == 0)
-		return 0;
-	r = rules_apply(m, pool, 0, e);
+	for (int own_name = 1; r < 0 && own_name >= 0; own_name--) {
+		if (FAIL_POINT("gateway/timeouts") == 0 &&
+		    rules_apply(m, pool, (struct rule_extras){seconds, own_name}, NULL) == 0)
+			return 0;
+		r = rules_apply(m, pool, (struct rule_extras){0, own_name}, e);
+	}
 	if (r == 0)
 		conntrack_raise_close_wait(seconds);
 	return r;

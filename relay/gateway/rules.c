@@ -104,6 +104,56 @@ static void write_translation(FILE *f, struct pool pool)
 		job_address_text(pool_gateway(pool), AF_INET6).s);
 }
 
+/* Servers on loopback may admit only clients at 127.0.0.1. */
+static void write_home_ports(FILE *f, const Mosix__GatewayConfig *m, struct pool pool)
+{
+	if (!m->n_home_ports)
+		return;
+	fprintf(f,
+		"chain home_ports { type nat hook prerouting priority dstnat - 1;\n" FROM_JOBS
+		"ip daddr %s ip saddr . tcp dport {",
+		job_address_text(pool_gateway(pool), AF_INET).s);
+	for (size_t i = 0; i < m->n_home_ports; i++)
+		fprintf(f, " %s . %u,", job_address_text(m->home_ports[i]->address, AF_INET).s,
+			m->home_ports[i]->port);
+	fputs(" } dnat ip to 127.0.0.1\n}\n"
+	      "chain from_loopback { type nat hook input priority 99;\n" FROM_JOBS
+	      "ip daddr 127.0.0.1 meta l4proto tcp snat ip to 127.0.0.1:$open_ports random\n}\n",
+	      f);
+}
+
+/* The relay drops the refusals of replicas, so they would wait for a port that nobody has. */
+static void write_replicas(FILE *f, const Mosix__GatewayConfig *m, int family)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < m->n_ports; i++) {
+		for (size_t t = 0; m->ports[i]->replicas && t < m->ports[i]->n_targets; t++) {
+			if (!count++)
+				fprintf(f, "%s saddr {", family == AF_INET ? "ip" : "ip6");
+			fprintf(f, " %s,",
+				job_address_text(m->ports[i]->targets[t]->address, family).s);
+		}
+	}
+	if (count)
+		fputs(" } return\n", f);
+}
+
+/*
+ * A job has the host name of its home, and may look for its own servers under it. So its connection
+ * to a port that nothing at home takes goes back to the job. Other NAT rules come first.
+ */
+static void write_own_name(FILE *f, const Mosix__GatewayConfig *m)
+{
+	fputs("chain to_itself {\nsocket wildcard { 0, 1 } return\n", f);
+	write_replicas(f, m, AF_INET);
+	write_replicas(f, m, AF_INET6);
+	fputs("dnat ip to ip saddr\ndnat ip6 to ip6 saddr\n}\n"
+	      "chain own_name { type nat hook prerouting priority dstnat + 50;\n" FROM_JOBS
+	      "meta l4proto tcp fib daddr type local jump to_itself\n}\n",
+	      f);
+}
+
 /* An invalid packet would keep the job's address, and its receiver would reset the connection. */
 static void write_filters(FILE *f)
 {
@@ -133,7 +183,7 @@ static void write_timeouts(FILE *f, int close_wait_seconds)
 	      f);
 }
 
-int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, int close_wait_seconds,
+int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, struct rule_extras extras,
 		struct err *e)
 {
 	_cleanup_free_ char *commands = NULL;
@@ -153,8 +203,11 @@ int rules_apply(const Mosix__GatewayConfig *m, struct pool pool, int close_wait_
 	source_ports_write(f, m);
 	write_translation(f, pool);
 	write_filters(f);
-	if (close_wait_seconds)
-		write_timeouts(f, close_wait_seconds);
+	write_home_ports(f, m, pool);
+	if (extras.own_name)
+		write_own_name(f, m);
+	if (extras.close_wait_seconds)
+		write_timeouts(f, extras.close_wait_seconds);
 	fputs("}\n", f);
 	return fclose(f) ? err_sys(e, -ENOMEM, "cannot write rules") : rules_run(commands, e);
 }

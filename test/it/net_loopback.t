@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks published ports whose clients or servers use loopback addresses.
-# everyday: home reaches servers on 127.0.0.1 and ::1 in a job, through moves; other machines and other ports stay out
+# everyday: home reaches servers on 127.0.0.1 and ::1 in a job, through moves; other machines and ports stay out
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -71,6 +71,49 @@ on_ipv6_loopback() {
 	echoes n2 $home4:8080
 }
 step "a port without an address answers on home's ::1" on_ipv6_loopback
+
+serve_at_home() { # UNIT ADDRESS PORT: a server that tells each client its address, and then echoes
+	after_step "lab sh n1 systemctl stop $1"
+	lab sh n1 sh -c 'echo "echo \$SOCAT_PEERADDR \$((SOCAT_PEERPORT < 1024)); exec cat" >/run/peer.sh'
+	lab sh n1 systemd-run -q --collect -u "$1" socat "TCP4-LISTEN:$3,bind=$2,fork,reuseaddr" 'EXEC:sh /run/peer.sh'
+	wait_for 10 lab sh n1 sh -c "ss -Htln sport $3 | grep ."
+}
+in_job() { lab sh -u "$job_user" n1 mosix-run -n n2 "$@"; }
+
+home_port() {
+	serve_at_home named 127.0.0.1 7201
+	serve_at_home other 127.0.0.1 7202
+	step_job client -n n1 --home-port 7200,7201 -- "python3 -uc 'import os, socket, time
+s = socket.create_connection((\"localhost\", 7201)).makefile(\"rw\")
+print(\"ready\", s.readline().strip())
+while not os.path.exists(\"go\"): time.sleep(0.05)
+print(\"still there\", file=s, flush=True)
+print(s.readline().strip(), socket.create_connection((\"::ffff:127.0.0.1\", 7201)).recv(99).decode())'"
+	job_move client n2
+	lab sh -u "$job_user" n1 touch work/client/go
+	job_wait client 20
+	prints $'ready 127.0.0.1 0\nstill there 127.0.0.1 0' lab sh n1 cat "$job_base/work/client/out"
+	prints '127.0.0.1 0' in_job --home-port 7201 socat -t 20 - TCP:127.0.0.1:7201,sourceport=999 </dev/null
+	refused 1 'Connection refused' in_job --home-port 7201 socat -u TCP:127.0.0.1:7202 -
+	refused 1 'Connection refused' in_job --net socat -u TCP:127.0.0.1:7201 -
+	# Not even at the gateway, to which the option leads.
+	refused 1 'Connection refused' in_job --home-port 7201 socat -u TCP:10.213.0.1:7202 -
+	refused 125 'needs a number from 1 to 65535' in_job --home-port 7201,x true
+}
+step "--home-port leads a job to the ports of home's loopback that it names, through moves" home_port
+
+host_name() {
+	serve_at_home public $home4 7203
+	after_step "lab sh n1 ip addr del $home6/64 dev eth0"
+	lab sh n1 ip addr replace $home6/64 dev eth0 nodad
+	prints $'itself\nitself\nitself\nhome' in_job --net python3 -c "import socket
+own = [socket.create_server(a) for a in (('$home4', 7204), ('', 7205), ('', 7203))]
+own[2:2] = [socket.create_server(('', 7206), family=socket.AF_INET6)]
+for server, host in zip(own, ('$home4', '$home4', '$home6', '$home4')):
+    client = socket.create_connection((host, server.getsockname()[1]), 10)
+    print('home' if server is own[3] and client.recv(9) else server.accept() and 'itself')"
+}
+step "a job finds its own servers at the addresses of its host name, unless home has the port" host_name
 
 replicas() {
 	after_step "lab sh n1 systemctl stop replicas"
