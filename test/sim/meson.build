@@ -14,14 +14,14 @@ handover_check = executable('handover_check',
   dependencies: dep_policy,
 )
 test('handover_check', handover_check, args: ['--states=20000', '--walks=500'], protocol: 'tap',
-  suite: ['sim', 'policy'], timeout: 180)
+  suite: ['sim', 'policy', 'search'], timeout: 180)
 # Skip the full search under sanitizers: it takes minutes there, and they look for other bugs.
 if not sanitized
   test('handover_search', handover_check, protocol: 'tap', suite: ['sim', 'policy', 'campaign'],
     timeout: 180)
 endif
 test('guest_mutants', handover_check, args: ['--guest-mutants', '--states=5000'], protocol: 'tap',
-  suite: ['sim', 'policy'], timeout: 180)
+  suite: ['sim', 'policy', 'search'], timeout: 180)
 test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
   suite: ['sim', 'policy', 'campaign'], timeout: 180)
 

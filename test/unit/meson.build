@@ -190,7 +190,7 @@ if find_program('python3', required: false).found()
     args: mosix_sim,
     env: {'PYTHONPATH': meson.current_source_dir() / 'cli'},
     protocol: 'tap',
-    suite: ['unit', 'sim'],
+    suite: ['unit', 'sim', 'search'],
     timeout: 60,
   )
 endif
