@@ -193,8 +193,8 @@ _kernel.pid_max_ must lie above the job's process IDs.
 
 ## What a move changes
 
-*tail -F* gives its file up at the first rotation after it has left home. *mosixctl migrate* and the
-log warn of that.
+*tail -F* gives its file up at the first rotation after it has left home. So balancing leaves such a
+job at home, as it does one that listens. For other moves, *mosixctl migrate* and the log warn.
 
 The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
 

@@ -78,6 +78,8 @@ static void on_found(void *arg, void *answer)
 		err_set(&note, 0, "%s, so balancing leaves the job where its clients find it.",
 			o->listening.text);
 		reasons[count++] = note.text;
+	} else if (movable && o->moment.follows_name) {
+		reasons[count++] = (char *)OBSTACLES_TAIL;
 	}
 	for (size_t i = 0; i < x->served; i++)
 		send_result(x, x->requests[i], reasons, count, movable);

@@ -118,6 +118,7 @@ warns_of_rotation() {
 	in_log 'echo old >log'
 	job_start log -- 'tail -F log'
 	wait_for 10 lab sh n1 sh -c 'grep -q "^inotify wd:2 " /proc/$(pgrep -nf "^tail -F log")/fdinfo/*'
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F would miss the next rotation'
 	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
 	lab sh n1 mosixctl kill -TERM "$(job_id log)"
 	wait_for 10 job_ended log

@@ -123,15 +123,21 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 
 /* ---------------------------------------------------------------------- before the freeze */
 
-/* Fails the move and returns true if balancing would take the job away from its clients. */
-static bool refuse_if_listening(struct guest *g, const struct obstacles *o)
+/*
+ * Fails the move and returns true if balancing would take the job away from its clients, or break
+ * its tail -F.
+ */
+static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 {
 	struct err e;
 
-	if (!source.to.unless_listening || !o->listening.text[0])
+	if (!source.to.unless_listening || (!o->listening.text[0] && !o->moment.follows_name))
 		return false;
-	err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
-		o->listening.text);
+	if (o->listening.text[0])
+		err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
+			o->listening.text);
+	else
+		err_set(&e, 0, "%s", OBSTACLES_TAIL);
 	GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 	return true;
 }
@@ -168,7 +174,7 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 						i ? " " : "", o->reasons[i]);
 	if (*text)
 		GUEST_STEP(g, FAILED, .refused = true, .text = text);
-	return !*text && !refuse_if_listening(g, o);
+	return !*text && !refuse_if_harmful(g, o);
 }
 
 static void on_retry_timer(struct ev_loop *loop, ev_timer *w, int revents)
@@ -444,7 +450,7 @@ static void on_frozen_search(void *arg, void *answer)
 		GUEST_STEP(g, FAILED, .refused = true, .text = OBSTACLES_UNKNOWN);
 		return;
 	}
-	if (refuse_if_listening(g, o) || postpone_if_bad_moment(g, &o->moment))
+	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
 	warn_if_listening(g, o);
 	if (o->moment.follows_name)
