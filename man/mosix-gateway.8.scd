@@ -27,9 +27,11 @@ Device _mosix0_
 
 nftables table _inet mosix_
 	Leads published ports to jobs, and gives the jobs' outgoing connections the address of this
-	node. It keeps jobs away from this node's loopback addresses, and other machines away from
-	ports that are not published. Each run replaces the rules of this table, and makes the
-	kernel forget UDP flows and unanswered TCP connections that lead to the wrong job.
+	node. It keeps jobs away from this node's loopback addresses, except for the ports of
+	*mosix-run --home-port*, and other machines away from ports that are not published. It leads
+	a job's TCP connection to a closed port of this node back to the job. Each run replaces the
+	rules of this table, and makes the kernel forget UDP flows and unanswered TCP connections that
+	lead to the wrong job.
 
 Forwarding
 	_net.ipv4.ip_forward_ and _net.ipv6.conf.all.forwarding_ are switched on.
@@ -62,8 +64,9 @@ that port of its home, or if the port is none of these:
 - a port at which a program of this node was waiting for clients during the last run.
 
 Otherwise the flow gets another port. This holds for the jobs of root too. Servers on this node see
-the job's own address, and never a port below 1024. SCTP, DCCP and UDP-Lite packets from such a port
-are dropped. A job that connects to another job's own address keeps its port.
+the job's own address, or 127.0.0.1 with *--home-port*, and never a port below 1024. SCTP, DCCP and
+UDP-Lite packets from such a port are dropped. A job that connects to another job's own address keeps
+its port.
 
 # FIREWALLS
 

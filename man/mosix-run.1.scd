@@ -98,9 +98,10 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	users can each publish 2048 ports on a node, and all users together 8192.
 
 *--home-port* _PORT_[,_PORT_...]
-	Lead the job's TCP connections to these ports of 127.0.0.1 to the same ports on this node's
-	127.0.0.1, such as those of a database or an *ssh -L* tunnel. This option implies *--net*, and
-	takes up to 16 ports. The job can move while it has such connections.
+	Lead the job's TCP connections to these ports of 127.0.0.0/8 to the same ports on this node's
+	127.0.0.1, such as those of a database or an *ssh -L* tunnel. They then no longer reach the job's
+	own servers. This option implies *--net*, and takes up to 16 ports. The job can move while it has
+	such connections.
 
 *--replicas* _N_
 	Keep _N_ copies of the program running, at most 256, and spread the connections to the

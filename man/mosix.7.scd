@@ -66,9 +66,11 @@ Each job runs in its own container.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
   the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
   IDs of the other processes start at a random number, and mean something only to jobs.
-- *kill*(2) reaches the processes of the home and of its other jobs, with the rights of the job's
-  user. So a PID file keeps a second job from starting the same server. It fails with EPERM while the
-  other job's node is dead, and if a detached job signals a process that belongs to no job.
+- *kill*(2) reaches the processes of the home, with the rights of the job's user, and those of the
+  user's other jobs. So a PID file keeps a second job from starting the same server. The call fails
+  with EPERM for a process of another user's job, and if a detached job signals a process of the
+  home. It does so too if the other job's node is dead, is older than 0.4.0, or does not answer for
+  a minute.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
   _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
@@ -113,13 +115,13 @@ pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop
 not find those of the home or of other jobs. Of a job's processes, a program that is no job finds
 only the first; so do not start a server as a job (*pg_ctl start*) and then again without
 *mosix-run*. Jobs miss the processes that another job starts after its first 100,000 (with the usual
-_kernel.pid_max_). If a user has more than about ten jobs, an older one may miss those of a younger
-one.
+_kernel.pid_max_). If a user has more than about ten jobs, or restores one checkpoint twice, the
+jobs' PIDs may overlap; a call may then miss its process, or reach another one of that user.
 
-A signal that arrives in the first microseconds of such a *kill*(2)
-makes it fail with EINTR, if its handler lacks SA_RESTART. Away from home, the same holds for
-*connect*(2), *bind*(2) and *listen*(2). If the node allows no real-time threads, the signal may
-also arrive milliseconds later, and the node's log warns. *mosix-run --no-tether* avoids such errors.
+A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
+handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2) and
+*listen*(2). If the node allows no real-time threads, the signal may also arrive milliseconds later,
+and the node's log warns. *mosix-run --no-tether* avoids such errors.
 
 ## Jobs that listen
 

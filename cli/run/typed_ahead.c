@@ -25,12 +25,13 @@ void typed_ahead_note_unread(struct typed_ahead *k, const uint8_t *keys, size_t 
 {
 	for (size_t i = 0; i < len; i++)
 		add_key(k, keys[i]);
+	k->is_known = true;
 	k->is_cut |= is_cut;
 }
 
 void typed_ahead_note_taken(struct typed_ahead *k, uint64_t taken)
 {
-	k->is_cut |= taken + sizeof(k->last_sent) < k->sent;
+	k->is_cut |= taken + (k->is_known ? sizeof(k->last_sent) : 0) < k->sent;
 	for (; !k->is_cut && taken < k->sent; taken++)
 		add_key(k, k->last_sent[taken % sizeof(k->last_sent)]);
 }

@@ -19,6 +19,7 @@ struct typed_ahead {
 	uint64_t sent;
 	uint8_t unread[LINK_KEYS_MAX];
 	size_t len;
+	bool is_known; /* the guest has said what its terminal held */
 	bool is_cut;
 };
 

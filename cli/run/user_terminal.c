@@ -132,12 +132,21 @@ void term_set_cooked(struct term *t)
 		set_modes(t->fd, &t->saved);
 }
 
+/* The job chooses the keys, so root must not use its right to push keys where users cannot. */
+static bool may_push_keys(const struct term *t)
+{
+	uint64_t allowed = 0;
+
+	(void)file_read_number(AT_FDCWD, "/proc/sys/dev/tty/legacy_tiocsti", 10, &allowed);
+	return allowed && tcgetpgrp(t->fd) == getpgrp();
+}
+
 bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len)
 {
 	struct termios saved, silent;
 	size_t done = 0;
 
-	if (!len || !term_is_foreground(t) || tcgetattr(t->fd, &saved) < 0)
+	if (!len || !may_push_keys(t) || tcgetattr(t->fd, &saved) < 0)
 		return !len;
 	silent = saved;
 	silent.c_lflag &= (tcflag_t) ~(ECHO | ECHONL | ISIG);

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
@@ -18,12 +19,18 @@
 #include "daemon/mfs/barrier.h"
 #include "job/container/job_spec.h"
 
+#define RANGE_MAX (1u << 17) /* what mosix-run proposes with the highest pid_max */
+#define PATIENCE_MS 60000
+/* Other users choose their jobs' ranges and nodes, so those jobs may delay a call only a little. */
+#define STRANGERS_MAX 4
+#define STRANGERS_MS 3000
+
 /* -------------------------------------------------------------------------------- ranges */
 
 static bool is_valid_range(const Mosix__PidRange *r)
 {
 	return !r->base.n_unknown_fields && r->first >= INIT_PIDS_MIN && r->first <= INT32_MAX &&
-	       r->count <= INT32_MAX;
+	       r->count <= RANGE_MAX;
 }
 
 struct room {
@@ -50,7 +57,7 @@ static struct room find_room(struct mosixd *d, uint32_t uid, const Mosix__PidRan
 
 /*
  * If no proposal is free, takes the one with the most room, and ends it where the next job begins.
- * The new job then sees the older ones, as the check of a PID file needs it.
+ * The new job then sees the early processes of older ones, as the check of a PID file needs it.
  */
 int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e)
 {
@@ -81,9 +88,22 @@ int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct e
 
 #define NO_RANK UINT64_MAX
 
+static bool is_stranger(const struct job *j, const struct job *asker)
+{
+	return j->spec->uid != asker->spec->uid;
+}
+
+/* False if @j will not answer soon. A link that is down for a moment does not count. */
+static bool can_answer(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return n && !n->reported_lost && (!node_info(n) || node_info(n)->descriptors);
+}
+
 /*
- * Returns the place of @j in the search: the user's own jobs come first, so that no other user can
- * hide them, and among those the ones whose PIDs begin just below @pid.
+ * Returns the place of @j in the search: the user's own jobs come first, so that no other user's
+ * job can hide them, and among those the ones whose PIDs begin just below @pid.
  */
 static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t pid)
 {
@@ -96,8 +116,7 @@ static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t p
 	distance = pid == s->pid ? 0 : pid - s->pids->first;
 	if (distance >= s->pids->count)
 		return NO_RANK;
-	return (uint64_t)(s->uid != asker->spec->uid) << 63 | (uint64_t)distance << 32 |
-	       (uint32_t)j->id;
+	return (uint64_t)is_stranger(j, asker) << 63 | (uint64_t)distance << 32 | (uint32_t)j->id;
 }
 
 /* Returns the job to ask after @last, which may be NULL; or NULL if none is left. */
@@ -110,7 +129,7 @@ static struct job *next_candidate(const struct job *asker, const struct job *las
 	for (struct job *j = jobs_first(asker->d); j; j = j->hh.next) {
 		const uint64_t rank = rank_of(j, asker, pid);
 
-		if (rank > after && rank < best) {
+		if (rank > after && rank < best && (!is_stranger(j, asker) || can_answer(j))) {
 			best = rank;
 			found = j;
 		}
@@ -142,31 +161,28 @@ static uint32_t look_at_home(const struct job *asker, const Mosix__Kill *m)
 	return m->signal || (asker->spec->uid && asker->spec->uid != uid) ? EPERM : 0;
 }
 
-static bool can_answer(const struct job *j)
+/* If the user's own job does not answer, its process may well live. EPERM says so. */
+static void search(struct job *asker, const struct job *last, Mosix__Kill *m)
 {
-	const struct node *n = nodes_find(j->d, j->copy.node);
-
-	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && n && node_is_reachable(n) &&
-	       (!node_info(n) || node_info(n)->descriptors);
-}
-
-/* If a job cannot be asked, its process may well live. EPERM says so. */
-static void search(const struct job *asker, const struct job *last, Mosix__Kill *m)
-{
+	const int64_t waited_ms = clock_ms() - asker->kill.begun_ms;
 	const struct job *j = next_candidate(asker, last, m->pid);
 
-	if (!j || !can_answer(j)) {
+	if (j && is_stranger(j, asker) &&
+	    (waited_ms > STRANGERS_MS || ++asker->kill.strangers > STRANGERS_MAX))
+		j = NULL;
+	if (!j || !can_answer(j) || waited_ms > PATIENCE_MS) {
 		answer(asker, m, j ? EPERM : look_at_home(asker, m));
 		return;
 	}
+	/* Any user can give a process the PID that root means, so root too only learns of it. */
 	m->has_forbidden = true;
-	m->forbidden = asker->spec->uid && asker->spec->uid != j->spec->uid;
+	m->forbidden = is_stranger(j, asker);
 	send_to_copy(j, MOSIX__MSG_TYPE__MSG_KILL_ORDER, m);
 }
 
 static void begin_search(struct mosixd *d, uint64_t job, uint64_t serial)
 {
-	const struct job *asker = jobs_find(d, job);
+	struct job *asker = jobs_find(d, job);
 	Mosix__Kill m = MOSIX__KILL__INIT;
 
 	if (!asker || asker->kill.serial != serial || asker->kill.gen != asker->copy.gen)
@@ -202,7 +218,10 @@ int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 		return -EPROTO;
 	if (!asker)
 		return 0;
-	asker->kill = (struct job_kill){m->gen, m->pid, m->signal, m->serial};
+	if (asker->kill.gen != m->gen || asker->kill.serial != m->serial)
+		asker->kill =
+			(struct job_kill){m->gen, m->pid, m->signal, m->serial, clock_ms(), 0};
+	asker->kill.strangers = 0;
 	/* The handler of a signal may read files that its sender has just changed. */
 	if (!m->signal || !mfs_barrier(d, begin_search, asker->id, m->serial))
 		begin_search(d, asker->id, m->serial);
@@ -211,7 +230,8 @@ int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 
 int job_pids_on_done(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 {
-	const struct job *asked = find_sender(d, from, m), *asker = jobs_find(d, m->asker);
+	const struct job *asked = find_sender(d, from, m);
+	struct job *asker = jobs_find(d, m->asker);
 
 	if (!is_valid(m))
 		return -EPROTO;

@@ -13,10 +13,12 @@
 
 struct mosixd;
 
-/* The job's last request, while it waits for a barrier of /mfs. */
+/* The job's last request. */
 struct job_kill {
 	uint32_t gen, pid, signal;
 	uint64_t serial;
+	int64_t begun_ms;       /* when it came first, by clock_ms() */
+	unsigned int strangers; /* other users' jobs that were asked since it came last */
 };
 
 /* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */

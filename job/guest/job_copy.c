@@ -57,3 +57,9 @@ const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 	fd = open(buf, O_PATH | O_CLOEXEC);
 	return fd < 0 ? c->tree : buf;
 }
+
+bool job_copy_is_running(const struct job_copy *c)
+{
+	return !job_copy_is_frozen(c) && (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_RUNNING ||
+					  job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_DUMPING);
+}

@@ -118,8 +118,7 @@ void kill_orders_take(struct kill_orders *k, Mosix__Kill *m)
 	int r;
 
 	/* A frozen copy may be about to die, and its state may be packed already. */
-	if (job_copy_state(k->copy) != MOSIX__GUEST_STATE__GUEST_RUNNING ||
-	    job_copy_is_frozen(k->copy) || m->signal >= NSIG)
+	if (!job_copy_is_running(k->copy) || m->signal >= NSIG)
 		return;
 	r = carry_out(k, m);
 	if ((r != 0 && r != -ESRCH && r != -EPERM) || FAIL_POINT("guest/killed") < 0)

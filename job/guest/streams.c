@@ -54,13 +54,6 @@ struct streams {
 	ev_io direct_io;
 };
 
-static bool are_streams_active(const struct streams *s)
-{
-	return !job_copy_is_frozen(s->copy) &&
-	       (job_copy_state(s->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING ||
-		job_copy_state(s->copy) == MOSIX__GUEST_STATE__GUEST_DUMPING);
-}
-
 static bool is_input_pipe(const struct streams *s, unsigned int stream)
 {
 	return link_is_input(stream) && stdio_has_pipe(&s->stdio, stream);
@@ -272,7 +265,7 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct streams *s = w->data;
 	const unsigned int stream = (unsigned int)(w - s->pipe_io);
 
-	if (!link_is_input(stream) && are_streams_active(s))
+	if (!link_is_input(stream) && job_copy_is_running(s->copy))
 		take_pipe(s, stream);
 }
 
@@ -280,7 +273,7 @@ static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct streams *s = w->data;
 
-	if (revents & EV_READ && are_streams_active(s))
+	if (revents & EV_READ && job_copy_is_running(s->copy))
 		(void)take_tty(s);
 }
 
@@ -304,16 +297,22 @@ void streams_return_keys(struct streams *s)
 		return;
 	len = MIN(keys->len, LINK_KEYS_MAX);
 	cut = len < keys->len;
-	for (size_t at = 0; at < len; at += ENDPOINT_CONTROL_DATA)
-		s->told_unread |= endpoint_control_put(s->ep, LINK_KEYS, cut, fifo_data(keys) + at,
-						       MIN(len - at, ENDPOINT_CONTROL_DATA)) >= 0;
+	do {
+		const size_t part = MIN(len, ENDPOINT_CONTROL_DATA);
+
+		(void)endpoint_control_put(s->ep, LINK_KEYS, cut, part ? fifo_data(keys) : NULL,
+					   part);
+		fifo_drop(keys, part);
+		len -= part;
+	} while (len);
+	s->told_unread = true;
 	fifo_clear(keys);
 }
 
 void streams_take_tty(struct streams *s)
 {
-	while (are_streams_active(s) && s->stdio.master >= 0 && output_room(s, LINK_TTY_OUT) &&
-	       take_tty(s))
+	while (job_copy_is_running(s->copy) && s->stdio.master >= 0 &&
+	       output_room(s, LINK_TTY_OUT) && take_tty(s))
 		;
 }
 
@@ -511,7 +510,7 @@ static void close_broken_outputs(struct streams *s)
 
 void streams_before_wait(struct streams *s)
 {
-	bool on = are_streams_active(s);
+	bool on = job_copy_is_running(s->copy);
 
 	if (on) {
 		handle_link_controls(s);

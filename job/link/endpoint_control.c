@@ -54,7 +54,7 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		ok = !guest && arg < ERRNO_END && !len;
 		break;
 	case LINK_KEYS:
-		ok = guest && arg <= 1 && len && len <= ENDPOINT_CONTROL_DATA;
+		ok = guest && arg <= 1 && len <= ENDPOINT_CONTROL_DATA;
 		break;
 	case LINK_DATA:
 	case LINK_ACK:

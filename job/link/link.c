@@ -42,7 +42,7 @@ static const struct {
 	[LINK_OFFSET] = {1, 8, 8},
 	[LINK_KILL] = {1, 4, 4},
 	[LINK_KILLED] = {1, 0, 0},
-	[LINK_KEYS] = {1, 1, 64},
+	[LINK_KEYS] = {1, 0, 64},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,

@@ -50,6 +50,19 @@ static void write_choice(FILE *f, const Mosix__GatewayPort *p, int family)
 	fputs(" }", f);
 }
 
+static void write_target(FILE *f, const Mosix__GatewayPort *p, int family)
+{
+	const char *ip = family == AF_INET ? "ip" : "ip6";
+
+	fprintf(f, "%s dport %u dnat %s to ", p->port->udp ? "udp" : "tcp", p->port->host_port, ip);
+	if (p->n_targets > 1)
+		write_choice(f, p, family);
+	else
+		fprintf(f, family == AF_INET ? "%s:%u" : "[%s]:%u",
+			job_address_text(p->targets[0]->address, family).s, p->port->port);
+	fputc('\n', f);
+}
+
 static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
 {
 	const struct in6_addr host = published_port_host(p->port);
@@ -68,13 +81,7 @@ static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
 		fprintf(f, "meta nfproto %s ", family == AF_INET ? "ipv4" : "ipv6");
 	else
 		fprintf(f, "%s daddr %s ", ip, published_port_host_text(p->port).s);
-	fprintf(f, "%s dport %u dnat %s to ", p->port->udp ? "udp" : "tcp", p->port->host_port, ip);
-	if (p->n_targets > 1)
-		write_choice(f, p, family);
-	else
-		fprintf(f, family == AF_INET ? "%s:%u" : "[%s]:%u",
-			job_address_text(p->targets[0]->address, family).s, p->port->port);
-	fputc('\n', f);
+	write_target(f, p, family);
 }
 
 static void write_translation(FILE *f, struct pool pool)
@@ -104,11 +111,30 @@ static void write_translation(FILE *f, struct pool pool)
 		job_address_text(pool_gateway(pool), AF_INET6).s);
 }
 
+/* True if some job has named the port, and programs of home reach it at 127.0.0.1. */
+static bool is_home_port(const Mosix__GatewayConfig *m, const Mosix__PublishedPort *p)
+{
+	const struct in6_addr host = published_port_host(p);
+
+	if (p->udp || published_port_family(p) == AF_INET6 ||
+	    (!address_is_any(&host) && host.s6_addr32[3] != htonl(INADDR_LOOPBACK)))
+		return false;
+	for (size_t i = 0; i < m->n_home_ports; i++)
+		if (m->home_ports[i]->port == p->host_port)
+			return true;
+	return false;
+}
+
 /* Servers on loopback may admit only clients at 127.0.0.1. */
 static void write_home_ports(FILE *f, const Mosix__GatewayConfig *m, struct pool pool)
 {
 	if (!m->n_home_ports)
 		return;
+	fputs("chain to_loopback {\n", f);
+	for (size_t i = 0; i < m->n_ports; i++)
+		if (is_home_port(m, m->ports[i]->port))
+			write_target(f, m->ports[i], AF_INET);
+	fputs("dnat ip to 127.0.0.1\n}\n", f);
 	fprintf(f,
 		"chain home_ports { type nat hook prerouting priority dstnat - 1;\n" FROM_JOBS
 		"ip daddr %s ip saddr . tcp dport {",
@@ -116,7 +142,7 @@ static void write_home_ports(FILE *f, const Mosix__GatewayConfig *m, struct pool
 	for (size_t i = 0; i < m->n_home_ports; i++)
 		fprintf(f, " %s . %u,", job_address_text(m->home_ports[i]->address, AF_INET).s,
 			m->home_ports[i]->port);
-	fputs(" } dnat ip to 127.0.0.1\n}\n"
+	fputs(" } jump to_loopback\n}\n"
 	      "chain from_loopback { type nat hook input priority 99;\n" FROM_JOBS
 	      "ip daddr 127.0.0.1 meta l4proto tcp snat ip to 127.0.0.1:$open_ports random\n}\n",
 	      f);
@@ -141,11 +167,12 @@ static void write_replicas(FILE *f, const Mosix__GatewayConfig *m, int family)
 
 /*
  * A job has the host name of its home, and may look for its own servers under it. So its connection
- * to a port that nothing at home takes goes back to the job. Other NAT rules come first.
+ * to a port that nothing at home takes goes back to the job. Other NAT rules come first. The
+ * test for a socket must also find one in TIME_WAIT, which "socket wildcard" does not.
  */
 static void write_own_name(FILE *f, const Mosix__GatewayConfig *m)
 {
-	fputs("chain to_itself {\nsocket wildcard { 0, 1 } return\n", f);
+	fputs("chain to_itself {\nsocket transparent { 0, 1 } return\n", f);
 	write_replicas(f, m, AF_INET);
 	write_replicas(f, m, AF_INET6);
 	fputs("dnat ip to ip saddr\ndnat ip6 to ip6 saddr\n}\n"

@@ -98,6 +98,9 @@ print(s.readline().strip(), socket.create_connection((\"::ffff:127.0.0.1\", 7201
 	refused 1 'Connection refused' in_job --net socat -u TCP:127.0.0.1:7201 -
 	# Not even at the gateway, to which the option leads.
 	refused 1 'Connection refused' in_job --home-port 7201 socat -u TCP:10.213.0.1:7202 -
+	serve published TCP4-LISTEN:80 -p 127.0.0.1:7207:80
+	wait_for 10 echoes n1 127.0.0.1:7207
+	prints hello in_job --home-port 7207 sh -c 'echo hello | socat -t 20 - TCP:127.0.0.1:7207'
 	refused 125 'needs a number from 1 to 65535' in_job --home-port 7201,x true
 }
 step "--home-port leads a job to the ports of home's loopback that it names, through moves" home_port
@@ -114,6 +117,16 @@ for server, host in zip(own, ('$home4', '$home4', '$home6', '$home4')):
     print('home' if server is own[3] and client.recv(9) else server.accept() and 'itself')"
 }
 step "a job finds its own servers at the addresses of its host name, unless home has the port" host_name
+
+# The server closes first, so the second connection meets the first one in TIME_WAIT.
+same_source_port() {
+	after_step "lab sh n1 systemctl stop brief"
+	lab sh n1 systemd-run -q --collect -u brief socat -U TCP4-LISTEN:7208,fork,reuseaddr 'EXEC:echo home'
+	wait_for 10 prints home lab sh n1 socat -u TCP:$home4:7208 -
+	prints $'home\nhome\nhome' in_job --net sh -c "for i in 1 2 3; do
+		socat -u TCP:$home4:7208,sourceport=7209,reuseaddr,retry=3,interval=0.2 -; done"
+}
+step "a job reaches a server at home again from the same port" same_source_port
 
 replicas() {
 	after_step "lab sh n1 systemctl stop replicas"

@@ -213,6 +213,7 @@ static void send_signal(struct tether *t, const struct call *c)
 		return;
 	t->signal.what = c->what;
 	t->signal.serial++;
+	t->signal.error = ESRCH;
 	if (t->copy->spec->detach)
 		ask_other_jobs(t);
 	else if (!streams_ask_kill(t->streams, (uint32_t)c->what.args[0],
@@ -251,7 +252,9 @@ void tether_on_killed(struct tether *t, int error)
 {
 	if (t->signal.state != SIGNAL_AT_DEPUTY)
 		return;
-	if (error == ESRCH)
+	/* Another user's process at home may happen to have the PID of one in a job. */
+	t->signal.error = error;
+	if (error == ESRCH || (error == EPERM && (uint32_t)t->signal.what.args[1]))
 		ask_other_jobs(t);
 	else
 		finish_signal(t, error);
@@ -260,7 +263,7 @@ void tether_on_killed(struct tether *t, int error)
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
 {
 	if (t->signal.state == SIGNAL_AT_JOBS && m->serial == t->signal.serial)
-		finish_signal(t, m->error == ESRCH || !m->error ? (int)m->error : EPERM);
+		finish_signal(t, m->error == ESRCH ? t->signal.error : m->error ? EPERM : 0);
 }
 
 bool tether_lets_go(struct tether *t, struct err *why)
@@ -281,6 +284,8 @@ static void advance(struct tether *t)
 
 	if (t->signal.state == SIGNAL_DONE)
 		deliver_result(t);
+	if (t->signal.state == SIGNAL_AT_JOBS && kill(t->signal.what.tid, 0) < 0)
+		t->signal.state = SIGNAL_NONE;
 	if (t->signal.state == SIGNAL_AT_JOBS &&
 	    ev_now(event_loop) >= t->signal.asked_at + ASK_SECONDS)
 		ask_other_jobs(t);
