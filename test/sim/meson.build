@@ -23,7 +23,7 @@ endif
 test('guest_mutants', handover_check, args: ['--guest-mutants', '--states=5000'], protocol: 'tap',
   suite: ['sim', 'policy', 'search'], timeout: 180)
 test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
-  suite: ['sim', 'policy', 'campaign'], timeout: 180)
+  suite: ['sim', 'policy', 'campaign', 'long'], timeout: 180)
 
 handover_doc = executable('handover_doc', 'handover_doc.c', include_directories: root_inc,
   dependencies: dep_policy)

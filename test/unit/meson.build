@@ -102,7 +102,7 @@ unit_tests = {
   'proto_messages': [[], [dep_common]],
 }
 
-# These try very much, and sanitizers make them many times as slow: every day they run without (test/run.d/items).
+# These try very much. With sanitizers and coverage each takes half an hour, so they run without (test/run.d/items).
 searches = ['policy_gossip', 'sim_engine', 'sim_goals']
 
 test_env = environment()
@@ -121,7 +121,7 @@ if dep_cmocka.found()
       ),
       protocol: 'tap',
       env: test_env,
-      suite: ['unit', area] + (name in searches ? ['search'] : []),
+      suite: ['unit', area] + (name in searches ? ['search', 'long'] : []),
       timeout: name in searches ? 300 : 60,
     )
   endforeach

@@ -275,10 +275,9 @@ static void test_speed(void **state)
 	double busy = measure(257, 50, 50000);
 
 	printf("# no job %.2f us, 2 jobs %.2f us, 50 jobs %.2f us; 257 nodes\n", idle, equal, busy);
-	/* The limits are generous, so that they hold on a slow machine with sanitizers. */
-	assert_true(idle < 20);
-	assert_true(equal < 200);
-	assert_true(busy < 2000);
+	/* The cost grows with the jobs, and not with their square. The factor 4 is for noise. */
+	assert_true(idle < equal);
+	assert_true(busy < 4 * (50.0 / 2) * equal);
 }
 
 int main(void)
