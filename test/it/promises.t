@@ -21,7 +21,10 @@ try_or_end "a job runs" begin
 job=$(job_id promised)
 pid=$(job_field promised pid)
 
-kept() { lab sh -u "$1" n1 env job="$job" pid="$pid" /srv/promises.py /srv/promises.list "$2"; }
+kept() { # USER PART
+	[ "$2" != mosix-sim ] || [ -z "$sanitizers" ] || skip "whole simulations take minutes with sanitizers"
+	lab sh -u "$1" n1 env job="$job" pid="$pid" /srv/promises.py /srv/promises.list "$2"
+}
 
 while IFS=: read -r user part; do
 	try "${part# }" kept "$user" "${part# }"
