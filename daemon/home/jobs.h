@@ -226,7 +226,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text);
 /* Returns true for a detached job that cannot be recovered, and so waits for its dead node. */
 bool job_waits_for_node(const struct job *j);
 
-/* cpu_features.c */
+/* placement.c */
 
 /* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
 int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);

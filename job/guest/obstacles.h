@@ -16,7 +16,9 @@
 
 /* Tells the user that a search had no answer. */
 #define OBSTACLES_UNKNOWN "its processes cannot be inspected now; try again"
-#define OBSTACLES_TAIL "Its tail -F would miss the next rotation on another node, so balancing leaves the job at home."
+#define OBSTACLES_TAIL                                                                           \
+	"Its tail -F would miss the next rotation on another node, so balancing leaves the job " \
+	"at home."
 
 enum obstacle_search {
 	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
