@@ -262,8 +262,10 @@ void tether_on_killed(struct tether *t, int error)
 
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
 {
+	const int error = m->error ? EPERM : 0;
+
 	if (t->signal.state == SIGNAL_AT_JOBS && m->serial == t->signal.serial)
-		finish_signal(t, m->error == ESRCH ? t->signal.error : m->error ? EPERM : 0);
+		finish_signal(t, m->error == ESRCH ? t->signal.error : error);
 }
 
 bool tether_lets_go(struct tether *t, struct err *why)
