@@ -315,7 +315,7 @@ filter_forgotten() {
 	test_number restore/forgets-home 1 n1
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.share' # as an older mosix-guest
 	job_dir saved
-	save_job -h sleep 1000
+	save_job -h --no-tether sleep 1000 # an older mosixd gives no tether
 	save_job --restore saved -n n1
 	lab sh n1 rm -r /run/mosix-fail
 	says_no 'has no system call filter; run or restore it at home' as_alice mosix-run -d --restore saved -n n2
