@@ -115,7 +115,7 @@ pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop
 not find those of the home or of other jobs. Of a job's processes, a program that is no job finds
 only the first; so do not start a server as a job (*pg_ctl start*) and then again without
 *mosix-run*. Jobs miss the processes that another job starts after its first 100,000 (with the usual
-_kernel.pid_max_). If a user has more than about ten jobs, or restores one checkpoint twice, the
+_kernel.pid_max_). If a home has more than about ten jobs, or a user restores one checkpoint twice, the
 jobs' PIDs may overlap; a call may then miss its process, or reach another one of that user.
 
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its

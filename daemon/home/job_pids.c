@@ -36,23 +36,32 @@ static bool is_valid_range(const Mosix__PidRange *r)
 struct room {
 	uint32_t below; /* down to where the next job's PIDs begin, or all that a job needs */
 	uint32_t above; /* likewise */
+	bool is_shared; /* with another user's job, which counts only between equal rooms */
 };
 
 static struct room find_room(struct mosixd *d, uint32_t uid, const Mosix__PidRange *r)
 {
-	struct room room = {r->count, r->count};
+	struct room room = {r->count, r->count, false};
 
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
 		const Mosix__PidRange *other = j->spec->pids;
 
-		if (!other || j->spec->uid != uid || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		if (!other || j->state == MOSIX__JOB_STATE__JOB_ENDED)
 			continue;
-		if (other->first > r->first)
+		if (j->spec->uid != uid)
+			room.is_shared |= other->first - r->first < r->count ||
+					  r->first - other->first < other->count;
+		else if (other->first > r->first)
 			room.above = MIN(room.above, other->first - r->first);
 		else if (r->first - other->first < other->count)
 			room.below = MIN(room.below, r->first - other->first);
 	}
 	return room;
+}
+
+static uint64_t score_of(struct room room)
+{
+	return 2 * (uint64_t)MIN(room.below, room.above) + !room.is_shared;
 }
 
 /*
@@ -70,10 +79,11 @@ int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct e
 			return err_set(e, -EINVAL, "The job's range of process IDs is not valid");
 	if (!m->n_pids)
 		return 0;
-	for (size_t i = 0; i < m->n_pids && MIN(best.below, best.above) < m->pids[0]->count; i++) {
+	for (size_t i = 0;
+	     i < m->n_pids && (!i || score_of(best) <= 2 * (uint64_t)m->pids[0]->count); i++) {
 		const struct room room = find_room(d, uid, m->pids[i]);
 
-		if (!i || MIN(room.below, room.above) > MIN(best.below, best.above)) {
+		if (!i || score_of(room) > score_of(best)) {
 			best = room;
 			chosen = i;
 		}
