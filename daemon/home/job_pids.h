@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Lets the jobs of this home find each other's processes by their PIDs (doc/tether.md). Home keeps
- * the ranges of a user's jobs apart, and passes a kill() on to the jobs whose range holds its PID.
+ * the ranges of its jobs apart, and passes a kill() on to the jobs whose range holds its PID.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
 #define MOSIX_DAEMON_HOME_JOB_PIDS_H

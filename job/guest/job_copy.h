@@ -28,8 +28,7 @@ struct job_copy {
 
 /* Returns the state that GuestHello reports. */
 Mosix__GuestState job_copy_state(const struct job_copy *c);
-/* True if the copy has started and is not frozen for a move, though its memory may be on its way.
- */
+/* True if the copy has started and no move has frozen it. A move may be copying its memory. */
 bool job_copy_is_running(const struct job_copy *c);
 /* True if a move or checkpoint holds the job: no I/O or signal may pass to or from it. */
 bool job_copy_is_frozen(const struct job_copy *c);

@@ -52,8 +52,8 @@
  *   u64 offset at which the job has left that file.
  * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
  *   the body. The guest waits for the answer before it asks again, or moves.
- * - KEYS: the job has ended. The body is the next part of what waits unread in its terminal, and
- *may be empty; arg is 1 if yet more is lost.
+ * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or
+ *   none. arg is 1 if the guest has dropped further keys.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */

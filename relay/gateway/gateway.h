@@ -33,7 +33,7 @@ void device_remove(void);
 int routes_check_pool(struct pool pool, struct err *e);
 
 /* rules.c */
-/* What not every kernel can do. */
+/* Selects the rules that need an optional part of the kernel. */
 struct rule_extras {
 	int close_wait_seconds; /* for half-closed connections, or 0; CONFIG_NF_CONNTRACK_TIMEOUT */
 	bool own_name;          /* jobs reach themselves at home's addresses; CONFIG_NFT_SOCKET */

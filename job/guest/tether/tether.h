@@ -2,7 +2,7 @@
 /*
  * Serves the tether (doc/tether.md): a seccomp filter that holds those of the job's calls which may
  * concern its home. An inspector judges each (judge.h). The call then goes on; or it waits while
- * home fetches the job, and starts again there; or it is made at home.
+ * home fetches the job, and starts again there; or home delivers its signal.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_TETHER_H
 #define MOSIX_JOB_GUEST_TETHER_TETHER_H
