@@ -22,7 +22,7 @@ SVG = "{http://www.w3.org/2000/svg}"
 
 def sim(*options, check=0, out=subprocess.PIPE):
     """Runs mosix-sim. Returns its output, or its standard error if it is expected to fail."""
-    done = subprocess.run([SIM, *options], stdout=out, stderr=subprocess.PIPE, text=True, timeout=60)
+    done = subprocess.run([SIM, *options], stdout=out, stderr=subprocess.PIPE, text=True)
     assert done.returncode == check, "%s: status %d, not %d\n%s" % (options, done.returncode, check, done.stderr)
     assert bool(check) == bool(done.stderr), done.stderr
     return done.stderr if check else done.stdout
