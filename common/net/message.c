@@ -41,6 +41,47 @@ static void budget_free(void *data, void *p)
 	free(p);
 }
 
+/* Returns the messages in the field @f of @m, and their number in *@ret_count. */
+static const ProtobufCMessage *const *
+inner_messages(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f, size_t *ret_count)
+{
+	const void *member = (const char *)m + f->offset;
+	const void *quantifier = (const char *)m + f->quantifier_offset;
+
+	*ret_count = 0;
+	if (f->type != PROTOBUF_C_TYPE_MESSAGE ||
+	    (f->flags & PROTOBUF_C_FIELD_FLAG_ONEOF && *(const uint32_t *)quantifier != f->id))
+		return NULL;
+	if (f->label != PROTOBUF_C_LABEL_REPEATED) {
+		*ret_count = *(const ProtobufCMessage *const *)member != NULL;
+		return member;
+	}
+	*ret_count = *(const size_t *)quantifier;
+	return *(const ProtobufCMessage *const *const *)member;
+}
+
+/*
+ * protobuf-c takes the invalid field number 0 if it is written with several bytes. It would pack it
+ * with one, and the next reader would refuse the message.
+ */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than the unpacking */
+static bool has_field_zero(const ProtobufCMessage *m)
+{
+	for (unsigned int i = 0; i < m->n_unknown_fields; i++)
+		if (!m->unknown_fields[i].tag)
+			return true;
+	for (unsigned int i = 0; i < m->descriptor->n_fields; i++) {
+		size_t count;
+		const ProtobufCMessage *const *inner =
+			inner_messages(m, &m->descriptor->fields[i], &count);
+
+		for (size_t k = 0; k < count; k++)
+			if (has_field_zero(inner[k]))
+				return true;
+	}
+	return false;
+}
+
 void *msg_unpack(const ProtobufCMessageDescriptor *d, const void *body, size_t len)
 {
 	struct budget b = {.left = BUDGET_BASE + len * BUDGET_PER_BYTE};
@@ -49,10 +90,10 @@ void *msg_unpack(const ProtobufCMessageDescriptor *d, const void *body, size_t l
 		.free = budget_free,
 		.allocator_data = &b,
 	};
+	_cleanup_(msg_freep) ProtobufCMessage *m =
+		len > CHAN_FRAME_MAX ? NULL : protobuf_c_message_unpack(d, &a, len, body);
 
-	if (len > CHAN_FRAME_MAX)
-		return NULL;
-	return protobuf_c_message_unpack(d, &a, len, body);
+	return m && !has_field_zero(m) ? steal_ptr(m) : NULL;
 }
 
 void msg_free(void *m)

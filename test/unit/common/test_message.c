@@ -135,6 +135,12 @@ static void test_table_of_jobs_fits(void **state)
 	msg_free(back);
 }
 
+static void test_field_zero(void **state)
+{
+	assert_null(msg_unpack(&mosix__hello__descriptor, "\x80\x00\x01", 3));
+	assert_null(msg_unpack(&mosix__hello__descriptor, "\x22\x03\x80\x00\x01", 5));
+}
+
 static void test_send(void **state)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
@@ -191,6 +197,7 @@ int main(void)
 		cmocka_unit_test(test_round_trip),
 		cmocka_unit_test(test_unknown_fields),
 		cmocka_unit_test(test_bad_bodies),
+		cmocka_unit_test(test_field_zero),
 		cmocka_unit_test(test_budget),
 		cmocka_unit_test(test_budget_is_enough),
 		cmocka_unit_test(test_table_of_jobs_fits),
