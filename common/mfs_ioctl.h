@@ -34,6 +34,66 @@ struct mfs_locks {
  */
 #define MFS_LOCK_PROBE INT64_C(0x7fffff6d66730000)
 
+/* Names an offer of locks (mfsfuse/server/locks/offers.h). */
+struct mfs_ticket {
+	uint8_t bytes[16];
+};
+
+#define MFS_OFFER_FLOCK UINT32_MAX
+#define MFS_OFFER_NOTHING (UINT32_MAX - 1) /* only asks whether the server takes offers */
+
+struct mfs_offer {
+	uint32_t lock; /* the above, or an index into mfs_locks.list: all locks of that owner */
+	struct mfs_ticket ticket; /* the result */
+};
+
+/* Offers locks of this open file to the job's next copy. */
+#define MFS_IOC_OFFER _IOWR('m', 0x4f, struct mfs_offer)
+
+/*
+ * The kernel reveals a lock owner only in its own requests. So criu makes the restored process lock
+ * the single byte at MFS_LOCK_MARKER + i, which mosix-mfs records without telling the server.
+ */
+#define MFS_LOCK_MARKER INT64_C(0x7fffff6d67000000)
+#define MFS_LOCK_MARKERS (1 << 20)
+
+struct mfs_join {
+	struct mfs_ticket ticket;
+	uint32_t flock;  /* LOCK_SH or LOCK_EX; 0: the record locks below */
+	uint32_t marker; /* the i that their owner has locked */
+	uint32_t count;
+	struct mfs_record_lock list[MFS_LOCKS_MAX];
+};
+
+/* Makes this open file a further holder of offered locks. */
+#define MFS_IOC_JOIN _IOW('m', 0x4a, struct mfs_join)
+
+/* Here mosix-mfsd takes requests about locks on its own node. They hold until the connection ends.
+ */
+#define MFS_LOCKS_SOCK "/run/mosix/mfs-locks.sock"
+
+struct mfs_locks_request {
+	enum {
+		MFS_LOCKS_OFFER, /* the locks of the descriptor that comes with the request */
+		/*
+		 * Frees @locks for the descendants of @guest (mfsfuse/server/locks/loans.h).
+		 * Errors: ENOLCK, the ticket is another server's; EBUSY, the file is open elsewhere
+		 * too; EOPNOTSUPP, its file system cannot tell that; EPERM, it is not the own file
+		 * of @uid.
+		 */
+		MFS_LOCKS_BORROW,
+		MFS_LOCKS_KEEP, /* the loans of this connection are final; there is no reply */
+	} kind;
+	int32_t guest;
+	uint32_t uid; /* of the job */
+	struct mfs_join locks;
+};
+
+struct mfs_locks_reply {
+	int32_t error;
+	struct mfs_ticket ticket; /* of an offer */
+};
+
 enum mfs_use {
 	MFS_USE_READ = 1,
 	MFS_USE_WRITE = 2,

@@ -16,6 +16,7 @@ dep_mfs_wire = declare_dependency(
 lib_mfs_srv = static_library('mfs-srv',
   'server/upgrade/retire.c', 'server/upgrade/saved_sessions.c', 'server/upgrade/upgrade.c',
   'server/credentials.c', 'server/mounts.c',
+  'server/locks/loans.c', 'server/locks/local_requests.c', 'server/locks/offers.c',
   'server/ops/data.c', 'server/ops/readdir.c', 'server/ops/lock.c', 'server/ops/inode.c', 'server/ops/names.c', 'server/ops/open.c', 'server/ops/uses.c', 'server/ops/xattr.c',
   'server/delegation/write_behind.c', 'server/reply_buffers.c', 'server/callbacks.c', 'server/closer.c', 'server/connection.c', 'server/delegation/delegations.c', 'server/era.c', 'server/file_events.c', 'server/exports.c', 'server/fanotify.c',
   'server/gate.c', 'server/delegation/grant.c', 'server/delegation/grant_file.c', 'server/delegation/lease.c', 'server/local_mappings.c', 'server/mappers.c', 'server/delegation/mutation.c',

@@ -151,7 +151,7 @@ int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 	if (!en)
 		return -ENOMEM;
 	en->role = role;
-	en->pidfd = en->criu_pidfd = en->grace_timer = en->epoll_fd = -1;
+	en->pidfd = en->criu_pidfd = en->grace_timer = en->epoll_fd = en->loans = -1;
 	r = start_worker(en, cgroup, worker_cgroup);
 	if (r < 0) {
 		engine_free(en);
@@ -230,6 +230,7 @@ struct engine *engine_free(struct engine *en)
 	fd_close(en->pidfd);
 	fd_close(en->criu_pidfd);
 	fd_close(en->grace_timer);
+	fd_close(en->loans);
 	fd_close(en->epoll_fd);
 	free(en);
 	return NULL;
@@ -344,9 +345,14 @@ int engine_take_late(struct engine *en, struct late_pages *to)
 	return late_list_hand_over(&en->late, to);
 }
 
+int engine_take_loans(struct engine *en)
+{
+	return steal_fd(&en->loans);
+}
+
 /*
- * Stores what the guest needs after the worker is gone: a listener, a process with late memory,
- * criu's pidfd, or the list of ghost files.
+ * Stores what the guest needs after the worker is gone: a listener, its loans, a process with late
+ * memory, criu's pidfd, or the list of ghost files.
  */
 static int store_worker_info(struct engine *en, const Worker__Event *m)
 {
@@ -356,6 +362,11 @@ static int store_worker_info(struct engine *en, const Worker__Event *m)
 		if (fd >= 0)
 			en->restore.take_listener(en->restore.arg, fd);
 		return fd < 0 ? -EPROTO : 0;
+	}
+	if (m->loans) {
+		fd_close(en->loans);
+		en->loans = chan_take_fd(en->chan);
+		return en->loans < 0 ? -EPROTO : 0;
 	}
 	if (m->has_late)
 		return late_list_add_message(&en->late, chan_take_fd(en->chan), m->late.data,

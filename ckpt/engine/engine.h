@@ -125,6 +125,7 @@ struct engine_restore {
 	struct file_user user; /* criu uses paths with these rights */
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
+	bool at_home;
 	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
@@ -196,5 +197,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r);
 bool engine_has_late(const struct engine *en);
 /* Hands the processes that lack memory over to @to. Returns 0 or a negative errno. */
 int engine_take_late(struct engine *en, struct late_pages *to);
+/* Destination, after ENGINE_RESTORED: hands over the connection for MFS_LOCKS_KEEP, or -1. */
+int engine_take_loans(struct engine *en);
 
 #endif

@@ -36,6 +36,7 @@ struct engine {
 	char *ghosts;      /* paths to remove if the worker dies; see ckpt/criu/ghost_files.h */
 	size_t ghosts_len; /* bytes */
 	struct late_list late;
+	int loans; /* see engine_take_loans() */
 };
 
 /* engine.c */

@@ -39,7 +39,7 @@ int file_reader_as_user(int (*fn)(void *arg), void *arg)
 	return r;
 }
 
-int file_reader_ioctl(int fd, unsigned long request, void *arg)
+int file_reader_as_root(int (*fn)(void *arg), void *arg)
 {
 	struct capabilities c;
 	uid_t user;
@@ -48,7 +48,25 @@ int file_reader_ioctl(int fd, unsigned long request, void *arg)
 	if (capabilities_call(SYS_capget, &c) < 0)
 		return -1;
 	user = (uid_t)setfsuid(0);
-	r = ioctl(fd, request, arg);
+	r = fn(arg);
 	setfsuid(user);
 	return user && capabilities_call(SYS_capset, &c) < 0 ? -1 : r;
+}
+
+struct ioctl_call {
+	int fd;
+	unsigned long request;
+	void *arg;
+};
+
+static int call_ioctl(void *arg)
+{
+	const struct ioctl_call *c = arg;
+
+	return ioctl(c->fd, c->request, c->arg);
+}
+
+int file_reader_ioctl(int fd, unsigned long request, void *arg)
+{
+	return file_reader_as_root(call_ioctl, &(struct ioctl_call){fd, request, arg});
 }

@@ -18,6 +18,7 @@
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/state/lock_handover.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/worker.pb-c.h"
@@ -76,7 +77,8 @@ int extra_add_locks(int images, const Worker__Extra *extra)
 /* ------------------------------------------------------------------ save */
 
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, uint8_t **ret, size_t *ret_len)
+	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint8_t **ret,
+	       size_t *ret_len)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
 	uint32_t pid;
@@ -93,6 +95,8 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	r = attributes_save(job->cgroup, extra);
 	if (r == 0)
 		r = save_locks(extra, job->cgroup);
+	if (r == 0 && lock_offers)
+		r = lock_handover_offer(job->cgroup, extra, lock_offers);
 	if (r == 0)
 		r = open_files_record(job, extra);
 	if (r == 0 && time->clocks)

@@ -22,9 +22,14 @@ struct extra_time {
 	const struct clock_readings *clocks; /* NULL for a checkpoint */
 };
 
-/* Collects the job's state and packs it as a worker.Extra message. The caller frees *ret. */
+/*
+ * Collects the job's state and packs it as a worker.Extra message.
+ * The caller frees *ret. @lock_offers is the connection of lock_handover_offer(), or NULL for a
+ * checkpoint.
+ */
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, uint8_t **ret, size_t *ret_len);
+	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint8_t **ret,
+	       size_t *ret_len);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
 int extra_add_locks(int images, const Worker__Extra *extra);
 /* Restores the last pid and the attributes of threads (see attributes_restore()). */

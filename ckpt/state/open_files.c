@@ -334,9 +334,9 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 		return 0;
 	if (c->job->checkpoint && is_former_init(name.s))
 		return 0;
-	return err_set(c->e, -ESTALE, "%s was replaced by another file %s", name.s,
-		       c->job->checkpoint ? "after the checkpoint."
-					  : "while the job moved. Try again.");
+	return err_set(c->e, -ESTALE, "%s was replaced by another file %s. Process %d uses it.%s",
+		       name.s, c->job->checkpoint ? "after the checkpoint" : "while the job moved",
+		       f->pid, c->job->checkpoint ? "" : " Try again.");
 }
 
 static const Worker__OpenFiles *find_files(const Worker__Extra *extra, pid_t pid)

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/vfs.h>
@@ -19,11 +20,6 @@
 #include "common/system/proc.h"
 
 #define FUSE_MAGIC 0x65735546
-
-/* The kinds of locks in criu's images. */
-#define KIND_POSIX 1
-#define KIND_FLOCK 2
-#define KIND_OFD 4
 
 /*
  * Gets the locks that are held through descriptor @fd of @pid. Returns a copy of the descriptor, or
@@ -44,21 +40,6 @@ static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_loc
 	return ret->flock || ret->count ? steal_fd(&copy) : -1;
 }
 
-bool remote_locks_has_writer(struct remote_locks *l, pid_t pid, int fd)
-{
-	struct mfs_locks locks;
-	_cleanup_fd_ int copy = query_locks(l, pid, fd, &locks);
-
-	if (copy < 0)
-		return false;
-	if (locks.flock == LOCK_EX || locks.count > MFS_LOCKS_MAX)
-		return true;
-	for (uint32_t i = 0; i < locks.count; i++)
-		if (locks.list[i].type == F_WRLCK)
-			return true;
-	return false;
-}
-
 /*
  * True if the lock at @index is an open file description lock. An older mosix-mfs has no probe. The
  * lock's own range then serves as one, which fails if another shared lock overlaps it.
@@ -72,6 +53,61 @@ static bool is_ofd(int copy, const struct mfs_locks *l, uint32_t index)
 			   .l_len = l->has_probe ? 1 : (off_t)l->list[index].len};
 
 	return fcntl(copy, F_OFD_GETLK, &fl) == 0 && fl.l_type == F_UNLCK;
+}
+
+struct sorting {
+	pid_t pid;
+	int copy;
+	const struct mfs_locks *locks;
+	struct descriptor_locks *result;
+};
+
+static int sort_record_locks(void *arg)
+{
+	const struct sorting *s = arg;
+	struct descriptor_locks *d = s->result;
+
+	for (uint32_t i = 0; i < d->count; i++) {
+		const struct mfs_record_lock *k = &s->locks->list[i];
+
+		d->list[i] = *k;
+		if (is_ofd(s->copy, s->locks, i))
+			d->kinds[i] = LOCK_KIND_OFD;
+		else if (k->pid == (uint32_t)s->pid)
+			d->kinds[i] = LOCK_KIND_POSIX;
+		else if (k->type == F_WRLCK && (!k->pid || kill((pid_t)k->pid, 0) < 0))
+			d->incomplete = true;
+		d->held |= d->kinds[i];
+		if (k->type == F_WRLCK)
+			d->exclusive |= d->kinds[i];
+	}
+	return 0;
+}
+
+void remote_locks_get(struct remote_locks *l, pid_t pid, int fd, struct descriptor_locks *ret)
+{
+	struct mfs_locks locks;
+	_cleanup_fd_ int copy = query_locks(l, pid, fd, &locks);
+
+	if (copy < 0)
+		return;
+	ret->remote = true;
+	ret->flock = locks.flock;
+	ret->held = locks.flock ? LOCK_KIND_FLOCK : 0;
+	ret->exclusive = locks.flock == LOCK_EX ? LOCK_KIND_FLOCK : 0;
+	ret->incomplete = locks.count > MFS_LOCKS_MAX;
+	ret->count = ret->incomplete ? 0 : locks.count;
+	/* mosix-mfs answers only root's probes. */
+	if (file_reader_as_root(sort_record_locks, &(struct sorting){pid, copy, &locks, ret}) < 0)
+		ret->incomplete = true;
+}
+
+bool remote_locks_can_offer(pid_t pid, int fd)
+{
+	_cleanup_fd_ int copy = tasks_copy_fd(pid, fd);
+	struct mfs_offer o = {.lock = MFS_OFFER_NOTHING};
+
+	return copy >= 0 && file_reader_ioctl(copy, MFS_IOC_OFFER, &o) == 0;
 }
 
 struct lock_visitor {
@@ -104,14 +140,14 @@ static int report_file_locks(const struct lock_visitor *e, int fd, int copy,
 	if (l->count > MFS_LOCKS_MAX)
 		return -E2BIG;
 	if (l->flock)
-		r = report_lock(e, fd, KIND_FLOCK, &whole);
+		r = report_lock(e, fd, LOCK_KIND_FLOCK, &whole);
 	for (uint32_t i = 0; r == 0 && i < l->count; i++) {
 		const struct mfs_record_lock *k = &l->list[i];
 
 		if (is_ofd(copy, l, i))
-			r = report_lock(e, fd, KIND_OFD, k);
+			r = report_lock(e, fd, LOCK_KIND_OFD, k);
 		else if (k->pid == (uint32_t)e->pid)
-			r = report_lock(e, fd, KIND_POSIX, k);
+			r = report_lock(e, fd, LOCK_KIND_POSIX, k);
 	}
 	return r;
 }

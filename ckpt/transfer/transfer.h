@@ -26,10 +26,10 @@
  *
  *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
  *
+ * In version 4 (ENGINE_STREAM_VERSION), EXTRA may offer write locks (ckpt/state/lock_handover.h).
+ *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
- *
- * A destination of version 4 (ENGINE_STREAM_VERSION) restores a job's TCP connections to itself.
  */
 #ifndef MOSIX_CKPT_TRANSFER_TRANSFER_H
 #define MOSIX_CKPT_TRANSFER_TRANSFER_H

@@ -23,6 +23,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/extra_state.h"
+#include "ckpt/state/lock_handover.h"
 #include "ckpt/state/missed_events.h"
 #include "ckpt/state/symlinks.h"
 #include "common/array.h"
@@ -304,6 +305,8 @@ static int complete_restore(struct destination *d)
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");
 	r = destination_compare_files(d);
+	if (r == 0)
+		r = lock_handover_join(d->w->cgroup, d->extra, &d->err);
 	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)
 		r = tell_missed_events(d);
 	return r < 0 ? r : shorten_waits(d);
@@ -333,6 +336,8 @@ static int on_restored(struct destination *d)
 	r = complete_restore(d);
 	if (r == 0)
 		r = warn_of_changes(d);
+	if (r == 0 && d->loans >= 0)
+		r = worker_tell_loans(d->w, d->loans);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/restored");
@@ -562,6 +567,7 @@ static void destination_done(struct destination *d)
 	free(d->rseq.list);
 	stream_free(d->net);
 	fd_close(d->images_fd);
+	fd_close(d->loans);
 	criu_free(d->criu, 0);
 	ghost_files_free(d->ghosts);
 	msg_free(d->view);
@@ -595,7 +601,7 @@ static int probe_criu(struct worker *w, struct err *e)
 
 int worker_destination(struct worker *w)
 {
-	struct destination d = {.w = w, .images_fd = -1};
+	struct destination d = {.w = w, .images_fd = -1, .loans = -1};
 	int r = probe_criu(w, &d.err);
 
 	if (r < 0)

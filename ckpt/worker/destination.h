@@ -44,6 +44,7 @@ struct destination {
 	int content;           /* enum image_content */
 	struct criu *criu;
 	struct ghost_files *ghosts;
+	int loans;              /* see lock_handover_borrow() */
 	bool restore_requested; /* criu was asked to restore the job */
 	pid_t init;
 	int64_t begun_ms; /* clock_ms() when STATE arrived, just after the source froze the job */

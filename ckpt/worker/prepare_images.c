@@ -5,10 +5,12 @@
  */
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
+#include "ckpt/state/lock_handover.h"
 #include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
@@ -63,6 +65,11 @@ int destination_fix_images(struct destination *d)
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
 	if (r == 0)
 		r = extra_add_locks(d->images_fd, d->extra);
+	if (r == 0 && d->cmd->at_home &&
+	    lock_handover_borrow(d->extra, getppid(), d->user.uid, &d->loans, &d->err) < 0)
+		return -ENOLCK;
+	if (r == 0)
+		r = lock_handover_edit_image(d->images_fd, d->extra);
 	if (r == 0)
 		r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);
 	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;

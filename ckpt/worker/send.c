@@ -181,7 +181,8 @@ int source_queue_extra(struct source *s)
 	r = unread_input_save(s->cmd->cgroup, s->cmd->own_network, &input, &s->err);
 	if (r < 0)
 		return r;
-	r = extra_save(&job, &time, &input, &extra, &len);
+	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers, &extra,
+		       &len);
 	free(input.data);
 	if (r == 0)
 		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra, len);

@@ -31,6 +31,7 @@ struct source {
 	bool dump_requested; /* criu was told to save the job */
 	bool criu_waits;     /* for WORKER_CONTINUE */
 	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
+	int lock_offers;     /* see lock_handover_offer() */
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */
 	pid_t tar_pid;          /* packs /dev/shm */

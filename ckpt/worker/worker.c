@@ -165,6 +165,14 @@ int worker_tell_listener(struct worker *w, int listener)
 	return send_event(w, &ev, listener);
 }
 
+int worker_tell_loans(struct worker *w, int connection)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_loans = ev.loans = true;
+	return send_event(w, &ev, connection);
+}
+
 int worker_tell_criu(struct worker *w, struct criu *c)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;

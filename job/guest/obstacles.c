@@ -16,34 +16,37 @@
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/remote_locks.h"
+#include "ckpt/state/descriptor_locks.h"
+#include "ckpt/state/open_twice.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "common/number.h"
 #include "common/safe_text.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tree_walks.h"
 
-#define FDINFO_MAX 65536
 /* Less than home waits for a reply to explain, and for progress of a move. */
 #define RUNNING_SECONDS TEST_NUMBER("guest/inspect-seconds", 18)
 #define FROZEN_SECONDS TEST_NUMBER("guest/inspect-seconds", 10)
 
 struct question {
 	enum obstacle_search search;
+	bool takes_locks; /* the destination knows offers of locks */
 	ino_t stdio[STDIO_PIPES_MAX];
 	size_t stdio_count;
 };
 
 /* Short-lived reasons not to freeze the job for a move just now. */
 struct findings {
-	bool unknown;    /* the processes cannot be listed */
-	bool vfork;      /* criu cannot stop a parent until its vfork() child has executed */
-	bool write_lock; /* a write lock, which the frozen original would keep from the copy */
-	pid_t pid;       /* the process that was checked last, and so has the reason */
-	int fd;          /* likewise its descriptor */
+	bool unknown;           /* the processes cannot be listed */
+	bool vfork;             /* criu cannot stop a parent until its vfork() child has executed */
+	const char *write_lock; /* why a write lock cannot move */
+	bool offers_lock;       /* one can, but the job may be about to release it */
+	pid_t pid;              /* the process that was checked last, and so has the reason */
+	int fd;                 /* likewise its descriptor */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
 	bool follows_name; /* no reason by itself: see struct moment */
@@ -57,16 +60,13 @@ struct findings {
 /* Writes what the job does to @e, and returns when to try again. */
 static const char *describe_obstacle(const struct findings *m, struct err *e)
 {
-	char file[200] = "";
-
 	if (m->vfork) {
 		err_set(e, 0,
 			"one of its processes waits for a child that has not executed its program "
 			"yet (vfork)");
 	} else if (m->write_lock) {
-		if (readlink(proc_path(m->pid, "fd/%d", m->fd).s, file, sizeof(file) - 1) < 0)
-			strcpy(file, "now closed");
-		err_set(e, 0, "it holds a file locked for writing, %s", file);
+		err_set(e, 0, "it holds a file locked for writing, %s, %s",
+			descriptor_name(m->pid, m->fd).s, m->write_lock);
 		return "when it does not";
 	} else if (m->waiting == MOVABLE_CONNECTION) {
 		err_set(e, 0, "it has not accepted a connection to one of its unix sockets yet");
@@ -114,18 +114,49 @@ static void explain_moment(const struct findings *m, struct err *e)
 	text_make_safe(e->text);
 }
 
-/*
- * Scans fdinfo, which has a line like "lock:\t1: POSIX ADVISORY WRITE 359 00:13:11691 0 EOF" for
- * each lock.
- */
-static bool has_write_lock(const char *info)
+/* True if other nodes reach the file through this node's mosix-mfsd. */
+static bool is_served_here(const struct job_copy *c, const char *name)
 {
-	char mode[16];
+	const struct engine_mount *best = NULL;
 
-	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
-		if (sscanf(p, "\nlock: %*u: %*s %*s %15s", mode) == 1 && !strcmp(mode, "WRITE"))
-			return true;
-	return false;
+	for (size_t i = 0; i < c->container.mount_count; i++) {
+		const struct engine_mount *m = &c->container.mounts[i];
+
+		if (path_is_within(name, m->mountpoint) &&
+		    (!best || strlen(m->mountpoint) >= strlen(best->mountpoint)))
+			best = m;
+	}
+	return job_copy_is_at_home(c) && (!best || best->of_home) && !path_is_within(name, "/proc");
+}
+
+/* What the search for write locks needs to know, and what it learns on its way. */
+struct lock_search {
+	const struct question *question;
+	struct remote_locks remote;
+	struct open_twice twice;
+};
+
+/* Returns why the write locks @l cannot move without being free for a moment, or NULL. */
+static const char *lock_obstacle(const struct job_copy *c, struct lock_search *s, pid_t pid, int fd,
+				 const struct descriptor_locks *l)
+{
+	struct stat st;
+
+	if (l->incomplete)
+		return "whose locks cannot all be listed";
+	if (l->exclusive & LOCK_KIND_LEASE)
+		return "with a lease";
+	if (stat(proc_path(pid, "fd/%d", fd).s, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_nlink ||
+	    (!l->remote && !is_served_here(c, descriptor_name(pid, fd).s)))
+		return "which is no regular file that all nodes share";
+	if (!l->remote && l->exclusive & LOCK_KIND_POSIX)
+		return "with a POSIX lock, which Linux cannot pass on";
+	if (open_twice_is(&s->twice, pid, fd))
+		return "which it has open twice";
+	if (!s->question->takes_locks ||
+	    (l->remote ? !remote_locks_can_offer(pid, fd) : stat(MFS_LOCKS_SOCK, &st) < 0))
+		return "and the destination or the file's node runs an older version";
+	return NULL;
 }
 
 /*
@@ -161,28 +192,26 @@ static bool has_obstacle(const struct findings *m)
 	       m->waiting || m->fd_in_flight || m->name_lookup;
 }
 
-/*
- * Checks the descriptors of one process. Takes locks from fdinfo, because reading /proc/locks
- * stalls all locking in the system for some milliseconds.
- */
-static void check_descriptors(const struct job_copy *c, pid_t pid, struct remote_locks *remote,
+static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_search *search,
 			      struct findings *m)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	char path[PATH_MAX], where[64];
+	char path[PATH_MAX];
 
 	(void)proc_fds_open(&f, pid);
 	while (proc_fds_next(&f) && !has_obstacle(m)) {
-		_cleanup_free_ char *info = NULL;
+		_cleanup_free_ char *info = descriptor_info(&f);
+		struct descriptor_locks locks;
 
-		snprintf(where, sizeof(where), "../fdinfo/%d", f.number);
-		if (file_read_at(f.dir, where, FDINFO_MAX, &info, NULL) < 0)
+		if (!info)
 			continue;
 		m->pid = pid;
 		m->fd = f.number;
-		m->write_lock =
-			!job_copy_is_saving(c) &&
-			(has_write_lock(info) || remote_locks_has_writer(remote, pid, f.number));
+		if (!job_copy_is_saving(c) &&
+		    descriptor_locks_get(&search->remote, pid, f.number, info, &locks)) {
+			m->write_lock = lock_obstacle(c, search, pid, f.number, &locks);
+			m->offers_lock = true;
+		}
 		m->follows_name |= job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
 				   is_tail_by_name(pid, info);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
@@ -219,12 +248,14 @@ static bool uses_mfs(const struct job_copy *c)
 }
 
 /* Returns true if the job may be frozen for a move now; otherwise *ret says why not. */
-static bool check_moment(const struct job_copy *c, bool frozen, struct findings *ret)
+static bool check_moment(const struct job_copy *c, const struct question *q, struct findings *ret)
 {
-	struct remote_locks remote = {.mfs_has_none = !uses_mfs(c)};
+	const bool frozen = q->search == SEARCH_FROZEN;
 	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
-	int n = tasks_list(c->cgroup, &pids);
+	const int n = tasks_list(c->cgroup, &pids);
+	struct lock_search search = {
+		q, {.mfs_has_none = !uses_mfs(c)}, {.pids = pids, .pid_count = n}};
 
 	*ret = (struct findings){.unknown = n < 0};
 	for (int i = 0; i < n && !ret->vfork; i++) {
@@ -235,7 +266,8 @@ static bool check_moment(const struct job_copy *c, bool frozen, struct findings 
 		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
 	}
 	for (int i = 0; i < n && !has_obstacle(ret); i++)
-		check_descriptors(c, pids[i], &remote, ret);
+		check_descriptors(c, pids[i], &search, ret);
+	open_twice_done(&search.twice);
 	if (has_obstacle(ret))
 		return false;
 	for (int i = 0; i < n && frozen && ret->begun != WALK_BEGUN; i++) {
@@ -249,11 +281,11 @@ static bool check_moment(const struct job_copy *c, bool frozen, struct findings 
 	return ret->begun == WALK_NOT_BEGUN;
 }
 
-static void find_moment(const struct job_copy *c, bool frozen, struct moment *ret)
+static void find_moment(const struct job_copy *c, const struct question *q, struct moment *ret)
 {
 	struct findings m;
 
-	if (check_moment(c, frozen, &m))
+	if (check_moment(c, q, &m))
 		ret->kind = MOMENT_GOOD;
 	else if (m.begun == WALK_PERHAPS_BEGUN)
 		ret->kind = MOMENT_DOUBT;
@@ -268,6 +300,7 @@ static void find_moment(const struct job_copy *c, bool frozen, struct moment *re
 	ret->walks = m.walked_dir || m.begun == WALK_BEGUN;
 	ret->faults = m.faults;
 	ret->follows_name = m.follows_name;
+	ret->offers_lock = m.offers_lock;
 	free(m.walked_dir);
 }
 
@@ -294,19 +327,19 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	if (!c->spec->network)
 		(void)listening_find(c->cgroup, &ret->listening);
 	if (q->search == SEARCH_FROZEN) {
-		find_moment(c, true, &ret->moment);
+		find_moment(c, q, &ret->moment);
 		return FAIL_POINT("inspect/frozen");
 	}
 	FAIL_POINT("inspect/running");
 	if (q->search == SEARCH_BEFORE_MOVE)
-		find_moment(c, false, &ret->moment);
+		find_moment(c, q, &ret->moment);
 	if (ret->moment.kind == MOMENT_WALK)
 		return 0;
 	r = find_lasting(c, q, ret);
 	if (r < 0)
 		return r;
 	if (q->search == SEARCH_TO_EXPLAIN && !ret->count)
-		find_moment(c, false, &ret->moment);
+		find_moment(c, q, &ret->moment);
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
 	return q->search != SEARCH_TO_EXPLAIN && ret->count ? find_lasting(c, q, ret) : 0;
 }
@@ -314,11 +347,11 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 /* ------------------------------------------------------------------ in the guest */
 
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      inspector_done_fn *done)
+		      bool takes_locks, inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
 					       sizeof(struct question), sizeof(struct obstacles)};
-	struct question q = {.search = search};
+	struct question q = {.search = search, .takes_locks = takes_locks};
 
 	q.stdio_count = stdio_inodes(stdio, q.stdio);
 	inspector_ask(i, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,

@@ -39,6 +39,7 @@ struct moment {
 	} kind;
 	bool walks;        /* the job is in a walk, or has certainly begun one */
 	bool follows_name; /* tail -F will give its file up at the next rotation */
+	bool offers_lock;  /* the job holds a write lock that can move */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
 	struct err why;    /* for the user, from MOMENT_WALK on */
 };
@@ -50,9 +51,12 @@ struct obstacles {
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };
 
-/* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
+/*
+ * Starts a search; see inspector_ask(). @takes_locks is false if the destination is too old for
+ * write locks. @done passes its answer to obstacles_from().
+ */
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      inspector_done_fn *done);
+		      bool takes_locks, inspector_done_fn *done);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */
 struct obstacles *obstacles_from(void *answer);
 

@@ -345,6 +345,8 @@ int exports_check(const struct request *rq)
 	case MFS_OP_GETLK:
 	case MFS_OP_SETLK:
 	case MFS_OP_FLOCK:
+	case MFS_OP_OFFER_LOCKS:
+	case MFS_OP_JOIN_LOCKS:
 	/* These concern only the session. */
 	case MFS_OP_PING:
 	case MFS_OP_CANCEL:

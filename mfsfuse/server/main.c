@@ -35,6 +35,8 @@
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/local_mappings.h"
+#include "mfsfuse/server/locks/loans.h"
+#include "mfsfuse/server/locks/local_requests.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
@@ -299,13 +301,18 @@ static int server_start(struct err *e)
 		.barrier = daemon_barrier_begin,
 		.woken = daemon_barrier_poll,
 	};
-	static struct listener local, tcp;
-	int local_fd = -1, tcp_fd = -1, r;
+	static struct listener local, tcp, locks;
+	int local_fd = -1, locks_fd = -1, tcp_fd = -1, r;
 
 	/*
 	 * Open the sockets first, as their paths lie outside the served tree. Start threads last.
 	 */
 	r = open_listeners(&local_fd, &tcp_fd, e);
+	if (r == 0 && !opt.listen) {
+		locks_fd = unix_listen(MFS_LOCKS_SOCK, 0600);
+		if (locks_fd < 0)
+			r = err_sys(e, locks_fd, "cannot listen on " MFS_LOCKS_SOCK);
+	}
 	if (r == 0)
 		r = server_init(e);
 	if (r < 0)
@@ -315,6 +322,10 @@ static int server_start(struct err *e)
 		exports_configure(&(Mosix__MfsConfig)MOSIX__MFS_CONFIG__INIT);
 	if (local_fd >= 0)
 		r = start_listener(&local, local_fd, accept_local);
+	if (r == 0 && locks_fd >= 0) {
+		loans_start();
+		r = start_listener(&locks, locks_fd, lock_requests_accept);
+	}
 	if (r == 0 && tcp_fd >= 0)
 		r = start_listener(&tcp, tcp_fd, accept_standalone);
 	if (r == 0 && !opt.listen) {

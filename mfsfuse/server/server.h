@@ -267,6 +267,8 @@ struct served_file {
 	unsigned int refs; /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
+	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */
+	atomic_bool flock_shared;   /* another copy of the job may hold that description too */
 	bool has_open_grant;        /* has MFS_GRANT_WHILE_OPEN */
 	atomic_bool has_write_gate; /* see delegation/write_behind.c */
 	uint64_t write_refused_ms;  /* last refusal of MFS_GRANT_WRITES; deleg.lock */
@@ -367,6 +369,8 @@ int op_flush(struct request *rq, struct reply *rp);
 int op_getlk(struct request *rq, struct reply *rp);
 int op_setlk(struct request *rq, struct reply *rp);
 int op_flock(struct request *rq, struct reply *rp);
+int op_offer_locks(struct request *rq, struct reply *rp);
+int op_join_locks(struct request *rq, struct reply *rp);
 int op_forget(struct request *rq, struct reply *rp); /* ops/inode.c */
 int op_cancel(struct request *rq, struct reply *rp);
 /* Ends the record locks that belong to the open file @file. */

@@ -6,19 +6,23 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/param.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
+#include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/writers.h"
 
@@ -255,6 +259,11 @@ static void served_file_free(struct session *s, struct served_file *f)
 		grant_end(s, f);
 	if (f->has_write_gate)
 		behind_ungate(f->fd);
+	lock_offer_withdraw(f->fd);
+	if (f->flock_fd != f->fd) {
+		lock_offer_withdraw(f->flock_fd);
+		fd_close(f->flock_fd);
+	}
 	writer_close(f->writer, f->fd);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
@@ -276,6 +285,7 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	f->id = id;
 	f->node = *node;
 	f->fd = n->fd;
+	f->flock_fd = n->fd;
 	f->flags = n->flags;
 	f->writer = n->writer;
 	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
@@ -344,7 +354,13 @@ static void end_flock(struct session *s, uint64_t id)
 	if (served_file_get(s, id, &file.f) < 0 || !file.f->flocked)
 		return;
 	FAIL_POINT("mfs/flock-ends");
-	(void)flock(file.f->fd, LOCK_UN);
+	if (!file.f->flock_shared) {
+		(void)flock(file.f->fd, LOCK_UN);
+	} else if (file.f->flock_fd != file.f->fd) {
+		/* Only let go of the description: the lock ends with its last holder. */
+		lock_offer_withdraw(file.f->flock_fd);
+		(void)dup3(file.f->fd, file.f->flock_fd, O_CLOEXEC);
+	}
 }
 
 void served_file_release(struct session *s, uint64_t id)

@@ -123,6 +123,13 @@ enum mfs_op {
 	 * file, a: LOCK_SH, …, b: 1 = wait, c: 1 = this client is closing a file that holds a lock
 	 */
 	MFS_OP_FLOCK = 62,
+	/*
+	 * Only root may send these two; older servers return ENOSYS. file, a: owner, b: enum
+	 * mfs_holder. OFFER_LOCKS replies with a struct mfs_ticket, which is the body of
+	 * JOIN_LOCKS.
+	 */
+	MFS_OP_OFFER_LOCKS = 63,
+	MFS_OP_JOIN_LOCKS = 64,
 
 	/* Delegations, with MFS_FEATURE_DELEGATIONS. */
 	MFS_OP_DELEGATE = 70, /* the client's cache is empty; it accepts grants from now on */
@@ -160,6 +167,12 @@ enum mfs_feature {
 	/* MFS_OP_LIST, MFS_FLAG_FIRST_BYTES, and the grants MFS_GRANT_OWN to MFS_GRANT_EMPTY */
 	MFS_FEATURE_STAT = 32,
 	MFS_FEATURE_BEHIND = 64, /* MFS_GRANT_WRITES and its two flags */
+};
+
+enum mfs_holder {
+	MFS_HOLDER_NONE = 0,  /* the request does nothing */
+	MFS_HOLDER_FILE = 1,  /* of a flock */
+	MFS_HOLDER_OWNER = 2, /* of record locks */
 };
 
 enum mfs_map_check {
@@ -215,6 +228,7 @@ enum mfs_flag {
 	MFS_FLAG_BEHIND = 16,      /* WRITE: later requests for the same mount must wait for it */
 	/* With RESENT: only this session has been sent the request, so it knows whether it ran. */
 	MFS_FLAG_SAME_SESSION = 32,
+	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
 };
 
 enum mfs_fh_kind {

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Checks the resources that a job holds when it moves. Shared locks move with it, an exclusive lock keeps it where it
-# is, and no lock is ever lost. Pipes may be full, directories may be open, and home may have many mounts.
+# Checks the resources that a job holds when it moves. Its locks move with it, and none is ever lost.
+# Pipes may be full, directories may be open, and home may have many mounts.
 # everyday: locks, full pipes, open directories and mounts survive moves
 # campaign: hundreds of mounts, many more moves
 # time limit: 400 s
@@ -38,13 +38,10 @@ moved() {
 	shared_locks_hold
 }
 
-# The move is refused with the reason; the job keeps its lock and continues.
-exclusive_stays() { # DESTINATION
+exclusive_moves() { # DESTINATION
 	in_work 'touch exclusive'
 	wait_for 10 holds abc
-	fails lab sh n1 mosixctl migrate "$(job_id locks)" "$1" >"$test_tmp/out" 2>&1
-	assert_match "$(cat "$test_tmp/out")" 'locked for writing, /.*/c, in process [0-9]+ \(python3\)'
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id locks)" 2>&1)" 'locked for writing'
+	job_move locks "$1"
 	fails in_work 'flock -n -s c true'
 	shared_locks_hold
 	in_work 'rm exclusive'
@@ -65,13 +62,11 @@ nodes=3
 ! campaign || { moves=20 && nodes=4; }
 
 try_or_end "a job at home holds shared locks" begin
-try "a job with an exclusive lock stays at home" exclusive_stays n2
+try "a job with an exclusive lock among them leaves home" exclusive_moves n2
 for node in n3 $(in_campaign n1 n3) n2; do
 	try "the job holds its shared locks after its move to $node" moved $node
 done
-! campaign || try "a job with an exclusive lock does not move to another node" exclusive_stays n3
-try "a job with an exclusive lock does not move home" exclusive_stays n1
-try "the job moves home with its shared locks" moved n1
+try "it moves home with an exclusive lock among them" exclusive_moves n1
 try "the locks are released when the job ends" ends
 
 # python_job NAME: starts the program on standard input as a job on n2, and waits for its first line

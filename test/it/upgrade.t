@@ -84,6 +84,25 @@ without_resend() {
 try "a job keeps its locks, deleted files, appends and mapped pages, also if the kernel cannot resend" \
 	under_files without_resend
 
+# The server holds these locks in descriptions that the job has brought from home.
+moved_locks() {
+	local rival='python3 /srv/write_locks.py rival home flock ofd' pid
+	lab push n1 "$test_dir/../payload/write_locks.py" /srv/write_locks.py
+	job_dir moved
+	job_start moved -- 'python3 /srv/write_locks.py hold flock ofd'
+	wait_for 20 job_more_lines moved 0
+	lab sh -u alice n1 sh -c "cd work/moved && $rival" &
+	pid=$!
+	job_move moved n2
+	upgrade n1 mosix-mfsd
+	lab sh -u alice n1 sh -c 'cd work/moved && ! ls got.* && touch unlock'
+	wait_for 20 lab sh -u alice n1 ls work/moved/got.home.flock work/moved/got.home.ofd
+	wait $pid
+	lab sh -u alice n1 sh -c 'cd work/moved && touch relock close stop'
+	job_wait moved 20
+}
+try "a job keeps the write locks with which it has moved" moved_locks
+
 # Each worker writes and compares large files, or counts under a lock, as fast as it can.
 under_load() {
 	local workers

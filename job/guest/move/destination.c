@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/socket.h>
 
 #include "ckpt/preload/environment.h"
 #include "common/cleanup.h"
@@ -15,6 +16,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs_ioctl.h"
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
@@ -28,7 +30,8 @@ static struct {
 	uint8_t *state; /* the carried state; the keys of @inherit point into it */
 	struct engine_inherit inherit[ENGINE_INHERIT_MAX];
 	size_t inherit_count;
-} destination;
+	int loans; /* see engine_take_loans() */
+} destination = {.loans = -1};
 
 /* --------------------------------------------------------------------------- the restore */
 
@@ -81,6 +84,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
 	restore.shares_dev = g->copy.spec->home_only;
+	restore.at_home = job_copy_is_at_home(&g->copy);
 	restore.own_network = g->copy.spec->network != NULL;
 	restore.tether = tether_filter(g->tether);
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
@@ -111,6 +115,7 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	int r = late_memory_begin(g->late, move_engine());
 
 	g->copy.init = init;
+	destination.loans = engine_take_loans(move_engine());
 	move_release();
 	if (r < 0)
 		return err_set(e, r, "cannot supply the restored job's remaining memory");
@@ -223,11 +228,21 @@ static void send_ready(struct guest *g, const struct guest_event *ev)
 	move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY, ev);
 }
 
+static void keep_borrowed_locks(void)
+{
+	const struct mfs_locks_request rq = {.kind = MFS_LOCKS_KEEP};
+
+	if (destination.loans >= 0)
+		(void)send(destination.loans, &rq, sizeof(rq), MSG_NOSIGNAL | MSG_DONTWAIT);
+	destination.loans = fd_close(destination.loans);
+}
+
 static void run_job(struct guest *g, const struct guest_event *ev)
 {
 	struct err e = {0};
 	int r;
 
+	keep_borrowed_locks();
 	if (ev->move)
 		socket_names_arrive(g->socket_names);
 	network_run(g->network);
@@ -262,6 +277,7 @@ static void settle_job(struct guest *g, const struct guest_event *ev)
 static void discard_copy(struct guest *g, const struct guest_event *ev)
 {
 	guest_kill_all(g);
+	destination.loans = fd_close(destination.loans);
 }
 
 static void leave_failed(struct guest *g, const struct guest_event *ev)

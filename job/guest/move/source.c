@@ -29,6 +29,8 @@
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
 #define DOUBT_SECONDS 0.01
+#define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
+#define LOCK_HOME_SECONDS 1.0
 #define TIDY_MS 10000
 #define DOUBTS_MAX 5 /* in a row */
 #define WALKER_DOUBTS_MAX 20
@@ -209,7 +211,8 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 
 static void start_search(struct guest *g, enum obstacle_search search, inspector_done_fn *done)
 {
-	obstacles_search(&source.inspector, streams_stdio(g->streams), search, done);
+	obstacles_search(&source.inspector, streams_stdio(g->streams), search,
+			 source.to.stream_version >= 4, done);
 }
 
 static void on_first_search(void *g, void *answer)
@@ -394,6 +397,19 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 }
 
 /*
+ * A job that locks files briefly moves best between two locks. The old copy would prolong a lock,
+ * and one cannot come home while another program has the file open.
+ */
+static bool awaits_unlock(const struct job_copy *c, const struct moment *m)
+{
+	const bool comes_home = source.to.node == jobid_home(c->job);
+
+	return m->offers_lock &&
+	       ev_time() < source.give_up_at - GIVE_UP_SECONDS +
+				   (comes_home ? LOCK_HOME_SECONDS : LOCK_SECONDS);
+}
+
+/*
  * If this is a bad moment to dump, tells the machine and returns true. Otherwise the relay holds
  * the job's input from now on.
  */
@@ -402,6 +418,9 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 	struct moment of_guest = {.kind = MOMENT_BAD};
 
 	if (!tether_lets_go(g->tether, &of_guest.why)) {
+		m = &of_guest;
+	} else if (awaits_unlock(&g->copy, m)) {
+		of_guest.kind = MOMENT_DOUBT;
 		m = &of_guest;
 	} else if (m->kind == MOMENT_GOOD || count_doubt(&g->copy, m)) {
 		const int r = network_hold(g->network, &of_guest.why);

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Answers, in mosix-mfs, the ioctls of common/mfs_ioctl.h, with which a move inspects the files of
- * a job.
+ * a job and hands over its locks.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/file.h>
 #include <utlist.h>
 
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
 
@@ -96,19 +98,150 @@ static void ask_uses(fuse_req_t req, struct file *f)
 	local_call(c, done_uses);
 }
 
+/* ------------------------------------------------------------------ handing over locks */
+
+bool answer_lock_marker(fuse_req_t req, const struct fuse_file_info *fi, const struct flock *lock)
+{
+	struct file *f = file_of(fi);
+
+	if (!f || lock->l_len != 1 || lock->l_start < MFS_LOCK_MARKER ||
+	    lock->l_start >= MFS_LOCK_MARKER + MFS_LOCK_MARKERS)
+		return false;
+	inode_lock_taken(f->inode);
+	pthread_mutex_lock(&f->peer->lock);
+	/* Under another owner, because the process must not erase it by a close or a wider lock. */
+	lock_table_set(f, ~fi->lock_owner,
+		       &(struct mfs_lock){(uint32_t)lock->l_type, (uint32_t)lock->l_pid,
+					  (uint64_t)lock->l_start, 1});
+	pthread_mutex_unlock(&f->peer->lock);
+	fuse_reply_err(req, 0);
+	return true;
+}
+
+static void done_offer(struct call *c, struct result *r)
+{
+	struct mfs_offer o = {0};
+
+	if (r->err == ENOSYS) /* an older server */
+		r->err = ENOTTY;
+	if (!r->err && r->in.len != sizeof(o.ticket))
+		r->err = EIO;
+	if (r->err || !c->req) {
+		done_err(c, r);
+		return;
+	}
+	memcpy(&o.ticket, r->in.data, sizeof(o.ticket));
+	fuse_reply_ioctl(c->req, 0, &o, sizeof(o));
+}
+
+static void offer_locks(fuse_req_t req, const struct fuse_file_info *fi, const struct mfs_offer *o)
+{
+	struct call *c = call_new_file(req, MFS_OP_OFFER_LOCKS, fi, 0);
+	const struct held_lock *h;
+
+	if (!c)
+		return;
+	c->h.uid = 0;
+	pthread_mutex_lock(&c->peer->lock);
+	h = c->file->locks;
+	for (uint32_t i = 0; h && i < o->lock; i++)
+		h = h->next;
+	if (h) {
+		c->h.a = h->owner;
+		c->h.b = MFS_HOLDER_OWNER;
+	} else if (o->lock == MFS_OFFER_FLOCK) {
+		c->h.b = MFS_HOLDER_FILE;
+	}
+	pthread_mutex_unlock(&c->peer->lock);
+	c->changes_locks =
+		true; /* it must follow the undoing of a wait that the freeze has ended */
+	local_call(c, done_offer);
+}
+
+static void answer_joined(void *req)
+{
+	fuse_reply_ioctl(req, 0, NULL, 0);
+}
+
+static void done_join(struct call *c, struct result *r)
+{
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		pages_drop(c->inode, answer_joined, c->req);
+}
+
+/* Replaces the marker by the locks, and names their owner in @c. Returns false if there is none. */
+static bool record_joined(struct call *c, const struct mfs_join *j)
+{
+	const uint64_t marker = (uint64_t)MFS_LOCK_MARKER + j->marker;
+	struct file *f = c->file;
+	const struct held_lock *h;
+	uint32_t pid;
+
+	LOCK_SCOPE(&f->peer->lock);
+	if (j->flock) {
+		f->rec->flock = j->flock == LOCK_EX ? LOCK_EX : LOCK_SH;
+		c->h.b = MFS_HOLDER_FILE;
+		return true;
+	}
+	LL_SEARCH_SCALAR(f->locks, h, start, marker);
+	if (!h || j->count > MFS_LOCKS_MAX)
+		return false;
+	pid = h->pid;
+	c->h.a = ~h->owner;
+	c->h.b = MFS_HOLDER_OWNER;
+	lock_table_set(f, h->owner, &(struct mfs_lock){F_UNLCK, pid, marker, 1});
+	for (const struct mfs_record_lock *l = j->list; l < j->list + j->count; l++)
+		lock_table_set(f, c->h.a,
+			       &(struct mfs_lock){l->type == F_WRLCK ? F_WRLCK : F_RDLCK, pid,
+						  l->start, l->len});
+	return true;
+}
+
+/* Records the locks first: if the server refuses them, the copy is killed before it runs. */
+static void join_locks(fuse_req_t req, const struct fuse_file_info *fi, const struct mfs_join *j)
+{
+	struct call *c = call_new_file(req, MFS_OP_JOIN_LOCKS, fi, sizeof(j->ticket));
+
+	if (!c)
+		return;
+	if (!record_joined(c, j)) {
+		call_refuse(c, ENOLCK);
+		return;
+	}
+	c->h.uid = 0;
+	inode_lock_taken(c->inode);
+	pack_raw(&c->out, &j->ticket, sizeof(j->ticket));
+	local_call(c, done_join);
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static bool is_valid_request(unsigned int cmd, size_t in_len, size_t out_len)
+{
+	return (cmd == MFS_IOC_LOCKS || cmd == MFS_IOC_USES || cmd == MFS_IOC_OFFER ||
+		cmd == MFS_IOC_JOIN) &&
+	       (!(_IOC_DIR(cmd) & _IOC_READ) || out_len >= _IOC_SIZE(cmd)) &&
+	       (!(_IOC_DIR(cmd) & _IOC_WRITE) || in_len >= _IOC_SIZE(cmd));
+}
+
 void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
 		  size_t out_len)
 {
 	struct file *f = file_of(fi);
 
-	if ((cmd != MFS_IOC_LOCKS && cmd != MFS_IOC_USES) || !f || f->dir ||
-	    out_len < _IOC_SIZE(cmd))
+	if (!is_valid_request(cmd, in_len, out_len) || !f || f->dir)
 		fuse_reply_err(req, ENOTTY);
 	else if (fuse_req_ctx(req)->uid != 0)
 		fuse_reply_err(req, EPERM);
 	else if (cmd == MFS_IOC_LOCKS)
 		answer_locks(req, f);
+	else if (cmd == MFS_IOC_OFFER)
+		offer_locks(req, fi, in);
+	else if (cmd == MFS_IOC_JOIN)
+		join_locks(req, fi, in);
 	else
 		ask_uses(req, f);
 }

@@ -102,12 +102,18 @@ void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, str
 	local_call(c, done_getlk);
 }
 
+static bool is_about_flock(const struct call *c)
+{
+	return c->h.op == MFS_OP_FLOCK ||
+	       (c->h.op == MFS_OP_OFFER_LOCKS && c->h.b == MFS_HOLDER_FILE);
+}
+
 /* Returns true if both calls concern one owner's record locks, or one open file's flock. */
 static bool are_same_locks(const struct call *a, const struct call *b)
 {
-	const bool is_flock = a->h.op == MFS_OP_FLOCK;
+	const bool is_flock = is_about_flock(a);
 
-	if (!a->changes_locks || !b->changes_locks || is_flock != (b->h.op == MFS_OP_FLOCK))
+	if (!a->changes_locks || !b->changes_locks || is_flock != is_about_flock(b))
 		return false;
 	return is_flock ? a->h.file == b->h.file : a->inode == b->inode && a->h.a == b->h.a;
 }
@@ -257,8 +263,11 @@ static void lock_or_unlock(struct call *c, bool exclusive)
 void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
 		  int sleep)
 {
-	struct call *c = lock_call(req, MFS_OP_SETLK, fi);
+	struct call *c;
 
+	if (answer_lock_marker(req, fi, lock))
+		return;
+	c = lock_call(req, MFS_OP_SETLK, fi);
 	if (!c)
 		return;
 	if (lock->l_type != F_UNLCK)

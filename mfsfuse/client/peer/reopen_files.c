@@ -179,6 +179,7 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 		struct packer out = packer_on(text, sizeof(text));
 		struct mfs_hdr h = {
 			.op = MFS_OP_SETLK,
+			.flags = MFS_FLAG_RETAKE,
 			.uid = a->uid,
 			.gid = a->gid,
 			.node = a->inode->fh,
@@ -195,7 +196,10 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 	}
 	if (r == 0 && a->flock) {
 		const struct packer none = {.len = 0};
-		struct mfs_hdr h = {.op = MFS_OP_FLOCK, .file = a->id, .a = (uint64_t)a->flock};
+		struct mfs_hdr h = {.op = MFS_OP_FLOCK,
+				    .flags = MFS_FLAG_RETAKE,
+				    .file = a->id,
+				    .a = (uint64_t)a->flock};
 
 		r = call_server(w, &h, &none, body, sizeof(body));
 	}

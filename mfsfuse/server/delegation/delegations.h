@@ -83,6 +83,8 @@ void grant_end(struct session *s, const struct served_file *f);
  * clients to acknowledge.
  */
 void deleg_begin_writing(const struct request *rq, int fd);
+/* Recalls all of @fd's file, without waiting. Returns the same as object_key(). */
+int deleg_recall_file(int fd);
 
 /*
  * Reopens a file whose contents the session holds, even if it is unlinked. Returns a descriptor or

@@ -58,19 +58,35 @@ bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct rep
 	return true;
 }
 
+static void recall_file(const struct object_key *key, struct mutation *m)
+{
+	struct object *o;
+
+	LOCK_SCOPE(&deleg.lock);
+	o = object_find(key);
+	if (o)
+		object_recall(o, m);
+}
+
 void deleg_begin_writing(const struct request *rq, int fd)
 {
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct object_key key;
-	struct object *o;
 
 	if (deleg.fan < 0 || object_key(fd, &key) < 0)
 		return;
 	(void)mutation_begin(&m, rq, false);
-	LOCK_SCOPE(&deleg.lock);
-	o = object_find(&key);
-	if (o)
-		object_recall(o, &m);
+	recall_file(&key, &m);
+}
+
+int deleg_recall_file(int fd)
+{
+	struct object_key key;
+	const int r = object_key(fd, &key);
+
+	if (r == 0)
+		recall_file(&key, NULL);
+	return r;
 }
 
 /* ------------------------------------------------------------------ contents */

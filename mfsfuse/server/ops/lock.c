@@ -8,6 +8,9 @@
  * For a program's own open file description locks the owner is the open file, but the client's
  * kernel does not say so, and sends no FLUSH for it. An owner therefore also ends with the file
  * through which it locked last. A process has closed that file by then, and so holds no lock.
+ *
+ * During a move, both copies of a job hold one description (lock_offers.h). The end of such a file
+ * or owner must not unlock it, but only close it.
  */
 #include <assert.h>
 #include <errno.h>
@@ -22,6 +25,8 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/locks/loans.h"
+#include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/writers.h"
 
@@ -44,6 +49,7 @@ struct lock_owner {
 	int fd;
 	struct writer *writer;
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
+	atomic_bool shared; /* another copy of the job may hold the description too */
 
 	/* Protected by the session's lock. */
 	unsigned int refs;
@@ -60,6 +66,7 @@ struct lock_owner {
 static void lock_owner_free(struct lock_owner *o)
 {
 	FAIL_POINT("mfs/locks-end");
+	lock_offer_withdraw(o->fd);
 	writer_close(o->writer, o->fd);
 	free(o);
 }
@@ -88,28 +95,22 @@ static struct lock_owner *lock_owner_find(struct session *s, const struct lock_o
 	return o;
 }
 
+/* Takes ownership of @fd, which may be negative. */
 static int lock_owner_new(struct session *s, const struct lock_owner_key *key,
-			  const struct served_file *f, struct lock_owner **ret)
+			  const struct served_file *f, int fd, struct lock_owner **ret)
 {
 	struct lock_owner *o = calloc(1, sizeof(*o)), *other = NULL;
 	bool added;
 
-	if (!o)
+	if (!o || fd < 0) {
+		free(o);
+		fd_close(fd);
 		return -ENOLCK;
+	}
 	o->key = *key;
 	o->refs = 1;
 	o->file = f->id;
-	/*
-	 * Open for reading and writing, so that both lock types work whichever file of the owner
-	 * comes first.
-	 */
-	o->fd = reopen_fd(f->fd, O_RDWR);
-	if (o->fd < 0)
-		o->fd = reopen_fd(f->fd, f->flags & O_ACCMODE);
-	if (o->fd < 0) {
-		free(o);
-		return -ENOLCK;
-	}
+	o->fd = fd;
 	o->writer = writer_new(s, o->fd, O_WRONLY); /* lasts until the locks end */
 	writer_note_lock(o->writer, o->fd);
 	pthread_mutex_lock(&s->lock);
@@ -126,27 +127,58 @@ static int lock_owner_new(struct session *s, const struct lock_owner_key *key,
 	return other || added ? 0 : -ENOLCK;
 }
 
+static void lock_owner_unlock(struct lock_owner *o)
+{
+	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+
+	if (o->shared) {
+		/* Let go of the description, but keep its number: other threads may use it. */
+		lock_offer_withdraw(o->fd);
+		(void)dup3(server.root, o->fd, O_CLOEXEC);
+	} else {
+		(void)fcntl(o->fd, F_OFD_SETLK, &all);
+	}
+}
+
+/* has_closing_owner() sees only the table, so an owner loses its locks before it leaves that. */
+static void lock_owner_finish_end(struct session *s, struct lock_owner *o)
+{
+	lock_owner_unlock(o);
+	pthread_mutex_lock(&s->lock);
+	assert(o->state == OWNER_ENDING);
+	HASH_DEL(s->lock_owners, o);
+	o->state = OWNER_OUT_OF_TABLE;
+	pthread_mutex_unlock(&s->lock);
+	lock_owner_put(s, o);
+}
+
 /*
  * Releases all locks of an owner. Another thread of the program may be waiting for a lock: the
- * descriptor stays open until that wait ends, and a lock granted later is kept.
+ * descriptor stays open until that wait ends, and a lock granted later is kept. No thread waits on
+ * a shared description (op_setlk()).
  */
 static void lock_owner_end(struct session *s, const struct lock_owner_key *key)
 {
-	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
 	struct lock_owner *o = NULL;
+	bool leaves = false;
 
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
 	if (o) {
+		leaves = o->shared && o->state == OWNER_LIVE;
+		if (leaves)
+			o->state = OWNER_ENDING;
 		o->closed = o->refs > 0;
 		o->unlocked = true;
 		o->refs++;
 	}
 	pthread_mutex_unlock(&s->lock);
-	if (!o)
-		return;
-	(void)fcntl(o->fd, F_OFD_SETLK, &all);
-	lock_owner_put(s, o);
+	if (leaves) {
+		lock_owner_finish_end(s, o);
+	} else if (o) {
+		lock_owner_unlock(o);
+		lock_owner_put(s, o);
+	}
 }
 
 /* Returns a counted reference to an owner that ends with @file, or NULL. */
@@ -164,21 +196,12 @@ static struct lock_owner *lock_owner_begin_end(struct session *s, uint64_t file)
 	return o;
 }
 
-/* has_closing_owner() sees only the table, so an owner loses its locks before it leaves that. */
 void lock_owners_release(struct session *s, uint64_t file)
 {
-	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
 	struct lock_owner *o;
 
-	while ((o = lock_owner_begin_end(s, file))) {
-		(void)fcntl(o->fd, F_OFD_SETLK, &all);
-		pthread_mutex_lock(&s->lock);
-		assert(o->state == OWNER_ENDING);
-		HASH_DEL(s->lock_owners, o);
-		o->state = OWNER_OUT_OF_TABLE;
-		pthread_mutex_unlock(&s->lock);
-		lock_owner_put(s, o);
-	}
+	while ((o = lock_owner_begin_end(s, file)))
+		lock_owner_finish_end(s, o);
 }
 
 /* Notes that a descriptor of @file was closed, perhaps the last. @owner is b of MFS_OP_FLUSH. */
@@ -252,7 +275,8 @@ void lock_owners_each(struct session *s, void (*fn)(void *arg, const struct save
 		      void *arg)
 {
 	for (const struct lock_owner *o = s->lock_owners; o; o = o->hh.next)
-		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, o->file, o->fd});
+		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, o->file, o->fd,
+						   o->shared});
 }
 
 int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
@@ -266,6 +290,7 @@ int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
 	o->key = (struct lock_owner_key){.node = saved->node, .owner = saved->owner};
 	o->fd = saved->fd;
 	o->file = saved->file;
+	o->shared = saved->shared;
 	o->closed = true; /* perhaps: then no FLUSH follows its last unlock */
 	o->writer = writer_new(s, o->fd, O_WRONLY);
 	writer_note_lock(o->writer, o->fd);
@@ -424,6 +449,7 @@ int op_getlk(struct request *rq, struct reply *rp)
 		r = get_file_to_lock(rq, &file);
 	if (r < 0)
 		return r;
+	loans_wait(file.f->fd);
 	o = lock_owner_find(rq->s, &key);
 	r = record_try(rq, o ? o->fd : file.f->fd, F_OFD_GETLK, &fl);
 	if (o)
@@ -456,7 +482,7 @@ static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **r
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
 	const struct lock_owner_key key = request_lock_owner_key(rq);
-	int r;
+	int fd, r;
 
 	*ret = unlock ? lock_owner_find(rq->s, &key) : lock_owner_claim(rq, &key);
 	if (*ret)
@@ -464,7 +490,16 @@ static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **r
 	if (unlock)
 		return 1;
 	r = get_file_to_lock(rq, &file);
-	return r < 0 ? r : lock_owner_new(rq->s, &key, file.f, ret);
+	if (r < 0)
+		return r;
+	/*
+	 * Open for reading and writing, so that both lock types work whichever file of the owner
+	 * comes first.
+	 */
+	fd = reopen_fd(file.f->fd, O_RDWR);
+	if (fd < 0)
+		fd = reopen_fd(file.f->fd, file.f->flags & O_ACCMODE);
+	return lock_owner_new(rq->s, &key, file.f, fd, ret);
 }
 
 /*
@@ -510,7 +545,13 @@ int op_setlk(struct request *rq, struct reply *rp)
 		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
 		return r < 0 ? r : 0;
-	r = record_lock(rq, o->fd, &fl);
+	loans_wait(o->fd);
+	/* Only the copy that runs can wait, so the locks are its own from now on. */
+	if (rq->h.b)
+		o->shared = false;
+	/* A frozen copy must not bring back a lock that the running one has released. */
+	if (!o->shared || !(rq->h.flags & MFS_FLAG_RETAKE))
+		r = record_lock(rq, o->fd, &fl);
 	if (r == 0 && fl.l_type == F_UNLCK)
 		lock_owner_after_unlock(rq->s, o);
 	else if (r == 0)
@@ -553,10 +594,10 @@ static int flock_retry(struct session *s, const struct served_file *f, int op, u
 
 	for (unsigned int i = 0; r == -EAGAIN && i < ticks && is_locked_by_client(s, f); i++) {
 		usleep(1000);
-		r = flock(f->fd, op | LOCK_NB) < 0 ? -errno : 0;
+		r = flock(f->flock_fd, op | LOCK_NB) < 0 ? -errno : 0;
 	}
 	/* The lock may have been released between the last attempt and the check. */
-	return r == -EAGAIN && flock(f->fd, op | LOCK_NB) == 0 ? 0 : r;
+	return r == -EAGAIN && flock(f->flock_fd, op | LOCK_NB) == 0 ? 0 : r;
 }
 
 int op_flock(struct request *rq, struct reply *rp)
@@ -570,9 +611,12 @@ int op_flock(struct request *rq, struct reply *rp)
 	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0)
 		return r;
-	r = flock(file.f->fd, op | LOCK_NB) < 0 ? -errno : 0;
+	if (file.f->flock_shared && rq->h.flags & MFS_FLAG_RETAKE)
+		return 0; /* see op_setlk() */
+	loans_wait(file.f->fd);
+	r = flock(file.f->flock_fd, op | LOCK_NB) < 0 ? -errno : 0;
 	if (r == -EAGAIN)
-		r = rq->h.b ? wait_for_lock(rq, file.f->fd, NULL, op)
+		r = rq->h.b ? wait_for_lock(rq, file.f->flock_fd, NULL, op)
 			    : flock_retry(rq->s, file.f, op,
 					  rq->h.c ? REPORTED_CLOSE_MS : UNREPORTED_CLOSE_MS);
 	if (r == 0)
@@ -580,4 +624,90 @@ int op_flock(struct request *rq, struct reply *rp)
 	if (r == 0 && op != LOCK_UN)
 		writer_note_lock(file.f->writer, file.f->fd);
 	return r;
+}
+
+/* ------------------------------------------------------------------ moves */
+
+/* See lock_offer_make(). */
+static int companion(const struct served_file *f)
+{
+	return f->flocked && f->flock_fd == f->fd ? -1 : f->fd;
+}
+
+int op_offer_locks(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	const struct lock_owner_key key = request_lock_owner_key(rq);
+	struct mfs_ticket ticket = {0};
+	struct lock_owner *o;
+	int r = rq->h.uid ? -EPERM : get_file_to_lock(rq, &file);
+
+	if (r < 0)
+		return r;
+	if (rq->h.b == MFS_HOLDER_FILE) {
+		if (!file.f->flocked)
+			return -ENOLCK;
+		file.f->flock_shared = true;
+		r = lock_offer_make(file.f->flock_fd, companion(file.f), &ticket);
+	} else if (rq->h.b == MFS_HOLDER_OWNER) {
+		o = lock_owner_find(rq->s, &key);
+		if (!o)
+			return -ENOLCK;
+		o->shared = true;
+		r = lock_offer_make(o->fd, companion(file.f), &ticket);
+		lock_owner_put(rq->s, o);
+	}
+	pack_raw(&rp->out, &ticket, sizeof(ticket));
+	return r;
+}
+
+static int join_flock(struct served_file *f, int offered)
+{
+	const int fd = fcntl(offered, F_DUPFD_CLOEXEC, 0);
+	int own = f->fd;
+
+	if (fd < 0)
+		return -errno;
+	f->flock_shared = f->flocked = true;
+	/* A resent request finds that the file has joined already. */
+	if (!atomic_compare_exchange_strong(&f->flock_fd, &own, fd))
+		fd_close(fd);
+	writer_note_lock(f->writer, f->fd);
+	return 0;
+}
+
+static int join_owner(struct request *rq, const struct served_file *f, int offered)
+{
+	const struct lock_owner_key key = request_lock_owner_key(rq);
+	struct lock_owner *o = lock_owner_claim(rq, &key);
+	int r = o ? 0 : lock_owner_new(rq->s, &key, f, fcntl(offered, F_DUPFD_CLOEXEC, 0), &o);
+
+	if (r < 0)
+		return r;
+	/* The owner's read locks, which criu may have taken, are in the offered description too. */
+	o->shared = true;
+	r = dup3(offered, o->fd, O_CLOEXEC) < 0 ? -errno : 0;
+	lock_owner_set_unlocked(rq->s, o, false);
+	lock_owner_put(rq->s, o);
+	return r;
+}
+
+int op_join_locks(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {0};
+	_cleanup_fd_ int offered = -1;
+	struct mfs_ticket ticket;
+	const int r = rq->h.uid ? -EPERM : get_file_to_lock(rq, &file);
+
+	if (r < 0)
+		return r;
+	if (rq->h.len != sizeof(ticket) ||
+	    (rq->h.b != MFS_HOLDER_FILE && rq->h.b != MFS_HOLDER_OWNER))
+		return -EINVAL;
+	memcpy(&ticket, rq->body, sizeof(ticket));
+	offered = lock_offer_take(&ticket, file.f->fd);
+	if (offered < 0)
+		return offered;
+	return rq->h.b == MFS_HOLDER_FILE ? join_flock(file.f, offered)
+					  : join_owner(rq, file.f, offered);
 }

@@ -72,6 +72,8 @@ static const struct {
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
 	[MFS_OP_SETLK] = {"setlk", op_setlk, 0},
 	[MFS_OP_FLOCK] = {"flock", op_flock, 0},
+	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, 0},
+	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, 0},
 };
 
 static atomic_uint_fast64_t counts[MFS_OP_END];

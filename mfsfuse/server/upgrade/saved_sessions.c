@@ -71,6 +71,9 @@ static void save_file(struct saver *v, const struct served_file *f)
 	pack_u32(&v->out, f->flocked);
 	pack_u32(&v->out, writer_may_map(f->writer));
 	pack_u32(&v->out, writer_has_seen_lock(f->writer));
+	pack_u32(&v->out, f->flock_shared);
+	if (f->flock_shared)
+		put_fd(v, f->flock_fd);
 	end_record(v, RECORD_FILE);
 }
 
@@ -82,6 +85,7 @@ static void save_lock_owner(void *saver, const struct saved_lock_owner *o)
 	mfs_put_fh(&v->out, &o->node);
 	pack_u64(&v->out, o->owner);
 	pack_u64(&v->out, o->file);
+	pack_u32(&v->out, o->shared);
 	end_record(v, RECORD_LOCK_OWNER);
 }
 
@@ -246,6 +250,9 @@ static int restore_file(struct session *s, struct unpacker *in)
 	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): served_file_get() has set it */
 	file.f->pos = pos;
 	file.f->flocked = flocked;
+	file.f->flock_shared = unpack_u32(in);
+	if (file.f->flock_shared)
+		file.f->flock_fd = get_fd(in);
 	return 0;
 }
 
@@ -256,6 +263,7 @@ static int restore_lock_owner(struct session *s, struct unpacker *in)
 	mfs_get_fh(in, &o.node);
 	o.owner = unpack_u64(in);
 	o.file = unpack_u64(in);
+	o.shared = unpack_u32(in);
 	return lock_owner_restore(s, &o);
 }
 

@@ -39,6 +39,7 @@ struct saved_lock_owner {
 	uint64_t owner;
 	uint64_t file; /* the open file with which it ends; 0: none */
 	int fd;
+	bool shared;
 };
 
 /* ops/lock.c. The first needs the session's lock; the second takes ownership of the descriptor. */

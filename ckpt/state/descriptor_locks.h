@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds the write locks that a process holds through a descriptor, whether this node's kernel has
+ * them or a server of /mfs. The guest and the source's worker use this.
+ */
+#ifndef MOSIX_CKPT_STATE_DESCRIPTOR_LOCKS_H
+#define MOSIX_CKPT_STATE_DESCRIPTOR_LOCKS_H
+
+#include "ckpt/state/remote_locks.h"
+#include "common/system/proc.h"
+
+struct descriptor_name {
+	char s[200];
+};
+
+/* Returns the fdinfo of the current descriptor, which the caller frees, or NULL. */
+char *descriptor_info(const struct proc_fds *f);
+/* Returns the name of the open file for a message. */
+struct descriptor_name descriptor_name(pid_t pid, int fd);
+/* Returns true, and fills @ret, if the descriptor with the fdinfo @info holds a write lock. */
+bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
+			  struct descriptor_locks *ret);
+/* Returns the kinds of lock that criu cannot take while the old copy lives: enum lock_kind. */
+unsigned int descriptor_locks_to_offer(const struct descriptor_locks *l);
+
+#endif

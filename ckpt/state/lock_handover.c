@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Offers write locks at the source of a move, and joins or borrows them at the destination. */
+#include "ckpt/state/lock_handover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/kcmp.h>
+
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/descriptor_locks.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/safe_text.h"
+#include "common/system/proc.h"
+
+#define SERVER_MS 10000
+#define BORROWED 0 /* as the kind of an offer: criu takes these locks itself */
+
+/* Sends @rq and @fd, if that is not -1, to this node's mosix-mfsd. Connects at the first call. */
+static int ask_server(int *connection, const struct mfs_locks_request *rq, int fd,
+		      struct mfs_ticket *ret)
+{
+	struct mfs_locks_reply reply;
+	ssize_t r;
+
+	if (*connection < 0)
+		*connection = unix_connect(MFS_LOCKS_SOCK);
+	if (*connection < 0)
+		return *connection;
+	r = fd < 0 ? fd_write_full(*connection, rq, sizeof(*rq))
+		   : unix_send_fd(*connection, rq, sizeof(*rq), fd, 0);
+	if (r >= 0)
+		r = fd_wait(*connection, POLLIN, SERVER_MS);
+	if (r >= 0)
+		r = fd_read_full(*connection, &reply, sizeof(reply));
+	if (r < 0)
+		return (int)r;
+	*ret = reply.ticket;
+	return -reply.error;
+}
+
+/* ------------------------------------------------------------------ the source */
+
+static int offer_local(int *connection, int fd, struct mfs_ticket *ret)
+{
+	return ask_server(connection, &(struct mfs_locks_request){.kind = MFS_LOCKS_OFFER}, fd,
+			  ret);
+}
+
+static int offer_remote(int fd, const struct descriptor_locks *l, enum lock_kind kind,
+			struct mfs_ticket *ret)
+{
+	struct mfs_offer o = {.lock = MFS_OFFER_FLOCK};
+
+	for (uint32_t i = 0; i < l->count; i++)
+		if (l->kinds[i] == kind)
+			o.lock = i;
+	if (ioctl(fd, MFS_IOC_OFFER, &o) < 0)
+		return -errno;
+	*ret = o.ticket;
+	return 0;
+}
+
+/* Returns a new entry of @extra, or NULL. */
+static Worker__LockOffer *add_offer(Worker__Extra *extra, pid_t inner, int fd, enum lock_kind kind)
+{
+	Worker__LockOffer *o;
+
+	if (ARRAY_RESERVE(extra->lock_offers, ARRAY_NO_CAPACITY, extra->n_lock_offers + 1) < 0)
+		return NULL;
+	o = malloc(sizeof(*o));
+	if (!o)
+		return NULL;
+	worker__lock_offer__init(o);
+	extra->lock_offers[extra->n_lock_offers++] = o;
+	o->has_pid = o->has_fd = o->has_kind = true;
+	o->pid = inner;
+	o->fd = fd;
+	o->kind = kind;
+	return o;
+}
+
+static int describe_locks(Worker__LockOffer *o, const struct descriptor_locks *l, const char *name,
+			  const struct mfs_ticket *ticket)
+{
+	o->has_flock = o->has_ticket = true;
+	o->flock = o->kind == LOCK_KIND_FLOCK ? l->flock : 0;
+	o->name = strdup(name);
+	o->ticket = (ProtobufCBinaryData){sizeof(*ticket), malloc(sizeof(ticket->bytes))};
+	o->ranges = calloc(3 * l->count + 1, sizeof(*o->ranges));
+	if (!o->name || !o->ticket.data || !o->ranges)
+		return -ENOMEM;
+	memcpy(o->ticket.data, ticket, sizeof(*ticket));
+	for (uint32_t i = 0; i < l->count; i++) {
+		if (l->kinds[i] != o->kind)
+			continue;
+		o->ranges[o->n_ranges++] = l->list[i].type;
+		o->ranges[o->n_ranges++] = l->list[i].start;
+		o->ranges[o->n_ranges++] = l->list[i].len;
+	}
+	return 0;
+}
+
+struct holder {
+	pid_t pid;
+	int fd;
+	enum lock_kind kind;
+	uint32_t offer; /* its index in the message */
+};
+
+struct offering {
+	Worker__Extra *extra;
+	int *connection;
+	struct holder *holders; /* whose locks are on offer */
+	size_t count, size;
+};
+
+/* Finds locks that are on offer already, through another descriptor of the same open file. */
+static const struct holder *find_holder(const struct offering *o, struct holder h)
+{
+	for (size_t i = 0; i < o->count; i++) {
+		const struct holder *k = &o->holders[i];
+
+		if (k->kind == h.kind && (h.kind != LOCK_KIND_POSIX || k->pid == h.pid) &&
+		    syscall(SYS_kcmp, k->pid, h.pid, KCMP_FILE, k->fd, h.fd) == 0)
+			return k;
+	}
+	return NULL;
+}
+
+static int offer_kind(struct offering *o, struct holder h, const struct descriptor_locks *l)
+{
+	const struct holder *first = find_holder(o, h);
+	_cleanup_fd_ int copy = -1;
+	Worker__LockOffer *entry;
+	struct mfs_ticket ticket;
+	pid_t inner;
+	int r = proc_ns_pid(h.pid, &inner);
+
+	if (r < 0)
+		return r;
+	entry = add_offer(o->extra, inner, h.fd, h.kind);
+	if (!entry)
+		return -ENOMEM;
+	if (first) {
+		entry->has_same_as = true;
+		entry->same_as = first->offer;
+		return 0;
+	}
+	copy = tasks_copy_fd(h.pid, h.fd);
+	if (copy < 0)
+		return copy;
+	r = l->remote ? offer_remote(copy, l, h.kind, &ticket)
+		      : offer_local(o->connection, copy, &ticket);
+	if (r == 0)
+		r = describe_locks(entry, l, descriptor_name(h.pid, h.fd).s, &ticket);
+	return r < 0 ? r : ARRAY_APPEND(o->holders, o->size, o->count, h);
+}
+
+static int offer_descriptor(struct offering *o, pid_t pid, int fd, const struct descriptor_locks *l)
+{
+	int r = l->incomplete ? -ENOLCK : 0;
+
+	for (unsigned int kind = 1; r == 0 && kind <= LOCK_KIND_OFD; kind <<= 1) {
+		const struct holder h = {pid, fd, kind, (uint32_t)o->extra->n_lock_offers};
+
+		if (descriptor_locks_to_offer(l) & kind)
+			r = offer_kind(o, h, l);
+	}
+	return r;
+}
+
+int lock_handover_offer(const char *cgroup, Worker__Extra *extra, int *connection)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	struct offering o = {.extra = extra, .connection = connection};
+	struct remote_locks remote = {0};
+	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
+
+	for (int i = 0; r == 0 && i < n; i++) {
+		_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+		(void)proc_fds_open(&f, pids[i]);
+		while (r == 0 && proc_fds_next(&f)) {
+			_cleanup_free_ char *info = descriptor_info(&f);
+			struct descriptor_locks l;
+
+			if (info && descriptor_locks_get(&remote, pids[i], f.number, info, &l))
+				r = offer_descriptor(&o, pids[i], f.number, &l);
+		}
+	}
+	free(o.holders);
+	return r;
+}
+
+/* ------------------------------------------------------------------ the destination */
+
+static int parse_offer(const Worker__LockOffer *o, struct mfs_join *ret)
+{
+	if (o->ticket.len != sizeof(ret->ticket) || o->n_ranges % 3 ||
+	    o->n_ranges > 3 * (size_t)MFS_LOCKS_MAX)
+		return -EBADMSG;
+	*ret = (struct mfs_join){.flock = o->flock};
+	memcpy(&ret->ticket, o->ticket.data, sizeof(ret->ticket));
+	for (size_t i = 0; i < o->n_ranges; i += 3)
+		ret->list[ret->count++] = (struct mfs_record_lock){.type = (uint32_t)o->ranges[i],
+								   .start = o->ranges[i + 1],
+								   .len = o->ranges[i + 2]};
+	return 0;
+}
+
+static int explain_refusal(const Worker__LockOffer *o, int r, struct err *e)
+{
+	const char *why = strerror(-r);
+
+	if (r == -EBUSY)
+		why = "the file is also open elsewhere, perhaps in a program that waits for the "
+		      "lock";
+	else if (r == -EPERM)
+		why = "the file belongs to another user, or to the system";
+	else if (r == -EOPNOTSUPP)
+		why = "its file system cannot keep other programs out meanwhile";
+	err_set(e, r,
+		"it holds a file locked for writing, %.200s, in process %d, and the lock cannot "
+		"come "
+		"home: %s",
+		o->name ? o->name : "", (int)o->pid, why);
+	text_make_safe(e->text);
+	return r;
+}
+
+int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
+			 struct err *e)
+{
+	struct mfs_locks_request rq = {.kind = MFS_LOCKS_BORROW, .guest = guest, .uid = uid};
+	struct mfs_ticket unused;
+
+	for (size_t i = 0; i < extra->n_lock_offers; i++) {
+		Worker__LockOffer *o = extra->lock_offers[i];
+		int r = 0;
+
+		if (o->has_ticket) {
+			r = parse_offer(o, &rq.locks);
+			if (r == 0)
+				r = ask_server(connection, &rq, -1, &unused);
+		} else if (o->same_as >= i || extra->lock_offers[o->same_as]->kind != BORROWED) {
+			continue;
+		}
+		if (r == 0)
+			o->kind = BORROWED;
+		else if (r != -ENOLCK)
+			return explain_refusal(o, r, e);
+	}
+	return 0;
+}
+
+/* A record lock becomes a marker, which tells mosix-mfs the owner (MFS_LOCK_MARKER). */
+static int edit_lock(ProtobufCMessage *m, void *arg)
+{
+	Image__FileLock *lock = (Image__FileLock *)m;
+	const Worker__Extra *extra = arg;
+
+	for (size_t i = 0; i < extra->n_lock_offers; i++) {
+		const Worker__LockOffer *o = extra->lock_offers[i];
+
+		if (o->pid != lock->pid || o->fd != lock->fd || o->kind != lock->flag)
+			continue;
+		if (o->kind == LOCK_KIND_FLOCK || !o->has_ticket)
+			lock->pid = 0; /* no process takes it */
+		lock->start = MFS_LOCK_MARKER + (int64_t)i;
+		lock->len = 1;
+		return 1;
+	}
+	return 0;
+}
+
+int lock_handover_edit_image(int images, const Worker__Extra *extra)
+{
+	if (!extra->n_lock_offers)
+		return 0;
+	if (extra->n_lock_offers > MFS_LOCK_MARKERS)
+		return -E2BIG;
+	return image_edit(images, "filelocks.img", IMAGE_MAGIC_FILE_LOCKS,
+			  &image__file_lock__descriptor, edit_lock, (void *)(uintptr_t)extra);
+}
+
+static int join_offer(pid_t pid, const Worker__LockOffer *o, size_t index)
+{
+	_cleanup_fd_ int copy = tasks_copy_fd(pid, o->fd);
+	struct mfs_join j;
+	const int r = copy < 0 ? copy : parse_offer(o, &j);
+
+	if (r < 0)
+		return r;
+	j.marker = (uint32_t)index;
+	return ioctl(copy, MFS_IOC_JOIN, &j) < 0 ? -errno : 0;
+}
+
+int lock_handover_join(const char *cgroup, const Worker__Extra *extra, struct err *e)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	size_t joined = 0;
+	pid_t inner;
+	int n, r;
+
+	if (!extra->n_lock_offers)
+		return 0;
+	n = tasks_list(cgroup, &pids);
+	for (int i = 0; i < n; i++) {
+		if (proc_ns_pid(pids[i], &inner) < 0)
+			continue;
+		for (size_t k = 0; k < extra->n_lock_offers; k++) {
+			const Worker__LockOffer *o = extra->lock_offers[k];
+
+			if (o->pid != inner)
+				continue;
+			r = o->has_ticket && o->kind != BORROWED ? join_offer(pids[i], o, k) : 0;
+			if (r < 0)
+				return err_sys(e, r, "cannot give process %d its lock on %s",
+					       (int)inner, descriptor_name(pids[i], o->fd).s);
+			joined++;
+		}
+	}
+	if (joined != extra->n_lock_offers)
+		return err_set(e, -ESRCH, "a process that holds a lock was not restored");
+	return 0;
+}

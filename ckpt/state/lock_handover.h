@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Hands a job's write locks from its old copy to the new one, so that they are never free
+ * (doc/files.md). The source's worker offers them at the file's server. At the destination criu
+ * would wait for the old copy. So the worker joins the offers instead, or borrows the locks at
+ * home.
+ */
+#ifndef MOSIX_CKPT_STATE_LOCK_HANDOVER_H
+#define MOSIX_CKPT_STATE_LOCK_HANDOVER_H
+
+#include <sys/types.h>
+
+#include "ckpt/worker.pb-c.h"
+#include "common/err.h"
+
+/*
+ * Offers the write locks of the frozen job, and lists them in @extra. *@connection, at first -1,
+ * keeps the offers of this node's own files alive: the caller closes it when the move is decided.
+ * Returns 0 or a negative errno.
+ */
+int lock_handover_offer(const char *cgroup, Worker__Extra *extra, int *connection);
+/*
+ * At home: has the server free the locks on its files for criu, a descendant of @guest, and notes
+ * that in @extra. The server takes them back if *@connection, at first -1, ends without
+ * MFS_LOCKS_KEEP. Returns 0, or a negative errno with a message in @e.
+ */
+int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
+			 struct err *e);
+/* Keeps criu from taking the other offered locks. Call it after extra_add_locks(). */
+int lock_handover_edit_image(int images, const Worker__Extra *extra);
+/* Gives the restored job its locks. Returns 0, or a negative errno with a message in @e. */
+int lock_handover_join(const char *cgroup, const Worker__Extra *extra, struct err *e);
+
+#endif

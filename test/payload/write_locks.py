@@ -1,0 +1,83 @@
+# write_locks.py hold KIND...: takes a write lock of each KIND (flock, ofd, posix) on the file of
+#   that name, and shares the descriptors with a child. Unlocks when the file "unlock" exists, locks
+#   again at "relock", closes the files at "close", and exits at "stop". Prints each step.
+# write_locks.py rival NAME KIND...: tries to get these locks, both waiting and polling. Creates the
+#   file "got.NAME.KIND" when it has had one, and exits when it has had all.
+# write_locks.py visitor NAME KIND...: the same, but it only polls, and opens the file for each try.
+import fcntl
+import os
+import struct
+import sys
+import threading
+import time
+
+
+def lock(kind, fd, take=True, wait=False):
+    if kind == "flock":
+        fcntl.flock(fd, (fcntl.LOCK_EX if take else fcntl.LOCK_UN) | (0 if wait else fcntl.LOCK_NB))
+        return
+    commands = {"ofd": (fcntl.F_OFD_SETLK, fcntl.F_OFD_SETLKW), "posix": (fcntl.F_SETLK, fcntl.F_SETLKW)}
+    fcntl.fcntl(fd, commands[kind][wait], struct.pack("hhqqi", fcntl.F_WRLCK if take else fcntl.F_UNLCK, 0, 10, 0, 0))
+
+
+def wait_for(name):
+    while not os.path.exists(name):
+        time.sleep(0.05)
+
+
+def hold(kinds):
+    fds = {kind: os.open(kind, os.O_RDWR | os.O_CREAT, 0o600) for kind in kinds}
+    for kind, fd in fds.items():
+        lock(kind, fd)
+    if os.fork() == 0:
+        wait_for("close")
+        os._exit(0)
+    print("locked", flush=True)
+    for step, take in ("unlock", False), ("relock", True):
+        wait_for(step)
+        for kind, fd in fds.items():
+            lock(kind, fd, take, wait=False)
+        print(step, flush=True)
+    os.wait()
+    for fd in fds.values():
+        os.close(fd)
+    print("close", flush=True)
+    wait_for("stop")
+
+
+def rival(name, kind, wait):
+    # Rivals use open file description locks for records, so that threads do not share them.
+    fd = os.open(kind, os.O_RDWR)
+    while True:
+        try:
+            lock("flock" if kind == "flock" else "ofd", fd, wait=wait)
+            break
+        except BlockingIOError:
+            time.sleep(0.005)
+    os.close(fd)
+    open(f"got.{name}.{kind}", "w").close()
+
+
+def visitor(name, kind):
+    while True:
+        with open(kind, "r+") as file:
+            try:
+                lock("flock" if kind == "flock" else "ofd", file.fileno())
+                break
+            except BlockingIOError:
+                pass
+        time.sleep(0.005)
+    open(f"got.{name}.{kind}", "w").close()
+
+
+if sys.argv[1] == "hold":
+    hold(sys.argv[2:])
+elif sys.argv[1] == "visitor":
+    for each in sys.argv[3:]:
+        threading.Thread(target=visitor, args=(sys.argv[2], each)).start()
+    print("ready", flush=True)
+else:
+    for each in sys.argv[3:]:
+        for waits in False, True:
+            threading.Thread(target=rival, args=(sys.argv[2], each, waits)).start()
+    print("ready", flush=True)
