@@ -87,30 +87,9 @@ static int on_stats(struct copy *c, const struct chan_frame *f, const Mosix__Gue
 	return forward_home(c, f);
 }
 
-static int on_signal_ack(struct copy *c, const struct chan_frame *f, const Mosix__GuestSignal *m)
-{
-	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
-}
-
-static int on_serving(struct copy *c, const struct chan_frame *f, const Mosix__GuestServing *m)
-{
-	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
-}
-
-static int on_lookup(struct copy *c, const struct chan_frame *f, const Mosix__NameLookup *m)
-{
-	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
-}
-
-static int on_pull(struct copy *c, const struct chan_frame *f, const Mosix__Pull *m)
-{
-	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
-}
-
-static int on_kill(struct copy *c, const struct chan_frame *f, const Mosix__Kill *m)
-{
-	return is_same_copy(c, m->job, m->gen) ? forward_home(c, f) : -EPROTO;
-}
+/* Forwards the message @m in the frame @f, if it names the guest's own copy. */
+#define FORWARD_HOME(type, c, f, m) \
+	(is_same_copy(c, ((type *)(m))->job, ((type *)(m))->gen) ? forward_home(c, f) : -EPROTO)
 
 static int on_check_result(struct copy *c, Mosix__GuestCheckResult *m)
 {
@@ -202,16 +181,16 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
-		return on_serving(c, f, m);
+		return FORWARD_HOME(Mosix__GuestServing, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_NAME_REQUEST:
-		return on_lookup(c, f, m);
+		return FORWARD_HOME(Mosix__NameLookup, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_PULL_REQUEST:
-		return on_pull(c, f, m);
+		return FORWARD_HOME(Mosix__Pull, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_KILL_ASK:
 	case MOSIX__MSG_TYPE__MSG_KILL_DONE:
-		return on_kill(c, f, m);
+		return FORWARD_HOME(Mosix__Kill, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK:
-		return on_signal_ack(c, f, m);
+		return FORWARD_HOME(Mosix__GuestSignal, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_CHECK_RESULT:
 		return on_check_result(c, m);
 	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:

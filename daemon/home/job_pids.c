@@ -64,13 +64,18 @@ static uint64_t score_of(struct room room)
 	return 2 * (uint64_t)MIN(room.below, room.above) + !room.is_shared;
 }
 
+static bool is_free(struct room room, const Mosix__PidRange *r)
+{
+	return MIN(room.below, room.above) == r->count && !room.is_shared;
+}
+
 /*
  * If no proposal is free, takes the one with the most room, and ends it where the next job begins.
  * The new job then sees the early processes of older ones, as the check of a PID file needs it.
  */
 int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e)
 {
-	struct room best = {0};
+	struct room best;
 	size_t chosen = 0;
 
 	msg_free(steal_ptr(m->spec->pids));
@@ -79,11 +84,11 @@ int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct e
 			return err_set(e, -EINVAL, "The job's range of process IDs is not valid");
 	if (!m->n_pids)
 		return 0;
-	for (size_t i = 0;
-	     i < m->n_pids && (!i || score_of(best) <= 2 * (uint64_t)m->pids[0]->count); i++) {
+	best = find_room(d, uid, m->pids[0]);
+	for (size_t i = 1; i < m->n_pids && !is_free(best, m->pids[chosen]); i++) {
 		const struct room room = find_room(d, uid, m->pids[i]);
 
-		if (!i || score_of(room) > score_of(best)) {
+		if (score_of(room) > score_of(best)) {
 			best = room;
 			chosen = i;
 		}
