@@ -23,10 +23,10 @@ void typed_ahead_note_sent(struct typed_ahead *k, const uint8_t *keys, size_t le
 
 void typed_ahead_note_unread(struct typed_ahead *k, const uint8_t *keys, size_t len, bool is_cut)
 {
+	k->is_known = true;
+	k->is_cut = is_cut;
 	for (size_t i = 0; i < len; i++)
 		add_key(k, keys[i]);
-	k->is_known = true;
-	k->is_cut |= is_cut;
 }
 
 void typed_ahead_note_taken(struct typed_ahead *k, uint64_t taken)

@@ -300,8 +300,9 @@ void streams_return_keys(struct streams *s)
 	do {
 		const size_t part = MIN(len, ENDPOINT_CONTROL_DATA);
 
-		(void)endpoint_control_put(s->ep, LINK_KEYS, cut, part ? fifo_data(keys) : NULL,
-					   part);
+		if (endpoint_control_put(s->ep, LINK_KEYS, cut || part < len,
+					 part ? fifo_data(keys) : NULL, part) < 0)
+			break;
 		fifo_drop(keys, part);
 		len -= part;
 	} while (len);

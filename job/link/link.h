@@ -53,7 +53,7 @@
  * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
  *   the body. The guest waits for the answer before it asks again, or moves.
  * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or
- *   none. arg is 1 if the guest has dropped further keys.
+ *   none. arg is 1 if further keys follow, or if the guest has dropped them.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
