@@ -74,8 +74,9 @@ Each job runs in its own container.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
   _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
-- _/run_ is the job's own, so the job cannot talk to the daemons of the host. A job that is bound
-  to its home shares _/run/lock_ and _/run/user/UID_ with it.
+- _/run_ is the job's own, so the job cannot talk to the daemons of the host. _/run/lock_ and
+  _/run/user/UID_ are those of the home. A job that can move lacks these two if it starts while the
+  cluster has a node older than 0.4.0.
 - The home answers lookups of users and groups, from whichever source it uses, such as LDAP. Unless
   it uses only files, a lookup waits while *mosixd*(8) is stopped there or on the job's node. A list
   of all users or groups (*getent passwd*, *getpwent*(3)) may lack those that are not in _/etc_.

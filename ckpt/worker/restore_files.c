@@ -74,12 +74,16 @@ static int prepare_ghosts(struct destination *d)
 	return worker_tell_ghosts(d->w, paths, len);
 }
 
-static int set_mount_access(ProtobufCMessage *m, void *arg)
+static int adapt_mount(ProtobufCMessage *m, void *arg)
 {
 	const Worker__Restore *c = ((const struct destination *)arg)->cmd;
 	Image__Mount *mount = (Image__Mount *)m;
 	const uint32_t dumped = mount->flags;
+	const bool was_deleted = mount->deleted;
 
+	/* As /run/user/UID after a logout. criu would create the source, which the guest provides.
+	 */
+	mount->deleted = false;
 	for (size_t i = 0; mount->mountpoint && i < c->n_mounts; i++) {
 		const Worker__Mount *here = c->mounts[i];
 
@@ -87,7 +91,7 @@ static int set_mount_access(ProtobufCMessage *m, void *arg)
 			mount->flags = here->read_only ? dumped | MS_RDONLY
 						       : dumped & ~(uint32_t)MS_RDONLY;
 	}
-	return mount->flags != dumped;
+	return mount->flags != dumped || was_deleted;
 }
 
 /* criu would give each mount the flags that it had at the source. */
@@ -99,7 +103,7 @@ static int edit_mounts(void *arg, const char *name)
 	if (strncmp(name, "mountpoints-", strlen("mountpoints-")) != 0)
 		return 0;
 	r = image_edit(d->images_fd, name, IMAGE_MAGIC_MOUNTS, &image__mount__descriptor,
-		       set_mount_access, d);
+		       adapt_mount, d);
 	return r < 0 ? err_sys(&d->err, r, "Cannot adapt the job's mounts to this node") : 0;
 }
 

@@ -137,6 +137,7 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->n_same_trees, saved->n_same_trees);
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
+	s->has_shares_run = s->shares_run = saved->shares_run;
 	SWAP(s->restore_id, head->id);
 	s->has_pid = s->has_parent_pid = saved->has_pid;
 	s->pid = saved->pid;

@@ -194,6 +194,14 @@ static int set_mounts(const struct conf *conf, Mosix__JobSpec *s)
 	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
 }
 
+static bool has_older_node(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (node_info(n) && !node_info(n)->descriptors)
+			return true;
+	return false;
+}
+
 static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 {
 	struct utsname u;
@@ -202,6 +210,8 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 	if (uname(&u) < 0)
 		return -errno;
 	s->has_home_names = s->home_names = user_names_are_needed();
+	/* An older node could not take a job that has these mounts. */
+	s->has_shares_run = s->shares_run = !has_older_node(c->d);
 	r = set_caller(c, s);
 	if (r == 0)
 		r = set_name(s);
@@ -295,6 +305,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "wait for all processes of a job (--wait-all)";
 	else if (info && descriptor_spec_streams(s) && !info->descriptors)
 		lack = "carry a job's descriptors above 2";
+	else if (info && s->shares_run && !info->descriptors)
+		lack = "give a job the /run/lock of its home";
 	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
 			      node_title(n->d, n->number), lack)
 		    : 0;

@@ -174,6 +174,8 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 		/* The node's CPU was unknown if there was no link when the job was placed. */
 		if (n)
 			(void)job_note_cpu(j, node_info(n));
+		if (n && node_info(n) && !node_info(n)->descriptors)
+			j->spec->shares_run = false;
 		job_started(j);
 		if (j->killed)
 			job_send_kill(j);

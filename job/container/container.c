@@ -166,13 +166,12 @@ static bool is_read_only(const char *point)
 }
 
 /*
- * Decides whether the job may write to @m, one of its same_trees. That differs from node to node.
+ * Decides whether the job may write to @m, a mount for which that differs from copy to copy.
  * The job's user namespace locks a read-only flag, so the job cannot clear it.
  */
-static int set_access(struct engine_mount *m, const struct container_trees *t, struct err *e)
+static int set_access(struct engine_mount *m, bool read_only, struct err *e)
 {
 	struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
-	const bool read_only = t->read_only && word_list_has(t->read_only, m->mountpoint);
 
 	if (read_only && mount_setattr(AT_FDCWD, m->source, 0, &attr, sizeof(attr)) < 0)
 		return err_sys(e, -errno, "cannot make the job's %s read-only", m->mountpoint);
@@ -199,7 +198,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
 		if (r >= 0 && same)
-			r = set_access(&c->mounts[c->mount_count - 1], t, e);
+			r = set_access(&c->mounts[c->mount_count - 1],
+				       t->read_only && word_list_has(t->read_only, t->home[i]), e);
 	}
 	/*
 	 * Elsewhere bind the view for the job's home. A mosix-mfs from before an upgrade may lack
@@ -368,38 +368,43 @@ static int share_dev(struct container *c, struct err *e)
 }
 
 /*
- * Gives the job this node's directory @point, which lies in /run. If that is missing, as after a
- * logout, the job gets an empty one: the restore of a checkpoint needs all of its mounts.
+ * Gives the job its home's directory @point, which lies in /run. If that is missing, as after a
+ * logout, the job gets an empty one that is read-only: a restore needs all of the job's mounts.
  */
-static int share_run_directory(struct container *c, const char *point, struct err *e)
+static int share_run_directory(struct container *c, const char *tree, const char *point,
+			       struct err *e)
 {
-	_cleanup_free_ char *own = NULL;
-	struct stat st;
+	_cleanup_free_ char *own = NULL, *source = NULL;
+	struct stat st = {0};
+	bool exists;
 	int r;
 
-	if (asprintf(&own, "%s/ext%s", c->dir, point) < 0)
+	if (asprintf(&own, "%s/ext%s", c->dir, point) < 0 ||
+	    path_join(&source, tree[1] ? tree : "", point) < 0)
 		return -ENOMEM;
 	r = mkdir_p(own, 0755);
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
-	if (lstat(point, &st) == 0 && S_ISDIR(st.st_mode))
-		return build_bind(c, "home", point, point, true, e);
-	return build_bind(c, "home", own, point, false, e);
+	if (lstat(source, &st) < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
+		return err_sys(e, -errno, "cannot find %s, the job's %s", source, point);
+	exists = S_ISDIR(st.st_mode);
+	r = build_bind(c, "home", exists ? source : own, point, exists, e);
+	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], !exists, e);
 }
 
-static int share_run(struct container *c, uid_t uid, struct err *e)
+static int share_run(struct container *c, const struct container_trees *t, struct err *e)
 {
-	const int r = share_run_directory(c, "/run/lock", e);
+	const int r = share_run_directory(c, t->tree, "/run/lock", e);
 	char point[32];
 
-	snprintf(point, sizeof(point), "/run/user/%u", uid);
-	return r < 0 ? r : share_run_directory(c, point, e);
+	snprintf(point, sizeof(point), "/run/user/%u", t->uid);
+	return r < 0 ? r : share_run_directory(c, t->tree, point, e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/* The fail point builds the container of an older version. */
-	const bool shares = t->bound_to_home && FAIL_POINT("container/share") >= 0;
+	const bool shares = FAIL_POINT("container/share") >= 0;
 	char pts[64];
 	int r;
 
@@ -416,9 +421,9 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	r = r < 0 ? r
 		  : build_node_mount(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
 				     fill_run, e);
-	if (r >= 0 && shares)
-		r = share_run(c, t->uid, e);
-	if (r >= 0 && shares && can_share_dev())
+	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
+		r = share_run(c, t, e);
+	if (r >= 0 && shares && t->bound_to_home && can_share_dev())
 		r = share_dev(c, e);
 	else if (r >= 0)
 		r = build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,

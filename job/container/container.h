@@ -84,8 +84,8 @@ struct container_trees {
 	const char *const *read_only;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
-	/* If set, the job gets this node's /dev, /run/lock and the /run/user directory of @uid. */
-	bool bound_to_home;
+	bool bound_to_home; /* the job gets this node's /dev, and shares as below */
+	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;
 };
 

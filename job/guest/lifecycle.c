@@ -124,6 +124,7 @@ int guest_build_container(struct guest *g, struct err *e)
 		.home_node = jobid_home(g->copy.job),
 		.tree = job_copy_find_tree(&g->copy, tree),
 		.bound_to_home = g->copy.spec->home_only && job_copy_is_at_home(&g->copy),
+		.shares_run = g->copy.spec->shares_run,
 		.uid = g->copy.spec->uid,
 	};
 	int r;

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Checks what a job that is bound to its home (mosix-run -h) shares with it.
-# everyday: home's devices, /run/lock and /run/user/UID; checkpoints of such jobs, old ones too
+# Checks what jobs share with their home in /dev and /run, above all those that are bound to it (mosix-run -h).
+# everyday: home's devices, /run/lock and /run/user/UID; checkpoints of bound jobs, old ones too
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
@@ -28,6 +28,35 @@ run_directories() {
 	assert_status 7 lab sh -u alice n1 flock /run/lock/test mosix-run -h flock -n -E 7 /run/lock/test true
 }
 try "a bound job shares /run/lock and /run/user/UID with home" run_directories
+
+away() { lab sh -u alice n1 mosix-run -n n2 "$@"; }
+run_directories_away() {
+	assert_eq "$(away cat "$runtime/file")" shared
+	assert_status 7 lab sh -u alice n1 flock /run/lock/test mosix-run -n n2 flock -n -E 7 /var/lock/test true
+	fails lab sh -u bob n2 cat "/mfs/n1$runtime/file"
+	assert_eq "$(away ls /mfs/n1/run/ /mfs/n2/run/ | grep -c '^[a-z]' || true)" 0 "names that /mfs lists in /run"
+	lab sh -u alice n1 timeout 60 socat "UNIX-LISTEN:$runtime/agent" 'EXEC:echo agent' &
+	wait_for 10 lab sh n1 test -S "$runtime/agent"
+	assert_eq "$(away socat -u "UNIX-CONNECT:$runtime/agent" -)" agent
+}
+try "so does a job on another node, which also reaches the user's agent there" run_directories_away
+
+logout() {
+	lab sh n1 mount -t tmpfs -o uid=alice,mode=700 tmpfs "$runtime"
+	job_dir logout
+	job_start logout -- "flock /run/lock/test sh -c 'until [ -e stop ]; do echo \$(ls $runtime 2>&1); sleep 0.05; done'"
+	wait_for 30 job_more_lines logout 0
+	job_move logout n2
+	lab sh n1 sh -c "umount -l $runtime && rm -r $runtime"
+	fails lab sh -u alice n1 mosix-run -n n2 touch "$runtime/file"
+	job_move logout n1
+	job_move logout n2
+	fails lab sh -u alice n1 flock -n /run/lock/test true
+	lab sh -u alice n1 touch work/logout/stop
+	job_wait logout 20
+	lab sh n1 install -d -m 700 -o alice "$runtime"
+}
+try "a job moves with a lock in /run/lock, also after its user has logged out" logout
 
 saved_and_restored() { # COMMAND: root runs it before the restore
 	new_directory

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -12,6 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/exports.h"
@@ -35,6 +37,30 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 	return r;
 }
 
+/* /run looks empty, but jobs need two of its directories, which can be reached by their names. */
+static int look_up_in_run(struct request *rq, const char *name, struct reply *rp)
+{
+	_cleanup_fd_ int run = -1, fd = -1;
+	struct mfs_attr a;
+	int r;
+
+	if (strcmp(name, "lock") != 0 && strcmp(name, "user") != 0)
+		return -ENOENT;
+	credentials_raise();
+	run = openat(server.root, "run", O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	if (run < 0 || inode_describe(rq->s, run, true, &a) < 0 ||
+	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, run, name))
+		return -ENOENT;
+	r = request_become(rq);
+	if (r < 0)
+		return r;
+	fd = openat(run, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	r = fd < 0 ? -ENOENT : inode_describe(rq->s, fd, false, &a);
+	if (r == 0)
+		mfs_put_attr(&rp->out, &a);
+	return r;
+}
+
 int op_lookup(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
@@ -46,7 +72,9 @@ int op_lookup(struct request *rq, struct reply *rp)
 	r = request_name(rq, name);
 	if (r < 0)
 		return r;
-	r = inode_fd_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &dir);
+	if (rq->h.node.kind == MFS_FH_EMPTY)
+		return rq->h.node.type ? -ELOOP : look_up_in_run(rq, name, rp);
+	r = inode_fd_open(rq->s, &rq->h.node, &dir);
 	if (r < 0)
 		return r;
 	grant_name(rq, dir.fd, name, rp);
@@ -74,6 +102,15 @@ int op_lookup(struct request *rq, struct reply *rp)
 	return r;
 }
 
+static bool is_run(int fd)
+{
+	struct stat run, st;
+
+	credentials_raise();
+	return fstatat(server.root, "run", &run, AT_SYMLINK_NOFOLLOW) == 0 && fstat(fd, &st) == 0 &&
+	       run.st_dev == st.st_dev && run.st_ino == st.st_ino;
+}
+
 /* The root's parent is the root: there is nothing above "/". */
 int op_parent(struct request *rq, struct reply *rp)
 {
@@ -91,7 +128,7 @@ int op_parent(struct request *rq, struct reply *rp)
 	fd = openat(dir.fd, "..", O_PATH | O_NOFOLLOW | O_CLOEXEC | O_DIRECTORY);
 	if (fd < 0)
 		return -errno;
-	r = inode_describe(rq->s, fd, false, &a);
+	r = inode_describe(rq->s, fd, is_run(fd), &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
