@@ -174,17 +174,19 @@ refused move does not affect the job.
 - a process whose session does not come from its present parent, such as a daemon that a subreaper
   has adopted, or whose process group was left by its leader.
 
-Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free in between. An exclusive lock or
-a write lock prevents a move in these cases:
+Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the move. Away from
+home they can be lost like all locks in _/mfs_, if the link is cut for a minute or *mosix-mfsd* dies
+(*mosix-consistency*(7)). An exclusive lock or a write lock prevents a move in these cases:
 
 - it is a POSIX lock (F_SETLK, *lockf*(3)), and the job is at home;
-- the job has the file open twice;
+- the job has the file open twice, or holds several kinds of lock on it;
 - the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
 - the source, the destination or the file's node runs a version before 0.4.0.
 
-Such a lock comes home only if the file is the user's own, lies on a local disk or a tmpfs, and is
-not mapped. No other program may have the file open, not even to wait for the lock. *mosixctl explain*
-does not know this beforehand. Programs that open the file during the move wait until it has ended.
+Such a lock comes home only if the file is the user's own, and lies on a local disk or a tmpfs.
+No other program may have the file open, not even to wait for the lock, and a mapping of the file may
+count as such a use. *mosixctl explain* does not know this beforehand. Up to 256 programs that open
+the file during the move wait until it has ended; further ones get EPERM.
 
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
 two seconds for such an obstacle to end. A job with its own network also cannot move while a

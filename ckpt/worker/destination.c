@@ -329,6 +329,14 @@ static int warn_of_changes(struct destination *d)
 	return r;
 }
 
+static int hand_over_loans(struct destination *d)
+{
+	if (fd_poll(d->loans, POLLIN, 0))
+		return err_set(&d->err, -ENOLCK,
+			       "mosix-mfsd ended while it guarded the job's locks.");
+	return worker_tell_loans(d->w, d->loans);
+}
+
 static int on_restored(struct destination *d)
 {
 	int r;
@@ -337,7 +345,7 @@ static int on_restored(struct destination *d)
 	if (r == 0)
 		r = warn_of_changes(d);
 	if (r == 0 && d->loans >= 0)
-		r = worker_tell_loans(d->w, d->loans);
+		r = hand_over_loans(d);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/restored");

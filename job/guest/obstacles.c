@@ -151,6 +151,8 @@ static const char *lock_obstacle(const struct job_copy *c, struct lock_search *s
 		return "which is no regular file that all nodes share";
 	if (!l->remote && l->exclusive & LOCK_KIND_POSIX)
 		return "with a POSIX lock, which Linux cannot pass on";
+	if (l->held & (l->held - 1))
+		return "with several kinds of lock";
 	if (open_twice_is(&s->twice, pid, fd))
 		return "which it has open twice";
 	if (!s->question->takes_locks ||

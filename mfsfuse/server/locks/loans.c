@@ -60,28 +60,22 @@ static bool has_loans(void)
 	return loans != NULL;
 }
 
-void loans_wait(int fd)
-{
-	struct stat st;
-
-	if (!has_loans() || fstat(fd, &st) < 0)
-		return;
-	LOCK_SCOPE(&lock);
-	while (find_loan(st.st_dev, st.st_ino))
-		pthread_cond_wait(&ended, &lock);
-}
-
 /* Returns the guest that has borrowed the locks of @fd's file, or 0. */
 static pid_t find_borrower(int fd)
 {
 	const struct loan *l;
 	struct stat st;
 
-	if (fstat(fd, &st) < 0)
+	if (!has_loans() || fstat(fd, &st) < 0)
 		return 0;
 	LOCK_SCOPE(&lock);
 	l = find_loan(st.st_dev, st.st_ino);
 	return l ? l->guest : 0;
+}
+
+bool loans_cover(int fd)
+{
+	return find_borrower(fd) != 0;
 }
 
 static bool is_within_family(pid_t tid, pid_t head)
@@ -107,7 +101,13 @@ static bool must_wait(const struct gate_event *event)
 
 static bool wait_at_gate(const struct gate_event *event)
 {
-	loans_wait(event->fd);
+	struct stat st;
+
+	if (fstat(event->fd, &st) < 0)
+		return false;
+	LOCK_SCOPE(&lock);
+	while (find_loan(st.st_dev, st.st_ino))
+		pthread_cond_wait(&ended, &lock);
 	return true;
 }
 
@@ -205,7 +205,7 @@ static int find_moment(struct loan *l, uid_t uid)
 		return l->fd;
 	if (fstat(l->fd, &st) < 0)
 		return -EOPNOTSUPP;
-	/* The gate delays everybody. Only the owner could do that too, with a lease. */
+	/* The gate delays everybody, which only the file's owner may cause. */
 	if (st.st_uid != uid || lease_is_system_file(l->fd))
 		return -EPERM;
 	l->device = st.st_dev;

@@ -23,8 +23,7 @@ int loan_begin(const struct mfs_locks_request *rq, struct loan **ret);
 /* Ends and frees @l. Unless the new copy @keeps the locks, waits until the old one has them again.
  */
 void loan_end(struct loan *l, bool keeps);
-/* Waits while the locks of @fd's file are lent. Call it before taking or testing a client's lock.
- */
-void loans_wait(int fd);
+/* True while the locks of @fd's file are lent. No client may then take or test a lock on it. */
+bool loans_cover(int fd);
 
 #endif

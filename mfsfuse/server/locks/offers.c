@@ -117,6 +117,8 @@ static bool is_alone_with_companion(const struct offer *o)
 	again = reopen_fd(place, flags & ~O_NOFOLLOW);
 	if (again >= 0)
 		(void)dup3(again, o->companion, O_CLOEXEC);
+	else
+		(void)fcntl(o->companion, F_SETFL, flags); /* the offered one must do */
 	return alone;
 }
 

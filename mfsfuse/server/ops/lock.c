@@ -38,6 +38,7 @@
 #define REPORTED_CLOSE_MS TEST_NUMBER("mfs/closed-ticks", 1000)
 #define UNREPORTED_CLOSE_MS 20
 #define CANCEL_TRIES 1000
+#define LOAN_PAUSE_USEC 5000
 
 struct lock_owner_key {
 	struct mfs_fh node;
@@ -333,6 +334,13 @@ static int lock_wait_begin(struct request *rq)
 	return 0;
 }
 
+static void lock_wait_end(struct request *rq)
+{
+	LOCK_SCOPE(&rq->s->lock);
+	rq->s->lock_waiters--;
+	rq->waiting = false;
+}
+
 static bool is_cancelled(struct request *rq)
 {
 	LOCK_SCOPE(&rq->s->lock);
@@ -352,9 +360,24 @@ static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 		else
 			r = flock(fd, op) < 0 ? -errno : 0;
 	} while (r == -EINTR && !is_cancelled(rq));
-	LOCK_SCOPE(&rq->s->lock);
-	rq->s->lock_waiters--;
-	rq->waiting = false;
+	lock_wait_end(rq);
+	return r;
+}
+
+static int wait_for_loan(struct request *rq, int fd)
+{
+	int r;
+
+	if (!loans_cover(fd))
+		return 0;
+	r = lock_wait_begin(rq);
+	if (r < 0)
+		return r;
+	while (r == 0 && loans_cover(fd)) {
+		usleep(LOAN_PAUSE_USEC);
+		r = is_cancelled(rq) ? -EINTR : 0;
+	}
+	lock_wait_end(rq);
 	return r;
 }
 
@@ -447,9 +470,10 @@ int op_getlk(struct request *rq, struct reply *rp)
 	r = parse_record_lock(rq, &fl);
 	if (r == 0)
 		r = get_file_to_lock(rq, &file);
+	if (r == 0)
+		r = wait_for_loan(rq, file.f->fd);
 	if (r < 0)
 		return r;
-	loans_wait(file.f->fd);
 	o = lock_owner_find(rq->s, &key);
 	r = record_try(rq, o ? o->fd : file.f->fd, F_OFD_GETLK, &fl);
 	if (o)
@@ -545,12 +569,12 @@ int op_setlk(struct request *rq, struct reply *rp)
 		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
 		return r < 0 ? r : 0;
-	loans_wait(o->fd);
+	r = wait_for_loan(rq, o->fd);
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
-	if (rq->h.b)
+	if (r == 0 && rq->h.b)
 		o->shared = false;
 	/* A frozen copy must not bring back a lock that the running one has released. */
-	if (!o->shared || !(rq->h.flags & MFS_FLAG_RETAKE))
+	if (r == 0 && (!o->shared || !(rq->h.flags & MFS_FLAG_RETAKE)))
 		r = record_lock(rq, o->fd, &fl);
 	if (r == 0 && fl.l_type == F_UNLCK)
 		lock_owner_after_unlock(rq->s, o);
@@ -613,7 +637,9 @@ int op_flock(struct request *rq, struct reply *rp)
 		return r;
 	if (file.f->flock_shared && rq->h.flags & MFS_FLAG_RETAKE)
 		return 0; /* see op_setlk() */
-	loans_wait(file.f->fd);
+	r = wait_for_loan(rq, file.f->fd);
+	if (r < 0)
+		return r;
 	r = flock(file.f->flock_fd, op | LOCK_NB) < 0 ? -errno : 0;
 	if (r == -EAGAIN)
 		r = rq->h.b ? wait_for_lock(rq, file.f->flock_fd, NULL, op)
