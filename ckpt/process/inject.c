@@ -19,9 +19,11 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
+#include "common/array.h"
 #include "common/fail_point.h"
 #include "common/system/proc_maps.h"
 
+#define RED_ZONE 128
 #define VDSO_MAX 65536
 #define STEPS_MAX 1000
 
@@ -192,6 +194,19 @@ int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len)
 		return -EFAULT;
 	}
 	memcpy(buf, old, len);
+	return 0;
+}
+
+uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
+{
+	const uint64_t places[] = {(in->stack_pointer - RED_ZONE - len) & ~15ull,
+				   in->stack_pointer & ~15ull};
+	uint8_t bytes[INJECT_SWAP_MAX] = {0};
+
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
+		if (inject_swap(pid, places[i], bytes, len) == 0)
+			return inject_swap(pid, places[i], bytes, len) == 0 ? places[i] : 0;
+	}
 	return 0;
 }
 

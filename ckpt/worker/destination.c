@@ -298,6 +298,9 @@ static int complete_restore(struct destination *d)
 	if (r < 0 || st.state == 'Z' || st.state == 'X')
 		return err_set(&d->err, -ESRCH, "The restored job's first process has ended.");
 	steps_add(&d->w->steps, "criu has ended");
+	r = destination_retake_locks(d);
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot give the job its file locks");
 	r = destination_tether(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot tie the job to its home");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The state and internal functions of the worker at the destination of a move. destination.c runs
- * the main loop, and calls receive.c, prepare_images.c, restore_files.c, tether_setup.c and
- * late_setup.c.
+ * the main loop, and calls receive.c, prepare_images.c, restore_files.c, posix_locks.c,
+ * tether_setup.c and late_setup.c.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H
@@ -59,6 +59,12 @@ struct destination {
  * d->err.
  */
 int destination_on_net(struct destination *d);
+
+/* posix_locks.c */
+
+/* Completes the restored, frozen job's locks, before any page is late. Returns 0 or a negative
+ * errno. */
+int destination_retake_locks(struct destination *d);
 
 /* tether_setup.c */
 

@@ -20,8 +20,6 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 
-#define RED_ZONE 128
-
 struct setup {
 	struct destination *d;
 	int untethered; /* why a process goes without a tether, as a negative errno; or 0 */
@@ -32,21 +30,6 @@ struct argument {
 	struct sock_fprog head;
 	struct sock_filter program[TETHER_LENGTH_MAX];
 };
-
-/* Swaps @a in near the thread's stack. Returns the address, or 0. */
-static uint64_t place_argument(const struct injection *in, pid_t pid, struct argument *a)
-{
-	const uint64_t places[] = {(in->stack_pointer - RED_ZONE - sizeof(*a)) & ~15ull,
-				   in->stack_pointer & ~15ull};
-
-	for (size_t i = 0; i < 2; i++) {
-		a->head.filter =
-			(void *)(uintptr_t)(places[i] + offsetof(struct argument, program));
-		if (inject_swap(pid, places[i], a, sizeof(*a)) == 0)
-			return places[i];
-	}
-	return 0;
-}
 
 /*
  * Stores the listener in @ret, or a negative errno if the thread goes without a tether. Returns a
@@ -64,9 +47,10 @@ static int inject_filter(const ProtobufCBinaryData *program, pid_t pid, pid_t ti
 	*ret = inject_begin(&in, pid, tid, PTRACE_O_EXITKILL);
 	if (*ret < 0)
 		return 0;
-	at = place_argument(&in, pid, &a);
+	at = inject_find_room(&in, pid, sizeof(a));
+	a.head.filter = (void *)(uintptr_t)(at + offsetof(struct argument, program));
 	*ret = -EFAULT;
-	if (at) {
+	if (at && inject_swap(pid, at, &a, sizeof(a)) == 0) {
 		*ret = inject_take_fd(&in, pid,
 				      inject_call(&in, SYS_seccomp, SECCOMP_SET_MODE_FILTER,
 						  flags | (long)TETHER_FLAGS, (long)at, 0));

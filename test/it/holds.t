@@ -105,6 +105,25 @@ lock_kinds() {
 }
 try "locks of open files and of the process come home as what they were, and leave none behind" lock_kinds
 
+mapped_lock() {
+	local node
+	python_job mapped <<-'PY'
+		import fcntl, mmap, os, time
+		fd = os.open("file", os.O_RDWR | os.O_CREAT, 0o600)
+		os.ftruncate(fd, 4096)
+		pages = mmap.mmap(fd, 4096)
+		fcntl.lockf(fd, fcntl.LOCK_SH, 1, 128)
+		print("locked", flush=True)
+		while not os.path.exists("stop"):
+		    time.sleep(0.02)
+	PY
+	for node in n3 n1 n2 n1; do job_move mapped $node; done
+	fails lab sh -u "$job_user" n1 python3 -c 'import fcntl; fcntl.lockf(open("work/mapped/file", "r+"), fcntl.LOCK_EX | fcntl.LOCK_NB)'
+	lab sh -u "$job_user" n1 touch work/mapped/stop
+	job_wait mapped 10
+}
+try "a POSIX lock on a mapped file, as SQLite holds one, survives moves" mapped_lock
+
 # ---------------------------------------------------------------- rotated logs
 
 in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
