@@ -45,9 +45,10 @@ static void *serve_connection(void *arg)
 	size_t count = 0, size = 0;
 	bool keeps = false;
 
-	while (ARRAY_RESERVE(items, size, count + 1) >= 0 &&
-	       serve_request(connection, &items[count++], &keeps))
-		;
+	while (ARRAY_RESERVE(items, size, count + 1) >= 0) {
+		if (!serve_request(connection, &items[count++], &keeps))
+			break;
+	}
 	for (size_t i = 0; i < count; i++) {
 		if (items[i].loan)
 			loan_end(items[i].loan, keeps);
