@@ -338,7 +338,7 @@ int mkdir_p(const char *path, mode_t mode)
 		if (c && c != '/')
 			continue;
 		*p = '\0';
-		if (mkdir(dir, mode) < 0 && errno != EEXIST)
+		if (mkdir(dir, mode) == 0 ? chmod(dir, mode) < 0 : errno != EEXIST)
 			return -errno;
 		if (!c)
 			return 0;

@@ -72,7 +72,10 @@ int memfd_from(const char *name, const void *data, size_t len);
 /* Makes @path absolute by prepending the current directory if necessary. */
 int path_absolute(const char *path, char *ret, size_t size);
 
-/* Works like mkdir -p, for absolute paths only. Leaves existing directories as they are. */
+/*
+ * Works like mkdir -p, for absolute paths that only the caller's user can change. New directories
+ * get @mode whatever the umask is. Leaves existing directories as they are.
+ */
 int mkdir_p(const char *path, mode_t mode);
 
 /* Returns the value of a socket's integer option, or -1. */
