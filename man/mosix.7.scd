@@ -188,6 +188,9 @@ No other program may have the file open, not even to wait for the lock, and a ma
 count as such a use. *mosixctl explain* does not know this beforehand. Up to 256 programs that open
 the file during the move wait until it has ended; further ones get EPERM.
 
+A job does not move while a 32-bit process of it has a POSIX lock of any kind on a file that it has
+mapped. *mosixctl explain* does not know this either. A restore ends such a lock, with a warning.
+
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
 two seconds for such an obstacle to end. A job with its own network also cannot move while a
 connection to itself that it has closed still has data to deliver.

@@ -300,7 +300,7 @@ static int complete_restore(struct destination *d)
 	steps_add(&d->w->steps, "criu has ended");
 	r = destination_retake_locks(d);
 	if (r < 0)
-		return err_sys(&d->err, r, "Cannot give the job its file locks");
+		return r;
 	r = destination_tether(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot tie the job to its home");

@@ -62,8 +62,10 @@ int destination_on_net(struct destination *d);
 
 /* posix_locks.c */
 
-/* Completes the restored, frozen job's locks, before any page is late. Returns 0 or a negative
- * errno. */
+/*
+ * Completes the restored, frozen job's locks, before any page is late. Returns 0, or a negative
+ * errno with a message in d->err.
+ */
 int destination_retake_locks(struct destination *d);
 
 /* tether_setup.c */

@@ -6,7 +6,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/ptrace.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #include "ckpt/criu/criu_image.h"
@@ -18,7 +20,9 @@
 #include "ckpt/worker/destination.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/system/proc.h"
+#include "common/system/proc_maps.h"
 
 struct posix_lock {
 	pid_t inner;
@@ -30,6 +34,8 @@ struct posix_locks {
 	const char *cgroup;
 	struct posix_lock *list;
 	size_t count, size;
+	int64_t deadline_ms; /* a job can hold any number of locks */
+	bool lost;           /* a process could not take one again */
 };
 
 /* Locks that have become markers are joined later (ckpt/state/lock_handover.h). */
@@ -46,53 +52,117 @@ static int note_lock(ProtobufCMessage *m, void *arg)
 	return ARRAY_APPEND(all->list, all->size, all->count, lock);
 }
 
-static int inject_lock(pid_t pid, struct posix_lock l)
+static int inject_lock(struct injection *in, uint64_t at, struct posix_lock l)
+{
+	int r = inject_swap(in->tid, at, &l.range, sizeof(l.range)), e;
+
+	if (r < 0)
+		return r;
+	r = (int)inject_call(in, SYS_fcntl, l.fd, F_SETLK, (long)at, 0);
+	e = inject_swap(in->tid, at, &l.range, sizeof(l.range));
+	return r < 0 ? r : e;
+}
+
+static int maps_inode(void *arg, const struct proc_mapping *m)
+{
+	return m->dev && m->inode == *(const uint64_t *)arg;
+}
+
+/* For a process that takes no injected calls: notes whether one of its @count locks has ended. */
+static int note_lost(struct posix_locks *all, pid_t pid, const struct posix_lock *l, size_t count)
+{
+	for (size_t i = 0; !all->lost && i < count; i++) {
+		struct statx st;
+		uint64_t inode;
+		int r;
+
+		if (i && l[i].fd == l[i - 1].fd)
+			continue;
+		if (clock_ms() > all->deadline_ms)
+			return -ETIMEDOUT;
+		if (statx(AT_FDCWD, proc_path(pid, "fd/%d", l[i].fd).s, AT_STATX_DONT_SYNC,
+			  STATX_INO, &st) < 0)
+			return -errno;
+		inode = st.stx_ino;
+		r = proc_maps_each(pid, maps_inode, &inode);
+		if (r < 0)
+			return r;
+		all->lost = r > 0;
+	}
+	return 0;
+}
+
+static int retake(struct posix_locks *all, pid_t pid, const struct posix_lock *l, size_t count)
 {
 	struct injection in;
 	uint64_t at;
 	int r = inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), e;
 
 	if (r < 0)
-		return r == -ENOTSUP ? 0 : r; /* a 32-bit process has only what criu has left it */
-	at = inject_find_room(&in, pid, sizeof(l.range));
-	r = at ? inject_swap(pid, at, &l.range, sizeof(l.range)) : -EFAULT;
-	if (r == 0) {
-		r = (int)inject_call(&in, SYS_fcntl, l.fd, F_SETLK, (long)at, 0);
-		e = inject_swap(pid, at, &l.range, sizeof(l.range));
-		r = r < 0 ? r : e;
-	}
+		return r == -ENOTSUP ? note_lost(all, pid, l, count) : r;
+	at = inject_find_room(&in, pid, sizeof(l->range));
+	r = at ? 0 : -EFAULT;
+	for (size_t i = 0; r == 0 && i < count; i++)
+		r = clock_ms() > all->deadline_ms ? -ETIMEDOUT : inject_lock(&in, at, l[i]);
 	e = inject_end(&in);
 	return r < 0 ? r : e;
 }
 
-static int inject_all(void *arg)
+static int by_holder(const void *a, const void *b)
 {
-	const struct posix_locks *all = arg;
+	const struct posix_lock *x = a, *y = b;
+
+	if (x->inner != y->inner)
+		return x->inner < y->inner ? -1 : 1;
+	return (x->fd > y->fd) - (x->fd < y->fd);
+}
+
+static int retake_all(void *arg)
+{
+	struct posix_locks *all = arg;
 	_cleanup_free_ pid_t *pids = NULL;
 	const int count = tasks_list(all->cgroup, &pids);
 	int r = count < 0 ? count : 0;
 
+	qsort(all->list, all->count, sizeof(*all->list), by_holder);
 	for (int i = 0; r == 0 && i < count; i++) {
+		size_t first = 0, end;
 		pid_t inner;
 
 		r = proc_ns_pid(pids[i], &inner);
-		for (size_t k = 0; r == 0 && k < all->count; k++)
-			if (all->list[k].inner == inner)
-				r = inject_lock(pids[i], all->list[k]);
+		if (r < 0)
+			break;
+		while (first < all->count && all->list[first].inner != inner)
+			first++;
+		end = first;
+		while (end < all->count && all->list[end].inner == inner)
+			end++;
+		if (end > first)
+			r = retake(all, pids[i], &all->list[first], end - first);
 	}
 	return r;
 }
 
 int destination_retake_locks(struct destination *d)
 {
-	struct posix_locks all = {.cgroup = d->w->cgroup};
+	struct posix_locks all = {.cgroup = d->w->cgroup,
+				  .deadline_ms = clock_ms() + WORKER_STALL_MS};
 	int r = image_edit(d->images_fd, "filelocks.img", IMAGE_MAGIC_FILE_LOCKS,
 			   &image__file_lock__descriptor, note_lock, &all);
 
 	if (r == -ENOENT)
 		return 0;
 	if (r == 0 && all.count)
-		r = thread_stops_call(all.cgroup, WORKER_FREEZE_MS, inject_all, &all);
+		r = thread_stops_call(all.cgroup, WORKER_FREEZE_MS, retake_all, &all);
 	free(all.list);
-	return r;
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot give the job its file locks");
+	if (all.lost && !d->checkpoint)
+		return err_set(&d->err, -ENOTSUP,
+			       "the job would lose a POSIX lock on a mapped file, because a 32-bit "
+			       "process, or one without a vDSO, holds it");
+	if (all.lost)
+		(void)worker_warn(d->w, "A 32-bit process, or one without a vDSO, has lost its "
+					"POSIX locks on a file that it has mapped.");
+	return 0;
 }

@@ -124,6 +124,32 @@ mapped_lock() {
 }
 try "a POSIX lock on a mapped file, as SQLite holds one, survives moves" mapped_lock
 
+many_locks() {
+	python_job many <<-'PY'
+		import fcntl, mmap, os, time
+		fd = os.open("file", os.O_RDWR | os.O_CREAT, 0o600)
+		os.ftruncate(fd, 4096)
+		pages = mmap.mmap(fd, 4096)
+		child = os.fork()
+		for byte in range(2 if child else 0, 200, 4):
+		    fcntl.lockf(fd, fcntl.LOCK_SH, 1, byte)
+		if child:
+		    while not os.path.exists("child"):
+		        time.sleep(0.02)
+		    print("locked", flush=True)
+		else:
+		    open("child", "w").close()
+		while not os.path.exists("stop"):
+		    time.sleep(0.02)
+	PY
+	job_move many n3
+	job_move many n1
+	assert_eq "$(lab sh n1 sh -c "grep -c \"POSIX.*:\$(stat -c %i $job_base/work/many/file) \" /proc/locks")" 100 locks
+	lab sh -u "$job_user" n1 touch work/many/stop
+	job_wait many 10
+}
+try "two processes keep fifty such locks each" many_locks
+
 # ---------------------------------------------------------------- rotated logs
 
 in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
