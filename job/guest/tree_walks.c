@@ -59,7 +59,8 @@ bool walk_is_open(int fds, const char *name, const char *info, char *path)
 	if (n <= 0)
 		return false;
 	path[n] = '\0';
-	return mount_point_is_valid(path) || !strcmp(path, "/");
+	return mount_point_is_valid(path) || !strcmp(path, "/") ||
+	       path_is_within(path, "/run/lock") || path_is_within(path, "/run/user");
 }
 
 /* ------------------------------------------------------------------ the last system call */
