@@ -290,7 +290,7 @@ static int add_fstab_line(struct err *e)
 /* Mounts @dir, with retries: mosixd's file system is ready a moment after mosixd itself. */
 static int mount_dir(const char *dir, struct err *e)
 {
-	const char *const argv[] = {"mount", dir, NULL};
+	const char *const argv[] = {"mount", "--mkdir", dir, NULL};
 	time_t end = time(NULL) + MOUNT_SECONDS;
 
 	for (;;) {
@@ -344,7 +344,6 @@ int setup_mfs(struct setup *s)
 	char dir[256] = "/mfs";
 	bool listed = find_mount(FSTAB, "mfs", NULL, dir);
 	struct err e;
-	int r;
 
 	if (!listed && find_mount(FSTAB, NULL, dir, NULL)) {
 		setup_note(s, "/mfs", false,
@@ -352,9 +351,6 @@ int setup_mfs(struct setup *s)
 			   "DIRECTORY' shows the nodes' files elsewhere");
 		return 0;
 	}
-	r = mkdir_p(dir, 0755);
-	if (r < 0)
-		return ctl_fail(CTL_FAILED, (err_sys(&e, r, "cannot create %s", dir), &e));
 	if (!listed && add_boot_mount(&e) < 0)
 		return ctl_fail(CTL_FAILED, &e);
 	if (find_mount("/proc/self/mounts", NULL, dir, NULL)) {
