@@ -38,24 +38,6 @@ static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struc
 		rq->job.flags |= JOB_IO_BOUND;
 }
 
-/* Falls back to home, or fails if the job may not start there. */
-static int place_at_home(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret, struct err *e)
-{
-	const char *title = node_title(d, d->config.self);
-
-	if (d->admin.drain)
-		return err_set(e, -EAGAIN,
-			       "%s is drained, and no other node can take the job now (see "
-			       "mosixctl nodes)",
-			       title);
-	if (!job_spec_allows(m->spec, d->config.self) && !m->or_home)
-		return err_set(e, -EAGAIN,
-			       "None of the nodes that the job may run on can take it now (see "
-			       "mosixctl nodes)");
-	*ret = d->config.self;
-	return 0;
-}
-
 /* Checks the policy's choice against this node's own knowledge, because gossip may be stale. */
 static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
 {
@@ -65,6 +47,38 @@ static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t no
 	    job_spec_check_node(m->spec, n, NULL) < 0)
 		return false;
 	return node != d->config.self || !d->admin.drain;
+}
+
+/* Returns a node for @m that has a link but has not told its load yet, or 0. */
+static uint32_t find_newcomer(struct mosixd *d, const Mosix__JobStart *m)
+{
+	struct node_facts facts;
+
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (node_is_linked(n) && !balancer_node_facts(n, &facts) &&
+		    can_start_on(d, m, n->number))
+			return n->number;
+	return 0;
+}
+
+/* Chooses home if the job may start there, and else a node that the policy does not know yet. */
+static int fall_back(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
+		     struct balance_decision *ret_decision, struct err *e)
+{
+	const bool at_home =
+		!d->admin.drain && (job_spec_allows(m->spec, d->config.self) || m->or_home);
+
+	*ret = ret_decision->to = at_home ? d->config.self : find_newcomer(d, m);
+	if (*ret)
+		return 0;
+	if (d->admin.drain)
+		return err_set(e, -EAGAIN,
+			       "%s is drained, and no other node can take the job now (see "
+			       "mosixctl nodes)",
+			       node_title(d, d->config.self));
+	return err_set(e, -EAGAIN,
+		       "None of the nodes that the job may run on can take it now (see "
+		       "mosixctl nodes)");
 }
 
 /* True if another replica of the service of @s is on @node. */
@@ -124,13 +138,13 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 	if (m->spec->memory_hint)
 		sample_refresh_memory(d);
 	if (balancer_view(d, &v) < 0)
-		return place_at_home(d, m, ret, e);
+		return fall_back(d, m, ret, ret_decision, e);
 	v.fits = NULL; /* a new job relies on no CPU features yet */
 	fill_request(d, m, &rq);
 	if (!place_apart(d, m->spec, &v, rq, &dec))
 		balance_place(d->balancer->policy, &v, &rq, &dec);
 	if (!can_start_on(d, m, dec.to))
-		return place_at_home(d, m, ret, e);
+		return fall_back(d, m, ret, ret_decision, e);
 	*ret_decision = dec;
 	*ret = dec.to;
 	return 0;

@@ -83,6 +83,11 @@ void job_note_placement(struct job *j, const struct balance_decision *dec);
  * Returns false if no node is left to try.
  */
 bool job_start_elsewhere(struct job *j, const char *why);
+/*
+ * Asks @n once more, and lets its load be no reason to refuse: for a job that no other node can
+ * take. Returns false if @n has had that request already.
+ */
+bool job_start_despite_load(struct job *j, const struct node *n);
 
 /* job_search.c */
 /*

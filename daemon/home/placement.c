@@ -184,6 +184,16 @@ bool job_start_elsewhere(struct job *j, const char *why)
 	return job_send_start(j) >= 0 || job_start_elsewhere(j, "the link to it is down");
 }
 
+bool job_start_despite_load(struct job *j, const struct node *n)
+{
+	const struct balance_decision dec = {.reason = BALANCE_ONLY, .to = n->number};
+
+	if (!j->placed_by_policy || !j->spec->n_argv || j->claimed_load == UINT32_MAX)
+		return false;
+	j->placement_retries = PLACE_TRIES; /* balance_claim() then tolerates any load */
+	return place_at(j, n, &dec) >= 0 && job_send_start(j) >= 0;
+}
+
 /* ------------------------------------------------------------------ CPU features */
 
 /* Copies the union of two sorted lists to @ret, which must have room for both. */

@@ -183,7 +183,9 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 			job_kill(j, e.text); /* it runs in the node's network */
 		return 0;
 	}
-	if (m->refused && !j->killed && job_start_elsewhere(j, m->text))
+	if (m->refused && !j->killed &&
+	    (job_start_elsewhere(j, m->text) ||
+	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
 		return 0;
 	if (m->exec_error)
 		status = m->exec_error == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;

@@ -8,7 +8,10 @@ lab_need 4
 on_n1() { lab sh -u alice n1 "$@"; }
 
 # start_node OPTION...: prints the number of the node where a job with these options starts
-start_node() { on_n1 mosix-run -v "$@" -- true 2>&1 | sed -n 's/^mosix-run: job [0-9.]* runs on n\([0-9]*\)$/\1/p'; }
+start_node() {
+	on_n1 mosix-run -v "$@" -- true 2>"$test_tmp/err" || cat "$test_tmp/err" >&2
+	sed -n 's/^mosix-run: job [0-9.]* runs on n\([0-9]*\)$/\1/p' "$test_tmp/err"
+}
 
 says() { # PATTERN OPTION...
 	local pattern=$1 status=0
@@ -34,6 +37,17 @@ lists() {
 	assert_eq "$(start_node -m 300 -c -G 3 -h)" 1
 }
 try "jobs start on the nodes that the options allow" lists
+
+# Each home knows only its own jobs, so n3 is busier than all of them expect.
+crowded() {
+	local node pids=() pid
+	for node in n1 n2 n4; do
+		lab sh -u alice "$node" sh -c 'seq 4 | xargs -P 4 -I {} mosix-run -r n3 -- sleep 0.5' &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do wait "$pid"; done
+}
+try "a job starts on the only node that it may use, however busy that is" crowded
 
 refuses() {
 	says "no node 'frob'" -r n1,frob
