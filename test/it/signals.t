@@ -96,14 +96,20 @@ try "signals before a move fails at the source" paused n2 ckpt.seized 2 signals_
 	try "signals before a move fails at the destination" paused n3 ckpt.received 2 signals_and_worker_killed n3
 try "signals, and then the home's mosixd is killed" paused n2 ckpt.frozen-again 2 signals_and_home_killed
 
+# move_until_hit NODE POINT: a move can be refused before it reaches POINT, while links to a restarted mosixd are down
+move_until_hit() {
+	timeout 100 "$lab_command" sh n1 mosixctl migrate "$(job_id signals)" n3 || true
+	fails lab sh "$1" test -e "/run/mosix-fail/$2"
+}
+
 killed_daemon() { # NODE POINT
 	wait_for 30 at_n2
 	lab sh "$1" sh -c "mkdir -p /run/mosix-fail && echo kill >/run/mosix-fail/$2"
-	timeout 100 "$lab_command" sh n1 mosixctl migrate "$(job_id signals)" n3 >"$test_tmp/move" 2>&1 &
+	wait_for 20 move_until_hit "$@" &
 	wait_for 30 fails lab sh "$1" test -e "/run/mosix-fail/$2"
 	wait_for 20 lab sh n1 mosixctl status
 	some_signals
-	wait $! || true
+	wait $!
 	wait_for 20 arrived
 }
 ! campaign || {
