@@ -117,6 +117,22 @@ static int by_holder(const void *a, const void *b)
 	return (x->fd > y->fd) - (x->fd < y->fd);
 }
 
+/* Returns the index of the first lock in the sorted list whose holder is not below @inner. */
+static size_t first_lock_from(const struct posix_locks *all, pid_t inner)
+{
+	size_t low = 0, high = all->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (all->list[middle].inner < inner)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 static int retake_all(void *arg)
 {
 	struct posix_locks *all = arg;
@@ -126,17 +142,14 @@ static int retake_all(void *arg)
 
 	qsort(all->list, all->count, sizeof(*all->list), by_holder);
 	for (int i = 0; r == 0 && i < count; i++) {
-		size_t first = 0, end;
+		size_t first, end;
 		pid_t inner;
 
 		r = proc_ns_pid(pids[i], &inner);
 		if (r < 0)
 			break;
-		while (first < all->count && all->list[first].inner != inner)
-			first++;
-		end = first;
-		while (end < all->count && all->list[end].inner == inner)
-			end++;
+		first = first_lock_from(all, inner);
+		end = first_lock_from(all, inner + 1);
 		if (end > first)
 			r = retake(all, pids[i], &all->list[first], end - first);
 	}
@@ -160,9 +173,10 @@ int destination_retake_locks(struct destination *d)
 	if (all.lost && !d->checkpoint)
 		return err_set(&d->err, -ENOTSUP,
 			       "the job would lose a POSIX lock on a mapped file, because a 32-bit "
-			       "process, or one without a vDSO, holds it");
+			       "process holds it");
 	if (all.lost)
-		(void)worker_warn(d->w, "A 32-bit process, or one without a vDSO, has lost its "
-					"POSIX locks on a file that it has mapped.");
+		(void)worker_warn(d->w,
+				  "A 32-bit process has lost its POSIX locks on a file that it "
+				  "has mapped.");
 	return 0;
 }
