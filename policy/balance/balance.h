@@ -20,7 +20,8 @@
  *   with @claimed set to load_there, or to balance_claim() for a start. If it refuses, call
  *   balance_refused() here and retry: balance_place() at once (up to PLACE_TRIES times, then the
  *   job starts at home), balance_decide() at its next turn. Gossip is seconds old; asking makes
- *   placement nearly as good as with fresh numbers.
+ *   placement nearly as good as with fresh numbers. If every allowed node has refused a start
+ *   and home is not among them, ask the last one again with the claim for PLACE_TRIES refusals.
  * - A peer's reply carries its load. Pass that to balance_heard() before calling balance_refused(),
  *   or put it, with its age, into the facts of the next view.
  * - Number a job before placing it. Refusals are stored by job number, and a placed job counts
