@@ -17,10 +17,21 @@ start_machine() { # NUMBER CPU-MODEL
 
 # on N COMMAND...: runs COMMAND as root on vmN
 on() {
-	ssh -q -i /machine/key -p "220$1" -o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 \
+	timeout 600 ssh -q -i /machine/key -p "220$1" -o BatchMode=yes -o ConnectTimeout=20 -o ServerAliveInterval=20 \
 		-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@127.0.0.1 "$(printf '%q ' "${@:2}")"
 }
 as_alice() { on "$1" runuser -l alice -c "$2"; } # N SHELL-COMMAND
+
+# Prints what explains a machine that has stopped answering, and fails.
+show_machines() {
+	local n
+	for n in 1 2; do
+		echo "vm$n:"
+		tail -n 40 "$test_tmp/console$n"
+		on $n sh -c 'ip -brief address; ps -eo stat,wchan:30,args | grep mosix; journalctl -b -n 40' || true
+	done
+	return 1
+}
 
 booted() { # CPU-MODEL CPU-MODEL
 	local n
