@@ -26,6 +26,7 @@
 #include "ckpt/process/program_paths.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -308,6 +309,14 @@ int engine_fd(const struct engine *en)
 short engine_events(const struct engine *en)
 {
 	return POLLIN;
+}
+
+uint64_t engine_used_nsec(const struct engine *en)
+{
+	clockid_t clock;
+
+	return !en->pid || clock_getcpuclockid(en->pid, &clock) ? 0
+								: (uint64_t)clock_read_nsec(clock);
 }
 
 static void unpack_event(struct engine_event *ret, const Worker__Event *m)

@@ -505,12 +505,13 @@ static int check_criu_progress(struct destination *d)
 }
 
 /*
- * True while the source's criu works, which may send nothing for a long time. The source ends the
- * move if criu makes no progress, so the time-outs of this node must not run.
+ * True while the source scans the job's memory or its criu works. Both may send nothing for a long
+ * time. The source ends the move if they make no progress, so the time-outs of this node must not
+ * run.
  */
-static bool awaits_dump(const struct destination *d)
+static bool awaits_source(const struct destination *d)
 {
-	return d->cmd && !d->checkpoint && !d->images_complete;
+	return !d->images_complete && (d->cmd ? !d->checkpoint : d->view && d->handshake_done);
 }
 
 static int destination_poll(struct destination *d, struct pollfd *p)
@@ -523,7 +524,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1));
 	if (r < 0)
 		return -errno;
-	if (r == 0 && awaits_dump(d))
+	if (r == 0 && awaits_source(d))
 		return worker_tell(d->w, ENGINE_PROGRESS, d->reported_bytes, 0);
 	d->idle_ms = r ? 0 : d->idle_ms + CRIU_PROGRESS_MS;
 	r = check_criu_progress(d);

@@ -25,6 +25,24 @@ survives() { # THREADS MOVES
 	assert_eq $((i - 1)) "$2" moves
 	assert_eq "$(lab sh n1 tail -n 1 "$job_base/work/$name/out")" "bad 0"
 }
+
+# Many such threads can delay the source's scans for longer than a move may be silent.
+slow_scan() {
+	job_dir slow
+	job_start slow -n n1 -- "$job_base/payload/storm 1 1800"
+	wait_for 20 job_more_lines slow 0
+	test_number ckpt/copied pause n1
+	trap 'lab sh n1 rm -f /run/mosix-fail/ckpt.copied' EXIT
+	lab sh n1 mosixctl migrate -q "$(job_id slow)" n2 &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.copied.reached
+	nap 36
+	lab sh n1 rm /run/mosix-fail/ckpt.copied
+	wait $!
+	lab sh n1 mosixctl kill -USR1 "$(job_id slow)"
+	job_wait slow 60
+}
+
+try "a move goes on while its source works without sending" slow_scan
 try "1 thread, 420 moves" survives 1 420
 try "4 threads, 65 moves" survives 4 65
 try "16 threads, 10 moves" survives 16 10

@@ -11,14 +11,20 @@
 #include "common/log.h"
 
 #define PROGRESS_SECONDS 0.2
+#define PULSE_SECONDS 5.0
+#define PULSES_MAX 120 /* the worker may never finish */
 
 static struct {
 	struct engine *engine;
 	enum engine_role role;
 	worker_event_fn *on_event;
 	ev_io io;
-	struct steps steps;    /* since the last report */
-	ev_tstamp reported_at; /* the last ENGINE_PROGRESS that was passed on */
+	struct steps steps;           /* since the last report */
+	ev_tstamp reported_at;        /* the last ENGINE_PROGRESS that was passed on */
+	Mosix__MoveProgress reported; /* and its contents */
+	ev_timer pulse;
+	unsigned int pulses;
+	uint64_t used_nsec; /* the worker's CPU time at the last pulse */
 } move;
 
 /* ------------------------------------------------------------------------------- reports */
@@ -90,7 +96,30 @@ static void report_progress(struct guest *g, const struct engine_event *ev)
 	m.has_left = m.has_round = ev->round > 0;
 	m.left = ev->bytes_left;
 	m.round = ev->round;
+	move.reported = m;
 	move_report(g, &m);
+}
+
+/* Repeats the last report if the worker is silent but has run. */
+static void on_pulse(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const uint64_t before = move.used_nsec;
+
+	move.used_nsec = engine_used_nsec(move.engine);
+	if (move.used_nsec > before && ev_time() >= move.reported_at + PULSE_SECONDS &&
+	    move.pulses++ < PULSES_MAX)
+		move_report(w->data, &move.reported);
+}
+
+void move_follow_copy(struct guest *g)
+{
+	mosix__move_progress__init(&move.reported);
+	move.reported.phase = (char *)"sending";
+	move.pulses = 0;
+	move.used_nsec = 0;
+	ev_timer_init(&move.pulse, on_pulse, PULSE_SECONDS, PULSE_SECONDS);
+	move.pulse.data = g;
+	ev_timer_start(event_loop, &move.pulse);
 }
 
 static Mosix__MoveRef move_ref(const struct guest *g, const struct guest_event *ev)
@@ -134,6 +163,8 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 
 	for (unsigned int i = 0; i < ev->steps.count; i++)
 		steps_add_at(&move.steps, ev->steps.list[i].name, ev->steps.list[i].usec);
+	if (ev->kind == ENGINE_COPIED)
+		ev_timer_stop(event_loop, &move.pulse);
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
 		move_warn(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS)
@@ -194,6 +225,7 @@ bool move_call_has_failed(int r)
 void move_release(void)
 {
 	ev_io_stop(event_loop, &move.io);
+	ev_timer_stop(event_loop, &move.pulse);
 	source_release();
 	move.engine = engine_free(move.engine);
 	destination_release();

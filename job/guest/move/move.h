@@ -35,6 +35,11 @@ Mosix__MoveFailed move_failure(const struct guest *g, const struct guest_event *
 /* Reports the phase, for the user and as a sign of progress for the arbiter. */
 void move_report(struct guest *g, const Mosix__MoveProgress *m);
 void move_report_phase(struct guest *g, const char *phase, uint64_t bytes);
+/*
+ * Counts the worker's use of CPU time as progress until ENGINE_COPIED. Its scans send nothing, and
+ * they crawl while many threads of the job compete for the lock of their address space.
+ */
+void move_follow_copy(struct guest *g);
 /* Logs the warning and passes it to the user who waits for the move. */
 void move_warn(struct guest *g, const char *text);
 

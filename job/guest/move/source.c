@@ -303,6 +303,7 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.store_fd = store_process_take_stream(g->store);
 	if (source.to.takes_pages)
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
+	move_follow_copy(g);
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
 	fd_close(d.store_fd);
 	if (move_call_has_failed(r)) {
