@@ -52,6 +52,9 @@ config check* to find errors beforehand.
 	and name. The first node of such a cluster lists itself as a seed. A seed without _PORT_
 	has this node's *port*. Default: none.
 
+	Such a node uses the address from which it reaches the first seed. If that address
+	changes before the node has had a link, as it may during a boot, mosixd restarts.
+
 *mesh* = _N_
 	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger
 	cluster, nodes open links on demand and close them after a minute without use. Default: 16.

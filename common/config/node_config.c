@@ -63,16 +63,12 @@ static int find_own_node(const struct node_config *c, const struct map_node **re
 	return 0;
 }
 
-/*
- * Returns the address at which other nodes reach this machine. It is needed when /etc/hosts maps
- * the machine's own name to a loopback address.
- */
-static struct in_addr real_address(const struct map *m)
+struct in_addr node_config_guess_address(const struct map *m)
 {
 	struct in_addr a = {0};
 
 	for (uint32_t i = 0; i < m->count && !a.s_addr; i++)
-		if (!address_is_loopback(m->nodes[i].addr))
+		if (!m->nodes[i].here && !address_is_loopback(m->nodes[i].addr))
 			a = own_address_towards(m->nodes[i].addr);
 	return a.s_addr ? a : own_address_first();
 }
@@ -86,7 +82,7 @@ static int choose_own_node(struct node_config *c, struct err *e)
 		return r;
 	if (n) {
 		struct map_node *own = &c->map.nodes[n - c->map.nodes];
-		struct in_addr a = n->here ? real_address(&c->map) : n->addr;
+		struct in_addr a = n->here ? node_config_guess_address(&c->map) : n->addr;
 
 		if (a.s_addr)
 			own->addr = a;

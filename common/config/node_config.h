@@ -38,5 +38,10 @@ struct node_config {
  */
 int node_config_load(struct node_config *ret, const char *path);
 void node_config_done(struct node_config *c);
+/*
+ * Returns the address at which the nodes of @m reach this machine. It is needed when /etc/hosts
+ * maps the machine's own name to a loopback address.
+ */
+struct in_addr node_config_guess_address(const struct map *m);
 
 #endif

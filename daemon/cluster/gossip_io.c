@@ -126,6 +126,8 @@ static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int reve
 	advertised_load_facts(io->d, 0, &own);
 	gossip_set_facts(io->g, &own);
 	gossip_tick(io->g, clock_ms());
+	if (io->ticks % SEEDS_ALONE == 0)
+		gossip_check_address(io);
 	ping_seeds(io);
 	handle_all_news(io);
 	card_request_versions(io);

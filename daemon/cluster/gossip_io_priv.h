@@ -31,6 +31,7 @@ struct gossip_io {
 	struct sent_datagram sent[SENT_KEPT];
 	unsigned int next_sent;
 	unsigned int ticks;
+	bool has_right_address;   /* see gossip_check_address() */
 	struct gossip_news *news; /* queued until gossip has returned */
 	size_t news_count, news_size;
 };
@@ -47,6 +48,11 @@ void gossip_net_send_addr(struct gossip_io *io, uint32_t to, const struct sockad
 void gossip_io_receive(struct gossip_io *io, const struct session_opened *o);
 /* Registers node @number, whose hello has arrived from @addr. */
 void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr);
+
+/* gossip_join.c */
+/* Restarts mosixd if this node has guessed its address, has had no link yet, and now knows better.
+ */
+void gossip_check_address(struct gossip_io *io);
 
 /* gossip_card.c */
 void card_send(struct gossip_io *io, uint32_t to);

@@ -3,7 +3,9 @@
  * Chooses the number of a node that is not in the map: its previous number, or else one that a seed
  * assigns. Gives up a number that the map now assigns to another machine, and fails if jobs still
  * use it. Runs before the event loop starts, because all parts of mosixd depend on the number.
+ * Restarts mosixd if the address that it has guessed for this node turns out to be wrong.
  */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -11,13 +13,17 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/hosts.h"
+#include "common/config/node_config.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/own_address.h"
 #include "daemon/base/config.h"
 #include "daemon/base/journal.h"
+#include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/identity.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/journal.pb-c.h"
 
 #define ASK_TRIES 6
@@ -165,4 +171,37 @@ int gossip_join(const struct config *c, uint32_t *ret_number, struct in_addr *re
 	if (r == 0)
 		*ret_number = number;
 	return r;
+}
+
+/* ------------------------------------------------------------------ a late address */
+
+static bool has_link(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->peer && !n->self)
+			return true;
+	return false;
+}
+
+/*
+ * At boot, mosixd may start before the cluster's network card has its address, and take another
+ * card's. No node could then reach it. The first link proves that the address is right.
+ */
+void gossip_check_address(struct gossip_io *io)
+{
+	struct mosixd *d = io->d;
+	const struct config *c = &d->config;
+	const in_addr_t guessed = c->own_node.addr.s_addr;
+	struct in_addr now;
+
+	io->has_right_address |= (c->in_map && !c->own_node.here) ||
+				 (guessed && !address_is_loopback(c->own_node.addr) && has_link(d));
+	if (io->has_right_address)
+		return;
+	now = c->in_map ? node_config_guess_address(&c->map) : own_address(&c->conf);
+	if (!now.s_addr || now.s_addr == guessed)
+		return;
+	log_warn("This node's address is now %s: restarting to use it", inet_ntoa(now));
+	ev_break(d->loop, EVBREAK_ALL);
+	d->must_restart = true;
 }

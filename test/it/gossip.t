@@ -95,6 +95,22 @@ keeps_number() {
 }
 try "the new node keeps its number across a restart" keeps_number
 
+# As at a boot, another network card gets its address first.
+late_address() {
+	local address
+	address=$(lab sh n4 ip -brief -4 address show eth0 | awk '{ print $3 }')
+	trap "lab sh n4 sh -c 'ip address del 192.0.2.4/32 dev lo; rm /root/routes'" EXIT
+	lab sh n4 sh -ec "systemctl stop mosixd; ip route save >/root/routes
+		ip address del $address dev eth0; ip address add 192.0.2.4/32 dev lo
+		systemctl start mosixd
+		ip address add $address dev eth0; ip route restore </root/routes"
+	wait_for 10 log_has n4 "address is now ${address%/*}"
+	wait_for 10 all_alive
+	wait_for 10 no_link_down
+	assert_eq "$(address_of n1 n4)" "${address%/*}"
+}
+try "a node that starts before it has its address finds the cluster" late_address
+
 # A node that is configured with another node's number logs the conflict and disturbs no other node.
 same_number() {
 	lab sh n4 sh -c 'systemctl stop mosixd; cp /etc/mosix/mosixd.conf /root/mosixd.conf.good
