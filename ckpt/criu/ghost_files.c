@@ -33,7 +33,8 @@
 #define REMAP_IMAGE "remap-fpath.img"
 #define FILES_IMAGE "files.img"
 #define REMAP_GHOST 1
-#define HEAD_MAX 8192 /* bytes at the start of a ghost's image that hold its attributes */
+#define IMAGE_MINOR_BITS 20 /* criu packs a device number as the kernel does */
+#define HEAD_MAX 8192       /* bytes at the start of a ghost's image that hold its attributes */
 
 struct ghost {
 	struct {
@@ -364,10 +365,13 @@ const char *ghost_files_warning(const struct ghost_files *g)
 	return g && *g->warning.text ? g->warning.text : NULL;
 }
 
-bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode)
+bool ghost_files_has(const struct ghost_files *g, dev_t dev, uint64_t inode)
 {
+	const uint64_t in_image = (uint64_t)major(dev) << IMAGE_MINOR_BITS | minor(dev);
+
 	for (const struct ghost *ghost = g->ghosts; ghost; ghost = ghost->hh.next)
-		if (file_inode(ghost->original.inode) == inode)
+		if (file_inode(ghost->original.inode) == inode &&
+		    (!dev || ghost->original.dev == in_image))
 			return true;
 	return false;
 }

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "ckpt/process/job_tree.h"
 #include "common/err.h"
@@ -40,7 +41,10 @@ struct ghost_files *ghost_files_free(struct ghost_files *g);
 const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len);
 /* Returns a sentence for the user if a copy has got another name or owner, or NULL. */
 const char *ghost_files_warning(const struct ghost_files *g);
-/* True if a deleted file had this inode number (common/file_identity.h) at the source. */
-bool ghost_files_has_inode(const struct ghost_files *g, uint64_t inode);
+/*
+ * True if a deleted file had this device and inode number (common/file_identity.h) at the source.
+ * A @dev of 0 matches any device.
+ */
+bool ghost_files_has(const struct ghost_files *g, dev_t dev, uint64_t inode);
 
 #endif

@@ -134,7 +134,7 @@ struct record {
 	Worker__Extra *extra;
 	const struct file_places *places;
 	Worker__OpenFiles *files;
-	size_t places_size, inodes_size, details_size;
+	size_t places_size, inodes_size, details_size, devices_size;
 };
 
 static int number_mount(Worker__Extra *extra, struct home_mount *m)
@@ -167,10 +167,12 @@ static int add_place(void *arg, uint64_t place)
 	if (ARRAY_RESERVE(f->places, rec->places_size, f->n_places + 1) < 0 ||
 	    ARRAY_RESERVE(f->inodes, rec->inodes_size, f->n_inodes + 1) < 0 ||
 	    ARRAY_RESERVE(f->details, rec->details_size, f->n_details + 1) < 0 ||
+	    ARRAY_RESERVE(f->devices, rec->devices_size, f->n_devices + 1) < 0 ||
 	    number_mount(rec->extra, mount) < 0)
 		return -ENOMEM;
 	f->places[f->n_places++] = place;
 	f->inodes[f->n_inodes++] = held.inode;
+	f->devices[f->n_devices++] = file_dev(&st);
 	f->details[f->n_details++] = details_pack(
 		(struct details){held.access, mount->number - 1, held.mark ^ mount->mark});
 	return 0;
@@ -259,10 +261,11 @@ void open_files_explain(const char *cgroup, struct err *e)
 
 /* ------------------------------------------------------------------ the destination */
 
-/* Sources and checkpoints of release 0.2.0 give no details. */
+/* Sources and checkpoints of release 0.2.0 give no details, and those of 0.3.0 no devices. */
 static bool is_valid(const Worker__OpenFiles *f)
 {
-	return f->n_places == f->n_inodes && (!f->n_details || f->n_details == f->n_places);
+	return f->n_places == f->n_inodes && (!f->n_details || f->n_details == f->n_places) &&
+	       (!f->n_devices || f->n_devices == f->n_places);
 }
 
 static const struct home_mount *recorded_mount(const struct home_mounts *mounts,
@@ -330,7 +333,8 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 		return 0;
 	/* The file may have been deleted between the record and the dump, and so be a copy now. */
 	name = file_places_name(places, f->places[i]);
-	if (name.s[proc_name_length(name.s)] && ghost_files_has_inode(c->ghosts, f->inodes[i]))
+	if (name.s[proc_name_length(name.s)] &&
+	    ghost_files_has(c->ghosts, f->n_devices ? f->devices[i] : 0, f->inodes[i]))
 		return 0;
 	if (c->job->checkpoint && is_former_init(name.s))
 		return 0;

@@ -259,6 +259,37 @@ other_device() {
 }
 try "a file with the same inode number on another disk is another file" other_device
 
+deleted_during_dump() {
+	new_work
+	start_python 'fd = os.open("file", os.O_RDWR | os.O_CREAT)
+os.write(fd, b"kept")' 'os.pread(fd, 4, 0)'
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.pre-dump'
+	as_alice "mosixctl migrate $job n2" &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.pre-dump.reached
+	as_alice 'rm file'
+	lab sh n1 rm -r /run/mosix-fail
+	wait $!
+	answers "b'kept'"
+	end_job
+}
+try "a file that is deleted during the dump moves as a copy" deleted_during_dump
+
+# This file only looks like such a copy.
+deleted_twin() {
+	new_work
+	as_root "cd $work && for d in disk other twin; do
+		mkdir \$d && mount -t tmpfs tmpfs \$d && install -d -o alice \$d/d; done; touch other/d/spacer"
+	on_exit "lab sh n1 umount -R -l $work/disk $work/other $work/twin"
+	as_alice 'for d in disk other twin; do echo $d >"$d/d/file (deleted)"; done'
+	assert_eq "$(as_alice 'stat -c %i disk/d/file*')" "$(as_alice 'stat -c %i twin/d/file*')" "the inode number"
+	start_python 'fd, twin = (os.open(d + "/d/file (deleted)", os.O_RDONLY) for d in ("disk", "twin"))
+os.unlink("twin/d/file (deleted)")' 'os.pread(fd, 4, 0)'
+	refused "disk/d/file .*was replaced" move_despite n2 as_root "mount --bind $work/other/d $work/disk/d"
+	answers "b'disk'"
+	end_job
+}
+try "a deleted file with the same inode number on another disk excuses no change" deleted_twin
+
 # A node that has just booted knows no real attributes of home's "/", by which devices are compared.
 first_move() {
 	new_work
