@@ -101,9 +101,13 @@ def fifo():
 
 def unix_socket():
     server = socket.create_server("socket", family=socket.AF_UNIX)
+    second = socket.create_server("second-socket", family=socket.AF_UNIX)
     pair = socket.socketpair()
 
     def check():
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect("second-socket")
+            second.accept()[0].close()
         with socket.socket(socket.AF_UNIX) as client:
             client.connect("socket")
             server.accept()[0].close()
