@@ -47,7 +47,7 @@ struct mosixd {
 	Mosix__NodeInfo *own_info; /* of this node */
 	int64_t started_usec;      /* by clock_usec() */
 	bool was_running;          /* an earlier daemon may have left processes here */
-	bool must_restart;         /* exiting in order to restart with another node number */
+	bool must_restart;         /* exiting in order to restart with another number or address */
 	bool full_mesh;            /* every node links to every other (cluster/links.h) */
 	bool stopping;             /* shutting down: do not report what ends now */
 	/* The delegated cgroup subtree, which contains main, guests and jobs. */
