@@ -53,7 +53,8 @@ config check* to find errors beforehand.
 	has this node's *port*. Default: none.
 
 	Such a node uses the address from which it reaches the first seed. If that address
-	changes before the node has had a link, as it may during a boot, mosixd restarts.
+	changes before the node has had a link, as it may during a boot, systemd restarts mosixd.
+	A mosixd that was started in another way keeps running, and asks for the restart in its log.
 
 *mesh* = _N_
 	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger

@@ -9,6 +9,11 @@
 
 #include "common/clock.h"
 
+bool has_service_manager(void)
+{
+	return getenv("NOTIFY_SOCKET") != NULL;
+}
+
 #ifdef HAVE_SYSTEMD
 #include <systemd/sd-daemon.h>
 

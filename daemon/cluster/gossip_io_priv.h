@@ -31,7 +31,7 @@ struct gossip_io {
 	struct sent_datagram sent[SENT_KEPT];
 	unsigned int next_sent;
 	unsigned int ticks;
-	bool has_right_address;   /* see gossip_check_address() */
+	bool has_checked_address; /* see gossip_check_address() */
 	struct gossip_news *news; /* queued until gossip has returned */
 	size_t news_count, news_size;
 };
@@ -50,7 +50,9 @@ void gossip_io_receive(struct gossip_io *io, const struct session_opened *o);
 void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sockaddr_in *addr);
 
 /* gossip_join.c */
-/* Restarts mosixd if this node has guessed its address, has had no link yet, and now knows better.
+/*
+ * Restarts mosixd if this node has guessed its address, has had no link yet, and now knows better.
+ * Without a service manager, it only asks for the restart in the log.
  */
 void gossip_check_address(struct gossip_io *io);
 

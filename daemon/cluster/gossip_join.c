@@ -21,6 +21,7 @@
 #include "daemon/base/config.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip_io_priv.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/cluster/nodes.h"
@@ -194,13 +195,19 @@ void gossip_check_address(struct gossip_io *io)
 	const in_addr_t guessed = c->own_node.addr.s_addr;
 	struct in_addr now;
 
-	io->has_right_address |= (c->in_map && !c->own_node.here) ||
-				 (guessed && !address_is_loopback(c->own_node.addr) && has_link(d));
-	if (io->has_right_address)
+	io->has_checked_address |=
+		(c->in_map && !c->own_node.here) ||
+		(guessed && !address_is_loopback(c->own_node.addr) && has_link(d));
+	if (io->has_checked_address)
 		return;
 	now = c->in_map ? node_config_guess_address(&c->map) : own_address(&c->conf);
 	if (!now.s_addr || now.s_addr == guessed)
 		return;
+	io->has_checked_address = true;
+	if (!has_service_manager()) {
+		log_err("This node's address is now %s: restart mosixd to use it", inet_ntoa(now));
+		return;
+	}
 	log_warn("This node's address is now %s: restarting to use it", inet_ntoa(now));
 	ev_break(d->loop, EVBREAK_ALL);
 	d->must_restart = true;

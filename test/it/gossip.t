@@ -111,6 +111,26 @@ late_address() {
 }
 try "a node that starts before it has its address finds the cluster" late_address
 
+# Nobody would start this daemon again, so it must not exit.
+late_address_unsupervised() {
+	local address pid unit=/run/systemd/system/mosixd.service.d/unsupervised.conf
+	address=$(lab sh n4 ip -brief -4 address show eth0 | awk '{ print $3 }')
+	trap "lab sh n4 sh -c 'ip address del 192.0.2.4/32 dev lo; rm /root/routes $unit
+		systemctl daemon-reload; systemctl restart mosixd'; wait_for 10 all_alive" EXIT
+	lab sh n4 sh -ec "systemctl stop mosixd; ip route save >/root/routes; mkdir -p ${unit%/*}
+		printf '%s\n' [Service] Type=exec Restart=no UnsetEnvironment=NOTIFY_SOCKET >$unit
+		systemctl daemon-reload
+		ip address del $address dev eth0; ip address add 192.0.2.4/32 dev lo
+		systemctl start mosixd"
+	wait_for 10 lab sh n4 mosixctl nodes
+	pid=$(lab sh n4 systemctl show -P MainPID mosixd)
+	lab sh n4 sh -ec "ip address add $address dev eth0; ip route restore </root/routes"
+	wait_for 10 log_has n4 "address is now ${address%/*}: restart mosixd to use it"
+	lab sh n4 mosixctl nodes
+	assert_eq "$(lab sh n4 systemctl show -P MainPID mosixd)" "$pid"
+}
+! campaign || try "without a service manager, the daemon only asks for a restart" late_address_unsupervised
+
 # A node that is configured with another node's number logs the conflict and disturbs no other node.
 same_number() {
 	lab sh n4 sh -c 'systemctl stop mosixd; cp /etc/mosix/mosixd.conf /root/mosixd.conf.good
