@@ -26,7 +26,7 @@ survives() { # THREADS MOVES
 	assert_eq "$(lab sh n1 tail -n 1 "$job_base/work/$name/out")" "bad 0"
 }
 
-# Many such threads can delay the source's scans for longer than a move may be silent.
+# Threads that compete for their address space can delay the source's scans for longer than a move may be silent.
 slow_scan() {
 	job_dir slow
 	job_start slow -n n1 -- "$job_base/payload/storm 1 1800"
