@@ -11,6 +11,15 @@ int64_t clock_read_nsec(clockid_t clock)
 	return clock_gettime(clock, &t) < 0 ? 0 : (int64_t)t.tv_sec * NSEC_PER_SEC + t.tv_nsec;
 }
 
+uint64_t clock_cpu_usec(pid_t pid)
+{
+	clockid_t clock;
+
+	if (pid <= 0 || clock_getcpuclockid(pid, &clock) != 0)
+		return 0;
+	return (uint64_t)clock_read_nsec(clock) / 1000;
+}
+
 int64_t clock_nsec(void)
 {
 	return clock_read_nsec(CLOCK_MONOTONIC);

@@ -13,11 +13,18 @@
 #include <sys/sysmacros.h>
 
 #define FILE_MARK_SHIFT 48
+#define KERNEL_MINOR_BITS 20
 
 /* Returns the device as stat() gives it. */
 static inline dev_t file_dev(const struct statx *st)
 {
 	return makedev(st->stx_dev_major, st->stx_dev_minor);
+}
+
+/* Packs a device number as the kernel does in /proc and in sock_diag, and criu in its images. */
+static inline uint32_t file_kernel_dev(dev_t dev)
+{
+	return major(dev) << KERNEL_MINOR_BITS | minor(dev);
 }
 
 /* Packs a device number into 24 bits. */

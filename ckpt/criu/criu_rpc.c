@@ -146,9 +146,7 @@ pid_t criu_pid(const struct criu *c)
 
 uint64_t criu_used_usec(const struct criu *c)
 {
-	clockid_t clock;
-
-	return clock_getcpuclockid(c->pid, &clock) ? 0 : (uint64_t)clock_read_nsec(clock) / 1000;
+	return clock_cpu_usec(c->pid);
 }
 
 int criu_pidfd(const struct criu *c)

@@ -33,8 +33,7 @@
 #define REMAP_IMAGE "remap-fpath.img"
 #define FILES_IMAGE "files.img"
 #define REMAP_GHOST 1
-#define IMAGE_MINOR_BITS 20 /* criu packs a device number as the kernel does */
-#define HEAD_MAX 8192       /* bytes at the start of a ghost's image that hold its attributes */
+#define HEAD_MAX 8192 /* bytes at the start of a ghost's image that hold its attributes */
 
 struct ghost {
 	struct {
@@ -367,11 +366,9 @@ const char *ghost_files_warning(const struct ghost_files *g)
 
 bool ghost_files_has(const struct ghost_files *g, dev_t dev, uint64_t inode)
 {
-	const uint64_t in_image = (uint64_t)major(dev) << IMAGE_MINOR_BITS | minor(dev);
-
 	for (const struct ghost *ghost = g->ghosts; ghost; ghost = ghost->hh.next)
 		if (file_inode(ghost->original.inode) == inode &&
-		    (!dev || ghost->original.dev == in_image))
+		    (!dev || ghost->original.dev == file_kernel_dev(dev)))
 			return true;
 	return false;
 }

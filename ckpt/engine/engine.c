@@ -311,12 +311,9 @@ short engine_events(const struct engine *en)
 	return POLLIN;
 }
 
-uint64_t engine_used_nsec(const struct engine *en)
+uint64_t engine_used_usec(const struct engine *en)
 {
-	clockid_t clock;
-
-	return !en->pid || clock_getcpuclockid(en->pid, &clock) ? 0
-								: (uint64_t)clock_read_nsec(clock);
+	return clock_cpu_usec(en->pid);
 }
 
 static void unpack_event(struct engine_event *ret, const Worker__Event *m)

@@ -156,7 +156,7 @@ short engine_events(const struct engine *en);
 /* Returns 1 with an event in *ret, or 0 if there is none yet. Treat errors like ENGINE_DIED. */
 int engine_next(struct engine *en, struct engine_event *ret);
 /* Returns the CPU time that the worker has used, or 0 if it has ended. */
-uint64_t engine_used_nsec(const struct engine *en);
+uint64_t engine_used_usec(const struct engine *en);
 
 /*
  * Source, optional, while the job runs: connects to the destination and, if @memory, pre-copies the

@@ -48,7 +48,7 @@ static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 	_cleanup_fd_ int rd = p[0], wr = p[1];
 	if (setns(target, CLONE_NEWPID) < 0)
 		return -errno;
-	child = fork();
+	child = child_fork(&(struct child_setup){0}, NULL);
 	if (child == 0) {
 		pid = (uint32_t)getpid();
 		if (gives_back)
@@ -57,8 +57,10 @@ static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 			_exit(1);
 		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
 	}
-	if (setns(own, CLONE_NEWPID) < 0 || child < 0)
+	if (setns(own, CLONE_NEWPID) < 0)
 		return -errno;
+	if (child < 0)
+		return child;
 	FAIL_POINT("ckpt/pid-probe");
 	status = child_wait(child);
 	if (status)

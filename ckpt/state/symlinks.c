@@ -35,10 +35,10 @@ int symlinks_follow(pid_t init)
 
 	if (ns < 0)
 		return -errno;
-	pid = fork();
+	pid = child_fork(&(struct child_setup){0}, NULL);
 	if (pid == 0)
 		_exit(clear_nosymfollow(ns));
-	status = pid < 0 ? -errno : child_wait(pid);
+	status = pid < 0 ? pid : child_wait(pid);
 	if (status < 0)
 		return status;
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EIO;

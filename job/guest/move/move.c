@@ -24,7 +24,7 @@ static struct {
 	Mosix__MoveProgress reported; /* and its contents */
 	ev_timer pulse;
 	unsigned int pulses;
-	uint64_t used_nsec; /* the worker's CPU time at the last pulse */
+	uint64_t used_usec; /* the worker's CPU time at the last pulse */
 } move;
 
 /* ------------------------------------------------------------------------------- reports */
@@ -103,10 +103,10 @@ static void report_progress(struct guest *g, const struct engine_event *ev)
 /* Repeats the last report if the worker is silent but has run. */
 static void on_pulse(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	const uint64_t before = move.used_nsec;
+	const uint64_t before = move.used_usec;
 
-	move.used_nsec = engine_used_nsec(move.engine);
-	if (move.used_nsec > before && ev_time() >= move.reported_at + PULSE_SECONDS &&
+	move.used_usec = engine_used_usec(move.engine);
+	if (move.used_usec > before && ev_time() >= move.reported_at + PULSE_SECONDS &&
 	    move.pulses++ < PULSES_MAX)
 		move_report(w->data, &move.reported);
 }
@@ -116,7 +116,7 @@ void move_follow_copy(struct guest *g)
 	mosix__move_progress__init(&move.reported);
 	move.reported.phase = (char *)"sending";
 	move.pulses = 0;
-	move.used_nsec = 0;
+	move.used_usec = 0;
 	ev_timer_init(&move.pulse, on_pulse, PULSE_SECONDS, PULSE_SECONDS);
 	move.pulse.data = g;
 	ev_timer_start(event_loop, &move.pulse);

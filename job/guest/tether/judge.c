@@ -15,7 +15,6 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <sys/un.h>
 #include <sys/vfs.h>
@@ -30,12 +29,12 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
 #include "job/container/job_spec.h"
 
 #define DNS_PORT 53
-#define KERNEL_MINOR_BITS 20
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
 
 struct trial {
@@ -185,7 +184,7 @@ static void judge_unix_connect(struct trial *t)
 	if (*name && find_socket_file(t, &st)) {
 		s->kind = SERVICE_FILE;
 		s->number = (uint32_t)st.st_ino;
-		s->device = major(st.st_dev) << KERNEL_MINOR_BITS | minor(st.st_dev);
+		s->device = file_kernel_dev(st.st_dev);
 		if (needs_home(t, true))
 			pull(t, "connects to the unix socket %s", name);
 	} else if (!*name) {

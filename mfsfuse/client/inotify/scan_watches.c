@@ -15,13 +15,13 @@
 #include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/mfs_events.h"
 #include "common/number.h"
 #include "common/system/cgroup.h"
@@ -235,7 +235,7 @@ int inotify_scan(const char *mountpoint, int sock)
 	struct stat st;
 
 	if (stat(mountpoint, &st) == 0) {
-		kernel_dev = major(st.st_dev) << 20 | minor(st.st_dev);
+		kernel_dev = file_kernel_dev(st.st_dev);
 		scan_all();
 	}
 	return send_differences(sock);
