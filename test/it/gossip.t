@@ -111,12 +111,18 @@ late_address() {
 }
 try "a node that starts before it has its address finds the cluster" late_address
 
+unit=/run/systemd/system/mosixd.service.d/unsupervised.conf
+supervise_again() {
+	lab sh n4 sh -c "ip address del 192.0.2.4/32 dev lo; rm /root/routes $unit
+		systemctl daemon-reload; systemctl restart mosixd"
+	wait_for 10 all_alive
+}
+
 # Nobody would start this daemon again, so it must not exit.
 late_address_unsupervised() {
-	local address pid unit=/run/systemd/system/mosixd.service.d/unsupervised.conf
+	local address pid
 	address=$(lab sh n4 ip -brief -4 address show eth0 | awk '{ print $3 }')
-	trap "lab sh n4 sh -c 'ip address del 192.0.2.4/32 dev lo; rm /root/routes $unit
-		systemctl daemon-reload; systemctl restart mosixd'; wait_for 10 all_alive" EXIT
+	trap supervise_again EXIT
 	lab sh n4 sh -ec "systemctl stop mosixd; ip route save >/root/routes; mkdir -p ${unit%/*}
 		printf '%s\n' [Service] Type=exec Restart=no UnsetEnvironment=NOTIFY_SOCKET >$unit
 		systemctl daemon-reload
