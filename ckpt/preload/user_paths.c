@@ -22,6 +22,7 @@
 #define AIO_RING_MAGIC 0xa10a10a1
 #define PID_FS_MAGIC 0x50494446
 #define DEVICES_MAX 32
+#define MOUNT_YARD "/tmp/.criu.mntns." /* where criu builds the mounts of a restored job */
 #define PROC_TRIES 1000
 #define PROC_PAUSE_US 1000
 
@@ -329,6 +330,13 @@ static int reopen_by_identity(const struct briefing_file *b, int found, bool rea
 
 /* ------------------------------------------------------------------ opening */
 
+/* True if criu is building the job's mounts, and opens @path only to mount on it. */
+static bool is_mount_target(const struct briefing_file *b, const char *path, int flags)
+{
+	return b->task != BRIEFING_DUMP && !identity_keeps_user() && flags & O_PATH &&
+	       strncmp(path, MOUNT_YARD, strlen(MOUNT_YARD)) == 0;
+}
+
 static int open_job_path(struct briefing_file *b, int dir, const char *path, int flags, mode_t mode)
 {
 	int fd = open_as_user(b, dir, path, flags, mode);
@@ -337,6 +345,8 @@ static int open_job_path(struct briefing_file *b, int dir, const char *path, int
 
 	if (fd >= 0 || !is_denied() || flags & O_CREAT)
 		return fd;
+	if (is_mount_target(b, path, flags))
+		return find_as_root(b, dir, path, flags);
 	found = find_as_user(b, dir, path, flags);
 	reached = found >= 0;
 	if (!reached)
