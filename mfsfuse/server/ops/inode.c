@@ -61,6 +61,26 @@ static int look_up_in_run(struct request *rq, const char *name, struct reply *rp
 	return r;
 }
 
+/*
+ * Returns an O_PATH descriptor or a negative errno. Starts the automounter for a directory: the
+ * kernel does so only with O_DIRECTORY, and never for a path that begins at a descriptor.
+ */
+static int open_entry(int dir, const char *name)
+{
+	int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	struct statx st;
+
+	/* Only file systems without a disk have such directories. */
+	if (fd >= 0 && statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
+	    S_ISDIR(st.stx_mode) && st.stx_dev_major == 0) {
+		close(fd);
+		fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+		if (fd < 0 && errno == ENOTDIR) /* replaced meanwhile */
+			fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	}
+	return fd < 0 ? -errno : fd;
+}
+
 int op_lookup(struct request *rq, struct reply *rp)
 {
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
@@ -81,9 +101,9 @@ int op_lookup(struct request *rq, struct reply *rp)
 	r = request_become(rq);
 	if (r < 0)
 		return r;
-	fd = openat(dir.fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	fd = open_entry(dir.fd, name);
 	if (fd < 0)
-		return -errno;
+		return fd;
 	r = inode_describe(rq->s, fd, name_is_hidden(&rq->h.node, name), &a);
 	if (r == 0 && S_ISREG(a.mode) && behind_flush_others(rq, fd))
 		r = inode_describe(rq->s, fd, false, &a);
