@@ -49,6 +49,7 @@ lib_ckpt = static_library('ckpt',
   'memory/write_rate.c',
   'state/named_sockets.c',
   'state/descriptor_locks.c',
+  'state/later_mounts.c',
   'state/open_twice.c',
   'state/remote_locks.c',
   'sockets/datagrams.c',
@@ -154,7 +155,8 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
 # Preloaded into criu for a dump and for a restore, and into tar. They are built without
 # sanitizers, because those programs lack their runtime.
 as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
-paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c', '../common/fd.c']
+paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
+         'preload/hide_mounts.c', '../common/fd.c']
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/hide_tether.c',
                               'preload/skip_conntrack.c'],

@@ -155,7 +155,7 @@ int fd_pwrite_full(int fd, const void *buf, size_t len, uint64_t offset)
 }
 
 /* Reads until the end of the file, because st_size is meaningless in procfs. */
-static int read_all(int fd, size_t max, char **ret, size_t *ret_len)
+int fd_read_all(int fd, size_t max, char **ret, size_t *ret_len)
 {
 	_cleanup_free_ char *buf = NULL;
 	size_t size = 0, len = 0;
@@ -197,7 +197,7 @@ int file_read_at(int dirfd, const char *path, size_t max, char **ret, size_t *re
 
 	if (fd < 0)
 		return -errno;
-	return read_all(fd, max, ret, ret_len);
+	return fd_read_all(fd, max, ret, ret_len);
 }
 
 int file_read_number(int dirfd, const char *path, int base, uint64_t *ret)

@@ -51,6 +51,8 @@ ssize_t fd_read_up_to(int fd, void *buf, size_t len);
  * the file is larger than @max bytes. @dirfd may be AT_FDCWD and @ret_len may be NULL.
  */
 int file_read_at(int dirfd, const char *path, size_t max, char **ret, size_t *ret_len);
+/* The same for the rest of an open file. */
+int fd_read_all(int fd, size_t max, char **ret, size_t *ret_len);
 
 /* Reads the number in @base with which a small file of the kernel begins; see number_after(). */
 int file_read_number(int dirfd, const char *path, int base, uint64_t *ret);

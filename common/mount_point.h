@@ -8,6 +8,12 @@
 
 #include <stdbool.h>
 
+#define MOUNT_TYPE_AUTOFS "autofs"
+#define MOUNT_TYPE_MFS "fuse.mfs"
+
+/* False for the kernel's own file systems, which a job does not get wherever they are mounted. */
+bool mount_type_has_user_files(const char *type);
+
 /*
  * True if @point may be a mount point in a job's tree: it is absolute and normalised, is not "/",
  * and lies outside the per-node trees /proc, /sys, /dev and /run.

@@ -62,7 +62,8 @@ $ fg
 Each job runs in its own container.
 
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
-  accesses it directly at home, and over the network on other nodes.
+  accesses it directly at home, and over the network on other nodes. Automounters work. Any other
+  file system that the home mounts later appears in the job a moment afterwards, except for _/mfs_.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
   the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
   IDs of the other processes start at a random number, and mean something only to jobs.
@@ -143,6 +144,8 @@ refused move does not affect the job.
   end has shut down, or that holds more than its reader's buffer takes (other connections to itself
   move, if their ports are free at the destination and at most 1 MiB is unread in all);
 - a UDP socket with the option UDP_CORK;
+- at home, an *inotify*(7) watch on a file system that was automounted, or mounted after the job's
+  start;
 - a vsock, SCTP or ping socket, or another unusual kind of socket;
 - a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
   it has not yet received;
@@ -294,6 +297,12 @@ receive the events for changes made during a move as soon as they resume. These 
 A job reaches the files of other nodes through *mosix-mfs*(8). If that process crashes or hangs,
 open files survive only on Linux 6.12.96 or a later 6.12, 6.18.39 or a later 6.18, and 7.1.4 or
 newer. On other kernels they fail with ENOTCONN.
+
+## Unmounted file systems
+
+A job does not make *umount*(8) fail. At home it keeps the file systems of its start until it ends or
+moves, and those that were mounted later until it has stopped using them. The device stays in use
+for that long.
 
 ## Devices
 

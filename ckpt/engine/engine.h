@@ -126,6 +126,9 @@ struct engine_restore {
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
+	/* The caller's descriptor of home's mount namespace, or 0 if the job gets no later mounts.
+	 */
+	int home_ns;
 	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;

@@ -17,6 +17,7 @@
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/user_rights.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/state/later_mounts.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -90,7 +91,7 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		scan_add_reason(scan, p, "uses the device %s %s: devices cannot move, close it.",
 				name, what);
-	else if (!is_terminal(&st) && !scan_is_job_mount(scan, st.stx_mnt_id))
+	else if (!is_terminal(&st) && !mount_table_by_id(&scan->mounts, st.stx_mnt_id))
 		scan_add_reason(scan, p, "has %s %s, which is not on a mount of the job: close it.",
 				name, what);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
@@ -186,12 +187,27 @@ static void check_inotify(struct scan *scan, const struct scan_proc *p, int fd)
 	scan_add_reason(scan, p, "has unread inotify events (descriptor %d): try again.", fd);
 }
 
+/* criu finds a watched file through a mount of its device, but does not see later mounts. */
+static void check_watches(struct scan *scan, const struct scan_proc *p, int fd)
+{
+	_cleanup_free_ char *info = read_fdinfo(p, fd);
+	const struct mountinfo *m = info ? later_mounts_watched(&scan->mounts, info) : NULL;
+
+	if (m)
+		scan_add_reason(scan, p,
+				"watches a file in %s (descriptor %d), which was automounted or "
+				"mounted after the job's start: close the descriptor.",
+				m->point, fd);
+}
+
 static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int fd, const char *name)
 {
 	if (has_prefix(name, "[pidfd]"))
 		check_pidfd(scan, p, fd);
-	if (has_prefix(name, "inotify"))
+	if (has_prefix(name, "inotify")) {
+		check_watches(scan, p, fd);
 		check_inotify(scan, p, fd);
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(anon_inode_kinds); i++) {
 		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;

@@ -373,39 +373,6 @@ int endpoint_copy_fd(const struct scan_end *e)
 
 /* ------------------------------------------------------------------ the job */
 
-static int compare_mount_ids(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return *x < *y ? -1 : *x > *y;
-}
-
-bool scan_is_job_mount(const struct scan *scan, uint64_t id)
-{
-	return bsearch(&id, scan->mounts, scan->mount_count, sizeof(id), compare_mount_ids);
-}
-
-static int read_mounts(struct scan *scan)
-{
-	_cleanup_free_ char *text = NULL;
-	int r = mountinfo_read(scan->init.pid, &text);
-	char *rest = text;
-	struct mountinfo m;
-	size_t size = 0;
-
-	if (r < 0)
-		return r;
-	/* The list is sorted and searched even if it is empty, so it must not be NULL. */
-	if (ARRAY_RESERVE(scan->mounts, size, 1) < 0)
-		return -ENOMEM;
-	while ((r = mountinfo_next(&rest, &m)) > 0) {
-		if (ARRAY_APPEND(scan->mounts, size, scan->mount_count, m.id) < 0)
-			return -ENOMEM;
-	}
-	qsort(scan->mounts, scan->mount_count, sizeof(*scan->mounts), compare_mount_ids);
-	return r;
-}
-
 static int read_init(struct scan *scan, pid_t init)
 {
 	int r;
@@ -416,7 +383,7 @@ static int read_init(struct scan *scan, pid_t init)
 	for (int i = 0; i < _SCAN_NS_COUNT; i++)
 		scan->ns[i] = tasks_namespace(init, scan_ns_names[i]);
 	scan->own_network = scan->ns[SCAN_NS_NET] != tasks_namespace(getpid(), "net");
-	return read_mounts(scan);
+	return mount_table_read(&scan->mounts, init);
 }
 
 static int check_processes(struct scan *scan)
@@ -479,7 +446,7 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 	r = read_init(&scan, init);
 	if (r == 0)
 		r = check_job(&scan);
-	free(scan.mounts);
+	mount_table_done(&scan.mounts);
 	free(scan.sockets.list);
 	free(scan.pipes.list);
 	if (r < 0)

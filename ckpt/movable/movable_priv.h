@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "ckpt/movable/movable.h"
+#include "common/system/mountinfo.h"
 
 enum scan_ns {
 	SCAN_NS_PID,
@@ -56,8 +57,7 @@ struct scan {
 	struct scan_proc init;
 	ino_t ns[_SCAN_NS_COUNT]; /* of init */
 	bool own_network;         /* TCP and UDP sockets move in any state */
-	uint64_t *mounts;         /* ids of the job's mounts, sorted */
-	size_t mount_count;
+	struct mount_table mounts;
 	const ino_t *stdio; /* inodes of the pipes whose other end the guest holds */
 	size_t stdio_count;
 	struct scan_end_list sockets, pipes;
@@ -102,7 +102,6 @@ int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, co
 int scan_read_process(pid_t pid, unsigned int job_depth, struct scan_proc *ret);
 /* Returns a copy of the process's descriptor, or a negative errno. */
 int endpoint_copy_fd(const struct scan_end *e);
-bool scan_is_job_mount(const struct scan *scan, uint64_t id);
 bool scan_is_stdio(const struct scan *scan, uint64_t ino);
 /* Returns the first entry with the inode @ino, or NULL. */
 const struct scan_end *endpoint_find(const struct scan_end_list *ends, uint64_t ino);

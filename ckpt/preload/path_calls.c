@@ -18,6 +18,7 @@
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/file_owner.h"
+#include "ckpt/preload/hide_mounts.h"
 #include "ckpt/preload/user_paths.h"
 #include "common/fd.h"
 #include "common/word_list.h"
@@ -43,7 +44,7 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 
 	if (fd >= 0 && flags & O_CREAT && flags & O_EXCL)
 		file_owner_note_created(fd);
-	return fd;
+	return hide_mounts_in(fd, dir, path);
 }
 
 static mode_t mode_argument(int flags, va_list ap)
@@ -271,9 +272,12 @@ REPLACE(pivot_root, const char *root, const char *old)
 {
 	const int r = (int)syscall(SYS_pivot_root, root, old);
 
-	if (r == 0 && syscall(SYS_access, "/proc", F_OK) == 0)
-		user_paths_mounted();
-	return r;
+	if (r < 0 || syscall(SYS_access, "/proc", F_OK) < 0)
+		return r;
+	/* For later_mounts_open_restored(). criu closes it before it restores any descriptor. */
+	(void)syscall(SYS_openat, AT_FDCWD, "/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	user_paths_mounted();
+	return 0;
 }
 
 /* ------------------------------------------------------------------ other functions */

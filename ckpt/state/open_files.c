@@ -12,6 +12,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
 #include "ckpt/state/former_init.h"
+#include "ckpt/state/later_mounts.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
@@ -40,11 +41,13 @@ struct home_mount {
 struct home_mounts {
 	struct home_mount *list;
 	size_t count;
+	struct mount_table of_job; /* empty while it has no processes */
 };
 
 static void home_mounts_done(struct home_mounts *m)
 {
 	free(m->list);
+	mount_table_done(&m->of_job);
 }
 
 /* A mount that cannot be examined stays in the list, so its files still count by inode. */
@@ -64,8 +67,10 @@ static struct home_mount *mount_by_point(const struct home_mounts *m, const char
 	return NULL;
 }
 
+/* A later mount counts as a part of the mount above it, like a subvolume of btrfs. */
 static struct home_mount *mount_by_id(const struct home_mounts *m, uint64_t id)
 {
+	id = later_mounts_holder(&m->of_job, id);
 	for (size_t i = 0; i < m->count; i++)
 		if (m->list[i].id == id)
 			return &m->list[i];
@@ -74,16 +79,14 @@ static struct home_mount *mount_by_id(const struct home_mounts *m, uint64_t id)
 
 static int read_mount_ids(pid_t init, struct home_mounts *mounts)
 {
-	_cleanup_free_ char *text = NULL;
-	int r = mountinfo_read(init, &text);
-	char *rest = text;
-	struct mountinfo line;
+	const int r = mount_table_read(&mounts->of_job, init);
 
-	while (r >= 0 && (r = mountinfo_next(&rest, &line)) > 0) {
-		struct home_mount *m = mount_by_point(mounts, line.point);
+	for (size_t i = 0; r == 0 && i < mounts->of_job.count; i++) {
+		const struct mountinfo *line = &mounts->of_job.lines[i];
+		struct home_mount *m = line->shared ? NULL : mount_by_point(mounts, line->point);
 
 		if (m)
-			m->id = line.id;
+			m->id = line->id;
 	}
 	return r;
 }
@@ -314,7 +317,7 @@ static bool is_on_recorded_device(const struct comparison *c, const struct statx
 	const struct home_mount *m = recorded_mount(&c->mounts, c->extra, d);
 	uint16_t mark;
 
-	if (!m || m->id != st->stx_mnt_id)
+	if (!m || m->id != later_mounts_holder(&c->mounts.of_job, st->stx_mnt_id))
 		return false;
 	mark = file_mark(st) ^ m->mark;
 	/* A reboot since the checkpoint may have renumbered the devices. */

@@ -88,6 +88,8 @@ int destination_hand_over_pages(struct destination *d);
  * destination_fix_images(). Returns 0, or a negative errno with a message in d->err.
  */
 int destination_prepare_files(struct destination *d);
+/* Gives a job at home its later mounts, before criu opens its files. Returns the same. */
+int destination_add_later_mounts(struct destination *d);
 /* Checks that the restored job has the right files. Returns the same. */
 int destination_compare_files(struct destination *d);
 /* Removes the temporary files of a criu that has failed. */

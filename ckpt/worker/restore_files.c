@@ -6,16 +6,21 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <unistd.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/former_init.h"
+#include "ckpt/state/later_mounts.h"
 #include "ckpt/state/open_files.h"
 #include "ckpt/worker/destination.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
 
 static struct job_tree tree_of(const struct destination *d)
 {
@@ -126,6 +131,16 @@ int destination_prepare_files(struct destination *d)
 	if (r == 0 && d->checkpoint)
 		r = use_former_init(d);
 	return r < 0 ? r : prepare_ghosts(d);
+}
+
+int destination_add_later_mounts(struct destination *d)
+{
+	_cleanup_fd_ int ns = later_mounts_open_restored(d->init);
+	_cleanup_fd_ int home_ns = ns < 0 ? ns : tasks_copy_fd(getppid(), d->cmd->home_ns);
+	const struct later_mounts_job job = {home_ns, ns, d->user};
+	const int r = home_ns < 0 ? home_ns : later_mounts_update(&job);
+
+	return r < 0 ? err_sys(&d->err, r, "Cannot give the job all mounts of its home") : 0;
 }
 
 int destination_compare_files(struct destination *d)

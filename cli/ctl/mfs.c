@@ -8,6 +8,7 @@
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
+#include "common/mount_point.h"
 #include "common/net/message.h"
 
 static json_t *list_mounts(void)
@@ -17,7 +18,7 @@ static json_t *list_mounts(void)
 	const struct mntent *m;
 
 	while (mounts && (m = getmntent(mounts))) {
-		if (strcmp(m->mnt_type, "fuse.mfs") == 0)
+		if (strcmp(m->mnt_type, MOUNT_TYPE_MFS) == 0)
 			json_array_append_new(list, ctl_json_str(m->mnt_dir));
 	}
 	return list;

@@ -51,6 +51,9 @@ struct container_start {
 	 */
 	int (*set_up_network)(void *arg, pid_t pid, struct err *e);
 	void *arg;
+	/* If set, this function is called when process @pid has entered the container. */
+	int (*add_mounts)(void *mounts_arg, pid_t pid, struct err *e);
+	void *mounts_arg;
 };
 
 #define CONTAINER_TTY (-2)

@@ -43,7 +43,7 @@ struct child {
 	const struct container_start *s;
 	int spec_fd;
 	int error_fd; /* write end */
-	int go_fd;    /* delivers a byte when the parent has done the privileged setup */
+	int go_fd; /* delivers a byte after the parent's privileged setup, and after add_mounts() */
 	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
 
@@ -156,6 +156,14 @@ static int child_fds(const struct child *k)
 	return close_range(LINK_STREAM_END, ~0U, 0) < 0 ? errno : 0;
 }
 
+/* Lets the other process go on, and waits for its next byte. Returns false if it has ended. */
+static bool take_turns(int fd)
+{
+	char byte = 0;
+
+	return send(fd, &byte, 1, MSG_NOSIGNAL) == 1 && fd_read_full(fd, &byte, 1) == 0;
+}
+
 static void child_run(struct child *k)
 {
 	static char *const argv[] = {(char *)"mosix-init", NULL}, *const envp[] = {NULL};
@@ -169,6 +177,8 @@ static void child_run(struct child *k)
 	r = container_enter(k->c, k->s, &detail);
 	if (r)
 		child_fail(k, INIT_STAGE_CONTAINER, detail, r);
+	if (k->s->add_mounts && !take_turns(k->go_fd))
+		_exit(125);
 	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
 		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
 	r = child_fds(k);
@@ -253,12 +263,26 @@ static int spec_file(const struct init_spec *spec)
 	return fd;
 }
 
+static int release_child(int go, pid_t pid, const struct container_start *s, struct err *e)
+{
+	int r = 0;
+
+	if (s->add_mounts) {
+		if (!take_turns(go))
+			return 0; /* the child has reported its error */
+		r = s->add_mounts(s->mounts_arg, pid, e);
+	}
+	if (r >= 0 && send(go, "", 1, MSG_NOSIGNAL) != 1)
+		r = err_sys(e, -errno, "the job's first process is gone");
+	return r;
+}
+
 int container_start(const struct container *c, const struct container_start *s, pid_t *ret_pid,
 		    int *ret_error_fd, struct err *e)
 {
 	_cleanup_fd_ int spec_fd = spec_file(s->spec), error_read = -1, error_write = -1;
 	_cleanup_fd_ int go_read = -1, go_write = -1;
-	int error_ends[2], go_pipe[2], r;
+	int error_ends[2], go_ends[2], r;
 	struct child k;
 	pid_t pid;
 
@@ -268,10 +292,10 @@ int container_start(const struct container *c, const struct container_start *s, 
 		return err_sys(e, -errno, "cannot create a pair of sockets");
 	error_read = error_ends[0];
 	error_write = error_ends[1];
-	if (pipe2(go_pipe, O_CLOEXEC) < 0)
-		return err_sys(e, -errno, "cannot create a pipe");
-	go_read = go_pipe[0];
-	go_write = go_pipe[1];
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, go_ends) < 0)
+		return err_sys(e, -errno, "cannot create a pair of sockets");
+	go_read = go_ends[0];
+	go_write = go_ends[1];
 
 	k = (struct child){c, s, spec_fd, error_write, go_read, go_write};
 	pid = spawn_child(&k);
@@ -280,8 +304,9 @@ int container_start(const struct container *c, const struct container_start *s, 
 	r = apply_privileged_setup(pid, s, e);
 	if (r >= 0 && s->set_up_network)
 		r = s->set_up_network(s->arg, pid, e);
-	if (r >= 0 && write(go_write, "", 1) != 1)
-		r = err_sys(e, -errno, "the job's first process is gone");
+	go_read = fd_close(go_read);
+	if (r >= 0)
+		r = release_child(go_write, pid, s, e);
 	if (r < 0) {
 		kill(pid, SIGKILL);
 		child_wait(pid);

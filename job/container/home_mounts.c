@@ -15,20 +15,6 @@
 #include "common/cleanup.h"
 #include "common/mount_point.h"
 #include "common/system/mountinfo.h"
-#include "common/word_list.h"
-
-#define MFS_TYPE "fuse.mfs"
-
-/*
- * File systems that a job does not get, wherever they are mounted: they hold no user files, or are
- * triggers that would not work through a bind.
- */
-static const char *const skipped_types[] = {
-	"autofs",     "binfmt_misc", "bpf",      "cgroup",   "cgroup2", "configfs",
-	"debugfs",    "devpts",      "devtmpfs", "efivarfs", "fusectl", "hugetlbfs",
-	"mqueue",     "nfsd",        "nsfs",     "proc",     "pstore",  "rpc_pipefs",
-	"securityfs", "selinuxfs",   "sysfs",    "tracefs",  NULL,
-};
 
 static int compare_points(const void *a, const void *b)
 {
@@ -60,21 +46,26 @@ static void mounts_sort(struct mounts *m)
 int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
 		 bool (*visible)(const char *point, unsigned long mount_id))
 {
-	_cleanup_free_ char *text = strdup(mountinfo);
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+	char *text = strdup(mountinfo);
 	struct mounts m = {0}, mfs = {0};
-	struct mountinfo line;
-	char *rest = text;
-	int r;
+	const char *automounter = NULL;
+	int r = text ? mount_table_parse(&table, text) : -ENOMEM;
 
-	if (!text)
-		return -ENOMEM;
-	while ((r = mountinfo_next(&rest, &line)) > 0) {
-		if (word_list_has(skipped_types, line.type) || !mount_point_is_valid(line.point) ||
-		    (visible && !visible(line.point, line.id)))
+	for (size_t i = 0; r == 0 && i < table.count; i++) {
+		const struct mountinfo *line = &table.lines[i];
+
+		/* Such a mount point exists only in the automounter's file system. */
+		if (automounter && path_is_within(line->point, automounter) &&
+		    strcmp(line->point, automounter) != 0)
 			continue;
-		r = mounts_add(strcmp(line.type, MFS_TYPE) != 0 ? &m : &mfs, line.point);
-		if (r < 0)
-			break;
+		if (strcmp(line->type, MOUNT_TYPE_AUTOFS) == 0)
+			automounter = line->point;
+		else if (mount_type_has_user_files(line->type) &&
+			 mount_point_is_valid(line->point) &&
+			 (!visible || visible(line->point, line->id)))
+			r = mounts_add(strcmp(line->type, MOUNT_TYPE_MFS) != 0 ? &m : &mfs,
+				       line->point);
 	}
 	if (r < 0) {
 		mounts_done(&m);

@@ -33,6 +33,7 @@
 #include "job/guest/late_memory.h"
 #include "job/guest/lease.h"
 #include "job/guest/measure/stats.h"
+#include "job/guest/mount_watch.h"
 #include "job/guest/network.h"
 #include "job/guest/socket_names.h"
 #include "job/guest/store_process.h"
@@ -52,6 +53,7 @@ struct guest {
 	struct kill_orders *kill_orders;
 	struct late_memory *late;
 	struct lease *lease;
+	struct mount_watch *mounts;
 	struct network *network;
 	struct probes *probes;
 	struct socket_names *socket_names;

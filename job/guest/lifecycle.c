@@ -174,6 +174,8 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
+		.add_mounts = job_copy_is_at_home(&g->copy) ? mount_watch_prepare : NULL,
+		.mounts_arg = g->mounts,
 	};
 
 	r = guest_build_container(g, e);
@@ -282,6 +284,7 @@ static void guest_job_unwatch(struct guest *g)
 	 * would delay the job's end.
 	 */
 	ev_io_stop(event_loop, &life.watch_io);
+	mount_watch_stop(g->mounts);
 	stats_stop(g->stats);
 	explain_stop(g->explain);
 }
@@ -301,12 +304,18 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 
 int guest_job_watch(struct guest *g, struct err *e)
 {
+	int r;
+
 	life.init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
 	if (life.init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");
 	fd_set_cloexec(life.init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	life.mounts_fd = proc_open(g->copy.init, "ns/mnt");
+	r = mount_watch_start(g->mounts, life.mounts_fd);
+	if (r < 0)
+		log_warn("Job %s will miss later mounts of its home: %s", jobid_str(g->copy.job).s,
+			 strerror(-r));
 	life.watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	if (life.watch_fd >= 0) {
 		int fd = container_open_state(&g->copy.container, O_RDONLY);

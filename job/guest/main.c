@@ -156,6 +156,9 @@ static int setup_guest(struct guest *g, struct err *e)
 	raise_hard_limits();
 	/* If the OOM killer picked the guest, the whole job would die. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-900");
+	r = mount_watch_new(&g->mounts, &g->copy);
+	if (r < 0)
+		return err_sys(e, r, "cannot open this node's list of mounts");
 	r = container_unshare_mounts(e);
 	if (r < 0)
 		return r;

@@ -21,6 +21,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/mount_point.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
@@ -179,7 +180,7 @@ static int mount_new(const char *path, struct err *e)
 	snprintf(options, sizeof(options),
 		 "fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,max_read=%u", fuse_fd,
 		 MFS_DATA_MAX);
-	if (mount("mosix", path, "fuse.mfs", MS_NOSUID | MS_NODEV, options) < 0)
+	if (mount("mosix", path, MOUNT_TYPE_MFS, MS_NOSUID | MS_NODEV, options) < 0)
 		return err_sys(e, -errno, "cannot mount on %s", path);
 	if (!kernel_resends(kernel_number()))
 		log_warn("This kernel cannot repeat its requests: if mosix-mfs dies, open files "

@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/mount_point.h"
 #include "common/system/mountinfo.h"
 
 #define VIEW (&CONF_MFS_HOME[sizeof(CONF_MFS_MOUNT) - 1]) /* what mount.mfs binds: "/.home" */
@@ -30,7 +31,7 @@ void mount_dead_each(void (*again)(const char *target, char *options))
 	if (mountinfo_read(0, &text) < 0)
 		return;
 	for (char *rest = text; (r = mountinfo_next(&rest, &m)) != 0;)
-		if (r > 0 && !strcmp(m.type, "fuse.mfs") && !strcmp(m.root, VIEW) &&
+		if (r > 0 && !strcmp(m.type, MOUNT_TYPE_MFS) && !strcmp(m.root, VIEW) &&
 		    is_dead(m.point) && umount2(m.point, MNT_DETACH) == 0)
 			again(m.point, m.mount_options);
 }

@@ -59,7 +59,7 @@ static enum mount_kind fstype_kind(const char *fstype)
 		"nfsd",      "sockfs",  "smackfs",     "resctrl",   NULL,
 	};
 
-	if (strcmp(fstype, "fuse.mfs") == 0)
+	if (strcmp(fstype, MOUNT_TYPE_MFS) == 0)
 		return MOUNT_LOOP;
 	return word_list_has(empty, fstype) ? MOUNT_EMPTY : MOUNT_SERVE;
 }

@@ -45,7 +45,7 @@ unit_tests = {
   'job_endpoint': [[], [dep_link]],
   'job_init': [[], [dep_job]],
   'job_pieces': [[], [dep_job]],
-  'job_mounts': [[], [dep_job]],
+  'job_mounts': [[], [dep_job, dep_ckpt]],
   'ckpt_amx': [[], [dep_ckpt_worker]],
   'ckpt_page_batch': [[], [dep_ckpt_worker]],
   'ckpt_interrupted_calls': [[], [dep_ckpt]],

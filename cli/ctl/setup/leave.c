@@ -18,6 +18,7 @@
 #include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "common/net/message.h"
 
 #define FSTAB_MAX (1 << 20)
@@ -60,7 +61,7 @@ static int unmount_all(bool force, struct err *e)
 	int r = 0;
 
 	while (f && r == 0 && (m = getmntent(f))) {
-		if (strcmp(m->mnt_type, "fuse.mfs") != 0 ||
+		if (strcmp(m->mnt_type, MOUNT_TYPE_MFS) != 0 ||
 		    !strncmp(m->mnt_dir, CONF_RUN "/", strlen(CONF_RUN "/")))
 			continue;
 		if (umount2(m->mnt_dir, force ? MNT_DETACH : 0) == 0)

@@ -66,7 +66,7 @@ static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 	if (!mounts)
 		return -errno;
 	while ((m = getmntent(mounts))) {
-		if (strcmp(m->mnt_type, "fuse.mfs") != 0 &&
+		if (strcmp(m->mnt_type, MOUNT_TYPE_MFS) != 0 &&
 		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_is_valid(m->mnt_dir)))
 			mark_mount(fan, root, m->mnt_dir, user);
 	}

@@ -2,6 +2,7 @@
 /* Tests which of a node's mounts belong to a job's tree. */
 #include <sys/stat.h>
 
+#include "ckpt/state/later_mounts.h"
 #include "common/array.h"
 #include "common/mount_point.h"
 #include "job/container/home_mounts.h"
@@ -22,6 +23,8 @@ static const char table[] = "22 27 0:21 / /proc rw,relatime shared:1 - proc proc
 			    "36 27 0:31 / /mfs rw - fuse.mfs mosix rw\n"
 			    "41 26 0:31 / /run/mosix/mfs rw - fuse.mfs mosix rw\n"
 			    "37 27 0:32 / /net rw - autofs systemd-1 rw,fd=3\n"
+			    "42 37 0:40 / /net/host rw - nfs4 host:/ rw\n"
+			    "43 42 0:41 / /net/host/deep rw - nfs4 host:/deep rw\n"
 			    "38 27 0:33 / /home/user/remote rw - fuse.sshfs host:/ rw\n"
 			    "39 27 8:5 /deep/file /etc/resolv.conf rw - ext4 /dev/vda rw\n"
 			    "40 27 8:6 / /gone//deleted rw - ext4 /dev/vda rw\n";
@@ -114,12 +117,91 @@ static void test_this_machine(void **state)
 	mounts_done(&m);
 }
 
+static void test_automount_in_place(void **state)
+{
+	struct mounts m, mfs;
+
+	assert_int_equal(mounts_parse(&m, &mfs,
+				      "2 1 0:2 / /data rw - autofs systemd-1 rw\n"
+				      "3 1 8:1 / /data-2 rw - ext4 /dev/sda1 rw\n"
+				      "4 2 0:3 / /data rw - nfs4 host:/ rw\n"
+				      "5 4 0:4 / /data/deep rw - nfs4 host:/deep rw\n",
+				      NULL),
+			 0);
+	assert_int_equal(m.count, 2);
+	assert_string_equal(m.points[0], "/data");
+	assert_string_equal(m.points[1], "/data-2");
+	mounts_done(&m);
+}
+
+#define ROOT "1 0 8:0 / / rw - ext4 /dev/sda rw\n"
+#define DISK(id, device, tags) #id " 1 8:" #device " / /data rw " tags "- ext4 /dev/sdb rw\n"
+#define TRIGGER(id, tags) #id " 1 0:9 / /data rw " tags "- autofs systemd-1 rw\n"
+#define LATER "shared:5 master:2 "
+
+static void test_differences(void **state)
+{
+	static const struct {
+		const char *home, *job;
+		unsigned int want;
+	} cases[] = {
+		{ROOT DISK(2, 1, "master:2 "), ROOT DISK(7, 1, ""), 0},
+		{ROOT DISK(2, 1, "master:2 "), ROOT DISK(7, 1, LATER), 0},
+		{ROOT DISK(2, 1, "master:2 "), ROOT, LATER_MOUNTS_MISSING},
+		{ROOT DISK(2, 2, ""), ROOT DISK(7, 1, ""), LATER_MOUNTS_MISSING},
+		{ROOT DISK(2, 2, ""), ROOT DISK(7, 1, LATER),
+		 LATER_MOUNTS_MISSING | LATER_MOUNTS_STALE},
+		{ROOT, ROOT DISK(7, 1, LATER), LATER_MOUNTS_STALE},
+		{ROOT, ROOT DISK(7, 1, ""), 0},
+		{ROOT TRIGGER(2, ""), ROOT, LATER_MOUNTS_MISSING},
+		/* The automounter has unmounted what the job has. */
+		{ROOT TRIGGER(2, ""), ROOT DISK(7, 1, ""), 0},
+		{ROOT TRIGGER(2, ""), ROOT DISK(7, 1, LATER), 0},
+		{ROOT "2 1 0:2 / /run/user/5 rw - tmpfs tmpfs rw\n", ROOT, 0},
+		{ROOT "2 1 0:2 / /chroot/proc rw - proc proc rw\n", ROOT, 0},
+		{ROOT "2 1 0:2 / /mfs rw - fuse.mfs mosix rw\n", ROOT, 0},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct mount_table home, job;
+
+		assert_int_equal(mount_table_parse(&home, strdup(cases[i].home)), 0);
+		assert_int_equal(mount_table_parse(&job, strdup(cases[i].job)), 0);
+		if (later_mounts_compare(&home, &job) != cases[i].want)
+			fail_msg("case %zu", i);
+		mount_table_done(&home);
+		mount_table_done(&job);
+	}
+}
+
+static void test_files_on_later_mounts(void **state)
+{
+	static const char text[] = ROOT "2 1 8:1 / /srv rw - ext4 /dev/sdb rw\n"
+					"3 2 0:26 / /srv/a rw shared:1 - tmpfs tmpfs rw\n"
+					"4 3 8:1 /x /srv/a/b rw shared:2 - ext4 /dev/sdb rw\n";
+	struct mount_table job;
+
+	assert_int_equal(mount_table_parse(&job, strdup(text)), 0);
+	assert_int_equal(later_mounts_holder(&job, 4), 2);
+	assert_int_equal(later_mounts_holder(&job, 2), 2);
+	assert_int_equal(later_mounts_holder(&job, 9), 9);
+	assert_int_equal(later_mounts_watched(&job, "inotify wd:1 ino:2 sdev:1a mask:2")->id, 3);
+	assert_null(later_mounts_watched(&job, "inotify wd:1 ino:2 sdev:800001 mask:2"));
+	mount_table_done(&job);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parse),           cmocka_unit_test(test_hidden),
-		cmocka_unit_test(test_malformed_lines), cmocka_unit_test(test_too_many),
-		cmocka_unit_test(test_valid),           cmocka_unit_test(test_this_machine),
+		cmocka_unit_test(test_parse),
+		cmocka_unit_test(test_hidden),
+		cmocka_unit_test(test_malformed_lines),
+		cmocka_unit_test(test_too_many),
+		cmocka_unit_test(test_valid),
+		cmocka_unit_test(test_this_machine),
+		cmocka_unit_test(test_automount_in_place),
+		cmocka_unit_test(test_differences),
+		cmocka_unit_test(test_files_on_later_mounts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

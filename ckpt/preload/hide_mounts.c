@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Edits mountinfo and fdinfo as criu opens them; see hide_mounts.h. */
+#include "ckpt/preload/hide_mounts.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ckpt/preload/briefed.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define SHARED_TAG " shared:" /* paths cannot hold it, because the kernel escapes their spaces */
+#define MOUNT_FIELD "mnt_id:"
+
+static struct hidden {
+	unsigned long id, parent;
+} *hidden;
+static size_t hidden_count;
+
+static const struct hidden *find_hidden(unsigned long id)
+{
+	for (size_t i = 0; i < hidden_count; i++)
+		if (hidden[i].id == id)
+			return &hidden[i];
+	return NULL;
+}
+
+/* These copy one line to @out, or what criu shall see of it. They return false without memory. */
+typedef bool line_editor(const char *line, FILE *out);
+
+static bool edit_mount(const char *line, FILE *out)
+{
+	struct hidden *more;
+	char *rest;
+
+	if (!strstr(line, SHARED_TAG))
+		return fputs(line, out) >= 0;
+	more = reallocarray(hidden, hidden_count + 1, sizeof(*hidden));
+	if (!more)
+		return false;
+	hidden = more;
+	hidden[hidden_count].id = strtoul(line, &rest, 10);
+	hidden[hidden_count++].parent = strtoul(rest, NULL, 10);
+	return true;
+}
+
+static bool edit_descriptor(const char *line, FILE *out)
+{
+	const struct hidden *h;
+	unsigned long id;
+
+	if (strncmp(line, MOUNT_FIELD, strlen(MOUNT_FIELD)) != 0)
+		return fputs(line, out) >= 0;
+	id = strtoul(line + strlen(MOUNT_FIELD), NULL, 10);
+	for (size_t steps = 0; steps < hidden_count && (h = find_hidden(id)); steps++)
+		id = h->parent;
+	return fprintf(out, MOUNT_FIELD "\t%lu\n", id) > 0;
+}
+
+static bool edit_lines(FILE *in, FILE *out, line_editor *edit)
+{
+	_cleanup_free_ char *line = NULL;
+	size_t size = 0;
+
+	while (getline(&line, &size, in) > 0)
+		if (!edit(line, out))
+			return false;
+	return !ferror(in);
+}
+
+/* Closes @fd. Returns the descriptor of the copy, or a negative errno. */
+static int edited_copy(int fd, line_editor *edit)
+{
+	_cleanup_free_ char *text = NULL;
+	FILE *in = fdopen(fd, "r"), *out;
+	size_t len = 0;
+	bool complete;
+
+	if (!in) {
+		close(fd);
+		return -ENOMEM;
+	}
+	out = open_memstream(&text, &len);
+	complete = out && edit_lines(in, out, edit);
+	if (out && fclose(out) != 0)
+		complete = false;
+	(void)fclose(in);
+	return complete ? memfd_from("edited", text, len) : -EIO;
+}
+
+/* True if @dir, a process's directory in /proc, leads to another mount namespace than criu's. */
+static bool is_of_job(int dir)
+{
+	char own[64] = "", other[sizeof(own)] = "";
+
+	return readlink("/proc/self/ns/mnt", own, sizeof(own) - 1) > 0 &&
+	       readlinkat(dir, "ns/mnt", other, sizeof(other) - 1) > 0 && strcmp(own, other) != 0;
+}
+
+int hide_mounts_in(int fd, int dir, const char *path)
+{
+	const struct briefing_file *b = briefed_file();
+
+	if (fd < 0 || !b || b->task != BRIEFING_DUMP || !atomic_load(&b->ready))
+		return fd;
+	if (strcmp(path, "mountinfo") == 0 && is_of_job(dir))
+		fd = edited_copy(fd, edit_mount);
+	else if (hidden_count && strncmp(path, "fdinfo/", strlen("fdinfo/")) == 0)
+		fd = edited_copy(fd, edit_descriptor);
+	if (fd < 0)
+		errno = -fd;
+	return fd < 0 ? -1 : fd;
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts an update of the job's mounts whenever home's have changed; see mount_watch.h. */
+#include "job/guest/mount_watch.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/pidfd.h>
+#include <unistd.h>
+
+#include "ckpt/state/later_mounts.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+#include "job/container/job_spec.h"
+#include "job/guest/event_loop.h"
+
+#define RETRY_SECONDS 3. /* no event says that the job has stopped using a stale mount */
+
+struct mount_watch {
+	const struct job_copy *copy;
+	int home_ns, ns; /* the mount namespaces of mosixd and of the job */
+	int mountinfo;   /* of @home_ns */
+	int changes;     /* epoll on it: the file is always readable, so only edges count */
+	int pidfd;       /* of the child that updates the job's mounts */
+	ev_io changes_io, child_io;
+	ev_timer retry;
+};
+
+static struct later_mounts_job job_of(const struct mount_watch *w, int ns)
+{
+	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec)};
+}
+
+/* Returns the flags of enum later_mounts_difference, or 0 if process @init has ended. */
+static unsigned int difference(const struct mount_watch *w, pid_t init)
+{
+	_cleanup_(mount_table_done) struct mount_table home = {0}, job = {0};
+
+	if (!init || mount_table_read_fd(&home, w->mountinfo) < 0 ||
+	    mount_table_read(&job, init) < 0)
+		return 0;
+	return later_mounts_compare(&home, &job);
+}
+
+/* Further changes wait in the epoll instance until the child has ended. */
+static void start_update(struct mount_watch *w)
+{
+	const struct later_mounts_job job = job_of(w, w->ns);
+	pid_t pid;
+
+	ev_timer_stop(event_loop, &w->retry);
+	if (!difference(w, w->copy->init))
+		return;
+	pid = later_mounts_start_update(&job);
+	w->pidfd = pid < 0 ? -1 : pidfd_open(pid, 0);
+	if (w->pidfd < 0) {
+		ev_timer_again(event_loop, &w->retry);
+		return;
+	}
+	watch_io(&w->changes_io, w->changes, 0);
+	watch_io(&w->child_io, w->pidfd, EV_READ);
+}
+
+static void on_change(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct mount_watch *w = io->data;
+	struct epoll_event event;
+
+	if (epoll_wait(w->changes, &event, 1, 0) > 0)
+		start_update(w);
+}
+
+static void on_retry(struct ev_loop *loop, ev_timer *timer, int revents)
+{
+	start_update(timer->data);
+}
+
+static void on_updated(struct ev_loop *loop, ev_io *io, int revents)
+{
+	struct mount_watch *w = io->data;
+
+	watch_close(&w->child_io, &w->pidfd);
+	watch_io(&w->changes_io, w->changes, EV_READ);
+	if (difference(w, w->copy->init) & LATER_MOUNTS_STALE)
+		ev_timer_again(loop, &w->retry);
+}
+
+int mount_watch_prepare(void *watch, pid_t init, struct err *e)
+{
+	_cleanup_fd_ int ns = -1;
+	struct later_mounts_job job;
+	int r;
+
+	if (!difference(watch, init))
+		return 0;
+	ns = proc_open(init, "ns/mnt");
+	job = job_of(watch, ns);
+	r = ns < 0 ? ns : later_mounts_update(&job);
+	return r < 0 ? err_sys(e, r, "cannot give the job all mounts of its home") : 0;
+}
+
+/* epoll reports a first edge at once, which covers any change before this call. */
+int mount_watch_start(struct mount_watch *w, int ns)
+{
+	struct epoll_event edges = {.events = EPOLLIN | EPOLLET};
+
+	if (!job_copy_is_at_home(w->copy) || ns < 0)
+		return 0;
+	w->ns = ns;
+	w->changes = epoll_create1(EPOLL_CLOEXEC);
+	if (w->changes < 0 || epoll_ctl(w->changes, EPOLL_CTL_ADD, w->mountinfo, &edges) < 0)
+		return -errno;
+	watch_io(&w->changes_io, w->changes, EV_READ);
+	return 0;
+}
+
+void mount_watch_stop(struct mount_watch *w)
+{
+	ev_timer_stop(event_loop, &w->retry);
+	watch_close(&w->child_io, &w->pidfd);
+	watch_close(&w->changes_io, &w->changes);
+}
+
+int mount_watch_home_ns(const struct mount_watch *w)
+{
+	return w->home_ns;
+}
+
+int mount_watch_new(struct mount_watch **ret, const struct job_copy *copy)
+{
+	_cleanup_fd_ int ns = proc_open(getpid(), "ns/mnt");
+	_cleanup_fd_ int mountinfo = ns < 0 ? ns : proc_open(getpid(), "mountinfo");
+	struct mount_watch *w = mountinfo < 0 ? NULL : malloc(sizeof(*w));
+
+	if (!w)
+		return mountinfo < 0 ? mountinfo : -ENOMEM;
+	*w = (struct mount_watch){.copy = copy,
+				  .home_ns = steal_fd(&ns),
+				  .ns = -1,
+				  .mountinfo = steal_fd(&mountinfo),
+				  .changes = -1,
+				  .pidfd = -1};
+	ev_io_init(&w->changes_io, on_change, -1, 0);
+	ev_io_init(&w->child_io, on_updated, -1, 0);
+	ev_timer_init(&w->retry, on_retry, 0., RETRY_SECONDS);
+	w->changes_io.data = w->child_io.data = w->retry.data = w;
+	*ret = w;
+	return 0;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Follows home's mounts and unmounts while the job runs there, and repeats them in the job
+ * (ckpt/state/later_mounts.h). Does nothing on other nodes.
+ */
+#ifndef MOSIX_JOB_GUEST_MOUNT_WATCH_H
+#define MOSIX_JOB_GUEST_MOUNT_WATCH_H
+
+#include "common/err.h"
+#include "job/guest/job_copy.h"
+
+struct mount_watch;
+
+/* Call it before the guest leaves mosixd's mount namespace. Returns 0 or a negative errno. */
+int mount_watch_new(struct mount_watch **ret, const struct job_copy *copy);
+/* Returns a descriptor of that namespace, which the watch keeps. */
+int mount_watch_home_ns(const struct mount_watch *w);
+/* Completes the mounts of the new container of process @init; for struct container_start. */
+int mount_watch_prepare(void *watch, pid_t init, struct err *e);
+/* Borrows @ns, the job's mount namespace. Returns 0 or a negative errno. */
+int mount_watch_start(struct mount_watch *w, int ns);
+void mount_watch_stop(struct mount_watch *w);
+
+#endif

@@ -1,0 +1,147 @@
+#!/bin/bash
+# Checks the file systems that home mounts after a job has started. it/machines has the steps with a real automounter.
+# everyday: a job sees what its home mounts later, moves with files open there, and lets go after an unmount
+# campaign: replaced and nested mounts, checkpoints and watches
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 2
+unbalanced
+
+top=/srv/later
+on_exit "lab sh n1 sh -c 'for m in $top/* $top/*/*; do while umount -l \$m; do :; done; done 2>/dev/null; rm -rf $top'"
+lab sh n1 mkdir -p $top
+
+# mount_at NAME: mounts a new file system of alice at $top/NAME, with a file that holds NAME
+mount_at() {
+	lab sh n1 sh -ec "mkdir -p $top/$1; mount -t tmpfs -o uid=alice tmpfs $top/$1
+		runuser -u alice -- sh -c 'echo $1 >$top/$1/name'"
+}
+
+# shell_start NAME [OPTION...]: starts a job that runs the commands of in_job
+shell_start() {
+	shell=$1
+	job_dir "$shell"
+	job_start "$@" -- "sh -c 'w=\$PWD; while :; do
+		if [ -e \$w/order ]; then . \$w/order >\$w/new 2>&1; rm \$w/order; mv \$w/new \$w/answer; fi; sleep 0.02; done'"
+}
+
+# in_job COMMAND: runs COMMAND in that job's shell, and prints its output
+in_job() {
+	lab sh -u alice n1 timeout 30 sh -ec 'cd "work/$0"; rm -f answer; printf "%s\n" "$1" >next; mv next order
+		until [ -e answer ]; do sleep 0.02; done; cat answer' "$shell" "$1"
+}
+job_says() { [ "$(in_job "$1")" = "$2" ]; }
+shell_end() {
+	lab sh n1 mosixctl kill "$(job_id "$shell")"
+	wait_for 20 job_ended "$shell"
+}
+
+appears() {
+	shell_start appears -n n1
+	mount_at a
+	mount_at a/inner
+	wait_for 10 job_says "cat $top/a/inner/name" a/inner
+	in_job "cd $top/a/inner; exec 3>>log 4>gone 5<gone; rm gone; echo kept >&4; echo n1 >&3"
+	job_move appears n2
+	in_job 'echo n2 >&3'
+	mount_at b
+	wait_for 10 job_says "cat $top/b/name" b
+	in_job "exec 6<$top/b/name"
+	job_move appears n1
+	assert_eq "$(in_job 'echo back >&3; cat log - <&5; cat <&6; pwd -P' | xargs)" "n1 n2 back kept b $top/a/inner"
+	mount_at c
+	wait_for 10 job_says "cat $top/c/name" c
+	shell_end
+}
+try "a later mount appears in the job, which moves away and back with files open there" appears
+
+is_mounted_in_job() { in_job 'cat /proc/self/mountinfo' | grep -q " $top/$1 "; }
+
+vanishes() {
+	shell_start vanishes -n n1
+	mount_at idle
+	mount_at used
+	wait_for 10 job_says "cat $top/idle/name $top/used/name | xargs" "idle used"
+	in_job "cd $top/used"
+	lab sh n1 umount $top/used $top/idle
+	wait_for 10 fails is_mounted_in_job idle
+	assert_eq "$(in_job 'cat name; cd /')" used
+	wait_for 20 fails is_mounted_in_job used
+	shell_end
+}
+try "after an unmount the job keeps a later mount only while it uses it" vanishes
+
+replaced() {
+	mount_at disk
+	shell_start replaced -n n1
+	lab sh n1 umount $top/disk
+	mount_at disk
+	lab sh n1 sh -c "echo second >$top/disk/name"
+	wait_for 10 job_says "cat $top/disk/name" second
+	job_move replaced n2
+	assert_eq "$(in_job "cat $top/disk/name")" second
+	shell_end
+}
+! campaign || try "a file system that replaces one of the job's start appears too" replaced
+
+# As with Docker's mounts in /var/lib/docker.
+closed() {
+	lab sh n1 sh -ec "install -d -m 700 $top/closed; cd $top/closed; mkdir early secret; mount -t tmpfs tmpfs early"
+	shell_start closed -n n1
+	lab sh n1 mount -t tmpfs tmpfs $top/closed/secret
+	mount_at open
+	wait_for 10 is_mounted_in_job open
+	fails is_mounted_in_job closed/secret
+	job_move closed n2
+	job_move closed n1
+	assert_match "$(in_job "ls $top/closed/early")" 'Permission denied'
+	shell_end
+}
+try "a mount that the user cannot reach is not added, and hinders no move" closed
+
+saved() {
+	shell_start saved -n n1
+	mount_at saved
+	wait_for 10 job_says "cat $top/saved/name" saved
+	in_job "exec 3<$top/saved/name"
+	wait_for 20 lab sh -u alice n1 mosixctl checkpoint "$(job_id saved)" work/saved/file
+	shell_end
+	lab sh -u alice n1 mosix-run -n n1 --restore work/saved/file </dev/null >/dev/null 2>&1 &
+	assert_eq "$(in_job 'cat <&3')" saved
+	lab sh -u alice n1 sh -c 'echo exit >work/saved/next && mv work/saved/next work/saved/order'
+	wait $!
+}
+! campaign || try "a checkpoint keeps a file that is open on a later mount" saved
+
+# A real machine shares its mounts, so the kernel passes on what comes below a later mount.
+shared() {
+	shell_start shared -n n1
+	mount_at shared
+	lab sh n1 mount --make-shared $top/shared
+	mount_at shared/probe
+	job_move shared n2
+	job_move shared n1
+	lab sh n1 pkill -STOP -x mosix-guest
+	trap 'lab sh n1 pkill -CONT -x mosix-guest || true' EXIT
+	mount_at shared/inner
+	assert_eq "$(in_job "exec 3<$top/shared/inner/name; cat $top/shared/probe/name")" shared/probe
+	lab sh n1 pkill -CONT -x mosix-guest
+	job_move shared n2
+	assert_eq "$(in_job 'cat <&3')" shared/inner
+	assert_eq "$(lab sh n1 grep -c " $top/shared" /proc/self/mountinfo)" 3 "mounts at home"
+	shell_end
+}
+! campaign || try "the kernel adds what is mounted below a later mount, as for an automounter" shared
+
+explain_says() { assert_match "$(lab sh n1 mosixctl explain "$(job_id "$shell")")" "$1"; }
+
+watched() {
+	shell_start watched -n n1
+	mount_at watched
+	wait_for 10 job_says "cat $top/watched/name" watched
+	in_job "tail -f $top/watched/name >/dev/null 2>&1 &"
+	wait_for 10 explain_says "watches a file in $top/watched"
+	shell_end
+}
+! campaign || try "explain names a watch on a later mount as an obstacle" watched
