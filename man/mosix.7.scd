@@ -63,7 +63,7 @@ Each job runs in its own container.
 
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes. Automounters work. Any other
-  file system that the home mounts later appears in the job a moment afterwards, except for _/mfs_.
+  file system that the home mounts later appears in the job a moment afterwards; see LIMITS.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
   the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
   IDs of the other processes start at a random number, and mean something only to jobs.
@@ -226,6 +226,7 @@ they continue where they were saved.
 A deleted file that is still open moves as a copy, which has a different inode number and belongs to
 the job's user. If that user cannot create files in its directory, as with a library that an upgrade
 has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
+The same holds if the job comes home with such a file on a later mount or an automount.
 
 A TCP connection that has ended keeps its unread data and its outcome. An error that the job has not
 collected becomes ECONNRESET or ECONNREFUSED. Unless the job has its own network, the addresses become
@@ -298,11 +299,15 @@ A job reaches the files of other nodes through *mosix-mfs*(8). If that process c
 open files survive only on Linux 6.12.96 or a later 6.12, 6.18.39 or a later 6.18, and 7.1.4 or
 newer. On other kernels they fail with ENOTCONN.
 
-## Unmounted file systems
+## Later mounts
 
-A job does not make *umount*(8) fail. At home it keeps the file systems of its start until it ends or
-moves, and those that were mounted later until it has stopped using them. The device stays in use
-for that long.
+At home, a job does not get a later mount of _/mfs_ or of a single file. It gets a mount that its
+user could not reach only at the home's next mount or unmount. On other nodes it misses later mounts
+and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
+
+A job at home keeps a file system that the home has unmounted, and so keeps its device in use. It
+lets go of a later mount within a minute of its last use, unless another mount has covered it. It
+keeps the others until it ends or moves.
 
 ## Devices
 

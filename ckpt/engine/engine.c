@@ -191,7 +191,7 @@ static void remove_ghosts(const struct engine *en)
 
 	engine_mounts_to_message(r->mounts, r->mount_count, mounts, list);
 	leftover_remove(en->ghosts, en->ghosts_len,
-			&(struct job_tree){r->root, list, r->mount_count, r->user});
+			&(struct job_tree){r->root, list, r->mount_count, r->user, NULL});
 }
 
 /* Cleans up after a restore that has lost its worker: kills the job, removes the ghost files. */

@@ -114,6 +114,11 @@ struct engine_dump {
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 };
 
+/* The caller's descriptors of mosixd's mount namespace (ckpt/state/later_mounts.h). */
+struct engine_home {
+	int ns, mountinfo;
+};
+
 struct engine_restore {
 	/* Everything must stay valid until engine_free(). */
 	const char *root;   /* where the job's "/" is bound */
@@ -126,9 +131,7 @@ struct engine_restore {
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
-	/* The caller's descriptor of home's mount namespace, or 0 if the job gets no later mounts.
-	 */
-	int home_ns;
+	struct engine_home home; /* if zeroed, the job gets no later mounts */
 	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;

@@ -236,8 +236,9 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
 	m->has_at_home = m->at_home = r->at_home;
-	m->has_home_ns = r->home_ns > 0;
-	m->home_ns = r->home_ns;
+	m->has_home_ns = m->has_home_mountinfo = r->home.ns > 0;
+	m->home_ns = r->home.ns;
+	m->home_mountinfo = r->home.mountinfo;
 	m->has_tether = m->has_placeholder = r->tether != NULL;
 	m->placeholder = r->placeholder;
 	if (r->tether)

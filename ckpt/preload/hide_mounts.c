@@ -34,10 +34,11 @@ typedef bool line_editor(const char *line, FILE *out);
 
 static bool edit_mount(const char *line, FILE *out)
 {
+	const char *tag = strstr(line, SHARED_TAG), *source = strstr(line, " - ");
 	struct hidden *more;
 	char *rest;
 
-	if (!strstr(line, SHARED_TAG))
+	if (!tag || !source || tag > source)
 		return fputs(line, out) >= 0;
 	more = reallocarray(hidden, hidden_count + 1, sizeof(*hidden));
 	if (!more)

@@ -4,11 +4,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,7 +24,7 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
-#define HANG_SECONDS 20
+#define HANG_SECONDS 10
 
 /* ------------------------------------------------------------------ comparing */
 
@@ -31,17 +33,29 @@ static bool is_automounter(const struct mountinfo *m)
 	return strcmp(m->type, MOUNT_TYPE_AUTOFS) == 0;
 }
 
+/* An administrator may restrict a mount just after making it, as "mount -o bind,ro" does. */
+static bool has_same_access(const struct mountinfo *a, const struct mountinfo *b)
+{
+	return strncmp(a->mount_options, b->mount_options, strlen("ro")) == 0 &&
+	       !strstr(a->mount_options, "noexec") == !strstr(b->mount_options, "noexec");
+}
+
+static bool is_equal(const struct mountinfo *of_home, const struct mountinfo *of_job)
+{
+	return of_home->device == of_job->device && strcmp(of_home->root, of_job->root) == 0 &&
+	       (!of_job->shared || has_same_access(of_home, of_job));
+}
+
 /*
- * True if @table has @m, or needs none in its place: what an automounter has mounted on top of
- * itself stands for the automounter, and the other way round.
+ * True if @table has @m, which is a mount of home if @of_home is set, and else one of the job.
+ * Where home has an automounter, the job may keep what that has mounted on top of itself.
  */
-static bool has_equal(const struct mount_table *table, const struct mountinfo *m, bool automounts)
+static bool has_equal(const struct mount_table *table, const struct mountinfo *m, bool of_home)
 {
 	for (const struct mountinfo *t = mount_table_at(table, m->point);
 	     t && t < table->lines + table->count && !strcmp(t->point, m->point); t++) {
-		if (t->device == m->device && !strcmp(t->root, m->root))
-			return true;
-		if (automounts ? is_automounter(t) : is_automounter(m))
+		if (of_home ? is_equal(m, t) || is_automounter(m)
+			    : is_equal(t, m) || is_automounter(t))
 			return true;
 	}
 	return false;
@@ -50,12 +64,12 @@ static bool has_equal(const struct mount_table *table, const struct mountinfo *m
 static bool is_missing(const struct mount_table *job, const struct mountinfo *of_home)
 {
 	return mount_point_is_valid(of_home->point) && mount_type_has_user_files(of_home->type) &&
-	       strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, of_home, false);
+	       strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, of_home, true);
 }
 
 static bool is_stale(const struct mount_table *home, const struct mountinfo *of_job)
 {
-	return of_job->shared && !has_equal(home, of_job, true);
+	return of_job->shared && !has_equal(home, of_job, false);
 }
 
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job)
@@ -71,15 +85,20 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 
 /* ------------------------------------------------------------------ the child */
 
+/*
+ * The kernel passes an automounter's mounts on at any time. So a mount is missing only if home had
+ * it before the job's list was read, and stale only if home lacks it afterwards.
+ */
 struct update {
-	int home_ns, job_ns;
-	struct mount_table home, job;
+	const struct later_mounts_job *job;
+	struct mount_table home_before, of_job, home_after;
 };
 
 static void update_done(struct update *u)
 {
-	mount_table_done(&u->home);
-	mount_table_done(&u->job);
+	mount_table_done(&u->home_before);
+	mount_table_done(&u->of_job);
+	mount_table_done(&u->home_after);
 }
 
 /* Opens @path in the mount namespace @ns, and stays there. Starts no automounter for @path. */
@@ -101,45 +120,49 @@ static bool is_directory_of(int dir, const char *name, const struct mountinfo *m
 	       (!(st.stx_mask & STATX_TYPE) || S_ISDIR(st.stx_mode));
 }
 
-static int set_propagation(int tree, uint64_t propagation)
+static int set_attributes(const struct update *u, int tree, uint64_t propagation)
 {
-	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV,
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV |
+					      (u->job->in_restore ? MOUNT_ATTR_NOSYMFOLLOW : 0),
 				  .propagation = propagation};
 
 	return mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr));
 }
 
-/* Adds @m with all mounts below it. Returns 1, 0 if the user cannot see it, or a negative errno. */
+/*
+ * Adds @m, and an automounter with all that it has mounted. Returns 1, 0 if the user cannot see @m,
+ * or a negative errno.
+ */
 static int add_mount(const struct update *u, const struct mountinfo *m)
 {
-	_cleanup_fd_ int source = open_in(u->home_ns, m->point), tree = -1, target = -1;
+	const unsigned int by_descriptors = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
+	const unsigned int depth = is_automounter(m) ? AT_RECURSIVE : 0;
+	_cleanup_fd_ int source = open_in(u->job->home_ns, m->point), tree = -1, target = -1;
 
 	if (source < 0 || !is_directory_of(source, "", m))
 		return 0;
-	tree = open_tree(source, "", AT_EMPTY_PATH | AT_RECURSIVE | OPEN_TREE_CLONE);
-	if (tree < 0 || set_propagation(tree, MS_SLAVE) < 0 || set_propagation(tree, MS_SHARED) < 0)
+	tree = open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
+	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
+	    set_attributes(u, tree, MS_SHARED) < 0)
 		return -errno;
-	target = open_in(u->job_ns, m->point);
+	target = open_in(u->job->ns, m->point);
 	if (target < 0)
 		return target;
-	return move_mount(tree, "", target, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) <
-			       0
-		       ? -errno
-		       : 1;
+	return move_mount(tree, "", target, "", by_descriptors) < 0 ? -errno : 1;
 }
 
 static void add_missing(const struct update *u)
 {
 	const char *added = NULL;
 
-	for (size_t i = 0; i < u->home.count; i++) {
-		const struct mountinfo *m = &u->home.lines[i];
+	for (size_t i = 0; i < u->home_before.count; i++) {
+		const struct mountinfo *m = &u->home_before.lines[i];
 		int r;
 
-		if (!is_missing(&u->job, m) || (added && path_is_within(m->point, added)))
+		if (!is_missing(&u->of_job, m) || (added && path_is_within(m->point, added)))
 			continue;
 		r = add_mount(u, m);
-		if (r > 0)
+		if (r > 0 && is_automounter(m))
 			added = m->point;
 		else if (r < 0)
 			log_warn("Cannot mount %s in a job: %s", m->point, strerror(-r));
@@ -151,7 +174,7 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 {
 	const char *name = strrchr(m->point, '/') + 1;
 	_cleanup_free_ char *parent = strndup(m->point, (size_t)(name - m->point));
-	_cleanup_fd_ int dir = parent ? open_in(u->job_ns, parent) : -1;
+	_cleanup_fd_ int dir = parent ? open_in(u->job->ns, parent) : -1;
 
 	if (dir >= 0 && is_directory_of(dir, name, m) && fchdir(dir) == 0)
 		(void)umount2(name, UMOUNT_NOFOLLOW);
@@ -167,25 +190,26 @@ static int read_table(struct mount_table *ret, int self, int ns)
 
 static int update_mounts(const struct later_mounts_job *job)
 {
-	_cleanup_(update_done) struct update u = {.home_ns = job->home_ns, .job_ns = job->ns};
+	_cleanup_(update_done) struct update u = {.job = job};
 	_cleanup_fd_ int self = open("/proc/self", O_PATH | O_CLOEXEC);
-	/* Home comes first, so that no mount counts as missing while the kernel passes it on. */
-	int r = read_table(&u.home, self, u.home_ns);
+	int r = read_table(&u.home_before, self, job->home_ns);
 
 	if (r == 0)
-		r = read_table(&u.job, self, u.job_ns);
+		r = read_table(&u.of_job, self, job->ns);
+	if (r == 0)
+		r = read_table(&u.home_after, self, job->home_ns);
 	if (r == 0)
 		r = file_user_become(&job->user);
 	if (r < 0)
 		return r;
-	for (size_t i = u.job.count; i-- > 0;)
-		if (is_stale(&u.home, &u.job.lines[i]))
-			remove_mount(&u, &u.job.lines[i]);
+	for (size_t i = u.of_job.count; i-- > 0;)
+		if (is_stale(&u.home_after, &u.of_job.lines[i]))
+			remove_mount(&u, &u.of_job.lines[i]);
 	add_missing(&u);
 	return 0;
 }
 
-pid_t later_mounts_start_update(const struct later_mounts_job *job)
+int later_mounts_start_update(const struct later_mounts_job *job)
 {
 	const struct child_setup setup = {.name = "mosix-mounts",
 					  .unblock_signals = true,
@@ -194,24 +218,35 @@ pid_t later_mounts_start_update(const struct later_mounts_job *job)
 	const pid_t pid = child_fork(&setup, NULL);
 	int r;
 
-	if (pid != 0)
+	if (pid < 0)
 		return pid;
+	if (pid > 0) {
+		r = pidfd_open(pid, 0);
+		return r < 0 ? -errno : r;
+	}
 	signal(SIGALRM, SIG_DFL);
 	alarm(HANG_SECONDS);
 	r = update_mounts(job);
 	if (r < 0)
 		log_warn("Cannot give a job the mounts of its home: %s", strerror(-r));
-	_exit(-r);
+	_exit(0);
 }
 
 int later_mounts_update(const struct later_mounts_job *job)
 {
-	const pid_t pid = later_mounts_start_update(job);
-	const int status = pid < 0 ? pid : child_wait(pid);
+	_cleanup_fd_ int pidfd = later_mounts_start_update(job);
+	siginfo_t end = {0};
 
-	if (status < 0)
-		return status;
-	return WIFEXITED(status) ? -WEXITSTATUS(status) : -ETIMEDOUT;
+	if (pidfd < 0)
+		return pidfd;
+	(void)fd_poll(pidfd, POLLIN, HANG_SECONDS * 1000);
+	(void)waitid(P_PIDFD, (id_t)pidfd, &end, WEXITED | WNOHANG);
+	if (end.si_code != CLD_EXITED) {
+		(void)pidfd_send_signal(pidfd, SIGKILL, NULL, 0);
+		log_warn(
+			"A job may lack mounts of its home, because a file system does not answer");
+	}
+	return 0;
 }
 
 /* ------------------------------------------------------------------ moves */

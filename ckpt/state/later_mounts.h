@@ -4,9 +4,10 @@
  * because home mounted them afterwards, or because an automounter provides them. Away from home the
  * job needs none, as /mfs crosses home's mount points.
  *
- * A later mount is a slave of home's, so the kernel passes on what an automounter mounts below it.
- * It is also shared, which tells it from the container's mounts, as those are private. In a move it
- * counts as a part of the container's mount above it (ckpt/preload/hide_mounts.h).
+ * A later mount is marked as shared, which tells it from the container's mounts, as those are
+ * private. It has no peers. Only an automounter is a slave of home's, so that the kernel passes on
+ * what it mounts. In a move, a later mount counts as a part of the container's mount above it
+ * (ckpt/preload/hide_mounts.h).
  */
 #ifndef MOSIX_CKPT_STATE_LATER_MOUNTS_H
 #define MOSIX_CKPT_STATE_LATER_MOUNTS_H
@@ -29,15 +30,16 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 struct later_mounts_job {
 	int home_ns, ns; /* descriptors of the mount namespaces of mosixd and of the job */
 	struct file_user user;
+	bool in_restore; /* the mounts must follow no symbolic links yet (symlinks.h) */
 };
 
 /*
  * Starts a child that adds the missing mounts which the user can reach, and removes the stale ones
- * which the job does not use. The child logs its failures, and ends after 20 seconds even if a file
- * server hangs. Returns its pid or a negative errno.
+ * which the job does not use. The child logs its failures, and gives up after ten seconds. Returns
+ * a pidfd or a negative errno.
  */
-pid_t later_mounts_start_update(const struct later_mounts_job *job);
-/* The same, but waits for the child. Returns 0 or a negative errno. */
+int later_mounts_start_update(const struct later_mounts_job *job);
+/* The same, but waits for the child, for that time at most. Returns 0 or a negative errno. */
 int later_mounts_update(const struct later_mounts_job *job);
 
 /*

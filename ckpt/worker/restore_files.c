@@ -24,7 +24,7 @@
 
 static struct job_tree tree_of(const struct destination *d)
 {
-	return (struct job_tree){d->cmd->root, d->cmd->mounts, d->cmd->n_mounts, d->user};
+	return (struct job_tree){d->cmd->root, d->cmd->mounts, d->cmd->n_mounts, d->user, NULL};
 }
 
 static struct open_files_job job_of(const struct destination *d)
@@ -64,13 +64,25 @@ static int unpack_shm(struct destination *d)
 	return shm.dir ? shm_unpack(&shm, &d->err) : 0;
 }
 
+static int read_home_mounts(const struct destination *d, struct mount_table *ret)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(getppid(), d->cmd->home_mountinfo);
+
+	return fd < 0 ? fd : mount_table_read_fd(ret, fd);
+}
+
+/* criu creates a ghost through the container's mounts, so none may lie on a later mount. */
 static int prepare_ghosts(struct destination *d)
 {
-	const struct job_tree tree = tree_of(d);
+	_cleanup_(mount_table_done) struct mount_table home = {0};
+	struct job_tree tree = tree_of(d);
 	const char *paths;
 	size_t len;
-	int r;
+	int r = d->cmd->has_home_mountinfo ? read_home_mounts(d, &home) : 0;
 
+	if (r < 0)
+		return err_sys(&d->err, r, "Cannot list the mounts of the job's home");
+	tree.home = &home;
 	r = ghost_files_prepare(&d->ghosts, d->images_fd, &tree, &d->err);
 	paths = ghost_files_paths(d->ghosts, &len);
 	if (r < 0 || !len)
@@ -137,7 +149,7 @@ int destination_add_later_mounts(struct destination *d)
 {
 	_cleanup_fd_ int ns = later_mounts_open_restored(d->init);
 	_cleanup_fd_ int home_ns = ns < 0 ? ns : tasks_copy_fd(getppid(), d->cmd->home_ns);
-	const struct later_mounts_job job = {home_ns, ns, d->user};
+	const struct later_mounts_job job = {home_ns, ns, d->user, true};
 	const int r = home_ns < 0 ? home_ns : later_mounts_update(&job);
 
 	return r < 0 ? err_sys(&d->err, r, "Cannot give the job all mounts of its home") : 0;

@@ -109,7 +109,10 @@ static int bind_private(const char *source, const char *target)
 	struct statx st;
 	int r;
 
-	found = open_resolved(AT_FDCWD, source, O_PATH, RESOLVE_NO_SYMLINKS);
+	/* Only O_DIRECTORY makes an automounter mount @source again. */
+	found = open_resolved(AT_FDCWD, source, O_PATH | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
+	if (found == -ENOTDIR)
+		found = open_resolved(AT_FDCWD, source, O_PATH, RESOLVE_NO_SYMLINKS);
 	if (found < 0)
 		return found;
 	fd = open_tree(found, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);

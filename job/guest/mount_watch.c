@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/pidfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "ckpt/state/later_mounts.h"
@@ -15,7 +15,10 @@
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 
-#define RETRY_SECONDS 3. /* no event says that the job has stopped using a stale mount */
+#define PAUSE_SECONDS 0.1 /* between two updates, however often somebody mounts */
+/* No event says that the job has stopped using a stale mount. */
+#define RETRY_SECONDS 1.
+#define RETRY_SECONDS_MAX 60.
 
 struct mount_watch {
 	const struct job_copy *copy;
@@ -24,12 +27,12 @@ struct mount_watch {
 	int changes;     /* epoll on it: the file is always readable, so only edges count */
 	int pidfd;       /* of the child that updates the job's mounts */
 	ev_io changes_io, child_io;
-	ev_timer retry;
+	ev_timer pause, retry;
 };
 
 static struct later_mounts_job job_of(const struct mount_watch *w, int ns)
 {
-	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec)};
+	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec), false};
 }
 
 /* Returns the flags of enum later_mounts_difference, or 0 if process @init has ended. */
@@ -43,23 +46,23 @@ static unsigned int difference(const struct mount_watch *w, pid_t init)
 	return later_mounts_compare(&home, &job);
 }
 
-/* Further changes wait in the epoll instance until the child has ended. */
+/* Further changes wait in the epoll instance until the child has ended and the pause is over. */
 static void start_update(struct mount_watch *w)
 {
 	const struct later_mounts_job job = job_of(w, w->ns);
-	pid_t pid;
 
 	ev_timer_stop(event_loop, &w->retry);
-	if (!difference(w, w->copy->init))
-		return;
-	pid = later_mounts_start_update(&job);
-	w->pidfd = pid < 0 ? -1 : pidfd_open(pid, 0);
-	if (w->pidfd < 0) {
-		ev_timer_again(event_loop, &w->retry);
-		return;
-	}
+	ev_timer_stop(event_loop, &w->pause);
 	watch_io(&w->changes_io, w->changes, 0);
-	watch_io(&w->child_io, w->pidfd, EV_READ);
+	if (difference(w, w->copy->init)) {
+		w->pidfd = later_mounts_start_update(&job);
+		if (w->pidfd >= 0) {
+			watch_io(&w->child_io, w->pidfd, EV_READ);
+			return;
+		}
+		ev_timer_again(event_loop, &w->retry);
+	}
+	ev_timer_again(event_loop, &w->pause);
 }
 
 static void on_change(struct ev_loop *loop, ev_io *io, int revents)
@@ -67,12 +70,23 @@ static void on_change(struct ev_loop *loop, ev_io *io, int revents)
 	struct mount_watch *w = io->data;
 	struct epoll_event event;
 
-	if (epoll_wait(w->changes, &event, 1, 0) > 0)
-		start_update(w);
+	if (epoll_wait(w->changes, &event, 1, 0) <= 0)
+		return;
+	w->retry.repeat = RETRY_SECONDS;
+	start_update(w);
+}
+
+static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int revents)
+{
+	struct mount_watch *w = timer->data;
+
+	ev_timer_stop(loop, timer);
+	watch_io(&w->changes_io, w->changes, EV_READ);
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *timer, int revents)
 {
+	timer->repeat = MIN(2 * timer->repeat, RETRY_SECONDS_MAX);
 	start_update(timer->data);
 }
 
@@ -81,7 +95,7 @@ static void on_updated(struct ev_loop *loop, ev_io *io, int revents)
 	struct mount_watch *w = io->data;
 
 	watch_close(&w->child_io, &w->pidfd);
-	watch_io(&w->changes_io, w->changes, EV_READ);
+	ev_timer_again(loop, &w->pause);
 	if (difference(w, w->copy->init) & LATER_MOUNTS_STALE)
 		ev_timer_again(loop, &w->retry);
 }
@@ -117,14 +131,15 @@ int mount_watch_start(struct mount_watch *w, int ns)
 
 void mount_watch_stop(struct mount_watch *w)
 {
+	ev_timer_stop(event_loop, &w->pause);
 	ev_timer_stop(event_loop, &w->retry);
 	watch_close(&w->child_io, &w->pidfd);
 	watch_close(&w->changes_io, &w->changes);
 }
 
-int mount_watch_home_ns(const struct mount_watch *w)
+struct engine_home mount_watch_home(const struct mount_watch *w)
 {
-	return w->home_ns;
+	return (struct engine_home){w->home_ns, w->mountinfo};
 }
 
 int mount_watch_new(struct mount_watch **ret, const struct job_copy *copy)
@@ -143,8 +158,9 @@ int mount_watch_new(struct mount_watch **ret, const struct job_copy *copy)
 				  .pidfd = -1};
 	ev_io_init(&w->changes_io, on_change, -1, 0);
 	ev_io_init(&w->child_io, on_updated, -1, 0);
+	ev_timer_init(&w->pause, on_pause_over, 0., PAUSE_SECONDS);
 	ev_timer_init(&w->retry, on_retry, 0., RETRY_SECONDS);
-	w->changes_io.data = w->child_io.data = w->retry.data = w;
+	w->changes_io.data = w->child_io.data = w->pause.data = w->retry.data = w;
 	*ret = w;
 	return 0;
 }

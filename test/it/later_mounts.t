@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the file systems that home mounts after a job has started. it/machines has the steps with a real automounter.
 # everyday: a job sees what its home mounts later, moves with files open there, and lets go after an unmount
-# campaign: replaced and nested mounts, checkpoints and watches
+# campaign: replaced and restricted mounts, checkpoints and watches
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -12,9 +12,10 @@ top=/srv/later
 on_exit "lab sh n1 sh -c 'for m in $top/* $top/*/*; do while umount -l \$m; do :; done; done 2>/dev/null; rm -rf $top'"
 lab sh n1 mkdir -p $top
 
-# mount_at NAME: mounts a new file system of alice at $top/NAME, with a file that holds NAME
+# mount_at NAME: mounts a new file system of alice at $top/NAME, with a file that holds NAME. Its source looks like a
+# tag in mountinfo, and alice could also write to the directory that it covers.
 mount_at() {
-	lab sh n1 sh -ec "mkdir -p $top/$1; mount -t tmpfs -o uid=alice tmpfs $top/$1
+	lab sh n1 sh -ec "install -d -o alice $top/$1; mount -t tmpfs -o uid=alice shared:$1 $top/$1
 		runuser -u alice -- sh -c 'echo $1 >$top/$1/name'"
 }
 
@@ -56,7 +57,7 @@ appears() {
 }
 try "a later mount appears in the job, which moves away and back with files open there" appears
 
-is_mounted_in_job() { in_job 'cat /proc/self/mountinfo' | grep -q " $top/$1 "; }
+is_mounted_in_job() { in_job 'cat /proc/self/mountinfo' | grep " $top/$1 "; }
 
 vanishes() {
 	shell_start vanishes -n n1
@@ -88,7 +89,9 @@ replaced() {
 # As with Docker's mounts in /var/lib/docker.
 closed() {
 	lab sh n1 sh -ec "install -d -m 700 $top/closed; cd $top/closed; mkdir early secret; mount -t tmpfs tmpfs early"
+	mount_at closed-open
 	shell_start closed -n n1
+	in_job "exec 3<$top/closed-open/name"
 	lab sh n1 mount -t tmpfs tmpfs $top/closed/secret
 	mount_at open
 	wait_for 10 is_mounted_in_job open
@@ -114,25 +117,19 @@ saved() {
 }
 ! campaign || try "a checkpoint keeps a file that is open on a later mount" saved
 
-# A real machine shares its mounts, so the kernel passes on what comes below a later mount.
-shared() {
-	shell_start shared -n n1
-	mount_at shared
-	lab sh n1 mount --make-shared $top/shared
-	mount_at shared/probe
-	job_move shared n2
-	job_move shared n1
-	lab sh n1 pkill -STOP -x mosix-guest
-	trap 'lab sh n1 pkill -CONT -x mosix-guest || true' EXIT
-	mount_at shared/inner
-	assert_eq "$(in_job "exec 3<$top/shared/inner/name; cat $top/shared/probe/name")" shared/probe
-	lab sh n1 pkill -CONT -x mosix-guest
-	job_move shared n2
-	assert_eq "$(in_job 'cat <&3')" shared/inner
-	assert_eq "$(lab sh n1 grep -c " $top/shared" /proc/self/mountinfo)" 3 "mounts at home"
+# As when an administrator prepares a chroot. A real machine shares its mounts.
+filtered() {
+	shell_start filtered -n n1
+	lab sh n1 sh -ec "mkdir $top/root; mount -t tmpfs --make-shared tmpfs $top/root; cd $top/root; mkdir proc files"
+	wait_for 10 is_mounted_in_job root
+	lab sh n1 sh -ec "cd $top/root; mount -t proc proc proc; mount -t tmpfs tmpfs files"
+	wait_for 10 job_says "touch $top/root/files/new && echo done" "done"
+	fails is_mounted_in_job root/proc
+	lab sh n1 mount -o remount,bind,ro $top/root/files
+	wait_for 10 job_says "touch $top/root/files/new 2>&1 | grep -c Read-only" 1
 	shell_end
 }
-! campaign || try "the kernel adds what is mounted below a later mount, as for an automounter" shared
+! campaign || try "the job gets no later /proc, and loses write access with home" filtered
 
 explain_says() { assert_match "$(lab sh n1 mosixctl explain "$(job_id "$shell")")" "$1"; }
 

@@ -53,7 +53,7 @@ static void mark_mount(int fan, int root, const char *point, const struct file_u
 
 /*
  * Marks the mounts with the home node's files. Skips those of mosix-mfs, which counts its own
- * requests, and /proc and the like, which each node has.
+ * requests, automounters, which would start, and /proc and the like, which each node has.
  */
 static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 {
@@ -67,6 +67,7 @@ static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 		return -errno;
 	while ((m = getmntent(mounts))) {
 		if (strcmp(m->mnt_type, MOUNT_TYPE_MFS) != 0 &&
+		    strcmp(m->mnt_type, MOUNT_TYPE_AUTOFS) != 0 &&
 		    (strcmp(m->mnt_dir, "/") == 0 || mount_point_is_valid(m->mnt_dir)))
 			mark_mount(fan, root, m->mnt_dir, user);
 	}

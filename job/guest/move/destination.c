@@ -85,7 +85,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.checkpoint = !g->copy.machine.move;
 	restore.shares_dev = g->copy.spec->home_only;
 	restore.at_home = job_copy_is_at_home(&g->copy);
-	restore.home_ns = restore.at_home ? mount_watch_home_ns(g->mounts) : 0;
+	if (restore.at_home)
+		restore.home = mount_watch_home(g->mounts);
 	restore.own_network = g->copy.spec->network != NULL;
 	restore.tether = tether_filter(g->tether);
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;

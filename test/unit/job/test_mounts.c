@@ -153,6 +153,8 @@ static void test_differences(void **state)
 		 LATER_MOUNTS_MISSING | LATER_MOUNTS_STALE},
 		{ROOT, ROOT DISK(7, 1, LATER), LATER_MOUNTS_STALE},
 		{ROOT, ROOT DISK(7, 1, ""), 0},
+		{ROOT "2 1 8:1 / /data ro - ext4 /dev/sdb rw\n", ROOT DISK(7, 1, LATER),
+		 LATER_MOUNTS_MISSING | LATER_MOUNTS_STALE},
 		{ROOT TRIGGER(2, ""), ROOT, LATER_MOUNTS_MISSING},
 		/* The automounter has unmounted what the job has. */
 		{ROOT TRIGGER(2, ""), ROOT DISK(7, 1, ""), 0},
