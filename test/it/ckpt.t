@@ -37,8 +37,14 @@ moved() {
 until_moved='until [ -e /root/ckpt/moved ]; do sleep 0.02; done'
 
 # committed N, taken_back N: check that the driver has committed, or aborted, N moves
-committed() { assert_eq "$(grep -c ' committed' "$test_tmp/moves")" "$1" "moves"; }
-taken_back() { assert_eq "$(grep -c ' taken back' "$test_tmp/moves")" "$1" "aborted moves"; }
+committed() { moves_were committed "$1"; }
+taken_back() { moves_were 'taken back' "$1"; }
+moves_were() {
+	assert_eq "$(grep -c " $1" "$test_tmp/moves")" "$2" "moves that were $1" || {
+		cat "$test_tmp/moves"
+		return 1
+	}
+}
 
 # mostly_committed N: checks that at least one of N moves was committed; in a campaign, three quarters
 mostly_committed() {
@@ -209,21 +215,22 @@ print(bad)' | tail -n 1)" "[]" "interrupted calls"
 try "moves do not interrupt calls on sockets with timeouts" socket_timeouts 9
 try "aborted moves do not interrupt calls on sockets with timeouts" socket_timeouts 1
 
+# A connection that waits to be accepted is an obstacle, and here one often does.
 named_sockets() {
-	assert_eq "$(moved -a 2 -n 4 -w 200 -- /usr/bin/python3 -c '
-import os, socket, threading, time
+	assert_eq "$(moved -p -a 2 -n 4 -w 200 -- /usr/bin/python3 -c '
+import os, select, socket, threading, time
 d = "/root/ckpt/sockets"
 os.makedirs(d)
 server = socket.socket(socket.AF_UNIX); server.bind(d + "/name"); server.listen()
 def answer():
-    while True: server.accept()[0].send(b"x")
+    while select.select([server], [], []): time.sleep(0.005); server.accept()[0].send(b"x")
 threading.Thread(target=answer, daemon=True).start()
 n = 0
-while not os.path.exists("/root/ckpt/moved"):
+while n <= 50 or not os.path.exists("/root/ckpt/moved"):
     with socket.socket(socket.AF_UNIX) as s:
-        s.connect(d + "/name"); n += s.recv(1) == b"x"
+        s.connect(d + "/name"); assert s.recv(1) == b"x"; n += 1
     time.sleep(0.01)
-print(n > 50, os.path.exists(d + "/name"))')" "True True"
+print(os.path.exists(d + "/name"))')" "True"
 	lab sh n1 rm -r /root/ckpt/sockets
 	committed 2
 	taken_back 2

@@ -14,6 +14,7 @@
  *	-s        stop the job before its memory is copied
  *	-r        wait for the program's first output before the first move
  *	-x        try to move even if the check says that the job cannot move
+ *	-p        wait for a moment without obstacles, instead of leaving the move out
  *	-v        print the engine's events
  *
  * Creates the file "moved" after the last move, so that a program can wait for it. Passes on the
@@ -53,7 +54,7 @@
 struct options {
 	int moves, pause_ms;
 	int aborts;
-	bool stop, wait_output, kill_criu, kill_both, verbose, force;
+	bool stop, wait_output, kill_criu, kill_both, verbose, force, patient;
 	const char *point;
 };
 
@@ -353,6 +354,41 @@ static void copy_memory(struct move *m, const struct engine_dump *d)
 	}
 }
 
+/* Returns true if the job can move, and prints the obstacles otherwise. */
+static bool check_movable(const struct copy *c)
+{
+	struct movable why = {0};
+	struct stat st;
+	bool movable;
+	double start = now_ms();
+
+	if (fstat(c->out, &st) < 0 || movable_check(&why, c->init, c->cgroup, &st.st_ino, 1) < 0)
+		fail_check("movable_check");
+	if (opt.verbose)
+		fprintf(stderr, "drive: the check took %.2f ms\n", now_ms() - start);
+	for (size_t i = 0; i < why.count; i++)
+		fprintf(stderr, "drive: cannot move: %s\n", why.reasons[i]);
+	movable = why.count == 0;
+	movable_done(&why);
+	return movable;
+}
+
+/* With -p, lets the job run on until it is frozen without an obstacle, as a guest does. */
+static void freeze(const struct copy *c)
+{
+	const double deadline = now_ms() + MOVE_MS;
+
+	for (;;) {
+		if (calls_freeze(c->cgroup, &waits, 5000) < 0)
+			fail_check("cannot freeze the job");
+		if (!opt.patient || check_movable(c))
+			return;
+		if (now_ms() > deadline || calls_thaw(c->cgroup, &waits) < 0)
+			fail_check("the obstacle does not end");
+		poll(NULL, 0, 3);
+	}
+}
+
 static void freeze_and_dump(struct move *m)
 {
 	struct engine_dump d = {.init = m->from->init,
@@ -375,8 +411,7 @@ static void freeze_and_dump(struct move *m)
 	if (m->src.over || m->dst.over)
 		return;
 	m->frozen = now_ms();
-	if (calls_freeze(m->from->cgroup, &waits, 5000) < 0)
-		fail_check("cannot freeze the job");
+	freeze(m->from);
 	relay(m->from);
 	if (engine_dump(m->src.en, &d) < 0)
 		fail_check("engine_dump");
@@ -484,25 +519,6 @@ static void abort_move(struct move *m)
 	m->thawed = now_ms();
 }
 
-/* Returns true if the job can move, and prints the obstacles otherwise. */
-static bool check_movable(const struct copy *c)
-{
-	struct movable why = {0};
-	struct stat st;
-	bool movable;
-	double start = now_ms();
-
-	if (fstat(c->out, &st) < 0 || movable_check(&why, c->init, c->cgroup, &st.st_ino, 1) < 0)
-		fail_check("movable_check");
-	if (opt.verbose)
-		fprintf(stderr, "drive: the check took %.2f ms\n", now_ms() - start);
-	for (size_t i = 0; i < why.count; i++)
-		fprintf(stderr, "drive: cannot move: %s\n", why.reasons[i]);
-	movable = why.count == 0;
-	movable_done(&why);
-	return movable;
-}
-
 /* Tries one move. Returns true if the job now runs in @to. */
 static bool move(struct copy *from, struct copy *to, int number)
 {
@@ -544,7 +560,7 @@ static void parse_options(int argc, char **argv)
 {
 	int c;
 
-	while ((c = getopt(argc, argv, "+n:w:a:f:srcbvx")) != -1) {
+	while ((c = getopt(argc, argv, "+n:w:a:f:srcbvxp")) != -1) {
 		switch (c) {
 		case 'n':
 			opt.moves = atoi(optarg);
@@ -572,6 +588,9 @@ static void parse_options(int argc, char **argv)
 			break;
 		case 'x':
 			opt.force = true;
+			break;
+		case 'p':
+			opt.patient = true;
 			break;
 		case 'v':
 			opt.verbose = true;
@@ -642,7 +661,7 @@ int main(int argc, char **argv)
 	if (opt.wait_output)
 		wait_output(here);
 	for (int i = 0; i < opt.moves && run_for(here, opt.pause_ms ? opt.pause_ms : 50); i++) {
-		if (!check_movable(here) && !opt.force)
+		if (!opt.patient && !check_movable(here) && !opt.force)
 			continue;
 		copy_prepare(there, base, n++);
 		if (move(here, there, i)) {
