@@ -403,10 +403,13 @@ without_library() { # NODE
 	start_python '' 1
 	lab sh "$1" sh -c 'mkdir -p /usr/local/sbin && install /dev/stdin /usr/local/sbin/criu' <<-'SH'
 		#!/bin/sh
+		read -r caller </proc/$PPID/comm && echo "$caller" >>/run/criu-callers
 		exec env -u LD_PRELOAD /usr/sbin/criu "$@"
 	SH
 	refused "criu runs without MOSIX's libraries in $libexec" as_alice "mosixctl migrate $job n2"
-	lab sh "$1" rm /usr/local/sbin/criu
+	# mosixd asks a new criu for its version, and would drop its links if the script vanished just then.
+	wait_for 10 lab sh "$1" grep -qx mosixd /run/criu-callers
+	lab sh "$1" rm /usr/local/sbin/criu /run/criu-callers
 	move n2
 	answers 1
 	end_job
