@@ -54,7 +54,7 @@ struct findings {
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
 	enum walk_begun begun; /* known only if frozen; never set with another reason */
-	uint64_t faults;       /* how often the processes have waited for a page, unless @vfork */
+	uint64_t faults;       /* how often the processes have waited for a page */
 };
 
 /* Writes what the job does to @e, and returns when to try again. */
@@ -255,21 +255,28 @@ static bool check_moment(const struct job_copy *c, const struct question *q, str
 	const bool frozen = q->search == SEARCH_FROZEN;
 	_cleanup_free_ pid_t *pids = NULL;
 	struct proc_stat st;
+	pid_t vforked = 0;
 	const int n = tasks_list(c->cgroup, &pids);
 	struct lock_search search = {
 		q, {.mfs_has_none = !uses_mfs(c)}, {.pids = pids, .pid_count = n}};
 
 	*ret = (struct findings){.unknown = n < 0};
-	for (int i = 0; i < n && !ret->vfork; i++) {
+	for (int i = 0; i < n; i++) {
 		if (proc_stat(pids[i], &st) < 0 || st.state == 'Z')
 			continue;
 		ret->pid = pids[i];
 		ret->faults += st.faults;
-		ret->vfork = is_vfork_child(pids[i], st.parent, pids, n);
+		if (!vforked && is_vfork_child(pids[i], st.parent, pids, n))
+			vforked = pids[i];
 	}
 	for (int i = 0; i < n && !has_obstacle(ret); i++)
 		check_descriptors(c, pids[i], &search, ret);
 	open_twice_done(&search.twice);
+	/* A busy shell is often in vfork(), which must not hide a reason that lasts. */
+	if (vforked && !ret->write_lock && !ret->walked_dir) {
+		ret->vfork = true;
+		ret->pid = vforked;
+	}
 	if (has_obstacle(ret))
 		return false;
 	for (int i = 0; i < n && frozen && ret->begun != WALK_BEGUN; i++) {
