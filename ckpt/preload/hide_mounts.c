@@ -15,6 +15,7 @@
 
 #define SHARED_TAG " shared:" /* paths cannot hold it, because the kernel escapes their spaces */
 #define MOUNT_FIELD "mnt_id:"
+#define TEXT_MAX (1u << 28) /* an epoll instance has a line for each of its descriptors */
 
 static struct hidden {
 	unsigned long id, parent;
@@ -39,7 +40,7 @@ static bool edit_mount(const char *line, FILE *out)
 	char *rest;
 
 	if (!tag || !source || tag > source)
-		return fputs(line, out) >= 0;
+		return fprintf(out, "%s\n", line) > 0;
 	more = reallocarray(hidden, hidden_count + 1, sizeof(*hidden));
 	if (!more)
 		return false;
@@ -55,42 +56,32 @@ static bool edit_descriptor(const char *line, FILE *out)
 	unsigned long id;
 
 	if (strncmp(line, MOUNT_FIELD, strlen(MOUNT_FIELD)) != 0)
-		return fputs(line, out) >= 0;
+		return fprintf(out, "%s\n", line) > 0;
 	id = strtoul(line + strlen(MOUNT_FIELD), NULL, 10);
 	for (size_t steps = 0; steps < hidden_count && (h = find_hidden(id)); steps++)
 		id = h->parent;
 	return fprintf(out, MOUNT_FIELD "\t%lu\n", id) > 0;
 }
 
-static bool edit_lines(FILE *in, FILE *out, line_editor *edit)
-{
-	_cleanup_free_ char *line = NULL;
-	size_t size = 0;
-
-	while (getline(&line, &size, in) > 0)
-		if (!edit(line, out))
-			return false;
-	return !ferror(in);
-}
-
 /* Closes @fd. Returns the descriptor of the copy, or a negative errno. */
 static int edited_copy(int fd, line_editor *edit)
 {
-	_cleanup_free_ char *text = NULL;
-	FILE *in = fdopen(fd, "r"), *out;
+	_cleanup_free_ char *original = NULL, *text = NULL;
+	const int r = fd_read_all(fd, TEXT_MAX, &original, NULL);
+	char *line, *rest = original;
+	bool complete = true;
 	size_t len = 0;
-	bool complete;
+	FILE *out;
 
-	if (!in) {
-		close(fd);
-		return -ENOMEM;
-	}
+	close(fd);
+	if (r < 0)
+		return r;
 	out = open_memstream(&text, &len);
-	complete = out && edit_lines(in, out, edit);
-	if (out && fclose(out) != 0)
-		complete = false;
-	(void)fclose(in);
-	return complete ? memfd_from("edited", text, len) : -EIO;
+	if (!out)
+		return -ENOMEM;
+	while (complete && (line = strtok_r(rest, "\n", &rest)))
+		complete = edit(line, out);
+	return fclose(out) == 0 && complete ? memfd_from("edited", text, len) : -ENOMEM;
 }
 
 /* True if @dir, a process's directory in /proc, leads to another mount namespace than criu's. */

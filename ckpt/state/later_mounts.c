@@ -192,7 +192,7 @@ static int update_mounts(const struct later_mounts_job *job)
 {
 	_cleanup_(update_done) struct update u = {.job = job};
 	_cleanup_fd_ int self = open("/proc/self", O_PATH | O_CLOEXEC);
-	int r = read_table(&u.home_before, self, job->home_ns);
+	int r = self < 0 ? -errno : read_table(&u.home_before, self, job->home_ns);
 
 	if (r == 0)
 		r = read_table(&u.of_job, self, job->ns);
