@@ -13,10 +13,11 @@ static const char *const node_trees[] = {"/proc", "/sys", "/dev", "/run"};
 bool mount_type_has_user_files(const char *type)
 {
 	static const char *const of_kernel[] = {
-		"binfmt_misc", "bpf",      "cgroup",   "cgroup2", "configfs",   "debugfs",
-		"devpts",      "devtmpfs", "efivarfs", "fusectl", "hugetlbfs",  "mqueue",
-		"nfsd",        "nsfs",     "proc",     "pstore",  "rpc_pipefs", "securityfs",
-		"selinuxfs",   "sysfs",    "tracefs",  NULL,
+		"binfmt_misc", "bpf",        "cgroup",     "cgroup2",  "configfs",
+		"debugfs",     "devpts",     "devtmpfs",   "efivarfs", "fusectl",
+		"hugetlbfs",   "mqueue",     "nfsd",       "nsfs",     "proc",
+		"pstore",      "rpc_pipefs", "securityfs", "resctrl",  "selinuxfs",
+		"smackfs",     "sockfs",     "sysfs",      "tracefs",  NULL,
 	};
 
 	return !word_list_has(of_kernel, type);

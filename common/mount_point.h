@@ -11,7 +11,7 @@
 #define MOUNT_TYPE_AUTOFS "autofs"
 #define MOUNT_TYPE_MFS "fuse.mfs"
 
-/* False for the kernel's own file systems, which a job does not get wherever they are mounted. */
+/* False for the kernel's own file systems. Jobs do not get them, and /mfs shows them empty. */
 bool mount_type_has_user_files(const char *type);
 
 /*

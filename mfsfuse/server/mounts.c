@@ -51,17 +51,9 @@ static struct mnt *mounts;
 
 static enum mount_kind fstype_kind(const char *fstype)
 {
-	static const char *const empty[] = {
-		"proc",      "sysfs",   "devtmpfs",    "devpts",    "cgroup",
-		"cgroup2",   "bpf",     "securityfs",  "debugfs",   "tracefs",
-		"configfs",  "pstore",  "efivarfs",    "mqueue",    "nsfs",
-		"hugetlbfs", "fusectl", "binfmt_misc", "selinuxfs", "rpc_pipefs",
-		"nfsd",      "sockfs",  "smackfs",     "resctrl",   NULL,
-	};
-
 	if (strcmp(fstype, MOUNT_TYPE_MFS) == 0)
 		return MOUNT_LOOP;
-	return word_list_has(empty, fstype) ? MOUNT_EMPTY : MOUNT_SERVE;
+	return mount_type_has_user_files(fstype) ? MOUNT_SERVE : MOUNT_EMPTY;
 }
 
 /*
