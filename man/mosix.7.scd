@@ -301,13 +301,14 @@ newer. On other kernels they fail with ENOTCONN.
 
 ## Later mounts
 
-At home, a job does not get a later mount of _/mfs_ or of a single file. It gets a mount that its
-user could not reach only at the home's next mount or unmount. On other nodes it misses later mounts
-and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
+At home, a job does not get a later mount of _/mfs_ or of a single file. If its user cannot reach a
+new mount, the job does not get it before the home mounts or unmounts something else. On other
+nodes, a job misses later mounts and automounts below a directory in _same_trees_
+(*mosixd.conf*(5)).
 
 A job at home keeps a file system that the home has unmounted, and so keeps its device in use. It
 lets go of a later mount within a minute of its last use, unless another mount has covered it. It
-keeps the others until it ends or moves.
+keeps the file systems of its start until it ends or moves.
 
 ## Devices
 

@@ -40,8 +40,8 @@ static int open_nearest(int top, char *path)
 	return dir;
 }
 
-static bool is_on_further_mount(const struct mount_table *home, const Worker__Mount *m,
-				const char *path)
+static bool is_on_later_mount(const struct mount_table *home, const Worker__Mount *m,
+			      const char *path)
 {
 	for (size_t i = 0; home && i < home->count; i++) {
 		const char *point = home->lines[i].point;
@@ -65,7 +65,7 @@ int job_tree_at(const struct job_tree *tree, const char *path, int (*fn)(int dir
 		return -ENOENT;
 	snprintf(rest, sizeof(rest), "%.*s", (int)(last - path), path);
 	m = job_tree_mount_of(tree->mounts, tree->mount_count, rest);
-	if (is_on_further_mount(tree->home, m, rest))
+	if (is_on_later_mount(tree->home, m, rest))
 		return -EXDEV;
 	if (m)
 		path += strlen(m->mountpoint);

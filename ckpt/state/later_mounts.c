@@ -40,22 +40,24 @@ static bool has_same_access(const struct mountinfo *a, const struct mountinfo *b
 	       !strstr(a->mount_options, "noexec") == !strstr(b->mount_options, "noexec");
 }
 
+/*
+ * Compares two mounts at the same point. Where home has an automounter, the job may keep what that
+ * has mounted on top of itself.
+ */
 static bool is_equal(const struct mountinfo *of_home, const struct mountinfo *of_job)
 {
+	if (is_automounter(of_home))
+		return true;
 	return of_home->device == of_job->device && strcmp(of_home->root, of_job->root) == 0 &&
 	       (!of_job->shared || has_same_access(of_home, of_job));
 }
 
-/*
- * True if @table has @m, which is a mount of home if @of_home is set, and else one of the job.
- * Where home has an automounter, the job may keep what that has mounted on top of itself.
- */
+/* True if @table has @m, which is a mount of home if @of_home is set, and else one of the job. */
 static bool has_equal(const struct mount_table *table, const struct mountinfo *m, bool of_home)
 {
 	for (const struct mountinfo *t = mount_table_at(table, m->point);
 	     t && t < table->lines + table->count && !strcmp(t->point, m->point); t++) {
-		if (of_home ? is_equal(m, t) || is_automounter(m)
-			    : is_equal(t, m) || is_automounter(t))
+		if (of_home ? is_equal(m, t) : is_equal(t, m))
 			return true;
 	}
 	return false;

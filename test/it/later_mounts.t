@@ -86,7 +86,8 @@ replaced() {
 }
 ! campaign || try "a file system that replaces one of the job's start appears too" replaced
 
-# As with Docker's mounts in /var/lib/docker.
+# As with Docker's mounts in /var/lib/docker. The open file shows that a mount of the job's start does not pass for a
+# later one because of its source.
 closed() {
 	lab sh n1 sh -ec "install -d -m 700 $top/closed; cd $top/closed; mkdir early secret; mount -t tmpfs tmpfs early"
 	mount_at closed-open

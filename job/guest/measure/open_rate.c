@@ -53,7 +53,8 @@ static void mark_mount(int fan, int root, const char *point, const struct file_u
 
 /*
  * Marks the mounts with the home node's files. Skips those of mosix-mfs, which counts its own
- * requests, automounters, which would start, and /proc and the like, which each node has.
+ * requests, and /proc and the like, which each node has. Also skips automounters: a mark would
+ * start them.
  */
 static int mark_mounts(int fan, pid_t init, const struct file_user *user)
 {
