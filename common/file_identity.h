@@ -8,6 +8,7 @@
 #ifndef MOSIX_COMMON_FILE_IDENTITY_H
 #define MOSIX_COMMON_FILE_IDENTITY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -52,6 +53,24 @@ static inline uint64_t file_inode(uint64_t inode)
 static inline uint16_t file_mark(const struct statx *st)
 {
 	return (uint16_t)(st->stx_ino >> FILE_MARK_SHIFT) ^ file_device_mark(file_device(st));
+}
+
+/* Returns an inode number that also tells the file's device from that of @root, the node's "/". */
+static inline uint64_t file_number(const struct statx *st, const struct statx *root)
+{
+	if (st->stx_ino >> FILE_MARK_SHIFT)
+		return st->stx_ino; /* another node's file */
+	return st->stx_ino | (uint64_t)(file_mark(st) ^ file_mark(root)) << FILE_MARK_SHIFT;
+}
+
+/* True if file_number() gave @number for this file at home. @root is the job's "/". */
+static inline bool file_has_number(const struct statx *st, const struct statx *root,
+				   uint64_t number)
+{
+	const uint16_t mark = (uint16_t)(number >> FILE_MARK_SHIFT);
+
+	return file_inode(st->stx_ino) == file_inode(number) &&
+	       ((mark && st->stx_ino == number) || (file_mark(st) ^ file_mark(root)) == mark);
 }
 
 #endif

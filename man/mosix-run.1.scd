@@ -136,6 +136,12 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	processes read one pipe, socket or open file at the same time: each byte then reaches only
 	one of them. Bytes that the job does not read are lost, and a file appears as a pipe.
 
+*--pipe-output*
+	Give the job a pipe even if standard output is a file; *--checkpoint-every* implies this.
+	Away from home a pipe is faster for many small writes. The job can then also move after a
+	rotation of the file, and *inotify*(7) reports IN_CLOSE_WRITE only at the end, not when the
+	job starts on another node or moves.
+
 *--close-fds*
 	Give the job no descriptors above 2.
 
@@ -175,9 +181,9 @@ describes the status with *--replicas*. *mosix-run* reports its own failures as 
 # DESCRIPTORS
 
 The job gets _/dev/null_ for a standard descriptor that is closed or refers to _/dev/null_, and its
-own terminal for one that refers to the user's terminal. It opens a file on standard input again, so
-it can seek in it and map it; the caller goes on where the job has stopped. For anything else the
-job gets a pipe, and *mosix-run* copies the data between that pipe and the original descriptor. No
+own terminal for one that refers to the user's terminal. It opens a file on standard input or output
+again, so it can seek in it and map it; the caller goes on where the job has stopped. For anything
+else the job gets a pipe, and *mosix-run* copies the data to or from the original descriptor. No
 byte is lost or duplicated when the job moves or a daemon restarts. If standard output and standard
 error are the same open file (*2>&1*), writes to them keep their order. Writes of up to 4096 bytes
 stay whole when several jobs share a pipe.
@@ -189,8 +195,16 @@ stay whole when several jobs share a pipe.
   *mosix-run* sends the job a copy of the waiting input. If the job and another process both read
   those bytes, *mosix-run* says so, ends the input and does not exit with 0. It cannot tell if the
   input repeats itself, as tokens do. Such readers need *--read-ahead*.
-- The job cannot seek in its standard output and standard error, because it sees a pipe even where
-  the caller passed a file.
+- Standard error is a pipe even if it goes to a file, because *mosix-run* writes there too. After
+  *2>&1*, so is standard output. A seek then fails with "Illegal seek".
+- Standard output is a pipe too if other processes may write at the same offset, as in *{ a &
+  mosix-run b; } >log*, or if the caller belongs to another user. Appenders (*>>*) do not count, nor
+  do callers that only wait for *mosix-run*. If a signal makes such a caller write, the job may
+  overwrite that; *mosix-run* then says so and does not exit with 0. It cannot say so if it is
+  killed with SIGKILL, which the job outlives for a moment.
+- The job also gets a pipe for a file that not every node can open: one that is deleted, lies in
+  _/dev/shm_, _/run_ or _same_trees_, or is withheld by *mosix-exports*(5). The same holds for
+  output that is locked, or that shares an offset before the end of its file.
 - If a signal sent to *mosix-run* kills the program and the reader accepts no output for 2 seconds,
   *mosix-run* discards the remaining output.
 
@@ -329,7 +343,8 @@ otherwise both jobs write to the same files.
 
 Only the job's user can restore it, and only on its home node. A job that had a terminal needs one
 again. If the job read from pipes, supply the same input from the beginning; the part that the job
-has already read is skipped.
+has already read is skipped. The job writes to the new standard output through a pipe, even if it
+had a file there. So give *--pipe-output* to a program that would otherwise seek in its output.
 
 A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
 prevent a checkpoint. In addition, a checkpoint cannot hold named pipes, named unix sockets or

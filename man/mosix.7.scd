@@ -121,8 +121,9 @@ _kernel.pid_max_). If a home has more than about ten jobs, or a user restores on
 jobs' PIDs may overlap; a call may then miss its process, or reach another one of that user.
 
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
-handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2) and
-*listen*(2). If the node allows no real-time threads, the signal may also arrive milliseconds later,
+handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),
+*listen*(2), *sendto*(2) with an address, and *fstatfs*(2) in a job that has moved with *tail -F*.
+If the node allows no real-time threads, the signal may also arrive milliseconds later,
 and the node's log warns. *mosix-run --no-tether* avoids such errors.
 
 ## Jobs that listen

@@ -13,13 +13,21 @@
 #define IMAGE_MAGIC_COMMON 0x54564319u /* the first number; the second gives the kind */
 #define IMAGE_MAGIC_CORE 0x55053847u
 #define IMAGE_MAGIC_FILES 0x56303138u
+#define IMAGE_MAGIC_FDINFO 0x56213732u
+#define IMAGE_MAGIC_IDS 0x54432030u
 #define IMAGE_MAGIC_REMAP_FPATH 0x59133954u
 #define IMAGE_MAGIC_FILE_LOCKS 0x54323616u
 #define IMAGE_MAGIC_GHOST 0x52583605u
 #define IMAGE_MAGIC_MOUNTS 0x55563928u
 
 /* Types of the entries in files.img. */
-enum { IMAGE_FILE_FIFO = 3, IMAGE_FILE_INOTIFY = 8, IMAGE_FILE_FANOTIFY = 12 };
+enum {
+	IMAGE_FILE_REGULAR = 1,
+	IMAGE_FILE_PIPE = 2,
+	IMAGE_FILE_FIFO = 3,
+	IMAGE_FILE_INOTIFY = 8,
+	IMAGE_FILE_FANOTIFY = 12,
+};
 
 /* Returns 0 if @img is an image of the kind @magic, or else -EBADMSG. */
 int image_check(const uint8_t *img, size_t len, uint32_t magic);

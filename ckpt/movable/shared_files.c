@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,6 +43,7 @@ struct candidate {
 
 struct search {
 	unsigned int kinds;
+	pid_t init;
 	ino_t job_pid_namespace;
 	struct candidate *candidates;
 	struct err *e;
@@ -173,6 +175,16 @@ static bool is_outsider(const struct search *s, pid_t pid)
 	       st.parent != getpid();
 }
 
+/* The deputy has the program's PID, and holds the job's inherited files without using them. */
+static bool is_deputy(const struct search *s, pid_t pid)
+{
+	char program[PATH_MAX] = "";
+
+	return readlink(proc_path(pid, "exe").s, program, sizeof(program) - 1) > 0 &&
+	       strstr(program, "/bin/mosix-run") &&
+	       access(proc_path(s->init, "root/proc/%d", (int)pid).s, F_OK) == 0;
+}
+
 static int check_local_user(void *arg, const struct proc_file *file)
 {
 	const struct search *s = arg;
@@ -182,6 +194,8 @@ static int check_local_user(void *arg, const struct proc_file *file)
 		return 0;
 	if (c->kind == SHARED_PIPE)
 		return report_shared(s, c);
+	if (is_deputy(s, file->pid))
+		return 0;
 	if (c->kind == SHARED_DELETED)
 		return c->use.writable || file->writable ? report_shared(s, c) : 0;
 	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;
@@ -205,7 +219,7 @@ static int check_remote_users(const struct search *s, const struct candidate *c)
 
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e)
 {
-	struct search s = {kinds, tasks_namespace(init, "pid"), NULL, e};
+	struct search s = {kinds, init, tasks_namespace(init, "pid"), NULL, e};
 	_cleanup_free_ pid_t *pids = NULL;
 	struct candidate *c, *next;
 	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;

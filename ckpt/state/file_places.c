@@ -100,6 +100,18 @@ int file_places_each(const struct file_places *p, int (*fn)(void *arg, uint64_t 
 	return r;
 }
 
+static uint64_t rank_of(uint64_t place)
+{
+	return place & PLACE_LINK ? place & ~PLACE_LINK : place + LINK_COUNT;
+}
+
+int file_places_compare(const void *a, const void *b)
+{
+	const uint64_t x = rank_of(*(const uint64_t *)a), y = rank_of(*(const uint64_t *)b);
+
+	return (x > y) - (x < y);
+}
+
 struct place_path {
 	char path[64]; /* below /proc/PID */
 };

@@ -393,3 +393,59 @@ int open_files_compare(const struct open_files_job *job, const Worker__Extra *ex
 	home_mounts_done(&c.mounts);
 	return r;
 }
+
+/* ------------------------------------------------------------------ single descriptors */
+
+/* Returns the index of @fd in the record, or -1. */
+static ssize_t find_descriptor(const Worker__OpenFiles *f, uint64_t fd)
+{
+	const uint64_t *place;
+
+	if (!f || !is_valid(f) || !f->n_places)
+		return -1;
+	place = bsearch(&fd, f->places, f->n_places, sizeof(fd), file_places_compare);
+	return place ? place - f->places : -1;
+}
+
+static struct recorded_file recorded_at(const Worker__OpenFiles *f, ssize_t i)
+{
+	struct details d;
+
+	if (i < 0 || !f->n_details)
+		return (struct recorded_file){0};
+	d = details_unpack(f->details[i]);
+	return (struct recorded_file){f->inodes[i], d.mount, d.mark, d.access & W_OK};
+}
+
+struct recorded_file open_files_find(const Worker__Extra *extra, pid_t pid, uint32_t fd)
+{
+	const Worker__OpenFiles *f = find_files(extra, pid);
+
+	return recorded_at(f, find_descriptor(f, fd));
+}
+
+bool open_files_is_writer(const Worker__OpenFiles *f, uint32_t fd, struct recorded_file file)
+{
+	const struct recorded_file own = recorded_at(f, find_descriptor(f, fd));
+
+	return own.is_writable && own.inode == file.inode && own.mount == file.mount &&
+	       own.mark == file.mark;
+}
+
+static void remove_number(uint64_t *list, size_t *count, size_t index)
+{
+	if (index < *count)
+		memmove(list + index, list + index + 1, (--*count - index) * sizeof(*list));
+}
+
+void open_files_forget(Worker__OpenFiles *f, uint32_t fd)
+{
+	const ssize_t i = find_descriptor(f, fd);
+
+	if (i < 0)
+		return;
+	remove_number(f->places, &f->n_places, (size_t)i);
+	remove_number(f->inodes, &f->n_inodes, (size_t)i);
+	remove_number(f->details, &f->n_details, (size_t)i);
+	remove_number(f->devices, &f->n_devices, (size_t)i);
+}

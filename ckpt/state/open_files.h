@@ -51,6 +51,21 @@ int open_files_brief(const struct open_files_job *job, const Worker__Extra *extr
 int open_files_compare(const struct open_files_job *job, const Worker__Extra *extra,
 		       const struct ghost_files *ghosts, struct err *e);
 
+/* A file as the source has recorded it. */
+struct recorded_file {
+	uint64_t inode;
+	uint32_t mount;
+	uint16_t mark;
+	bool is_writable;
+};
+
+/* Returns the file that process @pid had as its descriptor @fd, or zeroes. */
+struct recorded_file open_files_find(const Worker__Extra *extra, pid_t pid, uint32_t fd);
+/* True if the process had @file open for writing as its descriptor @fd. */
+bool open_files_is_writer(const Worker__OpenFiles *f, uint32_t fd, struct recorded_file file);
+/* Keeps open_files_compare() from looking at descriptor @fd. */
+void open_files_forget(Worker__OpenFiles *f, uint32_t fd);
+
 /*
  * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.
  */

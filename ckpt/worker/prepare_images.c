@@ -11,6 +11,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/lock_handover.h"
+#include "ckpt/state/saved_output.h"
 #include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
@@ -63,6 +64,8 @@ int destination_fix_images(struct destination *d)
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
+	if (r == 0 && d->checkpoint)
+		r = saved_output_redirect(d->images_fd, d->extra);
 	if (r == 0)
 		r = extra_add_locks(d->images_fd, d->extra);
 	if (r == 0 && d->cmd->at_home &&

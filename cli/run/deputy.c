@@ -333,7 +333,7 @@ struct deputy_end deputy_run(struct deputy *d)
 		poll_once(d);
 
 	deputy_stream_leave_terminal(d);
-	deputy_input_give_back(d);
+	deputy_descriptors_give_back(d);
 	end = end_of_job(d);
 	if (d->ended && d->daemon) {
 		deputy_daemon_send_ack(d);

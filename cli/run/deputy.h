@@ -158,6 +158,10 @@ bool deputy_daemon_signal(struct deputy *d, int sig);
 int deputy_descriptors_find(struct deputy *d, struct err *e);
 /* Begins to serve them once the job runs. @taken is JobStartResult.descriptors. */
 void deputy_descriptors_start(struct deputy *d, bool taken);
+/* Handles LINK_OFFSET. */
+void deputy_descriptors_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);
+/* Leaves the user's files where the ended job has stopped. */
+void deputy_descriptors_give_back(struct deputy *d);
 
 /* deputy_input.c */
 
@@ -167,7 +171,6 @@ int deputy_input_wanted(struct deputy *d, unsigned int stream);
 void deputy_input_read(struct deputy *d, unsigned int stream);
 /* Leaves each pipe just behind the last byte that the job is known to have read. */
 void deputy_input_settle(struct deputy *d);
-/* Handles LINK_OFFSET. */
 void deputy_input_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);
 /* Does the same as deputy_input_settle() for files, once the job has ended. */
 void deputy_input_give_back(struct deputy *d);

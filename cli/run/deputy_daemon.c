@@ -128,6 +128,8 @@ static void on_link_up(struct deputy *d, const Mosix__LinkUp *m)
 		if (fd < 0 || stream_new_plain(&s, fd) < 0 ||
 		    chan_new(&direct, s, LINK_BODY_MAX, 2 * PATH_QUEUE) < 0)
 			return;
+	} else {
+		output_file_let_go(d->descriptors.output);
 	}
 	path_down(d);
 	d->direct = direct;

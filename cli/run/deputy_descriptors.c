@@ -7,12 +7,16 @@
 #include "cli/run/deputy.h"
 
 #include <errno.h>
-#include <strings.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
 #include "common/checkpoint_head.h"
+#include "common/cleanup.h"
 
 static bool allows(const struct deputy *d, uint32_t node)
 {
@@ -40,8 +44,11 @@ static bool may_stay_at_home(struct deputy *d)
 int deputy_descriptors_find(struct deputy *d, struct err *e)
 {
 	const struct run_opts *o = d->opts;
-	struct descriptor_rules rules = {
-		.may_stay = true, .reopen_input = !o->read_ahead, .above_2 = !o->close_fds};
+	/* A restored job gets a pipe, so one that expects a restore must not begin to seek. */
+	struct descriptor_rules rules = {.may_stay = true,
+					 .reopen_input = !o->read_ahead,
+					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
+					 .above_2 = !o->close_fds};
 	int r;
 
 	if (!o->inherits)
@@ -49,10 +56,14 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 	if (o->restore_head)
 		return user_descriptors_like(&d->descriptors, o->restore_head->fields->spec, e);
 	r = user_descriptors_find(&d->descriptors, &d->io, rules, e);
-	if (r < 0 || !d->descriptors.first_real || may_stay_at_home(d))
-		return r;
-	rules.may_stay = false;
-	return user_descriptors_find(&d->descriptors, &d->io, rules, e);
+	if (r == 0 && d->descriptors.first_real && !may_stay_at_home(d)) {
+		rules.may_stay = false;
+		r = user_descriptors_find(&d->descriptors, &d->io, rules, e);
+	}
+	/* On another node, the job could not map a file that we still have open for writing. */
+	if ((fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) == O_RDWR)
+		output_file_let_go(d->descriptors.output);
+	return r;
 }
 
 static void say_lost(struct deputy *d, const char *why)
@@ -86,4 +97,26 @@ void deputy_descriptors_start(struct deputy *d, bool taken)
 			   "the job stays on this node, because descriptor %d cannot travel; with "
 			   "--close-fds it can move",
 			   ud->first_real);
+}
+
+void deputy_descriptors_note_offset(struct deputy *d, unsigned int stream, uint64_t offset)
+{
+	if (stream != LINK_OUT) {
+		deputy_input_note_offset(d, stream, offset);
+	} else if (offset <= INT64_MAX) {
+		output_file_note_offset(d->descriptors.output, (off_t)offset);
+	} else {
+		d->output_error = -(int)MIN(-offset, INT_MAX);
+		deputy_say(d, "cannot write to standard output: %s", strerror(-d->output_error));
+	}
+}
+
+void deputy_descriptors_give_back(struct deputy *d)
+{
+	deputy_input_give_back(d);
+	if (output_file_give_back(steal_ptr(d->descriptors.output)))
+		return;
+	d->output_error = -EBUSY;
+	deputy_say(d, "another process wrote to standard output while the job ran, and the job may "
+		      "have overwritten that; use >> or mosix-run --pipe-output");
 }

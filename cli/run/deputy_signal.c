@@ -208,7 +208,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		if (kind == LINK_KILL)
 			kill_for_job(d, le_get32(f.data), arg);
 		if (kind == LINK_OFFSET)
-			deputy_input_note_offset(d, f.arg, le_get64(f.data));
+			deputy_descriptors_note_offset(d, f.arg, le_get64(f.data));
 		if (kind == LINK_KEYS)
 			typed_ahead_note_unread(&d->typed_ahead, f.data, f.len, f.arg);
 		endpoint_control_done(d->ep);

@@ -207,7 +207,12 @@ static void write_output(struct deputy *d, unsigned int stream)
 	struct ufd *to = d->outputs[stream];
 	const uint8_t *data;
 	size_t len;
+	const int r = stream == LINK_OUT ? output_file_prepare_write(d->descriptors.output) : 0;
 
+	if (r < 0) {
+		output_failed(d, stream, r);
+		return;
+	}
 	while ((len = endpoint_pending(d->ep, stream, &data)) > 0) {
 		const ssize_t n =
 			ufd_write(to, data, to->is_pipe ? endpoint_next_write(d->ep, stream) : len);

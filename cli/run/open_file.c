@@ -13,11 +13,15 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "cli/run/caller.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+
+#define CALLERS_MAX 16
 
 static long compare(int own, pid_t pid, int other)
 {
@@ -43,37 +47,52 @@ bool open_file_is_same(int a, int b)
 	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
 }
 
-/* Among the processes that we may not look at, only our parent is likely to have the file. */
-static bool may_have(pid_t pid, int fd)
+/* Among the processes that we may not look at, only a caller is likely to have the file. */
+static bool may_have(pid_t pid, int fd, bool is_caller)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 
 	if (proc_fds_open(&f, pid) < 0)
-		return pid == getppid();
+		return is_caller;
 	while (proc_fds_next(&f)) {
 		const long r = compare(fd, pid, f.number);
 
-		if (r == 0 || (r < 0 && errno != EBADF && pid == getppid()))
+		if (r == 0 || (r < 0 && errno != EBADF && is_caller))
 			return true;
 	}
 	return false;
 }
 
-bool open_file_is_shared(int fd)
+static bool is_among(pid_t pid, const pid_t *list, size_t count)
+{
+	while (count && list[count - 1] != pid)
+		count--;
+	return count > 0;
+}
+
+enum file_sharers open_file_sharers(int fd)
 {
 	_cleanup_dir_ DIR *proc = opendir("/proc");
+	pid_t line[CALLERS_MAX + 1] = {getpid()}, pid = getppid();
 	const struct dirent *entry;
+	struct proc_stat st;
+	size_t count = 1;
 
-	/* Ask the parent first: it may hand the file to a new child and then close it. */
-	if (!proc || !getppid() || may_have(getppid(), fd))
-		return true;
-	while ((entry = readdir(proc))) {
-		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
-
-		if (pid > 0 && pid != getpid() && may_have(pid, fd))
-			return true;
+	/* Ask the callers first: one may hand the file to a new child and then close it. */
+	for (; may_have(pid, fd, true); pid = st.parent) {
+		if (count > CALLERS_MAX || !caller_is_waiting(pid, line[count - 1]) ||
+		    proc_stat(pid, &st) < 0)
+			return SHARERS_ACTIVE;
+		line[count++] = pid;
 	}
-	return false;
+	if (!proc)
+		return SHARERS_ACTIVE;
+	while ((entry = readdir(proc))) {
+		pid = (pid_t)number_after(entry->d_name, "", 10);
+		if (pid > 0 && !is_among(pid, line, count) && may_have(pid, fd, false))
+			return SHARERS_ACTIVE;
+	}
+	return count > 1 ? SHARERS_WAITING : SHARERS_NONE;
 }
 
 bool open_file_is_locked(int fd)
@@ -100,4 +119,14 @@ char *open_file_path(int fd)
 	    access(path, rights) < 0)
 		return NULL;
 	return strdup(path);
+}
+
+uint64_t open_file_number(int fd)
+{
+	struct statx st, root;
+
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_INO, &st) < 0 ||
+	    statx(AT_FDCWD, "/", 0, STATX_INO, &root) < 0)
+		return 0;
+	return file_number(&st, &root);
 }

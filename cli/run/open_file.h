@@ -4,6 +4,7 @@
 #define MOSIX_CLI_RUN_OPEN_FILE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /*
  * Returns true if @a and @b share one open file description, or one end of a pipe. Without kcmp(2),
@@ -11,13 +12,23 @@
  * offset.
  */
 bool open_file_is_same(int a, int b);
-/* Returns true if another process has, or may have, the same open file. Looks at all processes. */
-bool open_file_is_shared(int fd);
+
+/* The other processes that have, or may have, the same open file. */
+enum file_sharers {
+	SHARERS_NONE,
+	SHARERS_WAITING, /* only our callers, which do nothing until we end */
+	SHARERS_ACTIVE,
+};
+
+/* Looks at all processes. */
+enum file_sharers open_file_sharers(int fd);
 bool open_file_is_locked(int fd);
 /*
  * Returns the path under which a job can open the same regular file in the same way, or NULL. The
  * caller frees it.
  */
 char *open_file_path(int fd);
+/* Returns the number by which the job recognises that file (common/file_identity.h), or 0. */
+uint64_t open_file_number(int fd);
 
 #endif

@@ -31,6 +31,7 @@ enum {
 	OPT_HOME_PORT,
 	OPT_REPLICAS,
 	OPT_READ_AHEAD,
+	OPT_PIPE_OUTPUT,
 	OPT_CLOSE_FDS,
 	OPT_NO_TETHER,
 	OPT_WAIT_ALL
@@ -53,6 +54,8 @@ static const struct argp_option options[] = {
 	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
 	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
 	 "take input before the job reads it; for jobs that read one pipe or file at once", 0},
+	{"pipe-output", OPT_PIPE_OUTPUT, NULL, 0,
+	 "give the job a pipe even if standard output is a file", 0},
 	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},
 	{"no-tether", OPT_NO_TETHER, NULL, 0,
 	 "do not lead the job to the servers and processes of this node", 0},
@@ -236,6 +239,8 @@ static bool *option_flag(struct run_opts *o, int key)
 	switch (key) {
 	case OPT_READ_AHEAD:
 		return &o->read_ahead;
+	case OPT_PIPE_OUTPUT:
+		return &o->pipe_output;
 	case OPT_CLOSE_FDS:
 		return &o->close_fds;
 	case OPT_NO_TETHER:

@@ -48,6 +48,7 @@ struct run_opts {
 	bool shared_network;        /* … unless this is set */
 	uint32_t replicas;          /* 0: a single job */
 	bool read_ahead;            /* consume input before the job reads it */
+	bool pipe_output;           /* relay standard output even if it is a file */
 	bool inherits;              /* the job gets the caller's files and further descriptors, … */
 	bool close_fds;             /* … but none above 2 */
 	bool no_tether;

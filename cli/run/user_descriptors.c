@@ -39,6 +39,7 @@ void user_descriptors_done(struct user_descriptors *ud)
 		free(ud->list[i]->path.data);
 		free(ud->list[i]);
 	}
+	(void)output_file_give_back(ud->output);
 	*ud = (struct user_descriptors){0};
 }
 
@@ -88,7 +89,7 @@ static bool add_stream(struct user_descriptors *ud, const struct inherited *in, 
 		return true;
 	d->has_path = d->has_inode = d->has_offset = true;
 	d->path = (ProtobufCBinaryData){strlen(path), (uint8_t *)path};
-	d->inode = in->st.st_ino;
+	d->inode = open_file_number(in->fd);
 	d->offset = (uint64_t)lseek(in->fd, 0, SEEK_CUR);
 	return true;
 }
@@ -133,7 +134,7 @@ static bool can_travel(const struct search *s, const struct inherited *in, char 
 		return !has_other_end(s, in);
 	if (!S_ISREG(in->st.st_mode) || open_file_is_locked(in->fd))
 		return false;
-	if (!is_input(in) && !(in->flags & O_APPEND) && open_file_is_shared(in->fd))
+	if (!is_input(in) && !(in->flags & O_APPEND) && open_file_sharers(in->fd) != SHARERS_NONE)
 		return true;
 	*ret_path = open_file_path(in->fd);
 	return *ret_path || !s->rules.may_stay;
@@ -202,6 +203,21 @@ static bool add_standard_input(struct search *s)
 	return !path || add_stream(s->found, &in, LINK_IN, path);
 }
 
+/* A file that is standard error too stays a stream, because we write our own messages there. */
+static bool add_standard_output(struct search *s)
+{
+	_cleanup_free_ char *path = NULL;
+	struct inherited in;
+
+	if (!s->io->std[1].seekable || s->io->err_to_out || !look_at(1, &in) ||
+	    s->found->count + s->count == INIT_DESCRIPTORS_MAX)
+		return true;
+	path = open_file_path(1);
+	if (path)
+		s->found->output = output_file_lend();
+	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
+}
+
 int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 			  struct descriptor_rules rules, struct err *e)
 {
@@ -213,6 +229,8 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 		return r;
 	user_descriptors_done(ud);
 	ok = !rules.reopen_input || add_standard_input(&s);
+	if (ok && rules.reopen_output)
+		ok = add_standard_output(&s);
 	for (size_t i = 0; ok && i < s.count; i++)
 		ok = classify(&s, &s.all[i]);
 	return ok ? 0 : err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
@@ -231,7 +249,7 @@ int user_descriptors_like(struct user_descriptors *ud, const Mosix__JobSpec *sav
 		const Mosix__Descriptor *old = saved->descriptors[i];
 		Mosix__Descriptor *d;
 
-		if (old->kind != KIND(STREAM) || old->source < LINK_EXTRA ||
+		if (old->kind != KIND(STREAM) || old->source == LINK_IN ||
 		    old->source >= LINK_STREAM_END)
 			continue;
 		d = add(ud, (int)old->number, KIND(STREAM), old->source);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The descriptors above 2 that the user gave the job, and its standard input if that is a file.
+ * The descriptors above 2 that the user gave the job, and files on its standard input and output.
  * Each reaches the job in a way that keeps its meaning:
  *
  *	/dev/null; a duplicate of a lower descriptor; the terminal    made anew
@@ -15,6 +15,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "cli/run/output_file.h"
 #include "cli/run/user_io.h"
 #include "common/err.h"
 #include "job/init/init.h"
@@ -23,13 +24,15 @@
 struct user_descriptors {
 	Mosix__Descriptor *list[INIT_DESCRIPTORS_MAX]; /* in rising order */
 	size_t count;
-	int first_real; /* 0: none */
-	char lost[64];  /* the numbers of those that cannot be carried, as "3, 9" */
+	struct output_file *output; /* NULL unless the job opens standard output again */
+	int first_real;             /* 0: none */
+	char lost[64];              /* the numbers of those that cannot be carried, as "3, 9" */
 };
 
 struct descriptor_rules {
 	bool may_stay;     /* the job may be bound to its home */
 	bool reopen_input; /* the job may open a file on standard input again */
+	bool reopen_output;
 	bool above_2;
 };
 

@@ -202,6 +202,38 @@ static bool has_older_node(struct mosixd *d)
 	return false;
 }
 
+/* True if each node finds home's own file at @path, and has the access @wanted. */
+static bool is_for_all_nodes(struct mosixd *d, const Mosix__JobSpec *s, const char *path,
+			     enum export_access wanted)
+{
+	for (size_t i = 0; i < s->n_same_trees; i++) {
+		const ProtobufCBinaryData *tree = &s->same_trees[i];
+
+		if (!strncmp(path, (char *)tree->data, tree->len) && path[tree->len] == '/')
+			return false;
+	}
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->number != d->config.self &&
+		    exports_access(&d->config.exports, n->number, path) < wanted)
+			return false;
+	return true;
+}
+
+/* Gives the job a pipe for each inherited file that it could not take along. */
+static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
+{
+	for (size_t i = 0; !s->home_only && i < s->n_descriptors; i++) {
+		Mosix__Descriptor *file = s->descriptors[i];
+		_cleanup_free_ char *path =
+			file->has_path ? strndup((char *)file->path.data, file->path.len) : NULL;
+
+		if (!path ||
+		    !is_for_all_nodes(d, s, path,
+				      link_is_input(file->source) ? EXPORT_READ : EXPORT_WRITE))
+			descriptor_spec_drop_path(file);
+	}
+}
+
 static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 {
 	struct utsname u;
@@ -219,6 +251,8 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 		r = set_string(&s->hostname, u.nodename, sizeof(u.nodename));
 	if (r == 0)
 		r = set_mounts(&c->d->config.conf, s);
+	if (r == 0)
+		relay_unreachable_files(c->d, s);
 	return r;
 }
 
@@ -305,6 +339,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "wait for all processes of a job (--wait-all)";
 	else if (info && descriptor_spec_streams(s) && !info->descriptors)
 		lack = "carry a job's descriptors above 2";
+	else if (info && s->restore_file && s->n_descriptors && !info->descriptors)
+		lack = "take a restored job that had a file as its standard output";
 	else if (info && s->shares_run && !info->descriptors)
 		lack = "give a job the /run/lock of its home";
 	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",

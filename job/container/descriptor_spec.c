@@ -23,10 +23,12 @@ static bool is_stream(const Mosix__Descriptor *d)
 
 static bool has_valid_path(const Mosix__Descriptor *d)
 {
-	const uint32_t access = link_is_input(d->source) ? O_RDONLY : O_WRONLY;
+	const uint32_t access = d->flags & O_ACCMODE;
+	const bool fits = access == (link_is_input(d->source) ? O_RDONLY : O_WRONLY) ||
+			  (access == O_RDWR && d->source == LINK_OUT);
 
 	return is_stream(d) && d->path.len && d->path.len < PATH_MAX && d->path.data[0] == '/' &&
-	       !memchr(d->path.data, '\0', d->path.len) && (d->flags & O_ACCMODE) == access;
+	       !memchr(d->path.data, '\0', d->path.len) && fits;
 }
 
 static bool is_listed(const Mosix__JobSpec *s, size_t before, uint32_t number)
@@ -47,8 +49,9 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
 	if (d->number < 3)
-		return d->number == 0 && is_stream(d) && d->source == LINK_IN && s->n_stdio &&
-		       s->stdio[0] == MOSIX__STDIO_KIND__STDIO_PIPE;
+		return d->number <= (s->err_to_out ? LINK_IN : LINK_OUT) && is_stream(d) &&
+		       d->source == d->number && d->number < s->n_stdio &&
+		       s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_PIPE;
 	if (is_stream(d) && d->source >= *next_stream && d->source < LINK_STREAM_END) {
 		*next_stream = (d->source | 1) + 1;
 		return true;
@@ -94,15 +97,17 @@ int descriptor_spec_first_real(const Mosix__JobSpec *s)
 	return -1;
 }
 
+void descriptor_spec_drop_path(Mosix__Descriptor *d)
+{
+	free(steal_ptr(d->path.data));
+	d->path.len = 0;
+	d->has_path = false;
+}
+
 void descriptor_spec_drop_paths(Mosix__JobSpec *s)
 {
-	for (size_t i = 0; i < s->n_descriptors; i++) {
-		Mosix__Descriptor *d = s->descriptors[i];
-
-		free(steal_ptr(d->path.data));
-		d->path.len = 0;
-		d->has_path = false;
-	}
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		descriptor_spec_drop_path(s->descriptors[i]);
 }
 
 void descriptor_spec_drop(Mosix__JobSpec *s)

@@ -16,6 +16,8 @@ int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e);
 uint64_t descriptor_spec_streams(const Mosix__JobSpec *s);
 /* Returns the lowest real descriptor, or -1. */
 int descriptor_spec_first_real(const Mosix__JobSpec *s);
+/* Before the start, this gives the job a pipe instead of the file. */
+void descriptor_spec_drop_path(Mosix__Descriptor *d);
 /* Frees the paths, which only the start needs. */
 void descriptor_spec_drop_paths(Mosix__JobSpec *s);
 void descriptor_spec_drop(Mosix__JobSpec *s);

@@ -356,12 +356,12 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 {
 	uint8_t body[sizeof(offset)];
 
-	if (stream >= endpoint_stream_end(s->ep) || !is_input_pipe(s, stream))
+	if (stream >= endpoint_stream_end(s->ep) || !stdio_has_pipe(&s->stdio, stream))
 		return;
 	le_put(body, offset, sizeof(body));
 	s->told_unread = true;
 	if (endpoint_control_put(s->ep, LINK_OFFSET, (uint16_t)stream, body, sizeof(body)) < 0)
-		log_warn("Job %s: cannot tell its deputy how far it has read a file",
+		log_warn("Job %s: cannot tell its deputy how far it has come in a file",
 			 jobid_str(s->copy->job).s);
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Puts the descriptors that the job inherits at their numbers. mosix-init keeps a copy of each file
- * that the job reads, so that it can tell at the end how far the job has come; criu keeps the two
- * descriptors one open file in a move.
+ * that the job reads, and of a file on standard output, so that it can tell at the end how far the
+ * job has come; criu keeps the two descriptors one open file in a move.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,18 +23,37 @@ static struct {
 	uint32_t stream;
 } files[INIT_FILES_MAX];
 static size_t file_count;
+/* The pipe that a file on standard output has replaced, for ckpt/state/saved_output.h; or -1. */
+static int output_pipe = -1;
+
+/* Does not ask a file server, which may refuse root. */
+static bool is_file(int fd)
+{
+	struct statx st;
+
+	return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
+	       S_ISREG(st.stx_mode);
+}
+
+/* /mfs makes up the attributes of a node's "/" until it is asked, so the cache does not do. */
+static bool is_users_file(int fd, const struct init_descriptor *d)
+{
+	struct statx st, root;
+
+	return statx(fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_INO, &st) == 0 &&
+	       S_ISREG(st.stx_mode) && statx(AT_FDCWD, "/", 0, STATX_INO, &root) == 0 &&
+	       file_has_number(&st, &root, d->inode);
+}
 
 /* Leaves the pipe in place if the path no longer leads to the user's file. */
 static void replace_pipe(const struct init_descriptor *d)
 {
 	const int flags = (int)d->flags & (O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC);
 	const int fd = open(d->path, flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
-	struct stat st;
 
 	if (fd < 0)
 		return;
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-	    file_inode(st.st_ino) == file_inode(d->inode) && fcntl(fd, F_SETFL, flags) == 0 &&
+	if (is_users_file(fd, d) && fcntl(fd, F_SETFL, flags) == 0 &&
 	    lseek(fd, (off_t)d->offset, SEEK_SET) >= 0)
 		(void)dup2(fd, (int)d->source);
 	close(fd);
@@ -43,7 +62,9 @@ static void replace_pipe(const struct init_descriptor *d)
 /* The user's paths need the user's rights, so a child opens them, into a table that we share. */
 static void open_files(const struct init_spec *s)
 {
-	const pid_t child = (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
+	const int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
+	const pid_t child =
+		output < 0 ? -1 : (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
 	int status = 0;
 
 	if (child == 0) {
@@ -55,6 +76,7 @@ static void open_files(const struct init_spec *s)
 	}
 	if (child < 0 || waitpid(child, &status, 0) < 0 || status)
 		init_fail(INIT_STAGE_INIT, 2, status ? EINTR : errno);
+	output_pipe = is_file(STDOUT_FILENO) ? output : fd_close(output);
 }
 
 static int take_from_bundle(void)
@@ -96,7 +118,7 @@ static bool make_way(int *fd, int wanted)
 static bool install(const struct init_descriptor *d, int *sources, size_t index, size_t count)
 {
 	const int number = (int)d->number;
-	bool ok = make_way(&init_error_fd, number);
+	bool ok = make_way(&init_error_fd, number) && make_way(&output_pipe, number);
 
 	if (d->kind == INIT_COPY)
 		sources[index] = (int)d->source;
@@ -111,12 +133,13 @@ static bool install(const struct init_descriptor *d, int *sources, size_t index,
 
 static void note_file(const struct init_descriptor *d)
 {
-	struct stat st;
+	const bool is_output = d->source == LINK_OUT;
 
-	if (!d->path || !link_is_input(d->source) || file_count == INIT_FILES_MAX ||
-	    fstat((int)d->number, &st) < 0 || !S_ISREG(st.st_mode))
+	if (!d->path || !(is_output || link_is_input(d->source)) || file_count == INIT_FILES_MAX ||
+	    !is_file((int)d->number))
 		return;
-	files[file_count].fd = (int)d->number;
+	/* descriptors_release() moves the file on standard output. */
+	files[file_count].fd = is_output ? STDERR_FILENO : (int)d->number;
 	files[file_count++].stream = d->source;
 }
 
@@ -164,7 +187,11 @@ void descriptors_release(void)
 	const int null = open("/dev/null", O_RDWR);
 	unsigned int next = 3;
 
-	for (int fd = 0; fd < 3; fd++)
+	if (output_pipe >= 0) {
+		(void)dup2(STDOUT_FILENO, STDERR_FILENO);
+		(void)dup2(output_pipe, STDOUT_FILENO);
+	}
+	for (int fd = 0; fd < (output_pipe >= 0 ? 1 : 3); fd++)
 		if (!file_count || files[0].fd != fd)
 			(void)(null < 0 ? close(fd) : dup2(null, fd));
 	for (size_t i = 0; i < file_count; i++) {
@@ -177,12 +204,21 @@ void descriptors_release(void)
 	(void)close_range(next, ~0U, 0);
 }
 
+/* /mfs may report a failed write only at close(), which few programs call for their output. */
+static int late_write_error(int fd)
+{
+	const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 3);
+
+	return copy >= 0 && close(copy) < 0 ? -errno : 0;
+}
+
 void descriptors_report(struct init_end *end)
 {
 	for (size_t i = 0; i < file_count; i++) {
-		const off_t offset = lseek(files[i].fd, 0, SEEK_CUR);
+		const int error = files[i].stream == LINK_OUT ? late_write_error(files[i].fd) : 0;
+		const off_t offset = error ? error : lseek(files[i].fd, 0, SEEK_CUR);
 
-		if (offset < 0)
+		if (offset < 0 && !error)
 			continue;
 		end->files[end->file_count].stream = files[i].stream;
 		end->files[end->file_count++].offset = (uint64_t)offset;

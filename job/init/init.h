@@ -49,7 +49,7 @@ struct init_state {
 	uint32_t status; /* wait(2) status: exited, killed, stopped or continued */
 };
 
-#define INIT_FILES_MAX (1 + LINK_EXTRA_MAX)
+#define INIT_FILES_MAX (2 + LINK_EXTRA_MAX)
 
 struct init_end {
 	uint32_t killed_others; /* processes were left, and die with mosix-init */
@@ -57,7 +57,8 @@ struct init_end {
 	uint64_t file_count;
 	struct {
 		uint64_t stream, offset;
-	} files[INIT_FILES_MAX]; /* the files that the job had in place of input streams */
+	} files[INIT_FILES_MAX]; /* the files that the job had in place of input or standard output
+				  */
 };
 
 struct init_report {

@@ -48,8 +48,8 @@
  * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
  * - ENDED: the job's main process ended with the wait(2) status arg. Its last output may still be
  *   in flight.
- * - OFFSET: the job has ended, and had a file in place of the input stream arg. The body is the
- *   u64 offset at which the job has left that file.
+ * - OFFSET: the job has ended, and had a file in place of the stream arg. The body is the
+ *   u64 offset at which the job has left that file, or the negative errno of a failed write.
  * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
  *   the body. The guest waits for the answer before it asks again, or moves.
  * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or

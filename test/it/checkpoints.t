@@ -118,7 +118,7 @@ try "threads, children, timers and pipes continue where they were saved" threads
 
 piped_input() {
 	new_directory
-	here sh -c "seq 300000 | mosix-run -J $name sh -c 'read a; touch ready; until [ -e stop ]; do sleep 0.1; done; cksum' >out" &
+	here sh -c "seq 300000 | mosix-run --pipe-output -J $name sh -c 'read a; touch ready; until [ -e stop ]; do sleep 0.1; done; cksum' >out" &
 	wait_for 20 here test -e ready
 	job=$(job_id "$name")
 	save

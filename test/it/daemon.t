@@ -8,6 +8,7 @@
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "${0%/*}/jobs.sh"
+relayed_output
 lab_need 3
 unbalanced
 

@@ -31,7 +31,7 @@ restarted_daemon() { # OPTIONS
 	local lines
 	lab sh -u alice n1 rm -f out status end
 	lab sh -u alice n1 bash -c "
-		mosix-run $1 sh -c 'i=0; until [ -e end ]; do i=\$((i + 1)); echo \$i; sleep 0.05; done; exit 7' >out
+		mosix-run --pipe-output $1 sh -c 'i=0; until [ -e end ]; do i=\$((i + 1)); echo \$i; sleep 0.05; done; exit 7' >out
 		echo \$? >status" &
 	wait_for 20 has_lines 5
 	lab sh n1 systemctl restart mosixd

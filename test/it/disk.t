@@ -8,6 +8,7 @@
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "${0%/*}/jobs.sh"
+relayed_output
 lab_need 4
 unbalanced
 
@@ -227,8 +228,9 @@ no_space_for_output() {
 	lab sh n1 sh -c 'cat /dev/zero >/srv/small/fill' 2>/dev/null || true
 	for n in 1 2; do
 		says_no_space "mosix-run -n $n seq 100000 >/srv/small/out"
+		says_no_space "mosix-run --pipe-output -n $n seq 100000 >/srv/small/out"
 		# This job ends before its output is written.
-		says_no_space "mosix-run -n $n seq 10 >/srv/small/out"
+		says_no_space "mosix-run --pipe-output -n $n seq 10 >/srv/small/out"
 	done
 	says_no_space "mosix-run -d true >/srv/small/out"
 	says_no_space "echo 'seq 10' | mosix-batch -o /srv/small/outputs"

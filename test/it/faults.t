@@ -6,6 +6,7 @@
 # time limit: 1200 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+relayed_output
 lab_need 4
 unbalanced
 needs_fail_points

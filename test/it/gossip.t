@@ -9,6 +9,7 @@
 . "$(dirname "$(realpath "$0")")/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "$(dirname "$(realpath "$0")")/jobs.sh"
+relayed_output
 
 lab_need 4
 needs_fail_points

@@ -136,6 +136,50 @@ end"
 }
 try "a restored job goes on with the pipes that it is given" checkpoint
 
+restored_output() { # COMMAND-BEFORE-CHECKPOINT DESCRIPTOR
+	assert_eq "$(script <<-SH
+		mosix-run -n n1 sh -c "test -f /dev/stdout && exec 3>>/dev/stdout && \$waits && echo b && echo c >&$2" >first &
+		await ready; $1; mosixctl checkpoint \$! saved >/dev/null; kill -9 \$!; wait \$! 2>/dev/null || true
+		rm -f first ready
+		mosix-run -n n2 --restore saved >second &
+		move \$! n1; mosixctl checkpoint \$! again >/dev/null; : >go; wait \$!
+		mosix-run --restore again | cat second - | xargs; ls -A | xargs
+	SH
+	)" $'b c b c\nagain go saved second'
+}
+try "a restored job writes to its new output, not to the file that it had" restored_output : 3
+try "even if it was saved on another node" restored_output 'move $! n2' 3
+try "or if that file was deleted" restored_output 'rm first; move $! n2' 1
+
+piped_output() {
+	assert_eq "$(script <<-'SH'
+		kind='stat -Lc %F /dev/stdout'
+		mosix-run -n n2 $kind >a; mosix-run --pipe-output $kind >b; mosix-run $kind >c 2>&1; cat a b c
+	SH
+	)" $'regular empty file\nfifo\nfifo'
+}
+try "--pipe-output and 2>&1 give the job a pipe for a file" piped_output
+
+# The first file of each new tmpfs has the same inode number.
+namesake() {
+	on_exit 'lab sh n1 sh -c "umount -l /srv/namesake; rmdir /srv/namesake"'
+	assert_eq "$(lab sh n1 sh -ec 'mount -m -t tmpfs tmpfs $0; echo other >$0/file
+		unshare -m bash -ec "mount -t tmpfs tmpfs $0; for n in n1 n2; do mosix-run -n \$n echo \$n >>$0/file; done
+			mosix-run -n n2 cat <$0/file"; cat $0/file' /srv/namesake | xargs)" "n1 n2 other"
+}
+try "a job does not take a file of the same name and number for its caller's" namesake
+
+overwritten_output() {
+	assert_match "$(script <<-'SH'
+		env --default-signal python3 -c 'import os, signal, subprocess, sys
+		signal.signal(signal.SIGUSR1, lambda *_: (os.write(1, b"handler"), open("go", "w")))
+		sys.exit(subprocess.call(["mosix-run", "sh", "-c", os.environ["waits"] + "; echo job"]))' >log &
+		await ready; kill -USR1 $!; wait $! || echo $?
+	SH
+	)" 'another process wrote to standard output while the job ran.*125$'
+}
+try "the user is told if a signal handler of the caller writes to the job's file" overwritten_output
+
 leftovers() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n2 sh -c 'nohup sleep 100 >/dev/null 2>&1 & exit 3' || echo $?
@@ -201,10 +245,11 @@ old_node() {
 	local out
 	out=$(script <<-'SH'
 		seq 3 >list; { mosix-run -n n2 sh -c 'read x; echo $x' 3<list; cat; } <list | xargs
+		mosix-run -n n2 echo a >out; { mosix-run -n n2 echo b; echo c; } >log; cat out log | xargs
 		mosix-run -n n1 sh -c "$waits" 3< <(:) &
 		await ready; mosixctl migrate $! n2 || : >go; wait $!
 	SH
 	)
-	assert_match "$out" 'does not get descriptor 3, because mosixd is too old.*1 2 3.*cannot carry a job.s descriptors above 2'
+	assert_match "$out" 'does not get descriptor 3, because mosixd is too old.*1 2 3.a b c.*cannot carry a job.s descriptors above 2'
 }
 try "a node that is too old for descriptors gets the job as before, and the user is told" old_node

@@ -3,6 +3,7 @@
 # everyday: a crash or hang of the processes that inspect a job never harms the job
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+relayed_output
 lab_need 4
 unbalanced
 needs_fail_points

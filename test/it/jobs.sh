@@ -6,6 +6,10 @@
 
 job_user=alice
 job_base=/home/$job_user
+job_options=
+
+# relayed_output: makes the output of the following jobs pass through the job link, instead of /mfs
+relayed_output() { job_options=--pipe-output; }
 
 # payload_install: copies the payload programs to n1 and compiles the C programs there
 payload_install() {
@@ -29,7 +33,7 @@ job_start() {
 	done
 	shift
 	lab sh -u "$job_user" n1 bash -c "cd work/$name && rm -f rc && {
-		mosix-run -J $name ${options[*]} -- $1 >out 2>err </dev/null; echo \$? >rc.new; mv rc.new rc; }" \
+		mosix-run -J $name $job_options ${options[*]} -- $1 >out 2>err </dev/null; echo \$? >rc.new; mv rc.new rc; }" \
 		>/dev/null 2>&1 </dev/null &
 	wait_for 10 job_id "$name"
 }

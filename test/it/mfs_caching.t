@@ -248,6 +248,24 @@ late_error() {
 }
 try "close reports the error of a write that has already returned" late_error
 
+# The job ends without close(), as most programs do.
+late_error_of_output() {
+	fresh
+	wait_for 20 delegating
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfsfuse.server.written; resume_writes' EXIT
+	coproc at_home "mosix-run -n n2 perl -e 'while (<>) { syswrite STDOUT, \$_; warn \$_; last if \$. == 3 }' >file ||
+		echo \$?" >"$test_tmp/output" 2>&1
+	printf '%s\n' first second >&"${COPROC[1]}" # only a burst gets the grant
+	wait_for 20 grep second "$test_tmp/output"
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.write'
+	echo third >&"${COPROC[1]}"
+	wait_for 20 grep third "$test_tmp/output"
+	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
+	wait $!
+	assert_match "$(<"$test_tmp/output")" 'cannot write to standard output: Input/output error.125$'
+}
+try "so does mosix-run for the job's standard output" late_error_of_output
+
 full_disk() {
 	fresh 'mkdir small'
 	lab sh n1 mount -t tmpfs -o size=1m,mode=777 small $home/small

@@ -163,6 +163,13 @@ export_only() { # LINE...: replaces n1's exports, and waits until they are in fo
 }
 job_of() { lab sh -u alice "$1" mosix-run -n "$2" sh -c "$3" 2>&1; } # HOME NODE SCRIPT
 
+output_is_relayed() {
+	lab sh n1 mkdir -m 777 $top/results
+	export_only "$top/results n2 ro"
+	assert_eq "$(lab sh -u alice n1 bash -c "mosix-run -n n1 stat -Lc %F /dev/stdout >$top/results/out; cat $top/results/out")" fifo
+}
+try "a job gets a pipe for output that another node may not write, so that it can move there" output_is_relayed
+
 jobs_follow_their_home() {
 	local node
 	lab sh n1 sh -c "cd $top && mkdir -m 777 payroll reports && echo text | tee payroll/file reports/file"

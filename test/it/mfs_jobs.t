@@ -7,6 +7,7 @@
 . "$(dirname "$(realpath "$0")")/lib.sh"
 # shellcheck source=test/it/jobs.sh
 . "$test_dir/jobs.sh"
+relayed_output
 lab_need 3
 unbalanced
 on_exit "each_node_up rm -rf /run/mosix-fail"

@@ -6,6 +6,7 @@
 # time limit: 900 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+relayed_output
 moves=21
 ! campaign || moves=201
 lab_need 4

@@ -62,6 +62,14 @@ moves() {
 }
 try "a job moves with files open in same_trees, and finds them on each node" moves
 
+output_stays_home() {
+	assert_eq "$(lab sh n1 timeout 100 bash -ec 'cd /srv/other
+		mosix-run -n n1 sh -c "echo a; until [ -e go ]; do sleep 0.02; done; echo b" >../same/out &
+		until [ -s ../same/out ] && mosixctl migrate -q $! n2; do sleep 0.02; done
+		: >go; wait $!; xargs <../same/out')" "a b"
+}
+try "a job whose output lies in same_trees moves, and writes to home's file" output_stays_home
+
 missing_directory() {
 	lab sh n3 rm -r /srv/same
 	fails on 3 cat /srv/same/node >"$test_tmp/out" 2>&1

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lends the file on standard output to the job; see output_file.h. */
+#include "cli/run/output_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/run/open_file.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+struct output_file {
+	enum {
+		OUTPUT_SHARED, /* with callers that wait */
+		OUTPUT_IDLE,   /* nobody needs our offset */
+		OUTPUT_CLOSED, /* @fd is only an O_PATH, and standard output is /dev/null */
+	} state;
+	bool is_relayed; /* the job has a pipe */
+	int fd, flags;
+	off_t start;
+	off_t end; /* the job's last offset, or -1 */
+};
+
+static bool is_at_end(off_t offset)
+{
+	struct stat st;
+
+	return fstat(STDOUT_FILENO, &st) == 0 && st.st_size == offset;
+}
+
+struct output_file *output_file_lend(void)
+{
+	_cleanup_free_ struct output_file *f = malloc(sizeof(*f));
+	_cleanup_fd_ int fd = -1;
+	const int flags = fcntl(STDOUT_FILENO, F_GETFL);
+	enum file_sharers sharers;
+
+	if (!f || flags < 0 || (flags & O_ACCMODE) == O_RDONLY || flags & O_DIRECT ||
+	    open_file_is_locked(STDOUT_FILENO))
+		return NULL;
+	sharers = flags & O_APPEND ? SHARERS_NONE : open_file_sharers(STDOUT_FILENO);
+	*f = (struct output_file){.state = sharers == SHARERS_NONE ? OUTPUT_IDLE : OUTPUT_SHARED,
+				  .flags = flags,
+				  .start = lseek(STDOUT_FILENO, 0, SEEK_CUR),
+				  .end = -1};
+	if (sharers == SHARERS_NONE || (sharers == SHARERS_WAITING && is_at_end(f->start)))
+		fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
+	if (fd < 0 || (f->state == OUTPUT_SHARED && fcntl(fd, F_SETFL, flags | O_APPEND) < 0))
+		return NULL;
+	f->fd = steal_fd(&fd);
+	return steal_ptr(f);
+}
+
+/* Even an idle file may be open in a process that we may not look at. */
+static bool has_other_writer(const struct output_file *f)
+{
+	return !f->is_relayed && !(f->flags & O_APPEND) && f->state != OUTPUT_CLOSED &&
+	       lseek(f->fd, 0, SEEK_CUR) != f->start;
+}
+
+void output_file_let_go(struct output_file *f)
+{
+	_cleanup_fd_ int place = -1, null = -1;
+
+	if (!f || f->state != OUTPUT_IDLE || f->is_relayed || has_other_writer(f))
+		return;
+	place = fd_reopen(f->fd, O_PATH);
+	null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	if (place < 0 || null < 0 || dup2(null, STDOUT_FILENO) < 0)
+		return;
+	close(f->fd);
+	f->fd = steal_fd(&place);
+	f->state = OUTPUT_CLOSED;
+}
+
+int output_file_prepare_write(struct output_file *f)
+{
+	_cleanup_fd_ int fd = -1;
+
+	if (!f || f->is_relayed)
+		return 0;
+	f->is_relayed = true;
+	if (f->state != OUTPUT_CLOSED)
+		return 0;
+	fd = fd_reopen(f->fd, f->flags & (O_ACCMODE | O_APPEND | O_SYNC));
+	if (fd < 0)
+		return fd;
+	return lseek(fd, f->start, SEEK_SET) < 0 || dup2(fd, STDOUT_FILENO) < 0 ? -errno : 0;
+}
+
+void output_file_note_offset(struct output_file *f, off_t offset)
+{
+	if (f)
+		f->end = offset;
+}
+
+bool output_file_give_back(struct output_file *f)
+{
+	bool is_alone, is_whole;
+
+	if (!f)
+		return true;
+	is_alone = !has_other_writer(f);
+	is_whole = is_alone || f->end == f->start;
+	if (f->state == OUTPUT_SHARED) {
+		if (is_alone && f->end >= 0)
+			lseek(f->fd, f->end, SEEK_SET);
+		else
+			lseek(f->fd, 0, SEEK_END);
+		fcntl(f->fd, F_SETFL, f->flags);
+	}
+	close(f->fd);
+	free(f);
+	return is_whole;
+}
