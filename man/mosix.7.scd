@@ -216,8 +216,9 @@ _kernel.pid_max_ must lie above the job's process IDs.
 
 ## What a move changes
 
-*tail -F* gives its file up at the first rotation after it has left home. So balancing leaves such a
-job at home, as it does one that listens. For other moves, *mosixctl migrate* and the log warn.
+After a move, *tail -F* may report that its file "has been replaced" and print it again, because the
+device number has changed. So balancing leaves such a job at home, as it does one that listens. With
+*--no-tether*, *tail -F* gives its file up at the first rotation away from home, and the move warns.
 
 The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
 

@@ -78,7 +78,7 @@ static void on_found(void *arg, void *answer)
 		err_set(&note, 0, "%s, so balancing leaves the job where its clients find it.",
 			o->listening.text);
 		reasons[count++] = note.text;
-	} else if (movable && o->moment.follows_name) {
+	} else if (movable && o->moment.follows_name && job_copy_is_at_home(x->inspector.copy)) {
 		reasons[count++] = (char *)OBSTACLES_TAIL;
 	}
 	for (size_t i = 0; i < x->served; i++)

@@ -130,8 +130,7 @@ void kill_orders_take(struct kill_orders *k, Mosix__Kill *m)
 
 void kill_orders_pack(const struct kill_orders *k, struct packer *p)
 {
-	if (k->count)
-		pack_u8(p, (uint8_t)k->count);
+	pack_u8(p, (uint8_t)k->count);
 	for (size_t i = 0; i < k->count; i++) {
 		pack_u64(p, k->sent[i].asker);
 		pack_u64(p, k->sent[i].serial);

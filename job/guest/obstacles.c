@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -22,10 +21,10 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
-#include "common/number.h"
 #include "common/safe_text.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/guest/tether/tail.h"
 #include "job/guest/tree_walks.h"
 
 /* Less than home waits for a reply to explain, and for progress of a move. */
@@ -173,21 +172,6 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
-/*
- * Detects GNU tail -F, which watches directories for new names. It chooses inotify at its start,
- * and then abandons a file that reappears on FUSE. Linux lets no FUSE file system hide its type.
- */
-static bool is_tail_by_name(pid_t pid, const char *info)
-{
-	_cleanup_free_ char *comm = NULL;
-
-	for (const char *p = info; (p = strstr(p, "\ninotify wd:")); p++) {
-		if (number_after(p, " mask:", 16) & IN_CREATE)
-			return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, "tail\n") == 0;
-	}
-	return false;
-}
-
 static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
@@ -214,8 +198,7 @@ static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_s
 			m->write_lock = lock_obstacle(c, search, pid, f.number, &locks);
 			m->offers_lock = true;
 		}
-		m->follows_name |= job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
-				   is_tail_by_name(pid, info);
+		m->follows_name |= !job_copy_is_saving(c) && tail_follows_name(pid, info);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);

@@ -16,9 +16,9 @@
 
 /* Tells the user that a search had no answer. */
 #define OBSTACLES_UNKNOWN "its processes cannot be inspected now; try again"
-#define OBSTACLES_TAIL                                                                           \
-	"Its tail -F would miss the next rotation on another node, so balancing leaves the job " \
-	"at home."
+#define OBSTACLES_TAIL                                                                         \
+	"Its tail -F might print its file again after a move, so balancing leaves the job at " \
+	"home."
 
 enum obstacle_search {
 	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
@@ -38,7 +38,7 @@ struct moment {
 		MOMENT_BAD, /* for another reason */
 	} kind;
 	bool walks;        /* the job is in a walk, or has certainly begun one */
-	bool follows_name; /* tail -F will give its file up at the next rotation */
+	bool follows_name; /* the job runs tail -F (tether/tail.h) */
 	bool offers_lock;  /* the job holds a write lock that can move */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
 	struct err why;    /* for the user, from MOMENT_WALK on */

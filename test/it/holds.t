@@ -153,17 +153,42 @@ try "two processes keep fifty such locks each" many_locks
 # ---------------------------------------------------------------- rotated logs
 
 in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
-warns_of_rotation() {
+start_tail() { # OPTION...
 	job_dir log
 	in_log 'echo old >log'
-	job_start log -- 'tail -F log'
+	job_start log "$@" -- 'tail -F log'
 	wait_for 10 lab sh n1 sh -c 'grep -q "^inotify wd:2 " /proc/$(pgrep -nf "^tail -F log")/fdinfo/*'
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F would miss the next rotation'
-	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
+}
+end_tail() {
 	lab sh n1 mosixctl kill -TERM "$(job_id log)"
 	wait_for 10 job_ended log
 }
-try "a move warns that tail -F will miss the next rotation" warns_of_rotation
+
+follows_rotations() {
+	local n i
+	start_tail
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F .* balancing leaves the job at home'
+	for n in n2 n3 n1; do
+		job_move log $n
+		in_log "mv log log.$n; echo $n >log"
+		wait_for 20 in_log "grep -x $n out"
+		# A new watch reports the first of these lines as a missed change.
+		for i in 1 2; do
+			in_log "echo $n.$i >>log"
+			wait_for 20 in_log "grep -x $n.$i out"
+		done
+	done
+	end_tail
+	assert_eq "$(in_log 'xargs <out')" "old n2 n2.1 n2.2 n3 n3.1 n3.2 n1 n1.1 n1.2"
+}
+try "tail -F follows rotations on each node" follows_rotations
+
+warns_of_rotation() {
+	start_tail --no-tether
+	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
+	end_tail
+}
+try "without the tether, a move warns that it will not" warns_of_rotation
 
 names_rotated_file() {
 	job_dir log

@@ -30,8 +30,10 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	/* An older guest ignores the last parts, and does not send them. */
 	if (r >= 0)
 		r = streams_pack_pieces(g->streams, &p);
-	if (!job_copy_is_saving(&g->copy))
+	if (!job_copy_is_saving(&g->copy)) {
 		kill_orders_pack(g->kill_orders, &p);
+		pack_u8(&p, g->copy.follows_name);
+	}
 	if (r >= 0 && p.failed)
 		r = -ENOMEM;
 	if (r >= 0 && p.len > ENGINE_STATE_MAX)
@@ -76,6 +78,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	if (is_move) {
 		g->signal_seq = signal_seq;
 		kill_orders_unpack(g->kill_orders, &u);
+		g->copy.follows_name = u.len && unpack_bool(&u);
 		g->copy.stopped = stopped;
 	}
 	return 0;

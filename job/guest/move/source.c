@@ -126,14 +126,15 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 /* ---------------------------------------------------------------------- before the freeze */
 
 /*
- * Fails the move and returns true if balancing would take the job away from its clients, or break
- * its tail -F.
+ * Fails the move and returns true if balancing would take the job away from its clients, or its
+ * tail -F away from its file.
  */
 static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 {
+	const bool tail_leaves = o->moment.follows_name && job_copy_is_at_home(&g->copy);
 	struct err e;
 
-	if (!source.to.unless_listening || (!o->listening.text[0] && !o->moment.follows_name))
+	if (!source.to.unless_listening || (!o->listening.text[0] && !tail_leaves))
 		return false;
 	if (o->listening.text[0])
 		err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
@@ -473,7 +474,9 @@ static void on_frozen_search(void *arg, void *answer)
 	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
 	warn_if_listening(g, o);
-	if (o->moment.follows_name)
+	g->copy.follows_name = o->moment.follows_name;
+	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
+	    (!g->copy.spec->tethered || source.to.stream_version < 4))
 		move_warn(g, "tail -F will give its file up at the next rotation; use tail -f, or "
 			     "start the job on the other node.");
 	/* Home counts the downtime from the freeze. */

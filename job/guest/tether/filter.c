@@ -29,6 +29,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const uint32_t first = spec->pids ? spec->pids->first : 0;
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
 	const bool holds_sockets = !job_copy_is_at_home(c) && !spec->network;
+	const bool holds_statfs = !job_copy_is_at_home(c) && c->follows_name;
 	const struct sock_filter head[] = {
 		TETHER_MARK, LOAD(arch), SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), ALLOW, LOAD(nr),
 	};
@@ -38,6 +39,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		SKIP(BPF_JEQ, SYS_listen, spec->user_placed ? 1 : 0, 1),
 		HOLD,
 	};
+	const struct sock_filter statfs[] = {SKIP(BPF_JEQ, SYS_fstatfs, 0, 1), HOLD};
 	const struct sock_filter signals[] = {
 		SKIP(BPF_JEQ, SYS_kill, 0, 7),
 		LOAD(args[0]),
@@ -51,11 +53,13 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!holds_sockets && !spec->pids))
+	if (!spec->tethered || (!holds_sockets && !holds_statfs && !spec->pids))
 		return 0;
 	APPEND(ret, count, head);
 	if (holds_sockets)
 		APPEND(ret, count, sockets);
+	if (holds_statfs)
+		APPEND(ret, count, statfs);
 	if (spec->pids)
 		APPEND(ret, count, signals);
 	APPEND(ret, count, tail);

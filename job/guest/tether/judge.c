@@ -33,6 +33,7 @@
 #include "common/system/proc.h"
 #include "common/time_budget.h"
 #include "job/container/job_spec.h"
+#include "job/guest/tether/tail.h"
 
 #define DNS_PORT 53
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
@@ -292,11 +293,14 @@ static int judge_call(const struct job_copy *c, const void *question, void *answ
 		return 0;
 	}
 	/* A process with a network namespace of its own has its own "this machine". */
-	if (tasks_namespace(t.call->tid, "net") != tasks_namespace(getpid(), "net"))
+	if (t.call->number != SYS_fstatfs &&
+	    tasks_namespace(t.call->tid, "net") != tasks_namespace(getpid(), "net"))
 		return 0;
 	r = file_reader_become(&user);
-	if (r == 0)
+	if (r == 0 && t.call->number != SYS_fstatfs)
 		judge_socket_call(&t);
+	else if (r == 0 && tail_answer_statfs(c, t.call))
+		t.verdict->kind = VERDICT_DONE;
 	file_user_become_root();
 	return r;
 }

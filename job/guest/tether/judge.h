@@ -26,6 +26,7 @@ struct verdict {
 		VERDICT_GO_ON,
 		VERDICT_PULL,   /* if home has @service, or if that is SERVICE_NONE */
 		VERDICT_SIGNAL, /* a kill() for a process of home, or of its other jobs */
+		VERDICT_DONE,   /* the judge has carried the call out */
 	} kind;
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */

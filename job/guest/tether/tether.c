@@ -121,19 +121,21 @@ static struct call *find_call(const struct tether *t, uint64_t serial)
 
 /* ------------------------------------------------------------------------------- judging */
 
-static void on_verdict(void *arg, void *answer)
+static void on_verdict(void *arg, void *verdict)
 {
 	struct tether *t = arg;
 	struct call *c = find_call(t, t->judged_serial);
 
-	if (c && answer) {
-		memcpy(&c->verdict, answer, sizeof(c->verdict));
+	if (c && verdict) {
+		memcpy(&c->verdict, verdict, sizeof(c->verdict));
 		c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
 	}
-	if (c && (answer || ++c->tries == JUDGE_TRIES)) {
+	if (c && (verdict || ++c->tries == JUDGE_TRIES)) {
 		c->is_judged = true;
 		if (c->verdict.kind == VERDICT_GO_ON)
 			let_go_on(t, c);
+		else if (c->verdict.kind == VERDICT_DONE)
+			(void)answer(t, c, 0, 0);
 	}
 	advance(t);
 }

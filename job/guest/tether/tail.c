@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Recognises tail -F, and tells it that its file is local; see tail.h. */
+#include "job/guest/tether/tail.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <linux/magic.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+static bool is_tail(pid_t pid)
+{
+	_cleanup_free_ char *comm = NULL;
+
+	return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, "tail\n") == 0;
+}
+
+bool tail_follows_name(pid_t pid, const char *info)
+{
+	for (const char *p = info; (p = strstr(p, "\ninotify wd:")); p++) {
+		if (number_after(p, " mask:", 16) & IN_CREATE)
+			return is_tail(pid);
+	}
+	return false;
+}
+
+static bool has_chosen_inotify(pid_t pid)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f)) {
+		if (proc_fds_is(&f, "anon_inode:inotify"))
+			return true;
+	}
+	return false;
+}
+
+/* The caller may have died, so its number alone does not say whose memory this is. */
+static int open_memory(const struct job_copy *c, int process)
+{
+	struct stat ns;
+
+	if (fstatat(process, "ns/pid", &ns, 0) < 0 || ns.st_ino != tasks_namespace(c->init, "pid"))
+		return -1;
+	return openat(process, "mem", O_WRONLY | O_CLOEXEC);
+}
+
+bool tail_answer_statfs(const struct job_copy *c, const struct held_call *call)
+{
+	_cleanup_fd_ int process = proc_open(call->tid, "."), memory = -1;
+	struct statfs fs;
+
+	if (process < 0 || !is_tail(call->tid) || !has_chosen_inotify(call->tid) ||
+	    statfs(proc_path(call->tid, "fd/%d", (int)call->args[0]).s, &fs) < 0 ||
+	    fs.f_type != FUSE_SUPER_MAGIC)
+		return false;
+	fs.f_type = EXT4_SUPER_MAGIC;
+	memory = open_memory(c, process);
+	return memory >= 0 && fd_pwrite_full(memory, &fs, sizeof(fs), call->args[1]) == 0;
+}
