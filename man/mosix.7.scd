@@ -86,8 +86,8 @@ Each job runs in its own container.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
   address that never change. It may listen on any port, and it uses the name servers of its home.
-- A job without its own network comes home when it connects to a server on the home's loopback or at
-  one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
+- A job without its own network comes home when it connects or sends to a server on the home's
+  loopback or at one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
   The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
   where the job is; for a detached job only *mosixctl explain* and the log say so. A job that its
@@ -108,7 +108,9 @@ A job on another node does not come home for the following:
 
 - a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
   the job had open when it left;
-- a datagram that it sends without *connect*(2), as some clients of statsd do;
+- a datagram that it sends by *sendmsg*(2) without *connect*(2), as Node.js does;
+- datagrams of *sendto*(2) beyond 100 a minute, if its user has put it on that node (other jobs come
+  home if they send that many, to whichever address);
 - any call of a 32-bit program;
 - a name server on loopback, if the node has one too.
 

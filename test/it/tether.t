@@ -28,13 +28,13 @@ script() {
 		eval "$0"' "$(cat)" 2>&1 </dev/null
 }
 
-reaches() { # SERVER CLIENT WHY
+reaches() { # SERVER CLIENT WHAT [VERB]
 	assert_match "$(script <<-SH
 		serve $1 'read x; echo home'
 		\$job -n n2 sh -c "echo | socat -t 100 - $2,readbytes=5; \$waits" &
 		await ready; node \$!; mosixctl explain \$!; : >go; wait \$!
 	SH
-	)" "^home.n1.*It came home because process [0-9]+ connects to $3\\."
+	)" "^home.n1.*It came home because process [0-9]+ ${4:-connects} to $3\\."
 }
 try "a job reaches a TCP server on home's loopback" reaches \
 	TCP4-LISTEN:7101,bind=127.0.0.1,reuseaddr TCP4:localhost:7101 'TCP port 7101 of localhost'
@@ -42,6 +42,23 @@ try "and one on ::1" reaches 'TCP6-LISTEN:7102,bind=[::1],reuseaddr' 'TCP6:[::1]
 try "and a UDP server" reaches UDP4-RECVFROM:7103 UDP4:127.0.0.1:7103 'UDP port 7103 of localhost'
 try "and a unix socket" reaches UNIX-LISTEN:agent UNIX:agent 'the unix socket agent'
 try "and an abstract one" reaches ABSTRACT-LISTEN:bus ABSTRACT:bus 'the unix socket @bus'
+try "a datagram reaches home without connect()" reaches \
+	UDP4-RECVFROM:7114 UDP4-SENDTO:127.0.0.1:7114 'UDP port 7114 of localhost' sends
+
+many_datagrams() {
+	assert_match "$(script <<-'SH'
+		echo 'import socket as s
+		u = s.socket(type=s.SOCK_DGRAM)
+		for i in range(300): u.sendto(b"%d\n" % i, ("10.77.0.1", 7115))' >send.py
+		$alice socat -d -d -u UDP4-RECV:7115,rcvbuf=1000000 CREATE:got 2>log & until grep -qs starting log; do sleep 0.02; done
+		all() { until [ "$(tail -n 1 got)" = 299 ] && [ "$(wc -l <got)" -ge "$1" ]; do sleep 0.02; done; }
+		placed "python3 send.py; exec sleep 100"; : >go; all 300; mosixctl explain $!
+		$job -n n2 sh -c "python3 send.py; exec sleep 100" & all 600; node $!
+		{ seq 0 299; seq 0 299; } | cmp - got
+	SH
+	)" 'came home because it sends many datagrams.*n2$'
+}
+try "a job that sends many comes home unless its user has placed it, and sends each once" many_datagrams
 
 named_pipe() {
 	assert_match "$(script <<-'SH'

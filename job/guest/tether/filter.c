@@ -38,6 +38,11 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		SKIP(BPF_JEQ, SYS_bind, 1, 0),
 		SKIP(BPF_JEQ, SYS_listen, spec->user_placed ? 1 : 0, 1),
 		HOLD,
+		SKIP(BPF_JEQ, SYS_sendto, 0, 4),
+		LOAD(args[5]), /* the length of the address, which send() lacks */
+		SKIP(BPF_JEQ, 0, 1, 0),
+		HOLD,
+		ALLOW,
 	};
 	const struct sock_filter statfs[] = {SKIP(BPF_JEQ, SYS_fstatfs, 0, 1), HOLD};
 	const struct sock_filter signals[] = {

@@ -83,9 +83,10 @@ static const char *find_protocol(const struct trial *t, char ret[32])
 
 static bool read_address(struct trial *t)
 {
-	const size_t len = MIN((uint32_t)t->call->args[2], sizeof(t->address.local));
+	const uint64_t *args = &t->call->args[t->call->number == SYS_sendto ? 4 : 1];
+	const size_t len = MIN((uint32_t)args[1], sizeof(t->address.local));
 	const struct iovec own = {&t->address, len};
-	const struct iovec theirs = {(void *)(uintptr_t)t->call->args[1], len};
+	const struct iovec theirs = {(void *)(uintptr_t)args[0], len};
 
 	t->address_len = len;
 	return process_vm_readv(t->call->tid, &own, 1, &theirs, 1, 0) == (ssize_t)len;
@@ -124,6 +125,11 @@ static bool needs_home(struct trial *t, bool any_will_do)
 	return here == SERVICE_OF_NODE && !takes_any;
 }
 
+static const char *verb(const struct trial *t)
+{
+	return t->call->number == SYS_sendto ? "sends" : "connects";
+}
+
 static void judge_ip_connect(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
@@ -139,7 +145,7 @@ static void judge_ip_connect(struct trial *t)
 	s->number = port;
 	/* This node's resolver knows what that of home knows, and nearly every job asks it. */
 	if (s->kind && needs_home(t, port == DNS_PORT))
-		pull(t, "connects to %.3s port %u of localhost", protocol, port);
+		pull(t, "%s to %.3s port %u of localhost", verb(t), protocol, port);
 }
 
 struct lookup {
@@ -187,13 +193,13 @@ static void judge_unix_connect(struct trial *t)
 		s->number = (uint32_t)st.st_ino;
 		s->device = file_kernel_dev(st.st_dev);
 		if (needs_home(t, true))
-			pull(t, "connects to the unix socket %s", name);
+			pull(t, "%s to the unix socket %s", verb(t), name);
 	} else if (!*name) {
 		s->kind = SERVICE_ABSTRACT;
 		s->name_len = t->address_len - offsetof(struct sockaddr_un, sun_path);
 		memcpy(s->name, name, s->name_len);
 		if (needs_home(t, false))
-			pull(t, "connects to the unix socket @%s", name + 1);
+			pull(t, "%s to the unix socket @%s", verb(t), name + 1);
 	}
 }
 
@@ -218,7 +224,8 @@ static void judge_ip_bind(struct trial *t)
 
 static void judge_socket_call(struct trial *t)
 {
-	const bool connects = t->call->number == SYS_connect;
+	const bool sends = t->call->number == SYS_sendto;
+	const bool connects = sends || t->call->number == SYS_connect;
 	const char *name = t->address.text + offsetof(struct sockaddr_un, sun_path);
 	char protocol[32];
 
@@ -228,8 +235,10 @@ static void judge_socket_call(struct trial *t)
 	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
 		return;
 	} else if (t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6) {
+		t->verdict->is_datagram = sends;
 		(connects ? judge_ip_connect : judge_ip_bind)(t);
 	} else if (t->address.any.sa_family == AF_UNIX && connects) {
+		t->verdict->is_datagram = sends;
 		judge_unix_connect(t);
 	} else if (t->address.any.sa_family == AF_UNIX && !t->copy->spec->user_placed) {
 		pull(t, "binds to the unix socket %s%s", *name ? "" : "@", name + !*name);

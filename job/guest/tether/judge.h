@@ -18,7 +18,7 @@
 struct held_call {
 	pid_t tid;
 	int number; /* of the system call */
-	uint64_t args[3];
+	uint64_t args[6];
 };
 
 struct verdict {
@@ -28,6 +28,7 @@ struct verdict {
 		VERDICT_SIGNAL, /* a kill() for a process of home, or of its other jobs */
 		VERDICT_DONE,   /* the judge has carried the call out */
 	} kind;
+	bool is_datagram; /* a sendto() with an IP or unix address */
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };

@@ -33,6 +33,10 @@
 #define RESULT_SECONDS 5.0
 #define PAUSE_SECONDS 0.2 /* without signals, for a move */
 #define CALLS_MAX 4096    /* further calls wait in the kernel */
+/* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
+#define DATAGRAMS_MAX 100
+#define DATAGRAM_SECONDS 60.0
+#define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
 	int listener;
@@ -63,6 +67,11 @@ struct tether {
 
 	struct inspector judge;
 	uint64_t judged_serial;
+	struct {
+		unsigned int count; /* that have gone on after a verdict */
+		bool stays;         /* the job does not come home for too many */
+		ev_tstamp until;    /* when both start again */
+	} datagrams;
 
 	/* The one kill() that is under way, or whose result waits for its caller. */
 	struct {
@@ -108,6 +117,7 @@ static bool answer(struct tether *t, struct call *c, int error, uint32_t flags)
 
 static void let_go_on(struct tether *t, struct call *c)
 {
+	t->datagrams.count += c->verdict.is_datagram;
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
@@ -179,6 +189,7 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 {
 	struct call *c, *next;
 
+	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
 	DL_FOREACH_SAFE (t->calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
 			let_go_on(t, c);
@@ -329,6 +340,27 @@ static void close_listener(struct tether *t, int listener)
 	close(listener);
 }
 
+/*
+ * Deals with a datagram beyond DATAGRAMS_MAX. The job comes home, where nothing is held. If its
+ * user has put it here, or has been told that it cannot come, its datagrams go on without a
+ * verdict.
+ */
+static void limit_datagrams(struct tether *t, struct call *c)
+{
+	if (ev_now(event_loop) >= t->datagrams.until) {
+		t->datagrams.until = ev_now(event_loop) + DATAGRAM_SECONDS;
+		t->datagrams.count = 0;
+		t->datagrams.stays = t->copy->spec->user_placed;
+	}
+	if (t->datagrams.count < DATAGRAMS_MAX)
+		return;
+	c->is_judged = true;
+	if (t->datagrams.stays)
+		let_go_on(t, c);
+	else
+		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
+}
+
 static void add_call(struct tether *t, int listener, const struct seccomp_notif *n)
 {
 	struct call *c = calloc(1, sizeof(*c));
@@ -341,11 +373,13 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 	c->listener = listener;
 	c->id = n->id;
 	c->serial = ++t->last_serial;
-	c->what = (struct held_call){
-		(pid_t)n->pid, n->data.nr, {n->data.args[0], n->data.args[1], n->data.args[2]}};
+	c->what = (struct held_call){.tid = (pid_t)n->pid, .number = n->data.nr};
+	memcpy(c->what.args, n->data.args, sizeof(c->what.args));
 	DL_APPEND(t->calls, c);
 	if (++t->call_count == CALLS_MAX)
 		ev_io_stop(event_loop, &t->received);
+	if (c->what.number == SYS_sendto)
+		limit_datagrams(t, c);
 }
 
 /* Returns false if nothing has arrived. */
