@@ -200,16 +200,28 @@ static void report_rename(struct events *ev, const struct fan_event *e, bool own
 		send_rename_events(ev, e, from, to);
 }
 
+/* Returns the events of a file that the client gets through each handle of its directory. */
+static uint64_t events_by_name(const struct watched_object *dir)
+{
+	const struct watched_handle *h;
+	uint64_t mask = dir ? FILE_EVENTS : 0;
+
+	LL_FOREACH (dir ? dir->handles : NULL, h)
+		mask &= h->mask;
+	return mask;
+}
+
 /*
- * A change in a watched directory is reported with the entry's name. On the client that also
- * notifies programs that watch the file itself.
+ * A change that a directory's watch asks for is reported with the entry's name. On the client that
+ * also notifies programs that watch the file itself.
  */
 static void handle_watch_event(const struct fan_event *e, void *arg)
 {
 	struct events *ev = arg;
 	const struct watched_object *dir = entry_name(&e->dir) ? find_watched(ev, &e->dir) : NULL;
 	const struct watched_object *self = find_watched(ev, &e->self);
-	uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS);
+	const uint64_t by_name = e->mask & events_by_name(dir);
+	const uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS) & ~by_name;
 	bool own;
 
 	if (e->mask & FAN_Q_OVERFLOW)
@@ -217,14 +229,12 @@ static void handle_watch_event(const struct fan_event *e, void *arg)
 	own = is_worker_of(e->tid, ev->s);
 	/* A job that moves home needs a record for the file as well as for the directory. */
 	if (dir && self)
-		record_watched_event(ev, self, e->mask & FILE_EVENTS, 0, NULL);
+		record_watched_event(ev, self, by_name, 0, NULL);
 	if (e->mask & FAN_RENAME)
 		report_rename(ev, e, own);
-	if (dir) {
+	if (dir)
 		report_event(ev, dir, e->mask & ~(uint64_t)(RENAME_EVENTS | SELF_EVENTS),
 			     e->dir.name, own);
-		of_self &= SELF_EVENTS;
-	}
 	if (!self && !entry_name(&e->dir))
 		self = find_watched(ev, &e->dir);
 	if (self && of_self)
