@@ -36,6 +36,8 @@ static void *on_init(struct fuse_conn_info *connection, struct fuse_config *conf
 	if (chdir(fuse_get_context()->private_data) < 0)
 		exit(1);
 	config->use_ino = 1;
+	/* An unlink may overtake a release, which runs as root and would leave .fuse_hidden. */
+	config->hard_remove = 1;
 	config->entry_timeout = config->attr_timeout = 0;
 	return NULL;
 }
