@@ -92,7 +92,7 @@ static void do_cancel(struct job *j, const struct requester *who)
 {
 	struct mosixd *d = j->d;
 	struct err e;
-	int r = !j->move && checkpoint_cancel(j) ? 0 : move_cancel(j, &e); /* may free @j */
+	int r = !j->moving && checkpoint_cancel(j) ? 0 : move_cancel(j, &e); /* may free @j */
 
 	reply_result(d, who, r, &e);
 }

@@ -99,7 +99,7 @@ static int check_can_save(const struct job *j, struct err *e)
 		return err_set(e, -EAGAIN, "It is not running");
 	if (j->frozen)
 		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
-	if (j->move || j->checkpoints.req)
+	if (j->moving || j->checkpoints.req)
 		return err_set(e, -EBUSY, "It is being moved or saved; try again");
 	if (!n || !node_is_linked(n))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached",

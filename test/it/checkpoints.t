@@ -35,6 +35,18 @@ restored() { # FROM TO
 try "a job continues after a checkpoint at home, and can be restored on another node" restored n1 n2
 try "a job saved on another node can be restored at home" restored n2 n1
 
+just_moved() {
+	ledger_start 1 -n n2
+	trap 'lab sh n2 rm -f /run/mosix-fail/daemon.source.decision-told{,.reached}' EXIT
+	lab sh n2 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/daemon.source.decision-told'
+	wait_for 20 here mosixctl migrate "$job" n3
+	here mosixctl checkpoint "$job" saved
+	lab sh n2 rm /run/mosix-fail/daemon.source.decision-told
+	ledger_ends_well 0
+	wait_for 30 no_link_down
+}
+try "a job can be saved after a move while its former node still clears up" just_moved
+
 # payload/storm verifies each of its pages.
 changing_memory() {
 	local i rounds=1
