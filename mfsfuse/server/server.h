@@ -232,15 +232,6 @@ int inode_stat(int fd, struct mfs_attr *ret);
 void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret);
 /* True for /proc, /sys, /dev and /run. They are local to each node, and jobs have their own. */
 bool name_is_hidden(const struct mfs_fh *dir, const char *name);
-/* Drops the pin, if any, of an inode that the client has forgotten. */
-void pin_forget(struct session *s, const struct mfs_fh *fh);
-void pins_free(struct session *s);
-/* Pins @fd, which it borrows, and completes @fh, whose mount is set. Returns 0 or -ENFILE. */
-int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struct mfs_fh *fh);
-/* For saved_sessions.c, which holds the session's lock. */
-void pins_each(struct session *s,
-	       void (*fn)(void *arg, uint64_t mount, uint64_t dev, uint64_t ino, int fd),
-	       void *arg);
 
 /* Reopens @fd with the thread's current credentials. Returns a descriptor or a negative errno. */
 int reopen_fd(int fd, int flags);
