@@ -190,15 +190,16 @@ bool exports_can_look_up(const struct request *rq, int dir, const char *name)
 
 /*
  * An inode that cannot be found passes the check: the operation then fails, or works on a deleted
- * file that the client has open.
+ * file that the client has open. A pin does not pass, because it may be back a moment later.
  */
 static int check_node(const struct request *rq, const struct mfs_fh *fh, const char *name,
 		      enum use use)
 {
 	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
+	const int r = inode_fd_open(rq->s, fh, &node);
 
-	if (inode_fd_open(rq->s, fh, &node) < 0 || node.fd < 0)
-		return 0;
+	if (r < 0 || node.fd < 0)
+		return fh->kind == MFS_FH_PIN ? r : 0;
 	return name ? check_fd(rq, node.fd, name, use) : check_inode(rq, fh, node.fd, use);
 }
 
@@ -298,8 +299,9 @@ int exports_check(const struct request *rq)
 	case MFS_OP_READDIR:
 	case MFS_OP_LIST:
 	case MFS_OP_READLINK:
-	case MFS_OP_EVENTS:
 		return check_node(rq, fh, NULL, USE_PASS);
+	case MFS_OP_EVENTS: /* 0 ends a watch */
+		return rq->h.a ? check_node(rq, fh, NULL, USE_PASS) : 0;
 	case MFS_OP_GETATTR:
 	case MFS_OP_STATFS:
 		return check_stat(rq);

@@ -208,6 +208,25 @@ static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 	return 1;
 }
 
+static int pin_inode(struct session *s, int fd, const struct mount_info *m, const struct statx *x,
+		     struct mfs_fh *ret)
+{
+	union nfs_handle handle;
+	struct pin_target t = {m->wire_id, file_dev(x), x->stx_ino, fd, &handle};
+	_cleanup_fd_ int dir = -1;
+
+	if (m->is_nfs && !S_ISDIR(x->stx_mode) && nfs_handle_of(fd, &handle) >= 0) {
+		if (pin_find_nfs(s, &t, ret))
+			return 0;
+		dir = nfs_open_directory_of(fd);
+	}
+	if (dir >= 0)
+		t.fd = dir;
+	else
+		t.handle = NULL;
+	return pin_make(s, &t, ret);
+}
+
 static uint64_t mount_number(const struct statx *x)
 {
 	/* Old kernels have only the mount id that is reused after an unmount. */
@@ -268,7 +287,7 @@ int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 	a.fh.mount = m.wire_id;
 	r = handle_make(fd, &m, &a.fh);
 	if (r == 0)
-		r = pin_make(s, makedev(x.stx_dev_major, x.stx_dev_minor), x.stx_ino, fd, &a.fh);
+		r = pin_inode(s, fd, &m, &x, &a.fh);
 	if (r < 0)
 		return r;
 	*ret = a;

@@ -162,6 +162,7 @@ static void add_mountinfo_line(const struct mountinfo_line *l)
 	m->info.kind = fstype_kind(l->fstype);
 	m->info.has_handles = has_handles(l->fstype);
 	m->info.remote = is_remote(l->fstype);
+	m->info.is_nfs = strcmp(l->fstype, "nfs") == 0 || strcmp(l->fstype, "nfs4") == 0;
 	m->fd = m->detached_fd = -1;
 	m->listed = true;
 	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */

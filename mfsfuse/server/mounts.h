@@ -32,6 +32,7 @@ struct mount_info {
 	enum mount_kind kind;
 	bool has_handles; /* gives persistent handles */
 	bool remote;      /* attributes may be stale unless statx() synchronises */
+	bool is_nfs;
 };
 
 /*

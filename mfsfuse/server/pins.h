@@ -8,7 +8,14 @@
 #ifndef MOSIX_MFSFUSE_SERVER_PINS_H
 #define MOSIX_MFSFUSE_SERVER_PINS_H
 
+#include "mfsfuse/server/nfs_files.h"
 #include "mfsfuse/server/server.h"
+
+struct pin_target {
+	uint64_t mount, dev, ino;
+	int fd;
+	const union nfs_handle *handle; /* if not NULL, @fd is from nfs_open_directory_of() */
+};
 
 /* For inode_fd_open() and inode_fd_done(). */
 int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret);
@@ -16,11 +23,16 @@ void pin_put(struct session *s, struct pin *p);
 /* Drops the pin, if any, of an inode that the client has forgotten. */
 void pin_forget(struct session *s, const struct mfs_fh *fh);
 void pins_free(struct session *s);
-/* Pins @fd, which it borrows, and completes @fh, whose mount is set. Returns 0 or -ENFILE. */
-int pin_make(struct session *s, uint64_t dev, uint64_t ino, int fd, struct mfs_fh *fh);
+/* Borrows what @t refers to. Returns 0 or -ENFILE. */
+int pin_make(struct session *s, const struct pin_target *t, struct mfs_fh *ret);
+/* Returns true if the inode's pin has t->handle, or any handle if that is NULL. Ignores t->fd. */
+bool pin_find_nfs(struct session *s, const struct pin_target *t, struct mfs_fh *ret);
 /* For saved_sessions.c, which holds the session's lock. */
-void pins_each(struct session *s,
-	       void (*fn)(void *arg, uint64_t mount, uint64_t dev, uint64_t ino, int fd),
-	       void *arg);
+void pins_each(struct session *s, void (*fn)(void *arg, const struct pin_target *t), void *arg);
+/*
+ * Call this before deleting or replacing @name in the directory @dir, whose handle is @fh. A client
+ * sends RELEASE only after close() has returned, so on NFS this waits briefly for it.
+ */
+void pin_await_release(struct session *s, const struct mfs_fh *fh, int dir, const char *name);
 
 #endif

@@ -97,9 +97,10 @@ struct session {
 	struct request *in_flight; /* running requests, by xid */
 	struct request *ordered;   /* see request_order.h */
 	struct served_file *files;
+	struct served_file *closing; /* released, but their descriptors are still open */
 	struct lock_owner *lock_owners;
 	unsigned int lock_waiters;      /* requests that wait for a lock */
-	struct pin *pins, *pins_by_use; /* see struct pin in handles.c */
+	struct pin *pins, *pins_by_use; /* see pins.h */
 	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
 	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
@@ -266,7 +267,8 @@ struct served_file {
 	struct writer *writer;      /* NULL if the file is read-only */
 	pthread_mutex_t lock;       /* protects `pos`, the position in a directory */
 	uint64_t pos;
-	UT_hash_handle hh; /* protected by the session's lock */
+	UT_hash_handle hh;               /* protected by the session's lock */
+	struct served_file *prev, *next; /* in the session's `closing` */
 };
 
 struct new_file {
@@ -287,6 +289,9 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 		    const struct new_file *n);
 /* Finds an open file and takes a reference. Returns 0 or -EBADF. */
 int served_file_get(struct session *s, uint64_t id, struct served_file **ret);
+/* The same for any open file of the inode. */
+int served_file_get_by_node(struct session *s, const struct mfs_fh *node, struct served_file **ret);
+bool session_is_closing(struct session *s, const struct mfs_fh *node);
 void served_file_put(struct session *s, struct served_file *f);
 /* Returns how the session has the inode open (enum mfs_use), or 0. Searches all its files. */
 unsigned int session_uses(struct session *s, const struct mfs_fh *node);

@@ -266,6 +266,10 @@ static void served_file_free(struct session *s, struct served_file *f)
 		fd_close(f->flock_fd);
 	}
 	writer_close(f->writer, f->fd);
+	pthread_mutex_lock(&s->lock);
+	if (f->prev)
+		DL_DELETE(s->closing, f);
+	pthread_mutex_unlock(&s->lock);
 	pthread_mutex_destroy(&f->lock);
 	free(f);
 }
@@ -322,6 +326,30 @@ int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 	return 0;
 }
 
+int served_file_get_by_node(struct session *s, const struct mfs_fh *node, struct served_file **ret)
+{
+	LOCK_SCOPE(&s->lock);
+	for (struct served_file *f = s->files; f; f = f->hh.next) {
+		if (mfs_fh_equal(&f->node, node)) {
+			f->refs++;
+			*ret = f;
+			return 0;
+		}
+	}
+	return -EBADF;
+}
+
+bool session_is_closing(struct session *s, const struct mfs_fh *node)
+{
+	const struct served_file *f;
+
+	LOCK_SCOPE(&s->lock);
+	f = s->closing;
+	while (f && !mfs_fh_equal(&f->node, node))
+		f = f->next;
+	return f;
+}
+
 unsigned int session_uses(struct session *s, const struct mfs_fh *node)
 {
 	unsigned int uses = 0;
@@ -374,6 +402,7 @@ void served_file_release(struct session *s, uint64_t id)
 	HASH_FIND(hh, s->files, &id, sizeof(id), f);
 	if (f) {
 		HASH_DEL(s->files, f);
+		DL_APPEND(s->closing, f);
 		last = --f->refs == 0;
 	}
 	pthread_mutex_unlock(&s->lock);

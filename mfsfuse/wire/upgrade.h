@@ -15,7 +15,7 @@
  * The version of the state that both programs leave for their successors. Raise it when an earlier
  * program could not use that state: a running program then refuses to execute the earlier one.
  */
-#define UPGRADE_FORMAT 1
+#define UPGRADE_FORMAT 2
 
 /* Executes the installed program. Returns only if that is not possible now, with the reason. */
 typedef int upgrade_fn(struct err *e);

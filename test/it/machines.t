@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs the package on two virtual machines with Debian 13's own kernel and criu; lab nodes share the host's kernel.
-# campaign: the package in virtual machines with Debian's kernel and criu: jobs, --net, /mfs, reboots, limits, CPU models
+# campaign: the package in virtual machines with Debian's kernel and criu: jobs, --net, NFS, reboots, limits, CPU models
 # time limit: 3600 s
 # machine: alone
 # shellcheck source=test/it/lib.sh

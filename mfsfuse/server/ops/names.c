@@ -14,6 +14,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/pins.h"
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,
@@ -223,6 +224,8 @@ static int remove_name(struct request *rq, struct reply *rp, int flags)
 		return r;
 	if (flags)
 		mutation_child(&m, dir.fd, name);
+	else
+		pin_await_release(rq->s, &rq->h.node, dir.fd, name);
 	grant_name(rq, dir.fd, name, rp);
 	r = change_begin(rq, &m);
 	if (r < 0)
@@ -263,6 +266,8 @@ int op_rename(struct request *rq, struct reply *rp)
 		r = dir_open(rq, &fh2, &m, &to);
 	if (r < 0)
 		return r;
+	if (!(rq->h.a & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
+		pin_await_release(rq->s, &fh2, to.fd, name2);
 	mutation_child(&m, from.fd, name);
 	mutation_child(&m, to.fd, name2);
 	grant_name(rq, from.fd, name, rp);

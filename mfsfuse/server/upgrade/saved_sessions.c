@@ -34,6 +34,7 @@ enum record_kind {
 	RECORD_REPLY = 6,
 	RECORD_EVICTED = 7,
 	RECORD_LINK_PATH = 8,
+	RECORD_NFS_PIN = 9,
 };
 
 /* ------------------------------------------------------------------ saving */
@@ -90,15 +91,17 @@ static void save_lock_owner(void *saver, const struct saved_lock_owner *o)
 	end_record(v, RECORD_LOCK_OWNER);
 }
 
-static void save_pin(void *saver, uint64_t mount, uint64_t dev, uint64_t ino, int fd)
+static void save_pin(void *saver, const struct pin_target *t)
 {
 	struct saver *v = saver;
 
-	put_fd(v, fd);
-	pack_u64(&v->out, mount);
-	pack_u64(&v->out, dev);
-	pack_u64(&v->out, ino);
-	end_record(v, RECORD_PIN);
+	put_fd(v, t->fd);
+	pack_u64(&v->out, t->mount);
+	pack_u64(&v->out, t->dev);
+	pack_u64(&v->out, t->ino);
+	if (t->handle)
+		pack_raw(&v->out, t->handle, sizeof(*t->handle));
+	end_record(v, t->handle ? RECORD_NFS_PIN : RECORD_PIN);
 }
 
 static void save_reply(struct saver *v, const struct cached_reply *c)
@@ -268,13 +271,21 @@ static int restore_lock_owner(struct session *s, struct unpacker *in)
 	return lock_owner_restore(s, &o);
 }
 
-static int restore_pin(struct session *s, struct unpacker *in)
+static int restore_pin(struct session *s, struct unpacker *in, bool is_nfs)
 {
 	_cleanup_fd_ int fd = get_fd(in);
-	struct mfs_fh fh = {.mount = unpack_u64(in)};
-	const uint64_t dev = unpack_u64(in);
+	union nfs_handle handle;
+	struct pin_target t = {.fd = fd, .handle = is_nfs ? &handle : NULL};
+	struct mfs_fh fh;
 
-	return pin_make(s, dev, unpack_u64(in), fd, &fh);
+	t.mount = unpack_u64(in);
+	t.dev = unpack_u64(in);
+	t.ino = unpack_u64(in);
+	if (in->len != (is_nfs ? sizeof(handle) : 0))
+		return -EINVAL;
+	if (is_nfs)
+		memcpy(&handle, in->data, sizeof(handle));
+	return pin_make(s, &t, &fh);
 }
 
 static int restore_reply(struct session *s, struct unpacker *in)
@@ -327,7 +338,8 @@ static int restore_record(uint32_t kind, struct unpacker *in, struct session **s
 	case RECORD_LOCK_OWNER:
 		return restore_lock_owner(*s, in);
 	case RECORD_PIN:
-		return restore_pin(*s, in);
+	case RECORD_NFS_PIN:
+		return restore_pin(*s, in, kind == RECORD_NFS_PIN);
 	case RECORD_REPLY:
 		return restore_reply(*s, in);
 	case RECORD_EVICTED:
@@ -355,7 +367,7 @@ int sessions_restore(int fd)
 		record.data = (const uint8_t *)mfs_get_string(&in, &record.len);
 		r = in.failed ? -EINVAL : restore_record(kind, &record, &s);
 		/* A client finds the inode of a missing pin again by its name. */
-		if (kind == RECORD_PIN && r == -ENFILE)
+		if ((kind == RECORD_PIN || kind == RECORD_NFS_PIN) && r == -ENFILE)
 			r = 0;
 	}
 	if (r == 0)

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps mosix-mfsd from holding a file on NFS that no program uses. NFS renames a deleted file to
+ * .nfsNUMBER while any descriptor refers to it, even one with O_PATH, and "rm -r" then fails.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_NFS_FILES_H
+#define MOSIX_MFSFUSE_SERVER_NFS_FILES_H
+
+#include <fcntl.h>
+
+/* Too long for the protocol. Unused bytes are zero. */
+union nfs_handle {
+	struct file_handle fh;
+	char bytes[sizeof(struct file_handle) + MAX_HANDLE_SZ];
+};
+
+/* Returns the ID of the file's mount, or a negative errno. */
+int nfs_handle_of(int fd, union nfs_handle *ret);
+/* Opens the file's directory, for nfs_handle_open(). Returns it, or a negative errno. */
+int nfs_open_directory_of(int fd);
+/* Returns an O_PATH descriptor or a negative errno. Needs CAP_DAC_READ_SEARCH. */
+int nfs_handle_open(int dir, union nfs_handle *handle);
+
+#endif
