@@ -86,6 +86,9 @@ dep_ckpt = declare_dependency(
 )
 
 lib_ckpt_worker = static_library('ckpt-worker',
+  'process/clock_shim.c',
+  'process/clock_shim_code.S',
+  'process/elf_symbol.c',
   'criu/criu_image.c',
   'criu/criu_log.c',
   'criu/criu_progress.c',
@@ -97,6 +100,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'memory/rseq.c',
   'memory/shared_memory.c',
   'memory/written_pages.c',
+  'state/cpu_clocks.c',
   'state/dev_shm.c',
   'state/extra_state.c',
   'state/file_places.c',

@@ -148,7 +148,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *--no-tether*
 	Let the job use the loopback and unix sockets of whichever node it runs on, and signal only
 	its own processes (see *mosix*(7)). A program that installs a *seccomp*(2) listener needs
-	this option, as some container tools do; it gets EBUSY otherwise.
+	this option, as some container tools do; it gets EBUSY otherwise. A move then also leaves the
+	program's code as it is, so its CPU clocks start again at zero.
 
 *--wait-all*
 	End the job with its last process, not with the program. The exit status is still that of

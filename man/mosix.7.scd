@@ -222,7 +222,19 @@ After a move, *tail -F* may report that its file "has been replaced" and print i
 device number has changed. So balancing leaves such a job at home, as it does one that listens. With
 *--no-tether*, *tail -F* gives its file up at the first rotation away from home, and the move warns.
 
-The CPU times of the job's processes restart at zero. *mosixctl ps* shows the total over all nodes.
+Linux starts the CPU times of a moved process at zero. MOSIX adds the earlier times to what the
+process reads by *clock*(3), *clock_gettime*(2), *getrusage*(2) and *times*(2). For that it changes
+three instructions in the process's copy of glibc and the vDSO, and maps a little code. *getrusage*(2)
+may gain 20 ms in each move, and a process that has used less than 10 ms loses them. The move warns
+if it leaves out a 32-bit process, one with its own seccomp filter, or threads beyond 1800. A filter
+that is installed later must allow *getpid*(2) and *gettid*(2). The following lack the time before
+the last move; *mosixctl ps* shows the total.
+
+- _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
+- RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late;
+- a program that the process executes after the move, and calls by *syscall*(2);
+- *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, as Go's do not;
+- all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
 
 *CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint
 they continue where they were saved.

@@ -136,6 +136,7 @@ struct engine_restore {
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
+	bool keeps_cpu_clocks; /* see ckpt/state/cpu_clocks.h */
 	/* The engine passes each listener of that filter to this function, which then owns it. */
 	void (*take_listener)(void *arg, int fd);
 	void *arg;

@@ -239,7 +239,9 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_home_ns = m->has_home_mountinfo = r->home.ns > 0;
 	m->home_ns = r->home.ns;
 	m->home_mountinfo = r->home.mountinfo;
-	m->has_tether = m->has_placeholder = r->tether != NULL;
+	m->has_keeps_cpu_clocks = m->keeps_cpu_clocks = r->keeps_cpu_clocks;
+	m->has_tether = r->tether != NULL;
+	m->has_placeholder = true;
 	m->placeholder = r->placeholder;
 	if (r->tether)
 		m->tether = as_binary_data((const uint8_t *)r->tether->filter,

@@ -159,6 +159,7 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	r.rsi = (unsigned long long)b;
 	r.rdx = (unsigned long long)c;
 	r.r10 = (unsigned long long)d;
+	r.r8 = r.r9 = 0;
 	e = thread_set_regs(in->tid, &r);
 	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
 		e = single_step(in);

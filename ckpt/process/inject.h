@@ -34,7 +34,7 @@ struct injection {
  * 64-bit thread.
  */
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options);
-/* Makes the thread enter system call @nr. Returns the call's value, or a negative errno. */
+/* Makes the thread run system call @nr; further arguments are 0. Returns its value or -errno. */
 long inject_call(struct injection *in, long nr, long a, long b, long c, long d);
 /*
  * Takes the descriptor @number that an injected call has returned: copies it, and makes process

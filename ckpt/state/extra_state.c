@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Saves and restores the state that criu does not carry (see extra_state.h). Handles the last pid
- * and remote locks itself; task_attributes.c, open_files.c, job_clocks.c and interrupted_calls.c
- * handle the other parts.
+ * and remote locks itself; other modules of this folder and interrupted_calls.c handle the rest.
  */
 #include "ckpt/state/extra_state.h"
 
@@ -18,6 +17,7 @@
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/state/cpu_clocks.h"
 #include "ckpt/state/lock_handover.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
@@ -93,6 +93,8 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	extra->has_last_pid = true;
 	extra->last_pid = pid - 1;
 	r = attributes_save(job->cgroup, extra);
+	if (r == 0)
+		r = cpu_clocks_save(job->cgroup, extra);
 	if (r == 0)
 		r = save_locks(extra, job->cgroup);
 	if (r == 0 && lock_offers)

@@ -2,7 +2,7 @@
 /*
  * Gives each process of the restored job the tether that the guest has asked for, and hands the
  * listeners to the guest. A process can only install a seccomp filter itself, so the worker injects
- * that call.
+ * that call. The processes get the offsets of their CPU clocks during the same stop.
  */
 #include <errno.h>
 #include <stddef.h>
@@ -15,6 +15,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/tether_mark.h"
 #include "ckpt/process/thread_stop.h"
+#include "ckpt/state/cpu_clocks.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -22,7 +23,8 @@
 
 struct setup {
 	struct destination *d;
-	int untethered; /* why a process goes without a tether, as a negative errno; or 0 */
+	int untethered;  /* why a process goes without a tether, as a negative errno; or 0 */
+	int clock_error; /* the same for an offset */
 };
 
 /* The argument of seccomp(2), as it lies in the process. */
@@ -92,6 +94,20 @@ static int tether_process(struct setup *s, pid_t pid)
 				  : hand_over(s, listener);
 }
 
+static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
+{
+	const struct destination *d = s->d;
+	const int r =
+		d->cmd->keeps_cpu_clocks ? cpu_clocks_restore(d->extra, d->init, pid, inner) : 0;
+
+	if (r < 0)
+		return r;
+	if (r > 0)
+		s->clock_error = -r;
+	/* A tether would hide from the guest that a process lacks the usual filter. */
+	return !d->cmd->tether.len || tasks_is_unfiltered(pid) ? 0 : tether_process(s, pid);
+}
+
 static int tether_all(void *arg)
 {
 	struct setup *s = arg;
@@ -103,10 +119,8 @@ static int tether_all(void *arg)
 		pid_t inner;
 
 		r = proc_ns_pid(pids[i], &inner);
-		/* A tether would hide from the guest that a process lacks the usual filter. */
-		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder &&
-		    !tasks_is_unfiltered(pids[i]))
-			r = tether_process(s, pids[i]);
+		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder)
+			r = set_up_process(s, pids[i], inner);
 	}
 	return r;
 }
@@ -117,11 +131,15 @@ int destination_tether(struct destination *d)
 	struct err warning;
 	int r;
 
-	if (!d->cmd->tether.len)
+	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks)
 		return 0;
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;
 	r = thread_stops_call(d->w->cgroup, WORKER_FREEZE_MS, tether_all, &s);
+	if (r == 0 && s.clock_error) {
+		err_sys(&warning, s.clock_error, "A CPU clock of the job starts again at zero");
+		r = worker_warn(d->w, warning.text);
+	}
 	if (r < 0 || !s.untethered)
 		return r;
 	err_sys(&warning, s.untethered,

@@ -49,15 +49,15 @@ int proc_open(pid_t pid, const char *name)
 	return fd >= 0 ? fd : errno == ENOENT ? -ESRCH : -errno;
 }
 
-int proc_stat(pid_t pid, struct proc_stat *ret)
+static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 {
 	_cleanup_free_ char *text = NULL;
-	uint64_t faults, start;
-	int parent, cpu, r;
-	char state;
+	uint64_t children_faults;
+	struct proc_stat st;
 	char *p;
+	int r;
 
-	r = proc_read(pid, "stat", &text);
+	r = proc_read(pid, name, &text);
 	if (r < 0)
 		return r;
 	/* The command name in parentheses may contain any character, including ')'. */
@@ -65,14 +65,29 @@ int proc_stat(pid_t pid, struct proc_stat *ret)
 	if (!p)
 		return -EIO;
 	if (sscanf(p + 1,
-		   " %c %d %*s %*s %*s %*s %*s %*s %*s %" SCNu64
-		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNu64
+		   " %c %d %*s %*s %*s %*s %*s %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
+		   " %" SCNu64 " %" SCNu64 " %*s %*s %*s %*s %" SCNu64
 		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
-		   &state, &parent, &faults, &start, &cpu) != 5)
+		   &st.state, &st.parent, &children_faults, &st.faults, &st.user_ticks,
+		   &st.system_ticks, &st.children_user_ticks, &st.children_system_ticks, &st.start,
+		   &st.cpu) != 10)
 		return -EIO;
-	*ret = (struct proc_stat){
-		.state = state, .parent = parent, .faults = faults, .start = start, .cpu = cpu};
+	st.has_reaped = children_faults > 0;
+	*ret = st;
 	return 0;
+}
+
+int proc_stat(pid_t pid, struct proc_stat *ret)
+{
+	return read_stat(pid, "stat", ret);
+}
+
+int proc_thread_stat(pid_t tid, struct proc_stat *ret)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), "task/%d/stat", (int)tid);
+	return read_stat(tid, name, ret);
 }
 
 /*
@@ -108,6 +123,15 @@ int proc_uid(pid_t pid, uid_t *ret)
 	if (r < 0)
 		return r;
 	return sscanf(line, "%u", ret) == 1 ? 0 : -EIO;
+}
+
+int proc_filter_count(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+	int r = status_line(pid, "Seccomp_filters", &text, &line);
+
+	return r < 0 || sscanf(line, "%d", &r) == 1 ? r : -EIO;
 }
 
 static int fs_id(pid_t pid, const char *key, unsigned int *ret)

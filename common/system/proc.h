@@ -20,6 +20,8 @@ struct proc_stat {
 	uint64_t faults; /* major page faults */
 	uint64_t start;  /* clock ticks since boot; with the pid, identifies the process */
 	int cpu;         /* the CPU that it runs on, or last ran on */
+	bool has_reaped; /* a child that had run */
+	uint64_t user_ticks, system_ticks, children_user_ticks, children_system_ticks;
 };
 
 struct proc_path {
@@ -37,6 +39,10 @@ int proc_read(pid_t pid, const char *name, char **ret);
 /* Opens /proc/PID/@name for reading, and returns the descriptor. */
 int proc_open(pid_t pid, const char *name);
 int proc_stat(pid_t pid, struct proc_stat *ret);
+/* The same with the times and faults of one thread. */
+int proc_thread_stat(pid_t tid, struct proc_stat *ret);
+/* Returns the number of its seccomp filters, or a negative errno. */
+int proc_filter_count(pid_t pid);
 /* Gets the real uid. */
 int proc_uid(pid_t pid, uid_t *ret);
 /* Gets the file-system uid and gid. */

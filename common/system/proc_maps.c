@@ -24,6 +24,7 @@ static bool parse_line(const char *line, struct proc_mapping *ret)
 		   &name) != 7)
 		return false;
 	ret->writable = rights[1] == 'w';
+	ret->executable = rights[2] == 'x';
 	ret->shared = rights[3] == 's';
 	ret->dev = makedev(major, minor);
 	ret->name = line + name;

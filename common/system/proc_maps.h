@@ -15,7 +15,7 @@
 struct proc_mapping {
 	pid_t pid;
 	uint64_t start, end;
-	bool writable, shared;
+	bool writable, executable, shared;
 	uint64_t offset; /* in the file */
 	dev_t dev;       /* 0 if no file is mapped */
 	uint64_t inode;

@@ -7,6 +7,7 @@ fuzz_targets = {
   'chan': [[], [dep_common]],
   'checkpoint': [[], [dep_ckpt_worker]],
   'conf': [[], [dep_common]],
+  'elf_symbol': [[], [dep_ckpt_worker]],
   'endpoint': [[], [dep_link]],
   'exports': [[], [dep_common]],
   'firewall': [['../../daemon/check/firewall_rules.c'], [dep_common, dep_jansson]],

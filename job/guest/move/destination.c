@@ -90,6 +90,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.own_network = g->copy.spec->network != NULL;
 	restore.tether = tether_filter(g->tether);
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
+	restore.keeps_cpu_clocks = g->copy.spec->tethered;
 	restore.take_listener = tether_listen;
 	restore.arg = g->tether;
 	r = engine_restore(move_engine(), &restore);

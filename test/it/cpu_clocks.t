@@ -1,0 +1,71 @@
+#!/bin/bash
+# Checks that the CPU clocks of a job's processes and threads go on after moves and restores.
+# everyday: CPU clocks do not run backwards after a move or a restore
+# campaign: many more moves
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 2
+unbalanced
+
+start() { # OPTION...
+	new_directory
+	here sh -c 'cat >job.py' <"$test_dir/../payload/cpu_clocks.py"
+	job=$(here mosix-run -d -J "$name" -o out -n n1 "$@" python3 job.py)
+	job_goes_on "$name"
+}
+ends_well() {
+	here touch stop
+	here mosixctl wait "$job" || { here tail -n 3 out && return 1; }
+}
+shims() { lab sh -u alice "$1" sh -c 'grep -c " r-xp .* 0 *$" "/proc/$(pgrep -o -f "^python3 job.py")/maps"'; }
+
+moved() {
+	local i rounds=2 read_ms
+	! campaign || rounds=20
+	start
+	for ((i = 0; i < rounds; i++)); do
+		job_move "$name" n2
+		job_move "$name" n1
+		job_goes_on "$name"
+	done
+	assert_between "$(shims n1)" 1 2 "mappings that the moves have added"
+	# The clock must not run ahead either. The job's total includes its children.
+	read_ms=$(here awk 'END { print int($1 * 1000) }' out)
+	ends_well
+	assert_between "$read_ms" 1 "$(here mosixctl ps --ended --json | python3 -c '
+import json, sys
+print(next(j["cpu_usec"] for j in json.load(sys.stdin)["jobs"] if j["job"] == sys.argv[1]) // 1000)' "$job")" "CPU time"
+}
+try "the clocks of a process, its threads and its children go on after moves" moved
+
+restored() {
+	start
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_job
+	job=$(here mosix-run -d -n n2 --restore saved)
+	job_goes_on "$name"
+	ends_well
+}
+try "... and after a restore" restored
+
+left_alone() {
+	start --no-tether
+	wait_for 20 here mosixctl migrate "$job" n2
+	assert_status 1 here mosixctl wait "$job"
+	here grep '^wrong: (' out
+}
+try "--no-tether leaves the program's code alone, so its clocks start again" left_alone
+
+own_filter() {
+	new_directory
+	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, struct, time
+allow_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7fff0000))
+assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", 1, ctypes.addressof(allow_all))) == 0
+while time.process_time() < 0.05: pass
+open("ready", "w").close(); time.sleep(1000)')
+	wait_for 20 here test -e ready
+	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" 'A CPU clock of the job starts again at zero'
+	kill_job
+}
+try "so does a process with its own seccomp filter, and the move warns" own_filter
