@@ -304,6 +304,8 @@ Programs that watch files with *inotify*(7), such as *tail -f*, receive events o
 receive the events for changes made during a move as soon as they resume. These limits apply:
 
 - Away from home, opening or reading a file generates no event.
+- Away from home, a new name generates IN_ATTRIB instead of IN_CREATE if a program on the node has
+  found it before the event arrives.
 - After a move, a program may receive its most recent events a second time. Away from home, a new
   watch may likewise report changes from just before it.
 - Events may arrive late during the first second after a program adds a watch or arrives on a node

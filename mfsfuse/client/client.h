@@ -282,7 +282,7 @@ struct inode {
 	uint64_t job_arrived_ms;  /* ms when a job that has it open moved here; 0: never */
 
 	/* Protected by the lock of inotify/subscriptions.c. */
-	unsigned int watchers;        /* users who watch it with inotify */
+	atomic_uint watchers;         /* users who watch it with inotify */
 	unsigned int denied_watchers; /* watching users who may not read it */
 
 	/* Each is protected by the lock of the file that it names. */

@@ -183,6 +183,19 @@ follows_rotations() {
 }
 try "tail -F follows rotations on each node" follows_rotations
 
+found_before_event() {
+	start_tail
+	job_move log n2
+	trap 'lab sh n2 pkill -CONT mosix-mfs-inoti; end_tail' EXIT
+	in_log 'echo watched >>log'
+	wait_for 20 in_log 'grep -x watched out'
+	lab sh n2 pkill -STOP mosix-mfs-inoti
+	in_log 'mv log log.1; echo new >log; mosix-run -n n2 cat log'
+	lab sh n2 pkill -CONT mosix-mfs-inoti
+	wait_for 20 in_log 'grep -x new out'
+}
+try "also if a program there finds the new file before its event arrives" found_before_event
+
 warns_of_rotation() {
 	start_tail --no-tether
 	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'

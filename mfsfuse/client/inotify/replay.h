@@ -19,13 +19,14 @@
 
 /* The replay user's uid. Its low bits carry enum replay_flag. */
 #define REPLAY_UID 0xffffff00u
-#define REPLAY_UID_FLAGS 0xfu
+#define REPLAY_UID_FLAGS 0x1fu
 
 enum replay_flag {
-	REPLAY_NAMES = 1,   /* a name changes */
-	REPLAY_DIR = 2,     /* the name is a directory's */
-	REPLAY_GONE = 4,    /* the name no longer exists */
-	REPLAY_UNKNOWN = 8, /* the other end of the rename is unknown */
+	REPLAY_NAMES = 1,      /* a name changes */
+	REPLAY_DIR = 2,        /* the name is a directory's */
+	REPLAY_GONE = 4,       /* the name no longer exists */
+	REPLAY_UNKNOWN = 8,    /* the other end of the rename is unknown */
+	REPLAY_UNWATCHED = 16, /* change attributes only if nobody watches the file itself */
 };
 
 /*

@@ -39,19 +39,35 @@ static int open_inode(int mount, uint64_t inode)
 
 /* ------------------------------------------------------------------ names */
 
-static void create_name(int dir, const char *name, bool is_dir)
+/* Returns 0 or a negative errno. */
+static int create_name(int dir, const char *name, bool is_dir)
 {
 	static const mode_t types[] = {S_IFREG, S_IFIFO, S_IFSOCK};
 
-	if (is_dir) {
-		(void)mkdirat(dir, name, 0700);
-		return;
-	}
+	if (is_dir)
+		return mkdirat(dir, name, 0700) < 0 ? -errno : 0;
 	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
-		if (mknodat(dir, name, types[i] | 0600, 0) == 0 || errno != ENOTSUP)
-			return;
+		if (mknodat(dir, name, types[i] | 0600, 0) == 0)
+			return 0;
+		if (errno != ENOTSUP)
+			return -errno;
 	}
-	(void)!symlinkat("-", dir, name);
+	return symlinkat("-", dir, name) < 0 ? -errno : 0;
+}
+
+/*
+ * The kernel cannot report the creation of a name that a program has found already. IN_ATTRIB at
+ * least makes the directory's watchers look at it; tail -F would otherwise never watch its new
+ * file.
+ */
+static void point_at_name(int dir, const char *name)
+{
+	_cleanup_fd_ int fd = -1;
+
+	become_replay_user(REPLAY_UNWATCHED);
+	fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
+	if (fd >= 0)
+		(void)utimensat(fd, "", NULL, AT_EMPTY_PATH);
 }
 
 static int open_elsewhere(int mount)
@@ -79,7 +95,8 @@ static void change_name(int mount, int dir, const struct change *c)
 		(void)renameat(other, REPLAY_SOMETHING, dir, c->name);
 	} else if (c->mask & IN_CREATE) {
 		become_replay_user(flags);
-		create_name(dir, c->name, is_dir);
+		if (create_name(dir, c->name, is_dir) == -EEXIST)
+			point_at_name(dir, c->name);
 	}
 }
 

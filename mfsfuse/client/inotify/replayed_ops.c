@@ -291,13 +291,22 @@ void replay_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		client_getattr(req, ino, fi);
 }
 
+static bool is_watched(fuse_ino_t ino)
+{
+	_cleanup_inode_ struct inode *i = inode_get(ino);
+
+	return i && i->watchers;
+}
+
 void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		    struct fuse_file_info *fi)
 {
-	if (is_replay(req))
-		answer_attr(req, ino);
-	else
+	if (!is_replay(req))
 		client_setattr(req, ino, st, to_set, fi);
+	else if (flags_of(req) & REPLAY_UNWATCHED && is_watched(ino))
+		fuse_reply_err(req, EALREADY);
+	else
+		answer_attr(req, ino);
 }
 
 /* The replay user opens a file only to close it again, for IN_CLOSE_WRITE. */
