@@ -292,9 +292,9 @@ Creating many small files is much slower on another node than at home, so load b
 jobs near their files. *mosix-consistency*(7) describes when nodes see each other's changes, and
 *mosix-mfs*(8) lists the system calls that behave differently.
 
-A file's device number (_st_dev_) is not the same at home and on other nodes. A move waits while a
+A file's device and inode numbers are not the same at home and on other nodes. A move waits while a
 program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
-compares device numbers over a longer time may take the file for another one: *xz*(1) then keeps its
+compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
 input and warns.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
