@@ -295,7 +295,7 @@ assert_match() { # GOT EXTENDED-REGEX [WHAT]
 
 # assert_between GOT LOW HIGH [WHAT]: checks that the integer GOT is within LOW..HIGH
 assert_between() {
-	if [ "$1" -lt "$2" ] || [ "$1" -gt "$3" ]; then
+	if ! { [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }; then
 		echo "${4:-wrong value}: $1 is not within $2..$3"
 		return 1
 	fi
