@@ -81,6 +81,8 @@ static int on_stats(struct copy *c, const struct chan_frame *f, const Mosix__Gue
 	if (!is_same_copy(c, m->job, m->gen))
 		return -EPROTO;
 	c->cpu_usec = m->cpu_usec;
+	if (m->only_cpu)
+		return forward_home(c, f);
 	c->rss = m->rss;
 	c->stopped = m->stopped;
 	copy_usage_on_stats(c, m);

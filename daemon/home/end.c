@@ -181,6 +181,8 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	if (!j || j->copy.gen != m->gen || j->copy.node != from)
 		return 0;
 	j->cpu_usec = m->cpu_usec;
+	if (m->only_cpu)
+		return 0;
 	j->rss = m->rss;
 	j->stopped = m->stopped;
 	j->demand = m->demand;

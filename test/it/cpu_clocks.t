@@ -18,7 +18,7 @@ ends_well() {
 	here touch stop
 	here mosixctl wait "$job" || { here tail -n 3 out && return 1; }
 }
-shims() { lab sh -u alice "$1" sh -c 'grep -c " r-xp .* 0 *$" "/proc/$(pgrep -o -f "^python3 job.py")/maps"'; }
+shims() { lab sh "$1" sh -c 'grep -c " r-xp .* 0 *$" "/proc/$(pgrep -o -f "^python3 job.py")/maps"'; }
 
 moved() {
 	local i rounds=2 read_ms

@@ -7,6 +7,7 @@
 #include "ckpt/sockets/listening.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
@@ -159,6 +160,19 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	else if (s->interval < IDLE_MAX)
 		s->interval *= 2;
 	s->reported = m;
+}
+
+void stats_send_cpu(const struct stats *s)
+{
+	Mosix__GuestStats m = MOSIX__GUEST_STATS__INIT;
+
+	if (s->reported.has_job)
+		m = s->reported;
+	m.has_job = m.has_gen = m.has_cpu_usec = m.has_only_cpu = m.only_cpu = true;
+	m.job = s->copy->job;
+	m.gen = s->copy->gen;
+	if (cgroup_cpu_usec(s->copy->cgroup, &m.cpu_usec) == 0)
+		daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
 }
 
 /* Home must learn of a stop even if there are no new numbers. */

@@ -19,6 +19,8 @@ void stats_start(struct stats *s);
 void stats_stop(struct stats *s);
 /* Schedules a report at once. */
 void stats_soon(struct stats *s);
+/* Reports the CPU time without a sample. Home adds it to the job's total when a move commits. */
+void stats_send_cpu(const struct stats *s);
 /* Returns to frequent reports, because the daemon says that the job seems busy. */
 void stats_wake(struct stats *s);
 /* Makes the next samples search for a stop that hangs in vfork(), even if the job is busy. */

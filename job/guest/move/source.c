@@ -21,6 +21,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "job/container/job_spec.h"
+#include "job/guest/measure/stats.h"
 #include "job/guest/move/move.h"
 #include "job/guest/obstacles.h"
 
@@ -539,6 +540,7 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 
 static void send_dumped(struct guest *g, const struct guest_event *ev)
 {
+	stats_send_cpu(g->stats);
 	move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_DUMPED, ev);
 }
 
