@@ -21,7 +21,7 @@ lib_mfs_srv = static_library('mfs-srv',
   'server/delegation/write_behind.c', 'server/reply_buffers.c', 'server/callbacks.c', 'server/closer.c', 'server/connection.c', 'server/delegation/delegations.c', 'server/era.c', 'server/file_events.c', 'server/exports.c', 'server/fanotify.c',
   'server/gate.c', 'server/delegation/grant.c', 'server/delegation/grant_file.c', 'server/delegation/lease.c', 'server/local_mappings.c', 'server/mappers.c', 'server/delegation/mutation.c',
   'server/handles.c', 'server/delegation/object.c', 'server/ops/table.c', 'server/request_order.c', 'server/event_record.c', 'server/session.c', 'server/daemon_requests.c', 'server/delegation/local_changes.c',
-  'server/fleeting_files.c', 'server/link_paths.c', 'server/nfs_files.c', 'server/pins.c', 'server/writers.c',
+  'server/fleeting_files.c', 'server/link_paths.c', 'server/pins/nfs_files.c', 'server/pins/pins.c', 'server/writers.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dependency('threads')],
 )

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Converts between the protocol's handles and inodes for mosix-mfsd, and reads attributes. A file
- * system with persistent handles needs no state here. Others need pins (pins.h).
+ * system with persistent handles needs no state here. Others need pins (pins/pins.h).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,7 +18,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/mounts.h"
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/kernel_features.h"
 

@@ -100,7 +100,7 @@ struct session {
 	struct served_file *closing; /* released, but their descriptors are still open */
 	struct lock_owner *lock_owners;
 	unsigned int lock_waiters;      /* requests that wait for a lock */
-	struct pin *pins, *pins_by_use; /* see pins.h */
+	struct pin *pins, *pins_by_use; /* see pins/pins.h */
 	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
 	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */

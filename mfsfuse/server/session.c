@@ -23,7 +23,7 @@
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
 #include "mfsfuse/server/locks/offers.h"
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/writers.h"
 

@@ -18,7 +18,7 @@
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 
 /* ------------------------------------------------------------------ finding */
 

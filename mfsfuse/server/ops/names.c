@@ -14,7 +14,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,

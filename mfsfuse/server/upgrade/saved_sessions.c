@@ -18,7 +18,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 #include "mfsfuse/server/writers.h"
 
 #define RECORD_MAX (512 + PATH_MAX)

@@ -5,10 +5,10 @@
  * NFS, …). If a pin is evicted or the server restarts, the client finds the inode again by its
  * name.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_PINS_H
-#define MOSIX_MFSFUSE_SERVER_PINS_H
+#ifndef MOSIX_MFSFUSE_SERVER_PINS_PINS_H
+#define MOSIX_MFSFUSE_SERVER_PINS_PINS_H
 
-#include "mfsfuse/server/nfs_files.h"
+#include "mfsfuse/server/pins/nfs_files.h"
 #include "mfsfuse/server/server.h"
 
 struct pin_target {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Keeps each session's pins in a hash table, and in the order of their use; see pins.h. */
-#include "mfsfuse/server/pins.h"
+#include "mfsfuse/server/pins/pins.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,6 +46,7 @@ static atomic_bool has_seen_nfs;
 static void pin_drop(struct session *s, struct pin *p)
 {
 	HASH_DEL(s->pins, p);
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each pin is in the list */
 	DL_DELETE(s->pins_by_use, p);
 	close_later(p->fd);
 	free(p->handle);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds files on NFS by the kernel's handles; see nfs_files.h. */
-#include "mfsfuse/server/nfs_files.h"
+#include "mfsfuse/server/pins/nfs_files.h"
 
 #include <errno.h>
 #include <string.h>

@@ -3,8 +3,8 @@
  * Keeps mosix-mfsd from holding a file on NFS that no program uses. NFS renames a deleted file to
  * .nfsNUMBER while any descriptor refers to it, even one with O_PATH, and "rm -r" then fails.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_NFS_FILES_H
-#define MOSIX_MFSFUSE_SERVER_NFS_FILES_H
+#ifndef MOSIX_MFSFUSE_SERVER_PINS_NFS_FILES_H
+#define MOSIX_MFSFUSE_SERVER_PINS_NFS_FILES_H
 
 #include <fcntl.h>
 
