@@ -225,10 +225,9 @@ device number has changed. So balancing leaves such a job at home, as it does on
 Linux starts the CPU times of a moved process at zero. MOSIX adds the earlier times to what the
 process reads by *clock*(3), *clock_gettime*(2), *getrusage*(2) and *times*(2). For that it changes
 three instructions in the process's copy of glibc and the vDSO, and maps a little code. *getrusage*(2)
-may gain 20 ms in each move, and a process that has used less than 10 ms loses them. The move warns
-if it leaves out a 32-bit process, one with its own seccomp filter, or threads beyond 1800. A filter
-that is installed later must allow *getpid*(2) and *gettid*(2). The following lack the time before
-the last move; *mosixctl ps* shows the total.
+may gain 20 ms in each move. The move warns if it leaves out a 32-bit process, one with its own
+seccomp filter, or threads beyond 1800. A filter that is installed later must allow *getpid*(2) and
+*gettid*(2). The following lack the time before the last move; *mosixctl ps* shows the total.
 
 - _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
 - RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late;

@@ -364,15 +364,13 @@ static int write_table(const struct process *p, uint64_t shim, const struct cloc
 	return poke(p, shim + SHIM_GENERATION, &head, sizeof(head));
 }
 
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count, bool if_present)
+int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	const size_t kept = MIN(count, OFFSETS_MAX);
 	struct process p = {.pid = pid, .memory = memory};
 	int r = memory < 0 ? -errno : proc_maps_each(pid, note_mapping, &p);
 
-	if (if_present && !p.shim_count)
-		return 0;
 	qsort(list, kept, sizeof(*list), compare_keys);
 	if (r == 0 && p.shim_count)
 		r = add_earlier_offsets(&p, list, kept);

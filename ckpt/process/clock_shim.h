@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_PROCESS_CLOCK_SHIM_H
 #define MOSIX_CKPT_PROCESS_CLOCK_SHIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -24,12 +23,12 @@ struct clock_offset {
 };
 
 /*
- * Adds the offsets that process @pid has to those in @list, and gives it these. With @if_present,
- * it leaves a process without a shim alone. The caller must be in thread_stops_call().
+ * Adds the offsets that process @pid has to those in @list, and gives it these. The caller must
+ * be in thread_stops_call().
  *
  * Returns 0, or a positive errno if some clock lacks its offset. Returns a negative errno only if
  * the process may have been harmed.
  */
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count, bool if_present);
+int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count);
 
 #endif

@@ -169,19 +169,16 @@ int cpu_clocks_restore(const Worker__Extra *extra, pid_t init, pid_t pid, pid_t 
 	const Worker__ProcessTimes *t = find_times(extra, inner);
 	_cleanup_free_ struct clock_offset *list = NULL;
 	size_t count;
-	bool is_idle;
 
 	if (!t)
 		return 0;
-	is_idle = t->own->total < TICK && !t->children_user && !t->children_system;
 	/* Init adds one filter. A program's own one might kill it for the shim's calls. */
-	if (!is_idle &&
-	    tasks_each_thread_of(pid, has_more_filters, &(int){proc_filter_count(init) + 1}))
+	if (tasks_each_thread_of(pid, has_more_filters, &(int){proc_filter_count(init) + 1}))
 		return EPERM;
 	count = PROCESS_OFFSETS + t->n_threads * THREAD_OFFSETS;
 	list = calloc(count, sizeof(*list));
 	if (!list)
 		return ENOMEM;
 	list_offsets(t, list);
-	return clock_shim_add(pid, list, count, is_idle);
+	return clock_shim_add(pid, list, count);
 }

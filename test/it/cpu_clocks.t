@@ -62,7 +62,6 @@ own_filter() {
 	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, struct, time
 allow_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7fff0000))
 assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", 1, ctypes.addressof(allow_all))) == 0
-while time.process_time() < 0.05: pass
 open("ready", "w").close(); time.sleep(1000)')
 	wait_for 20 here test -e ready
 	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" 'A CPU clock of the job starts again at zero'
