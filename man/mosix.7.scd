@@ -232,7 +232,7 @@ seccomp filter, or threads beyond 1800. A filter that is installed later must al
 - _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
 - RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late;
 - a program that the process executes after the move, and calls by *syscall*(2);
-- *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, as Go's do not;
+- *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, or is in Go;
 - all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
 
 *CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint

@@ -23,8 +23,8 @@ struct clock_offset {
 };
 
 /*
- * Adds the offsets that process @pid has to those in @list, and gives it these. The caller must
- * be in thread_stops_call().
+ * Adds the earlier offsets of process @pid to @list, and installs the sums. The caller must be
+ * in thread_stops_call().
  *
  * Returns 0, or a positive errno if some clock lacks its offset. Returns a negative errno only if
  * the process may have been harmed.

@@ -35,7 +35,7 @@ static bool is_file(int fd)
 	       S_ISREG(st.stx_mode);
 }
 
-/* /mfs makes up the attributes of a node's "/" until it is asked, so the cache does not do. */
+/* Asks the server for "/": until then, /mfs shows a made-up inode number for it. */
 static bool is_users_file(int fd, const struct init_descriptor *d)
 {
 	struct statx st, root;
