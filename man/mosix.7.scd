@@ -225,14 +225,14 @@ device number has changed. So balancing leaves such a job at home, as it does on
 Linux starts the CPU times of a moved process at zero. MOSIX adds the earlier times to what the
 process reads by *clock*(3), *clock_gettime*(2), *getrusage*(2) and *times*(2). For that it changes
 three instructions in the process's copy of glibc and the vDSO, and maps a little code. *getrusage*(2)
-may gain 20 ms in each move. The move warns if it leaves out a 32-bit process, one with its own
-seccomp filter, or threads beyond 1800. A filter that is installed later must allow *getpid*(2) and
-*gettid*(2). The following lack the time before the last move; *mosixctl ps* shows the total.
+may gain 20 ms in each move. The move warns if it leaves out a 32-bit process, or threads
+beyond 1800. The following lack the time before the last move; *mosixctl ps* shows the total.
 
 - _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
 - RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late;
 - a program that the process executes after the move, and calls by *syscall*(2);
 - *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, or is in Go;
+- the clocks of threads in a program that uses neither glibc nor musl;
 - all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
 
 *CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint

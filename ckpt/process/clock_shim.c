@@ -34,6 +34,8 @@
 #define VDSO_MAX 16384
 #define FUNCTION_START 16 /* bytes in which glibc makes its call */
 #define SITE_MAX 16
+#define GLIBC_TID_PLACE 0x2d0
+#define MUSL_TID_PLACE 0x30
 /* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
 #define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
 
@@ -56,6 +58,7 @@ struct process {
 	uint64_t vdso, vdso_size;
 	uint64_t shims[SHIMS_MAX];
 	size_t shim_count;
+	uint32_t tid_place;
 	int harm; /* a negative errno if the process must not run */
 };
 
@@ -73,7 +76,7 @@ static int peek(const struct process *p, uint64_t address, void *ret, size_t len
 
 static int poke(const struct process *p, uint64_t address, const void *data, size_t len)
 {
-	return pwrite(p->memory, data, len, (off_t)address) == (ssize_t)len ? 0 : -EFAULT;
+	return fd_pwrite_full(p->memory, data, len, address);
 }
 
 static uint64_t distance(uint64_t a, uint64_t b)
@@ -87,7 +90,8 @@ static bool is_shim(const struct process *p, const struct proc_mapping *m)
 {
 	char magic[SHIM_GENERATION];
 
-	return !*m->name && m->end - m->start == SHIM_SIZE &&
+	/* The table is a mapping of its own, unless criu has lost its flag. */
+	return !*m->name && (m->end - m->start == SHIM_TABLE || m->end - m->start == SHIM_SIZE) &&
 	       peek(p, m->start, magic, sizeof(magic)) == 0 &&
 	       memcmp(magic, clock_shim_code, sizeof(magic)) == 0;
 }
@@ -344,12 +348,44 @@ static int add_earlier_offsets(const struct process *p, struct clock_offset *lis
 	return 0;
 }
 
+/* A static program may have either C library, or none. */
+static uint32_t find_tid_place(const struct process *p, pid_t inner)
+{
+	static const uint32_t places[] = {GLIBC_TID_PLACE, MUSL_TID_PLACE};
+	struct user_regs_struct regs = {0};
+	pid_t found;
+
+	if (p->glibc)
+		return GLIBC_TID_PLACE;
+	if (thread_get_regs(p->pid, &regs) < 0)
+		return 0;
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
+		if (peek(p, regs.fs_base + places[i], &found, sizeof(found)) == 0 && found == inner)
+			return places[i];
+	}
+	return 0;
+}
+
+/* criu 4.1 loses this flag in each move. The call also proves that the table is private. */
+static int wipe_table_on_fork(struct process *p, uint64_t shim)
+{
+	struct injection in;
+	int r = inject_begin(&in, p->pid, p->pid, PTRACE_O_EXITKILL);
+
+	if (r < 0)
+		return r;
+	r = (int)inject_call(&in, SYS_madvise, (long)shim + SHIM_TABLE, SHIM_SIZE - SHIM_TABLE,
+			     MADV_WIPEONFORK, 0);
+	p->harm = inject_end(&in);
+	return r;
+}
+
 static int write_table(const struct process *p, uint64_t shim, const struct clock_offset *list,
 		       size_t count)
 {
 	const struct clock_offset end = {0};
 	struct {
-		uint32_t generation, count;
+		uint32_t generation, count, tid_place;
 	} head;
 	int r = peek(p, shim + SHIM_GENERATION, &head, sizeof(head));
 
@@ -361,10 +397,11 @@ static int write_table(const struct process *p, uint64_t shim, const struct cloc
 		return r;
 	head.generation++;
 	head.count = (uint32_t)count;
+	head.tid_place = p->tid_place;
 	return poke(p, shim + SHIM_GENERATION, &head, sizeof(head));
 }
 
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
+int clock_shim_add(pid_t pid, pid_t inner, struct clock_offset *list, size_t count)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	const size_t kept = MIN(count, OFFSETS_MAX);
@@ -376,9 +413,11 @@ int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
 		r = add_earlier_offsets(&p, list, kept);
 	if (r < 0)
 		return -r;
+	p.tid_place = find_tid_place(&p, inner);
 	r = patch_calls(&p);
 	for (size_t i = 0; p.harm == 0 && i < p.shim_count; i++) {
-		if (write_table(&p, p.shims[i], list, kept) < 0)
+		if (wipe_table_on_fork(&p, p.shims[i]) < 0 ||
+		    write_table(&p, p.shims[i], list, kept) < 0)
 			r = -EFAULT;
 	}
 	if (p.harm < 0)

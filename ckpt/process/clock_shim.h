@@ -15,20 +15,19 @@
 #include <sys/types.h>
 
 struct clock_offset {
-	uint32_t call;      /* SYS_clock_gettime, SYS_getrusage or SYS_times */
-	int32_t argument;   /* the call's first one; 0 for times() */
-	int32_t owner;      /* the caller's ID in the job, because children inherit the shim */
-	uint32_t of_thread; /* @owner is a thread */
-	uint64_t words[4];  /* laid out like the call's result */
+	uint32_t call;     /* SYS_clock_gettime, SYS_getrusage or SYS_times */
+	int32_t argument;  /* the call's first one; 0 for times() */
+	int64_t thread;    /* the caller's ID in the job, or 0 for any thread */
+	uint64_t words[4]; /* laid out like the call's result */
 };
 
 /*
- * Adds the earlier offsets of process @pid to @list, and installs the sums. The caller must be
- * in thread_stops_call().
+ * Adds the earlier offsets of process @pid, which is @inner in the job, to @list, and installs the
+ * sums. The caller must be in thread_stops_call().
  *
  * Returns 0, or a positive errno if some clock lacks its offset. Returns a negative errno only if
  * the process may have been harmed.
  */
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count);
+int clock_shim_add(pid_t pid, pid_t inner, struct clock_offset *list, size_t count);
 
 #endif

@@ -3,6 +3,7 @@
  * The code of a clock shim (clock_shim.h), which the worker copies into the job. It stands for a
  * `syscall` instruction: it changes only %rax, %rcx and %r11, and goes on at the address in %rcx.
  *
+ * It makes no further system call, because the program's seccomp filter might kill it for that.
  * A move may replace the table between any two instructions. The call is then made again.
  */
 #include <cet.h>
@@ -57,7 +58,6 @@ clock_shim_code:
 1:	test	%rax, %rax
 	jnz	.Ldone
 
-	/* %eax is 0 until we have asked for the caller's ID. */
 	lea	.Lshim + SHIM_TABLE - OFFSET_SIZE(%rip), %r8
 .Lnext:	add	$OFFSET_SIZE, %r8
 	cmpl	$0, OFFSET_CALL(%r8)
@@ -66,17 +66,15 @@ clock_shim_code:
 	jne	.Lnext
 	cmp	%edx, OFFSET_ARGUMENT(%r8)
 	jne	.Lnext
+	mov	OFFSET_THREAD(%r8), %eax
 	test	%eax, %eax
-	jnz	2f
-	mov	$__NR_getpid, %eax
-	cmpl	$0, OFFSET_OF_THREAD(%r8)
-	je	1f
-	mov	$__NR_gettid, %eax
-1:	syscall
-2:	cmp	%eax, OFFSET_OWNER(%r8)
+	jz	1f
+	mov	.Lshim + SHIM_TID_PLACE(%rip), %ecx
+	jrcxz	.Lnext
+	cmp	%eax, %fs:(%rcx)
 	jne	.Lnext
 
-	cmp	$__NR_getrusage, %ebx
+1:	cmp	$__NR_getrusage, %ebx
 	je	.Lusage
 	cmp	$__NR_times, %ebx
 	je	.Ltimes

@@ -92,14 +92,13 @@ int cpu_clocks_save(const char *cgroup, Worker__Extra *extra)
 
 /* ------------------------------------------------------------------ restore */
 
-static struct clock_offset clock_offset(clockid_t clock, pid_t owner, uint64_t nsec)
+static struct clock_offset clock_offset(clockid_t clock, const Worker__CpuTimes *t)
 {
 	return (struct clock_offset){
 		.call = SYS_clock_gettime,
 		.argument = clock,
-		.owner = owner,
-		.of_thread = clock == CLOCK_THREAD_CPUTIME_ID,
-		.words = {nsec / SECOND, nsec % SECOND},
+		.thread = clock == CLOCK_THREAD_CPUTIME_ID ? t->id : 0,
+		.words = {t->total / SECOND, t->total % SECOND},
 	};
 }
 
@@ -108,8 +107,7 @@ static struct clock_offset usage_offset(int who, pid_t owner, uint64_t user, uin
 	return (struct clock_offset){
 		.call = SYS_getrusage,
 		.argument = who,
-		.owner = owner,
-		.of_thread = who == RUSAGE_THREAD,
+		.thread = who == RUSAGE_THREAD ? owner : 0,
 		.words = {user / SECOND, user % SECOND / 1000, system / SECOND,
 			  system % SECOND / 1000},
 	};
@@ -127,22 +125,21 @@ static void list_offsets(const Worker__ProcessTimes *p, struct clock_offset *nex
 {
 	const uint64_t rest = p->has_children_user ? TICK : 0;
 
-	*next++ = clock_offset(CLOCK_PROCESS_CPUTIME_ID, p->own->id, p->own->total);
-	*next++ = clock_offset(PROCESS_CLOCK(0), p->own->id, p->own->total);
-	*next++ = clock_offset(PROCESS_CLOCK(p->own->id), p->own->id, p->own->total);
+	*next++ = clock_offset(CLOCK_PROCESS_CPUTIME_ID, p->own);
+	*next++ = clock_offset(PROCESS_CLOCK(0), p->own);
+	*next++ = clock_offset(PROCESS_CLOCK(p->own->id), p->own);
 	*next++ = own_usage_offset(RUSAGE_SELF, p->own);
 	*next++ = usage_offset(RUSAGE_CHILDREN, p->own->id, p->children_user * TICK + rest,
 			       p->children_system * TICK + rest);
 	*next++ = (struct clock_offset){
 		.call = SYS_times,
-		.owner = p->own->id,
 		.words = {p->own->user, p->own->system, p->children_user, p->children_system},
 	};
 	for (size_t i = 0; i < p->n_threads; i++) {
 		const Worker__CpuTimes *t = p->threads[i];
 
-		*next++ = clock_offset(CLOCK_THREAD_CPUTIME_ID, t->id, t->total);
-		*next++ = clock_offset(THREAD_CLOCK(t->id), p->own->id, t->total);
+		*next++ = clock_offset(CLOCK_THREAD_CPUTIME_ID, t);
+		*next++ = clock_offset(THREAD_CLOCK(t->id), t);
 		*next++ = own_usage_offset(RUSAGE_THREAD, t);
 	}
 }
@@ -159,12 +156,7 @@ static const Worker__ProcessTimes *find_times(const Worker__Extra *extra, pid_t 
 	return found ? *found : NULL;
 }
 
-static int has_more_filters(void *usual, pid_t pid, pid_t tid)
-{
-	return proc_filter_count(tid) > *(int *)usual;
-}
-
-int cpu_clocks_restore(const Worker__Extra *extra, pid_t init, pid_t pid, pid_t inner)
+int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner)
 {
 	const Worker__ProcessTimes *t = find_times(extra, inner);
 	_cleanup_free_ struct clock_offset *list = NULL;
@@ -172,13 +164,10 @@ int cpu_clocks_restore(const Worker__Extra *extra, pid_t init, pid_t pid, pid_t 
 
 	if (!t)
 		return 0;
-	/* Init adds one filter. A program's own one might kill it for the shim's calls. */
-	if (tasks_each_thread_of(pid, has_more_filters, &(int){proc_filter_count(init) + 1}))
-		return EPERM;
 	count = PROCESS_OFFSETS + t->n_threads * THREAD_OFFSETS;
 	list = calloc(count, sizeof(*list));
 	if (!list)
 		return ENOMEM;
 	list_offsets(t, list);
-	return clock_shim_add(pid, list, count);
+	return clock_shim_add(pid, inner, list, count);
 }

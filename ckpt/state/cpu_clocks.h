@@ -12,10 +12,7 @@
 
 /* Records the times of the frozen job in @cgroup. Returns 0 or a negative errno. */
 int cpu_clocks_save(const char *cgroup, Worker__Extra *extra);
-/*
- * Gives process @pid, which is @inner in the job, its offsets. It must not have its tether yet.
- * Returns what clock_shim_add() does.
- */
-int cpu_clocks_restore(const Worker__Extra *extra, pid_t init, pid_t pid, pid_t inner);
+/* Gives process @pid, which is @inner in the job, its offsets. Returns as clock_shim_add(). */
+int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner);
 
 #endif

@@ -97,8 +97,7 @@ static int tether_process(struct setup *s, pid_t pid)
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
-	const int r =
-		d->cmd->keeps_cpu_clocks ? cpu_clocks_restore(d->extra, d->init, pid, inner) : 0;
+	const int r = d->cmd->keeps_cpu_clocks ? cpu_clocks_restore(d->extra, pid, inner) : 0;
 
 	if (r < 0)
 		return r;

@@ -125,15 +125,6 @@ int proc_uid(pid_t pid, uid_t *ret)
 	return sscanf(line, "%u", ret) == 1 ? 0 : -EIO;
 }
 
-int proc_filter_count(pid_t pid)
-{
-	_cleanup_free_ char *text = NULL;
-	char *line;
-	int r = status_line(pid, "Seccomp_filters", &text, &line);
-
-	return r < 0 || sscanf(line, "%d", &r) == 1 ? r : -EIO;
-}
-
 static int fs_id(pid_t pid, const char *key, unsigned int *ret)
 {
 	_cleanup_free_ char *text = NULL;

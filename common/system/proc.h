@@ -41,8 +41,6 @@ int proc_open(pid_t pid, const char *name);
 int proc_stat(pid_t pid, struct proc_stat *ret);
 /* The same with the times and faults of one thread. */
 int proc_thread_stat(pid_t tid, struct proc_stat *ret);
-/* Returns the number of its seccomp filters, or a negative errno. */
-int proc_filter_count(pid_t pid);
 /* Gets the real uid. */
 int proc_uid(pid_t pid, uid_t *ret);
 /* Gets the file-system uid and gid. */

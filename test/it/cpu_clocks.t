@@ -29,7 +29,7 @@ moved() {
 		job_move "$name" n1
 		job_goes_on "$name"
 	done
-	assert_between "$(shims n1)" 1 2 "mappings that the moves have added"
+	assert_between "$(shims n1)" 2 4 "mappings that the moves have added"
 	# The clock must not run ahead either. The job's total includes its children.
 	read_ms=$(here awk 'END { print int($1 * 1000) }' out)
 	ends_well
@@ -57,14 +57,41 @@ left_alone() {
 }
 try "--no-tether leaves the program's code alone, so its clocks start again" left_alone
 
+# The filter kills for getpid() and gettid(), which the program never calls.
 own_filter() {
 	new_directory
-	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, struct, time
-allow_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0x7fff0000))
-assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", 1, ctypes.addressof(allow_all))) == 0
+	job=$(here mosix-run -d -J "$name" -o out -n n1 python3 -c 'import ctypes, os, struct, time
+def watch_until(file):
+    last = 0, 0, 0
+    while not os.path.exists(file):
+        now = time.process_time(), time.thread_time(), os.times().user
+        assert all(a <= b for a, b in zip(last, now)), (last, now)
+        last = now
+        print(file, flush=True); time.sleep(0.02)
+watch_until("moved")
+steps = (0x20, 0, 0, 0), (0x15, 2, 0, 39), (0x15, 1, 0, 186), (6, 0, 0, 0x7fff0000), (6, 0, 0, 0x80000000)
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+assert ctypes.CDLL(None).prctl(22, 2, struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
+watch_until("stop")
+os._exit(0)')
+	job_goes_on "$name"
+	job_move "$name" n2
+	here touch moved
+	wait_for 20 here grep -q stop out
+	job_move "$name" n1
+	job_goes_on "$name"
+	ends_well
+}
+try "a program may install a seccomp filter between two moves" own_filter
+
+unknown_code() {
+	new_directory
+	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, os, time
+with open("/proc/self/mem", "wb") as memory:
+    os.pwrite(memory.fileno(), bytes(16), ctypes.cast(ctypes.CDLL(None).times, ctypes.c_void_p).value)
 open("ready", "w").close(); time.sleep(1000)')
 	wait_for 20 here test -e ready
 	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" 'A CPU clock of the job starts again at zero'
 	kill_job
 }
-try "so does a process with its own seccomp filter, and the move warns" own_filter
+try "the move warns if it does not know the code of the C library" unknown_code
