@@ -208,17 +208,18 @@ static int handle_make(int fd, const struct mount_info *m, struct mfs_fh *ret)
 	return 1;
 }
 
-static int pin_inode(struct session *s, int fd, const struct mount_info *m, const struct statx *x,
-		     struct mfs_fh *ret)
+static int pin_inode(struct session *s, int parent, int fd, const struct mount_info *m,
+		     const struct statx *x, struct mfs_fh *ret)
 {
 	union nfs_handle handle;
 	struct pin_target t = {m->wire_id, file_dev(x), x->stx_ino, fd, &handle};
+	const int mount = m->is_nfs && !S_ISDIR(x->stx_mode) ? nfs_handle_of(fd, &handle) : -1;
 	_cleanup_fd_ int dir = -1;
 
-	if (m->is_nfs && !S_ISDIR(x->stx_mode) && nfs_handle_of(fd, &handle) >= 0) {
+	if (mount >= 0) {
 		if (pin_find_nfs(s, &t, ret))
 			return 0;
-		dir = nfs_open_directory_of(fd);
+		dir = nfs_open_directory(parent, mount);
 	}
 	if (dir >= 0)
 		t.fd = dir;
@@ -257,7 +258,7 @@ bool name_is_hidden(const struct mfs_fh *dir, const char *name)
 	return dir->kind == MFS_FH_ROOT && word_list_has(hidden, name);
 }
 
-int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
+int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_attr *ret)
 {
 	struct mount_info m;
 	struct mfs_attr a;
@@ -287,7 +288,7 @@ int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret)
 	a.fh.mount = m.wire_id;
 	r = handle_make(fd, &m, &a.fh);
 	if (r == 0)
-		r = pin_inode(s, fd, &m, &x, &a.fh);
+		r = pin_inode(s, dir, fd, &m, &x, &a.fh);
 	if (r < 0)
 		return r;
 	*ret = a;

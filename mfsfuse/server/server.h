@@ -225,8 +225,11 @@ void inode_fd_done(struct inode_fd *n);
  */
 int inode_fd_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct inode_fd *ret);
 
-/* Gets the handle and attributes of @fd. With @hidden, describes it as an empty directory. */
-int inode_describe(struct session *s, int fd, bool hidden, struct mfs_attr *ret);
+/*
+ * Gets the handle and attributes of @fd, which was found in @dir. With @hidden, describes it as an
+ * empty directory.
+ */
+int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_attr *ret);
 /* Gets the attributes only; ret->fh is all zero. */
 int inode_stat(int fd, struct mfs_attr *ret);
 /* Fills in the attributes for a handle of kind MFS_FH_EMPTY. */

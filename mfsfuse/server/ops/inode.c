@@ -49,14 +49,14 @@ static int look_up_in_run(struct request *rq, const char *name, struct reply *rp
 		return -ENOENT;
 	credentials_raise();
 	run = openat(server.root, "run", O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
-	if (run < 0 || inode_describe(rq->s, run, true, &a) < 0 ||
+	if (run < 0 || inode_describe(rq->s, server.root, run, true, &a) < 0 ||
 	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, run, name))
 		return -ENOENT;
 	r = request_become(rq);
 	if (r < 0)
 		return r;
 	fd = openat(run, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
-	r = fd < 0 ? -ENOENT : inode_describe(rq->s, fd, false, &a);
+	r = fd < 0 ? -ENOENT : inode_describe(rq->s, run, fd, false, &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
@@ -105,9 +105,9 @@ int op_lookup(struct request *rq, struct reply *rp)
 	fd = open_entry(dir.fd, name);
 	if (fd < 0)
 		return fd;
-	r = inode_describe(rq->s, fd, name_is_hidden(&rq->h.node, name), &a);
+	r = inode_describe(rq->s, dir.fd, fd, name_is_hidden(&rq->h.node, name), &a);
 	if (r == 0 && S_ISREG(a.mode) && behind_flush_others(rq, fd))
-		r = inode_describe(rq->s, fd, false, &a);
+		r = inode_describe(rq->s, dir.fd, fd, false, &a);
 	if (r == 0 && S_ISDIR(a.mode))
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))
@@ -149,7 +149,7 @@ int op_parent(struct request *rq, struct reply *rp)
 	fd = openat(dir.fd, "..", O_PATH | O_NOFOLLOW | O_CLOEXEC | O_DIRECTORY);
 	if (fd < 0)
 		return -errno;
-	r = inode_describe(rq->s, fd, is_run(fd), &a);
+	r = inode_describe(rq->s, dir.fd, fd, is_run(fd), &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;

@@ -46,7 +46,7 @@ static int describe_name(struct request *rq, struct reply *rp, int dir, const ch
 
 	if (fd < 0)
 		return -errno;
-	r = inode_describe(rq->s, fd, false, &a);
+	r = inode_describe(rq->s, dir, fd, false, &a);
 	if (r < 0)
 		return r;
 	exports_note_found(rq, fd, &a);

@@ -67,10 +67,10 @@ static int open_to_execute(int fd)
 	return reopen_fd(fd, O_RDONLY | O_NOCTTY);
 }
 
-static int put_described(struct request *rq, struct reply *rp, int fd, struct mfs_fh *ret)
+static int put_described(struct request *rq, struct reply *rp, int dir, int fd, struct mfs_fh *ret)
 {
 	struct mfs_attr a;
-	int r = inode_describe(rq->s, fd, false, &a);
+	int r = inode_describe(rq->s, dir, fd, false, &a);
 
 	if (r == 0) {
 		*ret = a.fh;
@@ -302,7 +302,7 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 	return open_existing(c, dir, name);
 }
 
-static int add_created_file(const struct creation *c, struct reply *rp, int fd)
+static int add_created_file(const struct creation *c, struct reply *rp, int dir, int fd)
 {
 	struct request *rq = c->rq;
 	_cleanup_writer_ struct writer *writer =
@@ -313,7 +313,7 @@ static int add_created_file(const struct creation *c, struct reply *rp, int fd)
 
 	if (c->existed)
 		recall_for_open(rq, fd, writer);
-	r = put_described(rq, rp, fd, &fh);
+	r = put_described(rq, rp, dir, fd, &fh);
 	if (r < 0)
 		return r;
 	if (writer && !c->existed)
@@ -350,7 +350,7 @@ int op_create(struct request *rq, struct reply *rp)
 	umask((mode_t)(rq->h.umask & 0777));
 	fd = create_or_open(&c, dir.fd, name);
 	mutation_end(&c.m);
-	return fd < 0 ? fd : add_created_file(&c, rp, fd);
+	return fd < 0 ? fd : add_created_file(&c, rp, dir.fd, fd);
 }
 
 int op_tmpfile(struct request *rq, struct reply *rp)
@@ -369,7 +369,8 @@ int op_tmpfile(struct request *rq, struct reply *rp)
 	flags &= ~O_TRUNC;
 	fd = open(fd_path(dir.fd).s, flags | O_TMPFILE | O_CLOEXEC | (int)(rq->h.a & O_EXCL), mode);
 	return fd < 0 ? -errno
-		      : add_created_file(&(struct creation){.rq = rq, .flags = flags}, rp, fd);
+		      : add_created_file(&(struct creation){.rq = rq, .flags = flags}, rp, dir.fd,
+					 fd);
 }
 
 int request_opendir(struct request *rq)

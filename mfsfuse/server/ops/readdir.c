@@ -127,7 +127,7 @@ static uint8_t describe_entry(struct request *rq, int dir, struct mfs_listed *l,
 		return MFS_LISTED_NAME;
 	/* Do not cross a mount point: the file system mounted there may not respond. */
 	fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
-	if (fd < 0 || inode_describe(rq->s, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
+	if (fd < 0 || inode_describe(rq->s, dir, fd, false, a) < 0 || a->fh.kind != MFS_FH_HANDLE)
 		return MFS_LISTED_NAME;
 	exports_note_found(rq, fd, a);
 	if (grant_stat(rq, fd, a, rp))

@@ -4,10 +4,7 @@
 
 #include <errno.h>
 #include <string.h>
-#include <linux/openat2.h>
 
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include "mfsfuse/server/server.h"
 
 int nfs_handle_of(int fd, union nfs_handle *ret)
@@ -19,20 +16,11 @@ int nfs_handle_of(int fd, union nfs_handle *ret)
 	return name_to_handle_at(fd, "", &ret->fh, &mount, AT_EMPTY_PATH) < 0 ? -errno : mount;
 }
 
-/* The path may change meanwhile, but any directory of the mount will do. */
-int nfs_open_directory_of(int fd)
+int nfs_open_directory(int dir, int mount)
 {
-	_cleanup_fd_ int dir = -1;
 	union nfs_handle unused;
-	const int mount = nfs_handle_of(fd, &unused);
-	char path[PATH_MAX];
-	char *slash = fd_read_path(fd, path) == 0 ? strrchr(path, '/') : NULL;
 
-	if (mount < 0 || !slash)
-		return -ESTALE;
-	slash[1] = '\0';
-	dir = open_resolved(AT_FDCWD, path, O_PATH | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
-	if (dir < 0 || nfs_handle_of(dir, &unused) != mount)
+	if (nfs_handle_of(dir, &unused) != mount)
 		return -ESTALE;
 	/* open_by_handle_at() does not accept an O_PATH descriptor. */
 	return reopen_fd(dir, O_RDONLY | O_DIRECTORY);

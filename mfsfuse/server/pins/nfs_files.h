@@ -16,8 +16,8 @@ union nfs_handle {
 
 /* Returns the ID of the file's mount, or a negative errno. */
 int nfs_handle_of(int fd, union nfs_handle *ret);
-/* Opens the file's directory, for nfs_handle_open(). Returns it, or a negative errno. */
-int nfs_open_directory_of(int fd);
+/* Opens @dir for nfs_handle_open(), if it is on @mount. Returns it, or a negative errno. */
+int nfs_open_directory(int dir, int mount);
 /* Returns an O_PATH descriptor or a negative errno. Needs CAP_DAC_READ_SEARCH. */
 int nfs_handle_open(int dir, union nfs_handle *handle);
 

@@ -14,7 +14,7 @@
 struct pin_target {
 	uint64_t mount, dev, ino;
 	int fd;
-	const union nfs_handle *handle; /* if not NULL, @fd is from nfs_open_directory_of() */
+	const union nfs_handle *handle; /* if not NULL, @fd is from nfs_open_directory() */
 };
 
 /* For inode_fd_open() and inode_fd_done(). */
