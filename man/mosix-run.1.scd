@@ -131,6 +131,10 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	address, which must be free, and its published ports, unless *-p* gives others. A job that was
 	started with *--home* stays at home after a restore too.
 
+*--same-output*
+	With *--restore*: if the saved job had a file as its standard output, it goes on in that file,
+	at its saved position. Do not redirect to that file with *>*, which empties it.
+
 *--read-ahead*
 	Take up to 256 KiB from the job's input before the job reads them. Use this if several
 	processes read one pipe, socket or open file at the same time: each byte then reaches only
@@ -345,7 +349,7 @@ otherwise both jobs write to the same files.
 Only the job's user can restore it, and only on its home node. A job that had a terminal needs one
 again. If the job read from pipes, supply the same input from the beginning; the part that the job
 has already read is skipped. The job writes to the new standard output through a pipe, even if it
-had a file there. So give *--pipe-output* to a program that would otherwise seek in its output.
+had a file there. A program that seeks in its output, as *zip*(1) does, needs *--same-output*.
 
 A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
 prevent a checkpoint. In addition, a checkpoint cannot hold named pipes, named unix sockets or

@@ -240,6 +240,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->home_ns = r->home.ns;
 	m->home_mountinfo = r->home.mountinfo;
 	m->has_keeps_cpu_clocks = m->keeps_cpu_clocks = r->keeps_cpu_clocks;
+	m->has_keeps_output = m->keeps_output = r->keeps_output;
 	m->has_tether = r->tether != NULL;
 	m->has_placeholder = true;
 	m->placeholder = r->placeholder;

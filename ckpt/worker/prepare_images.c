@@ -64,7 +64,7 @@ int destination_fix_images(struct destination *d)
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
-	if (r == 0 && d->checkpoint)
+	if (r == 0 && d->checkpoint && !d->cmd->keeps_output)
 		r = saved_output_redirect(d->images_fd, d->extra);
 	if (r == 0)
 		r = extra_add_locks(d->images_fd, d->extra);

@@ -26,6 +26,7 @@ enum {
 	OPT_KEEP,
 	OPT_RECOVER,
 	OPT_RESTORE,
+	OPT_SAME_OUTPUT,
 	OPT_NET,
 	OPT_NO_NET,
 	OPT_HOME_PORT,
@@ -86,6 +87,8 @@ static const struct argp_option options[] = {
 	 "with --detach: resume from the last checkpoint when the job's node dies", 1},
 	{"restore", OPT_RESTORE, "FILE", 0,
 	 "resume from the checkpoint FILE instead of starting a program", 1},
+	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
+	 "with --restore: go on in the file that the job had as its standard output", 1},
 	{0},
 };
 
@@ -196,6 +199,7 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{!o->argc && !o->restore, "no program was given"},
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
+		{o->same_output && !o->restore, "--same-output needs --restore"},
 		{o->restore && o->wait_all,
 		 "--restore takes no --wait-all: the job keeps its own choice"},
 		{!o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover),
@@ -239,6 +243,8 @@ static bool *option_flag(struct run_opts *o, int key)
 	switch (key) {
 	case OPT_READ_AHEAD:
 		return &o->read_ahead;
+	case OPT_SAME_OUTPUT:
+		return &o->same_output;
 	case OPT_PIPE_OUTPUT:
 		return &o->pipe_output;
 	case OPT_CLOSE_FDS:

@@ -49,6 +49,7 @@ struct run_opts {
 	uint32_t replicas;          /* 0: a single job */
 	bool read_ahead;            /* consume input before the job reads it */
 	bool pipe_output;           /* relay standard output even if it is a file */
+	bool same_output;           /* a restored job keeps the file on its standard output */
 	bool inherits;              /* the job gets the caller's files and further descriptors, … */
 	bool close_fds;             /* … but none above 2 */
 	bool no_tether;

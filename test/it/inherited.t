@@ -151,6 +151,17 @@ try "a restored job writes to its new output, not to the file that it had" resto
 try "even if it was saved on another node" restored_output 'move $! n2' 3
 try "or if that file was deleted" restored_output 'rm first; move $! n2' 1
 
+same_output() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 sh -c "echo .... body; $waits; perl -e 'seek STDOUT, 0, 0 or die; print qw(head)'" >first &
+		await ready; mosixctl checkpoint $! saved >/dev/null; kill -9 $!; wait $! 2>/dev/null || true
+		mosix-run -n n2 --restore saved --same-output >second &
+		move $! n1; : >go; wait $!; cat first second
+	SH
+	)" "head body"
+}
+try "with --same-output it goes on in its file, and can seek there" same_output
+
 piped_output() {
 	assert_eq "$(script <<-'SH'
 		kind='stat -Lc %F /dev/stdout'

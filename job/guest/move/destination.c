@@ -91,6 +91,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.tether = tether_filter(g->tether);
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
+	restore.keeps_output = g->copy.spec->same_output;
 	restore.take_listener = tether_listen;
 	restore.arg = g->tether;
 	r = engine_restore(move_engine(), &restore);
