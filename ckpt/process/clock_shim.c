@@ -35,6 +35,7 @@
 #define FUNCTION_START 16 /* bytes in which glibc makes its call */
 #define SITE_MAX 16
 #define GLIBC_TID_PLACE 0x2d0
+#define GLIBC_LIST_PLACE 0x2e0
 #define MUSL_TID_PLACE 0x30
 /* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
 #define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
@@ -348,25 +349,32 @@ static int add_earlier_offsets(const struct process *p, struct clock_offset *lis
 	return 0;
 }
 
-/* A static program may have either C library, or none. */
-static uint32_t find_tid_place(const struct process *p, pid_t inner)
+static int lacks_own_data(void *unused, pid_t pid, pid_t tid)
 {
-	static const uint32_t places[] = {GLIBC_TID_PLACE, MUSL_TID_PLACE};
 	struct user_regs_struct regs = {0};
-	pid_t found;
 
-	if (p->glibc)
-		return GLIBC_TID_PLACE;
-	if (thread_get_regs(p->pid, &regs) < 0)
-		return 0;
-	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
-		if (peek(p, regs.fs_base + places[i], &found, sizeof(found)) == 0 && found == inner)
-			return places[i];
-	}
-	return 0;
+	return thread_get_regs(tid, &regs) == 0 && !regs.fs_base;
 }
 
-/* criu 4.1 loses this flag in each move. The call also proves that the table is private. */
+/*
+ * The process's data may not have arrived yet, so a static glibc is known by the address of its
+ * robust futexes. In a program without a C library, musl's place simply holds no thread's ID.
+ */
+static uint32_t find_tid_place(const struct process *p)
+{
+	struct user_regs_struct regs = {0};
+	uint64_t list;
+	size_t len;
+
+	if (tasks_each_thread_of(p->pid, lacks_own_data, NULL) ||
+	    thread_get_regs(p->pid, &regs) < 0 ||
+	    syscall(SYS_get_robust_list, p->pid, &list, &len) < 0)
+		return 0;
+	return p->glibc || list == regs.fs_base + GLIBC_LIST_PLACE ? GLIBC_TID_PLACE
+								   : MUSL_TID_PLACE;
+}
+
+/* For a shim that came with the process, the call proves that its table is private. */
 static int wipe_table_on_fork(struct process *p, uint64_t shim)
 {
 	struct injection in;
@@ -401,7 +409,7 @@ static int write_table(const struct process *p, uint64_t shim, const struct cloc
 	return poke(p, shim + SHIM_GENERATION, &head, sizeof(head));
 }
 
-int clock_shim_add(pid_t pid, pid_t inner, struct clock_offset *list, size_t count)
+int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	const size_t kept = MIN(count, OFFSETS_MAX);
@@ -413,7 +421,7 @@ int clock_shim_add(pid_t pid, pid_t inner, struct clock_offset *list, size_t cou
 		r = add_earlier_offsets(&p, list, kept);
 	if (r < 0)
 		return -r;
-	p.tid_place = find_tid_place(&p, inner);
+	p.tid_place = find_tid_place(&p);
 	r = patch_calls(&p);
 	for (size_t i = 0; p.harm == 0 && i < p.shim_count; i++) {
 		if (wipe_table_on_fork(&p, p.shims[i]) < 0 ||

@@ -22,12 +22,12 @@ struct clock_offset {
 };
 
 /*
- * Adds the earlier offsets of process @pid, which is @inner in the job, to @list, and installs the
- * sums. The caller must be in thread_stops_call().
+ * Adds the earlier offsets of process @pid to @list, and installs the sums. The caller must be
+ * in thread_stops_call().
  *
  * Returns 0, or a positive errno if some clock lacks its offset. Returns a negative errno only if
  * the process may have been harmed.
  */
-int clock_shim_add(pid_t pid, pid_t inner, struct clock_offset *list, size_t count);
+int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count);
 
 #endif

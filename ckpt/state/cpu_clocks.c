@@ -169,5 +169,5 @@ int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner)
 	if (!list)
 		return ENOMEM;
 	list_offsets(t, list);
-	return clock_shim_add(pid, inner, list, count);
+	return clock_shim_add(pid, list, count);
 }
