@@ -132,8 +132,9 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	started with *--home* stays at home after a restore too.
 
 *--same-output*
-	With *--restore*: if the saved job had a file as its standard output, it goes on in that file,
-	at its saved position. Do not redirect to that file with *>*, which empties it.
+	With *--restore*: the job goes on in the file that it had as its standard output. The restore
+	fails if the job had a pipe there, or if the file has become shorter. So do not redirect to
+	that file with *>*, which empties it.
 
 *--read-ahead*
 	Take up to 256 KiB from the job's input before the job reads them. Use this if several

@@ -137,7 +137,7 @@ struct engine_restore {
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
 	bool keeps_cpu_clocks; /* see ckpt/state/cpu_clocks.h */
-	bool keeps_output;     /* leave out what ckpt/state/saved_output.h does */
+	bool keeps_output;     /* see ckpt/state/saved_output.h */
 	/* The engine passes each listener of that filter to this function, which then owns it. */
 	void (*take_listener)(void *arg, int fd);
 	void *arg;

@@ -3,12 +3,15 @@
 #include "ckpt/state/saved_output.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/state/open_files.h"
+#include "common/system/proc.h"
 
 enum { INIT_INPUT, INIT_PIPE, INIT_FILE, INIT_FDS };
 
@@ -74,17 +77,67 @@ static int redirect(ProtobufCMessage *entry, void *arg)
 	return 1;
 }
 
+static bool had_file(const struct redirection *all)
+{
+	return all->of_init[INIT_PIPE].type == IMAGE_FILE_PIPE &&
+	       all->of_init[INIT_FILE].type == IMAGE_FILE_REGULAR;
+}
+
 int saved_output_redirect(int images, Worker__Extra *extra)
 {
 	struct redirection all = {.file = open_files_find(extra, 1, INIT_FILE)};
 	int r = edit_table(images, 1, note_init, &all);
 
-	if (all.of_init[INIT_PIPE].type != IMAGE_FILE_PIPE ||
-	    all.of_init[INIT_FILE].type != IMAGE_FILE_REGULAR)
+	if (!had_file(&all))
 		return r;
 	for (size_t i = 0; r == 0 && i < extra->n_files; i++) {
 		all.process = extra->files[i];
 		r = edit_table(images, all.process->pid, redirect, &all);
 	}
 	return r;
+}
+
+struct file_size {
+	uint32_t id;
+	uint64_t bytes;
+};
+
+static int note_size(ProtobufCMessage *entry, void *arg)
+{
+	const Image__File *file = (Image__File *)entry;
+	struct file_size *size = arg;
+
+	if (file->id == size->id && file->reg)
+		size->bytes = file->reg->size;
+	return 0;
+}
+
+int saved_output_size(int images, uint64_t *ret, struct err *e)
+{
+	struct redirection all = {0};
+	int r = edit_table(images, 1, note_init, &all);
+	struct file_size size = {.id = all.of_init[INIT_FILE].id};
+
+	if (r == 0 && !had_file(&all))
+		return err_set(e, -EINVAL,
+			       "The saved job did not write a file on its standard output itself; "
+			       "restore it without --same-output.");
+	if (r == 0)
+		r = image_edit(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
+			       note_size, &size);
+	*ret = size.bytes;
+	return r < 0 ? err_sys(e, r, "The job's images cannot be read") : 0;
+}
+
+int saved_output_check(pid_t init, uint64_t size, struct err *e)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, proc_path(init, "fd/2").s, AT_STATX_DONT_SYNC, STATX_SIZE, &st) < 0)
+		return err_sys(e, -errno, "Cannot look at the job's output file");
+	if (st.stx_size < size)
+		return err_set(e, -ESTALE,
+			       "The job's output file has become shorter since the checkpoint; "
+			       "restore the job without --same-output.");
+	return 0;
 }

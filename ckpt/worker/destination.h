@@ -42,6 +42,7 @@ struct destination {
 	bool checkpoint;       /* the images come from a checkpoint */
 	Worker__Extra *extra;  /* set once all images have arrived */
 	int content;           /* enum image_content */
+	uint64_t output_size;  /* from saved_output_size(), or 0 */
 	struct criu *criu;
 	struct ghost_files *ghosts;
 	int loans;              /* see lock_handover_borrow() */

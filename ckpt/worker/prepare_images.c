@@ -59,6 +59,8 @@ int destination_fix_images(struct destination *d)
 	int r;
 
 	r = saved_registers_check(d->images_fd, &d->err);
+	if (r == 0 && d->checkpoint && d->cmd->keeps_output)
+		r = saved_output_size(d->images_fd, &d->output_size, &d->err);
 	if (r < 0)
 		return r;
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);

@@ -18,6 +18,7 @@
 #include "ckpt/state/former_init.h"
 #include "ckpt/state/later_mounts.h"
 #include "ckpt/state/open_files.h"
+#include "ckpt/state/saved_output.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -160,6 +161,8 @@ int destination_compare_files(struct destination *d)
 	const struct open_files_job job = job_of(d);
 	const int r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
 
+	if (r == 0 && d->output_size)
+		return saved_output_check(d->init, d->output_size, &d->err);
 	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
 }
 

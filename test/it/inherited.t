@@ -162,6 +162,17 @@ same_output() {
 }
 try "with --same-output it goes on in its file, and can seek there" same_output
 
+same_output_refused() { # OPTION MESSAGE
+	assert_match "$(script <<-SH
+		mosix-run -n n2 $1 sh -c "echo a; \$waits; echo b" >first &
+		await ready; mosixctl checkpoint \$! saved >/dev/null; : >go; wait \$!
+		for n in n1 n2; do mosix-run -n \$n --restore saved --same-output >first || echo \$? \$(wc -c <first); done
+	SH
+	)" "$2.*125 0.*$2.*125 0$"
+}
+try "but not if the file was emptied" same_output_refused "" "has become shorter"
+try "or if the job had a pipe" same_output_refused --pipe-output "did not write a file"
+
 piped_output() {
 	assert_eq "$(script <<-'SH'
 		kind='stat -Lc %F /dev/stdout'
