@@ -40,6 +40,7 @@ struct criu {
 	int pidfd;
 	pid_t pid; /* 0 once reaped */
 	bool paused;
+	uint32_t version;
 };
 
 struct environment {
@@ -367,10 +368,14 @@ static int probe_kernel(struct criu *c, int timeout_ms)
 
 int criu_probe(struct criu *c, int timeout_ms, struct err *e)
 {
-	uint32_t version;
-	int r = criu_ask_version(c, &version, timeout_ms);
+	int r = criu_ask_version(c, &c->version, timeout_ms);
 
 	if (r == 0)
 		r = probe_kernel(c, timeout_ms);
 	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;
+}
+
+uint32_t criu_probed_version(const struct criu *c)
+{
+	return c->version;
 }

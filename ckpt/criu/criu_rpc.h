@@ -91,5 +91,7 @@ int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms);
  * another request afterwards.
  */
 int criu_probe(struct criu *c, int timeout_ms, struct err *e);
+/* Returns the version that criu_probe() has found: 40101 for 4.1.1. */
+uint32_t criu_probed_version(const struct criu *c);
 
 #endif

@@ -21,6 +21,7 @@
 #include "ckpt/state/lock_handover.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/state/task_attributes.h"
+#include "ckpt/state/wiped_areas.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -77,8 +78,8 @@ int extra_add_locks(int images, const Worker__Extra *extra)
 /* ------------------------------------------------------------------ save */
 
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint8_t **ret,
-	       size_t *ret_len)
+	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint32_t criu_version,
+	       ProtobufCBinaryData *ret)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
 	uint32_t pid;
@@ -95,6 +96,8 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	r = attributes_save(job->cgroup, extra);
 	if (r == 0)
 		r = cpu_clocks_save(job->cgroup, extra);
+	if (r == 0 && criu_version < CRIU_KEEPS_WIPED_AREAS)
+		r = wiped_areas_save(job->cgroup, extra);
 	if (r == 0)
 		r = save_locks(extra, job->cgroup);
 	if (r == 0 && lock_offers)
@@ -112,7 +115,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	extra->frozen = time->frozen_ms;
 	extra->has_unread_input = unread_input->len > 0;
 	extra->unread_input = *unread_input;
-	r = msg_pack(&extra->base, ret, ret_len);
+	r = msg_pack(&extra->base, &ret->data, &ret->len);
 	extra->unread_input.data = NULL; /* borrowed too */
 	extra->waits = NULL;
 	extra->n_waits = 0;

@@ -24,12 +24,12 @@ struct extra_time {
 
 /*
  * Collects the job's state and packs it as a worker.Extra message.
- * The caller frees *ret. @lock_offers is the connection of lock_handover_offer(), or NULL for a
- * checkpoint.
+ * The caller frees ret->data. @lock_offers is the connection of lock_handover_offer(), or NULL for
+ * a checkpoint.
  */
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint8_t **ret,
-	       size_t *ret_len);
+	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint32_t criu_version,
+	       ProtobufCBinaryData *ret);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
 int extra_add_locks(int images, const Worker__Extra *extra);
 /* Restores the last pid and the attributes of threads (see attributes_restore()). */

@@ -170,9 +170,7 @@ int source_queue_extra(struct source *s)
 		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
 		.clocks = s->cmd->checkpoint ? NULL : &s->clocks,
 	};
-	_cleanup_free_ uint8_t *extra = NULL;
-	ProtobufCBinaryData input;
-	size_t len;
+	ProtobufCBinaryData input, extra = {0};
 	int r;
 
 	r = xfer_sender_new(&s->sender, s->net, s->images_fd);
@@ -181,11 +179,12 @@ int source_queue_extra(struct source *s)
 	r = unread_input_save(s->cmd->cgroup, s->cmd->own_network, &input, &s->err);
 	if (r < 0)
 		return r;
-	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers, &extra,
-		       &len);
+	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers,
+		       criu_probed_version(s->criu), &extra);
 	free(input.data);
 	if (r == 0)
-		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra, len);
+		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra.data, extra.len);
+	free(extra.data);
 	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's processes") : 0;
 }
 

@@ -2,7 +2,8 @@
 /*
  * Gives each process of the restored job the tether that the guest has asked for, and hands the
  * listeners to the guest. A process can only install a seccomp filter itself, so the worker injects
- * that call. The processes get the offsets of their CPU clocks during the same stop.
+ * that call. During the same stop, the processes get the offsets of their CPU clocks and the marks
+ * of their wiped memory.
  */
 #include <errno.h>
 #include <stddef.h>
@@ -16,6 +17,7 @@
 #include "ckpt/process/tether_mark.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/state/cpu_clocks.h"
+#include "ckpt/state/wiped_areas.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -97,8 +99,13 @@ static int tether_process(struct setup *s, pid_t pid)
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
-	const int r = d->cmd->keeps_cpu_clocks ? cpu_clocks_restore(d->extra, pid, inner) : 0;
+	int r = wiped_areas_restore(d->extra, pid, inner);
 
+	if (r == -ENOTSUP)
+		r = worker_warn(d->w, "A 32-bit process and its later children may draw the same "
+				      "random numbers. criu 4.2 avoids that.");
+	if (r == 0 && d->cmd->keeps_cpu_clocks)
+		r = cpu_clocks_restore(d->extra, pid, inner);
 	if (r < 0)
 		return r;
 	if (r > 0)
@@ -130,7 +137,7 @@ int destination_tether(struct destination *d)
 	struct err warning;
 	int r;
 
-	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks)
+	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->extra->n_wiped_areas)
 		return 0;
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;
