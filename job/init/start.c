@@ -245,12 +245,13 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 	pid_t program;
 	int status;
 
+	/* The tether knows us by this name, and the program may signal us at once. */
+	(void)prctl(PR_SET_NAME, INIT_PLACEHOLDER_NAME);
 	restrict_calls(&l->spec);
 	program = fork_as((pid_t)l->spec.pid);
 	if (!program)
 		exec_program(&l->spec, tty);
 	drop_capabilities();
-	(void)prctl(PR_SET_NAME, INIT_PLACEHOLDER_NAME);
 	unload_spec(l);
 	(void)close_range(0, ~0U, 0);
 	for (;;) {
