@@ -234,7 +234,7 @@ steps_of() {
 	[ "$status" = 0 ] || grep -q '^not ok ' "$log" || try "$name runs to completion" fails_as "" "$log"
 }
 fails_as() { # LINE LOG: prints the context of LINE, or the end of the log, and fails
-	if [ -n "$1" ]; then grep -m 1 -F -B 20 -A 30 -e "$1" "$2"; else tail -n 50 "$2"; fi
+	if [ -n "$1" ]; then grep -m 1 -F -B 20 -A 30 -e "$1" "$2" | grep -v '^ok '; else tail -n 50 "$2"; fi
 	return 1
 }
 
