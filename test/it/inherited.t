@@ -221,8 +221,9 @@ try "mosix-run says when it kills what the program has left, and --wait-all wait
 
 placeholder_killed() {
 	# shellcheck disable=SC2016
-	assert_status 6 lab sh n1 bash -c 'mosix-run -n n1 sh -c "while [ -e /proc/\$PPID ]; do sleep 0.02; done; exit 6" &
-		until pkill -KILL -x mosix-parent; do sleep 0.02; done; wait $!'
+	assert_status 6 lab sh n1 bash -o pipefail -c '
+		mosix-run -n n1 sh -c "echo; while [ -e /proc/\$PPID ]; do sleep 0.02; done; exit 6" |
+			{ read -r && pkill -KILL -x mosix-parent; }'
 }
 try "a job survives the death of its parent's placeholder" placeholder_killed
 
