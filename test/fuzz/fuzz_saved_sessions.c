@@ -21,34 +21,61 @@
 
 #define FIRST_FD 500
 #define FDS_MAX 100
-/* The kinds of records that begin with a descriptor: open files, lock owners and pins. */
-#define FIRST_KIND_WITH_FD 3
-#define LAST_KIND_WITH_FD 5
+/* The kinds of records that begin with a descriptor. */
+enum { KIND_FILE = 3, KIND_LOCK_OWNER = 4, KIND_PIN = 5, KIND_NFS_PIN = 9 };
 
 struct server server = {.root = -1, .proc = -1, .pins_max = 8};
 
-/* Puts descriptors of @file into the records. Returns the length of those that have got one. */
+/* Overwrites the next field of @record with a new descriptor of @file, number *@next. */
+static bool give_descriptor(struct unpacker *record, int file, int *next)
+{
+	struct packer field = packer_on((uint8_t *)record->data, record->len);
+
+	(void)unpack_u32(record);
+	if (record->failed || *next == FIRST_FD + FDS_MAX)
+		return false;
+	fuzz_check(dup2(file, *next) == *next);
+	pack_u32(&field, (uint32_t)(*next)++);
+	return true;
+}
+
+/* Reads an open file's record up to the descriptor of its shared flock, if it has one. */
+static bool has_shared_flock(struct unpacker *record)
+{
+	struct mfs_fh node;
+
+	mfs_get_fh(record, &node);
+	for (int i = 0; i < 2; i++)
+		(void)unpack_u64(record);
+	for (int i = 0; i < 4; i++)
+		(void)unpack_u32(record);
+	return unpack_u32(record);
+}
+
+/* Puts descriptors of @file into the records. Returns the length of those that have got theirs. */
 static size_t give_descriptors(uint8_t *data, size_t size, int file)
 {
 	struct unpacker in = {.data = data, .len = size};
-	int fd = FIRST_FD;
+	int next = FIRST_FD;
 
 	while (in.len) {
 		const size_t start = size - in.len;
 		const uint32_t kind = unpack_u32(&in);
-		struct packer record = packer_on(NULL, 0);
+		struct unpacker record = {0};
 
-		mfs_get_string(&in, &record.size);
+		record.data = (const uint8_t *)mfs_get_string(&in, &record.len);
 		if (in.failed)
 			break;
-		if (kind < FIRST_KIND_WITH_FD || kind > LAST_KIND_WITH_FD)
+		if (kind != KIND_FILE && kind != KIND_LOCK_OWNER && kind != KIND_PIN &&
+		    kind != KIND_NFS_PIN)
 			continue;
-		record.data = data + size - in.len - record.size;
-		pack_u32(&record, (uint32_t)fd);
-		if (record.failed || fd == FIRST_FD + FDS_MAX)
+		if (!give_descriptor(&record, file, &next))
 			return start;
-		fuzz_check(dup2(file, fd) == fd);
-		fd++;
+		if (kind == KIND_FILE && has_shared_flock(&record) &&
+		    !give_descriptor(&record, file, &next)) {
+			close(next - 1);
+			return start;
+		}
 	}
 	return size;
 }
