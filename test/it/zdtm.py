@@ -25,6 +25,8 @@ NO_VERDICT = {"pidfd_of_thread"}
 # These wait for ever at their start: for a child that needed root, or for a client that criu's own driver would start.
 LEFT_OUT = ("different_creds", "thread_different_uid_gid", "netns_sub", "tempfs_overmounted01", "tempfs_subns",
             "mntns_ghost", "mntns_ro_root", "mntns_root_bind*", "sk-unix-mntns", "net_lock_socket_*")
+# This one needs a process 1 that never reaps. With any other, it passes only if it is faster than process 1.
+LEFT_OUT += ("helper_zombie_child",)
 # These expect no event for the file that they have just made. After a move, mosix-mfs reports the changes of the last
 # seconds once more (mosix(7)), so the file must be older than that.
 WATCHERS, REPEATED_S = ("inotify*",), 8
