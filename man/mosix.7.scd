@@ -108,7 +108,8 @@ A job on another node does not come home for the following:
 
 - a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
   the job had open when it left;
-- a datagram that it sends by *sendmsg*(2) without *connect*(2), as Node.js does;
+- a datagram that it sends by *sendmsg*(2) without *connect*(2), if the socket is not bound or its
+  user has put the job on that node (Node.js sends this way, from a bound socket);
 - datagrams of *sendto*(2) beyond 100 a minute, if its user has put it on that node (other jobs come
   home if they send that many, to whichever address);
 - any call of a 32-bit program;

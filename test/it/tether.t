@@ -60,6 +60,20 @@ many_datagrams() {
 }
 try "a job that sends many comes home unless its user has placed it, and sends each once" many_datagrams
 
+free_udp_port() {
+	assert_match "$(script <<-'SH'
+		echo 'import socket as s
+		u = s.socket(type=s.SOCK_DGRAM)
+		u.bind(("", 0))
+		u.sendmsg([b"hello"], [], 0, ("127.0.0.1", 7116))' >send.py
+		$alice socat -d -d -u UDP4-RECV:7116 CREATE:got 2>log & until grep -qs starting log; do sleep 0.02; done
+		placed "python3 send.py; exec sleep 100"; : >go
+		until [ -s got ]; do sleep 0.02; done; mosixctl explain $!; cat got
+	SH
+	)" 'came home because process [0-9]+ binds to a free UDP port.*hello$'
+}
+try "so does one that binds to a free UDP port, as Node.js does before sendmsg()" free_udp_port
+
 named_pipe() {
 	assert_match "$(script <<-'SH'
 		$alice mkfifo in out

@@ -207,9 +207,10 @@ static void judge_ip_bind(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
 	const unsigned int port = ntohs(t->address.v4.sin_port);
-	char text[INET6_ADDRSTRLEN] = "";
+	const bool is_anywhere = is_this_machine(t, s);
+	char text[INET6_ADDRSTRLEN] = "", protocol[32];
 
-	if (!is_this_machine(t, s)) {
+	if (!is_anywhere) {
 		s->kind = SERVICE_ADDRESS;
 		inet_ntop(s->name_len == sizeof(struct in_addr) ? AF_INET : AF_INET6, s->name, text,
 			  sizeof(text));
@@ -218,8 +219,13 @@ static void judge_ip_bind(struct trial *t)
 			return;
 		}
 	}
-	if (port && !t->copy->spec->user_placed)
+	if (t->copy->spec->user_placed)
+		return;
+	/* UDP has no listen(), and the filter cannot see where sendmsg() sends to. */
+	if (port)
 		pull(t, "binds to port %u", port);
+	else if (is_anywhere && strncmp(find_protocol(t, protocol), "UDP", 3) == 0)
+		pull(t, "binds to a free UDP port");
 }
 
 static void judge_socket_call(struct trial *t)
