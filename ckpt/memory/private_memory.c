@@ -243,14 +243,15 @@ int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret)
 int memory_wiped(pid_t pid, struct ranges *ret)
 {
 	_cleanup_file_ FILE *f = NULL;
+	_cleanup_free_ char *line = NULL;
 	struct range area = {0}, next;
-	char line[8192];
+	size_t size = 0;
 	int r = 0;
 
 	f = fopen(proc_path(pid, "smaps").s, "re");
 	if (!f)
 		return -errno;
-	while (r == 0 && fgets(line, sizeof(line), f)) {
+	while (r == 0 && getline(&line, &size, f) > 0) {
 		/* Lines such as "Anonymous:" begin with a hexadecimal digit, too. */
 		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &next.start, &next.end) == 2)
 			area = next;

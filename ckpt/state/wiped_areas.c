@@ -41,26 +41,24 @@ int wiped_areas_save(const char *cgroup, Worker__Extra *extra)
 	return r;
 }
 
-static int mark(pid_t pid, const Worker__WipedArea *area)
-{
-	struct injection in;
-	int e, r = inject_begin(&in, pid, pid, PTRACE_O_EXITKILL);
-
-	if (r < 0)
-		return r;
-	r = (int)inject_call(&in, SYS_madvise, (long)area->start, (long)area->size, MADV_WIPEONFORK,
-			     0);
-	e = inject_end(&in);
-	return r < 0 ? r : e;
-}
-
+/* One injection serves all areas, because each injection reads all mappings of the process. */
 int wiped_areas_restore(const Worker__Extra *extra, pid_t pid, pid_t inner)
 {
-	int r = 0;
+	Worker__WipedArea *const *areas = extra->wiped_areas;
+	struct injection in;
+	size_t i = 0;
+	int r, e;
 
-	for (size_t i = 0; r == 0 && i < extra->n_wiped_areas; i++) {
-		if (extra->wiped_areas[i]->pid == inner)
-			r = mark(pid, extra->wiped_areas[i]);
-	}
-	return r;
+	while (i < extra->n_wiped_areas && areas[i]->pid != inner)
+		i++;
+	if (i == extra->n_wiped_areas)
+		return 0;
+	r = inject_begin(&in, pid, pid, PTRACE_O_EXITKILL);
+	if (r < 0)
+		return r;
+	for (; r == 0 && i < extra->n_wiped_areas && areas[i]->pid == inner; i++)
+		r = (int)inject_call(&in, SYS_madvise, (long)areas[i]->start, (long)areas[i]->size,
+				     MADV_WIPEONFORK, 0);
+	e = inject_end(&in);
+	return r < 0 ? r : e;
 }

@@ -9,8 +9,10 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "ckpt/memory/private_memory.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/thread_stop.h"
+#include "ckpt/state/wiped_areas.h"
 #include "test/unit/harness.h"
 
 static pid_t start(void)
@@ -69,6 +71,42 @@ static void stopped_stays_stopped(void **state)
 		assert_int_equal(waitpid(pid, &status, WUNTRACED | WCONTINUED), pid);
 	while (!WIFCONTINUED(status));
 	assert_int_equal(waitpid(pid, &status, WUNTRACED | WNOHANG), 0);
+	end(pid);
+}
+
+/* The first and the last area belong to other processes. */
+static void wiped_areas_are_marked(void **state)
+{
+	enum { COUNT = 2000, SIZE = 4096, STEP = 2 * SIZE, INNER = 7 };
+	static Worker__WipedArea areas[COUNT], *list[COUNT];
+	const Worker__Extra extra = {.wiped_areas = list, .n_wiped_areas = COUNT};
+	const size_t bytes = (size_t)COUNT * STEP;
+	char *memory = mmap(NULL, bytes, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct ranges found = {0};
+	struct thread_stop t;
+	pid_t pid = start();
+	size_t next = 1;
+
+	for (size_t i = 0; i < COUNT; i++) {
+		areas[i] = (Worker__WipedArea){
+			.pid = INNER, .start = (uintptr_t)memory + i * STEP, .size = SIZE};
+		list[i] = &areas[i];
+	}
+	areas[0].pid--;
+	areas[COUNT - 1].pid++;
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(wiped_areas_restore(&extra, pid, INNER), 0);
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(memory_wiped(pid, &found), 0);
+	for (size_t i = 0; i < found.count; i++) {
+		if (found.list[i].start - (uintptr_t)memory >= bytes)
+			continue;
+		assert_int_equal(found.list[i].start, areas[next++].start);
+		assert_int_equal(found.list[i].end, found.list[i].start + SIZE);
+	}
+	assert_int_equal(next, COUNT - 1);
+	ranges_done(&found);
+	munmap(memory, bytes);
 	end(pid);
 }
 
@@ -198,6 +236,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sigstop_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
+		cmocka_unit_test(wiped_areas_are_marked),
 		cmocka_unit_test(signal_during_stop_is_delivered),
 		cmocka_unit_test(vfork_parent_is_refused),
 		cmocka_unit_test(vfork_parent_of_many_children_is_refused),
