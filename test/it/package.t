@@ -254,8 +254,7 @@ try "a purge keeps the map, the keys and a changed configuration" purged
 # ---------------------------------------------------------------- old releases
 campaign || exit 0
 releases=(0.1.0:96bdc95 0.2.0:af9d0f1 0.3.0:e7d3143) # VERSION:COMMIT, the oldest first
-history() { git -c safe.directory="*" -C "$test_dir/../.." "$@"; }
-history cat-file -e "${releases[0]#*:}" 2>/dev/null || {
+git -c safe.directory="*" -C "$test_dir/../.." cat-file -e "${releases[0]#*:}" 2>/dev/null || {
 	echo "# SKIP upgrades from old versions: this checkout has no history"
 	exit 0
 }
@@ -263,17 +262,8 @@ history cat-file -e "${releases[0]#*:}" 2>/dev/null || {
 # old_is_since VERSION: succeeds if the old release is VERSION or a later one
 old_is_since() { printf '%s\n' "$1" "$old" | sort --check=quiet --version-sort; }
 
-# old_version: builds the old release in the lab's cache, using the current lab scripts
 old_version() {
-	if [ ! -d "$old_dir" ]; then
-		rm -rf "$old_dir.new"
-		mkdir -p "$old_dir.new"
-		history archive "$old_commit" | tar -x -C "$old_dir.new"
-		mv "$old_dir.new" "$old_dir"
-	fi
-	rm -rf "$old_dir/test/lab"
-	cp -r "$test_dir/../lab" "$old_dir/test/lab"
-	"$old_dir/test/lab/lab" build
+	assert_eq "$("$test_dir/../lab/mkrelease" "$old_commit")" "$old_dir"
 	! old_is_since 0.2.0 || "$old_dir/test/lab/mkpackage" >"$test_tmp/old_package"
 }
 

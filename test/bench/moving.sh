@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# moving.sh - moves a job of toy.c, and sums up the results, for the benchmarks move and release
+
+# job_id NAME: prints the job's id, or nothing if no such job runs
+job_id() { lab sh n1 mosixctl ps -o name,job | awk -v name="$1" '$1 == name { print $2 }'; }
+has_job() { [ -n "$(job_id "$1")" ]; }
+has_no_job() { ! has_job "$1"; }
+toy_said() { lab sh n1 grep -q "^$1" /root/toy.out; }
+
+toy_arguments() { echo "${MEMORY:-private} $1 $(($1 < 64 ? 4 : $1 < 1024 ? 20 : 50)) ${PROCESSES:-1}"; } # MIB
+
+move_toy() { # MIB NAME: prints downtime and total in milliseconds
+	local mib=$1 name=$2 id begin end gap
+	lab sh n1 rm -f /root/toy.ckpt /root/toy.out # the old output already says "ready"
+	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- /root/toy $(toy_arguments "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
+	await 60 has_job "$name"
+	await 60 toy_said ready
+	id=$(job_id "$name")
+	begin=${EPOCHREALTIME/[.,]/}
+	if [ -n "${CHECKPOINT:-}" ]; then
+		lab sh n1 mosixctl checkpoint -q "$id" /root/toy.ckpt
+	else
+		lab sh n1 mosixctl migrate -q "$id" n2
+	fi
+	end=${EPOCHREALTIME/[.,]/}
+	lab sh n1 mosixctl kill -TERM "$id"
+	await 60 toy_said gap
+	gap=$(lab sh n1 sed -n 's/^gap \(.*\) us/\1/p' /root/toy.out)
+	await 60 has_no_job "$name"
+	awk -v g="$gap" -v t=$((end - begin)) 'BEGIN { print g / 1e3, t / 1e3 }'
+}
+
+quantiles() { # COLUMN FILE
+	awk -v c="$1" '{ print $c }' "$2" | sort -n | awk '{ v[NR] = $1 } END {
+		printf "%8.1f (%.1f to %.1f)", v[int((NR + 1) / 2)], v[1], v[NR] }'
+}
+
+median() { awk -v c="$1" '{ print $c }' "$2" | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
