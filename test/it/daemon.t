@@ -161,7 +161,7 @@ count_end() {
 	lab sh n1 awk '$1 != NR - 1 { print "line", NR, $0; exit 1 } END { exit !NR }' "$job_base/work/$1/out"
 }
 
-kill_daemon() { lab sh "$1" sh -c 'kill -9 $(pidof mosixd)'; }
+kill_daemon() { kill_listed "$1" pidof mosixd; }
 restart_daemon() { lab sh "$1" systemctl restart mosixd; }
 
 survives() {
@@ -224,7 +224,7 @@ guest_dies() {
 	job_dir guest
 	job_start guest -n "$1" -- "sleep 1000"
 	wait_for 5 lab sh "$1" pgrep -x mosix-guest
-	lab sh "$1" sh -c 'kill -9 $(pidof mosix-guest)'
+	kill_listed "$1" pidof mosix-guest
 	wait_for 10 job_ended guest
 	wait_for 10 nothing_runs "$1"
 	lab sh "$1" sh -c '! pgrep -x mosix-init'
@@ -414,7 +414,7 @@ done
 mfs_back() { lab sh n1 test -d /run/mosix/mfs/2/etc; }
 
 mfs_dies() {
-	lab sh n1 sh -c "kill -9 \$(pidof $1)"
+	kill_listed n1 pidof "$1"
 	wait_for 10 lab sh n1 pidof "$1"
 	wait_for 10 mfs_back
 	wait_for 10 lab sh n2 test -d /run/mosix/mfs/1/etc

@@ -10,7 +10,8 @@ unbalanced
 # script: runs the bash script on standard input as alice, in an empty directory, and prints all its output
 script() {
 	# shellcheck disable=SC2016
-	lab sh -u alice n1 timeout 200 bash -ec 'cd "$(mktemp -d -p ~)"; trap "rm -r $PWD; jobs -rp | xargs -r kill" EXIT
+	lab sh -u alice n1 timeout 200 bash -ec 'cd "$(mktemp -d -p ~)"
+		trap "rm -r $PWD; jobs -rp | xargs -r kill 2>/dev/null || true" EXIT
 		await() { until [ -e "$1" ]; do sleep 0.02; done; }
 		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
 		export waits=": >ready; until [ -e go ]; do sleep 0.02; done"

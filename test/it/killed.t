@@ -37,8 +37,8 @@ has_ended() { ! kill -0 "$1" 2>/dev/null; }
 # kill_part NODE init|program: kills the job's first process on NODE, or its other processes, as the OOM killer would
 kill_part() {
 	# shellcheck disable=SC2016
-	lab sh "$1" sh -c 'kill -KILL $(for p in $(cat $(find /sys/fs/cgroup -path "*/jobs/*$0.*/cgroup.procs")); do
-		grep -q "$1" /proc/$p/comm && echo $p; done)' "$job" "$([ "$2" = init ] && echo mosix-init || echo python3)"
+	kill_listed "$1" sh -c 'for p in $(cat $(find /sys/fs/cgroup -path "*/jobs/*$0.*/cgroup.procs")); do
+		grep -q "$1" /proc/$p/comm && echo $p; done' "$job" "$([ "$2" = init ] && echo mosix-init || echo python3)"
 }
 
 is_listed() { job_id "$name"; }

@@ -238,6 +238,11 @@ fails_as() { # LINE LOG: prints the context of LINE, or the end of the log, and 
 	return 1
 }
 
+# kill_listed NODE COMMAND...: kills the processes whose PIDs COMMAND prints there, and fails if it prints none. The
+# death of one may end the others before their turn.
+# shellcheck disable=SC2016
+kill_listed() { lab sh "$1" sh -c 'pids=$("$@"); [ -n "$pids" ] && { kill -KILL $pids || true; }' sh "${@:2}"; }
+
 # nap SECONDS: sleeps without starting a process, which would cost more than most polled commands
 exec {nap_fd}<> <(:)
 nap() { read -r -t "$1" -u "$nap_fd" _ || true; }
