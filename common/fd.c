@@ -332,6 +332,9 @@ int mkdir_p(const char *path, mode_t mode)
 	if (len >= sizeof(dir))
 		return -ENAMETOOLONG;
 	memcpy(dir, path, len + 1);
+	/* Most often only the last directory is missing. */
+	if (mkdir(dir, mode) == 0)
+		return chmod(dir, mode) < 0 ? -errno : 0;
 	for (char *p = dir + 1;; p++) {
 		char c = *p;
 

@@ -187,6 +187,7 @@ static int request_job(struct deputy *d, struct err *e)
 		return RUN_EXIT_CANNOT_RUN;
 	if (r < 0)
 		return RUN_EXIT_FAILED;
+	chan_write(d->daemon); /* so that the daemon works while we fork */
 	if (!d->opts->detach)
 		group_witness_start(&d->witness);
 	r = wait_started(d, e);
