@@ -134,7 +134,8 @@ and the node's log warns. *mosix-run --no-tether* avoids such errors.
 Unless a job has its own network, its clients find it only on the node where it runs. So balancing
 leaves it there while it holds a TCP listener, a UDP socket with a port and no peer, or a unix socket
 that waits at a name. *mosixctl explain* names the socket. *mosixctl migrate* moves such a job with a
-warning. A drain, an expel or a shortage of memory moves it too, and the node's log warns.
+warning. A drain, an expel or a shortage of memory moves it too. Then *mosix-run* and the node's log
+warn.
 
 ## What prevents a move
 

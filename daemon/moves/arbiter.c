@@ -203,6 +203,17 @@ void arbiter_forget(struct move *mv)
 		log_err("%s: cannot record its end in the journal", move_title(mv));
 }
 
+static void tell_harm(const struct move *mv)
+{
+	struct err e;
+
+	if (!mv->harm[0])
+		return;
+	err_set(&e, 0, "the job has moved to %s.%s", node_title(mv->d, mv->job->copy.node),
+		mv->harm);
+	deputy_send_notice(mv->job, e.text);
+}
+
 void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 {
 	struct job *j = mv->job;
@@ -211,6 +222,7 @@ void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 	switch (a->fate) {
 	case HANDOVER_RUNS:
 		deputy_send_moved(j);
+		tell_harm(mv);
 		job_catch_up(j);
 		break;
 	case HANDOVER_STAYS:

@@ -51,6 +51,7 @@ struct move {
 	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
+	char harm[ERR_MAX];                             /* warnings for mosix-run */
 	const Mosix__GuestExited *exit_report;          /* set only while its event is handled */
 	int64_t started_usec, frozen_usec, dumped_usec; /* by clock_usec(); 0 = not yet */
 	uint64_t bytes;                                 /* sent so far */

@@ -5,6 +5,7 @@
  * requested it.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/fail_point.h"
@@ -156,6 +157,15 @@ static void note_freeze(struct move *mv, uint32_t stopped_usec)
 	mv->frozen_usec = since > mv->started_usec ? since : mv->started_usec;
 }
 
+/* A user who waits gets each warning directly, and a pull takes a job towards its clients. */
+static void note_harm(struct move *mv, const char *warning)
+{
+	const size_t len = strlen(mv->harm);
+
+	if (mv->who.by_daemon && !mv->who.pulls)
+		snprintf(mv->harm + len, sizeof(mv->harm) - len, " %s", warning);
+}
+
 static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
@@ -164,6 +174,8 @@ static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 		mv->bytes = m->bytes;
 	if (m->phase && !strcmp(m->phase, "frozen"))
 		note_freeze(mv, m->stopped_usec);
+	if (m->harms && m->warning)
+		note_harm(mv, m->warning);
 	a.has_more = a.has_bytes = true;
 	a.more = true;
 	a.bytes = m->bytes;

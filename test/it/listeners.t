@@ -72,5 +72,6 @@ drained() {
 	lab sh n1 mosixctl drain -W
 	wait_for 20 prints 2 job_field drained node
 	wait_for 10 log_has n1 'port 7005: clients' "$warnings"
+	wait_for 10 lab sh n1 grep '^mosix-run: the job has moved to n2\. .* port 7005: clients' "$job_base/work/drained/err"
 }
-step "a drain moves a job that listens, and logs a warning" drained
+step "a drain moves a job that listens, and the log and mosix-run warn" drained

@@ -75,13 +75,24 @@ void move_report_phase(struct guest *g, const char *phase, uint64_t bytes)
 	move_report(g, &m);
 }
 
-void move_warn(struct guest *g, const char *text)
+static void send_warning(struct guest *g, const char *text, bool harms)
 {
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
 	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
 	m.warning = (char *)text;
+	m.has_harms = m.harms = harms;
 	move_report(g, &m);
+}
+
+void move_warn(struct guest *g, const char *text)
+{
+	send_warning(g, text, false);
+}
+
+void move_warn_of_harm(struct guest *g, const char *text)
+{
+	send_warning(g, text, true);
 }
 
 static void report_progress(struct guest *g, const struct engine_event *ev)

@@ -42,6 +42,8 @@ void move_report_phase(struct guest *g, const char *phase, uint64_t bytes);
 void move_follow_copy(struct guest *g);
 /* Logs the warning and passes it to the user who waits for the move. */
 void move_warn(struct guest *g, const char *text);
+/* The same at the source. If nobody waits, mosix-run prints the warning once the job has moved. */
+void move_warn_of_harm(struct guest *g, const char *text);
 
 /* source.c, destination.c: their parts of move_release() and of GUEST_DO_END */
 void source_release(void);

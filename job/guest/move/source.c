@@ -156,7 +156,7 @@ static void warn_if_listening(struct guest *g, const struct obstacles *o)
 		"%s: clients that look for it on the node that it leaves will not find it. "
 		"mosix-run -p keeps a port at home.",
 		o->listening.text);
-	move_warn(g, e.text);
+	move_warn_of_harm(g, e.text);
 }
 
 /* Returns true if the search has found that the job can move. Otherwise it fails the move. */
@@ -478,8 +478,8 @@ static void on_frozen_search(void *arg, void *answer)
 	g->copy.follows_name = o->moment.follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
 	    (!g->copy.spec->tethered || source.to.stream_version < 4))
-		move_warn(g, "tail -F will give its file up at the next rotation; use tail -f, or "
-			     "start the job on the other node.");
+		move_warn_of_harm(g, "tail -F will give its file up at the next rotation; use "
+				     "tail -f, or start the job on the other node.");
 	/* Home counts the downtime from the freeze. */
 	move_note_step("frozen");
 	m.phase = (char *)"frozen";
