@@ -2,14 +2,21 @@
 /* Answers questions about the guest's copy; see job_copy.h. */
 #include "job/guest/job_copy.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+
+#define RECONNECT_MS 5000
+#define RETRY_USEC 100000
 
 Mosix__GuestState job_copy_state(const struct job_copy *c)
 {
@@ -46,6 +53,20 @@ bool job_copy_is_at_home(const struct job_copy *c)
  * under one path only: a lookup by another path would take the directory away from processes whose
  * working directory it is.
  */
+/*
+ * After a long outage, mosix-mfs fails our calls at once until its next attempt to connect, and a
+ * job may arrive before that. Ask for a missing name: known ones may answer without a server.
+ */
+static void await_connection(int tree)
+{
+	const int64_t until = clock_ms() + RECONNECT_MS;
+	struct stat st;
+
+	while (fstatat(tree, ".mosix", &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == EHOSTUNREACH &&
+	       clock_ms() < until)
+		usleep(RETRY_USEC);
+}
+
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 {
 	_cleanup_fd_ int fd = -1;
@@ -55,7 +76,10 @@ const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 	snprintf(buf, JOB_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(c->job));
 	/* A mosix-mfs that was started before an upgrade may not have this path. */
 	fd = open(buf, O_PATH | O_CLOEXEC);
-	return fd < 0 ? c->tree : buf;
+	if (fd < 0)
+		return c->tree;
+	await_connection(fd);
+	return buf;
 }
 
 bool job_copy_is_running(const struct job_copy *c)

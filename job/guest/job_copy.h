@@ -38,7 +38,7 @@ bool job_copy_is_saving(const struct job_copy *c);
 bool job_copy_is_at_home(const struct job_copy *c);
 
 #define JOB_TREE_MAX 64
-/* Returns the path of the home node's "/", which may be @buf. */
+/* Returns the path of the home node's "/", which may be @buf. May wait a few seconds for it. */
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX]);
 
 #endif

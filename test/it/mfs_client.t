@@ -311,3 +311,17 @@ signal.pause()" >"$test_tmp/mapper.$1" &
 }
 try "with guard_opens, home cannot open a file to map it while a client has it mapped" guard_opens_setting yes 1
 try "... and without the setting it can" guard_opens_setting no 0
+
+# After a long outage, calls fail at once until n2's next attempt to connect. The link of mosixd may be back earlier.
+start_after_outage() {
+	on_exit 'lab sh n2 nft destroy table ip outage'
+	lab sh n2 nft "add table ip outage; add chain ip outage out { type filter hook output priority 0; };
+		add rule ip outage out ip daddr 10.77.0.1 tcp flags == syn reject"
+	reset_connection
+	wait_for 30 no_link_down
+	lab sh n2 sh -c 'until timeout -s KILL 1 stat /mfs/1/none 2>&1 | grep "No route"; do :; done'
+	lab sh n1 mosix-run -n n2 true &
+	lab sh n2 timeout 20 sh -c 'until pgrep -x mosix-guest; do sleep 0.02; done; nft destroy table ip outage'
+	wait $!
+}
+try "a job starts although mosix-mfs has not yet noticed the end of an outage" start_after_outage

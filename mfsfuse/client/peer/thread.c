@@ -422,14 +422,12 @@ uint64_t peer_deadline(const struct peer *p, const struct call *c)
 	/*
 	 * The node has long been down: give up soon after one failed attempt. Allow RESTART_MS,
 	 * because the connection may merely have been unused and the node's mosixd may be
-	 * restarting. A call of a job to its home always waits for an attempt of its own: a job
-	 * that arrives just after the link has come back must not fail for an earlier one.
+	 * restarting.
 	 */
 	if (c->start - p->down_since > client.timeout_ms &&
 	    p->last_connect_ms + RECENT_ATTEMPT_MS >= c->start)
-		return p->connect_failed && p->view != p->number
-			       ? p->connect_failed_since + RESTART_MS
-			       : c->start + RESTART_MS;
+		return p->connect_failed ? p->connect_failed_since + RESTART_MS
+					 : c->start + RESTART_MS;
 	return c->start + patience;
 }
 
