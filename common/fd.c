@@ -325,27 +325,26 @@ int path_absolute(const char *path, char *ret, size_t size)
 int mkdir_p(const char *path, mode_t mode)
 {
 	char dir[PATH_MAX];
-	size_t len = strlen(path);
+	const size_t len = strlen(path);
+	bool has_parent = false;
 
 	if (*path != '/')
 		return -EINVAL;
 	if (len >= sizeof(dir))
 		return -ENAMETOOLONG;
 	memcpy(dir, path, len + 1);
-	/* Most often only the last directory is missing. */
-	if (mkdir(dir, mode) == 0)
-		return chmod(dir, mode) < 0 ? -errno : 0;
-	for (char *p = dir + 1;; p++) {
-		char c = *p;
-
-		if (c && c != '/')
-			continue;
-		*p = '\0';
-		if (mkdir(dir, mode) == 0 ? chmod(dir, mode) < 0 : errno != EEXIST)
+	/* Most often few directories are missing, so cut names off the end and put them back. */
+	for (;;) {
+		if (mkdir(dir, mode) == 0 ? chmod(dir, mode) == 0 : errno == EEXIST) {
+			if (strlen(dir) == len)
+				return 0;
+			dir[strlen(dir)] = '/';
+			has_parent = true;
+		} else if (errno == ENOENT && *dir && !has_parent) {
+			*strrchr(dir, '/') = '\0';
+		} else {
 			return -errno;
-		if (!c)
-			return 0;
-		*p = c;
+		}
 	}
 }
 

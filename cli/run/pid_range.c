@@ -31,6 +31,7 @@ size_t pid_ranges_propose(Mosix__PidRange ret[JOB_PID_RANGES_MAX])
 	_cleanup_dir_ DIR *proc = opendir("/proc");
 	uint32_t random[JOB_PID_RANGES_MAX], count, starts;
 	struct candidate list[JOB_PID_RANGES_MAX] = {0};
+	const uint32_t own = (uint32_t)getpid();
 	const struct dirent *entry;
 	uint64_t max = 0;
 
@@ -43,8 +44,7 @@ size_t pid_ranges_propose(Mosix__PidRange ret[JOB_PID_RANGES_MAX])
 	/* The machine counts on from our own PID, so begin a quarter to three quarters ahead. */
 	for (size_t i = 0; i < JOB_PID_RANGES_MAX; i++)
 		list[i].first =
-			INIT_PIDS_MIN +
-			((uint32_t)getpid() + starts / 4 + random[i] % (starts / 2)) % starts;
+			INIT_PIDS_MIN + (own + starts / 4 + random[i] % (starts / 2)) % starts;
 	while ((entry = readdir(proc))) {
 		const uint32_t pid = (uint32_t)number_after(entry->d_name, "", 10);
 

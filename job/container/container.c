@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,10 +26,14 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/mount_point.h"
+#include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
 #include "common/word_list.h"
 
-int container_unshare_mounts(struct err *e)
+/* The container lies here until it has a job. */
+#define SPARE_DIR CONF_JOB_DIR "/spare"
+
+static int unshare_mounts(struct err *e)
 {
 	int r;
 
@@ -158,7 +163,10 @@ static bool is_read_only(const char *point)
 {
 	_cleanup_free_ char *text = NULL;
 	struct mountinfo line;
+	uint64_t attributes;
 
+	if (mount_attributes_get(point, &attributes))
+		return attributes & MOUNT_ATTR_RDONLY;
 	if (mountinfo_read(0, &text) < 0)
 		return false;
 	for (char *rest = text; mountinfo_next(&rest, &line) > 0;) {
@@ -292,34 +300,63 @@ static int fill_run(const char *run)
 	static const struct init_state none;
 	_cleanup_free_ char *path = NULL;
 
-	copy_resolver(run);
 	if (path_join(&path, run, "/" INIT_STATE_NAME) < 0)
 		return -ENOMEM;
 	return file_replace_at(AT_FDCWD, path, &none, sizeof(none), 0600);
 }
 
-/*
- * Mounts a file system that each node provides itself. @fill, if not NULL, creates the files that a
- * job expects there.
- */
-static int build_node_mount(struct container *c, const char *key, const char *point,
-			    const char *type, unsigned long flags, const char *options,
-			    int (*fill)(const char *path), struct err *e)
-{
-	_cleanup_free_ char *target = NULL;
-	int r;
+enum { OWN_SYS, OWN_RUN, OWN_DEV, OWN_PTS, OWN_SHM };
 
-	if (asprintf(&target, "%s/ext/%s", c->dir, key) < 0)
-		return -ENOMEM;
-	r = mkdir_p(target, 0755);
-	if (r >= 0 && (mount(type, target, type, flags, options) < 0 ||
-		       mount(NULL, target, NULL, MS_PRIVATE, NULL) < 0))
-		r = -errno;
-	if (r >= 0 && fill)
-		r = fill(target);
-	if (r >= 0)
-		r = container_add(c, key, point, target, false);
-	return r < 0 ? err_sys(e, r, "cannot create %s for the job", point) : 0;
+_Static_assert(CONTAINER_TTY_GROUP == 5, "as in the options of devpts");
+
+/* The file systems that each node provides itself. */
+static const struct own_mount {
+	const char *key, *point, *type;
+	unsigned long flags;
+	const char *options;
+	int (*fill)(const char *path); /* creates the files that a job expects there; or NULL */
+} own_mounts[] = {
+	[OWN_SYS] = {"sys", "/sys", "sysfs", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL,
+		     NULL},
+	[OWN_RUN] = {"run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755", fill_run},
+	[OWN_DEV] = {"dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev},
+	[OWN_PTS] = {"pts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
+		     "newinstance,ptmxmode=0666,mode=0620,gid=5", NULL},
+	[OWN_SHM] = {ENGINE_SHM_KEY, "/dev/shm", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOSYMFOLLOW,
+		     "mode=1777", NULL},
+};
+
+int container_prepare(struct err *e)
+{
+	int r = unshare_mounts(e);
+
+	for (size_t i = 0; r >= 0 && i < ARRAY_SIZE(own_mounts); i++) {
+		const struct own_mount *m = &own_mounts[i];
+		char target[sizeof(SPARE_DIR) + 16];
+
+		snprintf(target, sizeof(target), SPARE_DIR "/ext/%s", m->key);
+		r = mkdir_p(target, 0755);
+		if (r >= 0 && mount(m->type, target, m->type, m->flags, m->options) < 0)
+			r = -errno;
+		if (r >= 0 && m->fill)
+			r = m->fill(target);
+		if (r < 0)
+			return err_sys(e, r, "cannot create %s for the job", m->point);
+	}
+	return r;
+}
+
+/* Records own_mounts[@first] to own_mounts[@last] as mounts of the job. */
+static int add_own_mounts(struct container *c, size_t first, size_t last, struct err *e)
+{
+	for (const struct own_mount *m = &own_mounts[first]; m <= &own_mounts[last]; m++) {
+		char source[PATH_MAX];
+
+		snprintf(source, sizeof(source), "%s/ext/%s", c->dir, m->key);
+		if (container_add(c, m->key, m->point, source, false) < 0)
+			return err_sys(e, -ENOMEM, "cannot create %s for the job", m->point);
+	}
+	return 0;
 }
 
 /* Writes the resolver's text into the job's /run, or binds it over the home node's file. */
@@ -359,7 +396,7 @@ static int share_dev(struct container *c, struct err *e)
 	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC |
 					      MOUNT_ATTR_NOSYMFOLLOW};
 	_cleanup_free_ char *target = NULL;
-	int r = path_join(&target, c->dir, "/ext/dev");
+	int r = path_join(&target, c->dir, "/ext/home-dev");
 
 	if (r >= 0)
 		r = bind_private("/dev", target);
@@ -378,20 +415,20 @@ static int share_run_directory(struct container *c, const char *tree, const char
 			       struct err *e)
 {
 	_cleanup_free_ char *own = NULL, *source = NULL;
-	struct stat st = {0};
 	bool exists;
 	int r;
 
+	/* With the last slash, only a directory is found. */
 	if (asprintf(&own, "%s/ext%s", c->dir, point) < 0 ||
-	    path_join(&source, tree[1] ? tree : "", point) < 0)
+	    asprintf(&source, "%s%s/", tree[1] ? tree : "", point) < 0)
 		return -ENOMEM;
 	r = mkdir_p(own, 0755);
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
-	if (lstat(source, &st) < 0 && errno != ENOENT && errno != ENOTDIR && errno != EACCES)
-		return err_sys(e, -errno, "cannot find %s, the job's %s", source, point);
-	exists = S_ISDIR(st.st_mode);
-	r = build_bind(c, "home", exists ? source : own, point, exists, e);
+	r = build_bind(c, "home", source, point, true, e);
+	exists = r != -ENOENT && r != -ENOTDIR && r != -EACCES && r != -ELOOP;
+	if (!exists)
+		r = build_bind(c, "home", own, point, false, e);
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], !exists, e);
 }
 
@@ -408,36 +445,23 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 {
 	/* The fail point builds the container of an older version. */
 	const bool shares = FAIL_POINT("container/share") >= 0;
-	char pts[64];
+	const bool shares_dev = shares && t->bound_to_home && can_share_dev();
 	int r;
 
+	copy_resolver(SPARE_DIR "/ext/run");
+	if (rename(SPARE_DIR, c->dir) < 0)
+		return err_sys(e, -errno, "cannot create %s", c->dir);
 	r = bind_private(t->tree, c->root);
 	if (r < 0)
 		return err_sys(e, r, "cannot bind %s, the home node's tree", t->tree);
 	r = build_binds(c, t, e);
-	if (r < 0)
-		return r;
-	snprintf(pts, sizeof(pts), "newinstance,ptmxmode=0666,mode=0620,gid=%d",
-		 CONTAINER_TTY_GROUP);
-	r = build_node_mount(c, "sys", "/sys", "sysfs",
-			     MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL, NULL, e);
-	r = r < 0 ? r
-		  : build_node_mount(c, "run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0755",
-				     fill_run, e);
+	if (r >= 0)
+		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
 	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
 		r = share_run(c, t, e);
-	if (r >= 0 && shares && t->bound_to_home && can_share_dev())
+	if (r >= 0 && shares_dev)
 		r = share_dev(c, e);
-	else if (r >= 0)
-		r = build_node_mount(c, "dev", "/dev", "tmpfs", MS_NOSUID, "mode=0755", fill_dev,
-				     e);
-	r = r < 0 ? r
-		  : build_node_mount(c, "pts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC, pts,
-				     NULL, e);
-	return r < 0 ? r
-		     : build_node_mount(c, ENGINE_SHM_KEY, "/dev/shm", "tmpfs",
-					MS_NOSUID | MS_NODEV | MS_NOSYMFOLLOW, "mode=1777", NULL,
-					e);
+	return r < 0 ? r : add_own_mounts(c, shares_dev ? OWN_PTS : OWN_DEV, OWN_SHM, e);
 }
 
 /* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */

@@ -6,6 +6,7 @@
  *
  *	DIR/root            "/" of the home node, nothing mounted below
  *	DIR/ext/{run,sys,dev,pts,shm}
+ *	DIR/ext/home-dev    this node's /dev, which a job that is bound to it gets instead
  *	DIR/resolv.conf     for a job with its own network, if home's file does not suit it
  *	DIR/ext/bind.N      one for each further mount of the home node, and for each place where
  *	                    the home node mounts /mfs (bound to this node's own /mfs)
@@ -63,10 +64,11 @@ struct container_start {
 /* container.c */
 
 /*
- * Gives the calling process its own mount namespace with an empty /run/mosix/job. The host's mounts
- * and unmounts still propagate into it. Call it once per process.
+ * Gives the calling process its own mount namespace, into which the host's mounts and unmounts
+ * still propagate. Makes those mounts in /run/mosix/job that do not depend on the job, so that its
+ * start need not wait for them. Call it once per process; it serves one container_build().
  */
-int container_unshare_mounts(struct err *e);
+int container_prepare(struct err *e);
 
 /*
  * The trees that a job's mounts are built from. The lists come from JobSpec and are

@@ -49,11 +49,6 @@ bool job_copy_is_at_home(const struct job_copy *c)
 }
 
 /*
- * Prefers the path at which users of /mfs see the home node's tree. The kernel knows each directory
- * under one path only: a lookup by another path would take the directory away from processes whose
- * working directory it is.
- */
-/*
  * After a long outage, mosix-mfs fails our calls at once until its next attempt to connect, and a
  * job may arrive before that. Ask for a missing name: known ones may answer without a server.
  */
@@ -67,6 +62,11 @@ static void await_connection(int tree)
 		usleep(RETRY_USEC);
 }
 
+/*
+ * Prefers the path at which users of /mfs see the home node's tree. The kernel knows each directory
+ * under one path only: a lookup by another path would take the directory away from processes whose
+ * working directory it is.
+ */
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 {
 	_cleanup_fd_ int fd = -1;

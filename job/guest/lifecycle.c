@@ -247,6 +247,7 @@ static void on_main_status(struct guest *g, int status)
 		g->copy.stopped = false;
 		life.main_ended = true;
 		streams_tell_deputy(g->streams, LINK_ENDED, status);
+		return; /* GuestExited has the last numbers */
 	}
 	stats_soon(g->stats);
 }

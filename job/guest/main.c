@@ -159,7 +159,7 @@ static int setup_guest(struct guest *g, struct err *e)
 	r = mount_watch_new(&g->mounts, &g->copy);
 	if (r < 0)
 		return err_sys(e, r, "cannot open this node's list of mounts");
-	r = container_unshare_mounts(e);
+	r = container_prepare(e);
 	if (r < 0)
 		return r;
 	event_loop = ev_loop_new(EVFLAG_AUTO);

@@ -114,7 +114,10 @@ int mount_watch_prepare(void *watch, pid_t init, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot give the job all mounts of its home") : 0;
 }
 
-/* epoll reports a first edge at once, which covers any change before this call. */
+/*
+ * epoll reports a first edge at once, which covers any change before this call. The start or the
+ * restore has just updated the mounts, so a pause comes first.
+ */
 int mount_watch_start(struct mount_watch *w, int ns)
 {
 	struct epoll_event edges = {.events = EPOLLIN | EPOLLET};
@@ -125,7 +128,7 @@ int mount_watch_start(struct mount_watch *w, int ns)
 	w->changes = epoll_create1(EPOLL_CLOEXEC);
 	if (w->changes < 0 || epoll_ctl(w->changes, EPOLL_CTL_ADD, w->mountinfo, &edges) < 0)
 		return -errno;
-	watch_io(&w->changes_io, w->changes, EV_READ);
+	ev_timer_again(event_loop, &w->pause);
 	return 0;
 }
 

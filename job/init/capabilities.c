@@ -20,15 +20,19 @@ static const uint64_t allowed_caps =
 	BIT(CAP_IPC_LOCK) | BIT(CAP_IPC_OWNER) | BIT(CAP_SYS_CHROOT) | BIT(CAP_SYS_PTRACE) |
 	BIT(CAP_SYS_NICE) | BIT(CAP_SYS_RESOURCE) | BIT(CAP_LEASE) | BIT(CAP_SETFCAP);
 
+int init_bound_capabilities(void)
+{
+	for (unsigned long cap = 0; cap < 64; cap++)
+		if (!(allowed_caps & BIT(cap)) && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
+			return errno == EINVAL ? 0 : -errno; /* the kernel knows no further ones */
+	return 0;
+}
+
 int init_drop_capabilities(void)
 {
 	struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
 	struct __user_cap_data_struct d[2] = {0};
 
-	for (unsigned long cap = 0; cap < 64; cap++)
-		if (!(allowed_caps & BIT(cap)) && prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0 &&
-		    errno != EINVAL) /* the kernel does not know this capability */
-			return -errno;
 	for (int i = 0; i < 2; i++)
 		d[i].permitted = d[i].effective = (uint32_t)(allowed_caps >> (32 * i));
 	return syscall(SYS_capset, &h, d) < 0 ? -errno : 0;

@@ -150,8 +150,10 @@ int init_install_filter(void);
 /* capabilities.c */
 
 /*
- * Drops all capabilities except those that a job of root may have. Returns 0 or a negative errno.
+ * These drop all capabilities except those that a job of root may have: the first from the bounding
+ * set, the second from the sets in use. They return 0 or a negative errno.
  */
+int init_bound_capabilities(void);
 int init_drop_capabilities(void);
 
 #endif

@@ -268,7 +268,10 @@ struct started init_start(void)
 	const struct init_spec *s = &l.spec;
 	const int tty = terminal_fd();
 	struct started job = {.wait_all = s->wait_all};
+	const int r = init_bound_capabilities();
 
+	if (r < 0)
+		init_fail(INIT_STAGE_CREDENTIALS, 0, -r);
 	(void)setsid();
 	if (tty >= 0)
 		(void)ioctl(tty, TIOCSCTTY, 0);
