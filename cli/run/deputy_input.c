@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define READ_SIZE (64u << 10)
+#define READ_SIZE (128u << 10)
 /* Home holds input back now and then (daemon/home/input_relay.h), and has room for this much. */
 #define SHARED_WINDOW (2 * (size_t)LINK_WINDOW)
 

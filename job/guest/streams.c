@@ -140,7 +140,8 @@ static void note_unread(struct streams *s, unsigned int stream)
 static void watch_unread(struct streams *s, unsigned int stream)
 {
 	const int fd = input_fd(s, stream);
-	const int events = fd < 0 ? POLLOUT : fd_poll(fd, POLLOUT, 0);
+	const int events =
+		fd < 0 || s->inputs[stream].write_waits ? POLLOUT : fd_poll(fd, POLLOUT, 0);
 
 	if (events & POLLERR)
 		close_input(s, stream);
@@ -172,8 +173,8 @@ static void give_input(struct streams *s, unsigned int stream)
 		in->has_unread |= n > 0 && is_pipe;
 		if (n > 0)
 			endpoint_delivered(s->ep, stream, (size_t)n);
-		else if (fd >= 0 && (errno == EAGAIN || errno == EINTR))
-			in->write_waits = true;
+		if (n > 0 || (fd >= 0 && (errno == EAGAIN || errno == EINTR)))
+			in->write_waits = n < (ssize_t)len;
 		else
 			close_input(s, stream);
 	}
@@ -481,6 +482,9 @@ static void fill_path(struct streams *s)
 			      -1) < 0)
 			break;
 	}
+	/* Save the loop a turn. A full queue needs that turn, to be filled again. */
+	if (s->direct && chan_queued(c) < PATH_QUEUE)
+		chan_write(c);
 }
 
 /* ------------------------------------------------------------------- before the loop waits */
