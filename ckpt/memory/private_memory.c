@@ -258,7 +258,7 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 		if (strncmp(line, "VmFlags:", 8) == 0 && strstr(line, " wf"))
 			r = ranges_add(ret, area.start, area.end);
 	}
-	return r;
+	return r == 0 && !feof(f) ? -errno : r;
 }
 
 uint64_t memory_proportional_bytes(pid_t pid)
