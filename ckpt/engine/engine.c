@@ -336,9 +336,10 @@ static void unpack_event(struct engine_event *ret, const Worker__Event *m)
 			     m->steps[i]->usec);
 }
 
+/* True for the events that the caller gets only when the worker and criu are gone. */
 static bool is_final(uint32_t kind)
 {
-	return kind == ENGINE_RESTORED || kind == ENGINE_FINISHED || kind == ENGINE_FAILED;
+	return kind == ENGINE_FINISHED || kind == ENGINE_FAILED;
 }
 
 bool engine_has_late(const struct engine *en)
@@ -418,6 +419,8 @@ static int take_frame(struct engine *en, const struct chan_frame *f, struct engi
 	/* The event may cross an abort. */
 	if (m->kind == ENGINE_DUMPED && en->phase == PHASE_DUMPING)
 		engine_enter(en, PHASE_DUMPED);
+	if (m->kind == ENGINE_RESTORED)
+		engine_enter(en, PHASE_ENDED);
 	msg_free(en->current_event);
 	en->current_event = m;
 	unpack_event(ret, m);
@@ -455,6 +458,9 @@ int engine_next(struct engine *en, struct engine_event *ret)
 	if (en->chan) {
 		r = next_frame(en, ret);
 		update_channel_events(en);
+		/* The restored job need not wait for the worker's exit; engine_free() does. */
+		if (en->phase == PHASE_ENDED)
+			change_epoll(en, EPOLL_CTL_DEL, chan_fd(en->chan), 0);
 		if (r >= 0)
 			return r;
 		worker_closed(en);

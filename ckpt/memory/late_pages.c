@@ -28,9 +28,9 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-#define AHEAD 16u  /* pages copied per fault, including read-ahead */
-#define CHUNK 256u /* pages copied at a time in the background */
-#define EVENTS 16  /* epoll events read at a time */
+#define AHEAD 16u /* pages copied per fault, including read-ahead */
+#define CHUNK 64u /* pages copied at a time in the background */
+#define EVENTS 16 /* epoll events read at a time */
 
 struct store {
 	int fd;

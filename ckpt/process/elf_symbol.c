@@ -39,15 +39,17 @@ static uint64_t find_dynamic_section(const struct library *l)
 static bool find_tables(struct library *l)
 {
 	const uint64_t section = find_dynamic_section(l);
-	Elf64_Dyn d;
+	Elf64_Dyn entries[ENTRIES_MAX] = {0};
 
-	for (size_t i = 0; section && i < ENTRIES_MAX; i++) {
-		uint64_t address;
-
-		if (!peek(l, section + i * sizeof(d), &d, sizeof(d)) || d.d_tag == DT_NULL)
-			break;
+	/* The read is short if the mapping ends soon after the section. */
+	if (!section || pread(l->memory, entries, sizeof(entries), (off_t)section) < 0)
+		return false;
+	for (size_t i = 0; i < ENTRIES_MAX && entries[i].d_tag != DT_NULL; i++) {
+		const Elf64_Dyn d = entries[i];
 		/* The loader turns these offsets into addresses. */
-		address = d.d_un.d_ptr < l->base ? l->base + d.d_un.d_ptr : d.d_un.d_ptr;
+		const uint64_t address =
+			d.d_un.d_ptr < l->base ? l->base + d.d_un.d_ptr : d.d_un.d_ptr;
+
 		if (d.d_tag == DT_GNU_HASH)
 			l->hashes = address;
 		else if (d.d_tag == DT_SYMTAB)

@@ -27,7 +27,7 @@
 #include <uthash.h>
 
 #define ADDRESS_MAX (1ull << 56)
-#define CHUNK (1u << 20)
+#define CHUNK (128u << 10) /* a larger buffer costs page faults, and leaves the CPU's cache */
 #define PROGRESS_STEP (256u << 20)
 #define PROCESSES_MAX 65536u
 

@@ -282,17 +282,14 @@ static int tell_missed_events(struct destination *d)
 }
 
 /*
- * Checks that criu has exited and that the job is frozen and alive, then completes the job: late
- * pages, open files, missed inotify events and timeouts.
+ * Checks that the job is frozen and alive, then completes it while criu exits: late pages, open
+ * files, missed inotify events and timeouts.
  */
 static int complete_restore(struct destination *d)
 {
 	struct proc_stat st;
 	int r;
 
-	r = criu_reap(d->criu, CRIU_END_MS);
-	if (r < 0)
-		return err_set(&d->err, r, "criu did not exit after the restore.");
 	r = cgroup_freeze(d->w->cgroup, WORKER_FREEZE_MS);
 	if (r < 0)
 		return err_sys(&d->err, r, "The restored job cannot be frozen");
@@ -347,6 +344,8 @@ static int on_restored(struct destination *d)
 	int r;
 
 	r = complete_restore(d);
+	if (r == 0 && criu_reap(d->criu, CRIU_END_MS) < 0)
+		r = err_set(&d->err, -ETIMEDOUT, "criu did not exit after the restore.");
 	if (r == 0)
 		r = warn_of_changes(d);
 	if (r == 0 && d->loans >= 0)
@@ -355,6 +354,7 @@ static int on_restored(struct destination *d)
 		return r;
 	FAIL_POINT("ckpt/restored");
 	steps_add(&d->w->steps, "checked");
+	worker_hurry(false);
 	r = worker_tell(d->w, ENGINE_RESTORED,
 			xfer_receiver_bytes(d->receiver) + page_store_bytes(d->pages), d->init);
 	return r < 0 ? r : 1;

@@ -46,8 +46,8 @@ enum engine_event_kind {
 	 */
 	ENGINE_STATE,
 	/*
-	 * Destination: the job is restored and frozen, and worker and criu have exited. @pid is the
-	 * job's init, now a child of the caller.
+	 * Destination: the job is restored and frozen, and criu has exited. @pid is the job's init,
+	 * which is a child of the caller once engine_free() has returned.
 	 */
 	ENGINE_RESTORED,
 	/* Source: the decision has been carried out. */

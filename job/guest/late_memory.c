@@ -14,7 +14,7 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/keeper.h"
 
-#define STEP_BYTES (1u << 20) /* bytes to supply before other events get a turn */
+#define STEP_BYTES (256u << 10) /* bytes to supply while a page fault or the commit may wait */
 #define KEEPER_BYTES (64 << 20)
 
 struct late_memory {

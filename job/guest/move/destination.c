@@ -120,7 +120,6 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 
 	g->copy.init = init;
 	destination.loans = engine_take_loans(move_engine());
-	move_release();
 	if (r < 0)
 		return err_set(e, r, "cannot supply the restored job's remaining memory");
 	if (!cgroup_is_frozen(cgroup) && cgroup_freeze(cgroup, FREEZE_MS) < 0)
