@@ -41,10 +41,13 @@
 #include "daemon/network/network.h"
 #include "daemon/reload_command.h"
 #include "daemon/sample/sample.h"
+#include "daemon/tunnels/forwarded_ports.h"
+#include "daemon/tunnels/tunnel.h"
 
 static const struct subscriptions *const parts[] = {
-	&sample_subscriptions, &copies_subscriptions,  &mfs_subscriptions,     &home_subscriptions,
-	&moves_subscriptions,  &balance_subscriptions, &network_subscriptions, &api_subscriptions,
+	&sample_subscriptions,  &copies_subscriptions,  &mfs_subscriptions,
+	&home_subscriptions,    &tunnels_subscriptions, &moves_subscriptions,
+	&balance_subscriptions, &network_subscriptions, &api_subscriptions,
 };
 
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
@@ -165,6 +168,7 @@ void mosixd_free(struct mosixd *d)
 	network_free(d);
 	mfs_free(d);
 	moves_free(d);
+	tunnels_free(d);
 	jobs_free(d);
 	copies_free(d);
 	guest_pool_free(d);

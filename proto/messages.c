@@ -111,6 +111,11 @@ static const struct message_info table[] = {
 	ROW(KILL_DONE,           D(kill),                KIB,         0,          PEER | FROM_GUEST),
 	ROW(KILL_ANSWER,         D(kill),                KIB,         0,          PEER | TO_GUEST),
 
+	ROW(PORT_CHECK_REQUEST,  D(port_check),          2 * KIB,     0,          PEER),
+	ROW(PORT_CHECK_RESULT,   D(port_check),          2 * KIB,     0,          PEER),
+	ROW(TUNNEL_OPEN,         D(tunnel_open),         KIB,         0,          PEER),
+	ROW(TUNNEL_DATA,         D(tunnel_data),         SMALL,       0,          PEER),
+
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),

@@ -193,6 +193,7 @@ static void search_lists(struct search *s)
 		return;
 	search_ip(s, diag, AF_INET, true);
 	search_ip(s, diag, AF_INET6, true);
+	s->result->on_tcp = s->result->text[0] != '\0';
 	search_ip(s, diag, AF_INET, false);
 	search_ip(s, diag, AF_INET6, false);
 	if (!s->result->text[0])
@@ -215,6 +216,7 @@ bool listening_find(const char *cgroup, struct listening *ret)
 	struct search s = {.result = ret};
 
 	ret->text[0] = '\0';
+	ret->on_tcp = false;
 	list_sockets_of_job(&s, cgroup);
 	if (s.count)
 		search_lists(&s);

@@ -15,6 +15,7 @@
 
 struct listening {
 	char text[224]; /* "Process 12 listens at TCP port 80"; empty if no process listens */
+	bool on_tcp;    /* the job has a TCP listener, and @text names one */
 };
 
 /*

@@ -47,6 +47,15 @@ void acceptor_start(struct acceptor *a, struct ev_loop *loop, int fd,
 	reader_start(loop, &a->io, acceptor_on_io, a, fd);
 }
 
+void acceptor_enable(struct acceptor *a, struct ev_loop *loop, bool on)
+{
+	ev_timer_stop(loop, &a->pause);
+	if (on)
+		ev_io_start(loop, &a->io);
+	else
+		ev_io_stop(loop, &a->io);
+}
+
 void acceptor_close(struct acceptor *a, struct ev_loop *loop)
 {
 	ev_io_stop(loop, &a->io);

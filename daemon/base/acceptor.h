@@ -8,6 +8,7 @@
 
 #include <ev.h>
 #include <netinet/in.h>
+#include <stdbool.h>
 
 struct acceptor {
 	struct ev_io io; /* the owner may stop it while it wants no more connections */
@@ -20,6 +21,8 @@ struct acceptor {
 /* Starts to accept connections on the non-blocking socket @fd, and takes ownership of it. */
 void acceptor_start(struct acceptor *a, struct ev_loop *loop, int fd,
 		    void (*accepted)(void *arg, int fd, struct in_addr from), void *arg);
+/* While it is not enabled, new connections wait in the socket's queue. */
+void acceptor_enable(struct acceptor *a, struct ev_loop *loop, bool on);
 void acceptor_close(struct acceptor *a, struct ev_loop *loop);
 /*
  * Returns a non-blocking socket that listens on @at, or a negative errno. Replaces port 0 in @at by

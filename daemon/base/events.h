@@ -16,6 +16,7 @@
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
+struct Mosix__JobRecord;
 struct balance_decision;
 struct chan_frame;
 struct copy;
@@ -120,6 +121,10 @@ struct subscriptions {
 	int (*admit_network)(struct job *j, struct err *e);
 	/* That job is recorded. The subscriber calls job_begin() or job_start_failed(). */
 	void (*network_wanted)(struct job *j);
+	/* Asks subscribers to amend the job's record before it is written. */
+	void (*describe_job)(const struct job *j, struct Mosix__JobRecord *record);
+	/* The daemon is starting, and has read the record of @j. */
+	void (*job_loaded)(struct job *j, const struct Mosix__JobRecord *record);
 	/* The job's record is written: its node or state may have changed. */
 	void (*job_recorded)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */

@@ -22,6 +22,7 @@
 
 struct balancer;
 struct evacuations;
+struct forwarded_ports;
 struct gossip_io;
 struct copies;
 struct job_store;
@@ -37,6 +38,7 @@ struct node;
 struct peer;
 struct pending_requests;
 struct sample;
+struct tunnel;
 struct pending_barrier;
 struct guest_pool;
 
@@ -72,6 +74,8 @@ struct mosixd {
 	struct guest_pool *guest_pool;
 	struct jobs *jobs;
 	struct job_store *job_store;
+	struct forwarded_ports *forwarded_ports;
+	struct tunnel *tunnels;
 	struct move *moves;
 	struct pending_requests *pending_requests;
 	struct sample *sample;

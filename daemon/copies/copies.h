@@ -120,6 +120,11 @@ void copy_write_record(const struct copy *c);
 /* Writes the job's command line to @ret, truncated to @size. */
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size);
 
+/* traffic.c */
+
+/* Returns the id of the copy's cgroup, or 0 if that does not exist. */
+uint64_t copy_cgroup_id(const struct copy *c);
+
 /* end.c */
 
 /* Lets the guest exit by itself, then forgets the copy without a report to its home. */

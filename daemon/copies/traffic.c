@@ -40,8 +40,7 @@ static void start_measuring(struct traffic_sampler *s)
 		stop_measuring(s, r);
 }
 
-/* Returns the id of the copy's cgroup, or 0 if that does not exist. */
-static uint64_t cgroup_id_of(const struct copy *c)
+uint64_t copy_cgroup_id(const struct copy *c)
 {
 	char path[CGROUP_PATH_MAX + 64];
 	struct stat st;
@@ -60,7 +59,7 @@ static size_t list_groups(struct mosixd *d, struct tcp_group *groups, size_t max
 		if (!u)
 			continue;
 		if (!u->cgroup_id)
-			u->cgroup_id = cgroup_id_of(c);
+			u->cgroup_id = copy_cgroup_id(c);
 		if (!u->cgroup_id)
 			continue;
 		groups[count++] = (struct tcp_group){

@@ -217,6 +217,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_frozen = true;
 	m->frozen = j->frozen;
 	fill_move(m, j);
+	PUBLISH(j->d, describe_job, j, m);
 }
 
 int job_write_record(struct job *j)
@@ -329,6 +330,7 @@ static void load_record(void *arg, void *message)
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);
 	j->cpu_features.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;
+	PUBLISH(d, job_loaded, j, m);
 }
 
 /* Loads a detached job's record from disk, unless /run had one, which is newer. */

@@ -19,6 +19,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/tunnels/forwarded_ports.h"
 #include "job/container/descriptor_spec.h"
 
 /* ------------------------------------------------------------------ state machines */
@@ -221,6 +222,7 @@ void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 	j->moving = false;
 	switch (a->fate) {
 	case HANDOVER_RUNS:
+		forwarded_ports_update(j);
 		deputy_send_moved(j);
 		tell_harm(mv);
 		job_catch_up(j);

@@ -20,6 +20,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/tunnels/forwarded_ports.h"
 
 #define MOVE_TRIES 3
 /* Both times double with each repetition, this many times at most. */
@@ -68,6 +69,9 @@ static int find_service(struct job *j, const Mosix__Pull *m)
 
 	if (s.kind == SERVICE_NONE)
 		return 1;
+	/* That listener only leads back to the job, which has just closed its own. */
+	if (s.kind == SERVICE_TCP && forwarded_ports_has(j, s.number))
+		return 0;
 	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches))
 		return -EAGAIN;
 	if (m->name.len)

@@ -13,6 +13,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/tunnels/forwarded_ports.h"
 
 /* Makes the event of kind @what for any move message @m of node @from. */
 #define MESSAGE_EVENT(from, what, m)                                     \
@@ -202,6 +203,8 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 		move_steps_record(mv, from, m);
 	if (from == mv->machine.source || (from == mv->machine.destination && m->warning))
 		relay_progress(mv, m);
+	if (m->listens_on_tcp && from == d->config.self && mv->job && mv->job->copy.node == from)
+		forwarded_ports_collect(mv->job);
 	ev.ref = mv->machine.ref;
 	move_step(mv, &ev);
 	return 0;

@@ -10,6 +10,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/tunnels/forwarded_ports.h"
 
 static void send_prepare_now(struct move *mv, uint32_t node)
 {
@@ -74,6 +75,8 @@ static void send_begin(struct move *mv, uint32_t node)
 	m.has_takes_pages = m.has_stream_version = true;
 	m.stream_version = mv->stream_version;
 	m.takes_pages = mv->takes_pages && is_live(mv);
+	m.has_forwards_ports = true;
+	m.forwards_ports = forwarded_ports_can_follow(mv->job, m.destination);
 	FAIL_POINT("daemon/move/begin");
 	job_thaw_to_move(mv->job);
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &m.base);

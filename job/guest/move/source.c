@@ -48,6 +48,7 @@ static struct {
 		uint32_t node;
 		bool takes_pages, urgent;     /* see MovePrepareResult and MoveBegin */
 		bool unless_listening;        /* see MoveBegin */
+		bool forwards_ports;          /* likewise */
 		uint32_t stream_version;      /* the destination's ENGINE_STREAM_VERSION */
 		uint32_t bandwidth, downtime; /* Mbit/s and ms; [moves] in mosixd.conf(5) */
 	} to;
@@ -87,6 +88,7 @@ static void take_move_target(const Mosix__MoveBegin *m)
 		.takes_pages = m->takes_pages,
 		.urgent = m->urgent,
 		.unless_listening = m->unless_listening,
+		.forwards_ports = m->forwards_ports,
 		.stream_version = m->stream_version,
 		.bandwidth = m->bandwidth,
 		.downtime = m->downtime,
@@ -152,10 +154,17 @@ static void warn_if_listening(struct guest *g, const struct obstacles *o)
 
 	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
 		return;
-	err_set(&e, 0,
-		"%s: clients that look for it on the node that it leaves will not find it. "
-		"mosix-run -p keeps a port at home.",
-		o->listening.text);
+	if (o->listening.on_tcp && source.to.forwards_ports)
+		err_set(&e, 0,
+			"%s: clients at home still reach the job through localhost, at the TCP "
+			"ports that it had there. Clients that use another address or machine, UDP "
+			"or a unix socket will not find it. mosix-run -p keeps a port at home.",
+			o->listening.text);
+	else
+		err_set(&e, 0,
+			"%s: clients that look for it on the node that it leaves will not find it. "
+			"mosix-run -p keeps a port at home.",
+			o->listening.text);
 	move_warn_of_harm(g, e.text);
 }
 
@@ -485,6 +494,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.phase = (char *)"frozen";
 	m.has_stopped_usec = true;
 	m.stopped_usec = (uint32_t)source_frozen_usec();
+	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
 	move_report(g, &m);
 	if (pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);

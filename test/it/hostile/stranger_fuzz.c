@@ -24,7 +24,7 @@
 #define FRAME_MAX 8192
 #define FRAMES 40 /* at most, per connection */
 #define HEADER 8
-#define TYPES 128
+#define TYPES 256
 
 static uint64_t state = 1;
 

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A tunnel carries one TCP connection over a peer link: from a client at a job's home to the job's
+ * listener on another node. Each daemon holds one end. A tunnel outlives its port and its job, so
+ * that the last bytes arrive. If the link or a daemon fails, client and job get a reset.
+ */
+#ifndef MOSIX_DAEMON_TUNNELS_TUNNEL_H
+#define MOSIX_DAEMON_TUNNELS_TUNNEL_H
+
+#include "proto/mosix.pb-c.h"
+
+struct job;
+struct mosixd;
+struct node;
+
+/* Takes the accepted socket @fd, and leads it to @j or resets it. The job's node must be linked. */
+void tunnel_open(const struct job *j, int fd);
+void tunnels_free(struct mosixd *d);
+
+/* These return -EPROTO if the message is invalid. */
+int tunnels_on_open(struct mosixd *d, uint32_t from, const Mosix__TunnelOpen *m);
+int tunnels_on_data(struct mosixd *d, uint32_t from, const Mosix__TunnelData *m);
+
+void tunnels_on_link_down(struct node *n);
+void tunnels_mark_links(struct mosixd *d);
+
+#endif
