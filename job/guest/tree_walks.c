@@ -56,11 +56,13 @@ bool walk_is_open(int fds, const char *name, const char *info, char *path)
 	if (!(flags & O_NONBLOCK) && number_after(info, "pos:", 10) == 0)
 		return false;
 	n = readlinkat(fds, name, path, PATH_MAX - 1);
+	if (n < 0 && errno == ENAMETOOLONG)
+		n = snprintf(path, PATH_MAX, "at the end of a very long path");
 	if (n <= 0)
 		return false;
 	path[n] = '\0';
-	return mount_point_is_valid(path) || !strcmp(path, "/") ||
-	       path_is_within(path, "/run/lock") || path_is_within(path, "/run/user");
+	return !path_is_of_node(path) || path_is_within(path, "/run/lock") ||
+	       path_is_within(path, "/run/user");
 }
 
 /* ------------------------------------------------------------------ the last system call */

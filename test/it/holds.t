@@ -327,6 +327,20 @@ walks() {
 }
 try "a job that constantly walks directories moves, and every walk is complete" walks
 
+deep_walk() {
+	local job said
+	job_dir deep
+	job=$(lab sh -u "$job_user" n1 env -C work/deep mosix-run -d -n n1 python3 -c 'import os, time
+path = "/".join([200 * "x"] * 15)
+os.makedirs(path); walk = os.scandir(path); open("ready", "w").close(); time.sleep(1000)')
+	wait_for 20 lab sh n1 test -e $job_base/work/deep/ready
+	said=$(lab sh n1 mosixctl migrate "$job" n2 2>&1) || true
+	lab sh n1 mosixctl kill -KILL "$job"
+	assert_status 137 lab sh n1 mosixctl wait "$job"
+	assert_match "$said" 'is reading the directory'
+}
+try "... and does not move while it reads a directory with a long path" deep_walk
+
 # cp skips a file whose device number changes between stat() and open().
 copies() {
 	local i
