@@ -278,7 +278,15 @@ static void done_open(struct call *c, struct result *r)
 static void done_opendir(struct call *c, struct result *r)
 {
 	const bool opened = may_be_open(c, r);
+	struct mfs_attr a;
 
+	/* Nothing keeps a removed working directory at the server. It opens as an empty one. */
+	if (r->err == ESTALE && c->req && inode_deleted_attr(c->inode, &a)) {
+		drop_file(c, opened);
+		c->fi.fh = 0;
+		fuse_reply_open(c->req, &c->fi);
+		return;
+	}
 	if (r->err || !note_opened(c, c->inode, r)) {
 		drop_file(c, opened);
 		done_err(c, r);

@@ -107,6 +107,10 @@ def removed():
     yield "its links", lambda: os.stat(gone).st_nlink
     yield "make a file in it", lambda: os.open("a", os.O_CREAT, dir_fd=gone)
     yield "link into it", lambda: os.link("f", "a", dst_dir_fd=gone)
+    os.mkdir("left")
+    left = os.open("left", os.O_PATH)
+    os.rmdir("left")
+    yield "open a removed directory", lambda: os.listdir(os.open(".", os.O_RDONLY, dir_fd=left))
 
 
 def results(top):
