@@ -315,3 +315,10 @@ log_count() { lab sh -x "$1" journalctl -q -b -o cat -u mosixd | grep -cE "$2" |
 log_has() { [ "$(log_count "$1" "$2")" -gt "${3:-0}" ]; }
 
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
+
+# Outside a step, bash would only complain and go on, so a step with a wrong first word would never run.
+command_not_found_handle() {
+	echo "$1: command not found" >&2
+	[ "${FUNCNAME[1]}" != main ] || echo "not ok - $1: command not found"
+	return 127
+}
