@@ -356,22 +356,32 @@ static int lacks_own_data(void *unused, pid_t pid, pid_t tid)
 	return thread_get_regs(tid, &regs) == 0 && !regs.fs_base;
 }
 
+static int holds_tid(void *address, const struct proc_mapping *m)
+{
+	const uint64_t at = *(const uint64_t *)address;
+
+	return m->writable && at >= m->start && at <= m->end - sizeof(pid_t);
+}
+
 /*
  * The process's data may not have arrived yet, so a static glibc is known by the address of its
- * robust futexes. In a program without a C library, musl's place simply holds no thread's ID.
+ * robust futexes. In a program without a C library, musl's place holds no thread's ID, or is
+ * no memory at all.
  */
 static uint32_t find_tid_place(const struct process *p)
 {
 	struct user_regs_struct regs = {0};
-	uint64_t list;
+	uint64_t list, address;
 	size_t len;
 
 	if (tasks_each_thread_of(p->pid, lacks_own_data, NULL) ||
 	    thread_get_regs(p->pid, &regs) < 0 ||
 	    syscall(SYS_get_robust_list, p->pid, &list, &len) < 0)
 		return 0;
-	return p->glibc || list == regs.fs_base + GLIBC_LIST_PLACE ? GLIBC_TID_PLACE
-								   : MUSL_TID_PLACE;
+	if (p->glibc || list == regs.fs_base + GLIBC_LIST_PLACE)
+		return GLIBC_TID_PLACE;
+	address = regs.fs_base + MUSL_TID_PLACE;
+	return proc_maps_each(p->pid, holds_tid, &address) == 1 ? MUSL_TID_PLACE : 0;
 }
 
 /* For a shim that came with the process, the call proves that its table is private. */
