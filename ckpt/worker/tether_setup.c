@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <string.h>
 #include <sys/ptrace.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <linux/seccomp.h>
 
@@ -27,6 +28,7 @@ struct setup {
 	struct destination *d;
 	int untethered;  /* why a process goes without a tether, as a negative errno; or 0 */
 	int clock_error; /* the same for an offset */
+	bool has_cpu_limit;
 };
 
 /* The argument of seccomp(2), as it lies in the process. */
@@ -100,7 +102,10 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
 	int r = wiped_areas_restore(d->extra, pid, inner);
+	struct rlimit limit;
 
+	s->has_cpu_limit |=
+		prlimit(pid, RLIMIT_CPU, NULL, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
 	if (r == -ENOTSUP)
 		r = worker_warn(d->w, "A 32-bit process and its later children may draw the same "
 				      "random numbers. criu 4.2 avoids that.");
@@ -146,6 +151,9 @@ int destination_tether(struct destination *d)
 		err_sys(&warning, s.clock_error, "A CPU clock of the job starts again at zero");
 		r = worker_warn(d->w, warning.text);
 	}
+	if (r == 0 && s.has_cpu_limit)
+		r = worker_warn(d->w, "Its limit of CPU time (ulimit -t) counts from zero again; "
+				      "mosix-run -L keeps a job on one node.");
 	if (r < 0 || !s.untethered)
 		return r;
 	err_sys(&warning, s.untethered,

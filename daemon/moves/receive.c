@@ -158,16 +158,19 @@ static void note_freeze(struct move *mv, uint32_t stopped_usec)
 	mv->frozen_usec = since > mv->started_usec ? since : mv->started_usec;
 }
 
-/* A user who waits gets each warning directly, and a pull takes a job towards its clients. */
-static void note_harm(struct move *mv, const char *warning)
+/*
+ * A user who waits gets each warning directly. The source warns of lost clients, but a pull takes a
+ * job towards them.
+ */
+static void note_harm(struct move *mv, uint32_t from, const char *warning)
 {
 	const size_t len = strlen(mv->harm);
 
-	if (mv->who.by_daemon && !mv->who.pulls)
+	if (mv->who.by_daemon && (!mv->who.pulls || from == mv->machine.destination))
 		snprintf(mv->harm + len, sizeof(mv->harm) - len, " %s", warning);
 }
 
-static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
+static void relay_progress(struct move *mv, uint32_t from, const Mosix__MoveProgress *m)
 {
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 
@@ -176,7 +179,7 @@ static void relay_progress(struct move *mv, const Mosix__MoveProgress *m)
 	if (m->phase && !strcmp(m->phase, "frozen"))
 		note_freeze(mv, m->stopped_usec);
 	if (m->harms && m->warning)
-		note_harm(mv, m->warning);
+		note_harm(mv, from, m->warning);
 	a.has_more = a.has_bytes = true;
 	a.more = true;
 	a.bytes = m->bytes;
@@ -202,7 +205,7 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	if (from == mv->machine.source || from == mv->machine.destination)
 		move_steps_record(mv, from, m);
 	if (from == mv->machine.source || (from == mv->machine.destination && m->warning))
-		relay_progress(mv, m);
+		relay_progress(mv, from, m);
 	if (m->listens_on_tcp && from == d->config.self && mv->job && mv->job->copy.node == from)
 		forwarded_ports_collect(mv->job);
 	ev.ref = mv->machine.ref;

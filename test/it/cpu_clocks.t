@@ -95,3 +95,39 @@ open("ready", "w").close(); time.sleep(1000)')
 	kill_job
 }
 try "the move warns if it does not know the code of the C library" unknown_code
+
+no_thread_data() {
+	new_directory
+	here gcc -static -x c -o job - <<-'C'
+		#include <asm/prctl.h>
+		#include <sys/syscall.h>
+		#include <time.h>
+		#include <unistd.h>
+		int main(void)
+		{
+			syscall(SYS_arch_prctl, ARCH_SET_FS, 4096);
+			for (struct timespec t; !clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);) {
+				syscall(SYS_write, 1, "on\n", 3);
+				syscall(SYS_poll, 0, 0, 20);
+			}
+		}
+	C
+	job=$(here mosix-run -d -J "$name" -o out -n n1 ./job)
+	job_goes_on "$name"
+	job_move "$name" n2
+	job_goes_on "$name"
+	kill_job
+}
+try "a program whose %fs points at no memory can read its thread's clock after a move" no_thread_data
+
+limited() {
+	new_directory
+	job_start "$name" -n n1 -- 'sh -c "ulimit -t 1000; : >ready; until [ -e stop ]; do sleep 0.1; done"'
+	wait_for 20 here test -e ready
+	lab sh n1 mosixctl drain -W
+	wait_for 20 here grep '^mosix-run: the job has moved to .* limit of CPU time' err
+	here touch stop
+	job_wait "$name" 20
+}
+on_exit "lab sh n1 mosixctl undrain"
+try "mosix-run warns if a move that nobody waits for starts a CPU limit again" limited

@@ -177,7 +177,7 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 	if (ev->kind == ENGINE_COPIED)
 		ev_timer_stop(event_loop, &move.pulse);
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
-		move_warn(g, ev->text);
+		move_warn_of_harm(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS)
 		report_progress(g, ev);
 	else if (ev->kind == ENGINE_READY)

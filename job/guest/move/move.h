@@ -42,7 +42,7 @@ void move_report_phase(struct guest *g, const char *phase, uint64_t bytes);
 void move_follow_copy(struct guest *g);
 /* Logs the warning and passes it to the user who waits for the move. */
 void move_warn(struct guest *g, const char *text);
-/* Like move_warn(), for the source. If no user waits for the move, mosix-run prints the warning. */
+/* The same for a change that the job may notice. If no user waits, mosix-run prints it. */
 void move_warn_of_harm(struct guest *g, const char *text);
 
 /* source.c, destination.c: their parts of move_release() and of GUEST_DO_END */
