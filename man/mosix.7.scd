@@ -131,11 +131,17 @@ and the node's log warns. *mosix-run --no-tether* avoids such errors.
 
 ## Jobs that listen
 
-Unless a job has its own network, its clients find it only on the node where it runs. So balancing
+Unless a job has its own network, it listens on the node where it runs. So balancing
 leaves it there while it holds a TCP listener, a UDP socket with a port and no peer, or a unix socket
 that waits at a name. *mosixctl explain* names the socket. *mosixctl migrate* moves such a job with a
 warning. A drain, an expel or a shortage of memory moves it too. Then *mosix-run* and the node's log
 warn.
+
+When such a job leaves home, the home forwards the TCP ports on which it listens at that moment, 64
+at most. Clients at home still reach it through localhost (127.x.x.x or ::1), also after further
+moves. Clients that use another address or machine, UDP or a unix socket do not; *mosix-run -p* keeps
+a port for other machines. Clients are refused while the job moves back home, and a restart of
+*mosixd*(8) resets their connections.
 
 ## What prevents a move
 
@@ -231,7 +237,8 @@ may gain 20 ms in each move. The move warns if it leaves out a 32-bit process, o
 beyond 1800. The following lack the time before the last move; *mosixctl ps* shows the total.
 
 - _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
-- RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late;
+- RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late (the move warns of
+  the limit);
 - a program that the process executes after the move, and calls by *syscall*(2);
 - *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, or is in Go;
 - the clocks of threads in a program that uses neither glibc nor musl;
@@ -251,8 +258,8 @@ A TCP connection that has ended keeps its unread data and its outcome. An error 
 collected becomes ECONNRESET or ECONNREFUSED. Unless the job has its own network, the addresses become
 loopback addresses, perhaps with another local port. A unix socket whose name was removed no longer reports that name.
 
-*mosixctl migrate* and the destination's log warn when a deleted file, a connection of the node or a
-unix socket changes in one of these ways.
+The move warns when a deleted file, a connection of the node or a unix socket changes in one of these
+ways. Its warnings go to *mosixctl migrate*, or else to *mosix-run*, and to the log.
 
 If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
 only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals
