@@ -83,6 +83,17 @@ struct mfs_locks_request {
 		 */
 		MFS_LOCKS_BORROW,
 		MFS_LOCKS_KEEP, /* the loans of this connection are final; there is no reply */
+		/*
+		 * Offers the POSIX @locks, which one process holds through the descriptor that
+		 * comes with the request. Errors: as for MFS_LOCKS_BORROW, but no ENOLCK; and
+		 * EEXIST, the descriptor is set up to send signals.
+		 */
+		MFS_LOCKS_PLEDGE,
+		/*
+		 * From now on the pledges outlast the connection: they hold until their processes
+		 * have ended, or until MFS_LOCKS_KEEP. There is no reply.
+		 */
+		MFS_LOCKS_BIND,
 	} kind;
 	int32_t guest;
 	uint32_t uid; /* of the job */

@@ -7,10 +7,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/fanotify.h>
 #include <sys/file.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
@@ -18,6 +20,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/log.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
@@ -32,7 +35,9 @@
 
 struct loan {
 	struct loan *next;
-	int fd; /* the offered description */
+	int fd;     /* the description through which the old copy has locked */
+	int holder; /* see loan_holder() */
+	int heir;   /* the offered description of a pledge, or -1 */
 	dev_t device;
 	ino_t inode;
 	pid_t guest;
@@ -73,9 +78,32 @@ static pid_t find_borrower(int fd)
 	return l ? l->guest : 0;
 }
 
-bool loans_cover(int fd)
+static bool has_write_lock_in(const struct mfs_join *j, uint64_t start, uint64_t len)
 {
-	return find_borrower(fd) != 0;
+	for (uint32_t i = 0; i < j->count; i++) {
+		const struct mfs_record_lock *k = &j->list[i];
+
+		if (k->type == F_WRLCK && (!len || k->start < start + len) &&
+		    (!k->len || start < k->start + k->len))
+			return true;
+	}
+	return false;
+}
+
+bool loans_cover(int fd, const struct flock *wanted)
+{
+	const struct loan *l;
+	struct stat st;
+
+	if (!has_loans() || fstat(fd, &st) < 0)
+		return false;
+	LOCK_SCOPE(&lock);
+	l = find_loan(st.st_dev, st.st_ino);
+	/* During a pledge, criu restores the read locks of the job's other processes. */
+	if (l && l->holder >= 0 && wanted && wanted->l_type == F_RDLCK)
+		return has_write_lock_in(&l->locks, (uint64_t)wanted->l_start,
+					 (uint64_t)wanted->l_len);
+	return l != NULL;
 }
 
 static bool is_within_family(pid_t tid, pid_t head)
@@ -143,11 +171,24 @@ static void open_gate(struct loan *l)
 
 /* ------------------------------------------------------------------ the locks */
 
+static bool is_alone(const struct loan *l)
+{
+	bool alone;
+
+	if (l->holder < 0)
+		return lock_offer_is_alone(&l->locks.ticket);
+	alone = lease_is_alone(l->fd);
+	/* The description is the job's own, and must not keep the lease's signal. */
+	(void)fcntl(l->fd, F_SETOWN, 0);
+	(void)fcntl(l->fd, F_SETSIG, 0);
+	return alone;
+}
+
 static int close_gate_if_alone(struct loan *l)
 {
 	int r = deleg_recall_file(l->fd) < 0 ? -EOPNOTSUPP : close_gate(l);
 
-	if (r == 0 && !lock_offer_is_alone(&l->locks.ticket)) {
+	if (r == 0 && !is_alone(l)) {
 		open_gate(l);
 		r = -EBUSY;
 	}
@@ -162,19 +203,17 @@ static void release_locks(const struct loan *l)
 		(void)fcntl(l->fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK});
 }
 
-/* Returns false while the new copy still holds one of the locks. */
-static bool retake_locks(const struct loan *l)
+/* Returns false while the copy on this node still holds one of the locks. */
+static bool take_locks(int fd, const struct mfs_join *j)
 {
-	const struct mfs_join *j = &l->locks;
-
 	if (j->flock)
-		return flock(l->fd, (int)j->flock | LOCK_NB) == 0 || errno != EAGAIN;
+		return flock(fd, (int)j->flock | LOCK_NB) == 0 || errno != EAGAIN;
 	for (uint32_t i = 0; i < j->count; i++) {
 		const struct flock range = {.l_type = (short)j->list[i].type,
 					    .l_start = (off_t)j->list[i].start,
 					    .l_len = (off_t)j->list[i].len};
 
-		if (fcntl(l->fd, F_OFD_SETLK, &range) < 0 && errno == EAGAIN)
+		if (fcntl(fd, F_OFD_SETLK, &range) < 0 && errno == EAGAIN)
 			return false;
 	}
 	return true;
@@ -189,8 +228,26 @@ static bool is_still_offered(const struct loan *l)
 
 /* ------------------------------------------------------------------ loans */
 
+static int loan_new(const struct mfs_locks_request *rq, struct loan **ret)
+{
+	struct loan *l;
+
+	if (rq->guest <= 1 || rq->locks.count > MFS_LOCKS_MAX)
+		return -EINVAL;
+	l = malloc(sizeof(*l));
+	if (!l)
+		return -ENOMEM;
+	/* The gate would end with this program, so an upgrade must wait. */
+	upgrade_request_begins(MFS_OP_JOIN_LOCKS);
+	*l = (struct loan){
+		.fd = -1, .holder = -1, .heir = -1, .guest = rq->guest, .locks = rq->locks};
+	*ret = l;
+	return 0;
+}
+
 static void loan_free(struct loan *l)
 {
+	fd_close(l->holder);
 	fd_close(l->fd);
 	free(l);
 	upgrade_request_ends();
@@ -221,17 +278,11 @@ static int find_moment(struct loan *l, uid_t uid)
 int loan_begin(const struct mfs_locks_request *rq, struct loan **ret)
 {
 	struct loan *l;
-	int r;
+	int r = loan_new(rq, &l);
 
-	if (rq->guest <= 1 || rq->locks.count > MFS_LOCKS_MAX)
-		return -EINVAL;
-	l = malloc(sizeof(*l));
-	if (!l)
-		return -ENOMEM;
-	/* The gate would end with this program, so an upgrade must wait. */
-	upgrade_request_begins(MFS_OP_JOIN_LOCKS);
-	*l = (struct loan){
-		.fd = lock_offer_copy(&rq->locks.ticket), .guest = rq->guest, .locks = rq->locks};
+	if (r < 0)
+		return r;
+	l->fd = lock_offer_copy(&rq->locks.ticket);
 	r = find_moment(l, rq->uid);
 	if (r < 0) {
 		loan_free(l);
@@ -243,10 +294,73 @@ int loan_begin(const struct mfs_locks_request *rq, struct loan **ret)
 	return 0;
 }
 
+static int guard_pledge(struct loan *l, int fd, uid_t uid)
+{
+	if (!l->locks.count || l->locks.flock)
+		return -EINVAL;
+	/* is_alone() erases these. To set them again would give the job's signals root's rights. */
+	if (fcntl(fd, F_GETOWN) != 0 || fcntl(fd, F_GETSIG) != 0)
+		return -EEXIST;
+	l->holder = pidfd_open((pid_t)l->locks.list[0].pid, 0);
+	if (l->holder < 0)
+		return -errno;
+	l->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	return l->fd < 0 ? -errno : find_moment(l, uid);
+}
+
+int loan_pledge(const struct mfs_locks_request *rq, int fd, struct mfs_ticket *ret_ticket,
+		struct loan **ret)
+{
+	struct loan *l;
+	int r = loan_new(rq, &l);
+
+	if (r < 0)
+		return r;
+	r = guard_pledge(l, fd, rq->uid);
+	if (r < 0) {
+		loan_free(l);
+		return r;
+	}
+	l->heir = reopen_fd(l->fd, O_RDWR);
+	r = l->heir < 0 ? l->heir : lock_offer_make(l->heir, -1, ret_ticket);
+	if (r < 0) {
+		loan_end(l, true);
+		return r;
+	}
+	FAIL_POINT("mfs/pledged");
+	*ret = l;
+	return 0;
+}
+
+int loan_holder(const struct loan *l)
+{
+	return l->holder;
+}
+
+static void end_pledge(struct loan *l, bool keeps)
+{
+	if (l->heir < 0)
+		return;
+	if (!keeps && fd_poll(l->holder, POLLIN, 0) > 0) {
+		FAIL_POINT("mfs/holder-ended");
+		if (!take_locks(l->heir, &l->locks))
+			log_warn("Cannot take over the POSIX locks of process %u, which has moved: "
+				 "another process holds them",
+				 l->locks.list[0].pid);
+	}
+	/* Before the gate opens: the new copy may have closed the file, which ends its locks. */
+	lock_offer_withdraw(l->heir);
+	l->heir = fd_close(l->heir);
+}
+
 void loan_end(struct loan *l, bool keeps)
 {
-	while (!keeps && !retake_locks(l) && is_still_offered(l))
-		usleep(PAUSE_USEC);
+	if (l->holder >= 0) {
+		end_pledge(l, keeps);
+	} else {
+		while (!keeps && !take_locks(l->fd, &l->locks) && is_still_offered(l))
+			usleep(PAUSE_USEC);
+	}
 	open_gate(l);
 	loan_free(l);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the offers and loans of a connection to MFS_LOCKS_SOCK until that ends. */
+/* Keeps the offers and loans of a connection to MFS_LOCKS_SOCK for as long as they hold. */
 #include "mfsfuse/server/locks/local_requests.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -19,23 +20,56 @@ struct item {
 	struct loan *loan;
 };
 
-/* Returns false at the end of the connection, or when the new copy @keeps its loans. */
-static bool serve_request(int connection, struct item *ret, bool *keeps)
+enum client_state {
+	CLIENT_ASKS,
+	CLIENT_IS_BOUND, /* MFS_LOCKS_BIND */
+	CLIENT_KEEPS,    /* MFS_LOCKS_KEEP */
+	CLIENT_IS_GONE,
+};
+
+static enum client_state serve_request(int connection, struct item *ret)
 {
 	struct mfs_locks_request rq;
 	struct mfs_locks_reply rp = {0};
 
 	*ret = (struct item){.offered = -1};
 	if (unix_receive_fd(connection, &rq, sizeof(rq), &ret->offered, MSG_WAITALL) != sizeof(rq))
-		return false;
-	*keeps = rq.kind == MFS_LOCKS_KEEP;
+		return CLIENT_IS_GONE;
+	if (rq.kind == MFS_LOCKS_KEEP)
+		return CLIENT_KEEPS;
+	if (rq.kind == MFS_LOCKS_BIND)
+		return CLIENT_IS_BOUND;
 	if (rq.kind == MFS_LOCKS_OFFER && ret->offered >= 0)
 		rp.error = -lock_offer_make(ret->offered, -1, &rp.ticket);
 	else if (rq.kind == MFS_LOCKS_BORROW)
 		rp.error = -loan_begin(&rq, &ret->loan);
+	else if (rq.kind == MFS_LOCKS_PLEDGE && ret->offered >= 0)
+		rp.error = -loan_pledge(&rq, ret->offered, &rp.ticket, &ret->loan);
 	else
-		return false;
-	return send(connection, &rp, sizeof(rp), MSG_NOSIGNAL) == sizeof(rp);
+		return CLIENT_IS_GONE;
+	if (send(connection, &rp, sizeof(rp), MSG_NOSIGNAL) != sizeof(rp))
+		return CLIENT_IS_GONE;
+	return CLIENT_ASKS;
+}
+
+/*
+ * Waits until the process of the pidfd @holder has ended, or keeps its locks. The end of the
+ * connection decides nothing: a move can be committed after the source's guest has died.
+ */
+static enum client_state await_holder(int connection, int holder)
+{
+	struct pollfd p[] = {{connection, POLLIN, 0}, {holder, POLLIN, 0}};
+	struct mfs_locks_request rq;
+
+	while (holder >= 0 && !p[1].revents) {
+		if (poll(p, ARRAY_SIZE(p), -1) <= 0 || !p[0].revents)
+			continue;
+		if (fd_read_full(connection, &rq, sizeof(rq)) < 0)
+			p[0].fd = -1;
+		else if (rq.kind == MFS_LOCKS_KEEP)
+			return CLIENT_KEEPS;
+	}
+	return CLIENT_IS_BOUND;
 }
 
 static void *serve_connection(void *arg)
@@ -43,15 +77,17 @@ static void *serve_connection(void *arg)
 	_cleanup_fd_ int connection = (int)(intptr_t)arg;
 	_cleanup_free_ struct item *items = NULL;
 	size_t count = 0, size = 0;
-	bool keeps = false;
+	enum client_state state = CLIENT_ASKS;
 
-	while (ARRAY_RESERVE(items, size, count + 1) >= 0) {
-		if (!serve_request(connection, &items[count++], &keeps))
-			break;
+	while (state == CLIENT_ASKS && ARRAY_RESERVE(items, size, count + 1) >= 0)
+		state = serve_request(connection, &items[count++]);
+	for (size_t i = 0; state == CLIENT_IS_BOUND && i < count; i++) {
+		if (items[i].loan)
+			state = await_holder(connection, loan_holder(items[i].loan));
 	}
 	for (size_t i = 0; i < count; i++) {
 		if (items[i].loan)
-			loan_end(items[i].loan, keeps);
+			loan_end(items[i].loan, state == CLIENT_KEEPS);
 		if (items[i].offered >= 0)
 			lock_offer_withdraw(items[i].offered);
 		fd_close(items[i].offered);

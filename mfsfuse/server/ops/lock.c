@@ -364,16 +364,16 @@ static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 	return r;
 }
 
-static int wait_for_loan(struct request *rq, int fd)
+static int wait_for_loan(struct request *rq, int fd, const struct flock *wanted)
 {
 	int r;
 
-	if (!loans_cover(fd))
+	if (!loans_cover(fd, wanted))
 		return 0;
 	r = lock_wait_begin(rq);
 	if (r < 0)
 		return r;
-	while (r == 0 && loans_cover(fd)) {
+	while (r == 0 && loans_cover(fd, wanted)) {
 		usleep(LOAN_PAUSE_USEC);
 		r = is_cancelled(rq) ? -EINTR : 0;
 	}
@@ -471,7 +471,7 @@ int op_getlk(struct request *rq, struct reply *rp)
 	if (r == 0)
 		r = get_file_to_lock(rq, &file);
 	if (r == 0)
-		r = wait_for_loan(rq, file.f->fd);
+		r = wait_for_loan(rq, file.f->fd, NULL);
 	if (r < 0)
 		return r;
 	o = lock_owner_find(rq->s, &key);
@@ -558,6 +558,12 @@ static void lock_owner_after_unlock(struct session *s, struct lock_owner *o)
 		lock_owner_set_unlocked(s, o, false);
 }
 
+/* A frozen copy must not bring back a lock that the running one has released. */
+static bool is_needless_retake(const struct request *rq, const struct lock_owner *o)
+{
+	return o->shared && rq->h.flags & MFS_FLAG_RETAKE;
+}
+
 int op_setlk(struct request *rq, struct reply *rp)
 {
 	struct lock_owner *o;
@@ -569,12 +575,12 @@ int op_setlk(struct request *rq, struct reply *rp)
 		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
 		return r < 0 ? r : 0;
-	r = wait_for_loan(rq, o->fd);
+	if (!is_needless_retake(rq, o))
+		r = wait_for_loan(rq, o->fd, &fl);
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
 	if (r == 0 && rq->h.b)
 		o->shared = false;
-	/* A frozen copy must not bring back a lock that the running one has released. */
-	if (r == 0 && (!o->shared || !(rq->h.flags & MFS_FLAG_RETAKE)))
+	if (r == 0 && !is_needless_retake(rq, o))
 		r = record_lock(rq, o->fd, &fl);
 	if (r == 0 && fl.l_type == F_UNLCK)
 		lock_owner_after_unlock(rq->s, o);
@@ -636,8 +642,8 @@ int op_flock(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	if (file.f->flock_shared && rq->h.flags & MFS_FLAG_RETAKE)
-		return 0; /* see op_setlk() */
-	r = wait_for_loan(rq, file.f->fd);
+		return 0; /* see is_needless_retake() */
+	r = wait_for_loan(rq, file.f->fd, NULL);
 	if (r < 0)
 		return r;
 	r = flock(file.f->flock_fd, op | LOCK_NB) < 0 ? -errno : 0;
