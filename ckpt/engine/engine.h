@@ -207,7 +207,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r);
 bool engine_has_late(const struct engine *en);
 /* Hands the processes that lack memory over to @to. Returns 0 or a negative errno. */
 int engine_take_late(struct engine *en, struct late_pages *to);
-/* Destination, after ENGINE_RESTORED: hands over the connection for MFS_LOCKS_KEEP, or -1. */
+/* After ENGINE_DUMPED or ENGINE_RESTORED: hands over the connection for MFS_LOCKS_KEEP, or -1. */
 int engine_take_loans(struct engine *en);
 
 #endif

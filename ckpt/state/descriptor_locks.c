@@ -47,31 +47,42 @@ static void add_local_lock(const char *line, struct descriptor_locks *l)
 	if (strcmp(word, "FLOCK") == 0) {
 		kind = LOCK_KIND_FLOCK;
 		l->flock = r.type == F_WRLCK ? LOCK_EX : LOCK_SH;
-	} else if (strcmp(word, "OFDLCK") != 0) {
-		kind = strcmp(word, "POSIX") == 0 ? LOCK_KIND_POSIX : LOCK_KIND_LEASE;
-	} else if (l->count < MFS_LOCKS_MAX) {
-		kind = l->kinds[l->count] = LOCK_KIND_OFD;
-		l->list[l->count++] = r;
+	} else if (strcmp(word, "OFDLCK") == 0 || strcmp(word, "POSIX") == 0) {
+		kind = strcmp(word, "POSIX") == 0 ? LOCK_KIND_POSIX : LOCK_KIND_OFD;
+		l->incomplete |= l->count == MFS_LOCKS_MAX;
+		if (!l->incomplete) {
+			l->kinds[l->count] = kind;
+			l->list[l->count++] = r;
+		}
 	} else {
-		kind = LOCK_KIND_OFD;
-		l->incomplete = true;
+		kind = LOCK_KIND_LEASE;
 	}
 	l->held |= kind;
 	if (r.type == F_WRLCK)
 		l->exclusive |= kind;
 }
 
-bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
-			  struct descriptor_locks *ret)
+void descriptor_locks_parse(const char *info, struct descriptor_locks *ret)
 {
 	*ret = (struct descriptor_locks){0};
 	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
 		add_local_lock(p, ret);
+}
+
+bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
+			  struct descriptor_locks *ret)
+{
+	descriptor_locks_parse(info, ret);
 	if (ret->exclusive)
 		return true;
 	*ret = (struct descriptor_locks){0};
 	remote_locks_get(remote, pid, fd, ret);
 	return ret->exclusive || ret->incomplete;
+}
+
+bool descriptor_locks_need_pledge(const struct descriptor_locks *l)
+{
+	return !l->remote && l->exclusive & LOCK_KIND_POSIX;
 }
 
 /* One description may hold a flock and record locks, and the new copy then keeps both alive. */

@@ -17,9 +17,13 @@ struct descriptor_name {
 char *descriptor_info(const struct proc_fds *f);
 /* Returns the name of the open file for a message. */
 struct descriptor_name descriptor_name(pid_t pid, int fd);
+/* Gets all locks that this node's kernel lists in the fdinfo @info. */
+void descriptor_locks_parse(const char *info, struct descriptor_locks *ret);
 /* Returns true, and fills @ret, if the descriptor with the fdinfo @info holds a write lock. */
 bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
 			  struct descriptor_locks *ret);
+/* True for POSIX write locks in this node's kernel, which leave by MFS_LOCKS_PLEDGE. */
+bool descriptor_locks_need_pledge(const struct descriptor_locks *l);
 /* Returns the kinds of lock that criu cannot take while the old copy lives: enum lock_kind. */
 unsigned int descriptor_locks_to_offer(const struct descriptor_locks *l);
 

@@ -23,7 +23,6 @@
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/state/wiped_areas.h"
 #include "ckpt/worker.pb-c.h"
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -35,20 +34,6 @@
 
 /* ------------------------------------------------------------------ locks */
 
-static int add_lock(void *arg, const Image__FileLock *lock)
-{
-	Worker__Extra *extra = arg;
-	ProtobufCBinaryData *p;
-
-	if (ARRAY_RESERVE(extra->locks, ARRAY_NO_CAPACITY, extra->n_locks + 1) < 0)
-		return -ENOMEM;
-	p = &extra->locks[extra->n_locks];
-	if (msg_pack(&lock->base, &p->data, &p->len) < 0)
-		return -ENOMEM;
-	extra->n_locks++;
-	return 0;
-}
-
 static int save_locks(Worker__Extra *extra, const char *cgroup)
 {
 	_cleanup_free_ pid_t *pids = NULL;
@@ -56,7 +41,7 @@ static int save_locks(Worker__Extra *extra, const char *cgroup)
 	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
 
 	for (int i = 0; r == 0 && i < n; i++)
-		r = remote_locks_each(&l, pids[i], add_lock, extra);
+		r = remote_locks_each(&l, pids[i], lock_handover_list, extra);
 	return r;
 }
 
@@ -78,8 +63,8 @@ int extra_add_locks(int images, const Worker__Extra *extra)
 /* ------------------------------------------------------------------ save */
 
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint32_t criu_version,
-	       ProtobufCBinaryData *ret)
+	       const ProtobufCBinaryData *unread_input, struct lock_offers *lock_offers,
+	       uint32_t criu_version, ProtobufCBinaryData *ret)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
 	uint32_t pid;

@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include "ckpt/state/job_clocks.h"
+#include "ckpt/state/lock_handover.h"
 #include "ckpt/state/open_files.h"
 
 struct extra_time {
@@ -24,12 +25,11 @@ struct extra_time {
 
 /*
  * Collects the job's state and packs it as a worker.Extra message.
- * The caller frees ret->data. @lock_offers is the connection of lock_handover_offer(), or NULL for
- * a checkpoint.
+ * The caller frees ret->data. @lock_offers is NULL for a checkpoint.
  */
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
-	       const ProtobufCBinaryData *unread_input, int *lock_offers, uint32_t criu_version,
-	       ProtobufCBinaryData *ret);
+	       const ProtobufCBinaryData *unread_input, struct lock_offers *lock_offers,
+	       uint32_t criu_version, ProtobufCBinaryData *ret);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
 int extra_add_locks(int images, const Worker__Extra *extra);
 /* Restores the last pid and the attributes of threads (see attributes_restore()). */

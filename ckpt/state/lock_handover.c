@@ -19,6 +19,8 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/message.h"
+#include "common/number.h"
 #include "common/safe_text.h"
 #include "common/system/proc.h"
 
@@ -46,6 +48,30 @@ static int ask_server(int *connection, const struct mfs_locks_request *rq, int f
 		return (int)r;
 	*ret = reply.ticket;
 	return -reply.error;
+}
+
+/* @verb is "come" or "leave". */
+static int explain_refusal(const char *name, pid_t inner, const char *verb, int r, struct err *e)
+{
+	const char *why = strerror(-r);
+
+	if (r == -EBUSY)
+		why = "the file is also open elsewhere, perhaps in a program that waits for the "
+		      "lock";
+	else if (r == -EPERM)
+		why = "the file belongs to another user, or to the system";
+	else if (r == -EOPNOTSUPP)
+		why = "its file system cannot keep other programs out meanwhile";
+	else if (r == -EEXIST)
+		why = "the descriptor is set up to send signals (F_SETOWN, F_SETSIG)";
+	else if (r == -EPIPE || r == -ECONNRESET || r == -ECONNREFUSED)
+		why = "mosix-mfsd has ended, or runs an older version";
+	err_set(e, r,
+		"it holds a file locked for writing, %.200s, in process %d, and the lock cannot %s "
+		"home: %s",
+		name ? name : "", (int)inner, verb, why);
+	text_make_safe(e->text);
+	return r;
 }
 
 /* ------------------------------------------------------------------ the source */
@@ -119,7 +145,9 @@ struct holder {
 
 struct offering {
 	Worker__Extra *extra;
-	int *connection;
+	struct lock_offers *offers;
+	const pid_t *pids; /* the job's processes */
+	int pid_count;
 	struct holder *holders; /* whose locks are on offer */
 	size_t count, size;
 };
@@ -135,6 +163,56 @@ static const struct holder *find_holder(const struct offering *o, struct holder 
 			return k;
 	}
 	return NULL;
+}
+
+static bool is_outsider(const struct offering *o, pid_t pid)
+{
+	for (int i = 0; i < o->pid_count; i++)
+		if (o->pids[i] == pid)
+			return false;
+	return pid > 0 && pid != getpid();
+}
+
+/*
+ * Returns -EBUSY if a process outside the job shares the holder's open file description. It could
+ * take a POSIX lock without passing the gate, and the server counts only descriptions.
+ */
+static int check_outsiders(const struct offering *o, struct holder h)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *entry;
+	const int r = fd_opendir(AT_FDCWD, "/proc", &d);
+
+	while (r == 0 && (entry = readdir(d))) {
+		const pid_t pid = (pid_t)number_parse(entry->d_name, 1, INT32_MAX);
+		_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+		if (!is_outsider(o, pid) || proc_fds_open(&f, pid) < 0)
+			continue;
+		while (proc_fds_next(&f))
+			if (syscall(SYS_kcmp, pid, h.pid, KCMP_FILE, f.number, h.fd) == 0)
+				return -EBUSY;
+	}
+	return r;
+}
+
+static int pledge(struct offering *o, struct holder h, int fd, const struct descriptor_locks *l,
+		  struct mfs_ticket *ret)
+{
+	struct mfs_locks_request rq = {
+		.kind = MFS_LOCKS_PLEDGE, .guest = o->offers->guest, .uid = o->offers->uid};
+	const int r = check_outsiders(o, h);
+
+	if (r < 0)
+		return r;
+	for (uint32_t i = 0; i < l->count; i++) {
+		if (l->kinds[i] != LOCK_KIND_POSIX)
+			continue;
+		rq.locks.list[rq.locks.count] = l->list[i];
+		rq.locks.list[rq.locks.count++].pid = (uint32_t)h.pid;
+	}
+	o->offers->has_pledges = true;
+	return ask_server(&o->offers->connection, &rq, fd, ret);
 }
 
 static int offer_kind(struct offering *o, struct holder h, const struct descriptor_locks *l)
@@ -159,8 +237,15 @@ static int offer_kind(struct offering *o, struct holder h, const struct descript
 	copy = tasks_copy_fd(h.pid, h.fd);
 	if (copy < 0)
 		return copy;
-	r = l->remote ? offer_remote(copy, l, h.kind, &ticket)
-		      : offer_local(o->connection, copy, &ticket);
+	if (l->remote)
+		r = offer_remote(copy, l, h.kind, &ticket);
+	else if (h.kind == LOCK_KIND_POSIX)
+		r = pledge(o, h, copy, l, &ticket);
+	else
+		r = offer_local(&o->offers->connection, copy, &ticket);
+	if (r < 0 && !l->remote)
+		return explain_refusal(descriptor_name(h.pid, h.fd).s, inner, "leave", r,
+				       &o->offers->refusal);
 	if (r == 0)
 		r = describe_locks(entry, l, descriptor_name(h.pid, h.fd).s, &ticket);
 	return r < 0 ? r : ARRAY_APPEND(o->holders, o->size, o->count, h);
@@ -179,12 +264,54 @@ static int offer_descriptor(struct offering *o, pid_t pid, int fd, const struct 
 	return r;
 }
 
-int lock_handover_offer(const char *cgroup, Worker__Extra *extra, int *connection)
+int lock_handover_list(void *arg, const Image__FileLock *lock)
+{
+	Worker__Extra *extra = arg;
+	ProtobufCBinaryData *p;
+
+	if (ARRAY_RESERVE(extra->locks, ARRAY_NO_CAPACITY, extra->n_locks + 1) < 0)
+		return -ENOMEM;
+	p = &extra->locks[extra->n_locks];
+	if (msg_pack(&lock->base, &p->data, &p->len) < 0)
+		return -ENOMEM;
+	extra->n_locks++;
+	return 0;
+}
+
+/*
+ * criu saves the locks of a description only for the first process that has it, but each process
+ * has its own POSIX locks. It does no harm to take one twice.
+ */
+static int list_posix_locks(Worker__Extra *extra, pid_t pid, int fd, const char *info)
+{
+	Image__FileLock m = IMAGE__FILE_LOCK__INIT;
+	struct descriptor_locks l;
+	int r;
+
+	descriptor_locks_parse(info, &l);
+	if (!(l.held & LOCK_KIND_POSIX))
+		return 0;
+	m.has_flag = m.has_type = m.has_pid = m.has_fd = m.has_start = m.has_len = true;
+	m.flag = LOCK_KIND_POSIX;
+	m.fd = fd;
+	r = proc_ns_pid(pid, &m.pid);
+	for (uint32_t i = 0; r == 0 && i < l.count; i++) {
+		if (l.kinds[i] != LOCK_KIND_POSIX)
+			continue;
+		m.type = l.list[i].type;
+		m.start = (int64_t)l.list[i].start;
+		m.len = (int64_t)l.list[i].len;
+		r = lock_handover_list(extra, &m);
+	}
+	return r;
+}
+
+int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_offers *offers)
 {
 	_cleanup_free_ pid_t *pids = NULL;
-	struct offering o = {.extra = extra, .connection = connection};
 	struct remote_locks remote = {0};
 	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
+	struct offering o = {.extra = extra, .offers = offers, .pids = pids, .pid_count = n};
 
 	for (int i = 0; r == 0 && i < n; i++) {
 		_cleanup_(proc_fds_done) struct proc_fds f = {0};
@@ -194,7 +321,10 @@ int lock_handover_offer(const char *cgroup, Worker__Extra *extra, int *connectio
 			_cleanup_free_ char *info = descriptor_info(&f);
 			struct descriptor_locks l;
 
-			if (info && descriptor_locks_get(&remote, pids[i], f.number, info, &l))
+			if (!info)
+				continue;
+			r = list_posix_locks(extra, pids[i], f.number, info);
+			if (r == 0 && descriptor_locks_get(&remote, pids[i], f.number, info, &l))
 				r = offer_descriptor(&o, pids[i], f.number, &l);
 		}
 	}
@@ -218,26 +348,6 @@ static int parse_offer(const Worker__LockOffer *o, struct mfs_join *ret)
 	return 0;
 }
 
-static int explain_refusal(const Worker__LockOffer *o, int r, struct err *e)
-{
-	const char *why = strerror(-r);
-
-	if (r == -EBUSY)
-		why = "the file is also open elsewhere, perhaps in a program that waits for the "
-		      "lock";
-	else if (r == -EPERM)
-		why = "the file belongs to another user, or to the system";
-	else if (r == -EOPNOTSUPP)
-		why = "its file system cannot keep other programs out meanwhile";
-	err_set(e, r,
-		"it holds a file locked for writing, %.200s, in process %d, and the lock cannot "
-		"come "
-		"home: %s",
-		o->name ? o->name : "", (int)o->pid, why);
-	text_make_safe(e->text);
-	return r;
-}
-
 int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
 			 struct err *e)
 {
@@ -258,7 +368,7 @@ int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *conn
 		if (r == 0)
 			o->kind = BORROWED;
 		else if (r != -ENOLCK)
-			return explain_refusal(o, r, e);
+			return explain_refusal(o->name, o->pid, "come", r, e);
 	}
 	return 0;
 }

@@ -8,17 +8,29 @@
 #ifndef MOSIX_CKPT_STATE_LOCK_HANDOVER_H
 #define MOSIX_CKPT_STATE_LOCK_HANDOVER_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
+#include "ckpt/images.pb-c.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
+/* The offers of locks on this node's own files. The caller sets the first three members. */
+struct lock_offers {
+	pid_t guest;
+	uid_t uid;          /* of the job */
+	int connection;     /* at first -1; the caller closes it when the move is decided */
+	bool has_pledges;   /* the guest needs the connection for lock_outcome_bind() */
+	struct err refusal; /* why a lock cannot leave, or empty */
+};
+
+/* Adds a lock that criu may not save to the Worker__Extra @arg. Returns 0 or -ENOMEM. */
+int lock_handover_list(void *arg, const Image__FileLock *lock);
 /*
- * Offers the write locks of the frozen job, and lists them in @extra. *@connection, at first -1,
- * keeps the offers of this node's own files alive: the caller closes it when the move is decided.
- * Returns 0 or a negative errno.
+ * Offers the write locks of the frozen job, and lists them in @extra. Returns 0 or a negative
+ * errno.
  */
-int lock_handover_offer(const char *cgroup, Worker__Extra *extra, int *connection);
+int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_offers *offers);
 /*
  * At home: has the server free the locks on its files for criu, a descendant of @guest, and notes
  * that in @extra. The server takes them back if *@connection, at first -1, ends without

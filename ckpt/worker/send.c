@@ -179,9 +179,15 @@ int source_queue_extra(struct source *s)
 	r = unread_input_save(s->cmd->cgroup, s->cmd->own_network, &input, &s->err);
 	if (r < 0)
 		return r;
+	s->lock_offers.guest = getppid();
+	s->lock_offers.uid = s->user.uid;
 	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers,
 		       criu_probed_version(s->criu), &extra);
 	free(input.data);
+	if (r < 0 && s->lock_offers.refusal.text[0])
+		return err_set(&s->err, -ENOTSUP, "%s", s->lock_offers.refusal.text);
+	if (r == 0 && s->lock_offers.has_pledges)
+		r = worker_tell_loans(s->w, s->lock_offers.connection);
 	if (r == 0)
 		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra.data, extra.len);
 	free(extra.data);

@@ -275,7 +275,7 @@ static int source_commit(struct source *s)
 	int r;
 
 	FAIL_POINT("ckpt/commit");
-	s->lock_offers = fd_close(s->lock_offers);
+	s->lock_offers.connection = fd_close(s->lock_offers.connection);
 	named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
 	if (!s->criu_exited && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
@@ -293,7 +293,7 @@ static int source_commit(struct source *s)
 static int source_abort(struct source *s)
 {
 	FAIL_POINT("ckpt/abort");
-	s->lock_offers = fd_close(s->lock_offers);
+	s->lock_offers.connection = fd_close(s->lock_offers.connection);
 	end_criu(s);
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
@@ -489,7 +489,7 @@ static void source_done(struct source *s)
 	stream_free(s->net);
 	copier_free(s->copier);
 	fd_close(s->images_fd);
-	fd_close(s->lock_offers);
+	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	free(s->groups);
 	msg_free(s->cmd);
@@ -588,7 +588,7 @@ static int source_prepare(struct source *s)
 
 int worker_source(struct worker *w)
 {
-	struct source s = {.w = w, .images_fd = -1, .lock_offers = -1};
+	struct source s = {.w = w, .images_fd = -1, .lock_offers.connection = -1};
 	int r;
 
 	r = source_prepare(&s);

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "ckpt/state/job_clocks.h"
+#include "ckpt/state/lock_handover.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 
@@ -31,7 +32,7 @@ struct source {
 	bool dump_requested; /* criu was told to save the job */
 	bool criu_waits;     /* for WORKER_CONTINUE */
 	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
-	int lock_offers;     /* see lock_handover_offer() */
+	struct lock_offers lock_offers;
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */
 	pid_t tar_pid;          /* packs /dev/shm */

@@ -64,7 +64,7 @@ int worker_tell_ghosts(struct worker *w, const char *list, size_t len);
 int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map);
 /* Hands the guest the listener of a tether. */
 int worker_tell_listener(struct worker *w, int listener);
-/* Passes on the connection of lock_handover_borrow(). */
+/* Passes on the connection of lock_handover_borrow(), or that of pledged locks. */
 int worker_tell_loans(struct worker *w, int connection);
 /* Sends criu's pidfd, so that the guest can watch criu if the worker dies. */
 int worker_tell_criu(struct worker *w, struct criu *c);
