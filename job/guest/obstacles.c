@@ -44,6 +44,7 @@ struct findings {
 	bool vfork;             /* criu cannot stop a parent until its vfork() child has executed */
 	const char *write_lock; /* why a write lock cannot move */
 	bool offers_lock;       /* one can, but the job may be about to release it */
+	bool pledges_lock;      /* see struct moment */
 	pid_t pid;              /* the process that was checked last, and so has the reason */
 	int fd;                 /* likewise its descriptor */
 	enum movable_waiting waiting; /* what waits at one of the job's sockets */
@@ -148,8 +149,8 @@ static const char *lock_obstacle(const struct job_copy *c, struct lock_search *s
 	if (stat(proc_path(pid, "fd/%d", fd).s, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_nlink ||
 	    (!l->remote && !is_served_here(c, descriptor_name(pid, fd).s)))
 		return "which is no regular file that all nodes share";
-	if (!l->remote && l->exclusive & LOCK_KIND_POSIX)
-		return "with a POSIX lock, which Linux cannot pass on";
+	if (descriptor_locks_need_pledge(l) && st.st_uid != c->spec->uid)
+		return "which has a POSIX lock and belongs to another user";
 	if (l->held & (l->held - 1))
 		return "with several kinds of lock";
 	if (open_twice_is(&s->twice, pid, fd))
@@ -197,6 +198,7 @@ static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_s
 		    descriptor_locks_get(&search->remote, pid, f.number, info, &locks)) {
 			m->write_lock = lock_obstacle(c, search, pid, f.number, &locks);
 			m->offers_lock = true;
+			m->pledges_lock |= descriptor_locks_need_pledge(&locks);
 		}
 		m->follows_name |= !job_copy_is_saving(c) && tail_follows_name(pid, info);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
@@ -293,6 +295,7 @@ static void find_moment(const struct job_copy *c, const struct question *q, stru
 	ret->faults = m.faults;
 	ret->follows_name = m.follows_name;
 	ret->offers_lock = m.offers_lock;
+	ret->pledges_lock = m.pledges_lock;
 	free(m.walked_dir);
 }
 

@@ -40,6 +40,7 @@ struct moment {
 	bool walks;        /* the job is in a walk, or has certainly begun one */
 	bool follows_name; /* the job runs tail -F (tether/tail.h) */
 	bool offers_lock;  /* the job holds a write lock that can move */
+	bool pledges_lock; /* one of them is a POSIX lock that leaves home */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
 	struct err why;    /* for the user, from MOMENT_WALK on */
 };

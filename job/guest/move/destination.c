@@ -8,15 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/socket.h>
 
 #include "ckpt/preload/environment.h"
+#include "ckpt/state/lock_outcome.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/mfs_ioctl.h"
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
@@ -231,21 +230,12 @@ static void send_ready(struct guest *g, const struct guest_event *ev)
 	move_send_ref(g, MOSIX__MSG_TYPE__MSG_MOVE_READY, ev);
 }
 
-static void keep_borrowed_locks(void)
-{
-	const struct mfs_locks_request rq = {.kind = MFS_LOCKS_KEEP};
-
-	if (destination.loans >= 0)
-		(void)send(destination.loans, &rq, sizeof(rq), MSG_NOSIGNAL | MSG_DONTWAIT);
-	destination.loans = fd_close(destination.loans);
-}
-
 static void run_job(struct guest *g, const struct guest_event *ev)
 {
 	struct err e = {0};
 	int r;
 
-	keep_borrowed_locks();
+	lock_outcome_keep(&destination.loans);
 	if (ev->move)
 		socket_names_arrive(g->socket_names);
 	network_run(g->network);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "ckpt/engine/write_watch.h"
+#include "ckpt/state/lock_outcome.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -65,7 +66,9 @@ static struct {
 
 	int64_t frozen_at_usec;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
-} source;
+	bool pledges_lock;       /* see struct moment */
+	int pledges;             /* the connection of lock_outcome_bind(), or -1 */
+} source = {.pledges = -1};
 
 /* --------------------------------------------------------------------------- the request */
 
@@ -256,6 +259,15 @@ static void mute_network(struct guest *g)
 		GUEST_STEP(g, FAILED, .text = "cannot tell the migration worker to continue");
 }
 
+static void vote_if_locks_are_guarded(struct guest *g)
+{
+	source.pledges = engine_take_loans(move_engine());
+	if (source.pledges_lock && lock_outcome_bind(source.pledges) < 0)
+		GUEST_STEP(g, FAILED, .text = "mosix-mfsd ended while it guarded the job's locks");
+	else
+		GUEST_STEP(g, DUMPED);
+}
+
 static void on_worker_event(struct guest *g, const struct engine_event *ev)
 {
 	if (ev->kind == ENGINE_PAUSE) {
@@ -270,7 +282,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		mute_network(g);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
-		GUEST_STEP(g, DUMPED);
+		vote_if_locks_are_guarded(g);
 	}
 }
 
@@ -410,15 +422,15 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 
 /*
  * A job that locks files briefly moves best between two locks. The old copy would prolong a lock,
- * and one cannot come home while another program has the file open.
+ * and one cannot come home while another program has the file open. Nor can a POSIX lock leave.
  */
 static bool awaits_unlock(const struct job_copy *c, const struct moment *m)
 {
-	const bool comes_home = source.to.node == jobid_home(c->job);
+	const bool needs_gate = m->pledges_lock || source.to.node == jobid_home(c->job);
 
 	return m->offers_lock &&
 	       ev_time() < source.give_up_at - GIVE_UP_SECONDS +
-				   (comes_home ? LOCK_HOME_SECONDS : LOCK_SECONDS);
+				   (needs_gate ? LOCK_HOME_SECONDS : LOCK_SECONDS);
 }
 
 /*
@@ -484,6 +496,7 @@ static void on_frozen_search(void *arg, void *answer)
 	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
 	warn_if_listening(g, o);
+	source.pledges_lock = o->moment.pledges_lock;
 	g->copy.follows_name = o->moment.follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
 	    (!g->copy.spec->tethered || source.to.stream_version < 4))
@@ -613,6 +626,7 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 {
 	int r;
 
+	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	streams_thaw(g->streams);
 	r = lease_is_expired(g->lease) ? 0 : calls_thaw(g->copy.cgroup, &source.waits);
