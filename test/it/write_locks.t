@@ -2,6 +2,7 @@
 # Checks that write locks move with a job and are never free in between. Rivals at home and on another node wait and poll
 # for the locks all the time.
 # everyday: each kind of lock in moves that succeed, fail or are refused
+# campaign: processes are killed at each step while a POSIX lock leaves home
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 3
@@ -57,17 +58,20 @@ older_destination() {
 	refused "$1" 'locked for writing, .*older version'
 	lab sh "$1" rm -r /run/mosix-fail
 }
+restart() { # NODE PROGRAM
+	local old
+	old=$(lab sh "$1" pgrep -xo "$2")
+	lab sh "$1" kill -KILL "$old"
+	wait_for 20 lab sh "$1" sh -c "pgrep -x $2 | grep -vx $old"
+}
 # The old copy's mosix-mfs takes its locks again after a restart, and must then still leave them to the new copy.
 client_killed() { # FROM TO
-	local old
 	needs_fail_points
 	needs_repeats
 	fault "$2" ckpt.restored pause
 	lab sh n1 mosixctl migrate "$(job_id "$job")" "$2" &
 	wait_for 20 lab sh "$2" test -e /run/mosix-fail/ckpt.restored.reached
-	old=$(lab sh "$1" pgrep -xo mosix-mfs)
-	lab sh "$1" kill -KILL "$old"
-	wait_for 20 lab sh "$1" sh -c "pgrep -x mosix-mfs | grep -vx $old"
+	restart "$1" mosix-mfs
 	lab sh "$2" rm -r /run/mosix-fail
 	wait $!
 	wait_for 20 has_no_copy "$1"
@@ -146,17 +150,119 @@ try "it takes them away and back twice, and they are then the kernel's own" roun
 try "its unlocking lets the rivals in" unlocks
 try "so does closing the files after another move" closes n3
 
+# paused NODE POINT COMMAND...: runs the command while a move to n2 waits at a fail point, and lets the move end
+paused() {
+	local move
+	needs_fail_points
+	fault "$1" "$2" pause
+	lab sh n1 mosixctl migrate "$(job_id "$job")" n2 &
+	move=$!
+	wait_for 20 lab sh "$1" test -e "/run/mosix-fail/$2.reached"
+	"${@:3}"
+	lab sh "$1" rm -r /run/mosix-fail
+	wait $move || true
+}
+newcomer() { here "timeout -s KILL $1 python3 $program once posix; echo \$?" 2>/dev/null; }
+newcomer_waits() { assert_eq "$(newcomer 0.5)" 137 "status of a newcomer"; }
+is_only_on() { has_no_copy "n$((3 - ${1#n}))" && assert_eq "n$(job_field "$job" node)" "$1" node; }
+# holds_on NODE COMMAND...: after the command the job is on n1 or n2 with its lock, and the gate is open
+holds_on() {
+	"${@:2}"
+	wait_for 40 is_only_on "$1"
+	assert_eq "$(newcomer 20)" 3 "status of a newcomer"
+	nobody_got_in
+}
+returns_from_n2() {
+	holds_on n2 "$@"
+	moved n1
+	kernel_has posix
+}
+killed_at() { # NODE POINT
+	needs_fail_points
+	fault "$1" "$2" kill
+	lab sh n1 mosixctl migrate "$(job_id "$job")" n2 || true
+	wait_for 20 lab sh "$1" test ! -e "/run/mosix-fail/$2"
+	wait_for 40 all_are_up
+}
+all_are_up() { [ "$(see n1 n2) $(see n2 n1)" = 'alive alive' ] && no_link_down; }
+kill_source() { lab sh n1 sh -c 'worker=$(pgrep -xo mosix-ckpt) && kill -KILL $worker $(ps -o ppid= -p $worker)'; }
+new_client_killed() {
+	needs_repeats
+	paused n2 ckpt.restored restart n2 mosix-mfs
+}
+job=pledges kinds='flock posix'
+try_or_end "a job at home holds a POSIX lock" begin n1
+try "it keeps it when its move fails" holds_on n1 aborted n2 destination.restored error
+try "it keeps it when the source's worker is killed" holds_on n1 aborted n2 ckpt.confirmed kill n1
+try "it takes it away and back, and newcomers wait until the server has it" \
+	returns_from_n2 paused n1 mfs.holder-ended newcomer_waits
+if campaign; then
+	try "it does not take it to an older node" holds_on n1 older_destination n2
+	for point in n1:ckpt.pre-dump n1:ckpt.frozen-again n2:ckpt.restored n2:destination.restored \
+		n1:daemon.source.dumped n1:daemon.move.ready; do
+		try "it stays with its lock after a kill at $point" holds_on n1 killed_at "${point%:*}" "${point#*:}"
+	done
+	for point in n1:ckpt.commit n1:daemon.move.commit-persisted n2:daemon.destination.decision-told; do
+		try "it leaves with its lock after a kill at $point" returns_from_n2 killed_at "${point%:*}" "${point#*:}"
+	done
+	try "it leaves with its lock if the source's guest and worker are killed" \
+		returns_from_n2 paused n1 daemon.move.commit-persisted kill_source
+	try "it leaves with its lock if the destination's mosix-mfs is killed" returns_from_n2 new_client_killed
+	try "it stays with its lock if mosix-mfsd is killed at the pledge" holds_on n1 killed_at n1 mfs.pledged
+	try "or before the source's vote" holds_on n1 paused n1 ckpt.confirmed restart n1 mosix-mfsd
+	try "or during the restore" holds_on n1 paused n2 ckpt.post-restore restart n1 mosix-mfsd
+fi
+try "it leaves home again" holds_on n2 moved n2
+try "its unlocking lets the rivals in" unlocks
+here 'touch relock close stop'
+
 posix_stays() {
-	job_dir "$job"
-	job_start "$job" -- "python3 $program hold posix"
-	wait_for 30 job_more_lines "$job" 0
-	refused n2 "locked for writing, $job_base/work/$job/posix, .*Linux cannot pass on, in process [0-9]+ \(python3\)"
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id "$job")" 2>&1)" 'locked for writing'
-	here 'touch unlock relock close stop'
+	begin n1
+	refused n2 "locked for writing, $job_base/work/$job/posix, in process [0-9]+, .*cannot leave home: .*also open elsewhere"
+	unlocks
+	step relock
+	here 'rm got.*'
+}
+job=stays rival=rival kinds=posix
+try "a POSIX lock does not leave home while rivals have the file open" posix_stays
+leaves_and_closes() {
+	moved n2
+	rivals
+	nobody_got_in
+	step close
+	rivals_get_in
+	here 'touch stop'
 	job_wait "$job" 20
 }
-job=stays
-try "a job with a POSIX lock stays at home" posix_stays
+try "it leaves once they have closed it, and then ends with the job's own close" leaves_and_closes
+
+# The job has passed its descriptor to an outsider, which needs no open(2) to take the lock.
+shared_description() {
+	job_dir "$job"
+	here "python3 $program receive" >/dev/null 2>&1 </dev/null &
+	wait_for 20 here 'test -e listens'
+	job_start "$job" -- "python3 $program share"
+	wait_for 30 job_more_lines "$job" 0
+	refused n2 'cannot leave home: .*also open elsewhere'
+	here 'touch drop'
+	holds_on n2 moved n2
+	assert_eq "$(here "grep -c \"OFDLCK.*READ.*:\$(stat -c %i posix) [02] \" /proc/locks")" 2 "read locks"
+	here 'touch stop'
+	job_wait "$job" 20
+}
+job=shares
+! campaign || try "it stays while an outsider has its descriptor, and then leaves with the job's read locks" shared_description
+
+child_locks() {
+	job_dir "$job"
+	job_start "$job" -- "python3 $program child"
+	wait_for 30 job_more_lines "$job" 0
+	returns_from_n2 moved n2
+	here 'touch stop'
+	job_wait "$job" 20
+}
+job=child
+try "a child's POSIX lock on a file that its parent has opened leaves and returns" child_locks
 
 # kept_by NODE TO MESSAGE COMMAND: the shell command takes a lock, and the job then cannot move from NODE to TO
 kept_by() {
@@ -168,8 +274,14 @@ kept_by() {
 	job_wait "$job" 20
 }
 job=twice
-try "so does one that has its locked file open twice" kept_by n1 n2 'which it has open twice' 'exec 3>f 4<f; flock 3'
+try "a job stays if it has its locked file open twice" kept_by n1 n2 'which it has open twice' 'exec 3>f 4<f; flock 3'
 job=foreign
+foreign_posix() {
+	lab sh n1 install -m 666 /dev/null "$job_base/work/posix"
+	kept_by n1 n2 'work/posix, .*belongs to another user, in process' \
+		"ln -s ../posix; exec python3 $program child"
+}
+! campaign || try "so does one with a POSIX lock on another user's file" foreign_posix
 try "a lock on another user's file does not come home, because opens of that file would wait" \
 	kept_by n2 n1 'belongs to another user' 'exec 3</etc/hostname; flock 3'
 
@@ -203,8 +315,9 @@ transaction() {
 		    time.sleep(0.05)
 		db.execute("COMMIT")
 	PY
-	job_start "$job" -n n2 -- 'python3 job.py'
+	job_start "$job" -n n1 -- 'python3 job.py'
 	wait_for 30 job_more_lines "$job" 0
+	moved n2
 	moved n3
 	assert_match "$(sql 'INSERT INTO t VALUES(2)' 2>&1 || true)" 'database is locked'
 	here 'touch stop'

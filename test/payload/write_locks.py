@@ -4,8 +4,13 @@
 # write_locks.py rival NAME KIND...: tries to get these locks, both waiting and polling. Creates the
 #   file "got.NAME.KIND" when it has had one, and exits when it has had all.
 # write_locks.py visitor NAME KIND...: the same, but it only polls, and opens the file for each try.
+# write_locks.py once KIND: tries once, and exits with 3 if the lock is taken.
+# write_locks.py child: opens the file, and a child holds a POSIX write lock on it until "stop".
+# write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
+#   read lock. Sends the descriptor to "write_locks.py receive", which keeps it until "drop".
 import fcntl
 import os
+import socket
 import struct
 import sys
 import threading
@@ -70,8 +75,52 @@ def visitor(name, kind):
     open(f"got.{name}.{kind}", "w").close()
 
 
+def once(kind):
+    try:
+        lock(kind, os.open(kind, os.O_RDWR))
+    except BlockingIOError:
+        sys.exit(3)
+
+
+def child():
+    fd = os.open("posix", os.O_WRONLY | os.O_CREAT, 0o600)
+    if os.fork() == 0:
+        lock("posix", os.dup(fd))
+        print("locked", flush=True)
+    wait_for("stop")
+
+
+def share():
+    fd = os.open("posix", os.O_RDWR | os.O_CREAT, 0o600)
+    lock("posix", fd)
+    fcntl.lockf(fd, fcntl.LOCK_SH, 1, 0)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as outsider:
+        outsider.connect("socket")
+        socket.send_fds(outsider, [b"x"], [fd])
+    if os.fork() == 0:
+        fcntl.lockf(fd, fcntl.LOCK_SH, 1, 2)
+        print("locked", flush=True)
+    wait_for("stop")
+
+
+def receive():
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as own:
+        own.bind("socket")
+        open("listens", "w").close()
+        socket.recv_fds(own, 1, 1)
+    wait_for("drop")
+
+
 if sys.argv[1] == "hold":
     hold(sys.argv[2:])
+elif sys.argv[1] == "once":
+    once(sys.argv[2])
+elif sys.argv[1] == "child":
+    child()
+elif sys.argv[1] == "share":
+    share()
+elif sys.argv[1] == "receive":
+    receive()
 elif sys.argv[1] == "visitor":
     for each in sys.argv[3:]:
         threading.Thread(target=visitor, args=(sys.argv[2], each)).start()
