@@ -192,12 +192,14 @@ Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the 
 home they can be lost like all locks in _/mfs_, if the link is cut for a minute or *mosix-mfsd* dies
 (*mosix-consistency*(7)). An exclusive lock or a write lock prevents a move in these cases:
 
-- it is a POSIX lock (F_SETLK, *lockf*(3)), and the job is at home;
+- it is a POSIX lock (F_SETLK, *lockf*(3)) at home, and several of the job's processes have such
+  write locks on the file;
 - the job has the file open twice, or holds several kinds of lock on it;
 - the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
 - the source, the destination or the file's node runs a version before 0.4.0.
 
-Such a lock comes home only if the file is the user's own, and lies on a local disk or a tmpfs.
+Such a lock comes home, and a POSIX lock leaves home, only if the file is the user's own, and lies
+on a local disk or a tmpfs.
 No other program may have the file open, not even to wait for the lock, and a mapping of the file may
 count as such a use. *mosixctl explain* does not know this beforehand. Up to 256 programs that open
 the file during the move wait until it has ended; further ones get EPERM.
@@ -305,7 +307,10 @@ jobs near their files. *mosix-consistency*(7) describes when nodes see each othe
 A file's device and inode numbers are not the same at home and on other nodes. A move waits while a
 program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
 compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
-input and warns.
+input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning.
+
+Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
+may not search.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.
@@ -313,6 +318,8 @@ that were built without large file support.
 Programs that watch files with *inotify*(7), such as *tail -f*, receive events on every node. They
 receive the events for changes made during a move as soon as they resume. These limits apply:
 
+- GNU *tail* polls instead if it starts away from home, so *tail -F* notices a rotation some seconds
+  later.
 - Away from home, opening or reading a file generates no event.
 - Away from home, a new name generates IN_ATTRIB instead of IN_CREATE if a program on the node has
   found it before the event arrives.
