@@ -85,7 +85,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 		r = wiped_areas_save(job->cgroup, extra);
 	if (r == 0)
 		r = save_locks(extra, job->cgroup);
-	if (r == 0 && lock_offers)
+	if (r == 0)
 		r = lock_handover_offer(job->cgroup, extra, lock_offers);
 	if (r == 0)
 		r = open_files_record(job, extra);

@@ -324,7 +324,8 @@ int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_of
 			if (!info)
 				continue;
 			r = list_posix_locks(extra, pids[i], f.number, info);
-			if (r == 0 && descriptor_locks_get(&remote, pids[i], f.number, info, &l))
+			if (r == 0 && offers &&
+			    descriptor_locks_get(&remote, pids[i], f.number, info, &l))
 				r = offer_descriptor(&o, pids[i], f.number, &l);
 		}
 	}

@@ -27,8 +27,8 @@ struct lock_offers {
 /* Adds a lock that criu may not save to the Worker__Extra @arg. Returns 0 or -ENOMEM. */
 int lock_handover_list(void *arg, const Image__FileLock *lock);
 /*
- * Offers the write locks of the frozen job, and lists them in @extra. Returns 0 or a negative
- * errno.
+ * Lists the frozen job's POSIX locks in @extra. Also offers and lists its write locks, unless
+ * @offers is NULL, as for a checkpoint. Returns 0 or a negative errno.
  */
 int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_offers *offers);
 /*

@@ -264,6 +264,20 @@ child_locks() {
 job=child
 try "a child's POSIX lock on a file that its parent has opened leaves and returns" child_locks
 
+child_is_restored() {
+	local id
+	job_dir "$job"
+	id=$(here "mosix-run -d -n n1 -o out python3 $program child")
+	wait_for 30 job_more_lines "$job" 0
+	here "mosixctl checkpoint $id saved && mosixctl kill -KILL $id"
+	assert_status 137 here "mosixctl wait $id"
+	id=$(here 'mosix-run -d -n n1 --restore saved')
+	assert_eq "$(newcomer 20)" 3 "status of a newcomer"
+	here "touch stop && mosixctl wait $id"
+}
+job=saved
+try "a restore gives it back too" child_is_restored
+
 # kept_by NODE TO MESSAGE COMMAND: the shell command takes a lock, and the job then cannot move from NODE to TO
 kept_by() {
 	job_dir "$job"
