@@ -264,6 +264,7 @@ struct served_file {
 	atomic_bool flocked;
 	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */
 	atomic_bool flock_shared;   /* another copy of the job may hold that description too */
+	atomic_bool was_offered;    /* @fd may have become a description that a user shares */
 	bool has_open_grant;        /* has MFS_GRANT_WHILE_OPEN */
 	atomic_bool has_write_gate; /* see delegation/write_behind.c */
 	uint64_t write_refused_ms;  /* last refusal of MFS_GRANT_WRITES; deleg.lock */

@@ -253,6 +253,25 @@ shared_description() {
 job=shares
 ! campaign || try "it stays while an outsider has its descriptor, and then leaves with the job's read locks" shared_description
 
+# Whoever shares a description chooses the signal that its owner gets.
+no_owner() {
+	job_dir "$job"
+	here "python3 $program receive >owner" >/dev/null 2>&1 </dev/null &
+	wait_for 20 here 'test -e listens'
+	job_start "$job" -- "python3 $program lend"
+	wait_for 30 job_more_lines "$job" 0
+	moved n2
+	here 'exec 3<flock; touch opened; until [ -e drop ]; do sleep 0.05; done' &
+	wait_for 20 here 'test -e opened'
+	refused n1 'also open elsewhere'
+	here 'touch drop stop'
+	job_wait "$job" 20
+	wait_for 20 here 'test -s owner'
+	assert_eq "$(here 'cat owner')" 0 "owner of the description"
+}
+job=owner
+try "mosix-mfsd does not become the owner of a description that a user shares" no_owner
+
 child_locks() {
 	job_dir "$job"
 	job_start "$job" -- "python3 $program child"

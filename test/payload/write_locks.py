@@ -8,6 +8,7 @@
 # write_locks.py child: opens the file, and a child holds a POSIX write lock on it until "stop".
 # write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
 #   read lock. Sends the descriptor to "write_locks.py receive", which keeps it until "drop".
+# write_locks.py lend: the same with a flock.
 import fcntl
 import os
 import socket
@@ -90,13 +91,25 @@ def child():
     wait_for("stop")
 
 
+def send(fd):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as outsider:
+        outsider.connect("socket")
+        socket.send_fds(outsider, [b"x"], [fd])
+
+
+def lend():
+    fd = os.open("flock", os.O_RDWR | os.O_CREAT, 0o600)
+    lock("flock", fd)
+    send(fd)
+    print("locked", flush=True)
+    wait_for("stop")
+
+
 def share():
     fd = os.open("posix", os.O_RDWR | os.O_CREAT, 0o600)
     lock("posix", fd)
     fcntl.lockf(fd, fcntl.LOCK_SH, 1, 0)
-    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as outsider:
-        outsider.connect("socket")
-        socket.send_fds(outsider, [b"x"], [fd])
+    send(fd)
     if os.fork() == 0:
         fcntl.lockf(fd, fcntl.LOCK_SH, 1, 2)
         print("locked", flush=True)
@@ -107,8 +120,9 @@ def receive():
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as own:
         own.bind("socket")
         open("listens", "w").close()
-        socket.recv_fds(own, 1, 1)
+        fds = socket.recv_fds(own, 1, 1)[1]
     wait_for("drop")
+    print(fcntl.fcntl(fds[0], fcntl.F_GETOWN))
 
 
 if sys.argv[1] == "hold":
@@ -117,6 +131,8 @@ elif sys.argv[1] == "once":
     once(sys.argv[2])
 elif sys.argv[1] == "child":
     child()
+elif sys.argv[1] == "lend":
+    lend()
 elif sys.argv[1] == "share":
     share()
 elif sys.argv[1] == "receive":

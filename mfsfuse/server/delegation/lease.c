@@ -10,9 +10,12 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/fanotify.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/array.h"
@@ -45,6 +48,28 @@ bool lease_is_alone(int fd)
 		return false;
 	fcntl(fd, F_SETLEASE, F_UNLCK);
 	return true;
+}
+
+/*
+ * A lease makes its taker the owner of the description, and whoever shares that can have any signal
+ * sent to the owner. So a child takes the lease, and any signal only makes the answer false.
+ */
+bool lease_is_alone_shared(int fd)
+{
+	const pid_t pid = (pid_t)syscall(SYS_clone, CLONE_FILES, 0, 0, 0, 0);
+	int status = -1;
+	sigset_t all;
+
+	if (pid == 0) {
+		sigfillset(&all);
+		syscall(SYS_rt_sigprocmask, SIG_SETMASK, &all, NULL, sizeof(uint64_t));
+		syscall(SYS_exit, syscall(SYS_fcntl, fd, F_SETLEASE, F_WRLCK) < 0);
+	}
+	while (pid > 0 && TEMP_FAILURE_RETRY(waitpid(pid, &status, __WALL | WUNTRACED)) > 0 &&
+	       WIFSTOPPED(status))
+		kill(pid, SIGKILL);
+	fcntl(fd, F_SETLEASE, F_UNLCK);
+	return status == 0;
 }
 
 static bool is_writer_at_gate(const struct gate_event *event)

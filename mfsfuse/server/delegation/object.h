@@ -182,6 +182,8 @@ void lease_start(void);
 bool lease_is_system_file(int fd);
 /* True if @fd, which is open for writing, is the only open file of its inode. */
 bool lease_is_alone(int fd);
+/* The same for a description that a user's process may share. It is far slower. */
+bool lease_is_alone_shared(int fd);
 /* True if any process has the file open for writing, or is opening it so. @fd must be read-only. */
 bool lease_has_writer(int fd);
 /*

@@ -179,7 +179,7 @@ void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd,
  */
 static bool try_writes(const struct request *rq, struct served_file *f)
 {
-	if ((f->flags & O_ACCMODE) != O_WRONLY ||
+	if ((f->flags & O_ACCMODE) != O_WRONLY || f->was_offered ||
 	    (uint64_t)clock_ms() < f->write_refused_ms + RETRY_GRANT_MS)
 		return false;
 	if (!begin_writes(rq, &f->node, f->fd)) {

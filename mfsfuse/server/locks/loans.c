@@ -173,15 +173,7 @@ static void open_gate(struct loan *l)
 
 static bool is_alone(const struct loan *l)
 {
-	bool alone;
-
-	if (l->holder < 0)
-		return lock_offer_is_alone(&l->locks.ticket);
-	alone = lease_is_alone(l->fd);
-	/* The description is the job's own, and must not keep the lease's signal. */
-	(void)fcntl(l->fd, F_SETOWN, 0);
-	(void)fcntl(l->fd, F_SETSIG, 0);
-	return alone;
+	return l->holder < 0 ? lock_offer_is_alone(&l->locks.ticket) : lease_is_alone_shared(l->fd);
 }
 
 static int close_gate_if_alone(struct loan *l)
@@ -206,6 +198,8 @@ static void release_locks(const struct loan *l)
 /* Returns false while the copy on this node still holds one of the locks. */
 static bool take_locks(int fd, const struct mfs_join *j)
 {
+	bool has_all = true;
+
 	if (j->flock)
 		return flock(fd, (int)j->flock | LOCK_NB) == 0 || errno != EAGAIN;
 	for (uint32_t i = 0; i < j->count; i++) {
@@ -214,9 +208,9 @@ static bool take_locks(int fd, const struct mfs_join *j)
 					    .l_len = (off_t)j->list[i].len};
 
 		if (fcntl(fd, F_OFD_SETLK, &range) < 0 && errno == EAGAIN)
-			return false;
+			has_all = false;
 	}
-	return true;
+	return has_all;
 }
 
 static bool is_still_offered(const struct loan *l)

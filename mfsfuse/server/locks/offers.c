@@ -113,7 +113,7 @@ static bool is_alone_with_companion(const struct offer *o)
 
 	if (place < 0 || flags < 0 || dup3(o->fd, o->companion, O_CLOEXEC) < 0)
 		return false;
-	alone = lease_is_alone(o->fd);
+	alone = lease_is_alone_shared(o->fd);
 	again = reopen_fd(place, flags & ~O_NOFOLLOW);
 	if (again >= 0)
 		(void)dup3(again, o->companion, O_CLOEXEC);
@@ -128,5 +128,5 @@ bool lock_offer_is_alone(const struct mfs_ticket *ticket)
 
 	LOCK_SCOPE(&lock);
 	o = find_offer(ticket);
-	return o && (o->companion < 0 ? lease_is_alone(o->fd) : is_alone_with_companion(o));
+	return o && (o->companion < 0 ? lease_is_alone_shared(o->fd) : is_alone_with_companion(o));
 }

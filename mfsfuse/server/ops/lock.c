@@ -676,6 +676,7 @@ int op_offer_locks(struct request *rq, struct reply *rp)
 
 	if (r < 0)
 		return r;
+	file.f->was_offered = true;
 	if (rq->h.b == MFS_HOLDER_FILE) {
 		if (!file.f->flocked)
 			return -ENOLCK;
