@@ -62,17 +62,25 @@ static void add_local_lock(const char *line, struct descriptor_locks *l)
 		l->exclusive |= kind;
 }
 
-void descriptor_locks_parse(const char *info, struct descriptor_locks *ret)
+bool descriptor_locks_next_posix(const char **info, struct mfs_record_lock *ret)
 {
-	*ret = (struct descriptor_locks){0};
-	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
-		add_local_lock(p, ret);
+	while ((*info = strstr(*info, "\nlock:"))) {
+		struct descriptor_locks one = {0};
+
+		add_local_lock((*info)++, &one);
+		*ret = one.list[0];
+		if (one.held == LOCK_KIND_POSIX)
+			return true;
+	}
+	return false;
 }
 
 bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
 			  struct descriptor_locks *ret)
 {
-	descriptor_locks_parse(info, ret);
+	*ret = (struct descriptor_locks){0};
+	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
+		add_local_lock(p, ret);
 	if (ret->exclusive)
 		return true;
 	*ret = (struct descriptor_locks){0};

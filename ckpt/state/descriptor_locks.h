@@ -17,8 +17,8 @@ struct descriptor_name {
 char *descriptor_info(const struct proc_fds *f);
 /* Returns the name of the open file for a message. */
 struct descriptor_name descriptor_name(pid_t pid, int fd);
-/* Gets all locks that this node's kernel lists in the fdinfo @info. */
-void descriptor_locks_parse(const char *info, struct descriptor_locks *ret);
+/* Gets the next POSIX lock in the fdinfo *@info, and advances that. Returns false at the end. */
+bool descriptor_locks_next_posix(const char **info, struct mfs_record_lock *ret);
 /* Returns true, and fills @ret, if the descriptor with the fdinfo @info holds a write lock. */
 bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
 			  struct descriptor_locks *ret);

@@ -285,23 +285,20 @@ int lock_handover_list(void *arg, const Image__FileLock *lock)
 static int list_posix_locks(Worker__Extra *extra, pid_t pid, int fd, const char *info)
 {
 	Image__FileLock m = IMAGE__FILE_LOCK__INIT;
-	struct descriptor_locks l;
-	int r;
+	struct mfs_record_lock range;
+	int r = 0;
 
-	descriptor_locks_parse(info, &l);
-	if (!(l.held & LOCK_KIND_POSIX))
-		return 0;
 	m.has_flag = m.has_type = m.has_pid = m.has_fd = m.has_start = m.has_len = true;
 	m.flag = LOCK_KIND_POSIX;
 	m.fd = fd;
-	r = proc_ns_pid(pid, &m.pid);
-	for (uint32_t i = 0; r == 0 && i < l.count; i++) {
-		if (l.kinds[i] != LOCK_KIND_POSIX)
-			continue;
-		m.type = l.list[i].type;
-		m.start = (int64_t)l.list[i].start;
-		m.len = (int64_t)l.list[i].len;
-		r = lock_handover_list(extra, &m);
+	while (r == 0 && descriptor_locks_next_posix(&info, &range)) {
+		m.type = range.type;
+		m.start = (int64_t)range.start;
+		m.len = (int64_t)range.len;
+		if (!m.pid)
+			r = proc_ns_pid(pid, &m.pid);
+		if (r == 0)
+			r = lock_handover_list(extra, &m);
 	}
 	return r;
 }
