@@ -17,8 +17,11 @@
 
 #define PORTS_MAX 64 /* of a job: the bits of PortCheck.closed */
 #define CHECK_SECONDS (TEST_NUMBER("tunnels/check-ms", 500) / 1000.0)
-#define WARN_MS 2000   /* the copy of an aborted move home may hold a port for a moment */
-#define RETRY_SHARE 50 /* tries that fail take at most this fraction of the daemon's time */
+#define WARN_MS 2000 /* the copy of an aborted move home may hold a port for a moment */
+/* Opening a port may search all sockets. That takes at most these fractions of the daemon's time.
+ */
+#define ALL_JOBS_SHARE 5
+#define ONE_JOB_SHARE 20
 
 struct stand_in {
 	enum { PORT_CLOSED, PORT_TAKEN, PORT_REPORTED, PORT_OPEN } state;
@@ -32,6 +35,7 @@ struct forwarded_ports {
 	uint64_t home_cgroup; /* the id of the cgroup that the job has left; 0 = not known */
 	uint64_t closed;      /* as in PortCheck */
 	struct ev_timer check;
+	struct time_budget searches;
 	size_t count;
 	struct tcp_port ports[PORTS_MAX];
 	struct stand_in stand_ins[PORTS_MAX];
@@ -87,21 +91,24 @@ static void on_client(void *job, int fd, struct in_addr from)
 
 static void open_port(struct forwarded_ports *f, size_t i)
 {
-	static struct time_budget failures;
-	const int64_t began_usec = clock_usec();
+	static struct time_budget all_jobs;
+	int64_t usec;
 	struct stand_in *s = &f->stand_ins[i];
 	struct err e;
 	int fd;
 
-	if (s->state == PORT_OPEN || (s->state != PORT_CLOSED && time_budget_wait(&failures)))
+	if (s->state == PORT_OPEN || time_budget_wait(&all_jobs) || time_budget_wait(&f->searches))
 		return;
+	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000;
 	fd = loopback_tcp_listen(&f->ports[i], f->job->spec->uid, f->home_cgroup);
+	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000 - usec;
+	time_budget_spend(&all_jobs, usec, ALL_JOBS_SHARE);
+	time_budget_spend(&f->searches, usec, ONE_JOB_SHARE);
 	if (fd >= 0) {
 		acceptor_start(&s->acceptor, f->job->d->loop, fd, on_client, f->job);
 		s->state = PORT_OPEN;
 		return;
 	}
-	time_budget_spend(&failures, clock_usec() - began_usec, RETRY_SHARE);
 	if (s->state == PORT_CLOSED) {
 		s->state = PORT_TAKEN;
 		s->taken_ms = clock_ms();

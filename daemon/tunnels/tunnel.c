@@ -35,7 +35,7 @@ struct tunnel_key {
 struct tunnel {
 	struct mosixd *d;
 	struct tunnel_key key;
-	uid_t uid;            /* of the job */
+	uid_t uid;            /* of the client */
 	uint64_t connects_to; /* the id of the job's cgroup; 0 once the socket is connected */
 	struct ev_io io;
 
@@ -252,12 +252,12 @@ void tunnel_open(const struct job *j, int fd)
 	struct tcp_port port;
 
 	loopback_tcp_prepare(fd);
-	if (!has_room(j->d, j->spec->uid) || fchown(fd, j->spec->uid, (gid_t)-1) < 0 ||
-	    loopback_tcp_client(fd, &port, &m.uid) < 0) {
+	if (loopback_tcp_client(fd, &port, &m.uid) < 0 || !has_room(j->d, m.uid) ||
+	    fchown(fd, j->spec->uid, (gid_t)-1) < 0) {
 		fd_close(fd);
 		return;
 	}
-	if (!tunnel_new(j->d, &key, j->spec->uid, fd))
+	if (!tunnel_new(j->d, &key, m.uid, fd))
 		return;
 	m.has_job = m.has_gen = m.has_number = m.has_port = m.has_uid = true;
 	m.job = j->id;
@@ -274,13 +274,13 @@ static int connect_to_copy(const struct copy *c, const struct tunnel_key *key,
 	struct tunnel *t;
 	int fd;
 
-	if (!has_room(c->d, c->uid) || !loopback_tcp_is_served(port, cgroup))
+	if (!has_room(c->d, client) || !loopback_tcp_is_served(port, cgroup))
 		return -ECONNREFUSED;
 	fd = loopback_tcp_connect(port, client);
 	if (fd < 0)
 		return fd;
 	loopback_tcp_prepare(fd);
-	t = tunnel_new(c->d, key, c->uid, fd);
+	t = tunnel_new(c->d, key, client, fd);
 	if (!t)
 		return -ENOMEM;
 	t->connects_to = cgroup;

@@ -160,10 +160,11 @@ slow_client() {
 	client echo
 	step_number tunnels/per-user 1 n2
 	fails reached
+	lab sh -u alice n1 $pair who 127.0.0.1 $port
 	lab sh n1 systemctl stop mock-flood
 	wait_for 10 reached
 }
-port_step "a client that does not read holds up no other, and connections are limited" slow_client
+port_step "a client that does not read holds up no other, and each client's connections are limited" slow_client
 
 crash() { # NODE
 	serve
