@@ -355,9 +355,13 @@ static int on_restored(struct destination *d)
 	FAIL_POINT("ckpt/restored");
 	steps_add(&d->w->steps, "checked");
 	worker_hurry(false);
-	r = worker_tell(d->w, ENGINE_RESTORED,
-			xfer_receiver_bytes(d->receiver) + page_store_bytes(d->pages), d->init);
-	return r < 0 ? r : 1;
+	/*
+	 * The guest may run the job and close the channel before this call returns, so an error
+	 * must not kill the job. A guest that misses the event cleans up, as after our death.
+	 */
+	(void)worker_tell(d->w, ENGINE_RESTORED,
+			  xfer_receiver_bytes(d->receiver) + page_store_bytes(d->pages), d->init);
+	return 1;
 }
 
 static int on_criu(struct destination *d)

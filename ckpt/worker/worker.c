@@ -21,6 +21,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -56,7 +57,9 @@ static int send_event(struct worker *w, const Worker__Event *ev, int fd)
 		w->steps.count = 0;
 	}
 	r = msg_send(w->chan, WORKER_EVENT, &whole.base, fd);
-	return r < 0 ? r : chan_flush(w->chan, TELL_MS);
+	if (r >= 0)
+		r = chan_flush(w->chan, TELL_MS);
+	return r < 0 || ev->kind != ENGINE_RESTORED ? r : FAIL_POINT("ckpt/told-restored");
 }
 
 int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, pid_t pid)

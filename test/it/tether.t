@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks the tether (doc/tether.md): "this machine" is home for a job on any node.
 # everyday: home's loopback, unix sockets and processes from another node; crashes while a call is held
+# campaign: a cut link while a call is held
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 lab_need 2
@@ -173,8 +174,8 @@ threads_and_moves() {
 }
 try "each thread has the tether after moves, and only once" threads_and_moves
 
-survives() { # FAIL-POINT NODE
-	lab sh "$2" sh -c "install -m 777 -d /run/mosix-fail; echo kill >/run/mosix-fail/$1"
+survives() { # FAIL-POINT NODE [ACTION]
+	lab sh "$2" sh -c "install -m 777 -d /run/mosix-fail; echo ${3:-kill} >/run/mosix-fail/$1"
 	assert_eq "$(script <<-'SH'
 		serve TCP4-LISTEN:7110,reuseaddr 'echo >>count; echo home'
 		$job -n n2 socat -u TCP4:localhost:7110 -
@@ -185,6 +186,27 @@ survives() { # FAIL-POINT NODE
 }
 try "a held call is made once if its judge crashes" survives tether.judge n2
 try "and if home's daemon crashes" survives daemon.pull n1
+try "or the guest that is to receive the job" survives destination.restored n1
+try "or the daemon of the job's node" survives daemon.source.dumped n2
+try "or if the worker finds its channel closed after its last event" survives ckpt.told-restored n1 error
+
+link_breaks() {
+	lab sh n1 sh -c 'install -m 777 -d /run/mosix-fail; echo pause >/run/mosix-fail/ckpt.restored'
+	script >"$test_tmp/said" <<-'SH' &
+		serve TCP4-LISTEN:7110,reuseaddr 'echo >>count; echo home'
+		$job -n n2 socat -u TCP4:localhost:7110 -
+		wc -l <count
+	SH
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.restored.reached
+	lab net n2 cut
+	wait_for 60 fails no_link_down
+	lab sh n1 rm /run/mosix-fail/ckpt.restored
+	lab net n2 heal
+	wait $!
+	wait_for 60 lab sh -u alice n1 mosix-run -n n2 true
+	assert_eq "$(cat "$test_tmp/said")" $'home\n1'
+}
+! campaign || try "or if the link breaks" link_breaks
 
 # Python installs its handlers without SA_RESTART, and ctypes does not repeat a call.
 handles_signals() {
