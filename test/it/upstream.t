@@ -1,8 +1,8 @@
 #!/bin/bash
 # Runs tests of coreutils, bash and git without MOSIX and as jobs, and compares their verdicts. differential/known.txt
-# lists the accepted differences. UPSTREAM='^bash/' picks tests by a regular expression; all of them take many hours.
-# campaign: a sample of the tests of coreutils, bash and git at home, on another node and moved; UPSTREAM picks others
-# time limit: 1200 s
+# lists the accepted differences. UPSTREAM='^git/' picks tests by a regular expression; all of git's take hours.
+# campaign: the tests of coreutils and bash, and a sample of git's, at home, on another node and moved; UPSTREAM picks others
+# time limit: 3000 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 campaign || [ -n "${UPSTREAM:-}" ] || skip "only in the campaign"

@@ -5,7 +5,7 @@
 usage: suites.py SUITES KNOWN NODE [PATTERN]
 
 SUITES is a writable copy of the folder that test/lab/mkupstream makes, and KNOWN lists the accepted differences.
-Without PATTERN it runs a fixed sample.
+Without PATTERN it runs the tests of coreutils and bash, and a fixed sample of git's.
 """
 import itertools
 import os
@@ -20,8 +20,8 @@ from pathlib import Path
 
 LIMIT_SECONDS = 600
 AT_ONCE = 3
-ONE_IN = {"coreutils": 10, "bash": 8, "git": 100}
-TOO_LONG_FOR_SAMPLE = ("coreutils/help/help-version", "git/t1092-")
+ONE_IN = {"coreutils": 1, "bash": 1, "git": 100}
+TOO_LONG_FOR_SAMPLE = "git/t1092-"
 FIRST_MOVE_SECONDS = 0.1
 PAUSE_GROWTH = 1.5  # from one move to the next, so that a long test does not spend its time on moves
 
