@@ -51,7 +51,7 @@ static void add_local_lock(const char *line, struct descriptor_locks *l)
 		kind = strcmp(word, "POSIX") == 0 ? LOCK_KIND_POSIX : LOCK_KIND_OFD;
 		l->incomplete |= l->count == MFS_LOCKS_MAX;
 		if (!l->incomplete) {
-			l->kinds[l->count] = kind;
+			l->kinds[l->count] = (uint8_t)kind;
 			l->list[l->count++] = r;
 		}
 	} else {
