@@ -246,6 +246,8 @@ beyond 1800. The following lack the time before the last move; *mosixctl ps* sho
 - the clocks of threads in a program that uses neither glibc nor musl;
 - all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
 
+A child that has dumped core just before a move reports its signal, but not the dump (WCOREDUMP).
+
 A child of *vfork*(2) reads the earlier times of its parent until it executes a program.
 
 *CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint

@@ -17,6 +17,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/preload/zombie_status.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"
@@ -24,6 +25,7 @@
 #include "common/pack.h"
 
 #define MODE_COMPAT 2u
+#define TASK_DEAD 2u
 
 static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
 {
@@ -40,12 +42,27 @@ static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
 	return false;
 }
 
+static int mark_zombie(Image__TaskCore *t)
+{
+	char *name;
+
+	if (!t->exit_code || !t->comm || strlen(t->comm) >= strlen(ZOMBIE_MARK))
+		return false;
+	if (asprintf(&name, ZOMBIE_MARK "%u %s", t->exit_code, t->comm) < 0)
+		return -ENOMEM;
+	free(t->comm);
+	t->comm = name;
+	return true;
+}
+
 static int fix_core(ProtobufCMessage *m, void *arg)
 {
 	Image__Core *core = (Image__Core *)m;
 	Image__Regs *regs = core->thread_info ? core->thread_info->gpregs : NULL;
 	uint64_t blocked = core->thread_core ? core->thread_core->blk_sigset : 0;
 
+	if (core->tc && core->tc->task_state == TASK_DEAD)
+		return mark_zombie(core->tc);
 	if (!regs || !regs->has_ax || !regs->has_orig_ax || !regs->has_ip)
 		return false;
 	if (regs->has_mode && regs->mode == MODE_COMPAT)

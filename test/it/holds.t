@@ -292,6 +292,35 @@ print(sorted(os.listdir(fd)))'"
 }
 try "a job with an open directory moves" begin_directory
 
+# ---------------------------------------------------------------- ended children
+
+zombies() {
+	job_dir zombies
+	lab push n1 - $job_base/work/zombies/job.py <<-'PY'
+		import os, time
+		codes = {}
+		for code in 0, 3, 127, 128, 200, 255, -9, -15, -64:
+		    pid = os.fork()
+		    if not pid:
+		        os._exit(code) if code >= 0 else os.kill(os.getpid(), -code)
+		    os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
+		    codes[pid] = code
+		print("ready", flush=True)
+		while not os.path.exists("stop"):
+		    time.sleep(0.05)
+		for pid, code in codes.items():
+		    assert open(f"/proc/{pid}/comm").read() == "python3\n"
+		    assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == code, code
+	PY
+	job_start zombies -n n1 -- 'python3 job.py'
+	wait_for 30 job_more_lines zombies 0
+	job_move zombies n2
+	job_move zombies n1
+	lab sh -u "$job_user" n1 touch work/zombies/stop
+	job_wait zombies 30
+}
+try "children that have ended keep their names and statuses" zombies
+
 # ---------------------------------------------------------------- walks through trees
 
 # These programs compare device numbers while they walk a tree: find, du, and Python's rmtree (like rm -r).
