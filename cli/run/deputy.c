@@ -6,6 +6,7 @@
 #include "cli/run/deputy.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -30,6 +31,7 @@
 #include "common/net/message.h"
 
 #define TICK_MS 250
+#define HEAP_KEPT_BYTES (2 << 20)
 #define ACK_FLUSH_MS 1000
 /* How long to wait for a new daemon if the old one went away while it started the job. */
 #define AWAY_MS TEST_NUMBER("deputy/away-ms", 10000)
@@ -327,6 +329,9 @@ struct deputy_end deputy_run(struct deputy *d)
 {
 	struct deputy_end end;
 
+	/* The link frees a buffer whenever it runs empty. New pages each time would slow a pipe. */
+	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
+	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
 	d->own_error = deputy_signal_init(d);
 	if (!d->own_error)
 		process_pending(d);

@@ -175,7 +175,7 @@ static void on_job_stopped(struct deputy *d, int sig)
 
 static void on_main_ended(struct deputy *d, int status)
 {
-	group_witness_stop(&d->witness); /* now, while we wait for the daemon anyway */
+	group_witness_kill(&d->witness);
 	d->main_ended = true;
 	d->main_status = (uint32_t)status;
 	d->output_at = clock_ms();

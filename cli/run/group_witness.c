@@ -48,6 +48,12 @@ void group_witness_start(struct group_witness *w)
 	w->pid = pid > 0 ? pid : 0;
 }
 
+void group_witness_kill(const struct group_witness *w)
+{
+	if (w->pid)
+		(void)pidfd_send_signal(w->pidfd, SIGKILL, NULL, 0);
+}
+
 void group_witness_stop(struct group_witness *w)
 {
 	siginfo_t info;

@@ -20,6 +20,8 @@ struct group_witness {
 
 /* If no child can be started, every signal counts as one for the deputy alone. */
 void group_witness_start(struct group_witness *w);
+/* Lets the child die early, so that group_witness_stop() need not wait for that. */
+void group_witness_kill(const struct group_witness *w);
 void group_witness_stop(struct group_witness *w);
 /* Returns true if the group has got @sig since the last question about that signal. */
 bool group_witness_saw(struct group_witness *w, int sig);
