@@ -44,12 +44,10 @@ static struct child *children;
 
 IN_CHILD static long call(long number, long a, long b, long c, long d)
 {
-	register long r10 __asm__("r10") = d;
-
-	__asm__ volatile("syscall"
+	__asm__ volatile("mov %4, %%r10; syscall"
 			 : "+a"(number)
-			 : "D"(a), "S"(b), "d"(c), "r"(r10)
-			 : "rcx", "r11", "memory");
+			 : "D"(a), "S"(b), "d"(c), "r"(d)
+			 : "rcx", "r10", "r11", "memory");
 	return number;
 }
 
