@@ -13,6 +13,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/fanotify.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -50,21 +51,28 @@ bool lease_is_alone(int fd)
 	return true;
 }
 
+__attribute__((no_sanitize("address", "thread"))) static int take_write_lease(void *fd)
+{
+	return syscall(SYS_fcntl, *(const int *)fd, F_SETLEASE, F_WRLCK) < 0;
+}
+
 /*
  * A lease makes its taker the owner of the description, and whoever shares that can have any signal
  * sent to the owner. So a child takes the lease, and any signal only makes the answer false.
+ * The child shares our memory: during a fork(), newcomers would gather at the gate and count.
  */
 bool lease_is_alone_shared(int fd)
 {
-	const pid_t pid = (pid_t)syscall(SYS_clone, CLONE_FILES, 0, 0, 0, 0);
+	_Alignas(16) char stack[16384];
+	sigset_t all, before;
 	int status = -1;
-	sigset_t all;
+	pid_t pid;
 
-	if (pid == 0) {
-		sigfillset(&all);
-		syscall(SYS_rt_sigprocmask, SIG_SETMASK, &all, NULL, sizeof(uint64_t));
-		syscall(SYS_exit, syscall(SYS_fcntl, fd, F_SETLEASE, F_WRLCK) < 0);
-	}
+	/* The C library would leave out two signals of its own. */
+	memset(&all, 0xff, sizeof(all));
+	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &all, &before, sizeof(uint64_t));
+	pid = clone(take_write_lease, stack + sizeof(stack), CLONE_VM | CLONE_FILES, &fd);
+	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &before, NULL, sizeof(uint64_t));
 	while (pid > 0 && TEMP_FAILURE_RETRY(waitpid(pid, &status, __WALL | WUNTRACED)) > 0 &&
 	       WIFSTOPPED(status))
 		kill(pid, SIGKILL);
