@@ -18,7 +18,8 @@
 #define PORTS_MAX 64 /* of a job: the bits of PortCheck.closed */
 #define CHECK_SECONDS (TEST_NUMBER("tunnels/check-ms", 500) / 1000.0)
 #define WARN_MS 2000 /* the copy of an aborted move home may hold a port for a moment */
-/* Opening a port may search all sockets. That takes at most these fractions of the daemon's time.
+/* Opening a port may search all sockets. Later tries take at most these fractions of the daemon's
+ * time.
  */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
@@ -26,6 +27,7 @@
 struct stand_in {
 	enum { PORT_CLOSED, PORT_TAKEN, PORT_REPORTED, PORT_OPEN } state;
 	int64_t taken_ms; /* since when it cannot be opened, by clock_ms() */
+	bool was_tried;
 	struct acceptor acceptor;
 };
 
@@ -97,8 +99,13 @@ static void open_port(struct forwarded_ports *f, size_t i)
 	struct err e;
 	int fd;
 
-	if (s->state == PORT_OPEN || time_budget_wait(&all_jobs) || time_budget_wait(&f->searches))
+	if (s->state == PORT_OPEN)
 		return;
+	/* The first try must not wait: another user could take the port once the old copy is gone.
+	 */
+	if (s->was_tried && (time_budget_wait(&all_jobs) || time_budget_wait(&f->searches)))
+		return;
+	s->was_tried = true;
 	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000;
 	fd = loopback_tcp_listen(&f->ports[i], f->job->spec->uid, f->home_cgroup);
 	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000 - usec;
