@@ -5,11 +5,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "job/init/init.h"
 
 static const char *control_socket_path(void)
 {
@@ -20,6 +22,11 @@ static const char *control_socket_path(void)
 
 static int connect_error(int r, struct err *e)
 {
+	if (r == -ENOENT && access(INIT_STATE_FILE, F_OK) == 0)
+		return err_set(
+			e, r,
+			"this command runs inside a job, which cannot reach the cluster; start "
+			"that job with 'mosix-run --spread'");
 	if (r == -ENOENT || r == -ECONNREFUSED)
 		return err_set(e, r,
 			       "mosixd does not run on this node (nothing listens on %s): start it "

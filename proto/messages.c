@@ -115,6 +115,7 @@ static const struct message_info table[] = {
 	ROW(PORT_CHECK_RESULT,   D(port_check),          2 * KIB,     0,          PEER),
 	ROW(TUNNEL_OPEN,         D(tunnel_open),         KIB,         0,          PEER),
 	ROW(TUNNEL_DATA,         D(tunnel_data),         SMALL,       0,          PEER),
+	ROW(FAMILY_CLIENT,       RAW,                    0,           0,          FROM_GUEST),
 
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),

@@ -33,7 +33,7 @@ static bool may_stay_at_home(struct deputy *d)
 
 	if (o->checkpoint_every)
 		return false;
-	if (!o->node && !o->on)
+	if (o->spread || (!o->node && !o->on))
 		return true;
 	if (!d->node_table && client_ask_nodes(&d->node_table, NULL) < 0)
 		return false;
@@ -92,7 +92,8 @@ void deputy_descriptors_start(struct deputy *d, bool taken)
 		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM)
 			deputy_stream_add(d, ud->list[i]);
 	user_descriptors_let_go(ud);
-	if (ud->first_real && !d->opts->home && (d->opts->verbose || isatty(STDERR_FILENO)))
+	if (ud->first_real && !d->opts->home && !d->opts->spread &&
+	    (d->opts->verbose || isatty(STDERR_FILENO)))
 		deputy_say(d,
 			   "the job stays on this node, because descriptor %d cannot travel; with "
 			   "--close-fds it can move",

@@ -208,6 +208,9 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.n_descriptors = ud->count;
 	p->spec.home_only |= ud->first_real != 0;
 	p->spec.has_wait_all = p->spec.wait_all = o->wait_all;
+	p->spec.has_spread = p->spec.spread = o->spread;
+	p->spec.send = o->send;
+	p->spec.n_send = o->send_count;
 	p->spec.has_same_output = p->spec.same_output = o->same_output;
 	/* The PID of a mosix-run that exits at once will soon be another process's. */
 	p->start.has_pid = p->start.has_parent_pid = !o->detach;

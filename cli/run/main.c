@@ -54,7 +54,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return RUN_EXIT_FAILED;
 	}
-	if (home_shm_is_named(opts.argv))
+	if (!opts.spread && home_shm_is_named(opts.argv))
 		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
 		      "command names there; put them into /tmp\n",
 		      stderr);

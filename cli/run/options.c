@@ -7,6 +7,7 @@
 
 #include <argp.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,7 @@
 #include "common/net/published_port.h"
 #include "common/number.h"
 #include "common/version.h"
+#include "job/container/job_spec.h"
 
 const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 
@@ -35,10 +37,18 @@ enum {
 	OPT_PIPE_OUTPUT,
 	OPT_CLOSE_FDS,
 	OPT_NO_TETHER,
-	OPT_WAIT_ALL
+	OPT_WAIT_ALL,
+	OPT_SPREAD,
+	OPT_SEND
 };
 
 static const struct argp_option options[] = {
+	{"spread", OPT_SPREAD, NULL, 0, "let the job's processes use all nodes, each on its own",
+	 0},
+	{"send", OPT_SEND, "PROGRAMS", 0,
+	 "with --spread: these programs are worth another node from their first run, like "
+	 "sim,'fit-*'",
+	 0},
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
 	{"best", 'b', NULL, 0, "start the job on the best node, even if this one is idle", 0},
 	{"on", 'r', "NODES", 0, "run the job on these nodes only, like n1,3-5", 0},
@@ -190,6 +200,24 @@ static error_t parse_network_option(int key, const char *arg, struct argp_state 
 	return 0;
 }
 
+static void parse_programs(struct argp_state *state, struct run_opts *o, const char *list)
+{
+	static char names[JOB_SEND_MAX][NAME_MAX + 1], *patterns[JOB_SEND_MAX];
+
+	o->send = patterns;
+	for (size_t len; *(list += strspn(list, ", ")); list += len) {
+		len = strcspn(list, ", ");
+		if (len > NAME_MAX || memchr(list, '/', len) || o->send_count == JOB_SEND_MAX) {
+			argp_error(state,
+				   "--send takes up to %d names of programs, without directories",
+				   JOB_SEND_MAX);
+			return;
+		}
+		patterns[o->send_count] = memcpy(names[o->send_count], list, len);
+		o->send_count++;
+	}
+}
+
 static void check_options(struct argp_state *state, const struct run_opts *o)
 {
 	const struct {
@@ -197,6 +225,14 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		const char *text;
 	} rules[] = {
 		{!o->argc && !o->restore, "no program was given"},
+		{o->send && !o->spread, "--send needs --spread"},
+		{o->spread && (o->node || o->best),
+		 "--spread excludes --node and --best, because the job itself stays here; --on "
+		 "names the nodes for its processes"},
+		{o->spread && (o->home || o->lock || o->no_tether),
+		 "--spread excludes --home, --lock and --no-tether, because its processes must be "
+		 "able to leave and to come back"},
+		{o->spread && o->replicas, "--spread and --replicas exclude each other"},
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
 		{o->same_output && !o->restore, "--same-output needs --restore"},
@@ -253,6 +289,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->no_tether;
 	case OPT_WAIT_ALL:
 		return &o->wait_all;
+	case OPT_SPREAD:
+		return &o->spread;
 	case 'b':
 		return &o->best;
 	case 'F':
@@ -300,6 +338,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case 'J':
 		o->name = arg;
+		return 0;
+	case OPT_SEND:
+		parse_programs(state, o, arg);
 		return 0;
 	case ARGP_KEY_ARG:
 		o->argv = state->argv + state->next - 1;

@@ -53,6 +53,9 @@ struct run_opts {
 	bool inherits;              /* the job gets the caller's files and further descriptors, … */
 	bool close_fds;             /* … but none above 2 */
 	bool no_tether;
+	bool spread; /* the job's processes may leave one by one */
+	char **send; /* patterns for the programs that always may */
+	size_t send_count;
 	bool wait_all; /* the job ends with its last process */
 	bool verbose;
 	bool reports_usage; /* at the job's end */

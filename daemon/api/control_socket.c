@@ -155,7 +155,7 @@ static int client_take_share(struct clients *ct, struct client *c)
 	return 0;
 }
 
-static void control_socket_on_accept(struct mosixd *d, int fd)
+static void add_client(struct mosixd *d, int fd, uint64_t inside)
 {
 	struct client *c = calloc(1, sizeof(*c));
 	int r = -ENOMEM;
@@ -165,6 +165,7 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 		return;
 	}
 	c->d = d;
+	c->inside = inside;
 	c->process = (struct process)PROCESS_NULL;
 	c->serial = ++d->clients.last_serial;
 	r = client_read_credentials(c, fd);
@@ -181,6 +182,16 @@ static void control_socket_on_accept(struct mosixd *d, int fd)
 	timer_start(d->loop, &c->idle, client_on_idle, c, IDLE_SECONDS, IDLE_SECONDS);
 	DL_APPEND(d->clients.list, c);
 	d->clients.count++;
+}
+
+static void control_socket_on_accept(struct mosixd *d, int fd)
+{
+	add_client(d, fd, 0);
+}
+
+void control_socket_adopt(struct mosixd *d, uint64_t job, int *fd)
+{
+	add_client(d, steal_fd(fd), job);
 }
 
 int control_socket_new(struct mosixd *d, struct err *e)

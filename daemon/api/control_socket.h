@@ -7,11 +7,15 @@
 #ifndef MOSIX_DAEMON_API_CONTROL_SOCKET_H
 #define MOSIX_DAEMON_API_CONTROL_SOCKET_H
 
+#include <stdint.h>
+
 #include "common/err.h"
 
 struct mosixd;
 
 int control_socket_new(struct mosixd *d, struct err *e);
 void control_socket_free(struct mosixd *d);
+/* Serves a connection that the guest of @job has accepted inside that job. */
+void control_socket_adopt(struct mosixd *d, uint64_t job, int *fd);
 
 #endif

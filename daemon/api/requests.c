@@ -28,6 +28,7 @@
 #include "daemon/cluster/pending_requests.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/ended_jobs.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
@@ -221,12 +222,14 @@ static void forward_request(struct mosixd *d, const struct requester *who, uint3
 /* Returns the job that local process @pid belongs to, or 0 if there is none that @who may see. */
 static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t pid)
 {
-	struct job *j = jobs_find_deputy(d, pid);
+	const struct client *asker = clients_find(d, who->client_serial);
+	const uint64_t inside = asker ? asker->inside : 0;
+	struct job *j = inside ? family_find_pid(d, inside, pid) : jobs_find_deputy(d, pid);
 	struct copy *c;
 
 	if (j)
 		return who->uid && who->uid != j->spec->uid ? 0 : j->id;
-	c = copies_find_pid(d, pid);
+	c = inside ? NULL : copies_find_pid(d, pid);
 	if (!c)
 		return 0;
 	return who->uid && who->uid != c->uid ? 0 : c->key.job;
@@ -316,12 +319,22 @@ static void answer_mfs(struct mosixd *d, const struct requester *who)
 	request_answer(d, who, &m);
 }
 
+/* A job of root lacks the capabilities with which root runs a node. */
+static bool is_for_administrator(Mosix__RequestOp op)
+{
+	return op == MOSIX__REQUEST_OP__OP_INVITE || (is_about_node(op) && needs_root(op));
+}
+
 void request_from_client(struct client *c, Mosix__Request *m)
 {
 	struct requester who = {.client_serial = c->serial, .uid = c->uid};
 	struct mosixd *d = c->d;
 
 	c->pending_requests++;
+	if (c->inside && is_for_administrator(m->op)) {
+		request_fail(d, &who, EPERM, "Only root may do this, and not inside a job");
+		return;
+	}
 	if (is_about_job(m->op)) {
 		route_job_request(d, &who, m);
 		return;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the messages and events to which users' requests react (daemon/base/events.h). */
+#include "daemon/api/control_socket.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/events.h"
 #include "daemon/cluster/dispatch.h"
@@ -17,4 +18,5 @@ static const struct message_handler messages[] = {
 
 const struct subscriptions api_subscriptions = {
 	.messages = messages,
+	.client_inside = control_socket_adopt,
 };

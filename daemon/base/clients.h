@@ -28,6 +28,7 @@ struct client {
 	gid_t *groups;
 	uint32_t group_count;
 	struct user_share *share;
+	uint64_t inside;               /* the job from inside which it has connected, or 0 */
 	struct job *job;               /* for a deputy: the job that this connection serves */
 	bool has_sent;                 /* its first message has been received */
 	unsigned int pending_requests; /* requests that await their final answer */

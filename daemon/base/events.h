@@ -86,6 +86,8 @@ struct subscriptions {
 	void (*copy_added)(struct mosixd *d);
 	/* Asks for the bundle (job/init/init.h) of a job that starts. The asker closes it. */
 	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
+	/* A process of @job has connected to the daemon. The subscriber steals @fd. */
+	void (*client_inside)(struct mosixd *d, uint64_t job, int *fd);
 	/* @c has left the table and is about to be freed. */
 	void (*copy_removed)(struct copy *c);
 	/* The job has exited by itself. */

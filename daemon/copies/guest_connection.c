@@ -126,6 +126,15 @@ static int on_link(struct copy *c, const struct chan_frame *f)
 	return 0;
 }
 
+static int on_family_client(const struct copy *c)
+{
+	_cleanup_fd_ int fd = chan_take_fd(c->conn->chan);
+
+	if (fd >= 0)
+		PUBLISH(c->d, client_inside, c->d, c->key.job, &fd);
+	return 0;
+}
+
 /* Repeats the orders and reports that may have been lost while the guest was disconnected. */
 static void resume_guest(struct copy *c)
 {
@@ -172,6 +181,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 	}
 	if (f->type == MOSIX__MSG_TYPE__MSG_LINK)
 		return on_link(c, f);
+	if (f->type == MOSIX__MSG_TYPE__MSG_FAMILY_CLIENT)
+		return on_family_client(c);
 	m = msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;

@@ -97,6 +97,10 @@ static int check_can_save(const struct job *j, struct err *e)
 	if (j->search || j->checkpoints.awaits_recovery || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "It is not running");
+	if (j->spec->spread || j->spec->parent)
+		return err_set(e, -ENOTSUP,
+			       "It runs under --spread, and a checkpoint holds only the processes "
+			       "of one node");
 	if (j->frozen)
 		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
 	if (j->moving || j->checkpoints.req)

@@ -45,7 +45,7 @@ void deputy_refuse(struct client *c, uint32_t status, const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
-	m.has_error = true;
+	m.has_error = m.has_never_ran = m.never_ran = true;
 	m.error = status;
 	m.text = (char *)text;
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);

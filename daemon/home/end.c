@@ -46,6 +46,7 @@ void job_send_ended(struct job *j)
 	m.has_cpu_usec = m.has_max_rss = true;
 	m.cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
 	m.max_rss = j->max_rss;
+	m.has_pulled = m.pulled = j->pull.successes || j->pull.refusals;
 	m.text = j->end_reason[0] ? j->end_reason : NULL;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_ENDED, &m.base, -1);
 }
@@ -54,7 +55,7 @@ static void log_end(const struct job *j)
 {
 	if (j->lost)
 		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
-	else
+	else if (!j->spec->automatic)
 		log_info("Job %s has ended: it %s", jobid_str(j->id).s,
 			 wait_status_text((int)j->status).s);
 }

@@ -134,6 +134,7 @@ struct job {
 	bool placed_by_policy; /* balancing chose the node, so home may try another */
 	bool best;             /* mosix-run --best: choose the best node even if home is idle */
 	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
+	bool never_ran;        /* its start has failed before the program could begin */
 	uint8_t placement_retries; /* how often it was placed again */
 	uint32_t claimed_load;     /* the load that home assumes its node to have */
 
@@ -180,6 +181,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 
 /* Returns true if the job may run on @node (mosix-run --on). */
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
+/* The same, but a root and its automatic children may always be at home. */
+bool job_spec_tolerates(const Mosix__JobSpec *s, uint32_t node);
 
 /* signals.c */
 

@@ -30,7 +30,7 @@ static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct no
 
 	if (!n)
 		return err_set(e, -ENOENT, "There is no node %.128s in this cluster", m->node);
-	if (!job_spec_allows(m->spec, n->number))
+	if (!job_spec_tolerates(m->spec, n->number))
 		return err_set(e, -EINVAL, "%s is not among the nodes that the job may run on",
 			       node_title(d, n->number));
 	if (!node_is_reachable(n))
@@ -125,7 +125,8 @@ void job_note_placement(struct job *j, const struct balance_decision *dec)
 	decision_pack(&m, dec, j->d->config.self);
 	snprintf(text, sizeof(text), "%s%s", balance_reason_sentence(m.reason),
 		 dec->one_way ? ", but cannot move home from there" : "");
-	decision_log(j->d, j->id, &m, dec->one_way ? "is placed one way" : "is placed");
+	if (!j->spec->automatic)
+		decision_log(j->d, j->id, &m, dec->one_way ? "is placed one way" : "is placed");
 	decision_keep(j, &m, text);
 	j->d->counters.decisions[dec->reason]++;
 }
@@ -178,7 +179,7 @@ bool job_start_elsewhere(struct job *j, const char *why)
 	if (choose_again(j, &node, &dec, &e) < 0)
 		return false;
 	n = nodes_find(j->d, node);
-	if (!n || place_at(j, n, &dec) < 0)
+	if (!n || (n->self && j->spec->automatic) || place_at(j, n, &dec) < 0)
 		return false;
 	job_note_placement(j, &dec);
 	return job_send_start(j) >= 0 || job_start_elsewhere(j, "the link to it is down");

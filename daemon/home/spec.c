@@ -341,6 +341,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "carry a job's descriptors above 2";
 	else if (info && s->restore_file && s->n_descriptors && !info->descriptors)
 		lack = "take a restored job that had a file as its standard output";
+	else if (info && s->parent && !info->families)
+		lack = "run a job that another one has started (--spread)";
 	else if (info && s->shares_run && !info->descriptors)
 		lack = "give a job the /run/lock of its home";
 	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
@@ -354,4 +356,9 @@ bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)
 		if (s->allowed[i] == node)
 			return true;
 	return s->n_allowed == 0;
+}
+
+bool job_spec_tolerates(const Mosix__JobSpec *s, uint32_t node)
+{
+	return job_spec_allows(s, node) || (node == s->home && (s->spread || s->automatic));
 }

@@ -25,6 +25,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/descriptor_spec.h"
@@ -47,6 +48,7 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.text = (char *)text;
 	m.node = j->copy.node;
 	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
+	m.has_never_ran = m.never_ran = j->never_ran;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
@@ -130,8 +132,9 @@ void job_started(struct job *j)
 	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
-	log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
-		 j->spec->uid, node_title(j->d, j->copy.node));
+	if (!j->spec->automatic)
+		log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
+			 j->spec->uid, node_title(j->d, j->copy.node));
 	j->d->counters.started[j->copy.node != j->d->config.self]++;
 	/* Confirm the start of a detached job only when its record is on disk. */
 	if (j->pending_writes)
@@ -187,6 +190,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 	    (job_start_elsewhere(j, m->text) ||
 	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
 		return 0;
+	j->never_ran = !m->pid;
 	if (m->exec_error)
 		status = m->exec_error == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
 	if (m->text && m->text[0])
@@ -222,8 +226,10 @@ void jobs_link_failed(struct node *n)
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
 		    j->start_epoch != node_epoch(n))
 			continue;
-		if (j->killed || !job_start_elsewhere(j, text))
-			job_start_failed(j, EXIT_FAILED, text);
+		if (!j->killed && job_start_elsewhere(j, text))
+			continue;
+		j->never_ran = true;
+		job_start_failed(j, EXIT_FAILED, text);
 	}
 }
 
@@ -329,6 +335,7 @@ static void on_send_failed(struct job *j, int r)
 	if (job_start_elsewhere(j, "the link to it is down"))
 		return;
 	err_sys(&e, r, "Cannot start the job on %s", node_title(j->d, j->copy.node));
+	j->never_ran = true;
 	job_end(j, NULL, e.text);
 }
 
@@ -374,10 +381,15 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	}
 	if (check_room(c, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
 	    job_pids_choose(c->d, c->uid, m, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
-	    job_spec_check(c, m->spec, e) < 0 || job_spec_default_network(c->d, m, e) < 0 ||
-	    checkpoint_bind_to_home(c->d, m, e) < 0 || set_number(c->d, m->spec, e) < 0 ||
-	    job_choose_node(c->d, m, &n, dec, e) < 0)
+	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
+	    job_spec_default_network(c->d, m, e) < 0 || checkpoint_bind_to_home(c->d, m, e) < 0 ||
+	    set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
+	if (m->spec->automatic && n->self) {
+		family_add_stayer(c);
+		err_set(e, 0, "Home is the best node");
+		return NULL;
+	}
 	j = new_job(c, m, n, e);
 	if (!j)
 		return NULL;
@@ -423,6 +435,7 @@ void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
 	r = job_write_record(j);
 	if (r < 0) {
 		err_sys(&e, r, "Cannot write the job's record (see /run/mosix)");
+		j->never_ran = true;
 		job_start_failed(j, EXIT_FAILED, e.text);
 		return;
 	}

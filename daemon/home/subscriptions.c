@@ -2,6 +2,7 @@
 /* Lists the messages and events to which a job's home reacts (daemon/base/events.h). */
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
 
@@ -47,4 +48,5 @@ const struct subscriptions home_subscriptions = {
 	.node_given_up = jobs_node_dead,
 	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
+	.job_dropped = family_on_job_dropped,
 };

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 
 static void send_settings(const struct job *j, bool frozen)
@@ -31,7 +32,7 @@ static void send_settings(const struct job *j, bool frozen)
 		m.allowed = &home;
 	}
 	m.has_memory_hint = m.has_cpu_bound = m.has_io_bound = m.has_job_class = true;
-	m.memory_hint = s->memory_hint;
+	m.memory_hint = s->spread ? 0 : s->memory_hint;
 	m.cpu_bound = s->cpu_bound;
 	m.io_bound = s->io_bound;
 	m.job_class = s->job_class;
@@ -47,12 +48,12 @@ void job_send_settings(const struct job *j)
 {
 	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving &&
 	    !j->checkpoints.awaits_recovery)
-		send_settings(j, j->frozen);
+		send_settings(j, family_is_frozen(j));
 }
 
 void job_thaw_to_move(const struct job *j)
 {
-	if (j->frozen)
+	if (family_is_frozen(j))
 		send_settings(j, false);
 }
 
@@ -106,7 +107,9 @@ int job_freeze(struct job *j, bool on, struct err *e)
 			       on ? "frozen" : "continued");
 	}
 	log_info("Job %s is %s", id.s, on ? "frozen" : "continued");
-	job_send_settings(j);
+	for (const struct job *member = jobs_first(j->d); member; member = member->hh.next)
+		if (member == j || member->spec->parent == j->id)
+			job_send_settings(member);
 	return 0;
 }
 

@@ -328,6 +328,11 @@ static int check_job(const struct job *j, const struct node *target, const struc
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
 			       id.s);
+	if (j->spec->spread && target->number != j->d->config.self)
+		return err_set(e, -EPERM,
+			       "Job %s stays at home; with --spread only its children move (see "
+			       "mosixctl ps --tree)",
+			       id.s);
 	if (descriptor_spec_first_real(j->spec) >= 0 && target->number != j->d->config.self)
 		return err_set(
 			e, -EPERM,
@@ -336,7 +341,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 			id.s, descriptor_spec_first_real(j->spec));
 	if (j->spec->home_only && target->number != j->d->config.self)
 		return err_set(e, -EPERM, "Job %s was started to stay at home", id.s);
-	if (!job_spec_allows(j->spec, target->number))
+	if (!job_spec_tolerates(j->spec, target->number))
 		return err_set(e, -EPERM, "Job %s is not allowed to run on %s (mosix-run --on)",
 			       id.s, node_title(j->d, target->number));
 	return 0;

@@ -20,7 +20,7 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	m.has_source = true;
 	m.spec = mv->job->spec;
 	m.spec->has_user_placed = true;
-	m.spec->user_placed = !mv->who.by_daemon || m.spec->n_allowed;
+	m.spec->user_placed = !m.spec->automatic && (!mv->who.by_daemon || m.spec->n_allowed);
 	m.source = mv->machine.source;
 	if (mv->job->move_request) {
 		m.has_automatic = m.has_claimed_load = m.has_demand = m.has_memory = true;

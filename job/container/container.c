@@ -408,11 +408,11 @@ static int share_dev(struct container *c, struct err *e)
 }
 
 /*
- * Gives the job its home's directory @point, which lies in /run. If that is missing, as after a
- * logout, the job gets an empty one that is read-only: a restore needs all of the job's mounts.
+ * Gives the job its home's directory @point, which lies in /run or /dev. If that is missing, as
+ * after a logout, the job gets an empty one that is read-only: a restore needs all of the job's
+ * mounts.
  */
-static int share_run_directory(struct container *c, const char *tree, const char *point,
-			       struct err *e)
+static int share_directory(struct container *c, const char *tree, const char *point, struct err *e)
 {
 	_cleanup_free_ char *own = NULL, *source = NULL;
 	bool exists;
@@ -434,11 +434,26 @@ static int share_run_directory(struct container *c, const char *tree, const char
 
 static int share_run(struct container *c, const struct container_trees *t, struct err *e)
 {
-	const int r = share_run_directory(c, t->tree, "/run/lock", e);
+	const int r = share_directory(c, t->tree, "/run/lock", e);
 	char point[32];
 
 	snprintf(point, sizeof(point), "/run/user/%u", t->uid);
-	return r < 0 ? r : share_run_directory(c, t->tree, point, e);
+	return r < 0 ? r : share_directory(c, t->tree, point, e);
+}
+
+static int share_shm(struct container *c, const struct container_trees *t, struct err *e)
+{
+	char source[PATH_MAX], point[PATH_MAX];
+	int r;
+
+	snprintf(source, sizeof(source), "%s/ext/" ENGINE_SHM_KEY, c->dir);
+	snprintf(point, sizeof(point), "%s/ext" CONTAINER_OWN_SHM, c->dir);
+	r = mkdir_p(point, 0755);
+	if (r >= 0)
+		r = container_add(c, ENGINE_SHM_KEY, CONTAINER_OWN_SHM, source, false);
+	if (r < 0)
+		return err_sys(e, r, "cannot create " CONTAINER_OWN_SHM " for the job");
+	return share_directory(c, t->tree, "/dev/shm", e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
@@ -461,7 +476,10 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 		r = share_run(c, t, e);
 	if (r >= 0 && shares_dev)
 		r = share_dev(c, e);
-	return r < 0 ? r : add_own_mounts(c, shares_dev ? OWN_PTS : OWN_DEV, OWN_SHM, e);
+	if (r >= 0)
+		r = add_own_mounts(c, shares_dev ? OWN_PTS : OWN_DEV,
+				   t->shares_shm ? OWN_PTS : OWN_SHM, e);
+	return r < 0 || !t->shares_shm ? r : share_shm(c, t, e);
 }
 
 /* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */

@@ -44,6 +44,7 @@ struct container_start {
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
+	bool shares_ipc;    /* the job gets no IPC namespace */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
 	/*
@@ -57,6 +58,7 @@ struct container_start {
 	void *mounts_arg;
 };
 
+#define CONTAINER_OWN_SHM "/run/mosix/tmp"
 #define CONTAINER_TTY (-2)
 /* The gid of terminals on every distribution. It is a number because names differ between nodes. */
 #define CONTAINER_TTY_GROUP 5
@@ -92,6 +94,7 @@ struct container_trees {
 	bool bound_to_home; /* the job gets this node's /dev, and shares as below */
 	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;
+	bool shares_shm; /* it gets home's /dev/shm, and has its own at CONTAINER_OWN_SHM */
 };
 
 /* Creates the mounts for one copy of a job. */

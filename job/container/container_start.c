@@ -202,7 +202,8 @@ static pid_t spawn_child(struct child *k)
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &old);
 	pid = cgroup_fork(k->s->cgroup,
-			  CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS | CLONE_NEWIPC |
+			  CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
+				  (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
 				  (k->s->set_up_network ? CLONE_NEWNET : 0),
 			  &pidfd);
 	if (!pid) {

@@ -72,6 +72,16 @@ bool job_spec_has_placeholder(const Mosix__JobSpec *spec)
 	       spec->parent_pid != spec->pid;
 }
 
+bool job_spec_shares_memory(const Mosix__JobSpec *spec)
+{
+	return spec->spread || spec->automatic;
+}
+
+bool job_spec_never_moves(const Mosix__JobSpec *spec)
+{
+	return spec->home_only && !spec->spread;
+}
+
 static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 {
 	if (!spec->has_uid || !spec->has_gid || !spec->has_cwd || !spec->n_argv ||
@@ -91,10 +101,14 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 		if (spec->ignored_signals[i] >= 1 && spec->ignored_signals[i] <= 64)
 			s->ignored_signals |= 1ull << (spec->ignored_signals[i] - 1);
 	s->background = spec->background;
-	s->never_moves = spec->home_only;
+	s->never_moves = job_spec_never_moves(spec);
 	s->pid = spec->pid > 1 && spec->pid <= INT32_MAX ? spec->pid : 0;
 	s->parent_pid = job_spec_has_placeholder(spec) ? spec->parent_pid : 0;
 	s->wait_all = spec->wait_all;
+	s->automatic = spec->automatic;
+	s->blocked_signals = spec->blocked_signals;
+	s->follows_group = spec->follows_group;
+	s->program_inode = spec->program_inode;
 	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }
 

@@ -28,6 +28,7 @@
 #include "job/guest/daemon_connection.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/explain.h"
+#include "job/guest/family/family_socket.h"
 #include "job/guest/job_copy.h"
 #include "job/guest/kill_orders.h"
 #include "job/guest/late_memory.h"
@@ -50,6 +51,7 @@ struct guest {
 
 	struct daemon_connection *daemon;
 	struct explain *explain;
+	struct family_socket *family_socket;
 	struct kill_orders *kill_orders;
 	struct late_memory *late;
 	struct lease *lease;

@@ -43,6 +43,7 @@ static struct {
 	int mounts_fd; /* the mount namespace of the job */
 	ev_io error_io, init_io, watch_io;
 	uint32_t status;  /* wait status of the last change that init reported */
+	bool has_begun;   /* the program has been executed */
 	bool killed;      /* the job has got SIGKILL */
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
@@ -62,6 +63,8 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
 	m.text = (char *)text;
+	m.has_pid = life.has_begun;
+	m.pid = (int32_t)g->copy.init;
 	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
 }
 
@@ -81,6 +84,7 @@ static void on_program_started(struct guest *g)
 	struct err e = {0};
 	int r = guest_job_watch(g, &e);
 
+	life.has_begun = true;
 	if (r < 0) {
 		guest_start_failed(g, -r, false, e.text);
 		return;
@@ -123,9 +127,11 @@ int guest_build_container(struct guest *g, struct err *e)
 	struct container_trees t = {
 		.home_node = jobid_home(g->copy.job),
 		.tree = job_copy_find_tree(&g->copy, tree),
-		.bound_to_home = g->copy.spec->home_only && job_copy_is_at_home(&g->copy),
+		.bound_to_home =
+			job_spec_never_moves(g->copy.spec) && job_copy_is_at_home(&g->copy),
 		.shares_run = g->copy.spec->shares_run,
 		.uid = g->copy.spec->uid,
+		.shares_shm = job_spec_shares_memory(g->copy.spec),
 	};
 	int r;
 
@@ -157,6 +163,8 @@ int guest_build_container(struct guest *g, struct err *e)
 	r = container_build(&g->copy.container, g->copy.job, g->copy.gen, &t, e);
 	if (r >= 0 && g->copy.spec->home_names && g->relays_names)
 		r = user_names_listen(g->names, e);
+	if (r >= 0)
+		r = family_socket_listen(g->family_socket, e);
 	return r;
 }
 
@@ -170,6 +178,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
 		.fds = child,
 		.nice = g->copy.spec->nice,
+		.shares_ipc = job_spec_shares_memory(g->copy.spec),
 		.first_pid = job_spec_first_pid(g->copy.spec),
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
@@ -445,7 +454,8 @@ static char *list_warnings(const struct guest *g)
 		{life.end.killed_others,
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},
-		{WIFEXITED(life.status) && container_has_shm_files(&g->copy.container),
+		{WIFEXITED(life.status) && !job_spec_shares_memory(g->copy.spec) &&
+			 container_has_shm_files(&g->copy.container),
 		 "the job has left files in its own /dev/shm, which are lost; write results to "
 		 "another directory"},
 		{life.end.other_pid, "the program did not have the PID of mosix-run, because "

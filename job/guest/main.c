@@ -39,6 +39,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	children_reap(g->copy.init, store_process_pid(g->store));
 	guest_job_before_wait(g);
 	streams_before_wait(g->streams);
+	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
 }
@@ -141,8 +142,9 @@ static bool create_modules(struct guest *g)
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
+	g->family_socket = family_socket_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store && g->names && g->tether && g->kill_orders;
+	       g->stats && g->store && g->names && g->tether && g->kill_orders && g->family_socket;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

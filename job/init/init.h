@@ -90,7 +90,7 @@ struct init_limit {
 };
 
 /* The same as in the message Descriptor, which describes the fields. */
-enum init_descriptor_kind { INIT_NULL, INIT_COPY, INIT_STREAM, INIT_REAL };
+enum init_descriptor_kind { INIT_NULL, INIT_COPY, INIT_STREAM, INIT_REAL, INIT_TOKENS };
 
 struct init_descriptor {
 	uint32_t number, kind, source, flags;
@@ -118,6 +118,9 @@ struct init_spec {
 	bool never_moves;         /* the job never moves, so it needs no system-call filter */
 	uint32_t pid, parent_pid; /* 0: any, and no placeholder for the parent */
 	bool wait_all;            /* the job ends with its last process */
+	/* These four are as in JobSpec. */
+	bool automatic, follows_group;
+	uint64_t blocked_signals, program_inode;
 	struct init_descriptor *descriptors;
 	size_t descriptor_count;
 	const void *tether; /* a seccomp filter for the program (doc/tether.md) */

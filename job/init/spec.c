@@ -14,6 +14,7 @@
 #define SPEC_VERSION 2u
 #define SPEC_VERSION_STAYS 3u
 #define SPEC_VERSION_INHERITS 4u
+#define SPEC_VERSION_AUTOMATIC 5u
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -55,6 +56,8 @@ static void pack_inherited(struct packer *p, const struct init_spec *s)
 
 static uint32_t lowest_version(const struct init_spec *s)
 {
+	if (s->automatic)
+		return SPEC_VERSION_AUTOMATIC;
 	if (s->pid || s->wait_all || s->descriptor_count || s->tether_size)
 		return SPEC_VERSION_INHERITS;
 	return s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION;
@@ -83,6 +86,11 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_u8(p, s->never_moves);
 	if (version >= SPEC_VERSION_INHERITS)
 		pack_inherited(p, s);
+	if (version >= SPEC_VERSION_AUTOMATIC) {
+		pack_u8(p, s->follows_group);
+		pack_u64(p, s->blocked_signals);
+		pack_u64(p, s->program_inode);
+	}
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -164,7 +172,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
 	const uint32_t version = unpack_u32(u);
 
-	if (version < SPEC_VERSION || version > SPEC_VERSION_INHERITS)
+	if (version < SPEC_VERSION || version > SPEC_VERSION_AUTOMATIC)
 		return -EPROTO;
 	s->uid = unpack_u32(u);
 	s->gid = unpack_u32(u);
@@ -183,6 +191,12 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	s->never_moves = version >= SPEC_VERSION_STAYS && unpack_bool(u);
 	if (version >= SPEC_VERSION_INHERITS)
 		unpack_inherited(u, s);
+	s->automatic = version >= SPEC_VERSION_AUTOMATIC;
+	if (s->automatic) {
+		s->follows_group = unpack_bool(u);
+		s->blocked_signals = unpack_u64(u);
+		s->program_inode = unpack_u64(u);
+	}
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

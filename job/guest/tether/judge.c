@@ -27,6 +27,7 @@
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
@@ -188,7 +189,9 @@ static void judge_unix_connect(struct trial *t)
 	struct service *s = &t->verdict->service;
 	struct stat st;
 
-	if (*name && find_socket_file(t, &st)) {
+	if (t->copy->spec->parent && strcmp(name, CONF_CONTROL_SOCK) == 0) {
+		pull(t, "talks to mosixd");
+	} else if (*name && find_socket_file(t, &st)) {
 		s->kind = SERVICE_FILE;
 		s->number = (uint32_t)st.st_ino;
 		s->device = file_kernel_dev(st.st_dev);

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Admits roots and children, and counts the processes that stay in a root; see family.h. */
+#include "daemon/home/family.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/home/jobs.h"
+#include "job/container/job_spec.h"
+
+/* Each takes a descriptor. A node with more of them is full in any case. */
+#define STAYERS_MAX 1024
+
+static struct stayer {
+	uint64_t root;
+	struct process process;
+	struct ev_io ended;
+	struct stayer *prev, *next;
+} *stayers;
+
+static struct job *find_root(struct mosixd *d, uint64_t member)
+{
+	struct job *j = jobs_find(d, member);
+
+	return j && j->spec->parent ? jobs_find(d, j->spec->parent) : j;
+}
+
+static int check_member(const Mosix__JobStart *m, struct err *e)
+{
+	const Mosix__JobSpec *s = m->spec;
+	bool is_valid = s->n_send <= (s->spread ? JOB_SEND_MAX : 0) &&
+			!(s->automatic && (!s->parent || s->spread || m->untethered));
+
+	for (size_t i = 0; is_valid && i < s->n_send; i++)
+		is_valid = strlen(s->send[i]) <= NAME_MAX;
+	if (!is_valid)
+		return err_set(e, -EINVAL, "The job's options for --spread are not valid");
+	if (!s->spread && !s->parent)
+		return 0;
+	if (s->network)
+		return err_set(e, -ENOTSUP,
+			       "A job under --spread cannot have its own network, because the "
+			       "processes of a family share that of their home");
+	if (s->checkpoint_every || s->restore_file)
+		return err_set(e, -ENOTSUP,
+			       "A job under --spread cannot be saved or restored, because a "
+			       "checkpoint holds only the processes of one node");
+	return 0;
+}
+
+/* Leaves @s only those of its nodes that @root has too. */
+static int narrow_nodes(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
+{
+	_cleanup_free_ uint32_t *both = NULL;
+	size_t count = 0;
+
+	if (!root->n_allowed)
+		return 0;
+	both = calloc(root->n_allowed, sizeof(*both));
+	if (!both)
+		return err_sys(e, -ENOMEM, "Cannot describe the job");
+	for (size_t i = 0; i < root->n_allowed; i++)
+		if (job_spec_allows(s, root->allowed[i]))
+			both[count++] = root->allowed[i];
+	if (!count)
+		return err_set(e, -EINVAL,
+			       "Job %s, which starts this one, may use none of these nodes",
+			       jobid_str(root->job).s);
+	free(s->allowed);
+	s->allowed = steal_ptr(both);
+	s->n_allowed = count;
+	return 0;
+}
+
+static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
+{
+	/* Like a daemon, a detached job outlives the one that has started it. */
+	s->has_parent = !s->detach;
+	s->parent = s->detach ? 0 : root->job;
+	if (root->job_class) {
+		s->has_job_class = true;
+		s->job_class = root->job_class;
+	}
+	if (!s->memory_hint) {
+		s->has_memory_hint = root->has_memory_hint;
+		s->memory_hint = root->memory_hint;
+	}
+	if (!s->cpu_bound && !s->io_bound) {
+		s->has_cpu_bound = s->cpu_bound = root->cpu_bound;
+		s->has_io_bound = s->io_bound = root->io_bound;
+	}
+	return narrow_nodes(s, root, e);
+}
+
+int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
+{
+	const struct job *root = find_root(c->d, c->inside);
+	Mosix__JobSpec *s = m->spec;
+	int r = 0;
+
+	s->has_parent = false;
+	s->parent = 0;
+	if (c->inside && (!root || root->killed || root->state == MOSIX__JOB_STATE__JOB_ENDED))
+		return err_set(e, -ESRCH, "The job that starts this one is ending");
+	if (root)
+		r = inherit(s, root->spec, e);
+	if (s->spread)
+		s->has_home_only = s->home_only = true;
+	s->user_placed &= !s->automatic;
+	m->shared_network |= s->spread || s->parent;
+	return r < 0 ? r : check_member(m, e);
+}
+
+struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid)
+{
+	const struct job *root = find_root(d, inside);
+
+	for (struct job *j = root ? jobs_first(d) : NULL; j; j = j->hh.next)
+		if ((j == root || j->spec->parent == root->id) && j->spec->pid == (uint32_t)pid &&
+		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
+			return j;
+	return NULL;
+}
+
+bool family_is_frozen(const struct job *j)
+{
+	const struct job *root = jobs_find(j->d, j->spec->parent);
+
+	return j->frozen || (root && root->frozen);
+}
+
+/* ------------------------------------------------------------------------------- stayers */
+
+static void forget_stayer(struct ev_loop *loop, struct stayer *s)
+{
+	ev_io_stop(loop, &s->ended);
+	process_close(&s->process);
+	DL_DELETE(stayers, s);
+	free(s);
+}
+
+static void on_stayer_ended(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	forget_stayer(loop, w->data);
+}
+
+void family_add_stayer(const struct client *c)
+{
+	const struct job *root = find_root(c->d, c->inside);
+	unsigned int count = 0;
+	struct stayer *s;
+
+	DL_FOREACH (stayers, s)
+		if (s->process.pid == c->process.pid || ++count == STAYERS_MAX)
+			return;
+	s = root ? calloc(1, sizeof(*s)) : NULL;
+	if (!s || process_open_peer(&s->process, client_fd(c)) < 0) {
+		free(s);
+		return;
+	}
+	s->root = root->id;
+	reader_start(c->d->loop, &s->ended, on_stayer_ended, s, s->process.pidfd);
+	DL_APPEND(stayers, s);
+}
+
+unsigned int family_count_stayers(uint64_t root)
+{
+	const struct stayer *s;
+	unsigned int count = 0;
+
+	DL_FOREACH (stayers, s)
+		count += s->root == root;
+	return count;
+}
+
+void family_on_job_dropped(struct job *j)
+{
+	struct stayer *s, *next;
+
+	DL_FOREACH_SAFE (stayers, s, next)
+		if (s->root == j->id)
+			forget_stayer(j->d->loop, s);
+}

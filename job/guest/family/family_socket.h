@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives a member of a family that is at home a control.sock of its own. The guest only accepts the
+ * connections and hands them to mosixd, which so knows from which job each has come.
+ */
+#ifndef MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H
+#define MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H
+
+#include "common/err.h"
+#include "job/guest/daemon_connection.h"
+
+struct family_socket;
+
+struct family_socket *family_socket_new(const struct job_copy *copy,
+					struct daemon_connection *daemon);
+/* Call it when the container is built. Does nothing for other copies. Returns 0 or -errno. */
+int family_socket_listen(struct family_socket *f, struct err *e);
+void family_socket_before_wait(struct family_socket *f);
+
+#endif
