@@ -16,6 +16,7 @@ lib_deputy = static_library('deputy',
   'run/deputy.c',
   'run/deputy_daemon.c',
   'run/deputy_descriptors.c',
+  'run/deputy_family.c',
   'run/deputy_input.c',
   'run/deputy_signal.c',
   'run/deputy_stream.c',
@@ -115,6 +116,13 @@ lib_make = static_library('make', 'make/environment.c', 'make/recipe_line.c', in
 dep_make = declare_dependency(link_with: lib_make, include_directories: root_inc)
 
 executable('mosix-line', 'make/line_main.c',
+  include_directories: root_inc,
+  dependencies: [dep_make, dep_deputy],
+  install: true,
+  install_dir: libexecdir,
+)
+
+executable('mosix-deputy', 'deputy/main.c', 'deputy/ties.c',
   include_directories: root_inc,
   dependencies: [dep_make, dep_deputy],
   install: true,

@@ -15,7 +15,7 @@
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
-#define INJECT_SWAP_MAX 512
+#define INJECT_SWAP_MAX 1536
 
 struct injection {
 	pid_t tid;

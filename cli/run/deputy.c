@@ -53,8 +53,13 @@ void deputy_say(struct deputy *d, const char *fmt, ...)
 
 void deputy_init(struct deputy *d, const struct run_opts *opts)
 {
-	*d = (struct deputy){
-		.opts = opts, .sigfd = -1, .path_down_at = clock_ms(), .caller = getppid()};
+	*d = (struct deputy){.opts = opts,
+			     .sigfd = -1,
+			     .predecessor = -1,
+			     .never_ran = true,
+			     .leaves_keys = opts->automatic,
+			     .path_down_at = clock_ms(),
+			     .caller = getppid()};
 	if (opts->detach)
 		user_io_init_null(&d->io);
 	else if (opts->restore_head)
@@ -97,7 +102,7 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	if (!*until)
 		*until = clock_ms() + AWAY_MS;
 	d->daemon = chan_free(d->daemon);
-	while (!d->daemon && clock_ms() < *until) {
+	while (!d->daemon && (clock_ms() < *until || d->opts->automatic)) {
 		poll(NULL, 0, TICK_MS);
 		deputy_signal_release_late(d);
 		deputy_daemon_redial(d);
@@ -123,7 +128,8 @@ static int wait_started(struct deputy *d, struct err *e)
 			continue;
 		}
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
-		d->start_unknown = until || r != -ECONNRESET;
+		d->start_unknown = until || (r != -ECONNRESET && !chan_queued(d->daemon));
+		d->never_ran = !d->start_unknown;
 		/* A detached job has no deputy, so the next daemon cannot be asked. */
 		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
 			err_sys(e, r == -EPIPE ? -ECONNRESET : r,
@@ -233,7 +239,7 @@ static int poll_timeout(const struct deputy *d)
 	at = earlier(at, d->last_words_until);
 	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
 	if (term_exists(&d->io.term) && !d->io.term.raw &&
-	    (d->io.background || user_io_owns_keys(&d->io)))
+	    (d->io.background || (user_io_owns_keys(&d->io) && !d->leaves_keys)))
 		at = earlier(at, now + TICK_MS);
 	at = earlier(at, retry_deadline(d->keyboard_check_at, now));
 	if (d->main_ended && d->forwarded_signals)
@@ -322,6 +328,9 @@ static struct deputy_end end_of_job(struct deputy *d)
 	/* Lost output or doubled input turns success into failure. */
 	else if (WEXITSTATUS(status) || !(d->output_error || d->input_doubled))
 		end.exit_status = WEXITSTATUS(status);
+	/* The parent knows nothing of MOSIX, and would take our status for the program's. */
+	if (d->opts->automatic && (d->own_error || d->lost))
+		end.signal = SIGKILL;
 	return end;
 }
 

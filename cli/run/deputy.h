@@ -7,6 +7,7 @@
  *	deputy_daemon.c  the daemon's messages, the path of the job link, reconnecting
  *	deputy_descriptors.c  chooses the job's descriptors, and warns of missing ones
  *	deputy_stream.c  copies output and keys between the user's descriptors and the link
+ *	deputy_family.c  does what an automatic child needs beyond that
  *	deputy_input.c   copies input from pipes and files
  *	deputy_signal.c  signals, job control, foreground and background
  */
@@ -36,6 +37,9 @@ struct deputy_input {
 	struct input_peek *peek; /* NULL: reading it consumes it, unless @is_reopened */
 	uint64_t read;
 	bool ended;
+	bool on_demand;
+	uint64_t demanded; /* bytes that were read on demand */
+	uint32_t wanted;   /* bytes of the next read, if it is on demand */
 	/* The job may have opened the file itself, so the deputy leaves its offset alone. */
 	bool is_reopened;
 	bool has_offset; /* the job has opened it, and has left it at @offset */
@@ -55,6 +59,7 @@ struct deputy {
 	uint64_t job; /* 0 until the job is started */
 	bool started;
 	bool start_unknown;       /* the start was requested, but its outcome is unknown */
+	bool never_ran;           /* the start has failed before the program could begin */
 	uint32_t start_error;     /* exit status if the job could not be started, else 0 */
 	char *error_text;         /* error text of JobStartResult, or of JobEnded for a lost job */
 	uint32_t node;            /* where the job runs */
@@ -67,6 +72,7 @@ struct deputy {
 	struct chan *direct;  /* direct path to the guest; NULL: through the daemon */
 
 	struct ufd tty_in, tty_out;
+	bool leaves_keys; /* to other processes, until the job waits for them */
 	struct typed_ahead typed_ahead;
 	struct ufd extra[LINK_STREAM_END - LINK_EXTRA];
 	struct ufd *outputs[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
@@ -96,7 +102,11 @@ struct deputy {
 	uint64_t forwarded_signals; /* signals that were forwarded; signal n is bit n - 1 */
 	int64_t output_at;          /* when output last made progress */
 
-	bool ended, lost;
+	/* The first process of an automatic child has ended, and we were forked for the rest. */
+	bool is_heir;
+	int predecessor; /* a pipe whose end lets the former deputy exit; or -1 */
+
+	bool ended, lost, pulled;
 	uint32_t status; /* as wait(2) returns it */
 	uint64_t cpu_usec, max_rss;
 	int own_error;    /* negative errno: the deputy itself has failed */
@@ -146,6 +156,8 @@ void deputy_daemon_run(struct deputy *d);
 /* Handles one frame from the control channel. */
 void deputy_daemon_message(struct deputy *d, const struct chan_frame *f);
 void deputy_daemon_redial(struct deputy *d);
+/* Drops the connections to daemon and guest. */
+void deputy_daemon_hang_up(struct deputy *d);
 /* Returns true if the job has been unreachable for longer than a move takes. */
 bool deputy_daemon_is_lost(const struct deputy *d);
 void deputy_daemon_send_ack(struct deputy *d);
@@ -163,12 +175,26 @@ void deputy_descriptors_note_offset(struct deputy *d, unsigned int stream, uint6
 /* Leaves the user's files where the ended job has stopped. */
 void deputy_descriptors_give_back(struct deputy *d);
 
+/* deputy_family.c */
+
+/* True if the control message @f has to wait for output. */
+bool deputy_family_holds(const struct deputy *d, const struct link_frame *f);
+/* Handles LINK_WANT and LINK_LEADS, and ignores other messages. */
+void deputy_family_obey(struct deputy *d, const struct link_frame *f);
+/* Signals the other members of our process group. Returns 0 or an errno. */
+int deputy_family_kill_group(struct deputy *d, int sig);
+/* Handles LINK_ORPHANS. Ends this process, and returns in a fork of it. */
+void deputy_family_hand_over(struct deputy *d, int status);
+
 /* deputy_input.c */
 
 void deputy_input_add(struct deputy *d, unsigned int stream, struct ufd *from);
+void deputy_input_set_on_demand(struct deputy *d, unsigned int stream);
 /* Returns the descriptor to poll before deputy_input_read(), or -1. */
 int deputy_input_wanted(struct deputy *d, unsigned int stream);
 void deputy_input_read(struct deputy *d, unsigned int stream);
+/* Handles LINK_WANT. */
+void deputy_input_want(struct deputy *d, unsigned int stream, uint64_t offset, uint32_t count);
 /* Leaves each pipe just behind the last byte that the job is known to have read. */
 void deputy_input_settle(struct deputy *d);
 void deputy_input_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);

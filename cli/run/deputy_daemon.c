@@ -13,6 +13,7 @@
 #include "cli/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 
@@ -53,6 +54,12 @@ static void path_failed(struct deputy *d)
 		path_down(d);
 }
 
+void deputy_daemon_hang_up(struct deputy *d)
+{
+	path_down(d);
+	control_lost(d);
+}
+
 void deputy_daemon_redial(struct deputy *d)
 {
 	Mosix__DeputyHello hello = MOSIX__DEPUTY_HELLO__INIT;
@@ -63,6 +70,7 @@ void deputy_daemon_redial(struct deputy *d)
 		return;
 	hello.has_job = true;
 	hello.job = d->job;
+	hello.has_succeeds = hello.succeeds = d->is_heir;
 	if (msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO, &hello.base, -1) < 0)
 		control_lost(d);
 }
@@ -77,12 +85,14 @@ static void take_text(struct deputy *d, char **text)
 
 static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 {
+	d->predecessor = fd_close(d->predecessor);
 	if (d->started)
 		return;
 	d->started = true;
 	d->job = m->job;
 	d->node = m->node;
 	d->start_error = m->error;
+	d->never_ran = m->never_ran;
 	take_text(d, &m->text);
 	if (!m->error)
 		deputy_descriptors_start(d, m->descriptors);
@@ -95,6 +105,7 @@ static void on_ended(struct deputy *d, Mosix__JobEnded *m)
 		return;
 	d->ended = true;
 	d->lost = m->lost;
+	d->pulled = m->pulled;
 	d->status = m->status;
 	d->cpu_usec = m->cpu_usec;
 	d->max_rss = m->max_rss;

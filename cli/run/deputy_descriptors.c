@@ -48,7 +48,8 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 	struct descriptor_rules rules = {.may_stay = true,
 					 .reopen_input = !o->read_ahead,
 					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
-					 .above_2 = !o->close_fds};
+					 .above_2 = !o->close_fds,
+					 .automatic = o->automatic};
 	int r;
 
 	if (!o->inherits)
@@ -56,6 +57,11 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 	if (o->restore_head)
 		return user_descriptors_like(&d->descriptors, o->restore_head->fields->spec, e);
 	r = user_descriptors_find(&d->descriptors, &d->io, rules, e);
+	if (o->automatic)
+		return r < 0 || !d->descriptors.first_real
+			       ? r
+			       : err_set(e, -ENOTSUP, "descriptor %d cannot travel",
+					 d->descriptors.first_real);
 	if (r == 0 && d->descriptors.first_real && !may_stay_at_home(d)) {
 		rules.may_stay = false;
 		r = user_descriptors_find(&d->descriptors, &d->io, rules, e);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <sys/param.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define READ_SIZE (128u << 10)
@@ -21,6 +22,28 @@ void deputy_input_add(struct deputy *d, unsigned int stream, struct ufd *from)
 	if (!d->opts->read_ahead)
 		in->peek = input_peek_new(from->fd);
 	d->input_count++;
+}
+
+void deputy_input_set_on_demand(struct deputy *d, unsigned int stream)
+{
+	struct deputy_input *in = &d->inputs[stream];
+
+	in->peek = input_peek_free(in->peek);
+	in->on_demand = true;
+}
+
+void deputy_input_want(struct deputy *d, unsigned int stream, uint64_t offset, uint32_t count)
+{
+	struct deputy_input *in = &d->inputs[stream];
+
+	if (!in->on_demand || in->ended)
+		return;
+	if (count == LINK_WANT_ALL) {
+		in->on_demand = false;
+		in->peek = input_peek_new(in->from->fd);
+	} else if (offset == in->read) {
+		in->wanted = count;
+	}
 }
 
 static void end_input(struct deputy *d, unsigned int stream)
@@ -39,15 +62,17 @@ static void say_doubled(struct deputy *d, const char *kind)
 	d->input_doubled = true;
 	deputy_say(d,
 		   "the job has read input that another process has read too; if they are to "
-		   "share a %s at the same time, use mosix-run --read-ahead",
-		   kind);
+		   "share a %s at the same time, %s",
+		   kind, d->opts->automatic ? "do not use --spread" : "use mosix-run --read-ahead");
 }
 
 static void settle(struct deputy *d, unsigned int stream)
 {
 	struct deputy_input *in = &d->inputs[stream];
 
-	if (!in->peek || input_peek_remove(in->peek, endpoint_taken(d->ep, stream)))
+	if (!in->peek ||
+	    input_peek_remove(in->peek,
+			      MAX(endpoint_taken(d->ep, stream), in->demanded) - in->demanded))
 		return;
 	in->peek = input_peek_free(in->peek);
 	/* Nobody knows where the copied bytes end now, so more input could double more. */
@@ -67,6 +92,8 @@ static size_t input_room(const struct deputy *d, unsigned int stream)
 	const size_t space = endpoint_space(d->ep, stream);
 	const size_t window = MIN(SHARED_WINDOW / d->input_count, LINK_WINDOW);
 
+	if (d->inputs[stream].on_demand)
+		return MIN(space, d->inputs[stream].wanted);
 	return space > LINK_WINDOW - window ? space - (LINK_WINDOW - window) : 0;
 }
 
@@ -107,6 +134,8 @@ void deputy_input_read(struct deputy *d, unsigned int stream)
 		return;
 	if (n > 0) {
 		in->read += (uint64_t)n;
+		in->demanded += in->on_demand ? (uint64_t)n : 0;
+		in->wanted = 0;
 		n = endpoint_put(d->ep, stream, buf, (size_t)n);
 		if (n < 0)
 			d->own_error = (int)n;
@@ -137,12 +166,25 @@ static void follow_job(struct deputy *d, const struct deputy_input *in, uint64_t
 		say_doubled(d, "file");
 }
 
+/* A job that a signal has killed could as well have read those bytes just before. */
+static void check_demanded(struct deputy *d, const struct deputy_input *in, uint64_t taken)
+{
+	if (!d->ended || WIFSIGNALED(d->status) || taken >= in->demanded)
+		return;
+	d->input_doubled = true;
+	deputy_say(d,
+		   "the job has asked for input from a shared pipe but has not read it, so other "
+		   "readers miss it; do not use --spread for this command");
+}
+
 void deputy_input_give_back(struct deputy *d)
 {
 	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
 		const struct deputy_input *in = &d->inputs[s];
 
-		if (in->is_reopened)
+		if (in->demanded)
+			check_demanded(d, in, endpoint_taken(d->ep, s));
+		else if (in->is_reopened && !d->is_heir)
 			follow_job(d, in, endpoint_taken(d->ep, s));
 		else if (in->from)
 			ufd_give_back(in->from, (off_t)in->read, (off_t)endpoint_taken(d->ep, s));

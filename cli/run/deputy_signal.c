@@ -186,6 +186,10 @@ static void kill_for_job(struct deputy *d, uint32_t pid, int sig)
 {
 	int error = ESRCH;
 
+	if (d->opts->automatic && !pid)
+		error = deputy_family_kill_group(d, sig);
+	else if (d->opts->automatic && (pid_t)pid < -1)
+		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
 	/* The job keeps its parent's PID, which a stranger may have once our caller is gone. */
 	if (pid > 0 && pid <= INT32_MAX && ((pid_t)pid != d->caller || getppid() == d->caller))
 		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
@@ -203,7 +207,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		d->stale_sigstop_until = clock_ms() + STALE_SIGSTOP_MS;
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
-	while (endpoint_control_next(d->ep, &f)) {
+	while (endpoint_control_next(d->ep, &f) && !deputy_family_holds(d, &f)) {
 		int kind = f.kind, arg = f.arg;
 
 		if (kind == LINK_KILL)
@@ -212,12 +216,16 @@ bool deputy_signal_handle_stops(struct deputy *d)
 			deputy_descriptors_note_offset(d, f.arg, le_get64(f.data));
 		if (kind == LINK_KEYS)
 			typed_ahead_note_unread(&d->typed_ahead, f.data, f.len, f.arg);
+		if (d->opts->automatic)
+			deputy_family_obey(d, &f);
 		endpoint_control_done(d->ep);
 		any = true;
 		if (kind == LINK_STOPPED && !d->ended)
 			on_job_stopped(d, arg);
 		if (kind == LINK_ENDED)
 			on_main_ended(d, arg);
+		if (kind == LINK_ORPHANS && d->opts->automatic)
+			deputy_family_hand_over(d, arg);
 	}
 	if (d->cont_again && endpoint_is_flushed(d->ep, LINK_TTY_IN)) {
 		continue_job(d);
@@ -308,7 +316,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 		return;
 	}
 	group = group_witness_saw(&d->witness, sig) || typed;
-	if (!typed || !send_as_key(d, sig))
+	if (!typed || d->leaves_keys || !send_as_key(d, sig))
 		forward_signal(d, sig, group);
 	if (sig == SIGTSTP && !ignored)
 		d->stop_deadline = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
@@ -329,6 +337,6 @@ void deputy_signal_update_terminal(struct deputy *d)
 	/* While the terminal is raw, we are in the foreground. */
 	if (!d->io.term.raw)
 		update_background(d);
-	if (user_io_owns_keys(&d->io))
+	if (user_io_owns_keys(&d->io) && !d->leaves_keys)
 		term_set_raw(&d->io.term);
 }

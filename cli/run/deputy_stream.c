@@ -7,10 +7,12 @@
 #include "cli/run/deputy.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -59,6 +61,8 @@ void deputy_stream_add(struct deputy *d, const Mosix__Descriptor *from)
 			d->outputs[stream] = u;
 	}
 	d->inputs[stream].is_reopened = from->has_path && link_is_input(stream);
+	if (from->on_demand)
+		deputy_input_set_on_demand(d, stream);
 }
 
 /* -------------------------------------------------------------------------------- keys */
@@ -201,6 +205,31 @@ static void output_failed(struct deputy *d, unsigned int stream, int r)
 	close_output(d, stream);
 }
 
+/* Writes one line without the CR that the job's terminal has added: ours adds it again. */
+static ssize_t write_line(struct ufd *to, const uint8_t *data, size_t len)
+{
+	uint8_t line[PIPE_BUF];
+	const uint8_t *end = memmem(data, MIN(len, sizeof(line)), "\r\n", 2);
+	ssize_t n;
+
+	if (!end)
+		return ufd_write(to, data, MIN(len, sizeof(line) - 1));
+	len = (size_t)(end - data);
+	memcpy(line, data, len);
+	line[len++] = '\n';
+	n = ufd_write(to, line, len);
+	return n + (n == (ssize_t)len);
+}
+
+static ssize_t write_some(struct deputy *d, unsigned int stream, const uint8_t *data, size_t len)
+{
+	struct ufd *to = d->outputs[stream];
+
+	if (stream == LINK_TTY_OUT && d->opts->automatic && !d->io.term.raw)
+		return write_line(to, data, len);
+	return ufd_write(to, data, to->is_pipe ? endpoint_next_write(d->ep, stream) : len);
+}
+
 /* Writes the pending output: all at once, or to a pipe piece by piece while it has room. */
 static void write_output(struct deputy *d, unsigned int stream)
 {
@@ -214,8 +243,7 @@ static void write_output(struct deputy *d, unsigned int stream)
 		return;
 	}
 	while ((len = endpoint_pending(d->ep, stream, &data)) > 0) {
-		const ssize_t n =
-			ufd_write(to, data, to->is_pipe ? endpoint_next_write(d->ep, stream) : len);
+		const ssize_t n = write_some(d, stream, data, len);
 
 		if (n < 0 && n != -EAGAIN)
 			output_failed(d, stream, (int)n);
@@ -265,8 +293,8 @@ bool deputy_stream_is_abandoned(struct deputy *d)
 
 static bool wants_keys(struct deputy *d)
 {
-	if (d->tty_in.io_fd < 0 || d->ended || endpoint_is_broken(d->ep, LINK_TTY_IN) ||
-	    !endpoint_space(d->ep, LINK_TTY_IN))
+	if (d->tty_in.io_fd < 0 || d->leaves_keys || d->ended ||
+	    endpoint_is_broken(d->ep, LINK_TTY_IN) || !endpoint_space(d->ep, LINK_TTY_IN))
 		return false;
 	if (d->keyboard_check_at && clock_ms() < d->keyboard_check_at)
 		return false;

@@ -223,6 +223,17 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 		p->pid_list[i] = &p->pids[i];
 }
 
+static void set_automatic(struct parts *p, const struct run_automatic *a)
+{
+	p->spec.has_automatic = p->spec.has_follows_group = p->start.has_rivals = true;
+	p->spec.has_blocked_signals = p->spec.has_program_inode = true;
+	p->spec.automatic = true;
+	p->spec.follows_group = getpgrp() != getpid();
+	p->spec.blocked_signals = a->blocked_signals;
+	p->spec.program_inode = a->program_inode;
+	p->start.rivals = a->rivals;
+}
+
 static int start_request_error(int r, struct err *e)
 {
 	if (r == -EMSGSIZE || r == -ENOBUFS)
@@ -262,6 +273,8 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
 	set_family(&p, o, ud);
+	if (o->automatic)
+		set_automatic(&p, o->automatic);
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, bundle);
 	return r < 0 ? start_request_error(r, e) : 0;
 }

@@ -12,6 +12,8 @@
 #include "cli/run/replicas.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
+#include "common/system/kernel_version.h"
+#include "job/watcher/deputy_call.h"
 
 static int run_job(struct deputy *d)
 {
@@ -58,6 +60,11 @@ int main(int argc, char **argv)
 		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
 		      "command names there; put them into /tmp\n",
 		      stderr);
+	if (opts.spread && !kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
+		fprintf(stderr,
+			"mosix-run: the job's programs will all start on this node, because "
+			"--spread needs Linux %d.%d to start them elsewhere\n",
+			WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR);
 	if (opts.replicas)
 		return replicas_run(&opts);
 	deputy_init(&d, &opts);

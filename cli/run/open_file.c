@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,6 +94,42 @@ enum file_sharers open_file_sharers(int fd)
 			return SHARERS_ACTIVE;
 	}
 	return count > 1 ? SHARERS_WAITING : SHARERS_NONE;
+}
+
+static bool reads_pipe(pid_t pid, const char *name)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	struct stat link;
+
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f))
+		if (proc_fds_is(&f, name) &&
+		    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    link.st_mode & S_IRUSR)
+			return true;
+	return false;
+}
+
+bool open_file_has_other_reader(int fd)
+{
+	_cleanup_dir_ DIR *proc = NULL;
+	const struct dirent *entry;
+	char name[32] = "";
+
+	if (fd_poll(fd, POLLIN, 0) == POLLHUP)
+		return false;
+	/* Anybody may open a named pipe. */
+	if (readlink(fd_link(fd).s, name, sizeof(name) - 1) <= 0 || *name == '/' ||
+	    reads_pipe(getppid(), name))
+		return true;
+	proc = opendir("/proc");
+	while (proc && (entry = readdir(proc))) {
+		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
+
+		if (pid > 0 && pid != getpid() && reads_pipe(pid, name))
+			return true;
+	}
+	return !proc;
 }
 
 bool open_file_is_locked(int fd)

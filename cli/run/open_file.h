@@ -22,6 +22,8 @@ enum file_sharers {
 
 /* Looks at all processes. */
 enum file_sharers open_file_sharers(int fd);
+/* True if another process can take input from the pipe @fd. Looks at all processes. */
+bool open_file_has_other_reader(int fd);
 bool open_file_is_locked(int fd);
 /*
  * Returns the path under which a job can open the same regular file in the same way, or NULL. The

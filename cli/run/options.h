@@ -21,6 +21,11 @@ enum {
 #define RUN_CLASS_MAX 7
 #define RUN_REPLICAS_MAX 256
 
+struct run_automatic {
+	uint64_t blocked_signals, program_inode; /* as in JobSpec */
+	uint32_t rivals;                         /* as in JobStart */
+};
+
 struct run_opts {
 	const char *message_prefix; /* prefix of messages; NULL: "mosix-run" */
 	const char *program;        /* the file to run; NULL: search PATH for argv[0] */
@@ -56,7 +61,8 @@ struct run_opts {
 	bool spread; /* the job's processes may leave one by one */
 	char **send; /* patterns for the programs that always may */
 	size_t send_count;
-	bool wait_all; /* the job ends with its last process */
+	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */
+	bool wait_all;                         /* the job ends with its last process */
 	bool verbose;
 	bool reports_usage; /* at the job's end */
 	bool no_terminal;   /* give the job no terminal; treat one as a pipe */

@@ -11,8 +11,10 @@
 #include <unistd.h>
 
 #include "cli/run/open_file.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 #define KIND(name) MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_##name
@@ -140,6 +142,31 @@ static bool can_travel(const struct search *s, const struct inherited *in, char 
 	return *ret_path || !s->rules.may_stay;
 }
 
+/* True if make or cargo names @in as an end of its jobserver. */
+static bool is_jobserver(const struct inherited *in)
+{
+	static const char *const variables[] = {"CARGO_MAKEFLAGS", "MAKEFLAGS"};
+
+	for (size_t i = 0; S_ISFIFO(in->st.st_mode) && i < ARRAY_SIZE(variables); i++) {
+		const char *flags = getenv(variables[i]);
+		const char *option = flags ? strstr(flags, "--jobserver-") : NULL;
+
+		if (option &&
+		    number_after(option, is_input(in) ? "=" : ",", 10) == (uint64_t)in->fd)
+			return true;
+	}
+	return false;
+}
+
+static bool add_tokens(struct user_descriptors *ud, const struct inherited *in)
+{
+	Mosix__Descriptor *d = add(ud, in->fd, KIND(TOKENS), 0);
+
+	if (d)
+		d->flags = (uint32_t)in->flags;
+	return d;
+}
+
 /* Returns false without memory. */
 static bool classify(struct search *s, const struct inherited *in)
 {
@@ -151,6 +178,8 @@ static bool classify(struct search *s, const struct inherited *in)
 		return add(ud, in->fd, KIND(COPY), (unsigned int)original);
 	if (user_io_is_null(&in->st))
 		return add(ud, in->fd, KIND(NULL), 0);
+	if (s->rules.automatic && is_jobserver(in) && has_other_end(s, in))
+		return add_tokens(ud, in);
 	if (can_travel(s, in, &path)) {
 		s->next_pair += 2;
 		return add_stream(ud, in, s->next_pair - (is_input(in) ? 2 : 1), path);
@@ -197,6 +226,8 @@ static bool add_standard_input(struct search *s)
 	struct inherited in;
 	char *path;
 
+	if (s->rules.automatic && s->io->std[0].is_pipe && look_at(0, &in))
+		return add_stream(s->found, &in, LINK_IN, NULL);
 	if (!s->io->std[0].seekable || !look_at(0, &in) || !is_input(&in))
 		return true;
 	path = open_file_path(0);
@@ -218,6 +249,17 @@ static bool add_standard_output(struct search *s)
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 
+static void mark_shared_pipes(struct user_descriptors *ud)
+{
+	for (size_t i = 0; i < ud->count; i++) {
+		Mosix__Descriptor *d = ud->list[i];
+
+		if (d->kind == KIND(STREAM) && link_is_input(d->source) && !d->has_path)
+			d->has_on_demand = d->on_demand =
+				open_file_has_other_reader((int)d->number);
+	}
+}
+
 int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 			  struct descriptor_rules rules, struct err *e)
 {
@@ -233,6 +275,8 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 		ok = add_standard_output(&s);
 	for (size_t i = 0; ok && i < s.count; i++)
 		ok = classify(&s, &s.all[i]);
+	if (rules.automatic)
+		mark_shared_pipes(ud);
 	return ok ? 0 : err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
 }
 

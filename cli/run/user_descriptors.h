@@ -34,6 +34,8 @@ struct descriptor_rules {
 	bool reopen_input; /* the job may open a file on standard input again */
 	bool reopen_output;
 	bool above_2;
+	bool automatic; /* pipes with other readers are read on demand, and a jobserver is made anew
+			 */
 };
 
 /* Replaces the contents of @ud, which starts zeroed. Returns 0, or a negative errno with @e set. */

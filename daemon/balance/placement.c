@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "daemon/balance/admin_priv.h"
@@ -14,6 +15,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/usage.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
@@ -121,6 +123,33 @@ static bool place_apart(struct mosixd *d, const Mosix__JobSpec *s, const struct 
 	return ret->reason != BALANCE_STAYS_NOWHERE;
 }
 
+static bool takes_children(const struct node *n)
+{
+	return node_info(n) ? node_info(n)->families
+			    : !strcmp(node_version(n), n->d->own_info->version);
+}
+
+/* Leaves out the nodes that take no children, and counts the root's processes as they are now. */
+static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct balance_view *v)
+{
+	struct balancer *b = d->balancer;
+	const uint64_t root = m->spec->parent;
+	size_t count = 0;
+
+	for (size_t i = 0; i < v->node_count; i++)
+		if (takes_children(nodes_find(d, b->nodes[i].node)))
+			b->nodes[count++] = b->nodes[i];
+	v->node_count = count;
+	for (size_t i = 0; m->spec->automatic && i < v->job_count; i++) {
+		if (b->jobs[i].job != root)
+			continue;
+		b->jobs[i].demand =
+			DEMAND_EXPECTED * (family_count_stayers(root) + MIN(m->rivals, UINT16_MAX));
+		b->jobs[i].here_ms =
+			INT32_MAX; /* a young job would count as one process at least */
+	}
+}
+
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 		       struct balance_decision *ret_decision, struct err *e)
 {
@@ -140,9 +169,13 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 	if (balancer_view(d, &v) < 0)
 		return fall_back(d, m, ret, ret_decision, e);
 	v.fits = NULL; /* a new job relies on no CPU features yet */
+	if (m->spec->parent)
+		view_for_child(d, m, &v);
 	fill_request(d, m, &rq);
 	if (!place_apart(d, m->spec, &v, rq, &dec))
 		balance_place(d->balancer->policy, &v, &rq, &dec);
+	if (m->spec->automatic && dec.to == d->config.self)
+		balance_forget(d->balancer->policy, m->spec->job); /* it becomes a stayer */
 	if (!can_start_on(d, m, dec.to))
 		return fall_back(d, m, ret, ret_decision, e);
 	*ret_decision = dec;

@@ -12,6 +12,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
@@ -115,6 +116,24 @@ static struct job *find_deputy_job(struct client *c, uint64_t id)
 	return j;
 }
 
+/* Makes @c the deputy of an automatic child if the present one has forked it. */
+static void take_successor(struct job *j, const struct client *c)
+{
+	struct process p = PROCESS_NULL;
+	struct proc_stat st;
+
+	if (!j || !j->spec->automatic || j->spec->uid != c->uid || j->deputy.pidfd < 0 ||
+	    proc_stat(c->process.pid, &st) < 0 || st.parent != j->deputy.pid ||
+	    process_has_ended(&j->deputy) || process_open_peer(&p, client_fd(c)) < 0)
+		return;
+	ev_io_stop(j->d->loop, &j->deputy_died);
+	process_close(&j->deputy);
+	j->deputy = p;
+	job_watch_deputy(j);
+	if (job_write_record(j) < 0)
+		log_err("Job %s: cannot record its new deputy", jobid_str(j->id).s);
+}
+
 static int on_hello(struct client *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__DeputyHello *m = NULL;
@@ -123,6 +142,8 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	m = msg_unpack(&mosix__deputy_hello__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
+	if (m->succeeds)
+		take_successor(jobs_find(c->d, m->job), c);
 	j = find_deputy_job(c, m->job);
 	if (!j) {
 		refuse_hello(c, m->job);

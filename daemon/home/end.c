@@ -18,6 +18,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
+#include "daemon/home/family.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
 
@@ -119,6 +120,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
+	family_note_end(j);
 	log_end(j);
 	job_send_ended(j);
 	job_waiters_notify(j);

@@ -136,6 +136,14 @@ bool family_is_frozen(const struct job *j)
 	return j->frozen || (root && root->frozen);
 }
 
+void family_note_end(const struct job *j)
+{
+	struct job *root = jobs_find(j->d, j->spec->parent);
+
+	if (root)
+		root->earlier_cpu_usec += j->earlier_cpu_usec + j->cpu_usec;
+}
+
 /* ------------------------------------------------------------------------------- stayers */
 
 static void forget_stayer(struct ev_loop *loop, struct stayer *s)

@@ -26,6 +26,8 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e);
 struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid);
 /* True if the user has frozen @j or its root. */
 bool family_is_frozen(const struct job *j);
+/* Adds the CPU time of @j, which has just ended, to that of its root. */
+void family_note_end(const struct job *j);
 
 /*
  * A process that has asked for a node and is to stay where it is starts no job. Home counts such

@@ -13,7 +13,8 @@
 
 _Static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
 		       (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
-		       (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL,
+		       (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL &&
+		       (int)INIT_TOKENS == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS,
 	       "the kinds have the same numbers");
 
 static bool is_stream(const Mosix__Descriptor *d)
@@ -46,6 +47,7 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 
 	if (d->base.n_unknown_fields || d->number > INT_MAX ||
 	    (d->has_path && !has_valid_path(d)) ||
+	    (d->on_demand && (!s->automatic || !is_stream(d) || !link_is_input(d->source))) ||
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
 	if (d->number < 3)
@@ -60,6 +62,8 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 		return d->source < 3 || is_listed(s, index, d->source);
 	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL)
 		return s->home_only;
+	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS)
+		return s->automatic;
 	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_NULL;
 }
 

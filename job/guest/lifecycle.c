@@ -29,6 +29,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
+#include "job/guest/family/watcher_process.h"
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 
@@ -168,6 +169,14 @@ int guest_build_container(struct guest *g, struct err *e)
 	return r;
 }
 
+static int prepare_at_home(void *arg, pid_t init, struct err *e)
+{
+	struct guest *g = arg;
+	const int r = mount_watch_prepare(g->mounts, init, e);
+
+	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
+}
+
 static int start_container(struct guest *g, int bundle, struct err *e)
 {
 	const struct sock_fprog *tether = tether_filter(g->tether);
@@ -183,8 +192,8 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
-		.add_mounts = job_copy_is_at_home(&g->copy) ? mount_watch_prepare : NULL,
-		.mounts_arg = g->mounts,
+		.add_mounts = job_copy_is_at_home(&g->copy) ? prepare_at_home : NULL,
+		.mounts_arg = g,
 	};
 
 	r = guest_build_container(g, e);
@@ -240,10 +249,22 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 
 /* --------------------------------------------------------------------------------- state */
 
+static void tell_offsets(struct guest *g)
+{
+	for (size_t i = 0; i < life.end.file_count && i < INIT_FILES_MAX; i++)
+		streams_tell_offset(g->streams, (unsigned int)life.end.files[i].stream,
+				    life.end.files[i].offset);
+}
+
 static void on_main_status(struct guest *g, int status)
 {
 	life.status = (uint32_t)status;
-	if (WIFSTOPPED(status)) {
+	if (status & INIT_ORPHANS && g->copy.spec->automatic) {
+		g->copy.stopped = false;
+		tell_offsets(g);
+		(void)streams_flush(g->streams);
+		streams_tell_deputy(g->streams, LINK_ORPHANS, status & ~INIT_ORPHANS);
+	} else if (WIFSTOPPED(status)) {
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->copy.stopped) {
 			streams_take_tty(g->streams);
@@ -504,9 +525,7 @@ void guest_job_before_wait(struct guest *g)
 		guest_job_read_state(g);
 		if (life.killed && !life.main_ended)
 			on_main_status(g, SIGKILL);
-		for (size_t i = 0; i < life.end.file_count && i < INIT_FILES_MAX; i++)
-			streams_tell_offset(g->streams, (unsigned int)life.end.files[i].stream,
-					    life.end.files[i].offset);
+		tell_offsets(g);
 		/* Only a mosix-run that proposes PIDs knows these messages. */
 		if (g->copy.spec->pids && g->relays_descriptors)
 			streams_return_keys(g->streams);

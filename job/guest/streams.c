@@ -349,8 +349,8 @@ bool streams_is_finished(const struct streams *s)
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg)
 {
 	if (endpoint_control_put(s->ep, kind, (uint16_t)arg, NULL, 0) < 0)
-		log_warn("Job %s: cannot tell its deputy that it has %s", jobid_str(s->copy->job).s,
-			 kind == LINK_STOPPED ? "stopped" : "ended");
+		log_warn("Job %s: cannot tell its deputy of a change in its first process",
+			 jobid_str(s->copy->job).s);
 }
 
 void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset)
@@ -366,10 +366,51 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 			 jobid_str(s->copy->job).s);
 }
 
+int streams_flush(struct streams *s)
+{
+	int r = 0;
+
+	streams_take_tty(s);
+	for (unsigned int i = 0; r == 0 && i < endpoint_stream_end(s->ep); i++) {
+		uint8_t body[sizeof(uint64_t)];
+		uint64_t unread;
+
+		if (!is_output_pipe(s, i) && i != LINK_TTY_OUT)
+			continue;
+		unread = stdio_unread(&s->stdio, i);
+		le_put(body, endpoint_put_total(s->ep, i) + unread, sizeof(body));
+		if (unread || !endpoint_is_flushed(s->ep, i))
+			r = endpoint_control_put(s->ep, LINK_FLUSH, (uint16_t)i, body,
+						 sizeof(body));
+	}
+	return r;
+}
+
+int streams_want(struct streams *s, unsigned int stream, uint32_t count)
+{
+	uint8_t body[LINK_WANT_SIZE];
+	const uint8_t *data;
+
+	if (endpoint_is_closed(s->ep, stream) ||
+	    (count != LINK_WANT_ALL &&
+	     (endpoint_pending(s->ep, stream, &data) || stdio_unread(&s->stdio, stream))))
+		return 0;
+	le_put(body, endpoint_delivered_total(s->ep, stream), sizeof(uint64_t));
+	le_put(body + sizeof(uint64_t), count, sizeof(count));
+	return endpoint_control_put(s->ep, LINK_WANT, (uint16_t)stream, body, sizeof(body));
+}
+
+uint64_t streams_input_total(const struct streams *s, unsigned int stream)
+{
+	return endpoint_delivered_total(s->ep, stream);
+}
+
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 {
 	uint8_t body[sizeof(pid)];
 
+	if (s->copy->spec->automatic && sig && streams_flush(s) < 0)
+		return -ENOBUFS;
 	le_put(body, pid, sizeof(body));
 	return endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body));
 }

@@ -37,6 +37,12 @@ void streams_before_wait(struct streams *s);
 void streams_take_tty(struct streams *s);
 /* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
+/* Makes later control messages wait for what the job has written. Returns 0 or a negative errno. */
+int streams_flush(struct streams *s);
+/* Sends LINK_WANT, unless input waits for the job. Returns 0 or a negative errno. */
+int streams_want(struct streams *s, unsigned int stream, uint32_t count);
+/* Returns how many bytes of that input the job has been given. */
+uint64_t streams_input_total(const struct streams *s, unsigned int stream);
 /* Sends LINK_KILL. Returns 0 or a negative errno. */
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
 /* Sends LINK_OFFSET. */

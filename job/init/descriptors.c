@@ -36,13 +36,13 @@ static bool is_file(int fd)
 }
 
 /* Asks the server for "/": until then, /mfs shows a made-up inode number for it. */
-static bool is_users_file(int fd, const struct init_descriptor *d)
+bool descriptor_is_file(int fd, uint64_t number)
 {
 	struct statx st, root;
 
 	return statx(fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_INO, &st) == 0 &&
 	       S_ISREG(st.stx_mode) && statx(AT_FDCWD, "/", 0, STATX_INO, &root) == 0 &&
-	       file_has_number(&st, &root, d->inode);
+	       file_has_number(&st, &root, number);
 }
 
 /* Leaves the pipe in place if the path no longer leads to the user's file. */
@@ -53,7 +53,7 @@ static void replace_pipe(const struct init_descriptor *d)
 
 	if (fd < 0)
 		return;
-	if (is_users_file(fd, d) && fcntl(fd, F_SETFL, flags) == 0 &&
+	if (descriptor_is_file(fd, d->inode) && fcntl(fd, F_SETFL, flags) == 0 &&
 	    lseek(fd, (off_t)d->offset, SEEK_SET) >= 0)
 		(void)dup2(fd, (int)d->source);
 	close(fd);
@@ -89,6 +89,15 @@ static int take_from_bundle(void)
 	return fd;
 }
 
+static int open_tokens(const struct init_descriptor *d)
+{
+	static int ends[2] = {-1, -1};
+
+	if (ends[0] < 0 && pipe2(ends, O_CLOEXEC | (int)(d->flags & O_NONBLOCK)) < 0)
+		return -1;
+	return fcntl(ends[(d->flags & O_ACCMODE) != O_RDONLY], F_DUPFD_CLOEXEC, 3);
+}
+
 /* Returns the descriptor that is to become @d, or -1 with errno set. */
 static int find_source(const struct init_descriptor *d)
 {
@@ -96,6 +105,8 @@ static int find_source(const struct init_descriptor *d)
 
 	if (d->kind == INIT_NULL)
 		return open("/dev/null", O_RDWR | O_CLOEXEC);
+	if (d->kind == INIT_TOKENS)
+		return open_tokens(d);
 	if (d->kind == INIT_REAL)
 		return take_from_bundle();
 	if (d->flags & O_NONBLOCK && fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) < 0)
@@ -214,6 +225,7 @@ static int late_write_error(int fd)
 
 void descriptors_report(struct init_end *end)
 {
+	end->file_count = 0;
 	for (size_t i = 0; i < file_count; i++) {
 		const int error = files[i].stream == LINK_OUT ? late_write_error(files[i].fd) : 0;
 		const off_t offset = error ? error : lseek(files[i].fd, 0, SEEK_CUR);

@@ -23,6 +23,7 @@ struct started {
 	pid_t program;
 	pid_t parent; /* the placeholder, or 0 */
 	bool wait_all;
+	bool automatic;
 	bool other_pid; /* see struct init_end */
 };
 
@@ -31,6 +32,8 @@ struct started init_start(void);
 
 /* descriptors.c */
 
+/* True if @fd is the regular file with that number (common/file_identity.h). */
+bool descriptor_is_file(int fd, uint64_t number);
 /* Gives the caller the job's descriptors, for the program to inherit. Exits if it fails. */
 void descriptors_install(const struct init_spec *s);
 /* Closes them, except for the files whose offsets the deputy wants to know. */

@@ -27,6 +27,7 @@ static bool stopped;
 /* True once the program has ended with @end_status. */
 static bool ended;
 static int end_status;
+static bool has_lost_placeholder;
 
 /* Waits while the node lacks memory or open files: the job's exit status would be lost. */
 static int open_state(void)
@@ -63,6 +64,15 @@ static _Noreturn void end_job(bool has_others)
 	_exit(0); /* the kernel kills the rest of the container */
 }
 
+/* The parent of an automatic child must not wait for what that leaves running. */
+static void report_orphans(void)
+{
+	if (report.state.status & INIT_ORPHANS || (job.parent && !has_lost_placeholder))
+		return;
+	descriptors_report(&report.end);
+	write_state(end_status | INIT_ORPHANS, sizeof(report));
+}
+
 /* False if the program has been continued while the news of its stop was on its way. */
 static bool is_still_stopped(void)
 {
@@ -88,7 +98,7 @@ static void on_status(int status)
 		end_status = status;
 		if (!job.wait_all && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 			end_job(false);
-		if (!job.wait_all)
+		if (!job.wait_all && !job.automatic)
 			alarm(GRACE_SECONDS);
 		return;
 	}
@@ -113,6 +123,8 @@ static bool reap_children(void)
 			on_status(status);
 		else if (pid == job.parent && WIFSTOPPED(status))
 			(void)kill(pid, SIGCONT);
+		else if (pid == job.parent && !WIFCONTINUED(status))
+			has_lost_placeholder = true;
 	}
 	return pid == 0;
 }
@@ -128,20 +140,31 @@ static void give_terminal(pid_t group)
 	close(fd);
 }
 
+/* Spares the orphans that have left the program's group, as daemons do. */
+static void signal_former_group(int sig)
+{
+	if (kill(-job.program, sig) < 0 && job.parent)
+		(void)kill(-job.parent, sig);
+}
+
 static void forward_signal(int value)
 {
 	const int sig = value & 0xff;
+	const pid_t found = job.automatic ? getpgid(job.program) : 0;
+	const pid_t group = found > 1 ? found : job.program;
 
 	if (value & (INIT_FOREGROUND | INIT_BACKGROUND))
-		give_terminal(value & INIT_FOREGROUND ? job.program : getpid());
+		give_terminal(value & INIT_FOREGROUND ? group : getpid());
 	if (sig < 1 || sig > SIGRTMAX)
 		return;
 	if (sig == SIGCONT)
 		stopped = false;
-	if (ended)
+	if (ended && job.automatic && value & INIT_TO_GROUP)
+		signal_former_group(sig);
+	else if (ended)
 		(void)kill(-1, sig);
 	else
-		(void)kill(value & INIT_TO_GROUP ? -job.program : job.program, sig);
+		(void)kill(value & INIT_TO_GROUP ? -group : job.program, sig);
 }
 
 static void on_signal(const siginfo_t *si)
@@ -159,6 +182,8 @@ static void on_signal(const siginfo_t *si)
 
 		if (ended && (!has_others || (si->si_signo == SIGALRM && !job.wait_all)))
 			end_job(has_others);
+		if (ended && job.automatic)
+			report_orphans();
 		/* Somebody has killed the placeholder just as it learnt the status. */
 		if (!has_others && sigpending(&pending) == 0 &&
 		    !sigismember(&pending, STATUS_SIGNAL))

@@ -154,17 +154,17 @@ static void install_tether(const struct init_spec *s)
 		(struct sock_filter *)(uintptr_t)s->tether};
 	const long listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &program);
 
-	if (listener >= 0 && unix_send_fd(init_error_fd, "", 1, (int)listener, 0) < 0)
+	/* An automatic child would go wrong without it. */
+	if (listener < 0 ? s->automatic : unix_send_fd(init_error_fd, "", 1, (int)listener, 0) < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 1, errno);
 }
 
 static _Noreturn void exec_program(const struct init_spec *s, int tty)
 {
-	sigset_t none;
-
-	(void)setpgid(0, 0);
+	if (!s->follows_group || getppid() == 1)
+		(void)setpgid(0, 0);
 	if (tty >= 0 && !s->background)
-		(void)tcsetpgrp(tty, getpid());
+		(void)tcsetpgrp(tty, getpgrp());
 	if (s->tether_size)
 		install_tether(s);
 	reset_signals(s->ignored_signals);
@@ -176,12 +176,15 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		init_fail(INIT_STAGE_CWD, 0, errno);
 	if (s->output)
 		open_output(s->output);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (s->program_inode &&
+	    !descriptor_is_file(open(s->program, O_PATH | O_CLOEXEC), s->program_inode))
+		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
+	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
+		      sizeof(s->blocked_signals));
 	environ = (char **)s->envp;
 	execvp(s->program, (char **)s->argv);
 	/* A program below /dev or /run of the home node does not exist here: try argv[0]. */
-	if (errno == ENOENT)
+	if (errno == ENOENT && !s->automatic)
 		execvp(s->argv[0], (char **)s->argv);
 	init_fail(INIT_STAGE_EXEC, 0, errno);
 }
@@ -247,6 +250,8 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 
 	/* The tether knows us by this name, and the program may signal us at once. */
 	(void)prctl(PR_SET_NAME, INIT_PLACEHOLDER_NAME);
+	if (l->spec.follows_group)
+		(void)setpgid(0, 0);
 	restrict_calls(&l->spec);
 	program = fork_as((pid_t)l->spec.pid);
 	if (!program)
@@ -267,7 +272,7 @@ struct started init_start(void)
 	struct loaded_spec l = load_spec();
 	const struct init_spec *s = &l.spec;
 	const int tty = terminal_fd();
-	struct started job = {.wait_all = s->wait_all};
+	struct started job = {.wait_all = s->wait_all, .automatic = s->automatic};
 	const int r = init_bound_capabilities();
 
 	if (r < 0)
@@ -278,6 +283,8 @@ struct started init_start(void)
 	descriptors_install(s);
 	randomise_first_pid();
 	job.other_pid = s->pid && !is_possible_pid(s->pid > s->parent_pid ? s->pid : s->parent_pid);
+	if (job.other_pid && s->automatic)
+		init_fail(INIT_STAGE_INIT, 1, ERANGE);
 	if (s->parent_pid && !job.other_pid) {
 		job.program = (pid_t)s->pid;
 		job.parent = fork_as((pid_t)s->parent_pid);

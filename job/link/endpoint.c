@@ -155,6 +155,13 @@ bool endpoint_is_flushed(const struct endpoint *ep, unsigned int stream)
 	return !sender_of(ep, stream)->queue.len;
 }
 
+uint64_t endpoint_put_total(const struct endpoint *ep, unsigned int stream)
+{
+	const struct sender *o = sender_of(ep, stream);
+
+	return o->base + o->queue.len;
+}
+
 uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream)
 {
 	const struct sender *o = sender_of(ep, stream);
@@ -188,6 +195,11 @@ void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len)
 	in->delivered += len;
 	pieces_drop(&ep->streams[stream].pieces, in->delivered);
 	in->ack_due = true;
+}
+
+uint64_t endpoint_delivered_total(const struct endpoint *ep, unsigned int stream)
+{
+	return receiver_of(ep, stream)->delivered;
 }
 
 void endpoint_set_unread(struct endpoint *ep, unsigned int stream, uint64_t unread)
@@ -482,6 +494,10 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_KILL:
 	case LINK_KILLED:
 	case LINK_KEYS:
+	case LINK_WANT:
+	case LINK_FLUSH:
+	case LINK_LEADS:
+	case LINK_ORPHANS:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

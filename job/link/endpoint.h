@@ -89,6 +89,7 @@ size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
  */
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
+uint64_t endpoint_put_total(const struct endpoint *ep, unsigned int stream);
 /* True if the peer sent BROKEN. The owner then closes its read end, so that the writer notices. */
 bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream);
 /* True if all data and the EOF were delivered at the other side, or the stream is broken. */
@@ -109,6 +110,7 @@ size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const ui
 size_t endpoint_next_write(const struct endpoint *ep, unsigned int stream);
 /* Reports that the owner has written the first @len pending bytes to its descriptor. */
 void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len);
+uint64_t endpoint_delivered_total(const struct endpoint *ep, unsigned int stream);
 /*
  * Reports that the last @unread delivered bytes still wait in the job's pipe. They are acknowledged
  * only once they are read. endpoint_pack() does not save this number.

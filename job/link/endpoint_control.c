@@ -42,9 +42,12 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		ok = guest && is_signal(arg) && !len;
 		break;
 	case LINK_ENDED:
+	case LINK_LEADS:
+	case LINK_ORPHANS:
 		ok = guest && !len;
 		break;
 	case LINK_OFFSET:
+	case LINK_FLUSH:
 		ok = guest && arg < LINK_STREAM_END && len == sizeof(uint64_t);
 		break;
 	case LINK_KILL:
@@ -55,6 +58,9 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		break;
 	case LINK_KEYS:
 		ok = guest && arg <= 1 && len <= ENDPOINT_CONTROL_DATA;
+		break;
+	case LINK_WANT:
+		ok = guest && arg < LINK_STREAM_END && len == LINK_WANT_SIZE;
 		break;
 	case LINK_DATA:
 	case LINK_ACK:

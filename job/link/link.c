@@ -43,6 +43,10 @@ static const struct {
 	[LINK_KILL] = {1, 4, 4},
 	[LINK_KILLED] = {1, 0, 0},
 	[LINK_KEYS] = {1, 0, 64},
+	[LINK_WANT] = {1, LINK_WANT_SIZE, LINK_WANT_SIZE},
+	[LINK_FLUSH] = {1, 8, 8},
+	[LINK_LEADS] = {1, 0, 0},
+	[LINK_ORPHANS] = {1, 0, 0},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,

@@ -55,6 +55,15 @@
  * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or
  *   none. arg is 1 if further keys follow, or if the guest has dropped them.
  *
+ * Only from the guest of an automatic child (doc/families.md):
+ * - WANT: the job waits at the input arg, which the deputy reads only on demand. The body is the
+ *   u64 offset up to which the guest has the stream, and a u32 count. The deputy makes one read of
+ *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
+ *   deputy treats the input like any other from then on.
+ * - FLUSH: act on no further message until the output arg is delivered up to the u64 in the body.
+ * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
+ * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
+ *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
 #ifndef MOSIX_JOB_LINK_LINK_H
@@ -72,6 +81,8 @@
 #define LINK_ACK_EOF 1u
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
+#define LINK_WANT_SIZE 12 /* bytes */
+#define LINK_WANT_ALL UINT32_MAX
 #define LINK_KEYS_MAX 1024 /* bytes in all KEYS messages */
 
 /*
@@ -117,6 +128,10 @@ enum link_kind {
 	LINK_KILL,
 	LINK_KILLED,
 	LINK_KEYS,
+	LINK_WANT,
+	LINK_FLUSH,
+	LINK_LEADS,
+	LINK_ORPHANS,
 	_LINK_KIND_MAX,
 };
 

@@ -8,7 +8,7 @@
 # "program NAME [INTERPRETER]" makes a further one from its standard input.
 family() {
 	# shellcheck disable=SC2016
-	lab sh -u alice n1 timeout 120 bash -ec 'cd "$(mktemp -d -p ~)"
+	lab sh -u alice n1 timeout "${FAMILY_SECONDS:-120}" bash -ec 'cd "$(mktemp -d -p ~)"
 		trap "kill \$(jobs -p) 2>/dev/null || true; rm -rf $PWD" EXIT
 		mkdir .bin; PATH=$PWD/.bin:$PATH
 		program() { { echo "#!${2:-/bin/bash}"; cat; } >".bin/$1"; chmod +x ".bin/$1"; }

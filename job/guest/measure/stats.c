@@ -31,13 +31,14 @@ struct sample {
 	bool has_stopped_vfork;
 	bool listens;
 	struct pipe_waiter waiter; /* if it has waited since the last search */
+	struct awaited_input input;
 };
 
 struct stats {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct probes *probes;
-	const struct tether *tether;
+	struct tether *tether;
 	struct inspector inspector;
 	ev_timer timer;
 	double interval;    /* seconds */
@@ -84,6 +85,7 @@ static void find_lasting_waiter(const struct job_copy *c, struct pipe_waiter *re
 	if (job_copy_is_at_home(c) || !c->spec->tethered || clock_usec() < next_usec)
 		return;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	found.shares_shm = job_spec_shares_memory(c->spec);
 	named_pipes_find_waiter(c->cgroup, &found);
 	next_usec = next_search_usec(cpu_nsec);
 	if (found.tid == before)
@@ -105,6 +107,8 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
 	ret->listens = !ret->is_first && is_listening(c);
 	find_lasting_waiter(c, &ret->waiter);
+	if (c->spec->automatic)
+		awaited_input_search(&ret->input, c->cgroup);
 	return r;
 }
 
@@ -155,7 +159,8 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.has_listens = m.listens = s->listens;
 	probes_report(s->probes, &m);
 	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
-	if (has_changed(s, &m))
+	/* An idle child may be waiting for something that only a sample finds. */
+	if (has_changed(s, &m) || s->copy->spec->automatic)
 		s->interval = ACTIVE;
 	else if (s->interval < IDLE_MAX)
 		s->interval *= 2;
@@ -189,6 +194,8 @@ static void on_sample(void *arg, void *answer)
 
 	if (sample)
 		stats_note_rss(s, sample->numbers.rss);
+	if (sample && s->copy->spec->automatic)
+		tether_note_awaited(s->tether, &sample->input);
 	if (sample && sample->waiter.tid) {
 		sample->waiter.text[sizeof(sample->waiter.text) - 1] = '\0';
 		tether_pull(s->tether, sample->waiter.text);
@@ -228,7 +235,7 @@ static void stats_event(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 struct stats *stats_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			struct probes *probes, const struct tether *tether)
+			struct probes *probes, struct tether *tether)
 {
 	struct stats *s = malloc(sizeof(*s));
 

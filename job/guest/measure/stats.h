@@ -14,7 +14,7 @@
 struct stats;
 
 struct stats *stats_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			struct probes *probes, const struct tether *tether);
+			struct probes *probes, struct tether *tether);
 void stats_start(struct stats *s);
 void stats_stop(struct stats *s);
 /* Schedules a report at once. */

@@ -6,13 +6,18 @@
  */
 #include "job/guest/tether/filter.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
 
 #include "common/array.h"
+#include "job/guest/tether/shared_input.h"
 
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define ALLOW BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
@@ -22,6 +27,89 @@
 #define APPEND(to, count, part) \
 	(memcpy((to) + (count), part, sizeof(part)), (count) += ARRAY_SIZE(part))
 
+/* Holds an open() whose @flags let it pass a named pipe that has no other end. */
+#define HOLD_HASTY_OPEN(call, flags)                                           \
+	SKIP(BPF_JEQ, call, 0, 5), LOAD(flags),                                \
+		SKIP(BPF_JSET, O_DIRECTORY | O_EXCL | O_TRUNC | O_PATH, 2, 0), \
+		SKIP(BPF_JSET, O_RDWR | O_NONBLOCK, 0, 1), HOLD, ALLOW
+
+/* An automatic child has no IPC namespace, and must not use that of a foreign node. */
+static const struct sock_filter foreign_i386_ipc[] = {
+	SKIP(BPF_JEQ, AUDIT_ARCH_I386, 0, 8),
+	LOAD(nr),
+	SKIP(BPF_JEQ, 117, 2, 0), /* ipc */
+	SKIP(BPF_JGE, 393, 0, 2), /* semget to msgctl */
+	SKIP(BPF_JGT, 402, 1, 0),
+	BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+	SKIP(BPF_JEQ, 420, 0, 1), /* semtimedop_time64 */
+	BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+	LOAD(arch),
+};
+
+/* What an automatic child can share with its family only at home. */
+static const struct sock_filter sharing[] = {
+	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0),
+	SKIP(BPF_JGE, SYS_shmget, 0, 4),
+	SKIP(BPF_JGT, SYS_shmctl, 0, 2),
+	SKIP(BPF_JGE, SYS_semget, 0, 2),
+	SKIP(BPF_JGT, SYS_msgctl, 1, 0),
+	HOLD,
+	SKIP(BPF_JEQ, SYS_mmap, 0, 7),
+	LOAD(args[3]),
+	SKIP(BPF_JSET, MAP_ANONYMOUS, 4, 0),
+	SKIP(BPF_JSET, MAP_SHARED, 0, 3),
+	LOAD(args[2]),
+	SKIP(BPF_JSET, PROT_WRITE, 0, 1),
+	HOLD,
+	ALLOW,
+	HOLD_HASTY_OPEN(SYS_open, args[1]),
+	HOLD_HASTY_OPEN(SYS_openat, args[2]),
+};
+
+/* The first process of an automatic child is in one process group with its deputy. */
+static const struct sock_filter groups[] = {
+	SKIP(BPF_JEQ, SYS_setsid, 5, 0),
+	SKIP(BPF_JEQ, SYS_setpgid, 4, 0),
+	SKIP(BPF_JEQ, SYS_kill, 0, 5),
+	LOAD(args[0]),
+	SKIP(BPF_JEQ, 0, 1, 0),
+	SKIP(BPF_JGT, INT32_MAX, 0, 1),
+	HOLD,
+	LOAD(nr),
+};
+
+/* Appends the calls with which a job may wait for shared input. Returns the new count. */
+static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+{
+	uint32_t fds[SHARED_INPUT_FDS_MAX];
+	const uint8_t n = shared_input_list(spec, fds);
+	const struct sock_filter head[] = {
+		SKIP(BPF_JEQ, SYS_poll, 4, 0),
+		SKIP(BPF_JEQ, SYS_ppoll, 3, 0),
+		SKIP(BPF_JEQ, SYS_select, 2, 0),
+		SKIP(BPF_JEQ, SYS_pselect6, 1, 0),
+		SKIP(BPF_JEQ, SYS_epoll_ctl, 0, 1),
+		HOLD,
+		SKIP(BPF_JEQ, SYS_ioctl, 0, 5),
+		LOAD(args[1]),
+		SKIP(BPF_JGE, TCSETS, 0, 2),
+		SKIP(BPF_JGT, TCSETSF, 1, 0),
+		HOLD,
+		ALLOW,
+		SKIP(BPF_JEQ, SYS_read, 0, (uint8_t)(n + 3)),
+		LOAD(args[0]),
+	};
+	const struct sock_filter tail[] = {ALLOW, HOLD};
+
+	if (!n)
+		return count;
+	APPEND(to, count, head);
+	for (uint8_t i = 0; i < n; i++)
+		to[count++] = (struct sock_filter)SKIP(BPF_JEQ, fds[i], (uint8_t)(n - i), 0);
+	APPEND(to, count, tail);
+	return count;
+}
+
 unsigned short tether_filter_build(const struct job_copy *c,
 				   struct sock_filter ret[TETHER_LENGTH_MAX])
 {
@@ -30,9 +118,10 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
 	const bool holds_sockets = !job_copy_is_at_home(c) && !spec->network;
 	const bool holds_statfs = !job_copy_is_at_home(c) && c->follows_name;
-	const struct sock_filter head[] = {
-		TETHER_MARK, LOAD(arch), SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), ALLOW, LOAD(nr),
-	};
+	const bool holds_sharing = !job_copy_is_at_home(c) && spec->automatic;
+	const struct sock_filter head[] = {TETHER_MARK, LOAD(arch)};
+	const struct sock_filter native[] = {SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), ALLOW,
+					     LOAD(nr)};
 	const struct sock_filter sockets[] = {
 		SKIP(BPF_JEQ, SYS_connect, 2, 0),
 		SKIP(BPF_JEQ, SYS_bind, 1, 0),
@@ -58,9 +147,18 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!holds_sockets && !holds_statfs && !spec->pids))
+	if (!spec->tethered || (!holds_sockets && !holds_statfs && !spec->pids && !spec->automatic))
 		return 0;
 	APPEND(ret, count, head);
+	if (holds_sharing)
+		APPEND(ret, count, foreign_i386_ipc);
+	APPEND(ret, count, native);
+	if (holds_sharing)
+		APPEND(ret, count, sharing);
+	if (spec->automatic) {
+		APPEND(ret, count, groups);
+		count = append_input(spec, ret, count);
+	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);
 	if (holds_statfs)

@@ -15,7 +15,6 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <sys/un.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
@@ -31,8 +30,10 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
+#include "common/word_list.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tether/tail.h"
 
@@ -85,12 +86,9 @@ static const char *find_protocol(const struct trial *t, char ret[32])
 static bool read_address(struct trial *t)
 {
 	const uint64_t *args = &t->call->args[t->call->number == SYS_sendto ? 4 : 1];
-	const size_t len = MIN((uint32_t)args[1], sizeof(t->address.local));
-	const struct iovec own = {&t->address, len};
-	const struct iovec theirs = {(void *)(uintptr_t)args[0], len};
 
-	t->address_len = len;
-	return process_vm_readv(t->call->tid, &own, 1, &theirs, 1, 0) == (ssize_t)len;
+	t->address_len = MIN((uint32_t)args[1], sizeof(t->address.local));
+	return held_call_read(t->call, args[0], &t->address, t->address_len);
 }
 
 /* Puts the IP address into @ret. Returns true if it is one that every machine has. */
@@ -164,15 +162,18 @@ static int look_up(void *arg)
 	return fd < 0 || fstat(fd, &l->st) < 0 || fstatfs(fd, &l->fs) < 0 ? -ENOENT : 0;
 }
 
-/* Finds the call's socket file, with the user's rights. The job's /run and /dev/shm do not count.
+/*
+ * True if the caller finds a file of this @type under @name, from its descriptor @dir. Looks with
+ * the user's rights. The job's own /run and /dev/shm do not count.
  */
-static bool find_socket_file(const struct trial *t, struct stat *ret)
+static bool find_file(const struct trial *t, int dir, const char *name, mode_t type,
+		      struct stat *ret)
 {
-	const char *name = t->address.local.sun_path;
+	const struct proc_path start = dir == AT_FDCWD ? proc_path(t->call->tid, "cwd")
+						       : proc_path(t->call->tid, "fd/%d", dir);
 	_cleanup_fd_ int root = open(proc_path(t->call->tid, "root").s, O_PATH | O_CLOEXEC);
 	struct lookup l = {.root = root};
-	const ssize_t len =
-		*name == '/' ? 0 : readlink(proc_path(t->call->tid, "cwd").s, l.path, PATH_MAX);
+	const ssize_t len = *name == '/' ? 0 : readlink(start.s, l.path, PATH_MAX);
 
 	if (root < 0 || len < 0)
 		return false;
@@ -180,7 +181,7 @@ static bool find_socket_file(const struct trial *t, struct stat *ret)
 	if (file_reader_as_user(look_up, &l) < 0)
 		return false;
 	*ret = l.st;
-	return S_ISSOCK(l.st.st_mode) && l.fs.f_type != TMPFS_MAGIC;
+	return (l.st.st_mode & S_IFMT) == type && l.fs.f_type != TMPFS_MAGIC;
 }
 
 static void judge_unix_connect(struct trial *t)
@@ -191,7 +192,7 @@ static void judge_unix_connect(struct trial *t)
 
 	if (t->copy->spec->parent && strcmp(name, CONF_CONTROL_SOCK) == 0) {
 		pull(t, "talks to mosixd");
-	} else if (*name && find_socket_file(t, &st)) {
+	} else if (*name && find_file(t, AT_FDCWD, name, S_IFSOCK, &st)) {
 		s->kind = SERVICE_FILE;
 		s->number = (uint32_t)st.st_ino;
 		s->device = file_kernel_dev(st.st_dev);
@@ -254,6 +255,43 @@ static void judge_socket_call(struct trial *t)
 	}
 }
 
+/* ------------------------------------------------------------ what a family shares at home */
+
+static void judge_open(struct trial *t)
+{
+	const bool has_dir = t->call->number == SYS_openat;
+	char name[PATH_MAX] = "";
+	struct stat st;
+
+	(void)held_call_read(t->call, t->call->args[has_dir], name, sizeof(name) - 1);
+	/* The jobserver of make is empty here, which is right: the job has a token without it. */
+	if (!strstr(name, "/GMfifo") &&
+	    find_file(t, has_dir ? (int)t->call->args[0] : AT_FDCWD, name, S_IFIFO, &st))
+		pull(t, "opens the named pipe %s", name);
+}
+
+bool tether_is_sharing_call(int number)
+{
+	return number == SYS_mmap || number == SYS_semtimedop ||
+	       (number >= SYS_shmget && number <= SYS_shmctl) ||
+	       (number >= SYS_semget && number <= SYS_msgctl);
+}
+
+static void judge_sharing(struct trial *t)
+{
+	/* Only monitors read the last one, which every Java program makes. */
+	static const char *const unshared[] = {"/memfd:", "/dev/zero", CONTAINER_OWN_SHM,
+					       "/tmp/hsperfdata_", NULL};
+	char name[PULL_TEXT_MAX] = "";
+
+	if (t->call->number != SYS_mmap)
+		pull(t, "uses System V IPC");
+	else if (readlink(proc_path(t->call->tid, "fd/%d", (int)t->call->args[4]).s, name,
+			  sizeof(name) - 1) > 0 &&
+		 !word_list_has_prefix_of(unshared, name))
+		pull(t, "maps %s as shared memory", name);
+}
+
 /* ------------------------------------------------------------------------------- signals */
 
 /*
@@ -284,7 +322,8 @@ static bool is_placeholder(const struct job_copy *c, uint32_t pid)
 
 static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 {
-	const uint32_t pid = (uint32_t)call->args[0];
+	const bool is_group = c->spec->automatic && (pid_t)call->args[0] < 0;
+	const uint32_t pid = is_group ? -(uint32_t)call->args[0] : (uint32_t)call->args[0];
 	uid_t uid;
 
 	/* The deputy has the rights of the job's user, which a process of root's job may have shed.
@@ -299,28 +338,81 @@ static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 	return !is_own_pid(c, pid);
 }
 
-static int judge_call(const struct job_copy *c, const void *question, void *answer)
+/* Returns the last number of a line of /proc/PID/status: that of the process's own namespace. */
+static uint32_t inner_number(struct proc_path path, const char *label)
 {
-	const struct file_user user = job_spec_user(c->spec);
-	struct trial t = {.copy = c, .call = question, .verdict = answer};
-	int r;
+	_cleanup_free_ char *status = NULL;
+	char *line = file_read_at(AT_FDCWD, path.s, 1u << 16, &status, NULL) < 0
+			     ? NULL
+			     : strstr(status, label);
 
-	FAIL_POINT("tether/judge");
-	if (t.call->number == SYS_kill) {
-		t.verdict->kind = is_for_home(c, t.call) ? VERDICT_SIGNAL : VERDICT_GO_ON;
+	if (!line)
 		return 0;
+	*strchrnul(line + 1, '\n') = '\0';
+	return (uint32_t)number_after(strrchr(line, '\t'), "", 10);
+}
+
+/* Judges what an automatic child does with process groups. Leaves all else VERDICT_GO_ON. */
+static void judge_group(struct trial *t)
+{
+	const struct held_call *call = t->call;
+	const uint32_t first = t->copy->spec->pid, pid = (uint32_t)call->args[0];
+	const uint32_t shared =
+		inner_number(proc_path(t->copy->init, "root/proc/%u/status", first), "\nNSpgid:\t");
+	const struct proc_path own = proc_path(call->tid, "status");
+	uid_t uid;
+
+	if (!shared || proc_uid(call->tid, &uid) < 0 || uid != t->copy->spec->uid ||
+	    tasks_namespace(call->tid, "pid") != tasks_namespace(t->copy->init, "pid"))
+		return;
+	if (call->number == SYS_kill) {
+		if ((pid ? -pid : inner_number(own, "\nNSpgid:\t")) == shared &&
+		    (uint32_t)call->args[1] < NSIG)
+			t->verdict->kind = VERDICT_GROUP;
+	} else if (shared != first && inner_number(own, "\nNStgid:\t") == first) {
+		const uint32_t group = (uint32_t)call->args[1];
+
+		if (call->number == SYS_setsid ||
+		    ((!pid || pid == first) && (!group || group == first)))
+			t->verdict->kind = VERDICT_LEADS;
 	}
+}
+
+static int judge_as_user(struct trial *t)
+{
+	const struct file_user user = job_spec_user(t->copy->spec);
+	const int r = file_reader_become(&user);
+
+	if (r == 0 && t->call->number == SYS_fstatfs)
+		t->verdict->kind =
+			tail_answer_statfs(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
+	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
+		judge_open(t);
 	/* A process with a network namespace of its own has its own "this machine". */
-	if (t.call->number != SYS_fstatfs &&
-	    tasks_namespace(t.call->tid, "net") != tasks_namespace(getpid(), "net"))
-		return 0;
-	r = file_reader_become(&user);
-	if (r == 0 && t.call->number != SYS_fstatfs)
-		judge_socket_call(&t);
-	else if (r == 0 && tail_answer_statfs(c, t.call))
-		t.verdict->kind = VERDICT_DONE;
+	else if (r == 0 && tasks_namespace(t->call->tid, "net") == tasks_namespace(getpid(), "net"))
+		judge_socket_call(t);
 	file_user_become_root();
 	return r;
+}
+
+static int judge_call(const struct job_copy *c, const struct held_call *call, struct judgement *ret)
+{
+	struct trial t = {.copy = c, .call = call, .verdict = &ret->verdict};
+
+	FAIL_POINT("tether/judge");
+	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {
+		if (c->spec->automatic)
+			judge_group(&t);
+		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
+			t.verdict->kind = VERDICT_SIGNAL;
+	} else if (awaited_input_is_call(call->number)) {
+		awaited_input_add(&ret->input, call);
+	} else if (tether_is_sharing_call(call->number)) {
+		judge_sharing(&t);
+	} else {
+		return judge_as_user(&t);
+	}
+	return 0;
 }
 
 static int64_t cpu_usec_of(const struct rusage *u)
@@ -347,4 +439,4 @@ static int judge(const struct job_copy *c, const void *question, void *answer)
 }
 
 const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct held_call),
-					sizeof(struct verdict)};
+					sizeof(struct judgement)};

@@ -12,14 +12,9 @@
 
 #include "ckpt/sockets/listening.h"
 #include "job/guest/inspector.h"
+#include "job/guest/tether/awaited_input.h"
 
 #define PULL_TEXT_MAX 192
-
-struct held_call {
-	pid_t tid;
-	int number; /* of the system call */
-	uint64_t args[6];
-};
 
 struct verdict {
 	enum {
@@ -27,13 +22,23 @@ struct verdict {
 		VERDICT_PULL,   /* if home has @service, or if that is SERVICE_NONE */
 		VERDICT_SIGNAL, /* a kill() for a process of home, or of its other jobs */
 		VERDICT_DONE,   /* the judge has carried the call out */
+		VERDICT_GROUP,  /* a kill() for the group that the job shares with its deputy */
+		VERDICT_LEADS,  /* the first process leaves that group, and so must the deputy */
 	} kind;
 	bool is_datagram; /* a sendto() with an IP or unix address */
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
 
-/* Takes a struct held_call, and gives a struct verdict. */
+/* True for a call that must fail if the job cannot come home for it. */
+bool tether_is_sharing_call(int number);
+
+struct judgement {
+	struct verdict verdict;
+	struct awaited_input input;
+};
+
+/* Takes a struct held_call, and gives a struct judgement. */
 extern const struct inspection tether_judge;
 
 #endif

@@ -12,7 +12,8 @@
 #include "job/guest/tether/judge.h"
 
 struct pipe_waiter {
-	pid_t tid; /* 0: there is none */
+	bool shares_shm; /* the caller sets it if the job's /dev/shm is that of home */
+	pid_t tid;       /* 0: there is none */
 	char text[PULL_TEXT_MAX];
 };
 

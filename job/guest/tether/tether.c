@@ -23,6 +23,7 @@
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/receiver.h"
+#include "job/guest/tether/shared_input.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
@@ -66,6 +67,7 @@ struct tether {
 	ev_timer tick;
 
 	struct inspector judge;
+	struct shared_input input;
 	uint64_t judged_serial;
 	struct {
 		unsigned int count; /* that have gone on after a verdict */
@@ -84,6 +86,7 @@ struct tether {
 		uint64_t serial;
 		struct held_call what;
 		int error;
+		bool is_for_group; /* the call then goes on, for the job's own part of that */
 		ev_tstamp asked_at, done_at, paused_until;
 	} signal;
 };
@@ -121,6 +124,15 @@ static void let_go_on(struct tether *t, struct call *c)
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
+/* Ends the wait of a call for which the job will not come home. */
+static void decline(struct tether *t, struct call *c)
+{
+	if (tether_is_sharing_call(c->what.number))
+		(void)answer(t, c, c->what.number == SYS_mmap ? ENODEV : ENOSYS, 0);
+	else
+		let_go_on(t, c);
+}
+
 static struct call *find_call(const struct tether *t, uint64_t serial)
 {
 	struct call *c;
@@ -131,23 +143,45 @@ static struct call *find_call(const struct tether *t, uint64_t serial)
 
 /* ------------------------------------------------------------------------------- judging */
 
-static void on_verdict(void *arg, void *verdict)
+static void carry_out(struct tether *t, struct call *c, const struct judgement *j)
+{
+	c->is_judged = true;
+	c->verdict = j->verdict;
+	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
+	shared_input_fetch(&t->input, &j->input);
+	if (c->verdict.kind == VERDICT_LEADS)
+		streams_tell_deputy(t->streams, LINK_LEADS, c->what.number == SYS_setsid);
+	if (c->verdict.kind == VERDICT_GO_ON || c->verdict.kind == VERDICT_LEADS)
+		let_go_on(t, c);
+	else if (c->verdict.kind == VERDICT_DONE)
+		(void)answer(t, c, 0, 0);
+}
+
+static void on_verdict(void *arg, void *judgement)
 {
 	struct tether *t = arg;
 	struct call *c = find_call(t, t->judged_serial);
 
-	if (c && verdict) {
-		memcpy(&c->verdict, verdict, sizeof(c->verdict));
-		c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
-	}
-	if (c && (verdict || ++c->tries == JUDGE_TRIES)) {
-		c->is_judged = true;
-		if (c->verdict.kind == VERDICT_GO_ON)
-			let_go_on(t, c);
-		else if (c->verdict.kind == VERDICT_DONE)
-			(void)answer(t, c, 0, 0);
-	}
+	if (c && judgement)
+		carry_out(t, c, judgement);
+	else if (c && ++c->tries == JUDGE_TRIES)
+		decline(t, c);
 	advance(t);
+}
+
+/* A job may read very often, and that verdict needs none of its memory. */
+static void judge_read(struct tether *t, struct call *c)
+{
+	struct judgement j = {0};
+
+	awaited_input_add(&j.input, &c->what);
+	carry_out(t, c, &j);
+}
+
+void tether_note_awaited(struct tether *t, const struct awaited_input *a)
+{
+	if (job_copy_is_running(t->copy))
+		shared_input_fetch_sampled(&t->input, a);
 }
 
 static void judge_call(struct tether *t, const struct call *c)
@@ -192,7 +226,7 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
 	DL_FOREACH_SAFE (t->calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
-			let_go_on(t, c);
+			decline(t, c);
 }
 
 /* ------------------------------------------------------------------------------- signals */
@@ -227,9 +261,11 @@ static void send_signal(struct tether *t, const struct call *c)
 	t->signal.what = c->what;
 	t->signal.serial++;
 	t->signal.error = ESRCH;
+	t->signal.is_for_group = c->verdict.kind == VERDICT_GROUP;
 	if (t->copy->spec->detach)
 		ask_other_jobs(t);
-	else if (!streams_ask_kill(t->streams, (uint32_t)c->what.args[0],
+	else if (!streams_ask_kill(t->streams,
+				   t->signal.is_for_group ? 0 : (uint32_t)c->what.args[0],
 				   (uint16_t)c->what.args[1]))
 		t->signal.state = SIGNAL_AT_DEPUTY;
 }
@@ -237,10 +273,12 @@ static void send_signal(struct tether *t, const struct call *c)
 /* Gives the result to the call that has sent the signal, or to its repetition. */
 static void deliver_result(struct tether *t)
 {
+	const uint32_t flags = t->signal.is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next) {
-		if (is_same_kill(&c->what, &t->signal.what) && answer(t, c, t->signal.error, 0)) {
+		if (is_same_kill(&c->what, &t->signal.what) &&
+		    answer(t, c, flags ? 0 : t->signal.error, flags)) {
 			t->signal.state = SIGNAL_NONE;
 			return;
 		}
@@ -267,7 +305,8 @@ void tether_on_killed(struct tether *t, int error)
 		return;
 	/* Another user's process at home may happen to have the PID of one in a job. */
 	t->signal.error = error;
-	if (error == ESRCH || (error == EPERM && (uint32_t)t->signal.what.args[1]))
+	if ((pid_t)t->signal.what.args[0] > 0 &&
+	    (error == ESRCH || (error == EPERM && (uint32_t)t->signal.what.args[1])))
 		ask_other_jobs(t);
 	else
 		finish_signal(t, error);
@@ -307,7 +346,7 @@ static void advance(struct tether *t)
 	DL_FOREACH (t->calls, c) {
 		if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
-		else if (c->verdict.kind == VERDICT_SIGNAL)
+		else if (c->verdict.kind == VERDICT_SIGNAL || c->verdict.kind == VERDICT_GROUP)
 			send_signal(t, c);
 		else if (c->verdict.kind == VERDICT_PULL &&
 			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
@@ -380,6 +419,8 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 		ev_io_stop(event_loop, &t->received);
 	if (c->what.number == SYS_sendto)
 		limit_datagrams(t, c);
+	else if (c->what.number == SYS_read)
+		judge_read(t, c);
 }
 
 /* Returns false if nothing has arrived. */
@@ -448,6 +489,7 @@ struct tether *tether_new(const struct job_copy *copy, struct daemon_connection 
 		return NULL;
 	*t = (struct tether){.copy = copy, .daemon = daemon, .streams = streams};
 	t->judge = (struct inspector){.copy = copy, .arg = t};
+	t->input = (struct shared_input){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
 	t->tick.data = t;
 	return t;

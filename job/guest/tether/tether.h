@@ -12,6 +12,7 @@
 #include "common/err.h"
 #include "job/guest/daemon_connection.h"
 #include "job/guest/streams.h"
+#include "job/guest/tether/awaited_input.h"
 
 struct tether;
 
@@ -26,6 +27,8 @@ void tether_listen(void *tether, int fd);
 
 /* Asks once for a move home, for a wait that the filter does not see. */
 void tether_pull(const struct tether *t, const char *why);
+/* Takes the reads that a sample has found; the filter misses those on a duplicate. */
+void tether_note_awaited(struct tether *t, const struct awaited_input *a);
 
 /* These handle MSG_PULL_DECLINED, LINK_KILLED and MSG_KILL_ANSWER. */
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);

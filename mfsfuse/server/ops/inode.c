@@ -38,25 +38,27 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 	return r;
 }
 
-/* /run looks empty, but jobs need two of its directories, which can be reached by their names. */
-static int look_up_in_run(struct request *rq, const char *name, struct reply *rp)
+/* /run and /dev look empty, but jobs need three of their directories, and reach those by name. */
+static int look_up_in_hidden(struct request *rq, const char *name, struct reply *rp)
 {
-	_cleanup_fd_ int run = -1, fd = -1;
+	const bool is_shm = strcmp(name, "shm") == 0;
+	_cleanup_fd_ int top = -1, fd = -1;
 	struct mfs_attr a;
 	int r;
 
-	if (strcmp(name, "lock") != 0 && strcmp(name, "user") != 0)
+	if (!is_shm && strcmp(name, "lock") != 0 && strcmp(name, "user") != 0)
 		return -ENOENT;
 	credentials_raise();
-	run = openat(server.root, "run", O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
-	if (run < 0 || inode_describe(rq->s, server.root, run, true, &a) < 0 ||
-	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, run, name))
+	top = openat(server.root, is_shm ? "dev" : "run",
+		     O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	if (top < 0 || inode_describe(rq->s, server.root, top, true, &a) < 0 ||
+	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, top, name))
 		return -ENOENT;
 	r = request_become(rq);
 	if (r < 0)
 		return r;
-	fd = openat(run, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
-	r = fd < 0 ? -ENOENT : inode_describe(rq->s, run, fd, false, &a);
+	fd = openat(top, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	r = fd < 0 ? -ENOENT : inode_describe(rq->s, top, fd, false, &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
@@ -94,7 +96,7 @@ int op_lookup(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	if (rq->h.node.kind == MFS_FH_EMPTY)
-		return rq->h.node.type ? -ELOOP : look_up_in_run(rq, name, rp);
+		return rq->h.node.type ? -ELOOP : look_up_in_hidden(rq, name, rp);
 	r = inode_fd_open(rq->s, &rq->h.node, &dir);
 	if (r < 0)
 		return r;

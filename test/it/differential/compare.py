@@ -16,7 +16,7 @@ from pathlib import Path
 
 LIMIT_SECONDS = 120
 PRELUDE = 'await() { until [ -e "$1" ]; do sleep 0.02; done; }\n'
-WITH_PIPES = 'set -o pipefail; exec 3>&1; { bash -c "$0" 3>&- | cat >&3; } 2>&1 | cat >&2'
+WITH_PIPES = 'set -o pipefail; exec 3>&1; { "$@" bash -c "$0" 3>&- | cat >&3; } 2>&1 | cat >&2'
 
 # The program "run" of each way. A job that moves waits until it has reached the other node, with its input under way,
 # and is moved back while it works.
@@ -27,7 +27,11 @@ WAYS = {
     "moved": """: >{control}/$$.waits
         exec mosix-run -n home sh -c 'until [ -e "$0" ]; do sleep 0.02; done; exec "$@"' {control}/$$.go "$@"
     """,
+    "with --spread": 'exec mosix-run --spread -- "$@"',
+    "scattered": 'exec "$@"',
 }
+# In these ways the case's shell is itself a job. Every program that it starts leaves home if it can.
+AROUND = {"scattered": "mosix-run --spread --wait-all --send * --on {node}"}
 
 
 def read_cases(path):
@@ -54,8 +58,9 @@ def outcome(script, way, node, top):
         directory.mkdir()
     (control / "run").write_text("#!/bin/sh\n" + WAYS[way].format(node=node, control=control) + "\n")
     (control / "run").chmod(0o755)
+    around = AROUND.get(way, "").format(node=node).split()
     with open(control / "out", "ab") as out, open(control / "err", "ab") as err:
-        shell = subprocess.Popen(["bash", "-c", WITH_PIPES, PRELUDE + script],
+        shell = subprocess.Popen(["bash", "-c", WITH_PIPES, PRELUDE + script, *around],
                                  cwd=work, stdin=subprocess.DEVNULL, stdout=out, stderr=err, start_new_session=True,
                                  env={**os.environ, "PATH": f"{control}:{os.environ['PATH']}"})
     end = time.monotonic() + LIMIT_SECONDS

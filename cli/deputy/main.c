@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * main() of mosix-deputy, which mosix-watcher puts in the place of a program that is worth another
+ * node (job/watcher/deputy_call.h). It starts the program as an automatic child and stands in for
+ * it. If it is certain that no such job has begun, it executes the program after all.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "cli/deputy/ties.h"
+#include "cli/make/recipe_line.h"
+#include "cli/run/deputy.h"
+#include "cli/run/open_file.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/version.h"
+#include "job/container/container.h"
+#include "job/watcher/deputy_call.h"
+
+struct program {
+	int exe;
+	const char *path;
+	char **exe_argv; /* for @exe */
+	char **argv;     /* for @path; NULL if they are not known */
+	bool is_script;
+	uint32_t rivals;
+};
+
+/* Undoes DEPUTY_CALL_ESCAPE. The kernel puts the strings side by side, so the "L" fits between. */
+static void restore_environment(char **from)
+{
+	char **to = environ = from;
+
+	for (; *from; from++) {
+		if (from[1] && strcmp(*from, DEPUTY_CALL_ESCAPE) == 0) {
+			from++;
+			*--*from = 'L';
+		}
+		*to++ = *from;
+	}
+	*to = NULL;
+}
+
+static bool take_call(char **argv, struct program *ret)
+{
+	const char *call = getenv(DEPUTY_CALL_NAME);
+	uint64_t fd, rivals;
+
+	if (!call || !environ[1] ||
+	    strncmp(environ[1], DEPUTY_CALL_PATH, strlen(DEPUTY_CALL_PATH)) != 0 ||
+	    !number_take(&call, 10, &fd) || *call++ != ' ' || !number_take(&call, 10, &rivals))
+		return false;
+	*ret = (struct program){(int)fd,
+				environ[1] + strlen(DEPUTY_CALL_PATH),
+				argv,
+				argv,
+				number_after(call, "", 10),
+				(uint32_t)rivals};
+	restore_environment(environ + 2);
+	fd_set_cloexec(ret->exe, true);
+	/* A script's path follows its interpreter, and perhaps one option. */
+	if (ret->is_script && argv[1] && strcmp(argv[1], ret->path) == 0)
+		ret->argv = argv + 1;
+	else if (ret->is_script)
+		ret->argv = argv[1] && argv[2] && strcmp(argv[2], ret->path) == 0 ? argv + 2 : NULL;
+	return true;
+}
+
+/* False if the caller has removed or replaced the program since it executed it. */
+static bool is_at_path(const struct program *p)
+{
+	struct stat open, named;
+
+	return fstat(p->exe, &open) == 0 && stat(p->path, &named) == 0 &&
+	       open.st_dev == named.st_dev && open.st_ino == named.st_ino;
+}
+
+static int run_here(const struct program *p)
+{
+	if (is_at_path(p))
+		execv(p->path, p->exe_argv);
+	else if (p->is_script && p->argv)
+		execv(p->path, p->argv);
+	execveat(p->exe, "", p->exe_argv, environ, AT_EMPTY_PATH);
+	fprintf(stderr, "mosix-run: cannot run %s: %s\n", p->path, strerror(errno));
+	return RUN_EXIT_CANNOT_RUN;
+}
+
+static void report(struct deputy_report r)
+{
+	const struct sockaddr_un to = {AF_UNIX, WATCHER_SOCKET};
+	_cleanup_fd_ int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0)
+		(void)sendto(fd, &r, sizeof(r), MSG_DONTWAIT, (const struct sockaddr *)&to,
+			     sizeof(to));
+}
+
+static uint64_t count_stream_bytes(const struct deputy *d)
+{
+	uint64_t bytes = 0;
+
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
+		bytes += d->outputs[s] ? endpoint_delivered_total(d->ep, s) : d->inputs[s].read;
+	return bytes;
+}
+
+static struct run_automatic describe(const struct program *p)
+{
+	struct run_automatic a = {.rivals = p->rivals};
+	struct stat st;
+
+	(void)syscall(SYS_rt_sigprocmask, SIG_BLOCK, NULL, &a.blocked_signals,
+		      sizeof(a.blocked_signals));
+	/* Other nodes may have their own copies of the system's programs. */
+	if (!p->is_script && fstat(p->exe, &st) == 0 && st.st_uid)
+		a.program_inode = open_file_number(p->exe);
+	return a;
+}
+
+/* Returns false if the program has not begun. */
+static bool run_as_child(const struct program *p, struct deputy_end *ret)
+{
+	const struct run_automatic automatic = describe(p);
+	const struct run_opts opts = {.program = p->path,
+				      .name = basename(p->path),
+				      .argv = p->argv,
+				      .inherits = true,
+				      .automatic = &automatic};
+	/* A compiler's temporary files need not cross the network. */
+	const bool has_own_tmp = make_line_compiles(p->argv) && !getenv("TMPDIR");
+	bool has_begun = true;
+	struct deputy d;
+	struct err e;
+
+	if (has_own_tmp)
+		setenv("TMPDIR", CONTAINER_OWN_SHM, false);
+	deputy_init(&d, &opts);
+	if (deputy_start(&d, &e) == 0) {
+		*ret = deputy_run(&d);
+		report((struct deputy_report){d.pulled ? DEPUTY_PULLED : DEPUTY_ENDED, d.cpu_usec,
+					      count_stream_bytes(&d)});
+	} else if (d.never_ran) {
+		has_begun = false;
+		if (d.started)
+			report((struct deputy_report){.outcome = DEPUTY_STAYS});
+	} else {
+		deputy_say(&d, "%s is lost: %s", opts.name, e.text);
+		*ret = (struct deputy_end){.signal = SIGKILL};
+	}
+	deputy_done(&d);
+	if (has_own_tmp)
+		unsetenv("TMPDIR");
+	return has_begun;
+}
+
+int main(int argc, char **argv)
+{
+	struct deputy_end end;
+	struct program p;
+
+	if (!take_call(argv, &p)) {
+		version_exit_if_asked(argc, argv);
+		fputs("mosix-deputy: started under mosix-run --spread, not by hand\n", stderr);
+		return RUN_EXIT_FAILED;
+	}
+	deputy_set_title(p.path);
+	/* After a failed execve(), the watcher takes the next program for a script. */
+	if (!p.argv || p.is_script == is_at_path(&p) || ties_keep_here(p.path, p.argv) ||
+	    !run_as_child(&p, &end))
+		return run_here(&p);
+	return deputy_end(&end);
+}

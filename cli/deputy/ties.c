@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at what this process would hand down to its program; see ties.h. */
+#include "cli/deputy/ties.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <sched.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/run/open_file.h"
+#include "cli/run/user_io.h"
+#include "common/cleanup.h"
+#include "common/mount_point.h"
+#include "common/system/proc.h"
+
+static bool is_tied_file(int fd, int flags)
+{
+	_cleanup_free_ char *path = NULL;
+
+	if (open_file_is_locked(fd))
+		return true;
+	if (fd != STDIN_FILENO && (flags & O_ACCMODE) != O_RDONLY)
+		return false;
+	/* Readers on two nodes cannot share an offset. */
+	path = open_file_path(fd);
+	return !path || open_file_sharers(fd) == SHARERS_ACTIVE;
+}
+
+/* cli/run/user_descriptors.h finds further ties among the descriptors above 2. */
+static bool is_tied_descriptor(int fd)
+{
+	const int flags = fcntl(fd, F_GETFL), access = flags & O_ACCMODE;
+	const bool is_standard = fd <= STDERR_FILENO;
+	struct stat st;
+
+	if (flags < 0 || fstat(fd, &st) < 0)
+		return true;
+	if (user_io_is_null(&st))
+		return false;
+	if (is_standard && flags & (O_NONBLOCK | O_DIRECT | O_PATH))
+		return true;
+	/* Only our own terminal can travel. */
+	if (S_ISCHR(st.st_mode))
+		return tcgetsid(fd) != getsid(0);
+	if (is_standard && (fd == STDIN_FILENO) != (access == O_RDONLY))
+		return true;
+	if (S_ISREG(st.st_mode))
+		return is_tied_file(fd, flags);
+	return !S_ISFIFO(st.st_mode) || access == O_RDWR;
+}
+
+static bool has_tied_descriptor(void)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	if (proc_fds_open(&f, getpid()) < 0)
+		return true;
+	while (proc_fds_next(&f))
+		if (fcntl(f.number, F_GETFD) == 0 && is_tied_descriptor(f.number))
+			return true;
+	return false;
+}
+
+static bool has_timer(__itimer_which_t which)
+{
+	struct itimerval timer;
+
+	return getitimer(which, &timer) < 0 || timerisset(&timer.it_value);
+}
+
+/* These outlast execve(), but a job does not get them. */
+static bool has_own_state(void)
+{
+	int reaps = 0;
+	siginfo_t child;
+	sigset_t pending;
+
+	return waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 ||
+	       prctl(PR_GET_CHILD_SUBREAPER, &reaps) < 0 || reaps ||
+	       personality(UINT_MAX) != PER_LINUX || sched_getscheduler(0) != SCHED_OTHER ||
+	       has_timer(ITIMER_REAL) || has_timer(ITIMER_VIRTUAL) || has_timer(ITIMER_PROF) ||
+	       sigpending(&pending) < 0 || !sigisemptyset(&pending);
+}
+
+/* A shell has given the terminal to this program, which may well be an editor. */
+static bool is_interactive(void)
+{
+	return tcgetpgrp(STDIN_FILENO) == getpid() && isatty(STDOUT_FILENO);
+}
+
+static bool names_processes(char *const *argv)
+{
+	for (; *argv; argv++)
+		if (path_is_within(*argv, "/proc"))
+			return true;
+	return false;
+}
+
+bool ties_keep_here(const char *path, char *const *argv)
+{
+	char cwd[PATH_MAX];
+
+	return !strchr(path, '/') || path_is_of_node(path) || !getcwd(cwd, sizeof(cwd)) ||
+	       path_is_of_node(cwd) || names_processes(argv) || has_own_state() ||
+	       is_interactive() || has_tied_descriptor();
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes the descriptors out of the arguments of system calls; see awaited_input.h. */
+#include "job/guest/tether/awaited_input.h"
+
+#include <poll.h>
+#include <sys/epoll.h>
+#include <sys/param.h>
+#include <sys/select.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/array.h"
+#include "common/system/proc.h"
+#include "common/word_list.h"
+
+static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
+{
+	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty", NULL};
+
+	if (a->count < AWAITED_MAX &&
+	    readlink(proc_path(tid, "fd/%u", entry.fd).s, entry.name, sizeof(entry.name) - 1) > 0 &&
+	    word_list_has_prefix_of(inputs, entry.name))
+		a->list[a->count++] = entry;
+}
+
+static void add_polled(struct awaited_input *a, const struct held_call *call)
+{
+	struct pollfd list[FD_SETSIZE];
+	const size_t count = MIN((uint32_t)call->args[1], ARRAY_SIZE(list));
+
+	if (!held_call_read(call, call->args[0], list, count * sizeof(*list)))
+		return;
+	for (size_t i = 0; i < count; i++)
+		if (list[i].events & (POLLIN | POLLRDNORM))
+			add(a, call->tid,
+			    (struct awaited){.how = AWAITED_POLL, .fd = (uint32_t)list[i].fd});
+}
+
+static void add_selected(struct awaited_input *a, const struct held_call *call)
+{
+	const uint32_t count = MIN((uint32_t)call->args[0], FD_SETSIZE);
+	uint8_t bits[FD_SETSIZE / NBBY] = {0};
+
+	if (!held_call_read(call, call->args[1], bits, howmany(count, NBBY)))
+		return;
+	for (uint32_t fd = 0; fd < count; fd++)
+		if (isset(bits, fd))
+			add(a, call->tid, (struct awaited){.how = AWAITED_POLL, .fd = fd});
+}
+
+static void add_watched(struct awaited_input *a, const struct held_call *call)
+{
+	uint32_t events = 0;
+
+	if (held_call_read(call, call->args[3], &events, sizeof(events)) && events & EPOLLIN)
+		add(a, call->tid,
+		    (struct awaited){.how = AWAITED_OTHER, .fd = (uint32_t)call->args[2]});
+}
+
+static void add_read(struct awaited_input *a, const struct held_call *call)
+{
+	add(a, call->tid,
+	    (struct awaited){
+		    .how = AWAITED_READ, .fd = (uint32_t)call->args[0], .length = call->args[2]});
+}
+
+static void add_first(struct awaited_input *a, const struct held_call *call)
+{
+	add(a, call->tid, (struct awaited){.how = AWAITED_OTHER, .fd = (uint32_t)call->args[0]});
+}
+
+static const struct way {
+	int number;
+	bool is_always_held;
+	void (*add)(struct awaited_input *a, const struct held_call *call);
+} ways[] = {
+	{SYS_read, false, add_read},        {SYS_readv, false, add_first},
+	{SYS_preadv2, false, add_first},    {SYS_splice, false, add_first},
+	{SYS_tee, false, add_first},        {SYS_vmsplice, false, add_first},
+	{SYS_ioctl, true, add_first}, /* that sets the modes of a terminal */
+	{SYS_poll, true, add_polled},       {SYS_ppoll, true, add_polled},
+	{SYS_select, true, add_selected},   {SYS_pselect6, true, add_selected},
+	{SYS_epoll_ctl, true, add_watched},
+};
+
+static const struct way *find_way(int number)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(ways); i++)
+		if (ways[i].number == number)
+			return &ways[i];
+	return NULL;
+}
+
+bool awaited_input_is_call(int number)
+{
+	return find_way(number);
+}
+
+void awaited_input_add(struct awaited_input *a, const struct held_call *call)
+{
+	const struct way *way = find_way(call->number);
+
+	if (way)
+		way->add(a, call);
+}
+
+static int search_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct held_call call;
+	const struct way *way = held_call_of(tid, &call) ? find_way(call.number) : NULL;
+
+	if (way && !way->is_always_held)
+		way->add(arg, &call);
+	return 0;
+}
+
+void awaited_input_search(struct awaited_input *a, const char *cgroup)
+{
+	(void)tasks_each_thread(cgroup, search_thread, a);
+}

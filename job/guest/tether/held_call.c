@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads a thread's system call and its memory; see held_call.h. */
+#include "job/guest/tether/held_call.h"
+
+#include <sys/uio.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+/* Parses "257 0xffffff9c 0x7ffd3a0 …". */
+bool held_call_of(pid_t tid, struct held_call *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	const char *p = proc_read(tid, "syscall", &text) < 0 ? "" : text;
+	uint64_t number;
+
+	if (!number_take(&p, 10, &number))
+		return false;
+	*ret = (struct held_call){.tid = tid, .number = (int)number};
+	for (size_t i = 0; i < ARRAY_SIZE(ret->args); i++)
+		if (*p++ != ' ' || !number_take(&p, 16, &ret->args[i]))
+			return false;
+	return true;
+}
+
+bool held_call_read(const struct held_call *call, uint64_t address, void *ret, size_t len)
+{
+	const struct iovec own = {ret, len}, theirs = {(void *)(uintptr_t)address, len};
+
+	return process_vm_readv(call->tid, &own, 1, &theirs, 1, 0) == (ssize_t)len;
+}

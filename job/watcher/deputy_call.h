@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The interface between mosix-watcher and the mosix-deputy that it puts in a program's place.
+ *
+ * The deputy gets the program's arguments as the kernel has passed them, so with the interpreter of
+ * a script in front. Its environment begins with "DEPUTY_CALL_NAME=FD RIVALS SCRIPT" and a
+ * DEPUTY_CALL_PATH with what was executed: FD is a descriptor of the executable, RIVALS is for
+ * JobStart, and SCRIPT is 1 or 0. The program's environment follows. A variable that begins with
+ * "LD_" must not act on the deputy, so it comes as DEPUTY_CALL_ESCAPE and then itself without the
+ * "L".
+ */
+#ifndef MOSIX_JOB_WATCHER_DEPUTY_CALL_H
+#define MOSIX_JOB_WATCHER_DEPUTY_CALL_H
+
+#include <stdint.h>
+
+#define DEPUTY_PATH MOSIX_LIBEXECDIR "/mosix-deputy"
+#define DEPUTY_CALL_NAME "MOSIX_EXEC"
+#define DEPUTY_CALL_PATH "MOSIX_PATH="
+#define DEPUTY_CALL_ESCAPE "MOSIX_ESCAPE=L"
+
+/* Before this version, a process that waits to open its program cannot be traced. */
+#define WATCHER_KERNEL_MAJOR 6
+#define WATCHER_KERNEL_MINOR 8
+
+/* The deputy sends one such datagram to this socket in the job. */
+#define WATCHER_SOCKET "/run/mosix/watcher.sock"
+
+enum deputy_outcome {
+	DEPUTY_STAYS,  /* home is the best node */
+	DEPUTY_ENDED,  /* the program has run as a child job */
+	DEPUTY_PULLED, /* likewise, but it has needed home */
+};
+
+struct deputy_report {
+	uint64_t outcome;
+	uint64_t cpu_usec, stream_bytes;
+};
+
+#endif

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads in /proc what a process has changed about itself; see likeness.h. */
+#include "job/watcher/likeness.h"
+
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+#define JOB_FILTERS 2 /* that mosix-init gives its program: one hides calls, one is the tether */
+
+static bool has_same_line(const char *a, const char *b, const char *label)
+{
+	a = strstr(a, label);
+	b = strstr(b, label);
+	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
+}
+
+static bool has_ordinary_status(pid_t pid, pid_t init)
+{
+	_cleanup_free_ char *its = NULL, *own = NULL, *of_init = NULL;
+
+	return proc_read(pid, "status", &its) == 0 && proc_read(getpid(), "status", &own) == 0 &&
+	       proc_read(init, "status", &of_init) == 0 && has_same_line(its, own, "\nUid:") &&
+	       has_same_line(its, own, "\nGid:") && has_same_line(its, own, "\nGroups:") &&
+	       has_same_line(its, of_init, "\nCapBnd:") &&
+	       has_same_line(its, of_init, "\nCpus_allowed:") &&
+	       number_after(its, "\nSeccomp_filters:", 10) <=
+		       number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS;
+}
+
+static bool has_room_for_deputy(pid_t pid)
+{
+	static const struct {
+		__rlimit_resource_t resource;
+		rlim_t least;
+	} needs[] = {{RLIMIT_AS, 128 << 20},
+		     {RLIMIT_DATA, 64 << 20},
+		     {RLIMIT_STACK, 1 << 20},
+		     {RLIMIT_NOFILE, 512},
+		     {RLIMIT_FSIZE, RLIM_INFINITY}};
+	struct rlimit limit;
+
+	for (size_t i = 0; i < ARRAY_SIZE(needs); i++)
+		if (prlimit(pid, needs[i].resource, NULL, &limit) < 0 ||
+		    limit.rlim_cur < needs[i].least)
+			return false;
+	return true;
+}
+
+bool likeness_is_ordinary(pid_t pid, pid_t init)
+{
+	char root[2];
+
+	/* Every other namespace needs a capability, which a job has only in a new user namespace.
+	 */
+	return tasks_namespace(pid, "user") == tasks_namespace(getpid(), "user") &&
+	       readlink(proc_path(pid, "root").s, root, sizeof(root)) == 1 &&
+	       has_ordinary_status(pid, init) && has_room_for_deputy(pid);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares a process with what a new container would give it. */
+#ifndef MOSIX_JOB_WATCHER_LIKENESS_H
+#define MOSIX_JOB_WATCHER_LIKENESS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+/*
+ * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
+ * seccomp filters or CPUs, or has limits in which a deputy might not start. The caller must have
+ * the identity of the job's user.
+ */
+bool likeness_is_ordinary(pid_t pid, pid_t init);
+
+#endif

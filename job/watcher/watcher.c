@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sets mosix-watcher up, and decides for each program whether it may leave; see watcher.h. */
+#include "job/watcher/watcher.h"
+
+#include <errno.h>
+#include <ev.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <grp.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/capability.h>
+
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+#include "job/watcher/divert.h"
+#include "job/watcher/exec_stops.h"
+#include "job/watcher/likeness.h"
+#include "job/watcher/runs.h"
+
+#define HISTORY_DIR CONF_RUN "/history"
+#define ARGUMENTS_SEEN 4096 /* bytes */
+
+struct watcher {
+	const Mosix__JobSpec *spec;
+	pid_t init;
+	struct program_history *history;
+	struct exec_stops *stops;
+	struct runs *runs;
+	ev_io reports, ended;
+};
+
+/* ---------------------------------------------------------------------------- decisions */
+
+static bool is_named(const struct watcher *w, const char *name)
+{
+	for (size_t i = 0; i < w->spec->n_send; i++)
+		if (fnmatch(w->spec->send[i], name, 0) == 0)
+			return true;
+	return false;
+}
+
+/* A relative path gets its directory, or all that are called ./run would share a history. */
+static uint64_t find_key(pid_t pid, const char *path, enum program_kind kind)
+{
+	_cleanup_fd_ int fd = kind == PROGRAM_INTERPRETER ? proc_open(pid, "cmdline") : -1;
+	char args[ARGUMENTS_SEEN] = "", whole[2 * PATH_MAX];
+	const ssize_t len = fd < 0 ? 0 : read(fd, args, sizeof(args));
+	const ssize_t dir = *path == '/' ? 0 : readlink(proc_path(pid, "cwd").s, whole, PATH_MAX);
+
+	if (len < 0 || dir < 0)
+		return 0;
+	snprintf(whole + dir, sizeof(whole) - (size_t)dir, "%s", path);
+	return program_key(whole, kind, args, (size_t)len);
+}
+
+/* If the job's first process left, nothing would be left to spread. */
+static bool is_first_process(const struct watcher *w, pid_t pid)
+{
+	struct proc_stat st;
+	pid_t inner;
+
+	if (w->spec->pid)
+		return proc_ns_pid(pid, &inner) < 0 || (uint32_t)inner == w->spec->pid;
+	return proc_stat(pid, &st) < 0 || (st.parent == w->init && getpgid(pid) == pid);
+}
+
+static bool is_worth_sending(const struct watcher *w, enum program_kind kind, uint64_t key)
+{
+	const enum program_advice advice = program_history_ask(w->history, key);
+
+	if (!key || advice == PROGRAM_BOUND)
+		return false;
+	return advice == PROGRAM_HEAVY || (advice == PROGRAM_UNKNOWN && kind == PROGRAM_KNOWN) ||
+	       runs_has_heavy(w->runs, key);
+}
+
+static void on_exec(void *arg, pid_t pid, bool is_script)
+{
+	struct watcher *w = arg;
+	struct diversion d = {.is_script = is_script};
+	enum program_kind kind;
+	uint64_t key;
+	bool named;
+
+	if (!divert_read_path(pid, &d))
+		return;
+	kind = program_kind_of(basename(d.path));
+	named = kind != PROGRAM_OURS && is_named(w, basename(d.path));
+	key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, d.path, kind);
+	if (!named && (!key || runs_is_placed(w->runs, pid)))
+		return;
+	if (key)
+		runs_add(w->runs, pid, key);
+	if (named || is_worth_sending(w, kind, key)) {
+		d.rivals = runs_count_rivals(w->runs);
+		if (!is_first_process(w, pid) && likeness_is_ordinary(pid, w->init) &&
+		    divert_to_deputy(pid, &d))
+			FAIL_POINT("watcher/diverted");
+	} else if (!is_script && kind == PROGRAM_PLAIN &&
+		   program_history_ask(w->history, key) == PROGRAM_TINY) {
+		exec_stops_ignore(w->stops, pid);
+	}
+}
+
+/* The room for control messages holds only the credentials, so no descriptor can arrive. */
+static void on_reports(struct ev_loop *loop, ev_io *io, int revents)
+{
+	const struct watcher *w = io->data;
+	struct deputy_report report;
+	union {
+		struct cmsghdr head;
+		char room[CMSG_SPACE(sizeof(struct ucred))];
+	} control;
+	struct msghdr m = {.msg_iov = &(struct iovec){&report, sizeof(report)},
+			   .msg_iovlen = 1,
+			   .msg_control = &control,
+			   .msg_controllen = sizeof(control)};
+	struct ucred sender;
+
+	while (recvmsg(io->fd, &m, MSG_DONTWAIT) == sizeof(report)) {
+		memcpy(&sender, CMSG_DATA(&control.head), sizeof(sender));
+		runs_take_report(w->runs, sender.pid, &report);
+	}
+}
+
+static void on_ended(struct ev_loop *loop, ev_io *io, int revents)
+{
+	const struct watcher *w = io->data;
+
+	runs_end_all(w->runs);
+	ev_break(loop, EVBREAK_ALL);
+}
+
+/* ------------------------------------------------------------------------------- set-up */
+
+/* The user's families share it until the next boot. If /run is full, this one has its own. */
+static struct program_history *open_history(uid_t uid)
+{
+	static struct program_history own;
+	char path[sizeof(HISTORY_DIR) + 16];
+	_cleanup_fd_ int fd = -1;
+	void *shared = MAP_FAILED;
+
+	snprintf(path, sizeof(path), HISTORY_DIR "/%u", uid);
+	if (mkdir_p(HISTORY_DIR, 0700) == 0)
+		fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd >= 0 && fallocate(fd, 0, 0, sizeof(own)) == 0)
+		shared = mmap(NULL, sizeof(own), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	return shared == MAP_FAILED ? &own : shared;
+}
+
+static bool keep_capabilities(uint32_t set)
+{
+	struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
+	const struct __user_cap_data_struct data[2] = {{.effective = set, .permitted = set}};
+
+	return syscall(SYS_capset, &head, data) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0;
+}
+
+/*
+ * Becomes the user first: fanotify opens each program as we, which a file server may refuse to
+ * root, and it counts its groups for each user.
+ */
+static int start_watching(struct watcher *w, int init_fd, struct err *e)
+{
+	const Mosix__JobSpec *s = w->spec;
+	int r;
+
+	if (prctl(PR_SET_KEEPCAPS, 1) < 0 || setgroups(s->n_groups, s->groups) < 0 ||
+	    setresgid(s->gid, s->gid, s->gid) < 0 || setresuid(s->uid, s->uid, s->uid) < 0 ||
+	    !keep_capabilities(1u << CAP_SYS_ADMIN | 1u << CAP_SYS_PTRACE))
+		return err_sys(e, -errno, "mosix-watcher cannot become user %u", s->uid);
+	r = exec_stops_new(&w->stops, w->init, on_exec, w, e);
+	if (r == 0 &&
+	    (setns(init_fd, CLONE_NEWUSER) < 0 || !keep_capabilities(1u << CAP_SYS_PTRACE)))
+		return err_sys(e, -errno, "mosix-watcher cannot give up its rights");
+	return r;
+}
+
+void watcher_run(const struct watcher_setup *setup)
+{
+	struct watcher w = {.spec = setup->spec,
+			    .init = setup->init,
+			    .history = open_history(setup->spec->uid)};
+	const int init_fd = pidfd_open(setup->init, 0);
+	struct err e = {0};
+
+	w.runs = runs_new(w.history);
+	if (init_fd < 0 || !w.runs || !ev_default_loop(EVFLAG_SIGNALFD))
+		err_sys(&e, -errno, "cannot start mosix-watcher");
+	else
+		(void)start_watching(&w, init_fd, &e);
+	(void)fd_write_full(setup->ready, &e, sizeof(e));
+	if (*e.text)
+		_exit(EXIT_FAILURE);
+	ev_io_init(&w.reports, on_reports, setup->reports, EV_READ);
+	ev_set_priority(&w.reports, EV_MAXPRI); /* a deputy reports before it ends or executes */
+	ev_io_init(&w.ended, on_ended, init_fd, EV_READ);
+	w.reports.data = w.ended.data = &w;
+	ev_io_start(EV_DEFAULT, &w.reports);
+	ev_io_start(EV_DEFAULT, &w.ended);
+	ev_run(EV_DEFAULT, 0);
+	_exit(EXIT_SUCCESS);
+}

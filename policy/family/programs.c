@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sorts programs by name, and keeps the means of their runs; see programs.h. */
+#include "policy/family/programs.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/word_list.h"
+
+/* A start elsewhere costs home about 20 ms, and samples miss the last part of a run. */
+#define HEAVY_MS 50
+#define TINY_MS 5
+#define TINY_RUNS 4
+#define MEAN_RUNS 16
+#define GAIN_MAX_MS 2000    /* so that one long run does not send a hundred short ones */
+#define BYTES_PER_MS 200000 /* that home can serve */
+#define NAME_LENGTH_MAX 63
+
+static const char *const known[] = {
+	"cc",         "c++",    "gcc",   "g++",  "gfortran", "clang",   "clang++",
+	"clang-tidy", "flang",  "rustc", "xz",   "lzma",     "bzip",    "gzip",
+	"zopfli",     "brotli", "lame",  "flac", "oggenc",   "optipng", NULL};
+static const char *const interpreters[] = {
+	"sh",  "dash", "bash",  "ksh",  "zsh", "busybox", "python", "pypy", "perl", "ruby",  "node",
+	"php", "lua",  "julia", "java", "R",   "Rscript", "awk",    "gawk", "mawk", "tclsh", NULL};
+static const char *const starters[] = {
+	"make",   "gmake",     "ninja",    "cmake",   "ctest", "meson",   "cargo",
+	"go",     "xargs",     "parallel", "find",    "env",   "nice",    "ionice",
+	"nohup",  "setsid",    "stdbuf",   "taskset", "time",  "timeout", "flock",
+	"ccache", "configure", "gdb",      "strace",  "perf",  "ssh",     "tmux",
+	"screen", "script",    "ps",       "top",     "htop",  "watch",   NULL};
+
+enum program_kind program_kind_of(const char *name)
+{
+	char word[NAME_LENGTH_MAX + 1] = "";
+	size_t len = strnlen(name, NAME_LENGTH_MAX);
+	const char *tool;
+
+	if (strncmp(name, "mosix", strlen("mosix")) == 0)
+		return PROGRAM_OURS;
+	/* Take the version off "python3.13", and the target too off "x86_64-linux-gnu-gcc-14". */
+	while (len && strchr("0123456789.-", name[len - 1]))
+		len--;
+	memcpy(word, name, len);
+	tool = strrchr(word, '-');
+	if (word_list_has(known, word) || (tool && word_list_has(known, tool + 1)))
+		return PROGRAM_KNOWN;
+	if (word_list_has(interpreters, word))
+		return PROGRAM_INTERPRETER;
+	return word_list_has(starters, word) ? PROGRAM_STARTER : PROGRAM_PLAIN;
+}
+
+/* FNV-1a, which never gives 0 here. */
+static uint64_t hash_more(uint64_t hash, const char *text, size_t len)
+{
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ (uint8_t)text[i]) * UINT64_C(0x100000001b3);
+	return hash | UINT64_C(1) << 63;
+}
+
+uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len)
+{
+	const uint64_t key = hash_more(UINT64_C(0xcbf29ce484222325), path, strlen(path) + 1);
+
+	if (kind != PROGRAM_INTERPRETER)
+		return key;
+	for (size_t at = strnlen(args, len) + 1, n; at < len; at += n + 1) {
+		const char *arg = args + at;
+
+		n = strnlen(arg, len - at);
+		if (!n || *arg != '-' ||
+		    (n > strlen("--file=") && !memcmp(arg, "--file=", strlen("--file="))))
+			return hash_more(key, arg, n);
+		/* "-c" and "-ec" begin a command, and "-" reads one. */
+		if (n == 1 || (arg[1] != '-' && arg[n - 1] == 'c'))
+			break;
+	}
+	return 0;
+}
+
+static uint32_t gain_of(const struct program_run *run)
+{
+	const uint64_t cost_ms = run->bytes / BYTES_PER_MS;
+
+	return run->cpu_ms > 2 * cost_ms ? (uint32_t)MIN(run->cpu_ms - cost_ms, GAIN_MAX_MS) : 0;
+}
+
+bool program_run_is_worth_sending(const struct program_run *run)
+{
+	return !run->needs_home && gain_of(run) >= HEAVY_MS;
+}
+
+/* Returns the place of @key in @set, or else that of the oldest record. */
+static size_t find_way(const struct program_record *set, uint64_t key)
+{
+	size_t way = 0;
+
+	while (way < PROGRAM_HISTORY_WAYS - 1 && set[way].key != key)
+		way++;
+	return way;
+}
+
+void program_history_note(struct program_history *h, uint64_t key, const struct program_run *run)
+{
+	struct program_record *set = h->sets[key % PROGRAM_HISTORY_SETS];
+	const size_t way = find_way(set, key);
+	struct program_record r =
+		set[way].key == key ? set[way] : (struct program_record){.key = key};
+
+	r.runs = MIN(r.runs + 1, MEAN_RUNS);
+	r.gain_ms = (r.gain_ms * (r.runs - 1u) + gain_of(run)) / r.runs;
+	if (run->needs_home)
+		r.home_runs = MEAN_RUNS;
+	else if (r.home_runs)
+		r.home_runs--;
+	memmove(set + 1, set, way * sizeof(*set));
+	set[0] = r;
+}
+
+enum program_advice program_history_ask(const struct program_history *h, uint64_t key)
+{
+	const struct program_record *set = h->sets[key % PROGRAM_HISTORY_SETS];
+	const struct program_record r = set[find_way(set, key)];
+
+	if (r.key != key || !r.runs)
+		return PROGRAM_UNKNOWN;
+	if (r.home_runs)
+		return PROGRAM_BOUND;
+	if (r.gain_ms >= HEAVY_MS)
+		return PROGRAM_HEAVY;
+	return r.gain_ms < TINY_MS && r.runs >= TINY_RUNS ? PROGRAM_TINY : PROGRAM_LIGHT;
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides which programs are worth another node when a process of a family executes them
+ * (doc/families.md): by their names at first, and then by what their earlier runs have shown.
+ */
+#ifndef MOSIX_POLICY_FAMILY_PROGRAMS_H
+#define MOSIX_POLICY_FAMILY_PROGRAMS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum program_kind {
+	PROGRAM_PLAIN,
+	PROGRAM_KNOWN,       /* it computes and keeps to itself, as a compiler does */
+	PROGRAM_INTERPRETER, /* its script says what it does */
+	PROGRAM_STARTER,     /* it starts other programs, and those may leave instead */
+	PROGRAM_OURS,        /* a command of MOSIX */
+};
+
+/* @name has no directory. */
+enum program_kind program_kind_of(const char *name);
+/*
+ * Returns the key of the program at @path in a history. @args holds its arguments, each ended by a
+ * NUL. Returns 0 for an interpreter without a script, whose runs have nothing in common.
+ */
+uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len);
+
+/* What a run has done so far, with all its descendants. */
+struct program_run {
+	uint64_t cpu_ms;
+	uint64_t bytes;  /* that would cross the network */
+	bool needs_home; /* it has run processes side by side, or has been pulled */
+};
+
+bool program_run_is_worth_sending(const struct program_run *run);
+
+#define PROGRAM_HISTORY_SETS 512
+#define PROGRAM_HISTORY_WAYS 4
+
+/* Starts zeroed. Any contents are safe, so processes may share one without a lock. */
+struct program_history {
+	struct program_record {
+		uint64_t key;
+		uint32_t gain_ms; /* the mean of its last runs */
+		uint16_t runs;
+		uint16_t home_runs; /* it stays for this many further runs */
+	} sets[PROGRAM_HISTORY_SETS][PROGRAM_HISTORY_WAYS]; /* in each, the latest first */
+};
+
+enum program_advice {
+	PROGRAM_UNKNOWN,
+	PROGRAM_TINY, /* even watching it costs too much */
+	PROGRAM_LIGHT,
+	PROGRAM_HEAVY,
+	PROGRAM_BOUND, /* it has lately needed home */
+};
+
+void program_history_note(struct program_history *h, uint64_t key, const struct program_run *run);
+enum program_advice program_history_ask(const struct program_history *h, uint64_t key);
+
+#endif

@@ -1,0 +1,182 @@
+#!/bin/bash
+# Checks how the programs of a job with --spread leave at their start, and what ties them to their family.
+# everyday: which programs leave; what they inherit; shared input, groups, orphans and pulls; crashes during a start
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+lab_need 2
+needs_fail_points
+unbalanced
+lab sh n1 rm -rf /run/mosix/history
+
+# gives WANTED: runs the script on standard input with "family". There "spread SCRIPT" runs a family whose children go to
+# n2, and in which a program whose name begins with "far" always leaves.
+gives() {
+	assert_eq "$({ echo "spread() { mosix-run --spread --on n2 --send 'far*' bash -c \"\$1\"'; exit'; }"; cat; } | family)" "$1"
+}
+
+named() {
+	gives $'home\naway\n7\n143' <<-'SH'
+		program far <<<'eval "$1"'
+		spread 'where; far where; far "exit 7"; echo $?; { far "kill \$\$"; } 2>/dev/null; echo $?'
+	SH
+}
+try "a named program leaves, and its end reaches its parent" named
+
+learns() {
+	gives $'home\naway\nhome\nhome\nhome\nhome' <<-'SH'
+		program heavy <<<'until read -ra s </proc/$$/stat; ((s[13] > 30)); do for ((i = 0; i < 999; i++)); do :; done; done; where'
+		program parallel <<<'for i in 1 2; do timeout 0.6 sh -c "while :; do :; done" & done; wait; where'
+		spread heavy; spread 'heavy; where; where; parallel; parallel'
+	SH
+}
+try "a heavy program leaves from its second run; light and parallel ones stay" learns
+
+compiles() {
+	gives away <<-'SH'
+		echo 'int main(void) { return 0; }' >a.c
+		program spy <<<'where >place; exec "$@"'
+		spread 'gcc -wrapper spy -o a a.c'; gcc -o b a.c; cmp a b; cat place
+	SH
+}
+try "a compiler leaves at once" compiles
+
+inherits() {
+	gives $'away\nsame' <<-'SH'
+		program far /usr/bin/python3 <<-'PY'
+		import os, re, sys
+		print(re.findall("Sig[BI].*|Umask.*", open("/proc/self/status").read()), os.nice(0), sys.argv[1:], os.getcwd())
+		print(os.getpid() == int(os.environ["ME"]), os.getppid() == int(os.environ["PARENT"]), os.getpgrp() == os.getpid())
+		print(open("/proc/self/comm").read(), [e for e in os.environ.items() if re.match("LD_|D_|MOSIX", e[0])], flush=True)
+		os.system("ls /proc/$PPID/fd; where >place")
+		PY
+		run='umask 027; (ME=$BASHPID PARENT=$$ LD_LIBRARY_PATH=. exec nice env --block-signal=USR1 --ignore-signal=ALRM far "" "a b" 7</dev/null)'
+		echo damaged >libprotobuf-c.so.1
+		bash -c "$run; :" >plain; spread "$run" >job; cat place; diff plain job && echo same
+	SH
+}
+try "it keeps PID, parent, signals, environment and descriptors" inherits
+
+tied() {
+	gives $'home\nhome\nhome\nhome\nhome' <<-'SH'
+		program far <<<where
+		spread 'far <&-; far 3<>file; far </dev/zero; (sleep 1 & exec far); (ulimit -f 100; far)'
+	SH
+}
+try "a process with ties stays" tied
+
+shared_input() {
+	gives $'away\naway\naway\nsame\n1 2 3\n3 6' <<-'SH'
+		program far <<<'where >&2; : >$1; await a; await b; await c; dd bs=4 status=none'
+		spread 'seq 100 999 | { for i in a b c; do far $i <&0 & done; wait; }' | sort | cmp - <(seq 100 999) && echo same
+		program far <<<'eval "$1"'
+		echo $(spread 'seq 3 | while read -r x; do far "echo $x"; done')
+		echo $(spread 'seq 3 | { far "wc -l /dev/stdin | cut -c1"; :; }; echo 6 | { far "read -t 99 x; echo \$x"; :; }')
+	SH
+}
+try "readers of one pipe get each byte once" shared_input
+
+groups() {
+	gives $'parent\nchild\n124\n143' <<-'SH'
+		program far <<<'eval "$1"'
+		spread 'trap "echo parent" USR1; far "trap \"echo child >>log\" USR1; kill -USR1 0"; cat log'
+		spread 'far "exec timeout 0.1 sleep 99"; echo $?'
+		spread 'far "exec setsid sh -c \": >ready; exec sleep 99\"" & await ready; until kill -- -$! 2>/dev/null; do sleep 0.02; done
+			wait $! 2>/dev/null; echo $?'
+	SH
+}
+try "it shares its process group with the family until it makes its own" groups
+
+orphans() {
+	gives $'first\n3\naway' <<-'SH'
+		program far <<<'echo first; { await go; where; } & exit 3'
+		spread '{ far; echo $?; : >go; } | cat'
+	SH
+}
+try "its parent does not wait for what it leaves running" orphans
+
+pulls() { # WANTED BEFORE CHILD AFTER
+	gives $'away\nhome\n'"$1" <<-SH
+		program far <<'END'
+		where; $3; where
+		END
+		spread '$2; far; $4'
+	SH
+}
+try "shared memory pulls it home" pulls b 'echo a >/dev/shm/family' \
+	'python3 -c "import mmap, os; mmap.mmap(os.open(\"/dev/shm/family\", 2), 0)[0] = 98"' 'cat /dev/shm/family; rm /dev/shm/family'
+# shellcheck disable=SC2016
+try "System V IPC pulls it home" pulls removed : 'ipcmk -Q >queue' 'ipcrm -q $(tr -dc 0-9 <queue) && echo removed'
+try "a named pipe pulls it home" pulls token 'mkfifo pipe; head -n 1 <>pipe >got & until [ -p /proc/$!/fd/0 ]; do :; done' \
+	'echo token 1<>pipe' 'wait; cat got'
+
+terminal() {
+	gives ok <<-'SH'
+		program far <<<'eval "$1"'
+		program in-front <<<'read -ra s </proc/$$/stat; ((s[4] == s[7])) && echo in front'
+		python3 - <<-'PY'
+		import os, pty, select
+		pid, tty = pty.fork()
+		if not pid: os.execvp("env", "env PS1=> TERM=dumb mosix-run --spread --on n2 --send far bash --norc".split())
+		def type(keys, wanted):
+		    os.write(tty, keys.encode()); seen = b""
+		    while wanted.encode() not in seen:
+		        assert select.select([tty], [], [], 60)[0], (keys, seen)
+		        seen += os.read(tty, 1)
+		type("", ">")
+		type("far '[ -t 1 ] && where; until in-front; do sleep 0.02; done; exec sleep 99' &\n", "away\r\n")
+		type("echo $((6 * 7))\n", "42"); type("fg\n", "in front"); type("\x1a", "Stopped")
+		type("kill %1; wait -f %1; far 'where; until in-front; do sleep 0.02; done; read x; echo $x$x; read x' &\n", "away")
+		type("fg\n", "in front"); type("ab\n", "abab"); type("\x03", "\n>"); type("echo $?\n", "130")
+		type("", ">"); os.write(tty, b"exit\n"); os.wait(); print("ok")
+		PY
+	SH
+}
+try "job control works in a cluster shell" terminal
+
+crashes() { # NODE POINT
+	lab sh "$1" sh -c "mkdir -p /run/mosix-fail; chmod 777 /run/mosix-fail"
+	[ "$1" = n1 ] || lab sh "$1" sh -c "echo kill >/run/mosix-fail/$2"
+	gives $'0\nran' <<-SH
+		program far <<<'echo ran >>log'
+		program far2 <<<where
+		mkfifo ready go
+		spread ': >ready; : <go; far; echo \$?; cat log; until [ \$(far2) = away ]; do sleep 0.1; done' &
+		: <ready; [ $1 != n1 ] || echo kill >/run/mosix-fail/$2; : >go; wait
+	SH
+	lab sh "$1" test ! -e "/run/mosix-fail/$2"
+}
+on_exit "each_node_up rm -rf /run/mosix-fail"
+for point in watcher.seized watcher.prepared watcher.diverted daemon.job.start; do
+	try "a program runs once after a crash at $point, and later ones leave" crashes n1 $point
+done
+
+no_daemon() {
+	lab sh n1 rm -f /tmp/spread.ready /tmp/spread.go
+	gives home <<<"program far <<<where; spread ': >/tmp/spread.ready; await /tmp/spread.go; far; rm /tmp/spread.ready'" &
+	wait_for 5 lab sh n1 test -e /tmp/spread.ready
+	lab sh n1 sh -c 'systemctl stop mosixd; : >/tmp/spread.go'
+	wait_for 5 lab sh n1 test ! -e /tmp/spread.ready
+	lab sh n1 systemctl start mosixd
+	wait $!
+	wait_for 10 no_link_down
+}
+try "without a daemon, programs run at home" no_daemon
+
+lost_child() {
+	gives 137 <<<"program far <<<'exec sleep 99'; spread '{ far; } 2>/dev/null; echo \$?'" &
+	wait_for 5 lab sh n2 pgrep -u alice -x sleep
+	kill_listed n2 pgrep -x mosix-guest
+	wait $!
+}
+try "a lost child looks killed" lost_child
+
+older_node() {
+	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.families; systemctl restart mosixd'"
+	test_number node/families 0 n2
+	lab sh n2 systemctl restart mosixd
+	wait_for 10 lab sh n1 mosix-run -n n2 true
+	gives $'home\nupgrade MOSIX there' <<<"program far <<<where; spread 'far; mosix-run -n n2 true 2>&1 | grep -o upgrade.*'"
+}
+try "an older node gets no children" older_node
