@@ -106,6 +106,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'state/extra_state.c',
   'state/file_places.c',
   'state/former_init.c',
+  'state/grafted.c',
   'state/inotify_queue.c',
   'state/job_clocks.c',
   'state/lock_handover.c',
@@ -163,7 +164,7 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
 # sanitizers, because those programs lack their runtime.
 as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
 paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
-         'preload/hide_mounts.c', '../common/fd.c']
+         'preload/hide_mounts.c', 'preload/graft.c', 'preload/edited_copy.c', '../common/fd.c']
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/hide_tether.c',
                               'preload/skip_conntrack.c'],

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/process/own_shm.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -84,7 +85,9 @@ int briefing_set_job(struct briefing *b, enum briefing_task task, const struct f
 	f->images_dev = of_images.st_dev;
 	f->memory_dev = of_memory.st_dev;
 	f->run_dev = mount_device(mounts, mount_count, "/run");
-	f->shm_dev = mount_device(mounts, mount_count, "/dev/shm");
+	f->shm_dev = mount_device(mounts, mount_count, OWN_SHM_IN_FAMILY);
+	if (!f->shm_dev)
+		f->shm_dev = mount_device(mounts, mount_count, OWN_SHM_USUAL);
 	return 0;
 }
 

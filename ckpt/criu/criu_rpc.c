@@ -47,7 +47,8 @@ struct environment {
 	char tty[PATH_MAX], cgroup[PATH_MAX];
 	struct briefing_environment briefing;
 	struct hidden_environment hidden;
-	char *list[10];
+	char graft[sizeof(GRAFT_ENV) + GRAFT_ENV_MAX];
+	char *list[11];
 };
 
 static char *const *build_environment(struct environment *e, const struct criu_spawn *s)
@@ -71,6 +72,10 @@ static char *const *build_environment(struct environment *e, const struct criu_s
 	if (s->cgroup && getenv(CTTY_ENV)) {
 		snprintf(e->tty, sizeof(e->tty), "%s=%s", CTTY_ENV, getenv(CTTY_ENV));
 		e->list[n++] = e->tty;
+	}
+	if (getenv(GRAFT_ENV)) {
+		snprintf(e->graft, sizeof(e->graft), "%s=%s", GRAFT_ENV, getenv(GRAFT_ENV));
+		e->list[n++] = e->graft;
 	}
 	if (s->hidden_fd) {
 		hidden_environment(s->hidden_fd, &e->hidden);

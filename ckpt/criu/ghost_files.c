@@ -22,6 +22,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
@@ -71,6 +72,7 @@ struct preparation {
 	FILE *paths;
 	bool needs_shm;
 	int32_t shm_mount; /* criu's ID of the job's /dev/shm, or -1 */
+	const char *elsewhere;
 	struct err *e;
 };
 
@@ -243,8 +245,14 @@ static int note_shm_mount(ProtobufCMessage *m, void *arg)
 	const Image__Mount *mount = (Image__Mount *)m;
 	struct preparation *p = arg;
 
-	if (mount->mountpoint && strcmp(mount->mountpoint, "/dev/shm") == 0)
-		p->shm_mount = (int32_t)mount->id;
+	if (mount->mountpoint && strcmp(mount->mountpoint, OWN_SHM_IN_FAMILY) == 0)
+		p->elsewhere = OWN_SHM_IN_FAMILY GHOST_FILES_ELSEWHERE;
+	else if (mount->mountpoint && strcmp(mount->mountpoint, OWN_SHM_USUAL) == 0 &&
+		 !p->elsewhere)
+		p->elsewhere = OWN_SHM_USUAL GHOST_FILES_ELSEWHERE;
+	else
+		return 0;
+	p->shm_mount = (int32_t)mount->id;
 	return 0;
 }
 
@@ -274,10 +282,10 @@ static int set_name(ProtobufCMessage *m, void *arg)
 			f->reg->name);
 	if (g->goes_elsewhere && p->shm_mount >= 0) {
 		err_set(&p->files->warning, 0,
-			"The job's copy of the deleted file %s lies below " GHOST_FILES_ELSEWHERE
-			" and belongs to the job's user.",
-			f->reg->name);
-		if (asprintf(&name, GHOST_FILES_ELSEWHERE "%s", f->reg->name) < 0)
+			"The job's copy of the deleted file %s lies below %s and belongs to the "
+			"job's user.",
+			f->reg->name, p->elsewhere);
+		if (asprintf(&name, "%s%s", p->elsewhere, f->reg->name) < 0)
 			return -ENOMEM;
 		free(f->reg->name);
 		f->reg->name = name;
@@ -316,7 +324,7 @@ int ghost_files_prepare(struct ghost_files **ret, int images, const struct job_t
 			struct err *e)
 {
 	struct ghost_files *g = calloc(1, sizeof(*g));
-	struct preparation p = {g, images, tree, NULL, false, -1, e};
+	struct preparation p = {g, images, tree, NULL, false, -1, NULL, e};
 	int r = -ENOMEM;
 
 	if (g && (p.paths = open_memstream(&g->paths, &g->paths_len))) {

@@ -19,7 +19,7 @@
 #include "ckpt/process/job_tree.h"
 #include "common/err.h"
 
-#define GHOST_FILES_ELSEWHERE "/dev/shm/.deleted"
+#define GHOST_FILES_ELSEWHERE "/.deleted" /* in the job's own /dev/shm */
 
 struct ghost_files;
 

@@ -136,8 +136,10 @@ struct engine_restore {
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
-	bool keeps_cpu_clocks; /* see ckpt/state/cpu_clocks.h */
-	bool keeps_output;     /* see ckpt/state/saved_output.h */
+	bool needs_tether;           /* the restore fails if a process cannot get it */
+	bool keeps_cpu_clocks;       /* see ckpt/state/cpu_clocks.h */
+	bool keeps_output;           /* see ckpt/state/saved_output.h */
+	struct Worker__Graft *graft; /* NULL unless the job is just leaving its family */
 	/* The engine passes each listener of that filter to this function, which then owns it. */
 	void (*take_listener)(void *arg, int fd);
 	void *arg;

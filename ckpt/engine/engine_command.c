@@ -242,6 +242,8 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_keeps_cpu_clocks = m->keeps_cpu_clocks = r->keeps_cpu_clocks;
 	m->has_keeps_output = m->keeps_output = r->keeps_output;
 	m->has_tether = r->tether != NULL;
+	m->graft = r->graft;
+	m->has_needs_tether = m->needs_tether = r->needs_tether;
 	m->has_placeholder = true;
 	m->placeholder = r->placeholder;
 	if (r->tether)

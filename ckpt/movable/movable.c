@@ -355,7 +355,7 @@ bool scan_is_stdio(const struct scan *scan, uint64_t ino)
 		if (scan->stdio[i] == ino)
 			return true;
 	}
-	return false;
+	return scan->is_grafted;
 }
 
 int endpoint_copy_fd(const struct scan_end *e)
@@ -382,6 +382,8 @@ static int read_init(struct scan *scan, pid_t init)
 		return r;
 	for (int i = 0; i < _SCAN_NS_COUNT; i++)
 		scan->ns[i] = tasks_namespace(init, scan_ns_names[i]);
+	if (scan->is_grafted)
+		scan->ns[SCAN_NS_PID] = 0;
 	scan->own_network = scan->ns[SCAN_NS_NET] != tasks_namespace(getpid(), "net");
 	return mount_table_read(&scan->mounts, init);
 }
@@ -411,8 +413,10 @@ static int check_processes(struct scan *scan)
 static int check_shared_files(struct scan *scan)
 {
 	struct err e = {0};
-	int r = shared_files_check(scan->init.pid, scan->cgroup,
-				   SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE, &e);
+	int r = scan->is_grafted
+			? 0
+			: shared_files_check(scan->init.pid, scan->cgroup,
+					     SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE, &e);
 
 	if (r != -EBUSY)
 		return r;
@@ -435,14 +439,12 @@ static int check_job(struct scan *scan)
 	return r < 0 ? r : check_shared_files(scan);
 }
 
-int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
-		  size_t stdio_count)
+static int run_scan(struct movable *ret, pid_t init, struct scan scan)
 {
 	struct movable m = {0};
-	struct scan scan = {
-		.result = &m, .cgroup = cgroup, .stdio = stdio_inodes, .stdio_count = stdio_count};
 	int r;
 
+	scan.result = &m;
 	r = read_init(&scan, init);
 	if (r == 0)
 		r = check_job(&scan);
@@ -454,4 +456,17 @@ int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino
 	else
 		*ret = m;
 	return r;
+}
+
+int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
+		  size_t stdio_count)
+{
+	return run_scan(
+		ret, init,
+		(struct scan){.cgroup = cgroup, .stdio = stdio_inodes, .stdio_count = stdio_count});
+}
+
+int movable_check_grafted(struct movable *ret, pid_t init, const char *cgroup)
+{
+	return run_scan(ret, init, (struct scan){.cgroup = cgroup, .is_grafted = true});
 }

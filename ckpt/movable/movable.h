@@ -26,6 +26,8 @@ struct movable {
  */
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count);
+/* The same for a process that leaves its family. The caller deals with all that it shares. */
+int movable_check_grafted(struct movable *ret, pid_t init, const char *cgroup);
 void movable_done(struct movable *m);
 
 /* sockets.c */

@@ -60,6 +60,7 @@ struct scan {
 	struct mount_table mounts;
 	const ino_t *stdio; /* inodes of the pipes whose other end the guest holds */
 	size_t stdio_count;
+	bool is_grafted;
 	struct scan_end_list sockets, pipes;
 	size_t unread_bytes; /* of the TCP connections that have ended */
 };

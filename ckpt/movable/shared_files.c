@@ -17,10 +17,12 @@
 #include <linux/magic.h>
 
 #include "ckpt/process/file_reader.h"
+#include "ckpt/process/own_shm.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mfs_ioctl.h"
+#include "common/mount_point.h"
 #include "common/system/proc.h"
 #include "common/system/proc_files.h"
 
@@ -73,7 +75,9 @@ static bool is_job_memory(const struct proc_file *file)
 	char name[NAME_SHOWN];
 
 	read_name(file, name);
-	return tasks_is_kernel_file(name) || strncmp(name, "/dev/shm/", strlen("/dev/shm/")) == 0;
+	return tasks_is_kernel_file(name) ||
+	       (path_is_within(name, OWN_SHM_USUAL) &&
+		access(proc_path(file->pid, "root" OWN_SHM_IN_FAMILY).s, F_OK) < 0);
 }
 
 static unsigned int classify_file(const struct proc_file *file)

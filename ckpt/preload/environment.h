@@ -12,6 +12,9 @@
  * this before it spawns the engine.
  */
 #define CTTY_ENV "MOSIX_JOB_TTY"
+/* "PID PARENT INIT SEMAPHORE…" for graft.h, in decimal. The guest sets this too. */
+#define GRAFT_ENV "MOSIX_GRAFT"
+#define GRAFT_ENV_MAX 2048 /* bytes */
 /* The cgroup into which the job is restored. */
 #define GUARD_ENV "MOSIX_JOB_CGROUP"
 

@@ -10,12 +10,12 @@
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
+#include "ckpt/preload/edited_copy.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
 #define SHARED_TAG " shared:" /* paths cannot hold it, because the kernel escapes their spaces */
 #define MOUNT_FIELD "mnt_id:"
-#define TEXT_MAX (1u << 28) /* an epoll instance has a line for each of its descriptors */
 
 static struct hidden {
 	unsigned long id, parent;
@@ -29,9 +29,6 @@ static const struct hidden *find_hidden(unsigned long id)
 			return &hidden[i];
 	return NULL;
 }
-
-/* These copy one line to @out, or what criu shall see of it. They return false without memory. */
-typedef bool line_editor(const char *line, FILE *out);
 
 static bool edit_mount(const char *line, FILE *out)
 {
@@ -61,27 +58,6 @@ static bool edit_descriptor(const char *line, FILE *out)
 	for (size_t steps = 0; steps < hidden_count && (h = find_hidden(id)); steps++)
 		id = h->parent;
 	return fprintf(out, MOUNT_FIELD "\t%lu\n", id) > 0;
-}
-
-/* Closes @fd. Returns the descriptor of the copy, or a negative errno. */
-static int edited_copy(int fd, line_editor *edit)
-{
-	_cleanup_free_ char *original = NULL, *text = NULL;
-	const int r = fd_read_all(fd, TEXT_MAX, &original, NULL);
-	char *line, *rest = original;
-	bool complete = true;
-	size_t len = 0;
-	FILE *out;
-
-	close(fd);
-	if (r < 0)
-		return r;
-	out = open_memstream(&text, &len);
-	if (!out)
-		return -ENOMEM;
-	while (complete && (line = strtok_r(rest, "\n", &rest)))
-		complete = edit(line, out);
-	return fclose(out) == 0 && complete ? memfd_from("edited", text, len) : -ENOMEM;
 }
 
 /* True if @dir, a process's directory in /proc, leads to another mount namespace than criu's. */

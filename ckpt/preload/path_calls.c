@@ -18,6 +18,7 @@
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/file_owner.h"
+#include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
 #include "ckpt/preload/user_paths.h"
 #include "common/fd.h"
@@ -44,7 +45,7 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 
 	if (fd >= 0 && flags & O_CREAT && flags & O_EXCL)
 		file_owner_note_created(fd);
-	return hide_mounts_in(fd, dir, path);
+	return graft_into(hide_mounts_in(fd, dir, path), path);
 }
 
 static mode_t mode_argument(int flags, va_list ap)
@@ -102,7 +103,11 @@ REPLACE(fstat64, int fd, struct stat *ret)
 
 REPLACE(fstatat64, int dir, const char *path, struct stat *ret, int flags)
 {
-	return user_paths_stat(dir, path, ret, flags);
+	const int r = user_paths_stat(dir, path, ret, flags);
+
+	if (r == 0)
+		graft_status(path, ret);
+	return r;
 }
 
 /* Without AT_EACCESS the kernel would check the real user, who is root. */

@@ -37,6 +37,11 @@ struct file_places {
 	size_t map_count, map_size;
 };
 
+uint64_t file_places_of_mapping(uint64_t start)
+{
+	return PLACE_MAPPING | start;
+}
+
 static int add_mapping(void *arg, const struct proc_mapping *m)
 {
 	struct file_places *p = arg;

@@ -25,6 +25,7 @@ void file_places_freep(struct file_places **p);
 /* Calls @fn for each place until it returns non-zero, and returns that value or a negative errno.
  */
 int file_places_each(const struct file_places *p, int (*fn)(void *arg, uint64_t place), void *arg);
+uint64_t file_places_of_mapping(uint64_t start);
 /* Compares two places by the order of file_places_each(), for bsearch(). */
 int file_places_compare(const void *a, const void *b);
 /* Gets the cached attributes of the file, with its mount. Returns 0 or a negative errno. */

@@ -438,9 +438,9 @@ static void remove_number(uint64_t *list, size_t *count, size_t index)
 		memmove(list + index, list + index + 1, (--*count - index) * sizeof(*list));
 }
 
-void open_files_forget(Worker__OpenFiles *f, uint32_t fd)
+void open_files_forget(Worker__OpenFiles *f, uint64_t place)
 {
-	const ssize_t i = find_descriptor(f, fd);
+	const ssize_t i = find_descriptor(f, place);
 
 	if (i < 0)
 		return;

@@ -64,7 +64,7 @@ struct recorded_file open_files_find(const Worker__Extra *extra, pid_t pid, uint
 /* True if the process had @file open for writing as its descriptor @fd. */
 bool open_files_is_writer(const Worker__OpenFiles *f, uint32_t fd, struct recorded_file file);
 /* Keeps open_files_compare() from looking at descriptor @fd. */
-void open_files_forget(Worker__OpenFiles *f, uint32_t fd);
+void open_files_forget(Worker__OpenFiles *f, uint64_t place);
 
 /*
  * True if open_files_record() covers the path @name in the job: it is on a mount of the home node.

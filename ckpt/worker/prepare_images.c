@@ -10,6 +10,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
+#include "ckpt/state/grafted.h"
 #include "ckpt/state/lock_handover.h"
 #include "ckpt/state/saved_output.h"
 #include "ckpt/state/saved_registers.h"
@@ -66,6 +67,8 @@ int destination_fix_images(struct destination *d)
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
+	if (r == 0 && d->cmd->graft)
+		r = grafted_edit_images(d->images_fd, d->cmd->graft, d->extra);
 	if (r == 0 && d->checkpoint && !d->cmd->keeps_output)
 		r = saved_output_redirect(d->images_fd, d->extra);
 	if (r == 0)

@@ -20,6 +20,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/movable/shared_files.h"
+#include "ckpt/preload/environment.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/unread_input.h"
@@ -258,11 +259,12 @@ int source_send(struct source *s)
 
 static int check_shared_files(struct source *s)
 {
+	/* The semaphores of a grafted process stay behind, and the guest has checked the rest. */
+	const unsigned int kinds = getenv(GRAFT_ENV) ? 0 : SHARED_DELETED | SHARED_PIPE;
 	int r = file_reader_become(&s->user);
 
 	if (r == 0)
-		r = shared_files_check(s->cmd->init, s->cmd->cgroup, SHARED_DELETED | SHARED_PIPE,
-				       &s->err);
+		r = shared_files_check(s->cmd->init, s->cmd->cgroup, kinds, &s->err);
 	else
 		err_sys(&s->err, r, "Cannot check the job's files as its user");
 	(void)file_user_become_root();

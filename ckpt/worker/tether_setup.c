@@ -18,6 +18,7 @@
 #include "ckpt/process/tether_mark.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/state/cpu_clocks.h"
+#include "ckpt/state/grafted.h"
 #include "ckpt/state/wiped_areas.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
@@ -71,7 +72,7 @@ static int hand_over(struct setup *s, int listener)
 	if (listener >= 0)
 		return worker_tell_listener(s->d->w, listener);
 	/* The tether does not cover 32-bit programs, and strict mode allows none of its calls. */
-	if (listener != -ENOTSUP && listener != -EINVAL)
+	if (s->d->cmd->needs_tether || (listener != -ENOTSUP && listener != -EINVAL))
 		s->untethered = listener;
 	return 0;
 }
@@ -130,6 +131,8 @@ static int tether_all(void *arg)
 		pid_t inner;
 
 		r = proc_ns_pid(pids[i], &inner);
+		if (r == 0 && s->d->cmd->graft)
+			r = grafted_complete(s->d->cmd->graft, pids[i], inner);
 		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder)
 			r = set_up_process(s, pids[i], inner);
 	}
@@ -147,6 +150,8 @@ int destination_tether(struct destination *d)
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;
 	r = thread_stops_call(d->w->cgroup, WORKER_FREEZE_MS, tether_all, &s);
+	if (r == 0 && d->cmd->needs_tether)
+		r = s.untethered;
 	if (r == 0 && s.clock_error) {
 		err_sys(&warning, s.clock_error, "A CPU clock of the job starts again at zero");
 		r = worker_warn(d->w, warning.text);

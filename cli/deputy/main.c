@@ -15,6 +15,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "ckpt/process/own_shm.h"
+#include "cli/deputy/after_split.h"
 #include "cli/deputy/ties.h"
 #include "cli/make/recipe_line.h"
 #include "cli/run/deputy.h"
@@ -23,7 +25,6 @@
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/version.h"
-#include "job/container/container.h"
 #include "job/watcher/deputy_call.h"
 
 struct program {
@@ -143,7 +144,7 @@ static bool run_as_child(const struct program *p, struct deputy_end *ret)
 	struct err e;
 
 	if (has_own_tmp)
-		setenv("TMPDIR", CONTAINER_OWN_SHM, false);
+		setenv("TMPDIR", OWN_SHM_IN_FAMILY, false);
 	deputy_init(&d, &opts);
 	if (deputy_start(&d, &e) == 0) {
 		*ret = deputy_run(&d);
@@ -168,6 +169,10 @@ int main(int argc, char **argv)
 	struct deputy_end end;
 	struct program p;
 
+	if (getenv(DEPUTY_CALL_SPLIT) && !environ[1]) {
+		end = after_split_run();
+		return deputy_end(&end);
+	}
 	if (!take_call(argv, &p)) {
 		version_exit_if_asked(argc, argv);
 		fputs("mosix-deputy: started under mosix-run --spread, not by hand\n", stderr);

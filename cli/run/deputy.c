@@ -64,6 +64,8 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 		user_io_init_null(&d->io);
 	else if (opts->restore_head)
 		user_io_init_like(&d->io, opts->restore_head->fields->spec);
+	else if (opts->automatic && opts->automatic->split)
+		user_io_init_like(&d->io, opts->automatic->split);
 	else
 		user_io_init(&d->io, !opts->no_terminal);
 	deputy_stream_init(d);
@@ -110,14 +112,13 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	return d->daemon;
 }
 
-/* Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. */
-static int wait_started(struct deputy *d, struct err *e)
+/* Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. @until is 0
+ * unless the job may exist already. */
+static int wait_started(struct deputy *d, int64_t until, struct err *e)
 {
-	int64_t until = 0;
-
 	while (!d->started) {
 		struct chan_frame f;
-		int r = chan_recv(d->daemon, &f, TICK_MS);
+		int r = d->daemon ? chan_recv(d->daemon, &f, TICK_MS) : -ENOTCONN;
 
 		if (r == -ETIMEDOUT) {
 			deputy_signal_release_late(d);
@@ -128,7 +129,7 @@ static int wait_started(struct deputy *d, struct err *e)
 			continue;
 		}
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
-		d->start_unknown = until || (r != -ECONNRESET && !chan_queued(d->daemon));
+		d->start_unknown = until || (r != -ECONNRESET && !chan_has_lost_output(d->daemon));
 		d->never_ran = !d->start_unknown;
 		/* A detached job has no deputy, so the next daemon cannot be asked. */
 		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
@@ -198,7 +199,7 @@ static int request_job(struct deputy *d, struct err *e)
 	chan_write(d->daemon); /* so that the daemon works while we fork */
 	if (!d->opts->detach)
 		group_witness_start(&d->witness);
-	r = wait_started(d, e);
+	r = wait_started(d, 0, e);
 	if (!r && d->opts->verbose)
 		say_start(d);
 	return r;
@@ -213,6 +214,22 @@ int deputy_start(struct deputy *d, struct err *e)
 	if (status)
 		sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
 	return status;
+}
+
+int deputy_adopt(struct deputy *d, struct err *e)
+{
+	const Mosix__JobSpec *spec = d->opts->automatic->split;
+
+	if (endpoint_new(&d->ep, ENDPOINT_DEPUTY) < 0 ||
+	    !user_descriptors_copy(&d->descriptors, spec)) {
+		err_set(e, 0, "out of memory");
+		return RUN_EXIT_FAILED;
+	}
+	d->io.background = term_exists(&d->io.term) && spec->background;
+	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
+	deputy_daemon_redial(d);
+	group_witness_start(&d->witness);
+	return wait_started(d, INT64_MAX, e);
 }
 
 /* ------------------------------------------------------------------------------ the loop */

@@ -77,6 +77,7 @@ struct deputy {
 	struct ufd extra[LINK_STREAM_END - LINK_EXTRA];
 	struct ufd *outputs[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
 	struct deputy_input inputs[LINK_STREAM_END];
+	bool is_unused[LINK_STREAM_END]; /* see Descriptor.unused */
 	size_t input_count;
 	struct ufd last_words;     /* standard error, which the job has closed … */
 	int64_t last_words_until;  /* … and when we close it too; 0 = not pending */
@@ -134,6 +135,8 @@ void deputy_done(struct deputy *d);
  * @e.
  */
 int deputy_start(struct deputy *d, struct err *e);
+/* Does the same for the job that a split has made of this process. */
+int deputy_adopt(struct deputy *d, struct err *e);
 /* Relays the job's streams and signals until it ends. */
 struct deputy_end deputy_run(struct deputy *d);
 /*
@@ -179,8 +182,10 @@ void deputy_descriptors_give_back(struct deputy *d);
 
 /* True if the control message @f has to wait for output. */
 bool deputy_family_holds(const struct deputy *d, const struct link_frame *f);
-/* Handles LINK_WANT and LINK_LEADS, and ignores other messages. */
+/* Handles LINK_WANT, LINK_CALL and LINK_LEADS, and ignores other messages. */
 void deputy_family_obey(struct deputy *d, const struct link_frame *f);
+/* Call it when the job uses @stream. Returns true, and fails the deputy, if it must not. */
+bool deputy_family_refuses(struct deputy *d, unsigned int stream);
 /* Signals the other members of our process group. Returns 0 or an errno. */
 int deputy_family_kill_group(struct deputy *d, int sig);
 /* Handles LINK_ORPHANS. Ends this process, and returns in a fork of it. */

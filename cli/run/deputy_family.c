@@ -7,9 +7,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ckpt/process/far_semaphore.h"
+#include "common/clock.h"
 #include "common/fd.h"
 
 bool deputy_family_holds(const struct deputy *d, const struct link_frame *f)
@@ -28,13 +31,97 @@ static void lead(struct deputy *d, bool session)
 	group_witness_start(&d->witness);
 }
 
+/* We serve nothing else meanwhile, but the job's output has been delivered before. */
+static int wait_for_semaphore(sem_t *s, int ms)
+{
+	const int64_t nsec = clock_read_nsec(CLOCK_MONOTONIC) + ms * INT64_C(1000000);
+
+	if (!ms)
+		return sem_trywait(s) < 0 ? -EAGAIN : 0;
+	return sem_clockwait(s, CLOCK_MONOTONIC,
+			     &(struct timespec){nsec / 1000000000, nsec % 1000000000}) < 0
+		       ? -FAR_AGAIN
+		       : 0;
+}
+
+static int call_semaphore(const struct run_automatic *a, enum link_call call, uint64_t address,
+			  int ms)
+{
+	const size_t count = a->split ? a->split->split->n_semaphores : 0;
+	size_t i = 0;
+	int value = 0;
+
+	while (i < count && a->split->split->semaphores[i] != address)
+		i++;
+	if (i == count)
+		return -EINVAL;
+	if (call == LINK_CALL_WAIT)
+		return wait_for_semaphore(a->semaphores[i], ms);
+	if (call == LINK_CALL_POST)
+		(void)sem_post(a->semaphores[i]);
+	else
+		(void)sem_getvalue(a->semaphores[i], &value);
+	return value;
+}
+
+static int64_t call_stream(const struct deputy *d, enum link_call call, const uint64_t *args,
+			   int ms)
+{
+	const unsigned int stream =
+		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
+	const struct ufd *u = d->outputs[stream] ? d->outputs[stream] : d->inputs[stream].from;
+	int64_t r;
+
+	if (!u || u->fd < 0)
+		return -EBADF;
+	if (call == LINK_CALL_POLL) {
+		r = fd_poll(u->fd, POLLIN, ms);
+		return r || !ms ? r : -FAR_AGAIN;
+	}
+	if (call == LINK_CALL_SEEK)
+		r = lseek(u->fd, (off_t)args[1], (int)args[2]);
+	else if (call == LINK_CALL_TRUNCATE)
+		r = ftruncate(u->fd, (off_t)args[1]);
+	else
+		r = fsync(u->fd);
+	return r < 0 ? -errno : r;
+}
+
+static void make_call(struct deputy *d, enum link_call call, const uint8_t *body)
+{
+	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
+						le_get64(body + 16)};
+	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
+	const int64_t r = call < LINK_CALL_POLL
+				  ? call_semaphore(d->opts->automatic, call, args[0], ms)
+				  : call_stream(d, call, args, ms);
+	uint8_t result[sizeof(r)];
+
+	le_put(result, (uint64_t)r, sizeof(result));
+	if (call != LINK_CALL_POST &&
+	    endpoint_control_put(d->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
+		d->own_error = -ENOBUFS;
+}
+
+bool deputy_family_refuses(struct deputy *d, unsigned int stream)
+{
+	if (d->is_unused[stream] && !d->own_error) {
+		deputy_say(d, "a worker uses more pipes than it could take to another node; start "
+			      "fewer workers, or do not use --spread");
+		d->own_error = -EMFILE;
+	}
+	return d->is_unused[stream];
+}
+
 void deputy_family_obey(struct deputy *d, const struct link_frame *f)
 {
 	if (f->kind == LINK_LEADS)
 		lead(d, f->arg);
 	else if (f->kind == LINK_WANT && f->arg == LINK_TTY_IN)
 		d->leaves_keys = false;
-	else if (f->kind == LINK_WANT)
+	else if (f->kind == LINK_CALL)
+		make_call(d, f->arg, f->data);
+	else if (f->kind == LINK_WANT && !deputy_family_refuses(d, f->arg))
 		deputy_input_want(d, f->arg, le_get64(f->data),
 				  le_get32(f->data + sizeof(uint64_t)));
 }

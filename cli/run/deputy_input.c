@@ -182,7 +182,7 @@ void deputy_input_give_back(struct deputy *d)
 	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++) {
 		const struct deputy_input *in = &d->inputs[s];
 
-		if (in->demanded)
+		if (in->demanded || in->on_demand)
 			check_demanded(d, in, endpoint_taken(d->ep, s));
 		else if (in->is_reopened && !d->is_heir)
 			follow_job(d, in, endpoint_taken(d->ep, s));

@@ -61,6 +61,7 @@ void deputy_stream_add(struct deputy *d, const Mosix__Descriptor *from)
 			d->outputs[stream] = u;
 	}
 	d->inputs[stream].is_reopened = from->has_path && link_is_input(stream);
+	d->is_unused[stream] = from->unused;
 	if (from->on_demand)
 		deputy_input_set_on_demand(d, stream);
 }
@@ -242,7 +243,8 @@ static void write_output(struct deputy *d, unsigned int stream)
 		output_failed(d, stream, r);
 		return;
 	}
-	while ((len = endpoint_pending(d->ep, stream, &data)) > 0) {
+	while ((len = endpoint_pending(d->ep, stream, &data)) > 0 &&
+	       !deputy_family_refuses(d, stream)) {
 		const ssize_t n = write_some(d, stream, data, len);
 
 		if (n < 0 && n != -EAGAIN)

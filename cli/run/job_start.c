@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #include "cli/run/find_program.h"
-#include "cli/run/pid_range.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "job/container/pid_range.h"
 
 struct parts {
 	Mosix__JobStart start;
@@ -29,6 +29,7 @@ struct parts {
 	Mosix__Rlimit limits[RLIM_NLIMITS];
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
 	uint32_t ignored[NSIG];
+	uint32_t file_fds[STDIO_PIPES_MAX];
 	struct termios termios;
 	char cwd[PATH_MAX];
 	char program[PATH_MAX];
@@ -223,6 +224,26 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 		p->pid_list[i] = &p->pids[i];
 }
 
+static void note_if_file(struct parts *p, uint32_t fd)
+{
+	struct stat st;
+
+	if (p->spec.n_file_fds < STDIO_PIPES_MAX && fstat((int)fd, &st) == 0 && S_ISREG(st.st_mode))
+		p->file_fds[p->spec.n_file_fds++] = fd;
+}
+
+/* Lists the files that the job gets as pipes. */
+static void set_file_fds(struct parts *p, const struct user_descriptors *ud)
+{
+	p->spec.file_fds = p->file_fds;
+	if (!ud->output)
+		note_if_file(p, STDOUT_FILENO);
+	note_if_file(p, STDERR_FILENO);
+	for (size_t i = 0; i < ud->count; i++)
+		if (!ud->list[i]->has_path)
+			note_if_file(p, ud->list[i]->number);
+}
+
 static void set_automatic(struct parts *p, const struct run_automatic *a)
 {
 	p->spec.has_automatic = p->spec.has_follows_group = p->start.has_rivals = true;
@@ -273,8 +294,10 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
 	set_family(&p, o, ud);
-	if (o->automatic)
+	if (o->automatic) {
 		set_automatic(&p, o->automatic);
+		set_file_fds(&p, ud);
+	}
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, bundle);
 	return r < 0 ? start_request_error(r, e) : 0;
 }

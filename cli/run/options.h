@@ -6,6 +6,7 @@
 #ifndef MOSIX_CLI_RUN_OPTIONS_H
 #define MOSIX_CLI_RUN_OPTIONS_H
 
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,6 +25,8 @@ enum {
 struct run_automatic {
 	uint64_t blocked_signals, program_inode; /* as in JobSpec */
 	uint32_t rivals;                         /* as in JobStart */
+	const Mosix__JobSpec *split;             /* if the job runs already, after a split; … */
+	sem_t **semaphores;                      /* … and those that it lists */
 };
 
 struct run_opts {

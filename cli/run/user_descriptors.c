@@ -310,6 +310,20 @@ int user_descriptors_like(struct user_descriptors *ud, const Mosix__JobSpec *sav
 	return 0;
 }
 
+bool user_descriptors_copy(struct user_descriptors *ud, const Mosix__JobSpec *spec)
+{
+	for (size_t i = 0; i < spec->n_descriptors; i++) {
+		const Mosix__Descriptor *from = spec->descriptors[i];
+		Mosix__Descriptor *d = add(ud, (int)from->number, from->kind, from->source);
+
+		if (!d)
+			return false;
+		d->on_demand = from->on_demand;
+		d->unused = from->unused;
+	}
+	return true;
+}
+
 int user_descriptors_open_stream(const Mosix__Descriptor *d)
 {
 	return d->flags == MISSING ? open("/dev/null", O_RDWR | O_CLOEXEC) : (int)d->number;

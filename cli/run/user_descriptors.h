@@ -44,6 +44,8 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 /* Takes the streams of the checkpointed job @saved. One that we lack gets /dev/null, and is lost.
  */
 int user_descriptors_like(struct user_descriptors *ud, const Mosix__JobSpec *saved, struct err *e);
+/* Takes those of a running job. Returns false without memory. */
+bool user_descriptors_copy(struct user_descriptors *ud, const Mosix__JobSpec *spec);
 void user_descriptors_done(struct user_descriptors *ud);
 
 /* Returns the descriptor with which we serve the stream @d: the user's, or /dev/null. */

@@ -449,6 +449,11 @@ void chan_write(struct chan *c)
 		drop_output(c);
 }
 
+bool chan_has_lost_output(const struct chan *c)
+{
+	return c->write_end;
+}
+
 int chan_process(struct chan *c)
 {
 	int r;

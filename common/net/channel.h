@@ -94,6 +94,8 @@ int chan_take_fd(struct chan *c);
  */
 int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int fd);
 size_t chan_queued(const struct chan *c);
+/* True if a write has failed, so that the peer has not got the whole of the last frame. */
+bool chan_has_lost_output(const struct chan *c);
 
 /* Blocking calls for tools and workers. Timeouts are in milliseconds; -1 waits for ever. */
 int chan_flush(struct chan *c, int timeout_ms);

@@ -49,10 +49,13 @@ int proc_open(pid_t pid, const char *name)
 	return fd >= 0 ? fd : errno == ENOENT ? -ESRCH : -errno;
 }
 
+#define PF_FORKNOEXEC 0x40 /* the kernel's */
+
 static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t children_faults;
+	unsigned int flags;
 	struct proc_stat st;
 	char *p;
 	int r;
@@ -65,13 +68,14 @@ static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 	if (!p)
 		return -EIO;
 	if (sscanf(p + 1,
-		   " %c %d %*s %*s %*s %*s %*s %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
+		   " %c %d %*s %*s %*s %*s %u %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
 		   " %" SCNu64 " %" SCNu64 " %*s %*s %*s %*s %" SCNu64
 		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
-		   &st.state, &st.parent, &children_faults, &st.faults, &st.user_ticks,
+		   &st.state, &st.parent, &flags, &children_faults, &st.faults, &st.user_ticks,
 		   &st.system_ticks, &st.children_user_ticks, &st.children_system_ticks, &st.start,
-		   &st.cpu) != 10)
+		   &st.cpu) != 11)
 		return -EIO;
+	st.is_fork = flags & PF_FORKNOEXEC;
 	st.has_reaped = children_faults > 0;
 	*ret = st;
 	return 0;

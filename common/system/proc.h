@@ -21,6 +21,7 @@ struct proc_stat {
 	uint64_t start;  /* clock ticks since boot; with the pid, identifies the process */
 	int cpu;         /* the CPU that it runs on, or last ran on */
 	bool has_reaped; /* a child that had run */
+	bool is_fork;    /* it has not executed a program since its fork() */
 	uint64_t user_ticks, system_ticks, children_user_ticks, children_system_ticks;
 };
 

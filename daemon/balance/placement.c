@@ -129,22 +129,29 @@ static bool takes_children(const struct node *n)
 			    : !strcmp(node_version(n), n->d->own_info->version);
 }
 
+static bool can_take_running(const struct balance_view *v, const struct node_facts *n)
+{
+	return !((v->self->flags | n->flags) & NODE_NO_MOVES) &&
+	       v->fits(v->arg, &(struct job_facts){.age_ms = 1}, n);
+}
+
 /* Leaves out the nodes that take no children, and counts the root's processes as they are now. */
 static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct balance_view *v)
 {
 	struct balancer *b = d->balancer;
 	const uint64_t root = m->spec->parent;
+	const unsigned int stayers = m->spec->split ? 0 : family_count_stayers(root);
 	size_t count = 0;
 
 	for (size_t i = 0; i < v->node_count; i++)
-		if (takes_children(nodes_find(d, b->nodes[i].node)))
+		if (takes_children(nodes_find(d, b->nodes[i].node)) &&
+		    (!m->spec->split || can_take_running(v, &b->nodes[i])))
 			b->nodes[count++] = b->nodes[i];
 	v->node_count = count;
 	for (size_t i = 0; m->spec->automatic && i < v->job_count; i++) {
 		if (b->jobs[i].job != root)
 			continue;
-		b->jobs[i].demand =
-			DEMAND_EXPECTED * (family_count_stayers(root) + MIN(m->rivals, UINT16_MAX));
+		b->jobs[i].demand = DEMAND_EXPECTED * (stayers + MIN(m->rivals, UINT16_MAX));
 		b->jobs[i].here_ms =
 			INT32_MAX; /* a young job would count as one process at least */
 	}
@@ -168,9 +175,9 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		sample_refresh_memory(d);
 	if (balancer_view(d, &v) < 0)
 		return fall_back(d, m, ret, ret_decision, e);
-	v.fits = NULL; /* a new job relies on no CPU features yet */
 	if (m->spec->parent)
 		view_for_child(d, m, &v);
+	v.fits = NULL; /* a new job relies on no CPU features yet */
 	fill_request(d, m, &rq);
 	if (!place_apart(d, m->spec, &v, rq, &dec))
 		balance_place(d->balancer->policy, &v, &rq, &dec);

@@ -88,6 +88,7 @@ struct subscriptions {
 	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
 	/* A process of @job has connected to the daemon. The subscriber steals @fd. */
 	void (*client_inside)(struct mosixd *d, uint64_t job, int *fd);
+	void (*split_requested)(struct copy *root, Mosix__SplitRequest *m);
 	/* @c has left the table and is about to be freed. */
 	void (*copy_removed)(struct copy *c);
 	/* The job has exited by itself. */

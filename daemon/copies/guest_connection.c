@@ -208,6 +208,9 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_check_result(c, m);
 	case MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT:
 		return copy_on_checkpoint_result(c, m);
+	case MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST:
+		PUBLISH(c->d, split_requested, c, m);
+		return 0;
 	case MOSIX__MSG_TYPE__MSG_LEASE_REQUEST:
 		return copy_on_lease_request(c, m);
 	default:

@@ -54,6 +54,8 @@ void job_send_ended(struct job *j)
 
 static void log_end(const struct job *j)
 {
+	if (j->spec->split && j->copy.gen == 1)
+		return; /* its process goes on in the root */
 	if (j->lost)
 		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
 	else if (!j->spec->automatic)

@@ -35,7 +35,8 @@ static struct job *find_root(struct mosixd *d, uint64_t member)
 static int check_member(const Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobSpec *s = m->spec;
-	bool is_valid = s->n_send <= (s->spread ? JOB_SEND_MAX : 0) &&
+	bool is_valid = !s->split && s->n_file_fds <= STDIO_PIPES_MAX &&
+			s->n_send <= (s->spread ? JOB_SEND_MAX : 0) &&
 			!(s->automatic && (!s->parent || s->spread || m->untethered));
 
 	for (size_t i = 0; is_valid && i < s->n_send; i++)
@@ -176,6 +177,15 @@ void family_add_stayer(const struct client *c)
 	s->root = root->id;
 	reader_start(c->d->loop, &s->ended, on_stayer_ended, s, s->process.pidfd);
 	DL_APPEND(stayers, s);
+}
+
+void family_drop_stayer(struct mosixd *d, pid_t pid)
+{
+	struct stayer *s;
+
+	DL_SEARCH_SCALAR(stayers, s, process.pid, pid);
+	if (s)
+		forget_stayer(d->loop, s);
 }
 
 unsigned int family_count_stayers(uint64_t root)

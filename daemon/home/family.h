@@ -34,6 +34,7 @@ void family_note_end(const struct job *j);
  * *stayers* until they end, because samples of the load come too late for the next request.
  */
 void family_add_stayer(const struct client *c);
+void family_drop_stayer(struct mosixd *d, pid_t pid);
 unsigned int family_count_stayers(uint64_t root);
 /* Forgets the stayers of @j. */
 void family_on_job_dropped(struct job *j);

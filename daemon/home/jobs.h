@@ -135,6 +135,7 @@ struct job {
 	bool best;             /* mosix-run --best: choose the best node even if home is idle */
 	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
 	bool never_ran;        /* its start has failed before the program could begin */
+	uint32_t split_target; /* the node for a borrowed process, until the move begins */
 	uint8_t placement_retries; /* how often it was placed again */
 	uint32_t claimed_load;     /* the load that home assumes its node to have */
 
@@ -163,11 +164,15 @@ size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid);
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
 /* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */
 int job_write_record(struct job *j);
+/* Notes that no deputy waits for the job's end any longer. May free @j. */
+void job_forget(struct job *j);
 
 /* start.c */
 
 /* Starts a job for the deputy @c and replies to it. May steal fields of @m, and *@bundle. */
 void job_start(struct client *c, Mosix__JobStart *m, int *bundle);
+/* Starts a job that borrows a process of @root, unless home is the best node. May steal m->spec. */
+void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m);
 
 /* Asks the chosen node to start a job that is recorded. May free @j. */
 void job_begin(struct job *j);
@@ -218,6 +223,8 @@ void job_thaw_to_move(const struct job *j);
  * and signals, and sets up the job link. May free @j.
  */
 void job_catch_up(struct job *j);
+/* Kills the job, for example because its deputy has died. @why goes to the log. May free @j. */
+void job_kill(struct job *j, const char *why);
 /*
  * Ends the job as @m reports, which may come from another copy. If @m is NULL the job is lost, and
  * @text says why.

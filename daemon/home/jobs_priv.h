@@ -28,8 +28,6 @@ struct jobs {
 
 /* jobs.c */
 unsigned int jobs_count_user(struct mosixd *d, uint32_t uid);
-/* Notes that no deputy waits for the job's end any longer. May free @j. */
-void job_forget(struct job *j);
 struct job *job_add(struct mosixd *d, uint64_t id);
 /*
  * Makes every change of j->state. An ended job stays ended. A running job starts again only if the
@@ -126,8 +124,6 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h);
 /* end.c */
 int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m);
 int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
-/* Kills the job, for example because its deputy has died. @why goes to the log. May free @j. */
-void job_kill(struct job *j, const char *why);
 /* Sends @node a message whose body only names a copy (GuestRef). */
 void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen);
 void job_send_kill(struct job *j);

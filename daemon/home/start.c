@@ -235,11 +235,11 @@ void jobs_link_failed(struct node *n)
 
 /* ------------------------------------------------------------------ the request */
 
-static int check_room(const struct client *c, struct err *e)
+static int check_room(struct mosixd *d, uid_t uid, struct err *e)
 {
-	if (jobs_count(c->d) >= JOBS_MAX)
+	if (jobs_count(d) >= JOBS_MAX)
 		return err_set(e, -EAGAIN, "This node has reached its limit of %u jobs", JOBS_MAX);
-	if (c->uid && jobs_count_user(c->d, c->uid) >= JOBS_PER_USER)
+	if (uid && jobs_count_user(d, uid) >= JOBS_PER_USER)
 		return err_set(e, -EAGAIN, "You have reached the limit of %u jobs per user",
 			       JOBS_PER_USER);
 	return 0;
@@ -275,11 +275,11 @@ static int set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot allocate a job number (see /var/lib/mosix)") : 0;
 }
 
-static struct job *new_job(struct client *c, Mosix__JobStart *m, const struct node *n,
-			   struct err *e)
+/* @c is the deputy, or NULL for a split, whose process becomes that later. */
+static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
+			   const struct node *n, struct err *e)
 {
 	uint64_t id = m->spec->job;
-	struct mosixd *d = c->d;
 	struct job *j;
 	int r;
 
@@ -297,7 +297,9 @@ static struct job *new_job(struct client *c, Mosix__JobStart *m, const struct no
 	spec_command(m->spec, j->command, sizeof(j->command));
 	j->spec = steal_ptr(m->spec);
 	r = job_note_cpu(j, node_info(n));
-	if (r == 0 && !j->spec->detach)
+	if (r == 0 && !c)
+		r = process_open(&j->deputy, j->spec->split->pid, j->spec->split->start);
+	else if (r == 0 && !j->spec->detach)
 		r = process_open_peer(&j->deputy, client_fd(c));
 	if (r < 0) {
 		m->spec = steal_ptr(j->spec);
@@ -379,7 +381,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 		err_set(e, 0, "This request is not valid");
 		return NULL;
 	}
-	if (check_room(c, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
+	if (check_room(c->d, c->uid, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
 	    job_pids_choose(c->d, c->uid, m, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
 	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
 	    job_spec_default_network(c->d, m, e) < 0 || checkpoint_bind_to_home(c->d, m, e) < 0 ||
@@ -390,7 +392,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 		err_set(e, 0, "Home is the best node");
 		return NULL;
 	}
-	j = new_job(c, m, n, e);
+	j = new_job(c->d, c, m, n, e);
 	if (!j)
 		return NULL;
 	j->placed_by_policy = dec->reason != BALANCE_NOTHING;
@@ -445,4 +447,29 @@ void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
 		PUBLISH(j->d, network_wanted, j);
 	else
 		job_begin(j);
+}
+
+void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
+{
+	const struct job *parent = jobs_find(d, root);
+	struct balance_decision dec;
+	struct node *n = NULL;
+	struct job *j;
+	struct err e;
+
+	if (!parent || parent->killed || family_is_frozen(parent) || parent->spec->lock ||
+	    d->admin.stay || check_room(d, m->spec->uid, &e) < 0 ||
+	    job_pids_choose(d, m->spec->uid, m, &e) < 0 || set_number(d, m->spec, &e) < 0 ||
+	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
+		return;
+	j = new_job(d, NULL, m, nodes_find(d, d->config.self), &e);
+	if (!j)
+		return;
+	j->split_target = n->number;
+	if (job_write_record(j) < 0) {
+		job_start_failed(j, EXIT_FAILED, "Cannot write the job's record (see /run/mosix)");
+		return;
+	}
+	job_arm_start_timeout(j);
+	job_begin(j);
 }

@@ -4,6 +4,7 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/moves/split.h"
 
 static void on_job_locked(struct job *j)
 {
@@ -54,6 +55,7 @@ const struct subscriptions moves_subscriptions = {
 	.link_down = moves_on_link_down,
 	.link_failed = move_queue_on_link_failed,
 	.node_given_up = moves_on_node_given_up,
+	.split_requested = split_on_request,
 	.copy_exited = participant_on_copy_exited,
 	.guest_died = participant_on_guest_died,
 	.guest_reconnected = participant_on_guest_reconnected,

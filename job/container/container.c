@@ -447,12 +447,12 @@ static int share_shm(struct container *c, const struct container_trees *t, struc
 	int r;
 
 	snprintf(source, sizeof(source), "%s/ext/" ENGINE_SHM_KEY, c->dir);
-	snprintf(point, sizeof(point), "%s/ext" CONTAINER_OWN_SHM, c->dir);
+	snprintf(point, sizeof(point), "%s/ext" OWN_SHM_IN_FAMILY, c->dir);
 	r = mkdir_p(point, 0755);
 	if (r >= 0)
-		r = container_add(c, ENGINE_SHM_KEY, CONTAINER_OWN_SHM, source, false);
+		r = container_add(c, ENGINE_SHM_KEY, OWN_SHM_IN_FAMILY, source, false);
 	if (r < 0)
-		return err_sys(e, r, "cannot create " CONTAINER_OWN_SHM " for the job");
+		return err_sys(e, r, "cannot create " OWN_SHM_IN_FAMILY " for the job");
 	return share_directory(c, t->tree, "/dev/shm", e);
 }
 

@@ -23,6 +23,7 @@
 #include <sys/types.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/process/own_shm.h"
 #include "common/err.h"
 #include "job/init/init.h"
 
@@ -44,7 +45,9 @@ struct container_start {
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
-	bool shares_ipc;    /* the job gets no IPC namespace */
+	bool shares_ipc; /* the job gets no IPC namespace */
+	pid_t joins;     /* not 0: only the PID namespace is new, and the others are those of this
+			    process */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
 	/*
@@ -58,7 +61,6 @@ struct container_start {
 	void *mounts_arg;
 };
 
-#define CONTAINER_OWN_SHM "/run/mosix/tmp"
 #define CONTAINER_TTY (-2)
 /* The gid of terminals on every distribution. It is a number because names differ between nodes. */
 #define CONTAINER_TTY_GROUP 5
@@ -94,7 +96,7 @@ struct container_trees {
 	bool bound_to_home; /* the job gets this node's /dev, and shares as below */
 	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;
-	bool shares_shm; /* it gets home's /dev/shm, and has its own at CONTAINER_OWN_SHM */
+	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };
 
 /* Creates the mounts for one copy of a job. */

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -164,9 +165,20 @@ static bool take_turns(int fd)
 	return send(fd, &byte, 1, MSG_NOSIGNAL) == 1 && fd_read_full(fd, &byte, 1) == 0;
 }
 
-static void child_run(struct child *k)
+static void exec_init(struct child *k)
 {
 	static char *const argv[] = {(char *)"mosix-init", NULL}, *const envp[] = {NULL};
+	const int r = child_fds(k);
+
+	if (r)
+		child_fail(k, INIT_STAGE_CONTAINER, STEP_STDIO, r);
+	k->error_fd = INIT_ERROR_FD;
+	execve(INIT_PATH, argv, envp);
+	child_fail(k, INIT_STAGE_INIT, 0, errno);
+}
+
+static void child_run(struct child *k)
+{
 	uint32_t detail = 0;
 	char byte;
 	int r;
@@ -181,12 +193,27 @@ static void child_run(struct child *k)
 		_exit(125);
 	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
 		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
-	r = child_fds(k);
-	if (r)
-		child_fail(k, INIT_STAGE_CONTAINER, STEP_STDIO, r);
-	k->error_fd = INIT_ERROR_FD;
-	execve(INIT_PATH, argv, envp);
-	child_fail(k, INIT_STAGE_INIT, 0, errno);
+	exec_init(k);
+}
+
+/*
+ * The new PID namespace must belong to the joined user namespace, so this child joins, forks a
+ * sibling and tells the parent its PID.
+ */
+static void child_join(struct child *k)
+{
+	const int last_pid = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
+	pid_t pid = -1;
+
+	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
+	if (setns(pidfd_open(k->s->joins, 0), CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) == 0)
+		pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
+	if (pid == 0) {
+		dprintf(last_pid, "%u", k->s->first_pid - 1);
+		exec_init(k);
+	}
+	pid = pid < 0 ? -errno : pid;
+	(void)fd_write_full(k->go_fd, &pid, sizeof(pid));
 }
 
 /*
@@ -195,19 +222,18 @@ static void child_run(struct child *k)
  */
 static pid_t spawn_child(struct child *k)
 {
+	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
+				    (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
+				    (k->s->set_up_network ? CLONE_NEWNET : 0);
 	_cleanup_fd_ int pidfd = -1;
 	sigset_t all, old;
 	pid_t pid;
 
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &old);
-	pid = cgroup_fork(k->s->cgroup,
-			  CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
-				  (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
-				  (k->s->set_up_network ? CLONE_NEWNET : 0),
-			  &pidfd);
+	pid = cgroup_fork(k->s->cgroup, k->s->joins ? 0 : namespaces, &pidfd);
 	if (!pid) {
-		child_run(k);
+		(k->s->joins ? child_join : child_run)(k);
 		_exit(125);
 	}
 	sigprocmask(SIG_SETMASK, &old, NULL);
@@ -300,13 +326,15 @@ int container_start(const struct container *c, const struct container_start *s, 
 
 	k = (struct child){c, s, spec_fd, error_write, go_read, go_write};
 	pid = spawn_child(&k);
+	go_read = fd_close(go_read);
+	if (pid > 0 && s->joins && fd_read_full(go_write, &pid, sizeof(pid)) < 0)
+		pid = -ECHILD;
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = apply_privileged_setup(pid, s, e);
+	r = s->joins ? 0 : apply_privileged_setup(pid, s, e);
 	if (r >= 0 && s->set_up_network)
 		r = s->set_up_network(s->arg, pid, e);
-	go_read = fd_close(go_read);
-	if (r >= 0)
+	if (r >= 0 && !s->joins)
 		r = release_child(go_write, pid, s, e);
 	if (r < 0) {
 		kill(pid, SIGKILL);

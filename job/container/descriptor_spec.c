@@ -93,6 +93,22 @@ uint64_t descriptor_spec_streams(const Mosix__JobSpec *s)
 	return streams;
 }
 
+unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd)
+{
+	/* A copy names a lower descriptor. */
+	for (size_t i = s->n_descriptors; i-- > 0;) {
+		const Mosix__Descriptor *d = s->descriptors[i];
+
+		if (d->number == fd && is_stream(d))
+			return d->source;
+		if (d->number == fd && d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY)
+			fd = d->source;
+	}
+	if (fd >= s->n_stdio || s->stdio[fd] != MOSIX__STDIO_KIND__STDIO_PIPE)
+		return LINK_CONTROL;
+	return fd == LINK_ERR && s->err_to_out ? LINK_OUT : fd;
+}
+
 int descriptor_spec_first_real(const Mosix__JobSpec *s)
 {
 	for (size_t i = 0; i < s->n_descriptors; i++)

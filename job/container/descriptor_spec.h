@@ -14,6 +14,8 @@
 int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e);
 /* Returns the job's extra streams: bit n stands for LINK_EXTRA + n. */
 uint64_t descriptor_spec_streams(const Mosix__JobSpec *s);
+/* Returns the stream of the pipe that the job has got as @fd, or LINK_CONTROL if there is none. */
+unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
 /* Returns the lowest real descriptor, or -1. */
 int descriptor_spec_first_real(const Mosix__JobSpec *s);
 /* Before the start, this gives the job a pipe instead of the file. */

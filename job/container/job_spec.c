@@ -106,6 +106,7 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	s->parent_pid = job_spec_has_placeholder(spec) ? spec->parent_pid : 0;
 	s->wait_all = spec->wait_all;
 	s->automatic = spec->automatic;
+	s->adopts = spec->split;
 	s->blocked_signals = spec->blocked_signals;
 	s->follows_group = spec->follows_group;
 	s->program_inode = spec->program_inode;

@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "job/container/job_spec.h"
+#include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
 
 static void on_assign(struct guest *g, void *m)
@@ -117,6 +118,11 @@ static void on_kill_answer(struct guest *g, void *m)
 	tether_on_kill_answer(g->tether, m);
 }
 
+static void on_split_result(struct guest *g, void *m)
+{
+	splitter_on_result(m);
+}
+
 static void on_look(struct guest *g, void *m)
 {
 	stats_wake(g->stats);
@@ -164,6 +170,7 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &mosix__pull__descriptor, on_pull_declined},
 	{MOSIX__MSG_TYPE__MSG_KILL_ORDER, &mosix__kill__descriptor, on_kill_order},
 	{MOSIX__MSG_TYPE__MSG_KILL_ANSWER, &mosix__kill__descriptor, on_kill_answer},
+	{MOSIX__MSG_TYPE__MSG_SPLIT_RESULT, &mosix__split_result__descriptor, on_split_result},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST, &mosix__guest_ref__descriptor, on_look},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, &mosix__link_up__descriptor, on_link_up},

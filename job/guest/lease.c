@@ -15,7 +15,7 @@
 #include "job/guest/keeper.h"
 
 #define RENEW_SECONDS 1.0
-/* More than RENEW_SECONDS, and less than STOP_SECONDS in daemon/home/checkpoint_recover.c. */
+/* More than RENEW_SECONDS, and less than STOP_SECONDS in daemon/home/saved/checkpoint_recover.c. */
 #define KEEPER_MARGIN_MS 2000
 /* A new job has no checkpoint yet, so no second copy can exist. */
 #define FIRST_LEASE_MS 5000

@@ -29,6 +29,8 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
+#include "job/guest/family/borrowed.h"
+#include "job/guest/family/splitter.h"
 #include "job/guest/family/watcher_process.h"
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
@@ -86,6 +88,8 @@ static void on_program_started(struct guest *g)
 	int r = guest_job_watch(g, &e);
 
 	life.has_begun = true;
+	if (r >= 0 && job_copy_is_borrowed(&g->copy))
+		r = borrowed_begin(&g->copy, streams_stdio(g->streams), &e);
 	if (r < 0) {
 		guest_start_failed(g, -r, false, e.text);
 		return;
@@ -172,14 +176,31 @@ int guest_build_container(struct guest *g, struct err *e)
 static int prepare_at_home(void *arg, pid_t init, struct err *e)
 {
 	struct guest *g = arg;
-	const int r = mount_watch_prepare(g->mounts, init, e);
+	int r = mount_watch_prepare(g->mounts, init, e);
 
+	if (r >= 0)
+		r = splitter_start(&g->copy, g->daemon, streams_stdio(g->streams), e);
 	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
+}
+
+/* Starts the init of a borrowed process. We keep the job's ends of its pipes open in its place. */
+static int start_beside_root(struct guest *g, struct container_start s, struct err *e)
+{
+	const Mosix__Split *split = g->copy.spec->split;
+	int none[LINK_STREAM_END];
+
+	memset(none, -1, sizeof(none));
+	(void)cgroup_remove(g->copy.cgroup);
+	free(g->copy.cgroup);
+	s.cgroup = g->copy.cgroup = split->cgroup;
+	s.joins = split->root_init;
+	s.fds = none;
+	return container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 }
 
 static int start_container(struct guest *g, int bundle, struct err *e)
 {
-	const struct sock_fprog *tether = tether_filter(g->tether);
+	const struct sock_fprog *tether = g->copy.spec->split ? NULL : tether_filter(g->tether);
 	struct job_stdio_spec stdio;
 	int child[LINK_STREAM_END], r;
 	struct container_start s = {
@@ -211,6 +232,8 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	r = streams_create(g->streams, &stdio.spec, child, e);
 	if (r < 0)
 		return r;
+	if (g->copy.spec->split)
+		return start_beside_root(g, s, e);
 	child[INIT_BUNDLE_FD] = bundle;
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
@@ -228,6 +251,11 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	if (g->copy.spec || !m->spec || m->job != g->copy.job || m->gen != g->copy.gen) {
 		log_err("Job %s: this guest cannot be started as %s.%u", jobid_str(g->copy.job).s,
 			jobid_str(m->job).s, m->gen);
+		return;
+	}
+	/* Another node must not name our processes. */
+	if (m->spec->split && (!job_copy_is_at_home(&g->copy) || m->gen != 1)) {
+		guest_start_failed(g, EPERM, false, "only its home can split a job");
 		return;
 	}
 	g->copy.spec = steal_ptr(m->spec);
@@ -343,7 +371,7 @@ int guest_job_watch(struct guest *g, struct err *e)
 	fd_set_cloexec(life.init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	life.mounts_fd = proc_open(g->copy.init, "ns/mnt");
-	r = mount_watch_start(g->mounts, life.mounts_fd);
+	r = job_copy_is_borrowed(&g->copy) ? 0 : mount_watch_start(g->mounts, life.mounts_fd);
 	if (r < 0)
 		log_warn("Job %s will miss later mounts of its home: %s", jobid_str(g->copy.job).s,
 			 strerror(-r));
@@ -359,7 +387,8 @@ int guest_job_watch(struct guest *g, struct err *e)
 		return err_sys(e, -errno, "cannot watch the job's state");
 	watch_io(&life.init_io, life.init_fd, EV_READ);
 	watch_io(&life.watch_io, life.watch_fd, EV_READ);
-	stats_start(g->stats);
+	if (!job_copy_is_borrowed(&g->copy))
+		stats_start(g->stats);
 	/* The file holds any change from before the watch began. */
 	guest_job_read_state(g);
 	return 0;
@@ -372,7 +401,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	union sigval v = {.sival_int = sig | (group ? INIT_TO_GROUP : 0)};
 
 	/* A signal sent now would not be part of the state that a move carries. */
-	if (job_copy_is_frozen(&g->copy) ||
+	if (job_copy_is_frozen(&g->copy) || job_copy_is_borrowed(&g->copy) ||
 	    job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_STARTING)
 		return false;
 	if (sig < 1 || sig > 64 || !g->copy.init)
@@ -558,8 +587,16 @@ static int kill_and_reap(struct guest *g)
 
 bool guest_kill_all(struct guest *g)
 {
-	int r = kill_and_reap(g);
+	int r;
 
+	if (job_copy_is_borrowed(&g->copy)) {
+		if (g->copy.init)
+			(void)kill(g->copy.init, SIGKILL);
+		guest_job_unwatch(g);
+		g->copy.init = 0;
+		return true;
+	}
+	r = kill_and_reap(g);
 	if (r < 0) {
 		log_err("Job %s: cannot kill all of its processes: %s", jobid_str(g->copy.job).s,
 			strerror(-r));

@@ -110,11 +110,11 @@ static void on_ground(void *g, bool foreground)
 	guest_set_foreground(g, foreground);
 }
 
-static void on_killed(void *arg, int error)
+static void on_result(void *arg, int64_t result)
 {
 	const struct guest *g = arg;
 
-	tether_on_killed(g->tether, error);
+	tether_on_result(g->tether, result);
 }
 
 static void on_lease_expired(void *g)
@@ -125,7 +125,7 @@ static void on_lease_expired(void *g)
 /* The modules last as long as the process. Each of their _new() returns NULL without memory. */
 static bool create_modules(struct guest *g)
 {
-	static const struct streams_handlers deputy = {on_signal, on_ground, on_killed};
+	static const struct streams_handlers deputy = {on_signal, on_ground, on_result};
 	const struct job_copy *c = &g->copy;
 
 	g->streams = streams_new(c, g->daemon, &deputy, g);

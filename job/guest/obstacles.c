@@ -24,6 +24,7 @@
 #include "common/safe_text.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/guest/family/borrowed.h"
 #include "job/guest/tether/tail.h"
 #include "job/guest/tree_walks.h"
 
@@ -302,7 +303,9 @@ static void find_moment(const struct job_copy *c, const struct question *q, stru
 static int find_lasting(const struct job_copy *c, const struct question *q, struct obstacles *ret)
 {
 	struct movable m = {0};
-	const int r = movable_check(&m, c->init, c->cgroup, q->stdio, q->stdio_count);
+	const int r = job_copy_is_borrowed(c)
+			      ? movable_check_grafted(&m, c->init, c->cgroup)
+			      : movable_check(&m, c->init, c->cgroup, q->stdio, q->stdio_count);
 
 	for (ret->count = 0; ret->count < m.count; ret->count++)
 		snprintf(ret->reasons[ret->count], ERR_MAX, "%s", m.reasons[ret->count]);
@@ -323,6 +326,10 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		(void)listening_find(c->cgroup, &ret->listening);
 	if (q->search == SEARCH_FROZEN) {
 		find_moment(c, q, &ret->moment);
+		if (job_copy_is_borrowed(c) && !borrowed_is_as_planned(c)) {
+			ret->moment.kind = MOMENT_BAD;
+			err_set(&ret->moment.why, 0, "the process is busy with its family");
+		}
 		return FAIL_POINT("inspect/frozen");
 	}
 	FAIL_POINT("inspect/running");

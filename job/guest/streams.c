@@ -405,6 +405,16 @@ uint64_t streams_input_total(const struct streams *s, unsigned int stream)
 	return endpoint_delivered_total(s->ep, stream);
 }
 
+int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS])
+{
+	uint8_t body[LINK_CALL_WORDS * sizeof(uint64_t)];
+	const int r = streams_flush(s);
+
+	for (size_t i = 0; i < LINK_CALL_WORDS; i++)
+		le_put(body + i * sizeof(uint64_t), args[i], sizeof(uint64_t));
+	return r < 0 ? r : endpoint_control_put(s->ep, LINK_CALL, call, body, sizeof(body));
+}
+
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 {
 	uint8_t body[sizeof(pid)];
@@ -426,7 +436,9 @@ static void handle_link_controls(struct streams *s)
 		else if (f.kind == LINK_CONT)
 			s->handlers->on_signal(s->arg, SIGCONT, true);
 		else if (f.kind == LINK_KILLED)
-			s->handlers->on_killed(s->arg, f.arg);
+			s->handlers->on_result(s->arg, -(int64_t)f.arg);
+		else if (f.kind == LINK_RESULT)
+			s->handlers->on_result(s->arg, (int64_t)le_get64(f.data));
 		else if (f.kind == LINK_GROUND)
 			s->handlers->on_ground(s->arg, f.arg);
 		else if (f.kind == LINK_WINSIZE && s->stdio.master >= 0)

@@ -20,7 +20,7 @@ struct streams;
 struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
 	void (*on_ground)(void *arg, bool foreground);
-	void (*on_killed)(void *arg, int error); /* answers streams_ask_kill() */
+	void (*on_result)(void *arg, int64_t result); /* of streams_ask_kill() or streams_call() */
 };
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
@@ -43,6 +43,8 @@ int streams_flush(struct streams *s);
 int streams_want(struct streams *s, unsigned int stream, uint32_t count);
 /* Returns how many bytes of that input the job has been given. */
 uint64_t streams_input_total(const struct streams *s, unsigned int stream);
+/* Sends LINK_CALL behind the job's output. Returns 0 or a negative errno. */
+int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS]);
 /* Sends LINK_KILL. Returns 0 or a negative errno. */
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
 /* Sends LINK_OFFSET. */

@@ -28,12 +28,12 @@ int init_bound_capabilities(void)
 	return 0;
 }
 
-int init_drop_capabilities(void)
+int init_drop_capabilities(uint64_t except)
 {
 	struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
 	struct __user_cap_data_struct d[2] = {0};
 
 	for (int i = 0; i < 2; i++)
-		d[i].permitted = d[i].effective = (uint32_t)(allowed_caps >> (32 * i));
+		d[i].permitted = d[i].effective = (uint32_t)((allowed_caps | except) >> (32 * i));
 	return syscall(SYS_capset, &h, d) < 0 ? -errno : 0;
 }

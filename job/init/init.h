@@ -124,6 +124,7 @@ struct init_spec {
 	/* These four are as in JobSpec. */
 	bool automatic, follows_group;
 	uint64_t blocked_signals, program_inode;
+	bool adopts; /* start no program: a restore will add it (ckpt/preload/graft.h) */
 	struct init_descriptor *descriptors;
 	size_t descriptor_count;
 	const void *tether; /* a seccomp filter for the program (doc/tether.md) */
@@ -160,6 +161,6 @@ int init_install_filter(void);
  * set, the second from the sets in use. They return 0 or a negative errno.
  */
 int init_bound_capabilities(void);
-int init_drop_capabilities(void);
+int init_drop_capabilities(uint64_t except);
 
 #endif

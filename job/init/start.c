@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
+#include <linux/capability.h>
 #include <linux/sched.h>
 
 #include "ckpt/process/tether_mark.h"
@@ -101,9 +102,9 @@ static void set_limit(const struct init_limit *want)
 	init_fail(INIT_STAGE_LIMITS, want->resource, errno);
 }
 
-static void drop_capabilities(void)
+static void drop_capabilities(uint64_t except)
 {
-	const int r = init_drop_capabilities();
+	const int r = init_drop_capabilities(except);
 
 	if (r < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 0, -r);
@@ -124,7 +125,7 @@ static void restrict_calls(const struct init_spec *s)
 
 void init_become_user(const struct init_spec *s)
 {
-	drop_capabilities();
+	drop_capabilities(0);
 	if (setgroups(s->group_count, s->groups) < 0 || setresgid(s->gid, s->gid, s->gid) < 0 ||
 	    setresuid(s->uid, s->uid, s->uid) < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 0, errno);
@@ -245,6 +246,8 @@ static void tell_status(int status)
 
 static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 {
+	const bool adopts = l->spec.adopts;
+	sigset_t child;
 	pid_t program;
 	int status;
 
@@ -253,12 +256,16 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 	if (l->spec.follows_group)
 		(void)setpgid(0, 0);
 	restrict_calls(&l->spec);
-	program = fork_as((pid_t)l->spec.pid);
+	program = adopts ? (pid_t)l->spec.pid : fork_as((pid_t)l->spec.pid);
 	if (!program)
 		exec_program(&l->spec, tty);
-	drop_capabilities();
+	drop_capabilities(0);
 	unload_spec(l);
 	(void)close_range(0, ~0U, 0);
+	sigemptyset(&child);
+	sigaddset(&child, SIGCHLD);
+	while (adopts && sigwaitinfo(&child, NULL) < 0)
+		;
 	for (;;) {
 		if (waitpid(program, &status, WUNTRACED | WCONTINUED) == program)
 			tell_status(status);
@@ -280,7 +287,10 @@ struct started init_start(void)
 	(void)setsid();
 	if (tty >= 0)
 		(void)ioctl(tty, TIOCSCTTY, 0);
-	descriptors_install(s);
+	if (!s->adopts)
+		descriptors_install(s);
+	else if (chdir("/run") < 0)
+		init_fail(INIT_STAGE_CWD, 0, errno);
 	randomise_first_pid();
 	job.other_pid = s->pid && !is_possible_pid(s->pid > s->parent_pid ? s->pid : s->parent_pid);
 	if (job.other_pid && s->automatic)
@@ -290,6 +300,8 @@ struct started init_start(void)
 		job.parent = fork_as((pid_t)s->parent_pid);
 		if (!job.parent)
 			be_parent(&l, tty);
+	} else if (s->adopts) {
+		job.program = (pid_t)s->pid;
 	} else {
 		job.program = fork_as(job.other_pid ? 0 : (pid_t)s->pid);
 		if (!job.program) {
@@ -297,7 +309,8 @@ struct started init_start(void)
 			exec_program(s, tty);
 		}
 	}
-	drop_capabilities();
+	/* If /proc is another job's, criu makes us mount our own in our directory for a moment. */
+	drop_capabilities(s->adopts ? 1u << CAP_SYS_ADMIN : 0);
 	unload_spec(&l);
 	descriptors_release();
 	return job;

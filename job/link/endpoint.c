@@ -498,6 +498,8 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_FLUSH:
 	case LINK_LEADS:
 	case LINK_ORPHANS:
+	case LINK_CALL:
+	case LINK_RESULT:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

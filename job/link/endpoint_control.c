@@ -62,6 +62,12 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 	case LINK_WANT:
 		ok = guest && arg < LINK_STREAM_END && len == LINK_WANT_SIZE;
 		break;
+	case LINK_CALL:
+		ok = guest && len == LINK_CALL_WORDS * sizeof(uint64_t);
+		break;
+	case LINK_RESULT:
+		ok = !guest && len == sizeof(uint64_t);
+		break;
 	case LINK_DATA:
 	case LINK_ACK:
 	case LINK_EOF:

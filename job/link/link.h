@@ -61,6 +61,9 @@
  *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
  *   deputy treats the input like any other from then on.
  * - FLUSH: act on no further message until the output arg is delivered up to the u64 in the body.
+ * - CALL: make the enum link_call arg. The body is three u64: an address or a stream, and two
+ *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
+ *   negative errno. The guest waits for that as for KILLED.
  * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
  *
@@ -132,7 +135,22 @@ enum link_kind {
 	LINK_FLUSH,
 	LINK_LEADS,
 	LINK_ORPHANS,
+	LINK_CALL,
+	LINK_RESULT,
 	_LINK_KIND_MAX,
+};
+
+#define LINK_CALL_WORDS 3
+
+enum link_call {
+	/* The first four are those of ckpt/process/far_semaphore.h. */
+	LINK_CALL_WAIT,
+	LINK_CALL_POST,
+	LINK_CALL_VALUE,
+	LINK_CALL_POLL,
+	LINK_CALL_SEEK,
+	LINK_CALL_SYNC,
+	LINK_CALL_TRUNCATE,
 };
 
 struct link_frame {

@@ -19,6 +19,13 @@
 #define DEPUTY_CALL_PATH "MOSIX_PATH="
 #define DEPUTY_CALL_ESCAPE "MOSIX_ESCAPE=L"
 
+/*
+ * After a split, the deputy has only this variable, all descriptors of the process, and all signals
+ * blocked. The socket gives it a memfd with the JobSpec, and then an O_PATH for each semaphore.
+ */
+#define DEPUTY_CALL_SPLIT "MOSIX_SPLIT"
+#define SPLIT_SOCKET "/run/mosix/split.sock"
+
 /* Before this version, a process that waits to open its program cannot be traced. */
 #define WATCHER_KERNEL_MAJOR 6
 #define WATCHER_KERNEL_MINOR 8

@@ -28,6 +28,7 @@
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 #include "job/watcher/deputy_call.h"
+#include "job/watcher/likeness.h"
 
 #define SEIZE_USEC 5000
 #define FAILED_SECONDS 0.2 /* between two looks whether an execve() has failed */
@@ -36,6 +37,7 @@
 struct tracee {
 	pid_t pid;
 	struct statx opened; /* the first file of its execve() */
+	bool was_deputy;
 	ev_timer failed;
 	struct tracee *prev, *next;
 };
@@ -135,8 +137,8 @@ static void on_open(struct exec_stops *s, pid_t pid, int fd)
 		return;
 	}
 	DL_SEARCH_SCALAR(s->tracees, t, pid, pid);
-	/* A deputy executes its program if that is to stay. A thread would change its ID. */
-	if (t || link_has(proc_path(pid, "exe").s, DEPUTY_PATH) || tgkill(pid, pid, 0) < 0)
+	/* Any thread but the first would change its ID. */
+	if (t || tgkill(pid, pid, 0) < 0)
 		return;
 	t = calloc(1, sizeof(*t));
 	if (!t || !identify(fd, "", &t->opened) || !seize(pid)) {
@@ -145,6 +147,7 @@ static void on_open(struct exec_stops *s, pid_t pid, int fd)
 	}
 	FAIL_POINT("watcher/seized");
 	t->pid = pid;
+	t->was_deputy = likeness_is_deputy(pid);
 	ev_timer_init(&t->failed, on_overdue, FAILED_SECONDS, FAILED_SECONDS);
 	t->failed.data = t;
 	ev_timer_start(EV_DEFAULT, &t->failed);
@@ -176,7 +179,7 @@ static void on_stop(struct ev_loop *loop, ev_child *w, int revents)
 	if (!t || WIFCONTINUED(w->rstatus))
 		return;
 	if (event == PTRACE_EVENT_EXEC && identify(AT_FDCWD, proc_path(t->pid, "exe").s, &exe))
-		s->fn(s->arg, t->pid, exe.stx_ino != t->opened.stx_ino);
+		s->fn(s->arg, t->pid, exe.stx_ino != t->opened.stx_ino, t->was_deputy);
 	/* Any other stop follows a failed execve(). One without an event holds a signal back. */
 	if (WIFSTOPPED(w->rstatus))
 		(void)ptrace(PTRACE_DETACH, t->pid, 0, event ? 0 : WSTOPSIG(w->rstatus));

@@ -15,7 +15,7 @@
 struct exec_stops;
 
 /* Gets a stopped process, which goes on afterwards. */
-typedef void exec_stop_fn(void *arg, pid_t pid, bool is_script);
+typedef void exec_stop_fn(void *arg, pid_t pid, bool is_script, bool was_deputy);
 
 /* Watches the mounts of process @init. Only this call needs CAP_SYS_ADMIN. It takes SIGALRM. */
 int exec_stops_new(struct exec_stops **ret, pid_t init, exec_stop_fn *fn, void *arg, struct err *e);

@@ -2,6 +2,7 @@
 /* Reads in /proc what a process has changed about itself; see likeness.h. */
 #include "job/watcher/likeness.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -11,8 +12,17 @@
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "job/watcher/deputy_call.h"
 
 #define JOB_FILTERS 2 /* that mosix-init gives its program: one hides calls, one is the tether */
+
+bool likeness_is_deputy(pid_t pid)
+{
+	char exe[sizeof(DEPUTY_PATH)] = "";
+
+	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
+	       !strcmp(exe, DEPUTY_PATH);
+}
 
 static bool has_same_line(const char *a, const char *b, const char *label)
 {
@@ -21,14 +31,14 @@ static bool has_same_line(const char *a, const char *b, const char *label)
 	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
 }
 
-static bool has_ordinary_status(pid_t pid, pid_t init)
+static bool has_ordinary_status(pid_t pid, pid_t init, uid_t uid)
 {
-	_cleanup_free_ char *its = NULL, *own = NULL, *of_init = NULL;
+	_cleanup_free_ char *its = NULL, *of_init = NULL;
+	char uids[64];
 
-	return proc_read(pid, "status", &its) == 0 && proc_read(getpid(), "status", &own) == 0 &&
-	       proc_read(init, "status", &of_init) == 0 && has_same_line(its, own, "\nUid:") &&
-	       has_same_line(its, own, "\nGid:") && has_same_line(its, own, "\nGroups:") &&
-	       has_same_line(its, of_init, "\nCapBnd:") &&
+	snprintf(uids, sizeof(uids), "\nUid:\t%u\t%u\t%u\t%u\n", uid, uid, uid, uid);
+	return proc_read(pid, "status", &its) == 0 && proc_read(init, "status", &of_init) == 0 &&
+	       strstr(its, uids) && has_same_line(its, of_init, "\nCapBnd:") &&
 	       has_same_line(its, of_init, "\nCpus_allowed:") &&
 	       number_after(its, "\nSeccomp_filters:", 10) <=
 		       number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS;
@@ -53,13 +63,25 @@ static bool has_room_for_deputy(pid_t pid)
 	return true;
 }
 
-bool likeness_is_ordinary(pid_t pid, pid_t init)
+/* If the job's first process left, nothing would be left to spread. */
+static bool is_first_process(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
+{
+	struct proc_stat st;
+	pid_t inner;
+
+	if (spec->pid)
+		return proc_ns_pid(pid, &inner) < 0 || (uint32_t)inner == spec->pid;
+	return proc_stat(pid, &st) < 0 || (st.parent == init && getpgid(pid) == pid);
+}
+
+bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
 {
 	char root[2];
 
 	/* Every other namespace needs a capability, which a job has only in a new user namespace.
 	 */
-	return tasks_namespace(pid, "user") == tasks_namespace(getpid(), "user") &&
+	return tasks_namespace(pid, "user") == tasks_namespace(init, "user") &&
 	       readlink(proc_path(pid, "root").s, root, sizeof(root)) == 1 &&
-	       has_ordinary_status(pid, init) && has_room_for_deputy(pid);
+	       !is_first_process(pid, init, spec) && has_ordinary_status(pid, init, spec->uid) &&
+	       has_room_for_deputy(pid);
 }

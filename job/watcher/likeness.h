@@ -6,11 +6,14 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#include "proto/mosix.pb-c.h"
+
+bool likeness_is_deputy(pid_t pid);
 /*
  * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
- * seccomp filters or CPUs, or has limits in which a deputy might not start. The caller must have
- * the identity of the job's user.
+ * seccomp filters or CPUs, or has limits in which a deputy might not start. Also false for the
+ * job's first process.
  */
-bool likeness_is_ordinary(pid_t pid, pid_t init);
+bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec);
 
 #endif

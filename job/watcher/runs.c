@@ -14,6 +14,7 @@
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "job/watcher/likeness.h"
 
 #define RUNS_MAX 1024
 #define TREE_MAX 32 /* a run with more processes counts as a parallel one */
@@ -51,14 +52,6 @@ struct tree {
 	struct program_run used;
 };
 
-static bool is_deputy(pid_t pid)
-{
-	char exe[sizeof(DEPUTY_PATH)] = "";
-
-	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
-	       !strcmp(exe, DEPUTY_PATH);
-}
-
 /* Leaves out system time, which mostly goes to files and would grow on another node. */
 static void add_usage(struct program_run *sum, pid_t pid, const struct proc_stat *st)
 {
@@ -92,7 +85,7 @@ static void sample_tree(struct run *run)
 	struct proc_stat st;
 
 	for (size_t i = 0; i < t.count; i++) {
-		if (is_deputy(t.pids[i])) {
+		if (likeness_is_deputy(t.pids[i])) {
 			t.busy++;
 		} else if (proc_stat(t.pids[i], &st) == 0) {
 			t.busy += st.state == 'R';
@@ -130,7 +123,7 @@ static void on_sample(struct ev_loop *loop, ev_timer *w, int revents)
 		end_run(run);
 		return;
 	}
-	run->is_deputy = is_deputy(run->pid);
+	run->is_deputy = likeness_is_deputy(run->pid);
 	run->is_busy = st.state == 'R' && !run->is_deputy;
 	if (!run->is_deputy)
 		sample_tree(run);

@@ -27,6 +27,7 @@
 #include "job/watcher/divert.h"
 #include "job/watcher/exec_stops.h"
 #include "job/watcher/likeness.h"
+#include "job/watcher/preload.h"
 #include "job/watcher/runs.h"
 
 #define HISTORY_DIR CONF_RUN "/history"
@@ -65,17 +66,6 @@ static uint64_t find_key(pid_t pid, const char *path, enum program_kind kind)
 	return program_key(whole, kind, args, (size_t)len);
 }
 
-/* If the job's first process left, nothing would be left to spread. */
-static bool is_first_process(const struct watcher *w, pid_t pid)
-{
-	struct proc_stat st;
-	pid_t inner;
-
-	if (w->spec->pid)
-		return proc_ns_pid(pid, &inner) < 0 || (uint32_t)inner == w->spec->pid;
-	return proc_stat(pid, &st) < 0 || (st.parent == w->init && getpgid(pid) == pid);
-}
-
 static bool is_worth_sending(const struct watcher *w, enum program_kind kind, uint64_t key)
 {
 	const enum program_advice advice = program_history_ask(w->history, key);
@@ -86,32 +76,40 @@ static bool is_worth_sending(const struct watcher *w, enum program_kind kind, ui
 	       runs_has_heavy(w->runs, key);
 }
 
-static void on_exec(void *arg, pid_t pid, bool is_script)
+/* Returns true if the process will become a deputy. */
+static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 {
-	struct watcher *w = arg;
 	struct diversion d = {.is_script = is_script};
 	enum program_kind kind;
 	uint64_t key;
 	bool named;
 
 	if (!divert_read_path(pid, &d))
-		return;
+		return false;
 	kind = program_kind_of(basename(d.path));
 	named = kind != PROGRAM_OURS && is_named(w, basename(d.path));
 	key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, d.path, kind);
 	if (!named && (!key || runs_is_placed(w->runs, pid)))
-		return;
+		return false;
 	if (key)
 		runs_add(w->runs, pid, key);
 	if (named || is_worth_sending(w, kind, key)) {
 		d.rivals = runs_count_rivals(w->runs);
-		if (!is_first_process(w, pid) && likeness_is_ordinary(pid, w->init) &&
-		    divert_to_deputy(pid, &d))
-			FAIL_POINT("watcher/diverted");
-	} else if (!is_script && kind == PROGRAM_PLAIN &&
-		   program_history_ask(w->history, key) == PROGRAM_TINY) {
-		exec_stops_ignore(w->stops, pid);
+		return likeness_may_leave(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
 	}
+	if (!is_script && kind == PROGRAM_PLAIN &&
+	    program_history_ask(w->history, key) == PROGRAM_TINY)
+		exec_stops_ignore(w->stops, pid);
+	return false;
+}
+
+/* A deputy executes its program if that is to stay. */
+static void on_exec(void *arg, pid_t pid, bool is_script, bool was_deputy)
+{
+	if (!was_deputy && send_if_worth_it(arg, pid, is_script))
+		FAIL_POINT("watcher/diverted");
+	else
+		preload_if_python(pid);
 }
 
 /* The room for control messages holds only the credentials, so no descriptor can arrive. */

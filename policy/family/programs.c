@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/hash.h"
 #include "common/word_list.h"
 
 /* A start elsewhere costs home about 20 ms, and samples miss the last part of a run. */
@@ -15,6 +16,10 @@
 #define GAIN_MAX_MS 2000    /* so that one long run does not send a hundred short ones */
 #define BYTES_PER_MS 200000 /* that home can serve */
 #define NAME_LENGTH_MAX 63
+#define SPLIT_PROGRAM_MS 500 /* for a process that has had its chance at execve() */
+#define MOVED_BYTES_PER_MS (1 << 20)
+#define DEPUTY_CALL_MS 2 /* of CPU time that pay for a call through the deputy */
+#define NEAR_CALLS_PER_MS 20
 
 static const char *const known[] = {
 	"cc",         "c++",    "gcc",   "g++",  "gfortran", "clang",   "clang++",
@@ -50,17 +55,9 @@ enum program_kind program_kind_of(const char *name)
 	return word_list_has(starters, word) ? PROGRAM_STARTER : PROGRAM_PLAIN;
 }
 
-/* FNV-1a, which never gives 0 here. */
-static uint64_t hash_more(uint64_t hash, const char *text, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ (uint8_t)text[i]) * UINT64_C(0x100000001b3);
-	return hash | UINT64_C(1) << 63;
-}
-
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len)
 {
-	const uint64_t key = hash_more(UINT64_C(0xcbf29ce484222325), path, strlen(path) + 1);
+	const uint64_t key = hash_more(HASH_START, path, strlen(path) + 1);
 
 	if (kind != PROGRAM_INTERPRETER)
 		return key;
@@ -88,6 +85,24 @@ static uint32_t gain_of(const struct program_run *run)
 bool program_run_is_worth_sending(const struct program_run *run)
 {
 	return !run->needs_home && gain_of(run) >= HEAVY_MS;
+}
+
+bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms)
+{
+	return calls * DEPUTY_CALL_MS > cpu_ms;
+}
+
+bool program_worker_is_worth_splitting(const struct program_worker *w)
+{
+	const uint64_t least_ms =
+		w->is_fork || w->has_semaphores ? PROGRAM_WINDOW_MS : SPLIT_PROGRAM_MS;
+
+	/* Twice the calls, so that a process does not leave only to come back. */
+	if (w->has_semaphores && program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms))
+		return false;
+	return w->cpu_ms >= MAX(least_ms, w->memory_bytes / MOVED_BYTES_PER_MS) &&
+	       w->recent_calls <= NEAR_CALLS_PER_MS * w->recent.cpu_ms &&
+	       program_run_is_worth_sending(&w->recent);
 }
 
 /* Returns the place of @key in @set, or else that of the oldest record. */

@@ -35,6 +35,22 @@ struct program_run {
 
 bool program_run_is_worth_sending(const struct program_run *run);
 
+/* A running process. */
+struct program_worker {
+	uint64_t cpu_ms, memory_bytes;
+	bool is_fork;              /* it has executed no program, so it had no earlier way out */
+	bool has_semaphores;       /* so each of its reads and writes would wait for home */
+	struct program_run recent; /* its last PROGRAM_WINDOW_MS of CPU time, or more */
+	uint64_t recent_calls;     /* of read() and write() */
+};
+
+#define PROGRAM_WINDOW_MS 80
+
+/* A process is taken to run as long again as it has run, which must pay for its move. */
+bool program_worker_is_worth_splitting(const struct program_worker *w);
+/* True if a child that has made @calls through its deputy in @cpu_ms would be faster at home. */
+bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms);
+
 #define PROGRAM_HISTORY_SETS 512
 #define PROGRAM_HISTORY_WAYS 4
 

@@ -14,5 +14,5 @@ family() {
 		program() { { echo "#!${2:-/bin/bash}"; cat; } >".bin/$1"; chmod +x ".bin/$1"; }
 		program await <<<"until [ -e \"\$1\" ]; do sleep 0.02; done"
 		program where <<<"grep -q \" / fuse\" /proc/mounts && echo away || echo home"
-		eval "$0"' "$(cat)" 2>&1 </dev/null
+		eval "$0"' "$(cat)" 2>&1 </dev/null || echo "the script has ended with status $?"
 }

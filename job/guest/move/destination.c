@@ -20,6 +20,7 @@
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
+#include "job/guest/family/borrowed.h"
 #include "job/guest/move/filter_check.h"
 #include "job/guest/move/move.h"
 
@@ -91,6 +92,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
 	restore.keeps_output = g->copy.spec->same_output;
+	restore.needs_tether = g->copy.spec->automatic;
+	restore.graft = borrowed_graft(&g->copy);
 	restore.take_listener = tether_listen;
 	restore.arg = g->tether;
 	r = engine_restore(move_engine(), &restore);

@@ -22,6 +22,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "job/container/job_spec.h"
+#include "job/guest/family/borrowed.h"
 #include "job/guest/measure/stats.h"
 #include "job/guest/move/move.h"
 #include "job/guest/obstacles.h"
@@ -259,11 +260,13 @@ static void mute_network(struct guest *g)
 		GUEST_STEP(g, FAILED, .text = "cannot tell the migration worker to continue");
 }
 
-static void vote_if_locks_are_guarded(struct guest *g)
+static void vote_if_safe(struct guest *g)
 {
 	source.pledges = engine_take_loans(move_engine());
 	if (source.pledges_lock && lock_outcome_bind(source.pledges) < 0)
 		GUEST_STEP(g, FAILED, .text = "mosix-mfsd ended while it guarded the job's locks");
+	else if (job_copy_is_borrowed(&g->copy) && borrowed_has_signal(&g->copy))
+		GUEST_STEP(g, FAILED, .text = "the process has just got a signal");
 	else
 		GUEST_STEP(g, DUMPED);
 }
@@ -282,7 +285,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		mute_network(g);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
-		vote_if_locks_are_guarded(g);
+		vote_if_safe(g);
 	}
 }
 
@@ -580,9 +583,11 @@ static void pass_packets(struct guest *g, const struct guest_event *ev)
 	network_leave(g->network, source.to.node);
 }
 
+/* The worker kills nothing after an abort, and leaves the job frozen. */
 static void tell_worker(struct guest *g, const struct guest_event *ev)
 {
-	if (engine_decide(move_engine(), ev->kind == GUEST_ON_COMMIT) < 0)
+	if (engine_decide(move_engine(),
+			  ev->kind == GUEST_ON_COMMIT && !job_copy_is_borrowed(&g->copy)) < 0)
 		GUEST_STEP(g, FAILED, .text = "cannot tell the migration worker the decision");
 }
 

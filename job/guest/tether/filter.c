@@ -12,10 +12,12 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
 #include "job/guest/tether/shared_input.h"
 
@@ -78,6 +80,39 @@ static const struct sock_filter groups[] = {
 	LOAD(nr),
 };
 
+/* Holds the call if its first argument is one of @fds. Appends @n + 3 instructions. */
+static size_t append_descriptors(const uint32_t *fds, uint8_t n, struct sock_filter *to,
+				 size_t count)
+{
+	const struct sock_filter head[] = {LOAD(args[0])}, tail[] = {ALLOW, HOLD};
+
+	APPEND(to, count, head);
+	for (uint8_t i = 0; i < n; i++)
+		to[count++] = (struct sock_filter)SKIP(BPF_JEQ, fds[i], (uint8_t)(n - i), 0);
+	APPEND(to, count, tail);
+	return count;
+}
+
+/* Appends the calls of deputy_calls.h. Returns the new count. */
+static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+{
+	const uint8_t n = (uint8_t)MIN(spec->n_file_fds, STDIO_PIPES_MAX);
+	const struct sock_filter library[] = {SKIP(BPF_JEQ, FAR_CALL, 0, 1), HOLD};
+	const struct sock_filter files[] = {
+		SKIP(BPF_JEQ, SYS_lseek, 3, 0),
+		SKIP(BPF_JEQ, SYS_fsync, 2, 0),
+		SKIP(BPF_JEQ, SYS_fdatasync, 1, 0),
+		SKIP(BPF_JEQ, SYS_ftruncate, 0, (uint8_t)(n + 3)),
+	};
+
+	if (spec->split)
+		APPEND(to, count, library);
+	if (!n)
+		return count;
+	APPEND(to, count, files);
+	return append_descriptors(spec->file_fds, n, to, count);
+}
+
 /* Appends the calls with which a job may wait for shared input. Returns the new count. */
 static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
 {
@@ -97,17 +132,12 @@ static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, s
 		HOLD,
 		ALLOW,
 		SKIP(BPF_JEQ, SYS_read, 0, (uint8_t)(n + 3)),
-		LOAD(args[0]),
 	};
-	const struct sock_filter tail[] = {ALLOW, HOLD};
 
 	if (!n)
 		return count;
 	APPEND(to, count, head);
-	for (uint8_t i = 0; i < n; i++)
-		to[count++] = (struct sock_filter)SKIP(BPF_JEQ, fds[i], (uint8_t)(n - i), 0);
-	APPEND(to, count, tail);
-	return count;
+	return append_descriptors(fds, n, to, count);
 }
 
 unsigned short tether_filter_build(const struct job_copy *c,
@@ -158,6 +188,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
 		count = append_input(spec, ret, count);
+		count = append_deputy_calls(spec, ret, count);
 	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);

@@ -280,7 +280,7 @@ bool tether_is_sharing_call(int number)
 static void judge_sharing(struct trial *t)
 {
 	/* Only monitors read the last one, which every Java program makes. */
-	static const char *const unshared[] = {"/memfd:", "/dev/zero", CONTAINER_OWN_SHM,
+	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
 					       "/tmp/hsperfdata_", NULL};
 	char name[PULL_TEXT_MAX] = "";
 

@@ -24,6 +24,7 @@ struct verdict {
 		VERDICT_DONE,   /* the judge has carried the call out */
 		VERDICT_GROUP,  /* a kill() for the group that the job shares with its deputy */
 		VERDICT_LEADS,  /* the first process leaves that group, and so must the deputy */
+		VERDICT_CALL,   /* one of deputy_calls.h, which needs no judge */
 	} kind;
 	bool is_datagram; /* a sendto() with an IP or unix address */
 	struct service service;

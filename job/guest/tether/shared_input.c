@@ -23,10 +23,22 @@ uint8_t shared_input_list(const Mosix__JobSpec *spec, uint32_t ret[SHARED_INPUT_
 		const Mosix__Descriptor *d = spec->descriptors[i];
 
 		if (d->on_demand || (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
-				     is_among(d->source, ret, count)))
+				     !d->unused && is_among(d->source, ret, count)))
 			ret[count++] = d->number;
 	}
 	return spec->automatic ? count : 0;
+}
+
+bool shared_input_is_at_home(const struct shared_input *s, unsigned int stream)
+{
+	const struct stdio *stdio = streams_stdio(s->streams);
+	const Mosix__JobSpec *spec = s->copy->spec;
+
+	for (size_t i = 0; i < spec->n_descriptors; i++)
+		if (spec->descriptors[i]->on_demand && spec->descriptors[i]->source == stream)
+			return !s->is_open[stream] && !stdio->input_ended[stream] &&
+			       !stdio_unread(stdio, stream);
+	return false;
 }
 
 static bool is_named(const struct awaited *a, const char *name)
@@ -67,7 +79,8 @@ static void fetch(struct shared_input *s, const struct awaited *a, unsigned int 
 		return;
 	if (stream != LINK_TTY_IN && is_held_read(s, a))
 		(void)streams_want(s->streams, stream, (uint32_t)MIN(a->length, LINK_WINDOW));
-	else
+	else if (a->how != AWAITED_POLL || stream == LINK_TTY_IN ||
+		 shared_input_is_at_home(s, stream))
 		s->is_open[stream] = streams_want(s->streams, stream, LINK_WANT_ALL) == 0;
 }
 

@@ -11,19 +11,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <utlist.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/process/far_semaphore.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
+#include "policy/family/programs.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
@@ -37,6 +41,7 @@
 /* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
 #define DATAGRAMS_MAX 100
 #define DATAGRAM_SECONDS 60.0
+#define CHATTER_CALLS 500
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
@@ -47,6 +52,7 @@ struct call {
 	unsigned int tries;
 	bool is_judged;
 	struct verdict verdict;
+	struct deputy_call for_deputy;
 	ev_tstamp asked_at;
 	struct call *prev, *next;
 };
@@ -75,20 +81,26 @@ struct tether {
 		ev_tstamp until;    /* when both start again */
 	} datagrams;
 
-	/* The one kill() that is under way, or whose result waits for its caller. */
+	struct {
+		unsigned int count; /* calls of the library that the deputy has made */
+		uint64_t cpu_usec;  /* the job's, before the first of them */
+	} chatter;
+
+	/* The one kill() or call of the deputy that is under way, or whose result waits for its
+	 * caller. */
 	struct {
 		enum {
-			SIGNAL_NONE,
-			SIGNAL_AT_DEPUTY, /* who tries the processes of home */
-			SIGNAL_AT_JOBS,   /* home tries those of its other jobs */
-			SIGNAL_DONE,
+			ERRAND_NONE,
+			ERRAND_AT_DEPUTY, /* who tries the processes of home */
+			ERRAND_AT_JOBS,   /* home tries those of its other jobs */
+			ERRAND_DONE,
 		} state;
 		uint64_t serial;
 		struct held_call what;
-		int error;
+		int64_t result;    /* a value or a negative errno */
 		bool is_for_group; /* the call then goes on, for the job's own part of that */
 		ev_tstamp asked_at, done_at, paused_until;
-	} signal;
+	} errand;
 };
 
 static void advance(struct tether *t);
@@ -109,9 +121,12 @@ static bool is_waiting(const struct call *c)
 }
 
 /* Ends the wait of @c and forgets it. Returns false if it was not waiting any more. */
-static bool answer(struct tether *t, struct call *c, int error, uint32_t flags)
+static bool answer(struct tether *t, struct call *c, int64_t result, uint32_t flags)
 {
-	struct seccomp_notif_resp r = {.id = c->id, .error = -error, .flags = flags};
+	struct seccomp_notif_resp r = {.id = c->id,
+				       .val = MAX(result, 0),
+				       .error = (int32_t)MIN(result, 0),
+				       .flags = flags};
 	const bool taken = ioctl(c->listener, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
 
 	forget(t, c);
@@ -128,7 +143,7 @@ static void let_go_on(struct tether *t, struct call *c)
 static void decline(struct tether *t, struct call *c)
 {
 	if (tether_is_sharing_call(c->what.number))
-		(void)answer(t, c, c->what.number == SYS_mmap ? ENODEV : ENOSYS, 0);
+		(void)answer(t, c, c->what.number == SYS_mmap ? -ENODEV : -ENOSYS, 0);
 	else
 		let_go_on(t, c);
 }
@@ -229,9 +244,9 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 			decline(t, c);
 }
 
-/* ------------------------------------------------------------------------------- signals */
+/* ------------------------------------------------------------------------------- errands */
 
-static bool is_same_kill(const struct held_call *a, const struct held_call *b)
+static bool is_same_call(const struct held_call *a, const struct held_call *b)
 {
 	return a->tid == b->tid && a->number == b->number &&
 	       (uint32_t)a->args[0] == (uint32_t)b->args[0] &&
@@ -245,87 +260,129 @@ static void ask_other_jobs(struct tether *t)
 	m.has_job = m.has_gen = m.has_serial = m.has_pid = m.has_signal = true;
 	m.job = t->copy->job;
 	m.gen = t->copy->gen;
-	m.serial = t->signal.serial;
-	m.pid = (uint32_t)t->signal.what.args[0];
-	m.signal = (uint32_t)t->signal.what.args[1];
+	m.serial = t->errand.serial;
+	m.pid = (uint32_t)t->errand.what.args[0];
+	m.signal = (uint32_t)t->errand.what.args[1];
 	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_KILL_ASK, &m.base);
-	t->signal.state = SIGNAL_AT_JOBS;
-	t->signal.asked_at = ev_now(event_loop);
+	t->errand.state = ERRAND_AT_JOBS;
+	t->errand.asked_at = ev_now(event_loop);
 }
 
-static void send_signal(struct tether *t, const struct call *c)
+static void start_errand(struct tether *t, const struct call *c)
 {
-	if (t->signal.state != SIGNAL_NONE || job_copy_is_frozen(t->copy) ||
-	    ev_now(event_loop) < t->signal.paused_until || !is_waiting(c))
+	if (t->errand.state != ERRAND_NONE || job_copy_is_frozen(t->copy) ||
+	    ev_now(event_loop) < t->errand.paused_until || !is_waiting(c))
 		return;
-	t->signal.what = c->what;
-	t->signal.serial++;
-	t->signal.error = ESRCH;
-	t->signal.is_for_group = c->verdict.kind == VERDICT_GROUP;
-	if (t->copy->spec->detach)
+	t->errand.what = c->what;
+	t->errand.serial++;
+	t->errand.result = -ESRCH;
+	t->errand.is_for_group = c->verdict.kind == VERDICT_GROUP;
+	if (c->verdict.kind == VERDICT_CALL)
+		t->errand.state =
+			streams_call(t->streams, c->for_deputy.kind, c->for_deputy.args) < 0
+				? ERRAND_NONE
+				: ERRAND_AT_DEPUTY;
+	else if (t->copy->spec->detach)
 		ask_other_jobs(t);
 	else if (!streams_ask_kill(t->streams,
-				   t->signal.is_for_group ? 0 : (uint32_t)c->what.args[0],
+				   t->errand.is_for_group ? 0 : (uint32_t)c->what.args[0],
 				   (uint16_t)c->what.args[1]))
-		t->signal.state = SIGNAL_AT_DEPUTY;
+		t->errand.state = ERRAND_AT_DEPUTY;
 }
 
 /* Gives the result to the call that has sent the signal, or to its repetition. */
 static void deliver_result(struct tether *t)
 {
-	const uint32_t flags = t->signal.is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
+	const uint32_t flags = t->errand.is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next) {
-		if (is_same_kill(&c->what, &t->signal.what) &&
-		    answer(t, c, flags ? 0 : t->signal.error, flags)) {
-			t->signal.state = SIGNAL_NONE;
+		if (is_same_call(&c->what, &t->errand.what) &&
+		    answer(t, c, flags ? 0 : t->errand.result, flags)) {
+			t->errand.state = ERRAND_NONE;
 			return;
 		}
 	}
 	/* Keep the result while its caller cannot run. Signal 0 has no effect, so it may repeat. */
 	if (t->copy->stopped || cgroup_is_freeze_requested(t->copy->cgroup))
-		t->signal.done_at = ev_now(event_loop);
-	if (!(uint32_t)t->signal.what.args[1] || kill(t->signal.what.tid, 0) < 0 ||
-	    ev_now(event_loop) > t->signal.done_at + RESULT_SECONDS)
-		t->signal.state = SIGNAL_NONE;
+		t->errand.done_at = ev_now(event_loop);
+	if (!(uint32_t)t->errand.what.args[1] || kill(t->errand.what.tid, 0) < 0 ||
+	    ev_now(event_loop) > t->errand.done_at + RESULT_SECONDS)
+		t->errand.state = ERRAND_NONE;
 }
 
-static void finish_signal(struct tether *t, int error)
+static void finish_errand(struct tether *t, int64_t result)
 {
-	t->signal.state = SIGNAL_DONE;
-	t->signal.error = error;
-	t->signal.done_at = ev_now(event_loop);
+	t->errand.state = ERRAND_DONE;
+	t->errand.result = result;
+	t->errand.done_at = ev_now(event_loop);
 	advance(t);
 }
 
-void tether_on_killed(struct tether *t, int error)
+/* Asks for a move home if the job hardly computes between its calls. */
+static void count_chatter(struct tether *t)
 {
-	if (t->signal.state != SIGNAL_AT_DEPUTY)
+	const uint64_t before = t->chatter.cpu_usec;
+
+	if (++t->chatter.count % CHATTER_CALLS || job_copy_is_at_home(t->copy) ||
+	    cgroup_cpu_usec(t->copy->cgroup, &t->chatter.cpu_usec) < 0)
 		return;
+	if (program_is_too_chatty(CHATTER_CALLS, (t->chatter.cpu_usec - before) / 1000))
+		tether_pull(t, "it gets tasks that are too small for another node");
+}
+
+void tether_on_result(struct tether *t, int64_t result)
+{
+	const struct held_call *call = &t->errand.what;
+
+	if (t->errand.state != ERRAND_AT_DEPUTY)
+		return;
+	t->errand.result = result;
+	if (call->number == FAR_CALL && result >= 0)
+		count_chatter(t);
 	/* Another user's process at home may happen to have the PID of one in a job. */
-	t->signal.error = error;
-	if ((pid_t)t->signal.what.args[0] > 0 &&
-	    (error == ESRCH || (error == EPERM && (uint32_t)t->signal.what.args[1])))
+	if (call->number == SYS_kill && (pid_t)call->args[0] > 0 &&
+	    (result == -ESRCH || (result == -EPERM && (uint32_t)call->args[1])))
 		ask_other_jobs(t);
 	else
-		finish_signal(t, error);
+		finish_errand(t, result);
 }
 
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
 {
-	const int error = m->error ? EPERM : 0;
+	const int result = m->error ? -EPERM : 0;
 
-	if (t->signal.state == SIGNAL_AT_JOBS && m->serial == t->signal.serial)
-		finish_signal(t, m->error == ESRCH ? t->signal.error : error);
+	if (t->errand.state == ERRAND_AT_JOBS && m->serial == t->errand.serial)
+		finish_errand(t, m->error == ESRCH ? t->errand.result : result);
+}
+
+/* A post cannot fail, so the job need not wait for it. */
+static void judge_for_deputy(struct tether *t, struct call *c)
+{
+	const bool is_for_deputy = deputy_call_translate(&t->input, &c->what, &c->for_deputy);
+
+	c->is_judged = true;
+	c->verdict.kind = VERDICT_CALL;
+	if (!is_for_deputy && c->what.number == FAR_CALL)
+		(void)answer(t, c, -EBADF, 0);
+	else if (!is_for_deputy)
+		let_go_on(t, c);
+	else if (c->for_deputy.kind == LINK_CALL_POST)
+		(void)answer(t, c,
+			     streams_call(t->streams, LINK_CALL_POST, c->for_deputy.args) < 0
+				     ? -FAR_AGAIN
+				     : 0,
+			     0);
 }
 
 bool tether_lets_go(struct tether *t, struct err *why)
 {
-	if (t->signal.state == SIGNAL_NONE)
+	if (t->errand.state == ERRAND_NONE)
 		return true;
-	t->signal.paused_until = ev_time() + PAUSE_SECONDS;
-	err_set(why, 0, "it is sending a signal to a process of its home; try again in a moment");
+	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
+	err_set(why, 0, "it is %s of its home; try again in a moment",
+		t->errand.what.number == SYS_kill ? "sending a signal to a process"
+						  : "waiting for a semaphore or file");
 	return false;
 }
 
@@ -336,23 +393,24 @@ static void advance(struct tether *t)
 {
 	struct call *c;
 
-	if (t->signal.state == SIGNAL_DONE)
+	if (t->errand.state == ERRAND_DONE)
 		deliver_result(t);
-	if (t->signal.state == SIGNAL_AT_JOBS && kill(t->signal.what.tid, 0) < 0)
-		t->signal.state = SIGNAL_NONE;
-	if (t->signal.state == SIGNAL_AT_JOBS &&
-	    ev_now(event_loop) >= t->signal.asked_at + ASK_SECONDS)
+	if (t->errand.state == ERRAND_AT_JOBS && kill(t->errand.what.tid, 0) < 0)
+		t->errand.state = ERRAND_NONE;
+	if (t->errand.state == ERRAND_AT_JOBS &&
+	    ev_now(event_loop) >= t->errand.asked_at + ASK_SECONDS)
 		ask_other_jobs(t);
 	DL_FOREACH (t->calls, c) {
 		if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
-		else if (c->verdict.kind == VERDICT_SIGNAL || c->verdict.kind == VERDICT_GROUP)
-			send_signal(t, c);
+		else if (c->verdict.kind == VERDICT_SIGNAL || c->verdict.kind == VERDICT_GROUP ||
+			 c->verdict.kind == VERDICT_CALL)
+			start_errand(t, c);
 		else if (c->verdict.kind == VERDICT_PULL &&
 			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
 			ask_for_pull(t, c);
 	}
-	if (!t->calls && t->signal.state == SIGNAL_NONE)
+	if (!t->calls && t->errand.state == ERRAND_NONE)
 		ev_timer_stop(event_loop, &t->tick);
 	else if (!ev_is_active(&t->tick))
 		ev_timer_again(event_loop, &t->tick);
@@ -421,6 +479,8 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 		limit_datagrams(t, c);
 	else if (c->what.number == SYS_read)
 		judge_read(t, c);
+	else if (deputy_call_is_known(c->what.number))
+		judge_for_deputy(t, c);
 }
 
 /* Returns false if nothing has arrived. */
@@ -450,7 +510,7 @@ void tether_restart_calls(void *tether)
 
 	do {
 		DL_FOREACH_SAFE (t->calls, c, next)
-			(void)answer(t, c, ERESTARTNOINTR, 0);
+			(void)answer(t, c, -ERESTARTNOINTR, 0);
 	} while (take_entry(t));
 }
 

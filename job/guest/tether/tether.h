@@ -30,9 +30,9 @@ void tether_pull(const struct tether *t, const char *why);
 /* Takes the reads that a sample has found; the filter misses those on a duplicate. */
 void tether_note_awaited(struct tether *t, const struct awaited_input *a);
 
-/* These handle MSG_PULL_DECLINED, LINK_KILLED and MSG_KILL_ANSWER. */
+/* These handle MSG_PULL_DECLINED, LINK_KILLED or LINK_RESULT, and MSG_KILL_ANSWER. */
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);
-void tether_on_killed(struct tether *t, int error);
+void tether_on_result(struct tether *t, int64_t result);
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m);
 
 /*

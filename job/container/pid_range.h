@@ -4,8 +4,8 @@
  * should hold no process of this machine, now or soon. mosixd knows the ranges of the other jobs,
  * and makes the choice (daemon/home/job_pids.h).
  */
-#ifndef MOSIX_CLI_RUN_PID_RANGE_H
-#define MOSIX_CLI_RUN_PID_RANGE_H
+#ifndef MOSIX_JOB_CONTAINER_PID_RANGE_H
+#define MOSIX_JOB_CONTAINER_PID_RANGE_H
 
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sorts random ranges that this machine will not reach soon by their use; see pid_range.h. */
-#include "cli/run/pid_range.h"
+#include "job/container/pid_range.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Where a job has the tmpfs whose files move with it. */
+#ifndef MOSIX_CKPT_PROCESS_OWN_SHM_H
+#define MOSIX_CKPT_PROCESS_OWN_SHM_H
+
+#define OWN_SHM_USUAL "/dev/shm"
+/* A root and its automatic children have the /dev/shm of their home. */
+#define OWN_SHM_IN_FAMILY "/run/mosix/tmp"
+
+#endif

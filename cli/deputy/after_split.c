@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Fetches the job from the root's guest, and drops what the job has taken along; see after_split.h.
+ */
+#include "cli/deputy/after_split.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "ckpt/process/far_semaphore.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "job/watcher/deputy_call.h"
+
+static int receive_fd(int guest)
+{
+	char byte;
+	int fd = -1;
+
+	(void)unix_receive_fd(guest, &byte, 1, &fd, 0);
+	return fd;
+}
+
+static Mosix__JobSpec *fetch_job(sem_t *semaphores[FAR_SEMAPHORES_MAX])
+{
+	_cleanup_fd_ int guest = unix_connect(SPLIT_SOCKET), file = receive_fd(guest);
+	_cleanup_(msg_freep) Mosix__JobSpec *spec = NULL;
+	_cleanup_free_ char *packed = NULL;
+	size_t len;
+
+	if (file >= 0 && fd_read_all(file, CHAN_FRAME_MAX, &packed, &len) == 0)
+		spec = msg_unpack(&mosix__job_spec__descriptor, (uint8_t *)packed, len);
+	if (!spec || !spec->split || spec->split->n_semaphores > FAR_SEMAPHORES_MAX)
+		return NULL;
+	for (size_t i = 0; i < spec->split->n_semaphores; i++) {
+		_cleanup_fd_ int place = receive_fd(guest), fd = fd_reopen(place, O_RDWR);
+
+		semaphores[i] =
+			mmap(NULL, sizeof(sem_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+		if (semaphores[i] == MAP_FAILED)
+			return NULL;
+	}
+	return steal_ptr(spec);
+}
+
+static void close_moved_files(const Mosix__JobSpec *spec)
+{
+	unsigned int next = STDERR_FILENO + 1;
+
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		if (spec->stdio[fd] == MOSIX__STDIO_KIND__STDIO_NULL)
+			close(fd);
+	for (size_t i = 0; i < spec->n_descriptors; i++) {
+		const unsigned int kept = spec->descriptors[i]->number;
+
+		if (kept > next)
+			(void)close_range(next, kept - 1, 0);
+		if (kept >= next)
+			next = kept + 1;
+	}
+	(void)close_range(next, ~0u, 0);
+}
+
+/* The job has these timers too. It gets all other signals that have come since it was saved. */
+static void stop_timers(void)
+{
+	static const struct {
+		__itimer_which_t which;
+		int signal;
+	} timers[] = {{ITIMER_REAL, SIGALRM}, {ITIMER_VIRTUAL, SIGVTALRM}, {ITIMER_PROF, SIGPROF}};
+	siginfo_t info;
+	sigset_t set;
+
+	for (size_t i = 0; i < ARRAY_SIZE(timers); i++) {
+		(void)setitimer(timers[i].which, &(struct itimerval){0}, NULL);
+		sigemptyset(&set);
+		sigaddset(&set, timers[i].signal);
+		if (sigtimedwait(&set, &info, &(struct timespec){0}) > 0 &&
+		    info.si_code != SI_KERNEL)
+			raise(timers[i].signal);
+	}
+}
+
+struct deputy_end after_split_run(void)
+{
+	sem_t *semaphores[FAR_SEMAPHORES_MAX];
+	_cleanup_(msg_freep) Mosix__JobSpec *spec = fetch_job(semaphores);
+	const struct run_automatic automatic = {.split = spec, .semaphores = semaphores};
+	const struct run_opts opts = {.argv = &program_invocation_name, .automatic = &automatic};
+	struct deputy_end end = {.signal = SIGKILL};
+	struct deputy d;
+	struct err e;
+
+	if (!spec) {
+		dprintf(STDERR_FILENO,
+			"mosix-run: process %d is lost: its deputy cannot fetch the job\n",
+			(int)getpid());
+		return end;
+	}
+	deputy_set_title(spec->name);
+	close_moved_files(spec);
+	stop_timers();
+	deputy_init(&d, &opts);
+	if (deputy_adopt(&d, &e) == 0)
+		end = deputy_run(&d);
+	else
+		deputy_say(&d, "%s is lost: %s", spec->name, e.text);
+	deputy_done(&d);
+	return end;
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes one step of a split for each request; see split.h. */
+#include "daemon/moves/split.h"
+
+#include "common/job_id.h"
+#include "common/log.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/cluster/requester.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/family.h"
+#include "daemon/home/jobs.h"
+#include "daemon/moves/move.h"
+#include "policy/family/split.h"
+
+static struct job *find_job(struct mosixd *d, pid_t pid, uint64_t start)
+{
+	struct job *j = jobs_first(d);
+
+	while (j && !(j->spec->split && j->deputy.pid == pid && j->deputy.start == start))
+		j = j->hh.next;
+	return j;
+}
+
+static struct split_facts facts_of(const struct job *j)
+{
+	return (struct split_facts){
+		.is_recorded = true,
+		.has_moved = j->copy.gen > 1,
+		.is_borrowed = copies_find(j->d, j->id, 1),
+		.is_starting = j->state == MOSIX__JOB_STATE__JOB_STARTING,
+		.is_moving = j->move || j->queued_move,
+		.has_ended = j->state == MOSIX__JOB_STATE__JOB_ENDED,
+		.has_target = nodes_find(j->d, j->split_target),
+	};
+}
+
+static void start_move(struct job *j)
+{
+	struct node *target = nodes_find(j->d, j->split_target);
+	const struct jobid_text id = jobid_str(j->id);
+	struct err e;
+
+	j->split_target = 0;
+	if (move_start(j, target, &(struct requester){.by_daemon = true}, &e) < 0)
+		log_info("Job %s cannot leave its family: %s", id.s, e.text);
+}
+
+void split_on_request(struct copy *root, Mosix__SplitRequest *m)
+{
+	Mosix__SplitResult result = MOSIX__SPLIT_RESULT__INIT;
+	enum split_step step;
+	struct job *j;
+
+	if (m->start && m->start->spec && m->start->spec->split &&
+	    !find_job(root->d, m->pid, m->pid_start))
+		job_start_split(root->d, root->key.job, m->start);
+	j = find_job(root->d, m->pid, m->pid_start);
+	step = split_next_step(j ? facts_of(j) : (struct split_facts){0});
+	if (step == SPLIT_MOVE)
+		start_move(j);
+	else if (step == SPLIT_GIVE_UP)
+		job_kill(j, "its process stays in its family");
+	else if (step == SPLIT_STAYS && j)
+		job_forget(j);
+	else if (step == SPLIT_LEFT)
+		family_drop_stayer(root->d, m->pid);
+	if (step != SPLIT_STAYS && step != SPLIT_LEFT)
+		return;
+	result.has_serial = result.has_left = result.has_failed = true;
+	result.serial = m->serial;
+	result.left = step == SPLIT_LEFT;
+	result.failed = !result.left && !m->start;
+	(void)copy_send(root, MOSIX__MSG_TYPE__MSG_SPLIT_RESULT, &result.base);
+}

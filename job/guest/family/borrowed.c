@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Prepares criu and the worker for a borrowed process; see borrowed.h. */
+#include "job/guest/family/borrowed.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "ckpt/preload/environment.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/number.h"
+#include "common/system/cgroup.h"
+#include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
+#include "job/container/job_spec.h"
+#include "job/split/ties.h"
+
+/* Both ends give the pipe of stream n the inode number FIRST_PIPE + n, which none is likely to
+ * have. */
+#define FIRST_PIPE 0xffffff00u
+
+static int tell_criu(const struct job_copy *c)
+{
+	const Mosix__Split *s = c->spec->split;
+	_cleanup_free_ char *children = NULL;
+	char text[GRAFT_ENV_MAX];
+	size_t len;
+	int r;
+
+	snprintf(text, sizeof(text), "task/%d/children", (int)c->init);
+	r = proc_read(c->init, text, &children);
+	if (r < 0)
+		return r;
+	len = (size_t)snprintf(text, sizeof(text), "%d %d %d", s->pid,
+			       *children ? (int)number_after(children, "", 10) : c->init, c->init);
+	for (size_t i = 0; i < s->n_semaphores && i < FAR_SEMAPHORES_MAX; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, " %" PRIu64,
+					s->semaphores[i]);
+	return setenv(GRAFT_ENV, text, true) < 0 ? -errno : 0;
+}
+
+int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
+{
+	const Mosix__Split *s = c->spec->split;
+	struct proc_stat st;
+	int r = tell_criu(c);
+
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (stdio_has_pipe(stdio, i))
+			snprintf(stdio->pipe_keys[i], STDIO_KEY_MAX, "pipe:[%u]", FIRST_PIPE + i);
+	snprintf(stdio->tty_key, STDIO_KEY_MAX, "%s", s->tty_key ? s->tty_key : "");
+	if (r == 0 && (proc_stat(s->pid, &st) < 0 || st.start != s->start))
+		r = -ESRCH;
+	if (r == 0)
+		r = cgroup_enter(c->cgroup, s->pid);
+	return r < 0 ? err_sys(e, r, "cannot borrow process %u", c->spec->pid) : 0;
+}
+
+bool borrowed_is_as_planned(const struct job_copy *c)
+{
+	const Mosix__JobSpec *spec = c->spec;
+	struct ties t;
+
+	return cgroup_pids(c->cgroup, NULL, 0) == 2 + job_spec_has_placeholder(spec) &&
+	       tasks_namespace(spec->split->pid, "pid") ==
+		       tasks_namespace(spec->split->root_init, "pid") &&
+	       ties_read(spec->split->pid, spec->split->tty_device, &t) && !t.is_in_library &&
+	       ties_digest(&t, spec->file_fds, spec->n_file_fds) == spec->split->digest;
+}
+
+static int has_signal(void *arg, pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(tid, "status", &status) < 0 || number_after(status, "\nSigPnd:", 16) ||
+	       number_after(status, "\nShdPnd:", 16);
+}
+
+bool borrowed_has_signal(const struct job_copy *c)
+{
+	return tasks_each_thread_of(c->spec->split->pid, has_signal, NULL);
+}
+
+static void replace(Worker__Graft *g, const Mosix__JobSpec *spec, uint32_t fd)
+{
+	const unsigned int stream = descriptor_spec_stream_of(spec, fd);
+
+	if (stream == LINK_CONTROL)
+		return;
+	g->fds[g->n_fds++] = fd;
+	g->pipes[g->n_pipes++] = FIRST_PIPE + stream;
+}
+
+Worker__Graft *borrowed_graft(const struct job_copy *c)
+{
+	static uint32_t fds[3 + INIT_DESCRIPTORS_MAX], pipes[3 + INIT_DESCRIPTORS_MAX];
+	static Worker__Graft g;
+	const Mosix__JobSpec *spec = c->spec;
+
+	if (!spec->split || c->gen != 2)
+		return NULL;
+	worker__graft__init(&g);
+	g.has_pid = g.has_group = g.has_foreground = g.has_library = true;
+	g.pid = spec->pid;
+	g.group = spec->follows_group && job_spec_has_placeholder(spec) ? spec->parent_pid
+									: spec->pid;
+	g.foreground = spec->background ? 1 : g.group;
+	g.library = spec->split->library;
+	g.semaphores = spec->split->semaphores;
+	g.n_semaphores = spec->split->n_semaphores;
+	g.fds = fds;
+	g.pipes = pipes;
+	for (uint32_t fd = 0; fd < 3; fd++)
+		replace(&g, spec, fd);
+	for (size_t i = 0; i < spec->n_descriptors && i < INIT_DESCRIPTORS_MAX; i++)
+		replace(&g, spec, spec->descriptors[i]->number);
+	return &g;
+}

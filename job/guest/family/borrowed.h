@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The first copy of a job that a split makes only *borrows* its process, which goes on running in
+ * the root. The copy consists of that process and of a new init and placeholder, together in a
+ * cgroup of the root. Its guest moves it as any other, but kills only the init, and leaves the
+ * process frozen after a commit. splitter.h does the rest.
+ */
+#ifndef MOSIX_JOB_GUEST_FAMILY_BORROWED_H
+#define MOSIX_JOB_GUEST_FAMILY_BORROWED_H
+
+#include "ckpt/worker.pb-c.h"
+#include "common/err.h"
+#include "job/container/stdio_ends.h"
+#include "job/guest/job_copy.h"
+
+static inline bool job_copy_is_borrowed(const struct job_copy *c)
+{
+	return c->spec && c->spec->split && c->gen == 1 && job_copy_is_at_home(c);
+}
+
+/* Call it when init has started. Returns 0, or a negative errno with @e set. */
+int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e);
+/* True if the frozen process is as its plan expects. Call it in an inspector. */
+bool borrowed_is_as_planned(const struct job_copy *c);
+/* True if a signal waits for the process. After a dump, both it and the deputy would take that. */
+bool borrowed_has_signal(const struct job_copy *c);
+/* At the destination of such a copy, returns what to change in its images; otherwise NULL. */
+Worker__Graft *borrowed_graft(const struct job_copy *c);
+
+#endif

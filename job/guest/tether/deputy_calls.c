@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds the stream behind a call's descriptor; see deputy_calls.h. */
+#include "job/guest/tether/deputy_calls.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "ckpt/process/far_semaphore.h"
+#include "common/system/proc.h"
+
+_Static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
+		       (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
+	       "the same numbers");
+
+bool deputy_call_is_known(int number)
+{
+	return number == FAR_CALL || number == SYS_lseek || number == SYS_fsync ||
+	       number == SYS_fdatasync || number == SYS_ftruncate;
+}
+
+/* Returns LINK_CONTROL if the descriptor is none of the job's streams. */
+static unsigned int find_stream(const struct stdio *stdio, pid_t tid, uint64_t fd)
+{
+	char name[STDIO_KEY_MAX] = "";
+
+	if (readlink(proc_path(tid, "fd/%u", (uint32_t)fd).s, name, sizeof(name) - 1) > 0)
+		for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+			if (strcmp(name, stdio->pipe_keys[i]) == 0)
+				return i;
+	return LINK_CONTROL;
+}
+
+bool deputy_call_translate(const struct shared_input *input, const struct held_call *call,
+			   struct deputy_call *ret)
+{
+	const struct stdio *stdio = streams_stdio(input->streams);
+	const uint64_t *a = call->args;
+	unsigned int stream;
+
+	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
+		*ret = (struct deputy_call){(enum link_call)a[0], {a[1], a[2]}};
+		return a[0] < FAR_POLL;
+	}
+	stream = find_stream(stdio, call->tid, a[call->number == FAR_CALL]);
+	if (call->number == FAR_CALL) {
+		*ret = (struct deputy_call){LINK_CALL_POLL, {stream, a[2]}};
+		return shared_input_is_at_home(input, stream);
+	}
+	*ret = (struct deputy_call){LINK_CALL_SYNC, {stream, a[1], a[2]}};
+	if (call->number == SYS_lseek)
+		ret->kind = LINK_CALL_SEEK;
+	else if (call->number == SYS_ftruncate)
+		ret->kind = LINK_CALL_TRUNCATE;
+	return stream != LINK_CONTROL &&
+	       (!link_is_input(stream) || shared_input_is_at_home(input, stream));
+}

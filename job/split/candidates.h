@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Searches the root of a family for a busy process that is worth a split. */
+#ifndef MOSIX_JOB_SPLIT_CANDIDATES_H
+#define MOSIX_JOB_SPLIT_CANDIDATES_H
+
+#include "job/guest/inspector.h"
+#include "job/split/plan.h"
+
+#define CANDIDATE_COMMAND_MAX 256
+
+struct candidate_question {
+	dev_t terminal; /* of the job, or 0 */
+	pid_t failed;   /* could not leave, and so has to wait ever longer; or 0 */
+};
+
+struct candidate {
+	int64_t search_usec; /* CPU time for looking at all processes */
+	pid_t pid;           /* 0: there is none, and the rest is empty */
+	pid_t inner_pid, inner_parent, group;
+	uint64_t start, digest, memory_bytes;
+	uint32_t rivals; /* other busy processes */
+	char name[16], command[CANDIDATE_COMMAND_MAX];
+	struct plan plan;
+	uint64_t semaphores[FAR_SEMAPHORES_MAX], library;
+	size_t semaphore_count;
+};
+
+/* Takes a struct candidate_question, and gives a struct candidate. */
+extern const struct inspection candidate_search;
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Turns the original of a process that has left into its deputy (job/watcher/deputy_call.h). */
+#ifndef MOSIX_JOB_SPLIT_CONVERT_H
+#define MOSIX_JOB_SPLIT_CONVERT_H
+
+#include <sys/types.h>
+
+/*
+ * Rewrites the frozen process @pid, so that after the thaw it does nothing but execute
+ * mosix-deputy, or die. Returns 0, or a negative errno; it must then stay frozen, and the call may
+ * be repeated.
+ */
+int convert_to_deputy(pid_t pid);
+
+#endif

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it only counts the
+ * threads that are inside the C library's functions. It also replaces poll(), because a pool asks
+ * whether its shared pipe has input without wanting to take any.
+ */
+#include <dlfcn.h>
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ckpt/process/far_semaphore.h"
+
+#define POLL_FDS_MAX 256
+#define MIXED_POLL_MS 10 /* between two questions to home, while a poll() waits here too */
+
+#define EXPORT __attribute__((visibility("default")))
+
+/* Another library's constructor may call us before ours has run. */
+#define REAL(name) (real.name ? real.name : (find_real(), real.name))
+
+/* With _FORTIFY_SOURCE, <poll.h> has a definition of its own. */
+EXPORT int our_poll(struct pollfd *fds, nfds_t count, int timeout_ms) __asm__("poll");
+
+static struct far_state state = {.mark = FAR_MARK};
+
+static struct {
+	typeof(sem_wait) *sem_wait, *sem_trywait, *sem_post;
+	typeof(sem_clockwait) *sem_clockwait;
+	typeof(sem_getvalue) *sem_getvalue;
+	typeof(our_poll) *poll;
+} real;
+
+static void find_real(void)
+{
+	*(void **)&real.sem_wait = dlsym(RTLD_NEXT, "sem_wait");
+	*(void **)&real.sem_trywait = dlsym(RTLD_NEXT, "sem_trywait");
+	*(void **)&real.sem_post = dlsym(RTLD_NEXT, "sem_post");
+	*(void **)&real.sem_clockwait = dlsym(RTLD_NEXT, "sem_clockwait");
+	*(void **)&real.sem_getvalue = dlsym(RTLD_NEXT, "sem_getvalue");
+	*(void **)&real.poll = dlsym(RTLD_NEXT, "poll");
+}
+
+static void forget_other_threads(void)
+{
+	state.inside = 0;
+}
+
+__attribute__((constructor)) static void set_up(void)
+{
+	char **to = environ;
+
+	for (char **from = environ; *from; from++)
+		if (strncmp(*from, "LD_PRELOAD=", strlen("LD_PRELOAD=")) != 0 ||
+		    !strstr(*from, FAR_LIBRARY))
+			*to++ = *from;
+	*to = NULL;
+	find_real();
+	pthread_atfork(NULL, NULL, forget_other_threads);
+}
+
+/* --------------------------------------------------------------------------- semaphores */
+
+/* A named semaphore has a page to itself. The locks of threads hardly ever begin one. */
+static bool may_be_named(const sem_t *s)
+{
+	return (uintptr_t)s % FAR_PAGE_BYTES == 0;
+}
+
+/* Returns true if the deputy has @s. Each call needs a leave(). */
+static bool enter(const sem_t *s)
+{
+	const uint64_t mark = FAR_MARK;
+
+	if (!may_be_named(s))
+		return false;
+	state.inside++;
+	return state.has_left &&
+	       memcmp((const char *)s + FAR_MARK_OFFSET, &mark, sizeof(mark)) == 0;
+}
+
+static int leave(const sem_t *s, int result)
+{
+	if (may_be_named(s))
+		state.inside--;
+	return result;
+}
+
+/* Returns how long the next call may wait, rounded up. @until is NULL if there is no limit. */
+static long next_wait_ms(clockid_t clock, const struct timespec *until)
+{
+	struct timespec now;
+	long nsec;
+
+	if (!until || clock_gettime(clock, &now) < 0 || until->tv_sec > now.tv_sec + 1)
+		return FAR_WAIT_MS;
+	nsec = until->tv_sec < now.tv_sec
+		       ? 0
+		       : (until->tv_sec - now.tv_sec) * 1000000000 + until->tv_nsec - now.tv_nsec;
+	return MIN(howmany(MAX(nsec, 0), 1000000), FAR_WAIT_MS);
+}
+
+static int call(enum far_op op, uintptr_t what, long ms)
+{
+	return (int)syscall(FAR_CALL, (long)op, what, ms);
+}
+
+/* For a call that does not wait, and so must not be interrupted. */
+static int call_now(enum far_op op, uintptr_t what)
+{
+	int r;
+
+	do
+		r = call(op, what, 0);
+	while (r < 0 && (errno == EINTR || errno == FAR_AGAIN));
+	return r;
+}
+
+static int wait_far(const sem_t *s, clockid_t clock, const struct timespec *until)
+{
+	long ms;
+	int r;
+
+	do {
+		ms = next_wait_ms(clock, until);
+		r = call(FAR_WAIT, (uintptr_t)s, ms);
+	} while (r < 0 && errno == FAR_AGAIN);
+	if (r < 0 && errno == EAGAIN)
+		errno = ETIMEDOUT;
+	return r;
+}
+
+EXPORT int sem_wait(sem_t *s)
+{
+	return leave(s, enter(s) ? wait_far(s, CLOCK_MONOTONIC, NULL) : REAL(sem_wait)(s));
+}
+
+EXPORT int sem_clockwait(sem_t *s, clockid_t clock, const struct timespec *until)
+{
+	return leave(s,
+		     enter(s) ? wait_far(s, clock, until) : REAL(sem_clockwait)(s, clock, until));
+}
+
+EXPORT int sem_timedwait(sem_t *s, const struct timespec *until)
+{
+	return sem_clockwait(s, CLOCK_REALTIME, until);
+}
+
+EXPORT int sem_trywait(sem_t *s)
+{
+	return leave(s, enter(s) ? call_now(FAR_WAIT, (uintptr_t)s) : REAL(sem_trywait)(s));
+}
+
+EXPORT int sem_post(sem_t *s)
+{
+	return leave(s, enter(s) ? call_now(FAR_POST, (uintptr_t)s) : REAL(sem_post)(s));
+}
+
+EXPORT int sem_getvalue(sem_t *s, int *ret)
+{
+	if (!enter(s))
+		return leave(s, REAL(sem_getvalue)(s, ret));
+	*ret = call_now(FAR_VALUE, (uintptr_t)s);
+	return leave(s, MIN(*ret, 0));
+}
+
+/* ------------------------------------------------------------------------------- poll() */
+
+/* Asks home about the inputs on demand, and the kernel about the others. Waits @ms at most. */
+static int poll_once(struct pollfd *fds, nfds_t count, long ms)
+{
+	struct pollfd near[POLL_FDS_MAX];
+	int ready = 0, r;
+
+	for (nfds_t i = 0; i < count; i++) {
+		near[i] = fds[i];
+		fds[i].revents = 0;
+		if (!(fds[i].events & POLLIN) || fds[i].fd < 0)
+			continue;
+		r = call(FAR_POLL, (uintptr_t)fds[i].fd, count == 1 ? ms : 0);
+		if (r < 0 && errno == EBADF)
+			continue;
+		if (r < 0)
+			return errno == FAR_AGAIN ? 0 : -1;
+		fds[i].revents = (short)r;
+		near[i].fd = -1;
+		ready += r > 0;
+		ms = ready ? 0 : MIN(ms, MIXED_POLL_MS);
+	}
+	if (count == 1 && near[0].fd != fds[0].fd)
+		return ready;
+	r = REAL(poll)(near, count, (int)ms);
+	for (nfds_t i = 0; r > 0 && i < count; i++)
+		fds[i].revents |= near[i].revents;
+	return r < 0 ? r : r + ready;
+}
+
+static int poll_far(struct pollfd *fds, nfds_t count, int timeout_ms)
+{
+	struct timespec until;
+	long ms;
+	int r;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_nsec += timeout_ms * 1000000L;
+	until.tv_sec += until.tv_nsec / 1000000000;
+	until.tv_nsec %= 1000000000;
+	do {
+		ms = next_wait_ms(CLOCK_MONOTONIC, timeout_ms < 0 ? NULL : &until);
+		r = poll_once(fds, count, ms);
+	} while (r == 0 && ms);
+	return r;
+}
+
+int our_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
+{
+	int r;
+
+	state.inside++;
+	r = state.has_left && count && count <= POLL_FDS_MAX ? poll_far(fds, count, timeout_ms)
+							     : REAL(poll)(fds, count, timeout_ms);
+	state.inside--;
+	return r;
+}

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds who else has each descriptor, and numbers the streams; see plan.h. */
+#include "job/split/plan.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/kcmp.h>
+
+#include "common/cleanup.h"
+#include "common/system/proc.h"
+
+/* The ends of a pipe are S_IRUSR and S_IWUSR, as in the modes of the links in /proc. */
+#define BOTH_ENDS (S_IRUSR | S_IWUSR)
+
+struct holders {
+	mode_t own, parent, others; /* for a file, 0 unless they have the same open file */
+};
+
+struct planner {
+	struct plan *plan;
+	pid_t pid;
+	const struct ties *ties;
+	struct holders holders[TIES_FDS_MAX];
+	bool merges;
+	int unused[2]; /* the descriptor that stands for the unused outputs, and inputs; or 0 */
+	unsigned int next_pair;
+};
+
+static bool is_input(const struct tied_fd *fd)
+{
+	return (fd->flags & O_ACCMODE) == O_RDONLY;
+}
+
+/* An error counts as "the same". */
+static bool is_same_file(pid_t a, int fd_a, pid_t b, int fd_b)
+{
+	return syscall(SYS_kcmp, a, b, KCMP_FILE, fd_a, fd_b) <= 0;
+}
+
+static void note_holder(struct planner *p, pid_t holder)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	struct stat link;
+
+	(void)proc_fds_open(&f, holder);
+	while (proc_fds_next(&f)) {
+		const uint64_t name = ties_name(f.dir, f.name);
+
+		for (size_t i = 0; i < p->ties->fd_count; i++) {
+			const struct tied_fd *fd = &p->ties->fds[i];
+			struct holders *h = &p->holders[i];
+
+			if (fd->name != name ||
+			    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) < 0 ||
+			    (fd->kind != TIED_PIPE &&
+			     !is_same_file(p->pid, fd->number, holder, f.number)))
+				continue;
+			*(holder == p->pid ? &h->own : &h->others) |= link.st_mode & BOTH_ENDS;
+			if (holder == p->ties->parent)
+				h->parent |= link.st_mode & BOTH_ENDS;
+		}
+	}
+}
+
+/*
+ * A program that forks and then reads its own files in both processes sets the offset each time.
+ * Such files are close-on-exec, unlike those that a shell has opened for its commands.
+ */
+static bool is_stream(const struct tied_fd *fd, const struct holders *h)
+{
+	if (fd->kind == TIED_PIPE)
+		return h->others || h->own != BOTH_ENDS;
+	if (fd->kind != TIED_FILE)
+		return false;
+	if (is_input(fd))
+		return h->others && !fd->is_at_end && !(fd->flags & O_CLOEXEC);
+	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
+}
+
+/* Each worker of a pool inherits the ends with which its parent watches the older workers. */
+static bool is_left_over(const struct tied_fd *fd, const struct holders *h)
+{
+	return fd->kind == TIED_PIPE && fd->flags & O_CLOEXEC && h->own != BOTH_ENDS &&
+	       h->parent == h->own;
+}
+
+/* Returns the first descriptor that is the same open file as @fd, or the same terminal. */
+static const struct tied_fd *find_original(const struct planner *p, const struct tied_fd *fd)
+{
+	const struct tied_fd *first = p->ties->fds;
+
+	while (first < fd && !(first->name == fd->name &&
+			       (fd->kind == TIED_TERMINAL ||
+				is_same_file(p->pid, first->number, p->pid, fd->number))))
+		first++;
+	return first;
+}
+
+static void add(struct planner *p, const struct tied_fd *fd, struct planned_fd entry)
+{
+	entry.number = (uint32_t)fd->number;
+	p->plan->fds[p->plan->fd_count++] = entry;
+}
+
+static bool plan_standard(struct planner *p, const struct tied_fd *fd, bool on_demand)
+{
+	p->plan->stdio[fd->number] = fd->kind == TIED_TERMINAL ? STDIO_KIND_TTY : STDIO_KIND_PIPE;
+	if (fd->kind == TIED_TERMINAL)
+		return true;
+	p->plan->err_to_out = find_original(p, fd) != fd;
+	if (fd->number == STDIN_FILENO)
+		add(p, fd, (struct planned_fd){.source = LINK_IN, .on_demand = on_demand});
+	return is_input(fd) == (fd->number == STDIN_FILENO);
+}
+
+static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_demand, bool unused)
+{
+	int *stand_in = &p->unused[is_input(fd)];
+	const int original = unused && *stand_in ? *stand_in : find_original(p, fd)->number;
+
+	if (original != fd->number) {
+		add(p, fd,
+		    (struct planned_fd){
+			    .source = (uint32_t)original, .is_copy = true, .unused = unused});
+		return true;
+	}
+	if (fd->kind == TIED_TERMINAL || (fd->flags & O_ACCMODE) == O_RDWR ||
+	    p->next_pair == LINK_STREAM_END)
+		return false;
+	if (unused)
+		*stand_in = fd->number;
+	add(p, fd,
+	    (struct planned_fd){.source = p->next_pair + !is_input(fd),
+				.on_demand = on_demand,
+				.unused = unused});
+	p->next_pair += 2;
+	return true;
+}
+
+/* All descriptors of one open file must go the same way. */
+static bool has_stream(const struct planner *p, const struct tied_fd *fd)
+{
+	for (size_t i = 0; i < p->ties->fd_count; i++) {
+		const struct tied_fd *other = &p->ties->fds[i];
+
+		if (other->name == fd->name && is_stream(other, &p->holders[i]) &&
+		    is_same_file(p->pid, other->number, p->pid, fd->number))
+			return true;
+	}
+	return false;
+}
+
+static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const struct holders *h)
+{
+	const bool on_demand = is_input(fd) && h->others & S_IRUSR;
+
+	if (fd->kind == TIED_OBJECT)
+		return !h->others;
+	if (fd->kind != TIED_TERMINAL && !has_stream(p, fd))
+		return true;
+	/* No call would show that the process waits for such input. */
+	if ((on_demand || fd->kind == TIED_TERMINAL) && (fd->is_watched || fd->flags & O_NONBLOCK))
+		return false;
+	if (fd->kind == TIED_FILE && p->plan->file_count == STDIO_PIPES_MAX)
+		return false;
+	if (fd->kind == TIED_FILE)
+		p->plan->file_fds[p->plan->file_count++] = (uint32_t)fd->number;
+	if (fd->number <= STDERR_FILENO)
+		return plan_standard(p, fd, on_demand);
+	return plan_further(p, fd, on_demand, p->merges && is_left_over(fd, h));
+}
+
+static bool plan_all(struct planner *p)
+{
+	*p->plan = (struct plan){0};
+	p->next_pair = LINK_EXTRA;
+	for (size_t i = 0; i < p->ties->fd_count; i++)
+		if (!plan_descriptor(p, &p->ties->fds[i], &p->holders[i]))
+			return false;
+	return true;
+}
+
+bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family, size_t count)
+{
+	struct planner p = {.plan = ret, .pid = pid, .ties = t};
+
+	for (size_t i = 0; i < count; i++)
+		note_holder(&p, family[i]);
+	if (plan_all(&p))
+		return true;
+	/* A late worker of a large pool has more pipes than a job has streams. */
+	p.merges = true;
+	return t->semaphore_count && plan_all(&p);
+}

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Goes through the descriptors and mappings of a process in /proc; see ties.h. */
+#include "job/split/ties.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/uio.h>
+#include <unistd.h>
+#include <linux/major.h>
+
+#include "ckpt/process/tasks.h"
+#include "ckpt/state/descriptor_locks.h"
+#include "common/cleanup.h"
+#include "common/hash.h"
+#include "common/mount_point.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+#include "common/system/proc_maps.h"
+
+#define SEMAPHORE_PREFIX "/dev/shm/sem."
+
+uint64_t ties_name(int dir, const char *name)
+{
+	char target[PATH_MAX];
+	const ssize_t len = readlinkat(dir, name, target, sizeof(target));
+
+	return len < 0 ? 0 : hash_more(HASH_START, target, (size_t)len);
+}
+
+static bool find_kind(const struct statx *st, const char *target, dev_t terminal,
+		      struct tied_fd *fd)
+{
+	if (strncmp(target, "anon_inode:", strlen("anon_inode:")) == 0)
+		fd->kind = TIED_OBJECT;
+	else if (S_ISFIFO(st->stx_mode) && *target != '/' && (fd->flags & O_ACCMODE) != O_RDWR)
+		fd->kind = TIED_PIPE;
+	else if (S_ISCHR(st->stx_mode) &&
+		 makedev(st->stx_rdev_major, st->stx_rdev_minor) == terminal)
+		fd->kind = TIED_TERMINAL;
+	else if (S_ISREG(st->stx_mode))
+		fd->kind = st->stx_nlink ? TIED_FILE : TIED_OBJECT;
+	else if (!S_ISDIR(st->stx_mode) &&
+		 !(S_ISCHR(st->stx_mode) && st->stx_rdev_major == MEM_MAJOR))
+		return false;
+	return !path_is_within(target, "/proc") && !strstr(target, "pidfd") &&
+	       !(fd->flags & (O_ASYNC | O_DIRECT));
+}
+
+static void note_watched(struct ties *t, const char *info)
+{
+	while ((info = strstr(info + 1, "\ntfd:")))
+		for (size_t i = 0; i < t->fd_count; i++)
+			t->fds[i].is_watched |=
+				number_after(info, ":", 10) == (uint64_t)t->fds[i].number;
+}
+
+static bool read_descriptors(pid_t pid, dev_t terminal, struct ties *t)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	if (proc_fds_open(&f, pid) < 0)
+		return false;
+	while (proc_fds_next(&f)) {
+		_cleanup_free_ char *info = descriptor_info(&f);
+		struct tied_fd fd = {.number = f.number, .name = ties_name(f.dir, f.name)};
+		char target[32] = "";
+		struct statx st;
+
+		if (!info || t->fd_count == TIES_FDS_MAX || strstr(info, "\nlock:") ||
+		    readlinkat(f.dir, f.name, target, sizeof(target) - 1) < 0 ||
+		    statx(f.dir, f.name, AT_STATX_DONT_SYNC, STATX_BASIC_STATS, &st) < 0)
+			return false;
+		fd.flags = (int)number_after(info, "\nflags:", 8);
+		fd.is_at_end = number_after(info, "pos:", 10) >= st.stx_size;
+		if (!find_kind(&st, target, terminal, &fd))
+			return false;
+		t->fds[t->fd_count++] = fd;
+	}
+	rewinddir(f.stream);
+	while (proc_fds_next(&f)) {
+		_cleanup_free_ char *info =
+			proc_fds_is(&f, "anon_inode:[eventpoll]") ? descriptor_info(&f) : NULL;
+
+		if (info)
+			note_watched(t, info);
+	}
+	return true;
+}
+
+static void read_library(const struct proc_mapping *m, struct ties *t)
+{
+	uint64_t page[FAR_PAGE_BYTES / sizeof(uint64_t)];
+	const struct iovec own = {page, sizeof(page)},
+			   theirs = {(void *)(uintptr_t)m->start, sizeof(page)};
+	struct far_state state;
+
+	if (process_vm_readv(m->pid, &own, 1, &theirs, 1, 0) != sizeof(page))
+		return;
+	for (size_t at = 0; at + sizeof(state) <= sizeof(page); at += sizeof(*page)) {
+		memcpy(&state, (char *)page + at, sizeof(state));
+		if (state.mark != FAR_MARK)
+			continue;
+		t->library = m->start + at;
+		t->is_in_library = state.inside;
+	}
+}
+
+/* Returns true for memory that others may change, or may see changed. */
+static int check_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct ties *t = arg;
+
+	if (m->writable && strcmp(m->name, FAR_LIBRARY) == 0)
+		read_library(m, t);
+	if (!m->shared)
+		return false;
+	if (!m->writable)
+		return m->name[proc_name_length(m->name)] || tasks_is_kernel_file(m->name);
+	if (strncmp(m->name, SEMAPHORE_PREFIX, strlen(SEMAPHORE_PREFIX)) != 0 ||
+	    m->end - m->start != FAR_PAGE_BYTES || t->semaphore_count == FAR_SEMAPHORES_MAX)
+		return true;
+	t->semaphores[t->semaphore_count++] = m->start;
+	return false;
+}
+
+static int has_child(void *arg, pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *children = NULL;
+	char name[48];
+
+	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
+	return proc_read(pid, name, &children) < 0 || *children;
+}
+
+bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
+{
+	struct proc_stat st;
+
+	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
+		return false;
+	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
+	return tasks_each_thread_of(pid, has_child, NULL) == 0 &&
+	       read_descriptors(pid, terminal, ret) &&
+	       proc_maps_each(pid, check_mapping, ret) == 0 &&
+	       (ret->library || !ret->semaphore_count);
+}
+
+uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count)
+{
+	const uint64_t head[] = {(uint64_t)t->parent, (uint64_t)t->group, (uint64_t)t->session,
+				 t->library};
+	uint64_t hash = hash_more(HASH_START, head, sizeof(head));
+
+	hash = hash_more(hash, t->semaphores, t->semaphore_count * sizeof(*t->semaphores));
+	for (const struct tied_fd *fd = t->fds; fd < t->fds + t->fd_count; fd++) {
+		const uint64_t facts[] = {(uint64_t)fd->number, (uint64_t)fd->flags, fd->name,
+					  fd->is_watched};
+		bool counts = fd->kind != TIED_FILE && fd->kind != TIED_NOTHING;
+
+		for (size_t i = 0; i < shared_count; i++)
+			counts |= shared[i] == (uint32_t)fd->number;
+		if (counts)
+			hash = hash_more(hash, facts, sizeof(facts));
+	}
+	return hash;
+}

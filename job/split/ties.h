@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads what joins a running process to the rest of its family. Call these in an inspector. */
+#ifndef MOSIX_JOB_SPLIT_TIES_H
+#define MOSIX_JOB_SPLIT_TIES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "ckpt/process/far_semaphore.h"
+#include "job/init/init.h"
+
+#define TIES_FDS_MAX INIT_DESCRIPTORS_MAX
+
+struct tied_fd {
+	int number, flags;
+	enum {
+		TIED_NOTHING, /* such as /dev/null or a directory */
+		TIED_PIPE,
+		TIED_FILE,
+		TIED_TERMINAL,
+		TIED_OBJECT, /* of the kernel, such as an eventfd */
+	} kind;
+	bool is_at_end;  /* of a file */
+	bool is_watched; /* by epoll */
+	uint64_t name;   /* ties_name() */
+};
+
+struct ties {
+	pid_t parent, group, session;
+	struct tied_fd fds[TIES_FDS_MAX];
+	size_t fd_count;
+	uint64_t semaphores[FAR_SEMAPHORES_MAX], library; /* as in the message Split */
+	size_t semaphore_count;
+	bool is_in_library;
+};
+
+/*
+ * Returns false if the process is gone or cannot leave: it has children, a socket, a device, a
+ * named pipe, a lock or shared memory. @terminal is the device of its job's terminal, or 0.
+ */
+bool ties_read(pid_t pid, dev_t terminal, struct ties *ret);
+/* Returns a hash of the link @name in the directory @dir of /proc, or 0. */
+uint64_t ties_name(int dir, const char *name);
+/*
+ * Returns a hash of all that a plan (plan.h) relies on. Of the files only @shared count, so that
+ * the process may open and close others until it is frozen.
+ */
+uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count);
+
+#endif

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Gives a new process a copy of its start-up vectors with one more variable; see preload.h. */
+#include "job/watcher/preload.h"
+
+#include <elf.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/user.h>
+#include <unistd.h>
+
+#include "ckpt/process/far_semaphore.h"
+#include "ckpt/process/inject.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
+#include "common/system/proc_maps.h"
+#include "common/word_list.h"
+
+#define VARIABLE "LD_PRELOAD="
+#define WORDS_MAX 8192 /* the kernel has left twice as many below the stack pointer */
+#define ENVIRONMENT_MAX (1u << 20)
+
+/* The library may not suit another C library than the system's. */
+static int is_system_loader(void *arg, const struct proc_mapping *m)
+{
+	static const char *const places[] = {"/usr/lib", "/lib", NULL};
+
+	return word_list_has_prefix_of(places, m->name) && strstr(m->name, "/ld-linux-x86-64.");
+}
+
+static bool is_python(pid_t pid)
+{
+	static const char *const names[] = {"python", "pypy", NULL};
+	char exe[PATH_MAX] = "";
+
+	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
+	       word_list_has_prefix_of(names, basename(exe)) &&
+	       proc_maps_each(pid, is_system_loader, NULL) > 0 &&
+	       access(proc_path(pid, "root" FAR_LIBRARY).s, R_OK) == 0;
+}
+
+/* The loader obeys only the last such variable, so ours repeats the user's. */
+static bool make_variable(pid_t pid, char ret[PATH_MAX])
+{
+	_cleanup_free_ char *text = NULL;
+	const char *own = VARIABLE;
+	size_t len;
+
+	if (file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
+		return false;
+	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
+		if (strncmp(text + at, VARIABLE, strlen(VARIABLE)) == 0)
+			own = text + at;
+	return snprintf(ret, PATH_MAX, "%s " FAR_LIBRARY, own) < PATH_MAX;
+}
+
+/* The stack holds argc, argv and envp, each ended by 0, and then pairs up to one with AT_NULL. */
+static void add_variable(pid_t pid, int memory, const char *variable)
+{
+	uint64_t words[WORDS_MAX] = {0}, text;
+	struct user_regs_struct regs;
+	size_t last, end;
+
+	if (thread_get_regs(pid, &regs) < 0 ||
+	    pread(memory, words, sizeof(words), (off_t)regs.rsp) <= 0 || words[0] >= WORDS_MAX)
+		return;
+	for (last = words[0] + 2; last < WORDS_MAX && words[last]; last++)
+		;
+	for (end = last + 3; end < WORDS_MAX && words[end - 2] != AT_NULL; end += 2)
+		;
+	if (end >= WORDS_MAX)
+		return;
+	text = regs.rsp - strlen(variable) - 1;
+	memmove(&words[last + 1], &words[last], (end++ - last) * sizeof(*words));
+	words[last] = text;
+	regs.rsp = (text - end * sizeof(*words)) & ~UINT64_C(15);
+	if (fd_pwrite_full(memory, variable, strlen(variable) + 1, text) == 0 &&
+	    fd_pwrite_full(memory, words, end * sizeof(*words), regs.rsp) == 0)
+		(void)thread_set_regs(pid, &regs);
+}
+
+void preload_if_python(pid_t pid)
+{
+	_cleanup_fd_ int memory =
+		is_python(pid) ? open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC) : -1;
+	char variable[PATH_MAX];
+
+	if (memory >= 0 && make_variable(pid, variable))
+		add_variable(pid, memory, variable);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes Python load mosix-far.so (ckpt/process/far_semaphore.h), because the workers of its pools
+ * share semaphores. The process gets a further LD_PRELOAD at the end of its environment, which the
+ * library removes again: no program sees it, and no other one loads the library.
+ */
+#ifndef MOSIX_JOB_WATCHER_PRELOAD_H
+#define MOSIX_JOB_WATCHER_PRELOAD_H
+
+#include <sys/types.h>
+
+/* The process must be stopped as for divert.h. The caller may die at any moment. */
+void preload_if_python(pid_t pid);
+
+#endif

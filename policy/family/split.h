@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Says what home does next for a split (doc/families.md). The process becomes a job whose first
+ * copy only borrows it, and an ordinary move takes that job away. So the move's commit is the one
+ * decision, and the job's record holds it until the deputy has collected the job's end.
+ */
+#ifndef MOSIX_POLICY_FAMILY_SPLIT_H
+#define MOSIX_POLICY_FAMILY_SPLIT_H
+
+#include <stdbool.h>
+
+struct split_facts {
+	bool is_recorded; /* home has the job; otherwise all else is false */
+	bool has_moved;   /* its generation is above 1 */
+	bool is_borrowed; /* its first copy still has a guest */
+	bool is_starting, is_moving, has_ended;
+	bool has_target; /* this daemon has chosen a node, and has not tried it yet */
+};
+
+enum split_step {
+	SPLIT_WAIT,
+	SPLIT_MOVE,
+	SPLIT_GIVE_UP, /* end the job, which leaves the process alone */
+	SPLIT_STAYS,   /* forget the job; the process may run on */
+	SPLIT_LEFT,    /* the process must never run its program again */
+};
+
+static inline enum split_step split_next_step(struct split_facts f)
+{
+	if (!f.is_recorded)
+		return SPLIT_STAYS;
+	if (f.has_moved)
+		return f.is_borrowed && f.is_moving ? SPLIT_WAIT : SPLIT_LEFT;
+	if (f.is_starting || f.is_moving)
+		return SPLIT_WAIT;
+	if (f.has_ended)
+		return SPLIT_STAYS;
+	return f.has_target ? SPLIT_MOVE : SPLIT_GIVE_UP;
+}
+
+#endif

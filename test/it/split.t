@@ -1,0 +1,153 @@
+#!/bin/bash
+# Checks how running processes leave a job with --spread (doc/families.md).
+# everyday: subshells and Python's pools leave and keep their pipes, files, semaphores and terminal; some crashes
+# campaign: a crash at every step of a split; a large pool
+# time limit: 600 s
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+lab_need 2
+needs_fail_points
+unbalanced
+
+# gives WANTED: runs the script on standard input with "family". There "spread COMMAND" runs a family whose children go to
+# n2. In bash and in Python's module "work", "leave" computes until its process is away from home.
+gives() {
+	assert_eq "$(cat <(cat <<-'SH'
+		spread() { mosix-run --spread --on n2 "$@"; }
+		leave() { local i m; until read -rd '' m </proc/mounts; [[ $m == *" / fuse"* ]]; do for ((i = 0; i < 20000; i++)); do :; done; done; }
+		export -f leave
+		cat >work.py <<-'PY'
+		import os
+		def is_away(): return " / fuse" in open("/proc/mounts").read()
+		def leave():
+		    while not is_away(): sum(range(3000000))
+		def square(n): leave(); return n * n
+		PY
+	SH
+	) - | family)" "$1"
+}
+
+subshell() {
+	gives $'1\n2 same\nstatus 5\n3' <<-'SH'
+		seq 3 | spread bash -c 'read a; echo $a; (me=$BASHPID; leave; read b; [ $me = $BASHPID ] && echo $b same; exit 5)
+			echo status $?; cat'
+	SH
+}
+try "a subshell leaves with its PID, and shares input and output" subshell
+
+files() {
+	gives $'before\n1\nafter\n2\nown\nown again' <<-'SH'
+		seq 2 >in
+		spread bash -c '{ echo before; (exec 5>own; echo own >&5; leave; read a; echo $a; echo own again >&5); echo after; cat; } <in >log; :'
+		cat log own
+	SH
+}
+try "shared files keep one offset, and its own ones go along" files
+
+signals() {
+	gives $'trapped\n137' <<-'SH'
+		spread bash -c '(trap "echo trapped; : >got" USR1; leave; : >ready; while :; do sleep 0.02; done) & await ready
+			kill -USR1 $!; await got; { kill -KILL $!; wait $!; } 2>/dev/null; echo $?'
+	SH
+}
+try "signals reach it" signals
+
+terminal() {
+	gives $'terminal\r\nstatus 0\r' <<-'SH'
+		SHELL=/bin/bash script -qec "mosix-run --spread --on n2 bash -c '(leave; [ -t 1 ] && echo terminal >/dev/tty); echo status \$?'" /dev/null < <(await end)
+		: >end; wait $!
+	SH
+}
+try "it keeps a terminal" terminal
+
+pool() { # EXPRESSION
+	gives '2470 None' <<-SH
+		cat >p.py <<-'PY'
+		import concurrent.futures, multiprocessing, os, work
+		if __name__ == "__main__":
+		    with $1 as pool: print(sum(pool.map(work.square, range(20))), os.environ.get("LD_PRELOAD"))
+		PY
+		spread python3 p.py
+	SH
+}
+for method in fork forkserver spawn; do
+	try "the workers of a Pool leave: $method" pool "multiprocessing.get_context('$method').Pool(3)"
+done
+try "and those of concurrent.futures" pool 'concurrent.futures.ProcessPoolExecutor(3)'
+! campaign || try "and those with more pipes than a job has streams" pool 'multiprocessing.Pool(20)'
+
+queues() {
+	gives 'False 7 True empty False' <<-'SH'
+		spread python3 - <<-'PY'
+		import multiprocessing as m, queue, threading, work
+		q, lock = m.Queue(), m.Lock()
+		def worker():
+		    threading.Thread(target=threading.Event().wait, daemon=True).start(); work.leave()
+		    seen = q.empty(), q.get_nowait(), q.empty()
+		    try: q.get(timeout=0.15)
+		    except queue.Empty: print(*seen, "empty", lock.acquire(timeout=0.01))
+		lock.acquire(); p = m.Process(target=worker); p.start(); q.put(7); p.join()
+		PY
+	SH
+}
+try "a worker with threads sees the true state of queues and locks" queues
+
+# The worker that has no reason to stay starts last, and its departure ends the others.
+tied_workers() {
+	gives 'False False True' <<-'SH'
+		spread python3 - <<-'PY'
+		import multiprocessing as m, os, time, work
+		def tiny(n): return sum(range(9000)) and n == 0 and work.is_away()
+		def count(value):
+		    while not os.path.exists("left"): sum(range(300000))
+		    value.value = work.is_away()
+		def free(): time.sleep(1); work.leave(); open("left", "w")
+		pool = m.Pool(1); other = m.Process(target=free); other.start()
+		value = m.Value("i", 1); p = m.Process(target=count, args=[value]); p.start()
+		away = False
+		while other.is_alive(): away |= any(pool.map(tiny, range(200), 1))
+		p.join(); print(bool(value.value), away, other.exitcode == 0); pool.terminate()
+		PY
+	SH
+}
+try "workers with shared memory or tiny tasks stay" tied_workers
+
+comes_back() {
+	gives back <<-'SH'
+		spread python3 - <<-'PY'
+		import multiprocessing as m, work
+		with m.Pool(1) as pool:
+		    pool.apply(work.leave)
+		    while pool.apply(work.is_away): pool.map(abs, range(100), 1)
+		print("back")
+		PY
+	SH
+}
+try "a worker comes back when its tasks become tiny" comes_back
+
+# The worker logs each of its rounds, so a second copy or a step back would repeat a number.
+crashes() { # NODE POINT
+	lab sh "$1" sh -c "systemctl reset-failed mosixd; mkdir -p /run/mosix-fail; chmod 777 /run/mosix-fail; echo kill >/run/mosix-fail/$2"
+	gives 0 <<-'SH'
+		spread python3 - <<-'PY'
+		import itertools, os, work
+		if os.fork(): print(os.wait()[1]); exit()
+		log = os.open("log", os.O_WRONLY | os.O_CREAT | os.O_APPEND); left = 20
+		for n in itertools.count(1):
+		    os.write(log, b"%d\n" % n); sum(range(300000)); left -= work.is_away()
+		    if not left: break
+		PY
+		seq "$(wc -l <log)" | cmp - log
+	SH
+	lab sh "$1" test ! -e "/run/mosix-fail/$2"
+	wait_for 10 no_link_down
+}
+on_exit "each_node_up rm -rf /run/mosix-fail"
+for fault in n1:source.frozen n1:split.converting n1:daemon.move.commit-persisted n2:destination.restored \
+	$(in_campaign n1:{inspect.frozen,ckpt.{before-freeze,pre-dump,seized,frozen-again,abort}} \
+		n1:daemon.{move.{prepare,begin,dumped,ready,commit-sent,finished},source.{begin,dumped,decision-told}} \
+		n2:daemon.destination.{prepare,ready,decision-told}); do
+	try "the process runs once after a crash at $fault" crashes "${fault%:*}" "${fault#*:}"
+done
