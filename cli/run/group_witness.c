@@ -18,8 +18,7 @@
 
 #define NAME "mosix-signals"
 
-/* Keeps "pgrep -f" and "pkill -f" from taking the child for the job. */
-static void erase_command_line(void)
+void witness_erase_command_line(void)
 {
 	_cleanup_free_ char *text = NULL;
 	size_t len;
@@ -40,7 +39,7 @@ void group_witness_start(struct group_witness *w)
 	pid = child_fork(&setup, &w->pidfd);
 	if (pid == 0) {
 		(void)close_range(0, ~0u, 0);
-		erase_command_line();
+		witness_erase_command_line();
 		for (;;)
 			pause();
 	}

@@ -26,4 +26,7 @@ void group_witness_stop(struct group_witness *w);
 /* Returns true if the group has got @sig since the last question about that signal. */
 bool group_witness_saw(struct group_witness *w, int sig);
 
+/* Keeps "pgrep -f" and "pkill -f" from taking the calling child of the deputy for the job. */
+void witness_erase_command_line(void);
+
 #endif

@@ -4,13 +4,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/run/group_witness.h"
 #include "cli/run/open_file.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/child.h"
 
 struct output_file {
 	enum {
@@ -20,9 +27,55 @@ struct output_file {
 	} state;
 	bool is_relayed; /* the job has a pipe */
 	int fd, flags;
+	int witness; /* a pidfd of the child that reports our death, or -1 */
 	off_t start;
 	off_t end; /* the job's last offset, or -1 */
 };
+
+static _Noreturn void report_death(int deputy, int ready)
+{
+	close(STDIN_FILENO);
+	close(STDOUT_FILENO);
+	close(ready);
+	witness_erase_command_line();
+	if (fd_poll(deputy, POLLIN, -1) > 0)
+		dprintf(STDERR_FILENO, "mosix-run: killed before its job, which may overwrite what "
+				       "is written next to "
+				       "standard output; use >> or mosix-run --pipe-output\n");
+	_exit(0);
+}
+
+/* Waits until the child has closed our files, or it would count among their sharers. */
+static bool start_witness(struct output_file *f)
+{
+	_cleanup_fd_ int self = pidfd_open(getpid(), 0);
+	struct child_setup setup = {.name = "mosix-output", .own_session = true, .close_fds = true};
+	sigset_t all, before;
+	int ready[2];
+
+	if (self < 0 || pipe2(ready, O_CLOEXEC) < 0)
+		return false;
+	setup.keep[0] = self;
+	setup.keep[1] = ready[1];
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &before);
+	if (child_fork(&setup, &f->witness) == 0)
+		report_death(self, ready[1]);
+	close(ready[1]);
+	(void)fd_poll(ready[0], POLLIN, -1);
+	close(ready[0]);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return f->witness >= 0;
+}
+
+static void stop_witness(struct output_file *f)
+{
+	siginfo_t info;
+
+	if (f->witness >= 0 && pidfd_send_signal(f->witness, SIGKILL, NULL, 0) == 0)
+		(void)waitid(P_PIDFD, (id_t)f->witness, &info, WEXITED);
+	f->witness = fd_close(f->witness);
+}
 
 static bool is_at_end(off_t offset)
 {
@@ -44,12 +97,18 @@ struct output_file *output_file_lend(void)
 	sharers = flags & O_APPEND ? SHARERS_NONE : open_file_sharers(STDOUT_FILENO);
 	*f = (struct output_file){.state = sharers == SHARERS_NONE ? OUTPUT_IDLE : OUTPUT_SHARED,
 				  .flags = flags,
+				  .witness = -1,
 				  .start = lseek(STDOUT_FILENO, 0, SEEK_CUR),
 				  .end = -1};
 	if (sharers == SHARERS_NONE || (sharers == SHARERS_WAITING && is_at_end(f->start)))
 		fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
-	if (fd < 0 || (f->state == OUTPUT_SHARED && fcntl(fd, F_SETFL, flags | O_APPEND) < 0))
+	if (fd < 0)
 		return NULL;
+	if (f->state == OUTPUT_SHARED &&
+	    (!start_witness(f) || fcntl(fd, F_SETFL, flags | O_APPEND) < 0)) {
+		stop_witness(f);
+		return NULL;
+	}
 	f->fd = steal_fd(&fd);
 	return steal_ptr(f);
 }
@@ -83,6 +142,7 @@ int output_file_prepare_write(struct output_file *f)
 	if (!f || f->is_relayed)
 		return 0;
 	f->is_relayed = true;
+	stop_witness(f);
 	if (f->state != OUTPUT_CLOSED)
 		return 0;
 	fd = fd_reopen(f->fd, f->flags & (O_ACCMODE | O_APPEND | O_SYNC));
@@ -112,6 +172,7 @@ bool output_file_give_back(struct output_file *f)
 			lseek(f->fd, 0, SEEK_END);
 		fcntl(f->fd, F_SETFL, f->flags);
 	}
+	stop_witness(f);
 	close(f->fd);
 	free(f);
 	return is_whole;

@@ -6,6 +6,9 @@
  *
  * Callers that share our offset wait for us, and go on where the job has stopped. Until then their
  * open file appends, so that they cannot overwrite the job's output even if the deputy is killed.
+ * But the job outlives a killed deputy for a moment, and may overwrite what they append. Nothing
+ * can hold them back ("timeout -s KILL" even kills itself), so a child of the deputy warns the
+ * user.
  *
  * The functions accept NULL.
  */

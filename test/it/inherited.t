@@ -203,6 +203,17 @@ overwritten_output() {
 }
 try "the user is told if a signal handler of the caller writes to the job's file" overwritten_output
 
+killed_with_output() { # SIGN: "-" kills the whole process group, as timeout does
+	assert_match "$(script <<-SH
+		echo 'echo \$\$ >pid; : >ready; while echo job; do sleep 0.02; done' >job
+		env --default-signal sh -c 'mosix-run true; setsid mosix-run -n n2 sh job; echo next' >log &
+		await ready; kill -KILL -- $1\$(cat pid); wait
+	SH
+	)" '^[^:]*mosix-run: killed before its job, which may overwrite[^:]*$'
+}
+try "or if mosix-run is killed, so that its caller goes on in that file too early" killed_with_output ''
+try "even if it is killed with its process group" killed_with_output -
+
 leftovers() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n2 sh -c 'nohup sleep 100 >/dev/null 2>&1 & exit 3' || echo $?
