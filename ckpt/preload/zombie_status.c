@@ -8,13 +8,39 @@
 #include <dlfcn.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int zombie_status; /* 0 in all other processes */
+#include "ckpt/preload/briefed.h"
+
+static int zombie_status = -1; /* in all other processes */
+
+/*
+ * This process is root, and has inherited the signal actions of its parent in the job. criu resets
+ * them through the C library, which leaves out the signals 32 and 33.
+ */
+static void reset_signals(void)
+{
+	const uint64_t default_action[4] = {0}, none = 0;
+
+	for (int sig = 1; sig < NSIG; sig++)
+		syscall(SYS_rt_sigaction, sig, default_action, NULL, sizeof(none));
+	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &none, NULL, sizeof(none));
+}
+
+static void prepare_end(void)
+{
+	const struct briefing_file *b = briefed_file();
+
+	reset_signals();
+	/* kill() and si_uid go by the real user. The other IDs keep that user from tracing us. */
+	if (b)
+		syscall(SYS_setresuid, b->uid, -1, -1);
+}
 
 int prctl(int option, ...)
 {
@@ -34,15 +60,21 @@ int prctl(int option, ...)
 
 int kill(pid_t pid, int sig)
 {
-	return (int)syscall(SYS_kill, pid, zombie_status ? WTERMSIG(zombie_status) : sig);
+	if (zombie_status >= 0) {
+		prepare_end();
+		sig = WTERMSIG(zombie_status);
+	}
+	return (int)syscall(SYS_kill, pid, sig);
 }
 
 void exit(int status)
 {
 	void (*next)(int);
 
-	if (zombie_status)
+	if (zombie_status >= 0) {
+		prepare_end();
 		_exit(WEXITSTATUS(zombie_status));
+	}
 	*(void **)&next = dlsym(RTLD_NEXT, "exit");
 	next(status);
 	abort();

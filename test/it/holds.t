@@ -297,14 +297,21 @@ try "a job with an open directory moves" begin_directory
 zombies() {
 	job_dir zombies
 	lab push n1 - $job_base/work/zombies/job.py <<-'PY'
-		import os, time
+		import ctypes, os, struct, time
+		def set_action(signal, action):  # the C library refuses its own signals, 32 and 33
+		    assert ctypes.CDLL(None).syscall(13, signal, struct.pack("4Q", action, 0, 0, 0), None, 8) == 0
 		codes = {}
-		for code in 0, 3, 127, 128, 200, 255, -9, -15, -64:
+		set_action(32, 0)
+		set_action(33, 0)
+		for code in 0, 3, 127, 128, 200, 255, -9, -15, -32, -33, -64:
 		    pid = os.fork()
 		    if not pid:
 		        os._exit(code) if code >= 0 else os.kill(os.getpid(), -code)
 		    os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
 		    codes[pid] = code
+		# The restore of a child must not use its parent's actions; 1 is SIG_IGN.
+		set_action(32, 1)
+		set_action(33, 1)
 		print("ready", flush=True)
 		while not os.path.exists("stop"):
 		    time.sleep(0.05)
@@ -320,6 +327,7 @@ zombies() {
 	job_wait zombies 30
 }
 try "children that have ended keep their names and statuses" zombies
+
 
 # ---------------------------------------------------------------- walks through trees
 
