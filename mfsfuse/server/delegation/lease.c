@@ -72,10 +72,10 @@ bool lease_is_alone_shared(int fd)
 	memset(&all, 0xff, sizeof(all));
 	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &all, &before, sizeof(uint64_t));
 	pid = clone(take_write_lease, stack + sizeof(stack), CLONE_VM | CLONE_FILES, &fd);
-	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &before, NULL, sizeof(uint64_t));
-	while (pid > 0 && TEMP_FAILURE_RETRY(waitpid(pid, &status, __WALL | WUNTRACED)) > 0 &&
-	       WIFSTOPPED(status))
+	/* Signals stay blocked: the child shares our errno too, and could hide an EINTR. */
+	while (pid > 0 && waitpid(pid, &status, __WALL | WUNTRACED) > 0 && WIFSTOPPED(status))
 		kill(pid, SIGKILL);
+	syscall(SYS_rt_sigprocmask, SIG_SETMASK, &before, NULL, sizeof(uint64_t));
 	fcntl(fd, F_SETLEASE, F_UNLCK);
 	return status == 0;
 }
