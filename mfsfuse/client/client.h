@@ -119,6 +119,7 @@ struct peer {
 	uint64_t epoch;      /* the server's; changes when it restarts */
 	uint64_t era;        /* the server's, see unsynced.h; 0: unknown */
 	bool needs_reopen;   /* the server has lost our open files */
+	bool has_lost_locks; /* and our locks, which were free for a while */
 
 	/* Protected by the lock of inodes.c. */
 	uint64_t unknown_recall; /* number of the last recall of an unknown inode */
@@ -401,6 +402,7 @@ struct file {
 	struct peer *peer;
 	int flags;
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
+	uint64_t job;      /* only until it is in the record */
 	bool dir;
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
 	struct file_rec *rec;       /* its record in the saved state */

@@ -147,6 +147,17 @@ void usage_count_request(pid_t pid, struct peer *p)
 	usage_add(pid, p->number, 0, 0, 1);
 }
 
+uint64_t usage_job_of(pid_t pid)
+{
+	const struct caller *c;
+
+	if (!usage.jobs[0] || pid <= 0)
+		return 0;
+	LOCK_SCOPE(&usage.lock);
+	c = caller_of(pid);
+	return c ? c->job : 0;
+}
+
 static bool is_home_of(const char *path, uint64_t job, void *node)
 {
 	return jobid_home(job) == *(const uint32_t *)node;

@@ -23,6 +23,8 @@ void usage_init(void);
 void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_written);
 /* Counts a request for which the process had to wait for the peer. */
 void usage_count_request(pid_t pid, struct peer *p);
+/* Returns the job of the process, or 0. */
+uint64_t usage_job_of(pid_t pid);
 /*
  * Returns true if the process belongs to a job whose home is @node. For pid 0, the kernel, returns
  * true if any such job runs here.

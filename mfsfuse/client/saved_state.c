@@ -20,6 +20,7 @@
 #define HEAD_SIZE 4096u
 
 static_assert(sizeof(struct state_head) <= HEAD_SIZE, "the tables follow the head");
+static_assert(sizeof(struct file_rec) == 64, "an upgrade keeps these records");
 
 static const struct {
 	uint32_t size, count;

@@ -57,7 +57,8 @@ struct file_rec {
 	bool local;           /* the server does not know it */
 	bool no_maps;         /* it must not be mapped */
 	uint16_t write_error; /* unreported error of an early-answered write */
-	uint8_t pad[12];
+	uint8_t pad[6];
+	uint64_t job; /* whose process opened it; 0: none, or not known */
 };
 
 /* A write that was answered before the server had it. */

@@ -327,6 +327,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 		c->s->home = (uint32_t)h.home;
 		c->s->features = h.features;
 		mine.resumed = resumed;
+		mine.must_retake = lock_owners_has_lost(c->s);
 	}
 	mine.version_max = h.version_max < MFS_VERSION_MAX ? h.version_max : MFS_VERSION_MAX;
 	mine.epoch = server.epoch;
@@ -340,6 +341,9 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	if (rp->h.err)
 		return -EPROTO;
 	session_attach(c->s, c);
+	/* lock_owners_lose() could not shut this connection until now. */
+	if (!mine.must_retake && lock_owners_has_lost(c->s))
+		return -EAGAIN;
 	/* Connections that had a session when the shutdown began are already shut down. */
 	return c->key && atomic_load(&server.shutting_down) ? -ESHUTDOWN : 0;
 }

@@ -36,6 +36,8 @@
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/wire.h"
 
+struct mfs_ticket;
+
 struct server {
 	int root;         /* O_PATH of the served "/" */
 	int proc;         /* /proc/self; the working directory of all threads is its fd/ */
@@ -376,6 +378,12 @@ int op_cancel(struct request *rq, struct reply *rp);
 /* Ends the record locks that belong to the open file @file. */
 void lock_owners_release(struct session *s, uint64_t file);
 void lock_owners_free(struct session *s);
+/*
+ * Tells the clients that have joined the offer @ticket that it lacks its locks: they must connect
+ * again, and then fail to retake them.
+ */
+void lock_owners_lose(const struct mfs_ticket *ticket);
+bool lock_owners_has_lost(struct session *s);
 /* Installs the handler of the signal that interrupts a wait for a lock. Call this once. */
 void lock_signal_init(void);
 /* Cancels the request, and wakes it if it waits for a lock. The caller holds the session's lock. */

@@ -243,6 +243,7 @@ void mfs_put_hello(struct packer *o, const struct mfs_hello *h)
 	pack_u32(o, h->resumed);
 	pack_u64(o, h->era);
 	pack_u64(o, h->home);
+	pack_u64(o, h->must_retake);
 }
 
 void mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
@@ -256,6 +257,7 @@ void mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
 	h->resumed = unpack_u32(in);
 	h->era = in->len ? unpack_u64(in) : 0;
 	h->home = in->len ? unpack_u64(in) : 0;
+	h->must_retake = in->len ? unpack_u64(in) : 0;
 }
 
 int mfs_parse_name(const char *p, size_t len, char *ret)

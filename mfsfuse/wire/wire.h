@@ -331,6 +331,9 @@ struct mfs_hello {
 	 * older clients do not send this field.
 	 */
 	uint64_t home;
+	/* Replies: the session lacks a lock that the client believes it has. Missing before 0.4.0.
+	 */
+	uint64_t must_retake;
 };
 
 /* Writes a u16 length, then the bytes: at most 65535 of them. */

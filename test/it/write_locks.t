@@ -360,3 +360,17 @@ transaction() {
 sql() { here "python3 -c 'import sqlite3; print(sqlite3.connect(\"db\", timeout=0).execute(\"$1\").fetchall())'"; }
 job=sqlite
 try "SQLite moves within a transaction, and keeps other writers out" transaction
+
+pledge_not_taken() {
+	needs_fail_points
+	job_dir "$job"
+	job_start "$job" -- "python3 $program write"
+	wait_for 30 job_more_lines "$job" 0
+	fault n1 mfs.holder-ended error
+	job_move "$job" n2
+	wait_for 20 job_ended "$job"
+	lab sh n1 rm -r /run/mosix-fail
+	assert_match "$(here 'cat err')" 'Input/output error'
+}
+job=untaken
+try "a job gets an error if the server cannot take its pledged lock" pledge_not_taken

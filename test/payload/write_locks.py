@@ -9,6 +9,7 @@
 # write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
 #   read lock. Sends the descriptor to "write_locks.py receive", which keeps it until "drop".
 # write_locks.py lend: the same with a flock.
+# write_locks.py write: holds a POSIX write lock, and writes to its file until that fails.
 import fcntl
 import os
 import socket
@@ -91,6 +92,14 @@ def child():
     wait_for("stop")
 
 
+def write():
+    fd = os.open("posix", os.O_WRONLY | os.O_CREAT, 0o600)
+    lock("posix", fd)
+    print("locked", flush=True)
+    while os.pwrite(fd, b"x", 0):
+        time.sleep(0.05)
+
+
 def send(fd):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as outsider:
         outsider.connect("socket")
@@ -131,6 +140,8 @@ elif sys.argv[1] == "once":
     once(sys.argv[2])
 elif sys.argv[1] == "child":
     child()
+elif sys.argv[1] == "write":
+    write()
 elif sys.argv[1] == "lend":
     lend()
 elif sys.argv[1] == "share":

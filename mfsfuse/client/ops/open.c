@@ -15,6 +15,7 @@
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
@@ -36,6 +37,7 @@ struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
 	f->flags = flags;
 	f->uid = fuse_req_ctx(req)->uid;
 	f->gid = fuse_req_ctx(req)->gid;
+	f->job = dir ? 0 : usage_job_of(fuse_req_ctx(req)->pid);
 	f->dir = dir;
 	return f;
 }
@@ -48,6 +50,7 @@ static void fill_record(struct file *f)
 	f->rec->uid = f->uid;
 	f->rec->gid = f->gid;
 	f->rec->peer = peer_record(f->peer);
+	f->rec->job = f->job;
 	f->rec->dir = f->dir;
 	f->rec->id = f->id;
 }

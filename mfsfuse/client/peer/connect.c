@@ -179,6 +179,10 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		p->needs_reopen = true;
 		p->session_count++;
 	}
+	if (!h.resumed || (p->epoch && h.epoch != p->epoch))
+		p->has_lost_locks = true;
+	if (h.must_retake)
+		p->needs_reopen = true;
 	if (h.epoch != p->epoch)
 		inodes_forget_recalls(p);
 	p->epoch = h.epoch;
@@ -209,7 +213,7 @@ int peer_connect(struct peer *p, struct stream **ret)
 		r = reopen_files(p, s);
 	if (r < 0)
 		return r;
-	p->needs_reopen = false;
+	p->needs_reopen = p->has_lost_locks = false;
 	*ret = steal_ptr(s);
 	return 0;
 }

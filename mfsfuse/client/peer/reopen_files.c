@@ -17,11 +17,12 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/lost_locks.h"
 #include "mfsfuse/client/peer/connect.h"
 
 /* A snapshot of an open file, which may be closed while it is being reopened. */
 struct file_snapshot {
-	uint64_t id;
+	uint64_t id, job;
 	int flags, flock;
 	uint32_t uid, gid;
 	struct inode *inode;
@@ -74,6 +75,7 @@ static int copy_files(struct peer *p, struct snapshot_list *ret)
 			continue;
 		a = &ret->v[ret->count++];
 		a->id = f->id;
+		a->job = f->rec->job;
 		a->flags = f->flags;
 		a->uid = f->uid;
 		a->gid = f->gid;
@@ -206,6 +208,12 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 	return r;
 }
 
+static void report_locks(const struct file_snapshot *a)
+{
+	if (a->flock || a->lock_count)
+		lost_locks_report(a->job, a->inode);
+}
+
 int reopen_files(struct peer *p, struct stream *s)
 {
 	_cleanup_(snapshot_list_done) struct snapshot_list list = {0};
@@ -215,6 +223,8 @@ int reopen_files(struct peer *p, struct stream *s)
 
 	if (r < 0)
 		return r;
+	for (size_t i = 0; p->has_lost_locks && i < list.count; i++)
+		report_locks(&list.v[i]);
 	if (list.count)
 		FAIL_POINT("mfs/reopen");
 	for (size_t i = 0; i < list.count; i++) {
@@ -225,6 +235,8 @@ int reopen_files(struct peer *p, struct stream *s)
 			r = -EIO; /* others may have changed what the lock protects */
 		if (w.err < 0)
 			return w.err;
+		if (r < 0 && !p->has_lost_locks)
+			report_locks(a);
 		lost += r < 0;
 		set_reopen_result(p, a->id, r == 0 ? 0 : r == -EIO ? EIO : ESTALE);
 	}

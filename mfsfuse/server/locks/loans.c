@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/fanotify.h>
 #include <sys/file.h>
 #include <sys/pidfd.h>
@@ -195,22 +196,22 @@ static void release_locks(const struct loan *l)
 		(void)fcntl(l->fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK});
 }
 
-/* Returns false while the copy on this node still holds one of the locks. */
-static bool take_locks(int fd, const struct mfs_join *j)
+/* Returns 0 or a negative errno: -EAGAIN while somebody else holds one of the locks. */
+static int take_locks(int fd, const struct mfs_join *j)
 {
-	bool has_all = true;
+	int r = 0;
 
 	if (j->flock)
-		return flock(fd, (int)j->flock | LOCK_NB) == 0 || errno != EAGAIN;
+		return flock(fd, (int)j->flock | LOCK_NB) < 0 ? -errno : 0;
 	for (uint32_t i = 0; i < j->count; i++) {
 		const struct flock range = {.l_type = (short)j->list[i].type,
 					    .l_start = (off_t)j->list[i].start,
 					    .l_len = (off_t)j->list[i].len};
 
-		if (fcntl(fd, F_OFD_SETLK, &range) < 0 && errno == EAGAIN)
-			has_all = false;
+		if (fcntl(fd, F_OFD_SETLK, &range) < 0 && r != -EAGAIN)
+			r = -errno;
 	}
-	return has_all;
+	return r;
 }
 
 static bool is_still_offered(const struct loan *l)
@@ -321,6 +322,7 @@ int loan_pledge(const struct mfs_locks_request *rq, int fd, struct mfs_ticket *r
 		loan_end(l, true);
 		return r;
 	}
+	l->locks.ticket = *ret_ticket;
 	FAIL_POINT("mfs/pledged");
 	*ret = l;
 	return 0;
@@ -331,17 +333,25 @@ int loan_holder(const struct loan *l)
 	return l->holder;
 }
 
+static void take_pledged_locks(const struct loan *l)
+{
+	int r = FAIL_POINT("mfs/holder-ended");
+
+	if (r == 0)
+		r = take_locks(l->heir, &l->locks);
+	if (r == 0)
+		return;
+	log_warn("Cannot take over the POSIX locks of process %u, which has moved: %s",
+		 l->locks.list[0].pid, r == -EAGAIN ? "another process holds them" : strerror(-r));
+	lock_owners_lose(&l->locks.ticket);
+}
+
 static void end_pledge(struct loan *l, bool keeps)
 {
 	if (l->heir < 0)
 		return;
-	if (!keeps && fd_poll(l->holder, POLLIN, 0) > 0) {
-		FAIL_POINT("mfs/holder-ended");
-		if (!take_locks(l->heir, &l->locks))
-			log_warn("Cannot take over the POSIX locks of process %u, which has moved: "
-				 "another process holds them",
-				 l->locks.list[0].pid);
-	}
+	if (!keeps && fd_poll(l->holder, POLLIN, 0) > 0)
+		take_pledged_locks(l);
 	/* Before the gate opens: the new copy may have closed the file, which ends its locks. */
 	lock_offer_withdraw(l->heir);
 	l->heir = fd_close(l->heir);
@@ -352,7 +362,7 @@ void loan_end(struct loan *l, bool keeps)
 	if (l->holder >= 0) {
 		end_pledge(l, keeps);
 	} else {
-		while (!keeps && !take_locks(l->fd, &l->locks) && is_still_offered(l))
+		while (!keeps && take_locks(l->fd, &l->locks) == -EAGAIN && is_still_offered(l))
 			usleep(PAUSE_USEC);
 	}
 	open_gate(l);

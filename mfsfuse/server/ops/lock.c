@@ -51,9 +51,11 @@ struct lock_owner {
 	struct writer *writer;
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
 	atomic_bool shared; /* another copy of the job may hold the description too */
+	atomic_bool lost;   /* see lock_owners_lose() */
 
 	/* Protected by the session's lock. */
 	unsigned int refs;
+	struct mfs_ticket joined;
 	bool unlocked;         /* holds no lock any more: the last reference frees it */
 	uint64_t file;         /* the open file through which it locked last */
 	int64_t closing_until; /* ms until which a RELEASE may follow; 0: it may be a process */
@@ -577,6 +579,8 @@ int op_setlk(struct request *rq, struct reply *rp)
 		return r < 0 ? r : 0;
 	if (!is_needless_retake(rq, o))
 		r = wait_for_loan(rq, o->fd, &fl);
+	if (o->lost && fl.l_type != F_UNLCK)
+		r = -EIO;
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
 	if (r == 0 && rq->h.b)
 		o->shared = false;
@@ -709,7 +713,8 @@ static int join_flock(struct served_file *f, int offered)
 	return 0;
 }
 
-static int join_owner(struct request *rq, const struct served_file *f, int offered)
+static int join_owner(struct request *rq, const struct served_file *f, int offered,
+		      const struct mfs_ticket *ticket)
 {
 	const struct lock_owner_key key = request_lock_owner_key(rq);
 	struct lock_owner *o = lock_owner_claim(rq, &key);
@@ -720,7 +725,10 @@ static int join_owner(struct request *rq, const struct served_file *f, int offer
 	/* The owner's read locks, which criu may have taken, are in the offered description too. */
 	o->shared = true;
 	r = dup3(offered, o->fd, O_CLOEXEC) < 0 ? -errno : 0;
-	lock_owner_set_unlocked(rq->s, o, false);
+	pthread_mutex_lock(&rq->s->lock);
+	o->unlocked = false;
+	o->joined = *ticket;
+	pthread_mutex_unlock(&rq->s->lock);
 	lock_owner_put(rq->s, o);
 	return r;
 }
@@ -742,5 +750,34 @@ int op_join_locks(struct request *rq, struct reply *rp)
 	if (offered < 0)
 		return offered;
 	return rq->h.b == MFS_HOLDER_FILE ? join_flock(file.f, offered)
-					  : join_owner(rq, file.f, offered);
+					  : join_owner(rq, file.f, offered, &ticket);
+}
+
+static void lose_joined(struct session *s, void *ticket)
+{
+	LOCK_SCOPE(&s->lock);
+	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
+		if (memcmp(&o->joined, ticket, sizeof(o->joined)) != 0)
+			continue;
+		o->lost = true;
+		if (s->conn)
+			conn_shut(s->conn);
+	}
+}
+
+void lock_owners_lose(const struct mfs_ticket *ticket)
+{
+	struct mfs_ticket wanted = *ticket;
+
+	sessions_each(lose_joined, &wanted);
+}
+
+bool lock_owners_has_lost(struct session *s)
+{
+	const struct lock_owner *o;
+
+	LOCK_SCOPE(&s->lock);
+	for (o = s->lock_owners; o && !o->lost;)
+		o = o->hh.next;
+	return o != NULL;
 }
