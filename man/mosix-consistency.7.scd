@@ -64,9 +64,14 @@ O_DIRECT, each write waits for the server and reports its own error.
 # LOCKS
 
 Both *flock*(2) and *fcntl*(2) locks exclude processes on all nodes. A client keeps its locks for
-one minute after its connection breaks. If *mosix-mfsd* restarts, the client takes its locks again.
-If another process took a lock first, all further operations on that open file fail with
-"Input/output error".
+one minute after its connection breaks. After that, or if *mosix-mfsd* dies, the locks are free until
+the client has connected and taken them again. If another process holds a lock then, all further
+operations on that open file fail with "Input/output error". They also fail if the server cannot
+take over the lock of a job that leaves home.
+
+A program gets no error if the other process has released the lock already. So *mosix-run* warns
+whenever the server has lost a lock that its job still holds, and the job runs on. For a detached
+job the warning is in the log of its home, and for other programs in that of the client.
 
 A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. Other
 nodes see that shortly after the call has returned.

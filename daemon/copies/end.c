@@ -21,6 +21,7 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/mfs_notices.h"
 
 #define SWEEP_SECONDS 0.02
 /* Time to reconnect. A guest that is known to be alive gets longer: the machine may be busy. */
@@ -46,6 +47,7 @@ void copy_report_exited(struct copy *c)
 	const uint32_t home = jobid_home(c->key.job);
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
+	mfs_notices_send(c->d);
 	advertised_load_fill(c->d, home, &load);
 	msg_free(steal_ptr(c->exit_report->load)); /* never trust a load from a guest */
 	c->exit_report->load = &load;

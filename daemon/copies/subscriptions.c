@@ -3,12 +3,26 @@
 #include "common/cleanup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/mfs_notices.h"
 
 static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 {
 	if (p->kind == PREAMBLE_BULK)
 		copies_take_bulk(d, p->token, steal_fd(fd));
+}
+
+static void on_link_up(struct node *n)
+{
+	mfs_notices_send(n->d);
+	copies_node_up(n);
+}
+
+static void on_sampled(struct mosixd *d)
+{
+	mfs_notices_send(d);
+	copies_log_usage(d);
 }
 
 static void count_copies(struct mosixd *d, struct job_counts *counts)
@@ -54,12 +68,12 @@ static const struct message_handler messages[] = {
 
 const struct subscriptions copies_subscriptions = {
 	.messages = messages,
-	.link_up = copies_node_up,
+	.link_up = on_link_up,
 	.link_down = copies_node_down,
 	.mark_links = copies_mark_links,
 	.node_lost = copies_home_lost,
 	.connection = on_connection,
 	.count_jobs = count_copies,
 	.sample_jobs = copies_sample_usage,
-	.sampled = copies_log_usage,
+	.sampled = on_sampled,
 };

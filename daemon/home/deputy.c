@@ -74,6 +74,18 @@ void deputy_send_notice(struct job *j, const char *text)
 		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
 }
 
+int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	if (jobid_home(m->job) != d->config.self || !m->text)
+		return -EPROTO;
+	log_warn("Job %s: %s", jobid_str(m->job).s, m->text);
+	if (j)
+		deputy_send_notice(j, m->text);
+	return 0;
+}
+
 static void refuse_hello(struct client *c, uint64_t job)
 {
 	Mosix__JobEnded m = MOSIX__JOB_ENDED__INIT;

@@ -4,9 +4,11 @@
 #define MOSIX_DAEMON_HOME_DEPUTY_H
 
 #include "common/net/channel.h"
+#include "proto/mosix.pb-c.h"
 
 struct client;
 struct job;
+struct mosixd;
 
 /* Handles a frame from a deputy. Returns 0, or a negative errno for a protocol error. */
 int deputy_on_frame(struct client *c, struct chan_frame *f);
@@ -17,6 +19,8 @@ void deputy_detach(struct job *j, struct client *c);
 void deputy_send_moved(struct job *j);
 /* Has the deputy, if one is connected, print @text. */
 void deputy_send_notice(struct job *j, const char *text);
+/* Passes on a notice from a node on which the job runs or has run. */
+int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m);
 /* Sends JobStartResult with an error to a client that has no job. */
 void deputy_refuse(struct client *c, uint32_t status, const char *text);
 

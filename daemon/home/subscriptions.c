@@ -2,6 +2,7 @@
 /* Lists the messages and events to which a job's home reacts (daemon/base/events.h). */
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
+#include "daemon/home/deputy.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
@@ -21,6 +22,7 @@ MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(user_names_on_request)
 MESSAGE_HANDLER(job_pids_on_ask)
 MESSAGE_HANDLER(job_pids_on_done)
+MESSAGE_HANDLER(deputy_on_notice)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
 
@@ -35,6 +37,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
 	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_job_pids_on_ask},
 	{MOSIX__MSG_TYPE__MSG_KILL_DONE, call_job_pids_on_done},
+	{MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, call_deputy_on_notice},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
 	{0},

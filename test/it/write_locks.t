@@ -361,6 +361,7 @@ sql() { here "python3 -c 'import sqlite3; print(sqlite3.connect(\"db\", timeout=
 job=sqlite
 try "SQLite moves within a transaction, and keeps other writers out" transaction
 
+is_told() { wait_for 20 here "grep -q \"^mosix-run: the job's lock on $1 \" err"; }
 pledge_not_taken() {
 	needs_fail_points
 	job_dir "$job"
@@ -371,6 +372,38 @@ pledge_not_taken() {
 	wait_for 20 job_ended "$job"
 	lab sh n1 rm -r /run/mosix-fail
 	assert_match "$(here 'cat err')" 'Input/output error'
+	is_told posix
 }
 job=untaken
 try "a job gets an error if the server cannot take its pledged lock" pledge_not_taken
+
+# flock(1) never uses its file again, so no error can reach it.
+guarded_script() { # NODE
+	job_dir "$job"
+	job_start "$job" -n "$1" -- "flock lock sh -c 'until [ -e stop ]; do echo works; sleep 0.05; done'"
+	job_goes_on "$job"
+}
+server_killed() { # NODE
+	guarded_script "$1"
+	[ "$1" = n2 ] || moved n2
+	restart n1 mosix-mfsd
+	is_told lock
+	job_goes_on "$job"
+	wait_for 20 here '! flock -n lock true'
+	here 'touch stop'
+	job_wait "$job" 20
+}
+job=gap
+try "the user is told that a lock was free when mosix-mfsd died" server_killed n2
+job=moved-gap
+try "also if the job has brought that lock from home" server_killed n1
+no_gap() {
+	needs_repeats
+	guarded_script n2
+	restart n2 mosix-mfs
+	here 'touch stop'
+	job_wait "$job" 20
+	assert_eq "$(here 'cat err')" ""
+}
+job=no-gap
+try "but not when mosix-mfs died, which frees no lock" no_gap

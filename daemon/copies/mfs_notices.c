@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends and removes the notices that wait; see mfs_notices.h. */
+#include "daemon/copies/mfs_notices.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/mfs_notices.h"
+#include "daemon/cluster/nodes.h"
+
+/* Returns false if the notice must wait. */
+static bool send_notice(struct mosixd *d, const Mosix__JobNotice *m)
+{
+	const struct node *home = nodes_find(d, jobid_home(m->job));
+
+	if (!home)
+		return true;
+	if (!home->self && !node_is_linked(home))
+		return false;
+	if (!home->self && !(node_info(home) && node_info(home)->tunnels))
+		return true; /* it is too old for this message */
+	return node_send(d, home->number, MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, &m->base) == 0;
+}
+
+void mfs_notices_send(struct mosixd *d)
+{
+	_cleanup_dir_ DIR *dir = NULL;
+	const struct dirent *e;
+	int fd;
+
+	if (fd_opendir(AT_FDCWD, MFS_NOTICES_DIR, &dir) < 0)
+		return;
+	fd = dirfd(dir);
+	while (fd >= 0 && (e = readdir(dir))) {
+		Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
+		char text[MFS_NOTICE_MAX] = "";
+
+		m.has_job = true;
+		m.text = text;
+		if (jobid_parse(e->d_name, &m.job) == 0 &&
+		    readlinkat(fd, e->d_name, text, sizeof(text) - 1) > 0 && send_notice(d, &m))
+			(void)unlinkat(fd, e->d_name, 0);
+	}
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Passes the notices of mosix-mfs (common/mfs_notices.h) to the homes of their jobs. */
+#ifndef MOSIX_DAEMON_COPIES_MFS_NOTICES_H
+#define MOSIX_DAEMON_COPIES_MFS_NOTICES_H
+
+struct mosixd;
+
+/* Call this once a second, and before home learns that a job has ended. */
+void mfs_notices_send(struct mosixd *d);
+
+#endif
