@@ -247,6 +247,7 @@ beyond 1800. The following lack the time before the last move; *mosixctl ps* sho
 - all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
 
 A child that has dumped core just before a move reports its signal, but not the dump (WCOREDUMP).
+The move warns of that.
 
 A child of *vfork*(2) reads the earlier times of its parent until it executes a program.
 

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
@@ -46,7 +47,7 @@ static int mark_zombie(Image__TaskCore *t)
 {
 	char *name;
 
-	if (!t->exit_code || !t->comm || strlen(t->comm) >= strlen(ZOMBIE_MARK))
+	if (!t->comm || strlen(t->comm) >= strlen(ZOMBIE_MARK))
 		return false;
 	if (asprintf(&name, ZOMBIE_MARK "%u %s", t->exit_code, t->comm) < 0)
 		return -ENOMEM;
@@ -228,6 +229,19 @@ int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_le
 {
 	return fix_image(IMAGE_MAGIC_CORE, &image__core__descriptor, fix_core, NULL, img, len, ret,
 			 ret_len);
+}
+
+bool image_has_dumped_core(const uint8_t *img, size_t len)
+{
+	_cleanup_(msg_freep) Image__Core *core = NULL;
+	size_t pos = IMAGE_HEADER, size;
+	const uint8_t *entry;
+
+	if (image_check(img, len, IMAGE_MAGIC_CORE) == 0 &&
+	    image_next(img, len, &pos, &entry, &size) > 0 && size <= CHAN_FRAME_MAX)
+		core = msg_unpack(&image__core__descriptor, entry, size);
+	return core && core->tc && core->tc->task_state == TASK_DEAD &&
+	       WCOREDUMP(core->tc->exit_code);
 }
 
 int image_fix_files(const uint8_t *img, size_t len, const struct image_names *names, uint8_t **ret,

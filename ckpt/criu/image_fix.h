@@ -34,6 +34,8 @@ int image_edit(int images, const char *name, uint32_t magic, const ProtobufCMess
  * -EFBIG.
  */
 int image_fix_core(const uint8_t *img, size_t len, uint8_t **ret, size_t *ret_len);
+/* True for the core-*.img of a zombie whose status has WCOREDUMP. */
+bool image_has_dumped_core(const uint8_t *img, size_t len);
 
 struct image_names {
 	bool (*is_known)(const void *arg, const char *name);
@@ -55,6 +57,7 @@ int image_fix_files(const uint8_t *img, size_t len, const struct image_names *na
 enum image_content {
 	IMAGE_HAS_INOTIFY = 1,         /* an inotify(7) instance */
 	IMAGE_HAS_UNLINKED_SOCKET = 2, /* a unix socket whose name image_fix_files() will take */
+	IMAGE_HAS_DUMPED_CORE = 4,     /* see image_has_dumped_core() */
 };
 
 /* Returns the flags of enum image_content for files.img, or -EBADMSG. */

@@ -319,6 +319,9 @@ static int warn_of_changes(struct destination *d)
 {
 	const char *const warnings[] = {
 		ghost_files_warning(d->ghosts),
+		d->content & IMAGE_HAS_DUMPED_CORE
+			? "A child that has ended no longer reports that it dumped core."
+			: NULL,
 		d->content & IMAGE_HAS_UNLINKED_SOCKET
 			? "A unix socket whose name was removed no longer reports that name."
 			: NULL,

@@ -47,7 +47,9 @@ static int fix_image(void *arg, const char *name)
 	if (r < 0)
 		return r;
 	if (!core)
-		d->content = r;
+		d->content |= r;
+	else if (image_has_dumped_core(img, len))
+		d->content |= IMAGE_HAS_DUMPED_CORE;
 	r = core ? image_fix_core(img, len, &fixed, &fixed_len)
 		 : image_fix_files(img, len, d->extra->n_files ? &names : NULL, &fixed, &fixed_len);
 	return r <= 0 ? r : images_write(d->images_fd, name, fixed, fixed_len);

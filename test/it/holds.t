@@ -317,6 +317,8 @@ zombies() {
 		    time.sleep(0.05)
 		for pid, code in codes.items():
 		    assert open(f"/proc/{pid}/comm").read() == "python3\n"
+		    os.kill(pid, 0)
+		    assert os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT).si_uid == os.getuid()
 		    assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == code, code
 	PY
 	job_start zombies -n n1 -- 'python3 job.py'
@@ -328,6 +330,26 @@ zombies() {
 }
 try "children that have ended keep their names and statuses" zombies
 
+dumped_core() {
+	job_dir core
+	lab push n1 - $job_base/work/core/job.py <<-'PY'
+		import os, resource, time
+		if not os.fork():
+		    resource.setrlimit(resource.RLIMIT_CORE, resource.getrlimit(resource.RLIMIT_CORE)[1:] * 2)
+		    os.abort()
+		print(os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT).si_code == os.CLD_DUMPED, flush=True)
+		while not os.path.exists("stop"):
+		    time.sleep(0.05)
+	PY
+	job_start core -n n1 -- 'python3 job.py'
+	wait_for 30 job_more_lines core 0
+	lab sh n1 mosixctl migrate "$(job_id core)" n2 >"$test_tmp/out" 2>&1
+	lab sh -u "$job_user" n1 touch work/core/stop
+	job_wait core 30
+	lab sh n1 grep -q True $job_base/work/core/out || skip "this machine writes no core dumps"
+	assert_match "$(cat "$test_tmp/out")" 'no longer reports that it dumped core'
+}
+try "the user is told that such a child forgets its core dump" dumped_core
 
 # ---------------------------------------------------------------- walks through trees
 
