@@ -91,7 +91,7 @@ static void on_client(void *job, int fd, struct in_addr from)
 	tunnel_open(job, fd);
 }
 
-static void open_port(struct forwarded_ports *f, size_t i)
+static void open_port(struct forwarded_ports *f, struct tcp_port_set *set, size_t i)
 {
 	static struct time_budget all_jobs;
 	int64_t usec;
@@ -107,7 +107,7 @@ static void open_port(struct forwarded_ports *f, size_t i)
 		return;
 	s->was_tried = true;
 	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000;
-	fd = loopback_tcp_listen(&f->ports[i], f->job->spec->uid, f->home_cgroup);
+	fd = loopback_tcp_listen(set, i, f->job->spec->uid);
 	usec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) / 1000 - usec;
 	time_budget_spend(&all_jobs, usec, ALL_JOBS_SHARE);
 	time_budget_spend(&f->searches, usec, ONE_JOB_SHARE);
@@ -155,6 +155,7 @@ void forwarded_ports_drop(struct job *j)
 void forwarded_ports_update(struct job *j)
 {
 	struct forwarded_ports *f = find_ports(j->d, j->id);
+	struct tcp_port_set set;
 	enum forwarding state;
 
 	if (!f)
@@ -164,11 +165,16 @@ void forwarded_ports_update(struct job *j)
 		forwarded_ports_drop(j);
 		return;
 	}
+	set = (struct tcp_port_set){
+		.ports = f->ports, .count = f->count, .leaving = f->home_cgroup};
 	for (size_t i = 0; i < f->count; i++) {
+		/* If a move home fails, the port must not stay free because of other jobs. */
+		if (state == FORWARDING_OFF)
+			f->stand_ins[i].was_tried = false;
 		if (state == FORWARDING_OFF || (f->closed >> i & 1))
 			close_port(f, i);
 		else
-			open_port(f, i);
+			open_port(f, &set, i);
 		if (f->stand_ins[i].state == PORT_OPEN)
 			acceptor_enable(&f->stand_ins[i].acceptor, j->d->loop,
 					state == FORWARDING_ON);

@@ -241,19 +241,23 @@ static int open_listener(const struct tcp_port *p, uid_t uid, bool force)
 	return steal_fd(&fd);
 }
 
-static int refuse_rival(void *arg, const struct sock_diag_report *report)
+static int note_rival(void *arg, const struct sock_diag_report *report)
 {
-	const struct tcp_socket *own = arg, s = socket_from(report);
+	const struct tcp_socket s = socket_from(report);
+	struct tcp_port_set *set = arg;
 
-	if (!is_on_loopback(&s) || (own->cgroup && s.cgroup == own->cgroup))
+	if (!is_on_loopback(&s) || (set->leaving && s.cgroup == set->leaving))
 		return 0;
-	return covers(&s.port, &own->port) || covers(&own->port, &s.port) ? -EADDRINUSE : 0;
+	for (size_t i = 0; i < set->count; i++)
+		if (covers(&s.port, &set->ports[i]) || covers(&set->ports[i], &s.port))
+			set->taken |= UINT64_C(1) << i;
+	return 0;
 }
 
-int loopback_tcp_listen(const struct tcp_port *p, uid_t uid, uint64_t leaving)
+int loopback_tcp_listen(struct tcp_port_set *set, size_t i, uid_t uid)
 {
 	const int first_free = net_setting_read("ipv4/ip_unprivileged_port_start");
-	struct tcp_socket own = {.port = *p, .cgroup = leaving};
+	const struct tcp_port *p = &set->ports[i];
 	int r;
 
 	if (uid && ntohs(p->number) < (first_free < 0 ? IPPORT_RESERVED : first_free))
@@ -261,8 +265,15 @@ int loopback_tcp_listen(const struct tcp_port *p, uid_t uid, uint64_t leaving)
 	r = open_listener(p, uid, false);
 	if (r != -EADDRINUSE)
 		return r;
-	r = for_each_socket(1u << TCP_LISTEN | 1u << STATE_ONLY_BOUND, refuse_rival, &own);
-	return r < 0 ? r : open_listener(p, uid, true);
+	if (!set->is_searched) {
+		r = for_each_socket(1u << TCP_LISTEN | 1u << STATE_ONLY_BOUND, note_rival, set);
+		if (r < 0)
+			return r;
+		set->is_searched = true;
+	}
+	if (set->taken >> i & 1)
+		return -EADDRINUSE;
+	return open_listener(p, uid, true);
 }
 
 void loopback_tcp_prepare(int fd)

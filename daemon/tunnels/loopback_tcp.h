@@ -30,12 +30,21 @@ bool loopback_tcp_is_served(const struct tcp_port *p, uint64_t cgroup);
 /* True if somebody other than @cgroup may get what we write to the connected socket @fd. */
 bool loopback_tcp_has_other_server(int fd, uint64_t cgroup);
 
+/* Ports that are opened together. They share one search of all sockets, which may take long. */
+struct tcp_port_set {
+	const struct tcp_port *ports;
+	size_t count; /* 64 at most */
+	uint64_t leaving;
+	bool is_searched;
+	uint64_t taken; /* bit i: the search has found a rival for ports[i] */
+};
+
 /*
- * Returns a non-blocking listener of the user @uid at @p, which only loopback reaches, or a
+ * Returns a non-blocking listener of the user @uid at port @i, which only loopback reaches, or a
  * negative errno: -EACCES if the user may not bind it, -EADDRINUSE if it is taken. Neither the
  * sockets of the cgroup @leaving (0: none) nor the remains of connections keep it from the port.
  */
-int loopback_tcp_listen(const struct tcp_port *p, uid_t uid, uint64_t leaving);
+int loopback_tcp_listen(struct tcp_port_set *set, size_t i, uid_t uid);
 /* Call it before closing such a listener, or the clients in its queue may never notice. */
 void loopback_tcp_reset_waiting(int listener);
 /*
