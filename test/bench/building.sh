@@ -21,6 +21,14 @@ same_usr() {
 		{ printf "\n[cluster]\nsame_trees = /usr\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd; }'
 }
 
+start_distccd() { # NODE...
+	local node
+	for node; do
+		lab sh "$node" sh -c 'pgrep -x distccd >/dev/null ||
+			distccd --daemon --user nobody --allow 10.77.0.1 --listen $0 --jobs 3 --enable-tcp-insecure' "10.77.0.${node#n}"
+	done
+}
+
 seconds() { # COMMAND...: prints its run time
 	local begin=$EPOCHREALTIME
 	"$@" >"$tmp/log" 2>&1 || { tail -n 20 "$tmp/log" >&2 && exit 1; }
