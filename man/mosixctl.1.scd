@@ -47,7 +47,7 @@ processes.
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
 	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
 
-*ps* [*-jacel*] [*-o* _FIELDS_] [*-s* _FIELD_]
+*ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_]
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
 	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
 	with status 1. With *-e* (*--ended*), list this node's detached jobs that ended within the
@@ -76,6 +76,8 @@ processes.
 |  *weight*
 :  a replica's weight for new connections: 100 for a standard CPU of its own, 0 while it is not
    ready
+|  *parent*, *children*
+:  the root of a child; the number of a root's living children
 
 	Only the job's home knows *address*, *ports* and *weight*. Without *-o*, *ps* adds the first
 	two if a listed job has them.
@@ -85,11 +87,20 @@ processes.
 	has no such counters for UDP, and they may miss a connection that opens and closes within a
 	second. Traffic through /mfs is not included.
 
-*top* [*-aA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
+	A job that was started with *mosix-run --spread* is the root of a family. It has one row,
+	whose CPU use, memory, processes and traffic include those of its children on all nodes.
+	With *-t*, each child has a row below its root, and each row shows only its own use. The CPU
+	time of ended children always counts for the root. Only its home knows a family: other nodes
+	list the children that run there as separate jobs.
+
+	Inside a family, *ps* always lists that family's children. It shows the process IDs that
+	the family sees, and none for the other jobs of this home.
+
+*top* [*-atA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
 	Show the same jobs and fields as *ps* on a full screen, with the highest CPU use first, and
 	refresh every two seconds until you press *q*. Press *P* to sort by CPU, *M* by memory, *T*
 	by time, *D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll.
-	With *-b* or *-n*, print plain text for scripts.
+	*t* lists or hides the children of families. With *-b* or *-n*, print plain text for scripts.
 
 *mon* [*-A*] [*-d* _SECONDS_]
 	Show each node as a bar on a full screen, and refresh every second. The bars show load
@@ -104,7 +115,7 @@ processes.
 
 	*Tab* or *j* switches to the list of jobs. There, *Enter* asks for a node and moves the
 	selected job to it, *b* brings the job home, *L* locks or unlocks it, *f* freezes or
-	continues it, and *K* kills it. *o* changes the sort order.
+	continues it, and *K* kills it. *o* changes the sort order. Children stand below their root.
 
 	*h* shows help and *q* quits. In a UTF-8 locale, the bars are drawn with block characters.
 
@@ -140,6 +151,9 @@ processes.
 	expected duration of the move, and how much slower the job runs away from its files or from
 	the node that it talks to. The job moves when the saving exceeds the threshold. The exit
 	status is 1 if the job cannot move.
+
+	The root of a family never moves; *explain* counts its children. For a child, it names the
+	root.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
 	Keep jobs on their current node, or allow them to move again. A lock also prevents
@@ -289,6 +303,10 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 *-c*, *--cluster*
 	*ps*: list the jobs of all nodes.
 
+*-t*, *--tree*
+	*ps*, *top*: list the children of each family below their root. In a sorted list, a family
+	takes the place of the member that would come first.
+
 *-e*, *--ended*
 	*ps*: list detached jobs that have ended.
 
@@ -433,6 +451,9 @@ either null or a node object as printed by *nodes*.
    _port_ (of the job) and _protocol_ (tcp or udp)
 |  *weight*
 :  weight of a replica, or null
+|  *spread*, *parent*, *children*
+:  whether the job was started with *--spread*; the job number of a child's root, or null; the number
+   of a root's living children, which follow it in the array with *--tree*
 |  *processes*, *cwd*, *memory_total_bytes*
 :  number of processes; current directory; memory of the node where the job runs
 
@@ -470,7 +491,8 @@ _took_usec_ (the time since the previous step on the same node).
 *checkpoint* prints _file_, _downtime_usec_, _total_usec_ and _bytes_ (the size of the file).
 
 *explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
-with *--checkpoint-every*, it adds the message _checkpoint_. The first decision is the one that
+with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, it adds the
+message _family_. A root has no decisions. The first decision is the one that
 would be made now, and the others are past decisions:
 
 |[ *at*

@@ -24,6 +24,7 @@ static const struct option {
 	{'l', "long", NULL, offsetof(struct ctl, wide), "show more columns"},
 	{'e', "ended", NULL, offsetof(struct ctl, ended), "list detached jobs that have ended"},
 	{'c', "cluster", NULL, offsetof(struct ctl, cluster), "list the jobs of all nodes"},
+	{'t', "tree", NULL, offsetof(struct ctl, tree), "list the children of jobs with --spread"},
 	{'o', "fields", "FIELDS", offsetof(struct ctl, fields),
 	 "show these columns, like job,node,pcpu"},
 	{'s', "sort", "FIELD", offsetof(struct ctl, sort),

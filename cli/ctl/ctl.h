@@ -28,6 +28,7 @@ struct ctl {
 	bool wide;           /* ps -l */
 	bool ended;          /* ps: detached jobs that have ended */
 	bool cluster;        /* ps: jobs of all nodes */
+	bool tree;           /* ps, top: a row for each child of a family */
 	bool no_wait;        /* drain, expel, bring */
 	bool watch;          /* nodes: refresh periodically */
 	bool batch;          /* top: plain text, no full screen */

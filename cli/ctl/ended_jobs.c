@@ -115,7 +115,7 @@ int ctl_ps_ended(struct ctl *ctl)
 	json_t *o, *rows;
 	int r;
 
-	if (ctl->cluster || ctl->fields || ctl->sort)
+	if (ctl->cluster || ctl->tree || ctl->fields || ctl->sort)
 		return ctl_usage("ps --ended lists the jobs of this node with fixed columns; it "
 				 "can be combined only with --all, --long and --json");
 	q.has_all = q.has_ended = true;

@@ -63,6 +63,8 @@ static int explain_json(const Mosix__Reply *m)
 		json_array_append_new(decisions, decision_json(m->decisions[i]));
 	if (m->checkpoint)
 		json_object_set_new(o, "checkpoint", ctl_json_str(m->checkpoint));
+	if (m->family)
+		json_object_set_new(o, "family", ctl_json_str(m->family));
 	json_object_set_new(o, "movable", json_boolean(m->movable));
 	json_object_set_new(o, "reasons", reasons);
 	json_object_set_new(o, "decisions", decisions);
@@ -142,6 +144,14 @@ static void print_past_decision(const Mosix__Decision *d, const Mosix__Reply *no
 	putchar('\n');
 }
 
+static void print_note(const char *note)
+{
+	_cleanup_free_ char *text = note ? human_safe(note) : NULL;
+
+	if (text)
+		puts(text);
+}
+
 static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mosix__Reply *nodes)
 {
 	size_t before = 0;
@@ -152,11 +162,8 @@ static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mo
 
 		printf("  %s\n", text ? text : "");
 	}
-	if (m->checkpoint) {
-		_cleanup_free_ char *text = human_safe(m->checkpoint);
-
-		puts(text ? text : "");
-	}
+	print_note(m->checkpoint);
+	print_note(m->family);
 	/* Past decisions have a time; the decision that would be made now has none. */
 	if (m->n_decisions && !m->decisions[0]->at)
 		print_current_decision(m->decisions[before++], nodes);

@@ -102,7 +102,20 @@ static void add_name(struct table *t, const Mosix__JobRow *row, const Mosix__Rep
 
 static void add_command(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
-	table_add(t, "%s", text_of(row->command));
+	table_add(t, "%s%s", row->parent ? "\\_ " : "", text_of(row->command));
+}
+
+static void add_parent(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->parent ? jobid_str(row->parent).s : "-");
+}
+
+static void add_children(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	if (row->spread)
+		table_add(t, "%u", row->children);
+	else
+		table_add(t, "-");
 }
 
 static void add_node_number(struct table *t, uint32_t node, const Mosix__Reply *nodes)
@@ -236,6 +249,8 @@ static double by_netrate(const Mosix__JobRow *row) { return (double)row->net_rat
 static double by_moves(const Mosix__JobRow *row) { return row->moves; }
 static double by_address(const Mosix__JobRow *row) { return row->network ? row->network->address : 0; }
 static double by_weight(const Mosix__JobRow *row) { return row->weight; }
+static double by_parent(const Mosix__JobRow *row) { return (double)row->parent; }
+static double by_children(const Mosix__JobRow *row) { return row->children; }
 static const char *by_name(const Mosix__JobRow *row) { return text_of(row->name); }
 static const char *by_command(const Mosix__JobRow *row) { return text_of(row->command); }
 static const char *by_state(const Mosix__JobRow *row) { return text_of(row->state); }
@@ -263,6 +278,8 @@ static const struct job_field fields[] = {
 	{"ports", "PORTS", add_ports, NULL, NULL},
 	{"weight", ">WEIGHT", add_weight, by_weight, NULL},
 	{"moves", ">MOVES", add_moves, by_moves, NULL},
+	{"parent", ">PARENT", add_parent, by_parent, NULL},
+	{"children", ">CHILDREN", add_children, by_children, NULL},
 	{"cwd", "DIRECTORY", add_cwd, NULL, NULL},
 	{"command", "COMMAND", add_command, NULL, by_command},
 };

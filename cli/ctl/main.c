@@ -21,14 +21,15 @@ const struct subcommand ctl_subcommands[] = {
 	 "means one busy process on each CPU of a standard machine.\n"
 	 "With --watch, SECONDS is the time between updates.",
 	 "mosixctl nodes\nmosixctl nodes --watch 5"},
-	{"ps", ctl_ps, "jaeclos", "", "list jobs and where they run",
+	{"ps", ctl_ps, "jaectlos", "", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
-	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.",
+	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"
+	 "A job with --spread has one row, which sums its children; --tree lists them.",
 	 "mosixctl ps -l\nmosixctl ps -o job,node,pcpu,command -s -pcpu\nmosixctl ps --ended"},
-	{"top", ctl_top, "abdnosA", "", "show a live list of jobs",
+	{"top", ctl_top, "atbdnosA", "", "show a live list of jobs",
 	 "Shows a live, full-screen list of jobs, sorted by CPU use. Arrow keys scroll and\n"
 	 "q quits. To sort, press P (CPU), M (memory), T (time), D (demand), N (node) or\n"
-	 "J (job number).",
+	 "J (job number). t lists or hides the children of jobs with --spread.",
 	 "mosixctl top\nmosixctl top -b -n 1"},
 	{"mon", ctl_mon, "dA", "", "show nodes as bars and control jobs",
 	 "Shows a full-screen bar chart of the nodes. Tab switches to the list of jobs,\n"

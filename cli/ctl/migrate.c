@@ -177,15 +177,17 @@ int ctl_migrate(struct ctl *ctl)
 	_cleanup_(move_context_done) struct move_context x = {0};
 	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_MIGRATE);
+	Mosix__Request ps = client_request(MOSIX__REQUEST_OP__OP_PS);
 	int r;
 
 	if (ctl->argc != 2)
 		return ctl_usage("migrate needs a job (or process number) and a node or 'home'");
+	ps.has_tree = ps.tree = true; /* the job may be a child */
 	r = set_mode(ctl, &q);
 	if (!r)
 		r = ctl_parse_job(ctl->argv[0], &q);
 	if (!r)
-		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_PS, &x.ps);
+		r = ctl_ask(ctl, &ps, NULL, NULL, &x.ps);
 	if (!r)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &x.nodes);
 	if (r)

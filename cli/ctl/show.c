@@ -9,6 +9,7 @@
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
+#include "cli/ctl/job_tree.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
@@ -284,6 +285,9 @@ static json_t *job_json(const Mosix__JobRow *row)
 	ctl_json_put_uint(o, "net_bytes", row->net_bytes);
 	ctl_json_put_uint(o, "net_rate", row->net_rate);
 	ctl_json_put_uint(o, "memory_total_bytes", row->memory_total);
+	put(o, "spread", json_boolean(row->spread));
+	put(o, "parent", row->parent ? ctl_json_str(jobid_str(row->parent).s) : json_null());
+	ctl_json_put_uint(o, "children", row->children);
 	put_network(o, row);
 	put(o, "cwd", cwd_json(row));
 	put(o, "name", ctl_json_str(row->name));
@@ -331,11 +335,13 @@ static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missin
 
 	q.has_all = true;
 	q.all = ctl->all;
+	q.has_tree = q.tree = ctl->tree;
 	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask(ctl, &q, NULL, NULL, &m);
 	if (r)
 		return r;
 	if (ctl->sort)
 		job_rows_sort(m->jobs, m->n_jobs, ctl->sort, &e);
+	job_tree_arrange(m->jobs, m->n_jobs);
 	r = ctl->json ? ctl_json_print(jobs_json(m, missing)) : print_jobs(ctl, f, m);
 	return r || !json_array_size(missing) ? r : CTL_FAILED;
 }

@@ -46,6 +46,7 @@ static void request_list(struct live *l, struct async_client *a, Mosix__RequestO
 
 	q.has_all = true;
 	q.all = l->all;
+	q.has_tree = q.tree = l->tree;
 	if (!a->busy && async_client_send(a, &q, &e) < 0)
 		note_failure(l, &e);
 }

@@ -15,6 +15,7 @@ struct live {
 	int interval_ms;
 	bool wants_jobs; /* false: fetch only the nodes */
 	bool all;        /* every user's jobs */
+	bool tree;       /* a row for each child of a family */
 	struct async_client nodes_client, jobs_client, action;
 	Mosix__Reply *nodes, *jobs; /* the latest replies; NULL: none yet */
 	struct err problem;         /* why updates fail; "" if they work */

@@ -133,6 +133,7 @@ int ctl_mon(struct ctl *ctl)
 		return r;
 	live_init(&x.live, ms);
 	x.live.all = geteuid() == 0;
+	x.live.tree = true; /* of a family, the user can move only the children */
 	mon_init(&x.mon);
 	r = screen_start(ctl->ascii, &e);
 	if (r < 0)

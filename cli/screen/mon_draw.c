@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "cli/ctl/job_fields.h"
+#include "cli/ctl/job_tree.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/table.h"
@@ -246,6 +247,7 @@ static int draw_jobs(struct mon *m, struct grid *g, unsigned int end)
 	if (r < 0)
 		return r;
 	(void)job_rows_sort(jobs->jobs, jobs->n_jobs, mon_sort_field(m), NULL);
+	job_tree_arrange(jobs->jobs, jobs->n_jobs);
 	t = job_table(&f, jobs, m->nodes);
 	job_spare_columns(mon_sort_field(m), spare);
 	if (t)
@@ -270,6 +272,11 @@ static void draw_job_line(const struct mon *m, struct grid *g, unsigned int y)
 	if (!row)
 		return;
 	col = grid_print(g, y, 0, GRID_TITLE, "%s", jobid_str(row->job).s);
+	if (row->parent)
+		col = grid_print(g, y, col, GRID_PLAIN, " (child of %s)", jobid_str(row->parent).s);
+	else if (row->spread)
+		col = grid_print(g, y, col, GRID_PLAIN, " (%s)",
+				 human_count(row->children, "child job").s);
 	col = grid_print(g, y, col, GRID_PLAIN, ": %s, %s, %u process%s, ",
 			 job_state_text(row, state, sizeof(state)), human_bytes(row->rss).s,
 			 row->processes, row->processes == 1 ? "" : "es");

@@ -11,6 +11,7 @@
 
 #include "cli/ctl/ctl.h"
 #include "cli/ctl/job_fields.h"
+#include "cli/ctl/job_tree.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/screen/grid.h"
@@ -59,6 +60,21 @@ static struct sums sum_up(const Mosix__Reply *nodes)
 	return s;
 }
 
+static void format_job_count(const Mosix__Reply *m, char *buf, size_t size)
+{
+	size_t jobs = 0, children = 0;
+
+	for (size_t i = 0; i < m->n_jobs; i++) {
+		jobs += !m->jobs[i]->parent;
+		children += m->jobs[i]->children;
+	}
+	if (children)
+		snprintf(buf, size, ", %s, %zu %s", human_count(jobs, "job").s, children,
+			 children == 1 ? "child" : "children");
+	else
+		snprintf(buf, size, ", %s", human_count(m->n_jobs, "job").s);
+}
+
 static void format_heading(const struct top *t, char *buf, size_t size)
 {
 	struct sums s = sum_up(t->live.nodes);
@@ -73,8 +89,7 @@ static void format_heading(const struct top *t, char *buf, size_t size)
 		     s.nodes, human_thousandths(s.cpus).s, s.up ? (double)s.load / s.up / 100 : 0.0,
 		     human_count(s.guests, "guest").s);
 	if (!t->nodes && t->live.jobs && n > 0 && (size_t)n < size)
-		snprintf(buf + n, size - (size_t)n, ", %s",
-			 human_count(t->live.jobs->n_jobs, "job").s);
+		format_job_count(t->live.jobs, buf + n, size - (size_t)n);
 }
 
 static struct table *make_table(const struct top *t)
@@ -87,6 +102,7 @@ static struct table *make_table(const struct top *t)
 	if (!jobs)
 		return NULL;
 	(void)job_rows_sort(jobs->jobs, jobs->n_jobs, t->sort, &e);
+	job_tree_arrange(jobs->jobs, jobs->n_jobs);
 	return job_table(&t->fields, jobs, t->live.nodes);
 }
 
@@ -111,7 +127,7 @@ static unsigned int draw_help(struct top *t)
 		return grid_paragraph(&t->grid, 1, 5, GRID_BAD, problem);
 	grid_text(&t->grid, 1, 0, GRID_DIM,
 		  t->nodes ? "q quit  arrows scroll"
-			   : "q quit  arrows scroll  sort: P cpu  M memory  T time  "
+			   : "q quit  t tree  sort: P cpu  M memory  T time  "
 			     "D demand  N node  J job");
 	return 2;
 }
@@ -164,6 +180,10 @@ static void on_key(struct top *t, int key)
 	case 'q':
 	case SCREEN_HANGUP:
 		t->quit = true;
+		break;
+	case 't':
+		t->live.tree = !t->live.tree;
+		live_refresh_now(&t->live);
 		break;
 	case SCREEN_UP:
 		move_by(&t->scroll.first, -1);
@@ -258,6 +278,7 @@ static int print_once(struct ctl *ctl, struct top *t)
 	msg_free(steal_ptr(t->live.nodes));
 	q.has_all = true;
 	q.all = t->live.all;
+	q.has_tree = q.tree = t->live.tree;
 	r = ctl_ask(ctl, &q, NULL, NULL, &t->live.jobs);
 	if (!r)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &t->live.nodes);
@@ -316,6 +337,7 @@ int ctl_top(struct ctl *ctl)
 	t.chosen = ctl->fields != NULL;
 	live_init(&t.live, ms);
 	t.live.wants_jobs = true;
+	t.live.tree = ctl->tree;
 	t.live.all = ctl->all || geteuid() == 0;
 	if (ctl->batch || count)
 		return run_batch(ctl, &t, count);

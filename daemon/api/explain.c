@@ -8,14 +8,17 @@
 #include <errno.h>
 
 #include "common/cleanup.h"
+#include "common/job_id.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 
 #define LOCKED "It is locked to its node (mosixctl unlock lets it move)."
+#define ROOT "It was started with --spread, so it stays at home and only its children move."
 #define FROZEN                                                                                   \
 	"It is frozen (mosixctl continue lets it run); it moves only on request or for lack of " \
 	"memory."
@@ -68,13 +71,51 @@ static bool describe_pull(const struct job *j, struct err *e)
 	return true;
 }
 
+static void describe_root(const struct job *root, struct err *e)
+{
+	unsigned int count = 0, away = 0;
+
+	for (const struct job *j = jobs_first(root->d); j; j = j->hh.next) {
+		if (j->spec->parent != root->id || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+			continue;
+		count++;
+		away += j->copy.node != j->d->config.self;
+	}
+	if (count)
+		err_set(e, 0, "It has %u %s, %u away from home; see mosixctl ps --tree.", count,
+			count == 1 ? "child" : "children", away);
+	else
+		err_set(e, 0, "It has no children now: all its processes run at home.");
+}
+
+static void describe_child(const struct job *j, struct err *e)
+{
+	err_set(e, 0, "It is a child of job %s, %s.%s", jobid_str(j->spec->parent).s,
+		j->spec->automatic ? "which it has left because of --spread"
+				   : "in which a command has started it",
+		family_is_frozen(j) && !j->frozen ? " It is frozen with that job." : "");
+}
+
+/* Returns true if there is something to say about the family of @j. */
+static bool describe_family(const struct job *j, struct err *e)
+{
+	if (j->spec->parent)
+		describe_child(j, e);
+	else if (j->spec->spread)
+		describe_root(j, e);
+	else
+		return false;
+	return true;
+}
+
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
 		    const Mosix__GuestCheckResult *m)
 {
-	_cleanup_free_ char **reasons = calloc(m->n_reasons + 5, sizeof(*reasons));
+	_cleanup_free_ char **reasons = calloc(m->n_reasons + 6, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
-	struct err e, problem, checkpoint, pull;
+	const bool is_root = j && j->spec->spread;
+	struct err e, problem, checkpoint, pull, family;
 	bool stranded;
 
 	if (!reasons) {
@@ -86,10 +127,12 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = (char *)LOCKED;
 	if (j && j->frozen)
 		reasons[a.n_reasons++] = (char *)FROZEN;
-	stranded = j && is_stranded(j, &e);
+	if (is_root)
+		reasons[a.n_reasons++] = (char *)ROOT;
+	stranded = j && !is_root && is_stranded(j, &e);
 	if (stranded)
 		reasons[a.n_reasons++] = e.text;
-	for (size_t i = 0; i < m->n_reasons; i++)
+	for (size_t i = 0; !is_root && i < m->n_reasons; i++)
 		reasons[a.n_reasons++] = m->reasons[i];
 	if (j && j->move_problem) {
 		err_set(&problem, 0, "The last try to move it failed: %s", j->move_problem);
@@ -99,9 +142,11 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = pull.text;
 	if (j && checkpoint_describe(j, &checkpoint))
 		a.checkpoint = checkpoint.text;
+	if (j && describe_family(j, &family))
+		a.family = family.text;
 	a.has_movable = true;
-	a.movable = m->movable && !stranded && !(j && j->spec->lock);
-	a.n_decisions = add_decisions(j, m, decisions);
+	a.movable = m->movable && !is_root && !stranded && !(j && j->spec->lock);
+	a.n_decisions = is_root ? 0 : add_decisions(j, m, decisions);
 	a.decisions = decisions;
 	request_answer(d, who, &a);
 }

@@ -11,12 +11,14 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/api/requests.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
@@ -146,6 +148,9 @@ struct job_rows {
 	Mosix__JobRow *rows;
 	Mosix__JobRow **list;
 	unsigned int count, max;
+	uint32_t uid;
+	bool all, tree;
+	uint64_t inside; /* the root of the requester's family; 0 = none */
 };
 
 static Mosix__JobRow *next_row(struct job_rows *rs, uint64_t id)
@@ -175,7 +180,7 @@ static const char *job_state_name(const struct job *j)
 		return "unreachable";
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
 		return "starting";
-	if (j->frozen)
+	if (family_is_frozen(j))
 		return "frozen";
 	return j->stopped ? "stopped" : "running";
 }
@@ -200,13 +205,26 @@ static void add_job_usage(Mosix__JobRow *row, const struct job *j)
 		!n->self && n->load.has_memory_total ? n->load.memory_total : info->memory;
 }
 
+static uint64_t root_of(const struct job *j)
+{
+	return j->spec->parent ? j->spec->parent : j->id;
+}
+
+/* A family has its own PIDs, and sees no process of other jobs. */
+static pid_t visible_pid(const struct job_rows *rs, const struct job *j)
+{
+	if (!rs->inside)
+		return j->deputy.pid;
+	return root_of(j) == rs->inside ? (pid_t)j->spec->pid : 0;
+}
+
 static void add_job(struct job_rows *rs, struct job *j)
 {
 	Mosix__JobRow *row = next_row(rs, j->id);
 
 	if (!row)
 		return;
-	row->pid = j->deputy.pid;
+	row->pid = visible_pid(rs, j);
 	row->uid = j->spec->uid;
 	row->node = j->copy.node;
 	row->state = (char *)job_state_name(j);
@@ -219,13 +237,69 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->lock = j->spec->lock;
 	row->start_node = j->start_node;
 	row->has_frozen = true;
-	row->frozen = j->frozen;
+	row->frozen = family_is_frozen(j);
+	row->has_spread = row->spread = j->spec->spread;
+	row->has_parent = j->spec->parent != 0;
+	row->parent = j->spec->parent;
 	row->has_cwd = j->spec->has_cwd;
 	row->cwd = j->spec->cwd;
 	row->network = j->spec->network;
 	row->has_weight = row->network && row->network->service;
 	row->weight = j->network.weight;
 	add_job_usage(row, j);
+}
+
+static void sum_into_root(Mosix__JobRow *root, const struct job *child)
+{
+	root->cpu_usec += child->earlier_cpu_usec + child->cpu_usec;
+	root->rss += child->rss;
+	root->demand += child->demand;
+	root->used += child->used;
+	root->processes += child->processes;
+	root->net_bytes += child->earlier_net_bytes + child->net_bytes;
+	root->net_rate += child->net_rate;
+}
+
+static bool is_listed(const struct job_rows *rs, const struct job *j)
+{
+	return j->state != MOSIX__JOB_STATE__JOB_ENDED && (rs->all || j->spec->uid == rs->uid);
+}
+
+struct root_row {
+	Mosix__JobRow *row;
+	UT_hash_handle hh;
+};
+
+/* Adds the children to @rs, which holds their roots already. Returns 0 or -ENOMEM. */
+static int add_children(struct job_rows *rs, struct mosixd *d)
+{
+	_cleanup_free_ struct root_row *entries = calloc(rs->count + 1, sizeof(*entries));
+	struct root_row *roots = NULL, *root;
+
+	if (!entries)
+		return -ENOMEM;
+	for (unsigned int i = 0; i < rs->count; i++) {
+		root = &entries[i];
+		root->row = rs->list[i];
+		if (root->row->spread)
+			HASH_ADD_KEYPTR(hh, roots, &root->row->job, sizeof(uint64_t), root);
+	}
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		if (!j->spec->parent || !is_listed(rs, j))
+			continue;
+		HASH_FIND(hh, roots, &j->spec->parent, sizeof(uint64_t), root);
+		if (root) {
+			root->row->has_children = true;
+			root->row->children++;
+		}
+		/* A child on an unreachable node can outlast its root, and must stay visible. */
+		if (!root || rs->tree || j->spec->parent == rs->inside)
+			add_job(rs, j);
+		else
+			sum_into_root(root->row, j);
+	}
+	HASH_CLEAR(hh, roots);
+	return 0;
 }
 
 static const char *copy_state_name(const struct copy *c)
@@ -281,12 +355,28 @@ static void add_copy(struct job_rows *rs, struct copy *c)
 	add_copy_usage(row, c);
 }
 
-void report_jobs(struct mosixd *d, const struct requester *who, bool all)
+static uint64_t requester_root(struct mosixd *d, const struct requester *who)
+{
+	const struct client *c = clients_find(d, who->client_serial);
+	const struct job *member = c ? jobs_find(d, c->inside) : NULL;
+
+	return member ? root_of(member) : 0;
+}
+
+void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree)
 {
 	const unsigned int max = MIN(jobs_count(d) + copies_count(d), REPORT_ROWS_MAX);
 	_cleanup_free_ Mosix__JobRow *rows = calloc(max + 1, sizeof(*rows));
 	_cleanup_free_ Mosix__JobRow **list = calloc(max + 1, sizeof(*list));
-	struct job_rows rs = {.rows = rows, .list = list, .max = max};
+	struct job_rows rs = {
+		.rows = rows,
+		.list = list,
+		.max = max,
+		.uid = who->uid,
+		.all = all,
+		.tree = tree,
+		.inside = requester_root(d, who),
+	};
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	if (!rows || !list) {
@@ -294,12 +384,16 @@ void report_jobs(struct mosixd *d, const struct requester *who, bool all)
 		return;
 	}
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		if (j->state != MOSIX__JOB_STATE__JOB_ENDED && (all || j->spec->uid == who->uid))
+		if (!j->spec->parent && is_listed(&rs, j))
 			add_job(&rs, j);
 	for (struct copy *c = copies_first(d); c; c = c->hh.next)
 		if (jobid_home(c->key.job) != d->config.self && !c->discarded &&
 		    (all || c->uid == who->uid))
 			add_copy(&rs, c);
+	if (add_children(&rs, d) < 0) {
+		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
+	}
 	m.n_jobs = rs.count;
 	m.jobs = list;
 	request_answer(d, who, &m);

@@ -24,7 +24,8 @@ void report_status(struct mosixd *d, const struct requester *who);
 void report_nodes(struct mosixd *d, const struct requester *who);
 /*
  * Lists this home's jobs and other homes' copies here: the requester's own, or those of @all users.
+ * A root's row sums its children, unless @tree is set or the requester is inside that family.
  */
-void report_jobs(struct mosixd *d, const struct requester *who, bool all);
+void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree);
 
 #endif

@@ -265,7 +265,7 @@ static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix
 	if (m->ended)
 		ended_jobs_report(d, who, all);
 	else
-		report_jobs(d, who, all);
+		report_jobs(d, who, all, m->tree);
 }
 
 static bool is_about_node(Mosix__RequestOp op)

@@ -69,6 +69,7 @@ unit_tests = {
   'cli_check': [[], [dep_ctl]],
   'cli_daemon_client': [[], [dep_cli, dependency('threads')]],
   'cli_human': [[], [dep_cli]],
+  'cli_job_tree': [[], [dep_ctl]],
   'cli_make': [[], [dep_make]],
   'cli_mon': [[], [dep_ctl]],
   'cli_node_list': [[], [dep_cli]],
