@@ -1,6 +1,7 @@
 # What users run. mosix-run starts with every job, so it links as little as possible.
 
 lib_cli = static_library('cli',
+  'capacity.c',
   'daemon_client.c',
   'human.c',
   'node_list.c',
@@ -63,6 +64,7 @@ lib_ctl = static_library('ctl',
   'ctl/kill.c',
   'ctl/mfs.c',
   'ctl/migrate.c',
+  'ctl/nproc.c',
   'screen/mon_command.c',
   'ctl/cluster_jobs.c',
   'ctl/ended_jobs.c',

@@ -47,6 +47,13 @@ processes.
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
 	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
 
+*nproc* [*-j*]
+	Print how many tasks at a time keep the cluster busy, for *make -j* or *xargs -P* under
+	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. A part of a CPU
+	counts as one. Nodes that are down or draining do not count, nor do other nodes that take no
+	guests. If the daemon does not answer, *nproc* fails but still prints 1, because *make -j*
+	without a number has no limit.
+
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_]
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
 	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
@@ -153,7 +160,9 @@ processes.
 	status is 1 if the job cannot move.
 
 	The root of a family never moves; *explain* counts its children. For a child, it names the
-	root.
+	root. It advises *--spread* if several processes of another job wait for a CPU while other
+	nodes have one free, unless the job has its own network or checkpoints, or must stay on its
+	node.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
 	Keep jobs on their current node, or allow them to move again. A lock also prevents
@@ -421,6 +430,8 @@ either null or a node object as printed by *nodes*.
 |  *kernel*, *criu*, *version*
 :  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
 
+*nproc* prints _nproc_, and the numbers of _cpus_ and _nodes_ that it has counted.
+
 *ps* prints an array _jobs_ of objects:
 
 |[ *job*, *name*, *command*
@@ -491,9 +502,9 @@ _took_usec_ (the time since the previous step on the same node).
 *checkpoint* prints _file_, _downtime_usec_, _total_usec_ and _bytes_ (the size of the file).
 
 *explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
-with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, it adds the
-message _family_. A root has no decisions. The first decision is the one that
-would be made now, and the others are past decisions:
+with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, or to
+advise *--spread*, it adds the message _family_. A root has no decisions. The first decision is the
+one that would be made now, and the others are past decisions:
 
 |[ *at*
 :< time in seconds since 1970; null for the decision that would be made now

@@ -195,6 +195,7 @@ int ctl_balance(struct ctl *ctl);
 /* More subcommands, again in the file of their own name unless another is named. */
 int ctl_explain(struct ctl *ctl);
 int ctl_metrics(struct ctl *ctl); /* show.c */
+int ctl_nproc(struct ctl *ctl);
 int ctl_mfs(struct ctl *ctl);
 int ctl_keygen(struct ctl *ctl); /* config.c */
 int ctl_config(struct ctl *ctl);

@@ -21,6 +21,10 @@ const struct subcommand ctl_subcommands[] = {
 	 "means one busy process on each CPU of a standard machine.\n"
 	 "With --watch, SECONDS is the time between updates.",
 	 "mosixctl nodes\nmosixctl nodes --watch 5"},
+	{"nproc", ctl_nproc, "j", "", "print a number for make -j or xargs -P",
+	 "Prints how many tasks at a time keep the cluster busy: two for each CPU of the\n"
+	 "nodes that accept jobs from this node now.",
+	 "mosix-run --spread make -j$(mosixctl nproc)"},
 	{"ps", ctl_ps, "jaectlos", "", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
 	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"

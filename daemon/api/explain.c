@@ -6,12 +6,14 @@
 #include "daemon/api/explain.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/family.h"
@@ -22,6 +24,10 @@
 #define FROZEN                                                                                   \
 	"It is frozen (mosixctl continue lets it run); it moves only on request or for lack of " \
 	"memory."
+
+/* Runnable tasks are smoothed and count in 1/1000, so comparisons round them. */
+#define TASK 1000u
+#define HALF_TASK 500u
 
 /* Lists the decision that would be made now, then the recorded ones, newest first. */
 static size_t add_decisions(const struct job *j, const Mosix__GuestCheckResult *m,
@@ -96,7 +102,43 @@ static void describe_child(const struct job *j, struct err *e)
 		family_is_frozen(j) && !j->frozen ? " It is frozen with that job." : "");
 }
 
-/* Returns true if there is something to say about the family of @j. */
+static bool has_cpu_for_child(const struct node *n, const struct job *j)
+{
+	struct node_facts f;
+
+	if (n->number == j->copy.node || !node_is_reachable(n) ||
+	    !job_spec_allows(j->spec, n->number) || (node_info(n) && !node_info(n)->families) ||
+	    !gossip_io_facts(n, &f))
+		return false;
+	return !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
+	       f.runnable <= MAX(f.cpus, TASK) - HALF_TASK;
+}
+
+static bool has_waiting_processes(const struct job *j)
+{
+	/* One of the processes is mosix-init. */
+	return j->processes > 2 && !j->frozen && j->demand >= MAX(j->used, TASK) + HALF_TASK;
+}
+
+/* Returns true if @j could have been started with --spread, and might gain by it. */
+static bool advise_spread(const struct job *j, struct err *e)
+{
+	const Mosix__JobSpec *s = j->spec;
+	unsigned int idle = 0;
+
+	if (s->network || s->checkpoint_every || s->restore_file || s->home_only || s->lock ||
+	    !has_waiting_processes(j))
+		return false;
+	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
+		idle += has_cpu_for_child(n, j);
+	err_set(e, 0,
+		"Its processes wait for a CPU while %u other %s one free. Start it with mosix-run "
+		"--spread to let them leave one by one; the threads of a process stay together.",
+		idle, idle == 1 ? "node has" : "nodes have");
+	return idle > 0;
+}
+
+/* Returns true if @j belongs to a family, or should. */
 static bool describe_family(const struct job *j, struct err *e)
 {
 	if (j->spec->parent)
@@ -104,7 +146,7 @@ static bool describe_family(const struct job *j, struct err *e)
 	else if (j->spec->spread)
 		describe_root(j, e);
 	else
-		return false;
+		return advise_spread(j, e);
 	return true;
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what mosixctl shows of a job with --spread.
-# everyday: ps, top, mon and explain with a family
+# everyday: ps, top, mon and explain with a family; nproc; the advice to use --spread
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
@@ -84,3 +84,36 @@ explains() {
 	alice mosixctl continue "$root"
 }
 try "explain knows roots and children" explains
+
+counts_nodes() { assert_match "$(alice mosixctl nproc --json)" "\"nodes\": $1"; }
+usable_nodes() {
+	local all
+	wait_for 10 counts_nodes 4
+	all=$(alice mosix-run --spread mosixctl nproc)
+	on_exit 'lab sh n4 mosixctl unblock -q'
+	lab sh n4 mosixctl block
+	wait_for 10 counts_nodes 3
+	assert_between "$(alice mosixctl nproc)" 6 $((all - 2))
+	assert_eq "$(alice sh -c 'MOSIX_CONTROL=/run/nothing mosixctl nproc; echo $?')" $'1\n3'
+}
+try "nproc counts usable nodes, and always prints a number" usable_nodes
+
+is_advised() { assert_match "$(alice mosixctl explain "$1")" 'wait for a CPU.*mosix-run --spread'; }
+is_crowded() { alice mosixctl ps -o job,demand | awk -v job="$1" '$1 "" == job && $2 >= 2 { found = 1 } END { exit !found }'; }
+advice() { # CHECK ARG...: starts a job whose tasks share one CPU
+	local job
+	job=$(start -n home "${@:2}")
+	wait_for 10 is_crowded "$job"
+	$1 is_advised "$job"
+	alice mosixctl kill -KILL "$job"
+}
+crowd=(python3 -c 'import hashlib, os, sys, threading
+os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+for _ in range(2):
+    if sys.argv[1] == "processes": os.fork()
+for _ in range(4): threading.Thread(target=hashlib.pbkdf2_hmac, args=("sha1", b"", b"", 10**9)).start()')
+try "explain advises --spread if processes wait beside idle nodes" advice 'wait_for 10' "${crowd[@]}" processes
+try "but not for threads" advice fails "${crowd[@]}" threads
+try "nor if the job may use no idle node" advice fails --on n1 "${crowd[@]}" processes
+try "nor with --net" advice fails --net "${crowd[@]}" processes
+try "nor with checkpoints" advice fails --checkpoint-every 1h "${crowd[@]}" processes

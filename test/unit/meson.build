@@ -66,6 +66,7 @@ unit_tests = {
   'ckpt_written_pages': [[], [dep_ckpt_worker]],
   'ckpt_transfer': [[], [dep_ckpt_worker]],
   'cli_find_program': [[], [dep_deputy]],
+  'cli_capacity': [[], [dep_cli]],
   'cli_check': [[], [dep_ctl]],
   'cli_daemon_client': [[], [dep_cli, dependency('threads')]],
   'cli_human': [[], [dep_cli]],
