@@ -118,6 +118,10 @@ range or a single value. Each node gets a random value from the range.
 *--start-remote* _SECONDS_
 	The extra time that a start on another node takes.
 
+*--start-cpu* _SECONDS_
+	The time on a standard CPU that such a start costs the job's home (default 0). Home does
+	this work beside its jobs, before the job can begin.
+
 ## Gossip
 
 *--gossip* _KIND_
@@ -270,6 +274,12 @@ Simulate a parallel make with twice as many jobs at a time:
 
 ```
 mosix-sim --scenario compile --make-jobs 80
+```
+
+Compare *xargs -P 64* as one job (*none*) and under *mosix-run --spread* (*ours*):
+
+```
+mosix-sim --scenario family --nodes 32 --make-jobs 64 --length fixed:1 --policy none,ours
 ```
 
 # SEE ALSO

@@ -119,6 +119,8 @@ double job_memory(const struct cluster *c, uint32_t job)
 	const struct trace_job *t = &c->trace->jobs[job];
 	double share = 1;
 
+	if (c->jobs[job].state == JOB_DEPARTS)
+		return 0;
 	if (t->grow > 0)
 		share = fmin(0.1 + 0.9 * job_done_share(c, job) / (double)t->grow, 1);
 	return (double)t->memory * share;
@@ -157,7 +159,7 @@ void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_u
 	node_recompute(c, n);
 }
 
-int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
+static int put_work(struct cluster *c, uint32_t job, uint32_t node, double work, int64_t now_us)
 {
 	struct sim_node *n = &c->nodes[node];
 	struct sim_job *j = &c->jobs[job];
@@ -168,12 +170,24 @@ int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
 	j->slot = n->count++;
 	n->jobs[j->slot] = job;
 	j->node = node;
-	j->finish_clock = n->clock + j->work_left;
+	j->finish_clock = n->clock + work;
 	j->arrived_us = now_us;
-	j->state = JOB_RUNS;
 	n->memory_used += job_memory(c, job);
 	node_recompute(c, n);
 	return 0;
+}
+
+int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us)
+{
+	c->jobs[job].state = JOB_RUNS;
+	return put_work(c, job, node, c->jobs[job].work_left, now_us);
+}
+
+int cluster_put_departure(struct cluster *c, uint32_t job, uint32_t node, double work,
+			  int64_t now_us)
+{
+	c->jobs[job].state = JOB_DEPARTS;
+	return put_work(c, job, node, work, now_us);
 }
 
 void cluster_take(struct cluster *c, uint32_t job, int64_t now_us)
@@ -184,7 +198,7 @@ void cluster_take(struct cluster *c, uint32_t job, int64_t now_us)
 	node_advance(n, now_us);
 	n->memory_used = fmax(n->memory_used - job_memory(c, job), 0);
 	j->work_left = job_left(c, job);
-	j->state = JOB_WAITS;
+	j->state = j->state == JOB_DEPARTS ? JOB_STARTS : JOB_WAITS;
 	n->count--;
 	n->jobs[j->slot] = n->jobs[n->count];
 	c->jobs[n->jobs[j->slot]].slot = j->slot;
@@ -204,7 +218,8 @@ uint32_t cluster_take_ended(struct cluster *c, uint32_t node, int64_t now_us)
 		if (c->jobs[job].finish_clock - n->clock > WORK_EPSILON * (1 + n->clock))
 			continue;
 		cluster_take(c, job, now_us);
-		c->jobs[job].state = JOB_ENDED;
+		if (c->jobs[job].state != JOB_STARTS)
+			c->jobs[job].state = JOB_ENDED;
 		return job;
 	}
 	schedule_next_end(c, n);

@@ -17,8 +17,9 @@
 #define SIM_NOWHERE UINT32_MAX
 
 enum job_state {
-	JOB_WAITS,  /* has not arrived, or waits for other jobs */
-	JOB_STARTS, /* on its way to the node where it starts */
+	JOB_WAITS,   /* has not arrived, or waits for other jobs */
+	JOB_DEPARTS, /* home computes its start on another node, beside the jobs that run there */
+	JOB_STARTS,  /* on its way to the node where it starts */
 	JOB_RUNS,
 	JOB_MOVES, /* frozen, on its way to another node */
 	JOB_ENDED,
@@ -85,6 +86,12 @@ double job_growth(const struct cluster *c, uint32_t job);
 /* Put the job on a node, or take it off. cluster_put() returns 0 or -ENOMEM. */
 int cluster_put(struct cluster *c, uint32_t job, uint32_t node, int64_t now_us);
 void cluster_take(struct cluster *c, uint32_t job, int64_t now_us);
+/*
+ * Lets @node do @work for the start of @job elsewhere. The job leaves the node like one that runs,
+ * but takes no memory there and keeps its work_left. Returns 0 or -ENOMEM.
+ */
+int cluster_put_departure(struct cluster *c, uint32_t job, uint32_t node, double work,
+			  int64_t now_us);
 /* Reserves @memory MiB for a job that comes or leaves; a negative amount releases them. */
 void cluster_hold(struct cluster *c, uint32_t node, double memory, int64_t now_us);
 /* Recomputes the memory that the node's jobs use, because they grow. */
@@ -92,7 +99,10 @@ void cluster_update_memory(struct cluster *c, uint32_t node, int64_t now_us);
 
 /* Returns the node on which a job ends next. Its next_us may be SIM_NEVER. */
 uint32_t cluster_next(const struct cluster *c);
-/* Takes a job that has ended by now off @node and returns it, or returns SIM_NOWHERE. */
+/*
+ * Takes a job whose work on @node is done off it, and returns it in JOB_ENDED or, after a
+ * departure, in JOB_STARTS. Returns SIM_NOWHERE if there is none.
+ */
 uint32_t cluster_take_ended(struct cluster *c, uint32_t node, int64_t now_us);
 
 #endif

@@ -204,6 +204,8 @@ const struct conf_key conf_keys[] = {
 	 AT(writes), 0, 1},
 	{"moves", "start-remote", "SECONDS", "extra time for a start on another node", set_number,
 	 AT(start_remote), 0, 60},
+	{"moves", "start-cpu", "SECONDS", "CPU time that such a start costs its home", set_number,
+	 AT(start_cpu), 0, 60},
 	{"gossip", "gossip", "KIND", "auto, real, model or exact", set_gossip, 0, 0, 0},
 	{"gossip", "window", "N", "entries per message; 0: what the daemon uses", set_count,
 	 AT(window), 0, 1000},

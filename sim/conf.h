@@ -62,6 +62,7 @@ struct sim_conf {
 	double copyable;       /* share of a job's memory that moves while the job runs */
 	double writes;         /* share of that which the job changes per second */
 	double start_remote;   /* extra seconds for a start on another node */
+	double start_cpu;      /* standard CPU seconds that such a start costs its home */
 	/* [gossip] */
 	enum know_kind gossip;
 	uint32_t window;     /* entries per message; 0: what the daemon uses */

@@ -14,6 +14,11 @@ const struct preset presets[] = {
 	 "[jobs]\nmake-units = 2500\nmake-links = 12\nmake-jobs = 40\n"
 	 "length = bpareto:1.5,0.7,10\nlink-length = uniform:0.5,2\n"
 	 "job-memory = uniform:40M,300M\n"},
+	{"family", "short tasks under mosix-run --spread; policy none: without it",
+	 "[cluster]\nnodes = 8\ncpus = 1\n"
+	 "[jobs]\nmake-units = 2000\nmake-links = 0\nmake-jobs = 16\n"
+	 "length = uniform:0.1,0.5\nlink-length = fixed:0.1\njob-memory = fixed:32M\n"
+	 "[moves]\nstart-cpu = 0.02\n"},
 	{"memory", "jobs that grow beyond what one node has",
 	 "[cluster]\nnodes = 24\ncpus = 2\nmemory = 1G-4G\n"
 	 "[jobs]\narrivals = load:0.45\nlength = bpareto:1.1,5,600\n"

@@ -110,7 +110,11 @@ static void on_end(struct sim *s)
 {
 	uint32_t job = cluster_take_ended(&s->c, cluster_next(&s->c), s->now_us);
 
-	if (job != SIM_NOWHERE)
+	if (job == SIM_NOWHERE)
+		return;
+	if (s->c.jobs[job].state == JOB_STARTS)
+		run_departed(s, job);
+	else
 		run_ended(s, job);
 }
 

@@ -95,6 +95,7 @@ static inline int64_t sim_now_ms(const struct sim *s)
 
 /* run_job.c: starts, moves and ends of jobs */
 void run_release(struct sim *s, uint32_t job);
+void run_departed(struct sim *s, uint32_t job);
 void run_arrived(struct sim *s, const struct transit *t);
 void run_ended(struct sim *s, uint32_t job);
 void run_move(struct sim *s, uint32_t node, const struct sim_move *m);

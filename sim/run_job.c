@@ -126,7 +126,7 @@ static void start_job(struct sim *s, uint32_t job)
 	s->refused_seconds = 0;
 	to = place_job(s, home, job);
 	s->result->remote_starts += to != home;
-	if (to == home || s->conf->start_remote <= 0) {
+	if (to == home || s->conf->start_remote + s->conf->start_cpu <= 0) {
 		put_job(s, job, to);
 		return;
 	}
@@ -134,7 +134,17 @@ static void start_job(struct sim *s, uint32_t job)
 	j->to = to;
 	s->c.nodes[to].incoming++;
 	hold_memory(s, to, job_memory(&s->c, job));
-	transit_push(s, job, s->conf->start_remote + s->refused_seconds, (struct transit_move){0});
+	if (s->conf->start_cpu <= 0)
+		transit_push(s, job, s->conf->start_remote + s->refused_seconds,
+			     (struct transit_move){0});
+	else if (cluster_put_departure(&s->c, job, home, s->conf->start_cpu, s->now_us) < 0)
+		s->error = -ENOMEM;
+}
+
+/* Refusals add no time here: they have come in while home computed. */
+void run_departed(struct sim *s, uint32_t job)
+{
+	transit_push(s, job, s->conf->start_remote, (struct transit_move){0});
 }
 
 void run_release(struct sim *s, uint32_t job)
@@ -354,6 +364,10 @@ void run_crash(struct sim *s, uint32_t node)
 		uint32_t job = n->jobs[n->count - 1];
 
 		cluster_take(&s->c, job, s->now_us);
-		start_again(s, job);
+		/* A job outlives its home once another node has accepted it. */
+		if (s->c.jobs[job].state == JOB_STARTS)
+			run_departed(s, job);
+		else
+			start_again(s, job);
 	}
 }

@@ -81,9 +81,10 @@ const struct sim_view *sim_view(struct sim *s, uint32_t node, enum sim_view_of o
 		return ret;
 	if (ARRAY_RESERVE(s->job_facts, s->job_facts_size, n->count) < 0)
 		return NULL;
+	/* Departures show only in the node's load, like the work of the real daemons. */
 	for (uint32_t i = 0; i < n->count; i++)
-		sim_job_facts(s, n->jobs[i], &s->job_facts[i]);
+		if (s->c.jobs[n->jobs[i]].state == JOB_RUNS)
+			sim_job_facts(s, n->jobs[i], &s->job_facts[ret->job_count++]);
 	ret->jobs = s->job_facts;
-	ret->job_count = n->count;
 	return ret;
 }

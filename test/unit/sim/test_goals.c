@@ -88,6 +88,50 @@ static void test_compile(void **state)
 	result_done(&r);
 }
 
+/* Returns how much sooner a family ends than the same work as one job. */
+static double family_speed_up(uint32_t nodes, const char *length)
+{
+	struct sim_conf c = scenario("family", NULL, 1);
+	struct result whole, spread;
+	double ratio;
+
+	c.nodes = nodes;
+	c.make_jobs = 2 * nodes;
+	if (length)
+		set(&c, "length", length);
+	whole = run(&c, &policy_none);
+	spread = run(&c, &policy_ours);
+	assert_int_equal(spread.slowdown_count, spread.jobs);
+	assert_true(spread.moves <= spread.jobs / 100);
+	ratio = whole.makespan / spread.makespan;
+	result_done(&whole);
+	result_done(&spread);
+	return ratio;
+}
+
+static void test_family(void **state)
+{
+	assert_true(family_speed_up(4, NULL) >= 3.2);
+	assert_true(family_speed_up(8, NULL) >= 5.5);
+	/* Home can start five such tasks in the time that one takes. */
+	assert_float_equal(family_speed_up(32, "fixed:0.1"), 4.75, 0.25);
+}
+
+/* All jobs end, even if their homes crash while they compute starts. */
+static void test_costly_starts_with_faults(void **state)
+{
+	struct sim_conf c = scenario("churn", "0.05", 1);
+
+	set(&c, "nodes", "8");
+	set(&c, "start-cpu", "1");
+	set(&c, "mtbf", "60");
+	set(&c, "repair", "5");
+	set(&c, "length", "fixed:5");
+	set(&c, "drain", "1");
+	for (unsigned int i = 0; i < SIM_POLICIES; i++)
+		assert_true(mean(&c, sim_policies[i]) >= 1);
+}
+
 static void test_memory(void **state)
 {
 	for (uint64_t seed = 1; seed <= 3; seed++) {
@@ -349,6 +393,8 @@ int main(void)
 		cmocka_unit_test(test_slowdown),
 		cmocka_unit_test(test_slowdown_exact),
 		cmocka_unit_test(test_compile),
+		cmocka_unit_test(test_family),
+		cmocka_unit_test(test_costly_starts_with_faults),
 		cmocka_unit_test(test_memory),
 		cmocka_unit_test(test_pingpong),
 		cmocka_unit_test(test_quiet_memory_spreads_sooner),
