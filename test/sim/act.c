@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "test/sim/split.h"
 #include "test/sim/world.h"
 
 static bool spend(uint8_t *budget)
@@ -20,7 +21,7 @@ static bool spend(uint8_t *budget)
 /* Before the first move or checkpoint a fault would show nothing new. */
 static bool has_begun(const struct world *w)
 {
-	return w->last_move != 0 || w->close_up;
+	return w->last_move != 0 || w->close_up || w->split.root;
 }
 
 static bool spend_fault(struct world *w)
@@ -221,8 +222,7 @@ static bool cut_power(struct world *w, unsigned int node)
 	if (!spend_fault(w))
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
-		if (guest_matters(&n->copies[i]))
-			w->excused = 1;
+		world_excuse(w, &n->copies[i]);
 	if (n->up)
 		kill_daemon(w, node);
 	memset(n->copies, 0, sizeof(n->copies));
@@ -260,11 +260,7 @@ static bool restart_daemon(struct world *w, unsigned int node)
 
 static bool start_move(struct world *w, unsigned int destination)
 {
-	const struct journal *j = &w->journal;
-
-	if (!is_free(w, w->home) || w->arbiter.on || j->gen == 0 || w->must_end ||
-	    !w->nodes[j->node].home_sees || !w->nodes[destination].home_sees ||
-	    !spend(&w->budget.moves))
+	if (!is_free(w, w->home) || !home_can_move(w, destination) || !spend(&w->budget.moves))
 		return false;
 	home_start(w, destination);
 	return true;
@@ -277,8 +273,7 @@ static bool declare_dead(struct world *w, unsigned int node)
 	if (is_local(w, node) || n->home_sees || !is_free(w, w->home) || !spend_fault(w))
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
-		if (guest_matters(&n->copies[i]))
-			w->excused = 1;
+		world_excuse(w, &n->copies[i]);
 	n->held = w->detached;
 	home_node_dead(w, node);
 	return true;
@@ -353,7 +348,7 @@ static bool read_word(struct world *w, struct act act)
 	return true;
 }
 
-bool act_do(struct world *w, struct act act)
+static bool perform(struct world *w, struct act act)
 {
 	switch ((enum act_kind)act.kind) {
 	case ACT_TO_HOME:
@@ -388,15 +383,16 @@ bool act_do(struct world *w, struct act act)
 		return connect_link(w, act.node);
 	case ACT_RESTART:
 		return restart_daemon(w, act.node);
+	case ACT_ASK:
+		return is_free(w, w->home) && split_ask(w);
+	case ACT_ROOT:
+		return split_root_step(w);
 	case ACT_START:
 		return start_move(w, act.node);
 	case ACT_FAIL:
 		return spend_on_guest(w, guest_fail, &w->budget.faults, act);
 	case ACT_EXIT:
-		if (!spend_on_guest(w, guest_exit, &w->budget.ends, act))
-			return false;
-		w->excused = 1;
-		return true;
+		return spend_on_guest(w, guest_exit, &w->budget.ends, act);
 	case ACT_DIE:
 		return spend_on_guest(w, guest_die, &w->budget.faults, act);
 	case ACT_GIVE_UP:
@@ -443,6 +439,15 @@ bool act_do(struct world *w, struct act act)
 	return false;
 }
 
+bool act_do(struct world *w, struct act act)
+{
+	if (!perform(w, act))
+		return false;
+	if (w->split.root)
+		split_observe(w);
+	return true;
+}
+
 /* Returns how many kinds of action can happen in @w. */
 static enum act_kind kinds_of(const struct world *w)
 {
@@ -453,10 +458,10 @@ static enum act_kind kinds_of(const struct world *w)
 bool act_work(struct world *w)
 {
 	static const enum act_kind order[] = {
-		ACT_RESTART, ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED,
-		ACT_SYNC,    ACT_LIST,        ACT_HELLO,       ACT_WORD,
-		ACT_COMMAND, ACT_CONNECT,     ACT_STALE,       ACT_TO_NODE,
-		ACT_TO_HOME, ACT_PROGRESS,    ACT_STORE_ENDS,  ACT_SIGNAL,
+		ACT_RESTART, ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED, ACT_SYNC,
+		ACT_LIST,    ACT_HELLO,       ACT_WORD,        ACT_COMMAND,   ACT_CONNECT,
+		ACT_STALE,   ACT_TO_NODE,     ACT_TO_HOME,     ACT_PROGRESS,  ACT_ASK,
+		ACT_ROOT,    ACT_STORE_ENDS,  ACT_SIGNAL,
 	};
 
 	for (size_t k = 0; k < ARRAY_SIZE(order) && order[k] < kinds_of(w); k++)
@@ -491,6 +496,8 @@ static const struct {
 	[ACT_DETECT_NODE] = {"the link is seen to be cut by", EACH_NODE, 3},
 	[ACT_CONNECT] = {"link comes up:", EACH_NODE, 1},
 	[ACT_RESTART] = {"daemon is restarted:", EACH_NODE, 1},
+	[ACT_ASK] = {"home handles a SplitRequest", ONCE, 1},
+	[ACT_ROOT] = {"the root's guest takes a step", ONCE, 1},
 	[ACT_START] = {"a move is requested to", EACH_NODE, 1},
 	[ACT_FAIL] = {"dump or restore fails:", EACH_SLOT, 1},
 	[ACT_EXIT] = {"the job exits:", EACH_SLOT, 1},
@@ -526,6 +533,8 @@ size_t act_list(const struct world *w, struct act ret[ACTS_MAX])
 					: 1;
 		uint8_t ways = kinds[kind].ways;
 
+		if ((kind == ACT_ASK || kind == ACT_ROOT) && !w->split.root)
+			continue;
 		if (kinds[kind].scope == EACH_SLOT)
 			ways = SLOTS;
 		else if (kinds[kind].scope == EACH_STALE)

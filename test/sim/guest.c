@@ -85,6 +85,8 @@ static void set_freezer(struct copy *c, enum body body)
 		sim_complain("a guest thaws a job among the files of a dead worker");
 	if (has_processes(c))
 		c->body = (uint8_t)body;
+	if (c->loan)
+		c->loan = (uint8_t)body;
 }
 
 static void order_work(struct copy *c, enum work work)
@@ -218,7 +220,7 @@ static void perform(struct copy *c, enum guest_action action, const struct guest
 		set_freezer(c, BODY_FROZEN);
 		break;
 	case GUEST_DO_TELL_COMMIT:
-		order_work(c, WORK_COMMIT);
+		order_work(c, c->loan ? WORK_ABORT : WORK_COMMIT);
 		break;
 	case GUEST_DO_TELL_ABORT:
 		order_work(c, WORK_ABORT);
@@ -332,6 +334,7 @@ static void complete_work(struct copy *c)
 		[WORK_PAUSE] = GUEST_ON_GO_ON,          [WORK_END_DUMP] = GUEST_ON_DUMPED,
 		[WORK_COMMIT] = GUEST_ON_WORKER_ENDED,  [WORK_ABORT] = GUEST_ON_WORKER_ENDED,
 		[WORK_PREPARE] = GUEST_ON_WORKER_READY, [WORK_RESTORE] = GUEST_ON_RESTORED,
+		[WORK_BORROW] = GUEST_ON_STARTED,
 	};
 	const enum work work = c->guest.work;
 	struct guest_event ev = {.kind = events[work]};
@@ -496,7 +499,7 @@ bool guest_cancel(struct world *w, unsigned int node, unsigned int slot)
 	return try_event(copy_at(w, node, slot), GUEST_ON_CANCEL);
 }
 
-/* Home repeats SIGKILL until the job has ended. The guest passes it on unless the job is frozen. */
+/* Home repeats SIGKILL until the job has ended. A frozen or borrowed process does not get it. */
 bool guest_signal(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -507,7 +510,7 @@ bool guest_signal(struct world *w, unsigned int node, unsigned int slot)
 		return false;
 	changed = try_event(c, GUEST_ON_SIGKILL);
 	m = machine_of(c);
-	return (!guest_machine_is_frozen(&m) && guest_exit(w, node, slot)) || changed;
+	return (!guest_machine_is_frozen(&m) && !c->loan && guest_exit(w, node, slot)) || changed;
 }
 
 /* -------------------------------------------------------------------------------- faults */
@@ -517,6 +520,8 @@ bool guest_fail(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
 
+	if (c->guest.work == WORK_BORROW)
+		return guest_die(w, node, slot);
 	if (c->guest.work == WORK_NONE && (c->guest.worker == WORKER_NONE || !w->close_up))
 		return false;
 	w->excused |= c->guest.state == GUEST_LOADING;
@@ -563,6 +568,7 @@ bool guest_exit(struct world *w, unsigned int node, unsigned int slot)
 
 	if (w->close_up ? !has_processes(c) : c->body != BODY_THAWED)
 		return false;
+	world_excuse(w, c);
 	c->body = BODY_EXITED;
 	STEP(c, INIT_GONE);
 	return hurry(w, c);
@@ -574,8 +580,7 @@ bool guest_die(struct world *w, unsigned int node, unsigned int slot)
 
 	if (!is_alive(c))
 		return false;
-	if (guest_matters(c))
-		w->excused = 1;
+	world_excuse(w, c);
 	end_guest(c, HANDOVER_GUEST_DIED, 0);
 	return true;
 }

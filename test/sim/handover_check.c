@@ -2,7 +2,8 @@
 /*
  * Main program of the hand-over checker. Tries all orders of events with up to three faults, then
  * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
- * purpose. --guest-mutants does that for the guest's table only.
+ * purpose. --guest-mutants does that for the guest's table only. --splits checks splits instead of
+ * ordinary jobs, and --split-mutants their wrong rules.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "policy/handover/table.h"
 #include "test/sim/explore.h"
 #include "test/sim/mutants.h"
+#include "test/sim/split.h"
 
 struct scene {
 	const char *name;
@@ -26,6 +28,7 @@ struct scene {
 };
 
 #define MANY 150000
+#define SPLIT_STATES 400000
 
 static const struct scene scenes[] = {
 	{"two moves, no faults", 1, 0, 0, false, false, {.moves = 2}, MANY},
@@ -72,6 +75,24 @@ static const struct guest_scene {
 	{"a checkpoint meets a move", GUEST_RUNNING, false, {.moves = 1, .saves = 1}},
 	{"checkpoint is dumped", GUEST_SAVED, false, {.faults = 1, .moves = 1, .ends = 1}},
 	{"start from a checkpoint", GUEST_LOADING, false, {.faults = 1, .ends = 1, .saves = 1}},
+};
+
+static const struct split_scene {
+	const char *name;
+	uint8_t until; /* start with the move in this state; 0 = the job is still starting */
+	bool close_up;
+	struct budget budget;
+} split_scenes[] = {
+	{"split, no faults", 0, true, {0}},
+	{"split, nearly over", ARBITER_THAWING, false, {.faults = 2, .ends = 1}},
+	{"split, aborted after the vote", ARBITER_ABORTING, true, {.faults = 2}},
+	{"split, one fault", 0, false, {.faults = 1}},
+	{"split, exit or kill", 0, true, {.ends = 1}},
+	{"split, and another move", 0, false, {.moves = 1}},
+	{"split, each step of the guests", 0, true, {.faults = 1, .noise = 1}},
+	{"split, two faults", 0, false, {.faults = 2}},
+	{"split, dumped", ARBITER_DUMPED, false, {.faults = 2}},
+	{"split, committed", ARBITER_COMMITTING, true, {.faults = 3}},
 };
 
 #define SCENES ARRAY_SIZE(scenes)
@@ -121,6 +142,21 @@ static struct world guest_scene_root(const struct guest_scene *scene)
 	return w;
 }
 
+static struct world split_scene_root(const struct split_scene *scene)
+{
+	struct world w;
+
+	split_init(&w);
+	w.close_up = scene->close_up;
+	while (w.arbiter.state != scene->until && act_work(&w))
+		if (scene->until == ARBITER_ABORTING && w.arbiter.state == ARBITER_DUMPED)
+			home_event(&w, (struct handover_event){.kind = HANDOVER_ABORT});
+	if (w.arbiter.state != scene->until)
+		sim_complain("a scene cannot be set up");
+	w.budget = scene->budget;
+	return w;
+}
+
 static bool search_scene(const char *name, const struct world *root, size_t limit)
 {
 	struct explore found = {0};
@@ -152,20 +188,23 @@ static bool search_scenes(size_t limit)
 	return true;
 }
 
-static bool run_walks(uint64_t seed, unsigned int count, bool verbose)
+static bool run_walks(uint64_t seed, unsigned int count, bool splits, bool verbose)
 {
 	struct explore found = {0};
 
 	for (unsigned int i = 0; i < count; i++) {
 		struct world w;
 
-		world_init(&w, 0, i % 3 == 0 ? 0 : 1, false);
+		if (splits)
+			split_init(&w);
+		else
+			world_init(&w, 0, i % 3 == 0 ? 0 : 1, false);
 		w.close_up = i % 7 < 3;
-		if (i % 2)
+		if (i % 2 && !splits)
 			world_detach(&w);
 		w.budget = (struct budget){
 			.faults = (uint8_t)(1 + i % 10),
-			.moves = (uint8_t)(1 + i % 6),
+			.moves = (uint8_t)(splits ? i % 3 : 1 + i % 6),
 			.ends = i % 4 == 0,
 			.noise = (uint8_t)(i % 5),
 			.saves = (uint8_t)(i % 11 / 2),
@@ -214,7 +253,7 @@ static bool all_rows_taken(void)
 
 static int check_handover(size_t limit, uint64_t seed, unsigned int walk_count)
 {
-	bool ok = search_scenes(limit) && run_walks(seed, walk_count, true);
+	bool ok = search_scenes(limit) && run_walks(seed, walk_count, false, true);
 	/* A search with a state limit need not reach every row. */
 	bool all = all_rows_taken() || limit != 0;
 
@@ -224,11 +263,43 @@ static int check_handover(size_t limit, uint64_t seed, unsigned int walk_count)
 	return ok && all ? 0 : 1;
 }
 
+static int check_splits(size_t limit, uint64_t seed, unsigned int walk_count)
+{
+	bool ok = true;
+
+	for (size_t i = 0; ok && i < ARRAY_SIZE(split_scenes); i++) {
+		struct world root = split_scene_root(&split_scenes[i]);
+
+		ok = search_scene(split_scenes[i].name, &root, limit);
+	}
+	ok = ok && run_walks(seed, walk_count, true, true);
+	printf("%s 1 - splits violate no invariant\n1..1\n", ok ? "ok" : "not ok");
+	return ok ? 0 : 1;
+}
+
+static bool is_caught_in_split(size_t mutant, size_t limit, bool verbose)
+{
+	bool caught = false;
+
+	judge_forget();
+	for (size_t i = 0; i < ARRAY_SIZE(split_scenes) && !caught; i++) {
+		struct world root = split_scene_root(&split_scenes[i]);
+		struct explore found = {0};
+
+		mutant_choose(mutant);
+		caught = !explore_all(&root, limit, verbose, &found);
+		mutant_choose(MUTANT_NONE);
+	}
+	return caught;
+}
+
 /* True if the checker finds a violation when @mutant is active. */
 static bool is_caught(size_t mutant, size_t limit, bool verbose)
 {
 	bool caught = false;
 
+	if (mutant >= mutant_count - SPLIT_FLAWS)
+		return is_caught_in_split(mutant, limit, verbose);
 	mutant_choose(mutant);
 	judge_forget();
 	for (size_t i = 0; i < GUEST_SCENES && mutant < guest_mutant_count && !caught; i++) {
@@ -244,26 +315,27 @@ static bool is_caught(size_t mutant, size_t limit, bool verbose)
 		caught = !explore_all(&root, limit, verbose, &found);
 	}
 	if (!caught)
-		caught = !run_walks(1, 30000, verbose);
+		caught = !run_walks(1, 30000, false, verbose);
 	mutant_choose(MUTANT_NONE);
 	return caught;
 }
 
-static int check_mutants(size_t count, size_t only, size_t limit)
+static int check_mutants(size_t first, size_t end, size_t only, size_t limit)
 {
 	int r = 0;
 
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = first; i < end; i++) {
 		if (only != MUTANT_NONE && only != i)
 			continue;
 		sim_violation = NULL;
 		if (!is_caught(i, limit, only == i))
 			r = 1;
-		printf("%s %zu - %s%s%s\n", sim_violation ? "ok" : "not ok", i + 1, mutant_name(i),
-		       sim_violation ? ": " : "", sim_violation ? sim_violation : "");
+		printf("%s %zu - %s%s%s\n", sim_violation ? "ok" : "not ok", i - first + 1,
+		       mutant_name(i), sim_violation ? ": " : "",
+		       sim_violation ? sim_violation : "");
 		fflush(stdout);
 	}
-	printf("1..%zu\n", count);
+	printf("1..%zu\n", end - first);
 	return r;
 }
 
@@ -272,7 +344,8 @@ int main(int argc, char **argv)
 	size_t limit = 0, only = MUTANT_NONE;
 	unsigned int walk_count = 4000;
 	uint64_t seed = 1;
-	size_t mutants = 0;
+	size_t first = 0, mutants = 0;
+	bool splits = false;
 
 	for (int i = 1; i < argc; i++) {
 		const char *value = strchr(argv[i], '=');
@@ -290,13 +363,20 @@ int main(int argc, char **argv)
 			mutants = mutant_count;
 		else if (!strcmp(argv[i], "--guest-mutants"))
 			mutants = guest_mutant_count;
+		else if (!strcmp(argv[i], "--split-mutants"))
+			mutants = mutant_count, first = mutant_count - SPLIT_FLAWS;
+		else if (!strcmp(argv[i], "--splits"))
+			splits = true;
 		else
 			return fprintf(stderr,
 				       "usage: %s [--states=N] [--walks=N] [--seed=N] "
-				       "[--mutants | --guest-mutants | --mutant=N]\n",
+				       "[--splits | --mutants | --guest-mutants | "
+				       "--split-mutants | --mutant=N]\n",
 				       argv[0]),
 			       2;
 	}
-	return mutants ? check_mutants(mutants, only, limit ? limit : 60000)
+	if (splits)
+		return check_splits(limit ? limit : SPLIT_STATES, seed, walk_count);
+	return mutants ? check_mutants(first, mutants, only, limit ? limit : 60000)
 		       : check_handover(limit, seed, walk_count);
 }

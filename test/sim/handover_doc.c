@@ -335,6 +335,24 @@ static void print_guest(FILE *f)
 		print_guest_row(f, &t->rows[i]);
 }
 
+static const char splits[] =
+	"\n"
+	"## splits\n"
+	"\n"
+	"A split has no table. The process becomes a job whose first copy only borrows it, and an\n"
+	"ordinary move takes that job away. The root's guest asks home until `split_next_step()`\n"
+	"(`policy/family/split.h`) has a result; then it thaws the process or makes it a deputy.\n"
+	"`handover_check --splits` verifies under the same faults that:\n"
+	"\n"
+	"- the process never runs beside its copy, and neither repeats what the other has done;\n"
+	"- the process is lost only if its committed copy is;\n"
+	"- it becomes a deputy only after the commit, when the first guest has let it go;\n"
+	"- every split ends, and a process that stays leaves no job behind.\n"
+	"\n"
+	"The model assumes that the conversion succeeds, and that the end of the first guest "
+	"leaves\n"
+	"the process frozen or running as it was. It has no worker that outlives its guest.\n";
+
 static int check_up_to_date(const char *path, const char *text, size_t len)
 {
 	FILE *f = fopen(path, "re");
@@ -369,6 +387,7 @@ int main(int argc, char **argv)
 	print_machine(f, HANDOVER_SOURCE);
 	print_machine(f, HANDOVER_DESTINATION);
 	print_guest(f);
+	fputs(splits, f);
 	if (fclose(f) != 0)
 		return 2;
 	if (argc == 3 && !strcmp(argv[1], "--check"))

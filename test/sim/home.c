@@ -75,6 +75,7 @@ static void persist(struct world *w, const struct handover *m, enum handover_pha
 		return;
 	if (j->gen + 1 != j->ref_gen || j->node != j->source)
 		sim_complain("a move was committed that does not start at the job's copy");
+	w->split.has_moved = w->split.root != ROOT_NONE;
 	j->gen = j->ref_gen;
 	j->node = j->destination;
 	j->move = j->ref_move;
@@ -183,6 +184,13 @@ void home_event(struct world *w, struct handover_event ev)
 		drop_arbiter(w);
 }
 
+bool home_can_move(const struct world *w, unsigned int destination)
+{
+	return !w->arbiter.on && w->journal.gen != 0 && !w->must_end && !w->split.is_starting &&
+	       !w->split.is_given_up && w->nodes[w->journal.node].home_sees &&
+	       w->nodes[destination].home_sees;
+}
+
 void home_start(struct world *w, unsigned int destination)
 {
 	w->arbiter = (struct arbiter){
@@ -283,6 +291,8 @@ static void reconcile_row(struct world *w, unsigned int node, const struct recon
 	case RECONCILE_KEEP:
 		if (w->journal.gen == g->gen && w->journal.node == node)
 			w->nodes[node].held = 0;
+		if (w->split.is_given_up && w->journal.gen == g->gen)
+			kill_copy(w, node, g->gen);
 		break;
 	case RECONCILE_ENDED:
 	case RECONCILE_ACK:

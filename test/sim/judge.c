@@ -8,6 +8,7 @@
 
 #include "common/array.h"
 #include "test/sim/message_names.h"
+#include "test/sim/split.h"
 #include "test/sim/world.h"
 
 #define REST_STEPS 600
@@ -38,6 +39,8 @@ void judge_state(const struct world *w)
 		whole += guest_matters(c);
 		judge_copy(w, i / SLOTS, c);
 	}
+	if (w->split.root)
+		split_judge_state(w);
 	if (thawed > 1)
 		sim_complain("two copies run");
 	if (whole == 0 && !w->excused)
@@ -83,6 +86,8 @@ static void judge_end(const struct world *w)
 {
 	unsigned int running = 0, others = 0;
 
+	if (w->split.root)
+		split_judge_end(w);
 	if (w->killed && w->journal.gen != 0)
 		sim_complain("at rest, the job has survived SIGKILL");
 	for (unsigned int i = 0; i < NODES * SLOTS; i++) {
@@ -216,6 +221,8 @@ void world_print(const struct world *w)
 
 	printf("  job gen %d at n%d by move %d, record phase %d move %d%s\n", j->gen, j->node + 1,
 	       j->move, j->phase, j->ref_move, w->must_end ? ", deputy dead" : "");
+	if (w->split.root)
+		split_print(w);
 	if (w->arbiter.on)
 		printf("  arbiter: %s of move %d, n%d to n%d\n",
 		       handover_state_name(HANDOVER_ARBITER, w->arbiter.state), w->arbiter.move,

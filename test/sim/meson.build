@@ -8,6 +8,7 @@ handover_check = executable('handover_check',
   'judge.c',
   'mutants.c',
   'node.c',
+  'split.c',
   'world.c',
   include_directories: root_inc,
   link_args: ['-Wl,--wrap=handover_table,--wrap=guest_table'],
@@ -19,7 +20,13 @@ test('handover_check', handover_check, args: ['--states=20000', '--walks=500'], 
 if not sanitized
   test('handover_search', handover_check, protocol: 'tap', suite: ['sim', 'policy', 'campaign'],
     timeout: 180)
+  test('split_search', handover_check, args: ['--splits'], protocol: 'tap',
+    suite: ['sim', 'policy', 'campaign'], timeout: 180)
 endif
+test('split_check', handover_check, args: ['--splits', '--states=20000', '--walks=300'], protocol: 'tap',
+  suite: ['sim', 'policy', 'search'], timeout: 180)
+test('split_mutants', handover_check, args: ['--split-mutants', '--states=10000'], protocol: 'tap',
+  suite: ['sim', 'policy', 'search'], timeout: 180)
 test('guest_mutants', handover_check, args: ['--guest-mutants', '--states=5000'], protocol: 'tap',
   suite: ['sim', 'policy', 'search'], timeout: 180)
 test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Defines the mutants (see mutants.h). Each one prepends a wrong row to a state machine's table, so
+ * Defines the mutants (see mutants.h). Most prepend a wrong row to a state machine's table, so
  * that this row matches first.
  */
 #include "test/sim/mutants.h"
@@ -143,9 +143,30 @@ static const struct {
 		   DO(SEND_SAVED))},
 };
 
-const size_t guest_mutant_count = ARRAY_SIZE(guest_mutants);
-const size_t mutant_count = ARRAY_SIZE(guest_mutants) + ARRAY_SIZE(mutants);
+static const char *const split_mutants[SPLIT_FLAWS] = {
+	[FLAW_STAYS_IN_MOVE] = "home lets the process stay while its move goes on",
+	[FLAW_STAYS_WITHOUT_GUEST] = "home lets the process stay when its guest dies",
+	[FLAW_STAYS_AFTER_END] = "home lets the process stay if its job has ended elsewhere",
+	[FLAW_STAYS_WITH_JOB] = "home lets the process stay without ending its job",
+	[FLAW_LEFT_WITHOUT_GUEST] = "home takes the end of the first guest for a commit",
+	[FLAW_LEFT_AT_COMMIT] = "home does not wait until criu has let the process go",
+	[FLAW_LEFT_IF_UNKNOWN] = "home says that an unknown process has left",
+	[FLAW_WAITS_FOR_TARGET] = "home waits for a target that it has lost",
+	[FLAW_GIVES_UP_LEAVER] = "home gives a split up after its commit",
+	[FLAW_FORGETS_LEAVER] = "home forgets the job before the root has the result",
+	[FLAW_GUEST_THAWS] = "the end of its guest thaws the borrowed process",
+	[FLAW_GUEST_KILLS] = "the end of its guest kills the borrowed process",
+	[FLAW_ROOT_ONLY_THAWS] = "root thaws a process that it has not converted",
+	[FLAW_ROOT_IS_IMPATIENT] = "root thaws the process when mosixd ends",
+	[FLAW_TAKES_EARLY_REPORT] = "source takes MoveFinished before it knows the decision",
+};
 
+#define TABLE_MUTANTS (ARRAY_SIZE(guest_mutants) + ARRAY_SIZE(mutants))
+
+const size_t guest_mutant_count = ARRAY_SIZE(guest_mutants);
+const size_t mutant_count = TABLE_MUTANTS + SPLIT_FLAWS;
+
+static size_t active = MUTANT_NONE;
 static const struct mutant *chosen; /* NULL unless the mutant is one of a daemon's machine */
 static struct handover_row rows[ROWS_MAX];
 static struct handover_table table;
@@ -169,6 +190,7 @@ const struct guest_table *__wrap_guest_table(void)
 
 void mutant_choose(size_t mutant)
 {
+	active = mutant;
 	chosen = NULL;
 	broken_guest.rows = NULL;
 	if (mutant < guest_mutant_count) {
@@ -178,7 +200,7 @@ void mutant_choose(size_t mutant)
 		       broken_guest.row_count * sizeof(guest_rows[0]));
 		broken_guest.rows = guest_rows;
 		broken_guest.row_count++;
-	} else if (mutant != MUTANT_NONE) {
+	} else if (mutant < TABLE_MUTANTS) {
 		chosen = &mutants[mutant - guest_mutant_count];
 		table = *__real_handover_table(chosen->role);
 		rows[0] = chosen->row;
@@ -188,8 +210,40 @@ void mutant_choose(size_t mutant)
 	}
 }
 
+bool mutant_has(enum split_flaw flaw)
+{
+	return active == TABLE_MUTANTS + flaw;
+}
+
+enum split_step mutant_split_step(struct split_facts f)
+{
+	const enum split_step step = split_next_step(f);
+	const struct {
+		bool applies;
+		enum split_step step;
+	} wrong[SPLIT_FLAWS] = {
+		[FLAW_STAYS_IN_MOVE] = {f.is_moving && !f.has_moved, SPLIT_STAYS},
+		[FLAW_STAYS_WITHOUT_GUEST] = {!f.is_borrowed && !f.has_moved, SPLIT_STAYS},
+		[FLAW_STAYS_AFTER_END] = {f.has_ended, SPLIT_STAYS},
+		[FLAW_STAYS_WITH_JOB] = {step == SPLIT_GIVE_UP, SPLIT_STAYS},
+		[FLAW_LEFT_WITHOUT_GUEST] = {f.is_moving && !f.is_borrowed, SPLIT_LEFT},
+		[FLAW_LEFT_AT_COMMIT] = {f.has_moved, SPLIT_LEFT},
+		[FLAW_LEFT_IF_UNKNOWN] = {!f.is_recorded, SPLIT_LEFT},
+		[FLAW_WAITS_FOR_TARGET] = {step == SPLIT_GIVE_UP, SPLIT_WAIT},
+		[FLAW_GIVES_UP_LEAVER] = {f.has_moved && !f.is_moving && !f.has_ended,
+					  SPLIT_GIVE_UP},
+	};
+
+	for (unsigned int i = 0; i < SPLIT_FLAWS; i++)
+		if (mutant_has(i) && wrong[i].applies)
+			return wrong[i].step;
+	return step;
+}
+
 const char *mutant_name(size_t mutant)
 {
+	if (mutant >= TABLE_MUTANTS)
+		return split_mutants[mutant - TABLE_MUTANTS];
 	return mutant < guest_mutant_count ? guest_mutants[mutant].name
 					   : mutants[mutant - guest_mutant_count].name;
 }

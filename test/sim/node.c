@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "test/sim/mutants.h"
 #include "test/sim/world.h"
 
 static struct handover_ref ref_of(const struct copy *c)
@@ -332,15 +333,42 @@ static bool was_the_job(const struct copy *c)
 	       c->view == HANDOVER_COPY_DUMPING || c->view == HANDOVER_COPY_DUMPED;
 }
 
+/* mosixd finds the machine by a number that it clears when it takes the copy for running. */
+static bool is_in_move(const struct copy *c)
+{
+	return c->role != 0 && c->view != HANDOVER_COPY_RUNNING;
+}
+
+/*
+ * True if the guest has carried out a decision that only an earlier daemon knew. The daemon ignores
+ * that report: the guest exits, or repeats it when it gets the decision again.
+ */
+static bool is_early(const struct copy *c, struct word word)
+{
+	return word.what == HANDOVER_GUEST_FINISHED && c->role == HANDOVER_SOURCE &&
+	       c->state == SOURCE_DUMPED && !mutant_has(FLAW_TAKES_EARLY_REPORT);
+}
+
+static struct word read_word(struct copy *c)
+{
+	const struct word word = pipe_pop(&c->up);
+
+	if (is_early(c, word) && c->body == BODY_GONE && c->up.count == 0)
+		return (struct word){.what = HANDOVER_GUEST_DIED};
+	return word;
+}
+
 /* Lets the daemon handle the next message from the guest. */
 void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = &w->nodes[node].copies[slot];
-	struct word word = pipe_pop(&c->up);
+	struct word word = read_word(c);
 	bool last = c->body == BODY_GONE && c->up.count == 0;
-	bool own = c->role != 0 && (c->ref_move == word.move || word.move == 0);
+	bool own = is_in_move(c) && (c->ref_move == word.move || word.move == 0);
 	bool died = word.what == HANDOVER_GUEST_DIED && was_the_job(c);
 
+	if (is_early(c, word))
+		return;
 	if (word.what == SAY_HELLO) {
 		handle_hello(w, node, slot, word);
 	} else if (word.what == SAY_STARTED) {

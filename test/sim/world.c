@@ -49,6 +49,14 @@ void world_detach(struct world *w)
 	w->disk = w->journal;
 }
 
+void world_excuse(struct world *w, const struct copy *c)
+{
+	if (!guest_matters(c))
+		return;
+	w->excused = 1;
+	w->split.has_lost_copy |= w->split.root && !c->loan;
+}
+
 uint64_t world_hash(const struct world *w)
 {
 	const unsigned char *p = (const unsigned char *)w;

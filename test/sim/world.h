@@ -72,6 +72,7 @@ enum work {
 	WORK_ABORT,
 	WORK_PREPARE,
 	WORK_RESTORE,
+	WORK_BORROW,
 };
 
 /* mosix-store, for a checkpoint. It does not run in NONE and DONE. */
@@ -112,8 +113,10 @@ struct copy {
 	uint8_t state;
 	uint8_t ref_move;
 	uint8_t timer;
-	struct pipe up;   /* guest to daemon */
-	struct pipe down; /* daemon to guest */
+	uint8_t loan; /* if it borrows a process: BODY_THAWED or BODY_FROZEN, for the freezer */
+	uint8_t is_outdated; /* the borrowed process has run since these images were made */
+	struct pipe up;      /* guest to daemon */
+	struct pipe down;    /* daemon to guest */
 };
 
 struct node {
@@ -168,6 +171,20 @@ struct recall {
 	struct sim_msg list[NODES];
 };
 
+enum root { ROOT_NONE, ROOT_ASKING, ROOT_CONVERTING, ROOT_RELEASING, ROOT_DONE };
+enum process { PROCESS_PROGRAM, PROCESS_DEPUTY, PROCESS_DEAD };
+
+/* See split.h. All is zero in a world without a split. */
+struct split {
+	uint8_t root, process;
+	uint8_t result;    /* enum split_step, on its way to the root's guest */
+	uint8_t is_frozen; /* the cgroup in which the process waits until ROOT_DONE */
+	uint8_t has_target;
+	uint8_t is_starting, has_moved, is_given_up, is_forgotten; /* the job's record */
+	uint8_t has_run_away;                                      /* a restored copy has run */
+	uint8_t has_lost_copy; /* one has exited, or a fault has hit it */
+};
+
 struct world {
 	uint8_t home;
 	uint8_t guessed;  /* a dead node's report was missing when home found the job */
@@ -186,6 +203,7 @@ struct world {
 	struct journal journal;
 	struct journal disk; /* the journal as last written to disk */
 	struct recall recall;
+	struct split split;
 	uint8_t routes[MOVES]; /* for each move: source | destination << 4 */
 	struct arbiter arbiter;
 	struct budget budget;
@@ -210,6 +228,9 @@ void world_init(struct world *w, unsigned int home, unsigned int start, bool loa
 /* Makes the job detached: it has no deputy, and survives a reboot of its home. */
 void world_detach(struct world *w);
 
+/* Notes that @c is about to exit or to fall to a fault, so that the job may end. */
+void world_excuse(struct world *w, const struct copy *c);
+
 uint64_t world_hash(const struct world *w);
 
 /* world.c: queues and links */
@@ -230,6 +251,7 @@ uint8_t timer_of(uint32_t ms);
 /* home.c: home's daemon */
 bool home_is_writing(const struct world *w);
 struct handover_job journal_job(const struct world *w);
+bool home_can_move(const struct world *w, unsigned int destination);
 void home_start(struct world *w, unsigned int destination);
 void home_persisted(struct world *w, bool ok);
 void home_event(struct world *w, struct handover_event ev);
@@ -284,6 +306,8 @@ enum act_kind {
 	ACT_DETECT_NODE,   /* node, what: the node sees that the connection is cut */
 	ACT_CONNECT,       /* node: its link with home comes up */
 	ACT_RESTART,       /* node: its daemon restarts */
+	ACT_ASK,           /* home handles a SplitRequest */
+	ACT_ROOT,          /* the root's guest takes a step of its split */
 	ACT_START,         /* node: a move to it is requested */
 	ACT_FAIL,          /* node, slot: dump or restore fails. From here on: faults */
 	ACT_EXIT,          /* node, slot: the job exits */
