@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the spec that the guest packs for mosix-init, and that damaged specs are refused. */
+#include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/init/init.h"
 #include "test/unit/harness.h"
@@ -176,13 +177,79 @@ static void test_spec_init(void **state)
 	job_spec_init_done(&s);
 }
 
+static void test_automatic(void **state)
+{
+	for (int bits = 0; bits < 8; bits++) {
+		struct packer p = {0};
+		struct init_spec a, b;
+
+		fill(&a);
+		a.pid = 900;
+		a.automatic = bits & 1;
+		a.follows_group = bits & 2;
+		a.adopts = bits & 4;
+		a.blocked_signals = UINT64_C(1) << 63;
+		a.program_inode = UINT64_C(1) << 40;
+		init_spec_pack(&p, &a);
+		assert_int_equal(p.data[0], a.automatic ? 5 : 4);
+		assert_int_equal(init_spec_unpack(&b, p.data, p.len), 0);
+		assert_true(b.automatic == a.automatic && b.pid == a.pid);
+		assert_int_equal(b.follows_group, a.automatic && a.follows_group);
+		assert_int_equal(b.adopts, a.automatic && a.adopts);
+		assert_int_equal(b.blocked_signals, a.automatic ? a.blocked_signals : 0);
+		assert_int_equal(b.program_inode, a.automatic ? a.program_inode : 0);
+		assert_string_equal(b.cwd, a.cwd);
+		init_spec_done(&b);
+		for (size_t cut = 0; cut < p.len; cut++)
+			assert_true(init_spec_unpack(&b, p.data, cut) < 0);
+		p.data[0] = 6;
+		assert_int_equal(init_spec_unpack(&b, p.data, p.len), -EPROTO);
+		free(p.data);
+	}
+}
+
+#define DESCRIPTOR(fd, what, from)                                                 \
+	&(Mosix__Descriptor)                                                       \
+	{                                                                          \
+		.number = (fd), .kind = MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_##what, \
+		.source = (from)                                                   \
+	}
+
+static void test_stream_of(void **state)
+{
+	Mosix__StdioKind stdio[] = {MOSIX__STDIO_KIND__STDIO_TTY, MOSIX__STDIO_KIND__STDIO_PIPE,
+				    MOSIX__STDIO_KIND__STDIO_PIPE};
+	Mosix__Descriptor *list[] = {DESCRIPTOR(3, STREAM, LINK_EXTRA),
+				     DESCRIPTOR(4, COPY, 3),
+				     DESCRIPTOR(5, COPY, 4),
+				     DESCRIPTOR(6, COPY, 2),
+				     DESCRIPTOR(7, COPY, 0),
+				     DESCRIPTOR(8, TOKENS, 1)};
+	const unsigned int streams[] = {LINK_CONTROL, LINK_OUT,    LINK_ERR, LINK_EXTRA,
+					LINK_EXTRA,   LINK_EXTRA,  LINK_ERR, LINK_CONTROL,
+					LINK_CONTROL, LINK_CONTROL};
+	Mosix__JobSpec s = {.stdio = stdio, .n_stdio = 3, .descriptors = list, .n_descriptors = 6};
+
+	assert_int_equal(descriptor_spec_check(&s, NULL), -EINVAL);
+	s.automatic = list[0]->on_demand = true;
+	assert_int_equal(descriptor_spec_check(&s, NULL), 0);
+	for (uint32_t fd = 0; fd < 10; fd++)
+		assert_int_equal(descriptor_spec_stream_of(&s, fd), streams[fd]);
+	s.err_to_out = true;
+	assert_int_equal(descriptor_spec_stream_of(&s, 2), LINK_OUT);
+	assert_int_equal(descriptor_spec_stream_of(&s, 6), LINK_OUT);
+	list[0]->source++; /* an output cannot be on demand */
+	assert_int_equal(descriptor_spec_check(&s, NULL), -EINVAL);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_round_trip),   cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_inherited),    cmocka_unit_test(test_versions),
 		cmocka_unit_test(test_spec_strings), cmocka_unit_test(test_spec_mounts),
-		cmocka_unit_test(test_spec_init),
+		cmocka_unit_test(test_spec_init),    cmocka_unit_test(test_automatic),
+		cmocka_unit_test(test_stream_of),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

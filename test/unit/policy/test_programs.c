@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which programs and processes are worth another node. */
+#include "policy/family/programs.h"
+#include "test/unit/harness.h"
+
+#define SCRIPT_KEY(args) program_key("/bin/sh", PROGRAM_INTERPRETER, args, sizeof(args))
+#define IS_SENT(...) program_run_is_worth_sending(&(struct program_run){__VA_ARGS__})
+#define IS_SPLIT(...)                      \
+	program_worker_is_worth_splitting( \
+		&(struct program_worker){.recent.cpu_ms = 80, __VA_ARGS__})
+
+static void test_kinds(void **state)
+{
+	char long_name[300] = "";
+
+	assert_int_equal(program_kind_of("gcc"), PROGRAM_KNOWN);
+	assert_int_equal(program_kind_of("x86_64-linux-gnu-g++-14"), PROGRAM_KNOWN);
+	assert_int_equal(program_kind_of("clang-tidy-19"), PROGRAM_KNOWN);
+	assert_int_equal(program_kind_of("bzip2"), PROGRAM_KNOWN);
+	assert_int_equal(program_kind_of("python3.13"), PROGRAM_INTERPRETER);
+	assert_int_equal(program_kind_of("make"), PROGRAM_STARTER);
+	assert_int_equal(program_kind_of("mosix-make"), PROGRAM_OURS);
+	assert_int_equal(program_kind_of("gcc-ar"), PROGRAM_PLAIN);
+	assert_int_equal(program_kind_of("yacc"), PROGRAM_PLAIN);
+	assert_int_equal(program_kind_of("1.2-3"), PROGRAM_PLAIN);
+	assert_int_equal(program_kind_of(""), PROGRAM_PLAIN);
+	memset(long_name, 'c', sizeof(long_name) - 1);
+	assert_int_equal(program_kind_of(long_name), PROGRAM_PLAIN);
+}
+
+static void test_keys(void **state)
+{
+	const uint64_t plain = program_key("/a", PROGRAM_PLAIN, "a\0x", 4);
+
+	assert_int_equal(plain, program_key("/a", PROGRAM_PLAIN, "a\0y", 4));
+	assert_int_not_equal(plain, program_key("/b", PROGRAM_PLAIN, "a\0x", 4));
+	assert_int_equal(SCRIPT_KEY("sh\0one"), SCRIPT_KEY("sh\0-e\0--norc\0one\0input"));
+	assert_int_not_equal(SCRIPT_KEY("sh\0one"), SCRIPT_KEY("sh\0two"));
+	assert_int_not_equal(SCRIPT_KEY("R\0--file=one"), SCRIPT_KEY("R\0--file=two"));
+	assert_int_equal(SCRIPT_KEY("sh"), 0);
+	assert_int_equal(SCRIPT_KEY("sh\0-c\0true"), 0);
+	assert_int_equal(SCRIPT_KEY("sh\0-ec\0true"), 0);
+	assert_int_equal(SCRIPT_KEY("sh\0-\0input"), 0);
+}
+
+static void test_runs(void **state)
+{
+	assert_true(IS_SENT(.cpu_ms = 100));
+	assert_true(IS_SENT(.cpu_ms = UINT64_C(1) << 32));
+	assert_true(IS_SENT(.cpu_ms = 1000, .bytes = 1 << 20));
+	assert_false(IS_SENT(.cpu_ms = 10));
+	assert_false(IS_SENT(.cpu_ms = 1000, .bytes = 1 << 30));
+	assert_false(IS_SENT(.cpu_ms = 1000, .needs_home = true));
+}
+
+static void test_workers(void **state)
+{
+	assert_true(IS_SPLIT(.cpu_ms = 100, .is_fork = true));
+	assert_true(IS_SPLIT(.cpu_ms = 100, .has_semaphores = true));
+	assert_false(IS_SPLIT(.cpu_ms = 100));
+	assert_true(IS_SPLIT(.cpu_ms = 1000, .recent_calls = 200));
+	assert_false(IS_SPLIT(.cpu_ms = 1000, .recent_calls = 200, .has_semaphores = true));
+	assert_false(IS_SPLIT(.cpu_ms = 1000, .recent_calls = 10000));
+	assert_false(IS_SPLIT(.cpu_ms = 1000, .memory_bytes = UINT64_C(8) << 30));
+	/* No worker leaves that would come back at once. */
+	for (uint64_t calls = 0; calls < 200; calls++)
+		if (IS_SPLIT(.cpu_ms = 1000, .recent_calls = calls, .has_semaphores = true))
+			assert_false(program_is_too_chatty(calls, 80));
+}
+
+static enum program_advice run(struct program_history *h, uint64_t key, int times, uint64_t cpu_ms)
+{
+	while (times--)
+		program_history_note(h, key, &(struct program_run){.cpu_ms = cpu_ms});
+	return program_history_ask(h, key);
+}
+
+static void test_history_learns(void **state)
+{
+	struct program_history h = {0};
+
+	assert_int_equal(program_history_ask(&h, 0), PROGRAM_UNKNOWN);
+	assert_int_equal(run(&h, 1, 1, 1), PROGRAM_LIGHT);
+	assert_int_equal(run(&h, 1, 70000, 1), PROGRAM_TINY);
+	assert_int_equal(run(&h, 1, 1, 3600000), PROGRAM_HEAVY);
+	assert_int_equal(run(&h, 1, 20, 1), PROGRAM_LIGHT);
+	program_history_note(&h, 1, &(struct program_run){.needs_home = true});
+	assert_int_equal(run(&h, 1, 15, 1000), PROGRAM_BOUND);
+	assert_int_equal(run(&h, 1, 1, 1000), PROGRAM_HEAVY);
+}
+
+static void test_history_keeps_the_latest(void **state)
+{
+	enum { KEYS = 2 * PROGRAM_HISTORY_WAYS };
+	struct program_history h = {0};
+	unsigned int seed = 1, last[KEYS] = {0};
+
+	for (unsigned int now = 1; now < 1000; now++) {
+		const size_t used = (size_t)rand_r(&seed) % KEYS;
+
+		last[used] = now;
+		run(&h, 1 + used * PROGRAM_HISTORY_SETS, 1, 1000);
+		for (size_t i = 0; i < KEYS; i++) {
+			size_t later = 0;
+
+			for (size_t k = 0; k < KEYS; k++)
+				later += last[k] > last[i];
+			assert_int_equal(program_history_ask(&h, 1 + i * PROGRAM_HISTORY_SETS),
+					 last[i] && later < PROGRAM_HISTORY_WAYS ? PROGRAM_HEAVY
+										 : PROGRAM_UNKNOWN);
+		}
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_kinds),
+		cmocka_unit_test(test_keys),
+		cmocka_unit_test(test_runs),
+		cmocka_unit_test(test_workers),
+		cmocka_unit_test(test_history_learns),
+		cmocka_unit_test(test_history_keeps_the_latest),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
