@@ -101,11 +101,16 @@ static void read_local(struct endpoint *ep, unsigned int stream, uint8_t count)
 
 static void local_control(struct endpoint *ep, uint8_t count)
 {
+	static const uint8_t body[ENDPOINT_CONTROL_DATA] = "123456789";
 	struct link_frame f;
 
 	if (endpoint_control_next(ep, &f))
 		endpoint_control_done(ep);
-	(void)endpoint_control_put(ep, count % _LINK_KIND_MAX, count, "123456789", count % 10u);
+	/* Most kinds allow only one length. */
+	for (size_t i = 0; i < sizeof(body); i++)
+		if (endpoint_control_put(ep, count % _LINK_KIND_MAX, count, body,
+					 (count + i) % sizeof(body)) != -EINVAL)
+			break;
 }
 
 /* Checks that a packed state unpacks and packs to the same bytes. Only guests move. */
