@@ -333,6 +333,9 @@ int participant_on_guest_frame(struct copy *c, const struct chan_frame *f, const
 	/* Ignore a late message about a move that is over. */
 	if (!mv || !is_about_current_move(m, c))
 		return 0;
+	/* An earlier daemon gave that decision. The guest exits, or repeats this when we do. */
+	if (gm->event == HANDOVER_GUEST_FINISHED && mv->last_guest_command == HANDOVER_GUEST_BEGIN)
+		return 0;
 	if (gm->event == HANDOVER_GUEST_PREPARED && store_token(c, m) < 0)
 		return -EPROTO;
 	ev.guest = gm->event;
