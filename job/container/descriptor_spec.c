@@ -104,7 +104,7 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd)
 		if (d->number == fd && d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY)
 			fd = d->source;
 	}
-	if (fd >= s->n_stdio || s->stdio[fd] != MOSIX__STDIO_KIND__STDIO_PIPE)
+	if (fd > LINK_ERR || fd >= s->n_stdio || s->stdio[fd] != MOSIX__STDIO_KIND__STDIO_PIPE)
 		return LINK_CONTROL;
 	return fd == LINK_ERR && s->err_to_out ? LINK_OUT : fd;
 }
