@@ -36,6 +36,7 @@ static void prepare_end(void)
 {
 	const struct briefing_file *b = briefed_file();
 
+	syscall(SYS_prctl, PR_SET_DUMPABLE, 0, 0, 0, 0); /* a core file would go to the user */
 	reset_signals();
 	/* kill() and si_uid go by the real user. The other IDs keep that user from tracing us. */
 	if (b)

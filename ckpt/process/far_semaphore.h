@@ -32,10 +32,12 @@ struct far_state {
 #define FAR_WAIT_MS 100 /* at most; the caller handles no signal meanwhile */
 /* The kernel's ERESTARTSYS: the wait is over. With a signal, the kernel makes EINTR of it. */
 #define FAR_AGAIN 512
+#define FAR_FD_BITS 16 /* for each descriptor of FAR_POST, plus one */
 
 enum far_op {
 	FAR_WAIT,
-	FAR_POST,
+	FAR_POST, /* takes, in place of the time, the last descriptors that the thread has written
+		   */
 	FAR_VALUE,
 	FAR_POLL, /* for input. Returns the events, or fails with EBADF unless that is on demand. */
 };

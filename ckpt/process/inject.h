@@ -15,7 +15,7 @@
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
-#define INJECT_SWAP_MAX 1536
+#define INJECT_SWAP_MAX 1600
 
 struct injection {
 	pid_t tid;

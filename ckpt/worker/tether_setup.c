@@ -38,6 +38,8 @@ struct argument {
 	struct sock_filter program[TETHER_LENGTH_MAX];
 };
 
+_Static_assert(sizeof(struct argument) <= INJECT_SWAP_MAX, "it fits into an injection");
+
 /*
  * Stores the listener in @ret, or a negative errno if the thread goes without a tether. Returns a
  * negative errno only if the process may have been left changed.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * main() of mosix-batch: parses the command line and calls the other parts (batch.h) in order. It
- * also decides how many jobs run at a time (--jobs, or else JOBS_PER_CPU for each usable CPU of the
+ * also decides how many jobs run at a time (--jobs, or else the capacity of the
  * allowed nodes), prints the lines for --dry-run, and chooses the exit status.
  */
 #include <argp.h>
@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/batch/batch.h"
+#include "cli/capacity.h"
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
 #include "cli/run/options.h"
@@ -22,9 +23,6 @@
 #include "common/net/message.h"
 #include "common/number.h"
 #include "common/version.h"
-
-/* Default number of jobs per processor: one computes while another waits for files. */
-#define JOBS_PER_CPU 2
 
 const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
@@ -128,24 +126,12 @@ static bool is_allowed(const struct batch *b, uint32_t node)
 
 static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *nodes)
 {
-	unsigned int cpus = 0;
+	uint64_t cpus = 0;
 
-	for (size_t i = 0; i < nodes->n_nodes; i++) {
-		const Mosix__NodeRow *row = nodes->nodes[i];
-
-		if (!row->up || !is_allowed(b, row->node))
-			continue;
-		/*
-		 * Count the CPUs that the node may use, which can be fewer than it has. load->cpus
-		 * is in thousandths and is rounded up; info->cpus counts whole CPUs.
-		 */
-		if (row->load && row->load->cpus)
-			cpus += (row->load->cpus + 999) / 1000;
-		else if (row->info)
-			cpus += row->info->cpus;
-	}
-	cpus = cpus < BATCH_AT_ONCE_MAX / JOBS_PER_CPU ? cpus : BATCH_AT_ONCE_MAX / JOBS_PER_CPU;
-	return cpus ? cpus * JOBS_PER_CPU : JOBS_PER_CPU;
+	for (size_t i = 0; i < nodes->n_nodes; i++)
+		if (is_allowed(b, nodes->nodes[i]->node))
+			cpus += capacity_cpus(nodes->nodes[i]);
+	return capacity_tasks(cpus);
 }
 
 /* Asks mosixd for the nodes, resolves --nodes and decides how many jobs run at a time. */

@@ -20,6 +20,7 @@
 #include <stdint.h>
 #include <sys/signalfd.h>
 
+#include "ckpt/process/far_semaphore.h"
 #include "cli/run/group_witness.h"
 #include "cli/run/input_peek.h"
 #include "cli/run/job_start.h"
@@ -103,6 +104,13 @@ struct deputy {
 	uint64_t forwarded_signals; /* signals that were forwarded; signal n is bit n - 1 */
 	int64_t output_at;          /* when output last made progress */
 
+	/* The order between the output of an automatic child and its calls. */
+	uint64_t written[LINK_STREAM_END]; /* by LINK_FLUSH */
+	uint64_t stalled[LINK_STREAM_END]; /* 1 + the offset at which its reader has stopped */
+	struct {
+		uint64_t count, streams;
+	} late_posts[FAR_SEMAPHORES_MAX];
+
 	/* The first process of an automatic child has ended, and we were forked for the rest. */
 	bool is_heir;
 	int predecessor; /* a pipe whose end lets the former deputy exit; or -1 */
@@ -181,8 +189,10 @@ void deputy_descriptors_give_back(struct deputy *d);
 /* deputy_family.c */
 
 /* True if the control message @f has to wait for output. */
-bool deputy_family_holds(const struct deputy *d, const struct link_frame *f);
-/* Handles LINK_WANT, LINK_CALL and LINK_LEADS, and ignores other messages. */
+bool deputy_family_holds(struct deputy *d, const struct link_frame *f);
+/* Posts the semaphores that have waited for output. */
+void deputy_family_post(struct deputy *d);
+/* Handles LINK_FLUSH, LINK_WANT, LINK_CALL and LINK_LEADS, and ignores other messages. */
 void deputy_family_obey(struct deputy *d, const struct link_frame *f);
 /* Call it when the job uses @stream. Returns true, and fails the deputy, if it must not. */
 bool deputy_family_refuses(struct deputy *d, unsigned int stream);

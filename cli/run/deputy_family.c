@@ -15,10 +15,51 @@
 #include "common/clock.h"
 #include "common/fd.h"
 
-bool deputy_family_holds(const struct deputy *d, const struct link_frame *f)
+#define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
+
+static bool is_behind(const struct deputy *d, unsigned int stream)
 {
-	return f->kind == LINK_FLUSH && d->outputs[f->arg] && !endpoint_is_closed(d->ep, f->arg) &&
-	       endpoint_delivered_total(d->ep, f->arg) < le_get64(f->data);
+	return d->outputs[stream] && !endpoint_is_closed(d->ep, stream) &&
+	       endpoint_delivered_total(d->ep, stream) < d->written[stream];
+}
+
+static bool is_stalled(struct deputy *d, unsigned int stream)
+{
+	const uint64_t at = 1 + endpoint_delivered_total(d->ep, stream);
+
+	if (stream == LINK_TTY_OUT ||
+	    fd_poll(d->outputs[stream]->fd, POLLOUT, d->stalled[stream] == at ? 0 : STALLED_MS))
+		return false;
+	d->stalled[stream] = at;
+	return true;
+}
+
+/* At home a full pipe stops only the thread that writes it, so the calls of a pool pass one. */
+bool deputy_family_holds(struct deputy *d, const struct link_frame *f)
+{
+	if (f->kind != LINK_CALL && f->kind != LINK_KILL && f->kind != LINK_ORPHANS)
+		return false;
+	for (unsigned int i = 0; i < endpoint_stream_end(d->ep); i++)
+		if (is_behind(d, i) && (f->kind != LINK_CALL || !is_stalled(d, i)))
+			return true;
+	return false;
+}
+
+void deputy_family_post(struct deputy *d)
+{
+	const struct run_automatic *a = d->opts->automatic;
+	uint64_t behind = 0;
+
+	if (!a || !a->split)
+		return;
+	for (unsigned int i = 0; i < endpoint_stream_end(d->ep); i++)
+		behind |= is_behind(d, i) ? link_output_bit(i) : 0;
+	for (size_t i = 0; i < a->split->split->n_semaphores; i++) {
+		if (d->late_posts[i].streams & behind)
+			continue;
+		for (d->late_posts[i].streams = 0; d->late_posts[i].count; d->late_posts[i].count--)
+			(void)sem_post(a->semaphores[i]);
+	}
 }
 
 static void lead(struct deputy *d, bool session)
@@ -44,24 +85,25 @@ static int wait_for_semaphore(sem_t *s, int ms)
 		       : 0;
 }
 
-static int call_semaphore(const struct run_automatic *a, enum link_call call, uint64_t address,
-			  int ms)
+static int call_semaphore(struct deputy *d, enum link_call call, const uint64_t *args, int ms)
 {
+	const struct run_automatic *a = d->opts->automatic;
 	const size_t count = a->split ? a->split->split->n_semaphores : 0;
 	size_t i = 0;
 	int value = 0;
 
-	while (i < count && a->split->split->semaphores[i] != address)
+	while (i < count && a->split->split->semaphores[i] != args[0])
 		i++;
 	if (i == count)
 		return -EINVAL;
 	if (call == LINK_CALL_WAIT)
 		return wait_for_semaphore(a->semaphores[i], ms);
-	if (call == LINK_CALL_POST)
-		(void)sem_post(a->semaphores[i]);
-	else
-		(void)sem_getvalue(a->semaphores[i], &value);
-	return value;
+	if (call == LINK_CALL_VALUE)
+		return sem_getvalue(a->semaphores[i], &value) < 0 ? -errno : value;
+	d->late_posts[i].count++;
+	d->late_posts[i].streams |= args[1];
+	deputy_family_post(d);
+	return 0;
 }
 
 static int64_t call_stream(const struct deputy *d, enum link_call call, const uint64_t *args,
@@ -92,9 +134,8 @@ static void make_call(struct deputy *d, enum link_call call, const uint8_t *body
 	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
 						le_get64(body + 16)};
 	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
-	const int64_t r = call < LINK_CALL_POLL
-				  ? call_semaphore(d->opts->automatic, call, args[0], ms)
-				  : call_stream(d, call, args, ms);
+	const int64_t r = call < LINK_CALL_POLL ? call_semaphore(d, call, args, ms)
+						: call_stream(d, call, args, ms);
 	uint8_t result[sizeof(r)];
 
 	le_put(result, (uint64_t)r, sizeof(result));
@@ -115,7 +156,9 @@ bool deputy_family_refuses(struct deputy *d, unsigned int stream)
 
 void deputy_family_obey(struct deputy *d, const struct link_frame *f)
 {
-	if (f->kind == LINK_LEADS)
+	if (f->kind == LINK_FLUSH)
+		d->written[f->arg] = le_get64(f->data);
+	else if (f->kind == LINK_LEADS)
 		lead(d, f->arg);
 	else if (f->kind == LINK_WANT && f->arg == LINK_TTY_IN)
 		d->leaves_keys = false;

@@ -207,6 +207,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		d->stale_sigstop_until = clock_ms() + STALE_SIGSTOP_MS;
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
+	deputy_family_post(d);
 	while (endpoint_control_next(d->ep, &f) && !deputy_family_holds(d, &f)) {
 		int kind = f.kind, arg = f.arg;
 

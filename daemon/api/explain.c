@@ -171,6 +171,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = (char *)FROZEN;
 	if (is_root)
 		reasons[a.n_reasons++] = (char *)ROOT;
+	if (is_root && *j->tied)
+		reasons[a.n_reasons++] = j->tied;
 	stranded = j && !is_root && is_stranded(j, &e);
 	if (stranded)
 		reasons[a.n_reasons++] = e.text;

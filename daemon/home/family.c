@@ -141,8 +141,10 @@ void family_note_end(const struct job *j)
 {
 	struct job *root = jobs_find(j->d, j->spec->parent);
 
-	if (root)
-		root->earlier_cpu_usec += j->earlier_cpu_usec + j->cpu_usec;
+	if (!root)
+		return;
+	root->earlier_cpu_usec += j->earlier_cpu_usec + j->cpu_usec;
+	root->earlier_net_bytes += j->earlier_net_bytes + j->net_bytes;
 }
 
 /* ------------------------------------------------------------------------------- stayers */

@@ -134,6 +134,7 @@ struct job {
 	bool placed_by_policy; /* balancing chose the node, so home may try another */
 	bool best;             /* mosix-run --best: choose the best node even if home is idle */
 	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
+	char tied[200];        /* of a root: the latest SplitRequest.tied */
 	bool never_ran;        /* its start has failed before the program could begin */
 	uint32_t split_target; /* the node for a borrowed process, until the move begins */
 	uint8_t placement_retries; /* how often it was placed again */

@@ -15,6 +15,7 @@
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 
@@ -134,6 +135,10 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		j->spec->recover = false;
 	if (signal == SIGKILL && abandon_on_dead_node(j))
 		return 0;
+	if (signal == SIGKILL && j->spec->parent && family_is_frozen(j)) {
+		job_kill(j, "it got SIGKILL while its family was frozen");
+		return 0;
+	}
 	r = queue_signal(j, signal, e);
 	/* Every job can be ended, even if its queue of signals or the journal is full. */
 	if (r < 0 && signal == SIGKILL) {

@@ -2,6 +2,8 @@
 /* Takes one step of a split for each request; see split.h. */
 #include "daemon/moves/split.h"
 
+#include <stdio.h>
+
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/cluster/nodes.h"
@@ -45,12 +47,22 @@ static void start_move(struct job *j)
 		log_info("Job %s cannot leave its family: %s", id.s, e.text);
 }
 
+static void note_tied(struct job *root, const char *text)
+{
+	if (root)
+		snprintf(root->tied, sizeof(root->tied), "%s", text);
+}
+
 void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 {
 	Mosix__SplitResult result = MOSIX__SPLIT_RESULT__INIT;
 	enum split_step step;
 	struct job *j;
 
+	if (m->tied) {
+		note_tied(jobs_find(root->d, root->key.job), m->tied);
+		return;
+	}
 	if (m->start && m->start->spec && m->start->spec->split &&
 	    !find_job(root->d, m->pid, m->pid_start))
 		job_start_split(root->d, root->key.job, m->start);

@@ -453,7 +453,9 @@ static int share_shm(struct container *c, const struct container_trees *t, struc
 		r = container_add(c, ENGINE_SHM_KEY, OWN_SHM_IN_FAMILY, source, false);
 	if (r < 0)
 		return err_sys(e, r, "cannot create " OWN_SHM_IN_FAMILY " for the job");
-	return share_directory(c, t->tree, "/dev/shm", e);
+	snprintf(source, sizeof(source), "%s/dev/shm/", t->tree[1] ? t->tree : "");
+	r = build_bind(c, "home", source, "/dev/shm", true, e);
+	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], false, e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)

@@ -45,9 +45,8 @@ struct container_start {
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
-	bool shares_ipc; /* the job gets no IPC namespace */
-	pid_t joins;     /* not 0: only the PID namespace is new, and the others are those of this
-			    process */
+	bool shares_ipc;    /* the job gets no IPC namespace */
+	int joins;          /* not 0: a pidfd whose namespaces it joins, except that of PIDs */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
 	/*

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
-#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -206,7 +205,7 @@ static void child_join(struct child *k)
 	pid_t pid = -1;
 
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
-	if (setns(pidfd_open(k->s->joins, 0), CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) == 0)
+	if (setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) == 0)
 		pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
 	if (pid == 0) {
 		dprintf(last_pid, "%u", k->s->first_pid - 1);

@@ -5,12 +5,14 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
+#include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -140,6 +142,9 @@ int guest_build_container(struct guest *g, struct err *e)
 	};
 	int r;
 
+	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
+	if (t.shares_shm && !job_copy_is_at_home(&g->copy) && unshare(CLONE_NEWIPC) < 0)
+		return err_sys(e, -errno, "cannot create the job's IPC namespace");
 	FAIL_POINT("guest/cgroup");
 	r = cgroup_create(g->copy.cgroup);
 	if (r == -EEXIST && cgroup_remove(g->copy.cgroup) == 0)
@@ -187,13 +192,18 @@ static int prepare_at_home(void *arg, pid_t init, struct err *e)
 static int start_beside_root(struct guest *g, struct container_start s, struct err *e)
 {
 	const Mosix__Split *split = g->copy.spec->split;
+	_cleanup_fd_ int root = pidfd_open(split->root_init, 0);
 	int none[LINK_STREAM_END];
+	struct proc_stat st;
 
+	/* In the namespaces of a later process with that PID, root would run a user's file. */
+	if (root <= 0 || proc_stat(split->root_init, &st) < 0 || st.start != split->root_start)
+		return err_set(e, -ESRCH, "the job that the process belongs to has ended");
 	memset(none, -1, sizeof(none));
 	(void)cgroup_remove(g->copy.cgroup);
 	free(g->copy.cgroup);
 	s.cgroup = g->copy.cgroup = split->cgroup;
-	s.joins = split->root_init;
+	s.joins = root;
 	s.fds = none;
 	return container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 }

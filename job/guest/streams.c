@@ -46,7 +46,7 @@ struct streams {
 	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
 	bool ended;                           /* init is gone; only remaining output is relayed */
 
-	bool told_unread; /* the deputy must get LINK_OFFSET or LINK_KEYS before the job's end */
+	bool must_tell; /* the deputy must get all control messages before the job's end */
 
 	struct endpoint *ep;
 	bool path_up;        /* the job link has a path (LinkUp) */
@@ -307,7 +307,7 @@ void streams_return_keys(struct streams *s)
 		fifo_drop(keys, part);
 		len -= part;
 	} while (len);
-	s->told_unread = true;
+	s->must_tell = true;
 	fifo_clear(keys);
 }
 
@@ -339,7 +339,7 @@ bool streams_is_finished(const struct streams *s)
 		if (is_output_pipe(s, i) && !endpoint_is_finished(s->ep, i))
 			return false;
 	}
-	if (s->told_unread && !endpoint_control_is_finished(s->ep))
+	if (s->must_tell && !endpoint_control_is_finished(s->ep))
 		return false;
 	return !stdio_has_tty(&s->stdio) || endpoint_is_finished(s->ep, LINK_TTY_OUT);
 }
@@ -360,7 +360,7 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 	if (stream >= endpoint_stream_end(s->ep) || !stdio_has_pipe(&s->stdio, stream))
 		return;
 	le_put(body, offset, sizeof(body));
-	s->told_unread = true;
+	s->must_tell = true;
 	if (endpoint_control_put(s->ep, LINK_OFFSET, (uint16_t)stream, body, sizeof(body)) < 0)
 		log_warn("Job %s: cannot tell its deputy how far it has come in a file",
 			 jobid_str(s->copy->job).s);
@@ -410,6 +410,7 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 	uint8_t body[LINK_CALL_WORDS * sizeof(uint64_t)];
 	const int r = streams_flush(s);
 
+	s->must_tell = true;
 	for (size_t i = 0; i < LINK_CALL_WORDS; i++)
 		le_put(body + i * sizeof(uint64_t), args[i], sizeof(uint64_t));
 	return r < 0 ? r : endpoint_control_put(s->ep, LINK_CALL, call, body, sizeof(body));

@@ -96,10 +96,11 @@ static void on_status(int status)
 	if (WIFEXITED(status) || WIFSIGNALED(status)) {
 		ended = true;
 		end_status = status;
-		if (!job.wait_all && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
+		if (job.wait_all || job.automatic)
+			return;
+		if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 			end_job(false);
-		if (!job.wait_all && !job.automatic)
-			alarm(GRACE_SECONDS);
+		alarm(GRACE_SECONDS);
 		return;
 	}
 	/*

@@ -60,7 +60,8 @@
  *   u64 offset up to which the guest has the stream, and a u32 count. The deputy makes one read of
  *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
  *   deputy treats the input like any other from then on.
- * - FLUSH: act on no further message until the output arg is delivered up to the u64 in the body.
+ * - FLUSH: the job has written its output arg up to the u64 in the body. Later messages wait for
+ *   that; cli/run/deputy_family.c has the exceptions.
  * - CALL: make the enum link_call arg. The body is three u64: an address or a stream, and two
  *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
  *   negative errno. The guest waits for that as for KILLED.
@@ -145,13 +146,19 @@ enum link_kind {
 enum link_call {
 	/* The first four are those of ckpt/process/far_semaphore.h. */
 	LINK_CALL_WAIT,
-	LINK_CALL_POST,
+	LINK_CALL_POST, /* takes the link_output_bit() of each stream that its thread has written */
 	LINK_CALL_VALUE,
 	LINK_CALL_POLL,
 	LINK_CALL_SEEK,
 	LINK_CALL_SYNC,
 	LINK_CALL_TRUNCATE,
 };
+
+/* Returns a bit of its own for each output pipe. */
+static inline uint64_t link_output_bit(unsigned int stream)
+{
+	return stream == LINK_CONTROL ? 0 : UINT64_C(1) << stream / 2;
+}
 
 struct link_frame {
 	enum link_kind kind;

@@ -3,6 +3,7 @@
 #include "job/split/candidates.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -119,6 +120,15 @@ static bool is_promising(const struct worker *w)
 	       program_worker_is_worth_splitting(&at_best);
 }
 
+static void note_tied(pid_t pid, const char *why, struct candidate *ret)
+{
+	pid_t inner;
+
+	if (why && proc_ns_pid(pid, &inner) == 0)
+		snprintf(ret->tied, sizeof(ret->tied), "Process %d could not leave, because it %s.",
+			 (int)inner, why);
+}
+
 static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, size_t count,
 		   struct candidate *ret)
 {
@@ -131,13 +141,19 @@ static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, 
 		if (w->pid != pids[i] || !is_promising(w))
 			continue;
 		looks++;
+		t.obstacle = NULL;
 		if (likeness_may_leave(w->pid, c->init, c->spec) &&
 		    ties_read(w->pid, getsid(w->pid) == c->init ? terminal : 0, &t)) {
 			w->facts.has_semaphores = t.semaphore_count;
-			if (program_worker_is_worth_splitting(&w->facts) &&
-			    plan_make(&ret->plan, w->pid, &t, pids, count) && describe(w, &t, ret))
+			if (!program_worker_is_worth_splitting(&w->facts))
+				t.obstacle = t.semaphore_count ? "gets very small tasks" : NULL;
+			else if (!plan_make(&ret->plan, w->pid, &t, pids, count))
+				t.obstacle =
+					"shares an open file; start workers before opening files";
+			else if (describe(w, &t, ret))
 				return;
 		}
+		note_tied(w->pid, t.obstacle, ret);
 		rest(w);
 	}
 }

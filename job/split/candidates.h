@@ -15,6 +15,7 @@ struct candidate_question {
 
 struct candidate {
 	int64_t search_usec; /* CPU time for looking at all processes */
+	char tied[200];      /* why a busy process has to stay, as a sentence; or empty */
 	pid_t pid;           /* 0: there is none, and the rest is empty */
 	pid_t inner_pid, inner_parent, group;
 	uint64_t start, digest, memory_bytes;

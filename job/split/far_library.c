@@ -2,7 +2,8 @@
 /*
  * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it only counts the
  * threads that are inside the C library's functions. It also replaces poll(), because a pool asks
- * whether its shared pipe has input without wanting to take any.
+ * whether its shared pipe has input without wanting to take any, and write(), because a lock must
+ * not be released before what its thread has written.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -18,6 +19,7 @@
 #include "ckpt/process/far_semaphore.h"
 
 #define POLL_FDS_MAX 256
+#define SHARED_WAIT_MS 5 /* the deputy waits for one thread at a time */
 #define MIXED_POLL_MS 10 /* between two questions to home, while a poll() waits here too */
 
 #define EXPORT __attribute__((visibility("default")))
@@ -29,11 +31,14 @@
 EXPORT int our_poll(struct pollfd *fds, nfds_t count, int timeout_ms) __asm__("poll");
 
 static struct far_state state = {.mark = FAR_MARK};
+/* The argument of FAR_POST. */
+static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
 
 static struct {
 	typeof(sem_wait) *sem_wait, *sem_trywait, *sem_post;
 	typeof(sem_clockwait) *sem_clockwait;
 	typeof(sem_getvalue) *sem_getvalue;
+	typeof(write) *write;
 	typeof(our_poll) *poll;
 } real;
 
@@ -44,6 +49,7 @@ static void find_real(void)
 	*(void **)&real.sem_post = dlsym(RTLD_NEXT, "sem_post");
 	*(void **)&real.sem_clockwait = dlsym(RTLD_NEXT, "sem_clockwait");
 	*(void **)&real.sem_getvalue = dlsym(RTLD_NEXT, "sem_getvalue");
+	*(void **)&real.write = dlsym(RTLD_NEXT, "write");
 	*(void **)&real.poll = dlsym(RTLD_NEXT, "poll");
 }
 
@@ -95,15 +101,16 @@ static int leave(const sem_t *s, int result)
 /* Returns how long the next call may wait, rounded up. @until is NULL if there is no limit. */
 static long next_wait_ms(clockid_t clock, const struct timespec *until)
 {
+	const long most = state.inside > 1 ? SHARED_WAIT_MS : FAR_WAIT_MS;
 	struct timespec now;
 	long nsec;
 
 	if (!until || clock_gettime(clock, &now) < 0 || until->tv_sec > now.tv_sec + 1)
-		return FAR_WAIT_MS;
+		return most;
 	nsec = until->tv_sec < now.tv_sec
 		       ? 0
 		       : (until->tv_sec - now.tv_sec) * 1000000000 + until->tv_nsec - now.tv_nsec;
-	return MIN(howmany(MAX(nsec, 0), 1000000), FAR_WAIT_MS);
+	return MIN(howmany(MAX(nsec, 0), 1000000), most);
 }
 
 static int call(enum far_op op, uintptr_t what, long ms)
@@ -117,7 +124,7 @@ static int call_now(enum far_op op, uintptr_t what)
 	int r;
 
 	do
-		r = call(op, what, 0);
+		r = call(op, what, op == FAR_POST ? (long)written : 0);
 	while (r < 0 && (errno == EINTR || errno == FAR_AGAIN));
 	return r;
 }
@@ -155,6 +162,17 @@ EXPORT int sem_timedwait(sem_t *s, const struct timespec *until)
 EXPORT int sem_trywait(sem_t *s)
 {
 	return leave(s, enter(s) ? call_now(FAR_WAIT, (uintptr_t)s) : REAL(sem_trywait)(s));
+}
+
+EXPORT ssize_t write(int fd, const void *data, size_t len)
+{
+	uint64_t rest = written;
+
+	while (rest && (uint16_t)rest != (uint16_t)(fd + 1))
+		rest >>= FAR_FD_BITS;
+	if (!rest)
+		written = written << FAR_FD_BITS | (uint16_t)(fd + 1);
+	return REAL(write)(fd, data, len);
 }
 
 EXPORT int sem_post(sem_t *s)

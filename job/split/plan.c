@@ -23,6 +23,7 @@ struct planner {
 	pid_t pid;
 	const struct ties *ties;
 	struct holders holders[TIES_FDS_MAX];
+	bool maps_written_file;
 	bool merges;
 	int unused[2]; /* the descriptor that stands for the unused outputs, and inputs; or 0 */
 	unsigned int next_pair;
@@ -48,13 +49,18 @@ static void note_holder(struct planner *p, pid_t holder)
 	while (proc_fds_next(&f)) {
 		const uint64_t name = ties_name(f.dir, f.name);
 
+		for (size_t i = 0; i < p->ties->mapped_count; i++)
+			p->maps_written_file |=
+				p->ties->mapped[i] == name &&
+				fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+				link.st_mode & S_IWUSR;
 		for (size_t i = 0; i < p->ties->fd_count; i++) {
 			const struct tied_fd *fd = &p->ties->fds[i];
 			struct holders *h = &p->holders[i];
 
 			if (fd->name != name ||
 			    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) < 0 ||
-			    (fd->kind != TIED_PIPE &&
+			    (fd->kind != TIED_PIPE && fd->kind != TIED_DELETED &&
 			     !is_same_file(p->pid, fd->number, holder, f.number)))
 				continue;
 			*(holder == p->pid ? &h->own : &h->others) |= link.st_mode & BOTH_ENDS;
@@ -64,10 +70,6 @@ static void note_holder(struct planner *p, pid_t holder)
 	}
 }
 
-/*
- * A program that forks and then reads its own files in both processes sets the offset each time.
- * Such files are close-on-exec, unlike those that a shell has opened for its commands.
- */
 static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 {
 	if (fd->kind == TIED_PIPE)
@@ -75,7 +77,7 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 	if (fd->kind != TIED_FILE)
 		return false;
 	if (is_input(fd))
-		return h->others && !fd->is_at_end && !(fd->flags & O_CLOEXEC);
+		return h->others && !fd->is_at_end;
 	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
 }
 
@@ -129,6 +131,9 @@ static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_de
 	if (fd->kind == TIED_TERMINAL || (fd->flags & O_ACCMODE) == O_RDWR ||
 	    p->next_pair == LINK_STREAM_END)
 		return false;
+	/* A program may lock or map a file that it has opened itself, so a pipe will not do. */
+	if (fd->kind == TIED_FILE && (!is_input(fd) || fd->flags & O_CLOEXEC))
+		return false;
 	if (unused)
 		*stand_in = fd->number;
 	add(p, fd,
@@ -156,7 +161,7 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 {
 	const bool on_demand = is_input(fd) && h->others & S_IRUSR;
 
-	if (fd->kind == TIED_OBJECT)
+	if (fd->kind == TIED_OBJECT || fd->kind == TIED_DELETED)
 		return !h->others;
 	if (fd->kind != TIED_TERMINAL && !has_stream(p, fd))
 		return true;
@@ -188,6 +193,8 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
 
 	for (size_t i = 0; i < count; i++)
 		note_holder(&p, family[i]);
+	if (p.maps_written_file)
+		return false;
 	if (plan_all(&p))
 		return true;
 	/* A late worker of a large pool has more pipes than a job has streams. */

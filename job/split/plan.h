@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides how each descriptor of a running process is to leave with it:
- *
- *	a pipe of which it does not alone have both ends     a stream; on demand if others read it
- *too a file on standard error                             a stream, so that the deputy can speak a
- *file in which others write at the same offset      a stream a file that a shell has others read at
- *that offset   a stream on demand the terminal                                         one of its
- *own any other file, and what nobody else has             moves as in every job
+ * - A pipe becomes a stream, unless the process alone has both ends.
+ * - So does a file on standard error, so that the deputy can speak.
+ * - So does a file with a shared offset, if a shell has opened it for input or standard output.
+ * - Input that others read too is read on demand.
+ * - The process gets a terminal of its own.
+ * - What nobody else has moves as in every job. Anything else keeps the process at home.
  */
 #ifndef MOSIX_JOB_SPLIT_PLAN_H
 #define MOSIX_JOB_SPLIT_PLAN_H

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "common/net/message.h"
+#include "common/system/proc.h"
 #include "job/container/pid_range.h"
 
 struct parts {
@@ -93,13 +94,17 @@ Mosix__JobStart *split_request_new(const struct job_copy *root, const struct std
 {
 	struct parts p = {
 		.start = MOSIX__JOB_START__INIT, .spec = *root->spec, .split = MOSIX__SPLIT__INIT};
+	struct proc_stat init;
 
+	if (!root->init || proc_stat(root->init, &init) < 0)
+		return NULL;
 	make_child(&p.spec);
 	set_descriptors(&p, &c->plan);
 	set_process(&p, c);
 	set_terminal(&p, stdio, c->group);
-	p.split.has_root_init = p.start.has_rivals = true;
+	p.split.has_root_init = p.split.has_root_start = p.start.has_rivals = true;
 	p.split.root_init = root->init;
+	p.split.root_start = init.start;
 	p.split.cgroup = (char *)cgroup;
 	p.spec.split = &p.split;
 	p.start.spec = &p.spec;

@@ -42,7 +42,7 @@ static bool find_kind(const struct statx *st, const char *target, dev_t terminal
 		 makedev(st->stx_rdev_major, st->stx_rdev_minor) == terminal)
 		fd->kind = TIED_TERMINAL;
 	else if (S_ISREG(st->stx_mode))
-		fd->kind = st->stx_nlink ? TIED_FILE : TIED_OBJECT;
+		fd->kind = st->stx_nlink ? TIED_FILE : TIED_DELETED;
 	else if (!S_ISDIR(st->stx_mode) &&
 		 !(S_ISCHR(st->stx_mode) && st->stx_rdev_major == MEM_MAJOR))
 		return false;
@@ -118,8 +118,10 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 		read_library(m, t);
 	if (!m->shared)
 		return false;
-	if (!m->writable)
+	if (!m->writable && t->mapped_count < TIES_MAPPED_MAX) {
+		t->mapped[t->mapped_count++] = hash_more(HASH_START, m->name, strlen(m->name));
 		return m->name[proc_name_length(m->name)] || tasks_is_kernel_file(m->name);
+	}
 	if (strncmp(m->name, SEMAPHORE_PREFIX, strlen(SEMAPHORE_PREFIX)) != 0 ||
 	    m->end - m->start != FAR_PAGE_BYTES || t->semaphore_count == FAR_SEMAPHORES_MAX)
 		return true;
@@ -140,13 +142,18 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 {
 	struct proc_stat st;
 
+	ret->obstacle = NULL;
 	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
 		return false;
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
-	return tasks_each_thread_of(pid, has_child, NULL) == 0 &&
-	       read_descriptors(pid, terminal, ret) &&
-	       proc_maps_each(pid, check_mapping, ret) == 0 &&
-	       (ret->library || !ret->semaphore_count);
+	if (tasks_each_thread_of(pid, has_child, NULL) != 0)
+		ret->obstacle = "has children";
+	else if (!read_descriptors(pid, terminal, ret))
+		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
+	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||
+		 (ret->semaphore_count && !ret->library))
+		ret->obstacle = "shares memory";
+	return !ret->obstacle;
 }
 
 uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count)

@@ -12,6 +12,7 @@
 #include "job/init/init.h"
 
 #define TIES_FDS_MAX INIT_DESCRIPTORS_MAX
+#define TIES_MAPPED_MAX 256
 
 struct tied_fd {
 	int number, flags;
@@ -19,6 +20,7 @@ struct tied_fd {
 		TIED_NOTHING, /* such as /dev/null or a directory */
 		TIED_PIPE,
 		TIED_FILE,
+		TIED_DELETED,
 		TIED_TERMINAL,
 		TIED_OBJECT, /* of the kernel, such as an eventfd */
 	} kind;
@@ -34,6 +36,10 @@ struct ties {
 	uint64_t semaphores[FAR_SEMAPHORES_MAX], library; /* as in the message Split */
 	size_t semaphore_count;
 	bool is_in_library;
+	uint64_t mapped[TIES_MAPPED_MAX]; /* ties_name() of each read-only shared mapping */
+	size_t mapped_count;
+	const char
+		*obstacle; /* why ties_read() has failed, after the words "because it"; or NULL */
 };
 
 /*

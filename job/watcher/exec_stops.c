@@ -52,9 +52,13 @@ struct exec_stops {
 };
 
 static sigjmp_buf seize_timeout;
+static volatile sig_atomic_t is_seizing; /* the job's user can send SIGALRM at any time */
 
 static void on_alarm(int sig)
 {
+	if (!is_seizing)
+		return;
+	is_seizing = false;
 	siglongjmp(seize_timeout, 1);
 }
 
@@ -75,8 +79,10 @@ static bool seize(pid_t pid)
 
 	if (sigsetjmp(seize_timeout, true))
 		return status_number(pid, "\nTracerPid:") == (uint64_t)getpid();
+	is_seizing = true;
 	ualarm(SEIZE_USEC, 0);
 	r = ptrace(PTRACE_SEIZE, pid, 0, PTRACE_O_TRACEEXEC);
+	is_seizing = false;
 	ualarm(0, 0);
 	return r == 0;
 }

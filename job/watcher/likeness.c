@@ -74,14 +74,17 @@ static bool is_first_process(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
 	return proc_stat(pid, &st) < 0 || (st.parent == init && getpgid(pid) == pid);
 }
 
-bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
+bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid)
 {
 	char root[2];
 
-	/* Every other namespace needs a capability, which a job has only in a new user namespace.
-	 */
+	/* A job can create other namespaces only inside a new user namespace. */
 	return tasks_namespace(pid, "user") == tasks_namespace(init, "user") &&
 	       readlink(proc_path(pid, "root").s, root, sizeof(root)) == 1 &&
-	       !is_first_process(pid, init, spec) && has_ordinary_status(pid, init, spec->uid) &&
-	       has_room_for_deputy(pid);
+	       has_ordinary_status(pid, init, uid) && has_room_for_deputy(pid);
+}
+
+bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
+{
+	return !is_first_process(pid, init, spec) && likeness_is_ordinary(pid, init, spec->uid);
 }

@@ -11,9 +11,10 @@
 bool likeness_is_deputy(pid_t pid);
 /*
  * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
- * seccomp filters or CPUs, or has limits in which a deputy might not start. Also false for the
- * job's first process.
+ * seccomp filters or CPUs, or has limits in which a deputy might not start.
  */
+bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid);
+/* The same, but false for the job's first process too. */
 bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec);
 
 #endif

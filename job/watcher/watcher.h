@@ -2,7 +2,7 @@
 /*
  * mosix-watcher sends the programs of a family's root to other nodes (doc/families.md). It is a
  * fork of the guest that has the identity of the job's user. Its one further right is to trace the
- * processes of that job, so a job that deceives it gains nothing.
+ * processes of that job. That includes mosix-init, so it takes their PIDs only from the kernel.
  */
 #ifndef MOSIX_JOB_WATCHER_WATCHER_H
 #define MOSIX_JOB_WATCHER_WATCHER_H

@@ -56,8 +56,8 @@ try "signals reach it" signals
 
 terminal() {
 	gives $'terminal\r\nstatus 0\r' <<-'SH'
-		SHELL=/bin/bash script -qec "mosix-run --spread --on n2 bash -c '(leave; [ -t 1 ] && echo terminal >/dev/tty); echo status \$?'" /dev/null < <(await end)
-		: >end; wait $!
+		mkfifo keys
+		SHELL=/bin/bash script -qec "mosix-run --spread --on n2 bash -c '(leave; [ -t 1 ] && echo terminal >/dev/tty); echo status \$?'" /dev/null <>keys
 	SH
 }
 try "it keeps a terminal" terminal
@@ -93,6 +93,38 @@ queues() {
 	SH
 }
 try "a worker with threads sees the true state of queues and locks" queues
+
+full_pipe() {
+	gives 600000 <<-'SH'
+		spread python3 - <<-'PY'
+		import multiprocessing as m, time, work
+		tasks, results = m.JoinableQueue(), m.Queue()
+		def worker():
+		    work.leave()
+		    for i in range(3): tasks.get(); results.put(bytes(100000)); time.sleep(0.05); tasks.task_done()
+		for i in range(2): m.Process(target=worker).start()
+		for i in range(6): tasks.put(i)
+		tasks.join(); print(sum(len(results.get()) for i in range(6)))
+		PY
+	SH
+}
+try "a full pipe stops only the thread that writes it, and its lock" full_pipe
+
+stays_for() { # CODE-BEFORE-THE-FORK [CODE-IN-THE-WORKER]
+	gives 'shares an open file' <<-SH
+		seq 9 >f
+		mosix-run --spread --on n2 python3 -c 'import mmap, os; $1
+		if os.fork(): os.wait(); exit()
+		${2:-}
+		while not os.path.exists("end"): sum(range(300000))' &
+		until mosixctl explain \$! 2>&1 | grep -o 'shares an open file'; do sleep 0.1; done; : >end; wait
+	SH
+}
+try "a worker stays for an offset in a file of its parent, and explain says so" stays_for 'f = open("f")'
+try "also for a deleted file" stays_for 'a = open("f", "w"); b = open("f"); os.unlink("f")' \
+	'c = open(f"/dev/fd/{a.fileno()}", "w"); a.close(); b.close()'
+try "and for a mapping of a file that its parent writes" stays_for 'f = open("f", "a")' \
+	'f.close(); m = mmap.mmap(os.open("f", os.O_RDONLY), 0, prot=mmap.PROT_READ)'
 
 # The worker that has no reason to stay starts last, and its departure ends the others.
 tied_workers() {

@@ -135,6 +135,35 @@ terminal() {
 }
 try "job control works in a cluster shell" terminal
 
+locks() {
+	gives $'home\nlocked\nflock: 2: No locks available' <<-'SH'
+		program far <<<'eval "$1"'
+		spread 'exec 9>lock; far "where; flock 9"; flock -n lock true || echo locked'
+		spread 'far "flock 2" 2>log; cat log'
+	SH
+}
+try "a lock on an inherited file holds, or fails" locks
+
+hasty_poll() {
+	gives $'away\ninput' <<-'SH'
+		program far <<<'where; read -t 0 && echo input'
+		spread '{ seq 3; : >written; } | { await written; far; :; }'
+	SH
+}
+try "a poll without a wait finds shared input" hasty_poll
+
+no_gain() {
+	local queue
+	queue=$(lab sh n2 ipcmk -Q | grep -o '[0-9]*$')
+	on_exit "lab sh n2 ipcrm -q $queue"
+	gives $'away\n1' <<-'SH'
+		program far <<<'where; wc -l </proc/sysvipc/msg'
+		spread 'touch ready; await go; far' & await ready
+		pkill -ALRM -u alice -x mosix-watcher; : >go; wait
+	SH
+}
+try "the watcher ignores its user's SIGALRM, and a child does not see its node's IPC" no_gain
+
 crashes() { # NODE POINT
 	lab sh "$1" sh -c "mkdir -p /run/mosix-fail; chmod 777 /run/mosix-fail"
 	[ "$1" = n1 ] || lab sh "$1" sh -c "echo kill >/run/mosix-fail/$2"

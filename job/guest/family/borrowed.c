@@ -16,9 +16,9 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/split/ties.h"
+#include "job/watcher/likeness.h"
 
-/* Both ends give the pipe of stream n the inode number FIRST_PIPE + n, which none is likely to
- * have. */
+/* Both ends give the pipe of stream n the unlikely inode number FIRST_PIPE + n. */
 #define FIRST_PIPE 0xffffff00u
 
 static int tell_criu(const struct job_copy *c)
@@ -66,6 +66,7 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 	return cgroup_pids(c->cgroup, NULL, 0) == 2 + job_spec_has_placeholder(spec) &&
 	       tasks_namespace(spec->split->pid, "pid") ==
 		       tasks_namespace(spec->split->root_init, "pid") &&
+	       likeness_is_ordinary(spec->split->pid, spec->split->root_init, spec->uid) &&
 	       ties_read(spec->split->pid, spec->split->tty_device, &t) && !t.is_in_library &&
 	       ties_digest(&t, spec->file_fds, spec->n_file_fds) == spec->split->digest;
 }

@@ -119,11 +119,21 @@ static void ask(bool is_first)
 	try_again();
 }
 
+static void report_tied(struct candidate *c)
+{
+	Mosix__SplitRequest m = MOSIX__SPLIT_REQUEST__INIT;
+
+	m.tied = c->tied;
+	daemon_send(split.daemon, MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST, &m.base);
+}
+
 static void on_candidate(void *arg, void *answer)
 {
 	struct candidate *c = answer;
 	struct proc_stat st;
 
+	if (c && *c->tied)
+		report_tied(c);
 	split.question.failed = 0;
 	/* A worker that has outlived its guest may yet freeze the cgroup of an earlier split. */
 	snprintf(split.cgroup, sizeof(split.cgroup), "%s/split.%" PRIu64, split.copy->cgroup,

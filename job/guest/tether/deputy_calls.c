@@ -12,10 +12,15 @@ _Static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POS
 		       (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
 	       "the same numbers");
 
+bool deputy_call_is_lock(int number)
+{
+	return number == SYS_flock || number == SYS_fcntl;
+}
+
 bool deputy_call_is_known(int number)
 {
-	return number == FAR_CALL || number == SYS_lseek || number == SYS_fsync ||
-	       number == SYS_fdatasync || number == SYS_ftruncate;
+	return deputy_call_is_lock(number) || number == FAR_CALL || number == SYS_lseek ||
+	       number == SYS_fsync || number == SYS_fdatasync || number == SYS_ftruncate;
 }
 
 /* Returns LINK_CONTROL if the descriptor is none of the job's streams. */
@@ -30,6 +35,15 @@ static unsigned int find_stream(const struct stdio *stdio, pid_t tid, uint64_t f
 	return LINK_CONTROL;
 }
 
+static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)
+{
+	uint64_t streams = 0;
+
+	for (; fds; fds >>= FAR_FD_BITS)
+		streams |= link_output_bit(find_stream(stdio, tid, (uint16_t)(fds - 1)));
+	return streams;
+}
+
 bool deputy_call_translate(const struct shared_input *input, const struct held_call *call,
 			   struct deputy_call *ret)
 {
@@ -39,6 +53,8 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 
 	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
 		*ret = (struct deputy_call){(enum link_call)a[0], {a[1], a[2]}};
+		if (a[0] == FAR_POST)
+			ret->args[1] = find_written(stdio, call->tid, a[2]);
 		return a[0] < FAR_POLL;
 	}
 	stream = find_stream(stdio, call->tid, a[call->number == FAR_CALL]);
@@ -52,5 +68,6 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 	else if (call->number == SYS_ftruncate)
 		ret->kind = LINK_CALL_TRUNCATE;
 	return stream != LINK_CONTROL &&
-	       (!link_is_input(stream) || shared_input_is_at_home(input, stream));
+	       (!link_is_input(stream) || deputy_call_is_lock(call->number) ||
+		shared_input_is_at_home(input, stream));
 }

@@ -14,6 +14,8 @@ struct deputy_call {
 };
 
 bool deputy_call_is_known(int number);
+/* Such a call has to fail: it would lock only the pipe. */
+bool deputy_call_is_lock(int number);
 /* Returns false if this @call is not for the deputy after all. */
 bool deputy_call_translate(const struct shared_input *input, const struct held_call *call,
 			   struct deputy_call *ret);

@@ -35,7 +35,7 @@
 		SKIP(BPF_JSET, O_DIRECTORY | O_EXCL | O_TRUNC | O_PATH, 2, 0), \
 		SKIP(BPF_JSET, O_RDWR | O_NONBLOCK, 0, 1), HOLD, ALLOW
 
-/* An automatic child has no IPC namespace, and must not use that of a foreign node. */
+/* The tether holds no 32-bit calls, and away from home these would miss the family's objects. */
 static const struct sock_filter foreign_i386_ipc[] = {
 	SKIP(BPF_JEQ, AUDIT_ARCH_I386, 0, 8),
 	LOAD(nr),
@@ -99,6 +99,14 @@ static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter
 	const uint8_t n = (uint8_t)MIN(spec->n_file_fds, STDIO_PIPES_MAX);
 	const struct sock_filter library[] = {SKIP(BPF_JEQ, FAR_CALL, 0, 1), HOLD};
 	const struct sock_filter files[] = {
+		SKIP(BPF_JEQ, SYS_fcntl, 0, 6),
+		LOAD(args[1]),
+		SKIP(BPF_JEQ, F_SETLK, 9, 0),
+		SKIP(BPF_JEQ, F_SETLKW, 8, 0),
+		SKIP(BPF_JEQ, F_OFD_SETLK, 7, 0),
+		SKIP(BPF_JEQ, F_OFD_SETLKW, 6, 0),
+		ALLOW,
+		SKIP(BPF_JEQ, SYS_flock, 4, 0),
 		SKIP(BPF_JEQ, SYS_lseek, 3, 0),
 		SKIP(BPF_JEQ, SYS_fsync, 2, 0),
 		SKIP(BPF_JEQ, SYS_fdatasync, 1, 0),

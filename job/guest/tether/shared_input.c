@@ -84,10 +84,18 @@ static void fetch(struct shared_input *s, const struct awaited *a, unsigned int 
 		s->is_open[stream] = streams_want(s->streams, stream, LINK_WANT_ALL) == 0;
 }
 
-void shared_input_fetch(struct shared_input *s, const struct awaited_input *a)
+bool shared_input_fetch(struct shared_input *s, const struct awaited_input *a)
 {
-	for (size_t i = 0; i < MIN(a->count, AWAITED_MAX); i++)
-		fetch(s, &a->list[i], find_stream(s, &a->list[i]));
+	bool has_opened = false;
+
+	for (size_t i = 0; i < MIN(a->count, AWAITED_MAX); i++) {
+		const unsigned int stream = find_stream(s, &a->list[i]);
+		const bool was_open = s->is_open[stream];
+
+		fetch(s, &a->list[i], stream);
+		has_opened |= !was_open && s->is_open[stream];
+	}
+	return has_opened;
 }
 
 /* A read still waits if nothing has arrived since the sample before, which has ended earlier. */

@@ -27,8 +27,8 @@ struct shared_input {
 uint8_t shared_input_list(const Mosix__JobSpec *spec, uint32_t ret[SHARED_INPUT_FDS_MAX]);
 /* True if @stream is a pipe on demand, and none of its input waits here. */
 bool shared_input_is_at_home(const struct shared_input *s, unsigned int stream);
-/* Fetches what a call waits for that the tether still holds. */
-void shared_input_fetch(struct shared_input *s, const struct awaited_input *a);
+/* Fetches what a held call waits for. Returns true if it has just asked for all of an input. */
+bool shared_input_fetch(struct shared_input *s, const struct awaited_input *a);
 /* The same for the calls that a sample has found, which may have ended since. */
 void shared_input_fetch_sampled(struct shared_input *s, const struct awaited_input *a);
 

@@ -41,6 +41,8 @@
 /* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
 #define DATAGRAMS_MAX 100
 #define DATAGRAM_SECONDS 60.0
+/* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
+#define INPUT_ROUND_TRIPS 3
 #define CHATTER_CALLS 500
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
@@ -53,6 +55,7 @@ struct call {
 	bool is_judged;
 	struct verdict verdict;
 	struct deputy_call for_deputy;
+	unsigned int round_trips; /* to the deputy, after which it goes on; 0: it wants a result */
 	ev_tstamp asked_at;
 	struct call *prev, *next;
 };
@@ -163,7 +166,12 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	c->is_judged = true;
 	c->verdict = j->verdict;
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
-	shared_input_fetch(&t->input, &j->input);
+	/* A poll() without a wait must find the input that is there. */
+	if (shared_input_fetch(&t->input, &j->input)) {
+		c->verdict.kind = VERDICT_CALL;
+		c->for_deputy = (struct deputy_call){LINK_CALL_POLL, {LINK_CONTROL}};
+		c->round_trips = INPUT_ROUND_TRIPS;
+	}
 	if (c->verdict.kind == VERDICT_LEADS)
 		streams_tell_deputy(t->streams, LINK_LEADS, c->what.number == SYS_setsid);
 	if (c->verdict.kind == VERDICT_GO_ON || c->verdict.kind == VERDICT_LEADS)
@@ -290,6 +298,16 @@ static void start_errand(struct tether *t, const struct call *c)
 		t->errand.state = ERRAND_AT_DEPUTY;
 }
 
+static void end_round_trip(struct tether *t)
+{
+	struct call *c, *next;
+
+	t->errand.state = ERRAND_NONE;
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (c->round_trips && is_same_call(&c->what, &t->errand.what) && !--c->round_trips)
+			let_go_on(t, c);
+}
+
 /* Gives the result to the call that has sent the signal, or to its repetition. */
 static void deliver_result(struct tether *t)
 {
@@ -367,6 +385,8 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 		(void)answer(t, c, -EBADF, 0);
 	else if (!is_for_deputy)
 		let_go_on(t, c);
+	else if (deputy_call_is_lock(c->what.number))
+		(void)answer(t, c, -ENOLCK, 0);
 	else if (c->for_deputy.kind == LINK_CALL_POST)
 		(void)answer(t, c,
 			     streams_call(t->streams, LINK_CALL_POST, c->for_deputy.args) < 0
@@ -393,7 +413,9 @@ static void advance(struct tether *t)
 {
 	struct call *c;
 
-	if (t->errand.state == ERRAND_DONE)
+	if (t->errand.state == ERRAND_DONE && awaited_input_is_call(t->errand.what.number))
+		end_round_trip(t);
+	else if (t->errand.state == ERRAND_DONE)
 		deliver_result(t);
 	if (t->errand.state == ERRAND_AT_JOBS && kill(t->errand.what.tid, 0) < 0)
 		t->errand.state = ERRAND_NONE;

@@ -223,7 +223,8 @@ static void test_files(void **state)
 	lseek(in, 0, SEEK_END);
 	assert_true(START(in) && make_plan() && plan.file_count == 0);
 	child_flags = O_CLOEXEC;
-	assert_true(START(open_file(O_RDONLY)) && make_plan() && plan.file_count == 0);
+	assert_true(START(-1, -1, -1, open_file(O_RDONLY)) && !make_plan());
+	assert_true(START(-1, -1, -1, open_file(O_WRONLY)) && !make_plan());
 }
 
 static void test_objects(void **state)
