@@ -187,7 +187,8 @@ int worker_tell_criu(struct worker *w, struct criu *c)
 
 void worker_hurry(bool on)
 {
-	(void)setpriority(PRIO_PROCESS, 0, on ? HURRY_NICE : 0);
+	(void)setpriority(PRIO_PROCESS, 0,
+			  on ? HURRY_NICE : getpriority(PRIO_PROCESS, (id_t)getppid()));
 }
 
 void worker_criu_opts(CriuOpts *o, int images, bool own_network)

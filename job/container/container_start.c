@@ -205,6 +205,7 @@ static void child_join(struct child *k)
 	pid_t pid = -1;
 
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
+	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
 	if (setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) == 0)
 		pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
 	if (pid == 0) {

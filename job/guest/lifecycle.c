@@ -37,6 +37,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 
+#define FAMILY_NICE (-10)
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 #define REAP_MS 20      /* between two searches for zombies while the copy is being killed */
 
@@ -142,6 +143,9 @@ int guest_build_container(struct guest *g, struct err *e)
 	};
 	int r;
 
+	/* Other nodes are idle while a start or a split waits behind the family's processes. */
+	if (g->copy.spec->spread || g->copy.spec->automatic)
+		(void)setpriority(PRIO_PROCESS, 0, FAMILY_NICE);
 	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
 	if (t.shares_shm && !job_copy_is_at_home(&g->copy) && unshare(CLONE_NEWIPC) < 0)
 		return err_sys(e, -errno, "cannot create the job's IPC namespace");

@@ -18,6 +18,7 @@
 
 #define RUNS_MAX 1024
 #define TREE_MAX 32 /* a run with more processes counts as a parallel one */
+#define CROWD 2
 #define DEPTH_MAX 8
 #define SAMPLE_FIRST_SECONDS 0.04
 #define SAMPLE_LAST_SECONDS 2.0
@@ -186,6 +187,22 @@ bool runs_has_heavy(const struct runs *r, uint64_t key)
 		    program_run_is_worth_sending(&run->used))
 			return true;
 	return false;
+}
+
+bool runs_find_crowd(struct runs *r, uint64_t key)
+{
+	unsigned int count = 0;
+	struct proc_stat st;
+
+	/* From the oldest; the latest is the one that asks. */
+	for (struct run *run = r->list ? r->list->prev : NULL; run != r->list && count < CROWD;
+	     run = run->prev) {
+		if (run->key != key || run->is_deputy)
+			continue;
+		run->is_busy = proc_stat(run->pid, &st) == 0 && st.state == 'R';
+		count += run->is_busy;
+	}
+	return count == CROWD;
 }
 
 bool runs_is_placed(const struct runs *r, pid_t pid)

@@ -25,6 +25,8 @@ void runs_take_report(struct runs *r, pid_t pid, const struct deputy_report *rep
 
 /* True if a run of that program that has not ended would have been worth sending. */
 bool runs_has_heavy(const struct runs *r, uint64_t key);
+/* True if several runs of that program are busy now. They then count as rivals. */
+bool runs_find_crowd(struct runs *r, uint64_t key);
 /* True if @pid is part of a run for which home was chosen, and that does one thing at a time. */
 bool runs_is_placed(const struct runs *r, pid_t pid);
 /* Counts the busy processes that have not asked for a node. */

@@ -66,14 +66,26 @@ static uint64_t find_key(pid_t pid, const char *path, enum program_kind kind)
 	return program_key(whole, kind, args, (size_t)len);
 }
 
-static bool is_worth_sending(const struct watcher *w, enum program_kind kind, uint64_t key)
+static bool is_in_pipeline(pid_t pid)
+{
+	char start[sizeof("pipe:")] = "";
+
+	return readlink(proc_path(pid, "fd/0").s, start, sizeof(start) - 1) > 0 &&
+	       !strcmp(start, "pipe:");
+}
+
+static bool is_worth_sending(const struct watcher *w, pid_t pid, enum program_kind kind,
+			     uint64_t key)
 {
 	const enum program_advice advice = program_history_ask(w->history, key);
 
 	if (!key || advice == PROGRAM_BOUND)
 		return false;
-	return advice == PROGRAM_HEAVY || (advice == PROGRAM_UNKNOWN && kind == PROGRAM_KNOWN) ||
-	       runs_has_heavy(w->runs, key);
+	if (advice == PROGRAM_HEAVY || runs_has_heavy(w->runs, key))
+		return true;
+	/* Nobody starts a program several times at once unless it takes a while. */
+	return advice == PROGRAM_UNKNOWN &&
+	       (kind == PROGRAM_KNOWN || (runs_find_crowd(w->runs, key) && !is_in_pipeline(pid)));
 }
 
 /* Returns true if the process will become a deputy. */
@@ -93,7 +105,7 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 		return false;
 	if (key)
 		runs_add(w->runs, pid, key);
-	if (named || is_worth_sending(w, kind, key)) {
+	if (named || is_worth_sending(w, pid, kind, key)) {
 		d.rivals = runs_count_rivals(w->runs);
 		return likeness_may_leave(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
 	}

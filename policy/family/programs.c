@@ -16,7 +16,7 @@
 #define GAIN_MAX_MS 2000    /* so that one long run does not send a hundred short ones */
 #define BYTES_PER_MS 200000 /* that home can serve */
 #define NAME_LENGTH_MAX 63
-#define SPLIT_PROGRAM_MS 500 /* for a process that has had its chance at execve() */
+#define SPLIT_PROGRAM_MS 250 /* for a process that has had its chance at execve() */
 #define MOVED_BYTES_PER_MS (1 << 20)
 #define DEPUTY_CALL_MS 2 /* of CPU time that pay for a call through the deputy */
 #define NEAR_CALLS_PER_MS 20
