@@ -29,6 +29,7 @@ struct balancer {
 	struct node_facts *nodes;
 	struct job_facts *jobs;
 	size_t node_max, job_max;
+	int64_t splits_until_ms; /* see SPLIT_LOAD_MS */
 };
 
 /* balancer.c */

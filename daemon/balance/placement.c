@@ -19,6 +19,8 @@
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
+#define SPLIT_LOAD_MS 10000 /* for which samples may show the work for a split */
+
 static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struct place_request *rq)
 {
 	const Mosix__JobSpec *s = m->spec;
@@ -149,12 +151,22 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 			b->nodes[count++] = b->nodes[i];
 	v->node_count = count;
 	for (size_t i = 0; m->spec->automatic && i < v->job_count; i++) {
-		if (b->jobs[i].job != root)
+		const struct job *j = jobs_find(d, b->jobs[i].job);
+
+		if (b->jobs[i].job == root)
+			b->jobs[i].demand =
+				DEMAND_EXPECTED * (stayers + MIN(m->rivals, UINT16_MAX));
+		else if (j && j->spec->split && j->copy.gen == 1)
+			b->jobs[i].demand = 0; /* it is leaving */
+		else
 			continue;
-		b->jobs[i].demand = DEMAND_EXPECTED * (stayers + MIN(m->rivals, UINT16_MAX));
-		b->jobs[i].here_ms =
-			INT32_MAX; /* a young job would count as one process at least */
+		/* A young job would count as one process at least. */
+		b->jobs[i].here_ms = INT32_MAX;
+		if (b->jobs[i].job != root)
+			b->splits_until_ms = v->now_ms + SPLIT_LOAD_MS;
 	}
+	/* Otherwise the work for some splits would drive all other workers away. */
+	v->jobs_only = m->spec->split && v->now_ms < b->splits_until_ms;
 }
 
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,

@@ -179,6 +179,8 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
 		r = family_socket_listen(g->family_socket, e);
+	if (r >= 0 && g->copy.spec->split)
+		r = borrowed_make_dir(&g->copy, g->copy.spec->pid, e);
 	return r;
 }
 

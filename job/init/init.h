@@ -102,6 +102,8 @@ struct init_descriptor {
 };
 
 #define INIT_PLACEHOLDER_NAME "mosix-parent"
+/* The working directory of an init that adopts process %u; criu mounts a /proc there. */
+#define INIT_SPLIT_DIR "/run/mosix/split-%u"
 #define INIT_PIDS_MIN 1000 /* the lowest start of a PidRange */
 #define INIT_DESCRIPTORS_MAX 250
 #define INIT_LIMITS_MAX 32

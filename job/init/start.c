@@ -42,6 +42,15 @@ void init_fail(enum init_stage stage, uint32_t detail, int error)
 	_exit(126);
 }
 
+static void enter_split_dir(uint32_t pid)
+{
+	char path[sizeof(INIT_SPLIT_DIR) + 16];
+
+	snprintf(path, sizeof(path), INIT_SPLIT_DIR, pid);
+	if (chdir(path) < 0)
+		init_fail(INIT_STAGE_CWD, 0, errno);
+}
+
 struct loaded_spec {
 	struct init_spec spec;
 	void *data;
@@ -289,8 +298,8 @@ struct started init_start(void)
 		(void)ioctl(tty, TIOCSCTTY, 0);
 	if (!s->adopts)
 		descriptors_install(s);
-	else if (chdir("/run") < 0)
-		init_fail(INIT_STAGE_CWD, 0, errno);
+	else
+		enter_split_dir(s->pid);
 	randomise_first_pid();
 	job.other_pid = s->pid && !is_possible_pid(s->pid > s->parent_pid ? s->pid : s->parent_pid);
 	if (job.other_pid && s->automatic)

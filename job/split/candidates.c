@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -158,22 +159,52 @@ static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, 
 	}
 }
 
+static bool is_lent(const struct candidate_question *q, pid_t pid)
+{
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+		if (q->lent[i] == pid)
+			return true;
+	return false;
+}
+
+/* A lent process is no candidate, but it still shares descriptors. Returns the count or -errno. */
+static int list_family(const struct job_copy *c, const struct candidate_question *q, pid_t **ret)
+{
+	int count = tasks_list(c->cgroup, ret);
+	pid_t *all =
+		count < 0 ? NULL
+			  : reallocarray(*ret, (size_t)count + CANDIDATES_LENT_MAX, sizeof(*all));
+
+	if (!all)
+		return -EIO;
+	*ret = all;
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+		if (q->lent[i])
+			all[count++] = q->lent[i];
+	return count;
+}
+
 static int search(const struct job_copy *c, const void *question, void *answer)
 {
 	const struct file_user user = job_spec_user(c->spec);
 	const int64_t begun_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
 	const struct candidate_question *q = question;
 	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(c->cgroup, &pids);
+	const int count = list_family(c, q, &pids);
 	struct candidate *ret = answer;
 	uint32_t busy = 0;
 
 	if (count < 0 || file_reader_become(&user) < 0)
 		return -EIO;
-	if (q->failed)
-		rest(&workers[q->failed % WORKERS_MAX]);
-	for (int i = 0; i < count; i++)
-		busy += sample(pids[i]);
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+		if (q->failed[i])
+			rest(&workers[q->failed[i] % WORKERS_MAX]);
+	for (int i = 0; i < count; i++) {
+		if (is_lent(q, pids[i]))
+			workers[pids[i] % WORKERS_MAX].is_busy = false;
+		else
+			busy += sample(pids[i]);
+	}
 	choose(c, q->terminal, pids, (size_t)count, ret);
 	ret->rivals = MAX(busy, 1) - 1;
 	ret->search_usec = (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000;

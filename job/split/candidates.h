@@ -7,10 +7,13 @@
 #include "job/split/plan.h"
 
 #define CANDIDATE_COMMAND_MAX 256
+#define CANDIDATES_LENT_MAX 8 /* splits at a time */
 
 struct candidate_question {
 	dev_t terminal; /* of the job, or 0 */
-	pid_t failed;   /* could not leave, and so has to wait ever longer; or 0 */
+	/* Unused entries are 0. */
+	pid_t lent[CANDIDATES_LENT_MAX];   /* are leaving, perhaps from another cgroup */
+	pid_t failed[CANDIDATES_LENT_MAX]; /* could not leave, and so have to wait ever longer */
 };
 
 struct candidate {

@@ -121,6 +121,8 @@ static double tasks_now(const struct balance *b, const struct balance_view *v)
 {
 	double jobs = tasks_of_jobs(b, v);
 
+	if (v->jobs_only)
+		return jobs;
 	if (!v->job_count && v->self->jobs + v->self->guests)
 		return v->self->runnable; /* the caller gave no list of jobs */
 	return has_recent_sample(b, v) ? jobs + b->others[0] : fmax(jobs, v->self->runnable);

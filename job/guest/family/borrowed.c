@@ -4,8 +4,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/tasks.h"
@@ -20,6 +24,25 @@
 
 /* Both ends give the pipe of stream n the unlikely inode number FIRST_PIPE + n. */
 #define FIRST_PIPE 0xffffff00u
+
+int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/ext" INIT_SPLIT_DIR, c->container.dir, pid);
+	return mkdir(path, 0755) < 0 ? err_sys(e, -errno, "cannot create %s", path) : 0;
+}
+
+/* A criu that has died leaves its mount point. */
+void borrowed_remove_dir(const struct job_copy *c, uint32_t pid)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/ext" INIT_SPLIT_DIR "/proc.crtools", c->container.dir,
+		 pid);
+	(void)rmdir(path);
+	(void)rmdir(dirname(path));
+}
 
 static int tell_criu(const struct job_copy *c)
 {

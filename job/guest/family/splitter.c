@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Takes one process after the other through a split; see splitter.h. */
+/* Searches for processes, and takes each through its split; see splitter.h. */
 #include "job/guest/family/splitter.h"
 
 #include <errno.h>
@@ -27,11 +27,13 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/family/borrowed.h"
 #include "job/split/convert.h"
 #include "job/split/request.h"
 #include "job/watcher/deputy_call.h"
 
 #define SEARCH_SECONDS 0.2
+#define NEXT_SECONDS 0.02 /* after a find; home has declined by then, if it will */
 #define QUIET_SECONDS 1.0 /* if the job is idle, or home is its best node */
 #define IDLE_USEC 5000    /* of CPU time since the last search */
 #define SEARCH_SHARE 200  /* searches in vain take at most this fraction of a CPU */
@@ -40,83 +42,102 @@
 #define CONVERT_MS 5000
 #define CONVERT_TRIES 100
 
-enum split_state {
-	SEARCHING,
+enum loan_state {
+	UNUSED,
 	ASKING,     /* home has not said yet whether the process has left */
 	CONVERTING, /* it has, but the original is still its program, and frozen */
 	RELEASING,  /* the process returns to the root's cgroup */
 	BRIEFING,   /* the new deputy has yet to fetch its job */
 };
 
-static struct {
-	enum split_state state;
-	const struct job_copy *copy;
-	struct daemon_connection *daemon;
-	const struct stdio *stdio;
-	char cgroup[PATH_MAX];
-	struct inspector inspector;
-	struct candidate_question question;
-	uint64_t searched_usec; /* the job's CPU time then */
-	ev_timer timer;
-	ev_io deputies;
-
-	/* The present split. */
+struct loan {
+	enum loan_state state;
 	Mosix__JobStart *start;
 	uint64_t serial;
+	char cgroup[PATH_MAX];
 	ev_tstamp asked_at;
-	double pause;       /* after it */
-	unsigned int tries; /* to convert the process */
+	ev_timer timer;
+	unsigned int tries; /* to ask, and later to convert the process */
 	int pidfd;
 	int gifts[1 + FAR_SEMAPHORES_MAX]; /* for the deputy */
 	size_t gift_count;
+};
+
+static struct {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	const struct stdio *stdio;
+	struct inspector inspector;
+	struct candidate_question question;
+	uint64_t searched_usec; /* the job's CPU time then */
+	double pause;           /* after a search in vain */
+	uint64_t last_serial;
+	ev_timer search;
+	ev_io deputies;
+	struct loan loans[CANDIDATES_LENT_MAX];
 } split;
 
-static void go(enum split_state state, double seconds)
+static void set_timer(ev_timer *timer, double seconds)
 {
-	split.state = state;
-	ev_timer_stop(event_loop, &split.timer);
-	ev_timer_set(&split.timer, seconds, 0.);
-	ev_timer_start(event_loop, &split.timer);
+	ev_timer_stop(event_loop, timer);
+	ev_timer_set(timer, seconds, 0.);
+	ev_timer_start(event_loop, timer);
 }
 
-static void try_again(void)
+static void go(struct loan *l, enum loan_state state, double seconds)
 {
-	go(split.state,
-	   MIN(MAX(STEP_SECONDS, (ev_now(event_loop) - split.asked_at) / 50), QUIET_SECONDS));
+	l->state = state;
+	set_timer(&l->timer, seconds);
 }
 
-static bool has_ended(void)
+static void try_again(struct loan *l)
 {
-	return fd_poll(split.pidfd, POLLIN, 0);
+	go(l, l->state,
+	   MIN(MAX(STEP_SECONDS, (ev_now(event_loop) - l->asked_at) / 50), QUIET_SECONDS));
 }
 
-static void drop_gifts(void)
+static bool has_ended(const struct loan *l)
 {
-	while (split.gift_count)
-		close(split.gifts[--split.gift_count]);
+	return fd_poll(l->pidfd, POLLIN, 0);
 }
 
-static void finish(void)
+static void drop_gifts(struct loan *l)
 {
-	drop_gifts();
-	split.pidfd = fd_close(split.pidfd);
-	msg_free(steal_ptr(split.start));
-	go(SEARCHING, split.pause);
+	while (l->gift_count)
+		close(l->gifts[--l->gift_count]);
+}
+
+static void finish(struct loan *l)
+{
+	drop_gifts(l);
+	if (l->start)
+		borrowed_remove_dir(split.copy, l->start->spec->pid);
+	l->pidfd = fd_close(l->pidfd);
+	msg_free(steal_ptr(l->start));
+	l->state = UNUSED;
+}
+
+static struct loan *find_unused(void)
+{
+	for (struct loan *l = split.loans; l < split.loans + CANDIDATES_LENT_MAX; l++)
+		if (l->state == UNUSED)
+			return l;
+	return NULL;
 }
 
 /* ------------------------------------------------------------------------------- asking */
 
-static void ask(bool is_first)
+static void ask(struct loan *l)
 {
 	Mosix__SplitRequest m = MOSIX__SPLIT_REQUEST__INIT;
 
 	m.has_serial = m.has_pid = m.has_pid_start = true;
-	m.serial = split.serial;
-	m.pid = split.start->spec->split->pid;
-	m.pid_start = split.start->spec->split->start;
-	m.start = is_first ? split.start : NULL;
+	m.serial = l->serial;
+	m.pid = l->start->spec->split->pid;
+	m.pid_start = l->start->spec->split->start;
+	m.start = l->tries++ ? NULL : l->start;
 	daemon_send(split.daemon, MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST, &m.base);
-	try_again();
+	try_again(l);
 }
 
 static void report_tied(struct candidate *c)
@@ -127,76 +148,105 @@ static void report_tied(struct candidate *c)
 	daemon_send(split.daemon, MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST, &m.base);
 }
 
+static bool lend(struct loan *l, struct candidate *c)
+{
+	struct proc_stat st;
+	struct err e;
+
+	/* A worker that has outlived its guest may yet freeze the cgroup of an earlier split. */
+	l->serial = ++split.last_serial;
+	snprintf(l->cgroup, sizeof(l->cgroup), "%s/split.%" PRIu64, split.copy->cgroup, l->serial);
+	l->pidfd = pidfd_open(c->pid, 0);
+	if (l->pidfd >= 0 && proc_stat(c->pid, &st) == 0 && st.start == c->start)
+		l->start = split_request_new(split.copy, split.stdio, l->cgroup, c);
+	if (!l->start || borrowed_make_dir(split.copy, l->start->spec->pid, &e) < 0 ||
+	    cgroup_create(l->cgroup) < 0) {
+		finish(l);
+		return false;
+	}
+	l->asked_at = ev_now(event_loop);
+	l->state = ASKING;
+	l->tries = 0;
+	ask(l);
+	return true;
+}
+
 static void on_candidate(void *arg, void *answer)
 {
+	struct loan *l = find_unused();
 	struct candidate *c = answer;
-	struct proc_stat st;
 
 	if (c && *c->tied)
 		report_tied(c);
-	split.question.failed = 0;
-	/* A worker that has outlived its guest may yet freeze the cgroup of an earlier split. */
-	snprintf(split.cgroup, sizeof(split.cgroup), "%s/split.%" PRIu64, split.copy->cgroup,
-		 ++split.serial);
 	split.pause = c ? MAX(SEARCH_SECONDS, (double)c->search_usec * SEARCH_SHARE / 1e6)
 			: QUIET_SECONDS;
-	split.pidfd = c && c->pid ? pidfd_open(c->pid, 0) : -1;
-	if (split.pidfd >= 0 && proc_stat(c->pid, &st) == 0 && st.start == c->start)
-		split.start = split_request_new(split.copy, split.stdio, split.cgroup, c);
-	if (!split.start || cgroup_create(split.cgroup) < 0) {
-		finish();
-		return;
-	}
-	split.asked_at = ev_now(event_loop);
-	split.state = ASKING;
-	ask(true);
+	set_timer(&split.search, l && c && c->pid && lend(l, c) ? NEXT_SECONDS : split.pause);
 }
 
 static void search(void)
 {
-	uint64_t usec = 0;
-
-	(void)cgroup_cpu_usec(split.copy->cgroup, &usec);
-	if (usec < split.searched_usec + IDLE_USEC) {
-		go(SEARCHING, QUIET_SECONDS);
-		return;
-	}
-	split.searched_usec = usec;
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+		split.question.lent[i] =
+			split.loans[i].start ? split.loans[i].start->spec->split->pid : 0;
 	inspector_ask(&split.inspector, &candidate_search, &split.question, INSPECT_SECONDS,
 		      on_candidate);
+	memset(split.question.failed, 0, sizeof(split.question.failed));
+}
+
+static void on_search_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	uint64_t usec = 0;
+
+	if (!split.copy->init) {
+		inspector_stop(&split.inspector);
+	} else if (!find_unused() || inspector_is_busy(&split.inspector)) {
+		set_timer(w, NEXT_SECONDS);
+	} else if (cgroup_cpu_usec(split.copy->cgroup, &usec) < 0 ||
+		   usec < split.searched_usec + IDLE_USEC) {
+		set_timer(w, QUIET_SECONDS);
+	} else {
+		split.searched_usec = usec;
+		search();
+	}
 }
 
 void splitter_on_result(const Mosix__SplitResult *m)
 {
-	if (split.state != ASKING || m->serial != split.serial)
-		return;
-	split.tries = 0;
-	split.pause = m->left ? 0. : MAX(split.pause, QUIET_SECONDS);
-	split.question.failed = m->failed ? split.start->spec->split->pid : 0;
-	go(m->left ? CONVERTING : RELEASING, 0.);
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++) {
+		struct loan *l = &split.loans[i];
+
+		if (l->state != ASKING || m->serial != l->serial)
+			continue;
+		l->tries = 0;
+		if (m->failed)
+			split.question.failed[i] = l->start->spec->split->pid;
+		if (!m->left)
+			set_timer(&split.search, MAX(split.pause, QUIET_SECONDS));
+		go(l, m->left ? CONVERTING : RELEASING, 0.);
+	}
 }
 
 /* ------------------------------------------------------------------------- ending the loan */
 
-static int add_gift(int fd)
+static int add_gift(struct loan *l, int fd)
 {
 	if (fd < 0)
 		return -EIO;
-	split.gifts[split.gift_count++] = fd;
+	l->gifts[l->gift_count++] = fd;
 	return 0;
 }
 
 /* An O_PATH gives the deputy no access by itself: it opens each semaphore with its own rights. */
-static int collect_gifts(const Mosix__JobSpec *spec)
+static int collect_gifts(struct loan *l, const Mosix__JobSpec *spec)
 {
 	_cleanup_free_ uint8_t *packed = NULL;
 	char link[PROC_MAPS_LINK_MAX];
 	size_t len;
 	int r = msg_pack(&spec->base, &packed, &len);
 
-	drop_gifts();
+	drop_gifts(l);
 	if (r == 0)
-		r = add_gift(memfd_from("job", packed, len));
+		r = add_gift(l, memfd_from("job", packed, len));
 	for (size_t i = 0; r == 0 && i < spec->split->n_semaphores; i++) {
 		const uint64_t at = spec->split->semaphores[i];
 
@@ -204,7 +254,7 @@ static int collect_gifts(const Mosix__JobSpec *spec)
 						      .start = at,
 						      .end = at + FAR_PAGE_BYTES},
 			       link);
-		r = add_gift(open(link, O_PATH | O_CLOEXEC));
+		r = add_gift(l, open(link, O_PATH | O_CLOEXEC));
 	}
 	return r;
 }
@@ -219,23 +269,22 @@ static int convert_process(void *arg)
 }
 
 /* Without a deputy the job could not reach its family, so it has to look killed. */
-static void convert(void)
+static void convert(struct loan *l)
 {
-	int r = has_ended() ? -ESRCH : collect_gifts(split.start->spec);
+	int r = has_ended(l) ? -ESRCH : collect_gifts(l, l->start->spec);
 
 	if (r == 0)
-		r = child_call("mosix-convert", convert_process, split.start->spec->split,
-			       CONVERT_MS);
-	if (r < 0 && !has_ended() && ++split.tries < CONVERT_TRIES) {
-		go(CONVERTING, STEP_SECONDS * split.tries);
+		r = child_call("mosix-convert", convert_process, l->start->spec->split, CONVERT_MS);
+	if (r < 0 && !has_ended(l) && ++l->tries < CONVERT_TRIES) {
+		go(l, CONVERTING, STEP_SECONDS * l->tries);
 		return;
 	}
-	if (r < 0 && !has_ended()) {
+	if (r < 0 && !has_ended(l)) {
 		log_err("Job %s: process %u is lost, because it cannot become a deputy: %s",
-			jobid_str(split.copy->job).s, split.start->spec->pid, strerror(-r));
-		(void)pidfd_send_signal(split.pidfd, SIGKILL, NULL, 0);
+			jobid_str(split.copy->job).s, l->start->spec->pid, strerror(-r));
+		(void)pidfd_send_signal(l->pidfd, SIGKILL, NULL, 0);
 	}
-	go(RELEASING, 0.);
+	go(l, RELEASING, 0.);
 }
 
 /* The other job's init and placeholder have a PID namespace beside ours, not inside it. */
@@ -248,10 +297,10 @@ static bool is_of_other_job(pid_t pid)
 }
 
 /* A process thaws when it leaves the frozen cgroup. It may have forked while it ran there. */
-static void release(void)
+static void release(struct loan *l)
 {
 	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(split.cgroup, &pids);
+	const int count = tasks_list(l->cgroup, &pids);
 
 	for (int i = 0; i < count; i++) {
 		if (is_of_other_job(pids[i]))
@@ -259,10 +308,10 @@ static void release(void)
 		else
 			(void)cgroup_enter(split.copy->cgroup, pids[i]);
 	}
-	if (cgroup_remove(split.cgroup) == -EBUSY)
-		try_again();
+	if (cgroup_remove(l->cgroup) == -EBUSY)
+		try_again(l);
 	else
-		go(BRIEFING, 0.);
+		go(l, BRIEFING, 0.);
 }
 
 static void on_deputy(struct ev_loop *loop, ev_io *w, int revents)
@@ -271,31 +320,33 @@ static void on_deputy(struct ev_loop *loop, ev_io *w, int revents)
 	struct ucred peer;
 	socklen_t len = sizeof(peer);
 
-	if (fd < 0 || split.state < RELEASING ||
-	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 ||
-	    peer.pid != split.start->spec->split->pid || has_ended())
+	if (fd < 0 || getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0)
 		return;
-	for (size_t i = 0; i < split.gift_count; i++)
-		(void)unix_send_fd(fd, "", 1, split.gifts[i], MSG_DONTWAIT);
-	drop_gifts();
+	for (struct loan *l = split.loans; l < split.loans + CANDIDATES_LENT_MAX; l++) {
+		if (l->state < RELEASING || peer.pid != l->start->spec->split->pid || has_ended(l))
+			continue;
+		for (size_t i = 0; i < l->gift_count; i++)
+			(void)unix_send_fd(fd, "", 1, l->gifts[i], MSG_DONTWAIT);
+		drop_gifts(l);
+	}
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+static void on_loan_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
+	struct loan *l = w->data;
+
 	if (!split.copy->init)
-		inspector_stop(&split.inspector);
-	else if (split.state == SEARCHING)
-		search();
-	else if (split.state == ASKING)
-		ask(false);
-	else if (split.state == CONVERTING)
-		convert();
-	else if (split.state == RELEASING)
-		release();
-	else if (split.gift_count && !has_ended())
-		try_again();
+		return;
+	if (l->state == ASKING)
+		ask(l);
+	else if (l->state == CONVERTING)
+		convert(l);
+	else if (l->state == RELEASING)
+		release(l);
+	else if (l->gift_count && !has_ended(l))
+		try_again(l);
 	else
-		finish();
+		finish(l);
 }
 
 int splitter_start(const struct job_copy *copy, struct daemon_connection *daemon,
@@ -317,9 +368,13 @@ int splitter_start(const struct job_copy *copy, struct daemon_connection *daemon
 	split.stdio = stdio;
 	if (stdio->slave >= 0 && fstat(stdio->slave, &terminal) == 0)
 		split.question.terminal = terminal.st_rdev;
-	ev_init(&split.timer, on_timer);
+	for (struct loan *l = split.loans; l < split.loans + CANDIDATES_LENT_MAX; l++) {
+		ev_init(&l->timer, on_loan_timer);
+		l->timer.data = l;
+	}
+	ev_init(&split.search, on_search_timer);
 	ev_io_init(&split.deputies, on_deputy, fd, EV_READ);
 	ev_io_start(event_loop, &split.deputies);
-	go(SEARCHING, SEARCH_SECONDS);
+	set_timer(&split.search, SEARCH_SECONDS);
 	return 0;
 }

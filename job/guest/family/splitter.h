@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Splits busy processes off the root of a family, one at a time (doc/families.md). It asks home for
- * a job that borrows the process (borrowed.h), and waits for the result. Only this module ends the
- * loan: it turns the process into a deputy, or lets it run on. So the process survives the death of
- * the daemon, and that of the job's guests unless a call is being injected into it just then.
+ * Splits busy processes off the root of a family, a few at a time (doc/families.md). It asks home
+ * for a job that borrows the process (borrowed.h), and waits for the result. Only this module ends
+ * the loan: it turns the process into a deputy, or lets it run on. So the process survives the
+ * death of the daemon, and that of the job's guests unless a call is being injected into it just
+ * then.
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_SPLITTER_H
 #define MOSIX_JOB_GUEST_FAMILY_SPLITTER_H
