@@ -7,6 +7,7 @@ man_pages = [
   'mosix-sim.1',
   'mosix.7',
   'mosix-consistency.7',
+  'mosix-spread.7',
   'mosix-exports.5',
   'mosixctl.1',
   'mosix-ckpt.8',

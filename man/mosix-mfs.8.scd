@@ -42,8 +42,8 @@ on one gets a separate FIFO or socket under that name, which does not connect to
 users.
 
 The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes appear empty, and so do other
-mounts of those file system types. Only _/run/lock_ and _/run/user_ can be reached there, by their
-names. Another node's mount of the cluster file system cannot be entered.
+mounts of those file system types. Only _/run/lock_, _/run/user_ and _/dev/shm_ can be reached there,
+by their names. Another node's mount of the cluster file system cannot be entered.
 
 # DIFFERENCES
 

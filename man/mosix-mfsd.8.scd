@@ -23,8 +23,8 @@ sends.
 
 *mosix-mfsd* serves all file systems mounted below "/", except mounts of the cluster file system
 itself and _/proc_, _/sys_, _/dev_ and _/run_. These four directories, and other mounts of their
-file system types, appear empty to clients. It serves _/run/lock_ and _/run/user_ all the same,
-because jobs need them. It never opens device files, pipes or sockets for a client.
+file system types, appear empty to clients. It serves _/run/lock_, _/run/user_ and _/dev/shm_ all the
+same, because jobs need them. It never opens device files, pipes or sockets for a client.
 *mosix-exports*(5) sets further limits.
 
 The server delegates names and files to clients for caching (see *mosix-consistency*(7)) if

@@ -28,6 +28,14 @@ number.
 
 Options end at _PROGRAM_. All later arguments are passed to the program.
 
+*--spread*
+	Let the job's processes leave one by one, so that a parallel command uses the whole cluster.
+	The job itself stays at home. See *mosix-spread*(7).
+
+*--send* _PATTERNS_
+	With *--spread*: treat these programs as worth another node, whatever their history. Commas or
+	spaces separate the patterns. They match file names without the directory, as in the shell.
+
 *-n*, *--node* _NODE_
 	Start the job on _NODE_, which is *home* or a number, name or address shown by *mosixctl
 	nodes*. Without this option or *-h*, the cluster chooses: the job starts at home if the load
@@ -379,4 +387,4 @@ mosix-run -d --restore mosix-1.17.ckpt
 
 # SEE ALSO
 
-*mosix*(7), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)
+*mosix*(7), *mosix-spread*(7), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)

@@ -25,8 +25,9 @@ $ fg
 
 *Job*
 	A program started by *mosix-run*(1), together with all processes that it creates. A job has
-	a cluster-wide number of the form _HOME.NUMBER_, such as *1.17*, and always moves as a
-	whole.
+	a cluster-wide number of the form _HOME.NUMBER_, such as *1.17*, and moves as a whole.
+	With *mosix-run --spread*, its processes leave one by one instead; *mosix-spread*(7) says
+	what else differs then.
 
 *Home*
 	The node on which a job was started. The job sees the files of its home wherever it runs.
@@ -380,4 +381,4 @@ _/run/mosix_
 # SEE ALSO
 
 *mosix-run*(1), *mosixctl*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5), *mosixd.conf*(5),
-*mount.mfs*(8), *mosix-consistency*(7)
+*mount.mfs*(8), *mosix-consistency*(7), *mosix-spread*(7)

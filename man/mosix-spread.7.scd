@@ -1,0 +1,80 @@
+mosix-spread(7)
+
+# NAME
+
+mosix-spread - let one parallel command use the whole cluster
+
+# SYNOPSIS
+
+```
+mosix-run --spread ninja -j"$(mosixctl nproc)"
+mosix-run --spread python3 analysis.py
+mosix-run --spread bash
+```
+
+# DESCRIPTION
+
+An ordinary job moves as a whole. With *--spread*, its processes leave one by one when their home has
+no free CPU. The job that you start is the _root_. A process that leaves becomes a _child_ job, and a
+deputy keeps its process ID and its place in the root. Together they are a _family_.
+
+Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
+that number. The threads of a process stay together.
+
+*mosixctl ps --tree* lists the children. *mosixctl explain* says why a busy worker stays. Ctrl-C,
+Ctrl-Z, *mosixctl freeze* and the end of the root reach the whole family. The options *-r*, *-G* and
+*-m* apply to each child.
+
+*mosix-run*, *mosix-batch*, *mosix-make* and *mosixctl* work inside a family, except for the commands
+that change a node. Their jobs are children too, unless they are detached.
+
+# WHICH PROCESSES LEAVE
+
+A program can start on another node if one of the following holds:
+
+- *--send* names it;
+- its recent runs have used 50 ms of CPU time or more, and did one thing at a time;
+- it has not run before, and it is a well-known compiler or compressor, or two runs of it are busy.
+
+Each user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
+
+A running process can leave when it has computed for a moment and has no children. That covers
+subshells, R's *mclapply*, and Python's *multiprocessing*, *concurrent.futures* and *joblib*. It takes
+a move, so it pays for work of several seconds. Workers with tiny tasks stay, or come back.
+
+A process stays at home if:
+
+- it is the root's first process, or an interactive program in the foreground;
+- it has a socket, a device or a lock;
+- it shares memory, as with *multiprocessing.Value*;
+- it shares the offset of a file other than its standard input and output. So create a pool before
+  you open files. Files that are open for appending do not keep a worker;
+- it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
+
+A child comes home for good when it maps a file for writing, or uses System V IPC, a named pipe, a
+server on localhost or *mosixctl*. If it cannot come, its deputy says so.
+
+# LIMITS
+
+- The root never moves, not even for a drain. A child that starts many processes stays one job.
+- *--net*, *--replicas* and checkpoints are refused. The family has no GPU. Nodes older than 0.4.0
+  get no children.
+- If a node dies, its children look killed by SIGKILL. SIGKILL from a relative also kills the
+  descendants of a child.
+- _/proc_ shows a child only its own processes, and shows the root a deputy. *getppid*(2) does not
+  change when a child's parent ends.
+- *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
+- A file on standard input, output or error may look like a pipe. *lseek*(2), *fsync*(2) and
+  *ftruncate*(2) work on it; locks, *pwrite*(2) and *mmap*(2) fail.
+- A child's output arrives before its exit and its signals, but may arrive after its later changes to
+  files.
+- A read-only mapping in a child can miss what another process writes later through a mapping (see
+  *mosix-consistency*(7)).
+- A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
+- Connections to other machines come from the child's node.
+- The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds
+  _/dev/shm_ from a node, that node gets no processes.
+
+# SEE ALSO
+
+*mosix-run*(1), *mosixctl*(1), *mosix-make*(1), *mosix*(7)
