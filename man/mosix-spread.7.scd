@@ -21,8 +21,8 @@ deputy keeps its process ID and its place in the root. Together they are a _fami
 Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
 that number. The threads of a process stay together.
 
-*mosixctl ps --tree* lists the children. *mosixctl explain* says why a busy worker stays. Ctrl-C,
-Ctrl-Z, *mosixctl freeze* and the end of the root reach the whole family. The options *-r*, *-G* and
+*mosixctl ps --tree* lists the children. *mosixctl explain* names the last worker that had to stay.
+Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the root reach the whole family. The options *-r*, *-G* and
 *-m* apply to each child.
 
 *mosix-run*, *mosix-batch*, *mosix-make* and *mosixctl* work inside a family, except for the commands
@@ -34,7 +34,8 @@ A program can start on another node if one of the following holds:
 
 - *--send* names it;
 - its recent runs have used 50 ms of CPU time or more, and did one thing at a time;
-- it has not run before, and it is a well-known compiler or compressor, or two runs of it are busy.
+- it has not run before, and it is a well-known compiler or compressor, or it reads no pipe while
+  two runs of it are busy.
 
 Each user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
 
@@ -47,8 +48,9 @@ A process stays at home if:
 - it is the root's first process, or an interactive program in the foreground;
 - it has a socket, a device or a lock;
 - it shares memory, as with *multiprocessing.Value*;
-- it shares the offset of a file other than its standard input and output. So create a pool before
-  you open files. Files that are open for appending do not keep a worker;
+- as a running process, it shares the offset of a file that its program has opened. So create a pool
+  before you open files, except for appending;
+- as a new program, it inherits a file for writing above descriptor 2, or one that others are reading;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
 A child comes home for good when it maps a file for writing, or uses System V IPC, a named pipe, a

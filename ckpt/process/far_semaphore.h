@@ -25,19 +25,19 @@ struct far_state {
 };
 
 /*
- * Linux has never had this call. It takes an enum far_op, an address or a descriptor, and the most
- * milliseconds to wait.
+ * Linux has never had this call. It takes an enum far_op, an address or a descriptor, the most
+ * milliseconds to wait, and the last four descriptors that the thread has written.
  */
 #define FAR_CALL SYS_tuxcall
 #define FAR_WAIT_MS 100 /* at most; the caller handles no signal meanwhile */
 /* The kernel's ERESTARTSYS: the wait is over. With a signal, the kernel makes EINTR of it. */
 #define FAR_AGAIN 512
-#define FAR_FD_BITS 16 /* for each descriptor of FAR_POST, plus one */
+#define FAR_FD_BITS 16 /* for each of those descriptors, plus one */
+#define FAR_ALL_FDS UINT64_MAX
 
 enum far_op {
 	FAR_WAIT,
-	FAR_POST, /* takes, in place of the time, the last descriptors that the thread has written
-		   */
+	FAR_POST,
 	FAR_VALUE,
 	FAR_POLL, /* for input. Returns the events, or fails with EBADF unless that is on demand. */
 };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fetches the job from the root's guest, and drops what the job has taken along; see after_split.h.
- */
+/* Fetches the job from the root's guest, and drops what it has taken along; see after_split.h. */
 #include "cli/deputy/after_split.h"
 
 #include <errno.h>

@@ -249,7 +249,11 @@ static int64_t retry_deadline(int64_t at, int64_t now)
 static int poll_timeout(const struct deputy *d)
 {
 	int64_t now = clock_ms(), at = 0;
+	struct link_frame held;
 
+	/* See deputy_family_holds(). */
+	if (d->opts->automatic && endpoint_control_next(d->ep, &held))
+		at = now + (d->has_new_want ? 0 : TICK_MS);
 	if (!d->daemon)
 		at = earlier(at, d->redial_at);
 	at = earlier(at, d->stop_deadline);
@@ -304,6 +308,7 @@ static void poll_once(struct deputy *d)
 			d->own_error = -errno;
 		return;
 	}
+	d->has_new_want = false;
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
 	deputy_stream_transfer(d, p + SLOT_STREAMS);

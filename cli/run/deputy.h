@@ -106,10 +106,13 @@ struct deputy {
 
 	/* The order between the output of an automatic child and its calls. */
 	uint64_t written[LINK_STREAM_END]; /* by LINK_FLUSH */
+	uint64_t posted[LINK_STREAM_END]; /* that offset, at the last post of a thread that wrote it
+					   */
 	uint64_t stalled[LINK_STREAM_END]; /* 1 + the offset at which its reader has stopped */
 	struct {
 		uint64_t count, streams;
 	} late_posts[FAR_SEMAPHORES_MAX];
+	bool has_new_want; /* since the last poll() */
 
 	/* The first process of an automatic child has ended, and we were forked for the rest. */
 	bool is_heir;

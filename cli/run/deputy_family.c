@@ -15,12 +15,22 @@
 #include "common/clock.h"
 #include "common/fd.h"
 
+#define RETRY_USEC 10000
 #define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
 
-static bool is_behind(const struct deputy *d, unsigned int stream)
+static bool is_behind(const struct deputy *d, unsigned int stream, const uint64_t *offsets)
 {
 	return d->outputs[stream] && !endpoint_is_closed(d->ep, stream) &&
-	       endpoint_delivered_total(d->ep, stream) < d->written[stream];
+	       endpoint_delivered_total(d->ep, stream) < offsets[stream];
+}
+
+static uint64_t find_behind(const struct deputy *d, const uint64_t *offsets)
+{
+	uint64_t streams = 0;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(d->ep); i++)
+		streams |= is_behind(d, i, offsets) ? link_output_bit(i) : 0;
+	return streams;
 }
 
 static bool is_stalled(struct deputy *d, unsigned int stream)
@@ -40,22 +50,19 @@ bool deputy_family_holds(struct deputy *d, const struct link_frame *f)
 	if (f->kind != LINK_CALL && f->kind != LINK_KILL && f->kind != LINK_ORPHANS)
 		return false;
 	for (unsigned int i = 0; i < endpoint_stream_end(d->ep); i++)
-		if (is_behind(d, i) && (f->kind != LINK_CALL || !is_stalled(d, i)))
+		if (is_behind(d, i, d->written) && (f->kind != LINK_CALL || !is_stalled(d, i)))
 			return true;
-	return false;
+	return d->has_new_want;
 }
 
 void deputy_family_post(struct deputy *d)
 {
 	const struct run_automatic *a = d->opts->automatic;
-	uint64_t behind = 0;
 
 	if (!a || !a->split)
 		return;
-	for (unsigned int i = 0; i < endpoint_stream_end(d->ep); i++)
-		behind |= is_behind(d, i) ? link_output_bit(i) : 0;
 	for (size_t i = 0; i < a->split->split->n_semaphores; i++) {
-		if (d->late_posts[i].streams & behind)
+		if (!d->late_posts[i].count || d->late_posts[i].streams & find_behind(d, d->posted))
 			continue;
 		for (d->late_posts[i].streams = 0; d->late_posts[i].count; d->late_posts[i].count--)
 			(void)sem_post(a->semaphores[i]);
@@ -96,12 +103,20 @@ static int call_semaphore(struct deputy *d, enum link_call call, const uint64_t 
 		i++;
 	if (i == count)
 		return -EINVAL;
+	/* At home that thread would still be in its write(), and it could not release the lock. */
+	if (call == LINK_CALL_WAIT && args[2] & find_behind(d, d->written)) {
+		usleep(RETRY_USEC);
+		return -FAR_AGAIN;
+	}
 	if (call == LINK_CALL_WAIT)
 		return wait_for_semaphore(a->semaphores[i], ms);
 	if (call == LINK_CALL_VALUE)
 		return sem_getvalue(a->semaphores[i], &value) < 0 ? -errno : value;
 	d->late_posts[i].count++;
-	d->late_posts[i].streams |= args[1];
+	d->late_posts[i].streams |= args[2];
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
+		if (args[2] & link_output_bit(s))
+			d->posted[s] = d->written[s];
 	deputy_family_post(d);
 	return 0;
 }
@@ -156,6 +171,7 @@ bool deputy_family_refuses(struct deputy *d, unsigned int stream)
 
 void deputy_family_obey(struct deputy *d, const struct link_frame *f)
 {
+	d->has_new_want |= f->kind == LINK_WANT;
 	if (f->kind == LINK_FLUSH)
 		d->written[f->arg] = le_get64(f->data);
 	else if (f->kind == LINK_LEADS)

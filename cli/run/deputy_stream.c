@@ -210,13 +210,14 @@ static void output_failed(struct deputy *d, unsigned int stream, int r)
 static ssize_t write_line(struct ufd *to, const uint8_t *data, size_t len)
 {
 	uint8_t line[PIPE_BUF];
-	const uint8_t *end = memmem(data, MIN(len, sizeof(line)), "\r\n", 2);
+	const uint8_t *end;
 	ssize_t n;
 
+	len = MIN(len, sizeof(line));
+	end = memmem(memcpy(line, data, len), len, "\r\n", 2);
 	if (!end)
 		return ufd_write(to, data, MIN(len, sizeof(line) - 1));
-	len = (size_t)(end - data);
-	memcpy(line, data, len);
+	len = (size_t)(end - line);
 	line[len++] = '\n';
 	n = ufd_write(to, line, len);
 	return n + (n == (ssize_t)len);

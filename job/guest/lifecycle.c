@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -37,7 +38,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 
-#define FAMILY_NICE (-10)
+#define FAMILY_BOOST 10 /* nice levels */
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
 #define REAP_MS 20      /* between two searches for zombies while the copy is being killed */
 
@@ -145,7 +146,8 @@ int guest_build_container(struct guest *g, struct err *e)
 
 	/* Other nodes are idle while a start or a split waits behind the family's processes. */
 	if (g->copy.spec->spread || g->copy.spec->automatic)
-		(void)setpriority(PRIO_PROCESS, 0, FAMILY_NICE);
+		(void)setpriority(PRIO_PROCESS, 0,
+				  MIN(MAX(g->copy.spec->nice, 0), FAMILY_BOOST) - FAMILY_BOOST);
 	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
 	if (t.shares_shm && !job_copy_is_at_home(&g->copy) && unshare(CLONE_NEWIPC) < 0)
 		return err_sys(e, -errno, "cannot create the job's IPC namespace");
@@ -381,6 +383,8 @@ int guest_job_watch(struct guest *g, struct err *e)
 {
 	int r;
 
+	if (g->copy.spec->automatic && !job_copy_is_borrowed(&g->copy))
+		(void)setpriority(PRIO_PROCESS, 0, 0); /* ends FAMILY_BOOST */
 	life.init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
 	if (life.init_fd < 0)
 		return err_sys(e, -errno, "cannot watch the job's first process");

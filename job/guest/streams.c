@@ -413,7 +413,8 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 	s->must_tell = true;
 	for (size_t i = 0; i < LINK_CALL_WORDS; i++)
 		le_put(body + i * sizeof(uint64_t), args[i], sizeof(uint64_t));
-	return r < 0 ? r : endpoint_control_put(s->ep, LINK_CALL, call, body, sizeof(body));
+	return r < 0 ? r
+		     : endpoint_control_put(s->ep, LINK_CALL, (uint16_t)call, body, sizeof(body));
 }
 
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)

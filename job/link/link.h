@@ -144,9 +144,12 @@ enum link_kind {
 #define LINK_CALL_WORDS 3
 
 enum link_call {
-	/* The first four are those of ckpt/process/far_semaphore.h. */
+	/*
+	 * The first four are those of ckpt/process/far_semaphore.h. For a semaphore, the last word
+	 * has the link_output_bit() of each stream that the calling thread has written.
+	 */
 	LINK_CALL_WAIT,
-	LINK_CALL_POST, /* takes the link_output_bit() of each stream that its thread has written */
+	LINK_CALL_POST,
 	LINK_CALL_VALUE,
 	LINK_CALL_POLL,
 	LINK_CALL_SEEK,

@@ -149,8 +149,7 @@ static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, 
 			if (!program_worker_is_worth_splitting(&w->facts))
 				t.obstacle = t.semaphore_count ? "gets very small tasks" : NULL;
 			else if (!plan_make(&ret->plan, w->pid, &t, pids, count))
-				t.obstacle =
-					"shares an open file; start workers before opening files";
+				t.obstacle = "shares an open file or a pipe that cannot travel";
 			else if (describe(w, &t, ret))
 				return;
 		}

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/single_threaded.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -31,15 +32,15 @@
 EXPORT int our_poll(struct pollfd *fds, nfds_t count, int timeout_ms) __asm__("poll");
 
 static struct far_state state = {.mark = FAR_MARK};
-/* The argument of FAR_POST. */
+/* The last argument of FAR_CALL. */
 static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
 
 static struct {
-	typeof(sem_wait) *sem_wait, *sem_trywait, *sem_post;
-	typeof(sem_clockwait) *sem_clockwait;
-	typeof(sem_getvalue) *sem_getvalue;
-	typeof(write) *write;
-	typeof(our_poll) *poll;
+	__typeof__(sem_wait) *sem_wait, *sem_trywait, *sem_post;
+	__typeof__(sem_clockwait) *sem_clockwait;
+	__typeof__(sem_getvalue) *sem_getvalue;
+	__typeof__(write) *write;
+	__typeof__(our_poll) *poll;
 } real;
 
 static void find_real(void)
@@ -115,7 +116,8 @@ static long next_wait_ms(clockid_t clock, const struct timespec *until)
 
 static int call(enum far_op op, uintptr_t what, long ms)
 {
-	return (int)syscall(FAR_CALL, (long)op, what, ms);
+	return (int)syscall(FAR_CALL, (long)op, what, ms,
+			    __libc_single_threaded ? FAR_ALL_FDS : written);
 }
 
 /* For a call that does not wait, and so must not be interrupted. */
@@ -124,7 +126,7 @@ static int call_now(enum far_op op, uintptr_t what)
 	int r;
 
 	do
-		r = call(op, what, op == FAR_POST ? (long)written : 0);
+		r = call(op, what, 0);
 	while (r < 0 && (errno == EINTR || errno == FAR_AGAIN));
 	return r;
 }
@@ -166,12 +168,13 @@ EXPORT int sem_trywait(sem_t *s)
 
 EXPORT ssize_t write(int fd, const void *data, size_t len)
 {
-	uint64_t rest = written;
+	const uint16_t latest = (uint16_t)(fd + 1);
+	uint64_t others = 0;
 
-	while (rest && (uint16_t)rest != (uint16_t)(fd + 1))
-		rest >>= FAR_FD_BITS;
-	if (!rest)
-		written = written << FAR_FD_BITS | (uint16_t)(fd + 1);
+	for (int shift = 64 - FAR_FD_BITS; shift >= 0; shift -= FAR_FD_BITS)
+		if ((uint16_t)(written >> shift) != latest)
+			others = others << FAR_FD_BITS | (uint16_t)(written >> shift);
+	written = others << FAR_FD_BITS | latest;
 	return REAL(write)(fd, data, len);
 }
 

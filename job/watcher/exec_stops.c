@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers fanotify's events and follows the traced processes, in the default loop; see
- * exec_stops.h. */
+/* Answers fanotify and follows the traced processes, in the default loop; see exec_stops.h. */
 #include "job/watcher/exec_stops.h"
 
 #include <errno.h>

@@ -110,6 +110,21 @@ full_pipe() {
 }
 try "a full pipe stops only the thread that writes it, and its lock" full_pipe
 
+blocked_writer() {
+	gives '100000 True' <<-'SH'
+		spread python3 - <<-'PY'
+		import multiprocessing as m, time, work
+		lock, (reader, writer) = m.Semaphore(), m.Pipe(False)
+		def worker(): work.leave(); writer.send(bytes(100000)); lock.acquire(); lock.release()
+		m.Process(target=worker).start(); reader.poll(None)
+		time.sleep(0.5)  # longer than the deputy waits for a full pipe
+		is_free = lock.get_value() == 1
+		print(len(reader.recv()), is_free)
+		PY
+	SH
+}
+try "that thread takes no lock meanwhile" blocked_writer
+
 stays_for() { # CODE-BEFORE-THE-FORK [CODE-IN-THE-WORKER]
 	gives 'shares an open file' <<-SH
 		seq 9 >f

@@ -39,6 +39,8 @@ static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)
 {
 	uint64_t streams = 0;
 
+	if (fds == FAR_ALL_FDS)
+		return UINT64_MAX;
 	for (; fds; fds >>= FAR_FD_BITS)
 		streams |= link_output_bit(find_stream(stdio, tid, (uint16_t)(fds - 1)));
 	return streams;
@@ -52,9 +54,8 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 	unsigned int stream;
 
 	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
-		*ret = (struct deputy_call){(enum link_call)a[0], {a[1], a[2]}};
-		if (a[0] == FAR_POST)
-			ret->args[1] = find_written(stdio, call->tid, a[2]);
+		*ret = (struct deputy_call){(enum link_call)a[0],
+					    {a[1], a[2], find_written(stdio, call->tid, a[3])}};
 		return a[0] < FAR_POLL;
 	}
 	stream = find_stream(stdio, call->tid, a[call->number == FAR_CALL]);

@@ -89,8 +89,7 @@ struct tether {
 		uint64_t cpu_usec;  /* the job's, before the first of them */
 	} chatter;
 
-	/* The one kill() or call of the deputy that is under way, or whose result waits for its
-	 * caller. */
+	/* The one call that the deputy is making, or whose result waits for its caller. */
 	struct {
 		enum {
 			ERRAND_NONE,
