@@ -15,4 +15,12 @@ static inline uint64_t hash_more(uint64_t hash, const void *data, size_t len)
 	return hash;
 }
 
+static inline uint64_t hash_words(uint64_t hash, const uint64_t *words, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		for (unsigned int shift = 0; shift < 64; shift += 8)
+			hash = hash_more(hash, &(uint8_t){(uint8_t)(words[i] >> shift)}, 1);
+	return hash;
+}
+
 #endif

@@ -58,7 +58,10 @@ static bool take_call(char **argv, struct program *ret)
 
 	if (!call || !environ[1] ||
 	    strncmp(environ[1], DEPUTY_CALL_PATH, strlen(DEPUTY_CALL_PATH)) != 0 ||
-	    !number_take(&call, 10, &fd) || *call++ != ' ' || !number_take(&call, 10, &rivals))
+	    !number_take(&call, 10, &fd))
+		return false;
+	call += *call == ' ';
+	if (!argv[0] || !number_take(&call, 10, &rivals))
 		return false;
 	*ret = (struct program){(int)fd,
 				environ[1] + strlen(DEPUTY_CALL_PATH),

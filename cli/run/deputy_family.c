@@ -103,8 +103,13 @@ static int call_semaphore(struct deputy *d, enum link_call call, const uint64_t 
 		i++;
 	if (i == count)
 		return -EINVAL;
-	/* At home that thread would still be in its write(), and it could not release the lock. */
-	if (call == LINK_CALL_WAIT && args[2] & find_behind(d, d->written)) {
+	/*
+	 * At home that thread would still be in its write(), and it could not release the lock. For
+	 * one that it has yet to release, it waits as usual: Python's first try holds up all its
+	 * threads.
+	 */
+	if (call == LINK_CALL_WAIT && !d->late_posts[i].count &&
+	    args[2] & find_behind(d, d->written)) {
 		usleep(RETRY_USEC);
 		return -FAR_AGAIN;
 	}

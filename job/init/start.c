@@ -42,6 +42,16 @@ void init_fail(enum init_stage stage, uint32_t detail, int error)
 	_exit(126);
 }
 
+static bool is_same_program(const struct init_spec *s)
+{
+	const int fd = open(s->program, O_PATH | O_CLOEXEC);
+	const bool is_same = descriptor_is_file(fd, s->program_inode);
+
+	if (fd >= 0)
+		close(fd);
+	return is_same;
+}
+
 static void enter_split_dir(uint32_t pid)
 {
 	char path[sizeof(INIT_SPLIT_DIR) + 16];
@@ -186,8 +196,7 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		init_fail(INIT_STAGE_CWD, 0, errno);
 	if (s->output)
 		open_output(s->output);
-	if (s->program_inode &&
-	    !descriptor_is_file(open(s->program, O_PATH | O_CLOEXEC), s->program_inode))
+	if (s->program_inode && !is_same_program(s))
 		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
 		      sizeof(s->blocked_signals));

@@ -196,7 +196,7 @@ EXPORT int sem_getvalue(sem_t *s, int *ret)
 /* Asks home about the inputs on demand, and the kernel about the others. Waits @ms at most. */
 static int poll_once(struct pollfd *fds, nfds_t count, long ms)
 {
-	struct pollfd near[POLL_FDS_MAX];
+	struct pollfd near[POLL_FDS_MAX] = {0};
 	int ready = 0, r;
 
 	for (nfds_t i = 0; i < count; i++) {

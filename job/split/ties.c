@@ -14,6 +14,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/hash.h"
 #include "common/mount_point.h"
@@ -160,9 +161,9 @@ uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared
 {
 	const uint64_t head[] = {(uint64_t)t->parent, (uint64_t)t->group, (uint64_t)t->session,
 				 t->library};
-	uint64_t hash = hash_more(HASH_START, head, sizeof(head));
+	uint64_t hash = hash_words(HASH_START, head, ARRAY_SIZE(head));
 
-	hash = hash_more(hash, t->semaphores, t->semaphore_count * sizeof(*t->semaphores));
+	hash = hash_words(hash, t->semaphores, t->semaphore_count);
 	for (const struct tied_fd *fd = t->fds; fd < t->fds + t->fd_count; fd++) {
 		const uint64_t facts[] = {(uint64_t)fd->number, (uint64_t)fd->flags, fd->name,
 					  fd->is_watched};
@@ -171,7 +172,7 @@ uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared
 		for (size_t i = 0; i < shared_count; i++)
 			counts |= shared[i] == (uint32_t)fd->number;
 		if (counts)
-			hash = hash_more(hash, facts, sizeof(facts));
+			hash = hash_words(hash, facts, ARRAY_SIZE(facts));
 	}
 	return hash;
 }

@@ -66,7 +66,7 @@ static void add_variable(pid_t pid, int memory, const char *variable)
 	if (thread_get_regs(pid, &regs) < 0 ||
 	    pread(memory, words, sizeof(words), (off_t)regs.rsp) <= 0 || words[0] >= WORDS_MAX)
 		return;
-	for (last = words[0] + 2; last < WORDS_MAX && words[last]; last++)
+	for (last = words[0] + 2; last < WORDS_MAX - 3 && words[last]; last++)
 		;
 	for (end = last + 3; end < WORDS_MAX && words[end - 2] != AT_NULL; end += 2)
 		;

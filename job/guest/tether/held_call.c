@@ -19,9 +19,11 @@ bool held_call_of(pid_t tid, struct held_call *ret)
 	if (!number_take(&p, 10, &number))
 		return false;
 	*ret = (struct held_call){.tid = tid, .number = (int)number};
-	for (size_t i = 0; i < ARRAY_SIZE(ret->args); i++)
-		if (*p++ != ' ' || !number_take(&p, 16, &ret->args[i]))
+	for (size_t i = 0; i < ARRAY_SIZE(ret->args); i++) {
+		p += *p == ' ';
+		if (!number_take(&p, 16, &ret->args[i]))
 			return false;
+	}
 	return true;
 }
 

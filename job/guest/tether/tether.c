@@ -302,9 +302,12 @@ static void end_round_trip(struct tether *t)
 	struct call *c, *next;
 
 	t->errand.state = ERRAND_NONE;
-	DL_FOREACH_SAFE (t->calls, c, next)
-		if (c->round_trips && is_same_call(&c->what, &t->errand.what) && !--c->round_trips)
+	DL_FOREACH_SAFE (t->calls, c, next) {
+		if (!c->round_trips || !is_same_call(&c->what, &t->errand.what))
+			continue;
+		if (--c->round_trips == 0)
 			let_go_on(t, c);
+	}
 }
 
 /* Gives the result to the call that has sent the signal, or to its repetition. */
