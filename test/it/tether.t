@@ -32,8 +32,8 @@ script() {
 reaches() { # SERVER CLIENT WHAT [VERB]
 	assert_match "$(script <<-SH
 		serve $1 'read x; echo home'
-		\$job -n n2 sh -c "echo | socat -t 100 - $2,readbytes=5; \$waits" &
-		await ready; node \$!; mosixctl explain \$!; : >go; wait \$!
+		\$job -n n2 sh -c "echo | socat -t 100 - $2,readbytes=5 >got; \$waits" &
+		await ready; cat got; node \$!; mosixctl explain \$!; : >go; wait \$!
 	SH
 	)" "^home.n1.*It came home because process [0-9]+ ${4:-connects} to $3\\."
 }
@@ -78,8 +78,8 @@ try "so does one that binds to a free UDP port, as Node.js does before sendmsg()
 named_pipe() {
 	assert_match "$(script <<-'SH'
 		$alice mkfifo in out
-		$job -n n2 sh -c "cat in; $waits" & echo down >in
-		await ready; mosixctl explain $!; : >go; wait $!
+		$job -n n2 sh -c "cat in >got; $waits" & echo down >in
+		await ready; cat got; mosixctl explain $!; : >go; wait $!
 		$job -n n2 --net sh -c 'echo up >out' & cat out; wait $!
 	SH
 	)" '^down.*came home because process [0-9]+ waits at the named pipe in\..*up$'
