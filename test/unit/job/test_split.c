@@ -27,6 +27,7 @@ static int child_flags; /* of dup3() */
 static struct ties ties;
 static struct plan plan;
 
+/* cppcheck-suppress-begin leakNoVarFunctionCall ; keep() does close its argument */
 static int keep(int fd)
 {
 	const int high = fcntl(fd, F_DUPFD, OURS);
@@ -290,6 +291,8 @@ static void test_digest(void **state)
 	assert_true(START(p[0]) && setpgid(child, child) == 0 && ties_read(child, 0, &ties));
 	assert_true(ties_digest(&ties, NULL, 0) != digest);
 }
+
+/* cppcheck-suppress-end leakNoVarFunctionCall */
 
 int main(void)
 {

@@ -49,16 +49,17 @@ static void build(unsigned int traits, uint32_t count)
 {
 	Mosix__Descriptor inputs[INIT_DESCRIPTORS_MAX], *list[INIT_DESCRIPTORS_MAX];
 	uint32_t files[INIT_DESCRIPTORS_MAX];
+	Mosix__PidRange pids = {.first = FIRST_PID, .count = END_PID - FIRST_PID};
+	Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
+	Mosix__Split split = {.pid = OWN_PID};
 	Mosix__JobSpec spec = {
 		.tethered = true,
 		.pid = OWN_PID,
-		.pids = traits & NO_PIDS ? NULL
-					 : &(Mosix__PidRange){.first = FIRST_PID,
-							      .count = END_PID - FIRST_PID},
+		.pids = traits & NO_PIDS ? NULL : &pids,
 		.automatic = !!(traits & AUTOMATIC),
 		.user_placed = !!(traits & PLACED),
-		.split = traits & SPLIT ? &(Mosix__Split){.pid = OWN_PID} : NULL,
-		.network = traits & NETWORK ? &(Mosix__JobNetwork)MOSIX__JOB_NETWORK__INIT : NULL,
+		.split = traits & SPLIT ? &split : NULL,
+		.network = traits & NETWORK ? &network : NULL,
 		.descriptors = list,
 		.n_descriptors = count,
 		.file_fds = files,
