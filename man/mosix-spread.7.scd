@@ -62,7 +62,7 @@ server on localhost or *mosixctl*. If it cannot come, its deputy says so.
 - *--net*, *--replicas* and checkpoints are refused. The family has no GPU. Nodes older than 0.4.0
   get no children.
 - If a node dies, its children look killed by SIGKILL. SIGKILL from a relative also kills the
-  descendants of a child.
+  descendants of a child, and drops its output that is still on the way.
 - _/proc_ shows a child only its own processes, and shows the root a deputy. *getppid*(2) does not
   change when a child's parent ends.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.

@@ -48,8 +48,8 @@ try "shared files keep one offset, and its own ones go along" files
 
 signals() {
 	gives $'trapped\n137' <<-'SH'
-		spread bash -c '(trap "echo trapped; : >got" USR1; leave; : >ready; while :; do sleep 0.02; done) & await ready
-			kill -USR1 $!; await got; { kill -KILL $!; wait $!; } 2>/dev/null; echo $?'
+		spread bash -c '(trap "echo trapped >said; : >got" USR1; leave; : >ready; while :; do sleep 0.02; done) & await ready
+			kill -USR1 $!; await got; cat said; { kill -KILL $!; wait $!; } 2>/dev/null; echo $?'
 	SH
 }
 try "signals reach it" signals
