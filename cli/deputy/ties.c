@@ -10,23 +10,15 @@
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <linux/kcmp.h>
 
 #include "cli/run/open_file.h"
 #include "cli/run/user_io.h"
 #include "common/cleanup.h"
 #include "common/mount_point.h"
 #include "common/system/proc.h"
-
-static bool is_standard_output(int fd)
-{
-	return syscall(SYS_kcmp, getpid(), getpid(), KCMP_FILE, fd, STDOUT_FILENO) == 0 ||
-	       syscall(SYS_kcmp, getpid(), getpid(), KCMP_FILE, fd, STDERR_FILENO) == 0;
-}
 
 static bool is_tied_file(int fd, int flags)
 {
@@ -36,7 +28,8 @@ static bool is_tied_file(int fd, int flags)
 		return true;
 	/* The job may get a pipe for such a file, and programs expect that only of their output. */
 	if (fd != STDIN_FILENO && (flags & O_ACCMODE) != O_RDONLY)
-		return !is_standard_output(fd);
+		return !open_file_is_same(fd, STDOUT_FILENO) &&
+		       !open_file_is_same(fd, STDERR_FILENO);
 	/* Readers on two nodes cannot share an offset. */
 	path = open_file_path(fd);
 	return !path || open_file_sharers(fd) == SHARERS_ACTIVE;

@@ -112,8 +112,10 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	return d->daemon;
 }
 
-/* Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. @until is 0
- * unless the job may exist already. */
+/*
+ * Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. @until is 0
+ * unless the job may exist already.
+ */
 static int wait_started(struct deputy *d, int64_t until, struct err *e)
 {
 	while (!d->started) {

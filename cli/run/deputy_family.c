@@ -79,7 +79,7 @@ static void lead(struct deputy *d, bool session)
 	group_witness_start(&d->witness);
 }
 
-/* We serve nothing else meanwhile, but the job's output has been delivered before. */
+/* The deputy serves nothing else meanwhile. It has delivered all output that is not stalled. */
 static int wait_for_semaphore(sem_t *s, int ms)
 {
 	const int64_t nsec = clock_read_nsec(CLOCK_MONOTONIC) + ms * INT64_C(1000000);
@@ -104,9 +104,9 @@ static int call_semaphore(struct deputy *d, enum link_call call, const uint64_t 
 	if (i == count)
 		return -EINVAL;
 	/*
-	 * At home that thread would still be in its write(), and it could not release the lock. For
-	 * one that it has yet to release, it waits as usual: Python's first try holds up all its
-	 * threads.
+	 * A thread whose output waits must take no lock, because its post would wait too. A lock
+	 * whose post waits already is the exception: Python holds up all threads while it tries
+	 * one.
 	 */
 	if (call == LINK_CALL_WAIT && !d->late_posts[i].count &&
 	    args[2] & find_behind(d, d->written)) {

@@ -202,10 +202,9 @@ static int start_beside_root(struct guest *g, struct container_start s, struct e
 	const Mosix__Split *split = g->copy.spec->split;
 	_cleanup_fd_ int root = pidfd_open(split->root_init, 0);
 	int none[LINK_STREAM_END];
-	struct proc_stat st;
 
 	/* In the namespaces of a later process with that PID, root would run a user's file. */
-	if (root <= 0 || proc_stat(split->root_init, &st) < 0 || st.start != split->root_start)
+	if (root <= 0 || !borrowed_is_same_process(split->root_init, split->root_start))
 		return err_set(e, -ESRCH, "the job that the process belongs to has ended");
 	memset(none, -1, sizeof(none));
 	(void)cgroup_remove(g->copy.cgroup);

@@ -26,7 +26,7 @@ enum program_kind program_kind_of(const char *name);
  */
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len);
 
-/* What a run has done so far, with all its descendants. */
+/* This record sums what a run and all its descendants have used so far. */
 struct program_run {
 	uint64_t cpu_ms;
 	uint64_t bytes;  /* that would cross the network */

@@ -25,6 +25,13 @@
 /* Both ends give the pipe of stream n the unlikely inode number FIRST_PIPE + n. */
 #define FIRST_PIPE 0xffffff00u
 
+bool borrowed_is_same_process(pid_t pid, uint64_t start)
+{
+	struct proc_stat st;
+
+	return proc_stat(pid, &st) == 0 && st.start == start;
+}
+
 int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e)
 {
 	char path[PATH_MAX];
@@ -67,14 +74,13 @@ static int tell_criu(const struct job_copy *c)
 int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
 {
 	const Mosix__Split *s = c->spec->split;
-	struct proc_stat st;
 	int r = tell_criu(c);
 
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
 		if (stdio_has_pipe(stdio, i))
 			snprintf(stdio->pipe_keys[i], STDIO_KEY_MAX, "pipe:[%u]", FIRST_PIPE + i);
 	snprintf(stdio->tty_key, STDIO_KEY_MAX, "%s", s->tty_key ? s->tty_key : "");
-	if (r == 0 && (proc_stat(s->pid, &st) < 0 || st.start != s->start))
+	if (r == 0 && !borrowed_is_same_process(s->pid, s->start))
 		r = -ESRCH;
 	if (r == 0)
 		r = cgroup_enter(c->cgroup, s->pid);

@@ -27,6 +27,8 @@ bool borrowed_has_signal(const struct job_copy *c);
 /* At the destination of such a copy, returns what to change in its images; otherwise NULL. */
 Worker__Graft *borrowed_graft(const struct job_copy *c);
 
+/* Returns true if @pid still names the process that a Split describes by its @start time. */
+bool borrowed_is_same_process(pid_t pid, uint64_t start);
 /* Creates INIT_SPLIT_DIR for process @pid in the container of @c. Returns 0 or -errno. */
 int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e);
 void borrowed_remove_dir(const struct job_copy *c, uint32_t pid);

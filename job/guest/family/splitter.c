@@ -24,7 +24,6 @@
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
-#include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
@@ -150,14 +149,13 @@ static void report_tied(struct candidate *c)
 
 static bool lend(struct loan *l, struct candidate *c)
 {
-	struct proc_stat st;
 	struct err e;
 
 	/* A worker that has outlived its guest may yet freeze the cgroup of an earlier split. */
 	l->serial = ++split.last_serial;
 	snprintf(l->cgroup, sizeof(l->cgroup), "%s/split.%" PRIu64, split.copy->cgroup, l->serial);
 	l->pidfd = pidfd_open(c->pid, 0);
-	if (l->pidfd >= 0 && proc_stat(c->pid, &st) == 0 && st.start == c->start)
+	if (l->pidfd >= 0 && borrowed_is_same_process(c->pid, c->start))
 		l->start = split_request_new(split.copy, split.stdio, l->cgroup, c);
 	if (!l->start || borrowed_make_dir(split.copy, l->start->spec->pid, &e) < 0 ||
 	    cgroup_create(l->cgroup) < 0) {
@@ -262,10 +260,8 @@ static int collect_gifts(struct loan *l, const Mosix__JobSpec *spec)
 static int convert_process(void *arg)
 {
 	const Mosix__Split *s = arg;
-	struct proc_stat st;
 
-	return proc_stat(s->pid, &st) < 0 || st.start != s->start ? -ESRCH
-								  : convert_to_deputy(s->pid);
+	return borrowed_is_same_process(s->pid, s->start) ? convert_to_deputy(s->pid) : -ESRCH;
 }
 
 /* Without a deputy the job could not reach its family, so it has to look killed. */

@@ -48,7 +48,7 @@ static const struct sock_filter foreign_i386_ipc[] = {
 	LOAD(arch),
 };
 
-/* What an automatic child can share with its family only at home. */
+/* This part holds the calls for shared memory, IPC and named pipes, which work only at home. */
 static const struct sock_filter sharing[] = {
 	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0),
 	SKIP(BPF_JGE, SYS_shmget, 0, 4),
