@@ -117,6 +117,7 @@ static const struct message_info table[] = {
 	ROW(TUNNEL_OPEN,         D(tunnel_open),         KIB,         0,          PEER),
 	ROW(TUNNEL_DATA,         D(tunnel_data),         SMALL,       0,          PEER),
 	ROW(FAMILY_CLIENT,       RAW,                    0,           0,          FROM_GUEST),
+	ROW(GUEST_SUCCESSOR,     D(guest_successor),     KIB,         0,          FROM_GUEST),
 	ROW(SPLIT_REQUEST,       D(split_request),       LARGE,       0,          FROM_GUEST),
 	ROW(SPLIT_RESULT,        D(split_result),        KIB,         0,          TO_GUEST),
 

@@ -126,8 +126,13 @@ static void on_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
 	ev_io_stop(loop, w);
 	process_reap(&c->process);
 	process_close(&c->process);
+	/* It has died before it could reconnect. Its successor may yet do so. */
+	if (!c->state_known && !c->killed) {
+		copy_await_guest(c);
+		return;
+	}
 	c->process_ended = true;
-	/* The connection may still hold its last messages. If so, wait for end of file. */
+	/* The connection may still bring its last messages, or those of a successor. */
 	if (!c->conn)
 		copy_on_guest_gone(c);
 }
@@ -322,6 +327,7 @@ static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
 	m.has_job = m.has_gen = m.has_log_level = true;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
 	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
+	m.has_accepts_successor = m.accepts_successor = true;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;

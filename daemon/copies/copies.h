@@ -65,6 +65,7 @@ struct copy {
 	struct process process;
 	struct ev_io died;       /* watches the pidfd */
 	bool process_ended;      /* the guest process has exited */
+	bool may_have_run;       /* the sweep has not proved that the program never began */
 	struct ev_timer timer;   /* deadline to reconnect or exit, or the next sweep */
 	int64_t overdue_ms;      /* when a killed copy should have ended; 0 = not killed */
 	int32_t init_pid;        /* of the container's init; 0 = none yet */

@@ -75,6 +75,7 @@ static Mosix__GuestExited *make_lost_report(struct copy *c)
 	x->job = c->key.job;
 	x->gen = (uint32_t)c->key.gen;
 	x->lost = true;
+	x->has_never_ran = x->never_ran = !c->may_have_run;
 	x->cpu_usec = c->cpu_usec;
 	x->text = strdup(c->killed ? "The job was killed"
 				   : "The job's guest process ended unexpectedly");
@@ -119,6 +120,18 @@ static bool is_overdue(const struct copy *c)
 	return c->overdue_ms && clock_ms() >= c->overdue_ms;
 }
 
+/* A guest that is told to end removes @group itself, perhaps under an earlier daemon. */
+static bool has_never_run(const struct copy *c, const char *group)
+{
+	uint64_t usec = 0;
+	int r;
+
+	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING || c->inherited || c->killed)
+		return false;
+	r = cgroup_cpu_usec(group, &usec);
+	return r == -ENOENT || (r == 0 && !usec);
+}
+
 static void copy_sweep(struct copy *c)
 {
 	char group[CGROUP_PATH_MAX + 64];
@@ -127,6 +140,7 @@ static void copy_sweep(struct copy *c)
 
 	copy_cgroup(c, group, sizeof(group));
 	r = cgroup_kill(group, 0);
+	c->may_have_run |= (r < 0 && r != -ENOENT) || !has_never_run(c, group);
 	/* The sweep goes on when home has acknowledged the report. */
 	give_up = r == -ETIMEDOUT && is_overdue(c) && !c->discarded && !c->exit_report;
 	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
@@ -176,6 +190,7 @@ void copy_on_sigkill(struct copy *c)
 	log_warn("Copy %s has not ended after SIGKILL; killing its guest process", copy_title(c));
 	c->killed = true;
 	process_kill(&c->process);
+	copy_arm(c, KILL_SECONDS); /* its standby may hang too */
 }
 
 void copy_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)

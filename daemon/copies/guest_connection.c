@@ -135,6 +135,31 @@ static int on_family_client(const struct copy *c)
 	return 0;
 }
 
+/* Takes @p. */
+static void set_process(struct copy *c, const struct process *p)
+{
+	ev_io_stop(c->d->loop, &c->died);
+	process_reap(&c->process);
+	process_close(&c->process);
+	c->process = *p;
+	c->process_ended = false;
+	copy_watch_guest(c);
+	copy_write_record(c);
+}
+
+/* If it has died too, the next successor or the end of the connection follows. */
+static int on_successor(struct copy *c, const Mosix__GuestSuccessor *m)
+{
+	struct process p;
+
+	if (process_open(&p, m->pid, m->pid_start) < 0)
+		return 0;
+	set_process(c, &p);
+	if (c->killed || c->discarded)
+		copy_kill(c);
+	return 0;
+}
+
 /* Repeats the orders and reports that may have been lost while the guest was disconnected. */
 static void resume_guest(struct copy *c)
 {
@@ -191,6 +216,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_start_result(c, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_EXITED:
 		return on_exited(c, steal_ptr(m));
+	case MOSIX__MSG_TYPE__MSG_GUEST_SUCCESSOR:
+		return on_successor(c, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:
@@ -275,17 +302,13 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		}
 		c->inherited = true;
 	}
-	if (c->process_ended || (c->process.pid && c->process.pid != p.pid)) {
+	if (c->process_ended || (c->process.pidfd >= 0 && c->process.pid != p.pid)) {
 		log_err("Process %d claims copy %s, which belongs to process %d", (int)p.pid,
 			copy_title(c), (int)c->process.pid);
 		process_close(&p);
 		return -EPERM;
 	}
-	ev_io_stop(s->d->loop, &c->died);
-	process_close(&c->process);
-	c->process = p;
-	copy_watch_guest(c);
-	copy_write_record(c);
+	set_process(c, &p);
 	conn_free(c->conn);
 	c->conn = s->conn;
 	c->conn->ops = &guest_ops;

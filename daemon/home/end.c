@@ -101,6 +101,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	/* A job with an exit status has run, even if GuestStartResult never arrived. */
 	if (m && !m->lost)
 		job_started(j);
+	j->never_ran |= m && m->never_ran && j->state == MOSIX__JOB_STATE__JOB_STARTING;
 	/* A deputy that came back and found no job would run the program a second time. */
 	if (j->spec->automatic && !j->spec->split && !j->never_ran)
 		job_started(j);

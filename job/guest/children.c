@@ -38,6 +38,11 @@ int children_init(struct ev_loop *loop)
 	fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
 	if (fd < 0)
 		return -errno;
+	/* The old descriptor wakes the loop only for the signals of the guest that has died. */
+	if (ev_is_active(&signals)) {
+		ev_io_stop(loop, &signals);
+		close(signals.fd);
+	}
 	ev_io_init(&signals, on_signal, fd, EV_READ);
 	ev_io_start(loop, &signals);
 	return 0;

@@ -10,6 +10,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
@@ -32,6 +33,7 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->relays_names = a->relays_names;
 	g->relays_descriptors = a->relays_descriptors;
+	g->accepts_successor = a->accepts_successor;
 	tether_set_relayed(g->tether, a->relays_descriptors);
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
@@ -234,6 +236,18 @@ static void on_back(void *arg)
 	m.exited = guest_job_exited();
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
 	stats_soon(g->stats);
+}
+
+void guest_announce_successor(struct guest *g)
+{
+	Mosix__GuestSuccessor m = MOSIX__GUEST_SUCCESSOR__INIT;
+	struct proc_stat own = {0};
+
+	m.has_pid = true;
+	m.pid = (int32_t)getpid();
+	m.has_pid_start = proc_stat(m.pid, &own) == 0;
+	m.pid_start = own.start;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SUCCESSOR, &m.base);
 }
 
 const struct daemon_handlers guest_daemon_handlers = {on_frame, on_lost, on_back};

@@ -46,6 +46,7 @@ struct guest {
 	struct job_copy copy;
 	char **restricted_trees, **read_only_trees; /* see struct container_trees */
 	bool relays_names, relays_descriptors;      /* see GuestAssign */
+	bool accepts_successor;                     /* likewise */
 	uint32_t state_serial; /* serial of the last change that init reported */
 	uint64_t signal_seq;   /* number of the last signal accepted from home */
 
@@ -86,6 +87,8 @@ void guest_step(struct guest *g, struct guest_event ev);
 
 /* dispatch.c */
 extern const struct daemon_handlers guest_daemon_handlers;
+/* Tells mosixd that this process is the guest now; see standby.h. */
+void guest_announce_successor(struct guest *g);
 
 /* lifecycle.c */
 void guest_job_init(struct guest *g);
@@ -94,6 +97,8 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle);
 /* Tells home that GuestStart has failed. The process then ends. */
 void guest_start_failed(struct guest *g, int error, bool exec, const char *text);
 int guest_build_container(struct guest *g, struct err *e);
+/* Makes the child @init the first process of the copy. Returns 0 or -errno. */
+int guest_job_adopt(struct guest *g, pid_t init, struct err *e);
 /* Watches init and its state file, after a start or a restore. Returns 0 or -errno. */
 int guest_job_watch(struct guest *g, struct err *e);
 /* Reads the state file now and handles any change. */

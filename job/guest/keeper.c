@@ -75,6 +75,7 @@ void keeper_stop(struct keeper *k)
 	if (!k->pid)
 		return;
 	pidfd_send_signal(k->pidfd, SIGKILL, NULL, 0);
+	(void)fd_wait(k->pidfd, POLLIN, -1); /* it may be the child of an earlier guest */
 	waitid(P_PIDFD, (id_t)k->pidfd, &(siginfo_t){0}, WEXITED);
 	close(k->pidfd);
 	close(k->socket);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A keeper is a child of the guest process that stops a job which must not run unattended. It kills
- * the job when the guest dies, and freezes it when the guest misses a deadline.
+ * the job when the guest dies without a successor, and freezes it when the guest misses a deadline.
  */
 #ifndef MOSIX_JOB_GUEST_KEEPER_H
 #define MOSIX_JOB_GUEST_KEEPER_H

@@ -15,7 +15,6 @@
 #include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -50,7 +49,7 @@ static struct {
 	int mounts_fd; /* the mount namespace of the job */
 	ev_io error_io, init_io, watch_io;
 	uint32_t status;  /* wait status of the last change that init reported */
-	bool has_begun;   /* the program has been executed */
+	bool has_begun;   /* the program may have been executed */
 	bool killed;      /* the job has got SIGKILL */
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
@@ -186,6 +185,13 @@ int guest_build_container(struct guest *g, struct err *e)
 	return r;
 }
 
+int guest_job_adopt(struct guest *g, pid_t init, struct err *e)
+{
+	g->copy.init = init;
+	life.init_fd = pidfd_open(init, 0);
+	return life.init_fd < 0 ? err_sys(e, -errno, "cannot watch the job's first process") : 0;
+}
+
 static int prepare_at_home(void *arg, pid_t init, struct err *e)
 {
 	struct guest *g = arg;
@@ -285,6 +291,10 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	if (!g->relays_descriptors)
 		descriptor_spec_drop(g->copy.spec);
 	r = start_container(g, bundle, &e);
+	if (r >= 0) {
+		r = guest_job_adopt(g, g->copy.init, &e);
+		life.has_begun = r < 0;
+	}
 	if (r < 0) {
 		guest_start_failed(g, -r, false, e.text);
 		return;
@@ -384,10 +394,6 @@ int guest_job_watch(struct guest *g, struct err *e)
 
 	if (g->copy.spec->automatic && !job_copy_is_borrowed(&g->copy))
 		(void)setpriority(PRIO_PROCESS, 0, 0); /* ends FAMILY_BOOST */
-	life.init_fd = (int)syscall(SYS_pidfd_open, g->copy.init, 0);
-	if (life.init_fd < 0)
-		return err_sys(e, -errno, "cannot watch the job's first process");
-	fd_set_cloexec(life.init_fd, true);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	life.mounts_fd = proc_open(g->copy.init, "ns/mnt");
 	r = job_copy_is_borrowed(&g->copy) ? 0 : mount_watch_start(g->mounts, life.mounts_fd);
@@ -415,17 +421,24 @@ int guest_job_watch(struct guest *g, struct err *e)
 
 /* ------------------------------------------------------------------------------- signals */
 
+/* Returns false and sets errno if init does not get @order. One that has ended needs none. */
+static bool tell_init(int order)
+{
+	siginfo_t si = {.si_signo = INIT_SIGNAL, .si_code = SI_QUEUE};
+
+	si.si_value.sival_int = order;
+	return pidfd_send_signal(life.init_fd, INIT_SIGNAL, &si, 0) == 0 || errno == ESRCH;
+}
+
 bool guest_signal(struct guest *g, int sig, bool group)
 {
-	union sigval v = {.sival_int = sig | (group ? INIT_TO_GROUP : 0)};
-
 	/* A signal sent now would not be part of the state that a move carries. */
 	if (job_copy_is_frozen(&g->copy) || job_copy_is_borrowed(&g->copy) ||
 	    job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_STARTING)
 		return false;
 	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
-	if (sigqueue(g->copy.init, INIT_SIGNAL, v) >= 0) {
+	if (tell_init(sig | (group ? INIT_TO_GROUP : 0))) {
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
 		if (sig == SIGCONT)
@@ -458,11 +471,9 @@ static void wait_for_foreground_change(const struct guest *g, bool foreground)
 
 void guest_set_foreground(struct guest *g, bool foreground)
 {
-	union sigval v = {.sival_int = foreground ? INIT_FOREGROUND : INIT_BACKGROUND};
-
 	if (!g->copy.init || streams_stdio(g->streams)->master < 0)
 		return;
-	if (sigqueue(g->copy.init, INIT_SIGNAL, v) >= 0)
+	if (tell_init(foreground ? INIT_FOREGROUND : INIT_BACKGROUND))
 		wait_for_foreground_change(g, foreground);
 }
 
@@ -609,8 +620,7 @@ bool guest_kill_all(struct guest *g)
 	int r;
 
 	if (job_copy_is_borrowed(&g->copy)) {
-		if (g->copy.init)
-			(void)kill(g->copy.init, SIGKILL);
+		(void)pidfd_send_signal(life.init_fd, SIGKILL, NULL, 0);
 		guest_job_unwatch(g);
 		g->copy.init = 0;
 		return true;

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -18,10 +19,12 @@
 
 #include "common/array.h"
 #include "common/fd.h"
+#include "common/job_id.h"
 #include "common/log.h"
 #include "common/version.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
+#include "job/guest/standby.h"
 
 #define DAEMON_FD 3
 
@@ -42,6 +45,27 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
+	else if (g->accepts_successor && g->copy.init)
+		standby_start();
+}
+
+/* Makes again what has died with the last guest. Inspectors start again by themselves. */
+static void take_over(void *arg)
+{
+	struct guest *g = arg;
+	int r = children_init(event_loop);
+
+	(void)prctl(PR_SET_NAME, "mosix-guest");
+	if (r == 0)
+		r = tether_take_over(g->tether);
+	if (r < 0) {
+		log_err("Job %s: mosix-standby cannot replace its guest: %s",
+			jobid_str(g->copy.job).s, strerror(-r));
+		_exit(1);
+	}
+	log_warn("Job %s: its guest process was killed, and mosix-standby has replaced it",
+		 jobid_str(g->copy.job).s);
+	guest_announce_successor(g);
 }
 
 static void do_nothing(int sig)
@@ -156,7 +180,7 @@ static int setup_guest(struct guest *g, struct err *e)
 	survive_signals();
 	reset_service_settings();
 	raise_hard_limits();
-	/* If the OOM killer picked the guest, the whole job would die. */
+	/* If the OOM killer picked the guest, its standby and the whole job would die. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-900");
 	r = mount_watch_new(&g->mounts, &g->copy);
 	if (r < 0)
@@ -196,7 +220,7 @@ int main(int argc, char **argv)
 		log_err("mosix-guest: %s", e.text);
 		return 1;
 	}
-	ev_run(event_loop, 0);
+	standby_run_loop(take_over, &g);
 
 	store_process_cancel(g.store);
 	if (g.copy.job)

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/pidfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -96,7 +97,7 @@ void store_process_cancel(struct store_process *s)
 {
 	s->stream = fd_close(s->stream);
 	if (s->pid)
-		kill(s->pid, SIGTERM);
+		pidfd_send_signal(s->pidfd, SIGTERM, NULL, 0);
 }
 
 pid_t store_process_pid(const struct store_process *s)

@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/system/cgroup.h"
 #include "job/container/pipe_pieces.h"
 #include "job/container/terminal.h"
 #include "job/guest/event_loop.h"
@@ -117,7 +118,7 @@ static bool skip_input(struct streams *s, unsigned int stream)
 	 * result, so kill it.
 	 */
 	if (*skip && s->copy->init && endpoint_is_at_end(s->ep, stream))
-		kill(s->copy->init, SIGKILL);
+		(void)cgroup_kill(s->copy->cgroup, 0);
 	return !*skip;
 }
 

@@ -129,7 +129,7 @@ lost() {
 	on_n1 sh -c 'rm -f started; echo "[ -e started ] && exit 0; echo >started; sleep 100" >lines'
 	lost_batch "$1" &
 	wait_for 20 lost_line
-	each_node_up sh -c 'pkill -9 -x mosix-guest; :'
+	lose_guests n1 || lose_guests n2 || lose_guests n3 || lose_guests n4
 	wait $! || status=$?
 	assert_eq "$status" "$2"
 	assert_match "$(cat "$test_tmp/err")" "$3"

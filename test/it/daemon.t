@@ -224,14 +224,14 @@ guest_dies() {
 	job_dir guest
 	job_start guest -n "$1" -- "sleep 1000"
 	wait_for 5 lab sh "$1" pgrep -x mosix-guest
-	kill_listed "$1" pidof mosix-guest
+	lose_guests "$1"
 	wait_for 10 job_ended guest
 	wait_for 10 nothing_runs "$1"
 	lab sh "$1" sh -c '! pgrep -x mosix-init'
 	lab sh n1 grep -q lost $job_base/work/guest/err
 }
-try "a job whose guest is killed is reported as lost" guest_dies n1
-try "a job whose guest on another node is killed is reported as lost" guest_dies n2
+try "a job whose guest and standby are killed is reported as lost" guest_dies n1
+try "and so is one on another node" guest_dies n2
 
 spare_ready() { lab sh n1 pgrep -x mosix-spare; }
 

@@ -191,7 +191,7 @@ while memory.count(b\"x\") == len(memory): pass
 open(\"wrong\", \"w\")'"
 		wait_for 30 lab sh n1 grep -q ready "$job_base/work/missing/out"
 		job_move missing n2
-		lab sh n2 pkill -KILL -x mosix-guest
+		lose_guests n2
 		wait_for 30 job_ended missing
 		fails lab sh n1 test -e "$job_base/work/missing/wrong"
 	done

@@ -243,6 +243,9 @@ fails_as() { # LINE LOG: prints the context of LINE, or the end of the log, and 
 # shellcheck disable=SC2016
 kill_listed() { lab sh "$1" sh -c 'pids=$("$@"); [ -n "$pids" ] && { kill -KILL $pids || true; }' sh "${@:2}"; }
 
+# lose_guests NODE: kills the guests there together with their standbys, so that their jobs are lost
+lose_guests() { lab sh "$1" sh -c 'pkill -STOP -x mosix-guest && pkill -STOP -x mosix-standby; pkill -KILL -x "mosix-(guest|standby)"'; }
+
 # nap SECONDS: sleeps without starting a process, which would cost more than most polled commands
 exec {nap_fd}<> <(:)
 nap() { read -r -t "$1" -u "$nap_fd" _ || true; }

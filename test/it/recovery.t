@@ -15,9 +15,9 @@ shorten dead-nodes/margin-ms 0 n1
 try_or_end "the programs are built" payload_install
 
 series=(--recover --checkpoint-every 1 --checkpoint-file saved)
-kill_guest() { signal_process "$1" KILL mosix-guest; }
 signal_daemon() { signal_process n2 "$1" mosixd; }
-signal_both() { signal_daemon "$1" && signal_process n2 "$2" mosix-guest; } # OF-MOSIXD OF-THE-GUEST
+hang_and_lose() { signal_daemon STOP && lose_guests n2; }
+stop_both() { signal_daemon STOP && signal_process n2 STOP mosix-guest; }
 continue_both() { signal_process n2 CONT mosix-guest && signal_daemon CONT; }
 has_no_guest() { fails lab sh "$1" pgrep -x 'mosix-(guest|keeper)'; }
 is_recovered() { log_has n1 "Job $job is restored on"; }
@@ -34,14 +34,14 @@ recovered() {
 	ledger_ends_well 1
 	wait_for 30 has_no_guest n2
 }
-try "a job is recovered when its guest is killed" recovered "kill_guest n2" true
+try "a job is recovered when its guest is killed" recovered "lose_guests n2" true
 try "a job is recovered when its node loses power" recovered "lab kill n2" "lab start n2"
 # The old copy can still reach its files.
 try "a job is recovered when only its node's mosixd hangs; the old copy stops first" \
 	recovered "signal_daemon STOP" "signal_daemon CONT"
 try "a job is recovered when its node's mosixd hangs and its guest is killed" \
-	recovered "signal_both STOP KILL" "signal_daemon CONT"
-try "a job is recovered when its node's mosixd and its guest both hang" recovered "signal_both STOP STOP" continue_both
+	recovered hang_and_lose "signal_daemon CONT"
+try "a job is recovered when its node's mosixd and its guest both hang" recovered stop_both continue_both
 
 is_frozen() { lab sh n2 find /sys/fs/cgroup -path "*/$job.*" -name cgroup.events -exec cat {} + | grep 'frozen 1'; }
 other_keeper() { lab sh n2 pgrep -x mosix-keeper | grep -vx "$1"; }
@@ -80,11 +80,11 @@ limits_of_recovery() {
 	kill_job
 	fails is_recovered
 	job=$(here mosix-run -d -n 3 --restore saved --recover --checkpoint-every 1h)
-	kill_guest n3
+	lose_guests n3
 	wait_for 20 is_recovered
 	ledger_ends_well 2
 	ledger_start 1 -n 2 --recover --checkpoint-every 1h
-	kill_guest n2
+	lose_guests n2
 	assert_status 125 here mosixctl wait "$job"
 	assert_match "$(here mosixctl wait "$job" 2>&1)" "Its recovery failed: Cannot open mosix-$job.ckpt"
 }
@@ -101,7 +101,7 @@ kill_with_full_queue() {
 	here sh -ec 'for i in $(seq 64); do mosixctl kill -WINCH "$0"; done' "$job"
 	assert_match "$(here mosixctl kill -TERM "$job" 2>&1 || true)" "signals are already pending"
 	here mosixctl kill -KILL "$job"
-	kill_guest n2
+	lose_guests n2
 	fails here mosixctl wait "$job"
 	fails is_recovered
 }
@@ -124,7 +124,7 @@ shared_directory() {
 	wait_for 30 no_link_down
 	ledger_start 1 -n 2 --recover --checkpoint-every 1 --keep 1 --checkpoint-file "$shared/saved"
 	two_more_members
-	kill_guest n2
+	lose_guests n2
 	wait_for 60 is_recovered
 	two_more_members
 	wait_for 10 has_few_members

@@ -181,6 +181,10 @@ for point in watcher.seized watcher.prepared watcher.diverted daemon.job.start; 
 	try "a program runs once after a crash at $point, and later ones leave" crashes n1 $point
 done
 
+for point in guest.cgroup guest.start; do
+	try "and after a crash of its guest at $point" crashes n2 $point
+done
+
 no_daemon() {
 	lab sh n1 rm -f /tmp/spread.ready /tmp/spread.go
 	gives home <<<"program far <<<where; spread ': >/tmp/spread.ready; await /tmp/spread.go; far; rm /tmp/spread.ready'" &
@@ -196,7 +200,7 @@ try "without a daemon, programs run at home" no_daemon
 lost_child() {
 	gives 137 <<<"program far <<<'exec sleep 99'; spread '{ far; } 2>/dev/null; echo \$?'" &
 	wait_for 5 lab sh n2 pgrep -u alice -x sleep
-	kill_listed n2 pgrep -x mosix-guest
+	lose_guests n2
 	wait $!
 }
 try "a lost child looks killed" lost_child

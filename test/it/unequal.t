@@ -110,7 +110,7 @@ recovered_on_its_kind() {
 	local job
 	job=$(as_alice mosix-run -d -n n2 --recover --checkpoint-every 1 sleep 1000)
 	wait_for 20 as_alice test -e "mosix-$job.ckpt"
-	signal_process n2 KILL mosix-guest
+	lose_guests n2
 	wait_for 60 log_has n1 "Job $job is restored on"
 	log_has n1 "Job $job is restored on n2"
 	as_alice mosixctl kill -KILL "$job"

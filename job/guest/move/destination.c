@@ -119,11 +119,13 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 {
 	const char *cgroup = g->copy.cgroup;
 	int r = late_memory_begin(g->late, move_engine());
+	const int adopted = guest_job_adopt(g, init, e);
 
-	g->copy.init = init;
 	destination.loans = engine_take_loans(move_engine());
 	if (r < 0)
 		return err_set(e, r, "cannot supply the restored job's remaining memory");
+	if (adopted < 0)
+		return adopted;
 	if (!cgroup_is_frozen(cgroup) && cgroup_freeze(cgroup, FREEZE_MS) < 0)
 		return err_set(e, -EIO, "the restored job cannot be frozen");
 	r = job_copy_is_at_home(&g->copy) ? 0 : filter_check(cgroup, init, e);

@@ -19,30 +19,32 @@
 struct receiver {
 	int epoll;
 	int queue[2];
+	struct received taken; /* the last entry, which the kernel writes here */
 };
 
 /* It takes no lock and allocates nothing, because the guest forks. */
 static void *receive(void *arg)
 {
-	const struct receiver *r = arg;
+	struct receiver *r = arg;
+	struct received *entry = &r->taken;
 	struct epoll_event event;
-	struct received entry;
 
 	for (;;) {
 		if (epoll_wait(r->epoll, &event, 1, -1) != 1)
 			continue;
-		memset(&entry, 0, sizeof(entry));
-		entry.listener = event.data.fd;
-		entry.is_last = !(event.events & EPOLLIN);
+		memset(entry, 0, sizeof(*entry));
+		entry->listener = event.data.fd;
+		entry->is_last = !(event.events & EPOLLIN);
 		/* A listener reports an error if a signal interrupts its poll. */
-		if (entry.is_last && !(event.events & EPOLLHUP))
+		if (entry->is_last && !(event.events & EPOLLHUP))
 			continue;
-		if (entry.is_last)
-			(void)epoll_ctl(r->epoll, EPOLL_CTL_DEL, entry.listener, NULL);
-		else if (ioctl(entry.listener, SECCOMP_IOCTL_NOTIF_RECV, &entry.call) < 0)
+		if (entry->is_last)
+			(void)epoll_ctl(r->epoll, EPOLL_CTL_DEL, entry->listener, NULL);
+		else if (ioctl(entry->listener, SECCOMP_IOCTL_NOTIF_RECV, &entry->call) < 0)
 			continue;
-		if (TEMP_FAILURE_RETRY(write(r->queue[1], &entry, sizeof(entry))) < 0)
+		if (TEMP_FAILURE_RETRY(write(r->queue[1], entry, sizeof(*entry))) < 0)
 			return NULL;
+		entry->call.pid = 0;
 	}
 }
 
@@ -72,7 +74,7 @@ struct receiver *receiver_start(void)
 
 	if (!r)
 		return NULL;
-	*r = (struct receiver){epoll_create1(EPOLL_CLOEXEC), {-1, -1}};
+	*r = (struct receiver){.epoll = epoll_create1(EPOLL_CLOEXEC), .queue = {-1, -1}};
 	if (r->epoll >= 0 && pipe2(r->queue, O_CLOEXEC) == 0 &&
 	    fcntl(r->queue[0], F_SETFL, O_NONBLOCK) == 0 && start_thread(r))
 		return r;
@@ -81,6 +83,13 @@ struct receiver *receiver_start(void)
 	fd_close(r->queue[1]);
 	free(r);
 	return NULL;
+}
+
+bool receiver_restart(struct receiver *r, struct received *ret_doubtful)
+{
+	*ret_doubtful = r->taken;
+	r->taken.call.pid = 0;
+	return start_thread(r);
 }
 
 int receiver_add(const struct receiver *r, int listener)

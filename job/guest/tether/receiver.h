@@ -20,6 +20,11 @@ struct received {
 
 /* Starts the thread, which lasts as long as the process. Returns NULL if that fails. */
 struct receiver *receiver_start(void);
+/*
+ * Starts the thread again in a successor, or returns false. Unless its call.pid is 0, @ret_doubtful
+ * is a call that the old thread has taken, but perhaps not queued.
+ */
+bool receiver_restart(struct receiver *r, struct received *ret_doubtful);
 /* Returns 0 or a negative errno. Keep @listener open until its last entry arrives. */
 int receiver_add(const struct receiver *r, int listener);
 /* Returns the descriptor that is readable while entries wait. */

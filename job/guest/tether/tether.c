@@ -553,6 +553,27 @@ void tether_listen(void *tether, int fd)
 	close(fd);
 }
 
+int tether_take_over(struct tether *t)
+{
+	struct received last;
+	const struct call *c;
+
+	if (!t->receiver)
+		return 0;
+	while (take_entry(t))
+		;
+	if (!receiver_restart(t->receiver, &last))
+		return -EAGAIN;
+	DL_SEARCH_SCALAR(t->calls, c, id, last.call.id);
+	if (!c && last.call.pid &&
+	    is_waiting(&(struct call){.listener = last.listener, .id = last.call.id}))
+		add_call(t, last.listener, &last.call);
+	/* The judge has died with the guest, which says nothing about its call. */
+	inspector_stop(&t->judge);
+	advance(t);
+	return 0;
+}
+
 void tether_set_relayed(struct tether *t, bool is_relayed)
 {
 	t->is_relayed = is_relayed;

@@ -45,5 +45,7 @@ void tether_restart_calls(void *tether);
  * would send again elsewhere; no further one is then sent for a moment.
  */
 bool tether_lets_go(struct tether *t, struct err *why);
+/* Goes on with all held calls in a successor (standby.h). Returns 0 or a negative errno. */
+int tether_take_over(struct tether *t);
 
 #endif
