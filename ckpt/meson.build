@@ -170,7 +170,8 @@ foreach name, sources : {
                               'preload/skip_conntrack.c'],
   'mosix-criu': paths + ['preload/controlling_tty.c', 'preload/freeze_guard.c',
                          'preload/symlink_mounts.c', 'preload/clock_offsets.c',
-                         'preload/zombie_status.c', '../common/fail_point.c'],
+                         'preload/zombie_status.c', 'preload/late_descriptors.c',
+                         '../common/fail_point.c'],
   'mosix-tar': ['preload/confine_tar.c', 'preload/hide_pages.c'],
 }
   shared_module(name, as_user, sources,

@@ -33,6 +33,7 @@
 #define DUMP_LIBRARY "mosix-criu-dump.so"
 #define RESTORE_LIBRARY "mosix-criu.so"
 #define MESSAGE_MAX (512u << 10) /* a request lists all mounts */
+#define FIRST_GIVEN_FD 64        /* above the few that an idle criu has */
 #define ENV_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct criu {
@@ -40,6 +41,7 @@ struct criu {
 	int pidfd;
 	pid_t pid; /* 0 once reaped */
 	bool paused;
+	int given_fds;
 	uint32_t version;
 };
 
@@ -92,8 +94,6 @@ static void exec_criu(const struct criu_spawn *s, int sk)
 	struct environment env;
 	int null;
 
-	for (size_t i = 0; i < s->keep_fd_count; i++)
-		fd_set_cloexec(s->keep_fds[i], false);
 	fd_set_cloexec(sk, false);
 	null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	for (int i = 0; null >= 0 && i < 3; i++)
@@ -225,6 +225,14 @@ void criu_opts_done(CriuOpts *o)
 	for (size_t i = 0; i < o->n_external; i++)
 		free(o->external[i]);
 	free(o->external);
+}
+
+int criu_give_fd(struct criu *c, int fd)
+{
+	const int number = FIRST_GIVEN_FD + c->given_fds++;
+	const ssize_t n = unix_send_fd(c->sk, &number, sizeof(number), fd, 0);
+
+	return n < 0 ? (int)n : number;
 }
 
 int criu_request(struct criu *c, const CriuReq *req)

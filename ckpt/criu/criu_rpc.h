@@ -21,9 +21,7 @@ struct briefing;
 struct criu;
 
 struct criu_spawn {
-	const char *cgroup;  /* for criu and the restored job; NULL = the caller's */
-	const int *keep_fds; /* descriptors that criu inherits under the same numbers */
-	size_t keep_fd_count;
+	const char *cgroup;   /* for criu and the restored job; NULL = the caller's */
 	bool die_with_parent; /* SIGKILL when the calling thread ends */
 	int hidden_fd;        /* a dump: the pages not to save (ckpt/criu/hidden_pages.h); else 0 */
 	const struct briefing *briefing; /* NULL for a criu that only answers questions */
@@ -65,6 +63,11 @@ uint64_t criu_used_usec(const struct criu *c);
 int criu_add_external(CriuOpts *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void criu_opts_done(CriuOpts *o);
 
+/*
+ * Gives a copy of @fd to a criu that is about to restore (ckpt/preload/late_descriptors.c). Returns
+ * its number there, or a negative errno.
+ */
+int criu_give_fd(struct criu *c, int fd);
 int criu_request(struct criu *c, const CriuReq *req);
 int criu_answer(struct criu *c, bool ok);
 /* Answers a notification with success. Returns 0, or a negative errno with a message in @e. */

@@ -53,13 +53,11 @@ static int hide_tmp(void)
 	return 0;
 }
 
+/* Also checks that criu works, so that a node without it refuses the move before the job stops. */
 static int spawn_criu(struct destination *d)
 {
-	struct criu_spawn s = {.cgroup = d->w->cgroup,
-			       .keep_fds = d->inherit,
-			       .keep_fd_count = d->inherit_count,
-			       .die_with_parent = true,
-			       .briefing = d->w->briefing};
+	struct criu_spawn s = {
+		.cgroup = d->w->cgroup, .die_with_parent = true, .briefing = d->w->briefing};
 	int r;
 
 	r = hide_tmp();
@@ -67,7 +65,9 @@ static int spawn_criu(struct destination *d)
 		return err_sys(&d->err, r, "Cannot mount a private /tmp for criu");
 	worker_hurry(true); /* criu gives each restored thread its own nice value */
 	r = criu_spawn(&d->criu, &s, &d->err);
-	steps_add(&d->w->steps, "criu started");
+	worker_hurry(false);
+	if (r == 0)
+		r = worker_probe_criu(d->w, d->criu, &d->err);
 	return r < 0 ? r : worker_tell_criu(d->w, d->criu);
 }
 
@@ -81,7 +81,9 @@ static int send_request(struct destination *d, CriuOpts *opts)
 	for (size_t i = 0; i < d->inherit_count; i++) {
 		inherit_fd__init(&inherit[i]);
 		inherit[i].key = d->inherit_key[i];
-		inherit[i].fd = d->inherit[i];
+		inherit[i].fd = criu_give_fd(d->criu, d->inherit[i]);
+		if (inherit[i].fd < 0)
+			return inherit[i].fd;
 		list[i] = &inherit[i];
 	}
 	opts->inherit_fd = list;
@@ -458,7 +460,8 @@ static int on_restore(struct destination *d, const struct chan_frame *f)
 	d->user = (struct file_user){with_user->uid, with_user->gid, with_user->groups,
 				     with_user->n_groups};
 	d->checkpoint = d->cmd->has_uid && !d->cmd->move;
-	return spawn_criu(d);
+	worker_hurry(true);
+	return 0;
 }
 
 static int on_frame(struct destination *d, const struct chan_frame *f)
@@ -528,7 +531,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	int r;
 
 	p[POLL_GUEST] = (struct pollfd){chan_fd(d->w->chan), chan_events(d->w->chan), 0};
-	p[POLL_CRIU] = (struct pollfd){d->criu ? criu_fd(d->criu) : -1, POLLIN, 0};
+	p[POLL_CRIU] = (struct pollfd){criu_fd(d->criu), POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
 	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1));
 	if (r < 0)
@@ -563,7 +566,7 @@ static int destination_step(struct destination *d)
 	int r;
 
 	r = take_commands(d);
-	if (r == 0 && d->images_complete && d->criu && !d->restore_requested)
+	if (r == 0 && d->images_complete && d->cmd && !d->restore_requested)
 		r = request_restore(d);
 	if (r == 0)
 		r = destination_poll(d, p);
@@ -610,23 +613,15 @@ static int destination_fail(struct destination *d)
 	return worker_tell_failed(d->w, &d->err, false);
 }
 
-/* Checks that criu works, so that a node without it refuses the move before the job stops. */
-static int probe_criu(struct worker *w, struct err *e)
-{
-	const struct criu_spawn s = {.die_with_parent = true, .briefing = w->briefing};
-	_cleanup_(criu_freep) struct criu *c = NULL;
-	int r = criu_spawn(&c, &s, e);
-
-	return r < 0 ? r : worker_probe_criu(w, c, e);
-}
-
 int worker_destination(struct worker *w)
 {
 	struct destination d = {.w = w, .images_fd = -1, .loans = -1};
-	int r = probe_criu(w, &d.err);
+	int r = spawn_criu(&d);
 
-	if (r < 0)
+	if (r < 0) {
+		destination_done(&d);
 		return worker_tell_failed(w, &d.err, true);
+	}
 	r = worker_tell(w, ENGINE_READY, 0, 0);
 	while (r == 0)
 		r = destination_step(&d);

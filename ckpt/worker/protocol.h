@@ -42,7 +42,7 @@ enum engine_event_kind {
 	ENGINE_DUMPED,
 	/*
 	 * Destination: @data is the guest's blob. Images are still arriving; call engine_restore()
-	 * at once, so that criu is ready when they are complete.
+	 * at once, so that the restore can begin when they are complete.
 	 */
 	ENGINE_STATE,
 	/*
