@@ -55,6 +55,11 @@ if not sanitized and not fuzzing and get_option('optimization') not in ['0', 'pl
   add_project_arguments(cc.get_supported_arguments('-fhardened'), language: 'c')
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 endif
+if not sanitized and not fuzzing
+  # Each job starts two of our programs, which would otherwise relocate all protobuf descriptors.
+  add_project_arguments('-ffunction-sections', '-fdata-sections', language: 'c')
+  add_project_link_arguments('-Wl,--gc-sections,-z,pack-relative-relocs', language: 'c')
+endif
 if sanitized
   # Instrumentation makes the compiler see paths that are not there.
   add_project_arguments(cc.get_supported_arguments('-Wno-null-dereference',

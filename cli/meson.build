@@ -40,9 +40,30 @@ lib_deputy = static_library('deputy',
 dep_deputy = declare_dependency(link_with: lib_deputy, include_directories: root_inc,
   dependencies: [dep_cli, dep_link])
 
+lib_make = static_library('make', 'make/environment.c', 'make/recipe_line.c', include_directories: root_inc)
+dep_make = declare_dependency(link_with: lib_make, include_directories: root_inc)
+
+# The dynamic linker would take a tenth of a job's start, so the deputies are static where that is
+# possible. They have only their user's rights. Meson would add the shared libraries of these
+# archives, so they are named by their paths.
+static_protobuf = cc.find_library('protobuf-c', static: true, required: false)
+deputy_linkage = {'dependencies': [dep_make, dep_deputy]}
+if static_protobuf.found() and not sanitized and not fuzzing
+  archives = [lib_make, lib_deputy, lib_cli, lib_link, lib_common, lib_proto, lib_proto_gen]
+  static_args = ['-static-pie']
+  foreach archive : archives
+    static_args += archive.full_path()
+  endforeach
+  deputy_linkage = {
+    'dependencies': [dep_deputy.partial_dependency(compile_args: true, sources: true), static_protobuf],
+    'link_args': static_args,
+    'link_depends': archives,
+  }
+endif
+
 mosix_run = executable('mosix-run', 'run/main.c', 'run/checkpoint_files.c', 'run/options.c', 'run/replicas.c',
   include_directories: root_inc,
-  dependencies: dep_deputy,
+  kwargs: deputy_linkage,
   install: true,
 )
 
@@ -115,9 +136,6 @@ shared_module('mosix-make', 'make/preload.c', 'make/environment.c', 'make/recipe
   install_dir: libexecdir,
 )
 
-lib_make = static_library('make', 'make/environment.c', 'make/recipe_line.c', include_directories: root_inc)
-dep_make = declare_dependency(link_with: lib_make, include_directories: root_inc)
-
 executable('mosix-line', 'make/line_main.c',
   include_directories: root_inc,
   dependencies: [dep_make, dep_deputy],
@@ -127,7 +145,7 @@ executable('mosix-line', 'make/line_main.c',
 
 executable('mosix-deputy', 'deputy/main.c', 'deputy/after_split.c', 'deputy/ties.c',
   include_directories: root_inc,
-  dependencies: [dep_make, dep_deputy],
+  kwargs: deputy_linkage,
   install: true,
   install_dir: libexecdir,
 )
