@@ -69,7 +69,7 @@ static bool sample(pid_t pid)
 	if (proc_stat(pid, &st) < 0)
 		return false;
 	cpu_ms = st.user_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
-	if (cpu_ms < PROGRAM_WINDOW_MS)
+	if (cpu_ms < PROGRAM_FIRST_WINDOW_MS)
 		return st.state == 'R' && cpu_ms;
 	if (w->pid != pid || w->start != st.start)
 		*w = (struct worker){.pid = pid, .start = st.start};
@@ -78,7 +78,7 @@ static bool sample(pid_t pid)
 		     st.system_ticks < st.user_ticks && !likeness_is_deputy(pid);
 	w->facts.cpu_ms = cpu_ms;
 	w->facts.is_fork = st.is_fork;
-	if (cpu_ms >= w->cpu_ms + PROGRAM_WINDOW_MS)
+	if (cpu_ms >= w->cpu_ms + MIN(w->cpu_ms, PROGRAM_WINDOW_MS))
 		close_window(w);
 	return w->is_busy;
 }
@@ -117,6 +117,8 @@ static bool is_promising(const struct worker *w)
 	struct program_worker at_best = w->facts;
 
 	at_best.is_fork = true;
+	if (!w->facts.is_fork && w->facts.cpu_ms < PROGRAM_WINDOW_MS)
+		return false; /* it is still loading its program */
 	return w->is_busy && clock_ms() >= w->rests_until_ms &&
 	       program_worker_is_worth_splitting(&at_best);
 }
@@ -139,6 +141,7 @@ static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, 
 	for (size_t i = 0; i < count && looks < LOOKS_MAX; i++) {
 		struct worker *w = &workers[pids[i] % WORKERS_MAX];
 
+		w->facts.rivals = ret->rivals;
 		if (w->pid != pids[i] || !is_promising(w))
 			continue;
 		looks++;
@@ -204,8 +207,8 @@ static int search(const struct job_copy *c, const void *question, void *answer)
 		else
 			busy += sample(pids[i]);
 	}
-	choose(c, q->terminal, pids, (size_t)count, ret);
 	ret->rivals = MAX(busy, 1) - 1;
+	choose(c, q->terminal, pids, (size_t)count, ret);
 	ret->search_usec = (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000;
 	return 0;
 }

@@ -92,6 +92,16 @@ bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms)
 	return calls * DEPUTY_CALL_MS > cpu_ms;
 }
 
+/*
+ * The workers of a pool are alike, so each vouches for the others. Otherwise all of a large pool
+ * would have to take their turns at home before the first could leave.
+ */
+static uint64_t proven_ms(const struct program_worker *w)
+{
+	return w->is_fork || w->has_semaphores ? w->cpu_ms * MAX((w->rivals + 1ull) / 2, 1)
+					       : w->cpu_ms;
+}
+
 bool program_worker_is_worth_splitting(const struct program_worker *w)
 {
 	const uint64_t least_ms =
@@ -100,9 +110,8 @@ bool program_worker_is_worth_splitting(const struct program_worker *w)
 	/* Twice the calls, so that a process does not leave only to come back. */
 	if (w->has_semaphores && program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms))
 		return false;
-	return w->cpu_ms >= MAX(least_ms, w->memory_bytes / MOVED_BYTES_PER_MS) &&
-	       w->recent_calls <= NEAR_CALLS_PER_MS * w->recent.cpu_ms &&
-	       program_run_is_worth_sending(&w->recent);
+	return proven_ms(w) >= MAX(least_ms, w->memory_bytes / MOVED_BYTES_PER_MS) &&
+	       w->recent_calls <= NEAR_CALLS_PER_MS * w->recent.cpu_ms && gain_of(&w->recent);
 }
 
 /* Returns the place of @key in @set, or else that of the oldest record. */

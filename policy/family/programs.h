@@ -40,10 +40,12 @@ struct program_worker {
 	uint64_t cpu_ms, memory_bytes;
 	bool is_fork;              /* it has executed no program, so it had no earlier way out */
 	bool has_semaphores;       /* so each of its reads and writes would wait for home */
-	struct program_run recent; /* its last PROGRAM_WINDOW_MS of CPU time, or more */
+	struct program_run recent; /* its last window of CPU time */
 	uint64_t recent_calls;     /* of read() and write() */
+	uint32_t rivals;           /* other busy processes of its root */
 };
 
+#define PROGRAM_FIRST_WINDOW_MS 20
 #define PROGRAM_WINDOW_MS 80
 
 /* A process is taken to run as long again as it has run, which must pay for its move. */

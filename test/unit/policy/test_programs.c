@@ -57,6 +57,9 @@ static void test_workers(void **state)
 {
 	assert_true(IS_SPLIT(.cpu_ms = 100, .is_fork = true));
 	assert_true(IS_SPLIT(.cpu_ms = 100, .has_semaphores = true));
+	assert_true(IS_SPLIT(.cpu_ms = 20, .is_fork = true, .rivals = 7));
+	assert_false(IS_SPLIT(.cpu_ms = 60, .is_fork = true, .rivals = 2));
+	assert_false(IS_SPLIT(.cpu_ms = 100, .rivals = 7));
 	assert_false(IS_SPLIT(.cpu_ms = 100));
 	assert_true(IS_SPLIT(.cpu_ms = 1000, .recent_calls = 200));
 	assert_false(IS_SPLIT(.cpu_ms = 1000, .recent_calls = 200, .has_semaphores = true));
