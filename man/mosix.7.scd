@@ -109,12 +109,19 @@ A job on another node does not come home for the following:
 
 - a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
   the job had open when it left;
-- a datagram that it sends by *sendmsg*(2) without *connect*(2), if the socket is not bound or its
-  user has put the job on that node (Node.js sends this way, from a bound socket);
-- datagrams of *sendto*(2) beyond 100 a minute, if its user has put it on that node (other jobs come
-  home if they send that many, to whichever address);
+- a datagram that it sends to a unix socket by *sendmsg*(2) without *connect*(2), which fails;
 - any call of a 32-bit program;
 - a name server on loopback, if the node has one too.
+
+Some UDP datagrams for a server on home's localhost cannot be held back:
+
+- those of *sendmsg*(2) without *connect*(2), if the socket is not bound or the user has put the job
+  on its node (Node.js sends this way, from a bound socket);
+- those of *sendto*(2) beyond 100 a minute, if the user has put the job on its node (other jobs come
+  home if they send that many, to whichever address).
+
+They reach the node's own server, if it has one. Otherwise they are lost: *mosix-run* says so within
+about a second, and the job comes home.
 
 Signals reach the home only by *kill*(2) with the ID of one process, not by a process group or a
 pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does

@@ -20,6 +20,7 @@
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/sample/tcp_bytes.h"
 
@@ -121,6 +122,7 @@ int copies_new(struct mosixd *d, struct err *e)
 		r = recover_cgroups(d, "", 0);
 	if (r < 0)
 		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
+	stray_datagrams_watch(d);
 	return guest_socket_new(d, e);
 }
 

@@ -6,6 +6,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
+#include "daemon/copies/stray_datagrams.h"
 
 static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 {
@@ -21,6 +22,7 @@ static void on_link_up(struct node *n)
 
 static void on_sampled(struct mosixd *d)
 {
+	stray_datagrams_report(d);
 	mfs_notices_send(d);
 	copies_log_usage(d);
 }

@@ -105,6 +105,23 @@ static void start_pull(struct job *j, const char *why)
 		give_up(j, e.text);
 }
 
+/* See daemon/copies/stray_datagrams.h. */
+static void on_missed(struct job *j, const Mosix__Pull *m)
+{
+	struct err e;
+
+	if (!j->spec->tethered || j->spec->network || declines(j) || find_service(j, m) <= 0)
+		return;
+	err_set(&e, 0,
+		"datagrams for UDP port %u of localhost have gone to %s, and not to the server at "
+		"home; mosix-run -h keeps a job at home",
+		m->number, node_title(j->d, j->copy.node));
+	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
+	deputy_send_notice(j, e.text);
+	if (!m->ended && !j->moving && !j->queued_move)
+		start_pull(j, m->text);
+}
+
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 {
 	struct job *j = jobs_find(d, m->job);
@@ -115,6 +132,10 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 		return -EPROTO;
 	if (!j || j->copy.node != from || j->copy.gen != m->gen || from == d->config.self)
 		return 0;
+	if (m->missed) {
+		on_missed(j, m);
+		return 0;
+	}
 	found = declines(j) ? 0 : find_service(j, m);
 	if (found) {
 		if (found > 0 && !j->moving && !j->queued_move)

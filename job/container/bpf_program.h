@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Assembles and loads the small BPF programs of a job's network. They consist mostly of the job's
- * addresses and ports, so they are written anew for each job. The macros work on register 0 unless
+ * Assembles and loads our small BPF programs. Most consist of a job's addresses and ports, so
+ * they are written anew for each job. The macros work on register 0 unless
  * they name another.
  */
 #ifndef MOSIX_JOB_CONTAINER_BPF_PROGRAM_H

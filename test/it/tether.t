@@ -174,6 +174,21 @@ threads_and_moves() {
 }
 try "each thread has the tether after moves, and only once" threads_and_moves
 
+unheld_datagrams() { # SERVER FAMILY ADDRESS
+	local told='mosix-run: datagrams for UDP port 7141 of localhost have gone to n2[^;]*; mosix-run -h keeps a job at home'
+	assert_match "$(script <<-SH
+		serve $1:7141 'cat >go'
+		send='import os, time; from socket import *; send = lambda port: socket($2, SOCK_DGRAM).sendmsg([b"x"], [], 0, ("$3", port))'
+		\$job -n n2 python3 -c "\$send; send(7142); print('no server')"
+		\$job -n n2 python3 -c "\$send; send(7141)"
+		\$job -n n2 python3 -c "\$send
+		while not os.path.exists('go'): send(7141); time.sleep(0.05)"; echo arrived
+	SH
+	)" "^no server(.$told){2,}.arrived\$"
+}
+try "the user learns that sendmsg() has missed home, and the job comes" unheld_datagrams UDP4-RECVFROM AF_INET 127.0.0.1
+try "also with IPv6" unheld_datagrams UDP6-RECVFROM AF_INET6 ::1
+
 survives() { # FAIL-POINT NODE [ACTION]
 	lab sh "$2" sh -c "install -m 777 -d /run/mosix-fail; echo ${3:-kill} >/run/mosix-fail/$1"
 	assert_eq "$(script <<-'SH'
