@@ -27,13 +27,16 @@ crashes, hangs or is killed, the job runs on. *mosixctl explain* then cannot tel
 refused, until the next try.
 
 If *mosixd* is stopped, restarted or killed, the job keeps running, and the guest process connects
-to the new daemon as soon as one starts. If the guest process itself is killed, the job is lost:
-*mosixd* kills its remaining processes, and *mosix-run*(1) reports the loss. *mosixd* itself
-kills the guest process if the job has not ended 30 seconds after *mosixctl kill -KILL*.
+to the new daemon as soon as one starts.
 
-A job started with *mosix-run --recover* is restored from its last checkpoint instead. While such a
+If the guest process itself is killed, its child *mosix-standby* takes its place. That is not possible
+if the guest was handling an event just then, or if both die. The job is then lost: *mosixd* kills
+its remaining processes, and *mosix-run*(1) reports the loss. *mosixd* itself kills the guest process
+if the job has not ended 30 seconds after *mosixctl kill -KILL*.
+
+A lost job with *mosix-run --recover* is restored from its last checkpoint. While such a
 job is away from home, its guest process freezes it if the home stops answering. A child process
-named *mosix-keeper* stops the job if the guest process dies or hangs.
+named *mosix-keeper* stops the job if the guest process hangs or is not replaced.
 
 # FILES
 
