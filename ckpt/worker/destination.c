@@ -47,7 +47,7 @@
  */
 static int hide_tmp(void)
 {
-	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
 	    mount("tmpfs", "/tmp", "tmpfs", MS_NOSUID | MS_NODEV, "mode=0777") < 0)
 		return -errno;
 	return 0;
@@ -461,7 +461,8 @@ static int on_restore(struct destination *d, const struct chan_frame *f)
 				     with_user->n_groups};
 	d->checkpoint = d->cmd->has_uid && !d->cmd->move;
 	worker_hurry(true);
-	return 0;
+	/* Until now the node could unmount what it liked, but criu needs a stable list. */
+	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ? -errno : 0;
 }
 
 static int on_frame(struct destination *d, const struct chan_frame *f)

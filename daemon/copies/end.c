@@ -169,6 +169,13 @@ void copy_on_guest_gone(struct copy *c)
 	copy_arm(c, 0.0);
 }
 
+/* A standby that hangs would keep the connection open, so the timer must start the sweep. */
+static void kill_guest(struct copy *c)
+{
+	process_kill(&c->process);
+	copy_arm(c, KILL_SECONDS);
+}
+
 void copy_kill(struct copy *c)
 {
 	c->killed = true;
@@ -179,7 +186,7 @@ void copy_kill(struct copy *c)
 	}
 	/* Let the guest clean up after itself if it is still connected. */
 	if (copy_send_ref(c, MOSIX__MSG_TYPE__MSG_GUEST_KILL) < 0)
-		process_kill(&c->process);
+		kill_guest(c);
 	else
 		copy_arm(c, KILL_SECONDS);
 }
@@ -191,8 +198,7 @@ void copy_on_sigkill(struct copy *c)
 		return;
 	log_warn("Copy %s has not ended after SIGKILL; killing its guest process", copy_title(c));
 	c->killed = true;
-	process_kill(&c->process);
-	copy_arm(c, KILL_SECONDS); /* its standby may hang too */
+	kill_guest(c);
 }
 
 void copy_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -203,7 +209,7 @@ void copy_on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 		mark_gone(c);
 		copy_sweep(c);
 	} else if (c->killed || c->discarded) {
-		process_kill(&c->process);
+		kill_guest(c);
 	} else if (!c->conn) {
 		log_warn("Copy %s: its guest process %d did not reconnect; killing it",
 			 copy_title(c), (int)c->process.pid);

@@ -283,6 +283,16 @@ static void stranger_free(struct stranger *s)
 	free(s);
 }
 
+/* Ends a successor that comes after its copy has been given up. */
+static int dismiss_stranger(const struct stranger *s)
+{
+	const Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
+
+	conn_send(s->conn, MOSIX__MSG_TYPE__MSG_GUEST_KILL, &m.base, -1);
+	chan_write(s->conn->chan);
+	return -ESRCH;
+}
+
 static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 {
 	struct copy *c = copies_find(s->d, m->job, m->gen);
@@ -302,7 +312,11 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		}
 		c->inherited = true;
 	}
-	if (c->process_ended || (c->process.pidfd >= 0 && c->process.pid != p.pid)) {
+	if (c->process_ended) {
+		process_close(&p);
+		return dismiss_stranger(s);
+	}
+	if (c->process.pidfd >= 0 && c->process.pid != p.pid) {
 		log_err("Process %d claims copy %s, which belongs to process %d", (int)p.pid,
 			copy_title(c), (int)c->process.pid);
 		process_close(&p);

@@ -47,6 +47,7 @@ struct guest {
 	char **restricted_trees, **read_only_trees; /* see struct container_trees */
 	bool relays_names, relays_descriptors;      /* see GuestAssign */
 	bool accepts_successor;                     /* likewise */
+	bool is_successor;                          /* see standby.h */
 	uint32_t state_serial; /* serial of the last change that init reported */
 	uint64_t signal_seq;   /* number of the last signal accepted from home */
 
@@ -101,6 +102,8 @@ int guest_build_container(struct guest *g, struct err *e);
 int guest_job_adopt(struct guest *g, pid_t init, struct err *e);
 /* Watches init and its state file, after a start or a restore. Returns 0 or -errno. */
 int guest_job_watch(struct guest *g, struct err *e);
+/* Gives up the priority with which the guest has started an automatic child. */
+void guest_job_end_boost(const struct guest *g);
 /* Reads the state file now and handles any change. */
 void guest_job_read_state(struct guest *g);
 /* True if init is gone, or has reported the end of the main process. */
@@ -121,6 +124,7 @@ bool guest_kill_all(struct guest *g);
 
 /* move/source.c */
 void guest_source_init(struct guest *g);
+void guest_source_take_over(struct guest *g); /* in a successor */
 void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m);
 
 /* move/checkpoint.c */

@@ -388,12 +388,17 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 	GUEST_STEP(g, INIT_GONE, .refused = true, .text = "the job has just ended");
 }
 
+void guest_job_end_boost(const struct guest *g)
+{
+	if (g->copy.spec->automatic && !job_copy_is_borrowed(&g->copy))
+		(void)setpriority(PRIO_PROCESS, 0, 0);
+}
+
 int guest_job_watch(struct guest *g, struct err *e)
 {
 	int r;
 
-	if (g->copy.spec->automatic && !job_copy_is_borrowed(&g->copy))
-		(void)setpriority(PRIO_PROCESS, 0, 0); /* ends FAMILY_BOOST */
+	guest_job_end_boost(g);
 	/* Hold the namespace until we exit, or init's exit would wait for its unmounts. */
 	life.mounts_fd = proc_open(g->copy.init, "ns/mnt");
 	r = job_copy_is_borrowed(&g->copy) ? 0 : mount_watch_start(g->mounts, life.mounts_fd);
@@ -634,6 +639,9 @@ bool guest_kill_all(struct guest *g)
 	late_memory_end(g->late);
 	guest_job_unwatch(g);
 	g->copy.init = 0;
+	/* If our report gets lost, the cgroup shows mosixd that the program has run. */
+	if (life.has_begun && job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_STARTING)
+		return true;
 	r = cgroup_remove(g->copy.cgroup);
 	if (r < 0)
 		log_warn("Job %s: cannot remove its control group: %s", jobid_str(g->copy.job).s,

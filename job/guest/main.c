@@ -65,7 +65,10 @@ static void take_over(void *arg)
 	}
 	log_warn("Job %s: its guest process was killed, and mosix-standby has replaced it",
 		 jobid_str(g->copy.job).s);
+	g->is_successor = true;
 	guest_announce_successor(g);
+	guest_job_end_boost(g);
+	guest_source_take_over(g);
 }
 
 static void do_nothing(int sig)
@@ -227,5 +230,7 @@ int main(int argc, char **argv)
 		guest_kill_all(&g);
 	network_end(g.network);
 	lease_end(g.lease);
+	if (g.is_successor)
+		_exit(0); /* exit handlers would look for the threads of the first guest */
 	return 0;
 }

@@ -101,6 +101,9 @@ void standby_run_loop(void (*on_takeover)(void *arg), void *arg)
 {
 	ev_io_init(&standby.died, on_died, -1, 0);
 	ev_set_loop_release_cb(event_loop, before_wait, after_wait);
+	/* Or the kernel would clear the C library's record of this thread when it dies. */
+	(void)syscall(SYS_set_tid_address, NULL);
+	/* cppcheck-suppress getcontextCalled */
 	getcontext(&standby.before_loop);
 	if (standby.is_waiting) {
 		standby.is_waiting = false;

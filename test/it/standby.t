@@ -99,6 +99,18 @@ signals_once() {
 }
 try "a signal for a process of home arrives once" signals_once
 
+both_hang() {
+	test_number guests/kill-seconds 1 n2
+	local job
+	job=$(lab sh -u alice n1 mosix-run -d -n n2 sleep 1000)
+	lab sh n2 pkill -STOP -x 'mosix-(guest|standby)'
+	lab sh -u alice n1 mosixctl kill -KILL "$job"
+	wait_for 10 fails lab sh n2 pgrep -u alice -x sleep
+	lab sh n2 pkill -CONT -x mosix-standby
+	wait_for 10 no_guests n2
+}
+try "a job can be killed while guest and standby hang, and the late successor ends" both_hang
+
 at_work() {
 	gives lost lab sh n2 sh -c 'mkdir -p /run/mosix-fail; echo kill >/run/mosix-fail/source.frozen' <<-'SH'
 		mosix-run -n n2 sh -c 'meanwhile; await never' 2>said &

@@ -696,6 +696,13 @@ void source_forget(void)
 	explicit_bzero(&source.to, sizeof(source.to));
 }
 
+/* The gate of a pledged lock admits only the descendants of the guest that has died. */
+void guest_source_take_over(struct guest *g)
+{
+	if (g->copy.machine.state == GUEST_DUMPING && source.pledges_lock)
+		GUEST_STEP(g, FAILED, .text = "the job's guest process was killed");
+}
+
 void guest_source_init(struct guest *g)
 {
 	ev_init(&source.retry, on_retry_timer);
