@@ -143,7 +143,7 @@ executable('mosix-line', 'make/line_main.c',
   install_dir: libexecdir,
 )
 
-executable('mosix-deputy', 'deputy/main.c', 'deputy/after_split.c', 'deputy/ties.c',
+executable('mosix-deputy', 'deputy/main.c', 'deputy/after_split.c', 'deputy/proxy.c', 'deputy/ties.c',
   include_directories: root_inc,
   kwargs: deputy_linkage,
   install: true,

@@ -39,9 +39,12 @@ A program can start on another node if one of the following holds:
 
 Each user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
 
-A running process can leave when it has computed for a moment and has no children. That covers
+A running process can leave when it has computed for a moment. That covers
 subshells, R's *mclapply*, and Python's *multiprocessing*, *concurrent.futures* and *joblib*. It takes
 a move, so it pays for work of several seconds. Workers with tiny tasks stay, or come back.
+
+Up to 15 descendants leave with it, if they run one at a time, are in its process group, and share
+nothing else with the family. So a shell's loop of short programs leaves as a whole.
 
 A process stays at home if:
 
@@ -62,7 +65,9 @@ server on localhost or *mosixctl*. If it cannot come, its deputy says so.
 - *--net*, *--replicas* and checkpoints are refused. The family has no GPU. Nodes older than 0.4.0
   get no children.
 - If a node dies, its children look killed by SIGKILL. SIGKILL from a relative also kills the
-  descendants of a child, and drops its output that is still on the way.
+  descendants of a child, and drops its output that is still on the way. *mosix-run* says so, unless
+  the root ends first.
+- To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the root a deputy. *getppid*(2) does not
   change when a child's parent ends.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.

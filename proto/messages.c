@@ -111,7 +111,7 @@ static const struct message_info table[] = {
 	ROW(KILL_DONE,           D(kill),                KIB,         0,          PEER | FROM_GUEST),
 	ROW(KILL_ANSWER,         D(kill),                KIB,         0,          PEER | TO_GUEST),
 
-	ROW(GUEST_NOTICE,        D(job_notice),          2 * KIB,     0,          PEER),
+	ROW(GUEST_NOTICE,        D(job_notice),          2 * KIB,     0,          PEER | FROM_GUEST),
 	ROW(PORT_CHECK_REQUEST,  D(port_check),          2 * KIB,     0,          PEER),
 	ROW(PORT_CHECK_RESULT,   D(port_check),          2 * KIB,     0,          PEER),
 	ROW(TUNNEL_OPEN,         D(tunnel_open),         KIB,         0,          PEER),

@@ -26,18 +26,25 @@ struct edit {
 	const Worker__Graft *graft;
 	Worker__Extra *extra;
 	char fd_image[32];
+	uint32_t pids[GRAFTED_MAX], pid; /* the process and its descendants; the one being edited */
+	size_t count;
 	uint32_t *files; /* File.id for each of graft->fds */
 };
 
+/* criu lists a process after its ancestors, and before its descendants. */
 static int edit_process(ProtobufCMessage *m, void *arg)
 {
-	const Worker__Graft *g = ((struct edit *)arg)->graft;
+	struct edit *e = arg;
+	const Worker__Graft *g = e->graft;
 	Image__Process *p = (Image__Process *)m;
 
-	if (p->pid != g->pid)
+	if (p->pid != g->pid && !e->count)
 		return 0;
+	if (e->count == GRAFTED_MAX)
+		return -E2BIG;
+	e->pids[e->count++] = p->pid;
 	p->group = g->group;
-	p->session = p->session == p->pid ? p->pid : 1;
+	p->session = p->session == g->pid ? g->pid : 1;
 	return 1;
 }
 
@@ -61,7 +68,7 @@ static int note_file(ProtobufCMessage *m, void *arg)
 	const Image__Fd *fd = (Image__Fd *)m;
 	struct edit *e = arg;
 
-	for (size_t i = 0; i < e->graft->n_fds; i++)
+	for (size_t i = 0; e->pid == e->graft->pid && i < e->graft->n_fds; i++)
 		if (e->graft->fds[i] == fd->number)
 			e->files[i] = fd->id;
 	return 0;
@@ -79,7 +86,7 @@ static uint32_t find_pipe(const struct edit *e, uint32_t id)
 static void forget_place(const struct edit *e, uint64_t place)
 {
 	for (size_t i = 0; i < e->extra->n_files; i++)
-		if ((uint32_t)e->extra->files[i]->pid == e->graft->pid)
+		if ((uint32_t)e->extra->files[i]->pid == e->pid)
 			open_files_forget(e->extra->files[i], place);
 }
 
@@ -122,38 +129,53 @@ static int edit_file(ProtobufCMessage *m, void *arg)
 	return 1;
 }
 
+/* criu leaves out an image that would be empty. */
+static int edit_image(int images, const char *name, uint32_t magic,
+		      const ProtobufCMessageDescriptor *descriptor, image_editor *edit,
+		      struct edit *e)
+{
+	return faccessat(images, name, F_OK, 0) < 0
+		       ? 0
+		       : image_edit(images, name, magic, descriptor, edit, e);
+}
+
+static int edit_descriptors(int images, uint32_t pid, struct edit *e)
+{
+	char ids[32];
+	int r;
+
+	e->pid = pid;
+	snprintf(ids, sizeof(ids), "ids-%u.img", pid);
+	r = edit_image(images, ids, IMAGE_MAGIC_IDS, &image__task_ids__descriptor, note_fd_image,
+		       e);
+	if (r == 0)
+		r = edit_image(images, e->fd_image, IMAGE_MAGIC_FDINFO, &image__fd__descriptor,
+			       note_file, e);
+	return r < 0 ? r
+		     : edit_image(images, e->fd_image, IMAGE_MAGIC_FDINFO, &image__fd__descriptor,
+				  edit_fd, e);
+}
+
 int grafted_edit_images(int images, const Worker__Graft *g, Worker__Extra *extra)
 {
 	_cleanup_free_ uint32_t *files = calloc(g->n_fds + 1, sizeof(*files));
-	struct edit e = {.graft = g, .extra = extra, .files = files};
-	char ids[32] = "";
-	const struct step {
-		const char *name;
-		uint32_t magic;
-		const ProtobufCMessageDescriptor *descriptor;
-		image_editor *edit;
-	} steps[] = {
-		{"pstree.img", IMAGE_MAGIC_PROCESSES, &image__process__descriptor, edit_process},
-		{"tty-info.img", IMAGE_MAGIC_TERMINALS, &image__terminal__descriptor,
-		 edit_terminal},
-		{ids, IMAGE_MAGIC_IDS, &image__task_ids__descriptor, note_fd_image},
-		{e.fd_image, IMAGE_MAGIC_FDINFO, &image__fd__descriptor, note_file},
-		{e.fd_image, IMAGE_MAGIC_FDINFO, &image__fd__descriptor, edit_fd},
-		{"files.img", IMAGE_MAGIC_FILES, &image__file__descriptor, edit_file},
-		{0},
-	};
-	int r = 0;
+	struct edit e = {.graft = g, .extra = extra, .pid = g->pid, .files = files};
+	int r;
 
 	if (!files || g->n_pipes != g->n_fds)
 		return files ? -EPROTO : -ENOMEM;
-	snprintf(ids, sizeof(ids), "ids-%u.img", g->pid);
 	for (size_t i = 0; i < g->n_semaphores; i++)
 		forget_place(&e, file_places_of_mapping(g->semaphores[i]));
-	/* criu leaves out an image that would be empty. */
-	for (const struct step *s = steps; r == 0 && s->name; s++)
-		if (faccessat(images, s->name, F_OK, 0) == 0)
-			r = image_edit(images, s->name, s->magic, s->descriptor, s->edit, &e);
-	return r;
+	r = edit_image(images, "pstree.img", IMAGE_MAGIC_PROCESSES, &image__process__descriptor,
+		       edit_process, &e);
+	if (r == 0)
+		r = edit_image(images, "tty-info.img", IMAGE_MAGIC_TERMINALS,
+			       &image__terminal__descriptor, edit_terminal, &e);
+	for (size_t i = 0; r == 0 && i < e.count; i++)
+		r = edit_descriptors(images, e.pids[i], &e);
+	return r < 0 ? r
+		     : edit_image(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
+				  edit_file, &e);
 }
 
 static int mark_semaphores(struct injection *in, pid_t pid, const Worker__Graft *g)

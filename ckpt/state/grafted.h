@@ -11,6 +11,8 @@
 
 #include "ckpt/worker.pb-c.h"
 
+#define GRAFTED_MAX 16 /* the process and its descendants */
+
 /* Puts it into the session of its new init, and gives it the job's pipes. */
 int grafted_edit_images(int images, const Worker__Graft *g, Worker__Extra *extra);
 /*

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "cli/deputy/proxy.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -104,6 +105,8 @@ struct deputy_end after_split_run(void)
 	deputy_set_title(spec->name);
 	close_moved_files(spec);
 	stop_timers();
+	if (spec->split->is_tree)
+		proxy_watch_children();
 	deputy_init(&d, &opts);
 	if (deputy_adopt(&d, &e) == 0)
 		end = deputy_run(&d);
@@ -111,4 +114,11 @@ struct deputy_end after_split_run(void)
 		deputy_say(&d, "%s is lost: %s", spec->name, e.text);
 	deputy_done(&d);
 	return end;
+}
+
+void after_split_run_proxy(void)
+{
+	deputy_set_title(program_invocation_name);
+	stop_timers();
+	proxy_run();
 }

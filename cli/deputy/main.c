@@ -176,6 +176,10 @@ int main(int argc, char **argv)
 		end = after_split_run();
 		return deputy_end(&end);
 	}
+	if (getenv(DEPUTY_CALL_PROXY) && !environ[1]) {
+		after_split_run_proxy();
+		return EXIT_SUCCESS;
+	}
 	if (!take_call(argv, &p)) {
 		version_exit_if_asked(argc, argv);
 		fputs("mosix-deputy: started under mosix-run --spread, not by hand\n", stderr);

@@ -218,6 +218,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return on_exited(c, steal_ptr(m));
 	case MOSIX__MSG_TYPE__MSG_GUEST_SUCCESSOR:
 		return on_successor(c, m);
+	case MOSIX__MSG_TYPE__MSG_GUEST_NOTICE:
+		return ((Mosix__JobNotice *)m)->job == c->key.job ? forward_home(c, f) : -EPROTO;
 	case MOSIX__MSG_TYPE__MSG_GUEST_STATS:
 		return on_stats(c, f, m);
 	case MOSIX__MSG_TYPE__MSG_GUEST_SERVING:

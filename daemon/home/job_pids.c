@@ -18,6 +18,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/job_spec.h"
+#include "job/watcher/deputy_call.h"
 
 #define RANGE_MAX (1u << 17) /* what mosix-run proposes with the highest pid_max */
 #define PATIENCE_MS 60000
@@ -116,6 +117,13 @@ static bool can_answer(const struct job *j)
 	return n && !n->reported_lost && (!node_info(n) || node_info(n)->descriptors);
 }
 
+static bool is_tree_from(const struct job *j, const struct job *root)
+{
+	return j->spec->split && j->spec->split->is_tree && j->copy.gen > 1 &&
+	       !is_stranger(j, root) &&
+	       j->spec->parent == (root->spec->parent ? root->spec->parent : root->id);
+}
+
 /*
  * Returns the place of @j in the search: the user's own jobs come first, so that no other user's
  * job can hide them, and among those the ones whose PIDs begin just below @pid.
@@ -128,6 +136,8 @@ static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t p
 	if (j == asker || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
 	    (j->state == MOSIX__JOB_STATE__JOB_STARTING && !s->restore_file) || !s->pids)
 		return NO_RANK;
+	if (pid & PROXY_PID_BIT)
+		return is_tree_from(j, asker) ? (uint32_t)j->id : NO_RANK;
 	distance = pid == s->pid ? 0 : pid - s->pids->first;
 	if (distance >= s->pids->count)
 		return NO_RANK;

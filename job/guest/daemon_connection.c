@@ -3,6 +3,8 @@
 #include "job/guest/daemon_connection.h"
 
 #include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
@@ -47,6 +49,23 @@ void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMess
 	if (d->chan && msg_send(d->chan, type, m, -1) < 0)
 		log_warn("Job %s: cannot send a message of type %u to mosixd",
 			 jobid_str(d->copy->job).s, type);
+}
+
+void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
+{
+	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
+	char text[ERR_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	m.has_job = true;
+	m.job = d->copy->job;
+	m.text = text;
+	daemon_send(d, MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, &m.base);
+	if (d->chan)
+		chan_write(d->chan); /* the guest may be about to end */
 }
 
 /* Leaves messages that arrive meanwhile for the event loop to dispatch. */

@@ -28,6 +28,9 @@ int daemon_new(struct daemon_connection **ret, int fd, const struct job_copy *co
 struct chan *daemon_chan(const struct daemon_connection *d);
 /* Sends @m. Drops it if there is no daemon: GuestHello reports the state later. */
 void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMessage *m);
+/* Has mosix-run print a line, and home log it. Only the guests of a family may call this. */
+void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 /* Sends queued messages now, not when the loop next waits. on_frame() must not call it. */
 void daemon_flush(struct daemon_connection *d);
 /* Sends @m as the last message, again to a restarted daemon, and quits once it is taken. */

@@ -10,8 +10,10 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/cgroup.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
 
@@ -54,8 +56,28 @@ static void on_signal(struct guest *g, void *m)
 	guest_signal_from_home(g, m);
 }
 
+/* SIGKILL for a deputy ends its whole job, which the same signal would not do without MOSIX. */
+static void warn_of_losses(struct guest *g)
+{
+	const struct job_copy *c = &g->copy;
+
+	if (!c->spec || !c->spec->automatic || job_copy_is_borrowed(c) || !job_copy_is_running(c))
+		return;
+	if (cgroup_pids(c->cgroup, NULL, 0) > 2 + job_spec_has_placeholder(c->spec))
+		daemon_tell_user(g->daemon,
+				 "SIGKILL for process %u has also ended its descendants; other "
+				 "signals do not",
+				 c->spec->pid);
+	if (streams_has_output(g->streams))
+		daemon_tell_user(g->daemon,
+				 "SIGKILL for process %u may have dropped its last output; other "
+				 "signals do not",
+				 c->spec->pid);
+}
+
 static void on_kill(struct guest *g, void *m)
 {
+	warn_of_losses(g);
 	log_info("Job %s: killed at the request of its home", jobid_str(g->copy.job).s);
 	daemon_quit(g->daemon);
 }

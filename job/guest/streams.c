@@ -331,6 +331,15 @@ static void end_tty(struct streams *s)
 	}
 }
 
+bool streams_has_output(const struct streams *s)
+{
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i) &&
+		    (stdio_unread(&s->stdio, i) || !endpoint_is_flushed(s->ep, i)))
+			return true;
+	return false;
+}
+
 bool streams_is_finished(const struct streams *s)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {

@@ -53,6 +53,8 @@ void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset
 void streams_return_keys(struct streams *s);
 /* Closes the job's input. Call it once, when init is gone. */
 void streams_end(struct streams *s);
+/* True if the job has written to a pipe what the deputy has not confirmed. */
+bool streams_has_output(const struct streams *s);
 /* True once the deputy has all output of the ended job. */
 bool streams_is_finished(const struct streams *s);
 

@@ -24,16 +24,29 @@
 #define REST_MS 500      /* after a process has been found tied; it doubles each time */
 #define REST_DOUBLINGS 9
 #define LOOKS_MAX 4 /* at the ties of processes, in one search */
+/* Of its children's CPU time in one sample: only a steady loop proves long, not one big child. */
+#define CREDIT_MAX_MS 40
+#define ANCESTORS_MAX 64
 
 static struct worker {
 	pid_t pid;
 	uint64_t start;
 	struct program_worker facts;
 	uint64_t cpu_ms, bytes, calls; /* when its present window began */
+	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
 	unsigned int failures;
 	int64_t rests_until_ms;
 	bool is_busy; /* in the present search */
 } workers[WORKERS_MAX];
+
+/* What one search looks at. */
+struct search {
+	const struct job_copy *copy;
+	const struct candidate_question *question;
+	const pid_t *family;
+	size_t count;
+	uint32_t busy, running; /* processes that have computed for a while, and all that do now */
+};
 
 static void rest(struct worker *w)
 {
@@ -59,28 +72,50 @@ static void close_window(struct worker *w)
 	w->calls = calls;
 }
 
-/* Returns true if the process is busy. Leaves out system time, which mostly goes to files. */
-static bool sample(pid_t pid)
+static uint64_t ticks_to_ms(uint64_t ticks)
+{
+	return ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
+}
+
+/* Returns true if children that mostly computed have ended since the last sample. */
+static bool credit_children(struct worker *w, const struct proc_stat *st)
+{
+	const uint64_t more_ms = ticks_to_ms(st->children_user_ticks) - w->reaped_ms;
+
+	w->reaped_ms += more_ms;
+	if (2 * st->children_system_ticks >= st->children_user_ticks)
+		return false;
+	w->credit_ms += MIN(more_ms, CREDIT_MAX_MS);
+	return more_ms;
+}
+
+/* Leaves out system time, which mostly goes to files. */
+static void sample(struct search *s, pid_t pid)
 {
 	struct worker *w = &workers[pid % WORKERS_MAX];
 	struct proc_stat st;
-	uint64_t cpu_ms;
+	uint64_t own_ms;
 
 	if (proc_stat(pid, &st) < 0)
-		return false;
-	cpu_ms = st.user_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
-	if (cpu_ms < PROGRAM_FIRST_WINDOW_MS)
-		return st.state == 'R' && cpu_ms;
+		return;
+	s->running += st.state == 'R';
+	own_ms = ticks_to_ms(st.user_ticks);
+	if (own_ms + ticks_to_ms(st.children_user_ticks) < PROGRAM_FIRST_WINDOW_MS) {
+		s->busy += st.state == 'R' && own_ms;
+		return;
+	}
 	if (w->pid != pid || w->start != st.start)
 		*w = (struct worker){.pid = pid, .start = st.start};
 	/* Its first thread may only wait for the others. */
-	w->is_busy = (st.state == 'R' || cpu_ms >= w->facts.cpu_ms + PROGRAM_WINDOW_MS / 2) &&
+	w->is_busy = (st.state == 'R' ||
+		      own_ms + w->credit_ms >= w->facts.cpu_ms + PROGRAM_WINDOW_MS / 2) &&
 		     st.system_ticks < st.user_ticks && !likeness_is_deputy(pid);
-	w->facts.cpu_ms = cpu_ms;
-	w->facts.is_fork = st.is_fork;
-	if (cpu_ms >= w->cpu_ms + MIN(w->cpu_ms, PROGRAM_WINDOW_MS))
+	s->busy += w->is_busy;
+	w->is_busy |= credit_children(w, &st);
+	w->facts.cpu_ms = own_ms + w->credit_ms;
+	w->facts.is_fork = st.is_fork && own_ms > w->credit_ms;
+	if (w->facts.cpu_ms > w->cpu_ms + MIN(w->cpu_ms, PROGRAM_WINDOW_MS - 1))
 		close_window(w);
-	return w->is_busy;
 }
 
 static void read_words(pid_t pid, const char *name, char *ret, size_t size)
@@ -101,8 +136,13 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	ret->pid = w->pid;
 	ret->group = t->group;
 	ret->start = w->start;
-	ret->digest = ties_digest(t, ret->plan.file_fds, ret->plan.file_count);
+	ret->is_tree = t->tree.count > 1 || w->credit_ms;
+	ret->digest = ret->is_tree
+			      ? plan_digest(&ret->plan, t)
+			      : ties_digest(t, ret->plan.file_fds, ret->plan.file_count, false);
 	ret->memory_bytes = w->facts.memory_bytes;
+	for (size_t i = 1; i < t->tree.count; i++)
+		ret->memory_bytes += tasks_memory(t->tree.pids[i]);
 	ret->library = t->library;
 	ret->semaphore_count = t->semaphore_count;
 	memcpy(ret->semaphores, t->semaphores, sizeof(ret->semaphores));
@@ -132,35 +172,6 @@ static void note_tied(pid_t pid, const char *why, struct candidate *ret)
 			 (int)inner, why);
 }
 
-static void choose(const struct job_copy *c, dev_t terminal, const pid_t *pids, size_t count,
-		   struct candidate *ret)
-{
-	unsigned int looks = 0;
-	struct ties t;
-
-	for (size_t i = 0; i < count && looks < LOOKS_MAX; i++) {
-		struct worker *w = &workers[pids[i] % WORKERS_MAX];
-
-		w->facts.rivals = ret->rivals;
-		if (w->pid != pids[i] || !is_promising(w))
-			continue;
-		looks++;
-		t.obstacle = NULL;
-		if (likeness_may_leave(w->pid, c->init, c->spec) &&
-		    ties_read(w->pid, getsid(w->pid) == c->init ? terminal : 0, &t)) {
-			w->facts.has_semaphores = t.semaphore_count;
-			if (!program_worker_is_worth_splitting(&w->facts))
-				t.obstacle = t.semaphore_count ? "gets very small tasks" : NULL;
-			else if (!plan_make(&ret->plan, w->pid, &t, pids, count))
-				t.obstacle = "shares an open file or a pipe that cannot travel";
-			else if (describe(w, &t, ret))
-				return;
-		}
-		note_tied(w->pid, t.obstacle, ret);
-		rest(w);
-	}
-}
-
 static bool is_lent(const struct candidate_question *q, pid_t pid)
 {
 	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
@@ -169,21 +180,92 @@ static bool is_lent(const struct candidate_question *q, pid_t pid)
 	return false;
 }
 
-/* A lent process is no candidate, but it still shares descriptors. Returns the count or -errno. */
-static int list_family(const struct job_copy *c, const struct candidate_question *q, pid_t **ret)
+/* Two splits must not want one process: the later one would take it out of a frozen cgroup. */
+static bool is_in_lent_tree(const struct search *s, pid_t pid)
 {
-	int count = tasks_list(c->cgroup, ret);
-	pid_t *all =
-		count < 0 ? NULL
-			  : reallocarray(*ret, (size_t)count + CANDIDATES_LENT_MAX, sizeof(*all));
+	struct proc_stat st;
 
-	if (!all)
-		return -EIO;
-	*ret = all;
-	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
-		if (q->lent[i])
-			all[count++] = q->lent[i];
-	return count;
+	for (int i = 0; i < ANCESTORS_MAX && !is_lent(s->question, pid) && proc_stat(pid, &st) == 0;
+	     i++) {
+		if (st.parent == s->copy->init)
+			return false;
+		pid = st.parent;
+	}
+	return true;
+}
+
+/* A tree stays one job, so one that spreads its own work is better off at home. */
+static bool is_sequential(const struct search *s, const struct tree *t)
+{
+	unsigned int running = 0;
+
+	for (const pid_t *pid = t->pids; pid < t->pids + t->count; pid++) {
+		struct proc_stat st;
+		char name[16] = "";
+
+		read_words(*pid, "comm", name, sizeof(name));
+		if (is_lent(s->question, *pid) || likeness_is_deputy(*pid) ||
+		    program_kind_of(name) == PROGRAM_OURS ||
+		    (pid == t->pids && t->count > 1 && program_kind_of(name) == PROGRAM_STARTER))
+			return false;
+		running += proc_stat(*pid, &st) == 0 && st.state == 'R';
+	}
+	return running <= 1;
+}
+
+/* Descendants come and go, so the split checks them again when they are frozen. */
+static bool has_tied_descendant(const struct search *s, const struct ties *t, dev_t terminal)
+{
+	struct ties d;
+
+	for (size_t i = 1; i < t->tree.count; i++)
+		if (ties_read(t->tree.pids[i], terminal, &d)
+			    ? !plan_admits(t, &d, s->family, s->count)
+			    : d.obstacle != NULL)
+			return true;
+	return false;
+}
+
+/* Returns false if @w has to stay, perhaps with t->obstacle set. */
+static bool look_at(const struct search *s, struct worker *w, struct ties *t, struct candidate *ret)
+{
+	const struct job_copy *c = s->copy;
+	const dev_t terminal = getsid(w->pid) == c->init ? s->question->terminal : 0;
+
+	t->obstacle = NULL;
+	if (!likeness_may_leave(w->pid, c->init, c->spec) || !tree_list(w->pid, &t->tree) ||
+	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, t))
+		return false;
+	w->facts.has_semaphores = t->semaphore_count;
+	if (!program_worker_is_worth_splitting(&w->facts))
+		t->obstacle = t->semaphore_count ? "gets very small tasks" : NULL;
+	else if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))
+		t->obstacle = "shares an open file or a pipe that cannot travel";
+	else if (has_tied_descendant(s, t, terminal))
+		t->obstacle = "has a descendant that cannot leave with it";
+	else
+		return describe(w, t, ret);
+	return false;
+}
+
+/* Looks at the first @count processes of the family. */
+static void choose(const struct search *s, size_t count, struct candidate *ret)
+{
+	unsigned int looks = 0;
+	struct ties t;
+
+	for (size_t i = 0; i < count && looks < LOOKS_MAX; i++) {
+		struct worker *w = &workers[s->family[i] % WORKERS_MAX];
+
+		w->facts.rivals = MAX(s->busy, 1) - 1;
+		if (w->pid != s->family[i] || !is_promising(w) || is_in_lent_tree(s, w->pid))
+			continue;
+		looks++;
+		if (look_at(s, w, &t, ret))
+			return;
+		note_tied(w->pid, t.obstacle, ret);
+		rest(w);
+	}
 }
 
 static int search(const struct job_copy *c, const void *question, void *answer)
@@ -192,23 +274,21 @@ static int search(const struct job_copy *c, const void *question, void *answer)
 	const int64_t begun_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
 	const struct candidate_question *q = question;
 	_cleanup_free_ pid_t *pids = NULL;
-	const int count = list_family(c, q, &pids);
+	int not_lent = 0;
+	const int count = tree_list_family(c->cgroup, &pids, &not_lent);
+	struct search s = {.copy = c, .question = q, .family = pids, .count = (size_t)count};
 	struct candidate *ret = answer;
-	uint32_t busy = 0;
 
 	if (count < 0 || file_reader_become(&user) < 0)
 		return -EIO;
 	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
 		if (q->failed[i])
 			rest(&workers[q->failed[i] % WORKERS_MAX]);
-	for (int i = 0; i < count; i++) {
-		if (is_lent(q, pids[i]))
-			workers[pids[i] % WORKERS_MAX].is_busy = false;
-		else
-			busy += sample(pids[i]);
-	}
-	ret->rivals = MAX(busy, 1) - 1;
-	choose(c, q->terminal, pids, (size_t)count, ret);
+	for (int i = 0; i < not_lent; i++)
+		if (!is_lent(q, pids[i]))
+			sample(&s, pids[i]);
+	choose(&s, (size_t)not_lent, ret);
+	ret->rivals = MAX(ret->is_tree ? s.running : s.busy, 1) - 1;
 	ret->search_usec = (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000;
 	return 0;
 }

@@ -61,13 +61,18 @@ struct frame {
 
 _Static_assert(sizeof(struct frame) <= PAGE_SIZE, "the smallest vDSO");
 
+struct conversion {
+	uint64_t base; /* of the vDSO */
+	bool as_proxy;
+};
+
 static int find_vdso(void *arg, const struct proc_mapping *m)
 {
 	*(uint64_t *)arg = m->start;
 	return strcmp(m->name, "[vdso]") == 0;
 }
 
-static int write_frame(pid_t pid, uint64_t base)
+static int write_frame(pid_t pid, uint64_t base, bool as_proxy)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	_cleanup_fd_ int command = proc_open(pid, "cmdline");
@@ -78,6 +83,8 @@ static int write_frame(pid_t pid, uint64_t base)
 
 	if (memory < 0 || len < 0)
 		return -ESRCH;
+	if (as_proxy)
+		strcpy(f.variable, DEPUTY_CALL_PROXY "=1");
 	memcpy(f.code, convert_code, sizeof(f.code));
 	for (size_t at = 0, n = 0; at < (size_t)len && n < ARGUMENTS_MAX;
 	     at += strlen(f.command + at) + 1)
@@ -96,14 +103,14 @@ static int highest_fd(pid_t pid)
 	return last;
 }
 
-static int redirect(pid_t pid, pid_t tid, uint64_t base)
+static int redirect(pid_t pid, pid_t tid, const struct conversion *c)
 {
-	const uint64_t all = UINT64_MAX;
+	const uint64_t all = UINT64_MAX, base = c->base;
 	struct user_regs_struct regs;
 	int r = thread_get_regs(tid, &regs);
 
 	if (r == 0 && tid == pid)
-		r = write_frame(pid, base);
+		r = write_frame(pid, base, c->as_proxy);
 	if (r < 0)
 		return r;
 	FAIL_POINT("split/converting");
@@ -124,16 +131,16 @@ static int convert_thread(void *arg, pid_t pid, pid_t tid)
 
 	if (r < 0)
 		return r;
-	r = redirect(pid, tid, *(const uint64_t *)arg);
+	r = redirect(pid, tid, arg);
 	(void)thread_release(&stop);
 	return r;
 }
 
-int convert_to_deputy(pid_t pid)
+int convert_to_deputy(pid_t pid, bool as_proxy)
 {
-	uint64_t base;
+	struct conversion c = {.as_proxy = as_proxy};
 
-	return proc_maps_each(pid, find_vdso, &base) <= 0
+	return proc_maps_each(pid, find_vdso, &c.base) <= 0
 		       ? -ENOENT
-		       : tasks_each_thread_of(pid, convert_thread, &base);
+		       : tasks_each_thread_of(pid, convert_thread, &c);
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Turns the original of a process that has left into its deputy (job/watcher/deputy_call.h). */
+/* Turns the original of a process that has left into its deputy or proxy
+ * (job/watcher/deputy_call.h). */
 #ifndef MOSIX_JOB_SPLIT_CONVERT_H
 #define MOSIX_JOB_SPLIT_CONVERT_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 /*
@@ -10,6 +12,6 @@
  * mosix-deputy, or die. Returns 0, or a negative errno; it must then stay frozen, and the call may
  * be repeated.
  */
-int convert_to_deputy(pid_t pid);
+int convert_to_deputy(pid_t pid, bool as_proxy);
 
 #endif

@@ -8,7 +8,9 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
+#include "common/hash.h"
 #include "common/system/proc.h"
 
 /* The ends of a pipe are S_IRUSR and S_IWUSR, as in the modes of the links in /proc. */
@@ -22,6 +24,7 @@ struct planner {
 	struct plan *plan;
 	pid_t pid;
 	const struct ties *ties;
+	const struct tree *tree; /* what these processes hold counts as its own */
 	struct holders holders[TIES_FDS_MAX];
 	bool maps_written_file;
 	bool merges;
@@ -63,7 +66,8 @@ static void note_holder(struct planner *p, pid_t holder)
 			    (fd->kind != TIED_PIPE && fd->kind != TIED_DELETED &&
 			     !is_same_file(p->pid, fd->number, holder, f.number)))
 				continue;
-			*(holder == p->pid ? &h->own : &h->others) |= link.st_mode & BOTH_ENDS;
+			*(tree_has(p->tree, holder) ? &h->own : &h->others) |=
+				link.st_mode & BOTH_ENDS;
 			if (holder == p->ties->parent)
 				h->parent |= link.st_mode & BOTH_ENDS;
 		}
@@ -189,7 +193,7 @@ static bool plan_all(struct planner *p)
 
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family, size_t count)
 {
-	struct planner p = {.plan = ret, .pid = pid, .ties = t};
+	struct planner p = {.plan = ret, .pid = pid, .ties = t, .tree = &t->tree};
 
 	for (size_t i = 0; i < count; i++)
 		note_holder(&p, family[i]);
@@ -200,4 +204,54 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
 	/* A late worker of a large pool has more pipes than a job has streams. */
 	p.merges = true;
 	return t->semaphore_count && plan_all(&p);
+}
+
+static bool has_same_file(const struct ties *t, pid_t other, const struct tied_fd *of_other)
+{
+	for (const struct tied_fd *fd = t->fds; fd < t->fds + t->fd_count; fd++)
+		if (fd->name == of_other->name &&
+		    is_same_file(t->tree.pids[0], fd->number, other, of_other->number))
+			return true;
+	return false;
+}
+
+static bool is_private(const struct tied_fd *fd, const struct holders *h)
+{
+	return fd->kind == TIED_NOTHING || (fd->kind != TIED_TERMINAL && !h->others &&
+					    (fd->kind != TIED_PIPE || h->own == BOTH_ENDS));
+}
+
+bool plan_admits(const struct ties *t, const struct ties *of_descendant, const pid_t *family,
+		 size_t count)
+{
+	const struct ties *d = of_descendant;
+	struct planner p = {.pid = d->tree.pids[0], .ties = d, .tree = &t->tree};
+
+	if (d->semaphore_count || d->group != t->group)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		note_holder(&p, family[i]);
+	for (size_t i = 0; i < d->fd_count; i++)
+		if (!is_private(&d->fds[i], &p.holders[i]) &&
+		    (d->fds[i].is_watched || !has_same_file(t, p.pid, &d->fds[i])))
+			return false;
+	return !p.maps_written_file;
+}
+
+uint64_t plan_digest(const struct plan *p, const struct ties *t)
+{
+	uint32_t named[ARRAY_SIZE(p->stdio) + TIES_FDS_MAX];
+	uint64_t hash = HASH_START + p->err_to_out;
+	size_t count = 0;
+
+	for (uint32_t fd = 0; fd < ARRAY_SIZE(p->stdio); fd++)
+		if (p->stdio[fd] != STDIO_KIND_NULL)
+			named[count++] = fd;
+	for (const struct planned_fd *fd = p->fds; fd < p->fds + p->fd_count; fd++) {
+		const uint64_t facts[] = {fd->source, fd->is_copy, fd->on_demand, fd->unused};
+
+		hash = hash_words(hash, facts, ARRAY_SIZE(facts));
+		named[count++] = fd->number;
+	}
+	return hash ^ ties_digest(t, named, count, true);
 }

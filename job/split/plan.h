@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides how each descriptor of a running process is to leave with it:
- * - A pipe becomes a stream, unless the process alone has both ends.
+ * - A pipe becomes a stream, unless the process and its descendants alone have both ends.
  * - So does a file on standard error, so that the deputy can speak.
  * - So does a file with a shared offset, if a shell has opened it for input or standard output.
  * - Input that others read too is read on demand.
  * - The process gets a terminal of its own.
  * - What nobody else has moves as in every job. Anything else keeps the process at home.
+ *
+ * Its descendants may share with other processes only what it has itself.
  */
 #ifndef MOSIX_JOB_SPLIT_PLAN_H
 #define MOSIX_JOB_SPLIT_PLAN_H
@@ -33,5 +35,11 @@ struct plan {
 /* @family lists the processes of its job. Returns false if the process has to stay. */
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family,
 	       size_t count);
+/* False if the descendant with the ties @of_descendant keeps the process with the ties @t at home.
+ */
+bool plan_admits(const struct ties *t, const struct ties *of_descendant, const pid_t *family,
+		 size_t count);
+/* Returns a hash of the plan and of the descriptors that it names. */
+uint64_t plan_digest(const struct plan *p, const struct ties *t);
 
 #endif

@@ -130,15 +130,6 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 	return false;
 }
 
-static int has_child(void *arg, pid_t pid, pid_t tid)
-{
-	_cleanup_free_ char *children = NULL;
-	char name[48];
-
-	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
-	return proc_read(pid, name, &children) < 0 || *children;
-}
-
 bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 {
 	struct proc_stat st;
@@ -147,8 +138,8 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
 		return false;
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
-	if (tasks_each_thread_of(pid, has_child, NULL) != 0)
-		ret->obstacle = "has children";
+	if (!tree_list(pid, &ret->tree))
+		ret->obstacle = "has too many descendants";
 	else if (!read_descriptors(pid, terminal, ret))
 		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
 	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||
@@ -157,7 +148,8 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 	return !ret->obstacle;
 }
 
-uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count)
+uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count,
+		     bool only_shared)
 {
 	const uint64_t head[] = {(uint64_t)t->parent, (uint64_t)t->group, (uint64_t)t->session,
 				 t->library};
@@ -167,7 +159,7 @@ uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared
 	for (const struct tied_fd *fd = t->fds; fd < t->fds + t->fd_count; fd++) {
 		const uint64_t facts[] = {(uint64_t)fd->number, (uint64_t)fd->flags, fd->name,
 					  fd->is_watched};
-		bool counts = fd->kind != TIED_FILE && fd->kind != TIED_NOTHING;
+		bool counts = !only_shared && fd->kind != TIED_FILE && fd->kind != TIED_NOTHING;
 
 		for (size_t i = 0; i < shared_count; i++)
 			counts |= shared[i] == (uint32_t)fd->number;

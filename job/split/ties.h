@@ -10,6 +10,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "job/init/init.h"
+#include "job/split/tree.h"
 
 #define TIES_FDS_MAX INIT_DESCRIPTORS_MAX
 #define TIES_MAPPED_MAX 256
@@ -31,6 +32,7 @@ struct tied_fd {
 
 struct ties {
 	pid_t parent, group, session;
+	struct tree tree;
 	struct tied_fd fds[TIES_FDS_MAX];
 	size_t fd_count;
 	uint64_t semaphores[FAR_SEMAPHORES_MAX], library; /* as in the message Split */
@@ -43,7 +45,7 @@ struct ties {
 };
 
 /*
- * Returns false if the process is gone or cannot leave: it has children, a socket, a device, a
+ * Returns false if the process is gone or cannot leave: it has a socket, a device, a
  * named pipe, a lock or shared memory. @terminal is the device of its job's terminal, or 0.
  */
 bool ties_read(pid_t pid, dev_t terminal, struct ties *ret);
@@ -51,8 +53,10 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret);
 uint64_t ties_name(int dir, const char *name);
 /*
  * Returns a hash of all that a plan (plan.h) relies on. Of the files only @shared count, so that
- * the process may open and close others until it is frozen.
+ * the process may open and close others until it is frozen. With @only_shared that holds for all
+ * descriptors.
  */
-uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count);
+uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count,
+		     bool only_shared);
 
 #endif

@@ -25,6 +25,12 @@
  */
 #define DEPUTY_CALL_SPLIT "MOSIX_SPLIT"
 #define SPLIT_SOCKET "/run/mosix/split.sock"
+/*
+ * A descendant of that process becomes a proxy (cli/deputy/proxy.h), with this variable instead.
+ * Its kill() of a PID with this bit reaches the process that has left under that PID.
+ */
+#define DEPUTY_CALL_PROXY "MOSIX_PROXY"
+#define PROXY_PID_BIT (1u << 30)
 
 /* Before this version, a process that waits to open its program cannot be traced. */
 #define WATCHER_KERNEL_MAJOR 6

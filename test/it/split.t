@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks how running processes leave a job with --spread (doc/families.md).
-# everyday: subshells and Python's pools leave and keep their pipes, files, semaphores and terminal; some crashes
+# everyday: subshells, trees and Python's pools leave and keep their pipes, files, semaphores and terminal; some crashes
 # campaign: a crash at every step of a split; a large pool
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
@@ -48,11 +48,57 @@ try "shared files keep one offset, and its own ones go along" files
 
 signals() {
 	gives $'trapped\n137' <<-'SH'
-		spread bash -c '(trap "echo trapped >said; : >got" USR1; leave; : >ready; while :; do sleep 0.02; done) & await ready
+		spread bash -c '(trap "echo trapped >said; : >got" USR1; leave; : >ready; while :; do :; done) & await ready
 			kill -USR1 $!; await got; cat said; { kill -KILL $!; wait $!; } 2>/dev/null; echo $?'
 	SH
 }
 try "signals reach it" signals
+
+killed() {
+	gives $'has also ended its descendants\nmay have dropped its last output' <<-'SH'
+		spread bash -c '(leave; sleep 99 & head -c 100000 /dev/zero; echo $BASHPID >pid; : >ready; wait) | {
+			await ready; kill -KILL $(<pid); until grep -q dropped said; do sleep 0.02; done; }' 2>said
+		sed -n 's/^mosix-run: SIGKILL for process [0-9]* \([^;]*\);.*/\1/p' said
+	SH
+}
+try "the user learns what else SIGKILL has cost" killed
+
+tree() {
+	gives $'before\nunread\naway\nstatus 4\nafter' <<-'SH'
+		spread bash -c '{ echo before
+			(exec 5> >(exec 5>&-; trap "cat; where; exit 4" USR1; : >ready; while :; do sleep 0.2; done)
+				echo unread >&5; await ready; leave; exec 5>&-; kill -USR1 $!; wait $!; echo status $?)
+			echo after; } >log; :'
+		cat log
+	SH
+}
+try "a process leaves with its descendants, their pipes and their shared output" tree
+
+proxies() {
+	gives $'alive\n143\n137\ngone' <<-'SH'
+		spread bash -c '(sleep 98 & a=$!; sleep 99 & echo $a $! >pids; leave; : >ready; wait $a; echo $?; wait $!; echo $?) 2>/dev/null &
+			await ready; read a b <pids; kill -0 $a && echo alive; kill $a; while kill -0 $a 2>/dev/null; do sleep 0.02; done
+			kill -KILL $b; wait; kill -0 $b 2>/dev/null || echo gone'
+	SH
+}
+try "signals from home still reach those descendants" proxies
+
+short_programs() {
+	gives same <<-'SH'
+		spread bash -c '(left=9; until ((!left)); do x=$(sh -c "i=0; while [ \$i -lt 9000 ]; do i=\$((i + 1)); done; echo $((n + 1)) >>log; echo 1")
+			((n += x)); read -rd "" m </proc/mounts; [[ $m != *" / fuse"* ]] || ((left--)); done; echo $n >count); :'
+		seq $(<count) | cmp - log && echo same
+	SH
+}
+try "a loop of short programs leaves, and runs each once" short_programs
+
+tied_descendant() {
+	gives 'has a descendant that cannot leave' <<-'SH'
+		mosix-run --spread --on n2 bash -c '(flock . await end & until [ -e end ]; do : {1..9999}; done; wait); :' &
+		until mosixctl explain $! 2>&1 | grep -o 'has a descendant that cannot leave'; do sleep 0.1; done; : >end; wait
+	SH
+}
+try "a descendant with a lock keeps the tree at home" tied_descendant
 
 terminal() {
 	gives $'terminal\r\nstatus 0\r' <<-'SH'
@@ -175,18 +221,19 @@ comes_back() {
 try "a worker comes back when its tasks become tiny" comes_back
 
 # The worker logs each of its rounds, so a second copy or a step back would repeat a number.
-crashes() { # NODE POINT
+crashes() { # NODE POINT [CODE-IN-THE-WORKER]
 	lab sh "$1" sh -c "systemctl reset-failed mosixd; mkdir -p /run/mosix-fail; chmod 777 /run/mosix-fail; echo kill >/run/mosix-fail/$2"
-	gives 0 <<-'SH'
+	gives 0 <<-SH
 		spread python3 - <<-'PY'
 		import itertools, os, work
 		if os.fork(): print(os.wait()[1]); exit()
+		${3:-}
 		log = os.open("log", os.O_WRONLY | os.O_CREAT | os.O_APPEND); left = 20
 		for n in itertools.count(1):
 		    os.write(log, b"%d\n" % n); sum(range(300000)); left -= work.is_away()
 		    if not left: break
 		PY
-		seq "$(wc -l <log)" | cmp - log
+		seq "\$(wc -l <log)" | cmp - log; [ ! -e other ] || seq "\$(wc -l <other)" | cmp - other
 	SH
 	lab sh "$1" test ! -e "/run/mosix-fail/$2"
 	wait_for 10 no_link_down
@@ -197,4 +244,9 @@ for fault in n1:source.frozen n1:split.converting n1:daemon.move.commit-persiste
 		n1:daemon.{move.{prepare,begin,dumped,ready,commit-sent,finished},source.{begin,dumped,decision-told}} \
 		n2:daemon.destination.{prepare,ready,decision-told}); do
 	try "the process runs once after a crash at $fault" crashes "${fault%:*}" "${fault#*:}"
+done
+descendant='import atexit, subprocess; p = subprocess.Popen("until [ -e end ]; do echo $((n += 1)) >>other; sleep 0.05; done", shell=True)
+atexit.register(lambda: (open("end", "w"), p.wait()))'
+for fault in n1:split.converting $(in_campaign n1:{source.frozen,daemon.move.commit-persisted} n2:destination.restored); do
+	try "and so does its descendant after one at $fault" crashes "${fault%:*}" "${fault#*:}" "$descendant"
 done

@@ -49,7 +49,7 @@ unit_tests = {
   'job_init': [[], [dep_job]],
   'job_pieces': [[], [dep_job]],
   'job_mounts': [[], [dep_job, dep_ckpt]],
-  'job_split': [['../../job/split/plan.c', '../../job/split/ties.c'],
+  'job_split': [['../../job/split/plan.c', '../../job/split/ties.c', '../../job/split/tree.c'],
     [dep_job, dep_ckpt, declare_dependency(compile_args: job_args)]],
   'job_tether_filter': [['../../job/guest/job_copy.c', '../../job/guest/tether/filter.c',
     '../../job/guest/tether/shared_input.c'], [dep_job, dep_ckpt, dep_policy]],

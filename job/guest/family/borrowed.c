@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,7 +20,7 @@
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
-#include "job/split/ties.h"
+#include "job/split/plan.h"
 #include "job/watcher/likeness.h"
 
 /* Both ends give the pipe of stream n the unlikely inode number FIRST_PIPE + n. */
@@ -71,6 +72,27 @@ static int tell_criu(const struct job_copy *c)
 	return setenv(GRAFT_ENV, text, true) < 0 ? -errno : 0;
 }
 
+bool borrowed_is_in_root(const Mosix__Split *s, pid_t pid)
+{
+	const ino_t namespace = tasks_namespace(pid, "pid");
+
+	return namespace && namespace == tasks_namespace(s->root_init, "pid");
+}
+
+/* Later ones are born in the cgroup. One that we miss keeps the tree from being as planned. */
+static void borrow_descendants(const struct job_copy *c)
+{
+	struct proc_stat st;
+	struct tree t;
+
+	if (!tree_list(c->spec->split->pid, &t))
+		return;
+	for (size_t i = 1; i < t.count; i++)
+		if (proc_stat(t.pids[i], &st) == 0 && tree_has(&t, st.parent) &&
+		    borrowed_is_in_root(c->spec->split, t.pids[i]))
+			(void)cgroup_enter(c->cgroup, t.pids[i]);
+}
+
 int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
 {
 	const Mosix__Split *s = c->spec->split;
@@ -84,7 +106,48 @@ int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
 		r = -ESRCH;
 	if (r == 0)
 		r = cgroup_enter(c->cgroup, s->pid);
+	if (r == 0 && s->is_tree)
+		borrow_descendants(c);
 	return r < 0 ? err_sys(e, r, "cannot borrow process %u", c->spec->pid) : 0;
+}
+
+static bool read_ties(const Mosix__JobSpec *spec, pid_t pid, struct ties *ret)
+{
+	return borrowed_is_in_root(spec->split, pid) && !likeness_is_deputy(pid) &&
+	       likeness_is_ordinary(pid, spec->split->root_init, spec->uid) &&
+	       ties_read(pid, spec->split->tty_device, ret) && !ret->is_in_library;
+}
+
+/* True if the copy consists of @t, its init and its placeholder. */
+static bool is_whole_copy(const struct job_copy *c, const struct tree *t)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = tasks_list(c->cgroup, &pids);
+	int found = 0;
+
+	for (int i = 0; i < count; i++)
+		found += tree_has(t, pids[i]);
+	return found == (int)t->count && count == found + 1 + job_spec_has_placeholder(c->spec);
+}
+
+/* A tree keeps making pipes and processes, so it needs a new plan, with the same result. */
+static bool is_tree_as_planned(const struct job_copy *c, const struct ties *t)
+{
+	_cleanup_free_ char *cgroup = strdup(c->cgroup);
+	_cleanup_free_ pid_t *family = NULL;
+	int not_lent;
+	const int count = cgroup ? tree_list_family(dirname(cgroup), &family, &not_lent) : -ENOMEM;
+	struct ties descendant;
+	struct plan plan;
+
+	if (count < 0 || !plan_make(&plan, c->spec->split->pid, t, family, (size_t)count) ||
+	    plan_digest(&plan, t) != c->spec->split->digest)
+		return false;
+	for (size_t i = 1; i < t->tree.count; i++)
+		if (!read_ties(c->spec, t->tree.pids[i], &descendant) ||
+		    !plan_admits(t, &descendant, family, (size_t)count))
+			return false;
+	return true;
 }
 
 bool borrowed_is_as_planned(const struct job_copy *c)
@@ -92,12 +155,12 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 	const Mosix__JobSpec *spec = c->spec;
 	struct ties t;
 
-	return cgroup_pids(c->cgroup, NULL, 0) == 2 + job_spec_has_placeholder(spec) &&
-	       tasks_namespace(spec->split->pid, "pid") ==
-		       tasks_namespace(spec->split->root_init, "pid") &&
-	       likeness_is_ordinary(spec->split->pid, spec->split->root_init, spec->uid) &&
-	       ties_read(spec->split->pid, spec->split->tty_device, &t) && !t.is_in_library &&
-	       ties_digest(&t, spec->file_fds, spec->n_file_fds) == spec->split->digest;
+	if (!read_ties(spec, spec->split->pid, &t) || !is_whole_copy(c, &t.tree))
+		return false;
+	if (spec->split->is_tree)
+		return is_tree_as_planned(c, &t);
+	return t.tree.count == 1 &&
+	       ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest;
 }
 
 static int has_signal(void *arg, pid_t pid, pid_t tid)
@@ -110,7 +173,12 @@ static int has_signal(void *arg, pid_t pid, pid_t tid)
 
 bool borrowed_has_signal(const struct job_copy *c)
 {
-	return tasks_each_thread_of(c->spec->split->pid, has_signal, NULL);
+	struct tree t;
+	bool found = !tree_list(c->spec->split->pid, &t);
+
+	for (size_t i = 0; i < t.count && !found; i++)
+		found = tasks_each_thread_of(t.pids[i], has_signal, NULL);
+	return found;
 }
 
 static void replace(Worker__Graft *g, const Mosix__JobSpec *spec, uint32_t fd)

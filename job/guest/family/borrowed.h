@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The first copy of a job that a split makes only *borrows* its process, which goes on running in
- * the root. The copy consists of that process and of a new init and placeholder, together in a
- * cgroup of the root. Its guest moves it as any other, but kills only the init, and leaves the
- * process frozen after a commit. splitter.h does the rest.
+ * the root. The copy consists of that process, its descendants and a new init and placeholder,
+ * together in a cgroup of the root. Its guest moves it as any other, but kills only the init, and
+ * leaves the process frozen after a commit. splitter.h does the rest.
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_BORROWED_H
 #define MOSIX_JOB_GUEST_FAMILY_BORROWED_H
@@ -29,6 +29,8 @@ Worker__Graft *borrowed_graft(const struct job_copy *c);
 
 /* Returns true if @pid still names the process that a Split describes by its @start time. */
 bool borrowed_is_same_process(pid_t pid, uint64_t start);
+/* True if @pid lives in the PID namespace of the root. */
+bool borrowed_is_in_root(const Mosix__Split *s, pid_t pid);
 /* Creates INIT_SPLIT_DIR for process @pid in the container of @c. Returns 0 or -errno. */
 int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e);
 void borrowed_remove_dir(const struct job_copy *c, uint32_t pid);

@@ -19,8 +19,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
@@ -257,11 +255,29 @@ static int collect_gifts(struct loan *l, const Mosix__JobSpec *spec)
 	return r;
 }
 
-static int convert_process(void *arg)
+/* The other job's init and placeholder have a PID namespace beside ours, not inside it. */
+static bool is_of_other_job(pid_t pid)
+{
+	const ino_t namespace = tasks_namespace(pid, "pid");
+
+	return namespace && namespace != tasks_namespace(split.copy->init, "pid") &&
+	       tasks_namespace(pid, "user") == tasks_namespace(split.copy->init, "user");
+}
+
+/* Goes by the cgroup, which also has a descendant whose parent has been killed since the dump. */
+static int convert_processes(void *arg)
 {
 	const Mosix__Split *s = arg;
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = tasks_list(s->cgroup, &pids);
+	int r = MIN(count, 0);
 
-	return borrowed_is_same_process(s->pid, s->start) ? convert_to_deputy(s->pid) : -ESRCH;
+	for (int i = 0; r == 0 && i < count; i++)
+		if (!is_of_other_job(pids[i]))
+			r = borrowed_is_in_root(s, pids[i])
+				    ? convert_to_deputy(pids[i], pids[i] != s->pid)
+				    : -ESRCH;
+	return r;
 }
 
 /* Without a deputy the job could not reach its family, so it has to look killed. */
@@ -270,26 +286,22 @@ static void convert(struct loan *l)
 	int r = has_ended(l) ? -ESRCH : collect_gifts(l, l->start->spec);
 
 	if (r == 0)
-		r = child_call("mosix-convert", convert_process, l->start->spec->split, CONVERT_MS);
+		r = child_call("mosix-convert", convert_processes, l->start->spec->split,
+			       CONVERT_MS);
 	if (r < 0 && !has_ended(l) && ++l->tries < CONVERT_TRIES) {
 		go(l, CONVERTING, STEP_SECONDS * l->tries);
 		return;
 	}
-	if (r < 0 && !has_ended(l)) {
-		log_err("Job %s: process %u is lost, because it cannot become a deputy: %s",
-			jobid_str(split.copy->job).s, l->start->spec->pid, strerror(-r));
-		(void)pidfd_send_signal(l->pidfd, SIGKILL, NULL, 0);
-	}
-	go(l, RELEASING, 0.);
-}
-
-/* The other job's init and placeholder have a PID namespace beside ours, not inside it. */
-static bool is_of_other_job(pid_t pid)
-{
-	const ino_t namespace = tasks_namespace(pid, "pid");
-
-	return namespace && namespace != tasks_namespace(split.copy->init, "pid") &&
-	       tasks_namespace(pid, "user") == tasks_namespace(split.copy->init, "user");
+	if (r < 0 && l->tries == CONVERT_TRIES)
+		daemon_tell_user(split.daemon,
+				 "process %u is lost, because it cannot become a deputy: %s",
+				 l->start->spec->pid, strerror(-r));
+	if (r < 0)
+		r = cgroup_kill(l->cgroup, 0);
+	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
+		try_again(l);
+	else
+		go(l, RELEASING, 0.);
 }
 
 /* A process thaws when it leaves the frozen cgroup. It may have forked while it ran there. */

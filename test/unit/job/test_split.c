@@ -134,8 +134,14 @@ static void test_obstacles(void **state)
 	assert_false(START(keep(open(test_path(dir, "fifo"), O_RDONLY | O_NONBLOCK))));
 	assert_int_equal(flock(file, LOCK_EX), 0);
 	assert_false(START(file));
+}
+
+static void test_tree(void **state)
+{
 	child_forks = true;
-	assert_false(START(-1));
+	assert_true(START(-1));
+	assert_true(ties.tree.count == 2 && ties.tree.pids[0] == child);
+	assert_false(tree_has(&ties.tree, getpid()));
 }
 
 static bool start_with_mapping(int protection, int flags)
@@ -282,14 +288,15 @@ static void test_digest(void **state)
 	make_pipe(p);
 	make_pipe(other);
 	assert_true(START(p[0]));
-	digest = ties_digest(&ties, NULL, 0);
-	assert_true(START(p[0], open_file(O_WRONLY)) && ties_digest(&ties, NULL, 0) == digest);
-	assert_true(ties_digest(&ties, (uint32_t[]){1}, 1) != digest);
-	assert_true(START(other[0]) && ties_digest(&ties, NULL, 0) != digest);
-	assert_true(START(p[1]) && ties_digest(&ties, NULL, 0) != digest);
-	assert_true(START(-1, p[0]) && ties_digest(&ties, NULL, 0) != digest);
+	digest = ties_digest(&ties, NULL, 0, false);
+	assert_true(START(p[0], open_file(O_WRONLY)) &&
+		    ties_digest(&ties, NULL, 0, false) == digest);
+	assert_true(ties_digest(&ties, (uint32_t[]){1}, 1, false) != digest);
+	assert_true(START(other[0]) && ties_digest(&ties, NULL, 0, false) != digest);
+	assert_true(START(p[1]) && ties_digest(&ties, NULL, 0, false) != digest);
+	assert_true(START(-1, p[0]) && ties_digest(&ties, NULL, 0, false) != digest);
 	assert_true(START(p[0]) && setpgid(child, child) == 0 && ties_read(child, 0, &ties));
-	assert_true(ties_digest(&ties, NULL, 0) != digest);
+	assert_true(ties_digest(&ties, NULL, 0, false) != digest);
 }
 
 /* cppcheck-suppress-end leakNoVarFunctionCall */
@@ -299,6 +306,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_process_states, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_obstacles, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_tree, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_memory, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_standard_pipes, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_further_pipes, setup, teardown),

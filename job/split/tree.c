@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads lists of children and of cgroups; see tree.h. */
+#include "job/split/tree.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+static int add_children(void *arg, pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *children = NULL;
+	struct tree *t = arg;
+	char name[48];
+	uint64_t child;
+
+	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
+	if (proc_read(pid, name, &children) < 0)
+		return -ESRCH;
+	for (const char *p = children; number_take(&p, 10, &child); p += *p == ' ') {
+		if (t->count == GRAFTED_MAX)
+			return -E2BIG;
+		t->pids[t->count++] = (pid_t)child;
+	}
+	return 0;
+}
+
+bool tree_list(pid_t top, struct tree *ret)
+{
+	*ret = (struct tree){{top}, 1};
+	for (size_t i = 0; i < ret->count; i++) {
+		const int r = tasks_each_thread_of(ret->pids[i], add_children, ret);
+
+		if (r == -E2BIG || (r < 0 && i == 0))
+			return false;
+	}
+	return true;
+}
+
+bool tree_has(const struct tree *t, pid_t pid)
+{
+	for (size_t i = 0; i < t->count; i++)
+		if (t->pids[i] == pid)
+			return true;
+	return false;
+}
+
+/* Returns the new count. A split may end meanwhile, and remove its cgroup. */
+static int add_lent(const char *cgroup, const char *name, pid_t **list, int count)
+{
+	_cleanup_free_ pid_t *lent = NULL;
+	char path[PATH_MAX];
+	pid_t *all;
+	int more;
+
+	snprintf(path, sizeof(path), "%s/%s", cgroup, name);
+	more = tasks_list(path, &lent);
+	if (more <= 0)
+		return count;
+	all = reallocarray(*list, (size_t)count + (size_t)more, sizeof(*all));
+	if (!all)
+		return -ENOMEM;
+	memcpy(all + count, lent, (size_t)more * sizeof(*all));
+	*list = all;
+	return count + more;
+}
+
+int tree_list_family(const char *cgroup, pid_t **ret, int *ret_not_lent)
+{
+	_cleanup_dir_ DIR *dir = opendir(cgroup);
+	const struct dirent *e;
+	int count;
+
+	if (!dir)
+		return -EIO;
+	count = *ret_not_lent = tasks_list(cgroup, ret);
+	while (count >= 0 && (e = readdir(dir)))
+		if (e->d_type == DT_DIR && e->d_name[0] != '.')
+			count = add_lent(cgroup, e->d_name, ret, count);
+	return count;
+}
