@@ -10,11 +10,12 @@
 #include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
-#include "cli/deputy/proxy.h"
+#include "cli/run/proxy.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/number.h"
 #include "job/watcher/deputy_call.h"
 
 static int receive_fd(int guest)
@@ -105,8 +106,6 @@ struct deputy_end after_split_run(void)
 	deputy_set_title(spec->name);
 	close_moved_files(spec);
 	stop_timers();
-	if (spec->split->is_tree)
-		proxy_watch_children();
 	deputy_init(&d, &opts);
 	if (deputy_adopt(&d, &e) == 0)
 		end = deputy_run(&d);
@@ -116,9 +115,9 @@ struct deputy_end after_split_run(void)
 	return end;
 }
 
-void after_split_run_proxy(void)
+void after_split_run_proxy(const char *deputy)
 {
 	deputy_set_title(program_invocation_name);
 	stop_timers();
-	proxy_run();
+	proxy_run((pid_t)number_after(deputy, "", 10));
 }

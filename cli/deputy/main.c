@@ -169,6 +169,7 @@ static bool run_as_child(const struct program *p, struct deputy_end *ret)
 
 int main(int argc, char **argv)
 {
+	const char *proxy = getenv(DEPUTY_CALL_PROXY);
 	struct deputy_end end;
 	struct program p;
 
@@ -176,8 +177,8 @@ int main(int argc, char **argv)
 		end = after_split_run();
 		return deputy_end(&end);
 	}
-	if (getenv(DEPUTY_CALL_PROXY) && !environ[1]) {
-		after_split_run_proxy();
+	if (proxy && !environ[1]) {
+		after_split_run_proxy(proxy);
 		return EXIT_SUCCESS;
 	}
 	if (!take_call(argv, &p)) {

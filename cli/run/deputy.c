@@ -22,6 +22,7 @@
 #include "cli/human.h"
 #include "cli/node_list.h"
 #include "cli/run/job_start.h"
+#include "cli/run/proxy.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -55,6 +56,7 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 {
 	*d = (struct deputy){.opts = opts,
 			     .sigfd = -1,
+			     .parent_fd = -1,
 			     .predecessor = -1,
 			     .never_ran = true,
 			     .leaves_keys = opts->automatic,
@@ -82,6 +84,7 @@ void deputy_done(struct deputy *d)
 	d->direct = chan_free(d->direct);
 	d->ep = endpoint_free(d->ep);
 	d->sigfd = fd_close(d->sigfd);
+	d->parent_fd = fd_close(d->parent_fd);
 	free(steal_ptr(d->error_text));
 	msg_free(steal_ptr(d->node_table));
 	free(steal_ptr(d->allowed.nodes));
@@ -227,6 +230,7 @@ int deputy_adopt(struct deputy *d, struct err *e)
 		err_set(e, 0, "out of memory");
 		return RUN_EXIT_FAILED;
 	}
+	d->caller = (pid_t)spec->parent_pid;
 	d->io.background = term_exists(&d->io.term) && spec->background;
 	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
 	deputy_daemon_redial(d);
@@ -274,6 +278,8 @@ static int poll_timeout(const struct deputy *d)
 
 enum {
 	SLOT_SIGNAL,
+	SLOT_PARENT,
+	SLOT_PROXIES,
 	SLOT_CONTROL,
 	SLOT_DIRECT,
 	SLOT_STREAMS,
@@ -302,6 +308,8 @@ static void poll_once(struct deputy *d)
 	struct pollfd p[SLOTS];
 
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
+	p[SLOT_PARENT] = (struct pollfd){.fd = d->parent_fd, .events = POLLIN};
+	p[SLOT_PROXIES] = (struct pollfd){.fd = proxies_fd(), .events = POLLIN};
 	p[SLOT_CONTROL] = client_pollfd(d->daemon);
 	p[SLOT_DIRECT] = client_pollfd(d->direct);
 	deputy_stream_want(d, p + SLOT_STREAMS);
@@ -313,6 +321,10 @@ static void poll_once(struct deputy *d)
 	d->has_new_want = false;
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
+	if (p[SLOT_PARENT].revents)
+		deputy_family_follow_parent(d);
+	if (p[SLOT_PROXIES].revents)
+		proxies_bury();
 	deputy_stream_transfer(d, p + SLOT_STREAMS);
 	if (!d->daemon && clock_ms() >= d->redial_at)
 		deputy_daemon_redial(d);
@@ -366,6 +378,8 @@ struct deputy_end deputy_run(struct deputy *d)
 	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
 	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
 	d->own_error = deputy_signal_init(d);
+	if (d->opts->automatic)
+		deputy_family_follow_parent(d);
 	if (!d->own_error)
 		process_pending(d);
 	while (!is_finished(d))

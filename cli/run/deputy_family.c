@@ -8,10 +8,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/param.h>
+#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "cli/run/proxy.h"
 #include "common/clock.h"
 #include "common/fd.h"
 
@@ -67,6 +69,18 @@ void deputy_family_post(struct deputy *d)
 		for (d->late_posts[i].streams = 0; d->late_posts[i].count; d->late_posts[i].count--)
 			(void)sem_post(a->semaphores[i]);
 	}
+}
+
+void deputy_family_follow_parent(struct deputy *d)
+{
+	if (d->parent_fd < 0) {
+		d->parent_fd = pidfd_open(d->caller, 0);
+		if (getppid() == d->caller)
+			return;
+	}
+	d->parent_fd = fd_close(d->parent_fd);
+	if (endpoint_control_put(d->ep, LINK_PARENT_ENDED, 0, NULL, 0) < 0)
+		deputy_say(d, "cannot tell process %d that its parent has ended", (int)getpid());
 }
 
 static void lead(struct deputy *d, bool session)
@@ -179,6 +193,8 @@ void deputy_family_obey(struct deputy *d, const struct link_frame *f)
 	d->has_new_want |= f->kind == LINK_WANT;
 	if (f->kind == LINK_FLUSH)
 		d->written[f->arg] = le_get64(f->data);
+	else if (f->kind == LINK_DESCENDANT)
+		proxies_add((pid_t)le_get32(f->data));
 	else if (f->kind == LINK_LEADS)
 		lead(d, f->arg);
 	else if (f->kind == LINK_WANT && f->arg == LINK_TTY_IN)

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "cli/run/proxy.h"
 #include "common/array.h"
 #include "common/clock.h"
 
@@ -191,7 +192,8 @@ static void kill_for_job(struct deputy *d, uint32_t pid, int sig)
 	else if (d->opts->automatic && (pid_t)pid < -1)
 		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
 	/* The job keeps its parent's PID, which a stranger may have once our caller is gone. */
-	if (pid > 0 && pid <= INT32_MAX && ((pid_t)pid != d->caller || getppid() == d->caller))
+	if (pid > 0 && pid <= INT32_MAX && !proxies_have((pid_t)pid) &&
+	    ((pid_t)pid != d->caller || getppid() == d->caller))
 		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
 	if (endpoint_control_put(d->ep, LINK_KILLED, (uint16_t)error, NULL, 0) < 0)
 		d->own_error = -ENOBUFS;

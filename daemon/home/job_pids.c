@@ -18,10 +18,10 @@
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/job_spec.h"
-#include "job/watcher/deputy_call.h"
 
 #define RANGE_MAX (1u << 17) /* what mosix-run proposes with the highest pid_max */
 #define PATIENCE_MS 60000
+#define POLL_MS 250 /* a proxy will ask again, and its root's other calls wait meanwhile */
 /* Other users choose their jobs' ranges and nodes, so those jobs may delay a call only a little. */
 #define STRANGERS_MAX 4
 #define STRANGERS_MS 3000
@@ -119,7 +119,7 @@ static bool can_answer(const struct job *j)
 
 static bool is_tree_from(const struct job *j, const struct job *root)
 {
-	return j->spec->split && j->spec->split->is_tree && j->copy.gen > 1 &&
+	return j->spec->split && j->spec->pid == root->kill.tree && j->copy.gen > 1 &&
 	       !is_stranger(j, root) &&
 	       j->spec->parent == (root->spec->parent ? root->spec->parent : root->id);
 }
@@ -136,7 +136,7 @@ static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t p
 	if (j == asker || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
 	    (j->state == MOSIX__JOB_STATE__JOB_STARTING && !s->restore_file) || !s->pids)
 		return NO_RANK;
-	if (pid & PROXY_PID_BIT)
+	if (asker->kill.tree)
 		return is_tree_from(j, asker) ? (uint32_t)j->id : NO_RANK;
 	distance = pid == s->pid ? 0 : pid - s->pids->first;
 	if (distance >= s->pids->count)
@@ -181,7 +181,7 @@ static uint32_t look_at_home(const struct job *asker, const Mosix__Kill *m)
 {
 	uid_t uid;
 
-	if (!asker->spec->detach || proc_uid((pid_t)m->pid, &uid) < 0)
+	if (!asker->spec->detach || asker->kill.tree || proc_uid((pid_t)m->pid, &uid) < 0)
 		return ESRCH;
 	return m->signal || (asker->spec->uid && asker->spec->uid != uid) ? EPERM : 0;
 }
@@ -195,7 +195,8 @@ static void search(struct job *asker, const struct job *last, Mosix__Kill *m)
 	if (j && is_stranger(j, asker) &&
 	    (waited_ms > STRANGERS_MS || ++asker->kill.strangers > STRANGERS_MAX))
 		j = NULL;
-	if (!j || !can_answer(j) || waited_ms > PATIENCE_MS) {
+	if (!j || !can_answer(j) ||
+	    waited_ms > (asker->kill.tree && !m->signal ? POLL_MS : PATIENCE_MS)) {
 		answer(asker, m, j ? EPERM : look_at_home(asker, m));
 		return;
 	}
@@ -244,8 +245,8 @@ int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 	if (!asker)
 		return 0;
 	if (asker->kill.gen != m->gen || asker->kill.serial != m->serial)
-		asker->kill =
-			(struct job_kill){m->gen, m->pid, m->signal, m->serial, clock_ms(), 0};
+		asker->kill = (struct job_kill){m->gen,     m->pid, m->signal, m->serial,
+						clock_ms(), 0,      m->tree};
 	asker->kill.strangers = 0;
 	/* The handler of a signal may read files that its sender has just changed. */
 	if (!m->signal || !mfs_barrier(d, begin_search, asker->id, m->serial))

@@ -19,6 +19,7 @@ struct job_kill {
 	uint64_t serial;
 	int64_t begun_ms;       /* when it came first, by clock_ms() */
 	unsigned int strangers; /* other users' jobs that were asked since it came last */
+	uint32_t tree;          /* see Kill */
 };
 
 /* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */

@@ -32,6 +32,7 @@
 /* Searches for servers take at most these fractions of the daemon's time. */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
+#define MISSED_SEARCHES_MAX 32 /* beyond those shares, since nobody repeats such a report */
 
 static void give_up(struct job *j, const char *why)
 {
@@ -75,8 +76,11 @@ static int find_service(struct job *j, const Mosix__Pull *m)
 	/* That listener only leads back to the job, which has just closed its own. */
 	if (s.kind == SERVICE_TCP && forwarded_ports_has(j, s.number))
 		return 0;
-	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches))
-		return -EAGAIN;
+	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches)) {
+		if (!m->missed || j->pull.missed_searches == MISSED_SEARCHES_MAX)
+			return -EAGAIN;
+		j->pull.missed_searches++;
+	}
 	if (m->name.len)
 		memcpy(s.name, m->name.data, m->name.len);
 	found = listening_owner(&s, NULL) != SERVICE_ABSENT;
@@ -116,8 +120,11 @@ static void on_missed(struct job *j, const Mosix__Pull *m)
 		"datagrams for UDP port %u of localhost have gone to %s, and not to the server at "
 		"home; mosix-run -h keeps a job at home",
 		m->number, node_title(j->d, j->copy.node));
-	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
-	deputy_send_notice(j, e.text);
+	if (j->pull.missed_gen != m->gen) {
+		log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
+		deputy_send_notice(j, e.text);
+	}
+	j->pull.missed_gen = m->gen;
 	if (!m->ended && !j->moving && !j->queued_move)
 		start_pull(j, m->text);
 }

@@ -114,6 +114,8 @@ Mosix__GuestExited *guest_job_exited(void);
 bool guest_signal(struct guest *g, int sig, bool group);
 /* Puts the job's main process in the foreground or background of its terminal. */
 void guest_set_foreground(struct guest *g, bool foreground);
+/* Makes the main process an orphan. */
+void guest_end_parent(void);
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m);
 void guest_job_before_wait(struct guest *g);
 /*

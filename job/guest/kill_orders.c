@@ -14,7 +14,6 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
-#include "job/watcher/deputy_call.h"
 
 #define ASKERS_MAX 64
 #define SEARCH_SHARE 10 /* searches take at most 1/SEARCH_SHARE of the guest's time */
@@ -103,7 +102,7 @@ static int carry_out(struct kill_orders *k, const Mosix__Kill *m)
 		return 0;
 	if (time_budget_wait(budget))
 		return -EAGAIN;
-	fd = open_process(k->copy, m->pid & ~PROXY_PID_BIT);
+	fd = open_process(k->copy, m->pid);
 	time_budget_spend(budget, clock_usec() - begin, SEARCH_SHARE);
 	if (fd < 0 || m->forbidden)
 		return fd < 0 ? fd : -EPERM;

@@ -482,6 +482,11 @@ void guest_set_foreground(struct guest *g, bool foreground)
 		wait_for_foreground_change(g, foreground);
 }
 
+void guest_end_parent(void)
+{
+	(void)tell_init(INIT_END_PARENT);
+}
+
 static void ack_signals(struct guest *g)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;

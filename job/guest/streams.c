@@ -437,6 +437,14 @@ int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 	return endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body));
 }
 
+int streams_tell_descendant(struct streams *s, uint32_t pid)
+{
+	uint8_t body[sizeof(pid)];
+
+	le_put(body, pid, sizeof(body));
+	return endpoint_control_put(s->ep, LINK_DESCENDANT, 0, body, sizeof(body));
+}
+
 static void handle_link_controls(struct streams *s)
 {
 	struct link_frame f;
@@ -451,6 +459,8 @@ static void handle_link_controls(struct streams *s)
 			s->handlers->on_result(s->arg, -(int64_t)f.arg);
 		else if (f.kind == LINK_RESULT)
 			s->handlers->on_result(s->arg, (int64_t)le_get64(f.data));
+		else if (f.kind == LINK_PARENT_ENDED)
+			s->handlers->on_parent_ended();
 		else if (f.kind == LINK_GROUND)
 			s->handlers->on_ground(s->arg, f.arg);
 		else if (f.kind == LINK_WINSIZE && s->stdio.master >= 0)

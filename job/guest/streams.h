@@ -21,6 +21,7 @@ struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
 	void (*on_ground)(void *arg, bool foreground);
 	void (*on_result)(void *arg, int64_t result); /* of streams_ask_kill() or streams_call() */
+	void (*on_parent_ended)(void);
 };
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
@@ -47,6 +48,8 @@ uint64_t streams_input_total(const struct streams *s, unsigned int stream);
 int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS]);
 /* Sends LINK_KILL. Returns 0 or a negative errno. */
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
+/* Sends LINK_DESCENDANT. Returns 0 or a negative errno. */
+int streams_tell_descendant(struct streams *s, uint32_t pid);
 /* Sends LINK_OFFSET. */
 void streams_tell_offset(struct streams *s, unsigned int stream, uint64_t offset);
 /* Sends LINK_KEYS, just before streams_end(). */

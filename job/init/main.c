@@ -156,6 +156,8 @@ static void forward_signal(int value)
 
 	if (value & (INIT_FOREGROUND | INIT_BACKGROUND))
 		give_terminal(value & INIT_FOREGROUND ? group : getpid());
+	if (value & INIT_END_PARENT && job.parent && !has_lost_placeholder)
+		(void)kill(job.parent, INIT_SIGNAL);
 	if (sig < 1 || sig > SIGRTMAX)
 		return;
 	if (sig == SIGCONT)

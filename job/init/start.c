@@ -262,12 +262,29 @@ static void tell_status(int status)
 		usleep(QUEUE_RETRY_USEC);
 }
 
+/* Returns when the program has ended, or when process 1 wants to be its parent. */
+static void follow_program(pid_t program)
+{
+	siginfo_t si = {0};
+	pid_t changed = 0;
+	sigset_t set;
+	int status;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, INIT_SIGNAL);
+	while (changed == 0 && !(si.si_signo == INIT_SIGNAL && si.si_pid == 1)) {
+		if (sigwaitinfo(&set, &si) != SIGCHLD)
+			continue;
+		while ((changed = waitpid(program, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0)
+			tell_status(status);
+	}
+}
+
 static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 {
 	const bool adopts = l->spec.adopts;
-	sigset_t child;
 	pid_t program;
-	int status;
 
 	/* The tether knows us by this name, and the program may signal us at once. */
 	(void)prctl(PR_SET_NAME, INIT_PLACEHOLDER_NAME);
@@ -280,16 +297,8 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 	drop_capabilities(0);
 	unload_spec(l);
 	(void)close_range(0, ~0U, 0);
-	sigemptyset(&child);
-	sigaddset(&child, SIGCHLD);
-	while (adopts && sigwaitinfo(&child, NULL) < 0)
-		;
-	for (;;) {
-		if (waitpid(program, &status, WUNTRACED | WCONTINUED) == program)
-			tell_status(status);
-		else if (errno != EINTR)
-			_exit(0);
-	}
+	follow_program(program);
+	_exit(0);
 }
 
 struct started init_start(void)

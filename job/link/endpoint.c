@@ -500,6 +500,8 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_ORPHANS:
 	case LINK_CALL:
 	case LINK_RESULT:
+	case LINK_PARENT_ENDED:
+	case LINK_DESCENDANT:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

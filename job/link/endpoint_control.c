@@ -36,6 +36,7 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		ok = !guest && arg <= 1 && !len;
 		break;
 	case LINK_CONT:
+	case LINK_PARENT_ENDED:
 		ok = !guest && !len;
 		break;
 	case LINK_STOPPED:
@@ -51,6 +52,7 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		ok = guest && arg < LINK_STREAM_END && len == sizeof(uint64_t);
 		break;
 	case LINK_KILL:
+	case LINK_DESCENDANT:
 		ok = guest && (!arg || is_signal(arg)) && len == sizeof(uint32_t);
 		break;
 	case LINK_KILLED:

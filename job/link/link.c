@@ -49,6 +49,8 @@ static const struct {
 	[LINK_ORPHANS] = {1, 0, 0},
 	[LINK_CALL] = {1, 8 * LINK_CALL_WORDS, 8 * LINK_CALL_WORDS},
 	[LINK_RESULT] = {1, 8, 8},
+	[LINK_PARENT_ENDED] = {1, 0, 0},
+	[LINK_DESCENDANT] = {1, 4, 4},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,

@@ -43,6 +43,7 @@
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
  *   must be in the background of its own terminal too.
  * - KILLED: the answer to KILL; arg is 0 or the errno.
+ * - PARENT_ENDED: only for an automatic child. The deputy's parent has ended, so the job's must.
  *
  * From the guest to the deputy:
  * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
@@ -67,6 +68,7 @@
  *   negative errno. The guest waits for that as for KILLED.
  * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
+ * - DESCENDANT: the process with the u32 PID in the body has left together with the main one.
  *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
@@ -138,6 +140,8 @@ enum link_kind {
 	LINK_ORPHANS,
 	LINK_CALL,
 	LINK_RESULT,
+	LINK_PARENT_ENDED,
+	LINK_DESCENDANT,
 	_LINK_KIND_MAX,
 };
 

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ptrace.h>
 #include <sys/user.h>
@@ -55,7 +56,7 @@ extern const uint8_t convert_code[128] __attribute__((visibility("hidden")));
 struct frame {
 	uint8_t code[sizeof(convert_code)];
 	uint64_t argv[ARGUMENTS_MAX + 1], envp[2];
-	char deputy[sizeof(DEPUTY_PATH)], variable[sizeof(DEPUTY_CALL_SPLIT "=1")];
+	char deputy[sizeof(DEPUTY_PATH)], variable[32];
 	char command[2048]; /* so that ps shows what it did before */
 };
 
@@ -63,7 +64,8 @@ _Static_assert(sizeof(struct frame) <= PAGE_SIZE, "the smallest vDSO");
 
 struct conversion {
 	uint64_t base; /* of the vDSO */
-	bool as_proxy;
+	ino_t namespace;
+	pid_t deputy;
 };
 
 static int find_vdso(void *arg, const struct proc_mapping *m)
@@ -72,7 +74,7 @@ static int find_vdso(void *arg, const struct proc_mapping *m)
 	return strcmp(m->name, "[vdso]") == 0;
 }
 
-static int write_frame(pid_t pid, uint64_t base, bool as_proxy)
+static int write_frame(pid_t pid, uint64_t base, pid_t deputy)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	_cleanup_fd_ int command = proc_open(pid, "cmdline");
@@ -83,8 +85,8 @@ static int write_frame(pid_t pid, uint64_t base, bool as_proxy)
 
 	if (memory < 0 || len < 0)
 		return -ESRCH;
-	if (as_proxy)
-		strcpy(f.variable, DEPUTY_CALL_PROXY "=1");
+	if (deputy)
+		snprintf(f.variable, sizeof(f.variable), DEPUTY_CALL_PROXY "=%d", (int)deputy);
 	memcpy(f.code, convert_code, sizeof(f.code));
 	for (size_t at = 0, n = 0; at < (size_t)len && n < ARGUMENTS_MAX;
 	     at += strlen(f.command + at) + 1)
@@ -110,7 +112,7 @@ static int redirect(pid_t pid, pid_t tid, const struct conversion *c)
 	int r = thread_get_regs(tid, &regs);
 
 	if (r == 0 && tid == pid)
-		r = write_frame(pid, base, c->as_proxy);
+		r = write_frame(pid, base, c->deputy);
 	if (r < 0)
 		return r;
 	FAIL_POINT("split/converting");
@@ -126,19 +128,21 @@ static int redirect(pid_t pid, pid_t tid, const struct conversion *c)
 
 static int convert_thread(void *arg, pid_t pid, pid_t tid)
 {
+	const struct conversion *c = arg;
 	struct thread_stop stop;
 	int r = thread_stop(&stop, tid);
 
 	if (r < 0)
 		return r;
-	r = redirect(pid, tid, arg);
+	/* Only now can the number not go to another process. */
+	r = tasks_namespace(tid, "pid") == c->namespace ? redirect(pid, tid, c) : -ESRCH;
 	(void)thread_release(&stop);
 	return r;
 }
 
-int convert_to_deputy(pid_t pid, bool as_proxy)
+int convert_to_deputy(pid_t pid, ino_t namespace, pid_t deputy)
 {
-	struct conversion c = {.as_proxy = as_proxy};
+	struct conversion c = {.namespace = namespace, .deputy = deputy};
 
 	return proc_maps_each(pid, find_vdso, &c.base) <= 0
 		       ? -ENOENT

@@ -26,8 +26,9 @@
 #define DEPUTY_CALL_SPLIT "MOSIX_SPLIT"
 #define SPLIT_SOCKET "/run/mosix/split.sock"
 /*
- * A descendant of that process becomes a proxy (cli/deputy/proxy.h), with this variable instead.
- * Its kill() of a PID with this bit reaches the process that has left under that PID.
+ * A descendant of that process becomes a proxy (cli/run/proxy.h). It has this variable instead,
+ * with the PID of the deputy. A kill() with this bit in its PID, and the deputy as a third
+ * argument, reaches the process that has left.
  */
 #define DEPUTY_CALL_PROXY "MOSIX_PROXY"
 #define PROXY_PID_BIT (1u << 30)

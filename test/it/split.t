@@ -63,6 +63,21 @@ killed() {
 }
 try "the user learns what else SIGKILL has cost" killed
 
+orphan() {
+	gives '1 False' <<-'SH'
+		cat >p.py <<-'PY'
+		import mmap, os, time, work
+		parent = os.getpid()
+		if os.fork(): os.system("await left"); exit()
+		work.leave(); open("left", "w").write("x")
+		while os.getppid() == parent: time.sleep(0.02)
+		mmap.mmap(os.open("left", os.O_RDWR), 1); print(os.getppid(), work.is_away())
+		PY
+		spread sh -c 'python3 p.py | cat'
+	SH
+}
+try "a worker notices the end of its parent, and can still come home" orphan
+
 tree() {
 	gives $'before\nunread\naway\nstatus 4\nafter' <<-'SH'
 		spread bash -c '{ echo before
@@ -82,6 +97,14 @@ proxies() {
 	SH
 }
 try "signals from home still reach those descendants" proxies
+
+killed_proxies() {
+	gives 'both have ended' <<-'SH'
+		spread bash -c '(exec 5< <(sleep 999 & echo $BASHPID $! >pids; wait); leave; : >ready; cat <&5; echo both have ended) &
+			await ready; kill -KILL $(<pids); wait' 2>/dev/null
+	SH
+}
+try "and so does SIGKILL for a child and its child" killed_proxies
 
 short_programs() {
 	gives same <<-'SH'
@@ -250,3 +273,22 @@ atexit.register(lambda: (open("end", "w"), p.wait()))'
 for fault in n1:split.converting $(in_campaign n1:{source.frozen,daemon.move.commit-persisted} n2:destination.restored); do
 	try "and so does its descendant after one at $fault" crashes "${fault%:*}" "${fault#*:}" "$descendant"
 done
+
+# The stopped guest of the root learns of the commit only after home has forgotten the job.
+killed_after_commit() {
+	local guest
+	lab sh n1 sh -c 'rm -f /tmp/split.*; mkdir -p /run/mosix-fail; echo pause >/run/mosix-fail/ckpt.frozen-again'
+	gives 'has also ended its descendants' <<-'SH' &
+		spread bash -c '( (while :; do echo $((++n)) >>log; sleep 0.05; done) & leave; : >/tmp/split.left; wait) &
+			await /tmp/split.left; kill -KILL $!; until grep -o -m1 "has also ended its descendants" < <(grep "while it left" said); do sleep 0.05; done' 2>said
+		seq "$(wc -l <log)" | cmp - log
+	SH
+	wait_for 10 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached
+	guest=$(lab sh n1 pgrep -o -x mosix-guest)
+	lab sh n1 sh -c "kill -STOP $guest; rm /run/mosix-fail/ckpt.frozen-again*"
+	wait_for 10 lab sh n1 test -e /tmp/split.left
+	wait_for 10 fails lab sh n2 pgrep -x mosix-guest
+	lab sh n1 kill -CONT "$guest"
+	wait $!
+}
+try "descendants do not run twice if their ancestor is killed just after the commit" killed_after_commit

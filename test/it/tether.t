@@ -184,7 +184,7 @@ unheld_datagrams() { # SERVER FAMILY ADDRESS
 		\$job -n n2 python3 -c "\$send
 		while not os.path.exists('go'): send(7141); time.sleep(0.05)"; echo arrived
 	SH
-	)" "^no server(.$told){2,}.arrived\$"
+	)" "^no server(.$told){2}.arrived\$"
 }
 try "the user learns that sendmsg() has missed home, and the job comes" unheld_datagrams UDP4-RECVFROM AF_INET 127.0.0.1
 try "also with IPv6" unheld_datagrams UDP6-RECVFROM AF_INET6 ::1

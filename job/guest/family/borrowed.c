@@ -72,7 +72,7 @@ static int tell_criu(const struct job_copy *c)
 	return setenv(GRAFT_ENV, text, true) < 0 ? -errno : 0;
 }
 
-bool borrowed_is_in_root(const Mosix__Split *s, pid_t pid)
+static bool is_in_root(const Mosix__Split *s, pid_t pid)
 {
 	const ino_t namespace = tasks_namespace(pid, "pid");
 
@@ -89,7 +89,7 @@ static void borrow_descendants(const struct job_copy *c)
 		return;
 	for (size_t i = 1; i < t.count; i++)
 		if (proc_stat(t.pids[i], &st) == 0 && tree_has(&t, st.parent) &&
-		    borrowed_is_in_root(c->spec->split, t.pids[i]))
+		    is_in_root(c->spec->split, t.pids[i]))
 			(void)cgroup_enter(c->cgroup, t.pids[i]);
 }
 
@@ -113,7 +113,7 @@ int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
 
 static bool read_ties(const Mosix__JobSpec *spec, pid_t pid, struct ties *ret)
 {
-	return borrowed_is_in_root(spec->split, pid) && !likeness_is_deputy(pid) &&
+	return is_in_root(spec->split, pid) && !likeness_is_deputy(pid) &&
 	       likeness_is_ordinary(pid, spec->split->root_init, spec->uid) &&
 	       ties_read(pid, spec->split->tty_device, ret) && !ret->is_in_library;
 }
@@ -161,6 +161,21 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 		return is_tree_as_planned(c, &t);
 	return t.tree.count == 1 &&
 	       ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest;
+}
+
+/* The deputy cannot look for them itself: one may be killed before it becomes a proxy. */
+int borrowed_tell_descendants(const struct job_copy *c, struct streams *s)
+{
+	struct tree t;
+	int r = tree_list(c->spec->split->pid, &t) ? 0 : -ESRCH;
+	pid_t inner;
+
+	for (size_t i = 1; r == 0 && i < t.count; i++) {
+		r = proc_ns_pid(t.pids[i], &inner);
+		if (r == 0)
+			r = streams_tell_descendant(s, (uint32_t)inner);
+	}
+	return r;
 }
 
 static int has_signal(void *arg, pid_t pid, pid_t tid)

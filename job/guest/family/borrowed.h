@@ -12,6 +12,7 @@
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/job_copy.h"
+#include "job/guest/streams.h"
 
 static inline bool job_copy_is_borrowed(const struct job_copy *c)
 {
@@ -22,6 +23,8 @@ static inline bool job_copy_is_borrowed(const struct job_copy *c)
 int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e);
 /* True if the frozen process is as its plan expects. Call it in an inspector. */
 bool borrowed_is_as_planned(const struct job_copy *c);
+/* Names the frozen descendants to the future deputy. Returns 0 or a negative errno. */
+int borrowed_tell_descendants(const struct job_copy *c, struct streams *s);
 /* True if a signal waits for the process. After a dump, both it and the deputy would take that. */
 bool borrowed_has_signal(const struct job_copy *c);
 /* At the destination of such a copy, returns what to change in its images; otherwise NULL. */
@@ -29,8 +32,6 @@ Worker__Graft *borrowed_graft(const struct job_copy *c);
 
 /* Returns true if @pid still names the process that a Split describes by its @start time. */
 bool borrowed_is_same_process(pid_t pid, uint64_t start);
-/* True if @pid lives in the PID namespace of the root. */
-bool borrowed_is_in_root(const Mosix__Split *s, pid_t pid);
 /* Creates INIT_SPLIT_DIR for process @pid in the container of @c. Returns 0 or -errno. */
 int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e);
 void borrowed_remove_dir(const struct job_copy *c, uint32_t pid);

@@ -206,6 +206,12 @@ static void on_search_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 }
 
+/* Home forgets a job whose deputy is killed, even after the commit. Nothing may thaw then. */
+static bool may_have_left(const struct loan *l)
+{
+	return has_ended(l) && cgroup_is_freeze_requested(l->cgroup);
+}
+
 void splitter_on_result(const Mosix__SplitResult *m)
 {
 	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++) {
@@ -218,7 +224,7 @@ void splitter_on_result(const Mosix__SplitResult *m)
 			split.question.failed[i] = l->start->spec->split->pid;
 		if (!m->left)
 			set_timer(&split.search, MAX(split.pause, QUIET_SECONDS));
-		go(l, m->left ? CONVERTING : RELEASING, 0.);
+		go(l, m->left || may_have_left(l) ? CONVERTING : RELEASING, 0.);
 	}
 }
 
@@ -267,16 +273,19 @@ static bool is_of_other_job(pid_t pid)
 /* Goes by the cgroup, which also has a descendant whose parent has been killed since the dump. */
 static int convert_processes(void *arg)
 {
-	const Mosix__Split *s = arg;
+	const Mosix__JobSpec *spec = arg;
+	const ino_t namespace = tasks_namespace(spec->split->root_init, "pid");
 	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(s->cgroup, &pids);
+	const int count = tasks_list(spec->split->cgroup, &pids);
 	int r = MIN(count, 0);
 
+	if (!namespace ||
+	    !borrowed_is_same_process(spec->split->root_init, spec->split->root_start))
+		return -ESRCH;
 	for (int i = 0; r == 0 && i < count; i++)
 		if (!is_of_other_job(pids[i]))
-			r = borrowed_is_in_root(s, pids[i])
-				    ? convert_to_deputy(pids[i], pids[i] != s->pid)
-				    : -ESRCH;
+			r = convert_to_deputy(pids[i], namespace,
+					      pids[i] == spec->split->pid ? 0 : (pid_t)spec->pid);
 	return r;
 }
 
@@ -286,8 +295,7 @@ static void convert(struct loan *l)
 	int r = has_ended(l) ? -ESRCH : collect_gifts(l, l->start->spec);
 
 	if (r == 0)
-		r = child_call("mosix-convert", convert_processes, l->start->spec->split,
-			       CONVERT_MS);
+		r = child_call("mosix-convert", convert_processes, l->start->spec, CONVERT_MS);
 	if (r < 0 && !has_ended(l) && ++l->tries < CONVERT_TRIES) {
 		go(l, CONVERTING, STEP_SECONDS * l->tries);
 		return;
@@ -296,6 +304,11 @@ static void convert(struct loan *l)
 		daemon_tell_user(split.daemon,
 				 "process %u is lost, because it cannot become a deputy: %s",
 				 l->start->spec->pid, strerror(-r));
+	else if (r < 0 && !l->tries++ && l->start->spec->split->is_tree)
+		daemon_tell_user(
+			split.daemon,
+			"process %u was killed while it left, which has also ended its descendants",
+			l->start->spec->pid);
 	if (r < 0)
 		r = cgroup_kill(l->cgroup, 0);
 	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)

@@ -473,6 +473,9 @@ static int pack_state(struct guest *g, uint8_t **ret, size_t *ret_len, struct er
 
 	if (r < 0)
 		return err_sys(e, r, "cannot save the state of the job's terminal");
+	r = job_copy_is_borrowed(&g->copy) ? borrowed_tell_descendants(&g->copy, g->streams) : 0;
+	if (r < 0)
+		return err_sys(e, r, "cannot list the descendants of the process");
 	r = network_take(g->network, e);
 	if (r < 0)
 		return r;

@@ -27,6 +27,7 @@
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
+#include "job/watcher/deputy_call.h"
 #include "policy/family/programs.h"
 
 #define JUDGE_SECONDS 50
@@ -260,6 +261,13 @@ static bool is_same_call(const struct held_call *a, const struct held_call *b)
 	       (uint32_t)a->args[1] == (uint32_t)b->args[1];
 }
 
+static bool is_from_proxy(const struct tether *t, const struct held_call *call)
+{
+	return t->copy->spec->spread && call->number == SYS_kill && call->args[1] < NSIG &&
+	       call->args[0] > (PROXY_PID_BIT | 1) && call->args[0] <= INT32_MAX &&
+	       (uint32_t)call->args[2];
+}
+
 static void ask_other_jobs(struct tether *t)
 {
 	Mosix__Kill m = MOSIX__KILL__INIT;
@@ -270,6 +278,11 @@ static void ask_other_jobs(struct tether *t)
 	m.serial = t->errand.serial;
 	m.pid = (uint32_t)t->errand.what.args[0];
 	m.signal = (uint32_t)t->errand.what.args[1];
+	m.has_tree = is_from_proxy(t, &t->errand.what);
+	if (m.has_tree) {
+		m.pid &= ~PROXY_PID_BIT;
+		m.tree = (uint32_t)t->errand.what.args[2];
+	}
 	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_KILL_ASK, &m.base);
 	t->errand.state = ERRAND_AT_JOBS;
 	t->errand.asked_at = ev_now(event_loop);
@@ -289,7 +302,7 @@ static void start_errand(struct tether *t, const struct call *c)
 			streams_call(t->streams, c->for_deputy.kind, c->for_deputy.args) < 0
 				? ERRAND_NONE
 				: ERRAND_AT_DEPUTY;
-	else if (t->copy->spec->detach)
+	else if (t->copy->spec->detach || is_from_proxy(t, &c->what))
 		ask_other_jobs(t);
 	else if (!streams_ask_kill(t->streams,
 				   t->errand.is_for_group ? 0 : (uint32_t)c->what.args[0],
@@ -499,7 +512,10 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 	DL_APPEND(t->calls, c);
 	if (++t->call_count == CALLS_MAX)
 		ev_io_stop(event_loop, &t->received);
-	if (c->what.number == SYS_sendto)
+	c->is_judged = is_from_proxy(t, &c->what);
+	if (c->is_judged)
+		c->verdict.kind = VERDICT_SIGNAL;
+	else if (c->what.number == SYS_sendto)
 		limit_datagrams(t, c);
 	else if (c->what.number == SYS_read)
 		judge_read(t, c);
