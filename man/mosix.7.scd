@@ -321,7 +321,8 @@ jobs near their files. *mosix-consistency*(7) describes when nodes see each othe
 A file's device and inode numbers are not the same at home and on other nodes. A move waits while a
 program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
 compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
-input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning.
+input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning. A
+move can also defeat the check by which *split*(1) refuses to overwrite its own input.
 
 Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
 may not search.

@@ -19,6 +19,8 @@
 		    !plan.fds[i].is_copy && plan.fds[i].on_demand == (demand))
 #define OURS 300 /* our descriptors lie above the child's */
 
+__attribute__((weak)) extern char counters_start[], counters_end[];
+
 static char *dir;
 static pid_t child;
 static bool child_forks;
@@ -56,6 +58,16 @@ static void end_child(void)
 	child = 0;
 }
 
+/* A build for coverage has its counters in shared memory (test/coverage/), which would be a tie. */
+static void unshare_counters(void)
+{
+	const size_t size = (uintptr_t)counters_end - (uintptr_t)counters_start;
+
+	if (size && mmap(counters_start, size, PROT_READ | PROT_WRITE,
+			 MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED)
+		abort();
+}
+
 /* Returns the result of ties_read(). */
 static bool start(const int *fds, size_t count)
 {
@@ -67,6 +79,7 @@ static bool start(const int *fds, size_t count)
 	child = fork();
 	if (child == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		unshare_counters();
 		if (child_forks && fork() == 0)
 			_exit(0);
 		close_range(0, OURS - 1, 0);
