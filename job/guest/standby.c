@@ -26,6 +26,9 @@
 #define STACK_BYTES (64 << 10)
 #define RETRY_SECONDS 10.0
 
+/* glibc's other name for clone(). ThreadSanitizer replaces the usual one, and assumes a fork. */
+extern __typeof__(clone) plain_clone __asm__("__clone");
+
 static struct {
 	int guest, pidfd; /* pidfds of the two processes */
 	ev_io died;
@@ -35,7 +38,7 @@ static struct {
 } standby = {.guest = -1, .pidfd = -1};
 
 /* It shares even errno with the guest, so it makes only plain system calls that do not fail. */
-__attribute__((no_sanitize("address"))) static int stand_by(void *unused)
+__attribute__((no_sanitize("address", "thread"))) static int stand_by(void *unused)
 {
 	struct pollfd guest = {.fd = standby.guest, .events = POLLIN};
 
@@ -58,8 +61,8 @@ static int clone_standby(void)
 		return -errno;
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &before);
-	if (clone(stand_by, stack + sizeof(stack), CLONE_VM | CLONE_FILES | CLONE_PIDFD | SIGCHLD,
-		  NULL, &standby.pidfd) < 0) {
+	if (plain_clone(stand_by, stack + sizeof(stack),
+			CLONE_VM | CLONE_FILES | CLONE_PIDFD | SIGCHLD, NULL, &standby.pidfd) < 0) {
 		r = -errno;
 		standby.pidfd = -1;
 	}
