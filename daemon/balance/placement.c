@@ -125,8 +125,11 @@ static bool place_apart(struct mosixd *d, const Mosix__JobSpec *s, const struct 
 	return ret->reason != BALANCE_STAYS_NOWHERE;
 }
 
-static bool takes_children(const struct node *n)
+static bool takes_children(const struct node *n, const Mosix__JobSpec *spec)
 {
+	if (spec->automatic &&
+	    exports_access(&n->d->config.exports, n->number, "/dev/shm") != EXPORT_WRITE)
+		return false;
 	return node_info(n) ? node_info(n)->families
 			    : !strcmp(node_version(n), n->d->own_info->version);
 }
@@ -146,7 +149,7 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 	size_t count = 0;
 
 	for (size_t i = 0; i < v->node_count; i++)
-		if (takes_children(nodes_find(d, b->nodes[i].node)) &&
+		if (takes_children(nodes_find(d, b->nodes[i].node), m->spec) &&
 		    (!m->spec->split || can_take_running(v, &b->nodes[i])))
 			b->nodes[count++] = b->nodes[i];
 	v->node_count = count;

@@ -5,7 +5,7 @@
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
 . "${0%/*}/family.sh"
-lab_need 2
+lab_need 3
 needs_fail_points
 unbalanced
 lab sh n1 rm -rf /run/mosix/history
@@ -204,6 +204,13 @@ lost_child() {
 	wait $!
 }
 try "a lost child looks killed" lost_child
+
+no_shm() {
+	lab sh n1 sh -c 'echo /dev/shm n2 none >/etc/mosix/exports; systemctl reload mosixd'
+	gives 8 <<<"program far <<<where; mosix-run --spread --on n2,n3 --send far sh -c 'seq 8 | xargs -P8 -n1 far' | grep -c away"
+}
+try "children avoid a node that may not use home's /dev/shm" no_shm
+lab sh n1 sh -c 'rm -f /etc/mosix/exports; systemctl reload mosixd'
 
 older_node() {
 	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.families; systemctl restart mosixd'"
