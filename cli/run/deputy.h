@@ -196,8 +196,7 @@ void deputy_descriptors_give_back(struct deputy *d);
 bool deputy_family_holds(struct deputy *d, const struct link_frame *f);
 /* Posts the semaphores that have waited for output. */
 void deputy_family_post(struct deputy *d);
-/* Opens d->parent_fd, or tells the job that its parent has ended. Call it again if that is ready.
- */
+/* Tells the job if its parent has ended. Call it at the start, and when d->parent_fd is ready. */
 void deputy_family_follow_parent(struct deputy *d);
 /* Handles LINK_FLUSH, LINK_WANT, LINK_CALL and LINK_LEADS, and ignores other messages. */
 void deputy_family_obey(struct deputy *d, const struct link_frame *f);

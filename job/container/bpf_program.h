@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Assembles and loads our small BPF programs. Most consist of a job's addresses and ports, so
- * they are written anew for each job. The macros work on register 0 unless
- * they name another.
+ * they are written anew for each job. The macros work on register 0 unless they name another.
  */
 #ifndef MOSIX_JOB_CONTAINER_BPF_PROGRAM_H
 #define MOSIX_JOB_CONTAINER_BPF_PROGRAM_H

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Turns the original of a process that has left into its deputy or proxy
- * (job/watcher/deputy_call.h). */
+/* Turns the original of a process that has left into mosix-deputy (job/watcher/deputy_call.h). */
 #ifndef MOSIX_JOB_SPLIT_CONVERT_H
 #define MOSIX_JOB_SPLIT_CONVERT_H
 

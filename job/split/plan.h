@@ -35,8 +35,7 @@ struct plan {
 /* @family lists the processes of its job. Returns false if the process has to stay. */
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family,
 	       size_t count);
-/* False if the descendant with the ties @of_descendant keeps the process with the ties @t at home.
- */
+/* False if the ties @of_descendant keep the process with the ties @t at home. */
 bool plan_admits(const struct ties *t, const struct ties *of_descendant, const pid_t *family,
 		 size_t count);
 /* Returns a hash of the plan and of the descriptors that it names. */

@@ -290,31 +290,40 @@ static int convert_processes(void *arg)
 }
 
 /* Without a deputy the job could not reach its family, so it has to look killed. */
+static void give_up(struct loan *l, int error)
+{
+	const Mosix__JobSpec *spec = l->start->spec;
+	const bool was_killed = has_ended(l);
+	const int r = cgroup_kill(l->cgroup, 0);
+
+	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT) {
+		try_again(l);
+		return;
+	}
+	if (!was_killed)
+		daemon_tell_user(split.daemon,
+				 "process %u is lost, because it cannot become a deputy: %s",
+				 spec->pid, strerror(-error));
+	else if (spec->split->is_tree)
+		daemon_tell_user(
+			split.daemon,
+			"process %u was killed while it left, which has also ended its descendants",
+			spec->pid);
+	go(l, RELEASING, 0.);
+}
+
 static void convert(struct loan *l)
 {
 	int r = has_ended(l) ? -ESRCH : collect_gifts(l, l->start->spec);
 
 	if (r == 0)
 		r = child_call("mosix-convert", convert_processes, l->start->spec, CONVERT_MS);
-	if (r < 0 && !has_ended(l) && ++l->tries < CONVERT_TRIES) {
-		go(l, CONVERTING, STEP_SECONDS * l->tries);
-		return;
-	}
-	if (r < 0 && l->tries == CONVERT_TRIES)
-		daemon_tell_user(split.daemon,
-				 "process %u is lost, because it cannot become a deputy: %s",
-				 l->start->spec->pid, strerror(-r));
-	else if (r < 0 && !l->tries++ && l->start->spec->split->is_tree)
-		daemon_tell_user(
-			split.daemon,
-			"process %u was killed while it left, which has also ended its descendants",
-			l->start->spec->pid);
-	if (r < 0)
-		r = cgroup_kill(l->cgroup, 0);
-	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
-		try_again(l);
-	else
+	if (r == 0)
 		go(l, RELEASING, 0.);
+	else if (!has_ended(l) && ++l->tries < CONVERT_TRIES)
+		go(l, CONVERTING, STEP_SECONDS * l->tries);
+	else
+		give_up(l, r);
 }
 
 /* A process thaws when it leaves the frozen cgroup. It may have forked while it ran there. */
