@@ -56,8 +56,9 @@ A process stays at home if:
 - as a new program, it inherits a file for writing above descriptor 2, or one that others are reading;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
-A child comes home for good when it maps a file for writing, or uses System V IPC, a named pipe, a
-server on localhost or *mosixctl*. If it cannot come, its deputy says so.
+A child comes home for good when it maps a file that it or a process on another node has opened for
+writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
+If it cannot come, its deputy says so.
 
 # LIMITS
 
@@ -75,7 +76,8 @@ server on localhost or *mosixctl*. If it cannot come, its deputy says so.
   *ftruncate*(2) work on it; locks, *pwrite*(2) and *mmap*(2) fail.
 - A child's output arrives before its exit and its signals, but may arrive after its later changes to
   files.
-- A read-only mapping in a child can miss what another process writes later through a mapping (see
+- If a process opens a file for writing that a child has already mapped, the child comes home within
+  seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.

@@ -187,8 +187,8 @@ refused move does not affect the job.
   cannot read, a named pipe that the user may not both read and write, or a file that has lost one
   of several names and that the user may not link under that name again;
 - a deleted file that a process outside the job also has open, if either of them can write to it;
-- a shared mapping of a file that the job opened for writing, if a process outside the job maps the
-  file on the same node and no process holds an *fcntl*(2) lock on it;
+- a shared mapping of a file, if a process outside the job maps the file on the same node, either of
+  them has opened it for writing, and no process holds an *fcntl*(2) lock on it;
 - a file descriptor for io_uring, userfaultfd, perf events or a similar kernel object;
 - secret memory, hugetlb pages, or AMX state in the CPU;
 - a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces

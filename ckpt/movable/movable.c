@@ -413,10 +413,10 @@ static int check_processes(struct scan *scan)
 static int check_shared_files(struct scan *scan)
 {
 	struct err e = {0};
-	int r = scan->is_grafted
-			? 0
-			: shared_files_check(scan->init.pid, scan->cgroup,
-					     SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE, &e);
+	/* The plan of a split covers these. */
+	const unsigned int kinds =
+		scan->is_grafted ? 0 : SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE;
+	int r = shared_files_check(scan->init.pid, scan->cgroup, kinds | SHARED_READ_MAPPING, &e);
 
 	if (r != -EBUSY)
 		return r;

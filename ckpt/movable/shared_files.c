@@ -80,6 +80,13 @@ static bool is_job_memory(const struct proc_file *file)
 		access(proc_path(file->pid, "root" OWN_SHM_IN_FAMILY).s, F_OK) < 0);
 }
 
+/* Nearly every program maps a table of the C library, and packages replace such files. */
+bool shared_files_may_change(const char *name)
+{
+	return !path_is_within(name, "/usr") && !path_is_within(name, "/var/cache") &&
+	       !strstr(name, "/gconv/");
+}
+
 static unsigned int classify_file(const struct proc_file *file)
 {
 	char name[NAME_SHOWN];
@@ -92,7 +99,12 @@ static unsigned int classify_file(const struct proc_file *file)
 	/* stat() asks the file server: a process on another node may have deleted the file. */
 	if (stat(file->link, &st) == 0 && !st.st_nlink)
 		return SHARED_DELETED;
-	return file->mapped && file->writable ? SHARED_MAPPED : 0;
+	if (!file->mapped)
+		return 0;
+	if (file->writable)
+		return SHARED_MAPPED;
+	read_name(file, name);
+	return shared_files_may_change(name) ? SHARED_READ_MAPPING : 0;
 }
 
 static int add_candidate(void *arg, const struct proc_file *file)
@@ -104,6 +116,8 @@ static int add_candidate(void *arg, const struct proc_file *file)
 	if (c) {
 		if (file->writable)
 			c->use = *file;
+		if (file->writable && file->mapped && c->kind == SHARED_READ_MAPPING)
+			c->kind = SHARED_MAPPED;
 		return 0;
 	}
 	kind = classify_file(file) & s->kinds;
@@ -129,14 +143,14 @@ static int reopen_place(void *place)
  * Returns a descriptor, or a negative value. Checks the file first: the job is running, so the
  * /proc link may lead to a device by now.
  */
-static int open_candidate(const struct candidate *c)
+static int open_used_file(const struct proc_file *file)
 {
-	_cleanup_fd_ int place = open(c->use.link, O_PATH | O_CLOEXEC);
+	_cleanup_fd_ int place = open(file->link, O_PATH | O_CLOEXEC);
 	struct stat st;
 	int fd;
 
-	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != c->key.dev ||
-	    st.st_ino != c->key.ino)
+	if (place < 0 || fstat(place, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != file->dev ||
+	    st.st_ino != file->ino)
 		return -1;
 	/* The user may have lost the permission since the job opened the file. */
 	fd = file_reader_as_user(reopen_place, &place);
@@ -146,7 +160,7 @@ static int open_candidate(const struct candidate *c)
 static bool has_record_lock(const struct candidate *c)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	_cleanup_fd_ int fd = open_candidate(c);
+	_cleanup_fd_ int fd = open_used_file(&c->use);
 
 	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
@@ -157,7 +171,8 @@ static int report_shared(const struct search *s, const struct candidate *c)
 {
 	static const char *const kinds[] = {[SHARED_DELETED] = "the deleted file",
 					    [SHARED_MAPPED] = "memory in the file",
-					    [SHARED_PIPE] = "the named pipe"};
+					    [SHARED_PIPE] = "the named pipe",
+					    [SHARED_READ_MAPPING] = "memory in the file"};
 	char name[NAME_SHOWN];
 	pid_t inner = 0;
 
@@ -202,22 +217,33 @@ static int check_local_user(void *arg, const struct proc_file *file)
 		return 0;
 	if (c->kind == SHARED_DELETED)
 		return c->use.writable || file->writable ? report_shared(s, c) : 0;
+	if (c->kind == SHARED_READ_MAPPING && !file->writable)
+		return 0;
 	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;
 }
 
-static int check_remote_users(const struct search *s, const struct candidate *c)
+/* Returns bits of enum mfs_use. Other file systems and older servers cannot tell. */
+static uint32_t ask_server(const struct proc_file *file, unsigned long request)
 {
 	_cleanup_fd_ int fd = -1;
 	struct statfs fs;
 	uint32_t uses;
 
-	if (c->kind != SHARED_DELETED || statfs(c->use.link, &fs) < 0 ||
-	    fs.f_type != FUSE_SUPER_MAGIC)
+	if (statfs(file->link, &fs) < 0 || fs.f_type != FUSE_SUPER_MAGIC)
 		return 0;
-	fd = open_candidate(c);
-	/* Other file systems and older servers cannot tell. */
-	if (fd < 0 || file_reader_ioctl(fd, MFS_IOC_USES, &uses) < 0)
-		return 0;
+	fd = open_used_file(file);
+	return fd < 0 || file_reader_ioctl(fd, request, &uses) < 0 ? 0 : uses;
+}
+
+bool shared_files_has_remote_writer(const struct proc_file *file)
+{
+	return ask_server(file, MFS_IOC_WRITERS) & MFS_USE_WRITE;
+}
+
+static int check_remote_users(const struct search *s, const struct candidate *c)
+{
+	const uint32_t uses = c->kind == SHARED_DELETED ? ask_server(&c->use, MFS_IOC_USES) : 0;
+
 	return uses & MFS_USE_WRITE || (uses && c->use.writable) ? report_shared(s, c) : 0;
 }
 

@@ -14,11 +14,13 @@
 #include <sys/types.h>
 
 #include "common/err.h"
+#include "common/system/proc_files.h"
 
 enum shared_kind {
 	SHARED_DELETED = 1,
 	SHARED_MAPPED = 2,
 	SHARED_PIPE = 4,
+	SHARED_READ_MAPPING = 8, /* only the other process can write */
 };
 
 /*
@@ -26,5 +28,9 @@ enum shared_kind {
  * names the first one; or another negative errno. Call it after file_reader_become().
  */
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
+/* False for a name whose mappings no user's program changes from outside. Never blocks. */
+bool shared_files_may_change(const char *name);
+/* True if a process on another node has @file open for writing. Call it like the check. */
+bool shared_files_has_remote_writer(const struct proc_file *file);
 
 #endif

@@ -13,11 +13,7 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 
-/*
- * Fills in @file from its link. Returns false unless it is a regular file or a pipe that is open
- * for reading or writing.
- */
-static bool describe_file(struct proc_file *file)
+bool proc_file_describe(struct proc_file *file)
 {
 	struct statx target;
 	struct stat link;
@@ -43,7 +39,7 @@ static int walk_descriptors(pid_t pid, proc_file_fn *fn, void *arg)
 	(void)proc_fds_open(&f, pid);
 	while (r == 0 && proc_fds_next(&f)) {
 		snprintf(file.link, sizeof(file.link), "/proc/%d/fd/%d", (int)pid, f.number);
-		if (describe_file(&file))
+		if (proc_file_describe(&file))
 			r = fn(arg, &file);
 	}
 	return r;
@@ -63,7 +59,7 @@ static int visit_mapping(void *arg, const struct proc_mapping *m)
 	if (!m->shared)
 		return 0;
 	proc_maps_link(m, file.link);
-	if (describe_file(&file))
+	if (proc_file_describe(&file))
 		w->result = w->fn(w->arg, &file);
 	return w->result;
 }

@@ -21,6 +21,12 @@ struct proc_file {
 	bool writable; /* the process opened it for writing */
 };
 
+/*
+ * Fills in @file from its link. Returns false unless it is a regular file or a pipe that is open
+ * for reading or writing.
+ */
+bool proc_file_describe(struct proc_file *file);
+
 /* A result other than 0 ends the walk, which returns it. */
 typedef int proc_file_fn(void *arg, const struct proc_file *file);
 

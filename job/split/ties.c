@@ -110,6 +110,16 @@ static void read_library(const struct proc_mapping *m, struct ties *t)
 	}
 }
 
+/* mprotect() can make a mapping writable if its file was opened for writing. */
+static bool is_read_only(const struct proc_mapping *m)
+{
+	char link[PROC_MAPS_LINK_MAX];
+	struct stat st;
+
+	proc_maps_link(m, link);
+	return !m->writable && lstat(link, &st) == 0 && !(st.st_mode & S_IWUSR);
+}
+
 /* Returns true for memory that others may change, or may see changed. */
 static int check_mapping(void *arg, const struct proc_mapping *m)
 {
@@ -119,7 +129,7 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 		read_library(m, t);
 	if (!m->shared)
 		return false;
-	if (!m->writable && t->mapped_count < TIES_MAPPED_MAX) {
+	if (is_read_only(m) && t->mapped_count < TIES_MAPPED_MAX) {
 		t->mapped[t->mapped_count++] = hash_more(HASH_START, m->name, strlen(m->name));
 		return m->name[proc_name_length(m->name)] || tasks_is_kernel_file(m->name);
 	}

@@ -101,8 +101,8 @@ enum mfs_op {
 	 */
 	MFS_OP_PATCH = 44,
 	/*
-	 * Only root may send this. file -> a: how others have the file open (enum mfs_use). Older
-	 * servers return ENOSYS.
+	 * Only root may send this. file, a: 1 = readers may be left out -> a: how others have the
+	 * file open (enum mfs_use). Older servers return ENOSYS.
 	 */
 	MFS_OP_USES = 45,
 	MFS_OP_MAPPED = 46, /* answers ASK_MAPPED. a: its number, b: 1 = yes; no reply */

@@ -82,16 +82,18 @@ only_read() {
 }
 try "a deleted file that nobody writes keeps no job from moving" only_read
 
-mapped() { # NODE
-	share "$1" map "$1" map
+mapped() { # NODE [JOB-USE]
+	share "$1" "${2:-map}" "$1" map
 	stays_while_shared n3 "memory in the file"
 }
 try "a job stays while it shares mapped memory without locks" mapped n1
+try "it also stays if it only reads that memory" mapped n1 map-read
 ! campaign || try "a job away from home stays while it shares mapped memory without locks" mapped n2
 
-locked() {
-	share n1 map-locked n1 map-locked
+moves_mapped() { # USE
+	share n1 "$1" n1 "$1"
 	moves_and_ends n2
 	end_other
 }
-try "a job that shares mapped memory moves if the programs lock the file" locked
+try "a job that shares mapped memory moves if the programs lock the file" moves_mapped map-locked
+try "it also moves if both only read" moves_mapped map-read

@@ -215,11 +215,12 @@ tied_workers() {
 	gives 'False False True' <<-'SH'
 		spread python3 - <<-'PY'
 		import multiprocessing as m, os, time, work
-		def tiny(n): return sum(range(9000)) and n == 0 and work.is_away()
+		def note(name): time.process_time() > 0.4 and os.makedirs(name, exist_ok=True)
+		def tiny(n): return sum(range(9000)) and n == 0 and (note("mapped") or work.is_away())
 		def count(value):
-		    while not os.path.exists("left"): sum(range(300000))
+		    while not os.path.exists("left"): sum(range(300000)); note("counted")
 		    value.value = work.is_away()
-		def free(): time.sleep(1); work.leave(); open("left", "w")
+		def free(): os.system("await counted; await mapped"); work.leave(); open("left", "w")
 		pool = m.Pool(1); other = m.Process(target=free); other.start()
 		value = m.Value("i", 1); p = m.Process(target=count, args=[value]); p.start()
 		away = False

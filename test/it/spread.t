@@ -111,6 +111,31 @@ try "System V IPC pulls it home" pulls removed : 'ipcmk -Q >queue' 'ipcrm -q $(t
 try "a named pipe pulls it home" pulls token 'mkfifo pipe; head -n 1 <>pipe >got & until [ -p /proc/$!/fd/0 ]; do :; done' \
 	'echo token 1<>pipe' 'wait; cat got'
 
+# maps WANTED BEFORE-THE-MAPPING AFTER-IT [MODE]: the child waits for "b" in a read-only mapping of a file that holds "a"
+maps() {
+	gives "$1" <<-SH
+		printf a >f
+		program far /usr/bin/python3 <<'END'
+		import mmap, os, time
+		m = mmap.mmap(os.open("f", os.${4:-O_RDONLY}), 0, prot=mmap.PROT_READ); m[0]
+		os.system("where; : >ready")
+		while m[:] != b"b" and not os.path.exists("end"): time.sleep(0.02)
+		END
+		program near /usr/bin/python3 <<'END'
+		import mmap, os, subprocess
+		def map_it(): return mmap.mmap(os.open("f", os.O_RDWR), 0)
+		$2
+		p = subprocess.Popen("far"); os.system("await ready"); $3; p.wait()
+		END
+		spread near 2>said; grep -o 'may have missed changes' said || true
+	SH
+}
+try "it stays away with a mapping of a file that nobody writes" maps away '' 'open("end", "w")'
+try "a mapping that mprotect could make writable pulls it" maps home '' 'open("end", "w")' O_RDWR
+try "a mapping of a file that its parent writes pulls it" maps home 'm = map_it()' 'm[0] = 98'
+try "a writer that comes after the mapping pulls it, with a warning" maps $'away\nmay have missed changes' '' \
+	'm = map_it(); os.system("until grep -q missed said; do sleep 0.02; done"); m[0] = 98'
+
 terminal() {
 	gives ok <<-'SH'
 		program far <<<'eval "$1"'

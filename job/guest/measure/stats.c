@@ -12,6 +12,7 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/stopped_vfork.h"
+#include "job/guest/tether/mappings.h"
 #include "job/guest/tether/named_pipes.h"
 
 #define FIRST 0.2 /* seconds to the first sample; most short jobs end sooner */
@@ -24,6 +25,7 @@
 #define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses less may be stopped */
 #define SUSPECT_MS 10000
 #define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
+#define WAITING_SEARCH_SHARE 20
 
 struct sample {
 	struct usage_numbers numbers;
@@ -32,6 +34,7 @@ struct sample {
 	bool listens;
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
+	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
 };
 
 struct stats {
@@ -45,7 +48,7 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
-	bool listens;
+	bool listens, has_told_of_mapping;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
@@ -92,6 +95,18 @@ static void find_lasting_waiter(const struct job_copy *c, struct pipe_waiter *re
 		*ret = found;
 }
 
+/* Runs in the inspector. Its waits count too, because home works meanwhile. */
+static void find_written_mapping(const struct job_copy *c, char ret[PULL_TEXT_MAX])
+{
+	static int64_t next_usec;
+	const int64_t begun_usec = clock_usec();
+
+	if (job_copy_is_at_home(c) || !c->spec->automatic || begun_usec < next_usec)
+		return;
+	mappings_search(c, ret);
+	next_usec = clock_usec() + (clock_usec() - begun_usec) * WAITING_SEARCH_SHARE;
+}
+
 /* Runs in the inspector. The question says whether a stop is suspected. */
 static int take_sample(const struct job_copy *c, const void *question, void *answer)
 {
@@ -107,6 +122,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
 	ret->listens = !ret->is_first && is_listening(c);
 	find_lasting_waiter(c, &ret->waiter);
+	find_written_mapping(c, ret->mapping);
 	if (c->spec->automatic)
 		awaited_input_search(&ret->input, c->cgroup);
 	return r;
@@ -167,6 +183,15 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	s->reported = m;
 }
 
+static void pull_for_mapping(struct stats *s, char why[PULL_TEXT_MAX])
+{
+	why[PULL_TEXT_MAX - 1] = '\0';
+	if (!s->has_told_of_mapping)
+		daemon_tell_user(s->daemon, "%s, and may have missed changes to it", why);
+	s->has_told_of_mapping = true;
+	tether_pull(s->tether, why);
+}
+
 void stats_send_cpu(const struct stats *s)
 {
 	Mosix__GuestStats m = MOSIX__GUEST_STATS__INIT;
@@ -200,6 +225,8 @@ static void on_sample(void *arg, void *answer)
 		sample->waiter.text[sizeof(sample->waiter.text) - 1] = '\0';
 		tether_pull(s->tether, sample->waiter.text);
 	}
+	if (sample && *sample->mapping)
+		pull_for_mapping(s, sample->mapping);
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;

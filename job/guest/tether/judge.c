@@ -33,8 +33,8 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
-#include "common/word_list.h"
 #include "job/container/job_spec.h"
+#include "job/guest/tether/mappings.h"
 #include "job/guest/tether/tail.h"
 
 #define DNS_PORT 53
@@ -270,26 +270,10 @@ static void judge_open(struct trial *t)
 		pull(t, "opens the named pipe %s", name);
 }
 
-bool tether_is_sharing_call(int number)
+bool tether_is_ipc_call(int number)
 {
-	return number == SYS_mmap || number == SYS_semtimedop ||
-	       (number >= SYS_shmget && number <= SYS_shmctl) ||
+	return number == SYS_semtimedop || (number >= SYS_shmget && number <= SYS_shmctl) ||
 	       (number >= SYS_semget && number <= SYS_msgctl);
-}
-
-static void judge_sharing(struct trial *t)
-{
-	/* Only monitors read the last one, which every Java program makes. */
-	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
-					       "/tmp/hsperfdata_", NULL};
-	char name[PULL_TEXT_MAX] = "";
-
-	if (t->call->number != SYS_mmap)
-		pull(t, "uses System V IPC");
-	else if (readlink(proc_path(t->call->tid, "fd/%d", (int)t->call->args[4]).s, name,
-			  sizeof(name) - 1) > 0 &&
-		 !word_list_has_prefix_of(unshared, name))
-		pull(t, "maps %s as shared memory", name);
 }
 
 /* ------------------------------------------------------------------------------- signals */
@@ -388,6 +372,9 @@ static int judge_as_user(struct trial *t)
 			tail_answer_statfs(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
 	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
 		judge_open(t);
+	else if (r == 0 && t->call->number == SYS_mmap)
+		t->verdict->kind = mapping_needs_home(t->call, t->verdict->text) ? VERDICT_PULL
+										 : VERDICT_GO_ON;
 	/* A process with a network namespace of its own has its own "this machine". */
 	else if (r == 0 && tasks_namespace(t->call->tid, "net") == tasks_namespace(getpid(), "net"))
 		judge_socket_call(t);
@@ -407,8 +394,8 @@ static int judge_call(const struct job_copy *c, const struct held_call *call, st
 			t.verdict->kind = VERDICT_SIGNAL;
 	} else if (awaited_input_is_call(call->number)) {
 		awaited_input_add(&ret->input, call);
-	} else if (tether_is_sharing_call(call->number)) {
-		judge_sharing(&t);
+	} else if (tether_is_ipc_call(call->number)) {
+		pull(&t, "uses System V IPC");
 	} else {
 		return judge_as_user(&t);
 	}

@@ -31,8 +31,8 @@ struct verdict {
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
 
-/* True for a call that must fail if the job cannot come home for it. */
-bool tether_is_sharing_call(int number);
+/* True for a call of System V IPC. */
+bool tether_is_ipc_call(int number);
 
 struct judgement {
 	struct verdict verdict;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -25,6 +26,7 @@
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
+#include "job/guest/tether/mappings.h"
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/watcher/deputy_call.h"
@@ -145,8 +147,10 @@ static void let_go_on(struct tether *t, struct call *c)
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
-	if (tether_is_sharing_call(c->what.number))
-		(void)answer(t, c, c->what.number == SYS_mmap ? -ENODEV : -ENOSYS, 0);
+	if (tether_is_ipc_call(c->what.number))
+		(void)answer(t, c, -ENOSYS, 0);
+	else if (c->what.number == SYS_mmap && c->what.args[2] & PROT_WRITE)
+		(void)answer(t, c, -ENODEV, 0);
 	else
 		let_go_on(t, c);
 }
@@ -519,6 +523,8 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 		limit_datagrams(t, c);
 	else if (c->what.number == SYS_read)
 		judge_read(t, c);
+	else if (c->what.number == SYS_mmap && mapping_is_harmless(&c->what))
+		let_go_on(t, c);
 	else if (deputy_call_is_known(c->what.number))
 		judge_for_deputy(t, c);
 }

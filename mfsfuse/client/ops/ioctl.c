@@ -88,13 +88,14 @@ static void done_uses(struct call *c, struct result *r)
 		fuse_reply_ioctl(c->req, 0, &uses, sizeof(uses));
 }
 
-static void ask_uses(fuse_req_t req, struct file *f)
+static void ask_uses(fuse_req_t req, struct file *f, bool only_writers)
 {
 	struct call *c = call_new(req, MFS_OP_USES, f->inode, 0);
 
 	if (!c)
 		return;
 	call_set_file(c, f);
+	c->h.a = only_writers;
 	local_call(c, done_uses);
 }
 
@@ -220,8 +221,8 @@ static void join_locks(fuse_req_t req, const struct fuse_file_info *fi, const st
 
 static bool is_valid_request(unsigned int cmd, size_t in_len, size_t out_len)
 {
-	return (cmd == MFS_IOC_LOCKS || cmd == MFS_IOC_USES || cmd == MFS_IOC_OFFER ||
-		cmd == MFS_IOC_JOIN) &&
+	return (cmd == MFS_IOC_LOCKS || cmd == MFS_IOC_USES || cmd == MFS_IOC_WRITERS ||
+		cmd == MFS_IOC_OFFER || cmd == MFS_IOC_JOIN) &&
 	       (!(_IOC_DIR(cmd) & _IOC_READ) || out_len >= _IOC_SIZE(cmd)) &&
 	       (!(_IOC_DIR(cmd) & _IOC_WRITE) || in_len >= _IOC_SIZE(cmd));
 }
@@ -243,5 +244,5 @@ void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 	else if (cmd == MFS_IOC_JOIN)
 		join_locks(req, fi, in);
 	else
-		ask_uses(req, f);
+		ask_uses(req, f, cmd == MFS_IOC_WRITERS);
 }

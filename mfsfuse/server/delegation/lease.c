@@ -34,13 +34,18 @@ static bool lease_set_signal(int fd)
 	return fcntl(fd, F_SETSIG, LEASE_SIGNAL) == 0 && fcntl(fd, F_SETOWN, getpid()) == 0;
 }
 
-/* The kernel refuses a read lease while the file has a writer. */
-bool lease_has_writer(int fd)
+/* The kernel refuses a read lease with EAGAIN while the file has a writer. */
+bool lease_rules_out_writer(int fd)
 {
 	if (!lease_set_signal(fd) || fcntl(fd, F_SETLEASE, F_RDLCK) < 0)
-		return errno == EAGAIN;
+		return false;
 	fcntl(fd, F_SETLEASE, F_UNLCK);
-	return false;
+	return true;
+}
+
+bool lease_has_writer(int fd)
+{
+	return !lease_rules_out_writer(fd) && errno == EAGAIN;
 }
 
 bool lease_is_alone(int fd)

@@ -186,6 +186,8 @@ bool lease_is_alone(int fd);
 bool lease_is_alone_shared(int fd);
 /* True if any process has the file open for writing, or is opening it so. @fd must be read-only. */
 bool lease_has_writer(int fd);
+/* The opposite, except that both are false on a file system without leases. */
+bool lease_rules_out_writer(int fd);
 /*
  * Takes a read lease on the object's file. @fd is the same file in the served tree. Returns false
  * if the file has a writer.

@@ -7,8 +7,10 @@
 #include <fcntl.h>
 #include <sys/sysmacros.h>
 
+#include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/system/proc_files.h"
+#include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/server.h"
 
 struct use_search {
@@ -36,6 +38,13 @@ static int add_local_use(void *arg, const struct proc_file *file)
 	return 0;
 }
 
+static bool may_have_writer(int fd)
+{
+	_cleanup_fd_ int own = reopen_fd(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+
+	return own < 0 || !lease_rules_out_writer(own);
+}
+
 int op_uses(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
@@ -46,7 +55,7 @@ int op_uses(struct request *rq, struct reply *rp)
 	if (rq->h.uid != 0)
 		return -EPERM;
 	r = served_file_get(rq->s, rq->h.file, &file.f);
-	if (r < 0)
+	if (r < 0 || (rq->h.a && !may_have_writer(file.f->fd)))
 		return r;
 	/* Do not ask a network file system, which may refuse root. */
 	if (statx(file.f->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &st) < 0)

@@ -157,9 +157,9 @@ static void test_tree(void **state)
 	assert_false(tree_has(&ties.tree, getpid()));
 }
 
-static bool start_with_mapping(int protection, int flags)
+static bool start_with_mapping(int protection, int flags, int mode)
 {
-	void *at = mmap(NULL, 1, protection, flags, open_file(O_RDWR), 0);
+	void *at = mmap(NULL, 1, protection, flags, open_file(mode), 0);
 	const bool can_leave = START(-1);
 
 	assert_int_equal(munmap(at, 1), 0);
@@ -168,11 +168,12 @@ static bool start_with_mapping(int protection, int flags)
 
 static void test_memory(void **state)
 {
-	assert_true(start_with_mapping(PROT_WRITE, MAP_PRIVATE));
-	assert_true(start_with_mapping(PROT_READ, MAP_SHARED));
-	assert_false(start_with_mapping(PROT_WRITE, MAP_SHARED));
-	assert_false(start_with_mapping(PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
-	assert_false(start_with_mapping(PROT_READ, MAP_SHARED | MAP_ANONYMOUS));
+	assert_true(start_with_mapping(PROT_WRITE, MAP_PRIVATE, O_RDWR));
+	assert_true(start_with_mapping(PROT_READ, MAP_SHARED, O_RDONLY));
+	assert_false(start_with_mapping(PROT_READ, MAP_SHARED, O_RDWR));
+	assert_false(start_with_mapping(PROT_WRITE, MAP_SHARED, O_RDWR));
+	assert_false(start_with_mapping(PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, O_RDWR));
+	assert_false(start_with_mapping(PROT_READ, MAP_SHARED | MAP_ANONYMOUS, O_RDWR));
 }
 
 static void test_standard_pipes(void **state)

@@ -190,7 +190,7 @@ static void test_arguments(void **state)
 		assert_int_equal(IS_HELD(SYS_sendto, [5] = 16), t & AWAY && !(t & NETWORK));
 		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED), shares);
 		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED_VALIDATE), shares);
-		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED));
+		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED), shares);
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_PRIVATE));
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
 		assert_int_equal(IS_HELD(SYS_open, 0, O_RDWR), shares);
