@@ -69,8 +69,7 @@ If it cannot come, its deputy says so.
   descendants of a child, and drops its output that is still on the way. *mosix-run* says so, unless
   the root ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
-- _/proc_ shows a child only its own processes, and shows the root a deputy. When a child's parent ends,
-  *getppid*(2) gives 1, even if a subreaper has adopted the deputy.
+- _/proc_ shows a child only its own processes, and shows the root a deputy.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A file on standard input, output or error may look like a pipe. *lseek*(2), *fsync*(2) and
   *ftruncate*(2) work on it; locks, *pwrite*(2) and *mmap*(2) fail.

@@ -131,14 +131,18 @@ only the first; so do not start a server as a job (*pg_ctl start*) and then agai
 _kernel.pid_max_). If a home has more than about ten jobs, or a user restores one checkpoint twice, the
 jobs' PIDs may overlap; a call may then miss its process, or reach another one of that user.
 
-The program's parent does not end with the caller of *mosix-run*. So a program that watches
-*getppid*(2) or uses PR_SET_PDEATHSIG, as Jupyter's kernel does, runs on if its caller crashes.
-
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
 handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),
 *listen*(2), *sendto*(2) with an address, and *fstatfs*(2) in a job that has moved with *tail -F*.
 If the node allows no real-time threads, the signal may also arrive milliseconds later,
 and the node's log warns. *mosix-run --no-tether* avoids such errors.
+
+When the caller of *mosix-run* ends, *getppid*(2) gives 1, even if a subreaper has adopted
+*mosix-run*. The parent of a restored job does not end.
+
+What a job writes to a pipe or terminal arrives before its exit, but may arrive after its later
+changes to files and locks. So jobs that take turns at one pipe with *flock*(1) can still mix their
+lines; let them append to a file.
 
 ## Jobs that listen
 

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -303,6 +304,23 @@ static void process_pending(struct deputy *d)
 	} while (again);
 }
 
+/* Tells the job if its parent has ended. Runs at the start, and when d->parent_fd is ready. */
+static void follow_parent(struct deputy *d)
+{
+	struct winsize w = {0};
+
+	if (d->parent_fd < 0) {
+		d->parent_fd = pidfd_open(d->caller, 0);
+		if (getppid() == d->caller)
+			return;
+	}
+	d->parent_fd = fd_close(d->parent_fd);
+	if (term_exists(&d->io.term))
+		(void)term_size(&d->io.term, &w);
+	if (endpoint_control_put(d->ep, LINK_WINSIZE, LINK_PARENT_ENDED, &w, sizeof(w)) < 0)
+		deputy_say(d, "cannot tell process %d that its parent has ended", (int)getpid());
+}
+
 static void poll_once(struct deputy *d)
 {
 	struct pollfd p[SLOTS];
@@ -322,7 +340,7 @@ static void poll_once(struct deputy *d)
 	if (p[SLOT_SIGNAL].revents)
 		deputy_signal_read(d);
 	if (p[SLOT_PARENT].revents)
-		deputy_family_follow_parent(d);
+		follow_parent(d);
 	if (p[SLOT_PROXIES].revents)
 		proxies_bury();
 	deputy_stream_transfer(d, p + SLOT_STREAMS);
@@ -378,8 +396,9 @@ struct deputy_end deputy_run(struct deputy *d)
 	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
 	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
 	d->own_error = deputy_signal_init(d);
-	if (d->opts->automatic)
-		deputy_family_follow_parent(d);
+	/* The caller of a restored job is not the one that it remembers. */
+	if (!d->opts->restore)
+		follow_parent(d);
 	if (!d->own_error)
 		process_pending(d);
 	while (!is_finished(d))

@@ -59,9 +59,9 @@ struct deputy {
 
 	uint64_t job; /* 0 until the job is started */
 	bool started;
-	bool start_unknown; /* the start was requested, but its outcome is unknown */
-	int parent_fd;  /* for an automatic child, a pidfd of @caller until that ends; else -1 */
-	bool never_ran; /* the start has failed before the program could begin */
+	bool start_unknown;       /* the start was requested, but its outcome is unknown */
+	int parent_fd;            /* a pidfd of @caller until that ends; else -1 */
+	bool never_ran;           /* the start has failed before the program could begin */
 	uint32_t start_error;     /* exit status if the job could not be started, else 0 */
 	char *error_text;         /* error text of JobStartResult, or of JobEnded for a lost job */
 	uint32_t node;            /* where the job runs */
@@ -196,8 +196,6 @@ void deputy_descriptors_give_back(struct deputy *d);
 bool deputy_family_holds(struct deputy *d, const struct link_frame *f);
 /* Posts the semaphores that have waited for output. */
 void deputy_family_post(struct deputy *d);
-/* Tells the job if its parent has ended. Call it at the start, and when d->parent_fd is ready. */
-void deputy_family_follow_parent(struct deputy *d);
 /* Handles LINK_FLUSH, LINK_WANT, LINK_CALL and LINK_LEADS, and ignores other messages. */
 void deputy_family_obey(struct deputy *d, const struct link_frame *f);
 /* Call it when the job uses @stream. Returns true, and fails the deputy, if it must not. */

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/param.h>
-#include <sys/pidfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -69,18 +68,6 @@ void deputy_family_post(struct deputy *d)
 		for (d->late_posts[i].streams = 0; d->late_posts[i].count; d->late_posts[i].count--)
 			(void)sem_post(a->semaphores[i]);
 	}
-}
-
-void deputy_family_follow_parent(struct deputy *d)
-{
-	if (d->parent_fd < 0) {
-		d->parent_fd = pidfd_open(d->caller, 0);
-		if (getppid() == d->caller)
-			return;
-	}
-	d->parent_fd = fd_close(d->parent_fd);
-	if (endpoint_control_put(d->ep, LINK_PARENT_ENDED, 0, NULL, 0) < 0)
-		deputy_say(d, "cannot tell process %d that its parent has ended", (int)getpid());
 }
 
 static void lead(struct deputy *d, bool session)

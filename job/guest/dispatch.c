@@ -63,7 +63,7 @@ static void warn_of_losses(struct guest *g)
 
 	if (!c->spec || !c->spec->automatic || job_copy_is_borrowed(c) || !job_copy_is_running(c))
 		return;
-	if (cgroup_pids(c->cgroup, NULL, 0) > 2 + job_spec_has_placeholder(c->spec))
+	if (cgroup_pids(c->cgroup, NULL, 0) > 2 + job_copy_has_placeholder(c))
 		daemon_tell_user(g->daemon,
 				 "SIGKILL for process %u has also ended its descendants; other "
 				 "signals do not",

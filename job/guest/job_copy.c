@@ -14,6 +14,9 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+#include "job/container/job_spec.h"
 
 #define RECONNECT_MS 5000
 #define RETRY_USEC 100000
@@ -86,4 +89,20 @@ bool job_copy_is_running(const struct job_copy *c)
 {
 	return !job_copy_is_frozen(c) && (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_RUNNING ||
 					  job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_DUMPING);
+}
+
+bool job_copy_has_placeholder(const struct job_copy *c)
+{
+	_cleanup_free_ char *children = NULL;
+	char name[48];
+	uint64_t child;
+	pid_t inner;
+
+	snprintf(name, sizeof(name), "task/%d/children", (int)c->init);
+	if (!job_spec_has_placeholder(c->spec) || proc_read(c->init, name, &children) < 0)
+		return false;
+	for (const char *p = children; number_take(&p, 10, &child); p += *p == ' ')
+		if (proc_ns_pid((pid_t)child, &inner) == 0 && inner == (pid_t)c->spec->parent_pid)
+			return true;
+	return false;
 }

@@ -40,5 +40,7 @@ bool job_copy_is_at_home(const struct job_copy *c);
 #define JOB_TREE_MAX 64
 /* Returns the path of the home node's "/", which may be @buf. May wait a few seconds for it. */
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX]);
+/* True until the placeholder for the program's parent ends. */
+bool job_copy_has_placeholder(const struct job_copy *c);
 
 #endif

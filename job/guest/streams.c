@@ -459,7 +459,7 @@ static void handle_link_controls(struct streams *s)
 			s->handlers->on_result(s->arg, -(int64_t)f.arg);
 		else if (f.kind == LINK_RESULT)
 			s->handlers->on_result(s->arg, (int64_t)le_get64(f.data));
-		else if (f.kind == LINK_PARENT_ENDED)
+		else if (f.kind == LINK_WINSIZE && f.arg == LINK_PARENT_ENDED)
 			s->handlers->on_parent_ended();
 		else if (f.kind == LINK_GROUND)
 			s->handlers->on_ground(s->arg, f.arg);

@@ -276,7 +276,7 @@ int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg,
 	     seq++) {
 		struct control_message *c = control_slot(&ep->out, seq);
 
-		if (c->kind == LINK_WINSIZE) {
+		if (c->kind == LINK_WINSIZE && c->arg == arg) {
 			memcpy(c->data, data, len);
 			return 0;
 		}
@@ -500,7 +500,6 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_ORPHANS:
 	case LINK_CALL:
 	case LINK_RESULT:
-	case LINK_PARENT_ENDED:
 	case LINK_DESCENDANT:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:

@@ -36,7 +36,6 @@ int control_check(enum endpoint_side from, enum link_kind kind, uint16_t arg, si
 		ok = !guest && arg <= 1 && !len;
 		break;
 	case LINK_CONT:
-	case LINK_PARENT_ENDED:
 		ok = !guest && !len;
 		break;
 	case LINK_STOPPED:

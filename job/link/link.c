@@ -49,7 +49,6 @@ static const struct {
 	[LINK_ORPHANS] = {1, 0, 0},
 	[LINK_CALL] = {1, 8 * LINK_CALL_WORDS, 8 * LINK_CALL_WORDS},
 	[LINK_RESULT] = {1, 8, 8},
-	[LINK_PARENT_ENDED] = {1, 0, 0},
 	[LINK_DESCENDANT] = {1, 4, 4},
 };
 

@@ -37,13 +37,13 @@
  * Control messages have seq = 1, 2, … in each direction. From the deputy to the guest:
  * - SIGNAL: send the signal arg to the job's main process, or with LINK_SIGNAL_GROUP to its process
  *   group (for signals that the deputy's whole group got).
- * - WINSIZE: the body is a struct winsize.
+ * - WINSIZE: the body is a struct winsize. With arg = LINK_PARENT_ENDED it says instead that the
+ *   deputy's parent has ended, so the job's must; a guest before 0.4.0 would refuse a new kind.
  * - TERMIOS: the body is a struct termios.
  * - CONT: the deputy was continued; continue the job's processes.
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
  *   must be in the background of its own terminal too.
  * - KILLED: the answer to KILL; arg is 0 or the errno.
- * - PARENT_ENDED: only for an automatic child. The deputy's parent has ended, so the job's must.
  *
  * From the guest to the deputy:
  * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
@@ -87,6 +87,7 @@
 #define LINK_ACK_EOF 1u
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
+#define LINK_PARENT_ENDED 1u
 #define LINK_WANT_SIZE 12 /* bytes */
 #define LINK_WANT_ALL UINT32_MAX
 #define LINK_KEYS_MAX 1024 /* bytes in all KEYS messages */
@@ -140,7 +141,6 @@ enum link_kind {
 	LINK_ORPHANS,
 	LINK_CALL,
 	LINK_RESULT,
-	LINK_PARENT_ENDED,
 	LINK_DESCENDANT,
 	_LINK_KIND_MAX,
 };

@@ -120,6 +120,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		r = usage_sample(&usage, &ret->numbers);
 	if (r == 0 && !ret->is_first && (ret->numbers.used <= STOPPED_MOST || *suspected))
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
+	ret->numbers.processes -= ret->numbers.processes > 2 && job_copy_has_placeholder(c);
 	ret->listens = !ret->is_first && is_listening(c);
 	find_lasting_waiter(c, &ret->waiter);
 	find_written_mapping(c, ret->mapping);
@@ -164,7 +165,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.gen = s->copy->gen;
 	m.cpu_usec = n->cpu_usec;
 	m.rss = n->rss;
-	m.processes = n->processes - (n->processes > 2 && job_spec_has_placeholder(s->copy->spec));
+	m.processes = n->processes;
 	m.stopped = s->copy->stopped;
 	m.demand = n->demand;
 	m.used = n->used;

@@ -10,10 +10,10 @@ static const struct {
 	enum endpoint_side from;
 	uint32_t len;
 } frames[] = {
-	{LINK_WANT, 1, ENDPOINT_GUEST, 12},         {LINK_FLUSH, 2, ENDPOINT_GUEST, 8},
-	{LINK_LEADS, 3, ENDPOINT_GUEST, 0},         {LINK_ORPHANS, 4, ENDPOINT_GUEST, 0},
-	{LINK_CALL, 5, ENDPOINT_GUEST, 24},         {LINK_RESULT, 6, ENDPOINT_DEPUTY, 8},
-	{LINK_PARENT_ENDED, 7, ENDPOINT_DEPUTY, 0}, {LINK_DESCENDANT, 8, ENDPOINT_GUEST, 4},
+	{LINK_WANT, 1, ENDPOINT_GUEST, 12},      {LINK_FLUSH, 2, ENDPOINT_GUEST, 8},
+	{LINK_LEADS, 3, ENDPOINT_GUEST, 0},      {LINK_ORPHANS, 4, ENDPOINT_GUEST, 0},
+	{LINK_CALL, 5, ENDPOINT_GUEST, 24},      {LINK_RESULT, 6, ENDPOINT_DEPUTY, 8},
+	{LINK_DESCENDANT, 7, ENDPOINT_GUEST, 4},
 };
 static const uint8_t body[] = "abcdefghijklmnopqrstuvwxyz";
 static struct endpoint *ends[2];
