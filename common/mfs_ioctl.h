@@ -112,7 +112,7 @@ enum mfs_use {
 
 /* Reports how processes on other nodes have opened the file, as bits of enum mfs_use. */
 #define MFS_IOC_USES _IOR('m', 0x55, uint32_t)
-/* Reports only MFS_USE_WRITE for certain, and costs far less if the file has no writer. */
+/* Costs far less, but may leave out readers, and a busy server may report a writer in doubt. */
 #define MFS_IOC_WRITERS _IOR('m', 0x57, uint32_t)
 
 #endif

@@ -78,6 +78,8 @@ If it cannot come, its deputy says so.
 - If a process opens a file for writing that a child has already mapped, the child comes home within
   seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
+- The rare EINTR that *mosix*(7) describes can also hit a child's shared *mmap*(2), and its *open*(2)
+  with O_RDWR or O_NONBLOCK.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds

@@ -413,9 +413,9 @@ static int check_processes(struct scan *scan)
 static int check_shared_files(struct scan *scan)
 {
 	struct err e = {0};
-	/* The plan of a split covers these. */
+	/* The plan of a split covers the other kinds, and any writer would pull the child back. */
 	const unsigned int kinds =
-		scan->is_grafted ? 0 : SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE;
+		scan->is_grafted ? SHARED_ANY_WRITER : SHARED_DELETED | SHARED_MAPPED | SHARED_PIPE;
 	int r = shared_files_check(scan->init.pid, scan->cgroup, kinds | SHARED_READ_MAPPING, &e);
 
 	if (r != -EBUSY)

@@ -25,6 +25,7 @@
 #include "common/mount_point.h"
 #include "common/system/proc.h"
 #include "common/system/proc_files.h"
+#include "common/word_list.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -80,11 +81,13 @@ static bool is_job_memory(const struct proc_file *file)
 		access(proc_path(file->pid, "root" OWN_SHM_IN_FAMILY).s, F_OK) < 0);
 }
 
-/* Nearly every program maps a table of the C library, and packages replace such files. */
+/* Packages replace their files, and the C library checks the age of what it finds in the caches. */
 bool shared_files_may_change(const char *name)
 {
-	return !path_is_within(name, "/usr") && !path_is_within(name, "/var/cache") &&
-	       !strstr(name, "/gconv/");
+	static const char *const system[] = {"/usr/lib", "/usr/share/", "/var/cache/nscd/",
+					     "/var/lib/sss/", NULL};
+
+	return !word_list_has_prefix_of(system, name) && !strstr(name, "/gconv/");
 }
 
 static unsigned int classify_file(const struct proc_file *file)
@@ -219,6 +222,8 @@ static int check_local_user(void *arg, const struct proc_file *file)
 		return c->use.writable || file->writable ? report_shared(s, c) : 0;
 	if (c->kind == SHARED_READ_MAPPING && !file->writable)
 		return 0;
+	if (c->kind == SHARED_READ_MAPPING && s->kinds & SHARED_ANY_WRITER)
+		return report_shared(s, c);
 	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;
 }
 

@@ -21,6 +21,7 @@ enum shared_kind {
 	SHARED_MAPPED = 2,
 	SHARED_PIPE = 4,
 	SHARED_READ_MAPPING = 8, /* only the other process can write */
+	SHARED_ANY_WRITER = 16,  /* with that kind: even one without a mapping, or with a lock */
 };
 
 /*

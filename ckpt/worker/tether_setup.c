@@ -122,6 +122,16 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 	return !d->cmd->tether.len || tasks_is_unfiltered(pid) ? 0 : tether_process(s, pid);
 }
 
+/* Once the placeholder has ended, a process of the job can get its PID. */
+static bool is_placeholder(const struct setup *s, pid_t pid, pid_t inner)
+{
+	struct proc_stat st;
+	pid_t parent;
+
+	return inner == (pid_t)s->d->cmd->placeholder && proc_stat(pid, &st) == 0 &&
+	       proc_ns_pid(st.parent, &parent) == 0 && parent == 1;
+}
+
 static int tether_all(void *arg)
 {
 	struct setup *s = arg;
@@ -135,7 +145,7 @@ static int tether_all(void *arg)
 		r = proc_ns_pid(pids[i], &inner);
 		if (r == 0 && s->d->cmd->graft)
 			r = grafted_complete(s->d->cmd->graft, pids[i], inner);
-		if (r == 0 && inner != 1 && inner != (pid_t)s->d->cmd->placeholder)
+		if (r == 0 && inner != 1 && !is_placeholder(s, pids[i], inner))
 			r = set_up_process(s, pids[i], inner);
 	}
 	return r;

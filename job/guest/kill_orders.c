@@ -75,7 +75,7 @@ static int open_process(const struct job_copy *c, uint32_t pid)
 	const int count = namespace ? tasks_list(c->cgroup, &pids) : 0;
 
 	/* The placeholder has the PID of a process of home. */
-	if (pid <= 1 || pid == c->spec->parent_pid)
+	if (pid <= 1 || (pid == c->spec->parent_pid && job_copy_has_placeholder(c)))
 		return -ESRCH;
 	for (int i = 0; i < count; i++) {
 		_cleanup_fd_ int fd = -1;

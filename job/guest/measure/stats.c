@@ -3,6 +3,7 @@
 #include "job/guest/measure/stats.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "ckpt/sockets/listening.h"
 #include "common/clock.h"
@@ -26,6 +27,7 @@
 #define SUSPECT_MS 10000
 #define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
 #define WAITING_SEARCH_SHARE 20
+#define STALL_USEC 500000 /* a longer search has waited for the link */
 
 struct sample {
 	struct usage_numbers numbers;
@@ -104,7 +106,8 @@ static void find_written_mapping(const struct job_copy *c, char ret[PULL_TEXT_MA
 	if (job_copy_is_at_home(c) || !c->spec->automatic || begun_usec < next_usec)
 		return;
 	mappings_search(c, ret);
-	next_usec = clock_usec() + (clock_usec() - begun_usec) * WAITING_SEARCH_SHARE;
+	next_usec =
+		clock_usec() + MIN(clock_usec() - begun_usec, STALL_USEC) * WAITING_SEARCH_SHARE;
 }
 
 /* Runs in the inspector. The question says whether a stop is suspected. */

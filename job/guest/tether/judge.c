@@ -317,9 +317,9 @@ static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 	    tasks_namespace(call->tid, "pid") != tasks_namespace(c->init, "pid"))
 		return false;
 	/* The caller of a restored job is not the one that it remembers. */
-	if (is_placeholder(c, pid))
-		return !c->spec->restore_file;
-	return !is_own_pid(c, pid);
+	if (c->spec->restore_file && pid == c->spec->parent_pid)
+		return false;
+	return is_placeholder(c, pid) || !is_own_pid(c, pid);
 }
 
 /* Returns the last number of a line of /proc/PID/status: that of the process's own namespace. */

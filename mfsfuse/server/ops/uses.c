@@ -5,13 +5,20 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sys/sysmacros.h>
 
 #include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/system/proc_files.h"
+#include "common/time_budget.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/server.h"
+
+#define WRITERS_SHARE 5 /* searches for writers take at most this fraction of a CPU */
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken while it is held */
+static struct time_budget budget;                        /* lock */
 
 struct use_search {
 	const struct session *asker;
@@ -45,6 +52,23 @@ static bool may_have_writer(int fd)
 	return own < 0 || !lease_rules_out_writer(own);
 }
 
+/* A job can ask at will. Beyond the budget it hears of a writer, and so comes home. */
+static int add_local_writers(struct use_search *search)
+{
+	const int64_t begun_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	int r = 0;
+
+	pthread_mutex_lock(&lock);
+	if (time_budget_wait(&budget))
+		search->uses |= MFS_USE_WRITE;
+	if (!(search->uses & MFS_USE_WRITE))
+		r = proc_files_of_others(add_local_use, search);
+	time_budget_spend(&budget, (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000,
+			  WRITERS_SHARE);
+	pthread_mutex_unlock(&lock);
+	return r;
+}
+
 int op_uses(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
@@ -64,7 +88,10 @@ int op_uses(struct request *rq, struct reply *rp)
 	search.ino = st.stx_ino;
 	search.node = &file.f->node;
 	sessions_each(add_session_uses, &search);
-	r = proc_files_of_others(add_local_use, &search);
+	if (rq->h.a)
+		r = add_local_writers(&search);
+	else
+		r = proc_files_of_others(add_local_use, &search);
 	rp->h.a = search.uses;
 	return r;
 }
