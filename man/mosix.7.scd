@@ -140,9 +140,9 @@ and the node's log warns. *mosix-run --no-tether* avoids such errors.
 When the caller of *mosix-run* ends, *getppid*(2) gives 1, even if a subreaper has adopted
 *mosix-run*. The parent of a restored job does not end.
 
-What a job writes to a pipe or terminal arrives before its exit, but may arrive after its later
-changes to files and locks. So jobs that take turns at one pipe with *flock*(1) can still mix their
-lines; let them append to a file.
+A job's output reaches a pipe or terminal before *mosix-run* exits, but may arrive after the job's
+later changes to files and locks. So jobs that take turns at one pipe with *flock*(1) can still mix
+their lines; let them append to a file.
 
 ## Jobs that listen
 

@@ -21,7 +21,7 @@ enum shared_kind {
 	SHARED_MAPPED = 2,
 	SHARED_PIPE = 4,
 	SHARED_READ_MAPPING = 8, /* only the other process can write */
-	SHARED_ANY_WRITER = 16,  /* with that kind: even one without a mapping, or with a lock */
+	SHARED_ANY_WRITER = 16,  /* for a read mapping, every writer counts, even with a lock */
 };
 
 /*
@@ -29,9 +29,9 @@ enum shared_kind {
  * names the first one; or another negative errno. Call it after file_reader_become().
  */
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
-/* False for a name whose mappings no user's program changes from outside. Never blocks. */
+/* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
-/* True if a process on another node has @file open for writing. Call it like the check. */
+/* True if another node has @file open for writing. Call it after file_reader_become(). */
 bool shared_files_has_remote_writer(const struct proc_file *file);
 
 #endif

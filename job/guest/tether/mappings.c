@@ -62,7 +62,7 @@ bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX])
 {
 	struct proc_file file = file_of(call);
 
-	/* What is no file, such as the ring of an io_uring, is not known to be safe. */
+	/* The judge cannot check other objects, such as an io_uring, so they need home. */
 	if (!proc_file_describe(&file))
 		file.writable = true;
 	return needs_home(&file, ret);

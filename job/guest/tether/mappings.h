@@ -11,8 +11,7 @@
 
 /* True for an mmap() that needs no judge. Never blocks. */
 bool mapping_is_harmless(const struct held_call *call);
-/* Writes the text of a pull to @ret if this mmap() needs one. Call it after file_reader_become().
- */
+/* If this mmap() needs a pull, writes why to @ret. Call it after file_reader_become(). */
 bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX]);
 /* The same for the mappings that the job has, because a writer may come later. Call it as root. */
 void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX]);
