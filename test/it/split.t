@@ -275,12 +275,13 @@ for fault in n1:split.converting $(in_campaign n1:{source.frozen,daemon.move.com
 	try "and so does its descendant after one at $fault" crashes "${fault%:*}" "${fault#*:}" "$descendant"
 done
 
-# The stopped guest of the root learns of the commit only after home has forgotten the job.
+# The stopped guest of the root learns of the commit only after home has forgotten the job. It cannot try again, so
+# no process of the tree may end meanwhile: a pending SIGCHLD would abort the split.
 killed_after_commit() {
 	local guest
 	lab sh n1 sh -c 'rm -f /tmp/split.*; mkdir -p /run/mosix-fail; echo pause >/run/mosix-fail/ckpt.frozen-again'
 	gives 'has also ended its descendants' <<-'SH' &
-		spread bash -c '( (while :; do echo $((++n)) >>log; sleep 0.05; done) & leave; : >/tmp/split.left; wait) &
+		spread bash -c '( (while :; do echo $((++n)) >>log; read -t 0.05; done < <(sleep 999)) & leave; : >/tmp/split.left; wait) &
 			await /tmp/split.left; kill -KILL $!; until grep -o -m1 "has also ended its descendants" < <(grep "while it left" said); do sleep 0.05; done' 2>said
 		seq "$(wc -l <log)" | cmp - log
 	SH
