@@ -6,7 +6,6 @@
  * orphans that the job's pid 1 has adopted. So it fails on some orphans that a subreaper has
  * adopted, and on some children of clone(CLONE_PARENT).
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -14,7 +13,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 
 /* All numbers are those of this node. */
@@ -26,6 +24,7 @@ struct member {
 struct family {
 	struct member *list; /* sorted by pid, once it is complete */
 	size_t count, capacity;
+	pid_t parent; /* of the members that are being added */
 };
 
 static void family_done(struct family *f)
@@ -33,9 +32,10 @@ static void family_done(struct family *f)
 	free(f->list);
 }
 
-static int add_member(struct family *f, pid_t pid, pid_t parent)
+static int add_member(void *arg, pid_t pid)
 {
-	const struct member m = {pid, parent, getsid(pid), getpgid(pid), 0};
+	struct family *f = arg;
+	const struct member m = {pid, f->parent, getsid(pid), getpgid(pid), 0};
 
 	if (m.session < 0 || m.group < 0)
 		return 0; /* it has exited */
@@ -44,18 +44,12 @@ static int add_member(struct family *f, pid_t pid, pid_t parent)
 
 static int add_children(void *arg, pid_t pid, pid_t tid)
 {
-	_cleanup_free_ char *text = NULL;
-	char name[48];
-	uint64_t child;
-	int r = 0;
+	struct family *f = arg;
+	int r;
 
-	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
-	if (proc_read(pid, name, &text) < 0)
-		return 0;
-	for (const char *p = text; r == 0 && number_take(&p, 10, &child) && child;
-	     p += strspn(p, " "))
-		r = add_member(arg, (pid_t)child, pid);
-	return r;
+	f->parent = pid;
+	r = proc_each_child(tid, add_member, f);
+	return r == -ESRCH ? 0 : r;
 }
 
 static int compare_pids(const void *a, const void *b)
@@ -68,7 +62,7 @@ static int compare_pids(const void *a, const void *b)
 /* Walks down from @init, because the cgroup does not list zombies. */
 static int family_read(struct family *f, pid_t init)
 {
-	int r = add_member(f, init, 0);
+	int r = add_member(f, init);
 
 	for (size_t i = 0; r == 0 && i < f->count; i++)
 		r = tasks_each_thread_of(f->list[i].pid, add_children, f);

@@ -6,7 +6,6 @@
 #include "ckpt/process/thread_stop.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -14,7 +13,6 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
@@ -28,19 +26,18 @@ static bool is_stopped(pid_t tid)
 	return proc_stat(tid, &st) == 0 && st.state == 'T';
 }
 
+static int uses_memory_of(void *tid, pid_t child)
+{
+	return tasks_is_memory_shared(*(const pid_t *)tid, child);
+}
+
 /*
  * True if a child of the thread still uses its memory. The thread's own state does not tell: a thaw
  * wakes a thread in vfork(), which then shows as running until it gets a CPU.
  */
 static bool has_vfork_child(pid_t tid)
 {
-	_cleanup_file_ FILE *children = fopen(proc_path(tid, "task/%d/children", (int)tid).s, "re");
-	int child;
-
-	while (children && fscanf(children, "%d", &child) == 1)
-		if (tasks_is_memory_shared(tid, child))
-			return true;
-	return false;
+	return proc_each_child(tid, uses_memory_of, &tid) > 0;
 }
 
 /*

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/pidfd.h>
@@ -14,8 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/cleanup.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 #include "job/watcher/deputy_call.h"
 
@@ -44,18 +41,11 @@ static bool pass_on(pid_t pid, int sig)
 	return true;
 }
 
-static void add_children(pid_t pid)
+static int add_proxy(void *unused, pid_t pid)
 {
-	_cleanup_free_ char *children = NULL;
-	char name[48];
-	uint64_t child;
-
-	snprintf(name, sizeof(name), "task/%d/children", (int)pid);
-	if (proc_read(pid, name, &children) < 0)
-		return;
-	for (const char *p = children; proxies.count < PROXIES_MAX && number_take(&p, 10, &child);
-	     p += *p == ' ')
-		proxies.pids[proxies.count++] = (pid_t)child;
+	if (proxies.count < PROXIES_MAX)
+		proxies.pids[proxies.count++] = pid;
+	return 0;
 }
 
 static void on_child(int unused)
@@ -93,7 +83,7 @@ void proxy_run(pid_t deputy)
 	proxies.deputy = deputy;
 	(void)close_range(0, ~0u, 0);
 	(void)setpgid(0, 0); /* the deputy passes on the signals for the group */
-	add_children(getpid());
+	(void)proc_each_child(getpid(), add_proxy, NULL);
 	watch_children();
 	(void)prctl(PR_SET_PDEATHSIG, SIGCHLD); /* the job may have ended, so ask at once */
 	sigfillset(&others);

@@ -177,6 +177,18 @@ int proc_ns_pid(pid_t pid, pid_t *ret)
 	return line && sscanf(line, "%d", ret) == 1 ? 0 : -EIO;
 }
 
+int proc_each_child(pid_t tid, int (*visit)(void *arg, pid_t child), void *arg)
+{
+	_cleanup_file_ FILE *children = fopen(proc_path(tid, "task/%d/children", (int)tid).s, "re");
+	int child, r = 0;
+
+	if (!children)
+		return errno == ENOENT ? -ESRCH : -errno;
+	while (r == 0 && fscanf(children, "%d", &child) == 1)
+		r = visit(arg, child);
+	return r;
+}
+
 size_t proc_name_length(const char *name)
 {
 	const size_t len = strlen(name), mark = strlen(PROC_DELETED);

@@ -50,6 +50,8 @@ int proc_fs_ids(pid_t pid, uid_t *ret_uid, gid_t *ret_gid);
 int proc_groups(pid_t pid, gid_t *ret, int max);
 /* Gets the pid in the process's own (innermost) pid namespace. */
 int proc_ns_pid(pid_t pid, pid_t *ret);
+/* Visits the children of one thread until @visit returns other than 0, and returns that. */
+int proc_each_child(pid_t tid, int (*visit)(void *arg, pid_t child), void *arg);
 /* Returns the length of a file's @name, as /proc shows it, without PROC_DELETED. */
 size_t proc_name_length(const char *name);
 

@@ -14,7 +14,6 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/job_id.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 
@@ -91,18 +90,17 @@ bool job_copy_is_running(const struct job_copy *c)
 					  job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_DUMPING);
 }
 
-bool job_copy_has_placeholder(const struct job_copy *c)
+static int has_inner_pid(void *wanted, pid_t pid)
 {
-	_cleanup_free_ char *children = NULL;
-	char name[48];
-	uint64_t child;
 	pid_t inner;
 
-	snprintf(name, sizeof(name), "task/%d/children", (int)c->init);
-	if (!job_spec_has_placeholder(c->spec) || proc_read(c->init, name, &children) < 0)
-		return false;
-	for (const char *p = children; number_take(&p, 10, &child); p += *p == ' ')
-		if (proc_ns_pid((pid_t)child, &inner) == 0 && inner == (pid_t)c->spec->parent_pid)
-			return true;
-	return false;
+	return proc_ns_pid(pid, &inner) == 0 && inner == *(const pid_t *)wanted;
+}
+
+bool job_copy_has_placeholder(const struct job_copy *c)
+{
+	pid_t wanted = (pid_t)c->spec->parent_pid;
+
+	return job_spec_has_placeholder(c->spec) &&
+	       proc_each_child(c->init, has_inner_pid, &wanted) > 0;
 }

@@ -10,25 +10,21 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/number.h"
 #include "common/system/proc.h"
+
+static int add_child(void *arg, pid_t child)
+{
+	struct tree *t = arg;
+
+	if (t->count == GRAFTED_MAX)
+		return -E2BIG;
+	t->pids[t->count++] = child;
+	return 0;
+}
 
 static int add_children(void *arg, pid_t pid, pid_t tid)
 {
-	_cleanup_free_ char *children = NULL;
-	struct tree *t = arg;
-	char name[48];
-	uint64_t child;
-
-	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
-	if (proc_read(pid, name, &children) < 0)
-		return -ESRCH;
-	for (const char *p = children; number_take(&p, 10, &child); p += *p == ' ') {
-		if (t->count == GRAFTED_MAX)
-			return -E2BIG;
-		t->pids[t->count++] = (pid_t)child;
-	}
-	return 0;
+	return proc_each_child(tid, add_child, arg);
 }
 
 bool tree_list(pid_t top, struct tree *ret)

@@ -3,7 +3,6 @@
 #include "job/watcher/runs.h"
 
 #include <ev.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -64,19 +63,18 @@ static void add_usage(struct program_run *sum, pid_t pid, const struct proc_stat
 		sum->bytes += number_after(io, "rchar:", 10) + number_after(io, "wchar:", 10);
 }
 
+static int add_child(void *arg, pid_t child)
+{
+	struct tree *t = arg;
+
+	if (t->count < TREE_MAX)
+		t->pids[t->count++] = child;
+	return t->count == TREE_MAX;
+}
+
 static int add_children(void *arg, pid_t pid, pid_t tid)
 {
-	_cleanup_free_ char *text = NULL;
-	struct tree *t = arg;
-	uint64_t child;
-	char name[48];
-
-	snprintf(name, sizeof(name), "task/%d/children", (int)tid);
-	if (proc_read(pid, name, &text) < 0)
-		return 0;
-	for (const char *p = text; t->count < TREE_MAX && number_take(&p, 10, &child);
-	     p += *p == ' ')
-		t->pids[t->count++] = (pid_t)child;
+	(void)proc_each_child(tid, add_child, arg);
 	return 0;
 }
 

@@ -52,20 +52,22 @@ void borrowed_remove_dir(const struct job_copy *c, uint32_t pid)
 	(void)rmdir(dirname(path));
 }
 
+static int take_first(void *unused, pid_t child)
+{
+	return child;
+}
+
 static int tell_criu(const struct job_copy *c)
 {
 	const Mosix__Split *s = c->spec->split;
-	_cleanup_free_ char *children = NULL;
+	const int placeholder = proc_each_child(c->init, take_first, NULL);
 	char text[GRAFT_ENV_MAX];
 	size_t len;
-	int r;
 
-	snprintf(text, sizeof(text), "task/%d/children", (int)c->init);
-	r = proc_read(c->init, text, &children);
-	if (r < 0)
-		return r;
+	if (placeholder < 0)
+		return placeholder;
 	len = (size_t)snprintf(text, sizeof(text), "%d %d %d", s->pid,
-			       *children ? (int)number_after(children, "", 10) : c->init, c->init);
+			       placeholder ? placeholder : c->init, c->init);
 	for (size_t i = 0; i < s->n_semaphores && i < FAR_SEMAPHORES_MAX; i++)
 		len += (size_t)snprintf(text + len, sizeof(text) - len, " %" PRIu64,
 					s->semaphores[i]);
