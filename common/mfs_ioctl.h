@@ -108,11 +108,12 @@ struct mfs_locks_reply {
 enum mfs_use {
 	MFS_USE_READ = 1,
 	MFS_USE_WRITE = 2,
+	MFS_USE_GUESSED = 4, /* the server was too busy to look, and assumes a writer */
 };
 
 /* Reports how processes on other nodes have opened the file, as bits of enum mfs_use. */
 #define MFS_IOC_USES _IOR('m', 0x55, uint32_t)
-/* Costs far less, but may leave out readers, and a busy server may report a writer in doubt. */
+/* Costs far less, but may leave out readers, and may guess. */
 #define MFS_IOC_WRITERS _IOR('m', 0x57, uint32_t)
 
 #endif

@@ -120,7 +120,8 @@ file.
 
 The node that opened the file first keeps its mappings, and a node that only reads the file can map
 it. In both cases, the mapping does not immediately show data that other nodes write with
-*write*(2).
+*write*(2). *mosix-run* warns if a job maps a file for reading while another node has it open for
+writing, and nobody locks it. It looks once a second, and less often in an idle or large job.
 
 # DATABASES
 

@@ -160,10 +160,10 @@ static int open_used_file(const struct proc_file *file)
 	return fd == -EACCES ? reopen_place(&place) : fd;
 }
 
-static bool has_record_lock(const struct candidate *c)
+static bool has_record_lock(const struct proc_file *file)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-	_cleanup_fd_ int fd = open_used_file(&c->use);
+	_cleanup_fd_ int fd = open_used_file(file);
 
 	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
@@ -224,7 +224,7 @@ static int check_local_user(void *arg, const struct proc_file *file)
 		return 0;
 	if (c->kind == SHARED_READ_MAPPING && s->kinds & SHARED_ANY_WRITER)
 		return report_shared(s, c);
-	return file->mapped && !has_record_lock(c) ? report_shared(s, c) : 0;
+	return file->mapped && !has_record_lock(&c->use) ? report_shared(s, c) : 0;
 }
 
 /* Returns bits of enum mfs_use. Other file systems and older servers cannot tell. */
@@ -243,6 +243,13 @@ static uint32_t ask_server(const struct proc_file *file, unsigned long request)
 bool shared_files_has_remote_writer(const struct proc_file *file)
 {
 	return ask_server(file, MFS_IOC_WRITERS) & MFS_USE_WRITE;
+}
+
+bool shared_files_has_unlocked_writer(const struct proc_file *file)
+{
+	const uint32_t uses = ask_server(file, MFS_IOC_WRITERS);
+
+	return uses & MFS_USE_WRITE && !(uses & MFS_USE_GUESSED) && !has_record_lock(file);
 }
 
 static int check_remote_users(const struct search *s, const struct candidate *c)

@@ -31,7 +31,9 @@ enum shared_kind {
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
-/* True if another node has @file open for writing. Call it after file_reader_become(). */
+/* True if another node may have @file open for writing. Call it after file_reader_become(). */
 bool shared_files_has_remote_writer(const struct proc_file *file);
+/* The same, but only if that is certain, and no lock on the file keeps mappings up to date. */
+bool shared_files_has_unlocked_writer(const struct proc_file *file);
 
 #endif

@@ -97,3 +97,11 @@ moves_mapped() { # USE
 }
 try "a job that shares mapped memory moves if the programs lock the file" moves_mapped map-locked
 try "it also moves if both only read" moves_mapped map-read
+
+lags() {
+	share n2 map-read n1 write
+	wait_for 20 lab sh n1 grep -q "maps $work/shared as shared memory, and may have missed changes" "$work/err"
+	end_other
+	moves_and_ends n1
+}
+try "the user hears of a job that maps a file away from its writer" lags

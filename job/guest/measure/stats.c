@@ -26,7 +26,7 @@
 #define STOPPED_MOST 20 /* thousandths of a CPU: a job that uses less may be stopped */
 #define SUSPECT_MS 10000
 #define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
-#define WAITING_SEARCH_SHARE 20
+#define CHILD_SEARCH_SHARE 20
 #define STALL_USEC 500000 /* a longer search has waited for the link */
 
 struct sample {
@@ -102,12 +102,12 @@ static void find_written_mapping(const struct job_copy *c, char ret[PULL_TEXT_MA
 {
 	static int64_t next_usec;
 	const int64_t begun_usec = clock_usec();
+	const int share = c->spec->automatic ? CHILD_SEARCH_SHARE : SEARCH_SHARE;
 
-	if (job_copy_is_at_home(c) || !c->spec->automatic || begun_usec < next_usec)
+	if (job_copy_is_at_home(c) || begun_usec < next_usec)
 		return;
 	mappings_search(c, ret);
-	next_usec =
-		clock_usec() + MIN(clock_usec() - begun_usec, STALL_USEC) * WAITING_SEARCH_SHARE;
+	next_usec = clock_usec() + MIN(clock_usec() - begun_usec, STALL_USEC) * share;
 }
 
 /* Runs in the inspector. The question says whether a stop is suspected. */
@@ -187,13 +187,20 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	s->reported = m;
 }
 
-static void pull_for_mapping(struct stats *s, char why[PULL_TEXT_MAX])
+/* The writer for a child is a relative. That for another job may be anywhere, so the job stays. */
+static void on_written_mapping(struct stats *s, char why[PULL_TEXT_MAX])
 {
+	const bool is_child = s->copy->spec->automatic;
+
 	why[PULL_TEXT_MAX - 1] = '\0';
 	if (!s->has_told_of_mapping)
-		daemon_tell_user(s->daemon, "%s, and may have missed changes to it", why);
+		daemon_tell_user(
+			s->daemon, "%s, and may have missed changes to it%s", why,
+			is_child ? ""
+				 : "; start the job and the file's writer at home (mosix-run -h)");
 	s->has_told_of_mapping = true;
-	tether_pull(s->tether, why);
+	if (is_child)
+		tether_pull(s->tether, why);
 }
 
 void stats_send_cpu(const struct stats *s)
@@ -230,7 +237,7 @@ static void on_sample(void *arg, void *answer)
 		tether_pull(s->tether, sample->waiter.text);
 	}
 	if (sample && *sample->mapping)
-		pull_for_mapping(s, sample->mapping);
+		on_written_mapping(s, sample->mapping);
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;

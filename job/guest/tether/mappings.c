@@ -16,6 +16,13 @@
 
 #define NAME_SHOWN (PULL_TEXT_MAX - 48)
 
+typedef bool writer_fn(const struct proc_file *file);
+
+struct search {
+	writer_fn *has_writer;
+	char *text;
+};
+
 /* Puts the file's name into @ret, which must be zeroed. */
 static bool is_harmless(const struct proc_file *file, char ret[NAME_SHOWN])
 {
@@ -29,12 +36,12 @@ static bool is_harmless(const struct proc_file *file, char ret[NAME_SHOWN])
 	       (!(link.st_mode & S_IWUSR) && !shared_files_may_change(ret));
 }
 
-static bool needs_home(const struct proc_file *file, char ret[PULL_TEXT_MAX])
+static bool needs_home(const struct proc_file *file, writer_fn *has_writer, char ret[PULL_TEXT_MAX])
 {
 	char name[NAME_SHOWN] = "";
 	pid_t inner = 0;
 
-	if (is_harmless(file, name) || (!file->writable && !shared_files_has_remote_writer(file)))
+	if (is_harmless(file, name) || (!file->writable && !has_writer(file)))
 		return false;
 	(void)proc_ns_pid(file->pid, &inner);
 	snprintf(ret, PULL_TEXT_MAX, "process %d maps %s as shared memory", (int)inner, name);
@@ -65,17 +72,19 @@ bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX])
 	/* The judge cannot check other objects, such as an io_uring, so they need home. */
 	if (!proc_file_describe(&file))
 		file.writable = true;
-	return needs_home(&file, ret);
+	return needs_home(&file, shared_files_has_remote_writer, ret);
 }
 
-static int check_mapping(void *text, const struct proc_mapping *m)
+static int check_mapping(void *arg, const struct proc_mapping *m)
 {
+	const struct search *s = arg;
 	struct proc_file file = {.pid = m->pid};
 
 	if (!m->shared || !shared_files_may_change(m->name))
 		return false;
 	proc_maps_link(m, file.link);
-	return proc_file_describe(&file) && !file.writable && needs_home(&file, text);
+	return proc_file_describe(&file) && !file.writable &&
+	       needs_home(&file, s->has_writer, s->text);
 }
 
 void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX])
@@ -83,9 +92,12 @@ void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX])
 	const struct file_user user = job_spec_user(c->spec);
 	_cleanup_free_ pid_t *pids = NULL;
 	const int count = tasks_list(c->cgroup, &pids);
+	struct search s = {c->spec->automatic ? shared_files_has_remote_writer
+					      : shared_files_has_unlocked_writer,
+			   ret};
 
 	if (file_reader_become(&user) == 0)
 		for (int i = 0; i < count && !*ret; i++)
-			(void)proc_maps_each(pids[i], check_mapping, ret);
+			(void)proc_maps_each(pids[i], check_mapping, &s);
 	file_user_become_root();
 }

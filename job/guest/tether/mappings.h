@@ -2,6 +2,7 @@
 /*
  * Decides which shared mappings of an automatic child need home. Only the processes of one node
  * share a file's pages, so neither the child nor anybody elsewhere may be able to write the file.
+ * For other jobs /mfs guards writable mappings, and a search finds the read-only ones that lag.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_MAPPINGS_H
 #define MOSIX_JOB_GUEST_TETHER_MAPPINGS_H

@@ -10,15 +10,18 @@
 
 #include "common/fd.h"
 #include "common/mfs_ioctl.h"
+#include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "common/time_budget.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/server.h"
 
 #define WRITERS_SHARE 5 /* searches for writers take at most this fraction of a CPU */
+#define SEARCHES_MAX 16 /* at a time; a process that hangs can hold them up */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken while it is held */
 static struct time_budget budget;                        /* lock */
+static unsigned int searches;                            /* lock */
 
 struct use_search {
 	const struct session *asker;
@@ -52,20 +55,36 @@ static bool may_have_writer(int fd)
 	return own < 0 || !lease_rules_out_writer(own);
 }
 
-/* A job can ask at will. Beyond the budget it hears of a writer, and so comes home. */
+static bool begin_search(void)
+{
+	LOCK_SCOPE(&lock);
+	if (searches == SEARCHES_MAX || time_budget_wait(&budget))
+		return false;
+	searches++;
+	return true;
+}
+
+static void end_search(int64_t cpu_usec)
+{
+	LOCK_SCOPE(&lock);
+	searches--;
+	time_budget_spend(&budget, cpu_usec, WRITERS_SHARE);
+}
+
+/* A job can ask at will. Beyond the budget it hears of a writer, and so a child comes home. */
 static int add_local_writers(struct use_search *search)
 {
 	const int64_t begun_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
-	int r = 0;
+	int r;
 
-	pthread_mutex_lock(&lock);
-	if (time_budget_wait(&budget))
-		search->uses |= MFS_USE_WRITE;
-	if (!(search->uses & MFS_USE_WRITE))
-		r = proc_files_of_others(add_local_use, search);
-	time_budget_spend(&budget, (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000,
-			  WRITERS_SHARE);
-	pthread_mutex_unlock(&lock);
+	if (search->uses & MFS_USE_WRITE)
+		return 0;
+	if (!begin_search()) {
+		search->uses |= MFS_USE_WRITE | MFS_USE_GUESSED;
+		return 0;
+	}
+	r = proc_files_of_others(add_local_use, search);
+	end_search((clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun_nsec) / 1000);
 	return r;
 }
 
