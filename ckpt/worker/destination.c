@@ -415,7 +415,7 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	if (has_mounts(m->view) && m->view->has_uid)
 		d->view = steal_ptr(m->view);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-	r = m->has_key ? stream_new_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
+	r = m->has_key ? stream_new_bulk_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
 		       : stream_new_plain(&d->net, fd);
 	if (r < 0)
 		return r;

@@ -97,8 +97,8 @@ int source_connect(struct source *s)
 	int r = fd < 0 ? fd : send_preamble(s, fd);
 
 	if (r == 0)
-		r = stream_new_tls(&s->net, steal_fd(&fd), false, WORKER_BULK_IDENTITY,
-				   s->cmd->key.data);
+		r = stream_new_bulk_tls(&s->net, steal_fd(&fd), false, WORKER_BULK_IDENTITY,
+					s->cmd->key.data);
 	if (r == 0)
 		r = stream_handshake_full(s->net, CONNECT_MS);
 	if (r == -EACCES)

@@ -2,7 +2,8 @@
 /*
  * A byte stream over a socket, either plain or TLS 1.3 with a pre-shared key; channels (channel.h),
  * image transfers and /mfs run on top of it. Streams are non-blocking, so that an event loop can
- * drive them. The *_full calls block in poll() and are meant for workers and tools.
+ * drive them. The *_full calls block in poll() and are meant for workers and tools. One thread may
+ * read while another writes.
  *
  * The TLS streams are in stream_tls.c, stream_bulk_tls.c and the library common-tls, so that other
  * programs start without GnuTLS. The rest is in stream.c.
@@ -36,7 +37,7 @@ int stream_new_plain(struct stream **ret, int fd);
 /* @identity names the key (ASCII, at most 64 bytes) and must be the same at both ends. */
 int stream_new_tls(struct stream **ret, int fd, bool server, const char *identity,
 		   const uint8_t key[STREAM_KEY_SIZE]);
-/* The same protocol at half the CPU time per byte. Needs half a megabyte of memory. */
+/* The same protocol at half the CPU time per byte. Bulk data takes half a megabyte of memory. */
 int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *identity,
 			const uint8_t key[STREAM_KEY_SIZE]);
 /*

@@ -7,11 +7,13 @@
  * Use these streams only for bulk data. They halve its CPU time, at the price of a record layer of
  * our own and a second crypto library. Remove them when GnuTLS or kernel TLS comes close.
  */
-#include <fcntl.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/net/stream_ops.h"
 
 #define BATCH_SIZE (17 * TLS_RECORD_MAX) /* four full frames of the relay */
@@ -24,7 +26,7 @@ struct direction {
 	struct tls_key key;
 	int error; /* the negative errno that has ended it, or 0 */
 	size_t head, tail;
-	uint8_t batch[BATCH_SIZE];
+	uint8_t *batch; /* BATCH_SIZE bytes, which only a peer with the key gets */
 };
 
 struct bulk_tls {
@@ -38,8 +40,9 @@ struct bulk_tls {
 	bool closed; /* close_notify has come */
 
 	struct direction out;
-	size_t unsent;     /* the caller's bytes that are in the batch */
-	uint64_t rekey_at; /* the number of records after which the key changes */
+	size_t unsent; /* the caller's bytes that are in the batch */
+	uint64_t records_per_key;
+	atomic_bool is_update_asked; /* the reader tells the writer, which may be another thread */
 };
 
 static int socket_error(void)
@@ -56,25 +59,40 @@ static ssize_t keep_error(struct direction *d, ssize_t result)
 	return result;
 }
 
+static void direction_done(struct direction *d)
+{
+	tls_key_done(&d->key);
+	free(steal_ptr(d->batch));
+}
+
+static int direction_init(struct direction *d, const uint8_t secret[TLS_SECRET_SIZE])
+{
+	direction_done(d);
+	d->batch = malloc(BATCH_SIZE);
+	return d->batch ? tls_key_init(&d->key, secret) : -ENOMEM;
+}
+
 /* GnuTLS reads no byte beyond the handshake's last record, so the socket still has all others. */
 static int bulk_handshake(struct stream *s)
 {
 	struct bulk_tls *b = s->tls;
 	const struct tls_secrets *t = &b->secrets;
-	const int r = b->handshake ? stream_handshake(b->handshake) : 0;
+	int r = b->handshake ? stream_handshake(b->handshake) : 0;
 
 	if (r != 0 || !b->handshake)
 		return r;
 	/* This is no assertion, because the peer has its say in the handshake. */
 	if (!stream_tls_can_hand_over(b->handshake))
 		return -EPROTO;
-	if (tls_key_init(&b->in.key, b->server ? t->client : t->server) < 0 ||
-	    tls_key_init(&b->out.key, b->server ? t->server : t->client) < 0)
-		return -EIO;
+	r = direction_init(&b->in, b->server ? t->client : t->server);
+	if (r == 0)
+		r = direction_init(&b->out, b->server ? t->server : t->client);
+	if (r < 0)
+		return r;
 	explicit_bzero(&b->secrets, sizeof(b->secrets));
 	b->handshake = stream_free(b->handshake);
 	b->in.error = b->out.error = 0;
-	b->rekey_at = RECORDS_PER_KEY;
+	b->records_per_key = TEST_NUMBER("tls/records-per-key", RECORDS_PER_KEY);
 	return 0;
 }
 
@@ -82,7 +100,7 @@ static int bulk_handshake(struct stream *s)
 
 static ssize_t next_record_size(const struct direction *in)
 {
-	return tls_record_size(in->batch + in->head, in->tail - in->head);
+	return in->batch ? tls_record_size(in->batch + in->head, in->tail - in->head) : 0;
 }
 
 static int receive_batch(struct direction *in, int fd)
@@ -92,7 +110,7 @@ static int receive_batch(struct direction *in, int fd)
 	memmove(in->batch, in->batch + in->head, in->tail - in->head);
 	in->tail -= in->head;
 	in->head = 0;
-	n = recv(fd, in->batch + in->tail, sizeof(in->batch) - in->tail, 0);
+	n = recv(fd, in->batch + in->tail, BATCH_SIZE - in->tail, 0);
 	if (n <= 0)
 		return n < 0 ? socket_error() : -ECONNRESET;
 	in->tail += (size_t)n;
@@ -110,7 +128,7 @@ static int take_message(struct bulk_tls *b, uint8_t type, const uint8_t *m, size
 	    memcmp(m, key_update, len - 1) != 0 || m[len - 1] > 1)
 		return -EPROTO;
 	if (m[len - 1])
-		b->rekey_at = 0;
+		atomic_store(&b->is_update_asked, true);
 	return tls_key_update(&b->in.key);
 }
 
@@ -182,15 +200,15 @@ static int update_key(struct bulk_tls *b)
 {
 	const int r = add_record(&b->out, TLS_HANDSHAKE, key_update, sizeof(key_update));
 
-	b->rekey_at = RECORDS_PER_KEY;
 	return r < 0 ? r : tls_key_update(&b->out.key);
 }
 
 static int fill_batch(struct bulk_tls *b, const uint8_t *buf, size_t len)
 {
-	int r = b->out.key.records >= b->rekey_at ? update_key(b) : 0;
+	const bool is_asked = atomic_exchange(&b->is_update_asked, false);
+	int r = is_asked || b->out.key.records >= b->records_per_key ? update_key(b) : 0;
 
-	while (r == 0 && b->unsent < len && b->out.tail + TLS_RECORD_MAX <= sizeof(b->out.batch)) {
+	while (r == 0 && b->unsent < len && b->out.tail + TLS_RECORD_MAX <= BATCH_SIZE) {
 		const size_t part =
 			len - b->unsent < TLS_CONTENT_MAX ? len - b->unsent : TLS_CONTENT_MAX;
 
@@ -235,15 +253,13 @@ static void bulk_done(struct stream *s)
 {
 	struct bulk_tls *b = s->tls;
 
-	if (!b)
-		return;
 	/* Send no close_notify after a part of the data: the peer must see a cut connection. */
 	if (!b->out.error && !b->out.tail &&
 	    add_record(&b->out, TLS_ALERT, close_notify, sizeof(close_notify)) == 0)
 		(void)send_batch(&b->out, s->fd);
 	stream_free(b->handshake);
-	tls_key_done(&b->in.key);
-	tls_key_done(&b->out.key);
+	direction_done(&b->in);
+	direction_done(&b->out);
 	explicit_bzero(&b->secrets, sizeof(b->secrets));
 	free(steal_ptr(s->tls));
 }
@@ -259,22 +275,24 @@ static const struct stream_ops bulk_ops = {
 int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *identity,
 			const uint8_t key[STREAM_KEY_SIZE])
 {
-	_cleanup_(stream_freep) struct stream *s = NULL;
-	struct bulk_tls *b;
-	int r = stream_new(&s, fd, &bulk_ops);
+	_cleanup_free_ struct bulk_tls *b = calloc(1, sizeof(*b));
+	_cleanup_(stream_freep) struct stream *handshake = NULL;
+	_cleanup_fd_ int owned = fd;
+	int r;
 
-	if (r < 0)
-		return r;
-	b = s->tls = calloc(1, sizeof(*b));
 	if (!b)
 		return -ENOMEM;
-	b->server = server;
-	b->in.error = b->out.error = -ENOTCONN;
-	fd = fcntl(s->fd, F_DUPFD_CLOEXEC, 0);
-	r = fd < 0 ? -errno : stream_new_tls(&b->handshake, fd, server, identity, key);
+	r = stream_new_tls(&handshake, steal_fd(&owned), server, identity, key);
 	if (r < 0)
 		return r;
-	stream_tls_export_secrets(b->handshake, &b->secrets);
-	*ret = steal_ptr(s);
+	stream_tls_export_secrets(handshake, &b->secrets);
+	/* GnuTLS goes on using the socket, but the new stream closes it. */
+	r = stream_new(ret, steal_fd(&handshake->fd), &bulk_ops);
+	if (r < 0)
+		return r;
+	b->handshake = steal_ptr(handshake);
+	b->server = server;
+	b->in.error = b->out.error = -ENOTCONN;
+	(*ret)->tls = steal_ptr(b);
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include <gcrypt.h>
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -37,10 +38,16 @@ static int derive_key(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE])
 	return ok ? 0 : -EIO;
 }
 
+static void init_library(void)
+{
+	(void)gcry_check_version(NULL);
+}
+
 int tls_key_init(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE])
 {
-	/* The first call initialises the library. */
-	if (!gcry_check_version(NULL) ||
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (pthread_once(&once, init_library) ||
 	    gcry_cipher_open(&k->cipher, GCRY_CIPHER_AES128, GCRY_CIPHER_MODE_GCM, 0))
 		return -EIO;
 	return derive_key(k, secret);

@@ -329,7 +329,7 @@ static int peer_conn_new(struct peer *p, int fd)
 	int r;
 
 	tune_socket(fd);
-	r = stream_new_tls(&s, fd, !p->dialled, PEER_IDENTITY, p->d->config.peer_key);
+	r = stream_new_bulk_tls(&s, fd, !p->dialled, PEER_IDENTITY, p->d->config.peer_key);
 	if (r < 0)
 		return r;
 	r = chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX);

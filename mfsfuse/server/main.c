@@ -123,7 +123,7 @@ static void accept_peer(int fd)
 	if (opt.no_tls)
 		r = stream_new_plain(&s, fd);
 	else if (number && !atomic_load(&server.shutting_down))
-		r = stream_new_tls(&s, fd, true, "mfs", key);
+		r = stream_new_bulk_tls(&s, fd, true, "mfs", key);
 	else
 		fd_close(fd);
 	pthread_mutex_unlock(&key_lock);

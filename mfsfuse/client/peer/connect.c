@@ -75,7 +75,8 @@ static int open_stream(const struct sockaddr_in *addr, bool self, struct stream 
 		fd_close(fd);
 		return r;
 	}
-	r = client.no_tls ? stream_new_plain(ret, fd) : stream_new_tls(ret, fd, false, "mfs", key);
+	r = client.no_tls ? stream_new_plain(ret, fd)
+			  : stream_new_bulk_tls(ret, fd, false, "mfs", key);
 	explicit_bzero(key, sizeof(key));
 	return r;
 }

@@ -4,11 +4,13 @@
 #include <gnutls/gnutls.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/stream_ops.h"
 #include "test/unit/harness.h"
 
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+ECDHE-PSK"
+#define RECORDS_PER_KEY 4
 
 static uint8_t key[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 
@@ -16,6 +18,11 @@ static struct stream *bulk;
 static gnutls_session_t peer;
 static gnutls_psk_client_credentials_t credentials;
 static uint8_t extra_records;
+
+unsigned int fail_number(const char *name, unsigned int usual)
+{
+	return RECORDS_PER_KEY;
+}
 
 /* Lets GnuTLS seem to have sent records of its own, as a later version might. */
 int gnutls_record_get_state(gnutls_session_t session, unsigned int reading, gnutls_datum_t *mac_key,
@@ -145,6 +152,15 @@ static void test_key_updates(void **state)
 	assert_int_equal(answer_peer(), 2);
 }
 
+static void test_a_key_changes_at_its_limit(void **state)
+{
+#ifndef MOSIX_FAILPOINTS
+	skip();
+#endif
+	for (unsigned int i = 0; i < 3 * RECORDS_PER_KEY; i++)
+		assert_int_equal(answer_peer(), i % RECORDS_PER_KEY + 1);
+}
+
 static void test_fatal_alert(void **state)
 {
 	assert_int_equal(gnutls_alert_send(peer, GNUTLS_AL_FATAL, GNUTLS_A_INTERNAL_ERROR), 0);
@@ -243,6 +259,7 @@ int main(void)
 		WITH_PEER(test_records_of_one_read_are_pending),
 		WITH_PEER(test_padding),
 		WITH_PEER(test_key_updates),
+		WITH_PEER(test_a_key_changes_at_its_limit),
 		WITH_PEER(test_fatal_alert),
 		WITH_PEER(test_record_in_pieces),
 		WITH_PEER(test_replay_ends_the_stream),
