@@ -74,7 +74,8 @@ whenever the server has lost a lock that its job still holds, and the job runs o
 job the warning is in the log of its home, and for other programs in that of the client.
 
 A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. Other
-nodes see that shortly after the call has returned.
+nodes see that shortly after the call has returned. On a file that only root may write, another
+user's *fcntl*(2) lock may last equally long, unless the program unlocks it.
 
 F_GETLK gives the PID of a holder on the caller's node, and 0 for one on another node. For an open
 file description lock it gives the process that took it, not -1. _/proc/locks_ and

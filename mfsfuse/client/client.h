@@ -225,6 +225,7 @@ struct inode {
 	struct mfs_fh fh;
 	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
+	atomic_bool was_locked;    /* a program here has ever locked it */
 	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
 	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
 	struct unsynced unsynced;  /* our changes that a power cut may lose */
@@ -416,7 +417,7 @@ struct file {
 	bool local;                      /* a local open */
 	unsigned int opening;            /* REOPEN calls in flight */
 	bool released;                   /* released by the kernel: start no new call on it */
-	bool flushed;                    /* a descriptor was closed, perhaps the last */
+	bool flushed;                    /* a descriptor may be closed, perhaps the last */
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written */
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */

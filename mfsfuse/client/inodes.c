@@ -459,6 +459,7 @@ void inode_lock_taken(struct inode *i)
 {
 	LOCK_SCOPE(&lock);
 	i->locks++;
+	i->was_locked = true;
 }
 
 void inode_locks_over(struct inode *i, unsigned int locks)

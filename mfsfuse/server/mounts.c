@@ -23,6 +23,7 @@
 #include "common/mount_point.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
+#include "common/system/mount_attributes.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/server.h"
@@ -35,6 +36,9 @@ struct mnt {
 	struct mount_info info;
 	uint64_t unique_id;    /* the id that is never reused; 0 = not seen yet */
 	uint64_t mountinfo_id; /* the id in mountinfo, which the kernel reuses */
+	uint64_t attributes;   /* MOUNT_ATTR_*, once it has its unique id */
+	bool has_changed;      /* since the last mounts_reload() */
+	bool is_steady;        /* as that call has found */
 	char *path;
 	int fd;
 	int detached_fd; /* a detached copy of the mount */
@@ -46,6 +50,7 @@ struct mnt {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the list and its entries */
 static struct mnt *mounts;
+static struct mount_names changed; /* lock */
 
 /* ------------------------------------------------------------------ kinds */
 
@@ -164,9 +169,30 @@ static void add_mountinfo_line(const struct mountinfo_line *l)
 	m->info.remote = is_remote(l->fstype);
 	m->info.is_nfs = strcmp(l->fstype, "nfs") == 0 || strcmp(l->fstype, "nfs4") == 0;
 	m->fd = m->detached_fd = -1;
-	m->listed = true;
+	m->listed = m->has_changed = true;
 	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */
 	LL_PREPEND(mounts, m);
+}
+
+static void note_name(const struct mnt *m)
+{
+	const char *name = basename(m->path);
+
+	for (size_t i = 0; i < changed.count; i++)
+		if (strcmp(changed.list[i], name) == 0)
+			return;
+	if (changed.count == MOUNT_NAMES_MAX)
+		changed.is_partial = true;
+	else if (*name)
+		strlcpy(changed.list[changed.count++], name, sizeof(changed.list[0]));
+}
+
+/* An equal mount below @gone inherits its handles. */
+static void note_gone(const struct mnt *gone)
+{
+	note_name(gone);
+	for (struct mnt *m = mounts; m; m = m->next)
+		m->has_changed |= m->info.wire_id == gone->info.wire_id;
 }
 
 static void drop_unlisted(void)
@@ -176,6 +202,8 @@ static void drop_unlisted(void)
 	while (*p) {
 		struct mnt *m = *p;
 
+		if (!m->listed)
+			note_gone(m);
 		if (m->listed || m->users) {
 			p = &m->next;
 			continue;
@@ -223,7 +251,9 @@ static struct mnt *assign_unique_id(int fd, uint64_t unique)
 		return NULL;
 	for (struct mnt *m = mounts; m; m = m->next) {
 		if (m->mountinfo_id == stx.stx_mnt_id && m->listed) {
+			m->has_changed |= m->unique_id != 0;
 			m->unique_id = unique;
+			(void)mount_attributes_by_id(unique, &m->attributes);
 			return m;
 		}
 	}
@@ -401,14 +431,40 @@ int mounts_open_detached(const struct mfs_fh *handle, int flags)
 	return open_by_handle(m->detached_fd, handle, flags | O_NONBLOCK | O_NOCTTY);
 }
 
-void mounts_reload(void)
+/* Only the unique id tells a mount from its equal successor. */
+static bool check_steady(struct mnt *m)
+{
+	const uint64_t before = m->attributes;
+
+	return m->listed && m->unique_id && mount_attributes_by_id(m->unique_id, &m->attributes) &&
+	       m->attributes == before && !m->has_changed;
+}
+
+void mounts_reload(struct mount_names *ret)
 {
 	LOCK_SCOPE(&lock);
-	read_mountinfo();
+	if (read_mountinfo() < 0)
+		changed.is_partial = true;
 	for (struct mnt *m = mounts; m; m = m->next) {
+		m->is_steady = check_steady(m);
+		m->has_changed = false;
+		if (!m->is_steady)
+			note_name(m);
 		if (!m->listed)
 			close_later(steal_fd(&m->detached_fd));
 	}
+	*ret = changed;
+	changed.count = 0;
+	changed.is_partial = false;
+}
+
+bool mounts_is_steady(uint64_t wire)
+{
+	const struct mnt *m;
+
+	LOCK_SCOPE(&lock);
+	m = find_by_wire_id(wire);
+	return m && m->is_steady;
 }
 
 void mounts_no_handles(uint64_t wire)

@@ -62,8 +62,22 @@ int mounts_open_detached(const struct mfs_fh *fh, int flags);
  */
 uint64_t mounts_detached_id(uint64_t wire);
 
-/* Rereads mountinfo after a change, and closes the detached copies of mounts that are gone. */
-void mounts_reload(void);
+#define MOUNT_NAMES_MAX 128
+
+/* The last path components of mount points. */
+struct mount_names {
+	char list[MOUNT_NAMES_MAX][MFS_NAME_MAX + 1];
+	size_t count;
+	bool is_partial; /* any other name may be one too */
+};
+
+/*
+ * Rereads mountinfo after a change, and closes the detached copies of mounts that are gone. Tells
+ * where a mount may have come, gone or changed since the last call.
+ */
+void mounts_reload(struct mount_names *ret);
+/* True if that call has found this mount certainly unchanged. */
+bool mounts_is_steady(uint64_t wire);
 
 /* Records that the file system has turned out not to support handles. */
 void mounts_no_handles(uint64_t wire);

@@ -33,3 +33,9 @@ bool kernel_expires_absence(uint32_t number)
 {
 	return !is_between(number, KERNEL(6, 19, 0), KERNEL(7, 1, 3));
 }
+
+bool kernel_keeps_whole_links(uint32_t number)
+{
+	return number >= KERNEL(6, 12, 20) &&
+	       !is_between(number, KERNEL(6, 13, 0), KERNEL(6, 13, 7));
+}

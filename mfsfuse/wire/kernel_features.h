@@ -16,5 +16,7 @@ uint32_t kernel_number(void);
 bool kernel_resends(uint32_t number);
 /* Returns true if FUSE_EXPIRE_ONLY also works for negative entries. */
 bool kernel_expires_absence(uint32_t number);
+/* Returns true if a cached symbolic link is not cut to the size in its attributes. */
+bool kernel_keeps_whole_links(uint32_t number);
 
 #endif

@@ -157,6 +157,65 @@ remounted() {
 }
 try "cached attributes are dropped when their file system is unmounted" remounted
 
+first_open() {
+	fresh 'seq 100 | split -l 1'
+	wait_until_delegable
+	away 'cat x*' >/dev/null
+	assert_requests_at_most 5 'cat x*' open
+	at_home 'echo more >>xaa; truncate -s 0 xab'
+	same_as_home 'cat x*'
+}
+try "a user's file is delegated at its first open" first_open
+
+after_mount() { lab sh n1 env -C $home sh -c "$1 && cd / && mosix-run -n n2 true"; }
+mounts() {
+	fresh 'mkdir disk; echo below >disk/file; seq 100 | split -l 1'
+	trap 'while lab sh n1 umount -l $home/disk; do :; done' EXIT
+	wait_until_delegable
+	away 'cat x* disk/file' >/dev/null
+	after_mount 'mount -t tmpfs disk disk && echo above >disk/file && cp /bin/true disk'
+	assert_eq "$(away 'cat disk/file')" above
+	assert_requests_at_most 20 'cat x*' lookup open read
+	wait_until_delegable
+	after_mount 'mount -t tmpfs disk disk && umount disk'
+	away disk/true
+	after_mount 'mount -o remount,noexec disk'
+	fails away disk/true
+	after_mount 'umount -l disk'
+	assert_eq "$(away 'cat disk/file')" below
+}
+try "a mount recalls only what it changes" mounts
+
+# Each wait for mosix-mfs is a voluntary context switch.
+waits() { # STATEMENT: prints how often 200 runs wait
+	away "python3 -c 'import os, resource
+fds = [os.open(\"roots\", os.O_RDONLY) for i in range(2)]
+before = resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
+for i in range(200): $1
+print(resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw - before)'"
+}
+no_waits() {
+	fresh 'ln -s target link'
+	lab sh n1 install -m 644 /etc/passwd $home/roots
+	wait_until_delegable
+	assert_between "$(waits 'os.readlink("link")')" 0 20 "waits for readlink"
+	assert_between "$(waits 'os.close(os.dup(fds[1]))')" 0 20 "waits for close"
+	away 'python3 -c "import fcntl; f = open(\"roots\"); fcntl.lockf(f, fcntl.LOCK_SH)"'
+	wait_for 10 lab sh n1 python3 -c "import fcntl; f = open('$home/roots', 'a'); fcntl.lockf(f, fcntl.LOCK_EX | fcntl.LOCK_NB)"
+	away 'ln -sf other link' n3
+	assert_eq "$(away 'readlink link')" other
+}
+try "the kernel reads links and closes root's files by itself, and their locks still end" no_waits
+
+private_link() {
+	fresh 'mkdir -m 700 own; ln -s secret own/link'
+	wait_until_delegable
+	assert_eq "$(away 'readlink own/link')" secret
+	assert_match "$(lab sh -u bob n2 readlink -v "$far/own/link" 2>&1)" 'Permission denied'
+	assert_eq "$(away 'readlink own/link')" secret
+}
+try "a cached link in a private directory stays private" private_link
+
 # ---------------------------------------------------------------- making files
 
 new_directory_needs_no_lookups() {

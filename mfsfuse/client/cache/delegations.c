@@ -563,6 +563,12 @@ void deleg_renamed(const struct call *c, const struct result *r, const char *nam
 	expire_later(c->inode2, name2);
 }
 
+void deleg_drop_link(struct inode *i)
+{
+	inode_ref(i);
+	queue_invalidation(i, MFS_RECALL_ALL, NULL, 0, false);
+}
+
 static bool is_delegating(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);

@@ -85,6 +85,8 @@ void deleg_call_ends(struct call *c);
 void deleg_expire_created(struct inode *dir, const char *name);
 /* Updates the cached names after a rename. The kernel moves its entry together with the timeout. */
 void deleg_renamed(const struct call *c, const struct result *r, const char *name2);
+/* Makes the kernel drop the target of a symbolic link soon. */
+void deleg_drop_link(struct inode *i);
 /* Gives up the grants of an inode that the kernel has forgotten. */
 void deleg_forget(struct inode *i);
 

@@ -24,8 +24,20 @@ static bool may_open(struct inode *i, int flags)
 	return exec || !(flags & FMODE_EXEC);
 }
 
+/*
+ * Without FLUSH, a record lock ends only with the last descriptor and mapping of the open file. So
+ * only root must be able to take a lock that conflicts with it. Needs the peer's lock.
+ */
+static bool may_skip_flush(const struct file *f)
+{
+	const struct inode *i = f->inode;
+
+	return !f->dir && f->uid != 0 && i->grant_attr.uid == 0 &&
+	       !(i->grant_attr.mode & (S_IWGRP | S_IWOTH)) && !i->locks && !i->was_locked;
+}
+
 /* Returns false if the delegation has ended or memory is short; the caller then asks the server. */
-static bool add_local_file(struct file *f, struct inode *i)
+static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_info *fi)
 {
 	struct peer *p = i->peer;
 
@@ -37,7 +49,10 @@ static bool add_local_file(struct file *f, struct inode *i)
 		f->rec->local = true;
 		HASH_ADD(hh, p->files, id, sizeof(f->id), f);
 	}
-	return f->hh.tbl != NULL;
+	if (!f->hh.tbl)
+		return false;
+	fi->noflush = f->flushed = may_skip_flush(f);
+	return true;
 }
 
 static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, bool dir)
@@ -47,7 +62,7 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 
 	if (!f)
 		return false;
-	if (!add_local_file(f, i)) {
+	if (!add_local_file(f, i, fi)) {
 		file_free(f, false);
 		return false;
 	}

@@ -187,6 +187,12 @@ static bool may_know(uint32_t uid, const struct inode *dir, const struct inode *
 	return uid == 0 || deleg_was_searchable(dir) || i->rec->finder == uid + 1;
 }
 
+/* False if the kernel uses such an inode without asking us, as it reads a cached link. */
+static bool can_be_denied(uint32_t mode)
+{
+	return !is_fifo_or_socket(mode) && !S_ISLNK(mode);
+}
+
 /*
  * Answers a failed lookup: the server is unreachable, or has refused the user (@refused). An error
  * would make the kernel unmount everything below the name, and show it as deleted to all who have
@@ -206,14 +212,14 @@ static void reply_failed_lookup(fuse_req_t req, struct inode *dir, const char *n
 		return;
 	}
 	a = inode_attr(i);
-	if (!is_fifo_or_socket(a.mode) &&
-	    ((!refused && may_know(uid, dir, i)) || denied_add(fuse_req_ctx(req), i, err))) {
+	if ((!refused && !is_fifo_or_socket(a.mode) && may_know(uid, dir, i)) ||
+	    (can_be_denied(a.mode) && denied_add(fuse_req_ctx(req), i, err))) {
 		reply_entry(req, i, &a);
 		return;
 	}
 	inode_forget(i->id, 1);
 	/* ENOMEM is the only error on which the kernel keeps the name. */
-	fuse_reply_err(req, is_fifo_or_socket(a.mode) ? err : ENOMEM);
+	fuse_reply_err(req, can_be_denied(a.mode) ? ENOMEM : err);
 }
 
 static void done_lookup(struct call *c, struct result *r)

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads and caches the targets of symbolic links for mosix-mfs. */
+/* Reads and caches the targets of symbolic links for mosix-mfs. The kernel caches them too. */
 #include <errno.h>
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
@@ -48,6 +49,9 @@ static void done_readlink(struct call *c, struct result *r)
 		done_err(c, r);
 	else
 		fuse_reply_readlink(c->req, target);
+	/* Without handles, as on sshfs, a new link may have the inode of the old one. */
+	if (!r->err && c->inode->fh.kind != MFS_FH_HANDLE)
+		deleg_drop_link(c->inode);
 }
 
 static void done_last_readlink(struct call *c, struct result *r)

@@ -114,6 +114,12 @@ void recall_all(struct hold *h, struct mutation *m)
 		recall_send(h, what, NULL, m);
 }
 
+void recall_name(struct hold *h, const char *name)
+{
+	if (h->state == HOLD_LIVE && nameset_take(&h->names, name))
+		recall_send(h, MFS_RECALL_NAME, name, NULL);
+}
+
 /*
  * Returns @m if it has to wait for the recall of @h, or NULL. A mutation waits for its own client
  * only if that has the file's contents. The client's kernel keeps a directory locked until the
@@ -327,6 +333,7 @@ uint64_t deleg_barrier_begin(void)
 		return 0;
 	LOCK_SCOPE(&deleg.lock);
 	local_changes_drain();
+	mount_changes_check();
 	return deleg.recalls ? deleg.age : 0;
 }
 

@@ -132,15 +132,15 @@ static bool count_open(const struct mfs_fh *fh)
 }
 
 /*
- * Decides whether to delegate a file beyond its release. A lease slows down local programs that
- * open the file (lease.c). So a file that is likely to be written qualifies only while clients open
- * it again and again, like the headers of a compilation. Programs and libraries qualify at once.
- * The caller holds deleg.lock.
+ * Decides whether to delegate a file beyond its release. Programs and libraries qualify at once.
+ * So do users' files, but a scan of many must not crowd out the former. Any other file qualifies
+ * while clients open it again and again: a system file has no gate, so its lease can make a writer
+ * fail (lease.c). The caller holds deleg.lock.
  */
-static bool check_worth_delegating(const struct mfs_fh *fh, const struct stat *st)
+static bool check_worth_delegating(const struct mfs_fh *fh, const struct stat *st, bool is_system)
 {
 	return (st->st_uid == 0 && time(NULL) - st->st_ctim.tv_sec > UNCHANGED_SECONDS) ||
-	       count_open(fh);
+	       (!is_system && deleg.files < deleg.files_max / 2) || count_open(fh);
 }
 
 /* True while a recall is under way. A new grant would make the writer wait for another one. */
@@ -212,14 +212,15 @@ static void grant_while_open(struct hold *h, uint64_t file, bool calm, struct re
 void grant_file(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
-	bool calm, for_long, briefly;
+	bool calm, is_system, for_long, briefly;
 	struct hold *h;
 
 	if (rq->h.node.kind != MFS_FH_HANDLE || fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
 	calm = !is_recent_change(st.st_ctim.tv_sec);
-	for_long = calm && check_worth_delegating(&rq->h.node, &st);
-	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !lease_is_system_file(fd);
+	is_system = lease_is_system_file(fd);
+	for_long = calm && check_worth_delegating(&rq->h.node, &st, is_system);
+	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !is_system;
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
 	if (h && for_long && (h->contents || is_readable_by_all(fd)))
 		grant_contents(h, fd, rp);

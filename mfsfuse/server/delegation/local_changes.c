@@ -138,25 +138,6 @@ static void handle_lease_signals(void)
 	}
 }
 
-/*
- * Handles a change of the mount table. A new mount shows other files under the same names, and an
- * unmounted file system loses its marks.
- */
-static void handle_mount_change(void)
-{
-	struct object *o, *next;
-
-	objects_recall(false);
-	mounts_reload();
-	HASH_ITER (hh, deleg.objects, o, next) {
-		if (!o->marked || (!o->dir && o->mount == mounts_detached_id(o->fh.mount)))
-			continue;
-		object_recall(o, NULL);
-		o->marked = false;
-		object_release_unused(o);
-	}
-}
-
 static int run_timeouts(void)
 {
 	int ms = recalls_expire((uint64_t)clock_ms());
@@ -185,7 +166,7 @@ static void *watch_thread(void *arg)
 		handle_lease_signals();
 		behind_recall();
 		if (fds[2].revents & (POLLPRI | POLLERR))
-			handle_mount_change();
+			mount_changes_check();
 		ms = run_timeouts();
 		pthread_mutex_unlock(&deleg.lock);
 		if ((uint64_t)clock_ms() - ticked > TICK_MS) {
@@ -224,7 +205,7 @@ static int open_event_sources(void)
 	deleg.fan = fan_open();
 	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
 		return -errno;
-	return 0;
+	return mount_changes_start();
 }
 
 void deleg_start(void)

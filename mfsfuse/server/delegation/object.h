@@ -131,6 +131,8 @@ void object_add_recent(struct object *o, const char *name);
 
 /* delegations.c */
 void recall_all(struct hold *h, struct mutation *m);
+/* Recalls one name of a directory, if it is granted. */
+void recall_name(struct hold *h, const char *name);
 /* Recalls the attributes of a directory whose times a client has set. */
 void object_times_changed(struct object *o, struct mutation *m);
 void object_name_changed(struct object *o, const char *name, struct mutation *m);
@@ -157,6 +159,11 @@ void deleg_drop_disconnected(void);
 void local_changes_drain(void);
 bool local_changes_watch(struct object *o, int fd);
 void local_changes_unwatch(struct object *o);
+
+/* mount_changes.c */
+int mount_changes_start(void);
+/* Sends the recalls for any changes of the mount table since the last call. */
+void mount_changes_check(void);
 
 /* grant.c has these helpers for the grants of both directories and files. */
 
