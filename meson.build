@@ -52,6 +52,7 @@ if cc.get_id() == 'clang'
     '-Wno-implicit-fallthrough', language: 'c')
 endif
 if not sanitized and not fuzzing and get_option('optimization') not in ['0', 'plain']
+  # This also clears local arrays at each call, so large buffers on busy paths are static.
   add_project_arguments(cc.get_supported_arguments('-fhardened'), language: 'c')
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 endif

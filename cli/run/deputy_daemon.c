@@ -261,7 +261,7 @@ static bool run_direct(struct deputy *d)
 
 static int send_frame(struct deputy *d, struct chan *c, const struct link_frame *f)
 {
-	uint8_t body[LINK_BODY_MAX];
+	static uint8_t body[LINK_BODY_MAX];
 
 	if (f->len > LINK_DATA_MAX)
 		return -EMSGSIZE;

@@ -120,7 +120,7 @@ int deputy_input_wanted(struct deputy *d, unsigned int stream)
 void deputy_input_read(struct deputy *d, unsigned int stream)
 {
 	struct deputy_input *in = &d->inputs[stream];
-	uint8_t buf[READ_SIZE];
+	static uint8_t buf[READ_SIZE];
 	const size_t len = MIN(input_room(d, stream), sizeof(buf));
 	ssize_t n;
 

@@ -76,7 +76,7 @@ static size_t waiting_bytes(const struct input_peek *p)
 /* Drops @len bytes that wait in @fd, which is the input or our own pipe. */
 static bool discard(const struct input_peek *p, int fd, size_t len)
 {
-	uint8_t buf[16384];
+	static uint8_t buf[16384];
 
 	while (len) {
 		const ssize_t n = p->is_socket

@@ -220,7 +220,7 @@ static bool has_room_for_piece(const struct streams *s, unsigned int stream)
 
 static void take_pipe(struct streams *s, unsigned int stream)
 {
-	uint8_t buf[READ_SIZE];
+	static uint8_t buf[READ_SIZE];
 	bool more = true;
 
 	for (size_t total = 0; more && total < READ_SIZE && has_room_for_piece(s, stream);) {
@@ -247,7 +247,7 @@ static bool take_tty(struct streams *s)
 {
 	bool gone = endpoint_is_broken(s->ep, LINK_TTY_OUT);
 	size_t len = gone ? READ_SIZE : output_room(s, LINK_TTY_OUT);
-	uint8_t buf[READ_SIZE];
+	static uint8_t buf[READ_SIZE];
 	ssize_t n;
 
 	if (!len)
@@ -545,7 +545,7 @@ static void direct_event(struct ev_loop *loop, ev_io *w, int revents)
 static void fill_path(struct streams *s)
 {
 	struct chan *c = s->direct ? s->direct : daemon_chan(s->daemon);
-	uint8_t body[LINK_BODY_MAX];
+	static uint8_t body[LINK_BODY_MAX];
 	struct link_frame f;
 
 	while (s->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(s->ep, &f)) {
