@@ -133,6 +133,18 @@ static int bind_private(const char *source, const char *target)
 	return 0;
 }
 
+/* Each path through the top of /mfs waits for mosix-mfs, so this one starts at the job's root. */
+static int bind_by_short_path(const struct container *c, const char *source, const char *target)
+{
+	_cleanup_free_ char *path = NULL;
+
+	if (!c->far_tree || !path_is_within(source, c->far_tree))
+		return bind_private(source, target);
+	return path_join(&path, c->root, source + strlen(c->far_tree)) < 0
+		       ? -ENOMEM
+		       : bind_private(path, target);
+}
+
 /* Binds @source for the job's mount point @point. The mount's key is @kind followed by @point. */
 static int build_bind(struct container *c, const char *kind, const char *source, const char *point,
 		      bool of_home, struct err *e)
@@ -147,7 +159,7 @@ static int build_bind(struct container *c, const char *kind, const char *source,
 	if (path_join(&key, kind, point) < 0 ||
 	    asprintf(&target, "%s/ext/bind.%zu", c->dir, c->mount_count) < 0)
 		return -ENOMEM;
-	r = bind_private(source, target);
+	r = bind_by_short_path(c, source, target);
 	if (r >= 0)
 		r = container_add(c, key, point, target, of_home);
 	return r < 0 ? err_sys(e, r, "cannot bind %s, the job's %s", source, point) : 0;
@@ -471,6 +483,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	r = bind_private(t->tree, c->root);
 	if (r < 0)
 		return err_sys(e, r, "cannot bind %s, the home node's tree", t->tree);
+	c->far_tree = t->tree[1] ? strdup(t->tree) : NULL;
 	r = build_binds(c, t, e);
 	if (r >= 0)
 		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
@@ -499,6 +512,7 @@ static void container_done(struct container *c)
 	if (c->root)
 		(void)umount2(c->root, MNT_DETACH);
 	free(c->mounts);
+	free(c->far_tree);
 	free(c->root);
 	free(c->dir);
 	*c = (struct container){0};

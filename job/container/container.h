@@ -30,6 +30,7 @@
 struct container {
 	char *dir;
 	char *root;
+	char *far_tree;              /* away from home: the path that is bound at @root */
 	struct engine_mount *mounts; /* in mount order */
 	size_t mount_count;
 };

@@ -43,7 +43,7 @@ struct child {
 	const struct container_start *s;
 	int spec_fd;
 	int error_fd; /* write end */
-	int go_fd; /* delivers a byte after the parent's privileged setup, and after add_mounts() */
+	int go_fd; /* delivers a byte when the child may mount, and another when it may execute */
 	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
 
@@ -156,14 +156,6 @@ static int child_fds(const struct child *k)
 	return close_range(LINK_STREAM_END, ~0U, 0) < 0 ? errno : 0;
 }
 
-/* Lets the other process go on, and waits for its next byte. Returns false if it has ended. */
-static bool take_turns(int fd)
-{
-	char byte = 0;
-
-	return send(fd, &byte, 1, MSG_NOSIGNAL) == 1 && fd_read_full(fd, &byte, 1) == 0;
-}
-
 static void exec_init(struct child *k)
 {
 	static char *const argv[] = {(char *)"mosix-init", NULL}, *const envp[] = {NULL};
@@ -186,10 +178,13 @@ static void child_run(struct child *k)
 	if (read(k->go_fd, &byte, 1) != 1)
 		_exit(125);
 	r = container_enter(k->c, k->s, &detail);
+	/* Even after a failure, wait until the parent has finished its work on this process. */
+	if (k->s->add_mounts)
+		(void)send(k->go_fd, &(char){r == 0}, 1, MSG_NOSIGNAL);
+	if (read(k->go_fd, &byte, 1) != 1)
+		_exit(125);
 	if (r)
 		child_fail(k, INIT_STAGE_CONTAINER, detail, r);
-	if (k->s->add_mounts && !take_turns(k->go_fd))
-		_exit(125);
 	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
 		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
 	exec_init(k);
@@ -245,22 +240,24 @@ static int write_proc(pid_t pid, const char *name, const char *text)
 	return file_write_at(AT_FDCWD, proc_path(pid, "%s", name).s, text);
 }
 
+static int map_users(pid_t pid, struct err *e)
+{
+	int r = write_proc(pid, "uid_map", "0 0 4294967295");
+
+	if (r >= 0)
+		r = write_proc(pid, "gid_map", "0 0 4294967295");
+	return r < 0 ? err_sys(e, r, "cannot map the job's users") : 0;
+}
+
 /*
- * Applies the settings that need privileges outside the job's user namespace: the identity maps, a
- * higher priority than the guest's, and hard limits above the guest's. mosix-init sets the exact
- * limits.
+ * Applies the settings that need privileges outside the job's user namespace: a higher priority
+ * than the guest's, and hard limits above the guest's. mosix-init sets the exact limits.
  */
 static int apply_privileged_setup(pid_t pid, const struct container_start *s, struct err *e)
 {
 	const struct init_spec *spec = s->spec;
-	int r;
+	int r = write_proc(pid, "oom_score_adj", "0");
 
-	r = write_proc(pid, "uid_map", "0 0 4294967295");
-	if (r >= 0)
-		r = write_proc(pid, "gid_map", "0 0 4294967295");
-	if (r < 0)
-		return err_sys(e, r, "cannot map the job's users");
-	r = write_proc(pid, "oom_score_adj", "0");
 	if (r >= 0 && setpriority(PRIO_PROCESS, (id_t)pid, s->nice) < 0 && errno != EACCES)
 		r = -errno;
 	for (size_t i = 0; r >= 0 && i < spec->limit_count; i++) {
@@ -290,18 +287,27 @@ static int spec_file(const struct init_spec *spec)
 	return fd;
 }
 
-static int release_child(int go, pid_t pid, const struct container_start *s, struct err *e)
+static int release_child(int go, struct err *e)
 {
-	int r = 0;
+	return send(go, "", 1, MSG_NOSIGNAL) == 1
+		       ? 0
+		       : err_sys(e, -errno, "the job's first process is gone");
+}
 
-	if (s->add_mounts) {
-		if (!take_turns(go))
-			return 0; /* the child has reported its error */
+static int set_up_child(int go, pid_t pid, const struct container_start *s, struct err *e)
+{
+	char has_entered = false;
+	int r = map_users(pid, e);
+
+	if (r >= 0 && s->set_up_network)
+		r = s->set_up_network(s->arg, pid, e);
+	if (r >= 0)
+		r = release_child(go, e);
+	if (r >= 0)
+		r = apply_privileged_setup(pid, s, e);
+	if (r >= 0 && s->add_mounts && fd_read_full(go, &has_entered, 1) == 0 && has_entered)
 		r = s->add_mounts(s->mounts_arg, pid, e);
-	}
-	if (r >= 0 && send(go, "", 1, MSG_NOSIGNAL) != 1)
-		r = err_sys(e, -errno, "the job's first process is gone");
-	return r;
+	return r < 0 ? r : release_child(go, e);
 }
 
 int container_start(const struct container *c, const struct container_start *s, pid_t *ret_pid,
@@ -331,11 +337,7 @@ int container_start(const struct container *c, const struct container_start *s, 
 		pid = -ECHILD;
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = s->joins ? 0 : apply_privileged_setup(pid, s, e);
-	if (r >= 0 && s->set_up_network)
-		r = s->set_up_network(s->arg, pid, e);
-	if (r >= 0 && !s->joins)
-		r = release_child(go_write, pid, s, e);
+	r = s->joins ? 0 : set_up_child(go_write, pid, s, e);
 	if (r < 0) {
 		kill(pid, SIGKILL);
 		child_wait(pid);

@@ -54,6 +54,7 @@ static int look_up_in_hidden(struct request *rq, const char *name, struct reply 
 	if (top < 0 || inode_describe(rq->s, server.root, top, true, &a) < 0 ||
 	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, top, name))
 		return -ENOENT;
+	grant_name(rq, top, name, rp);
 	r = request_become(rq);
 	if (r < 0)
 		return r;
