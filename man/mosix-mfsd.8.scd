@@ -31,9 +31,8 @@ The server delegates names and files to clients for caching (see *mosix-consiste
 *fanotify*(7) and file leases report local changes to them. That is the case on ext4, xfs, btrfs,
 f2fs and tmpfs. A local process that opens a delegated file for writing waits until the clients have
 returned the delegation. This usually takes well under a millisecond, or two seconds if a client is
-dead. The server recalls all delegations when a file system is mounted or unmounted, and when
-changes occur faster than it can report them. It uses an eighth of its file descriptors for
-delegated files, and these do not prevent unmounting.
+dead. The server recalls all delegations when changes occur faster than it can report them. It uses
+an eighth of its file descriptors for delegated files, and these do not prevent unmounting.
 
 A served file system can be unmounted when no other node has a file open on it or has used it in the
 last few seconds.

@@ -258,7 +258,8 @@ static ssize_t read_some(struct chan *c)
 	if (n == -EAGAIN)
 		/* After a write error, expect no more input either. */
 		return c->write_end;
-	if (n == 0)
+	/* TLS can bring the end together with the last frames. A later read finds it again. */
+	if (n == 0 && frame_status(c) <= 0)
 		return buf_len(&c->in) ? -ECONNRESET : -EPIPE;
 	if (n > 0)
 		c->in.tail += (size_t)n;

@@ -342,6 +342,8 @@ bool inode_is_at(struct inode *i, uint64_t parent, const char *name);
 uint64_t inode_unused_id(void);
 /* Returns a counted reference to the directory where the inode was last found, or NULL. */
 struct inode *inode_parent(struct inode *i);
+/* True if @test passes for each directory from there up to the peer's "/". It may take no lock. */
+bool inode_all_above(const struct inode *i, bool (*test)(const struct inode *dir));
 /* Like inode_parent(), and copies the name under which the inode was last found. */
 struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1]);
 /*

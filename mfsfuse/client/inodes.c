@@ -7,6 +7,7 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utlist.h>
@@ -439,6 +440,20 @@ struct inode *inode_parent(struct inode *i)
 {
 	LOCK_SCOPE(&lock);
 	return i->place ? counted(find_id(i->place->parent)) : NULL;
+}
+
+bool inode_all_above(const struct inode *i, bool (*test)(const struct inode *dir))
+{
+	LOCK_SCOPE(&lock);
+	/* Places that are out of date can form a loop. */
+	for (int depth = 0; depth < PATH_MAX / 2 && i->place; depth++) {
+		i = find_id(i->place->parent);
+		if (!i || !i->peer || !test(i))
+			return false;
+		if (i->fh.kind == MFS_FH_ROOT)
+			return true;
+	}
+	return false;
 }
 
 struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1])

@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -47,7 +48,9 @@ struct conn {
 	atomic_bool dead;
 	bool handshake_done; /* the handshake is done; set before there is a second thread */
 	unsigned int key;
-	int epoll; /* disarmed while a thread reads */
+	int epoll;        /* disarmed while a thread reads */
+	int always_ready; /* an eventfd in that set, which is armed for data that TLS has buffered
+			   */
 	_Atomic int64_t
 		last_request_ms;   /* clock_ms() of the last request; 0 while a thread reads */
 	pthread_mutex_t send_lock; /* held while writing to the stream */
@@ -73,6 +76,7 @@ void conn_put(struct conn *c)
 	if (c->s)
 		session_put(c->s);
 	fd_close(c->epoll);
+	fd_close(c->always_ready);
 	pthread_mutex_destroy(&c->send_lock);
 	callbacks_done(&c->callbacks);
 	free(c);
@@ -409,18 +413,24 @@ static int conn_thread_start(struct conn *c)
 	return r;
 }
 
-/*
- * Lets the next thread read. The socket does not show data that TLS has already buffered, so in
- * that case EPOLLOUT wakes a thread.
- */
+/* Lets the next thread read. */
 static int conn_arm(struct conn *c, int how)
 {
 	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT};
+	const int fd = stream_pending(c->stream) ? c->always_ready : stream_fd(c->stream);
 
-	if (stream_pending(c->stream))
-		e.events |= EPOLLOUT;
 	atomic_store(&c->last_request_ms, clock_ms());
-	return epoll_ctl(c->epoll, how, stream_fd(c->stream), &e) < 0 ? -errno : 0;
+	return epoll_ctl(c->epoll, how, fd, &e) < 0 ? -errno : 0;
+}
+
+static int conn_make_epoll(struct conn *c)
+{
+	c->epoll = epoll_create1(EPOLL_CLOEXEC);
+	c->always_ready = eventfd(1, EFD_CLOEXEC);
+	if (c->epoll < 0 || c->always_ready < 0 ||
+	    epoll_ctl(c->epoll, EPOLL_CTL_ADD, c->always_ready, &(struct epoll_event){0}) < 0)
+		return -errno;
+	return conn_arm(c, EPOLL_CTL_ADD);
 }
 
 /*
@@ -524,9 +534,7 @@ static int conn_thread_init(struct conn *c)
 		atomic_fetch_sub(&handshakes, 1);
 		c->handshake_done = r == 0;
 		if (r == 0)
-			c->epoll = epoll_create1(EPOLL_CLOEXEC);
-		if (r == 0)
-			r = c->epoll < 0 ? -errno : conn_arm(c, EPOLL_CTL_ADD);
+			r = conn_make_epoll(c);
 		if (r == 0)
 			r = callback_thread_start(c);
 	}
@@ -560,7 +568,7 @@ int conn_start(struct stream *st, unsigned int key)
 	c->stream = st;
 	c->key = key;
 	atomic_store(&c->refs, 1);
-	c->epoll = -1;
+	c->epoll = c->always_ready = -1;
 	pthread_mutex_init(&c->send_lock, NULL);
 	callbacks_init(&c->callbacks);
 	r = conn_thread_start(c);

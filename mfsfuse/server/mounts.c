@@ -310,6 +310,7 @@ static int open_mount_root(const struct mnt *m)
 static int mount_open(struct mnt *m)
 {
 	_cleanup_fd_ int fd = open_mount_root(m);
+	struct statx stx;
 	struct stat st;
 	int r;
 
@@ -322,6 +323,11 @@ static int mount_open(struct mnt *m)
 	if (r < 0)
 		return -ESTALE;
 	m->fd = r;
+	/* After a restart, handles lead here before any lookup does. */
+	if (!m->unique_id &&
+	    statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID_UNIQUE, &stx) == 0 &&
+	    stx.stx_mask & STATX_MNT_ID_UNIQUE)
+		(void)assign_unique_id(fd, stx.stx_mnt_id);
 	return 0;
 }
 

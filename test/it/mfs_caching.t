@@ -194,12 +194,12 @@ before = resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
 for i in range(200): $1
 print(resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw - before)'"
 }
+hardly_waits() { assert_between "$(waits "$1")" 0 20 "waits for $1"; }
 no_waits() {
 	fresh 'ln -s target link'
 	lab sh n1 install -m 644 /etc/passwd $home/roots
-	wait_until_delegable
-	assert_between "$(waits 'os.readlink("link")')" 0 20 "waits for readlink"
-	assert_between "$(waits 'os.close(os.dup(fds[1]))')" 0 20 "waits for close"
+	wait_for 10 hardly_waits 'os.readlink("link")'
+	wait_for 10 hardly_waits 'os.close(os.dup(fds[1]))'
 	away 'python3 -c "import fcntl; f = open(\"roots\"); fcntl.lockf(f, fcntl.LOCK_SH)"'
 	wait_for 10 lab sh n1 python3 -c "import fcntl; f = open('$home/roots', 'a'); fcntl.lockf(f, fcntl.LOCK_EX | fcntl.LOCK_NB)"
 	away 'ln -sf other link' n3
@@ -207,14 +207,15 @@ no_waits() {
 }
 try "the kernel reads links and closes root's files by itself, and their locks still end" no_waits
 
-private_link() {
-	fresh 'mkdir -m 700 own; ln -s secret own/link'
+private_link() { # PATH
+	fresh "mkdir -m 700 own; mkdir own/open; ln -s secret $1"
 	wait_until_delegable
-	assert_eq "$(away 'readlink own/link')" secret
-	assert_match "$(lab sh -u bob n2 readlink -v "$far/own/link" 2>&1)" 'Permission denied'
-	assert_eq "$(away 'readlink own/link')" secret
+	assert_eq "$(away "readlink $1")" secret
+	assert_match "$(lab sh -u bob n2 readlink -v "$far/$1" 2>&1)" 'Permission denied'
+	assert_eq "$(away "readlink $1")" secret
 }
-try "a cached link in a private directory stays private" private_link
+try "a cached link in a private directory stays private" private_link own/link
+try "... and so does one further down" private_link own/open/link
 
 # ---------------------------------------------------------------- making files
 

@@ -63,13 +63,14 @@ static void invalidate(struct inode *i, off_t offset)
 }
 
 /*
- * A directory's pages hold its entries and are always dropped. A file's pages are dropped only on
+ * The pages of a directory or a link are always dropped. A file's pages are dropped only on
  * the server's recall, so that a job whose home is unreachable can go on using its mappings. They
  * are validated at the next read or open, as for files that are not delegated.
  */
 static bool drops_pages(const struct invalidation *inv)
 {
-	return inode_is_dir(inv->inode) || (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
+	return inode_is_dir(inv->inode) || S_ISLNK(inode_attr(inv->inode).mode) ||
+	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
 }
 
 static void carry_out(struct invalidation *inv)
@@ -316,6 +317,12 @@ bool deleg_was_searchable(const struct inode *dir)
 {
 	LOCK_SCOPE(&dir->peer->lock);
 	return dir->search_grant;
+}
+
+bool deleg_may_reach(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return inode_all_above(i, is_open_to_all);
 }
 
 static bool changes_directory(const struct call *c)

@@ -70,6 +70,8 @@ void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi);
 bool deleg_may_search(struct inode *dir);
 /* The same, but a grant counts even if it has lapsed with the connection. */
 bool deleg_was_searchable(const struct inode *dir);
+/* Returns true if everybody may search all directories above the inode. */
+bool deleg_may_reach(const struct inode *i);
 /* Returns true if the inode may be opened without asking the server. Needs the peer's lock. */
 bool deleg_may_open(const struct inode *i);
 /*

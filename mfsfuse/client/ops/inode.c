@@ -35,6 +35,9 @@ struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, doub
 	};
 
 	attr_to_stat(a, &e.attr);
+	/* The kernel reads a cached link for anybody, so only its lookup can refuse a user. */
+	if (S_ISLNK(a->mode) && !deleg_may_reach(i))
+		e.entry_timeout = 0.0;
 	if (a->flags & MFS_ATTR_FIXED)
 		e.entry_timeout = e.attr_timeout = FIXED_SECONDS;
 	return e;

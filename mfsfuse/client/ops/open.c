@@ -512,6 +512,7 @@ static int restore_file(void *data)
 	f->gid = rec->gid;
 	f->dir = rec->dir;
 	f->local = rec->local;
+	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
 	f->rec = rec;
 	rec->file = f;
 	unsynced_open(f);

@@ -45,13 +45,16 @@ static void done_readlink(struct call *c, struct result *r)
 	char target[MFS_TARGET_MAX + 1];
 
 	take_link_target(c, r, target);
-	if (r->err || !c->req)
+	if (r->err || !c->req) {
 		done_err(c, r);
-	else
+	} else if (c->inode->fh.kind == MFS_FH_HANDLE) {
 		fuse_reply_readlink(c->req, target);
-	/* Without handles, as on sshfs, a new link may have the inode of the old one. */
-	if (!r->err && c->inode->fh.kind != MFS_FH_HANDLE)
+	} else {
+		/* Without handles, as on sshfs, a new link may have the inode of the old one. */
+		deleg_keep(c->inode);
+		fuse_reply_readlink(c->req, target);
 		deleg_drop_link(c->inode);
+	}
 }
 
 static void done_last_readlink(struct call *c, struct result *r)

@@ -59,6 +59,8 @@ static int look_up_in_hidden(struct request *rq, const char *name, struct reply 
 	if (r < 0)
 		return r;
 	fd = openat(top, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0 && errno != ENOENT)
+		rp->h.b = 0; /* the error may pass */
 	r = fd < 0 ? -ENOENT : inode_describe(rq->s, top, fd, false, &a);
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
