@@ -35,11 +35,40 @@ static void give_back(uint32_t pid)
 		(void)write_last_pid(pid - 1);
 }
 
+struct visit {
+	uint32_t value;
+	bool gives_back;
+	int answer_fd;
+};
+
+static int visit_namespace(void *arg)
+{
+	const struct visit *v = arg;
+	const uint32_t pid = (uint32_t)getpid();
+
+	if (v->gives_back)
+		give_back(pid);
+	return (v->value && write_last_pid(v->value) < 0) ||
+	       fd_write_full(v->answer_fd, &pid, sizeof(pid)) < 0;
+}
+
+/* A running job of root could kill the child at any point, so that one shares no memory. */
+static pid_t start_visit(struct visit v)
+{
+	pid_t child;
+
+	if (!v.gives_back)
+		return child_vfork(visit_namespace, &v);
+	child = child_fork(&(struct child_setup){0}, NULL);
+	if (child == 0)
+		_exit(visit_namespace(&v));
+	return child;
+}
+
 static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 {
 	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
 	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
-	uint32_t pid = 0;
 	int p[2], status;
 	pid_t child;
 
@@ -48,15 +77,7 @@ static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 	_cleanup_fd_ int rd = p[0], wr = p[1];
 	if (setns(target, CLONE_NEWPID) < 0)
 		return -errno;
-	child = child_fork(&(struct child_setup){0}, NULL);
-	if (child == 0) {
-		pid = (uint32_t)getpid();
-		if (gives_back)
-			give_back(pid);
-		if (value && write_last_pid(value) < 0)
-			_exit(1);
-		_exit(fd_write_full(wr, &pid, sizeof(pid)) < 0);
-	}
+	child = start_visit((struct visit){value, gives_back, wr});
 	if (setns(own, CLONE_NEWPID) < 0)
 		return -errno;
 	if (child < 0)
@@ -65,7 +86,6 @@ static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 	status = child_wait(child);
 	if (status)
 		return status < 0 ? status : -EIO;
-	*ret_pid = pid;
 	return fd_read_full(rd, ret_pid, sizeof(*ret_pid));
 }
 

@@ -17,11 +17,11 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
-static int clear_nosymfollow(int ns)
+static int clear_nosymfollow(void *ns)
 {
 	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
 
-	if (setns(ns, CLONE_NEWNS) < 0 ||
+	if (setns(*(const int *)ns, CLONE_NEWNS) < 0 ||
 	    mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attr, sizeof(attr)) < 0)
 		return errno;
 	return 0;
@@ -35,9 +35,7 @@ int symlinks_follow(pid_t init)
 
 	if (ns < 0)
 		return -errno;
-	pid = child_fork(&(struct child_setup){0}, NULL);
-	if (pid == 0)
-		_exit(clear_nosymfollow(ns));
+	pid = child_vfork(clear_nosymfollow, &ns);
 	status = pid < 0 ? pid : child_wait(pid);
 	if (status < 0)
 		return status;

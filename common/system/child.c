@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/param.h>
@@ -19,6 +20,12 @@
 
 /* A child that waits for a file server may not die at all, and is then left behind. */
 #define DEATH_MS 1000
+#define VFORK_STACK_BYTES (32 << 10)
+#ifdef __SANITIZE_THREAD__
+#define VFORK_FLAGS 0 /* it takes each clone() for a fork */
+#else
+#define VFORK_FLAGS (CLONE_VM | CLONE_VFORK)
+#endif
 
 static void close_fds_except(int low, int high)
 {
@@ -69,6 +76,21 @@ pid_t child_fork(const struct child_setup *setup, int *ret_pidfd)
 		return -errno;
 	if (pid == 0)
 		set_up_child(setup, parent);
+	return pid;
+}
+
+pid_t child_vfork(int (*fn)(void *arg), void *arg)
+{
+	_Alignas(16) char stack[VFORK_STACK_BYTES];
+	sigset_t all, before;
+	pid_t pid;
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &before);
+	pid = clone(fn, stack + sizeof(stack), VFORK_FLAGS | SIGCHLD, arg);
+	if (pid < 0)
+		pid = -errno;
+	sigprocmask(SIG_SETMASK, &before, NULL);
 	return pid;
 }
 

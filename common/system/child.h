@@ -34,6 +34,12 @@ struct child_setup {
 pid_t child_fork(const struct child_setup *setup, int *ret_pidfd);
 
 /*
+ * Calls @fn in a child that may share the caller's memory, which spares the copy. @fn returns the
+ * exit code; it must be short, and neither allocate nor lock. Returns the pid or a negative errno.
+ */
+pid_t child_vfork(int (*fn)(void *arg), void *arg);
+
+/*
  * Runs argv[0], which is searched in PATH unless it has a slash, with no signal blocked. The
  * program gets @in, @out and @err as its descriptors 0, 1 and 2; -1 leaves it the caller's. Returns
  * the pid, or a negative errno, also if the program cannot be executed. Does not copy the caller's
