@@ -261,14 +261,12 @@ static bool run_direct(struct deputy *d)
 
 static int send_frame(struct deputy *d, struct chan *c, const struct link_frame *f)
 {
-	static uint8_t body[LINK_BODY_MAX];
+	uint8_t head[LINK_REF + LINK_HEADER];
 
 	if (f->len > LINK_DATA_MAX)
 		return -EMSGSIZE;
-	link_frame_pack(d->job, d->gen, f, body);
-	if (f->len)
-		memcpy(body + LINK_REF + LINK_HEADER, f->data, f->len);
-	return chan_send(c, MOSIX__MSG_TYPE__MSG_LINK, body, LINK_REF + LINK_HEADER + f->len, -1);
+	link_frame_pack(d->job, d->gen, f, head);
+	return chan_send_parts(c, MOSIX__MSG_TYPE__MSG_LINK, head, sizeof(head), f->data, f->len);
 }
 
 static bool fill_path(struct deputy *d)

@@ -331,7 +331,8 @@ int chan_take_fd(struct chan *c)
 
 /* ------------------------------------------------------------------ output */
 
-int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int fd)
+/* Queues a frame whose body, the last @len bytes of the output, the caller has to fill. */
+static int queue_frame(struct chan *c, uint16_t type, size_t len, int fd)
 {
 	_cleanup_fd_ int copy = -1;
 	uint8_t *p;
@@ -363,10 +364,29 @@ int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int f
 	}
 	p = c->out.p + c->out.tail;
 	put_header(p, (uint32_t)len, type, fd >= 0 ? CHAN_FLAG_FD : 0);
-	if (len)
-		memcpy(p + CHAN_HEADER, body, len);
 	c->out.tail += CHAN_HEADER + len;
 	return 0;
+}
+
+int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int fd)
+{
+	const int r = queue_frame(c, type, len, fd);
+
+	if (r == 0 && len)
+		memcpy(c->out.p + c->out.tail - len, body, len);
+	return r;
+}
+
+int chan_send_parts(struct chan *c, uint16_t type, const void *head, size_t head_len,
+		    const void *rest, size_t rest_len)
+{
+	const int r = queue_frame(c, type, head_len + rest_len, -1);
+
+	if (r == 0 && head_len)
+		memcpy(c->out.p + c->out.tail - rest_len - head_len, head, head_len);
+	if (r == 0 && rest_len)
+		memcpy(c->out.p + c->out.tail - rest_len, rest, rest_len);
+	return r;
 }
 
 /*

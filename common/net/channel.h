@@ -93,6 +93,9 @@ int chan_take_fd(struct chan *c);
  * -ENOMEM, or the error that broke the channel.
  */
 int chan_send(struct chan *c, uint16_t type, const void *body, size_t len, int fd);
+/* The same for a body in two parts, without a descriptor. */
+int chan_send_parts(struct chan *c, uint16_t type, const void *head, size_t head_len,
+		    const void *rest, size_t rest_len);
 size_t chan_queued(const struct chan *c);
 /* True if a write has failed, so that the peer has not got the whole of the last frame. */
 bool chan_has_lost_output(const struct chan *c);

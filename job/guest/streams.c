@@ -545,16 +545,14 @@ static void direct_event(struct ev_loop *loop, ev_io *w, int revents)
 static void fill_path(struct streams *s)
 {
 	struct chan *c = s->direct ? s->direct : daemon_chan(s->daemon);
-	static uint8_t body[LINK_BODY_MAX];
+	uint8_t head[LINK_REF + LINK_HEADER];
 	struct link_frame f;
 
 	while (s->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(s->ep, &f)) {
-		link_frame_pack(s->copy->job, s->copy->gen, &f, body);
-		if (f.len)
-			memcpy(body + LINK_REF + LINK_HEADER, f.data, f.len);
+		link_frame_pack(s->copy->job, s->copy->gen, &f, head);
 		/* The next read reports a broken channel. */
-		if (chan_send(c, MOSIX__MSG_TYPE__MSG_LINK, body, LINK_REF + LINK_HEADER + f.len,
-			      -1) < 0)
+		if (chan_send_parts(c, MOSIX__MSG_TYPE__MSG_LINK, head, sizeof(head), f.data,
+				    f.len) < 0)
 			break;
 	}
 	/* Save the loop a turn. A full queue needs that turn, to be filled again. */

@@ -18,8 +18,8 @@ int fifo_put(struct fifo *f, const void *data, size_t len, size_t max)
 		return -ENOBUFS;
 	if (!len)
 		return 0;
-	/* Compact only if that frees at least as many bytes as it copies. */
-	if (f->size - f->head - f->len < len && f->head >= f->len) {
+	/* Compact only if that frees at least twice as many bytes as it copies. */
+	if (f->size - f->head - f->len < len && f->head >= 2 * f->len) {
 		if (f->len)
 			memmove(f->buf, f->buf + f->head, f->len);
 		f->head = 0;
