@@ -25,6 +25,12 @@ bench_lab() {
 	lab up "$@" --reuse >&2
 }
 
+# requests: prints how many requests n1's file server has answered
+requests() {
+	sleep 2 # the counters lag
+	lab sh n1 mosixctl metrics | awk '/^mosix_mfs_requests_total/ && !/"ping"/ { sum += $2 } END { print sum + 0 }'
+}
+
 # bench_tool NODE NAME: compiles NAME.c of this folder into /root/NAME on NODE
 bench_tool() {
 	local n=$1 tool=$2

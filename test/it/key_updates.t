@@ -32,6 +32,7 @@ pipes_and_files() {
 try "pipes and files work in both directions at once" pipes_and_files
 
 memory() {
+	needs_moves
 	lab push n1 "$test_dir/../payload/fill.py" "$job_base/fill.py"
 	job_start keys -n n1 -- "$job_base/fill.py noise 16"
 	wait_for 30 job_more_lines keys 0

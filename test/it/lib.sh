@@ -91,6 +91,11 @@ needs_repeats() {
 		lab sh n1 sh -c '! journalctl -u mosixd --no-pager | grep -q "cannot repeat its requests"'
 }
 
+needs_moves() {
+	[[ ! ${LAB_MESON_ARGS:-} =~ sanitize=thread ]] ||
+		skip "ThreadSanitizer adds a thread to each forked process, which then cannot enter a job's mounts"
+}
+
 lab_up_or_end() {
 	lab up "$@" >"$test_tmp/up" 2>&1 || {
 		echo "not ok 1 - the lab comes up"

@@ -338,8 +338,7 @@ try "on a nearly full disk, the failing write itself reports ENOSPC" full_disk
 
 moves_while_writing() {
 	local job node
-	[[ ! ${LAB_MESON_ARGS:-} =~ sanitize=thread ]] ||
-		skip "ThreadSanitizer adds a thread to each forked process, which then cannot enter a job's mounts"
+	needs_moves
 	fresh
 	job=$(lab sh -u alice n1 env -C $home mosix-run -d -n n2 python3 -c '
 import os
