@@ -27,11 +27,14 @@
  */
 #define UNREAD_FIRST_SECONDS 0.001
 #define UNREAD_LAST_SECONDS 0.25
+/* A job that has read a whole window reads in bulk, and gets one acknowledgement for this much. */
+#define BULK_ACK_BYTES (LINK_WINDOW / 2)
 
 struct input {
 	bool write_waits; /* the job's pipe or terminal takes no more now */
 	bool has_unread;  /* the job's pipe may hold some */
 	uint64_t unread;  /* that many bytes at the last look */
+	uint64_t acked;   /* bytes that the job had read when the link could last say so */
 };
 
 struct streams {
@@ -44,6 +47,7 @@ struct streams {
 	ev_io pipe_io[LINK_STREAM_END], tty_io;
 	struct input inputs[LINK_STREAM_END];
 	ev_timer unread_timer;
+	ev_timer ack_timer;                   /* runs while acknowledgements are held */
 	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
 	bool ended;                           /* init is gone; only remaining output is relayed */
 
@@ -157,6 +161,41 @@ static void unread_event(struct ev_loop *loop, ev_timer *w, int revents)
 	w->repeat = MIN(w->repeat * 1.5, UNREAD_LAST_SECONDS);
 }
 
+static void release_acks(struct streams *s, unsigned int stream)
+{
+	struct input *in = &s->inputs[stream];
+
+	in->acked = endpoint_delivered_total(s->ep, stream) - in->unread;
+	endpoint_hold_acks(s->ep, stream, false);
+}
+
+static void ack_event(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct streams *s = w->data;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i))
+			release_acks(s, i);
+}
+
+/* Each acknowledgement costs the deputy a dozen calls. It can wait while the job has input left. */
+static void batch_acks(struct streams *s, unsigned int stream)
+{
+	const struct input *in = &s->inputs[stream];
+	const uint64_t taken = endpoint_delivered_total(s->ep, stream) - in->unread;
+
+	if (!s->direct || !in->has_unread || taken < LINK_WINDOW || taken == in->acked ||
+	    taken - in->acked >= BULK_ACK_BYTES) {
+		release_acks(s, stream);
+		return;
+	}
+	endpoint_hold_acks(s->ep, stream, true);
+	if (!ev_is_active(&s->ack_timer)) {
+		ev_timer_set(&s->ack_timer, UNREAD_FIRST_SECONDS, 0);
+		ev_timer_start(event_loop, &s->ack_timer);
+	}
+}
+
 static void give_input(struct streams *s, unsigned int stream)
 {
 	struct input *in = &s->inputs[stream];
@@ -198,6 +237,7 @@ static void give_inputs(struct streams *s)
 		give_input(s, i);
 		if (s->inputs[i].has_unread)
 			watch_unread(s, i);
+		batch_acks(s, i);
 		any_unread |= s->inputs[i].has_unread;
 	}
 	if (!any_unread)
@@ -731,6 +771,7 @@ struct streams *streams_new(const struct job_copy *copy, struct daemon_connectio
 	ev_io_init(&s->tty_io, tty_event, -1, 0);
 	ev_io_init(&s->direct_io, direct_event, -1, 0);
 	ev_timer_init(&s->unread_timer, unread_event, 0, 0);
-	s->tty_io.data = s->direct_io.data = s;
+	ev_timer_init(&s->ack_timer, ack_event, 0, 0);
+	s->tty_io.data = s->direct_io.data = s->ack_timer.data = s;
 	return steal_ptr(s);
 }

@@ -212,6 +212,11 @@ void endpoint_set_unread(struct endpoint *ep, unsigned int stream, uint64_t unre
 	in->unread = unread;
 }
 
+void endpoint_hold_acks(struct endpoint *ep, unsigned int stream, bool hold)
+{
+	receiver_of(ep, stream)->holds_acks = hold;
+}
+
 bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream)
 {
 	const struct receiver *in = receiver_of(ep, stream);
@@ -524,15 +529,29 @@ static void next_hello(struct endpoint *ep, struct link_frame *ret)
 	ep->hello_due = false;
 }
 
-static bool next_from_receiver(struct receiver *in, uint8_t stream, struct link_frame *ret)
+/* Returns true if data, an end of file or a control message is unsent. */
+static bool has_news(const struct endpoint *ep)
 {
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		if (o->sent < o->base + o->queue.len || (o->eof && !o->eof_sent && !o->eof_acked))
+			return true;
+	}
+	return ep->control_sent < ep->out.last;
+}
+
+static bool next_from_receiver(struct endpoint *ep, uint8_t stream, struct link_frame *ret)
+{
+	struct receiver *in = &ep->streams[stream].in;
+
 	if (in->broken_due) {
 		*ret = (struct link_frame){
 			.kind = LINK_BROKEN, .stream = stream, .seq = in->consumed};
 		in->broken_due = false;
 		return true;
 	}
-	if (in->ack_due) {
+	if (in->ack_due && (!in->holds_acks || has_news(ep))) {
 		*ret = (struct link_frame){.kind = LINK_ACK, .stream = stream};
 		ret->seq = in->delivered - in->unread;
 		ret->arg = in->eof_delivered && !in->unread ? LINK_ACK_EOF : 0;
@@ -619,7 +638,7 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 	if (!ep->synced)
 		return false;
 	for (uint8_t s = 0; s < ep->stream_end; s++)
-		if (!is_sender(ep, s) && next_from_receiver(&ep->streams[s].in, s, ret))
+		if (!is_sender(ep, s) && next_from_receiver(ep, s, ret))
 			return true;
 	if (next_control(ep, ret))
 		return true;

@@ -117,6 +117,11 @@ uint64_t endpoint_delivered_total(const struct endpoint *ep, unsigned int stream
  */
 void endpoint_set_unread(struct endpoint *ep, unsigned int stream, uint64_t unread);
 /*
+ * While @hold is set, the stream's acknowledgement goes only ahead of data or a control message,
+ * which may tell somebody that the job has read. endpoint_pack() does not save this.
+ */
+void endpoint_hold_acks(struct endpoint *ep, unsigned int stream, bool hold);
+/*
  * True if the peer sent EOF and all data was delivered, until endpoint_end_delivered() is called.
  */
 bool endpoint_is_at_end(const struct endpoint *ep, unsigned int stream);

@@ -25,6 +25,7 @@ struct receiver {
 	uint64_t unread;    /* the last of those, which the job has not read yet */
 	bool eof;           /* the stream ends after the queued bytes */
 	bool eof_delivered; /* the EOF was delivered */
+	bool holds_acks;
 	bool broken;
 	bool broken_acked;        /* the sender has acknowledged BROKEN */
 	uint64_t consumed;        /* once broken: bytes that the reader consumed */

@@ -359,6 +359,30 @@ static void test_window(void **state)
 	assert_int_equal(endpoint_put(p->guest, LINK_OUT, zeros, ENDPOINT_STREAM_MAX), -ENOBUFS);
 }
 
+static uint64_t taken_after_byte(struct pair *p)
+{
+	endpoint_delivered(p->guest, LINK_IN, 1);
+	exchange(p->guest, p->deputy);
+	return endpoint_taken(p->deputy, LINK_IN);
+}
+
+static void test_held_acks(void **state)
+{
+	struct pair *p = *state;
+
+	assert_int_equal(endpoint_put(p->deputy, LINK_IN, "hello", 5), 0);
+	exchange(p->guest, p->deputy);
+	endpoint_hold_acks(p->guest, LINK_IN, true);
+	assert_int_equal(taken_after_byte(p), 0);
+	assert_int_equal(endpoint_put(p->guest, LINK_OUT, "x", 1), 0);
+	assert_int_equal(taken_after_byte(p), 2);
+	endpoint_put_eof(p->guest, LINK_OUT);
+	assert_int_equal(taken_after_byte(p), 3);
+	assert_int_equal(taken_after_byte(p), 3);
+	endpoint_hold_acks(p->guest, LINK_IN, false);
+	assert_int_equal(taken_after_byte(p), 5);
+}
+
 static void test_broken_survives_a_cut(void **state)
 {
 	struct pair *p = *state;
@@ -490,6 +514,7 @@ int main(void)
 		cmocka_unit_test(test_without_faults),
 		cmocka_unit_test(test_cuts_and_moves),
 		cmocka_unit_test_setup_teardown(test_window, pair_setup, pair_teardown),
+		cmocka_unit_test_setup_teardown(test_held_acks, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_window_size_is_the_latest, pair_setup,
