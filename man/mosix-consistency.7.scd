@@ -75,8 +75,9 @@ job the warning is in the log of its home, and for other programs in that of the
 
 A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. Other
 nodes see that shortly after the call has returned. On a file that only root may write, another
-user's *fcntl*(2) lock may also last until that last close, unless the program unlocks it. On such a
-file, *flock*(2) with LOCK_NB may take a second to fail.
+user's *fcntl*(2) lock may also last until that last close, unless the program unlocks it; a job
+that holds it for two seconds gets a warning. On such a file, *flock*(2) with LOCK_NB may take a
+second to fail.
 
 F_GETLK gives the PID of a holder on the caller's node, and 0 for one on another node. For an open
 file description lock it gives the process that took it, not -1. _/proc/locks_ and

@@ -41,7 +41,7 @@ lib_mfs_client = static_library('mfs-client',
   'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/inode_places.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',
   'client/ops/lock.c', 'client/cache/new_directories.c', 'client/cache/refused_mappings.c', 'client/ops/inode.c', 'client/ops/names.c', 'client/ops/symlink.c', 'client/peer/node_table.c',
   'client/cache/shared_pages.c', 'client/peer/thread.c', 'client/peer/recover_inodes.c', 'client/peer/reopen_files.c', 'client/inotify/replayed_ops.c', 'client/root.c', 'client/kernel_session.c', 'client/cache/cached_attributes.c', 'client/saved_state.c',
-  'client/unsynced.c', 'client/job_usage.c', 'client/peer/watchdog.c', 'client/ops/xattr.c', 'client/job_groups.c', 'client/lost_locks.c',
+  'client/unsynced.c', 'client/job_usage.c', 'client/peer/watchdog.c', 'client/ops/xattr.c', 'client/job_groups.c', 'client/lock_notices.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
 )

@@ -121,6 +121,8 @@ struct peer {
 	bool needs_reopen;   /* the server has lost our open files */
 	bool has_lost_locks; /* and our locks, which were free for a while */
 
+	atomic_bool has_watched_locks; /* see lock_notices.h */
+
 	/* Protected by the lock of inodes.c. */
 	uint64_t unknown_recall; /* number of the last recall of an unknown inode */
 
@@ -420,6 +422,7 @@ struct file {
 	unsigned int opening;            /* REOPEN calls in flight */
 	bool released;                   /* released by the kernel: start no new call on it */
 	bool flushed;                    /* a descriptor may be closed, perhaps the last */
+	int64_t locked_ms;               /* since when lock_notices.c watches its locks, or 0 */
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written */
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */

@@ -53,11 +53,12 @@ struct file_rec {
 	uint32_t uid, gid;
 	uint32_t peer;
 	bool dir;
-	bool released;        /* the kernel has released it, but the server may not know */
-	bool local;           /* the server does not know it */
-	bool no_maps;         /* it must not be mapped */
-	uint16_t write_error; /* unreported error of an early-answered write */
-	uint8_t pad[6];
+	bool released;          /* the kernel has released it, but the server may not know */
+	bool local;             /* the server does not know it */
+	bool no_maps;           /* it must not be mapped */
+	uint16_t write_error;   /* unreported error of an early-answered write */
+	bool needs_lock_notice; /* it gets no FLUSH; see lock_notices.h */
+	uint8_t pad[5];
 	uint64_t job; /* whose process opened it; 0: none, or not known */
 };
 

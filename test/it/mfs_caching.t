@@ -207,6 +207,23 @@ no_waits() {
 }
 try "the kernel reads links and closes root's files by itself, and their locks still end" no_waits
 
+lasting_lock() {
+	fresh
+	lab sh n1 install -m 644 /etc/passwd $home/roots
+	coproc at_home 'mosix-run -n n2 python3 -c "import fcntl, os, resource
+waits = lambda: resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
+while True:
+    f, before = open(\"roots\"), waits()
+    for i in range(200): os.close(os.dup(f.fileno()))
+    if waits() == before: break
+fcntl.lockf(f, fcntl.LOCK_SH)
+input()"' >"$test_tmp/output" 2>&1
+	wait_for 30 grep 'lock on roots may outlast close' "$test_tmp/output"
+	echo >&"${COPROC[1]}"
+	wait $!
+}
+try "the user hears of a lock that such a close may leave" lasting_lock
+
 private_link() { # PATH
 	fresh "mkdir -m 700 own; mkdir own/open; ln -s secret $1"
 	wait_until_delegable

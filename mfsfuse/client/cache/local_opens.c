@@ -51,7 +51,7 @@ static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_inf
 	}
 	if (!f->hh.tbl)
 		return false;
-	fi->noflush = f->flushed = may_skip_flush(f);
+	fi->noflush = f->flushed = f->rec->needs_lock_notice = may_skip_flush(f);
 	return true;
 }
 

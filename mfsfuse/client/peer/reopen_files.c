@@ -16,8 +16,8 @@
 #include "common/log.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/lock_table.h"
-#include "mfsfuse/client/lost_locks.h"
 #include "mfsfuse/client/peer/connect.h"
 
 /* A snapshot of an open file, which may be closed while it is being reopened. */
@@ -211,7 +211,7 @@ static int retake_locks(struct sync_link *w, const struct file_snapshot *a)
 static void report_locks(const struct file_snapshot *a)
 {
 	if (a->flock || a->lock_count)
-		lost_locks_report(a->job, a->inode);
+		lock_notices_lost(a->job, a->inode);
 }
 
 int reopen_files(struct peer *p, struct stream *s)

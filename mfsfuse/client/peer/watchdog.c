@@ -18,6 +18,7 @@
 #include "common/system/proc.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define TICK_MS 100
@@ -181,7 +182,7 @@ static void check_peer(struct peer *p)
 		else
 			fuse_reply_err(e.list[i].req, e.list[i].err);
 	}
-	if (e.count == BATCH)
+	if (lock_notices_check(p) || e.count == BATCH)
 		pending = true;
 }
 
