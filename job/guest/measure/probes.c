@@ -111,6 +111,9 @@ void probes_start(struct probes *p, const struct usage_numbers *n, bool has_stop
 	if (has_stopped_vfork && probe_is_due(p, &p->vforks))
 		inspector_ask(&p->vforks.inspector, &vforks_inspection, NULL, VFORK_SECONDS,
 			      on_vforks_finished);
+	/* The other probes estimate the cost of a move, and the root of a family makes none. */
+	if (p->copy->spec->spread)
+		return;
 	if (n->rss >= SMALL_BYTES && probe_is_due(p, &p->writes)) {
 		p->writes.next_ms = clock_ms() + WRITES_PAUSE_MS * (int64_t)(1 + (n->rss >> 30));
 		inspector_ask(&p->writes.inspector, &writes_inspection, NULL, MEASURE_SECONDS,
