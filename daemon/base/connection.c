@@ -26,7 +26,7 @@ static void conn_update_watcher(struct conn *c)
 
 	if ((want & POLLIN) && !(c->blocked_on && c->ready))
 		events |= EV_READ;
-	if (want & POLLOUT)
+	if ((want & POLLOUT) && !ev_is_pending(&c->flush))
 		events |= EV_WRITE;
 	if (events == (c->io.events & (EV_READ | EV_WRITE)) && ev_is_active(&c->io))
 		return;
@@ -124,6 +124,21 @@ static void conn_on_io(struct ev_loop *loop, struct ev_io *w, int revents)
 		conn_idle(c);
 }
 
+/*
+ * Writes what all other handlers of this turn have queued. Asking epoll first whether the socket is
+ * writable would cost four more calls.
+ */
+static void conn_on_flush(struct ev_loop *loop, struct ev_idle *w, int revents)
+{
+	struct conn *c = w->data;
+
+	chan_write(c->chan);
+	if (c->blocked || chan_has_lost_output(c->chan))
+		conn_kick(c);
+	else
+		conn_idle(c);
+}
+
 static int conn_check(void *arg, uint16_t type, uint32_t len)
 {
 	struct conn *c = arg;
@@ -147,7 +162,9 @@ int conn_new(struct conn **ret, struct ev_loop *loop, struct chan *chan, const s
 	if (ops->check)
 		chan_set_check(chan, conn_check, c);
 	ev_io_init(&c->io, conn_on_io, chan_fd(chan), EV_READ);
-	c->io.data = c;
+	ev_idle_init(&c->flush, conn_on_flush);
+	ev_set_priority(&c->flush, EV_MINPRI);
+	c->io.data = c->flush.data = c;
 	conn_kick(c);
 	*ret = c;
 	return 0;
@@ -158,6 +175,7 @@ struct conn *conn_free(struct conn *c)
 	if (!c || c->freed)
 		return NULL;
 	ev_io_stop(c->loop, &c->io);
+	ev_clear_pending(c->loop, &c->flush);
 	if (c->blocked_on)
 		LL_DELETE2(c->blocked_on->blocked, c, blocked_next);
 	c->blocked_on = NULL;
@@ -180,8 +198,8 @@ static int conn_after_send(struct conn *c, int r)
 {
 	if (r < 0)
 		conn_fail(c, r);
-	else if (!c->depth)
-		conn_update_watcher(c);
+	else if (!(c->io.events & EV_WRITE))
+		ev_feed_event(c->loop, &c->flush, EV_CUSTOM);
 	return r;
 }
 

@@ -46,6 +46,8 @@ struct conn {
 	const struct conn_ops *ops;
 	void *owner;
 	struct ev_io io;
+	struct ev_idle
+		flush; /* never started; pending while new output waits for its first write */
 	struct conn *blocked_on; /* reading pauses until its queue has drained */
 	struct conn *blocked;    /* connections that wait for our queue to drain */
 	struct conn *blocked_next;

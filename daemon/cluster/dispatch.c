@@ -71,16 +71,17 @@ struct queued_message *message_queue_take(struct queued_message **queue)
 /* ------------------------------------------------------------------ loopback */
 
 struct loopback {
-	struct ev_prepare prepare;
+	struct ev_idle turn; /* never started; pending while messages wait */
 	struct queued_message *queue;
 };
 
 int loopback_send(struct mosixd *d, uint16_t type, const void *body, size_t len)
 {
+	ev_feed_event(d->loop, &d->loopback->turn, EV_CUSTOM);
 	return message_queue_add(&d->loopback->queue, type, body, len);
 }
 
-static void loopback_dispatch(struct ev_loop *loop, struct ev_prepare *w, int revents)
+static void loopback_dispatch(struct ev_loop *loop, struct ev_idle *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct queued_message *m;
@@ -100,9 +101,10 @@ int loopback_new(struct mosixd *d)
 	d->loopback = calloc(1, sizeof(*d->loopback));
 	if (!d->loopback)
 		return -ENOMEM;
-	ev_prepare_init(&d->loopback->prepare, loopback_dispatch);
-	d->loopback->prepare.data = d;
-	ev_prepare_start(d->loop, &d->loopback->prepare);
+	ev_idle_init(&d->loopback->turn, loopback_dispatch);
+	/* After the other handlers, and before the connections write. */
+	ev_set_priority(&d->loopback->turn, EV_MINPRI + 1);
+	d->loopback->turn.data = d;
 	return 0;
 }
 
@@ -112,7 +114,7 @@ void loopback_free(struct mosixd *d)
 
 	if (!d->loopback)
 		return;
-	ev_prepare_stop(d->loop, &d->loopback->prepare);
+	ev_clear_pending(d->loop, &d->loopback->turn);
 	while ((m = message_queue_take(&d->loopback->queue)))
 		free(m);
 	free(d->loopback);

@@ -132,7 +132,7 @@ static void on_readable(struct ev_loop *loop, ev_io *w, int revents)
 
 bool daemon_before_wait(struct daemon_connection *d)
 {
-	if (d->chan && d->farewell_sent && !chan_queued(d->chan))
+	if (d->chan && d->farewell_sent && !chan_queued(d->chan) && !chan_has_lost_output(d->chan))
 		d->quit = true;
 	else if (d->chan)
 		watch_poll(&d->io, chan_fd(d->chan), chan_events(d->chan));

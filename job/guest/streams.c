@@ -596,7 +596,7 @@ static void fill_path(struct streams *s)
 			break;
 	}
 	/* Save the loop a turn. A full queue needs that turn, to be filled again. */
-	if (s->direct && chan_queued(c) < PATH_QUEUE)
+	if (c && chan_queued(c) < PATH_QUEUE)
 		chan_write(c);
 }
 
