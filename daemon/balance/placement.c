@@ -20,6 +20,7 @@
 #include "daemon/sample/sample.h"
 
 #define SPLIT_LOAD_MS 10000 /* for which samples may show the work for a split */
+#define SERVING_TASKS 3     /* mosixd, mosix-mfsd, and the root's guest with its search */
 
 static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struct place_request *rq)
 {
@@ -140,6 +141,21 @@ static bool can_take_running(const struct balance_view *v, const struct node_fac
 	       v->fits(v->arg, &(struct job_facts){.age_ms = 1}, n);
 }
 
+/*
+ * Returns the load that splits and the calls of split workers may cause here. If that counted, each
+ * worker that has left would drive the next one away, until home is idle and they all come back.
+ */
+static uint32_t work_for_splits(struct mosixd *d, uint64_t root, int64_t now_ms)
+{
+	unsigned int workers = 0;
+
+	if (now_ms < d->balancer->splits_until_ms)
+		return UINT32_MAX;
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		workers += j->spec->split && j->spec->parent == root;
+	return DEMAND_EXPECTED * MIN(workers, SERVING_TASKS);
+}
+
 /* Leaves out the nodes that take no children, and counts the root's processes as they are now. */
 static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct balance_view *v)
 {
@@ -153,6 +169,10 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 		    (!m->spec->split || can_take_running(v, &b->nodes[i])))
 			b->nodes[count++] = b->nodes[i];
 	v->node_count = count;
+	/* A split costs too much to swap the loads of two full nodes. */
+	for (struct node_facts *n = b->nodes; m->spec->split && n < b->nodes + count; n++)
+		if (n->runnable >= n->cpus)
+			n->runnable = MAX(n->runnable, n->runnable + DEMAND_EXPECTED / 2);
 	for (size_t i = 0; m->spec->automatic && i < v->job_count; i++) {
 		const struct job *j = jobs_find(d, b->jobs[i].job);
 
@@ -168,8 +188,7 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 		if (b->jobs[i].job != root)
 			b->splits_until_ms = v->now_ms + SPLIT_LOAD_MS;
 	}
-	/* Otherwise the work for some splits would drive all other workers away. */
-	v->jobs_only = m->spec->split && v->now_ms < b->splits_until_ms;
+	v->own_work = m->spec->split ? work_for_splits(d, root, v->now_ms) : 0;
 }
 
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,

@@ -73,10 +73,10 @@ struct balance_view {
 	uint32_t cluster;             /* number of live nodes, this one included */
 	const struct job_facts *jobs; /* the jobs that run here */
 	size_t job_count;
-	bool drain;     /* all jobs must leave */
-	bool expel;     /* guests must leave: reclaim, or the owner's order */
-	bool off;       /* no moves for load; drain, expel and memory still apply */
-	bool jobs_only; /* placement counts no load outside the jobs here */
+	bool drain;        /* all jobs must leave */
+	bool expel;        /* guests must leave: reclaim, or the owner's order */
+	bool off;          /* no moves for load; drain, expel and memory still apply */
+	uint32_t own_work; /* tasks outside the jobs here, in 1/1000, that placement leaves out */
 	/*
 	 * Returns true if @job can run on a CPU with @node's features, or if that is not known yet.
 	 * NULL means always.

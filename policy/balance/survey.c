@@ -119,13 +119,12 @@ static bool has_recent_sample(const struct balance *b, const struct balance_view
  */
 static double tasks_now(const struct balance *b, const struct balance_view *v)
 {
-	double jobs = tasks_of_jobs(b, v);
+	double jobs = tasks_of_jobs(b, v), others;
 
-	if (v->jobs_only)
-		return jobs;
 	if (!v->job_count && v->self->jobs + v->self->guests)
 		return v->self->runnable; /* the caller gave no list of jobs */
-	return has_recent_sample(b, v) ? jobs + b->others[0] : fmax(jobs, v->self->runnable);
+	others = has_recent_sample(b, v) ? b->others[0] : v->self->runnable - jobs;
+	return jobs + fmax(0, others - v->own_work);
 }
 
 /*

@@ -19,6 +19,21 @@ static uint32_t place(struct world *w, const struct place_request *rq)
 	return w->decision.to;
 }
 
+static void test_own_work(void **state)
+{
+	const struct place_request rq = request(1);
+
+	for (uint32_t foreign = 0; foreign <= 2000; foreign += 2000) {
+		struct world w;
+
+		world_init(&w, 8, 0);
+		w.view.own_work = 3000;
+		w.self.runnable = w.view.own_work + foreign;
+		assert_int_equal(place(&w, &rq) == 1, !foreign);
+		world_done(&w);
+	}
+}
+
 static void test_home(void **state)
 {
 	struct place_request rq = request(1);
@@ -439,14 +454,23 @@ static void test_exported(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_home),          cmocka_unit_test(test_threshold),
-		cmocka_unit_test(test_spreads),       cmocka_unit_test(test_random_among_equals),
-		cmocka_unit_test(test_allowed),       cmocka_unit_test(test_limits),
-		cmocka_unit_test(test_fits),          cmocka_unit_test(test_returns),
-		cmocka_unit_test(test_no_moves),      cmocka_unit_test(test_fast),
-		cmocka_unit_test(test_heard),         cmocka_unit_test(test_refused),
-		cmocka_unit_test(test_claim),         cmocka_unit_test(test_accept),
-		cmocka_unit_test(test_accept_limits), cmocka_unit_test(test_exported),
+		cmocka_unit_test(test_home),
+		cmocka_unit_test(test_own_work),
+		cmocka_unit_test(test_threshold),
+		cmocka_unit_test(test_spreads),
+		cmocka_unit_test(test_random_among_equals),
+		cmocka_unit_test(test_allowed),
+		cmocka_unit_test(test_limits),
+		cmocka_unit_test(test_fits),
+		cmocka_unit_test(test_returns),
+		cmocka_unit_test(test_no_moves),
+		cmocka_unit_test(test_fast),
+		cmocka_unit_test(test_heard),
+		cmocka_unit_test(test_refused),
+		cmocka_unit_test(test_claim),
+		cmocka_unit_test(test_accept),
+		cmocka_unit_test(test_accept_limits),
+		cmocka_unit_test(test_exported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
