@@ -139,6 +139,7 @@ struct job {
 	char tied[200];        /* of a root: the latest SplitRequest.tied */
 	bool never_ran;        /* its start has failed before the program could begin */
 	uint32_t split_target; /* the node for a borrowed process, until the move begins */
+	bool split_skips_rounds;
 	uint8_t placement_retries; /* how often it was placed again */
 	uint32_t claimed_load;     /* the load that home assumes its node to have */
 

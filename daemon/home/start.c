@@ -29,6 +29,7 @@
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/descriptor_spec.h"
+#include "policy/family/split.h"
 
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096
@@ -466,6 +467,7 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	if (!j)
 		return;
 	j->split_target = n->number;
+	j->split_skips_rounds = split_skips_rounds(m->rivals, j->spec->memory_hint);
 	if (job_write_record(j) < 0) {
 		job_start_failed(j, EXIT_FAILED, "Cannot write the job's record (see /run/mosix)");
 		return;

@@ -40,10 +40,13 @@ static void start_move(struct job *j)
 {
 	struct node *target = nodes_find(j->d, j->split_target);
 	const struct jobid_text id = jobid_str(j->id);
+	const struct requester who = {.by_daemon = true,
+				      .move_mode = j->split_skips_rounds ? MOVE_STOP
+									 : MOVE_AS_CONFIGURED};
 	struct err e;
 
 	j->split_target = 0;
-	if (move_start(j, target, &(struct requester){.by_daemon = true}, &e) < 0)
+	if (move_start(j, target, &who, &e) < 0)
 		log_info("Job %s cannot leave its family: %s", id.s, e.text);
 }
 

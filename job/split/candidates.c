@@ -27,6 +27,8 @@
 /* Of its children's CPU time in one sample: only a steady loop proves long, not one big child. */
 #define CREDIT_MAX_MS 40
 #define ANCESTORS_MAX 64
+#define FORK_FAULTS_MS 250 /* of system time, in which a fork copies the pages that it writes */
+#define IMPORTS_MS 1000
 
 static struct worker {
 	pid_t pid;
@@ -36,7 +38,8 @@ static struct worker {
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
 	unsigned int failures;
 	int64_t rests_until_ms;
-	bool is_busy; /* in the present search */
+	bool is_busy;   /* in the present search */
+	bool is_python; /* as far as a look at its ties has shown */
 } workers[WORKERS_MAX];
 
 /* What one search looks at. */
@@ -109,7 +112,8 @@ static void sample(struct search *s, pid_t pid)
 	/* Its first thread may only wait for the others. */
 	w->is_busy = (st.state == 'R' ||
 		      own_ms + w->credit_ms >= w->facts.cpu_ms + PROGRAM_WINDOW_MS / 2) &&
-		     st.system_ticks < st.user_ticks && !likeness_is_deputy(pid);
+		     ticks_to_ms(st.system_ticks) < own_ms + (st.is_fork ? FORK_FAULTS_MS : 0) &&
+		     !likeness_is_deputy(pid);
 	s->busy += w->is_busy;
 	w->is_busy |= credit_children(w, &st);
 	w->facts.cpu_ms = own_ms + w->credit_ms;
@@ -151,15 +155,25 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	return true;
 }
 
+/* A spawned worker opens its semaphores after its imports, which would abort an earlier split. */
+static bool is_loading(const struct worker *w)
+{
+	const struct program_worker *f = &w->facts;
+
+	if (f->is_fork)
+		return false;
+	return f->cpu_ms < PROGRAM_WINDOW_MS ||
+	       (w->is_python && f->cpu_ms < IMPORTS_MS &&
+		program_is_too_chatty(2 * f->recent_calls, f->recent.cpu_ms));
+}
+
 /* True if it may be worth a split. Only a look at its ties shows whether it has semaphores. */
 static bool is_promising(const struct worker *w)
 {
 	struct program_worker at_best = w->facts;
 
 	at_best.is_fork = true;
-	if (!w->facts.is_fork && w->facts.cpu_ms < PROGRAM_WINDOW_MS)
-		return false; /* it is still loading its program */
-	return w->is_busy && clock_ms() >= w->rests_until_ms &&
+	return w->is_busy && !is_loading(w) && clock_ms() >= w->rests_until_ms &&
 	       program_worker_is_worth_splitting(&at_best);
 }
 
@@ -237,6 +251,7 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, t))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
+	w->is_python = t->library;
 	if (!program_worker_is_worth_splitting(&w->facts))
 		t->obstacle = t->semaphore_count ? "gets very small tasks" : NULL;
 	else if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))

@@ -8,6 +8,7 @@
 #define MOSIX_POLICY_FAMILY_SPLIT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct split_facts {
 	bool is_recorded; /* home has the job; otherwise all else is false */
@@ -36,6 +37,18 @@ static inline enum split_step split_next_step(struct split_facts f)
 	if (f.has_ended)
 		return SPLIT_STAYS;
 	return f.has_target ? SPLIT_MOVE : SPLIT_GIVE_UP;
+}
+
+#define SPLIT_CROWD 2
+#define SPLIT_SMALL_BYTES (128u << 20)
+
+/*
+ * True if a process should leave without rounds of copying. Among several busy @rivals, a small one
+ * stands still as long either way, and the rounds only keep the other nodes waiting.
+ */
+static inline bool split_skips_rounds(uint32_t rivals, uint64_t memory_bytes)
+{
+	return rivals >= SPLIT_CROWD && memory_bytes <= SPLIT_SMALL_BYTES;
 }
 
 #endif

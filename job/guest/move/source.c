@@ -28,6 +28,7 @@
 #include "job/guest/obstacles.h"
 
 #define GIVE_UP_SECONDS 2.0
+#define CROWD_SECONDS 8.0 /* more for a borrowed process; see retry_or_give_up() */
 #define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
@@ -62,6 +63,7 @@ static struct {
 	unsigned int doubts;        /* checks in a row that ended in doubt */
 	unsigned int file_moments;  /* checks that ended in MOMENT_FILE */
 	bool walks;                 /* a check has found the job in a walk */
+	bool has_doubted;           /* a check has ended in doubt */
 	uint64_t faults;            /* page faults at the last check */
 	uint64_t cpu_usec;          /* the job's CPU time at the last check that counted */
 
@@ -113,7 +115,7 @@ static void begin_waiting(void)
 {
 	source.give_up_at = ev_time() + GIVE_UP_SECONDS;
 	source.doubts = source.file_moments = 0;
-	source.walks = false;
+	source.walks = source.has_doubted = false;
 }
 
 static void begin_source(struct guest *g, const struct guest_event *ev)
@@ -209,13 +211,18 @@ static void retry_after(double seconds)
 
 /*
  * Schedules another check, or fails the move if the time is up. A doubt never fails it: doubts end
- * by themselves, and a few checks of a job with a thousand processes take seconds.
+ * by themselves, and a few checks of a job with a thousand processes take seconds. So do those of a
+ * worker on a crowded home, whose split must not fail just because it then fetches its next task.
  */
 static void retry_or_give_up(struct guest *g, const struct moment *m)
 {
+	const double grace =
+		source.has_doubted && job_copy_is_borrowed(&g->copy) ? CROWD_SECONDS : 0;
+
 	if (m->kind == MOMENT_DOUBT || m->kind == MOMENT_FILE) {
+		source.has_doubted = true;
 		retry_after(DOUBT_SECONDS);
-	} else if (ev_time() < source.give_up_at) {
+	} else if (ev_time() < source.give_up_at + grace) {
 		retry_after(m->kind == MOMENT_WALK ? WALK_SECONDS : SHORT_SECONDS);
 	} else {
 		GUEST_STEP(g, FAILED, .refused = true, .text = m->why.text);
