@@ -72,8 +72,16 @@ static int conn_deliver_frames(struct conn *c)
 		if (r < 0 || c->freed)
 			return r;
 	}
-	conn_kick(c);
+	/* A kick would run before all other events, for as long as the peer keeps sending. */
+	ev_timer_stop(c->loop, &c->rest);
+	ev_timer_set(&c->rest, 0., 0.);
+	ev_timer_start(c->loop, &c->rest);
 	return 0;
+}
+
+static void conn_on_rested(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	conn_kick(w->data);
 }
 
 static int conn_run(struct conn *c)
@@ -164,7 +172,8 @@ int conn_new(struct conn **ret, struct ev_loop *loop, struct chan *chan, const s
 	ev_io_init(&c->io, conn_on_io, chan_fd(chan), EV_READ);
 	ev_idle_init(&c->flush, conn_on_flush);
 	ev_set_priority(&c->flush, EV_MINPRI);
-	c->io.data = c->flush.data = c;
+	ev_timer_init(&c->rest, conn_on_rested, 0., 0.);
+	c->io.data = c->flush.data = c->rest.data = c;
 	conn_kick(c);
 	*ret = c;
 	return 0;
@@ -175,6 +184,7 @@ struct conn *conn_free(struct conn *c)
 	if (!c || c->freed)
 		return NULL;
 	ev_io_stop(c->loop, &c->io);
+	ev_timer_stop(c->loop, &c->rest);
 	ev_clear_pending(c->loop, &c->flush);
 	if (c->blocked_on)
 		LL_DELETE2(c->blocked_on->blocked, c, blocked_next);

@@ -119,6 +119,23 @@ static void test_frames_before_close(void **state)
 	assert_int_equal(b.error, -EPIPE);
 }
 
+static void test_flood_takes_turns(void **state)
+{
+	struct end a, b;
+
+	open_pair(&a, &b);
+	run_loop();
+	for (int i = 0; i < 4096; i++)
+		assert_int_equal(conn_send_raw(a.conn, 7, NULL, 0), 0);
+	while (!b.frames)
+		ev_run(loop, EVRUN_ONCE);
+	assert_in_range(b.frames, 1, 128);
+	run_loop();
+	assert_int_equal(b.frames, 4096);
+	conn_free(a.conn);
+	conn_free(b.conn);
+}
+
 static void test_frame_rejected(void **state)
 {
 	struct end a, b;
@@ -242,6 +259,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_frames, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_frames_before_close, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_flood_takes_turns, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_frame_rejected, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_freed_in_callback, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_overflow, setup, teardown),
