@@ -48,6 +48,7 @@ struct streams {
 	struct input inputs[LINK_STREAM_END];
 	ev_timer unread_timer;
 	ev_timer ack_timer;                   /* runs while acknowledgements are held */
+	bool acks_are_due;                    /* it has expired in this turn */
 	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
 	bool ended;                           /* init is gone; only remaining output is relayed */
 
@@ -173,6 +174,7 @@ static void ack_event(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct streams *s = w->data;
 
+	s->acks_are_due = true;
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		if (is_input_pipe(s, i))
 			release_acks(s, i);
@@ -184,8 +186,8 @@ static void batch_acks(struct streams *s, unsigned int stream)
 	const struct input *in = &s->inputs[stream];
 	const uint64_t taken = endpoint_delivered_total(s->ep, stream) - in->unread;
 
-	if (!s->direct || !in->has_unread || taken < LINK_WINDOW || taken == in->acked ||
-	    taken - in->acked >= BULK_ACK_BYTES) {
+	if (!s->direct || s->acks_are_due || !in->has_unread || taken < LINK_WINDOW ||
+	    taken == in->acked || taken - in->acked >= BULK_ACK_BYTES) {
 		release_acks(s, stream);
 		return;
 	}
@@ -240,6 +242,7 @@ static void give_inputs(struct streams *s)
 		batch_acks(s, i);
 		any_unread |= s->inputs[i].has_unread;
 	}
+	s->acks_are_due = false;
 	if (!any_unread)
 		ev_timer_stop(event_loop, &s->unread_timer);
 }
