@@ -2,7 +2,7 @@
 /*
  * The directory in which mosix-mfs leaves notices for the users of jobs. A notice is a symbolic
  * link, which appears whole: its name is HOME.SEQ and its target is the text. It waits there until
- * mosixd runs and can reach the job's home. A job gets no second notice meanwhile.
+ * mosixd runs and can reach the job's home. A job has one notice at a time.
  */
 #ifndef MOSIX_COMMON_MFS_NOTICES_H
 #define MOSIX_COMMON_MFS_NOTICES_H

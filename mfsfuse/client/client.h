@@ -422,7 +422,7 @@ struct file {
 	unsigned int opening;            /* REOPEN calls in flight */
 	bool released;                   /* released by the kernel: start no new call on it */
 	bool flushed;                    /* a descriptor may be closed, perhaps the last */
-	int64_t locked_ms;               /* since when lock_notices.c watches its locks, or 0 */
+	int64_t locked_ms;               /* since when lock_notices.c watches its locks */
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written */
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */

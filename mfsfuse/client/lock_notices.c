@@ -30,7 +30,8 @@ static struct file_name name_of(struct inode *i)
 	return name;
 }
 
-static void post(uint64_t job, const char *text)
+/* A job has room for one notice, so a grave one replaces the one that waits. */
+static void post(uint64_t job, const char *text, bool is_grave)
 {
 	char path[sizeof(MFS_NOTICES_DIR) + JOBID_TEXT_MAX];
 
@@ -38,6 +39,8 @@ static void post(uint64_t job, const char *text)
 		return;
 	snprintf(path, sizeof(path), MFS_NOTICES_DIR "/%s", jobid_str(job).s);
 	(void)mkdir(MFS_NOTICES_DIR, 0700);
+	if (is_grave)
+		(void)unlink(path);
 	if (symlink(text, path) < 0 && errno != EEXIST)
 		log_warn("Cannot create %s: %s", path, strerror(errno));
 }
@@ -52,7 +55,7 @@ void lock_notices_lost(uint64_t job, struct inode *i)
 		 "the job's lock on %.255s was lost by the file server of node %u, so another "
 		 "program may have taken it; check the data that the job's locks protect",
 		 name.s, i->peer->number);
-	post(job, text);
+	post(job, text, true);
 }
 
 static void report_lasting(uint64_t job, struct inode *i)
@@ -65,18 +68,16 @@ static void report_lasting(uint64_t job, struct inode *i)
 		 "the job's lock on %.255s may outlast close() while the file has another "
 		 "descriptor or a mapping; if root waits for that lock, run the job with -h",
 		 name.s);
-	post(job, text);
+	post(job, text, false);
 }
 
 void lock_notices_watch(struct file *f)
 {
-	if (!f->locks) {
-		f->locked_ms = 0;
-	} else if (f->rec->needs_lock_notice && !f->locked_ms) {
-		f->locked_ms = clock_ms();
-		f->peer->has_watched_locks = true;
+	if (f->locks || !f->rec->needs_lock_notice)
+		return;
+	f->locked_ms = clock_ms();
+	if (!atomic_exchange(&f->peer->has_watched_locks, true))
 		watchdog_kick();
-	}
 }
 
 /* Returns the inode of the next lasting lock, with a reference, or NULL. */

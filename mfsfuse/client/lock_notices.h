@@ -16,8 +16,8 @@ void lock_notices_lost(uint64_t job, struct inode *i);
 /*
  * A record lock on a file that gets no FLUSH may outlast close(). A short one only looks like a
  * slower job, so only a lasting one is reported. Call lock_notices_watch() with the peer's lock
- * when the file's record locks have changed. The watchdog calls lock_notices_check() while that
- * returns true.
+ * before a file gets a record lock. The watchdog calls lock_notices_check() while that returns
+ * true.
  */
 void lock_notices_watch(struct file *f);
 bool lock_notices_check(struct peer *p);

@@ -9,6 +9,8 @@
 #include <signal.h>
 #include <utlist.h>
 
+#include "mfsfuse/client/lock_notices.h"
+
 static uint64_t end_of(uint64_t start, uint64_t len)
 {
 	return len && len < UINT64_MAX - start ? start + len : UINT64_MAX;
@@ -23,6 +25,7 @@ static bool add_lock(struct file *f, const struct held_lock *h)
 	*n = *h;
 	n->file = f->id;
 	n->record = state_number(STATE_FILES, f->rec);
+	lock_notices_watch(f);
 	LL_PREPEND(f->locks, n);
 	return true;
 }
@@ -152,9 +155,11 @@ int lock_table_restore(void *rec)
 	struct held_lock *h = rec;
 	const struct file_rec *f = state_at(STATE_FILES, h->record);
 
-	if (f && f->id == h->file && !f->released && f->file)
+	if (f && f->id == h->file && !f->released && f->file) {
+		lock_notices_watch(f->file);
 		LL_PREPEND(f->file->locks, h);
-	else
+	} else {
 		state_put(STATE_LOCKS, h);
+	}
 	return 0;
 }

@@ -13,7 +13,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
-#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
 
@@ -204,7 +203,6 @@ static void remember_lock(struct call *c)
 		const struct mfs_lock l = requested_lock(c);
 
 		lock_table_set(f, c->h.a, &l);
-		lock_notices_watch(f);
 	}
 }
 
