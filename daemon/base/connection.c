@@ -8,6 +8,7 @@
 #include <utlist.h>
 
 #include "common/net/message.h"
+#include "daemon/base/watchers.h"
 
 /* Frames to handle in one go before other connections get their turn. */
 #define FRAMES_AT_ONCE 64
@@ -16,6 +17,12 @@
 static void conn_kick(struct conn *c)
 {
 	ev_feed_event(c->loop, &c->io, EV_CUSTOM);
+}
+
+/* Plain kicks would run before all other events, for as long as the peer keeps sending. */
+static void conn_kick_next_turn(struct conn *c)
+{
+	timer_restart(c->loop, &c->rest, 0., 0.);
 }
 
 static void conn_update_watcher(struct conn *c)
@@ -72,10 +79,7 @@ static int conn_deliver_frames(struct conn *c)
 		if (r < 0 || c->freed)
 			return r;
 	}
-	/* A kick would run before all other events, for as long as the peer keeps sending. */
-	ev_timer_stop(c->loop, &c->rest);
-	ev_timer_set(&c->rest, 0., 0.);
-	ev_timer_start(c->loop, &c->rest);
+	conn_kick_next_turn(c);
 	return 0;
 }
 
@@ -142,9 +146,8 @@ static void conn_on_flush(struct ev_loop *loop, struct ev_idle *w, int revents)
 
 	chan_write(c->chan);
 	if (c->blocked || chan_has_lost_output(c->chan))
-		conn_kick(c);
-	else
-		conn_idle(c);
+		conn_kick_next_turn(c);
+	conn_idle(c);
 }
 
 static int conn_check(void *arg, uint16_t type, uint32_t len)
@@ -172,8 +175,8 @@ int conn_new(struct conn **ret, struct ev_loop *loop, struct chan *chan, const s
 	ev_io_init(&c->io, conn_on_io, chan_fd(chan), EV_READ);
 	ev_idle_init(&c->flush, conn_on_flush);
 	ev_set_priority(&c->flush, EV_MINPRI);
-	ev_timer_init(&c->rest, conn_on_rested, 0., 0.);
-	c->io.data = c->flush.data = c->rest.data = c;
+	timer_init(&c->rest, conn_on_rested, c);
+	c->io.data = c->flush.data = c;
 	conn_kick(c);
 	*ret = c;
 	return 0;

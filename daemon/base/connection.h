@@ -46,8 +46,7 @@ struct conn {
 	const struct conn_ops *ops;
 	void *owner;
 	struct ev_io io;
-	struct ev_idle
-		flush; /* never started; pending while new output waits for its first write */
+	struct ev_idle flush;    /* never started; pending until new output is first written */
 	struct ev_timer rest;    /* runs while frames wait for the next turn */
 	struct conn *blocked_on; /* reading pauses until its queue has drained */
 	struct conn *blocked;    /* connections that wait for our queue to drain */
