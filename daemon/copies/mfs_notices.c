@@ -3,6 +3,8 @@
 #include "daemon/copies/mfs_notices.h"
 
 #include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -36,11 +38,13 @@ void mfs_notices_send(struct mosixd *d)
 	fd = dirfd(dir);
 	while (fd >= 0 && (e = readdir(dir))) {
 		Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
-		char text[MFS_NOTICE_MAX] = "";
+		char text[MFS_NOTICE_MAX] = "", id[sizeof(e->d_name)];
 
+		snprintf(id, sizeof(id), "%s", e->d_name);
+		id[strcspn(id, MFS_NOTICE_HINT)] = '\0';
 		m.has_job = true;
 		m.text = text;
-		if (jobid_parse(e->d_name, &m.job) == 0 &&
+		if (jobid_parse(id, &m.job) == 0 &&
 		    readlinkat(fd, e->d_name, text, sizeof(text) - 1) > 0 && send_notice(d, &m))
 			(void)unlinkat(fd, e->d_name, 0);
 	}

@@ -30,17 +30,14 @@ static struct file_name name_of(struct inode *i)
 	return name;
 }
 
-/* A job has room for one notice, so a grave one replaces the one that waits. */
-static void post(uint64_t job, const char *text, bool is_grave)
+static void post(uint64_t job, const char *suffix, const char *text)
 {
-	char path[sizeof(MFS_NOTICES_DIR) + JOBID_TEXT_MAX];
+	char path[sizeof(MFS_NOTICES_DIR MFS_NOTICE_HINT) + JOBID_TEXT_MAX];
 
 	if (!job)
 		return;
-	snprintf(path, sizeof(path), MFS_NOTICES_DIR "/%s", jobid_str(job).s);
+	snprintf(path, sizeof(path), MFS_NOTICES_DIR "/%s%s", jobid_str(job).s, suffix);
 	(void)mkdir(MFS_NOTICES_DIR, 0700);
-	if (is_grave)
-		(void)unlink(path);
 	if (symlink(text, path) < 0 && errno != EEXIST)
 		log_warn("Cannot create %s: %s", path, strerror(errno));
 }
@@ -55,7 +52,7 @@ void lock_notices_lost(uint64_t job, struct inode *i)
 		 "the job's lock on %.255s was lost by the file server of node %u, so another "
 		 "program may have taken it; check the data that the job's locks protect",
 		 name.s, i->peer->number);
-	post(job, text, true);
+	post(job, "", text);
 }
 
 static void report_lasting(uint64_t job, struct inode *i)
@@ -68,7 +65,7 @@ static void report_lasting(uint64_t job, struct inode *i)
 		 "the job's lock on %.255s may outlast close() while the file has another "
 		 "descriptor or a mapping; if root waits for that lock, run the job with -h",
 		 name.s);
-	post(job, text, false);
+	post(job, MFS_NOTICE_HINT, text);
 }
 
 void lock_notices_watch(struct file *f)
@@ -78,6 +75,14 @@ void lock_notices_watch(struct file *f)
 	f->locked_ms = clock_ms();
 	if (!atomic_exchange(&f->peer->has_watched_locks, true))
 		watchdog_kick();
+}
+
+/* One notice stands for all locks that a job holds at the time. */
+static void stop_watching(struct peer *p, uint64_t job)
+{
+	for (struct file *f = p->files; f; f = f->hh.next)
+		if (f->locks && f->rec->job == job)
+			f->rec->needs_lock_notice = false;
 }
 
 /* Returns the inode of the next lasting lock, with a reference, or NULL. */
@@ -90,7 +95,7 @@ static struct inode *take_lasting(struct peer *p, uint64_t *ret_job)
 		if (!f->rec->needs_lock_notice || !f->locks)
 			continue;
 		if (clock_ms() - f->locked_ms >= LASTING_MS) {
-			f->rec->needs_lock_notice = false;
+			stop_watching(p, f->rec->job);
 			*ret_job = f->rec->job;
 			inode_ref(f->inode);
 			return f->inode;
