@@ -28,7 +28,6 @@
 #define CREDIT_MAX_MS 40
 #define ANCESTORS_MAX 64
 #define FORK_FAULTS_MS 250 /* of system time, in which a fork copies the pages that it writes */
-#define IMPORTS_MS 1000
 
 static struct worker {
 	pid_t pid;
@@ -38,8 +37,7 @@ static struct worker {
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
 	unsigned int failures;
 	int64_t rests_until_ms;
-	bool is_busy;   /* in the present search */
-	bool is_python; /* as far as a look at its ties has shown */
+	bool is_busy; /* in the present search */
 } workers[WORKERS_MAX];
 
 /* What one search looks at. */
@@ -155,26 +153,14 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	return true;
 }
 
-/* A spawned worker opens its semaphores after its imports, which would abort an earlier split. */
-static bool is_loading(const struct worker *w)
-{
-	const struct program_worker *f = &w->facts;
-
-	if (f->is_fork)
-		return false;
-	return f->cpu_ms < PROGRAM_WINDOW_MS ||
-	       (w->is_python && f->cpu_ms < IMPORTS_MS &&
-		program_is_too_chatty(2 * f->recent_calls, f->recent.cpu_ms));
-}
-
 /* True if it may be worth a split. Only a look at its ties shows whether it has semaphores. */
 static bool is_promising(const struct worker *w)
 {
 	struct program_worker at_best = w->facts;
 
 	at_best.is_fork = true;
-	return w->is_busy && !is_loading(w) && clock_ms() >= w->rests_until_ms &&
-	       program_worker_is_worth_splitting(&at_best);
+	return w->is_busy && !program_worker_is_loading(&w->facts) &&
+	       clock_ms() >= w->rests_until_ms && program_worker_is_worth_splitting(&at_best);
 }
 
 static void note_tied(pid_t pid, const char *why, struct candidate *ret)
@@ -251,7 +237,7 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, t))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
-	w->is_python = t->library;
+	w->facts.is_python = t->library;
 	if (!program_worker_is_worth_splitting(&w->facts))
 		t->obstacle = t->semaphore_count ? "gets very small tasks" : NULL;
 	else if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))

@@ -20,6 +20,7 @@
 #define MOVED_BYTES_PER_MS (1 << 20)
 #define DEPUTY_CALL_MS 2 /* of CPU time that pay for a call through the deputy */
 #define NEAR_CALLS_PER_MS 20
+#define IMPORTS_MS 1000
 
 static const char *const known[] = {
 	"cc",         "c++",    "gcc",   "g++",  "gfortran", "clang",   "clang++",
@@ -90,6 +91,15 @@ bool program_run_is_worth_sending(const struct program_run *run)
 bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms)
 {
 	return calls * DEPUTY_CALL_MS > cpu_ms;
+}
+
+bool program_worker_is_loading(const struct program_worker *w)
+{
+	if (w->is_fork)
+		return false;
+	return w->cpu_ms < PROGRAM_WINDOW_MS ||
+	       (w->is_python && w->cpu_ms < IMPORTS_MS &&
+		program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms));
 }
 
 /*

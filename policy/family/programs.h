@@ -39,6 +39,7 @@ bool program_run_is_worth_sending(const struct program_run *run);
 struct program_worker {
 	uint64_t cpu_ms, memory_bytes;
 	bool is_fork;              /* it has executed no program, so it had no earlier way out */
+	bool is_python;            /* as far as a look at its ties has shown */
 	bool has_semaphores;       /* so each of its reads and writes would wait for home */
 	struct program_run recent; /* its last window of CPU time */
 	uint64_t recent_calls;     /* of read() and write() */
@@ -48,6 +49,8 @@ struct program_worker {
 #define PROGRAM_FIRST_WINDOW_MS 20
 #define PROGRAM_WINDOW_MS 80
 
+/* A spawned worker opens its semaphores after its imports, which would abort an earlier split. */
+bool program_worker_is_loading(const struct program_worker *w);
 /* A process is taken to run as long again as it has run, which must pay for its move. */
 bool program_worker_is_worth_splitting(const struct program_worker *w);
 /* True if a child that has made @calls through its deputy in @cpu_ms would be faster at home. */

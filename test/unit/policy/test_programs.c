@@ -71,6 +71,22 @@ static void test_workers(void **state)
 			assert_false(program_is_too_chatty(calls, 80));
 }
 
+static void test_loading(void **state)
+{
+	struct program_worker w = {.cpu_ms = 40, .recent.cpu_ms = 20, .recent_calls = 200};
+
+	assert_true(program_worker_is_loading(&w));
+	w.cpu_ms = 400;
+	assert_false(program_worker_is_loading(&w));
+	w.is_python = true;
+	assert_true(program_worker_is_loading(&w));
+	w.is_fork = true;
+	assert_false(program_worker_is_loading(&w));
+	w.is_fork = false;
+	w.cpu_ms = 4000;
+	assert_false(program_worker_is_loading(&w));
+}
+
 static enum program_advice run(struct program_history *h, uint64_t key, int times, uint64_t cpu_ms)
 {
 	while (times--)
@@ -122,6 +138,7 @@ int main(void)
 		cmocka_unit_test(test_keys),
 		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_workers),
+		cmocka_unit_test(test_loading),
 		cmocka_unit_test(test_history_learns),
 		cmocka_unit_test(test_history_keeps_the_latest),
 	};
