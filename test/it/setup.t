@@ -77,7 +77,9 @@ unchanged() {
 # ---------------------------------------------------------------- the usual setup
 
 begin() {
+	lab sh n1 mosix-run -n n1 --net true # leaves the gateway's device, whose address init must ignore
 	at_once fresh n1 n2 n3 n4
+	lab sh n1 ip -4 address show mosix0 | grep inet >/dev/null
 	with_ssh
 }
 undo() {

@@ -12,6 +12,7 @@
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/job_address.h"
 
 /*
  * An address outside all local networks, used to look up the default route. No packet is sent to
@@ -73,7 +74,8 @@ unsigned int address_others(struct in_addr a, char *buf, size_t size)
 	if (getifaddrs(&list) < 0)
 		return 0;
 	for (struct ifaddrs *i = list; i; i = i->ifa_next) {
-		if (!is_usable(i, &own) || own.s_addr == a.s_addr || n >= size)
+		if (!is_usable(i, &own) || own.s_addr == a.s_addr || n >= size ||
+		    strcmp(i->ifa_name, GATEWAY_DEVICE) == 0)
 			continue;
 		inet_ntop(AF_INET, &own, text, sizeof(text));
 		n += (size_t)snprintf(buf + n, size - n, "%s%s (%s)", n ? ", " : "", text,

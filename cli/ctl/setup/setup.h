@@ -100,8 +100,8 @@ struct in_addr address_towards(struct in_addr to);
 /* True if this machine has the address. */
 bool address_is_own(struct in_addr a);
 /*
- * Lists this machine's addresses except @a, like "10.0.0.1 (eth1), 10.1.0.1 (eth2)". Returns their
- * number.
+ * Lists this machine's addresses except @a and that of our gateway, like "10.0.0.1 (eth1), 10.1.0.1
+ * (eth2)". Returns their number.
  */
 unsigned int address_others(struct in_addr a, char *buf, size_t size);
 /* Writes "ADDRESS", or "ADDRESS:PORT" if the port is not the default. */
