@@ -169,7 +169,7 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 		    (!m->spec->split || can_take_running(v, &b->nodes[i])))
 			b->nodes[count++] = b->nodes[i];
 	v->node_count = count;
-	/* A split costs too much to swap the loads of two full nodes. The sum may wrap. */
+	/* A split costs too much to swap the loads of two full nodes. MAX() stops an overflow. */
 	for (struct node_facts *n = b->nodes; m->spec->split && n < b->nodes + count; n++)
 		if (n->runnable >= n->cpus)
 			n->runnable = MAX(n->runnable, n->runnable + DEMAND_EXPECTED / 2);

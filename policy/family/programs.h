@@ -49,7 +49,7 @@ struct program_worker {
 #define PROGRAM_FIRST_WINDOW_MS 20
 #define PROGRAM_WINDOW_MS 80
 
-/* A spawned worker opens its semaphores after its imports, which would abort an earlier split. */
+/* True while a new program may still import. Semaphores that it opens next would abort a split. */
 bool program_worker_is_loading(const struct program_worker *w);
 /* A process is taken to run as long again as it has run, which must pay for its move. */
 bool program_worker_is_worth_splitting(const struct program_worker *w);
