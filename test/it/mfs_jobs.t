@@ -157,6 +157,23 @@ events_during_move_away() { # SECONDS: how long the pause lasts after the change
 try "a watcher that moves away hears of the file that has changed, and of no other" events_during_move_away 0
 ! campaign || try "... also after a long pause" events_during_move_away 10
 
+second_watcher() {
+	local dir=$job_base/work/watcher watch="python3 $job_base/payload/watcher.py"
+	needs_fail_points
+	job_dir watcher
+	job_dir first
+	lab sh -u alice n1 touch "$dir/log"
+	job_start first -n 2 -- "$watch $dir/log"
+	wait_for 20 lab sh -u alice n1 sh -c "echo more >>$dir/log; grep -q written $job_base/work/first/out"
+	job_start watcher -n 1 -- "$watch log"
+	wait_for 20 watcher_says "watching"
+	during_move n2 "echo line >>log"
+	wait_for 20 watcher_says "modified log"
+	lab sh n1 mosixctl kill "$(job_id watcher)"
+	lab sh n1 mosixctl kill "$(job_id first)"
+}
+try "... also if another job there watches that file" second_watcher
+
 # The roots of two ext4 file systems have the same file handle.
 two_roots() {
 	local loop watch="python3 $job_base/payload/watcher.py"

@@ -34,10 +34,24 @@ static bool replay_next_change(const char *mountpoint)
 	return true;
 }
 
+/*
+ * Scans, and returns the time of the next scan. Only CPU time delays that: a scan may also have
+ * waited for seconds, for a busy CPU or for mosix-mfs.
+ */
+static int64_t scan(const char *mountpoint)
+{
+	const int64_t before = clock_read_nsec(CLOCK_PROCESS_CPUTIME_ID);
+
+	if (inotify_scan(mountpoint, 0) < 0)
+		exit(EXIT_SUCCESS);
+	return clock_ms() + SCAN_MS +
+	       (clock_read_nsec(CLOCK_PROCESS_CPUTIME_ID) - before) * SCAN_SHARE / 1000000;
+}
+
 int main(int argc, char **argv)
 {
 	struct pollfd p = {.fd = 0, .events = POLLIN};
-	int64_t begin, end, next = 0;
+	int64_t next = 0;
 
 	version_exit_if_asked(argc, argv);
 	if (argc != 2)
@@ -45,15 +59,11 @@ int main(int argc, char **argv)
 	/* Keep the capabilities when switching to the replay user. */
 	prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
 	for (;;) {
-		begin = clock_ms();
-		if (begin >= next) {
-			if (inotify_scan(argv[1], 0) < 0)
-				return EXIT_SUCCESS;
-			end = clock_ms();
-			next = end + SCAN_MS + (end - begin) * SCAN_SHARE;
-			begin = end;
-		}
-		if (poll(&p, 1, (int)(next - begin)) > 0)
+		const int64_t left = next - clock_ms();
+
+		if (left <= 0)
+			next = scan(argv[1]);
+		else if (poll(&p, 1, (int)left) > 0)
 			while (replay_next_change(argv[1]))
 				;
 	}

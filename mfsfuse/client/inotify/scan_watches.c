@@ -48,7 +48,9 @@ struct row {
 		uint32_t pad;
 	} key;
 	struct watcher w;
-	uint32_t mask; /* found in the current scan */
+	uint32_t mask;      /* found in the current scan */
+	int64_t arrived_ms; /* when the latest of its jobs moved here */
+	bool new_arrival;   /* that job still needs its missed events */
 	UT_hash_handle hh;
 };
 
@@ -60,6 +62,7 @@ static unsigned int kernel_dev; /* the mount's device, in the kernel's encoding 
 
 struct owner {
 	uint32_t uid, gid, seconds; /* seconds: how far back changes may have been missed */
+	int64_t arrived_ms;         /* 0 unless its job has just moved here */
 };
 
 /* Returns NULL if out of memory or if the user has reached the limit. */
@@ -98,8 +101,14 @@ static void add_watch(uint64_t inode, uint32_t mask, const struct owner *o)
 	HASH_FIND(hh, rows, &key, sizeof(key), r);
 	if (!r)
 		r = row_new(&key, o);
-	if (r)
-		r->mask |= mask;
+	if (!r)
+		return;
+	r->mask |= mask;
+	if (o->arrived_ms > r->arrived_ms || (o->arrived_ms && r->new_arrival)) {
+		r->w.seconds = r->new_arrival ? MAX(r->w.seconds, o->seconds) : o->seconds;
+		r->arrived_ms = MAX(r->arrived_ms, o->arrived_ms);
+		r->new_arrival = true;
+	}
 }
 
 /* Parses "inotify wd:1 ino:… sdev:83 mask:2 … fhandle-bytes:c fhandle-type:81 f_handle:…". */
@@ -130,15 +139,16 @@ static void scan_descriptor(pid_t pid, const char *number, const struct owner *o
 		parse_fdinfo_line(line, o);
 }
 
-/* Returns 0 unless the job in @cgroup (NULL: none) has just moved here. */
-static uint32_t seconds_since_freeze(const char *cgroup)
+/* Adds the move's pause to @o if the job in @cgroup (NULL: none) has just moved here. */
+static void add_pause(const char *cgroup, struct owner *o)
 {
 	struct mfs_events_pause pause;
 
 	if (!cgroup || getxattr(cgroup, MFS_EVENTS_PAUSE, &pause, sizeof(pause)) != sizeof(pause) ||
 	    clock_ms() - pause.end_ms > (int64_t)YOUNG_SECONDS * 1000)
-		return 0;
-	return (uint32_t)((clock_ms() - pause.begin_ms) / 1000) + 2;
+		return;
+	o->arrived_ms = pause.end_ms;
+	o->seconds = MAX(o->seconds, (uint32_t)((clock_ms() - pause.begin_ms) / 1000) + 2);
 }
 
 static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
@@ -151,7 +161,7 @@ static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
 		return false;
 	age = (uint64_t)clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 - st.start / ticks;
 	ret->seconds = PAUSE_SECONDS + (age < YOUNG_SECONDS ? (uint32_t)age : 0);
-	ret->seconds = MAX(ret->seconds, seconds_since_freeze(cgroup));
+	add_pause(cgroup, ret);
 	return true;
 }
 
@@ -212,19 +222,28 @@ static int send_watcher(int sock, const struct watcher *w)
 	return send(sock, w, sizeof(*w), MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
+/*
+ * Reports ended watches last. If a watch passes to another user, as in a restore, mosix-mfs would
+ * otherwise unsubscribe and subscribe, and the server may run those requests in either order.
+ */
 static int send_differences(int sock)
 {
 	struct row *r, *next;
 	int err = 0;
 
 	HASH_ITER (hh, rows, r, next) {
-		if (r->mask != r->w.mask) {
-			r->w.mask = r->mask;
-			err = err < 0 ? err : send_watcher(sock, &r->w);
-		}
+		const bool changed = r->mask != r->w.mask || r->new_arrival;
+
+		r->w.mask = r->mask;
 		r->mask = 0;
+		r->new_arrival = false;
+		if (err == 0 && changed && r->w.mask)
+			err = send_watcher(sock, &r->w);
+	}
+	HASH_ITER (hh, rows, r, next) {
 		if (r->w.mask)
 			continue;
+		err = err < 0 ? err : send_watcher(sock, &r->w);
 		row_free(r);
 	}
 	return err < 0 ? err : send_watcher(sock, &(struct watcher){.inode = 0});

@@ -183,10 +183,12 @@ static void add_row(const struct watcher *w, struct inode *i)
 	r = find_row(w->inode, w->uid);
 	if (!r)
 		r = row_new(w, i);
-	if (r) {
-		r->w = *w;
-		set_state(r, ROW_NEW);
-	}
+	if (!r)
+		return;
+	if (r->state == ROW_ANSWERED)
+		r->disconnected_ms = 0;
+	r->w = *w;
+	set_state(r, ROW_NEW);
 }
 
 static void drop_row(uint64_t inode, uint32_t uid)
