@@ -36,6 +36,7 @@
 #include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "common/word_list.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100
@@ -137,6 +138,34 @@ static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint6
 	}
 }
 
+static bool is_copier(pid_t pid)
+{
+	static const char *const names[] = {"cp\n", "mv\n", "install\n", "ginstall\n", NULL};
+	_cleanup_free_ char *name = NULL;
+
+	return proc_read(pid, "comm", &name) == 0 && word_list_has(names, name);
+}
+
+/*
+ * With -v, -i or -b, a copier makes many other calls before its open(). It is past that when it
+ * works on a file of its own.
+ */
+static bool is_copying(long nr, const uint64_t arg[6])
+{
+	switch (nr) {
+	case SYS_close:
+	case SYS_copy_file_range:
+	case SYS_fadvise64:
+	case SYS_ioctl:
+	case SYS_lseek:
+	case SYS_read:
+	case SYS_write:
+		return (int)arg[0] > STDERR_FILENO;
+	default:
+		return false;
+	}
+}
+
 /*
  * Reads the system call that a stopped thread returns from: "262 0x3 0x7ffc… …", or "-1 …" for
  * none. A thread that was thawed and frozen again at once may show as "running" for a moment,
@@ -159,7 +188,7 @@ static int read_last_syscall(int tasks, const char *tid, char **ret)
 	return -EBUSY;
 }
 
-static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
+static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, int mem)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t arg[6], at;
@@ -180,6 +209,8 @@ static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 	at = stat_mode_address(nr, arg);
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
+	if (!is_copying(nr, arg) && is_copier(pid))
+		return WALK_AT_FILE;
 	return is_at_file(tasks, tid, mem, nr, arg) ? WALK_AT_FILE : WALK_NOT_BEGUN;
 }
 
@@ -193,7 +224,8 @@ enum walk_begun walk_begun(pid_t pid)
 	if (mem < 0 || !tasks)
 		return WALK_NOT_BEGUN;
 	while (all != WALK_BEGUN && (e = readdir(tasks))) {
-		one = e->d_name[0] == '.' ? all : thread_walk_begun(dirfd(tasks), e->d_name, mem);
+		one = e->d_name[0] == '.' ? all
+					  : thread_walk_begun(pid, dirfd(tasks), e->d_name, mem);
 		all = one > all ? one : all;
 	}
 	return all;

@@ -401,11 +401,11 @@ os.makedirs(path); walk = os.scandir(path); open("ready", "w").close(); time.sle
 try "... and does not move while it reads a directory with a long path" deep_walk
 
 # cp skips a file whose device number changes between stat() and open().
-copies() {
+copies() { # COMMAND
 	local i
 	job_dir copy
 	lab sh -u "$job_user" n1 sh -c 'cd work/copy && mkdir from to && cd from && seq 200 | xargs touch'
-	job_start copy -- "bash -ec 'until [ -e stop ]; do cp from/* to; rm to/{1..100}; done'"
+	job_start copy -- "bash -ec 'until [ -e stop ]; do $1 from/* to >log; rm to/{1..100}; done'"
 	for ((i = 1; i <= moves; i++)); do
 		lab sh n1 mosixctl migrate "$(job_id copy)" n$((i % 2 + 1))
 	done
@@ -413,7 +413,8 @@ copies() {
 	job_wait copy 30
 	assert_eq "$(lab sh n1 sh -c "cd $job_base/work/copy && cat rc err")" 0 "exit status and errors"
 }
-try "a job does not move between its stat() and its open() of a file" copies
+try "a job does not move between its stat() and its open() of a file" copies cp
+try "... nor if it prints the file's name in between" copies 'stdbuf -o0 install -v'
 
 # A move rarely falls between a program's lstat() and fstat() of a directory, so this job does nothing else.
 stats_agree() {

@@ -88,7 +88,7 @@ def compare(name, test, node, known, logs):
         all_moves += moves
         if got != wanted:
             problems.append(f"{way}: {', '.join(sorted(got - wanted)):.200}")
-            problems += [f"    {line:.200}" for line in job_log.read_text(errors="replace").splitlines()[-6:]]
+            problems += [f"    {line:.200}" for line in job_log.read_text(errors="replace").splitlines()[-30:]]
     return True, all_moves, problems
 
 
