@@ -36,6 +36,9 @@
  * and if that were interrupted in turn, the original call could no longer be identified.
  */
 #define RESTARTBLOCK 516
+/* Its codes for a call that restarts unless a handler runs: one without SA_RESTART, or any. */
+#define RESTARTSYS 512
+#define RESTARTNOHAND 514
 /* Offset of the scratch space below the stack pointer. It lies beyond the red zone. */
 #define SCRATCH 256
 /* How long to wait for a cgroup that was already frozen to be frozen again. */
@@ -416,16 +419,70 @@ static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
 	       code[0] == 0x0f && code[1] == 0x05;
 }
 
-/*
- * Shortens the timeout only if the thread is about to enter a call. Its call may have ended just
- * before the freeze, and the registers then hold other data.
- */
-static bool shorten_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+/* Returns the code with which a signal interrupts the call that @r is about to enter, or 0. */
+static int interruption_code(const struct user_regs_struct *r)
 {
+	const reg command = r->rsi & (reg)FUTEX_CMD_MASK;
+
+	switch (r->rax) {
+	case SYS_futex:
+		if (command != FUTEX_WAIT && command != FUTEX_WAIT_BITSET)
+			return 0;
+		return r->r10 ? RESTARTNOHAND : RESTARTSYS;
+	case SYS_fcntl:
+		return r->rsi == F_SETLKW || r->rsi == F_OFD_SETLKW ? RESTARTSYS : 0;
+	case SYS_flock:
+	case SYS_wait4:
+	case SYS_waitid:
+		return RESTARTSYS;
+	case SYS_msgrcv:
+	case SYS_msgsnd:
+	case SYS_pause:
+	case SYS_ppoll:
+	case SYS_pselect6:
+	case SYS_rt_sigsuspend:
+	case SYS_select:
+	case SYS_semop:
+		return RESTARTNOHAND;
+	case SYS_sendto: /* the tether holds it even if it does not block */
+		return 0;
+	default:
+		return is_socket_call(r->rax) ? RESTARTSYS : find_call(r->rax) ? RESTARTNOHAND : 0;
+	}
+}
+
+/*
+ * Changes only a thread that is about to enter a call. Its call may have ended just before the
+ * freeze, and the registers then hold other data.
+ *
+ * criu leaves a waiting thread before its call. A signal from the time of the move would run its
+ * handler there, and pause() would then wait for ever. So put the thread back into the call, and
+ * let the kernel choose between EINTR and a restart. rcx shows that it has been in that call.
+ */
+static bool resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+{
+	const int code = interruption_code(r);
+
 	if (!is_before_call(tid, r))
 		return false;
 	shorten_timeout(tid, r, r->rax, usec);
+	if (code && r->rcx == r->rip + SYSCALL_INSN_LEN) {
+		r->orig_rax = r->rax;
+		r->rax = (reg)-code;
+		r->rip = r->rcx;
+	}
 	return true;
+}
+
+/* The kernel gives a process's signals to its first thread, unless that blocks them. */
+static bool may_run_handler(pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (tid != pid)
+		return has_pending_signal(tid);
+	return proc_read(tid, "status", &text) == 0 &&
+	       number_after(text, "\nSigCgt:", 16) & ~number_after(text, "\nSigBlk:", 16);
 }
 
 static void forget_wait(struct call_waits *w, pid_t inner)
@@ -439,7 +496,7 @@ static void forget_wait(struct call_waits *w, pid_t inner)
 struct change {
 	struct call_waits *waits;
 	bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec);
-	bool all; /* include threads without a measured wait */
+	bool (*wants)(pid_t pid, pid_t tid); /* chooses among threads without a measured wait */
 };
 
 static bool is_socket(pid_t pid, int fd)
@@ -493,7 +550,7 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 
 	r = proc_ns_pid(tid, &inner);
 	usec = r == 0 ? find_wait(c->waits, inner) : 0;
-	if (r < 0 || (!usec && !(c->all && is_in_restartable_call(pid, tid))))
+	if (r < 0 || (!usec && !c->wants(pid, tid)))
 		return 0;
 	r = thread_stop(&stop, tid);
 	/* A thread in vfork() has no interrupted call. */
@@ -508,7 +565,7 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 
 int calls_repair(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, repair_regs, true};
+	struct change c = {w, repair_regs, is_in_restartable_call};
 
 	/*
 	 * On this node the time spent frozen counts as waited. After a move it does not, because
@@ -536,7 +593,7 @@ int calls_thaw(const char *cgroup, struct call_waits *w)
 
 int calls_shorten(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, shorten_regs, false};
+	struct change c = {w, resume_regs, may_run_handler};
 
-	return w->count ? tasks_each_thread(cgroup, change_thread, &c) : 0;
+	return tasks_each_thread(cgroup, change_thread, &c);
 }

@@ -53,8 +53,8 @@ int calls_repair(const char *cgroup, struct call_waits *w);
 /* Calls calls_repair(), then thaws the cgroup. */
 int calls_thaw(const char *cgroup, struct call_waits *w);
 /*
- * Shortens the timeouts of the calls that image_fix_core() has set up to restart. Call it after a
- * restore, before the first thaw.
+ * Shortens the timeouts of the calls that image_fix_core() has set up to restart, and lets signals
+ * interrupt them. Call it after a restore, before the first thaw.
  */
 int calls_shorten(const char *cgroup, struct call_waits *w);
 

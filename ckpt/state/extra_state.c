@@ -126,9 +126,7 @@ int extra_shorten_waits(const char *cgroup, const Worker__Extra *extra)
 	struct call_waits w = {0};
 	int r;
 
-	if (!extra->n_waits)
-		return 0;
-	w.list = calloc(extra->n_waits, sizeof(*w.list));
+	w.list = calloc(extra->n_waits + 1, sizeof(*w.list));
 	if (!w.list)
 		return -ENOMEM;
 	for (; w.count < extra->n_waits; w.count++)

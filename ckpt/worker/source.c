@@ -17,6 +17,7 @@
 
 #include "ckpt/checkpoint/rights.h"
 #include "ckpt/criu/criu_log.h"
+#include "ckpt/criu/expired_timers.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/movable/amx.h"
@@ -127,6 +128,8 @@ static int on_post_dump(struct source *s)
 	r = complete_shm(s);
 	if (r == 0)
 		r = images_check_known(s->images_fd, &s->err);
+	if (r == 0)
+		r = expired_timers_rearm(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
 	if (r == 0 && s->cmd->checkpoint)
 		r = rights_check_images(s->images_fd, &s->err);
 	if (r < 0)

@@ -111,6 +111,18 @@ ticks() {
 }
 try "a timer keeps signalling its thread after a move" ticks
 
+alarms() {
+	local i
+	job_dir alarms
+	job_start alarms -n n1 -- "$job_base/payload/alarms"
+	wait_for 10 has_line alarms waiting
+	for i in {1..12}; do job_move alarms n$((i % 2 + 1)); done
+	say alarms end
+	job_wait alarms 10
+	assert_eq "$(lab sh n1 cat "$job_base/work/alarms/rc")" 0
+}
+try "a timer that expires during a move signals once, and interrupts a waiting call" alarms
+
 datagram() {
 	odd datagram
 	refused datagram 'has unread datagrams on a UDP socket'
