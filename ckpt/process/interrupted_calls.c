@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
@@ -432,6 +433,7 @@ static int interruption_code(const struct user_regs_struct *r)
 	case SYS_fcntl:
 		return r->rsi == F_SETLKW || r->rsi == F_OFD_SETLKW ? RESTARTSYS : 0;
 	case SYS_flock:
+		return r->rsi & (LOCK_UN | LOCK_NB) ? 0 : RESTARTSYS;
 	case SYS_wait4:
 	case SYS_waitid:
 		return RESTARTSYS;
@@ -461,12 +463,13 @@ static int interruption_code(const struct user_regs_struct *r)
  */
 static bool resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
-	const int code = interruption_code(r);
+	const int code = r->rcx == r->rip + SYSCALL_INSN_LEN ? interruption_code(r) : 0;
 
-	if (!is_before_call(tid, r))
+	/* A computing thread's code may lie on a page that has not arrived yet. */
+	if ((!usec && !code) || !is_before_call(tid, r))
 		return false;
 	shorten_timeout(tid, r, r->rax, usec);
-	if (code && r->rcx == r->rip + SYSCALL_INSN_LEN) {
+	if (code) {
 		r->orig_rax = r->rax;
 		r->rax = (reg)-code;
 		r->rip = r->rcx;
@@ -474,15 +477,23 @@ static bool resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 	return true;
 }
 
-/* The kernel gives a process's signals to its first thread, unless that blocks them. */
-static bool may_run_handler(pid_t pid, pid_t tid)
+/* Returns the signals that have a handler, and that the thread does not block. */
+static uint64_t handled_signals(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
 
-	if (tid != pid)
-		return has_pending_signal(tid);
-	return proc_read(tid, "status", &text) == 0 &&
-	       number_after(text, "\nSigCgt:", 16) & ~number_after(text, "\nSigBlk:", 16);
+	if (proc_read(tid, "status", &text) < 0)
+		return 0;
+	return number_after(text, "\nSigCgt:", 16) & ~number_after(text, "\nSigBlk:", 16);
+}
+
+/* The kernel gives a process's signals to its first thread, unless that blocks them. */
+static bool may_run_handler(pid_t pid, pid_t tid)
+{
+	const uint64_t handled = handled_signals(tid);
+
+	return handled &&
+	       (tid == pid || handled & ~handled_signals(pid) || has_pending_signal(tid));
 }
 
 static void forget_wait(struct call_waits *w, pid_t inner)

@@ -147,8 +147,8 @@ static bool is_copier(pid_t pid)
 }
 
 /*
- * With -v, -i or -b, a copier makes many other calls before its open(). It is past that when it
- * works on a file of its own.
+ * With -v or -b, a copier makes many other calls before its open(). It is past that when it
+ * works on a file of its own, or waits for strip(1).
  */
 static bool is_copying(long nr, const uint64_t arg[6])
 {
@@ -161,6 +161,8 @@ static bool is_copying(long nr, const uint64_t arg[6])
 	case SYS_read:
 	case SYS_write:
 		return (int)arg[0] > STDERR_FILENO;
+	case SYS_wait4:
+		return true;
 	default:
 		return false;
 	}
