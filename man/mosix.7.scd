@@ -269,6 +269,9 @@ A child of *vfork*(2) reads the earlier times of its parent until it executes a 
 *CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint
 they continue where they were saved.
 
+A timer that expires during a move sends its signal afterwards. If several timers of a process share
+one signal, such a move may fail, or their signals may merge into one.
+
 A deleted file that is still open moves as a copy, which has a different inode number and belongs to
 the job's user. If that user cannot create files in its directory, as with a library that an upgrade
 has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
@@ -343,7 +346,8 @@ receive the events for changes made during a move as soon as they resume. These 
 - Away from home, a new name generates IN_ATTRIB instead of IN_CREATE if a program on the node has
   found it before the event arrives.
 - After a move, a program may receive its most recent events a second time. Away from home, a new
-  watch may likewise report changes from just before it.
+  watch may likewise report changes from just before it. Other watchers of that file or directory
+  on the node receive those events too.
 - Events may arrive late during the first second after a program adds a watch or arrives on a node
   other than its home.
 - Each user can watch 10,000 files and directories on other nodes.
