@@ -148,7 +148,7 @@ static bool is_copier(pid_t pid)
 
 /*
  * With -v or -b, a copier makes many other calls before its open(). It is past that when it
- * works on a file of its own, or waits for strip(1).
+ * works on the open file or its copy, or waits for strip(1).
  */
 static bool is_copying(long nr, const uint64_t arg[6])
 {
@@ -161,6 +161,11 @@ static bool is_copying(long nr, const uint64_t arg[6])
 	case SYS_read:
 	case SYS_write:
 		return (int)arg[0] > STDERR_FILENO;
+	case SYS_openat:
+		return arg[2] & O_CREAT;
+	case SYS_fchmodat:
+	case SYS_fsetxattr:
+	case SYS_utimensat:
 	case SYS_wait4:
 		return true;
 	default:
@@ -211,8 +216,8 @@ static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, 
 	at = stat_mode_address(nr, arg);
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
-	if (!is_copying(nr, arg) && is_copier(pid))
-		return WALK_AT_FILE;
+	if (is_copier(pid))
+		return is_copying(nr, arg) ? WALK_NOT_BEGUN : WALK_AT_FILE;
 	return is_at_file(tasks, tid, mem, nr, arg) ? WALK_AT_FILE : WALK_NOT_BEGUN;
 }
 

@@ -28,7 +28,7 @@
 #include "job/guest/obstacles.h"
 
 #define GIVE_UP_SECONDS 2.0
-#define CROWD_SECONDS 8.0 /* more for a borrowed process; see retry_or_give_up() */
+#define CROWD_SECONDS 8.0 /* more after doubts; see retry_or_give_up() */
 #define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
@@ -62,6 +62,7 @@ static struct {
 	ev_tstamp give_up_at;       /* when waiting for a better moment fails the move */
 	unsigned int doubts;        /* checks in a row that ended in doubt */
 	unsigned int file_moments;  /* checks that ended in MOMENT_FILE */
+	ev_tstamp at_file_at;       /* time of the last such check */
 	bool walks;                 /* a check has found the job in a walk */
 	bool has_doubted;           /* a check has ended in doubt */
 	uint64_t faults;            /* page faults at the last check */
@@ -213,12 +214,16 @@ static void retry_after(double seconds)
  * Schedules another check, or fails the move if the time is up. A doubt never fails it: doubts end
  * by themselves, and a few checks of a job with a thousand processes take seconds. So do those of a
  * worker on a crowded home, whose split must not fail just because it then fetches its next task.
+ * Nor must a short walk fail a move whose time went into waiting for cp(1).
  */
 static void retry_or_give_up(struct guest *g, const struct moment *m)
 {
-	const double grace =
-		source.has_doubted && job_copy_is_borrowed(&g->copy) ? CROWD_SECONDS : 0;
+	const bool was_delayed = (source.has_doubted && job_copy_is_borrowed(&g->copy)) ||
+				 ev_time() < source.at_file_at + GIVE_UP_SECONDS;
+	const double grace = was_delayed ? CROWD_SECONDS : 0;
 
+	if (m->kind == MOMENT_FILE)
+		source.at_file_at = ev_time();
 	if (m->kind == MOMENT_DOUBT || m->kind == MOMENT_FILE) {
 		source.has_doubted = true;
 		retry_after(DOUBT_SECONDS);
