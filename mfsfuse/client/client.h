@@ -258,7 +258,7 @@ struct inode {
 	 * lapses when delegations are lost.
 	 */
 	uint64_t grant;             /* grant of a file, or of a directory's attributes */
-	bool grant_exec;            /* everybody may also execute the file */
+	uint64_t open_grants;       /* who may open the file: enum mfs_grant */
 	uint64_t search_grant;      /* grant: everybody may search the directory */
 	bool grant_list;            /* everybody may also read the directory */
 	struct mfs_attr grant_attr; /* the attributes that the grants cover */

@@ -166,7 +166,8 @@ enum mfs_feature {
 	MFS_FEATURE_MAPPERS = 16,
 	/* MFS_OP_LIST, MFS_FLAG_FIRST_BYTES, and the grants MFS_GRANT_OWN to MFS_GRANT_EMPTY */
 	MFS_FEATURE_STAT = 32,
-	MFS_FEATURE_BEHIND = 64, /* MFS_GRANT_WRITES and its two flags */
+	MFS_FEATURE_BEHIND = 64,   /* MFS_GRANT_WRITES and its two flags */
+	MFS_FEATURE_PRIVATE = 128, /* MFS_GRANT_PRIVATE */
 };
 
 enum mfs_holder {
@@ -207,6 +208,8 @@ enum mfs_grant {
 	 * WRITE renews or ends the grant.
 	 */
 	MFS_GRANT_WRITES = 512,
+	/* With MFS_GRANT_FILE: that grant and MFS_GRANT_EXEC let only the file's owner open it. */
+	MFS_GRANT_PRIVATE = 1024,
 };
 
 enum mfs_recall {
@@ -270,6 +273,8 @@ enum mfs_attr_flag {
 	/* A fifo or socket for which the requesting user lacks read or write permission. */
 	MFS_ATTR_BARRED = 4,
 	MFS_ATTR_NO_XATTRS = 8, /* with MFS_GRANT_STAT: it has no extended attributes */
+	MFS_ATTR_PROGRAM =
+		16, /* with MFS_GRANT_STAT: it has an x bit, and its mount lacks noexec */
 	/*
 	 * The bits above the lowest eight identify the server's device that holds the inode,
 	 * because inode numbers are unique only per device. Older servers send 0.

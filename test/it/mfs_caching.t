@@ -167,6 +167,48 @@ first_open() {
 }
 try "a user's file is delegated at its first open" first_open
 
+bob_is_refused() { assert_match "$(lab sh -u bob n2 env -C $far "$@" 2>&1)" 'Permission denied'; }
+private_files() {
+	fresh 'umask 077; seq 100 | split -l 1; mkdir d{1..50}; cp /bin/true .; chmod 644 xab; setfacl -m u:bob:- xab'
+	wait_until_delegable
+	away 'cat x*; ls d*; ./true' >/dev/null
+	assert_requests_at_most 10 'cat x*; ls d*; ./true' open opendir
+	bob_is_refused cat xaa
+	bob_is_refused cat xab
+	bob_is_refused ls d1
+	bob_is_refused ./true
+	at_home 'echo more >>xaa'
+	same_as_home 'cat x*'
+	away 'chmod 200 xac d2; chmod 600 true' n3
+	fails away 'cat xac'
+	fails away 'ls d2'
+	fails away ./true
+}
+try "... also a private one, but only to its owner" private_files
+
+rights() { # USER NODE DIRECTORY
+	lab sh -u "$1" "$2" env -C "$3" python3 -c 'import glob, os
+for name in sorted(glob.glob("*/*")): print(name, [os.access(name, mask) for mask in range(8)])'
+}
+rights_are_homes() {
+	local user
+	for user in alice bob root; do diff <(rights $user n1 $home) <(rights $user n2 $far); done
+}
+cached_access() {
+	fresh 'mkdir plain acl noexec'
+	lab sh n1 mount -t tmpfs -o noexec,mode=777 noexec $home/noexec
+	trap 'lab sh n1 umount -l $home/noexec' EXIT
+	at_home 'for name in {plain,acl,noexec}/{755,644,700,705,750,055,111}; do
+		install -m ${name#*/} /dev/null $name; mkdir -m ${name#*/} $name.d; done; setfacl -m u:bob:- acl/*'
+	lab sh n1 sh -c "chgrp bob $home/plain/*; mosix-run -n n2 true"
+	wait_until_delegable
+	assert_requests_at_most 30 'stat */*; for i in {1..100}; do test -x plain/755; test -r plain/644; test -x plain/700.d; done' access
+	rights_are_homes
+	away 'chmod a-x plain/*' n3
+	rights_are_homes
+}
+try "access() needs no request if the mode decides, and answers as at home" cached_access
+
 after_mount() { lab sh n1 env -C $home sh -c "$1 && cd / && mosix-run -n n2 true"; }
 mounts() {
 	fresh 'mkdir disk; echo below >disk/file; seq 100 | split -l 1'

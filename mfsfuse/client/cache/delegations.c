@@ -16,6 +16,7 @@
 #include "common/log.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/granted_rights.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/new_directories.h"
 
@@ -307,12 +308,6 @@ static bool is_open_to_all(const struct inode *dir)
 	return dir->peer->deleg_on && dir->search_grant == dir->peer->deleg_generation + 1;
 }
 
-bool deleg_may_search(struct inode *dir)
-{
-	LOCK_SCOPE(&dir->peer->lock);
-	return is_open_to_all(dir);
-}
-
 bool deleg_was_searchable(const struct inode *dir)
 {
 	LOCK_SCOPE(&dir->peer->lock);
@@ -422,7 +417,7 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 	deleg_keep(i);
 	LOCK_SCOPE(&p->lock);
 	i->grant = p->deleg_generation + 1;
-	i->grant_exec = grants & MFS_GRANT_EXEC;
+	i->open_grants = grants;
 	i->grant_attr = *a;
 }
 
@@ -431,9 +426,29 @@ static bool is_held(const struct inode *i)
 	return i->peer->deleg_on && i->grant == i->peer->deleg_generation + 1;
 }
 
-bool deleg_may_open(const struct inode *i)
+/* Needs the peer's lock. */
+static struct granted_rights rights_of(const struct inode *i)
 {
-	return inode_is_dir(i) ? is_open_to_all(i) && i->grant_list : is_held(i);
+	struct granted_rights r = {.is_dir = inode_is_dir(i)};
+
+	if (is_held(i) || attr_cache_seconds(i) > 0)
+		r.attr = &i->grant_attr;
+	if (r.is_dir && is_open_to_all(i))
+		r.grants = MFS_GRANT_NAME | (i->grant_list ? MFS_GRANT_LIST : 0);
+	else if (!r.is_dir && is_held(i))
+		r.grants = i->open_grants;
+	return r;
+}
+
+bool deleg_may_open(const struct inode *i, uint32_t uid, int flags)
+{
+	return rights_allow_open(rights_of(i), uid, flags);
+}
+
+bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return rights_allow_access(rights_of(i), uid, mask);
 }
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
@@ -462,16 +477,10 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	return seconds;
 }
 
-bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec)
+bool deleg_holds(const struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	if (!is_held(i))
-		return false;
-	if (ret_attr)
-		*ret_attr = i->grant_attr;
-	if (ret_exec)
-		*ret_exec = i->grant_exec;
-	return true;
+	return is_held(i);
 }
 
 /* ------------------------------------------------------------------ recalls */

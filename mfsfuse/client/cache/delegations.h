@@ -54,8 +54,8 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 
 /* For any thread. */
 
-/* Returns true, and the attributes, if the file or the directory's attributes are delegated. */
-bool deleg_holds(struct inode *i, struct mfs_attr *ret_attr, bool *ret_exec);
+/* Returns true if the file or the directory's attributes are delegated. */
+bool deleg_holds(const struct inode *i);
 /*
  * Returns how long the kernel may cache the attributes under any grant, or 0. Copies them to @ret
  * (may be NULL) if they are granted.
@@ -66,14 +66,15 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret);
  * delegated.
  */
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi);
-/* Returns true if everybody may search the directory. */
-bool deleg_may_search(struct inode *dir);
-/* The same, but a grant counts even if it has lapsed with the connection. */
+/* True if everybody could search the directory, even if that grant has lapsed with the connection.
+ */
 bool deleg_was_searchable(const struct inode *dir);
 /* Returns true if everybody may search all directories above the inode. */
 bool deleg_may_reach(const struct inode *i);
-/* Returns true if the inode may be opened without asking the server. Needs the peer's lock. */
-bool deleg_may_open(const struct inode *i);
+/* Returns true if the user may open the inode without the server. Needs the peer's lock. */
+bool deleg_may_open(const struct inode *i, uint32_t uid, int flags);
+/* Returns true if access(2) with @mask is known to succeed. */
+bool deleg_may_access(const struct inode *i, uint32_t uid, int mask);
 /*
  * Call these when a call is sent and when it ends. The server sends no recall for our own directory
  * changes, so they invalidate the directory's attributes.

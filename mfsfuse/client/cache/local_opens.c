@@ -14,14 +14,10 @@
 
 /* ------------------------------------------------------------------ opening */
 
-static bool may_open(struct inode *i, int flags)
+static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 {
-	bool exec;
-
-	if ((flags & (O_ACCMODE | O_TRUNC | O_APPEND | O_NOATIME)) != O_RDONLY ||
-	    !deleg_holds(i, NULL, &exec))
-		return false;
-	return exec || !(flags & FMODE_EXEC);
+	LOCK_SCOPE(&i->peer->lock);
+	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags);
 }
 
 /*
@@ -44,7 +40,7 @@ static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_inf
 	if (!file_record(f, i))
 		return false;
 	LOCK_SCOPE(&p->lock);
-	if (deleg_may_open(i)) {
+	if (deleg_may_open(i, f->uid, f->flags)) {
 		f->local = true;
 		f->rec->local = true;
 		HASH_ADD(hh, p->files, id, sizeof(f->id), f);
@@ -81,12 +77,12 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	return !request_is_resent() && may_open(i, fi->flags) && answer_locally(req, i, fi, false);
+	return may_open(req, i, fi->flags) && answer_locally(req, i, fi, false);
 }
 
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	return !request_is_resent() && deleg_may_search(i) && answer_locally(req, i, fi, true);
+	return may_open(req, i, fi->flags) && answer_locally(req, i, fi, true);
 }
 
 bool file_is_local(const struct file *f)

@@ -12,10 +12,7 @@
 
 #include "mfsfuse/client/client.h"
 
-/*
- * Answer an open without the server if the file is delegated, or if everybody may read the
- * directory. Return true if they have answered.
- */
+/* Answer an open without the server if a grant allows that. Return true if they have answered. */
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
 bool file_is_local(const struct file *f);

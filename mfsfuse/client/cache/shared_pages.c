@@ -232,7 +232,7 @@ void pages_drop(struct inode *i, void (*done)(void *arg), void *arg)
 	struct page_drop *d;
 
 	/* A delegated file needs no drop: the server recalls it before anybody can change it. */
-	if (deleg_holds(i, NULL, NULL) || !count_drop_if_needed(i)) {
+	if (deleg_holds(i) || !count_drop_if_needed(i)) {
 		done(arg);
 		return;
 	}

@@ -447,20 +447,6 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 
 /* ------------------------------------------------------------------ the rest */
 
-/* Answers and returns true if a delegation says that everybody has this access. */
-static bool answer_cached_access(fuse_req_t req, struct inode *i, int mask)
-{
-	struct mfs_attr a;
-	bool exec, may;
-
-	may = !(mask & W_OK) && deleg_holds(i, &a, &exec) && S_ISREG(a.mode) &&
-	      (exec || !(mask & X_OK));
-	may = may || (mask == X_OK && deleg_may_search(i));
-	if (may)
-		fuse_reply_err(req, 0);
-	return may;
-}
-
 void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
@@ -470,8 +456,12 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 		fuse_reply_err(req, !i ? ESTALE : mask & 2 ? EROFS : 0);
 		return;
 	}
-	if (denied_answer(req, ino) || answer_cached_access(req, i, mask))
+	if (denied_answer(req, ino))
 		return;
+	if (deleg_may_access(i, fuse_req_ctx(req)->uid, mask)) {
+		fuse_reply_err(req, 0);
+		return;
+	}
 	c = call_new(req, MFS_OP_ACCESS, i, 0);
 	if (!c)
 		return;

@@ -53,12 +53,11 @@ void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const cha
 static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
 	_cleanup_inode_ struct inode *i = NULL;
-	struct mfs_attr a;
 
 	if (strcmp(name, "security.capability") != 0)
 		return false;
 	i = inode_get(ino);
-	if (!i || !i->peer || !deleg_holds(i, &a, NULL) || !S_ISREG(a.mode))
+	if (!i || !i->peer || !deleg_holds(i) || inode_is_dir(i))
 		return false;
 	fuse_reply_err(req, ENODATA);
 	return true;

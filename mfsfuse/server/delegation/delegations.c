@@ -30,7 +30,10 @@ static int wake_fd = -1;
 
 uint64_t deleg_features(void)
 {
-	return deleg.fan < 0 ? 0 : MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND;
+	if (deleg.fan < 0)
+		return 0;
+	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
+	       MFS_FEATURE_PRIVATE;
 }
 
 /* ------------------------------------------------------------------ recalls */

@@ -5,8 +5,8 @@
  *
  * A session may hold a directory or a file (see enum mfs_grant). For a directory, each reply may
  * grant names, including missing ones, and the directory's attributes. For a file, it may grant
- * contents, attributes, and the right of any user to open it. A client's kernel caches only what
- * every user may search or read, so its cache does not depend on the calling user.
+ * contents, attributes, and the right of any user or its owner to open it. A client's kernel caches
+ * only names that every user may look up, and asks mosix-mfs at each open.
  *
  * fanotify and leases report the changes of local processes, and the server's own too. A thread
  * that changes something for a client drains the event queue and waits for the other clients to

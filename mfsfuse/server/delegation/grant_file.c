@@ -24,6 +24,13 @@
 
 /* ------------------------------------------------------------------ attributes */
 
+static bool is_on_exec_mount(int fd)
+{
+	struct statvfs v;
+
+	return fstatvfs(fd, &v) == 0 && !(v.f_flag & ST_NOEXEC);
+}
+
 static bool can_grant_stat(const struct request *rq, const struct mfs_attr *a)
 {
 	return request_has_feature(rq, MFS_FEATURE_STAT) && a->fh.kind == MFS_FH_HANDLE &&
@@ -55,6 +62,8 @@ bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct rep
 	*a = now;
 	if (listxattr(fd_path(fd).s, NULL, 0) == 0)
 		a->flags |= MFS_ATTR_NO_XATTRS;
+	if (S_ISREG(a->mode) && a->mode & 0111 && is_on_exec_mount(fd))
+		a->flags |= MFS_ATTR_PROGRAM;
 	return true;
 }
 
@@ -91,19 +100,30 @@ int deleg_recall_file(int fd)
 
 /* ------------------------------------------------------------------ contents */
 
-/* True if every user may read the file. File capabilities rule that out, as set-id bits do. */
-static bool is_readable_by_all(int fd)
+/*
+ * Returns the grants that say who may open the file, or 0. The owner's rights depend on no group
+ * and no ACL. Root's private files get no lease, because it could make a writer of /etc/shadow
+ * fail.
+ */
+static uint64_t open_grants(const struct request *rq, int fd)
 {
-	return has_mode(fd, S_IFREG, 0444, S_ISUID | S_ISGID) &&
-	       !has_xattr(fd, "system.posix_acl_access") && !has_xattr(fd, "security.capability");
-}
+	struct stat st;
+	uint64_t grants = MFS_GRANT_FILE;
+	mode_t exec = 0111;
 
-static bool is_executable_by_all(int fd)
-{
-	struct statvfs v;
-
-	return has_mode(fd, S_IFREG, 0111, S_ISUID | S_ISGID) && fstatvfs(fd, &v) == 0 &&
-	       !(v.f_flag & ST_NOEXEC);
+	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_mode & (S_ISUID | S_ISGID) ||
+	    has_xattr(fd, "security.capability"))
+		return 0;
+	if ((st.st_mode & 0444) != 0444 || has_xattr(fd, "system.posix_acl_access")) {
+		if (!request_has_feature(rq, MFS_FEATURE_PRIVATE) || st.st_uid == 0 ||
+		    st.st_uid != rq->h.uid || !(st.st_mode & S_IRUSR))
+			return 0;
+		grants |= MFS_GRANT_PRIVATE;
+		exec = S_IXUSR;
+	}
+	if ((st.st_mode & exec) == exec && is_on_exec_mount(fd))
+		grants |= MFS_GRANT_EXEC;
+	return grants;
 }
 
 /*
@@ -196,10 +216,10 @@ static struct hold *hold_leased(const struct request *rq, int fd)
 	return h;
 }
 
-static void grant_contents(struct hold *h, int fd, struct reply *rp)
+static void grant_contents(struct hold *h, uint64_t grants, struct reply *rp)
 {
 	h->contents = true;
-	rp->h.b |= MFS_GRANT_FILE | (is_executable_by_all(fd) ? MFS_GRANT_EXEC : 0);
+	rp->h.b |= grants;
 }
 
 static void grant_while_open(struct hold *h, uint64_t file, bool calm, struct reply *rp)
@@ -213,6 +233,7 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
 	bool calm, is_system, for_long, briefly;
+	uint64_t grants;
 	struct hold *h;
 
 	if (rq->h.node.kind != MFS_FH_HANDLE || fstat(fd, &st) < 0 || !grant_begin(rq, rp))
@@ -222,8 +243,9 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 	for_long = calm && check_worth_delegating(&rq->h.node, &st, is_system);
 	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !is_system;
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
-	if (h && for_long && (h->contents || is_readable_by_all(fd)))
-		grant_contents(h, fd, rp);
+	grants = h && for_long ? open_grants(rq, fd) : 0;
+	if (grants)
+		grant_contents(h, grants, rp);
 	else if (h && briefly && !h->while_open)
 		grant_while_open(h, rq->h.file, calm, rp);
 	else if (h)

@@ -319,12 +319,12 @@ static void test_recall_of_directory_expires_all_names(void **state)
 {
 	look_up_at_server("one", NULL, MFS_GRANT_NAME, FIRST_AGE);
 	look_up_at_server("two", NULL, MFS_GRANT_NAME, FIRST_AGE);
-	assert_true(deleg_may_search(top));
+	assert_true(deleg_may_access(top, BOB, X_OK));
 	server_recalls(&top->fh, MFS_RECALL_ALL, "", FIRST_AGE + 1);
 	assert_name_expired("one");
 	assert_name_expired("two");
 	assert_inode_dropped(top->id, true);
-	assert_false(deleg_may_search(top));
+	assert_false(deleg_may_access(top, BOB, X_OK));
 	assert_not_cached(ALICE, top, "two");
 }
 
@@ -376,7 +376,7 @@ static void test_lost_delegations_are_dropped_before_new_ones_begin(void **state
 	server_answers(MFS_OP_DELEGATE, &a_file, 0, FIRST_AGE + 10);
 	assert_name_expired("one");
 	assert_inode_dropped(top->id, true);
-	assert_false(deleg_may_search(top));
+	assert_false(deleg_may_access(top, BOB, X_OK));
 	/* This reply dates from the earlier delegations. */
 	assert_int_equal(look_up_at_server("one", NULL, MFS_GRANT_NAME, FIRST_AGE + 9).h.error,
 			 -ENOENT);
@@ -416,9 +416,9 @@ static void test_own_change_ends_the_grant_of_directory_attributes(void **state)
 	get_attributes(top->id);
 	server_answers(MFS_OP_GETATTR, &of_top, MFS_GRANT_ATTR, FIRST_AGE);
 	assert_int_equal(kernel_got().attr.attr_valid, CACHED_SECONDS);
-	assert_true(deleg_holds(top, NULL, NULL));
+	assert_true(deleg_holds(top));
 	make_directory(top, "d");
-	assert_false(deleg_holds(top, NULL, NULL));
+	assert_false(deleg_holds(top));
 	server_answers(MFS_OP_MKDIR, &a_directory, 0, FIRST_AGE);
 	assert_int_equal(kernel_got().h.error, 0);
 }
