@@ -42,7 +42,7 @@ lib_mfs_client = static_library('mfs-client',
   'client/ops/lock.c', 'client/cache/new_directories.c', 'client/cache/refused_mappings.c', 'client/ops/inode.c', 'client/ops/names.c', 'client/ops/symlink.c', 'client/peer/node_table.c',
   'client/cache/shared_pages.c', 'client/peer/thread.c', 'client/peer/recover_inodes.c', 'client/peer/reopen_files.c', 'client/inotify/replayed_ops.c', 'client/root.c', 'client/kernel_session.c', 'client/cache/cached_attributes.c', 'client/saved_state.c',
   'client/unsynced.c', 'client/job_usage.c', 'client/peer/watchdog.c', 'client/ops/xattr.c', 'client/job_groups.c', 'client/lock_notices.c',
-  'client/cache/granted_rights.c',
+  'client/cache/granted_rights.c', 'client/cache/listed_inodes.c', 'client/cache/stat_ahead.c',
   include_directories: root_inc,
   dependencies: [dep_mfs_wire, dep_fuse, dependency('threads')],
 )

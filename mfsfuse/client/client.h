@@ -310,11 +310,11 @@ void inode_putp(struct inode **i);
 struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t parent,
 			  const char *name, bool *ret_known);
 /*
- * Returns true if the kernel knows the inode and its attributes are good enough to answer a lookup;
- * takes the same references as inode_learn(). On false, *ret_inode is NULL or holds a reference.
+ * Returns true if the inode's attributes are good enough to answer a lookup; takes references and
+ * sets *ret_known as inode_learn() does. On false, *ret_inode is NULL or holds a reference.
  * That may be the last one, so the caller must put it with no lock held.
  */
-bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode);
+bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode, bool *ret_known);
 /* Returns a counted reference, or NULL. */
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh);
 /* Like inode_find(), and records the recall's number, even if we learn of the inode only later. */

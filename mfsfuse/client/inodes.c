@@ -17,6 +17,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/inode_places.h"
 
@@ -143,6 +144,7 @@ static void inode_free(struct inode *i)
 	deleg_forget(i);
 	page_copies_free(i, UINT64_MAX);
 	denied_forget(i);
+	stat_ahead_forget(i);
 	if (i->fh.kind == MFS_FH_PIN)
 		forget_pin(i);
 	inode_destroy(i);
@@ -314,16 +316,17 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
  * The attributes of a file that is not delegated may be stale, and the kernel would trust the size
  * in a lookup's answer.
  */
-bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode)
+bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode, bool *ret_known)
 {
 	struct inode *i;
 
 	pthread_mutex_lock(&lock);
 	i = find_id(id);
-	if (i && (i == &root || !i->nlookup || !i->attr_known))
+	if (i && (i == &root || !i->attr_known))
 		i = NULL;
 	if (i) {
 		*ret = i->attr;
+		*ret_known = i->nlookup > 0;
 		i->refs++;
 	}
 	pthread_mutex_unlock(&lock);

@@ -72,6 +72,21 @@ private_listing() {
 try "a listing fetches the attributes of its files, and later changes are visible" listing 755
 try "... also in a private directory, but only for its owner" private_listing
 
+names_only() {
+	fresh 'mkdir -m 700 a; mkdir b c d; for dir in a b c d; do seq 1500 | split -l 1 -a 3 - $dir/x; done'
+	wait_until_delegable
+	assert_requests_at_most 0 'find a b c -name xaaa' list
+	assert_requests_at_most 100 'du -s c' lookup getattr list
+	assert_requests_at_most 100 'rm -r d' lookup getattr list
+	# These change after their attributes have been fetched, and before the kernel has asked for them.
+	away 'stat {a,b}/xaa{a..z}' >/dev/null
+	assert_match "$(lab sh -u bob n2 stat "$far/a/xabc" 2>&1)" 'Permission denied'
+	away 'echo more >>a/xaba; chmod 600 a/xabb; rm b/xaba; mv b/xabb b/xabc' n3
+	same_as_home 'python3 -c "import os; os.sendfile(1, os.open(\"a/xaba\", 0), 0, 99)" | cat' # trusts the size
+	same_as_home 'stat -c "%n %s %a" {a,b}/xab{a..d} 2>&1 || cat b/xabc'
+}
+try "find -name fetches no attributes, and a later du gets them in bulk" names_only
+
 # The recall of the attributes is delayed, so the reader must detect the change when it opens the file.
 read_after_write() {
 	fresh 'echo short >file'

@@ -162,6 +162,12 @@ void name_cache_make_room(void)
 		peer_notify(p, &h);
 }
 
+bool name_cache_has(const struct inode *dir, const char *name)
+{
+	LOCK_SCOPE(&lock);
+	return find_name(dir, name);
+}
+
 void name_cache_remove(struct inode *dir, const char *name)
 {
 	struct cached_name *k;
@@ -317,7 +323,8 @@ bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 	_cleanup_inode_ struct inode *i = NULL;
 	struct cached_name *k;
 	struct mfs_attr a;
-	double attr_seconds;
+	double name_seconds = CACHED_SECONDS, attr_seconds;
+	bool known;
 
 	/* Hold the lock until the answer is sent, so that a later revocation follows the answer. */
 	LOCK_SCOPE(&lock);
@@ -328,16 +335,19 @@ bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 		reply_absent(req, k->user_until ? 0.0 : CACHED_SECONDS);
 		return true;
 	}
-	if (!inode_for_lookup(k->child, &a, &i))
+	if (!inode_for_lookup(k->child, &a, &i, &known))
 		return false;
 	attr_seconds = deleg_attr(i, &a);
-	k->known_until = (uint64_t)clock_ms() + 1000;
+	if (known) {
+		k->known_until = (uint64_t)clock_ms() + 1000;
+		name_seconds = CACHED_KNOWN_SECONDS;
+	}
 	denied_remove(fuse_req_ctx(req)->uid, i);
 	/*
 	 * A recall of the attributes cannot race with this: the kernel ignores attributes that it
 	 * requested before an invalidation.
 	 */
-	reply_entry_cached(req, i, &a, k->user_until ? 0.0 : CACHED_KNOWN_SECONDS, attr_seconds);
+	reply_entry_cached(req, i, &a, k->user_until ? 0.0 : name_seconds, attr_seconds);
 	return true;
 }
 

@@ -32,6 +32,8 @@ double name_cache_add(struct inode *dir, const char *name, uint64_t child, bool 
 bool name_cache_move(struct inode *dir, const char *name, struct inode *dir2, const char *name2);
 /* Returns the delegation of the directory with the oldest names if the table is nearly full. */
 void name_cache_make_room(void);
+/* True also for a revoked name. */
+bool name_cache_has(const struct inode *dir, const char *name);
 /* Removes a name that the kernel no longer caches. */
 void name_cache_remove(struct inode *dir, const char *name);
 /* Stops answering for the name; the kernel still caches it. Returns true if it was cached. */

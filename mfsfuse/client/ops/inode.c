@@ -15,6 +15,7 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/new_directories.h"
+#include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
@@ -120,6 +121,8 @@ void done_entry(struct call *c, struct result *r)
 		inode_forget(i->id, 1);
 		return;
 	}
+	if (!S_ISDIR(a.mode))
+		stat_ahead_count(c->inode);
 	denied_remove(c->h.uid, i);
 	i->rec->finder = c->h.uid + 1;
 	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
@@ -294,7 +297,7 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (!c)
 		return;
 	pack_raw(&c->out, name, strlen(name));
-	call_send(c, done_lookup);
+	stat_ahead_send(c, done_lookup);
 }
 
 void client_forget_one(fuse_req_t req, fuse_ino_t ino, uint64_t n)

@@ -14,6 +14,7 @@
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/lock_table.h"
@@ -334,6 +335,7 @@ static void done_create(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	stat_ahead_count(c->inode);
 	i->rec->finder = c->h.uid + 1;
 	inode_update(i, &a, true);
 	attr_cache_opened(c->file, &a, 0);

@@ -12,14 +12,13 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/listed_inodes.h"
 #include "mfsfuse/client/cache/local_opens.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/ops/operations.h"
 
-#define BATCH_BYTES 16384u /* of entries without their attributes */
-#define BATCH_MIN 1024u    /* holds the longest entry */
+#define BATCH_MIN 1024u /* holds the longest entry */
 /*
  * How long a batch is used. This is shorter than the server's delay before it delegates a changed
  * directory, because the kernel may cache the entries from then on.
@@ -33,10 +32,7 @@ struct listing {
 	uint64_t offset;      /* of that entry */
 	bool last;            /* no entry follows the batch */
 	bool with_attrs;
-	uint64_t grants, age;             /* from the server's reply */
-	uint64_t generation, dir_changes; /* of peer and inode, to detect a stale batch */
-	uint64_t asked_ms;
-	struct name_user user;
+	struct listed_at at;
 	uint64_t end;    /* the offset at which the directory ended; 0: unknown */
 	bool went_stale; /* a batch went stale before the kernel had read it */
 };
@@ -81,14 +77,7 @@ static bool next_entry(const struct listing *l, struct unpacker *in, struct mfs_
 
 /* ------------------------------------------------------------------ answers */
 
-/* The functions from is_unchanged() to reply_entries() need peer->grants_lock. */
-
-static bool is_unchanged(const struct listing *l, struct inode *dir)
-{
-	LOCK_SCOPE(&dir->peer->lock);
-	return l->generation == dir->peer->deleg_generation && l->dir_changes == dir->dir_changes &&
-	       l->age >= dir->last_recall;
-}
+/* The functions from may_give() to reply_entries() need peer->grants_lock. */
 
 /*
  * Withholds attributes that may be stale: the kernel would trust an old size and truncate its view
@@ -104,33 +93,17 @@ static bool may_give(const struct listing *l, struct peer *p, const struct mfs_l
 	pthread_mutex_lock(&p->lock);
 	is_open = i->stat_grant.opens;
 	pthread_mutex_unlock(&p->lock);
-	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age);
+	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->at.age);
 }
 
-/*
- * Adds an inode to the entry, so that the kernel caches it. The kernel holds the directory's lock
- * meanwhile.
- */
+/* Adds an inode to the entry, so that the kernel caches it. */
 static void give_inode(struct readdir_reply *a, const struct listing *l, struct inode *dir,
 		       struct mfs_listed *e, const char *name, struct fuse_entry_param *ret)
 {
-	struct inode *i;
-	double name_seconds, attr_seconds = 0.0;
+	struct inode *i = listed_learn(&l->at, dir, e, name, ret);
 
-	e->attr.ino = attr_ino(dir->peer, &e->attr, e->attr.ino);
-	i = inode_learn(dir->peer, &e->attr, dir->id, name, NULL);
-	if (!i)
-		return;
-	a->inodes[a->count++] = i;
-	denied_remove(l->user.uid, i);
-	i->rec->finder = l->user.uid + 1;
-	name_seconds = name_cache_add(dir, name, i->id, false,
-				      l->grants & MFS_GRANT_OWN ? &l->user : NULL);
-	if (e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->age))
-		attr_cache_take(i, &e->attr, l->asked_ms);
-	if (deleg_is_current(i, l->age))
-		attr_seconds = deleg_attr(i, &e->attr);
-	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
+	if (i)
+		a->inodes[a->count++] = i;
 }
 
 static void note_attrs_listed(struct inode *dir)
@@ -144,14 +117,14 @@ static void note_attrs_listed(struct inode *dir)
  */
 static void fill_answer(struct readdir_reply *a, struct listing *l, struct inode *dir)
 {
-	const bool granted = l->grants && deleg_is_current(dir, l->age) && is_unchanged(l, dir);
+	const bool granted = listed_is_granted(&l->at, dir);
 	const struct mfs_attr dir_attr = inode_attr(dir);
 	struct unpacker in = l->rest;
 	uint64_t offset = l->offset;
 	struct mfs_listed e;
 
 	if (granted)
-		deleg_open_dir(dir, l->grants);
+		deleg_open_dir(dir, l->at.grants);
 	while (next_entry(l, &in, &e)) {
 		struct fuse_entry_param param = {
 			.attr = {.st_ino = attr_ino(dir->peer, &dir_attr, e.entry.ino),
@@ -214,11 +187,11 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 	struct peer *p = f->peer;
 	bool usable;
 
-	if (!l->batch || !offset || (uint64_t)clock_ms() > l->asked_ms + BATCH_MS ||
+	if (!l->batch || !offset || (uint64_t)clock_ms() > l->at.asked_ms + BATCH_MS ||
 	    !seek_batch(l, offset))
 		return false;
 	LOCK_SCOPE(&p->grants_lock);
-	usable = is_unchanged(l, f->inode);
+	usable = listed_is_unchanged(&l->at, f->inode);
 	l->went_stale |= !usable;
 	if (usable)
 		reply_entries(req, f, size, plus);
@@ -237,11 +210,7 @@ static bool take_batch(struct listing *l, const struct call *c, const struct res
 	l->offset = c->h.a;
 	l->last = r->h->a;
 	l->with_attrs = c->h.op == MFS_OP_LIST;
-	l->grants = l->with_attrs ? r->h->b : 0;
-	l->age = l->grants ? r->h->c : c->inode->last_recall;
-	l->generation = c->peer->deleg_generation;
-	l->asked_ms = c->start;
-	l->user = (struct name_user){c->h.uid, c->h.gid};
+	l->at = listed_at_of(c, r);
 	return true;
 }
 
@@ -274,7 +243,8 @@ static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t 
 			uint64_t offset, bool plus)
 {
 	struct file *f = file_of(fi);
-	const bool with_attrs = plus && !f->listing->went_stale && needs_attrs(f->inode);
+	const bool with_attrs = plus && !f->listing->went_stale && needs_attrs(f->inode) &&
+				!stat_ahead_defer(f->inode, fuse_req_ctx(req)->pid, offset);
 	struct call *c = call_new_file(req, with_attrs ? MFS_OP_LIST : MFS_OP_READDIR, fi, 0);
 
 	if (!c)
@@ -288,13 +258,11 @@ static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t 
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
 	}
-	pthread_mutex_lock(&f->peer->lock);
-	f->listing->dir_changes = f->inode->dir_changes;
-	pthread_mutex_unlock(&f->peer->lock);
 	c->size = size;
 	c->off = plus;
 	c->h.a = offset;
-	c->h.b = f->listing->went_stale ? MAX(MIN(size / 4, BATCH_BYTES), BATCH_MIN) : BATCH_BYTES;
+	c->h.b = f->listing->went_stale ? MAX(MIN(size / 4, LISTED_BATCH_BYTES), BATCH_MIN)
+					: LISTED_BATCH_BYTES;
 	call_send(c, done_list);
 }
 

@@ -102,8 +102,8 @@ int deleg_recall_file(int fd)
 
 /*
  * Returns the grants that say who may open the file, or 0. The owner's rights depend on no group
- * and no ACL. Root's private files get no lease, because it could make a writer of /etc/shadow
- * fail.
+ * and no ACL. Root's private files are left out: a lasting lease could fail a writer of
+ * /etc/shadow.
  */
 static uint64_t open_grants(const struct request *rq, int fd)
 {
