@@ -37,11 +37,13 @@ A program can start on another node if one of the following holds:
 - it has not run before, and it is a well-known compiler or compressor, or it reads no pipe while
   two runs of it are busy.
 
-Each user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
+A compiler that is only asked for its version or settings stays, and that run does not count. Each
+user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
 
 A running process can leave when it has computed for a moment. That covers
 subshells, R's *mclapply*, and Python's *multiprocessing*, *concurrent.futures* and *joblib*. It takes
-a move, so it pays for work of several seconds. Workers with tiny tasks stay, or come back.
+a move, so it pays for work of several seconds. Small workers of a pool stand still for all of that
+move. Workers with tiny tasks stay, or come back.
 
 Up to 15 descendants leave with it, if they run one at a time, are in its process group, and share
 nothing else with the family. So a shell's loop of short programs leaves as a whole.

@@ -55,7 +55,7 @@ static bool is_named(const struct watcher *w, const char *name)
 /* A relative path gets its directory, or all that are called ./run would share a history. */
 static uint64_t find_key(pid_t pid, const char *path, enum program_kind kind)
 {
-	_cleanup_fd_ int fd = kind == PROGRAM_INTERPRETER ? proc_open(pid, "cmdline") : -1;
+	_cleanup_fd_ int fd = kind != PROGRAM_PLAIN ? proc_open(pid, "cmdline") : -1;
 	char args[ARGUMENTS_SEEN] = "", whole[2 * PATH_MAX];
 	const ssize_t len = fd < 0 ? 0 : read(fd, args, sizeof(args));
 	const ssize_t dir = *path == '/' ? 0 : readlink(proc_path(pid, "cwd").s, whole, PATH_MAX);

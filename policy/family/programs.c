@@ -56,10 +56,26 @@ enum program_kind program_kind_of(const char *name)
 	return word_list_has(starters, word) ? PROGRAM_STARTER : PROGRAM_PLAIN;
 }
 
+/* Build tools begin with such questions. Their first real work must not count as just as short. */
+static bool is_query(const char *args, size_t len)
+{
+	static const char *const options[] = {
+		"--version", "-vV", "-dumpversion", "-dumpmachine", "--print", "-print-", NULL};
+
+	for (size_t at = strnlen(args, len) + 1, n; at < len; at += n + 1) {
+		n = strnlen(args + at, len - at);
+		if (at + n < len && word_list_has_prefix_of(options, args + at))
+			return true;
+	}
+	return false;
+}
+
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len)
 {
 	const uint64_t key = hash_more(HASH_START, path, strlen(path) + 1);
 
+	if (kind == PROGRAM_KNOWN && is_query(args, len))
+		return 0;
 	if (kind != PROGRAM_INTERPRETER)
 		return key;
 	for (size_t at = strnlen(args, len) + 1, n; at < len; at += n + 1) {
@@ -93,13 +109,18 @@ bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms)
 	return calls * DEPUTY_CALL_MS > cpu_ms;
 }
 
+/* Counts the calls twice, so that a process does not leave only to come back. */
+static bool might_come_back(const struct program_worker *w)
+{
+	return program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms);
+}
+
 bool program_worker_is_loading(const struct program_worker *w)
 {
 	if (w->is_fork)
 		return false;
 	return w->cpu_ms < PROGRAM_WINDOW_MS ||
-	       (w->is_python && w->cpu_ms < IMPORTS_MS &&
-		program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms));
+	       (w->is_python && w->cpu_ms < IMPORTS_MS && might_come_back(w));
 }
 
 /*
@@ -117,8 +138,7 @@ bool program_worker_is_worth_splitting(const struct program_worker *w)
 	const uint64_t least_ms =
 		w->is_fork || w->has_semaphores ? PROGRAM_WINDOW_MS : SPLIT_PROGRAM_MS;
 
-	/* Twice the calls, so that a process does not leave only to come back. */
-	if (w->has_semaphores && program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms))
+	if (w->has_semaphores && might_come_back(w))
 		return false;
 	return proven_ms(w) >= MAX(least_ms, w->memory_bytes / MOVED_BYTES_PER_MS) &&
 	       w->recent_calls <= NEAR_CALLS_PER_MS * w->recent.cpu_ms && gain_of(&w->recent);

@@ -22,7 +22,8 @@ enum program_kind {
 enum program_kind program_kind_of(const char *name);
 /*
  * Returns the key of the program at @path in a history. @args holds its arguments, each ended by a
- * NUL. Returns 0 for an interpreter without a script, whose runs have nothing in common.
+ * NUL. Returns 0 for a run that says nothing about others: that of an interpreter without a script,
+ * or of a known program that only describes itself.
  */
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len);
 

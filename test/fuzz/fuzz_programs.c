@@ -37,6 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	fuzz_check(name);
 	check_history(data, size, program_key(name, program_kind_of(name), args, size));
+	check_history(data, size, program_key(name, PROGRAM_KNOWN, args, size));
 	check_history(data, size, program_key(name, PROGRAM_INTERPRETER, args, size));
 	return 0;
 }

@@ -37,10 +37,11 @@ compiles() {
 	gives away <<-'SH'
 		echo 'int main(void) { return 0; }' >a.c
 		program spy <<<'where >place; exec "$@"'
+		spread 'gcc --version' >/dev/null
 		spread 'gcc -wrapper spy -o a a.c'; gcc -o b a.c; cmp a b; cat place
 	SH
 }
-try "a compiler leaves at once" compiles
+try "a compiler leaves at once, also after it was asked for its version" compiles
 
 inherits() {
 	gives $'away\nsame' <<-'SH'

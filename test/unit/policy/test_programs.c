@@ -4,6 +4,7 @@
 #include "test/unit/harness.h"
 
 #define SCRIPT_KEY(args) program_key("/bin/sh", PROGRAM_INTERPRETER, args, sizeof(args))
+#define COMPILER_KEY(args) program_key("/bin/cc", PROGRAM_KNOWN, args, sizeof(args))
 #define IS_SENT(...) program_run_is_worth_sending(&(struct program_run){__VA_ARGS__})
 #define IS_SPLIT(...)                      \
 	program_worker_is_worth_splitting( \
@@ -41,6 +42,9 @@ static void test_keys(void **state)
 	assert_int_equal(SCRIPT_KEY("sh\0-c\0true"), 0);
 	assert_int_equal(SCRIPT_KEY("sh\0-ec\0true"), 0);
 	assert_int_equal(SCRIPT_KEY("sh\0-\0input"), 0);
+	assert_int_equal(COMPILER_KEY("rustc\0-vV"), 0);
+	assert_int_equal(COMPILER_KEY("rustc\0-\0--crate-name\0___\0--print=file-names"), 0);
+	assert_int_not_equal(COMPILER_KEY("cc\0-v\0-c\0a.c"), 0);
 }
 
 static void test_runs(void **state)
