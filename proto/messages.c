@@ -74,6 +74,7 @@ static const struct message_info table[] = {
 	ROW(GUEST_LIST,          D(guest_list),          LARGE,       0,          PEER),
 	ROW(GUEST_HELLO,         D(guest_hello),         SMALL,       FROM_GUEST, 0),
 	ROW(GUEST_ASSIGN,        D(guest_assign),        SMALL,       0,          TO_GUEST),
+	ROW(GUEST_PREPARE,       D(guest_prepare),       SMALL,       0,          TO_GUEST),
 	ROW(GUEST_STATS_REQUEST, D(guest_ref),           SMALL,       0,          TO_GUEST),
 	ROW(GUEST_NET,           D(guest_net),           SMALL,       0,          TO_GUEST),
 	ROW(GUEST_SETTINGS,      D(guest_settings),      SMALL,       0,          PEER),

@@ -35,6 +35,7 @@
 #include "daemon/copies/copy_state.h"
 #include "daemon/copies/guest_pool.h"
 #include "daemon/journal.pb-c.h"
+#include "job/container/job_spec.h"
 
 #define REPAIR_MS 5000
 
@@ -308,22 +309,33 @@ static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *sp
 	}
 }
 
-static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
+/* True if a guest can build the container for the next such copy in advance. */
+static bool is_child_away(const struct copy *c, const Mosix__JobSpec *spec)
 {
-	uint32_t home = jobid_home(c->key.job);
-	char group[CGROUP_PATH_MAX + 64], tree[64] = "/";
-	Mosix__GuestAssign m = MOSIX__GUEST_ASSIGN__INIT;
-	const size_t room = spec->n_same_trees + 1;
-	_cleanup_free_ ProtobufCBinaryData *trees = calloc(2 * room, sizeof(*trees));
+	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && spec->parent && !spec->network &&
+	       jobid_home(c->key.job) != c->d->config.self &&
+	       jobid_home(c->key.job) == jobid_home(spec->parent);
+}
 
-	if (!trees)
-		return -ENOMEM;
-	m.restricted_trees = trees;
-	m.read_only_trees = trees + room;
-	list_restricted_trees(c, spec, &m);
+/* @trees holds only what all children of the family share. */
+static int take_spare(struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAssign trees,
+		      int *ret_fd)
+{
+	Mosix__GuestPrepare order = MOSIX__GUEST_PREPARE__INIT;
+	Mosix__JobSpec mounts = job_spec_for_mounts(spec);
+
+	trees.has_job = true;
+	trees.job = spec->parent;
+	order.assign = &trees;
+	order.spec = &mounts;
+	return guest_pool_take(c->d, is_child_away(c, spec) ? &order : NULL, &c->process, ret_fd);
+}
+
+static int assign_guest(struct copy *c, Mosix__GuestAssign m)
+{
+	char group[CGROUP_PATH_MAX + 64];
+
 	copy_cgroup(c, group, sizeof(group));
-	if (home != c->d->config.self)
-		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
 	m.has_job = m.has_gen = m.has_log_level = true;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
 	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
@@ -332,20 +344,32 @@ static int assign_guest(struct copy *c, const Mosix__JobSpec *spec)
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;
 	m.cgroup = group;
-	m.tree = tree;
 	return copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &m.base);
 }
 
 static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 {
+	const uint32_t home = jobid_home(c->key.job);
+	const size_t room = spec->n_same_trees + 1;
+	_cleanup_free_ ProtobufCBinaryData *lists = calloc(2 * room, sizeof(*lists));
+	Mosix__GuestAssign trees = MOSIX__GUEST_ASSIGN__INIT;
+	char tree[64] = "/";
 	int fd, r;
 
-	r = guest_pool_take(c->d, &c->process, &fd);
+	if (!lists)
+		return err_sys(e, -ENOMEM, "Cannot start a guest process");
+	trees.restricted_trees = lists;
+	trees.read_only_trees = lists + room;
+	list_restricted_trees(c, spec, &trees);
+	if (home != c->d->config.self)
+		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
+	trees.tree = tree;
+	r = take_spare(c, spec, trees, &fd);
 	if (r < 0)
 		return err_sys(e, r, "Cannot start a guest process");
 	r = copy_connect_guest(c, fd);
 	if (r == 0)
-		r = assign_guest(c, spec);
+		r = assign_guest(c, trees);
 	return r < 0 ? err_sys(e, r, "Cannot talk to the guest process") : 0;
 }
 

@@ -14,13 +14,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
+#include "proto/messages.h"
 
 #define GUEST_PROGRAM LIBEXECDIR "/mosix-guest"
 /* Delay the refill, so that the job that took the last process gets the CPUs first. */
@@ -32,10 +36,24 @@
 /* Starts less than BURST_SECONDS apart form a burst. It ends CALM_SECONDS after the last start. */
 #define BURST_SECONDS 0.5
 #define CALM_SECONDS 3.0
-#define POOL_MAX 66
+#define BURST_MAX 66
+/* Only its home knows when a family ends, so its stock ends this long after its last start. */
+#define FAMILY_SECONDS TEST_NUMBER("daemon/family-seconds", 10)
+#define FAMILIES_MAX 16
+
+/* The idle guests of one sort: plain ones, or those that have built a family's container. */
+struct stock {
+	struct guest_pool *pool;
+	uint8_t *order; /* a packed GuestPrepare; NULL in the plain stock and in unused ones */
+	size_t order_len;
+	unsigned int target_count; /* number of processes to keep ready; 0 in an unused stock */
+	ev_tstamp last_take;
+	struct ev_timer shrink_timer;
+};
 
 struct pool_slot {
 	struct guest_pool *pool;
+	const struct stock *stock;
 	struct process process;
 	int fd; /* our end of its connection; -1 if the slot is empty or dismissed */
 	struct ev_io died;
@@ -44,12 +62,11 @@ struct pool_slot {
 struct guest_pool {
 	struct mosixd *d;
 	struct pool_slot *slots;
-	unsigned int count;        /* number of slots: 2 per CPU, plus 2 */
-	unsigned int target_count; /* number of processes to keep ready */
-	ev_tstamp last_take;       /* time of the last guest_pool_take() */
-	bool failing;              /* the last refill failed, which has been logged */
+	unsigned int count;       /* number of slots: @burst_count, plus one for each family */
+	unsigned int burst_count; /* the most that one stock holds: 2 per CPU, plus 2 */
+	struct stock stocks[1 + FAMILIES_MAX]; /* the plain one first */
+	bool failing;                          /* the last refill failed, which has been logged */
 	struct ev_timer refill_timer;
-	struct ev_timer shrink_timer;
 	int mountinfo_fd; /* /proc/self/mountinfo, polled for changes */
 };
 
@@ -84,13 +101,43 @@ static void refill_later(struct guest_pool *s, ev_tstamp seconds)
 	timer_restart(s->d->loop, &s->refill_timer, seconds, 0.0);
 }
 
-static unsigned int count_ready(const struct guest_pool *s)
+static bool is_ready(const struct pool_slot *t, const struct stock *k)
+{
+	return t->fd >= 0 && t->stock == k;
+}
+
+static unsigned int count_ready(const struct stock *k)
 {
 	unsigned int n = 0;
 
-	for (unsigned int i = 0; i < s->count; i++)
-		n += s->slots[i].fd >= 0;
+	for (unsigned int i = 0; i < k->pool->count; i++)
+		n += is_ready(&k->pool->slots[i], k);
 	return n;
+}
+
+static struct pool_slot *find_ready(const struct stock *k)
+{
+	for (unsigned int i = 0; i < k->pool->count; i++)
+		if (is_ready(&k->pool->slots[i], k))
+			return &k->pool->slots[i];
+	return NULL;
+}
+
+/* Returns the stock with the fewest guests among those that lack some, or NULL. */
+static struct stock *find_neediest(struct guest_pool *s)
+{
+	struct stock *neediest = NULL;
+	unsigned int fewest = BURST_MAX;
+
+	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++) {
+		const unsigned int n = count_ready(k);
+
+		if (n < k->target_count && n < fewest) {
+			neediest = k;
+			fewest = n;
+		}
+	}
+	return neediest;
 }
 
 static struct pool_slot *find_empty_slot(struct guest_pool *s)
@@ -101,17 +148,43 @@ static struct pool_slot *find_empty_slot(struct guest_pool *s)
 	return NULL;
 }
 
-/* Dismisses all but @keep idle guests. A guest exits when its connection closes. */
-static void dismiss_idle(struct guest_pool *s, unsigned int keep)
+/* A guest exits when its connection closes, unless it is waiting for the files of a family's home.
+ */
+static void dismiss(struct pool_slot *t)
 {
+	if (t->fd >= 0 && t->stock->order)
+		process_kill(&t->process);
+	t->fd = fd_close(t->fd);
+}
+
+/* Dismisses all but @keep idle guests. */
+static void dismiss_idle(const struct stock *k, unsigned int keep)
+{
+	const struct guest_pool *s = k->pool;
+
 	for (unsigned int i = 0; i < s->count; i++) {
-		if (s->slots[i].fd < 0)
+		if (!is_ready(&s->slots[i], k))
 			continue;
 		if (keep)
 			keep--;
 		else
-			s->slots[i].fd = fd_close(s->slots[i].fd);
+			dismiss(&s->slots[i]);
 	}
+}
+
+static void dismiss_all(struct guest_pool *s)
+{
+	for (unsigned int i = 0; i < s->count; i++)
+		dismiss(&s->slots[i]);
+}
+
+static void close_stock(struct stock *k)
+{
+	ev_timer_stop(k->pool->d->loop, &k->shrink_timer);
+	dismiss_idle(k, 0);
+	free(steal_ptr(k->order));
+	k->target_count = 0;
+	k->last_take = 0;
 }
 
 static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -127,62 +200,117 @@ static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revent
 	t->fd = fd_close(t->fd);
 }
 
+/* The new connection has room for the whole order, so this does not wait. */
+static int send_order(int fd, const struct stock *k)
+{
+	_cleanup_(chan_freep) struct chan *c = NULL;
+	const int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	struct stream *stream;
+	int r = copy < 0 ? -errno : stream_new_plain(&stream, copy);
+
+	if (r == 0)
+		r = chan_new(&c, stream, CHAN_FRAME_MAX, CHAN_FRAME_MAX);
+	if (r == 0)
+		r = chan_send(c, MOSIX__MSG_TYPE__MSG_GUEST_PREPARE, k->order, k->order_len, -1);
+	return r < 0 ? r : chan_flush(c, 0);
+}
+
+static int fill_slot(struct pool_slot *t, struct stock *k)
+{
+	const int r = spawn_guest(t->pool->d, &t->process, &t->fd);
+
+	if (r < 0)
+		return r;
+	t->stock = k;
+	reader_start(t->pool->d->loop, &t->died, on_idle_guest_died, t, t->process.pidfd);
+	if (k->order && send_order(t->fd, k) < 0)
+		close_stock(k);
+	return 0;
+}
+
 static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct guest_pool *s = w->data;
 	struct pool_slot *t = find_empty_slot(s);
+	struct stock *k = find_neediest(s);
 	int r;
 
-	if (!t || count_ready(s) >= s->target_count)
+	if (!t || !k)
 		return;
 	if (poll_mount_change(s))
-		dismiss_idle(s, 0);
-	r = spawn_guest(s->d, &t->process, &t->fd);
-	if (r < 0) {
-		if (!s->failing)
-			log_warn("Cannot start a spare guest process: %s", strerror(-r));
-		s->failing = true;
-		refill_later(s, RETRY_SECONDS);
-		return;
-	}
-	s->failing = false;
-	reader_start(loop, &t->died, on_idle_guest_died, t, t->process.pidfd);
-	refill_later(s, NEXT_SECONDS);
+		dismiss_all(s);
+	r = fill_slot(t, k);
+	if (r < 0 && !s->failing)
+		log_warn("Cannot start a spare guest process: %s", strerror(-r));
+	s->failing = r < 0;
+	refill_later(s, s->failing ? RETRY_SECONDS : NEXT_SECONDS);
 }
 
 static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	struct guest_pool *s = w->data;
+	struct stock *k = w->data;
+	const ev_tstamp remaining = k->last_take + FAMILY_SECONDS - ev_now(loop);
 
-	s->target_count = 1;
-	dismiss_idle(s, 1);
+	k->target_count = 1;
+	dismiss_idle(k, 1);
+	if (k->order && remaining > 0)
+		timer_restart(loop, w, remaining, 0.0);
+	else if (k->order)
+		close_stock(k);
 }
 
-/* Doubles the pool with each start of a burst, so that later starts find a process ready. */
-static void note_start(struct guest_pool *s)
+/* Doubles the stock with each start of a burst, so that later starts find a process ready. */
+static void note_start(struct stock *k)
 {
-	ev_tstamp now = ev_now(s->d->loop);
+	const struct guest_pool *s = k->pool;
+	const ev_tstamp now = ev_now(s->d->loop);
 
-	if (now - s->last_take < BURST_SECONDS)
-		s->target_count = s->target_count * 2 < s->count ? s->target_count * 2 : s->count;
-	s->last_take = now;
-	if (s->target_count == 1)
-		return;
-	timer_restart(s->d->loop, &s->shrink_timer, CALM_SECONDS, 0.0);
+	if (now - k->last_take < BURST_SECONDS)
+		k->target_count = MIN(k->target_count * 2, s->burst_count);
+	k->last_take = now;
+	if (k->target_count > 1 || k->order)
+		timer_restart(s->d->loop, &k->shrink_timer, CALM_SECONDS, 0.0);
 }
 
-int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
+/* Returns the stock for @order, which may be new, or the plain one if there is no room for it. */
+static struct stock *find_stock(struct guest_pool *s, const Mosix__GuestPrepare *order)
+{
+	_cleanup_free_ uint8_t *packed = NULL;
+	struct stock *unused = NULL;
+	size_t len;
+
+	if (!order || msg_pack(&order->base, &packed, &len) < 0 ||
+	    len > message_info(MOSIX__MSG_TYPE__MSG_GUEST_PREPARE)->max)
+		return s->stocks;
+	for (struct stock *k = &s->stocks[1]; k <= &s->stocks[FAMILIES_MAX]; k++) {
+		if (!k->order)
+			unused = k;
+		else if (k->order_len == len && memcmp(k->order, packed, len) == 0)
+			return k;
+	}
+	if (!unused)
+		return s->stocks;
+	unused->order = steal_ptr(packed);
+	unused->order_len = len;
+	unused->target_count = 1;
+	return unused;
+}
+
+int guest_pool_take(struct mosixd *d, const Mosix__GuestPrepare *order, struct process *ret,
+		    int *ret_fd)
 {
 	struct guest_pool *s = d->guest_pool;
-	struct pool_slot *t = s->slots;
+	struct stock *k = find_stock(s, order);
+	struct pool_slot *t;
 
 	if (poll_mount_change(s))
-		dismiss_idle(s, 0);
-	note_start(s);
+		dismiss_all(s);
+	note_start(k);
 	refill_later(s, REFILL_SECONDS);
-	while (t < s->slots + s->count && t->fd < 0)
-		t++;
-	if (t == s->slots + s->count)
+	t = find_ready(k);
+	if (!t)
+		t = find_ready(s->stocks);
+	if (!t)
 		return spawn_guest(d, ret, ret_fd);
 	ev_io_stop(d->loop, &t->died);
 	*ret = t->process;
@@ -193,15 +321,15 @@ int guest_pool_take(struct mosixd *d, struct process *ret, int *ret_fd)
 
 void guest_pool_renew(struct mosixd *d)
 {
-	dismiss_idle(d->guest_pool, 0);
+	dismiss_all(d->guest_pool);
 }
 
 static int make_slots(struct guest_pool *s)
 {
 	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 
-	s->count = cpus < 1 ? 4 : (unsigned int)cpus * 2 + 2;
-	s->count = s->count < POOL_MAX ? s->count : POOL_MAX;
+	s->burst_count = cpus < 1 ? 4 : MIN((unsigned int)cpus * 2 + 2, BURST_MAX);
+	s->count = s->burst_count + FAMILIES_MAX;
 	s->slots = calloc(s->count, sizeof(*s->slots));
 	if (!s->slots)
 		return -ENOMEM;
@@ -225,9 +353,12 @@ int guest_pool_new(struct mosixd *d, struct err *e)
 	}
 	d->guest_pool = s;
 	s->d = d;
-	s->target_count = 1;
+	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++) {
+		k->pool = s;
+		timer_init(&k->shrink_timer, on_calm, k);
+	}
+	s->stocks[0].target_count = 1;
 	timer_init(&s->refill_timer, on_refill, s);
-	timer_init(&s->shrink_timer, on_calm, s);
 	s->mountinfo_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 	if (s->mountinfo_fd < 0)
 		return err_sys(e, -errno, "Cannot open /proc/self/mountinfo");
@@ -242,7 +373,8 @@ void guest_pool_free(struct mosixd *d)
 	if (!s)
 		return;
 	ev_timer_stop(d->loop, &s->refill_timer);
-	ev_timer_stop(d->loop, &s->shrink_timer);
+	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++)
+		close_stock(k);
 	for (unsigned int i = 0; i < s->count; i++) {
 		ev_io_stop(d->loop, &s->slots[i].died);
 		process_close(&s->slots[i].process);

@@ -24,14 +24,12 @@
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/job_id.h"
 #include "common/mount_point.h"
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
 #include "common/word_list.h"
 
-/* The container lies here until it has a job. */
-#define SPARE_DIR CONF_JOB_DIR "/spare"
+#define CONTAINER_DIR CONF_JOB_DIR "/copy"
 
 static int unshare_mounts(struct err *e)
 {
@@ -44,10 +42,6 @@ static int unshare_mounts(struct err *e)
 		return err_sys(e, -errno, "cannot create a mount namespace");
 	if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
 		return err_sys(e, -errno, "cannot detach the mount namespace from the host's");
-	/* Use a private tmpfs, so that the directories vanish with the process too. */
-	if (mount("mosix-job", CONF_JOB_DIR, "tmpfs", MS_NOSUID, "mode=0700") < 0 ||
-	    mount(NULL, CONF_JOB_DIR, NULL, MS_PRIVATE, NULL) < 0)
-		return err_sys(e, -errno, "cannot mount a tmpfs on %s", CONF_JOB_DIR);
 	return 0;
 }
 
@@ -100,7 +94,7 @@ static int make_target(const char *path, bool dir)
  *
  * Symbolic links are followed neither in the path of @source nor on the new mount: root uses these
  * paths, and a user may have replaced a mount point by a link since the job started. The job's own
- * mount namespace does follow links (container_enter(), ckpt/state/symlinks.h).
+ * mount namespace does follow links (namespaces_enter(), ckpt/state/symlinks.h).
  */
 static int bind_private(const char *source, const char *target)
 {
@@ -133,16 +127,23 @@ static int bind_private(const char *source, const char *target)
 	return 0;
 }
 
+static int bind_from(struct container *c, const char *source, const char *target)
+{
+	const int r = bind_private(source, target);
+
+	return mount_origins_add(&c->origins, source, r < 0 ? NULL : target) < 0 ? -ENOMEM : r;
+}
+
 /* Each path through the top of /mfs waits for mosix-mfs, so this one starts at the job's root. */
-static int bind_by_short_path(const struct container *c, const char *source, const char *target)
+static int bind_by_short_path(struct container *c, const char *source, const char *target)
 {
 	_cleanup_free_ char *path = NULL;
 
 	if (!c->far_tree || !path_is_within(source, c->far_tree))
-		return bind_private(source, target);
+		return bind_from(c, source, target);
 	return path_join(&path, c->root, source + strlen(c->far_tree)) < 0
 		       ? -ENOMEM
-		       : bind_private(path, target);
+		       : bind_from(c, path, target);
 }
 
 /* Binds @source for the job's mount point @point. The mount's key is @kind followed by @point. */
@@ -338,15 +339,19 @@ static const struct own_mount {
 		     "mode=1777", NULL},
 };
 
-int container_prepare(struct err *e)
+static int make_own_mounts(struct err *e)
 {
-	int r = unshare_mounts(e);
+	int r = 0;
 
+	/* Use a private tmpfs, so that the directories vanish with the process too. */
+	if (mount("mosix-job", CONF_JOB_DIR, "tmpfs", MS_NOSUID, "mode=0700") < 0 ||
+	    mount(NULL, CONF_JOB_DIR, NULL, MS_PRIVATE, NULL) < 0)
+		return err_sys(e, -errno, "cannot mount a tmpfs on %s", CONF_JOB_DIR);
 	for (size_t i = 0; r >= 0 && i < ARRAY_SIZE(own_mounts); i++) {
 		const struct own_mount *m = &own_mounts[i];
-		char target[sizeof(SPARE_DIR) + 16];
+		char target[sizeof(CONTAINER_DIR) + 16];
 
-		snprintf(target, sizeof(target), SPARE_DIR "/ext/%s", m->key);
+		snprintf(target, sizeof(target), CONTAINER_DIR "/ext/%s", m->key);
 		r = mkdir_p(target, 0755);
 		if (r >= 0 && mount(m->type, target, m->type, m->flags, m->options) < 0)
 			r = -errno;
@@ -356,6 +361,13 @@ int container_prepare(struct err *e)
 			return err_sys(e, r, "cannot create %s for the job", m->point);
 	}
 	return r;
+}
+
+int container_prepare(struct err *e)
+{
+	const int r = unshare_mounts(e);
+
+	return r < 0 ? r : make_own_mounts(e);
 }
 
 /* Records own_mounts[@first] to own_mounts[@last] as mounts of the job. */
@@ -438,7 +450,7 @@ static int share_directory(struct container *c, const char *tree, const char *po
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
 	r = build_bind(c, "home", source, point, true, e);
-	exists = r != -ENOENT && r != -ENOTDIR && r != -EACCES && r != -ELOOP;
+	exists = !mount_origin_is_missing(r);
 	if (!exists)
 		r = build_bind(c, "home", own, point, false, e);
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], !exists, e);
@@ -477,10 +489,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	const bool shares_dev = shares && t->bound_to_home && can_share_dev();
 	int r;
 
-	copy_resolver(SPARE_DIR "/ext/run");
-	if (rename(SPARE_DIR, c->dir) < 0)
-		return err_sys(e, -errno, "cannot create %s", c->dir);
-	r = bind_private(t->tree, c->root);
+	copy_resolver(CONTAINER_DIR "/ext/run");
+	r = bind_from(c, t->tree, c->root);
 	if (r < 0)
 		return err_sys(e, r, "cannot bind %s, the home node's tree", t->tree);
 	c->far_tree = t->tree[1] ? strdup(t->tree) : NULL;
@@ -511,6 +521,7 @@ static void container_done(struct container *c)
 	}
 	if (c->root)
 		(void)umount2(c->root, MNT_DETACH);
+	mount_origins_free(c->origins);
 	free(c->mounts);
 	free(c->far_tree);
 	free(c->root);
@@ -518,15 +529,13 @@ static void container_done(struct container *c)
 	*c = (struct container){0};
 }
 
-int container_build(struct container *ret, uint64_t job, uint32_t gen,
-		    const struct container_trees *t, struct err *e)
+int container_build(struct container *ret, const struct container_trees *t, struct err *e)
 {
-	_cleanup_free_ char *dir = NULL;
+	_cleanup_free_ char *dir = strdup(CONTAINER_DIR);
 	struct container c = {0};
 	int r;
 
-	if (asprintf(&dir, "%s/%s.%u", CONF_JOB_DIR, jobid_str(job).s, gen) < 0 ||
-	    path_join(&c.root, dir, "/root") < 0)
+	if (!dir || path_join(&c.root, dir, "/root") < 0)
 		return err_sys(e, -ENOMEM, "cannot build the job's container");
 	c.dir = steal_ptr(dir);
 	r = build_mounts(&c, t, e);
@@ -538,6 +547,20 @@ int container_build(struct container *ret, uint64_t job, uint32_t gen,
 	}
 	*ret = c;
 	return 0;
+}
+
+bool container_refresh(const struct container *c)
+{
+	copy_resolver(CONTAINER_DIR "/ext/run");
+	return mount_origins_are_unchanged(c->origins);
+}
+
+int container_discard(struct container *c, struct err *e)
+{
+	container_done(c);
+	if (umount2(CONF_JOB_DIR, MNT_DETACH) < 0)
+		return err_sys(e, -errno, "cannot unmount %s", CONF_JOB_DIR);
+	return make_own_mounts(e);
 }
 
 int container_open_state(const struct container *c, int flags)

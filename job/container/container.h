@@ -11,8 +11,8 @@
  *	DIR/ext/bind.N      one for each further mount of the home node, and for each place where
  *	                    the home node mounts /mfs (bound to this node's own /mfs)
  *
- * DIR is /run/mosix/job/HOME.SEQ.GEN. container_enter() or criu assembles these mounts in the job's
- * own mount namespace. criu treats each as "external", under a key that is the same on every node.
+ * DIR is /run/mosix/job/copy. namespaces_enter() or criu assembles these mounts in the job's own
+ * mount namespace. criu treats each as "external", under a key that is the same on every node.
  */
 #ifndef MOSIX_JOB_CONTAINER_CONTAINER_H
 #define MOSIX_JOB_CONTAINER_CONTAINER_H
@@ -25,7 +25,10 @@
 #include "ckpt/engine/engine.h"
 #include "ckpt/process/own_shm.h"
 #include "common/err.h"
+#include "job/container/mount_origins.h"
 #include "job/init/init.h"
+
+struct ready_namespaces;
 
 struct container {
 	char *dir;
@@ -33,6 +36,7 @@ struct container {
 	char *far_tree;              /* away from home: the path that is bound at @root */
 	struct engine_mount *mounts; /* in mount order */
 	size_t mount_count;
+	struct mount_origins *origins; /* of its binds */
 };
 
 /* The parameters for starting the job's first process. All pointers are borrowed. */
@@ -50,6 +54,8 @@ struct container_start {
 	int joins;          /* not 0: a pidfd whose namespaces it joins, except that of PIDs */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
+	/* If set, the job enters these (namespaces.h), and must need neither function below. */
+	const struct ready_namespaces *ready;
 	/*
 	 * If set, the job gets a network namespace, and this function prepares it for process
 	 * @pid before the job runs.
@@ -100,8 +106,14 @@ struct container_trees {
 };
 
 /* Creates the mounts for one copy of a job. */
-int container_build(struct container *ret, uint64_t job, uint32_t gen,
-		    const struct container_trees *t, struct err *e);
+int container_build(struct container *ret, const struct container_trees *t, struct err *e);
+/*
+ * Makes a container that was built in advance fit for a start now. Returns false if a new one would
+ * bind other directories.
+ */
+bool container_refresh(const struct container *c);
+/* Removes an unused container, or what a failed build has left, so that another can be built. */
+int container_discard(struct container *c, struct err *e);
 
 /* container_start.c */
 

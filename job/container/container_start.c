@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starts a job's first process from the guest: creates the namespaces, assembles the container's
- * mounts, makes the node's settings in /proc read-only for root's jobs, sets the id maps,
+ * Starts a job's first process from the guest: forks it into new or ready namespaces, sets its
  * priority and hard limits, and executes mosix-init. Also turns a failed start into a message for
  * the user. See container.h.
  */
@@ -9,13 +8,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -27,16 +24,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
-
-/* The steps at which setting up the container can fail. Mount N is reported as STEP_MOUNT + N. */
-enum {
-	STEP_ROOT = 1,
-	STEP_PROC,
-	STEP_PIVOT,
-	STEP_HOSTNAME,
-	STEP_STDIO,
-	STEP_MOUNT = 1000,
-};
+#include "job/container/namespaces.h"
 
 struct child {
 	const struct container *c;
@@ -46,76 +34,6 @@ struct child {
 	int go_fd; /* delivers a byte when the child may mount, and another when it may execute */
 	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
-
-static int step_failed(uint32_t *ret_step, uint32_t n)
-{
-	*ret_step = n;
-	return errno;
-}
-
-/*
- * Makes read-only those parts of /proc that affect the whole node and check only for uid 0. Other
- * users cannot write them anyway, so their jobs skip these mounts.
- */
-static int protect_proc(void)
-{
-	static const char *const paths[] = {
-		"proc/sys", "proc/sysrq-trigger", "proc/irq",  "proc/bus",
-		"proc/fs",  "proc/acpi",          "proc/scsi", "proc/asound",
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
-		if (mount(paths[i], paths[i], NULL, MS_BIND, NULL) < 0) {
-			if (errno == ENOENT)
-				continue;
-			return -errno;
-		}
-		if (mount(NULL, paths[i], NULL,
-			  MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC,
-			  NULL) < 0)
-			return -errno;
-	}
-	return 0;
-}
-
-/*
- * Runs in the child of container_start(): assembles the mounts in its new mount namespace and makes
- * them its root. If the job's user is root, parts of /proc become read-only.
- * Returns 0, or a positive errno with the failed step in @ret_step.
- */
-static int container_enter(const struct container *c, const struct container_start *s,
-			   uint32_t *ret_step)
-{
-	struct mount_attr follow = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
-	char path[PATH_MAX];
-
-	/*
-	 * These mounts are made in a namespace that the job's user namespace owns, so they neither
-	 * change the guest's mounts nor are visible to it.
-	 */
-	if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount(c->root, c->root, NULL, MS_BIND, NULL) < 0 || chdir(c->root) < 0)
-		return step_failed(ret_step, STEP_ROOT);
-	for (size_t i = 0; i < c->mount_count; i++) {
-		snprintf(path, sizeof(path), "%s%s", c->root, c->mounts[i].mountpoint);
-		if (mount(c->mounts[i].source, path, NULL, MS_BIND, NULL) < 0)
-			return step_failed(ret_step, STEP_MOUNT + (uint32_t)i);
-	}
-	if (mount("proc", "proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
-		return step_failed(ret_step, STEP_PROC);
-	/* If this node has no such PIDs, mosix-init chooses others. */
-	snprintf(path, sizeof(path), "%u", s->first_pid - 1);
-	if (s->first_pid)
-		(void)file_write_at(AT_FDCWD, "/proc/sys/kernel/ns_last_pid", path);
-	if (s->spec->uid == 0 && protect_proc() < 0)
-		return step_failed(ret_step, STEP_PROC);
-	if (mount_setattr(AT_FDCWD, ".", AT_RECURSIVE, &follow, sizeof(follow)) < 0)
-		return step_failed(ret_step, STEP_ROOT);
-	/* pivot_root() stacks the old root on top of the new one; unmount it from there. */
-	if (syscall(SYS_pivot_root, ".", ".") < 0 || umount2(".", MNT_DETACH) < 0 || chdir("/") < 0)
-		return step_failed(ret_step, STEP_PIVOT);
-	return 0;
-}
 
 static void child_fail(const struct child *k, enum init_stage stage, uint32_t detail, int error)
 {
@@ -168,85 +86,36 @@ static void exec_init(struct child *k)
 	child_fail(k, INIT_STAGE_INIT, 0, errno);
 }
 
-static void child_run(struct child *k)
+static void await_go(const struct child *k)
 {
-	uint32_t detail = 0;
 	char byte;
-	int r;
 
-	close(k->go_write);
 	if (read(k->go_fd, &byte, 1) != 1)
 		_exit(125);
-	r = container_enter(k->c, k->s, &detail);
+}
+
+/* @error and @step are the result of entering the container. */
+static void child_finish(struct child *k, int error, uint32_t step)
+{
 	/* Even after a failure, wait until the parent has finished its work on this process. */
-	if (k->s->add_mounts)
-		(void)send(k->go_fd, &(char){r == 0}, 1, MSG_NOSIGNAL);
-	if (read(k->go_fd, &byte, 1) != 1)
-		_exit(125);
-	if (r)
-		child_fail(k, INIT_STAGE_CONTAINER, detail, r);
+	await_go(k);
+	if (error)
+		child_fail(k, INIT_STAGE_CONTAINER, step, error);
 	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
 		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
 	exec_init(k);
 }
 
-/*
- * The new PID namespace must belong to the joined user namespace, so this child joins, forks a
- * sibling and tells the parent its PID.
- */
-static void child_join(struct child *k)
+static void child_run(struct child *k)
 {
-	const int last_pid = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
-	pid_t pid = -1;
+	uint32_t step = 0;
+	int r;
 
-	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
-	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
-	if (setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) == 0)
-		pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
-	if (pid == 0) {
-		dprintf(last_pid, "%u", k->s->first_pid - 1);
-		exec_init(k);
-	}
-	pid = pid < 0 ? -errno : pid;
-	(void)fd_write_full(k->go_fd, &pid, sizeof(pid));
-}
-
-/*
- * Forks the child into new namespaces. Signals stay blocked until the child has set up its own
- * handling.
- */
-static pid_t spawn_child(struct child *k)
-{
-	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
-				    (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
-				    (k->s->set_up_network ? CLONE_NEWNET : 0);
-	_cleanup_fd_ int pidfd = -1;
-	sigset_t all, old;
-	pid_t pid;
-
-	sigfillset(&all);
-	sigprocmask(SIG_SETMASK, &all, &old);
-	pid = cgroup_fork(k->s->cgroup, k->s->joins ? 0 : namespaces, &pidfd);
-	if (!pid) {
-		(k->s->joins ? child_join : child_run)(k);
-		_exit(125);
-	}
-	sigprocmask(SIG_SETMASK, &old, NULL);
-	return pid;
-}
-
-static int write_proc(pid_t pid, const char *name, const char *text)
-{
-	return file_write_at(AT_FDCWD, proc_path(pid, "%s", name).s, text);
-}
-
-static int map_users(pid_t pid, struct err *e)
-{
-	int r = write_proc(pid, "uid_map", "0 0 4294967295");
-
-	if (r >= 0)
-		r = write_proc(pid, "gid_map", "0 0 4294967295");
-	return r < 0 ? err_sys(e, r, "cannot map the job's users") : 0;
+	await_go(k);
+	r = namespaces_enter(k->c, k->s, &step);
+	if (k->s->add_mounts)
+		(void)send(k->go_fd, &(char){r == 0}, 1, MSG_NOSIGNAL);
+	child_finish(k, r, step);
 }
 
 /*
@@ -256,7 +125,7 @@ static int map_users(pid_t pid, struct err *e)
 static int apply_privileged_setup(pid_t pid, const struct container_start *s, struct err *e)
 {
 	const struct init_spec *spec = s->spec;
-	int r = write_proc(pid, "oom_score_adj", "0");
+	int r = file_write_at(AT_FDCWD, proc_path(pid, "oom_score_adj").s, "0");
 
 	if (r >= 0 && setpriority(PRIO_PROCESS, (id_t)pid, s->nice) < 0 && errno != EACCES)
 		r = -errno;
@@ -274,6 +143,88 @@ static int apply_privileged_setup(pid_t pid, const struct container_start *s, st
 			r = -errno;
 	}
 	return r < 0 ? err_sys(e, r, "cannot set the job's priority and limits") : 0;
+}
+
+/*
+ * The new PID namespace must belong to the joined user namespace. So a child that has joined one
+ * forks a sibling, and tells the parent its PID or a negative errno. Returns only in the sibling.
+ */
+static void fork_sibling(const struct child *k, int joined, unsigned long namespaces)
+{
+	pid_t pid = joined;
+
+	if (joined == 0) {
+		pid = (pid_t)syscall(SYS_clone, namespaces | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
+		if (pid == 0)
+			return;
+		pid = pid < 0 ? -errno : pid;
+	}
+	(void)fd_write_full(k->go_fd, &pid, sizeof(pid));
+	_exit(0);
+}
+
+static void child_join(struct child *k)
+{
+	const int last_pid = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
+	int r;
+
+	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
+	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
+	r = setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) < 0 ? -errno : 0;
+	fork_sibling(k, r, CLONE_NEWPID);
+	dprintf(last_pid, "%u", k->s->first_pid - 1);
+	await_go(k);
+	exec_init(k);
+}
+
+/* The namespaces that no ready container has. */
+static unsigned long own_namespaces(const struct container_start *s)
+{
+	return CLONE_NEWPID | CLONE_NEWUTS | (s->shares_ipc ? 0 : CLONE_NEWIPC) |
+	       (s->set_up_network ? CLONE_NEWNET : 0);
+}
+
+static void child_run_ready(struct child *k)
+{
+	uint32_t step = 0;
+	struct err e;
+	int r = apply_privileged_setup(getpid(), k->s, &e);
+
+	if (r == 0)
+		r = namespaces_join_ready(k->s->ready);
+	fork_sibling(k, r, own_namespaces(k->s));
+	r = namespaces_enter_ready(k->s, &step);
+	child_finish(k, r, step);
+}
+
+static bool forks_sibling(const struct container_start *s)
+{
+	return s->joins || s->ready;
+}
+
+/* Signals stay blocked until the child has set up its own handling. */
+static pid_t spawn_child(struct child *k)
+{
+	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | own_namespaces(k->s);
+	_cleanup_fd_ int pidfd = -1;
+	sigset_t all, old;
+	pid_t pid;
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, &old);
+	pid = cgroup_fork(k->s->cgroup, forks_sibling(k->s) ? 0 : namespaces, &pidfd);
+	if (!pid) {
+		close(k->go_write);
+		if (k->s->joins)
+			child_join(k);
+		else if (k->s->ready)
+			child_run_ready(k);
+		else
+			child_run(k);
+		_exit(125);
+	}
+	sigprocmask(SIG_SETMASK, &old, NULL);
+	return pid;
 }
 
 static int spec_file(const struct init_spec *spec)
@@ -297,7 +248,7 @@ static int release_child(int go, struct err *e)
 static int set_up_child(int go, pid_t pid, const struct container_start *s, struct err *e)
 {
 	char has_entered = false;
-	int r = map_users(pid, e);
+	int r = namespaces_map_users(pid, e);
 
 	if (r >= 0 && s->set_up_network)
 		r = s->set_up_network(s->arg, pid, e);
@@ -308,6 +259,15 @@ static int set_up_child(int go, pid_t pid, const struct container_start *s, stru
 	if (r >= 0 && s->add_mounts && fd_read_full(go, &has_entered, 1) == 0 && has_entered)
 		r = s->add_mounts(s->mounts_arg, pid, e);
 	return r < 0 ? r : release_child(go, e);
+}
+
+/* Returns the PID that fork_sibling() reports. A sibling that we cannot name never gets its go. */
+static pid_t take_sibling(int go, pid_t child)
+{
+	pid_t pid;
+
+	(void)child_wait(child);
+	return recv(go, &pid, sizeof(pid), MSG_DONTWAIT) == sizeof(pid) ? pid : -ECHILD;
 }
 
 int container_start(const struct container *c, const struct container_start *s, pid_t *ret_pid,
@@ -333,11 +293,11 @@ int container_start(const struct container *c, const struct container_start *s, 
 	k = (struct child){c, s, spec_fd, error_write, go_read, go_write};
 	pid = spawn_child(&k);
 	go_read = fd_close(go_read);
-	if (pid > 0 && s->joins && fd_read_full(go_write, &pid, sizeof(pid)) < 0)
-		pid = -ECHILD;
+	if (pid > 0 && forks_sibling(s))
+		pid = take_sibling(go_write, pid);
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = s->joins ? 0 : set_up_child(go_write, pid, s, e);
+	r = forks_sibling(s) ? release_child(go_write, e) : set_up_child(go_write, pid, s, e);
 	if (r < 0) {
 		kill(pid, SIGKILL);
 		child_wait(pid);

@@ -82,6 +82,23 @@ bool job_spec_never_moves(const Mosix__JobSpec *spec)
 	return spec->home_only && !spec->spread;
 }
 
+Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
+{
+	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
+
+	s.n_home_mounts = spec->n_home_mounts;
+	s.home_mounts = spec->home_mounts;
+	s.n_same_trees = spec->n_same_trees;
+	s.same_trees = spec->same_trees;
+	s.n_mfs_mounts = spec->n_mfs_mounts;
+	s.mfs_mounts = spec->mfs_mounts;
+	s.has_uid = s.has_shares_run = s.has_automatic = true;
+	s.uid = spec->uid;
+	s.shares_run = spec->shares_run;
+	s.automatic = job_spec_shares_memory(spec);
+	return s;
+}
+
 static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 {
 	if (!spec->has_uid || !spec->has_gid || !spec->has_cwd || !spec->n_argv ||

@@ -12,10 +12,16 @@
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
-#include "job/container/job_spec.h"
+#include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
+
+static void on_order(struct guest *g, void *m)
+{
+	if (!g->copy.job)
+		copy_container_prepare(m);
+}
 
 static void on_assign(struct guest *g, void *m)
 {
@@ -27,15 +33,11 @@ static void on_assign(struct guest *g, void *m)
 	}
 	g->copy.cgroup = strdup(a->cgroup);
 	g->copy.tree = strdup(a->tree);
-	if (!g->copy.cgroup || !g->copy.tree ||
-	    strings_from(a->restricted_trees, a->n_restricted_trees, &g->restricted_trees) < 0 ||
-	    strings_from(a->read_only_trees, a->n_read_only_trees, &g->read_only_trees) < 0) {
+	g->assignment = msg_copy(&a->base);
+	if (!g->copy.cgroup || !g->copy.tree || !g->assignment) {
 		daemon_quit(g->daemon);
 		return;
 	}
-	g->relays_names = a->relays_names;
-	g->relays_descriptors = a->relays_descriptors;
-	g->accepts_successor = a->accepts_successor;
 	tether_set_relayed(g->tether, a->relays_descriptors);
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
@@ -177,6 +179,7 @@ static const struct {
 	const ProtobufCMessageDescriptor *descriptor;
 	void (*handle)(struct guest *g, void *m);
 } handlers[] = {
+	{MOSIX__MSG_TYPE__MSG_GUEST_PREPARE, &mosix__guest_prepare__descriptor, on_order},
 	{MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN, &mosix__guest_assign__descriptor, on_assign},
 	{MOSIX__MSG_TYPE__MSG_GUEST_START, &mosix__guest_start__descriptor, on_start},
 	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &mosix__guest_signal__descriptor, on_signal},
@@ -205,7 +208,8 @@ static void on_frame(void *arg, const struct chan_frame *f)
 {
 	struct guest *g = arg;
 
-	if (!g->copy.job && f->type != MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN) {
+	if (!g->copy.job && f->type != MOSIX__MSG_TYPE__MSG_GUEST_ASSIGN &&
+	    f->type != MOSIX__MSG_TYPE__MSG_GUEST_PREPARE) {
 		log_err("mosix-guest: message type %u from mosixd before an assignment", f->type);
 		return;
 	}

@@ -44,12 +44,10 @@
 
 struct guest {
 	struct job_copy copy;
-	char **restricted_trees, **read_only_trees; /* see struct container_trees */
-	bool relays_names, relays_descriptors;      /* see GuestAssign */
-	bool accepts_successor;                     /* likewise */
-	bool is_successor;                          /* see standby.h */
-	uint32_t state_serial; /* serial of the last change that init reported */
-	uint64_t signal_seq;   /* number of the last signal accepted from home */
+	Mosix__GuestAssign *assignment; /* NULL in a spare guest */
+	bool is_successor;              /* see standby.h */
+	uint32_t state_serial;          /* serial of the last change that init reported */
+	uint64_t signal_seq;            /* number of the last signal accepted from home */
 
 	struct daemon_connection *daemon;
 	struct explain *explain;

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +30,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/guest/children.h"
+#include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/family/watcher_process.h"
@@ -130,26 +130,12 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 
 int guest_build_container(struct guest *g, struct err *e)
 {
-	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
-	char tree[JOB_TREE_MAX];
-	struct container_trees t = {
-		.home_node = jobid_home(g->copy.job),
-		.tree = job_copy_find_tree(&g->copy, tree),
-		.bound_to_home =
-			job_spec_never_moves(g->copy.spec) && job_copy_is_at_home(&g->copy),
-		.shares_run = g->copy.spec->shares_run,
-		.uid = g->copy.spec->uid,
-		.shares_shm = job_spec_shares_memory(g->copy.spec),
-	};
 	int r;
 
 	/* Other nodes are idle while a start or a split waits behind the family's processes. */
 	if (g->copy.spec->spread || g->copy.spec->automatic)
 		(void)setpriority(PRIO_PROCESS, 0,
 				  MIN(MAX(g->copy.spec->nice, 0), FAMILY_BOOST) - FAMILY_BOOST);
-	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
-	if (t.shares_shm && !job_copy_is_at_home(&g->copy) && unshare(CLONE_NEWIPC) < 0)
-		return err_sys(e, -errno, "cannot create the job's IPC namespace");
 	FAIL_POINT("guest/cgroup");
 	r = cgroup_create(g->copy.cgroup);
 	if (r == -EEXIST && cgroup_remove(g->copy.cgroup) == 0)
@@ -158,25 +144,8 @@ int guest_build_container(struct guest *g, struct err *e)
 		return err_sys(e, r, "cannot create the control group %s", g->copy.cgroup);
 	r = network_prepare(g->network, e);
 	if (r >= 0)
-		r = job_spec_mounts(g->copy.spec->home_mounts, g->copy.spec->n_home_mounts, &home,
-				    e);
-	if (r >= 0)
-		r = job_spec_mounts(g->copy.spec->same_trees, g->copy.spec->n_same_trees, &same, e);
-	if (r >= 0)
-		r = job_spec_mounts(g->copy.spec->mfs_mounts, g->copy.spec->n_mfs_mounts, &mfs, e);
-	if (r < 0)
-		return r;
-	if (g->copy.spec->network && g->copy.spec->network->resolver_path) {
-		t.resolver_path = g->copy.spec->network->resolver_path;
-		t.resolver = g->copy.spec->network->resolver;
-	}
-	t.home = (const char *const *)home;
-	t.same = (const char *const *)same;
-	t.restricted = (const char *const *)g->restricted_trees;
-	t.read_only = (const char *const *)g->read_only_trees;
-	t.mfs = (const char *const *)mfs;
-	r = container_build(&g->copy.container, g->copy.job, g->copy.gen, &t, e);
-	if (r >= 0 && g->copy.spec->home_names && g->relays_names)
+		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
+	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
 		r = family_socket_listen(g->family_socket, e);
@@ -258,6 +227,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
 	child[INIT_BUNDLE_FD] = bundle;
+	s.ready = copy_container_namespaces();
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)
@@ -288,7 +258,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 		GUEST_STEP(g, LOAD, .detail = m->restore);
 		return;
 	}
-	if (!g->relays_descriptors)
+	if (!g->assignment->relays_descriptors)
 		descriptor_spec_drop(g->copy.spec);
 	r = start_container(g, bundle, &e);
 	if (r >= 0) {
@@ -596,7 +566,7 @@ void guest_job_before_wait(struct guest *g)
 			on_main_status(g, SIGKILL);
 		tell_offsets(g);
 		/* Only a mosix-run that proposes PIDs knows these messages. */
-		if (g->copy.spec->pids && g->relays_descriptors)
+		if (g->copy.spec->pids && g->assignment->relays_descriptors)
 			streams_return_keys(g->streams);
 		streams_end(g->streams);
 		network_end(g->network);

@@ -45,7 +45,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
-	else if (g->accepts_successor && g->copy.init)
+	else if (g->copy.init && g->assignment->accepts_successor)
 		standby_start();
 }
 

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Turns messages into a container, now or in advance; see copy_container.h. */
+#include "job/guest/copy_container.h"
+
+#include <errno.h>
+#include <sched.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "job/container/job_spec.h"
+#include "job/container/namespaces.h"
+
+static struct {
+	bool was_ordered;
+	struct container container;
+	struct ready_namespaces *namespaces; /* NULL if the preparation has failed */
+} ready;
+
+static int build(struct container *ret, const struct job_copy *c, const Mosix__GuestAssign *a,
+		 struct err *e)
+{
+	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
+	_cleanup_(strings_freep) char **restricted = NULL, **read_only = NULL;
+	const Mosix__JobSpec *spec = c->spec;
+	char tree[JOB_TREE_MAX];
+	struct container_trees t = {
+		.home_node = jobid_home(c->job),
+		.tree = job_copy_find_tree(c, tree),
+		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
+		.shares_run = spec->shares_run,
+		.uid = spec->uid,
+		.shares_shm = job_spec_shares_memory(spec),
+	};
+	int r;
+
+	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
+	if (t.shares_shm && !job_copy_is_at_home(c) && unshare(CLONE_NEWIPC) < 0)
+		return err_sys(e, -errno, "cannot create the job's IPC namespace");
+	if (strings_from(a->restricted_trees, a->n_restricted_trees, &restricted) < 0 ||
+	    strings_from(a->read_only_trees, a->n_read_only_trees, &read_only) < 0)
+		return err_set(e, -EINVAL, "bad list of restricted trees");
+	r = job_spec_mounts(spec->home_mounts, spec->n_home_mounts, &home, e);
+	if (r >= 0)
+		r = job_spec_mounts(spec->same_trees, spec->n_same_trees, &same, e);
+	if (r >= 0)
+		r = job_spec_mounts(spec->mfs_mounts, spec->n_mfs_mounts, &mfs, e);
+	if (r < 0)
+		return r;
+	if (spec->network && spec->network->resolver_path) {
+		t.resolver_path = spec->network->resolver_path;
+		t.resolver = spec->network->resolver;
+	}
+	t.home = (const char *const *)home;
+	t.same = (const char *const *)same;
+	t.restricted = (const char *const *)restricted;
+	t.read_only = (const char *const *)read_only;
+	t.mfs = (const char *const *)mfs;
+	return container_build(ret, &t, e);
+}
+
+void copy_container_prepare(const Mosix__GuestPrepare *m)
+{
+	struct job_copy c;
+	struct err e;
+
+	if (ready.was_ordered || !m->spec || !m->assign || !m->assign->tree)
+		return;
+	ready.was_ordered = true;
+	c = (struct job_copy){.job = m->assign->job, .tree = m->assign->tree, .spec = m->spec};
+	if (build(&ready.container, &c, m->assign, &e) == 0)
+		(void)namespaces_make_ready(&ready.namespaces, &ready.container);
+}
+
+int copy_container_build(struct container *ret, const struct job_copy *c,
+			 const Mosix__GuestAssign *a, struct err *e)
+{
+	int r = 0;
+
+	if (ready.namespaces && container_refresh(&ready.container) &&
+	    !namespaces_poll_change(ready.namespaces)) {
+		*ret = ready.container;
+		return 0;
+	}
+	ready.namespaces = namespaces_free(ready.namespaces);
+	if (ready.was_ordered)
+		r = container_discard(&ready.container, e);
+	return r < 0 ? r : build(ret, c, a, e);
+}
+
+const struct ready_namespaces *copy_container_namespaces(void)
+{
+	return ready.namespaces;
+}
