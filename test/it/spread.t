@@ -62,7 +62,7 @@ try "it keeps PID, parent, signals, environment and descriptors" inherits
 tied() {
 	gives $'home\nhome\nhome\nhome\nhome' <<-'SH'
 		program far <<<where
-		spread 'far <&-; far 3<>file; far </dev/zero; (sleep 1 & exec far); (ulimit -f 100; far)'
+		spread 'far <&-; far 3<>file; far </dev/zero; (sleep 1 & exec far) | cat; (ulimit -f 100; far)'
 	SH
 }
 try "a process with ties stays" tied
