@@ -95,6 +95,9 @@ static int make_target(const char *path, bool dir)
  * Symbolic links are followed neither in the path of @source nor on the new mount: root uses these
  * paths, and a user may have replaced a mount point by a link since the job started. The job's own
  * mount namespace does follow links (namespaces_enter(), ckpt/state/symlinks.h).
+ *
+ * Linux cannot bind a mount whose own source has been deleted. That gives -EIDRM for a directory,
+ * and -ENODATA for a file.
  */
 static int bind_private(const char *source, const char *target)
 {
@@ -121,10 +124,13 @@ static int bind_private(const char *source, const char *target)
 	r = make_target(target, S_ISDIR(st.stx_mode));
 	if (r < 0)
 		return r;
-	if (mount_setattr(fd, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0 ||
-	    move_mount(fd, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH) < 0)
+	if (mount_setattr(fd, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
 		return -errno;
-	return 0;
+	if (move_mount(fd, "", AT_FDCWD, target, MOVE_MOUNT_F_EMPTY_PATH) == 0)
+		return 0;
+	if (errno != ENOENT)
+		return -errno;
+	return S_ISDIR(st.stx_mode) ? -EIDRM : -ENODATA;
 }
 
 static int bind_from(struct container *c, const char *source, const char *target)
@@ -163,6 +169,11 @@ static int build_bind(struct container *c, const char *kind, const char *source,
 	r = bind_by_short_path(c, source, target);
 	if (r >= 0)
 		r = container_add(c, key, point, target, of_home);
+	if (r == -ENODATA)
+		return err_set(e, r,
+			       "cannot bind %s, the job's %s: the file that is mounted there has "
+			       "been deleted or replaced; unmount it, or mount it again",
+			       source, point);
 	return r < 0 ? err_sys(e, r, "cannot bind %s, the job's %s", source, point) : 0;
 }
 
@@ -203,6 +214,17 @@ static int set_access(struct engine_mount *m, bool read_only, struct err *e)
 	return 0;
 }
 
+/* Gives the job an empty, read-only directory in place of home's @point. It is made at @source. */
+static int bind_empty(struct container *c, const char *source, const char *point, struct err *e)
+{
+	int r = mkdir_p(source, 0755);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot create %s for the job", point);
+	r = build_bind(c, "home", source, point, false, e);
+	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], true, e);
+}
+
 static int build_binds(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/*
@@ -221,7 +243,9 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		r = path_join(&source, own ? "" : t->tree, t->home[i]);
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
-		if (r >= 0 && same)
+		if (r == -EIDRM)
+			r = bind_empty(c, CONTAINER_DIR "/ext/empty", t->home[i], e);
+		else if (r >= 0 && same)
 			r = set_access(&c->mounts[c->mount_count - 1],
 				       t->read_only && word_list_has(t->read_only, t->home[i]), e);
 	}
@@ -439,7 +463,6 @@ static int share_dev(struct container *c, struct err *e)
 static int share_directory(struct container *c, const char *tree, const char *point, struct err *e)
 {
 	_cleanup_free_ char *own = NULL, *source = NULL;
-	bool exists;
 	int r;
 
 	/* With the last slash, only a directory is found. */
@@ -450,10 +473,9 @@ static int share_directory(struct container *c, const char *tree, const char *po
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
 	r = build_bind(c, "home", source, point, true, e);
-	exists = !mount_origin_is_missing(r);
-	if (!exists)
-		r = build_bind(c, "home", own, point, false, e);
-	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], !exists, e);
+	if (mount_origin_is_missing(r))
+		return bind_empty(c, own, point, e);
+	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], false, e);
 }
 
 static int share_run(struct container *c, const struct container_trees *t, struct err *e)

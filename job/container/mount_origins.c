@@ -44,7 +44,8 @@ int mount_origins_add(struct mount_origins **list, const char *source, const cha
 
 bool mount_origin_is_missing(int error)
 {
-	return error == -ENOENT || error == -ENOTDIR || error == -EACCES || error == -ELOOP;
+	return error == -ENOENT || error == -ENOTDIR || error == -EACCES || error == -ELOOP ||
+	       error == -EIDRM;
 }
 
 static int identify(const char *path, struct identity *ret)

@@ -143,3 +143,21 @@ watched() {
 	shell_end
 }
 ! campaign || try "explain names a watch on a later mount as an obstacle" watched
+
+# automount(8) can leave such a mount in /tmp.
+removed_source() {
+	local node
+	lab sh n1 sh -ec "cd $top; mkdir source removed; : >removed/covered; mount --bind source removed; rmdir source"
+	shell_start removed -n n1
+	for node in n2 n1; do
+		assert_eq "$(in_job "ls -A $top/removed; echo \$?")" 0
+		lab sh n1 mosixctl migrate -q "$(job_id "$shell")" $node
+	done
+	assert_eq "$(in_job "ls -A $top/removed; echo \$?")" 0
+	fails lab sh n1 mosix-run -n n1 touch $top/removed/new
+	shell_end
+	lab sh n1 sh -ec "cd $top; : >source; : >file; mount --bind source file; rm source"
+	assert_match "$(lab sh n1 mosix-run -n n1 true 2>&1)" "$top/file.*has been deleted.*unmount it"
+	lab sh n1 umount $top/file
+}
+try "a mount of a removed directory is empty in a job, and one of a removed file is named" removed_source
