@@ -243,7 +243,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 		r = path_join(&source, own ? "" : t->tree, t->home[i]);
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
-		if (r == -EIDRM)
+		/* In /mfs that error may mean only that the kernel has just dropped the name. */
+		if (r == -EIDRM && own)
 			r = bind_empty(c, CONTAINER_DIR "/ext/empty", t->home[i], e);
 		else if (r >= 0 && same)
 			r = set_access(&c->mounts[c->mount_count - 1],
