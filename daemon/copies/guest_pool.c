@@ -148,8 +148,7 @@ static struct pool_slot *find_empty_slot(struct guest_pool *s)
 	return NULL;
 }
 
-/* A guest exits when its connection closes, unless it is waiting for the files of a family's home.
- */
+/* A guest exits when its connection closes, unless it waits for the files of a family's home. */
 static void dismiss(struct pool_slot *t)
 {
 	if (t->fd >= 0 && t->stock->order)

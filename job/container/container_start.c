@@ -31,7 +31,7 @@ struct child {
 	const struct container_start *s;
 	int spec_fd;
 	int error_fd; /* write end */
-	int go_fd; /* delivers a byte when the child may mount, and another when it may execute */
+	int go_fd;    /* a byte lets the child execute; child_run() needs an earlier one to mount */
 	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
 
