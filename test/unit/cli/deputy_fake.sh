@@ -13,7 +13,7 @@ cd "$dir" || exit 1
 "$fake" "$MOSIX_CONTROL" "$@" &
 trap 'kill $!; rm -rf "$dir"' EXIT
 for _ in {1..500}; do
-	[ ! -S "$MOSIX_CONTROL" ] || break
+	! grep -q " 00010000 .* $MOSIX_CONTROL\$" /proc/net/unix || break # it listens
 	sleep 0.02
 done
 python3 "$checks"

@@ -19,6 +19,12 @@ def wait_until(condition, what, seconds=20):
         time.sleep(0.02)
 
 
+def is_listening(path):
+    """The socket's file appears before listen(), while clients are still refused."""
+    with open("/proc/net/unix", "rb") as f:
+        return any(line.endswith(b" %s\n" % os.fsencode(path)) and b" 00010000 " in line for line in f)
+
+
 class Cluster:
     """A context manager that runs the fake daemon. Programs find it through c.env."""
 
@@ -34,7 +40,7 @@ class Cluster:
         self.process = subprocess.Popen(
             [self.program, self.socket, str(self.nodes), str(self.jobs), self.log_path] +
             ([self.prefix] if self.prefix else []))
-        wait_until(lambda: os.path.exists(self.socket), "the fake daemon listens")
+        wait_until(lambda: is_listening(self.socket), "the fake daemon listens")
 
     def stop(self):
         self.process.terminate()
@@ -77,7 +83,7 @@ def run_tests(tests):
             print("ok %d - %s" % (number, test.__name__), flush=True)
         except Exception:  # any exception fails only this test
             failed += 1
-            print("not ok %d - %s" % (number, test.__name__))
-            print("\n".join("# " + line for line in traceback.format_exc().splitlines()), flush=True)
+            print("not ok %d - %s" % (number, test.__name__), flush=True)
+            traceback.print_exc()  # meson shows only the standard error of a TAP test
     print("1..%d" % len(tests))
     sys.exit(1 if failed else 0)

@@ -9,7 +9,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from fake_cluster import run_tests, wait_until
+from fake_cluster import is_listening, run_tests, wait_until
 from screen import Terminal
 
 FAKE, BATCH = (os.path.realpath(p) for p in sys.argv[1:3])
@@ -24,7 +24,7 @@ class Daemon:
         socket = self.path("control.sock")
         self.env = dict(os.environ, MOSIX_CONTROL=socket, LC_ALL="C.UTF-8", TMPDIR=self.dir)
         self.process = subprocess.Popen([FAKE, socket])
-        wait_until(lambda: os.path.exists(socket), "the fake daemon listens")
+        wait_until(lambda: is_listening(socket), "the fake daemon listens")
         return self
 
     def __exit__(self, *args):
