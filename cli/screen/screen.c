@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "common/array.h"
@@ -60,6 +61,22 @@ static void set_colors(void)
 	}
 }
 
+/*
+ * ncurses polls before it reads, but ^C or ^Z may drop the key in between. O_NONBLOCK would also
+ * affect our output and the shell.
+ */
+static void never_block_on_keys(void)
+{
+	struct termios modes;
+
+	nodelay(stdscr, TRUE);
+	if (tcgetattr(STDIN_FILENO, &modes) < 0)
+		return;
+	modes.c_cc[VMIN] = modes.c_cc[VTIME] = 0;
+	if (tcsetattr(STDIN_FILENO, TCSANOW, &modes) == 0)
+		def_prog_mode();
+}
+
 int screen_start(bool ascii, struct err *e)
 {
 	const char *name = getenv("TERM");
@@ -82,7 +99,7 @@ int screen_start(bool ascii, struct err *e)
 	cbreak();
 	noecho();
 	nonl();
-	nodelay(stdscr, TRUE);
+	never_block_on_keys();
 	keypad(stdscr, TRUE);
 	curs_set(0);
 	return 0;

@@ -6,6 +6,8 @@ import re
 import signal
 import subprocess
 import sys
+import termios
+import time
 
 sys.dont_write_bytecode = True
 from fake_cluster import Cluster, run_tests, wait_until
@@ -120,6 +122,20 @@ def watch_nodes():
             assert p.stdout.readline()
         p.stdout.close()
         p.wait(timeout=10)
+
+
+def dropped_keys():
+    """^C and ^Z drop unread keys, perhaps just before mosixctl reads one. It must not wait for another."""
+    with Cluster(FAKE, 8, 4) as c, Terminal([CTL, "nodes", "--watch", "0.1"], c.env) as t:
+        t.shows(r"^ *8 +n8 ")
+        for _ in range(10):
+            t.key("x" * 4000)
+            time.sleep(0.001)  # so that it is in the middle of the keys
+            termios.tcflush(t.slave, termios.TCIFLUSH)
+            asked = len(c.log())
+            t.until(lambda: len(c.log()) > asked, "asking again")
+        t.key("\x03")
+        t.ends(-signal.SIGINT)
 
 
 def daemon_restart():
@@ -280,5 +296,5 @@ def no_terminal():
 
 
 run_tests([top_for_scripts, top_on_a_terminal, command_is_visible, notes_are_not_cut, versions_on_narrow_terminal,
-           watch_nodes, daemon_restart, mon_shows_the_spread, mon_asks_once_a_second,
+           watch_nodes, dropped_keys, daemon_restart, mon_shows_the_spread, mon_asks_once_a_second,
            mon_controls_jobs, mon_at_all_sizes, mon_restores_terminal, mon_without_utf8_and_colours, no_terminal])
