@@ -12,11 +12,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "ckpt/preload/environment.h"
 #include "ckpt/process/pagemap.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/number.h"
 #include "common/system/kernel_file.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
@@ -261,12 +263,27 @@ int memory_wiped(pid_t pid, struct ranges *ret)
 	return r == 0 && !feof(f) ? -errno : r;
 }
 
+bool memory_leaves_parent(pid_t pid)
+{
+	const char *graft = getenv(GRAFT_ENV);
+
+	return graft && number_after(graft, "", 10) == (uint64_t)pid;
+}
+
+static int stop_at_first(void *unused, pid_t child)
+{
+	return 1;
+}
+
 uint64_t memory_proportional_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return 0;
+	if (memory_leaves_parent(pid))
+		return (kernel_file_number(text, "Anonymous:") + kernel_file_number(text, "Swap:"))
+		       << 10;
 	return (kernel_file_number(text, "Pss_Anon:") + kernel_file_number(text, "Pss_Shmem:") +
 		kernel_file_number(text, "SwapPss:"))
 	       << 10;
@@ -276,6 +293,8 @@ bool memory_is_fork_shared(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
+	if (memory_leaves_parent(pid) && proc_each_child(pid, stop_at_first, NULL) == 0)
+		return false;
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return true;
 	/* Compare the process's proportional share of its anonymous pages with their total. */

@@ -75,10 +75,12 @@ int memory_keep_exclusive(int pagemap, struct ranges *pages);
 int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Adds to @ret the mappings that a forked child finds empty (MADV_WIPEONFORK). */
 int memory_wiped(pid_t pid, struct ranges *ret);
+/* True in a split of @pid, after which it shares no pages with its parent and its siblings. */
+bool memory_leaves_parent(pid_t pid);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share
- * counts 1/n. */
+ * counts 1/n, except for a process that leaves the others in a split. */
 uint64_t memory_proportional_bytes(pid_t pid);
-/* True if sharing pages since a fork saves the process more than a tenth of its memory. */
+/* True if sharing pages since a fork would save more than a tenth of its memory after a move. */
 bool memory_is_fork_shared(pid_t pid);
 /* True if tracking the writes of this process is faster than comparing its pages. */
 bool memory_is_large(pid_t pid);

@@ -121,13 +121,15 @@ static int send_changed(struct source *s, struct copied_process *p, uint64_t add
 
 /*
  * Returns the bytes read, or 0 if the first page is unreadable. Falls back to /proc/PID/mem for
- * pages that the process itself may not read.
+ * pages that the process itself may not read. A split uses only that file, because
+ * process_vm_readv() would give the process its own copy of each page that its parent has too.
  */
 static ssize_t read_memory(const struct copied_process *p, uint64_t address, uint8_t *buf,
 			   size_t len)
 {
 	struct iovec own = {buf, len}, theirs = {(void *)(uintptr_t)address, len};
-	ssize_t n = process_vm_readv(p->pid, &own, 1, &theirs, 1, 0);
+	ssize_t n =
+		memory_leaves_parent(p->pid) ? 0 : process_vm_readv(p->pid, &own, 1, &theirs, 1, 0);
 
 	if (n < 0 && errno == ESRCH)
 		return -ESRCH;

@@ -244,6 +244,30 @@ comes_back() {
 }
 try "a worker comes back when its tasks become tiny" comes_back
 
+inherited_memory() {
+	local before sent shared received='lab sh n2 cat /sys/class/net/eth0/statistics/rx_bytes'
+	before=$($received)
+	test_number ckpt/before-freeze pause n1
+	gives True <<-'SH' &
+		spread python3 - <<-'PY'
+		import os, work, zlib
+		data = bytearray(os.urandom(100 << 20)); wanted = zlib.crc32(data); n = 0
+		if os.fork(): os.wait(); exit()
+		while not work.is_away(): data[n << 12] ^= 1; n += 1; sum(range(1000000))
+		for i in range(n): data[i << 12] ^= 1
+		print(zlib.crc32(data) == wanted)
+		PY
+	SH
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/ckpt.before-freeze.reached
+	sent=$(($($received) - before))
+	shared=$(lab sh n1 sh -c 'cat /proc/$(pgrep -n -u alice -x python3)/smaps_rollup' | awk '/^Shared_Dirty/ { print $2 }')
+	lab sh n1 sh -c 'rm /run/mosix-fail/ckpt.before-freeze*'
+	wait $!
+	assert_between $((sent >> 20)) 80 200 "MiB that have travelled"
+	assert_between $((shared >> 10)) 80 200 "MiB that are still shared at home"
+}
+try "the memory that a worker shares with its parent travels before its pause" inherited_memory
+
 # The worker logs each of its rounds, so a second copy or a step back would repeat a number.
 crashes() { # NODE POINT [CODE-IN-THE-WORKER]
 	lab sh "$1" sh -c "systemctl reset-failed mosixd; mkdir -p /run/mosix-fail; chmod 777 /run/mosix-fail; echo kill >/run/mosix-fail/$2"

@@ -19,12 +19,10 @@ def compute(last):
 
 
 home = os.stat("/").st_dev
+memory = os.urandom(int(sys.argv[1]) << 20)
 if len(sys.argv) == 2 and os.fork():
     sys.exit(os.wait()[1] != 0)
-memory = os.urandom(int(sys.argv[1]) << 20)
 begin = last = time.time()
-if os.stat("/").st_dev != home:
-    sys.exit("the worker has left before it had its memory")
 os.mkdir("ready")
 longest, is_away = 0, False
 while not is_away:
