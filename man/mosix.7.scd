@@ -332,7 +332,9 @@ input and warns, and a script that compares the results of *ls -i* or *stat*(1) 
 move can also defeat the check by which *split*(1) refuses to overwrite its own input.
 
 Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
-may not search.
+may not search. And if a job takes away the right to search a directory, the names that its node has
+cached there work for some milliseconds more, because Linux drops none while *chmod*(2) holds the
+directory. So *chmod a-x . FILE* may succeed instead of failing for FILE.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.
