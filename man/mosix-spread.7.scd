@@ -34,8 +34,8 @@ A program can start on another node if one of the following holds:
 
 - *--send* names it;
 - its recent runs have used 50 ms of CPU time or more, and did one thing at a time;
-- it has not run before, and it is a well-known compiler or compressor, or it reads no pipe while
-  two runs of it are busy.
+- it has not run before, and it is a well-known compiler or compressor or a worker of *joblib*, or it
+  reads no pipe while two runs of it are busy.
 
 A compiler that is only asked for its version or settings stays, and that run does not count. Each
 user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
@@ -56,11 +56,15 @@ A process stays at home if:
 - as a running process, it shares the offset of a file that its program has opened. So create a pool
   before you open files, except for appending;
 - as a new program, it inherits a file for writing above descriptor 2, or one that others are reading;
+- as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
 A child comes home for good when it maps a file that it or a process on another node has opened for
 writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
 If it cannot come, its deputy says so.
+
+A named semaphore is such a file. But if the child itself is Python, it stays away with the locks that
+it gets from its pool, and with those that it creates for the start method _fork_. It can get 64.
 
 # LIMITS
 
@@ -71,7 +75,8 @@ If it cannot come, its deputy says so.
   descendants of a child, and drops its output that is still on the way. *mosix-run* says so, unless
   the root ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
-- _/proc_ shows a child only its own processes, and shows the root a deputy.
+- _/proc_ shows a child only its own processes, and shows the root a deputy. For Python,
+  _/proc/PID/environ_ may have a further LD_PRELOAD.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A file on standard input, output or error may look like a pipe. *lseek*(2), *fsync*(2) and
   *ftruncate*(2) work on it; locks, *pwrite*(2) and *mmap*(2) fail.

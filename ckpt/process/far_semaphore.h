@@ -3,6 +3,9 @@
  * The interface of mosix-far.so, a library that lets a process of a family go on using its named
  * POSIX semaphores after it has left. The deputy keeps the real ones. In the process, each becomes
  * a read-only page with FAR_MARK, for which the library makes a call that the tether holds.
+ *
+ * Such a call names the semaphore by its key. That is its address if the process had it before a
+ * split, and a number from 1 to FAR_SEMAPHORES_MAX if the deputy has opened it later.
  */
 #ifndef MOSIX_CKPT_PROCESS_FAR_SEMAPHORE_H
 #define MOSIX_CKPT_PROCESS_FAR_SEMAPHORE_H
@@ -12,6 +15,7 @@
 #include <sys/syscall.h>
 
 #define FAR_LIBRARY MOSIX_LIBEXECDIR "/mosix-far.so"
+#define FAR_FILE_PREFIX "/dev/shm/sem." /* of the C library, for a name without its slash */
 #define FAR_SEMAPHORES_MAX 64
 #define FAR_PAGE_BYTES 4096
 #define FAR_MARK UINT64_C(0x5241465849534f4d) /* "MOSIXFAR" */
@@ -25,7 +29,7 @@ struct far_state {
 };
 
 /*
- * Linux has never had this call. It takes an enum far_op, an address or a descriptor, the most
+ * Linux has never had this call. It takes an enum far_op, a key or a descriptor, the most
  * milliseconds to wait, and the last four descriptors that the thread has written.
  */
 #define FAR_CALL SYS_tuxcall
@@ -34,12 +38,14 @@ struct far_state {
 #define FAR_AGAIN 512
 #define FAR_FD_BITS 16 /* for each of those descriptors, plus one */
 #define FAR_ALL_FDS UINT64_MAX
+#define FAR_NAME_BYTES 24 /* with the NUL, without the slash; enough for the names of Python */
 
 enum far_op {
 	FAR_WAIT,
 	FAR_POST,
 	FAR_VALUE,
 	FAR_POLL, /* for input. Returns the events, or fails with EBADF unless that is on demand. */
+	FAR_OPEN, /* takes the name of an existing semaphore in three words, and returns a key */
 };
 
 #endif

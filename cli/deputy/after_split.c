@@ -5,12 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "ckpt/process/far_semaphore.h"
-#include "cli/run/proxy.h"
+#include "cli/run/family/proxy.h"
+#include "cli/run/family/semaphores.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -27,7 +26,7 @@ static int receive_fd(int guest)
 	return fd;
 }
 
-static Mosix__JobSpec *fetch_job(sem_t *semaphores[FAR_SEMAPHORES_MAX])
+static Mosix__JobSpec *fetch_job(void)
 {
 	_cleanup_fd_ int guest = unix_connect(SPLIT_SOCKET), file = receive_fd(guest);
 	_cleanup_(msg_freep) Mosix__JobSpec *spec = NULL;
@@ -36,14 +35,12 @@ static Mosix__JobSpec *fetch_job(sem_t *semaphores[FAR_SEMAPHORES_MAX])
 
 	if (file >= 0 && fd_read_all(file, CHAN_FRAME_MAX, &packed, &len) == 0)
 		spec = msg_unpack(&mosix__job_spec__descriptor, (uint8_t *)packed, len);
-	if (!spec || !spec->split || spec->split->n_semaphores > FAR_SEMAPHORES_MAX)
+	if (!spec || !spec->split)
 		return NULL;
 	for (size_t i = 0; i < spec->split->n_semaphores; i++) {
 		_cleanup_fd_ int place = receive_fd(guest), fd = fd_reopen(place, O_RDWR);
 
-		semaphores[i] =
-			mmap(NULL, sizeof(sem_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-		if (semaphores[i] == MAP_FAILED)
+		if (semaphores_adopt(spec->split->semaphores[i], fd) < 0)
 			return NULL;
 	}
 	return steal_ptr(spec);
@@ -89,9 +86,8 @@ static void stop_timers(void)
 
 struct deputy_end after_split_run(void)
 {
-	sem_t *semaphores[FAR_SEMAPHORES_MAX];
-	_cleanup_(msg_freep) Mosix__JobSpec *spec = fetch_job(semaphores);
-	const struct run_automatic automatic = {.split = spec, .semaphores = semaphores};
+	_cleanup_(msg_freep) Mosix__JobSpec *spec = fetch_job();
+	const struct run_automatic automatic = {.split = spec};
 	const struct run_opts opts = {.argv = &program_invocation_name, .automatic = &automatic};
 	struct deputy_end end = {.signal = SIGKILL};
 	struct deputy d;

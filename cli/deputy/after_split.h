@@ -8,7 +8,7 @@
 
 /* Serves that job until it ends. */
 struct deputy_end after_split_run(void);
-/* The same for a descendant of that process; see cli/run/proxy.h. @deputy is a PID. */
+/* The same for a descendant of that process; see cli/run/family/proxy.h. @deputy is a PID. */
 void after_split_run_proxy(const char *deputy);
 
 #endif

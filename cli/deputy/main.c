@@ -32,7 +32,7 @@ struct program {
 	const char *path;
 	char **exe_argv; /* for @exe */
 	char **argv;     /* for @path; NULL if they are not known */
-	bool is_script;
+	bool is_script, is_worker, closed_input;
 	uint32_t rivals;
 };
 
@@ -54,7 +54,7 @@ static void restore_environment(char **from)
 static bool take_call(char **argv, struct program *ret)
 {
 	const char *call = getenv(DEPUTY_CALL_NAME);
-	uint64_t fd, rivals;
+	uint64_t fd, rivals, is_script;
 
 	if (!call || !environ[1] ||
 	    strncmp(environ[1], DEPUTY_CALL_PATH, strlen(DEPUTY_CALL_PATH)) != 0 ||
@@ -63,12 +63,17 @@ static bool take_call(char **argv, struct program *ret)
 	call += *call == ' ';
 	if (!argv[0] || !number_take(&call, 10, &rivals))
 		return false;
-	*ret = (struct program){(int)fd,
-				environ[1] + strlen(DEPUTY_CALL_PATH),
-				argv,
-				argv,
-				number_after(call, "", 10),
-				(uint32_t)rivals};
+	call += *call == ' ';
+	if (!number_take(&call, 10, &is_script))
+		return false;
+	*ret = (struct program){.exe = (int)fd,
+				.path = environ[1] + strlen(DEPUTY_CALL_PATH),
+				.exe_argv = argv,
+				.argv = argv,
+				.is_script = is_script,
+				.is_worker = number_after(call, "", 10),
+				.closed_input = fd == STDIN_FILENO,
+				.rivals = (uint32_t)rivals};
 	restore_environment(environ + 2);
 	fd_set_cloexec(ret->exe, true);
 	/* A script's path follows its interpreter, and perhaps one option. */
@@ -77,6 +82,18 @@ static bool take_call(char **argv, struct program *ret)
 	else if (ret->is_script)
 		ret->argv = argv[1] && argv[2] && strcmp(argv[2], ret->path) == 0 ? argv + 2 : NULL;
 	return true;
+}
+
+/* The executable has got the number of a closed input. /dev/null keeps it until an execve(). */
+static bool fill_input(struct program *p)
+{
+	const int exe = fcntl(p->exe, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+
+	if (exe < 0)
+		return false;
+	close(p->exe);
+	p->exe = exe;
+	return open("/dev/null", O_RDONLY | O_CLOEXEC) == STDIN_FILENO;
 }
 
 /* False if the caller has removed or replaced the program since it executed it. */
@@ -120,7 +137,8 @@ static uint64_t count_stream_bytes(const struct deputy *d)
 
 static struct run_automatic describe(const struct program *p)
 {
-	struct run_automatic a = {.rivals = p->rivals};
+	struct run_automatic a = {
+		.rivals = p->rivals, .closed_input = p->closed_input, .is_worker = p->is_worker};
 	struct stat st;
 
 	(void)syscall(SYS_rt_sigprocmask, SIG_BLOCK, NULL, &a.blocked_signals,
@@ -188,8 +206,8 @@ int main(int argc, char **argv)
 	}
 	deputy_set_title(p.path);
 	/* After a failed execve(), the watcher takes the next program for a script. */
-	if (!p.argv || p.is_script == is_at_path(&p) || ties_keep_here(p.path, p.argv) ||
-	    !run_as_child(&p, &end))
+	if (!p.argv || p.is_script == is_at_path(&p) || (p.closed_input && !fill_input(&p)) ||
+	    ties_keep_here(p.path, p.argv) || !run_as_child(&p, &end))
 		return run_here(&p);
 	return deputy_end(&end);
 }

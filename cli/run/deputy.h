@@ -20,7 +20,6 @@
 #include <stdint.h>
 #include <sys/signalfd.h>
 
-#include "ckpt/process/far_semaphore.h"
 #include "cli/run/group_witness.h"
 #include "cli/run/input_peek.h"
 #include "cli/run/job_start.h"
@@ -110,10 +109,7 @@ struct deputy {
 	uint64_t posted[LINK_STREAM_END]; /* that offset, at the last post of a thread that wrote it
 					   */
 	uint64_t stalled[LINK_STREAM_END]; /* 1 + the offset at which its reader has stopped */
-	struct {
-		uint64_t count, streams;
-	} late_posts[FAR_SEMAPHORES_MAX];
-	bool has_new_want; /* since the last poll() */
+	bool has_new_want;                 /* since the last poll() */
 
 	/* The first process of an automatic child has ended, and we were forked for the rest. */
 	bool is_heir;

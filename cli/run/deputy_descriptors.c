@@ -49,7 +49,8 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 					 .reopen_input = !o->read_ahead,
 					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
 					 .above_2 = !o->close_fds,
-					 .automatic = o->automatic};
+					 .automatic = o->automatic,
+					 .has_queues = o->automatic && o->automatic->is_worker};
 	int r;
 
 	if (!o->inherits)

@@ -11,13 +11,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ckpt/process/far_semaphore.h"
-#include "cli/run/proxy.h"
+#include "cli/run/family/proxy.h"
+#include "cli/run/family/semaphores.h"
 #include "common/clock.h"
 #include "common/fd.h"
 
 #define RETRY_USEC 10000
 #define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
+
+_Static_assert(FAR_NAME_BYTES == LINK_CALL_WORDS * sizeof(uint64_t), "a name fills a call");
 
 static bool is_behind(const struct deputy *d, unsigned int stream, const uint64_t *offsets)
 {
@@ -58,16 +60,8 @@ bool deputy_family_holds(struct deputy *d, const struct link_frame *f)
 
 void deputy_family_post(struct deputy *d)
 {
-	const struct run_automatic *a = d->opts->automatic;
-
-	if (!a || !a->split)
-		return;
-	for (size_t i = 0; i < a->split->split->n_semaphores; i++) {
-		if (!d->late_posts[i].count || d->late_posts[i].streams & find_behind(d, d->posted))
-			continue;
-		for (d->late_posts[i].streams = 0; d->late_posts[i].count; d->late_posts[i].count--)
-			(void)sem_post(a->semaphores[i]);
-	}
+	if (d->opts->automatic)
+		semaphores_post(find_behind(d, d->posted));
 }
 
 static void lead(struct deputy *d, bool session)
@@ -95,36 +89,43 @@ static int wait_for_semaphore(sem_t *s, int ms)
 
 static int call_semaphore(struct deputy *d, enum link_call call, const uint64_t *args, int ms)
 {
-	const struct run_automatic *a = d->opts->automatic;
-	const size_t count = a->split ? a->split->split->n_semaphores : 0;
-	size_t i = 0;
+	struct semaphore *sem = semaphores_find(args[0]);
 	int value = 0;
 
-	while (i < count && a->split->split->semaphores[i] != args[0])
-		i++;
-	if (i == count)
+	if (!sem)
 		return -EINVAL;
 	/*
 	 * A thread whose output waits must take no lock, because its post would wait too. A lock
 	 * whose post waits already is the exception: Python holds up all threads while it tries
 	 * one.
 	 */
-	if (call == LINK_CALL_WAIT && !d->late_posts[i].count &&
-	    args[2] & find_behind(d, d->written)) {
+	if (call == LINK_CALL_WAIT && !sem->late_posts && args[2] & find_behind(d, d->written)) {
 		usleep(RETRY_USEC);
 		return -FAR_AGAIN;
 	}
 	if (call == LINK_CALL_WAIT)
-		return wait_for_semaphore(a->semaphores[i], ms);
+		return wait_for_semaphore(sem->real, ms);
 	if (call == LINK_CALL_VALUE)
-		return sem_getvalue(a->semaphores[i], &value) < 0 ? -errno : value;
-	d->late_posts[i].count++;
-	d->late_posts[i].streams |= args[2];
+		return sem_getvalue(sem->real, &value) < 0 ? -errno : value;
+	sem->late_posts++;
+	sem->streams |= args[2];
 	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
 		if (args[2] & link_output_bit(s))
 			d->posted[s] = d->written[s];
 	deputy_family_post(d);
 	return 0;
+}
+
+static int open_semaphore(struct deputy *d, const char name[FAR_NAME_BYTES])
+{
+	const int r = semaphores_open(name);
+
+	if (r == -EMFILE)
+		deputy_say(d,
+			   "a worker on another node can open only %d semaphores; pass it fewer "
+			   "locks and queues, or do not use --spread",
+			   FAR_SEMAPHORES_MAX);
+	return r;
 }
 
 static int64_t call_stream(const struct deputy *d, enum link_call call, const uint64_t *args,
@@ -155,10 +156,15 @@ static void make_call(struct deputy *d, enum link_call call, const uint8_t *body
 	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
 						le_get64(body + 16)};
 	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
-	const int64_t r = call < LINK_CALL_POLL ? call_semaphore(d, call, args, ms)
-						: call_stream(d, call, args, ms);
+	int64_t r;
 	uint8_t result[sizeof(r)];
 
+	if (call == LINK_CALL_OPEN)
+		r = open_semaphore(d, (const char *)body);
+	else if (call < LINK_CALL_POLL)
+		r = call_semaphore(d, call, args, ms);
+	else
+		r = call_stream(d, call, args, ms);
 	le_put(result, (uint64_t)r, sizeof(result));
 	if (call != LINK_CALL_POST &&
 	    endpoint_control_put(d->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)

@@ -9,7 +9,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cli/run/proxy.h"
+#include "cli/run/family/proxy.h"
 #include "common/array.h"
 #include "common/clock.h"
 

@@ -252,6 +252,7 @@ static void set_automatic(struct parts *p, const struct run_automatic *a)
 	p->spec.follows_group = getpgrp() != getpid();
 	p->spec.blocked_signals = a->blocked_signals;
 	p->spec.program_inode = a->program_inode;
+	p->spec.has_closed_input = p->spec.closed_input = a->closed_input;
 	p->start.rivals = a->rivals;
 }
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_RUN_OPTIONS_H
 #define MOSIX_CLI_RUN_OPTIONS_H
 
-#include <semaphore.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,9 +23,10 @@ enum {
 
 struct run_automatic {
 	uint64_t blocked_signals, program_inode; /* as in JobSpec */
+	bool closed_input;                       /* likewise */
 	uint32_t rivals;                         /* as in JobStart */
-	const Mosix__JobSpec *split;             /* if the job runs already, after a split; … */
-	sem_t **semaphores;                      /* … and those that it lists */
+	const Mosix__JobSpec *split;             /* if the job runs already, after a split */
+	bool is_worker;                          /* see program_is_pool_worker() */
 };
 
 struct run_opts {

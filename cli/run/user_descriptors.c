@@ -133,7 +133,7 @@ static bool can_travel(const struct search *s, const struct inherited *in, char 
 	    in->flags & (O_PATH | O_DIRECT))
 		return false;
 	if (S_ISFIFO(in->st.st_mode))
-		return !has_other_end(s, in);
+		return s->rules.has_queues || !has_other_end(s, in);
 	if (!S_ISREG(in->st.st_mode) || open_file_is_locked(in->fd))
 		return false;
 	if (!is_input(in) && !(in->flags & O_APPEND) && open_file_sharers(in->fd) != SHARERS_NONE)
@@ -178,7 +178,7 @@ static bool classify(struct search *s, const struct inherited *in)
 		return add(ud, in->fd, KIND(COPY), (unsigned int)original);
 	if (user_io_is_null(&in->st))
 		return add(ud, in->fd, KIND(NULL), 0);
-	if (s->rules.automatic && is_jobserver(in) && has_other_end(s, in))
+	if (s->rules.automatic && !s->rules.has_queues && is_jobserver(in) && has_other_end(s, in))
 		return add_tokens(ud, in);
 	if (can_travel(s, in, &path)) {
 		s->next_pair += 2;

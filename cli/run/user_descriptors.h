@@ -34,8 +34,9 @@ struct descriptor_rules {
 	bool reopen_input; /* the job may open a file on standard input again */
 	bool reopen_output;
 	bool above_2;
-	bool automatic; /* pipes with other readers are read on demand, and a jobserver is made anew
-			 */
+	bool automatic;  /* it reads shared pipes on demand, and gets a jobserver of its own */
+	bool has_queues; /* both ends of a pipe may travel, because mosix-far.so keeps their order
+			  */
 };
 
 /* Replaces the contents of @ud, which starts zeroed. Returns 0, or a negative errno with @e set. */

@@ -126,6 +126,7 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	s->adopts = spec->split;
 	s->blocked_signals = spec->blocked_signals;
 	s->follows_group = spec->follows_group;
+	s->closed_input = spec->closed_input;
 	s->program_inode = spec->program_inode;
 	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }

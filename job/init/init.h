@@ -124,8 +124,8 @@ struct init_spec {
 	bool never_moves;         /* the job never moves, so it needs no system-call filter */
 	uint32_t pid, parent_pid; /* 0: any, and no placeholder for the parent */
 	bool wait_all;            /* the job ends with its last process */
-	/* These four are as in JobSpec. */
-	bool automatic, follows_group;
+	/* These five are as in JobSpec. */
+	bool automatic, follows_group, closed_input;
 	uint64_t blocked_signals, program_inode;
 	bool adopts; /* start no program: a restore will add it (ckpt/preload/graft.h) */
 	struct init_descriptor *descriptors;

@@ -88,6 +88,7 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_inherited(p, s);
 	if (version >= SPEC_VERSION_AUTOMATIC) {
 		pack_u8(p, s->follows_group);
+		pack_u8(p, s->closed_input);
 		pack_u8(p, s->adopts);
 		pack_u64(p, s->blocked_signals);
 		pack_u64(p, s->program_inode);
@@ -195,6 +196,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	s->automatic = version >= SPEC_VERSION_AUTOMATIC;
 	if (s->automatic) {
 		s->follows_group = unpack_bool(u);
+		s->closed_input = unpack_bool(u);
 		s->adopts = unpack_bool(u);
 		s->blocked_signals = unpack_u64(u);
 		s->program_inode = unpack_u64(u);

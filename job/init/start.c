@@ -198,6 +198,8 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		open_output(s->output);
 	if (s->program_inode && !is_same_program(s))
 		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
+	if (s->closed_input)
+		close(STDIN_FILENO);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
 		      sizeof(s->blocked_signals));
 	environ = (char **)s->envp;

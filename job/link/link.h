@@ -63,7 +63,7 @@
  *   deputy treats the input like any other from then on.
  * - FLUSH: the job has written its output arg up to the u64 in the body. Later messages wait for
  *   that; cli/run/deputy_family.c has the exceptions.
- * - CALL: make the enum link_call arg. The body is three u64: an address or a stream, and two
+ * - CALL: make the enum link_call arg. The body is three u64: a semaphore or a stream, and two
  *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
  *   negative errno. The guest waits for that as for KILLED.
  * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
@@ -159,6 +159,7 @@ enum link_call {
 	LINK_CALL_SEEK,
 	LINK_CALL_SYNC,
 	LINK_CALL_TRUNCATE,
+	LINK_CALL_OPEN, /* FAR_OPEN: the whole body is a name */
 };
 
 /* Returns a bit of its own for each output pipe. */

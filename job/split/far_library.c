@@ -1,23 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it only counts the
- * threads that are inside the C library's functions. It also replaces poll(), because a pool asks
+ * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it calls the C
+ * library's functions, and counts the threads inside. It also replaces poll(), because a pool asks
  * whether its shared pipe has input without wanting to take any, and write(), because a lock must
  * not be released before what its thread has written.
  */
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdarg.h>
 #include <stdbool.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/single_threaded.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "common/array.h"
+#include "job/split/own_semaphore.h"
 
 #define POLL_FDS_MAX 256
 #define SHARED_WAIT_MS 5 /* the deputy waits for one thread at a time */
@@ -31,12 +36,22 @@
 /* With _FORTIFY_SOURCE, <poll.h> has a definition of its own. */
 EXPORT int our_poll(struct pollfd *fds, nfds_t count, int timeout_ms) __asm__("poll");
 
+/* This takes the place of a sem_t that the deputy has. */
+struct stand_in {
+	char unused[FAR_MARK_OFFSET];
+	uint64_t mark;
+	uintptr_t key; /* 0: its address */
+};
+
 static struct far_state state = {.mark = FAR_MARK};
+static void *_Atomic opened[FAR_SEMAPHORES_MAX]; /* stand-ins, by key */
 /* The last argument of FAR_CALL. */
 static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
 
 static struct {
-	__typeof__(sem_wait) *sem_wait, *sem_trywait, *sem_post;
+	__typeof__(sem_wait) *sem_wait, *sem_trywait, *sem_post, *sem_close;
+	__typeof__(sem_open) *sem_open;
+	__typeof__(sem_unlink) *sem_unlink;
 	__typeof__(sem_clockwait) *sem_clockwait;
 	__typeof__(sem_getvalue) *sem_getvalue;
 	__typeof__(write) *write;
@@ -45,6 +60,9 @@ static struct {
 
 static void find_real(void)
 {
+	*(void **)&real.sem_open = dlsym(RTLD_NEXT, "sem_open");
+	*(void **)&real.sem_unlink = dlsym(RTLD_NEXT, "sem_unlink");
+	*(void **)&real.sem_close = dlsym(RTLD_NEXT, "sem_close");
 	*(void **)&real.sem_wait = dlsym(RTLD_NEXT, "sem_wait");
 	*(void **)&real.sem_trywait = dlsym(RTLD_NEXT, "sem_trywait");
 	*(void **)&real.sem_post = dlsym(RTLD_NEXT, "sem_post");
@@ -69,7 +87,7 @@ __attribute__((constructor)) static void set_up(void)
 			*to++ = *from;
 	*to = NULL;
 	find_real();
-	pthread_atfork(NULL, NULL, forget_other_threads);
+	pthread_atfork(own_semaphore_publish, NULL, forget_other_threads);
 }
 
 /* --------------------------------------------------------------------------- semaphores */
@@ -83,13 +101,10 @@ static bool may_be_named(const sem_t *s)
 /* Returns true if the deputy has @s. Each call needs a leave(). */
 static bool enter(const sem_t *s)
 {
-	const uint64_t mark = FAR_MARK;
-
 	if (!may_be_named(s))
 		return false;
 	state.inside++;
-	return state.has_left &&
-	       memcmp((const char *)s + FAR_MARK_OFFSET, &mark, sizeof(mark)) == 0;
+	return state.has_left && ((const struct stand_in *)s)->mark == FAR_MARK;
 }
 
 static int leave(const sem_t *s, int result)
@@ -97,6 +112,13 @@ static int leave(const sem_t *s, int result)
 	if (may_be_named(s))
 		state.inside--;
 	return result;
+}
+
+static uintptr_t key_of(const sem_t *s)
+{
+	const uintptr_t key = ((const struct stand_in *)s)->key;
+
+	return key ? key : (uintptr_t)s;
 }
 
 /* Returns how long the next call may wait, rounded up. @until is NULL if there is no limit. */
@@ -138,7 +160,7 @@ static int wait_far(const sem_t *s, clockid_t clock, const struct timespec *unti
 
 	do {
 		ms = next_wait_ms(clock, until);
-		r = call(FAR_WAIT, (uintptr_t)s, ms);
+		r = call(FAR_WAIT, key_of(s), ms);
 	} while (r < 0 && errno == FAR_AGAIN);
 	if (r < 0 && errno == EAGAIN)
 		errno = ETIMEDOUT;
@@ -163,7 +185,7 @@ EXPORT int sem_timedwait(sem_t *s, const struct timespec *until)
 
 EXPORT int sem_trywait(sem_t *s)
 {
-	return leave(s, enter(s) ? call_now(FAR_WAIT, (uintptr_t)s) : REAL(sem_trywait)(s));
+	return leave(s, enter(s) ? call_now(FAR_WAIT, key_of(s)) : REAL(sem_trywait)(s));
 }
 
 EXPORT ssize_t write(int fd, const void *data, size_t len)
@@ -175,20 +197,105 @@ EXPORT ssize_t write(int fd, const void *data, size_t len)
 		if ((uint16_t)(written >> shift) != latest)
 			others = others << FAR_FD_BITS | (uint16_t)(written >> shift);
 	written = others << FAR_FD_BITS | latest;
+	own_semaphore_publish();
 	return REAL(write)(fd, data, len);
 }
 
 EXPORT int sem_post(sem_t *s)
 {
-	return leave(s, enter(s) ? call_now(FAR_POST, (uintptr_t)s) : REAL(sem_post)(s));
+	return leave(s, enter(s) ? call_now(FAR_POST, key_of(s)) : REAL(sem_post)(s));
 }
 
 EXPORT int sem_getvalue(sem_t *s, int *ret)
 {
 	if (!enter(s))
 		return leave(s, REAL(sem_getvalue)(s, ret));
-	*ret = call_now(FAR_VALUE, (uintptr_t)s);
+	*ret = call_now(FAR_VALUE, key_of(s));
 	return leave(s, MIN(*ret, 0));
+}
+
+/* -------------------------------------------------------------------------------- names */
+
+/* Returns a key, or -1 with ENOSYS or EBADF if no deputy opens semaphores for this process. */
+static long ask_for_key(const char *name)
+{
+	uint64_t words[FAR_NAME_BYTES / sizeof(uint64_t)] = {0};
+
+	memcpy(words, name + 1, strlen(name));
+	return TEMP_FAILURE_RETRY(syscall(FAR_CALL, (long)FAR_OPEN, words[0], words[1], words[2]));
+}
+
+/* Each open of one semaphore must return the same address. */
+static sem_t *get_stand_in(uintptr_t key)
+{
+	void *earlier = NULL,
+	     *page = mmap(NULL, FAR_PAGE_BYTES, PROT_READ | PROT_WRITE,
+			  /* cppcheck-suppress invalidFunctionArg ; there is no file */
+			  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (!page || page == MAP_FAILED)
+		return SEM_FAILED;
+	*(struct stand_in *)page = (struct stand_in){.mark = FAR_MARK, .key = key};
+	(void)mprotect(page, FAR_PAGE_BYTES, PROT_READ);
+	state.has_left = true;
+	if (atomic_compare_exchange_strong(&opened[key - 1], &earlier, page))
+		return page;
+	munmap(page, FAR_PAGE_BYTES);
+	return earlier;
+}
+
+/* True for the random names that Python makes up. */
+static bool is_of_python(const char *name)
+{
+	static const char *const starts[] = {"/mp-", "/loky-", "/joblib-"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
+		if (strncmp(name, starts[i], strlen(starts[i])) == 0)
+			return strlen(name) <= FAR_NAME_BYTES;
+	return false;
+}
+
+/* The real function maps a file, for which the tether pulls a child home. */
+EXPORT sem_t *sem_open(const char *name, int flags, ...)
+{
+	unsigned int value = 0;
+	mode_t mode = 0;
+	va_list rest;
+	long key;
+
+	va_start(rest, flags);
+	if (flags & O_CREAT) {
+		mode = va_arg(rest, mode_t);
+		value = va_arg(rest, unsigned int);
+	}
+	va_end(rest);
+	own_semaphore_publish();
+	if (!is_of_python(name))
+		return REAL(sem_open)(name, flags, mode, value);
+	key = ask_for_key(name);
+	if (flags == (O_CREAT | O_EXCL) && key < 0 && errno == ENOENT)
+		return own_semaphore_new(name, mode, value);
+	if (!(flags & O_CREAT) && key >= 1 && key <= FAR_SEMAPHORES_MAX)
+		return get_stand_in((uintptr_t)key);
+	/* A real one would not keep its order with the streams of a queue. */
+	if (key < 0 && errno == EMFILE)
+		return SEM_FAILED;
+	return REAL(sem_open)(name, flags, mode, value);
+}
+
+EXPORT int sem_unlink(const char *name)
+{
+	return own_semaphore_unlink(name) ? 0 : REAL(sem_unlink)(name);
+}
+
+/* The deputy keeps what it has opened, because a fork of this process may still use it. */
+EXPORT int sem_close(sem_t *s)
+{
+	own_semaphore_publish();
+	for (size_t i = 0; i < FAR_SEMAPHORES_MAX; i++)
+		if (opened[i] && opened[i] == s)
+			return 0;
+	return REAL(sem_close)(s) == 0 || own_semaphore_close(s) ? 0 : -1;
 }
 
 /* ------------------------------------------------------------------------------- poll() */

@@ -22,8 +22,6 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
-#define SEMAPHORE_PREFIX "/dev/shm/sem."
-
 uint64_t ties_name(int dir, const char *name)
 {
 	char target[PATH_MAX];
@@ -133,7 +131,7 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 		t->mapped[t->mapped_count++] = hash_more(HASH_START, m->name, strlen(m->name));
 		return m->name[proc_name_length(m->name)] || tasks_is_kernel_file(m->name);
 	}
-	if (strncmp(m->name, SEMAPHORE_PREFIX, strlen(SEMAPHORE_PREFIX)) != 0 ||
+	if (strncmp(m->name, FAR_FILE_PREFIX, strlen(FAR_FILE_PREFIX)) != 0 ||
 	    m->end - m->start != FAR_PAGE_BYTES || t->semaphore_count == FAR_SEMAPHORES_MAX)
 		return true;
 	t->semaphores[t->semaphore_count++] = m->start;

@@ -3,11 +3,11 @@
  * The interface between mosix-watcher and the mosix-deputy that it puts in a program's place.
  *
  * The deputy gets the program's arguments as the kernel has passed them, so with the interpreter of
- * a script in front. Its environment begins with "DEPUTY_CALL_NAME=FD RIVALS SCRIPT" and a
+ * a script in front. Its environment begins with "DEPUTY_CALL_NAME=FD RIVALS SCRIPT WORKER" and a
  * DEPUTY_CALL_PATH with what was executed: FD is a descriptor of the executable, RIVALS is for
- * JobStart, and SCRIPT is 1 or 0. The program's environment follows. A variable that begins with
- * "LD_" must not act on the deputy, so it comes as DEPUTY_CALL_ESCAPE and then itself without the
- * "L".
+ * JobStart, and the last two are 1 or 0. The program's environment follows. A variable that begins
+ * with "LD_" must not act on the deputy, so it comes as DEPUTY_CALL_ESCAPE and then itself without
+ * the "L".
  */
 #ifndef MOSIX_JOB_WATCHER_DEPUTY_CALL_H
 #define MOSIX_JOB_WATCHER_DEPUTY_CALL_H
@@ -26,8 +26,8 @@
 #define DEPUTY_CALL_SPLIT "MOSIX_SPLIT"
 #define SPLIT_SOCKET "/run/mosix/split.sock"
 /*
- * A descendant of that process becomes a proxy (cli/run/proxy.h). It has this variable instead,
- * with the PID of the deputy. A kill() with this bit in its PID, and the deputy as a third
+ * A descendant of that process becomes a proxy (cli/run/family/proxy.h). It has this variable
+ * instead, with the PID of the deputy. A kill() with this bit in its PID, and the deputy as a third
  * argument, reaches the process that has left.
  */
 #define DEPUTY_CALL_PROXY "MOSIX_PROXY"

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/user.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "job/watcher/deputy_call.h"
+#include "job/watcher/preload.h"
 
 #define VARIABLES_MAX 4096
 #define ENVIRONMENT_MAX (1u << 20) /* bytes */
@@ -54,6 +56,7 @@ struct frame {
 	char escape[sizeof(DEPUTY_CALL_ESCAPE)];
 	char call[64];
 	char path[sizeof(DEPUTY_CALL_PATH) + PATH_MAX];
+	char preload[PATH_MAX];
 	uint64_t envp[VARIABLES_MAX];
 };
 
@@ -116,20 +119,23 @@ static size_t list_variables(pid_t pid, int memory, uint64_t stack, uint64_t bas
 	for (size_t at = 0; at < len; at += strlen(text + at) + 1) {
 		const bool escapes = strncmp(text + at, "LD_", strlen("LD_")) == 0;
 
-		if (count + 3 > VARIABLES_MAX || strcmp(text + at, DEPUTY_CALL_ESCAPE) == 0)
+		if (count + 5 > VARIABLES_MAX || strcmp(text + at, DEPUTY_CALL_ESCAPE) == 0)
 			return 0;
 		if (escapes)
 			f->envp[count++] = base + offsetof(struct frame, escape);
 		f->envp[count++] = first + at + escapes;
 	}
+	if (*f->preload) {
+		f->envp[count++] = base + offsetof(struct frame, escape);
+		f->envp[count++] = base + offsetof(struct frame, preload) + 1;
+	}
 	f->envp[count++] = 0;
 	return count;
 }
 
-static int lowest_free_fd(pid_t pid)
+static int lowest_free_fd(pid_t pid, int fd)
 {
 	struct stat st;
-	int fd = 0;
 
 	while (fd < FD_MAX && lstat(proc_path(pid, "fd/%d", fd).s, &st) == 0)
 		fd++;
@@ -142,17 +148,23 @@ bool divert_to_deputy(pid_t pid, const struct diversion *d)
 		.deputy = DEPUTY_PATH, .exe = "/proc/self/exe", .escape = DEPUTY_CALL_ESCAPE};
 	_cleanup_fd_ int memory = open_memory(pid);
 	struct code_search code = {.memory = memory};
-	const int fd = lowest_free_fd(pid);
+	const int fd = lowest_free_fd(pid, STDIN_FILENO);
 	struct user_regs_struct regs;
 	uint64_t base;
 	size_t count;
 
-	/* A job cannot have a standard descriptor that is closed. */
-	if (memory < 0 || fd <= STDERR_FILENO || fd == FD_MAX || thread_get_regs(pid, &regs) < 0)
+	/* A job cannot have a standard output or error that is closed. */
+	if (memory < 0 || lowest_free_fd(pid, MAX(fd, STDOUT_FILENO)) <= STDERR_FILENO ||
+	    fd == FD_MAX || thread_get_regs(pid, &regs) < 0)
+		return false;
+	if (!preload_make_variable(pid, f.preload))
+		*f.preload = '\0';
+	if (d->is_worker && !*f.preload)
 		return false;
 	code.near = regs.rip;
 	base = regs.rsp - sizeof(f);
-	snprintf(f.call, sizeof(f.call), DEPUTY_CALL_NAME "=%d %u %d", fd, d->rivals, d->is_script);
+	snprintf(f.call, sizeof(f.call), DEPUTY_CALL_NAME "=%d %u %d %d", fd, d->rivals,
+		 d->is_script, d->is_worker);
 	snprintf(f.path, sizeof(f.path), DEPUTY_CALL_PATH "%s", d->path);
 	count = list_variables(pid, memory, regs.rsp, base, &f);
 	if (!count || proc_maps_each(pid, try_mapping, &code) != 1 ||

@@ -18,6 +18,7 @@
 struct diversion {
 	char path[PATH_MAX]; /* as given to execve() */
 	bool is_script;
+	bool is_worker; /* of a pool, so it may leave only with mosix-far.so */
 	uint32_t rivals;
 };
 

@@ -31,14 +31,27 @@ static bool has_same_line(const char *a, const char *b, const char *label)
 	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
 }
 
-static bool has_ordinary_status(pid_t pid, pid_t init, uid_t uid)
+static bool has_only_uid(const char *status, uid_t uid)
 {
-	_cleanup_free_ char *its = NULL, *of_init = NULL;
 	char uids[64];
 
 	snprintf(uids, sizeof(uids), "\nUid:\t%u\t%u\t%u\t%u\n", uid, uid, uid, uid);
+	return strstr(status, uids);
+}
+
+bool likeness_is_of_user(pid_t pid, uid_t uid)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(pid, "status", &status) == 0 && has_only_uid(status, uid);
+}
+
+static bool has_ordinary_status(pid_t pid, pid_t init, uid_t uid)
+{
+	_cleanup_free_ char *its = NULL, *of_init = NULL;
+
 	return proc_read(pid, "status", &its) == 0 && proc_read(init, "status", &of_init) == 0 &&
-	       strstr(its, uids) && has_same_line(its, of_init, "\nCapBnd:") &&
+	       has_only_uid(its, uid) && has_same_line(its, of_init, "\nCapBnd:") &&
 	       has_same_line(its, of_init, "\nCpus_allowed:") &&
 	       number_after(its, "\nSeccomp_filters:", 10) <=
 		       number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS;

@@ -42,13 +42,14 @@ static bool is_python(pid_t pid)
 }
 
 /* The loader obeys only the last such variable, so ours repeats the user's. */
-static bool make_variable(pid_t pid, char ret[PATH_MAX])
+bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
 {
 	_cleanup_free_ char *text = NULL;
 	const char *own = VARIABLE;
 	size_t len;
 
-	if (file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
+	if (!is_python(pid) ||
+	    file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
 		return false;
 	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
 		if (strncmp(text + at, VARIABLE, strlen(VARIABLE)) == 0)
@@ -83,10 +84,11 @@ static void add_variable(pid_t pid, int memory, const char *variable)
 
 void preload_if_python(pid_t pid)
 {
-	_cleanup_fd_ int memory =
-		is_python(pid) ? open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC) : -1;
+	_cleanup_fd_ int memory = -1;
 	char variable[PATH_MAX];
 
-	if (memory >= 0 && make_variable(pid, variable))
+	if (preload_make_variable(pid, variable))
+		memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
+	if (memory >= 0)
 		add_variable(pid, memory, variable);
 }

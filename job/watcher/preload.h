@@ -7,8 +7,12 @@
 #ifndef MOSIX_JOB_WATCHER_PRELOAD_H
 #define MOSIX_JOB_WATCHER_PRELOAD_H
 
+#include <limits.h>
+#include <stdbool.h>
 #include <sys/types.h>
 
+/* Writes that variable. Returns false if the process is no Python that can load the library. */
+bool preload_make_variable(pid_t pid, char ret[PATH_MAX]);
 /* The process must be stopped as for divert.h. The caller may die at any moment. */
 void preload_if_python(pid_t pid);
 

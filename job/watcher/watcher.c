@@ -52,16 +52,22 @@ static bool is_named(const struct watcher *w, const char *name)
 	return false;
 }
 
-/* A relative path gets its directory, or all that are called ./run would share a history. */
-static uint64_t find_key(pid_t pid, const char *path, enum program_kind kind)
+/*
+ * Also sets d->is_worker. A relative path gets its directory, or all that are called ./run would
+ * share a history.
+ */
+static uint64_t find_key(pid_t pid, struct diversion *d, enum program_kind kind)
 {
-	_cleanup_fd_ int fd = kind != PROGRAM_PLAIN ? proc_open(pid, "cmdline") : -1;
+	const char *path = d->path;
+	_cleanup_fd_ int fd =
+		kind != PROGRAM_PLAIN || d->is_script ? proc_open(pid, "cmdline") : -1;
 	char args[ARGUMENTS_SEEN] = "", whole[2 * PATH_MAX];
 	const ssize_t len = fd < 0 ? 0 : read(fd, args, sizeof(args));
 	const ssize_t dir = *path == '/' ? 0 : readlink(proc_path(pid, "cwd").s, whole, PATH_MAX);
 
 	if (len < 0 || dir < 0)
 		return 0;
+	d->is_worker = program_is_pool_worker(args, (size_t)len);
 	snprintf(whole + dir, sizeof(whole) - (size_t)dir, "%s", path);
 	return program_key(whole, kind, args, (size_t)len);
 }
@@ -74,8 +80,7 @@ static bool is_in_pipeline(pid_t pid)
 	       !strcmp(start, "pipe:");
 }
 
-static bool is_worth_sending(const struct watcher *w, pid_t pid, enum program_kind kind,
-			     uint64_t key)
+static bool is_worth_sending(const struct watcher *w, pid_t pid, bool is_known, uint64_t key)
 {
 	const enum program_advice advice = program_history_ask(w->history, key);
 
@@ -85,7 +90,7 @@ static bool is_worth_sending(const struct watcher *w, pid_t pid, enum program_ki
 		return true;
 	/* Nobody starts a program several times at once unless it takes a while. */
 	return advice == PROGRAM_UNKNOWN &&
-	       (kind == PROGRAM_KNOWN || (runs_find_crowd(w->runs, key) && !is_in_pipeline(pid)));
+	       (is_known || (runs_find_crowd(w->runs, key) && !is_in_pipeline(pid)));
 }
 
 /* Returns true if the process will become a deputy. */
@@ -100,12 +105,12 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 		return false;
 	kind = program_kind_of(basename(d.path));
 	named = kind != PROGRAM_OURS && is_named(w, basename(d.path));
-	key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, d.path, kind);
+	key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, &d, kind);
 	if (!named && (!key || runs_is_placed(w->runs, pid)))
 		return false;
 	if (key)
 		runs_add(w->runs, pid, key);
-	if (named || is_worth_sending(w, pid, kind, key)) {
+	if (named || is_worth_sending(w, pid, kind == PROGRAM_KNOWN || d.is_worker, key)) {
 		d.rivals = runs_count_rivals(w->runs);
 		return likeness_may_leave(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
 	}

@@ -70,11 +70,19 @@ static bool is_query(const char *args, size_t len)
 	return false;
 }
 
+/* Such a script has its turn when env executes Python, which only then can get mosix-far.so. */
+static bool is_search_for_python(const char *args, size_t len)
+{
+	static const char start[] = "/usr/bin/env\0python";
+
+	return len >= sizeof(start) && memcmp(args, start, sizeof(start) - 1) == 0;
+}
+
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len)
 {
 	const uint64_t key = hash_more(HASH_START, path, strlen(path) + 1);
 
-	if (kind == PROGRAM_KNOWN && is_query(args, len))
+	if ((kind == PROGRAM_KNOWN && is_query(args, len)) || is_search_for_python(args, len))
 		return 0;
 	if (kind != PROGRAM_INTERPRETER)
 		return key;
@@ -90,6 +98,14 @@ uint64_t program_key(const char *path, enum program_kind kind, const char *args,
 			break;
 	}
 	return 0;
+}
+
+bool program_is_pool_worker(const char *args, size_t len)
+{
+	static const char module[] = "-m\0joblib.externals.loky.backend.popen_loky_posix";
+	const size_t at = strnlen(args, len) + 1;
+
+	return at + sizeof(module) <= len && memcmp(args + at, module, sizeof(module)) == 0;
 }
 
 static uint32_t gain_of(const struct program_run *run)

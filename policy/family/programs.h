@@ -23,9 +23,14 @@ enum program_kind program_kind_of(const char *name);
 /*
  * Returns the key of the program at @path in a history. @args holds its arguments, each ended by a
  * NUL. Returns 0 for a run that says nothing about others: that of an interpreter without a script,
- * or of a known program that only describes itself.
+ * of a known program that only describes itself, or of env(1) in front of a Python script.
  */
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len);
+/*
+ * True if @args start a worker of joblib. It imports for a long time before a split could take it,
+ * and joblib joins tiny tasks into batches. So it is worth another node from its start.
+ */
+bool program_is_pool_worker(const char *args, size_t len);
 
 /* This record sums what a run and all its descendants have used so far. */
 struct program_run {

@@ -39,5 +39,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_history(data, size, program_key(name, program_kind_of(name), args, size));
 	check_history(data, size, program_key(name, PROGRAM_KNOWN, args, size));
 	check_history(data, size, program_key(name, PROGRAM_INTERPRETER, args, size));
+	fuzz_check(!program_is_pool_worker(args, size) || memmem(args, size, "loky", 4));
 	return 0;
 }

@@ -62,10 +62,19 @@ try "it keeps PID, parent, signals, environment and descriptors" inherits
 tied() {
 	gives $'home\nhome\nhome\nhome\nhome' <<-'SH'
 		program far <<<where
-		spread 'far <&-; far 3<>file; far </dev/zero; (sleep 1 & exec far) | cat; (ulimit -f 100; far)'
+		spread 'far 2>&-; far 3<>file; far </dev/zero; (sleep 1 & exec far) | cat; (ulimit -f 100; far)'
 	SH
 }
 try "a process with ties stays" tied
+
+closed_input() {
+	gives $'away closed\nhome closed\nhome' <<-'SH'
+		program far <<<'echo $(where) $([ /proc/$$/fd/0 -ef /dev/null ] || echo closed) >>said'
+		program far-mute <<<'where >>said'
+		spread 'far <&-; far <&- 3<>said; far-mute <&- 2>&-'; cat said
+	SH
+}
+try "a closed input stays closed" closed_input
 
 shared_input() {
 	gives $'away\naway\naway\nsame\n1 2 3\n3 6' <<-'SH'

@@ -7,6 +7,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/system/proc.h"
+#include "job/watcher/likeness.h"
 
 _Static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
 		       (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
@@ -53,6 +54,11 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 	const uint64_t *a = call->args;
 	unsigned int stream;
 
+	if (call->number == FAR_CALL && a[0] == FAR_OPEN) {
+		*ret = (struct deputy_call){LINK_CALL_OPEN, {a[1], a[2], a[3]}};
+		/* A process in a job of root may have given up the rights that its deputy has. */
+		return likeness_is_of_user(call->tid, input->copy->spec->uid);
+	}
 	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
 		*ret = (struct deputy_call){(enum link_call)a[0],
 					    {a[1], a[2], find_written(stdio, call->tid, a[3])}};

@@ -111,8 +111,7 @@ static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter
 		SKIP(BPF_JEQ, SYS_ftruncate, 0, (uint8_t)(n + 3)),
 	};
 
-	if (spec->split)
-		APPEND(to, count, library);
+	APPEND(to, count, library);
 	if (!n)
 		return count;
 	APPEND(to, count, files);

@@ -13,16 +13,7 @@
 
 #define IS_HELD(call, ...) is_held((struct seccomp_data){.nr = (call), .args = {__VA_ARGS__}})
 
-enum {
-	AWAY = 1,
-	AUTOMATIC = 2,
-	SPLIT = 4,
-	TAIL = 8,
-	PLACED = 16,
-	NETWORK = 32,
-	NO_PIDS = 64,
-	TRAITS_END = 128
-};
+enum { AWAY = 1, AUTOMATIC = 2, TAIL = 4, PLACED = 8, NETWORK = 16, NO_PIDS = 32, TRAITS_END = 64 };
 enum { OWN_PID = 500, FIRST_PID = 1000, END_PID = 2000, FIRST_INPUT = 3, FIRST_FILE = 400 };
 
 static struct sock_filter filter[BPF_MAXINSNS];
@@ -51,14 +42,12 @@ static void build(unsigned int traits, uint32_t count)
 	uint32_t files[INIT_DESCRIPTORS_MAX];
 	Mosix__PidRange pids = {.first = FIRST_PID, .count = END_PID - FIRST_PID};
 	Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
-	Mosix__Split split = {.pid = OWN_PID};
 	Mosix__JobSpec spec = {
 		.tethered = true,
 		.pid = OWN_PID,
 		.pids = traits & NO_PIDS ? NULL : &pids,
 		.automatic = !!(traits & AUTOMATIC),
 		.user_placed = !!(traits & PLACED),
-		.split = traits & SPLIT ? &split : NULL,
 		.network = traits & NETWORK ? &network : NULL,
 		.descriptors = list,
 		.n_descriptors = count,
@@ -142,6 +131,7 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_setsid:
 	case SYS_setpgid:
 	case SYS_kill:
+	case FAR_CALL:
 		return t & AUTOMATIC;
 	case SYS_poll:
 	case SYS_ppoll:
@@ -149,8 +139,6 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_pselect6:
 	case SYS_epoll_ctl:
 		return t & AUTOMATIC && has_input;
-	case FAR_CALL:
-		return t & AUTOMATIC && t & SPLIT;
 	default:
 		return false;
 	}

@@ -47,6 +47,17 @@ static void test_keys(void **state)
 	assert_int_not_equal(COMPILER_KEY("cc\0-v\0-c\0a.c"), 0);
 }
 
+static void test_pool_workers(void **state)
+{
+	char args[] = "python\0-m\0joblib.externals.loky.backend.popen_loky_posix";
+
+	assert_true(program_is_pool_worker(args, sizeof(args)));
+	for (size_t len = 0; len < sizeof(args); len++)
+		assert_false(program_is_pool_worker(args, len));
+	args[sizeof(args) - 1] = '2';
+	assert_false(program_is_pool_worker(args, sizeof(args)));
+}
+
 static void test_runs(void **state)
 {
 	assert_true(IS_SENT(.cpu_ms = 100));
@@ -140,6 +151,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_kinds),
 		cmocka_unit_test(test_keys),
+		cmocka_unit_test(test_pool_workers),
 		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_workers),
 		cmocka_unit_test(test_loading),

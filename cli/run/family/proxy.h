@@ -4,8 +4,8 @@
  * may know its PID. A *proxy* keeps that PID, passes signals on, and ends soon after the process.
  * Its parent passes on SIGSTOP, and the deputy of the tree SIGKILL.
  */
-#ifndef MOSIX_CLI_RUN_PROXY_H
-#define MOSIX_CLI_RUN_PROXY_H
+#ifndef MOSIX_CLI_RUN_FAMILY_PROXY_H
+#define MOSIX_CLI_RUN_FAMILY_PROXY_H
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Repeats signals through the tether of the root; see proxy.h. */
-#include "cli/run/proxy.h"
+#include "cli/run/family/proxy.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the one semaphore of each thread that lacks its file; see own_semaphore.h. */
+#include "job/split/own_semaphore.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "ckpt/process/far_semaphore.h"
+
+static const char mark[] = "MOSIXOW"; /* at FAR_MARK_OFFSET */
+
+static _Thread_local struct {
+	sem_t *_Atomic semaphore; /* or NULL */
+	char path[sizeof(FAR_FILE_PREFIX) + FAR_NAME_BYTES];
+	mode_t mode;
+} owed __attribute__((tls_model("initial-exec")));
+
+sem_t *own_semaphore_new(const char *name, mode_t mode, unsigned int value)
+{
+	sem_t *s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE,
+			/* cppcheck-suppress invalidFunctionArg ; there is no file */
+			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (s == MAP_FAILED)
+		return SEM_FAILED;
+	if (sem_init(s, true, value) < 0) {
+		munmap(s, sizeof(*s));
+		return SEM_FAILED;
+	}
+	memcpy((char *)s + FAR_MARK_OFFSET, mark, sizeof(mark));
+	snprintf(owed.path, sizeof(owed.path), FAR_FILE_PREFIX "%s", name + 1);
+	owed.mode = mode;
+	owed.semaphore = s;
+	return s;
+}
+
+static bool move_into_file(sem_t *s, int fd)
+{
+	const void *mapped;
+
+	if (pwrite(fd, s, sizeof(*s), 0) != sizeof(*s))
+		return false;
+	do
+		mapped = mmap(s, sizeof(*s), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0);
+	while (mapped != s && errno == EINTR);
+	return mapped == s;
+}
+
+/* After a failure the name is missing, so no other process works with a mere copy. */
+void own_semaphore_publish(void)
+{
+	sem_t *s = owed.semaphore ? atomic_exchange(&owed.semaphore, NULL) : NULL;
+	const int fd = s ? open(owed.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, owed.mode) : -1;
+
+	if (fd < 0)
+		return;
+	if (!move_into_file(s, fd))
+		(void)unlink(owed.path);
+	close(fd);
+}
+
+bool own_semaphore_unlink(const char *name)
+{
+	return *name == '/' && strcmp(name + 1, owed.path + strlen(FAR_FILE_PREFIX)) == 0 &&
+	       atomic_exchange(&owed.semaphore, NULL);
+}
+
+bool own_semaphore_close(sem_t *s)
+{
+	return s && memcmp((char *)s + FAR_MARK_OFFSET, mark, sizeof(mark)) == 0 &&
+	       munmap(s, sizeof(*s)) == 0;
+}

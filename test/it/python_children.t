@@ -1,0 +1,147 @@
+#!/bin/bash
+# Checks Python programs that leave a family at their start, and the semaphores that they open afterwards.
+# everyday: joblib's workers start on another node; a child's own locks and pools do not pull it home
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+layer=$("${0%/*}/../lab/mkparallel" joblib)
+lab_need 2
+unbalanced
+on_exit "lab sh n1 rm -rf /opt/joblib"
+lab push n1 "$layer/usr/lib/python3/dist-packages" /opt/joblib
+
+# gives WANTED: runs the Python program on standard input as a root whose children go to n2. It has these functions:
+#	where()       returns "home" or "away"
+#	child(ARG)    runs the same program with ARG on n2
+#	attach(NAME)  opens a semaphore
+#	error(F, ARG) returns the name of the OSError that F raises, or None
+gives() {
+	lab sh n1 rm -rf /run/mosix/history
+	assert_eq "$(family <<-SH
+		program far /usr/bin/python3 <<'PY'
+		import multiprocessing as m, os, subprocess, sys
+		from _multiprocessing import SemLock, sem_unlink
+		def where(): return "away" if " / fuse" in open("/proc/mounts").read() else "home"
+		def child(arg=""): subprocess.run(["far", arg], check=True)
+		def attach(name): return SemLock._rebuild(0, 1, 99, name)
+		def error(call, arg):
+		    try: call(arg)
+		    except OSError as e: return type(e).__name__
+		is_child = len(sys.argv) > 1
+		$(cat)
+		PY
+		PYTHONPATH=/opt/joblib mosix-run --spread --on n2 --send far python3 .bin/far
+	SH
+	)" "$1"
+}
+
+# The tasks use no CPU time, so no split takes their workers.
+joblib_workers() {
+	gives "{('away', None)} True" <<-'PY'
+		from joblib import Parallel, delayed
+		run = lambda task, inputs: Parallel(3)(map(delayed(task), inputs))
+		blocks = [bytes([n]) * 200000 for n in range(12)]
+		print(set(run(lambda n: (where(), os.getenv("LD_PRELOAD")), range(9))), run(bytes, blocks) == blocks)
+	PY
+}
+try "joblib's workers start away from home, and their large messages stay whole" joblib_workers
+
+joblib_moves() {
+	gives '[0, 1, 4, 9] True' <<-'PY'
+		from joblib import Parallel, delayed
+		import time
+		def task(n):
+		    if n == 0:
+		        os.symlink(str(os.getpid()), "pid")
+		        while not os.path.exists("moved"): time.sleep(0.02)
+		    return n * n
+		mover = subprocess.Popen("until [ -L pid ]; do sleep 0.02; done; mosixctl migrate -q $(readlink pid) home; s=$?; : >moved; exit $s", shell=True)
+		print(Parallel(2)(map(delayed(task), range(4))), mover.wait() == 0)
+	PY
+}
+try "such a worker moves with its semaphores" joblib_moves
+
+joblib_loses() {
+	gives TerminatedWorkerError <<-'PY'
+		from joblib import Parallel, delayed
+		try: Parallel(2)([delayed(os._exit)(3)])
+		except Exception as e: print(type(e).__name__)
+	PY
+}
+try "joblib notices the death of one" joblib_loses
+
+own_locks() {
+	gives "{'away'} False 2" <<-'PY'
+		if not is_child: child(); exit()
+		import joblib
+		locks, three = [m.Lock() for _ in range(70)], m.Semaphore(3)
+		p = m.Process(target=lambda: (locks[-1].acquire(), three.acquire())); p.start(); p.join()
+		with m.Pool(2) as pool: print(set(pool.starmap(where, [()] * 999, 1)), locks[-1].acquire(False), three.get_value())
+	PY
+}
+try "a child stays away with its own locks and pool" own_locks
+
+through_env() {
+	assert_eq "$(family <<-'SH'
+		program heavy '/usr/bin/env python3' <<-'PY'
+		import multiprocessing, os, socket, sys, time
+		if sys.argv[1] == "again": multiprocessing.Lock(); os.system("where"); exit()
+		tie = socket.socket()
+		while time.process_time() < 0.5: sum(range(99999))
+		PY
+		for run in first again; do mosix-run --spread --on n2 sh -c "heavy $run; :"; done
+	SH
+	)" away
+}
+try "so does a script that env starts" through_env
+
+spawned_pool() {
+	gives "away {'home'}" <<-'PY'
+		if __name__ == "__main__":
+		    if not is_child: child(); exit()
+		    first = where()
+		    with m.get_context("spawn").Pool(2) as pool: print(first, set(pool.starmap(where, [()] * 99, 1)))
+	PY
+}
+try "a child whose pool needs the names comes home" spawned_pool
+
+named() {
+	gives $'True FileNotFoundError -1 away\n4' <<-'PY'
+		import ctypes
+		if is_child:
+		    s = attach(sys.argv[1]); is_same = attach(sys.argv[1]).handle == s.handle
+		    sem_unlink(sys.argv[1]); s.acquire()
+		    print(is_same, error(attach, sys.argv[1]), ctypes.CDLL(None).sem_close(None), where()); exit()
+		s = SemLock(1, 5, 99, f"/mp-{os.getpid()}", False); child(s.name); print(s._get_value())
+	PY
+}
+try "a child opens a semaphore of its parent" named
+
+too_many() {
+	gives $'can open only 64 semaphores\n64 OSError' <<-'PY'
+		names = [f"/mp-{n}" for n in range(65)]
+		if is_child: errors = [error(attach, name) for name in names]; print(errors.count(None), errors[-1]); exit()
+		for name in names: SemLock(1, 1, 1, name, False)
+		done = subprocess.run(["far", ""], capture_output=True, text=True)
+		for name in names: sem_unlink(name)
+		print(done.stderr[done.stderr.index("can open"):done.stderr.index(";")], done.stdout, sep="\n")
+	PY
+}
+try "the user is told if it opens too many" too_many
+
+other_name() {
+	gives 'away True home' <<-'PY'
+		if is_child: print(where(), SemLock(1, 1, 1, "/mine", True).acquire(), where())
+		else: child()
+	PY
+}
+try "a name that Python has not made up pulls it home" other_name
+
+dropped_root() {
+	FAMILY_USER=root gives 'away PermissionError' <<-'PY'
+		if is_child: os.seteuid(65534); print(where(), error(attach, "/mp-root")); exit()
+		SemLock(1, 1, 1, "/mp-root", False); child(); sem_unlink("/mp-root")
+	PY
+}
+try "a child that has given up root's rights does not get them from its deputy" dropped_root
