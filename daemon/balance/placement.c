@@ -18,6 +18,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
+#include "policy/family/split.h"
 
 #define SPLIT_LOAD_MS 10000 /* for which samples may show the work for a split */
 #define SERVING_TASKS 3     /* mosixd, mosix-mfsd, and the root's guest with its search */
@@ -156,12 +157,22 @@ static uint32_t work_for_splits(struct mosixd *d, uint64_t root, int64_t now_ms)
 	return DEMAND_EXPECTED * MIN(workers, SERVING_TASKS);
 }
 
+/* Counts the busy processes of the root, without the one that @m places. */
+static uint32_t count_root_tasks(const Mosix__JobStart *m, const struct node_facts *home)
+{
+	const uint32_t rivals = MIN(m->rivals, UINT16_MAX);
+
+	if (!m->spec->split)
+		return rivals + family_count_stayers(m->spec->parent);
+	return rivals +
+	       (m->spec->split->fetches_tasks ? split_dispatch_tasks(rivals, home->cpus) : 0);
+}
+
 /* Leaves out the nodes that take no children, and counts the root's processes as they are now. */
 static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct balance_view *v)
 {
 	struct balancer *b = d->balancer;
 	const uint64_t root = m->spec->parent;
-	const unsigned int stayers = m->spec->split ? 0 : family_count_stayers(root);
 	size_t count = 0;
 
 	for (size_t i = 0; i < v->node_count; i++)
@@ -177,8 +188,7 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 		const struct job *j = jobs_find(d, b->jobs[i].job);
 
 		if (b->jobs[i].job == root)
-			b->jobs[i].demand =
-				DEMAND_EXPECTED * (stayers + MIN(m->rivals, UINT16_MAX));
+			b->jobs[i].demand = DEMAND_EXPECTED * count_root_tasks(m, v->self);
 		else if (j && j->spec->split && j->copy.gen == 1)
 			b->jobs[i].demand = 0; /* it is leaving */
 		else

@@ -145,6 +145,7 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	ret->memory_bytes = w->facts.memory_bytes;
 	for (size_t i = 1; i < t->tree.count; i++)
 		ret->memory_bytes += tasks_memory(t->tree.pids[i]);
+	ret->fetches_tasks = t->semaphore_count && w->facts.recent_calls;
 	ret->library = t->library;
 	ret->semaphore_count = t->semaphore_count;
 	memcpy(ret->semaphores, t->semaphores, sizeof(ret->semaphores));

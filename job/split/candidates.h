@@ -22,8 +22,8 @@ struct candidate {
 	pid_t pid;           /* 0: there is none, and the rest is empty */
 	pid_t inner_pid, inner_parent, group;
 	uint64_t start, digest, memory_bytes;
-	bool is_tree;    /* see Split */
-	uint32_t rivals; /* other busy processes */
+	bool is_tree, fetches_tasks; /* see Split */
+	uint32_t rivals;             /* other busy processes */
 	char name[16], command[CANDIDATE_COMMAND_MAX];
 	struct plan plan;
 	uint64_t semaphores[FAR_SEMAPHORES_MAX], library;

@@ -71,6 +71,7 @@ static void set_process(struct parts *p, struct candidate *c)
 	p->split.start = c->start;
 	p->split.digest = c->digest;
 	p->split.has_is_tree = p->split.is_tree = c->is_tree;
+	p->split.has_fetches_tasks = p->split.fetches_tasks = c->fetches_tasks;
 	p->split.library = c->library;
 	p->split.semaphores = c->semaphores;
 	p->split.n_semaphores = c->semaphore_count;

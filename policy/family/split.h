@@ -51,4 +51,16 @@ static inline bool split_skips_rounds(uint32_t rivals, uint64_t memory_bytes)
 	return rivals >= SPLIT_CROWD && memory_bytes <= SPLIT_SMALL_BYTES;
 }
 
+#define SPLIT_DISPATCH_TASKS 2
+
+/*
+ * Returns the load to add to a home with @cpus (in 1/1000) when it places a worker that often
+ * fetches tasks. The workers elsewhere wait whenever home's CPUs are overbooked, and such a pool
+ * evens out its work by itself. So a surplus worker does less harm on any other node.
+ */
+static inline uint32_t split_dispatch_tasks(uint32_t rivals, uint32_t cpus)
+{
+	return rivals * UINT64_C(1000) >= cpus ? SPLIT_DISPATCH_TASKS : 0;
+}
+
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which programs and processes are worth another node. */
 #include "policy/family/programs.h"
+#include "policy/family/split.h"
 #include "test/unit/harness.h"
 
 #define SCRIPT_KEY(args) program_key("/bin/sh", PROGRAM_INTERPRETER, args, sizeof(args))
@@ -56,6 +57,14 @@ static void test_pool_workers(void **state)
 		assert_false(program_is_pool_worker(args, len));
 	args[sizeof(args) - 1] = '2';
 	assert_false(program_is_pool_worker(args, sizeof(args)));
+}
+
+static void test_home_keeps_its_cpus_busy(void **state)
+{
+	assert_int_equal(split_dispatch_tasks(0, 250), 0);
+	assert_int_equal(split_dispatch_tasks(7, 8000), 0);
+	assert_int_not_equal(split_dispatch_tasks(1, 250), 0);
+	assert_int_not_equal(split_dispatch_tasks(8, 8000), 0);
 }
 
 static void test_runs(void **state)
@@ -152,6 +161,7 @@ int main(void)
 		cmocka_unit_test(test_kinds),
 		cmocka_unit_test(test_keys),
 		cmocka_unit_test(test_pool_workers),
+		cmocka_unit_test(test_home_keeps_its_cpus_busy),
 		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_workers),
 		cmocka_unit_test(test_loading),
