@@ -13,6 +13,9 @@
 
 static const char mark[] = "MOSIXOW"; /* at FAR_MARK_OFFSET */
 
+/* The errno of a file that could not be made. A pool would start workers for ever without it. */
+static atomic_int late_error;
+
 static _Thread_local struct {
 	sem_t *_Atomic semaphore; /* or NULL */
 	char path[sizeof(FAR_FILE_PREFIX) + FAR_NAME_BYTES];
@@ -21,10 +24,15 @@ static _Thread_local struct {
 
 sem_t *own_semaphore_new(const char *name, mode_t mode, unsigned int value)
 {
-	sem_t *s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE,
-			/* cppcheck-suppress invalidFunctionArg ; there is no file */
-			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	sem_t *s;
 
+	if (late_error) {
+		errno = late_error;
+		return SEM_FAILED;
+	}
+	s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE,
+		 /* cppcheck-suppress invalidFunctionArg ; there is no file */
+		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (s == MAP_FAILED)
 		return SEM_FAILED;
 	if (sem_init(s, true, value) < 0) {
@@ -56,10 +64,14 @@ void own_semaphore_publish(void)
 	sem_t *s = owed.semaphore ? atomic_exchange(&owed.semaphore, NULL) : NULL;
 	const int fd = s ? open(owed.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, owed.mode) : -1;
 
+	if (s && fd < 0)
+		late_error = errno;
 	if (fd < 0)
 		return;
-	if (!move_into_file(s, fd))
+	if (!move_into_file(s, fd)) {
+		late_error = errno;
 		(void)unlink(owed.path);
+	}
 	close(fd);
 }
 

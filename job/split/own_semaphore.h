@@ -14,7 +14,10 @@
 
 /* Like sem_open() for a free @name: a slash, and up to FAR_NAME_BYTES with the NUL. */
 sem_t *own_semaphore_new(const char *name, mode_t mode, unsigned int value);
-/* Creates the file that this thread still owes, if any. Safe in a signal handler. */
+/*
+ * Creates the file that this thread still owes, if any. If it cannot, own_semaphore_new() fails
+ * from then on. Safe in a signal handler.
+ */
 void own_semaphore_publish(void);
 /* Returns true if this thread has owed the file for @name, which it no longer does. */
 bool own_semaphore_unlink(const char *name);

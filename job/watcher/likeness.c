@@ -31,27 +31,12 @@ static bool has_same_line(const char *a, const char *b, const char *label)
 	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
 }
 
-static bool has_only_uid(const char *status, uid_t uid)
-{
-	char uids[64];
-
-	snprintf(uids, sizeof(uids), "\nUid:\t%u\t%u\t%u\t%u\n", uid, uid, uid, uid);
-	return strstr(status, uids);
-}
-
-bool likeness_is_of_user(pid_t pid, uid_t uid)
-{
-	_cleanup_free_ char *status = NULL;
-
-	return proc_read(pid, "status", &status) == 0 && has_only_uid(status, uid);
-}
-
-static bool has_ordinary_status(pid_t pid, pid_t init, uid_t uid)
+static bool has_ordinary_status(pid_t pid, pid_t init)
 {
 	_cleanup_free_ char *its = NULL, *of_init = NULL;
 
 	return proc_read(pid, "status", &its) == 0 && proc_read(init, "status", &of_init) == 0 &&
-	       has_only_uid(its, uid) && has_same_line(its, of_init, "\nCapBnd:") &&
+	       has_same_line(its, of_init, "\nCapBnd:") &&
 	       has_same_line(its, of_init, "\nCpus_allowed:") &&
 	       number_after(its, "\nSeccomp_filters:", 10) <=
 		       number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS;
@@ -87,14 +72,22 @@ static bool is_first_process(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
 	return proc_stat(pid, &st) < 0 || (st.parent == init && getpgid(pid) == pid);
 }
 
-bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid)
+bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid)
 {
-	char root[2];
+	_cleanup_free_ char *status = NULL;
+	char root[2], uids[64];
 
+	snprintf(uids, sizeof(uids), "\nUid:\t%u\t%u\t%u\t%u\n", uid, uid, uid, uid);
 	/* A job can create other namespaces only inside a new user namespace. */
 	return tasks_namespace(pid, "user") == tasks_namespace(init, "user") &&
 	       readlink(proc_path(pid, "root").s, root, sizeof(root)) == 1 &&
-	       has_ordinary_status(pid, init, uid) && has_room_for_deputy(pid);
+	       proc_read(pid, "status", &status) == 0 && strstr(status, uids);
+}
+
+bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid)
+{
+	return likeness_has_same_rights(pid, init, uid) && has_ordinary_status(pid, init) &&
+	       has_room_for_deputy(pid);
 }
 
 bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec)

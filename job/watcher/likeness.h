@@ -9,8 +9,8 @@
 #include "proto/mosix.pb-c.h"
 
 bool likeness_is_deputy(pid_t pid);
-/* True if all its user IDs are @uid. */
-bool likeness_is_of_user(pid_t pid, uid_t uid);
+/* False if process @pid of the job of @init has changed its user, root directory or namespaces. */
+bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid);
 /*
  * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
  * seccomp filters or CPUs, or has limits in which a deputy might not start.

@@ -106,6 +106,16 @@ spawned_pool() {
 }
 try "a child whose pool needs the names comes home" spawned_pool
 
+late_error() {
+	gives FileExistsError <<-'PY'
+		if not is_child: child(); exit()
+		create = lambda name: SemLock(1, 1, 1, name, False)
+		first = create("/mp-first"); os.mkdir("/dev/shm/sem.mp-first")
+		print(error(create, "/mp-second")); os.rmdir("/dev/shm/sem.mp-first")
+	PY
+}
+try "if a semaphore cannot get its file, the next one fails" late_error
+
 named() {
 	gives $'True FileNotFoundError -1 away\n4' <<-'PY'
 		import ctypes

@@ -248,13 +248,14 @@ inherited_memory() {
 	local before sent shared received='lab sh n2 cat /sys/class/net/eth0/statistics/rx_bytes'
 	before=$($received)
 	test_number ckpt/before-freeze pause n1
+	trap 'lab sh n1 sh -c "rm -f /run/mosix-fail/ckpt.before-freeze*"' EXIT
 	gives True <<-'SH' &
 		spread python3 - <<-'PY'
 		import os, work, zlib
 		data = bytearray(os.urandom(100 << 20)); wanted = zlib.crc32(data); n = 0
 		if os.fork(): os.wait(); exit()
-		while not work.is_away(): data[n << 12] ^= 1; n += 1; sum(range(1000000))
-		for i in range(n): data[i << 12] ^= 1
+		while not work.is_away(): data[n % 999 << 12] ^= 1; n += 1; sum(range(1000000))
+		for i in range(n): data[i % 999 << 12] ^= 1
 		print(zlib.crc32(data) == wanted)
 		PY
 	SH

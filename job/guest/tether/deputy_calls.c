@@ -56,8 +56,9 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 
 	if (call->number == FAR_CALL && a[0] == FAR_OPEN) {
 		*ret = (struct deputy_call){LINK_CALL_OPEN, {a[1], a[2], a[3]}};
-		/* A process in a job of root may have given up the rights that its deputy has. */
-		return likeness_is_of_user(call->tid, input->copy->spec->uid);
+		/* The process may have given up the rights that its deputy has. */
+		return likeness_has_same_rights(call->tid, input->copy->init,
+						input->copy->spec->uid);
 	}
 	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
 		*ret = (struct deputy_call){(enum link_call)a[0],
