@@ -19,7 +19,7 @@ kill_guest() {
 		kill -KILL $guest
 		until pgrep -P $heir -x mosix-standby; do kill -0 $heir; done'
 }
-no_guests() { fails lab sh "$1" pgrep -x 'mosix-(guest|standby|init)'; }
+no_guests() { fails lab sh "$1" ps -C mosix-guest,mosix-standby,mosix-init -o pid,ppid,stat,wchan:20,comm; }
 
 # gives WANTED FAULT...: runs the script on standard input with "family", and FAULT while its job runs "meanwhile"
 gives() {
@@ -106,7 +106,8 @@ both_hang() {
 	lab sh n2 pkill -STOP -x 'mosix-(guest|standby)'
 	lab sh -u alice n1 mosixctl kill -KILL "$job"
 	wait_for 10 fails lab sh n2 pgrep -u alice -x sleep
-	lab sh n2 pkill -CONT -x mosix-standby
+	# A child that the guest has just forked has its name, and so may have been stopped too.
+	lab sh n2 pkill -CONT -x 'mosix-(guest|standby)'
 	wait_for 10 no_guests n2
 }
 try "a job can be killed while guest and standby hang, and the late successor ends" both_hang
