@@ -63,8 +63,9 @@ A child comes home for good when it maps a file that it or a process on another 
 writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
 If it cannot come, its deputy says so.
 
-A named semaphore is such a file. But if the child itself is Python, it stays away with the locks that
-it gets from its pool, and with those that it creates for the start method _fork_. It can get 64.
+A child also comes home when it opens a named semaphore. A child that is itself Python stays away with
+the locks that it creates for the start method _fork_, and with up to 64 locks that its pool passes to
+it. Opening a further lock of its pool fails, with a message.
 
 # LIMITS
 
