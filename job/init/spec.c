@@ -15,6 +15,7 @@
 #define SPEC_VERSION_STAYS 3u
 #define SPEC_VERSION_INHERITS 4u
 #define SPEC_VERSION_AUTOMATIC 5u
+#define SPEC_VERSION_CLOSED_INPUT 6u
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -57,7 +58,7 @@ static void pack_inherited(struct packer *p, const struct init_spec *s)
 static uint32_t lowest_version(const struct init_spec *s)
 {
 	if (s->automatic)
-		return SPEC_VERSION_AUTOMATIC;
+		return s->closed_input ? SPEC_VERSION_CLOSED_INPUT : SPEC_VERSION_AUTOMATIC;
 	if (s->pid || s->wait_all || s->descriptor_count || s->tether_size)
 		return SPEC_VERSION_INHERITS;
 	return s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION;
@@ -88,11 +89,12 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_inherited(p, s);
 	if (version >= SPEC_VERSION_AUTOMATIC) {
 		pack_u8(p, s->follows_group);
-		pack_u8(p, s->closed_input);
 		pack_u8(p, s->adopts);
 		pack_u64(p, s->blocked_signals);
 		pack_u64(p, s->program_inode);
 	}
+	if (version >= SPEC_VERSION_CLOSED_INPUT)
+		pack_u8(p, s->closed_input);
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -174,7 +176,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
 	const uint32_t version = unpack_u32(u);
 
-	if (version < SPEC_VERSION || version > SPEC_VERSION_AUTOMATIC)
+	if (version < SPEC_VERSION || version > SPEC_VERSION_CLOSED_INPUT)
 		return -EPROTO;
 	s->uid = unpack_u32(u);
 	s->gid = unpack_u32(u);
@@ -196,11 +198,11 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	s->automatic = version >= SPEC_VERSION_AUTOMATIC;
 	if (s->automatic) {
 		s->follows_group = unpack_bool(u);
-		s->closed_input = unpack_bool(u);
 		s->adopts = unpack_bool(u);
 		s->blocked_signals = unpack_u64(u);
 		s->program_inode = unpack_u64(u);
 	}
+	s->closed_input = version >= SPEC_VERSION_CLOSED_INPUT && unpack_bool(u);
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

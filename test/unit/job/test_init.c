@@ -192,7 +192,7 @@ static void test_automatic(void **state)
 		a.blocked_signals = UINT64_C(1) << 63;
 		a.program_inode = UINT64_C(1) << 40;
 		init_spec_pack(&p, &a);
-		assert_int_equal(p.data[0], a.automatic ? 5 : 4);
+		assert_int_equal(p.data[0], a.automatic ? 5 + a.closed_input : 4);
 		assert_int_equal(init_spec_unpack(&b, p.data, p.len), 0);
 		assert_true(b.automatic == a.automatic && b.pid == a.pid);
 		assert_int_equal(b.follows_group, a.automatic && a.follows_group);
@@ -204,7 +204,7 @@ static void test_automatic(void **state)
 		init_spec_done(&b);
 		for (size_t cut = 0; cut < p.len; cut++)
 			assert_true(init_spec_unpack(&b, p.data, cut) < 0);
-		p.data[0] = 6;
+		p.data[0] = 7;
 		assert_int_equal(init_spec_unpack(&b, p.data, p.len), -EPROTO);
 		free(p.data);
 	}
