@@ -270,11 +270,6 @@ bool memory_leaves_parent(pid_t pid)
 	return graft && number_after(graft, "", 10) == (uint64_t)pid;
 }
 
-static int stop_at_first(void *unused, pid_t child)
-{
-	return 1;
-}
-
 uint64_t memory_proportional_bytes(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
@@ -293,7 +288,7 @@ bool memory_is_fork_shared(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
 
-	if (memory_leaves_parent(pid) && proc_each_child(pid, stop_at_first, NULL) == 0)
+	if (memory_leaves_parent(pid) && proc_first_child(pid) == 0)
 		return false;
 	if (proc_read(pid, "smaps_rollup", &text) < 0)
 		return true;

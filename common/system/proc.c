@@ -189,6 +189,16 @@ int proc_each_child(pid_t tid, int (*visit)(void *arg, pid_t child), void *arg)
 	return r;
 }
 
+static int take_first(void *unused, pid_t child)
+{
+	return child;
+}
+
+pid_t proc_first_child(pid_t tid)
+{
+	return proc_each_child(tid, take_first, NULL);
+}
+
 size_t proc_name_length(const char *name)
 {
 	const size_t len = strlen(name), mark = strlen(PROC_DELETED);

@@ -52,6 +52,8 @@ int proc_groups(pid_t pid, gid_t *ret, int max);
 int proc_ns_pid(pid_t pid, pid_t *ret);
 /* Visits the children of one thread until @visit returns other than 0, and returns that. */
 int proc_each_child(pid_t tid, int (*visit)(void *arg, pid_t child), void *arg);
+/* Returns a child of one thread, 0 if it has none, or a negative errno. */
+pid_t proc_first_child(pid_t tid);
 /* Returns the length of a file's @name, as /proc shows it, without PROC_DELETED. */
 size_t proc_name_length(const char *name);
 

@@ -52,15 +52,10 @@ void borrowed_remove_dir(const struct job_copy *c, uint32_t pid)
 	(void)rmdir(dirname(path));
 }
 
-static int take_first(void *unused, pid_t child)
-{
-	return child;
-}
-
 static int tell_criu(const struct job_copy *c)
 {
 	const Mosix__Split *s = c->spec->split;
-	const int placeholder = proc_each_child(c->init, take_first, NULL);
+	const int placeholder = proc_first_child(c->init);
 	char text[GRAFT_ENV_MAX];
 	size_t len;
 
