@@ -11,10 +11,13 @@
 #define MOSIX_CKPT_PROCESS_FAR_SEMAPHORE_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/syscall.h>
 
-#define FAR_LIBRARY MOSIX_LIBEXECDIR "/mosix-far.so"
+#define FAR_LIBRARY_NAME "/mosix-far.so"
+#define FAR_LIBRARY MOSIX_LIBEXECDIR FAR_LIBRARY_NAME
 #define FAR_FILE_PREFIX "/dev/shm/sem." /* of the C library, for a name without its slash */
 #define FAR_SEMAPHORES_MAX 64
 #define FAR_PAGE_BYTES 4096
@@ -47,5 +50,12 @@ enum far_op {
 	FAR_POLL, /* for input. Returns the events, or fails with EBADF unless that is on demand. */
 	FAR_OPEN, /* takes the name of an existing semaphore in three words, and returns a key */
 };
+
+/* True for an entry of the environment that loads the library. */
+static inline bool far_is_preload(const char *variable)
+{
+	return strncmp(variable, "LD_PRELOAD=", strlen("LD_PRELOAD=")) == 0 &&
+	       strstr(variable, FAR_LIBRARY_NAME);
+}
 
 #endif

@@ -24,6 +24,7 @@
 #include <linux/capability.h>
 #include <linux/sched.h>
 
+#include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/tether_mark.h"
 #include "common/fd.h"
 #include "job/init/init_priv.h"
@@ -50,6 +51,15 @@ static bool is_same_program(const struct init_spec *s)
 	if (fd >= 0)
 		close(fd);
 	return is_same;
+}
+
+/* With same_trees, this node may lack the library. The loader would only warn about that. */
+static bool lacks_far_library(const struct init_spec *s)
+{
+	for (const char *const *variable = s->envp; *variable; variable++)
+		if (far_is_preload(*variable))
+			return access(FAR_LIBRARY, R_OK) < 0;
+	return false;
 }
 
 static void enter_split_dir(uint32_t pid)
@@ -196,7 +206,7 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		init_fail(INIT_STAGE_CWD, 0, errno);
 	if (s->output)
 		open_output(s->output);
-	if (s->program_inode && !is_same_program(s))
+	if ((s->program_inode && !is_same_program(s)) || (s->automatic && lacks_far_library(s)))
 		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
 	if (s->closed_input)
 		close(STDIN_FILENO);

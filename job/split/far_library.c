@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
-#include "common/array.h"
+#include "common/word_list.h"
 #include "job/split/own_semaphore.h"
 
 #define POLL_FDS_MAX 256
@@ -82,8 +82,7 @@ __attribute__((constructor)) static void set_up(void)
 	char **to = environ;
 
 	for (char **from = environ; *from; from++)
-		if (strncmp(*from, "LD_PRELOAD=", strlen("LD_PRELOAD=")) != 0 ||
-		    !strstr(*from, FAR_LIBRARY))
+		if (!far_is_preload(*from))
 			*to++ = *from;
 	*to = NULL;
 	find_real();
@@ -247,12 +246,9 @@ static sem_t *get_stand_in(uintptr_t key)
 /* True for the random names that Python makes up. */
 static bool is_of_python(const char *name)
 {
-	static const char *const starts[] = {"/mp-", "/loky-", "/joblib-"};
+	static const char *const starts[] = {"/mp-", "/loky-", "/joblib-", NULL};
 
-	for (size_t i = 0; i < ARRAY_SIZE(starts); i++)
-		if (strncmp(name, starts[i], strlen(starts[i])) == 0)
-			return strlen(name) <= FAR_NAME_BYTES;
-	return false;
+	return word_list_has_prefix_of(starts, name) && strlen(name) <= FAR_NAME_BYTES;
 }
 
 /* The real function maps a file, for which the tether pulls a child home. */

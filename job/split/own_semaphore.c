@@ -62,12 +62,15 @@ static bool move_into_file(sem_t *s, int fd)
 void own_semaphore_publish(void)
 {
 	sem_t *s = owed.semaphore ? atomic_exchange(&owed.semaphore, NULL) : NULL;
-	const int fd = s ? open(owed.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, owed.mode) : -1;
+	int fd;
 
-	if (s && fd < 0)
-		late_error = errno;
-	if (fd < 0)
+	if (!s)
 		return;
+	fd = open(owed.path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, owed.mode);
+	if (fd < 0) {
+		late_error = errno;
+		return;
+	}
 	if (!move_into_file(s, fd)) {
 		late_error = errno;
 		(void)unlink(owed.path);

@@ -155,3 +155,14 @@ dropped_root() {
 	PY
 }
 try "a child that has given up root's rights does not get them from its deputy" dropped_root
+
+# n2 has the same programs, but has lost the library.
+no_library() {
+	lab sh n2 sh -ec "cp -a $libexec /root/libexec; rm /root/libexec/mosix-far.so; mount --bind /root/libexec $libexec"
+	lab sh n1 sh -c "printf '\n[cluster]\nsame_trees = $libexec\n' >>/etc/mosix/mosixd.conf; systemctl reload mosixd"
+	gives home <<<'print(where()) if is_child else child()'
+}
+libexec=/usr/libexec/mosix
+on_exit "lab sh n1 sh -c 'sed -i /^same_trees/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
+on_exit "lab sh n2 sh -c 'umount -l $libexec; rm -rf /root/libexec'"
+try "a Python runs at home if the other node lacks mosix-far.so" no_library
