@@ -30,6 +30,7 @@
  * "-N", the tree of node N is that link instead.
  */
 #define CONF_MFS_HOME CONF_MFS_MOUNT "/.home"
+#define CONF_MFS_SEALED CONF_RUN "/sealed" /* see doc/sealed-trees.md */
 #define CONF_JOB_DIR CONF_RUN "/job"
 
 #define CONF_PORT 7250
@@ -61,6 +62,7 @@ struct conf {
 	uint32_t hysteresis;     /* percent */
 	uint32_t memory_reserve; /* MiB */
 	bool guard_opens;        /* [files] guard_opens: see mfsfuse/server/local_mappings.h */
+	bool sealed_trees;       /* [files] sealed_trees: see common/system_trees.h */
 	bool live_moves;         /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
 	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */

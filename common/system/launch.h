@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define LAUNCH_FDS_MAX 3
+#define LAUNCH_FDS_MAX 5
 
 struct launch {
 	const char *const *argv; /* argv[0] is the path */

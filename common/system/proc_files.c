@@ -74,7 +74,8 @@ int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)
 	return w.result;
 }
 
-int proc_files_of_others(proc_file_fn *fn, void *arg)
+static int walk_others(int (*walk)(pid_t pid, proc_file_fn *fn, void *arg), proc_file_fn *fn,
+		       void *arg)
 {
 	const pid_t self = getpid();
 	_cleanup_dir_ DIR *d = NULL;
@@ -85,7 +86,69 @@ int proc_files_of_others(proc_file_fn *fn, void *arg)
 		const pid_t pid = (pid_t)number_parse(e->d_name, 1, INT32_MAX);
 
 		if (pid > 0 && pid != self)
-			r = proc_files_of(pid, fn, arg);
+			r = walk(pid, fn, arg);
 	}
 	return r;
+}
+
+int proc_files_of_others(proc_file_fn *fn, void *arg)
+{
+	return walk_others(proc_files_of, fn, arg);
+}
+
+struct device_walk {
+	dev_t dev;
+	int (*fn)(void *arg, uint64_t ino);
+	void *arg;
+	int result;
+};
+
+static int visit_on_device(void *arg, const struct proc_file *file)
+{
+	struct device_walk *w = arg;
+
+	if (file->dev == w->dev)
+		w->result = w->fn(w->arg, file->ino);
+	return w->result;
+}
+
+static int visit_any_mapping(void *arg, const struct proc_mapping *m)
+{
+	return visit_on_device(arg, &(struct proc_file){.dev = m->dev, .ino = m->inode});
+}
+
+/* A main thread that has exited shows no files, though its process may run on. */
+static pid_t find_live_thread(pid_t pid)
+{
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *e;
+	struct proc_stat st;
+
+	if (proc_stat(pid, &st) < 0 || st.state != 'Z' ||
+	    fd_opendir(AT_FDCWD, proc_path(pid, "task").s, &d) < 0)
+		return pid;
+	while ((e = readdir(d))) {
+		const pid_t tid = (pid_t)number_parse(e->d_name, 1, INT32_MAX);
+
+		if (tid > 0 && tid != pid)
+			return tid;
+	}
+	return pid;
+}
+
+/* A loader maps a file and then closes it, so the descriptors come first. */
+static int walk_device(pid_t pid, proc_file_fn *fn, void *arg)
+{
+	const pid_t tid = find_live_thread(pid);
+	int r = walk_descriptors(tid, fn, arg);
+
+	if (r == 0)
+		r = proc_maps_each(tid, visit_any_mapping, arg);
+	return r == -ENOMEM || r == -EMFILE || r == -ENFILE ? r
+							    : ((struct device_walk *)arg)->result;
+}
+
+int proc_files_on_device(dev_t dev, int (*fn)(void *arg, uint64_t ino), void *arg)
+{
+	return walk_others(walk_device, visit_on_device, &(struct device_walk){dev, fn, arg, 0});
 }

@@ -34,5 +34,10 @@ typedef int proc_file_fn(void *arg, const struct proc_file *file);
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg);
 /* Walks the files of all processes but the caller. */
 int proc_files_of_others(proc_file_fn *fn, void *arg);
+/*
+ * Calls @fn with the inode number of each file on @dev that another process has open or mapped,
+ * also privately. A number may come more than once.
+ */
+int proc_files_on_device(dev_t dev, int (*fn)(void *arg, uint64_t ino), void *arg);
 
 #endif

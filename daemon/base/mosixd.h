@@ -83,6 +83,7 @@ struct mosixd {
 	struct evacuations *evacuations;
 	struct mfs *mfs;
 	struct pending_barrier *barriers;
+	struct Mosix__TreeSurvey *tree_survey; /* mfs/sealed_trees.h; NULL: none yet */
 	struct network *network;
 	struct metrics_http *metrics_http;
 };

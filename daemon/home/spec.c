@@ -17,14 +17,17 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
+#include "common/system_trees.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
+#include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
+#include "job/container/job_spec.h"
 
 #define NAME_LEN 63
 #define IGNORED_MAX 64
@@ -179,21 +182,6 @@ static int set_mount_points(ProtobufCBinaryData **ret, size_t *ret_count, struct
 	return 0;
 }
 
-static int set_mounts(const struct conf *conf, Mosix__JobSpec *s)
-{
-	_cleanup_(mounts_done) struct mounts home = {0}, same = {0}, mfs = {0};
-	int r;
-
-	r = mounts_home(&home, &mfs);
-	for (uint32_t i = 0; r >= 0 && i < conf->same_count; i++)
-		r = mounts_add_same(&home, &same, conf->same_trees[i]);
-	if (r >= 0)
-		r = set_mount_points(&s->home_mounts, &s->n_home_mounts, &home);
-	if (r >= 0)
-		r = set_mount_points(&s->same_trees, &s->n_same_trees, &same);
-	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
-}
-
 static bool has_older_node(struct mosixd *d)
 {
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
@@ -217,6 +205,37 @@ static bool is_for_all_nodes(struct mosixd *d, const Mosix__JobSpec *s, const ch
 		    exports_access(&d->config.exports, n->number, path) < wanted)
 			return false;
 	return true;
+}
+
+/* A sealed tree needs a mount of its own, which the job then has on all nodes. */
+static int add_sealed_trees(struct mosixd *d, const Mosix__JobSpec *s, struct mounts *home)
+{
+	const uint32_t trees =
+		job_spec_never_moves(s) ? 0 : system_trees_outermost(sealed_trees_of(d, s));
+	int r = 0;
+
+	for (unsigned int i = 0; r >= 0 && i < SYSTEM_TREE_COUNT; i++)
+		if (trees & 1u << i && is_for_all_nodes(d, s, system_trees[i], EXPORT_READ))
+			r = mounts_add_tree(home, NULL, system_trees[i]);
+	return r == -ENOSPC ? 0 : r;
+}
+
+static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
+{
+	_cleanup_(mounts_done) struct mounts home = {0}, same = {0}, mfs = {0};
+	const struct conf *conf = &d->config.conf;
+	int r;
+
+	r = mounts_home(&home, &mfs);
+	for (uint32_t i = 0; r >= 0 && i < conf->same_count; i++)
+		r = mounts_add_tree(&home, &same, conf->same_trees[i]);
+	if (r >= 0)
+		r = set_mount_points(&s->same_trees, &s->n_same_trees, &same);
+	if (r >= 0)
+		r = add_sealed_trees(d, s, &home);
+	if (r >= 0)
+		r = set_mount_points(&s->home_mounts, &s->n_home_mounts, &home);
+	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
 }
 
 /* Gives the job a pipe for each inherited file that it could not take along. */
@@ -250,7 +269,7 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 	if (r == 0)
 		r = set_string(&s->hostname, u.nodename, sizeof(u.nodename));
 	if (r == 0)
-		r = set_mounts(&c->d->config.conf, s);
+		r = set_mounts(c->d, s);
 	if (r == 0)
 		relay_unreachable_files(c->d, s);
 	return r;

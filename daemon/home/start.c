@@ -28,6 +28,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
+#include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
 #include "policy/family/split.h"
 
@@ -322,6 +323,7 @@ static int send_start(struct job *j)
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.spec = j->spec;
+	sealed_trees_update(j->d, m.spec);
 	m.placed = j->placed_by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
 	r = checkpoint_send_start(j, &m);

@@ -9,6 +9,7 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/mfs/mfs.h"
+#include "daemon/mfs/sealed_trees.h"
 
 #define WAIT_SECONDS 2.0
 
@@ -73,6 +74,7 @@ void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m)
 {
 	struct pending_barrier *s;
 
+	sealed_trees_take_survey(d, m->survey);
 	DL_SEARCH_SCALAR(d->barriers, s, number, m->number);
 	if (s)
 		barrier_complete(s);
@@ -80,6 +82,7 @@ void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m)
 
 void mfs_barrier_complete_all(struct mosixd *d)
 {
+	sealed_trees_take_survey(d, NULL);
 	while (d->barriers)
 		barrier_complete(d->barriers);
 }

@@ -22,15 +22,19 @@ void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m)
 {
 	if (!m->has_fetched || m->fetched == h->fetched)
 		return;
+	if (m->fetched - m->sealed_fetched != h->fetched - h->sealed_fetched)
+		h->has_read |= 1u << MOUNT_FD_FUSE;
+	if (m->sealed_fetched != h->sealed_fetched)
+		h->has_read |= 1u << MOUNT_FD_SEALED;
 	h->fetched = m->fetched;
-	h->has_read = true;
+	h->sealed_fetched = m->sealed_fetched;
 }
 
-enum hang_verdict hang_detector_tick(struct hang_detector *h, bool waits)
+enum hang_verdict hang_detector_tick(struct hang_detector *h, unsigned int waits)
 {
-	const bool works = !waits || h->has_read;
+	const bool works = !(waits & ~h->has_read);
 
-	h->has_read = false;
+	h->has_read = 0;
 	if (works) {
 		h->stalled_ticks = 0;
 		if (++h->good_ticks == GOOD_TICKS)
@@ -50,7 +54,7 @@ void hang_detector_check(struct hang_detector *h, struct mfs_mount_state *k,
 			 const struct process *p)
 {
 	const enum hang_verdict state =
-		p->pidfd < 0 ? MFS_WORKS : hang_detector_tick(h, mfs_mount_state_has_requests(k));
+		p->pidfd < 0 ? MFS_WORKS : hang_detector_tick(h, mfs_mount_state_waiting(k));
 
 	if (state == MFS_WORKS)
 		return;

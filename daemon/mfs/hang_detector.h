@@ -12,9 +12,9 @@
 #include "proto/mosix.pb-c.h"
 
 struct hang_detector {
-	bool reports_count;         /* the process reports how many requests it has read */
-	bool has_read;              /* it has read some since the last tick */
-	uint64_t fetched;           /* the last reported count */
+	bool reports_count;    /* the process reports how many requests it has read */
+	unsigned int has_read; /* the connections from which it has read since the last tick */
+	uint64_t fetched, sealed_fetched; /* the last reported counts */
 	unsigned int stalled_ticks; /* consecutive ticks in which it read no waiting request */
 	unsigned int good_ticks;    /* all other ticks */
 	unsigned int early_hangs;   /* consecutive processes that hung soon after their start */
@@ -27,11 +27,11 @@ void hang_detector_reset(struct hang_detector *h);
 void hang_detector_on_usage(struct hang_detector *h, const Mosix__MfsUsage *m);
 
 /*
- * Advances the detector; call it once a second. @waits means that the kernel has unread requests.
+ * Advances the detector; call it once a second. @waits is from mfs_mount_state_waiting().
  * Reports a hang once per process. MFS_HANGS_AGAIN means that its predecessors hung too, so the
  * next one probably would as well.
  */
-enum hang_verdict hang_detector_tick(struct hang_detector *h, bool waits);
+enum hang_verdict hang_detector_tick(struct hang_detector *h, unsigned int waits);
 /* Advances the detector for @p and kills it if it hangs. After repeated hangs, also drops @k. */
 void hang_detector_check(struct hang_detector *h, struct mfs_mount_state *k,
 			 const struct process *p);

@@ -33,6 +33,7 @@
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/hang_detector.h"
 #include "daemon/mfs/mount_state.h"
+#include "daemon/mfs/sealed_trees.h"
 #include "daemon/mfs/stuck_client.h"
 #include "daemon/mfs/upgrade.h"
 #include "proto/messages.h"
@@ -117,6 +118,7 @@ static void send_config(struct mfs_slot *s, bool upgrade)
 	m.key.len = sizeof(s->d->config.mfs_key);
 	m.has_grace = m.has_ends = m.has_guard_opens = true;
 	m.guard_opens = s->d->config.conf.guard_opens;
+	m.has_sealed_trees = m.sealed_trees = s->d->config.conf.sealed_trees;
 	m.grace = s->d->config.conf.grace;
 	m.ends = s->d->mfs->node_leaves;
 	m.has_upgrade = m.upgrade = upgrade;
@@ -246,6 +248,7 @@ static int slot_on_frame(struct conn *c, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS:
 		msg_free(s->d->mfs->server_stats);
 		s->d->mfs->server_stats = steal_ptr(m);
+		sealed_trees_take_survey(s->d, s->d->mfs->server_stats->survey);
 		return 0;
 	default:
 		return -EPROTO;
@@ -502,6 +505,7 @@ void mfs_free(struct mosixd *d)
 	mfs_mount_state_done(&d->mfs->mount);
 	msg_free(d->mfs->client_usage);
 	msg_free(d->mfs->server_stats);
+	sealed_trees_take_survey(d, NULL);
 	free(d->mfs);
 	d->mfs = NULL;
 }

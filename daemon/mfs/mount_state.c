@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -22,6 +23,8 @@
 static const char *const names[MOUNT_FD_COUNT] = {
 	[MOUNT_FD_FUSE] = "mfs-fuse",
 	[MOUNT_FD_STATE] = "mfs-state",
+	[MOUNT_FD_SEALED] = "mfs-sealed",
+	[MOUNT_FD_EPOLL] = "mfs-epoll",
 };
 
 static void take_stored_fd(void *data, const char *name, int fd)
@@ -39,7 +42,8 @@ static void take_stored_fd(void *data, const char *name, int fd)
 
 void mfs_mount_state_init(struct mfs_mount_state *k)
 {
-	k->fds[MOUNT_FD_FUSE] = k->fds[MOUNT_FD_STATE] = -1;
+	for (int i = 0; i < MOUNT_FD_COUNT; i++)
+		k->fds[i] = -1;
 	fd_store_take_all(take_stored_fd, k);
 }
 
@@ -56,13 +60,12 @@ void mfs_mount_state_drop(struct mfs_mount_state *k)
 		fd_store_remove(names[i]);
 }
 
-static void store_fds(struct mfs_mount_state *k, int fuse, int state)
+static void store_fd(struct mfs_mount_state *k, int which, int fd)
 {
-	mfs_mount_state_drop(k);
-	k->fds[MOUNT_FD_FUSE] = fuse;
-	k->fds[MOUNT_FD_STATE] = state;
-	for (int i = 0; i < MOUNT_FD_COUNT; i++)
-		fd_store_add(names[i], k->fds[i]);
+	fd_close(k->fds[which]);
+	k->fds[which] = fd;
+	fd_store_remove(names[which]);
+	fd_store_add(names[which], fd);
 }
 
 /* Returns true if the FUSE connection is mounted, and neither unmounted nor aborted. */
@@ -73,41 +76,63 @@ static bool is_connected(int fd)
 	return fd >= 0 && poll(&p, 1, 0) >= 0 && !(p.revents & (POLLERR | POLLNVAL));
 }
 
-bool mfs_mount_state_has_requests(const struct mfs_mount_state *k)
+static unsigned int bit_if_waiting(const struct mfs_mount_state *k, int which)
 {
-	struct pollfd p = {.fd = k->fds[MOUNT_FD_FUSE], .events = POLLIN};
+	return fd_poll(k->fds[which], POLLIN, 0) == POLLIN ? 1u << which : 0;
+}
 
-	return poll(&p, 1, 0) > 0 && p.revents == POLLIN;
+unsigned int mfs_mount_state_waiting(const struct mfs_mount_state *k)
+{
+	return bit_if_waiting(k, MOUNT_FD_FUSE) | bit_if_waiting(k, MOUNT_FD_SEALED);
+}
+
+static int create_fd(int which)
+{
+	if (which == MOUNT_FD_STATE)
+		return memfd_create("mosix-mfs", MFD_CLOEXEC);
+	return which == MOUNT_FD_EPOLL ? epoll_create1(EPOLL_CLOEXEC)
+				       : open("/dev/fuse", O_RDWR | O_CLOEXEC);
 }
 
 int mfs_mount_state_prepare(struct mfs_mount_state *k)
 {
-	_cleanup_fd_ int fuse = -1, state = -1;
+	int first = MOUNT_FD_COUNT;
 
-	if (k->fds[MOUNT_FD_STATE] >= 0 && is_connected(k->fds[MOUNT_FD_FUSE]))
-		return 0;
-	fuse = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-	if (fuse < 0)
+	if (k->fds[MOUNT_FD_EPOLL] < 0 || !is_connected(k->fds[MOUNT_FD_SEALED]))
+		first = MOUNT_FD_SEALED;
+	if (k->fds[MOUNT_FD_STATE] < 0 || !is_connected(k->fds[MOUNT_FD_FUSE]))
+		first = MOUNT_FD_FUSE;
+	for (int i = first; i < MOUNT_FD_COUNT; i++) {
+		const int fd = create_fd(i);
+
+		if (fd < 0)
+			return -errno;
+		store_fd(k, i, fd);
+	}
+	return 0;
+}
+
+/* Copies the connection @which and the descriptor after it, whose file type must be @type. */
+static int adopt_pair(struct mfs_mount_state *k, const struct process *p, int which, mode_t type)
+{
+	_cleanup_fd_ int fuse = pidfd_getfd(p->pidfd, FIRST_FD + which, 0);
+	_cleanup_fd_ int other = pidfd_getfd(p->pidfd, FIRST_FD + which + 1, 0);
+	struct stat st, st2;
+
+	if (fuse < 0 || other < 0)
 		return -errno;
-	state = memfd_create("mosix-mfs", MFD_CLOEXEC);
-	if (state < 0)
+	if (fstat(fuse, &st) < 0 || fstat(other, &st2) < 0)
 		return -errno;
-	store_fds(k, steal_fd(&fuse), steal_fd(&state));
+	if (!S_ISCHR(st.st_mode) || st.st_rdev != FUSE_DEVICE || (st2.st_mode & type) != type)
+		return -EBADF;
+	store_fd(k, which, steal_fd(&fuse));
+	store_fd(k, which + 1, steal_fd(&other));
 	return 0;
 }
 
 int mfs_mount_state_adopt(struct mfs_mount_state *k, const struct process *p)
 {
-	_cleanup_fd_ int fuse = pidfd_getfd(p->pidfd, FIRST_FD + MOUNT_FD_FUSE, 0);
-	_cleanup_fd_ int state = pidfd_getfd(p->pidfd, FIRST_FD + MOUNT_FD_STATE, 0);
-	struct stat st, st2;
-
-	if (fuse < 0 || state < 0)
-		return -errno;
-	if (fstat(fuse, &st) < 0 || fstat(state, &st2) < 0)
-		return -errno;
-	if (!S_ISCHR(st.st_mode) || st.st_rdev != FUSE_DEVICE || !S_ISREG(st2.st_mode))
-		return -EBADF;
-	store_fds(k, steal_fd(&fuse), steal_fd(&state));
-	return 0;
+	/* A process that an older daemon has started lacks the sealed mount. */
+	(void)adopt_pair(k, p, MOUNT_FD_SEALED, 0);
+	return adopt_pair(k, p, MOUNT_FD_FUSE, S_IFREG);
 }

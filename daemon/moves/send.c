@@ -9,6 +9,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/mfs/barrier.h"
+#include "daemon/mfs/sealed_trees.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 
@@ -19,6 +20,7 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	PUT_REF(m, mv);
 	m.has_source = true;
 	m.spec = mv->job->spec;
+	sealed_trees_update(mv->d, m.spec);
 	m.spec->has_user_placed = true;
 	m.spec->user_placed = !m.spec->automatic && (!mv->who.by_daemon || m.spec->n_allowed);
 	m.source = mv->machine.source;

@@ -27,6 +27,7 @@
 #include "common/mount_point.h"
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
+#include "common/system_trees.h"
 #include "common/word_list.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"
@@ -225,6 +226,17 @@ static int bind_empty(struct container *c, const char *source, const char *point
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], true, e);
 }
 
+/* Returns false unless @point is a sealed tree, and this node's mosix-mfs offers those. */
+static bool try_bind_sealed(struct container *c, const struct container_trees *t, const char *point)
+{
+	char source[PATH_MAX];
+	struct err ignored;
+
+	snprintf(source, sizeof(source), CONF_MFS_SEALED "/%u%s", t->home_node, point);
+	return t->sealed & system_tree_at(point) &&
+	       build_bind(c, "home", source, point, true, &ignored) == 0;
+}
+
 static int build_binds(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/*
@@ -240,13 +252,15 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 
 		if (t->resolver && !strcmp(t->home[i], t->resolver_path))
 			continue;
+		if (!own && !same && try_bind_sealed(c, t, t->home[i]))
+			continue;
 		r = path_join(&source, own ? "" : t->tree, t->home[i]);
 		if (r >= 0)
 			r = build_bind(c, "home", source, t->home[i], !same, e);
 		/* In /mfs that error may mean only that the kernel has just dropped the name. */
 		if (r == -EIDRM && own)
 			r = bind_empty(c, CONTAINER_DIR "/ext/empty", t->home[i], e);
-		else if (r >= 0 && same)
+		else if (r >= 0 && (same || (own && system_tree_at(t->home[i]))))
 			r = set_access(&c->mounts[c->mount_count - 1],
 				       t->read_only && word_list_has(t->read_only, t->home[i]), e);
 	}

@@ -90,6 +90,7 @@ struct container_trees {
 	const char *const *home; /* home_mounts */
 	const char *const *same; /* same_trees */
 	const char *const *mfs;  /* mfs_mounts */
+	uint32_t sealed;         /* sealed_trees */
 	/*
 	 * The same_trees that come from home, because this node's exports restrict them; or NULL.
 	 * It also has "/" if they restrict anything for the job's home.

@@ -106,7 +106,7 @@ int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
 	return r < 0 ? r : mounts_parse(ret, ret_mfs, text, is_visible);
 }
 
-int mounts_add_same(struct mounts *home, struct mounts *same, const char *tree)
+int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree)
 {
 	_cleanup_free_ char *real = realpath(tree, NULL);
 	struct statx st;
@@ -115,7 +115,7 @@ int mounts_add_same(struct mounts *home, struct mounts *same, const char *tree)
 	if (!real || strcmp(real, tree) != 0 || !statx_cached(tree, STATX_TYPE, &st) ||
 	    !S_ISDIR(st.stx_mode))
 		return 0;
-	r = mounts_add(same, tree);
+	r = same ? mounts_add(same, tree) : 0;
 	if (r == 0)
 		r = mounts_add(home, tree);
 	mounts_sort(home);

@@ -35,11 +35,11 @@ int mounts_home(struct mounts *ret, struct mounts *ret_mfs);
 int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
 		 bool (*visible)(const char *point, unsigned long mount_id));
 /*
- * Adds the directory @tree to @same (JobSpec.same_trees), and to @home (home_mounts) if it is
- * missing there. Does nothing if @tree is not a directory or its path contains a symbolic link.
+ * Adds the directory @tree to @home (JobSpec.home_mounts), and to @same (same_trees) unless that
+ * is NULL. Does nothing if @tree is not a directory or its path contains a symbolic link.
  * Returns the same as mounts_home().
  */
-int mounts_add_same(struct mounts *home, struct mounts *same, const char *tree);
+int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree);
 void mounts_done(struct mounts *m);
 
 #endif

@@ -92,7 +92,8 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.same_trees = spec->same_trees;
 	s.n_mfs_mounts = spec->n_mfs_mounts;
 	s.mfs_mounts = spec->mfs_mounts;
-	s.has_uid = s.has_shares_run = s.has_automatic = true;
+	s.has_uid = s.has_shares_run = s.has_automatic = s.has_sealed_trees = true;
+	s.sealed_trees = spec->sealed_trees;
 	s.uid = spec->uid;
 	s.shares_run = spec->shares_run;
 	s.automatic = job_spec_shares_memory(spec);

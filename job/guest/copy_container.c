@@ -29,6 +29,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
 		.shares_run = spec->shares_run,
 		.uid = spec->uid,
+		.sealed = spec->uid ? spec->sealed_trees : 0,
 		.shares_shm = job_spec_shares_memory(spec),
 	};
 	int r;

@@ -12,12 +12,16 @@
  */
 #define BLKSIZE 65536
 
-/* The upper 16 bits tell nodes and devices apart: see common/file_identity.h. */
+/*
+ * The upper 16 bits tell nodes and devices apart: see common/file_identity.h. On the sealed mount
+ * they also make up for its other device number, so that file_mark() is the same on both mounts.
+ */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino)
 {
 	uint32_t device = dir->flags >> MFS_ATTR_DEVICE_SHIFT;
+	const uint32_t node = p->number ^ (peer_is_sealed(p) ? state_head()->sealed_mark : 0);
 
-	return ino ^ (uint64_t)((p->number ^ file_device_mark(device)) & 0xffff) << FILE_MARK_SHIFT;
+	return ino ^ (uint64_t)((node ^ file_device_mark(device)) & 0xffff) << FILE_MARK_SHIFT;
 }
 
 void attr_get(const struct peer *p, struct unpacker *in, struct mfs_attr *ret)

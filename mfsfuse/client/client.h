@@ -11,7 +11,7 @@
  * Lock order. A thread may take a lock only while it holds none of the same or a later line:
  *
  *  1. the lock of wire/upgrade.c, which the main thread holds during an upgrade
- *  2. peer->grants_lock
+ *  2. peer->grants_lock, and the lock of sealed/descriptions.c
  *  3. the locks of cache/cached_names.c, peer/node_table.c and inotify/subscriptions.c
  *  4. peer->lock
  *  5. the lock of inodes.c
@@ -53,11 +53,12 @@
 
 struct client {
 	struct fuse_session *se;
-	unsigned int timeout_ms; /* how long a call may wait for an unreachable node */
-	_Atomic uint32_t self;   /* this node's number; 0: unknown */
-	bool no_tls;             /* connect to servers without TLS */
-	const char *server_sock; /* socket of this node's server */
-	bool expires_absence;    /* the kernel can expire negative entries */
+	struct fuse_session *sealed_se; /* of the sealed mount (sealed/operations.h), or NULL */
+	unsigned int timeout_ms;        /* how long a call may wait for an unreachable node */
+	_Atomic uint32_t self;          /* this node's number; 0: unknown */
+	bool no_tls;                    /* connect to servers without TLS */
+	const char *server_sock;        /* socket of this node's server */
+	atomic_bool expires_absence;    /* the kernel can expire negative entries */
 };
 extern struct client client;
 
@@ -78,6 +79,7 @@ enum task_kind {
 	TASK_FIRST_PAGES, /* sends the first page, which TASK_PAGES waits for */
 	TASK_RECOVER,     /* looks up inodes that the server has lost */
 	TASK_MAPPED,      /* looks for mappings of a file */
+	TASK_LOCKS,       /* see sealed/locks.h */
 	TASK_KINDS,
 };
 
@@ -156,12 +158,26 @@ struct peer {
 	struct write_window write_window;
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
+	unsigned int unswept_drops;         /* see readers_on_drop() */
+	unsigned int drops_in_sweep;        /* those of them that the current round covers */
 	unsigned int reopening;             /* local opens that are being sent to the server */
+	pthread_cond_t reopened;            /* signals the end of each */
 
 	struct call *calls; /* calls that await a reply, by xid, oldest first */
 	struct call *queue; /* calls that wait for the socket; the first may be partly sent */
 	struct file *files; /* open files, by number */
 };
+
+/* A node's view for its own jobs lies in the sealed mount, and every other in the ordinary one. */
+static inline bool peer_is_sealed(const struct peer *p)
+{
+	return p->view == p->number;
+}
+
+static inline struct fuse_session *peer_session(const struct peer *p)
+{
+	return peer_is_sealed(p) ? client.sealed_se : client.se;
+}
 
 /* peer/thread.c */
 
@@ -230,6 +246,7 @@ struct inode {
 	atomic_bool was_locked;    /* a program here has ever locked it */
 	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
 	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
+	atomic_bool has_loose_acl; /* see opening_limit_seconds() */
 	struct unsynced unsynced;  /* our changes that a power cut may lose */
 
 	/* Protected by the lock of inodes.c. */
@@ -258,7 +275,7 @@ struct inode {
 	 * lapses when delegations are lost.
 	 */
 	uint64_t grant;             /* grant of a file, or of a directory's attributes */
-	uint64_t open_grants;       /* who may open the file: enum mfs_grant */
+	uint64_t open_grants;       /* what came with that grant: enum mfs_grant */
 	uint64_t search_grant;      /* grant: everybody may search the directory */
 	bool grant_list;            /* everybody may also read the directory */
 	struct mfs_attr grant_attr; /* the attributes that the grants cover */
@@ -271,6 +288,8 @@ struct inode {
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
 	struct new_dir *new_dir;     /* set if we made this directory (new_directories.c) */
 	char *target;                /* of a symbolic link; never changes once it is set */
+	struct file *files;          /* those in the peer's table */
+	struct file *reader;         /* see sealed/readers.h; or NULL */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 
 	/* Protected by the lock of cache/shared_pages.c. */
@@ -409,6 +428,8 @@ struct file {
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
 	uint64_t job;      /* only until it is in the record */
 	bool dir;
+	uint8_t role;               /* enum file_role in sealed/implied_files.h */
+	atomic_uint pins;           /* threads and calls that use a file with a role */
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
 	struct file_rec *rec;       /* its record in the saved state */
 	atomic_int err;             /* the server could not reopen it, or its locks are lost */
@@ -426,12 +447,25 @@ struct file {
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written */
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */
-	struct held_lock *locks;         /* record locks taken through it */
+	int64_t check_ms;                /* when to check whether a reader is still needed */
+	bool closing;                    /* implied_close_if() has it in its list */
+	bool was_missed;                 /* the last check found no user */
+	struct file *next_closing;
+	struct file *prev, *next; /* in inode->files */
+	struct held_lock *locks;  /* record locks taken through it */
 	UT_hash_handle hh;
 };
 
 /* ops/open.c */
+
+/* Without @req, the file belongs to root. */
 struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir);
+/* Records the file, and adds it to the peer's table. Returns false if there is no room. */
+bool file_add(struct file *f, struct inode *i);
+/* The second half of that. Needs the peer's lock. */
+bool file_list(struct file *f);
+/* Ends a file of that table, also at the server if it is open there. */
+void file_close(struct file *f);
 /* Writes the file's record to the saved state. Returns false if there is no room. */
 bool file_record(struct file *f, struct inode *i);
 /* Convert between a file and the handle that the kernel uses for it. */
@@ -487,7 +521,7 @@ struct call {
 
 	/* Context for done(). call_free() releases the references. */
 	struct inode *inode, *inode2;
-	struct file *file;
+	struct file *file, *pinned;
 	char *name;
 	struct fuse_file_info fi;
 	size_t size;
@@ -519,6 +553,9 @@ bool request_is_from_criu(fuse_req_t req);
 uint64_t request_number(void);
 /* Returns true if an earlier process received the current request and may have carried it out. */
 bool request_is_resent(void);
+/* These make the current request of one thread that of another. */
+uint64_t request_context(void);
+void request_adopt(uint64_t context);
 
 /* peer/call.c */
 
@@ -542,7 +579,7 @@ struct call *call_again(struct call *c);
 /* Like call_new(), for a call about @name in @dir. Keeps a copy of the name in c->name. */
 struct call *call_new_named(fuse_req_t req, enum mfs_op op, struct inode *dir, const char *name,
 			    size_t room);
-/* Answers the kernel with @err and frees a call that was not sent. */
+/* Answers any request of the kernel with @err, and frees a call that was not sent. */
 void call_refuse(struct call *c, int err);
 /* Returns the new name of a RENAME. */
 const char *call_second_name(const struct call *c); /* ops/names.c */

@@ -176,7 +176,8 @@ static bool is_open_in(pid_t pid, struct inode *i)
 	struct statx mount, file;
 	struct stat link;
 
-	if (statx(AT_FDCWD, CONF_MFS_MOUNT, AT_STATX_DONT_SYNC, 0, &mount) < 0 ||
+	if (statx(AT_FDCWD, peer_is_sealed(i->peer) ? CONF_MFS_SEALED : CONF_MFS_MOUNT,
+		  AT_STATX_DONT_SYNC, 0, &mount) < 0 ||
 	    proc_fds_open(&f, pid) < 0)
 		return false;
 	/* The link of an O_PATH descriptor, which a denied user can get, has no access bits. */

@@ -20,6 +20,7 @@
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/inode_places.h"
+#include "mfsfuse/client/sealed/opening.h"
 
 #define ARRIVING_MS 1500u
 
@@ -240,6 +241,8 @@ static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool o
 	const struct stamp s = stamp_of(a);
 	bool keep = !i->racy;
 
+	if (peer_is_sealed(i->peer))
+		opening_compare(i, &i->attr, a);
 	if (opened && keep)
 		keep = i->stamp_known && stamp_is_same_version(i->stamp, s);
 	i->racy = a->flags & MFS_ATTR_RECENT || (i->racy && !dropped);

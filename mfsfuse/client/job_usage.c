@@ -236,8 +236,9 @@ int usage_report(struct chan *c)
 		HASH_DEL(rows, r);
 		free(r);
 	}
-	m.fetched = session_fetched();
-	m.has_fetched = m.fetched != sent_fetched;
+	m.sealed_fetched = session_fetched(true);
+	m.fetched = session_fetched(false) + m.sealed_fetched;
+	m.has_fetched = m.has_sealed_fetched = m.fetched != sent_fetched;
 	status.count = 0;
 	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
 		collect_peer(&status, p);

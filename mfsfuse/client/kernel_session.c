@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
@@ -18,8 +19,10 @@
 #include <linux/fuse.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/log.h"
 #include "common/mount_point.h"
 #include "mfsfuse/client/cache/cached_names.h"
@@ -28,7 +31,10 @@
 #include "mfsfuse/client/open_requests.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/saved_copies.h"
+#include "mfsfuse/client/sealed/operations.h"
+#include "mfsfuse/client/sealed/top.h"
 #include "mfsfuse/wire/kernel_features.h"
+#include "mfsfuse/wire/start_thread.h"
 #include "mfsfuse/wire/upgrade.h"
 
 #define THREADS 16
@@ -36,11 +42,19 @@
 #define BETWEEN_PAUSES_MS 50
 #define READ_AHEAD_KIB "1024"
 
-static int fuse_fd = -1;
-static const char *mounted_at;
+struct connection {
+	int fd; /* -1: none */
+	const char *path, *options;
+	struct fuse_session **se;
+	uint64_t tag; /* see open_requests.h */
+	_Atomic uint64_t fetched;
+};
+
+static struct connection ordinary = {.fd = -1, .options = "", .se = &client.se};
+static struct connection sealed = {
+	-1, CONF_MFS_SEALED, ",default_permissions", &client.sealed_se, UINT64_C(1) << 62, 0};
 static bool has_daemon_fds; /* the daemon keeps our descriptors */
 static _Thread_local uint64_t unique;
-static _Atomic uint64_t fetched;
 
 /* The length of the INIT request while it is received but unanswered; otherwise 0. */
 static _Thread_local uint32_t init_pending;
@@ -57,9 +71,19 @@ bool request_is_resent(void)
 	return unique & FUSE_UNIQUE_RESEND;
 }
 
-uint64_t session_fetched(void)
+uint64_t request_context(void)
 {
-	return atomic_load_explicit(&fetched, memory_order_relaxed);
+	return unique;
+}
+
+void request_adopt(uint64_t context)
+{
+	unique = context;
+}
+
+uint64_t session_fetched(bool of_sealed)
+{
+	return of_sealed ? sealed.fetched : ordinary.fetched;
 }
 
 /* ------------------------------------------------------------------ between libfuse and kernel */
@@ -84,16 +108,18 @@ static void touch_pages(uint8_t *buf, size_t len)
 static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 {
 	const struct fuse_in_header *h = buf;
+	struct connection *c = data;
 	ssize_t n;
 
 	touch_pages(buf, len);
-	n = open_requests_read(fd, buf, len);
+	n = open_requests_read(fd, c->tag, buf, len);
 	if (n < (ssize_t)sizeof(*h))
 		return n;
-	unique = h->unique;
-	atomic_fetch_add_explicit(&fetched, 1, memory_order_relaxed);
+	unique = h->unique | c->tag;
+	atomic_fetch_add_explicit(&c->fetched, 1, memory_order_relaxed);
 	if (h->opcode == FUSE_INIT && n <= STATE_INIT_MAX) {
-		memcpy(state_head()->init, buf, (size_t)n);
+		if (c == &ordinary)
+			memcpy(state_head()->init, buf, (size_t)n);
 		init_pending = (uint32_t)n;
 	}
 	return n;
@@ -102,12 +128,12 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 /*
  * Raises the read-ahead through sysfs: INIT allows at most 128 KiB, too little to keep a link busy.
  */
-static void widen_read_ahead(void)
+static void widen_read_ahead(const struct connection *c)
 {
 	struct statx x;
 	char path[64];
 
-	if (statx(AT_FDCWD, mounted_at, AT_STATX_DONT_SYNC, 0, &x) < 0)
+	if (statx(AT_FDCWD, c->path, AT_STATX_DONT_SYNC, 0, &x) < 0)
 		return;
 	snprintf(path, sizeof(path), "/sys/class/bdi/%u:%u/read_ahead_kb", x.stx_dev_major,
 		 x.stx_dev_minor);
@@ -117,6 +143,7 @@ static void widen_read_ahead(void)
 
 static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 {
+	const struct connection *c = data;
 	ssize_t n = 0;
 
 	if (mute) {
@@ -124,16 +151,35 @@ static ssize_t io_writev(int fd, struct iovec *v, int count, void *data)
 			n += (ssize_t)v[i].iov_len;
 		return n;
 	}
-	n = open_requests_write(fd, v, count);
+	n = open_requests_write(fd, c->tag, v, count);
 	if (init_pending && n > 0) {
-		state_head()->init_len = init_pending;
+		if (c == &ordinary)
+			state_head()->init_len = init_pending;
+		else
+			state_head()->sealed_has_init = true;
 		init_pending = 0;
-		widen_read_ahead();
+		widen_read_ahead(c);
 	}
 	return n;
 }
 
 /* ------------------------------------------------------------------ opening */
+
+static void keep_daemon_fds(bool keep)
+{
+	for (int fd = DAEMON_FUSE_FD; fd <= (sealed.fd < 0 ? DAEMON_STATE_FD : DAEMON_EPOLL_FD);
+	     fd++)
+		(void)fd_set_cloexec(fd, !keep);
+}
+
+/* A daemon before 0.4.0 passes only one connection. */
+static bool has_second_connection(void)
+{
+	struct stat first, second;
+
+	return fstat(DAEMON_FUSE_FD, &first) == 0 && fstat(DAEMON_SEALED_FD, &second) == 0 &&
+	       S_ISCHR(second.st_mode) && second.st_rdev == first.st_rdev;
+}
 
 int session_open(bool daemon_fds, struct err *e)
 {
@@ -141,11 +187,15 @@ int session_open(bool daemon_fds, struct err *e)
 	int r;
 
 	has_daemon_fds = daemon_fds;
-	fuse_fd = daemon_fds ? DAEMON_FUSE_FD : open("/dev/fuse", O_RDWR | O_CLOEXEC);
-	if (fuse_fd < 0)
+	ordinary.fd = daemon_fds ? DAEMON_FUSE_FD : open("/dev/fuse", O_RDWR | O_CLOEXEC);
+	if (ordinary.fd < 0)
 		return err_sys(e, -errno, "cannot open /dev/fuse; is the module loaded?");
-	if (state_fd < 0 || fd_set_cloexec(state_fd, true) < 0 || fd_set_cloexec(fuse_fd, true) < 0)
+	if (state_fd < 0)
 		return err_sys(e, -errno, "cannot create the memory file for the saved state");
+	if (daemon_fds) {
+		sealed.fd = has_second_connection() ? DAEMON_SEALED_FD : -1;
+		keep_daemon_fds(false);
+	}
 	r = state_open(state_fd);
 	return r < 0 ? err_sys(e, r, "cannot use the memory file with the saved state") : 0;
 }
@@ -170,26 +220,57 @@ static void drop_dead_mount(const char *path)
 		umount2(path, MNT_DETACH);
 }
 
-static int mount_new(const char *path, struct err *e)
+static int mount_new(const struct connection *c, struct err *e)
 {
+	const char *path = c->path;
 	char options[128];
 
 	drop_dead_mount(path);
 	if (mkdir(path, 0755) < 0 && errno != EEXIST)
 		return err_sys(e, -errno, "cannot make %s", path);
 	snprintf(options, sizeof(options),
-		 "fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,max_read=%u", fuse_fd,
-		 MFS_DATA_MAX);
+		 "fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,max_read=%u%s", c->fd,
+		 MFS_DATA_MAX, c->options);
 	if (mount("mosix", path, MOUNT_TYPE_MFS, MS_NOSUID | MS_NODEV, options) < 0)
 		return err_sys(e, -errno, "cannot mount on %s", path);
-	if (!kernel_resends(kernel_number()))
+	if (c == &ordinary && !kernel_resends(kernel_number()))
 		log_warn("This kernel cannot repeat its requests: if mosix-mfs dies, open files "
 			 "are lost. Use Linux 6.12.96, 6.18.39, 7.1.4 or later");
 	return 0;
 }
 
+static bool is_mounted(const struct connection *c)
+{
+	return c->fd >= 0 && !(fd_poll(c->fd, POLLIN, 0) & POLLERR);
+}
+
+/*
+ * Jobs can do without this mount. Kernels that cannot resend requests may also deadlock in memory
+ * reclaim if a file system has no opens.
+ */
+static void mount_sealed(void)
+{
+	struct state_head *h = state_head();
+	struct statx first, second;
+	struct err e;
+
+	if (!is_mounted(&sealed)) {
+		h->sealed_has_init = h->sealed_is_primed = false;
+		if (kernel_resends(kernel_number()) && mount_new(&sealed, &e) < 0)
+			log_warn("Jobs will read their system trees more slowly: %s", e.text);
+	}
+	if (h->sealed_has_init ||
+	    statx(AT_FDCWD, ordinary.path, AT_STATX_DONT_SYNC, 0, &first) < 0 ||
+	    statx(AT_FDCWD, sealed.path, AT_STATX_DONT_SYNC, 0, &second) < 0)
+		return;
+	h->sealed_dev = file_dev(&second);
+	h->sealed_mark =
+		file_device_mark(file_device(&first)) ^ file_device_mark(file_device(&second));
+}
+
 /* ------------------------------------------------------------------ resuming */
 
+/* The kernel offers both connections the same. */
 static void replay_init(void)
 {
 	struct state_head *h = state_head();
@@ -197,6 +278,8 @@ static void replay_init(void)
 
 	mute = true;
 	fuse_session_process_buf(client.se, &buf);
+	if (client.sealed_se && h->sealed_has_init)
+		fuse_session_process_buf(client.sealed_se, &buf);
 	mute = false;
 }
 
@@ -206,7 +289,9 @@ static int request_resend(struct err *e)
 
 	if (!kernel_resends(kernel_number()))
 		return err_set(e, -ENOTSUP, "this kernel cannot repeat its requests");
-	if (write(fuse_fd, &h, sizeof(h)) < 0)
+	if (write(ordinary.fd, &h, sizeof(h)) < 0 ||
+	    (is_mounted(&sealed) && write(sealed.fd, &h, sizeof(h)) < 0 &&
+	     state_head()->sealed_has_init))
 		return err_sys(e, -errno, "cannot make the kernel resend unanswered requests");
 	return 0;
 }
@@ -220,10 +305,11 @@ static void restart_lock_waits(void)
 		struct lock_wait *w = &head->lock_waits[i];
 		const struct fuse_in_header *h = (const void *)w->request;
 		const struct fuse_buf buf = {.size = h->len, .mem = w->request};
+		const struct connection *c = w->unique & sealed.tag ? &sealed : &ordinary;
 
 		unique = w->unique | FUSE_UNIQUE_RESEND;
-		open_requests_inherit(buf.mem, buf.size);
-		fuse_session_process_buf(client.se, &buf);
+		open_requests_inherit(c->tag, buf.mem, buf.size);
+		fuse_session_process_buf(*c->se, &buf);
 	}
 }
 
@@ -240,6 +326,8 @@ static int resume_mount(int copies, struct err *e)
 		r = name_cache_restore();
 	if (r == 0)
 		r = files_restore();
+	if (r == 0)
+		r = sealed_start(DAEMON_EPOLL_FD);
 	if (r < 0)
 		return err_sys(
 			e, r, "cannot restore the inodes and open files of the previous mosix-mfs");
@@ -255,31 +343,53 @@ static int resume_mount(int copies, struct err *e)
 	return r;
 }
 
-int session_start(const char *mountpoint, int copies, struct err *e)
+static bool make_session(struct connection *c, struct fuse_lowlevel_ops ops)
 {
 	static const struct fuse_custom_io io = {.read = io_read, .writev = io_writev};
 	char name[] = "mosix-mfs", flag[] = "-o", max_read[32];
 	char *argv[] = {name, flag, max_read, NULL};
 	struct fuse_args args = FUSE_ARGS_INIT(3, argv);
+
+	snprintf(max_read, sizeof(max_read), "max_read=%u", MFS_DATA_MAX);
+	*c->se = fuse_session_new(&args, &ops, sizeof(ops), c);
+	fuse_opt_free_args(&args);
+	return *c->se && fuse_session_custom_io(*c->se, &io, sizeof(io), c->fd) == 0;
+}
+
+static int start_afresh(struct err *e)
+{
+	const int r = sealed_start(DAEMON_EPOLL_FD);
+
+	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
+}
+
+int session_start(const char *mountpoint, int copies, struct err *e)
+{
 	const bool resumed = session_is_resumed();
 	int r;
 
-	mounted_at = mountpoint;
-	snprintf(max_read, sizeof(max_read), "max_read=%u", MFS_DATA_MAX);
-	client.se = fuse_session_new(&args, &client_fuse_ops, sizeof(client_fuse_ops), NULL);
-	fuse_opt_free_args(&args);
-	if (!client.se || fuse_session_custom_io(client.se, &io, sizeof(io), fuse_fd) != 0)
+	ordinary.path = mountpoint;
+	if (!make_session(&ordinary, client_fuse_ops) ||
+	    (sealed.fd >= 0 && !make_session(&sealed, sealed_operations())))
 		return err_set(e, -EIO, "cannot make a FUSE session");
-	r = resumed ? resume_mount(copies, e) : mount_new(mountpoint, e);
-	if (r == 0)
+	r = resumed ? 0 : mount_new(&ordinary, e);
+	if (r < 0)
+		return r;
+	if (sealed.fd >= 0)
+		mount_sealed();
+	r = resumed ? resume_mount(copies, e) : start_afresh(e);
+	if (r == 0) {
 		deleg_take_over();
-	if (r < 0 && resumed)
-		/* Abort the connection, so that waiting callers get an error. */
-		umount2(mountpoint, MNT_FORCE | MNT_DETACH);
+		return 0;
+	}
+	/* Abort the connections, so that waiting callers get an error. */
+	if (sealed.fd >= 0)
+		umount2(sealed.path, MNT_FORCE | MNT_DETACH);
+	umount2(mountpoint, MNT_FORCE | MNT_DETACH);
 	return r;
 }
 
-int session_run(void)
+static int serve(const struct connection *c)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();
 	int r;
@@ -287,18 +397,26 @@ int session_run(void)
 	fuse_loop_cfg_set_clone_fd(config, 0);
 	fuse_loop_cfg_set_max_threads(config, THREADS);
 	fuse_loop_cfg_set_idle_threads(config, THREADS);
-	r = fuse_session_loop_mt(client.se, config);
+	r = fuse_session_loop_mt(*c->se, config);
 	fuse_loop_cfg_destroy(config);
 	return r;
 }
 
-/* ------------------------------------------------------------------ upgrading */
-
-static void keep_daemon_fds(bool keep)
+static void *serve_sealed(void *unused)
 {
-	(void)fd_set_cloexec(DAEMON_FUSE_FD, !keep);
-	(void)fd_set_cloexec(DAEMON_STATE_FD, !keep);
+	top_prime();
+	(void)serve(&sealed);
+	return NULL;
 }
+
+int session_run(void)
+{
+	const int r = is_mounted(&sealed) ? thread_start(serve_sealed, NULL, 0) : 0;
+
+	return r < 0 ? r : serve(&ordinary);
+}
+
+/* ------------------------------------------------------------------ upgrading */
 
 static int execute_with_copies(int copies, struct err *e)
 {
@@ -311,7 +429,7 @@ static int execute_with_copies(int copies, struct err *e)
 	(void)fd_set_cloexec(copies, false);
 	keep_daemon_fds(true);
 	FAIL_POINT("mfs/client-upgrade");
-	r = upgrade_execute("--kept", option, mounted_at, e);
+	r = upgrade_execute("--kept", option, ordinary.path, e);
 	keep_daemon_fds(false);
 	return r;
 }

@@ -15,6 +15,7 @@
 #include "common/scope_lock.h"
 
 #define LASTING_MS 2000
+#define TOLD_JOBS 251
 
 struct file_name {
 	char s[MFS_NAME_MAX + 1];
@@ -53,6 +54,22 @@ void lock_notices_lost(uint64_t job, struct inode *i)
 		 "program may have taken it; check the data that the job's locks protect",
 		 name.s, i->peer->number);
 	post(job, "", text);
+}
+
+void lock_notices_unsealed(uint64_t job, struct inode *i)
+{
+	static _Atomic uint64_t told[TOLD_JOBS];
+	const struct file_name name = name_of(i);
+	char text[MFS_NOTICE_MAX];
+
+	if (!job || atomic_exchange(&told[job % TOLD_JOBS], job) == job)
+		return;
+	snprintf(text, sizeof(text),
+		 "the job writes %.255s in a system directory that has become writable while it "
+		 "ran; that is slow, and unsafe for files that other nodes map, until the job "
+		 "moves or starts again",
+		 name.s);
+	post(job, MFS_NOTICE_HINT, text);
 }
 
 static void report_lasting(uint64_t job, struct inode *i)

@@ -12,6 +12,8 @@
 
 /* Reports that the server has not held a lock of @job on @i all the time. */
 void lock_notices_lost(uint64_t job, struct inode *i);
+/* Reports that @job writes @i through the sealed mount, which does not follow close(). */
+void lock_notices_unsealed(uint64_t job, struct inode *i);
 
 /*
  * A record lock on a file that gets no FLUSH may outlast close(). A short one only looks like a

@@ -15,6 +15,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/settings.h"
 #include "common/err.h"
 #include "common/log.h"
 #include "common/number.h"
@@ -208,6 +209,8 @@ static void *wait_for_term(void *arg)
 		if (sigwait(set, &sig) != 0)
 			continue;
 		log_info("unmounting %s", opt.mountpoint);
+		if (client.sealed_se)
+			umount2(CONF_MFS_SEALED, MNT_DETACH);
 		/* If the mount is busy, detach it; the session ends with its last user. */
 		if (umount2(opt.mountpoint, 0) < 0)
 			umount2(opt.mountpoint, MNT_DETACH);
@@ -345,7 +348,7 @@ int main(int argc, char **argv)
 		{"key", 'k', "FILE", 0, "read the cluster key from FILE, with --node", 0},
 		{"plain", 'p', NULL, 0, "use no key and no encryption, with --node", 0},
 		{"socket", 's', "PATH", 0, "socket of this node's file server", 0},
-		{"kept", 'K', NULL, 0, "descriptors 4 and 5 outlive this process", 0},
+		{"kept", 'K', NULL, 0, "descriptors 4 to 7 outlive this process", 0},
 		{"timeout", 't', "SECONDS", 0, "time to wait for an unreachable node (10)", 0},
 		{"resume", OPTION_RESUME, "FD", OPTION_HIDDEN, NULL, 0},
 		{0},

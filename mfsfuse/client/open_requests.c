@@ -48,14 +48,14 @@ static void drop_lock_wait(uint64_t unique)
 		*w = lock_waits[--lock_wait_count];
 }
 
-static void count_request(const void *request, size_t len)
+static void count_request(uint64_t tag, const void *request, size_t len)
 {
 	const struct fuse_in_header *h = request;
 	const struct fuse_interrupt_in *interrupt = (const void *)(h + 1);
 
 	/* The kernel reports a signal only once, so this process must end that wait. */
 	if (h->opcode == FUSE_INTERRUPT)
-		drop_lock_wait(interrupt->unique);
+		drop_lock_wait(interrupt->unique | tag);
 	if (h->opcode == FUSE_INTERRUPT || h->opcode == FUSE_FORGET ||
 	    h->opcode == FUSE_BATCH_FORGET)
 		return;
@@ -64,15 +64,15 @@ static void count_request(const void *request, size_t len)
 	    lock_wait_count < STATE_LOCK_WAITS_MAX) {
 		struct lock_wait *w = &lock_waits[lock_wait_count++];
 
-		w->unique = h->unique;
+		w->unique = h->unique | tag;
 		memcpy(w->request, request, len);
 	}
 }
 
-void open_requests_inherit(const void *request, size_t len)
+void open_requests_inherit(uint64_t tag, const void *request, size_t len)
 {
 	LOCK_SCOPE(&lock);
-	count_request(request, len);
+	count_request(tag, request, len);
 }
 
 /* libfuse cancels its threads at the end, which must not happen while one holds the lock. */
@@ -96,7 +96,7 @@ static pid_t *begin_reading(void)
 	return slot;
 }
 
-ssize_t open_requests_read(int fd, void *buf, size_t len)
+ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len)
 {
 	pid_t *slot = begin_reading();
 	const ssize_t n = read(fd, buf, len);
@@ -105,13 +105,13 @@ ssize_t open_requests_read(int fd, void *buf, size_t len)
 	pthread_mutex_lock(&lock);
 	*slot = 0;
 	if (n >= (ssize_t)sizeof(struct fuse_in_header))
-		count_request(buf, (size_t)n);
+		count_request(tag, buf, (size_t)n);
 	pthread_mutex_unlock(&lock);
 	errno = error;
 	return n;
 }
 
-ssize_t open_requests_write(int fd, const struct iovec *v, int count)
+ssize_t open_requests_write(int fd, uint64_t tag, const struct iovec *v, int count)
 {
 	const struct fuse_out_header *h = v[0].iov_base;
 	ssize_t n;
@@ -122,7 +122,7 @@ ssize_t open_requests_write(int fd, const struct iovec *v, int count)
 	if (h->unique & 1 || !h->unique)
 		open_count++;
 	else
-		drop_lock_wait(h->unique);
+		drop_lock_wait(h->unique | tag);
 	pthread_mutex_unlock(&lock);
 	n = writev(fd, v, count);
 	error = errno;

@@ -11,14 +11,18 @@
 #define MOSIX_MFSFUSE_CLIENT_OPEN_REQUESTS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 #include <sys/uio.h>
 
-/* Like read(2) and writev(2), for the FUSE connection. */
-ssize_t open_requests_read(int fd, void *buf, size_t len);
-ssize_t open_requests_write(int fd, const struct iovec *v, int count);
+/*
+ * Like read(2) and writev(2), for a FUSE connection. Each connection numbers its own requests, so
+ * the bits of @tag are added to those numbers.
+ */
+ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len);
+ssize_t open_requests_write(int fd, uint64_t tag, const struct iovec *v, int count);
 /* Counts a request that the previous program has read. */
-void open_requests_inherit(const void *request, size_t len);
+void open_requests_inherit(uint64_t tag, const void *request, size_t len);
 
 /*
  * Stops reading requests, and waits a moment until only waits for locks are open. If it returns

@@ -84,7 +84,7 @@ static void reply_link(fuse_req_t req, uint32_t number)
 	fuse_reply_entry(req, &e);
 }
 
-static void reply_peer(fuse_req_t req, struct peer *p)
+void root_reply_peer(fuse_req_t req, struct peer *p, double entry_seconds)
 {
 	_cleanup_inode_ struct inode *i = p ? inode_of_peer(p) : NULL;
 	struct mfs_attr a;
@@ -94,7 +94,7 @@ static void reply_peer(fuse_req_t req, struct peer *p)
 		return;
 	}
 	a = inode_attr(i);
-	reply_entry(req, i, &a);
+	reply_entry_cached(req, i, &a, entry_seconds, 0.0);
 }
 
 static void reply_root(fuse_req_t req, fuse_ino_t ino)
@@ -133,7 +133,7 @@ void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	} else if (!p) {
 		fuse_reply_err(req, ENOENT);
 	} else if (number) {
-		reply_peer(req, view ? peer_view(p, view) : p);
+		root_reply_peer(req, view ? peer_view(p, view) : p, 0.0);
 	} else {
 		reply_link(req, p->number);
 	}

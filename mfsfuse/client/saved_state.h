@@ -58,8 +58,9 @@ struct file_rec {
 	bool no_maps;           /* it must not be mapped */
 	uint16_t write_error;   /* unreported error of an early-answered write */
 	bool needs_lock_notice; /* it gets no FLUSH; see lock_notices.h */
-	uint8_t pad[5];
-	uint64_t job; /* whose process opened it; 0: none, or not known */
+	uint8_t role;           /* as in struct file */
+	uint32_t slot;          /* see sealed/descriptions.c */
+	uint64_t job;           /* whose process opened it; 0: none, or not known */
 };
 
 /* A write that was answered before the server had it. */
@@ -102,6 +103,10 @@ struct state_head {
 	bool drained; /* the last process has left no request open but lock_waits */
 	uint32_t lock_wait_count;
 	struct lock_wait lock_waits[STATE_LOCK_WAITS_MAX];
+	_Atomic bool sealed_has_init;  /* the sealed mount's INIT was answered */
+	_Atomic bool sealed_is_primed; /* see sealed/top.h */
+	uint16_t sealed_mark;          /* see attr_ino() */
+	uint64_t sealed_dev;
 };
 
 /* Maps the file, and initialises it if it is empty. Returns -EINVAL for an incompatible version. */

@@ -14,6 +14,7 @@
 #include "common/net/message.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
@@ -39,7 +40,10 @@ int daemon_barrier_init(void)
 static int send_barrier_reply(struct chan *c, uint64_t number)
 {
 	Mosix__MfsBarrier m = MOSIX__MFS_BARRIER__INIT;
+	struct survey_message survey;
 
+	survey_describe(&survey);
+	m.survey = &survey.m;
 	m.has_number = true;
 	m.number = number;
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK, &m.base, -1);
@@ -110,8 +114,12 @@ int daemon_send_statistics(struct chan *c)
 	static uint64_t sent_sum;
 	Mosix__MfsServerStats m = MOSIX__MFS_SERVER_STATS__INIT;
 	Mosix__MfsRequestCount rows[MFS_OP_END], *list[MFS_OP_END];
-	uint64_t sum = 0;
+	struct survey_message survey;
+	uint64_t sum;
 
+	survey_describe(&survey);
+	m.survey = &survey.m;
+	sum = survey.version;
 	for (uint16_t op = 0; op < MFS_OP_END; op++) {
 		Mosix__MfsRequestCount *row = &rows[m.n_rows];
 		const char *name = op_name(op);

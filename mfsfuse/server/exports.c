@@ -306,6 +306,10 @@ int exports_check(const struct request *rq)
 	case MFS_OP_STATFS:
 		return check_stat(rq);
 	case MFS_OP_GETXATTR:
+		/* On a sealed mount, this question decides about a new open. */
+		if (rq->s->home && rq->s->home == server.node)
+			return check_node(rq, fh, NULL, USE_PASS);
+		return check_read(rq);
 	case MFS_OP_LISTXATTR:
 		return check_read(rq);
 	case MFS_OP_ACCESS:

@@ -38,6 +38,7 @@
 #include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/local_requests.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
@@ -91,6 +92,7 @@ static void apply_config(const Mosix__MfsConfig *c)
 	pthread_mutex_unlock(&key_lock);
 	exports_configure(c);
 	local_maps_guard_opens(c->guard_opens);
+	survey_enable(c->sealed_trees);
 	era_end(c->ends);
 }
 

@@ -210,6 +210,7 @@ enum mfs_grant {
 	MFS_GRANT_WRITES = 512,
 	/* With MFS_GRANT_FILE: that grant and MFS_GRANT_EXEC let only the file's owner open it. */
 	MFS_GRANT_PRIVATE = 1024,
+	MFS_GRANT_NO_ACL = 2048, /* with MFS_GRANT_ATTR: that directory has no access ACL */
 };
 
 enum mfs_recall {

@@ -134,8 +134,12 @@ stop_and_start() {
 	lab sh n1 systemctl start mosixd
 	wait_for 10 knows_client
 }
-# Succeeds if the new daemon has stored the two descriptors that it needs to restart mosix-mfs on the same mount.
-knows_client() { assert_eq "$(lab sh n1 systemctl show -P NFileDescriptorStore mosixd)" 2; }
+# Succeeds if the new daemon has stored what it needs to restart mosix-mfs: two descriptors for each mount.
+knows_client() {
+	local mounts=1
+	! lab sh n1 mountpoint -q /run/mosix/sealed || mounts=2
+	assert_eq "$(lab sh n1 systemctl show -P NFileDescriptorStore mosixd)" $((2 * mounts))
+}
 kill_daemon() {
 	local pid
 	pid=$(main_pid "$1")

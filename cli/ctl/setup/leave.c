@@ -190,6 +190,7 @@ static int stop_service(struct setup *s)
 	(void)run_succeeds(end);
 	snprintf(gateway, sizeof(gateway), "%s/mosix-gateway", libexec_dir());
 	(void)run_succeeds((const char *const[]){gateway, "--remove", NULL});
+	(void)umount2(CONF_MFS_SEALED, MNT_DETACH);
 	(void)umount2(CONF_MFS_MOUNT, MNT_DETACH);
 	leave_jobs_forget();
 	setup_note(s, "service", true, "mosixd is stopped, and will not start at boot");

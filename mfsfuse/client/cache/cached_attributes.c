@@ -66,7 +66,7 @@ bool attr_cache_has_no_xattrs(struct inode *i)
 
 static void drop_attributes(const struct inode *i)
 {
-	fuse_lowlevel_notify_inval_inode(client.se, i->id, -1, 0);
+	fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, -1, 0);
 }
 
 void attr_cache_open(struct file *f)

@@ -221,9 +221,9 @@ void name_cache_forget(struct inode *dir)
  * Makes the kernel look the name up again; the kernel takes the directory's lock for this. The name
  * is expired rather than removed, because removal would unmount whatever is mounted there.
  */
-static void notify_expire(uint64_t dir, const char *name)
+static void notify_expire(const struct inode *dir, const char *name)
 {
-	fuse_lowlevel_notify_expire_entry(client.se, dir, name, strlen(name));
+	fuse_lowlevel_notify_expire_entry(peer_session(dir->peer), dir->id, name, strlen(name));
 }
 
 /* The state of a name at the moment when its expiry began. */
@@ -280,10 +280,10 @@ void name_cache_expire(struct inode *dir, const char *name)
 	if (k)
 		expiry_begin(&e, k);
 	pthread_mutex_unlock(&lock);
-	notify_expire(dir->id, name);
+	notify_expire(dir, name);
 	if (e.known) {
 		usleep(KERNEL_APPLY_MS * 1000);
-		notify_expire(dir->id, name);
+		notify_expire(dir, name);
 	}
 	expiry_end(dir, &e);
 }
@@ -294,7 +294,7 @@ void name_cache_expire_revoked(struct inode *dir)
 	struct expiry e, *again = NULL, *copy, *next;
 
 	while (next_revoked(dir, &e)) {
-		notify_expire(dir->id, e.name);
+		notify_expire(dir, e.name);
 		expiry_end(dir, &e);
 		copy = e.known ? malloc(sizeof(*copy)) : NULL;
 		if (!copy)
@@ -305,7 +305,7 @@ void name_cache_expire_revoked(struct inode *dir)
 	if (again)
 		usleep(KERNEL_APPLY_MS * 1000);
 	LL_FOREACH_SAFE (again, copy, next) {
-		notify_expire(dir->id, copy->name);
+		notify_expire(dir, copy->name);
 		free(copy);
 	}
 }

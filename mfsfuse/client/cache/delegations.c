@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
@@ -19,6 +20,7 @@
 #include "mfsfuse/client/cache/granted_rights.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/new_directories.h"
+#include "mfsfuse/client/sealed/readers.h"
 
 /* A task that makes the kernel drop something from its caches. */
 struct invalidation {
@@ -53,7 +55,8 @@ static void acknowledge_recall(struct peer *p, const struct mfs_fh *fh, uint64_t
  */
 static bool try_invalidate(struct inode *i, off_t offset)
 {
-	return fuse_lowlevel_notify_inval_inode(client.se, i->id, offset, 0) != -ENOENT ||
+	return fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, offset, 0) !=
+		       -ENOENT ||
 	       !inode_is_arriving(i);
 }
 
@@ -61,6 +64,15 @@ static void invalidate(struct inode *i, off_t offset)
 {
 	while (!try_invalidate(i, offset))
 		usleep(1000);
+}
+
+/* On the sealed mount a write causes the recall, and keeps its page locked until that has ended. */
+static bool is_being_written(struct inode *i)
+{
+	_cleanup_pin_ struct file *f =
+		peer_is_sealed(i->peer) ? implied_find(i, FILE_WRITER, NULL, NULL) : NULL;
+
+	return f;
 }
 
 /*
@@ -71,7 +83,8 @@ static void invalidate(struct inode *i, off_t offset)
 static bool drops_pages(const struct invalidation *inv)
 {
 	return inode_is_dir(inv->inode) || S_ISLNK(inode_attr(inv->inode).mode) ||
-	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost);
+	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost &&
+		!is_being_written(inv->inode));
 }
 
 static void carry_out(struct invalidation *inv)
@@ -86,6 +99,8 @@ static void carry_out(struct invalidation *inv)
 		name_cache_expire_revoked(i);
 	if (inv->recall_mask & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
 		invalidate(i, drops_pages(inv) ? 0 : -1);
+	if (inv->recall_mask & MFS_RECALL_ALL && inv->number && peer_is_sealed(i->peer))
+		readers_on_recall(i);
 	if (inv->recall_mask & MFS_RECALL_ALL)
 		local_open_at_server(i, !inv->deleg_lost);
 }
@@ -164,7 +179,7 @@ void deleg_ask(struct peer *p)
 
 	pthread_mutex_lock(&p->lock);
 	go = ready && allowed && p->stream && p->deleg_supported && !p->deleg_on &&
-	     !p->deleg_requested && !p->pending_invalidations && !p->reopening;
+	     !p->deleg_requested && !p->pending_invalidations && !p->reopening && !p->unswept_drops;
 	p->deleg_requested = p->deleg_requested || go;
 	pthread_mutex_unlock(&p->lock);
 	if (!go)
@@ -198,6 +213,8 @@ static void drop_inode(struct inode *i)
 	i->attrs_listed_until = 0;
 	i->kernel_caches = false; /* the record follows after the drop: we may be killed before */
 	p->pending_invalidations++;
+	if (peer_is_sealed(p))
+		readers_on_drop(p);
 	pthread_mutex_unlock(&p->lock);
 	if (queue_invalidation(i, MFS_RECALL_ALL, NULL, 0, true))
 		return;
@@ -378,7 +395,8 @@ void deleg_call_ends(struct call *c)
 }
 
 /* Returns false if the attributes may predate one of our own changes. */
-static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a)
+static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a,
+		      uint64_t grants)
 {
 	struct peer *p = c->peer;
 
@@ -387,6 +405,7 @@ static bool take_attr(const struct call *c, struct inode *i, const struct mfs_at
 		return false;
 	i->grant_count += i->grant != p->deleg_generation + 1;
 	i->grant = p->deleg_generation + 1;
+	i->open_grants = grants;
 	i->grant_attr = *a;
 	return true;
 }
@@ -399,7 +418,7 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 			attr_cache_take(i, a, c->start);
 		return r->h && deleg_is_current(i, r->h->c) ? deleg_attr(i, NULL) : 0.0;
 	}
-	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i, a))
+	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i, a, r->h->b))
 		return 0.0;
 	deleg_keep(i);
 	return CACHED_SECONDS;
@@ -421,7 +440,7 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 	i->grant_attr = *a;
 }
 
-static bool is_held(const struct inode *i)
+bool deleg_holds_locked(const struct inode *i)
 {
 	return i->peer->deleg_on && i->grant == i->peer->deleg_generation + 1;
 }
@@ -431,11 +450,11 @@ static struct granted_rights rights_of(const struct inode *i)
 {
 	struct granted_rights r = {.is_dir = inode_is_dir(i)};
 
-	if (is_held(i) || attr_cache_seconds(i) > 0)
+	if (deleg_holds_locked(i) || attr_cache_seconds(i) > 0)
 		r.attr = &i->grant_attr;
 	if (r.is_dir && is_open_to_all(i))
 		r.grants = MFS_GRANT_NAME | (i->grant_list ? MFS_GRANT_LIST : 0);
-	else if (!r.is_dir && is_held(i))
+	else if (!r.is_dir && deleg_holds_locked(i))
 		r.grants = i->open_grants;
 	return r;
 }
@@ -451,12 +470,21 @@ bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
 	return rights_allow_access(rights_of(i), uid, mask);
 }
 
+bool deleg_rules_out_acl(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	if (inode_is_dir(i))
+		return is_open_to_all(i) ||
+		       (deleg_holds_locked(i) && i->open_grants & MFS_GRANT_NO_ACL);
+	return deleg_holds_locked(i) && !(i->open_grants & MFS_GRANT_PRIVATE);
+}
+
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 {
 	const uint64_t now = (uint64_t)clock_ms();
 
 	LOCK_SCOPE(&dir->peer->lock);
-	fi->cache_readdir = is_held(dir);
+	fi->cache_readdir = deleg_holds_locked(dir);
 	fi->keep_cache = fi->cache_readdir && dir->listed_grant_count == dir->grant_count &&
 			 now < dir->listed_until;
 	/* Let the next listing renew the files' attributes before they expire. */
@@ -471,7 +499,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	double seconds;
 
 	LOCK_SCOPE(&i->peer->lock);
-	seconds = is_held(i) ? CACHED_SECONDS : attr_cache_seconds(i);
+	seconds = deleg_holds_locked(i) ? CACHED_SECONDS : attr_cache_seconds(i);
 	if (seconds > 0 && ret)
 		*ret = i->grant_attr;
 	return seconds;
@@ -480,7 +508,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 bool deleg_holds(const struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return is_held(i);
+	return deleg_holds_locked(i);
 }
 
 /* ------------------------------------------------------------------ recalls */

@@ -56,6 +56,10 @@ void deleg_take_file(const struct call *c, const struct result *r, const struct 
 
 /* Returns true if the file or the directory's attributes are delegated. */
 bool deleg_holds(const struct inode *i);
+/* The same for a caller that holds the peer's lock. */
+bool deleg_holds_locked(const struct inode *i);
+/* Returns true if the inode has no access ACL, and cannot get one without a recall. */
+bool deleg_rules_out_acl(const struct inode *i);
 /*
  * Returns how long the kernel may cache the attributes under any grant, or 0. Copies them to @ret
  * (may be NULL) if they are granted.

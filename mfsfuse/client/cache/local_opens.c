@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <semaphore.h>
 
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
@@ -40,13 +39,9 @@ static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_inf
 	if (!file_record(f, i))
 		return false;
 	LOCK_SCOPE(&p->lock);
-	if (deleg_may_open(i, f->uid, f->flags)) {
-		f->local = true;
-		f->rec->local = true;
-		HASH_ADD(hh, p->files, id, sizeof(f->id), f);
-	}
-	if (!f->hh.tbl)
+	if (!deleg_may_open(i, f->uid, f->flags) || !file_list(f))
 		return false;
+	f->local = f->rec->local = true;
 	fi->noflush = f->flushed = f->rec->needs_lock_notice = may_skip_flush(f);
 	return true;
 }
@@ -70,8 +65,8 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 	err = dir ? 0 : maps_open(f, fi, false);
 	if (err)
 		fuse_reply_err(req, err);
-	if ((err || fuse_reply_open(req, fi) == -ENOENT) && !local_release(f))
-		file_free(f, true);
+	if (err || fuse_reply_open(req, fi) == -ENOENT)
+		file_close(f);
 	return true;
 }
 
@@ -134,13 +129,12 @@ static void done_reopen(struct call *c, struct result *r)
 	assert(p->reopening && f->opening);
 	p->reopening--;
 	gone = --f->opening == 0 && f->released;
+	pthread_cond_broadcast(&p->reopened);
 	pthread_mutex_unlock(&p->lock);
 	if (c->parked_xid)
 		call_unpark(p, c->parked_xid, r->err);
 	if (gone)
 		file_free(f, true);
-	if (c->off)
-		sem_post((sem_t *)(uintptr_t)c->off);
 	deleg_ask(p);
 }
 
@@ -187,28 +181,31 @@ void local_call(struct call *c, call_fn *done)
 static struct call *next_reopen_call(struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	for (struct file *f = i->peer->files; f; f = f->hh.next) {
-		if (f->inode == i && f->local && !f->opening && !f->released)
+	for (struct file *f = i->files; f; f = f->next) {
+		if (f->local && !f->opening && !f->released)
 			return reopen_call(f);
 	}
 	return NULL;
 }
 
+/* Leaves out writers, which wait for the recall in turn. Needs the peer's lock. */
+static bool is_reopening(const struct inode *i)
+{
+	const struct file *f = i->files;
+
+	while (f && (!f->opening || (f->flags & O_ACCMODE) != O_RDONLY))
+		f = f->next;
+	return f;
+}
+
+/* Earlier REOPENs count too: the server may run the answer to its recall before them. */
 void local_open_at_server(struct inode *i, bool wait)
 {
-	unsigned int awaited = 0;
 	struct call *c;
-	sem_t ended;
 
-	sem_init(&ended, 0, 0);
-	while ((c = next_reopen_call(i))) {
-		if (wait) {
-			c->off = (uint64_t)(uintptr_t)&ended;
-			awaited++;
-		}
+	while ((c = next_reopen_call(i)))
 		call_send(c, done_reopen);
-	}
-	while (awaited)
-		if (sem_wait(&ended) == 0)
-			awaited--;
+	LOCK_SCOPE(&i->peer->lock);
+	while (wait && is_reopening(i))
+		pthread_cond_wait(&i->peer->reopened, &i->peer->lock);
 }

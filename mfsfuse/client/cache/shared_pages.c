@@ -93,7 +93,8 @@ static void send_first_page(struct task *t)
 {
 	struct first_page *f = (struct first_page *)(void *)t;
 
-	fuse_lowlevel_notify_inval_inode(client.se, f->inode->id, (off_t)f->end, 0);
+	fuse_lowlevel_notify_inval_inode(peer_session(f->inode->peer), f->inode->id, (off_t)f->end,
+					 0);
 	call_send(f->patch, done_patch);
 	inode_put(f->inode);
 	free(f);
@@ -204,11 +205,11 @@ static void drop_pages(struct task *t)
 
 	begin_drop(i);
 	age = page_copies_age();
-	fuse_lowlevel_notify_inval_inode(client.se, i->id, 0, PAGE);
+	fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, 0, PAGE);
 	pthread_mutex_lock(&lock);
 	i->first_page_waits = false;
 	pthread_mutex_unlock(&lock);
-	fuse_lowlevel_notify_inval_inode(client.se, i->id, PAGE, 0);
+	fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, PAGE, 0);
 	page_copies_free(i, age);
 	end_drop(i);
 	d->done(d->arg);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-mfs-inotify MOUNTPOINT: gives programs on this node inotify events for changes that other
- * nodes make (see replay.h). mosix-mfs starts it with a socket as standard input; it exits when
- * that socket closes.
+ * mosix-mfs-inotify MOUNTPOINT [SEALED]: gives programs on this node inotify events for changes
+ * that other nodes make (see replay.h). mosix-mfs starts it with a socket as standard input; it
+ * exits when that socket closes.
  */
 #include <errno.h>
 #include <poll.h>
@@ -21,7 +21,7 @@
 #define SCAN_SHARE 50
 
 /* Replays the next change from mosix-mfs. Returns false if none is waiting. */
-static bool replay_next_change(const char *mountpoint)
+static bool replay_next_change(const char *mountpoint, const char *sealed)
 {
 	struct change c;
 	ssize_t n = recv(0, &c, sizeof(c), MSG_DONTWAIT);
@@ -30,7 +30,7 @@ static bool replay_next_change(const char *mountpoint)
 		exit(EXIT_SUCCESS);
 	if (n != sizeof(c))
 		return false;
-	inotify_replay(mountpoint, &c);
+	inotify_replay(sealed && c.is_sealed ? sealed : mountpoint, &c);
 	return true;
 }
 
@@ -38,11 +38,11 @@ static bool replay_next_change(const char *mountpoint)
  * Scans, and returns the time of the next scan. Only CPU time delays that: a scan may also have
  * waited for seconds, for a busy CPU or for mosix-mfs.
  */
-static int64_t scan(const char *mountpoint)
+static int64_t scan(const char *mountpoint, const char *sealed)
 {
 	const int64_t before = clock_read_nsec(CLOCK_PROCESS_CPUTIME_ID);
 
-	if (inotify_scan(mountpoint, 0) < 0)
+	if (inotify_scan(mountpoint, sealed, 0) < 0)
 		exit(EXIT_SUCCESS);
 	return clock_ms() + SCAN_MS +
 	       (clock_read_nsec(CLOCK_PROCESS_CPUTIME_ID) - before) * SCAN_SHARE / 1000000;
@@ -54,7 +54,7 @@ int main(int argc, char **argv)
 	int64_t next = 0;
 
 	version_exit_if_asked(argc, argv);
-	if (argc != 2)
+	if (argc != 2 && argc != 3)
 		return EXIT_FAILURE;
 	/* Keep the capabilities when switching to the replay user. */
 	prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP);
@@ -62,9 +62,9 @@ int main(int argc, char **argv)
 		const int64_t left = next - clock_ms();
 
 		if (left <= 0)
-			next = scan(argv[1]);
+			next = scan(argv[1], argv[2]);
 		else if (poll(&p, 1, (int)left) > 0)
-			while (replay_next_change(argv[1]))
+			while (replay_next_change(argv[1], argv[2]))
 				;
 	}
 }

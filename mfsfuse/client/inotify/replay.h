@@ -54,6 +54,7 @@ struct change {
 	uint32_t mask;      /* inotify(7) events */
 	char name[MFS_NAME_MAX + 1];
 	char new_name[MFS_NAME_MAX + 1];
+	bool is_sealed; /* the inodes are those of the sealed mount */
 };
 
 #endif

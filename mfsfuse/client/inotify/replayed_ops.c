@@ -13,7 +13,7 @@
 #include "mfsfuse/client/inotify/replay.h"
 #include "mfsfuse/client/ops/operations.h"
 
-static bool is_replay(fuse_req_t req)
+bool request_is_replay(fuse_req_t req)
 {
 	return (fuse_req_ctx(req)->uid & ~REPLAY_UID_FLAGS) == REPLAY_UID;
 }
@@ -173,7 +173,7 @@ static void lookup_elsewhere(fuse_req_t req, const char *name)
 
 void replay_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	if (!is_replay(req))
+	if (!request_is_replay(req))
 		client_lookup(req, parent, name);
 	else if (parent == FUSE_ROOT_ID)
 		lookup_elsewhere(req, name);
@@ -207,7 +207,7 @@ static void done_created(struct call *c, struct result *r)
 
 void replay_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode, dev_t rdev)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		send_lookup(req, parent, name, mode & S_IFMT, done_created);
 	else
 		client_mknod(req, parent, name, mode, rdev);
@@ -215,7 +215,7 @@ void replay_mknod(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mo
 
 void replay_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		send_lookup(req, parent, name, S_IFDIR, done_created);
 	else
 		client_mkdir(req, parent, name, mode);
@@ -223,7 +223,7 @@ void replay_mkdir(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mo
 
 void replay_symlink(fuse_req_t req, const char *target, fuse_ino_t parent, const char *name)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		send_lookup(req, parent, name, S_IFLNK, done_created);
 	else
 		client_symlink(req, target, parent, name);
@@ -248,7 +248,7 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 void replay_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		remove_name(req, parent, name);
 	else
 		client_unlink(req, parent, name);
@@ -256,7 +256,7 @@ void replay_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 void replay_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		remove_name(req, parent, name);
 	else
 		client_rmdir(req, parent, name);
@@ -265,7 +265,7 @@ void replay_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 void replay_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_ino_t parent2,
 		   const char *name2, unsigned int flags)
 {
-	if (!is_replay(req))
+	if (!request_is_replay(req))
 		client_rename(req, parent, name, parent2, name2, flags);
 	else if (parent2 == CLIENT_INO_ELSEWHERE)
 		remove_name(req, parent, name);
@@ -285,7 +285,7 @@ static void answer_attr(fuse_req_t req, fuse_ino_t ino)
 
 void replay_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	if (is_replay(req))
+	if (request_is_replay(req))
 		answer_attr(req, ino);
 	else
 		client_getattr(req, ino, fi);
@@ -301,7 +301,7 @@ static bool is_watched(fuse_ino_t ino)
 void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		    struct fuse_file_info *fi)
 {
-	if (!is_replay(req))
+	if (!request_is_replay(req))
 		client_setattr(req, ino, st, to_set, fi);
 	else if (flags_of(req) & REPLAY_UNWATCHED && is_watched(ino))
 		fuse_reply_err(req, EALREADY);
@@ -312,7 +312,7 @@ void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 /* The replay user opens a file only to close it again, for IN_CLOSE_WRITE. */
 void replay_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	if (!is_replay(req)) {
+	if (!request_is_replay(req)) {
 		client_open(req, ino, fi);
 		return;
 	}

@@ -9,6 +9,8 @@
 
 #include "mfsfuse/client/client.h"
 
+bool request_is_replay(fuse_req_t req);
+
 void replay_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 void replay_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void replay_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,

@@ -22,10 +22,10 @@
 
 /*
  * Scans the processes of jobs (all processes, if this node has no cgroup for jobs) and sends to
- * @sock the watches that were added or removed on the file system at @mountpoint. Returns 0, or a
- * negative errno if sending fails.
+ * @sock the watches that were added or removed on the file systems at @mountpoint and at @sealed,
+ * which may be NULL. Returns 0, or a negative errno if sending fails.
  */
-int inotify_scan(const char *mountpoint, int sock);
+int inotify_scan(const char *mountpoint, const char *sealed, int sock);
 
 /* Replays the change on the mount, so that the kernel generates its inotify events. */
 void inotify_replay(const char *mountpoint, const struct change *c);

@@ -56,7 +56,7 @@ struct row {
 
 static struct row *rows;
 static struct user_count *users;
-static unsigned int kernel_dev; /* the mount's device, in the kernel's encoding */
+static unsigned int kernel_dev, sealed_dev; /* the mounts' devices, in the kernel's encoding */
 
 /* ------------------------------------------------------------------ a process */
 
@@ -121,7 +121,7 @@ static void parse_fdinfo_line(const char *line, const struct owner *o)
 		   "inotify wd:%*x ino:%*x sdev:%x mask:%x ignored_mask:%*x fhandle-bytes:%x "
 		   "fhandle-type:%x f_handle:%8" SCNx32 "%8" SCNx32,
 		   &dev, &mask, &bytes, &type, &high, &low) != 6 ||
-	    dev != kernel_dev || type != FUSE_HANDLE_TYPE)
+	    (dev != kernel_dev && dev != sealed_dev) || type != FUSE_HANDLE_TYPE)
 		return;
 	/* The kernel prints the handle byte by byte. */
 	add_watch((uint64_t)be32toh(high) << 32 | be32toh(low), mask & IN_ALL_EVENTS, o);
@@ -249,10 +249,12 @@ static int send_differences(int sock)
 	return err < 0 ? err : send_watcher(sock, &(struct watcher){.inode = 0});
 }
 
-int inotify_scan(const char *mountpoint, int sock)
+int inotify_scan(const char *mountpoint, const char *sealed, int sock)
 {
 	struct stat st;
 
+	if (sealed && stat(sealed, &st) == 0)
+		sealed_dev = file_kernel_dev(st.st_dev);
 	if (stat(mountpoint, &st) == 0) {
 		kernel_dev = file_kernel_dev(st.st_dev);
 		scan_all();

@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
@@ -265,7 +266,7 @@ static bool join_halves(struct peer *p, uint64_t number, struct change *c)
 int subscriptions_take_event(struct peer *p, const struct mfs_hdr *h, const uint8_t *body)
 {
 	_cleanup_inode_ struct inode *i = NULL;
-	struct change c = {.mask = (uint32_t)h->a};
+	struct change c = {.mask = (uint32_t)h->a, .is_sealed = peer_is_sealed(p)};
 	bool go;
 
 	if (mfs_parse_event(h, body, c.name) < 0)
@@ -309,7 +310,9 @@ static int start_program(pid_t *ret)
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
 		return -errno;
 	other = fds[1];
-	*ret = child_spawn((const char *const[]){path, mountpoint, NULL}, other, -1, -1);
+	*ret = child_spawn((const char *const[]){path, mountpoint,
+						 client.sealed_se ? CONF_MFS_SEALED : NULL, NULL},
+			   other, -1, -1);
 	if (*ret < 0) {
 		fd_close(fds[0]);
 		return *ret;

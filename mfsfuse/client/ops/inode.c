@@ -18,6 +18,7 @@
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/sealed/opening.h"
 
 /* The timeout for the few directories that are always empty. */
 #define FIXED_SECONDS 3600.0
@@ -32,7 +33,7 @@ struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, doub
 		.ino = i->id,
 		.generation = 1,
 		.entry_timeout = ask ? 0.0 : entry_seconds,
-		.attr_timeout = ask ? 0.0 : attr_seconds,
+		.attr_timeout = ask ? 0.0 : opening_limit_seconds(i, attr_seconds),
 	};
 
 	attr_to_stat(a, &e.attr);
@@ -168,7 +169,8 @@ void done_attr(struct call *c, struct result *r)
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
 	else if (valid || !S_ISREG(a.mode))
-		reply_attr(c->req, &a, deleg_attr_seconds(c, r, c->inode, &a));
+		reply_attr(c->req, &a,
+			   opening_limit_seconds(c->inode, deleg_attr_seconds(c, r, c->inode, &a)));
 	else
 		reply_shifted(c->req, c->inode, &a);
 }
@@ -363,7 +365,7 @@ static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 
 	if (seconds <= 0)
 		return false;
-	reply_attr(req, &a, seconds);
+	reply_attr(req, &a, opening_limit_seconds(i, seconds));
 	return true;
 }
 

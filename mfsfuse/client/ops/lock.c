@@ -288,8 +288,8 @@ static bool is_being_closed(const struct file *f)
 
 	LOCK_SCOPE(&f->peer->lock);
 	is = f->inode->flocks_closing > 0;
-	for (other = f->peer->files; other && !is; other = other->hh.next)
-		is = other != f && other->inode == f->inode && other->rec->flock && other->flushed;
+	for (other = f->inode->files; other && !is; other = other->next)
+		is = other != f && other->rec->flock && other->flushed;
 	return is;
 }
 
@@ -317,8 +317,8 @@ static bool has_locks(struct peer *p, const struct inode *i)
 		if (c->inode == i && c->h.op == MFS_OP_SETLK)
 			return true;
 	}
-	for (f = p->files; f; f = f->hh.next) {
-		if (f->inode == i && f->locks)
+	for (f = i->files; f; f = f->next) {
+		if (f->locks)
 			return true;
 	}
 	return false;

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
@@ -33,13 +34,15 @@ struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
 
 	if (!f)
 		return NULL;
-	f->id = request_number();
+	f->id = req ? request_number() : call_next_xid();
 	f->peer = i->peer;
 	f->flags = flags;
+	f->dir = dir;
+	if (!req)
+		return f;
 	f->uid = fuse_req_ctx(req)->uid;
 	f->gid = fuse_req_ctx(req)->gid;
 	f->job = dir ? 0 : usage_job_of(fuse_req_ctx(req)->pid);
-	f->dir = dir;
 	return f;
 }
 
@@ -53,6 +56,8 @@ static void fill_record(struct file *f)
 	f->rec->peer = peer_record(f->peer);
 	f->rec->job = f->job;
 	f->rec->dir = f->dir;
+	f->rec->role = f->role;
+	f->rec->local = f->local;
 	f->rec->id = f->id;
 }
 
@@ -83,8 +88,15 @@ bool file_record(struct file *f, struct inode *i)
 	return true;
 }
 
-/* Adds a file that the server has opened to the peer's table. Returns false if out of memory. */
-static bool file_opened(struct file *f, struct inode *i)
+bool file_list(struct file *f)
+{
+	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
+	if (f->hh.tbl)
+		DL_APPEND(f->inode->files, f);
+	return f->hh.tbl;
+}
+
+bool file_add(struct file *f, struct inode *i)
 {
 	struct file *old = lock_and_find_file(f->peer, f->id);
 
@@ -94,8 +106,7 @@ static bool file_opened(struct file *f, struct inode *i)
 	if (!file_record(f, i))
 		return false;
 	LOCK_SCOPE(&f->peer->lock);
-	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
-	return f->hh.tbl != NULL;
+	return file_list(f);
 }
 
 /*
@@ -181,6 +192,7 @@ void file_free(struct file *f, bool at_server)
 	if (f->inode && f->hh.tbl) {
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
+		DL_DELETE(f->inode->files, f);
 		lock_table_free(f);
 		if (at_server && f->rec && f->rec->flock)
 			f->inode->flocks_closing++;
@@ -198,11 +210,17 @@ void file_free(struct file *f, bool at_server)
 	free(f);
 }
 
+void file_close(struct file *f)
+{
+	if (!local_release(f))
+		file_free(f, true);
+}
+
 uint64_t file_hint(struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	for (const struct file *f = i->peer->files; f; f = f->hh.next) {
-		if (f->inode == i && !f->dir && !f->err && !f->local)
+	for (const struct file *f = i->files; f; f = f->next) {
+		if (!f->dir && !f->err && !f->local)
 			return f->id;
 	}
 	return 0;
@@ -253,7 +271,7 @@ static bool may_be_open(const struct call *c, const struct result *r)
 
 static bool note_opened(struct call *c, struct inode *i, struct result *r)
 {
-	if (!file_opened(c->file, i))
+	if (!file_add(c->file, i))
 		r->err = ENFILE;
 	return r->err == 0;
 }
@@ -393,8 +411,8 @@ static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_in
 		fi->keep_cache = 0;
 		maps_open_again(f, fi);
 	}
-	if (fuse_reply_open(req, fi) == -ENOENT && !local_release(f))
-		file_free(f, true);
+	if (fuse_reply_open(req, fi) == -ENOENT)
+		file_close(f);
 	return true;
 }
 
@@ -481,8 +499,8 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (!f)
 		maps_close_plain(ino, fi);
-	else if (!local_release(f))
-		file_free(f, true);
+	else
+		file_close(f);
 	fuse_reply_err(req, 0);
 }
 
@@ -513,6 +531,7 @@ static int restore_file(void *data)
 	f->uid = rec->uid;
 	f->gid = rec->gid;
 	f->dir = rec->dir;
+	f->role = rec->role;
 	f->local = rec->local;
 	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
 	f->rec = rec;
@@ -523,8 +542,7 @@ static int restore_file(void *data)
 		i->write_grant.failed = true;
 	if (!f->dir)
 		maps_restore(f);
-	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
-	return 0;
+	return file_list(f) ? 0 : -ENOMEM;
 }
 
 static int restore_released(void *data)

@@ -14,6 +14,8 @@ extern const struct fuse_lowlevel_ops client_fuse_ops;
 void root_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 bool root_getattr(fuse_req_t req, fuse_ino_t ino);
 bool root_readlink(fuse_req_t req, fuse_ino_t ino);
+/* Answers a lookup with the "/" of @p, or with ENOMEM if that is NULL. */
+void root_reply_peer(fuse_req_t req, struct peer *p, double entry_seconds);
 /* Also lists the directories that are shown empty. */
 void root_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, bool plus);
 
@@ -81,6 +83,7 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 		 int flags);
 
 /* xattr.c */
+void done_xattr(struct call *c, struct result *r);
 void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const char *value,
 		     size_t size, int flags);
 void client_getxattr(fuse_req_t req, fuse_ino_t ino, const char *name, size_t size);

@@ -21,7 +21,7 @@ static struct call *xattr_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, s
 	return denied_answer(req, ino) ? NULL : call_new(req, op, i, room);
 }
 
-static void done_xattr(struct call *c, struct result *r)
+void done_xattr(struct call *c, struct result *r)
 {
 	if (r->err == 0 && c->size && r->in.len > c->size)
 		r->err = EIO;

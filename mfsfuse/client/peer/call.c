@@ -92,6 +92,10 @@ void call_set_file(struct call *c, struct file *f)
 {
 	c->file = f;
 	c->h.file = f->id;
+	if (f->role) {
+		c->pinned = f;
+		f->pins++;
+	}
 	/* The kernel's own write-back has no caller: act as the user who opened the file. */
 	if (c->pid == 0) {
 		c->h.uid = f->uid;
@@ -131,7 +135,8 @@ struct call *call_new_named(fuse_req_t req, enum mfs_op op, struct inode *dir, c
 
 void call_refuse(struct call *c, int err)
 {
-	fuse_reply_err(c->req, err);
+	if (c->req)
+		fuse_reply_err(c->req, err);
 	call_free(c);
 }
 
@@ -154,6 +159,8 @@ struct call *call_again(struct call *c)
 
 void call_free(struct call *c)
 {
+	if (c->pinned)
+		c->pinned->pins--;
 	inode_put(c->inode);
 	inode_put(c->inode2);
 	free(c->name);

@@ -103,7 +103,7 @@ struct peer *peer_next(const struct peer *p)
  */
 static const unsigned int threads_max[TASK_KINDS] = {
 	[TASK_DELEG] = 12,  [TASK_PAGES] = 8,  [TASK_FIRST_PAGES] = 8,
-	[TASK_RECOVER] = 1, [TASK_MAPPED] = 1,
+	[TASK_RECOVER] = 1, [TASK_MAPPED] = 1, [TASK_LOCKS] = 16,
 };
 
 /* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
@@ -176,6 +176,7 @@ static struct peer *peer_new(uint32_t number)
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
+	pthread_cond_init(&p->reopened, NULL);
 	p->wake_fd = -1;
 	return p;
 }

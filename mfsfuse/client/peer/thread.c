@@ -305,13 +305,13 @@ static bool has_calls(const struct peer *p)
 
 /*
  * Returns true for a view that has long been unused. Each node may have a view for each home, so
- * idle views are disconnected.
+ * idle views are disconnected. Programs use the sealed view without our knowledge.
  */
 static bool is_idle(struct peer *p, struct receiver *rx)
 {
 	const uint64_t now = (uint64_t)clock_ms();
 
-	if (!p->view)
+	if (!p->view || peer_is_sealed(p))
 		return false;
 	pthread_mutex_lock(&p->lock);
 	if (p->files || has_calls(p) || atomic_load(&p->inotify_watches))

@@ -236,7 +236,7 @@ static void hold_grant_attr(struct hold *h, struct reply *rp)
 {
 	if (h) {
 		h->attr = true;
-		rp->h.b |= MFS_GRANT_ATTR;
+		rp->h.b |= MFS_GRANT_ATTR | (h->all_may_search ? MFS_GRANT_NO_ACL : 0);
 	}
 }
 

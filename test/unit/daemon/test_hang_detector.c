@@ -47,6 +47,18 @@ static void test_hangs(void **state)
 	assert_hangs(&h, MFS_HANGS);
 }
 
+static void test_one_connection_hangs(void **state)
+{
+	struct hang_detector h = {0};
+
+	start_client(&h);
+	for (uint64_t n = 1; n <= LIMIT; n++) {
+		report_fetched(&h, n);
+		assert_int_equal(hang_detector_tick(&h, 1u << MOUNT_FD_SEALED),
+				 n < LIMIT ? MFS_WORKS : MFS_HANGS);
+	}
+}
+
 static void test_works(void **state)
 {
 	struct hang_detector h = {0};
@@ -118,6 +130,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_hangs),
+		cmocka_unit_test(test_one_connection_hangs),
 		cmocka_unit_test(test_works),
 		cmocka_unit_test(test_count_unchanged),
 		cmocka_unit_test(test_client_without_count),

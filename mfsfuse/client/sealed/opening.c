@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Turns the kernel's question about an ACL into an OPEN; see opening.h. */
+#include "mfsfuse/client/sealed/opening.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/sealed/readers.h"
+
+struct page_drop {
+	struct task task;
+	struct peer *peer;
+	uint64_t inode;
+	struct call *acl; /* is sent afterwards; or NULL */
+};
+
+/* ------------------------------------------------------------------ the ACL */
+
+/* Prepares the question to the server. On failure, answers @req and returns NULL. */
+static struct call *acl_call(fuse_req_t req, struct inode *i, size_t size)
+{
+	struct call *c = call_new(req, MFS_OP_GETXATTR, i, strlen(ACL_XATTR));
+
+	if (c) {
+		c->h.xid = call_next_xid(); /* an OPEN may have had the request's number */
+		c->h.a = c->size = size;
+		pack_raw(&c->out, ACL_XATTR, strlen(ACL_XATTR));
+	}
+	return c;
+}
+
+/* A file system without POSIX ACLs may have others, which only the server's OPEN has checked. */
+static void done_acl(struct call *c, struct result *r)
+{
+	if (r->err == EOPNOTSUPP)
+		r->err = c->off ? EACCES : ENODATA;
+	done_xattr(c, r);
+}
+
+/*
+ * An invalidation makes the kernel ignore the attributes that are on their way to it, so a user
+ * must not be able to repeat it.
+ */
+static void send_acl_call(struct call *c)
+{
+	struct inode *i = c->inode;
+	const bool has_none = deleg_rules_out_acl(i), is_loose = !has_none && !deleg_holds(i);
+
+	deleg_keep(i);
+	if (!atomic_exchange(&i->has_loose_acl, is_loose) && is_loose && !inode_is_dir(i))
+		fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, -1, 0);
+	if (has_none)
+		call_refuse(c, ENODATA);
+	else
+		call_send(c, done_acl);
+}
+
+double opening_limit_seconds(const struct inode *i, double seconds)
+{
+	return i->has_loose_acl ? 0.0 : seconds;
+}
+
+/* ------------------------------------------------------------------ pages */
+
+static void run_page_drop(struct task *task)
+{
+	_cleanup_free_ struct page_drop *d = (struct page_drop *)task;
+
+	fuse_lowlevel_notify_inval_inode(peer_session(d->peer), d->inode, 0, 0);
+	if (d->acl)
+		send_acl_call(d->acl);
+}
+
+static void drop_pages_then(const struct inode *i, struct call *acl)
+{
+	struct page_drop *d = malloc(sizeof(*d));
+
+	if (d) {
+		*d = (struct page_drop){{.run = run_page_drop}, i->peer, i->id, acl};
+		peer_work(i->peer, TASK_PAGES, &d->task);
+	} else if (acl) {
+		call_refuse(acl, ENOMEM);
+	}
+}
+
+/* The kernel notices any other change by itself, and a drop could make it ignore @now. */
+void opening_compare(const struct inode *i, const struct mfs_attr *old, const struct mfs_attr *now)
+{
+	if (i->has_pages && !stamp_is_same_version(stamp_of(old), stamp_of(now)) &&
+	    stamp_is_same_data(stamp_of(old), stamp_of(now)) && old->mode == now->mode &&
+	    old->uid == now->uid && old->gid == now->gid)
+		drop_pages_then(i, NULL);
+}
+
+/* ------------------------------------------------------------------ the OPEN */
+
+/* Returns false if the kernel may have pages of an earlier version. */
+static bool take_opened(struct call *c, struct result *r, const struct mfs_attr *a)
+{
+	bool is_same;
+
+	deleg_take_file(c, r, a);
+	first_bytes_take(c->file, a, &r->in);
+	is_same = inode_update(c->inode, a, true);
+	reader_offer(c->file);
+	return is_same || !c->inode->has_pages;
+}
+
+/* A user who may not read the file may still execute it or read its ACL; the kernel decides. */
+static void done_open(struct call *c, struct result *r)
+{
+	const bool may_be_open = !r->err || (!r->h && c->sent_once);
+	bool has_valid_pages = true;
+	struct call *acl = NULL;
+	struct mfs_attr a;
+
+	if (result_attr(c, r, &a) && !file_add(c->file, c->inode))
+		r->err = ENFILE;
+	if (r->err)
+		file_free(c->file, may_be_open);
+	else
+		has_valid_pages = take_opened(c, r, &a);
+	if (c->req && (!r->err || r->err == EACCES))
+		acl = acl_call(c->req, c->inode, c->size);
+	else
+		done_err(c, r);
+	if (acl)
+		acl->off = r->err == EACCES;
+	if (!has_valid_pages)
+		drop_pages_then(c->inode, acl);
+	else if (acl)
+		send_acl_call(acl);
+}
+
+static void send_open(fuse_req_t req, struct inode *i, size_t acl_size)
+{
+	struct call *c = call_new(req, MFS_OP_OPEN, i, 0);
+
+	if (!c)
+		return;
+	c->file = file_new(NULL, i, O_RDONLY, false);
+	if (!c->file) {
+		call_refuse(c, ENOMEM);
+		return;
+	}
+	c->file->role = FILE_READER;
+	c->file->pins = 1;
+	/* A request that the kernel resends must not get the reply for an earlier process's file.
+	 */
+	c->h.xid = c->h.file = c->file->id;
+	c->size = acl_size;
+	if (req)
+		first_bytes_ask(c);
+	call_send(c, done_open);
+}
+
+static bool needs_open(struct inode *i)
+{
+	return S_ISREG(inode_attr(i).mode) && !deleg_holds(i);
+}
+
+void opening_answer_acl(fuse_req_t req, struct inode *i, size_t size)
+{
+	struct call *c;
+
+	if (needs_open(i)) {
+		send_open(req, i, size);
+		return;
+	}
+	c = acl_call(req, i, size);
+	if (c)
+		send_acl_call(c);
+}
+
+void opening_catch_up(struct inode *i)
+{
+	if (needs_open(i))
+		send_open(NULL, i, 0);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The sealed mount: a second FUSE connection, on which the kernel checks permissions, and opens and
+ * closes files by itself. Jobs read their home's system trees through it (doc/sealed-trees.md).
+ */
+#ifndef MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H
+#define MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H
+
+#include "mfsfuse/client/client.h"
+
+/* Returns the table of client_fuse_ops, with the operations that differ on this mount. */
+struct fuse_lowlevel_ops sealed_operations(void);
+/* Call it once the files of an earlier process are restored. Returns 0 or a negative errno. */
+int sealed_start(int epoll_fd);
+
+#endif
