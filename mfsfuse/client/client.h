@@ -36,6 +36,7 @@
 
 #include "common/net/stream.h"
 #include "mfsfuse/client/cache/cached_attributes.h"
+#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/write_behind.h"
 #include "mfsfuse/client/saved_state.h"
 #include "mfsfuse/client/unsynced.h"
@@ -156,6 +157,7 @@ struct peer {
 	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
 	uint64_t dir_changed_ms; /* when the last such change ended */
 	struct write_window write_window;
+	struct mirrors mirrors;
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
 	unsigned int unswept_drops;         /* see readers_on_drop() */
@@ -281,8 +283,9 @@ struct inode {
 	struct mfs_attr grant_attr; /* the attributes that the grants cover */
 	struct attr_grant stat_grant;
 	struct write_grant write_grant;
-	uint64_t dir_changes; /* counts starts and ends of our own changes in this directory */
-	uint64_t grant_count; /* counts new grants of the directory's attributes */
+	struct mirror *mirror; /* or NULL */
+	uint64_t dir_changes;  /* counts starts and ends of our own changes in this directory */
+	uint64_t grant_count;  /* counts new grants of the directory's attributes */
 	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
 	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
@@ -372,6 +375,10 @@ struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1]);
  * must make the kernel drop its pages, true if the kernel's own check of size and mtime is enough.
  */
 bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened);
+/* Stores attributes that the kernel does not get. */
+void inode_note(struct inode *i, const struct mfs_attr *a);
+/* True if the next inode_update() will make its caller drop the pages. */
+bool inode_is_racy(const struct inode *i);
 /*
  * Shifts the mtime by a few nanoseconds to a value that is new to the kernel, which then drops its
  * pages.
@@ -526,9 +533,10 @@ struct call {
 	struct fuse_file_info fi;
 	size_t size;
 	uint64_t off;
-	uint64_t dir_changes;  /* peer->dir_changes when the call was sent */
-	struct write_rec *rec; /* a write that was answered early */
-	uint64_t parked_xid;   /* xid of a parked call that waits for this one; 0: none */
+	uint64_t dir_changes;    /* peer->dir_changes when the call was sent */
+	uint64_t mirror_version; /* of the inode's mirror when the call was sent; 0: none */
+	struct write_rec *rec;   /* a write that was answered early */
+	uint64_t parked_xid;     /* xid of a parked call that waits for this one; 0: none */
 
 	UT_hash_handle hh;
 	struct call *prev, *next; /* in peer->queue */

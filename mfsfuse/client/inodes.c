@@ -263,6 +263,18 @@ bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened)
 	return update_attr_locked(i, a, opened, true);
 }
 
+void inode_note(struct inode *i, const struct mfs_attr *a)
+{
+	LOCK_SCOPE(&lock);
+	update_attr_locked(i, a, false, false);
+}
+
+bool inode_is_racy(const struct inode *i)
+{
+	LOCK_SCOPE(&lock);
+	return i->racy;
+}
+
 void inode_shift_time(struct inode *i, struct stat *st)
 {
 	LOCK_SCOPE(&lock);

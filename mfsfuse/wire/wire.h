@@ -43,6 +43,7 @@
 #define MFS_LIST_MAX (MFS_DATA_MAX / 16)
 #define MFS_FIRST_BYTES_MAX (128u << 10)
 #define MFS_STAT_SECONDS 600
+#define MFS_MIRROR_MS 2000
 
 /* The client's kernel adds this to the flags of an OPEN when it opens a file for execution. */
 #define FMODE_EXEC 0x20
@@ -168,6 +169,7 @@ enum mfs_feature {
 	MFS_FEATURE_STAT = 32,
 	MFS_FEATURE_BEHIND = 64,   /* MFS_GRANT_WRITES and its two flags */
 	MFS_FEATURE_PRIVATE = 128, /* MFS_GRANT_PRIVATE */
+	MFS_FEATURE_MIRROR = 256,  /* MFS_GRANT_MIRROR */
 };
 
 enum mfs_holder {
@@ -211,6 +213,11 @@ enum mfs_grant {
 	/* With MFS_GRANT_FILE: that grant and MFS_GRANT_EXEC let only the file's owner open it. */
 	MFS_GRANT_PRIVATE = 1024,
 	MFS_GRANT_NO_ACL = 2048, /* with MFS_GRANT_ATTR: that directory has no access ACL */
+	/*
+	 * For MFS_MIRROR_MS, the file changes only by this session's writes, SETATTR and O_TRUNC.
+	 * Only the reply that creates a file begins this grant; see MFS_FLAG_MIRRORED.
+	 */
+	MFS_GRANT_MIRROR = 4096,
 };
 
 enum mfs_recall {
@@ -233,6 +240,9 @@ enum mfs_flag {
 	/* With RESENT: only this session has been sent the request, so it knows whether it ran. */
 	MFS_FLAG_SAME_SESSION = 32,
 	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
+	/* OPEN, GETATTR, SETATTR, WRITE: asks to renew MFS_GRANT_MIRROR, which comes with
+	   attributes. */
+	MFS_FLAG_MIRRORED = 128,
 };
 
 enum mfs_fh_kind {

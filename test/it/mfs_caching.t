@@ -430,14 +430,70 @@ while n % 500 or not os.path.exists("end"):
 }
 try "a job that moves while it writes loses no data" moves_while_writing
 
+# ---------------------------------------------------------------- mirrors
+
+test_number mfs/mirror-ms 20000 n1 n2
+
+read_back() {
+	local work='import os
+for n in range(50):
+    fd = os.open(f"f{n}", os.O_RDWR | os.O_CREAT); os.pwrite(fd, b"abc", n); os.ftruncate(fd, n + 2); os.pwrite(fd, b"z", 60)
+    print(os.pread(fd, 99, 0)); os.close(fd)
+    for mode in "a", "w", "a":
+        with open(f"f{n}", mode) as f: f.write(mode)
+    os.chmod(f"f{n}", 0o600); print(os.stat(f"f{n}")[::6], open(f"f{n}").read())'
+	fresh 'mkdir here'
+	wait_for 20 delegating
+	assert_requests_at_most 100 "python3 -c '$work'" read getattr getxattr
+	at_home "cd here; python3 -c '$work'" | diff - "$test_tmp/output"
+	same_as_home 'stat -c "%n %s %a %z" f*'
+}
+try "a program reads its new files back without requests" read_back
+
+# The agent keeps the file open, so no reply of the server shows it the change.
+foreign_change() { # COMMAND...
+	fresh
+	coproc lab sh -u alice n2 python3 -u /srv/agent.py
+	ask_agent "[\"open_with\", \"$far/file\", $((8#102))]"
+	ask_agent '["burst", 3, [[0, "old"]]]'
+	assert_eq "$(ask_agent '["read_open", 3]')" '["ok", "old"]'
+	"$@"
+	assert_eq "$(ask_agent '["read_open", 3]')" '["ok", "new"]'
+}
+try "... but sees a write at home at once" foreign_change at_home 'printf new | dd of=file conv=notrunc oflag=nonblock'
+try "... and one of another client" foreign_change away 'printf new 1<>file' n3
+try "... and a copy by the server" foreign_change away 'printf new >other; cp other file'
+
+closed_file() { # CHANGE
+	fresh
+	away 'echo old >file; stat file' >/dev/null
+	at_home "$1; mosix-run -n n2 true"
+	same_as_home 'stat -c "%s %a %h %z" file; cat file'
+}
+for change in 'echo new 1<>file' 'chmod 600 file' 'ln file other' 'perl -e "truncate q(file), 1"'; do
+	try "... and after its close: $change" closed_file "$change"
+done
+
+reader_passes() {
+	fresh
+	away 'echo text >file'
+	wait_for 10 fails lab sh n1 sh -c "ls -l /proc/\$(pgrep -x mosix-mfsd)/fd | grep $home/file"
+	assert_eq "$(at_home 'cat file')" text
+	assert_requests_at_most 0 'cat file' read getxattr recalled
+}
+try "a reader at home recalls nothing" reader_passes
+each_node_up rm -f /run/mosix-fail/mfs.mirror-ms
+
 # ---------------------------------------------------------------- all together
 
 each_node_up rm -f /run/mosix-fail/mfs.burst-ms /run/mosix-fail/mfs.writes-idle-ms
-model() { # SEED STEPS
+model() { # SEED STEPS [TURN]
 	lab sh n1 sh -c "rm -rf $home && mkdir $home"
 	lab sh n1 mosix-run -n n2 true
 	timeout 500 python3 -B "$test_dir/mfs/model.py" "$lab_command" "$@"
 }
 try "readers and writers on three nodes agree with a model" model 1 500
+try "... also if each acts for a while" model 1 500 20
 campaign || exit 0
 for seed in 2 3 4; do try "... with seed $seed" model $seed 2000; done
+try "... with longer turns" model 5 2000 20

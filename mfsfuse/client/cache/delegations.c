@@ -502,7 +502,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	seconds = deleg_holds_locked(i) ? CACHED_SECONDS : attr_cache_seconds(i);
 	if (seconds > 0 && ret)
 		*ret = i->grant_attr;
-	return seconds;
+	return seconds > 0 ? seconds : mirror_attr(i, ret);
 }
 
 bool deleg_holds(const struct inode *i)
@@ -526,6 +526,7 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
 	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
 		i->grant = i->stat_grant.generation = i->write_grant.generation = 0;
 		new_dir_free(i);
+		mirror_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
 		i->search_grant = i->attrs_listed_until = 0;
@@ -613,12 +614,6 @@ void deleg_drop_link(struct inode *i)
 	queue_invalidation(i, MFS_RECALL_ALL, NULL, 0, false);
 }
 
-static bool is_delegating(struct peer *p)
-{
-	LOCK_SCOPE(&p->lock);
-	return p->deleg_on;
-}
-
 void deleg_forget(struct inode *i)
 {
 	/* A file's attribute grant expires by itself and need not be returned. */
@@ -626,6 +621,8 @@ void deleg_forget(struct inode *i)
 
 	name_cache_forget(i);
 	new_dir_free(i);
-	if (granted && is_delegating(i->peer))
-		peer_notify(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
+	LOCK_SCOPE(&i->peer->lock);
+	mirror_free(i);
+	if (granted && i->peer->deleg_on)
+		peer_notify_locked(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

@@ -29,7 +29,8 @@ void first_bytes_ask(struct call *c)
 {
 	if (c->peer->features & MFS_FEATURE_STAT &&
 	    (c->fi.flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY &&
-	    !atomic_load(&c->inode->has_pages) && total_bytes < TOTAL_MAX)
+	    !atomic_load(&c->inode->has_pages) && !mirror_exists(c->inode) &&
+	    total_bytes < TOTAL_MAX)
 		c->h.flags |= MFS_FLAG_FIRST_BYTES;
 }
 

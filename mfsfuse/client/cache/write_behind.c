@@ -148,6 +148,7 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	atomic_signal_fence(memory_order_release);
 	rec->id = ++last_id;
 	enter_window(c, rec, c->file);
+	mirror_write_is_ordered(c);
 	c->file->wrote_ms = (uint64_t)clock_ms();
 	w->total++;
 	return steal_ptr(c->req);

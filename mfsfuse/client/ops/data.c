@@ -49,7 +49,8 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 	c->fi = *fi;
 	if (uses_page_cache(fi))
 		pages_expect(c->inode);
-	if (uses_page_cache(fi) && first_bytes_read(c, answer_read))
+	if (mirror_read(c, answer_read) ||
+	    (uses_page_cache(fi) && first_bytes_read(c, answer_read)))
 		call_free(c);
 	else
 		local_call(c, done_read);

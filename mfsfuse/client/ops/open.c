@@ -336,6 +336,7 @@ static void done_create(struct call *c, struct result *r)
 	_cleanup_inode_ struct inode *i = NULL;
 	struct fuse_entry_param e = {.generation = 1};
 	struct mfs_attr a;
+	bool known = false;
 
 	/* On an error, the kernel's cached entry for the name stays as it is. */
 	if (r->err) {
@@ -344,7 +345,7 @@ static void done_create(struct call *c, struct result *r)
 		return;
 	}
 	if (result_attr(c, r, &a)) {
-		i = inode_learn(c->peer, &a, c->inode->id, c->name, NULL);
+		i = inode_learn(c->peer, &a, c->inode->id, c->name, &known);
 		if (!i)
 			r->err = ENOMEM;
 	}
@@ -358,7 +359,10 @@ static void done_create(struct call *c, struct result *r)
 	inode_update(i, &a, true);
 	attr_cache_opened(c->file, &a, 0);
 	behind_take(c->file, r);
+	if (!known)
+		mirror_take(c, r, i, &a);
 	e.ino = i->id;
+	e.attr_timeout = known ? 0.0 : deleg_attr(i, NULL);
 	attr_to_stat(&a, &e.attr);
 	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
 	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)

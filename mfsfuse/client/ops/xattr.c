@@ -47,8 +47,8 @@ void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const cha
 }
 
 /*
- * The kernel asks for capabilities at every exec, and a delegated file has none. Returns true if it
- * has answered.
+ * The kernel asks for capabilities at every exec and truncation, and a delegated or mirrored file
+ * has none. Returns true if it has answered.
  */
 static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)
 {
@@ -57,7 +57,7 @@ static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *n
 	if (strcmp(name, "security.capability") != 0)
 		return false;
 	i = inode_get(ino);
-	if (!i || !i->peer || !deleg_holds(i) || inode_is_dir(i))
+	if (!i || !i->peer || !(deleg_holds(i) || mirror_exists(i)) || inode_is_dir(i))
 		return false;
 	fuse_reply_err(req, ENODATA);
 	return true;

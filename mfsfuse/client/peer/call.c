@@ -233,6 +233,7 @@ void call_send(struct call *c, call_fn *done)
 	c->len = MFS_HDR_SIZE + c->out.len;
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
+	mirror_call_begins(c);
 	submit_call(c);
 }
 
@@ -341,6 +342,7 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	if (h && c->req)
 		usage_count_request(c->pid, c->peer);
 	deleg_call_ends(c);
+	mirror_call_ends(c, &r);
 	if (!err)
 		unsynced_note(c);
 	c->done(c, &r);

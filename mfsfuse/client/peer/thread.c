@@ -328,6 +328,7 @@ static int serve_connection(struct peer *p, uint8_t *body)
 
 	do {
 		r = receive_all(p, &rx);
+		mirrors_expire(p);
 		if (r == 0)
 			r = check_liveness(p, &rx);
 		if (r == 0)

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 
 #define RECALLS_MAX 4096u     /* outstanding for one hold */
@@ -33,7 +34,7 @@ uint64_t deleg_features(void)
 	if (deleg.fan < 0)
 		return 0;
 	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
-	       MFS_FEATURE_PRIVATE;
+	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR;
 }
 
 /* ------------------------------------------------------------------ recalls */
@@ -143,6 +144,25 @@ void object_recall(struct object *o, struct mutation *m)
 		recall_all(h, waiting_mutation(h, m));
 }
 
+/* A write grant alone caches nothing, but its file may still be watched for an earlier mirror. */
+static bool follows_change(const struct hold *h, const struct mutation *m)
+{
+	if (m && m->s != h->s)
+		return false;
+	return h->mirror_until ? mirror_is_only_grant(h) && (!m || m->is_mirrored)
+			       : h->writes && !m;
+}
+
+void object_recall_unmirrored(struct object *o, struct mutation *m)
+{
+	struct hold *h;
+
+	o->changed_age = ++deleg.age;
+	DL_FOREACH (o->holds, h)
+		if (!follows_change(h, m))
+			recall_all(h, waiting_mutation(h, m));
+}
+
 void objects_recall(bool attributes_too)
 {
 	struct object *o, *next;
@@ -151,6 +171,7 @@ void objects_recall(bool attributes_too)
 		if (attributes_too || o->dir || o->fd >= 0)
 			object_recall(o, NULL);
 	}
+	mirrors_recall(true);
 }
 
 void object_times_changed(struct object *o, struct mutation *m)
@@ -238,6 +259,7 @@ static void session_drop_holds(struct session *s, bool all)
 			continue;
 		}
 		assert(!h->pending_recalls);
+		mirror_end(h);
 		h->state = HOLD_FENCED;
 		object_release_unused(h->o);
 	}

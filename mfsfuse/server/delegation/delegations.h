@@ -121,8 +121,9 @@ struct mutation {
 	struct session *s;
 	int tid;
 	bool begun;
-	bool brief;      /* see mutation_begin() */
-	bool times_only; /* it changes no permissions */
+	bool brief;       /* see mutation_begin() */
+	bool times_only;  /* it changes no permissions */
+	bool is_mirrored; /* its client's mirror follows it (mirrors.h) */
 	struct object_key dirs[MUTATION_DIRS];
 	unsigned int dir_count;
 	unsigned int pending_recalls; /* its recalls that are not acknowledged yet */

@@ -17,7 +17,7 @@
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/writers.h"
 
-#define OPEN_COUNT_SLOTS 4096u
+#define OPEN_COUNT_SLOTS 16384u
 #define FREQUENT_OPENS 3u
 #define FREQUENT_OPENS_MS 10000u
 #define UNCHANGED_SECONDS TEST_NUMBER("mfs/settled-seconds", 3600)
@@ -73,13 +73,15 @@ static void recall_file(const struct object_key *key, struct mutation *m)
 
 	LOCK_SCOPE(&deleg.lock);
 	o = object_find(key);
-	if (o)
-		object_recall(o, m);
+	if (o && m)
+		object_recall_unmirrored(o, m);
+	else if (o)
+		object_recall(o, NULL);
 }
 
 void deleg_begin_writing(const struct request *rq, int fd)
 {
-	_cleanup_mutation_ struct mutation m = {.begun = false};
+	_cleanup_mutation_ struct mutation m = {.is_mirrored = rq->h.flags & MFS_FLAG_MIRRORED};
 	struct object_key key;
 
 	if (deleg.fan < 0 || object_key(fd, &key) < 0)
@@ -127,8 +129,8 @@ static uint64_t open_grants(const struct request *rq, int fd)
 }
 
 /*
- * Counts recent opens by clients per file. Files whose hashes collide replace each other. Protected
- * by deleg.lock.
+ * Counts recent opens by clients per file. If two hashes collide, one file waits its turn.
+ * Protected by deleg.lock.
  */
 static struct {
 	unsigned int file, count; /* `file` is a hash of the handle */
@@ -143,12 +145,13 @@ static bool count_open(const struct mfs_fh *fh)
 
 	HASH_VALUE(fh, sizeof(*fh), file);
 	slot = file % OPEN_COUNT_SLOTS;
-	if (opens[slot].file != file || now - opens[slot].since > FREQUENT_OPENS_MS) {
+	if (now - opens[slot].since > FREQUENT_OPENS_MS ||
+	    (opens[slot].file != file && opens[slot].count >= FREQUENT_OPENS)) {
 		opens[slot].file = file;
 		opens[slot].since = now;
 		opens[slot].count = 0;
 	}
-	return ++opens[slot].count >= FREQUENT_OPENS;
+	return opens[slot].file == file && ++opens[slot].count >= FREQUENT_OPENS;
 }
 
 /*
@@ -262,6 +265,7 @@ void grant_end(struct session *s, const struct served_file *f)
 	h = hold_find(s, &f->node);
 	if (h && h->while_open == f->id) {
 		h->while_open = 0;
+		hold_end_writes(h);
 		if (h->renew_on_release)
 			hold_renew(h);
 		hold_release_unused(h);

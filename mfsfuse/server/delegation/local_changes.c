@@ -17,6 +17,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/fanotify.h"
@@ -101,8 +102,10 @@ static void handle_change_event(const struct fan_event *e, void *arg)
 		return;
 	}
 	DL_SEARCH_SCALAR(deleg.mutations, m, tid, e->tid);
-	if (self && !self->dir)
-		object_recall(self, m);
+	if (self && !self->dir && (m || tgkill(getpid(), e->tid, 0) == 0))
+		object_recall_unmirrored(self, m);
+	else if (self && !self->dir)
+		object_recall(self, NULL);
 	if (e->mask & NAME_EVENTS && dir && !is_self_event(&e->dir)) {
 		object_name_changed(dir, e->dir.name, m);
 		return;
@@ -165,6 +168,7 @@ static void *watch_thread(void *arg)
 		local_changes_drain();
 		handle_lease_signals();
 		behind_recall();
+		mirrors_recall(false);
 		if (fds[2].revents & (POLLPRI | POLLERR))
 			mount_changes_check();
 		ms = run_timeouts();
@@ -216,6 +220,7 @@ void deleg_start(void)
 	deleg.files_max = server.pins_max / 8 < 50000 ? server.pins_max / 8 : 50000;
 	lease_start();
 	behind_start();
+	mirrors_start();
 	r = open_event_sources();
 	if (r == 0)
 		r = thread_start(watch_thread, NULL, 0);

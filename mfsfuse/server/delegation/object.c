@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/closer.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/mounts.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
@@ -257,6 +258,15 @@ static void hold_end_stat(struct hold *h)
 	h->stat_until = 0;
 }
 
+void hold_end_writes(struct hold *h)
+{
+	if (!h->writes)
+		return;
+	h->writes = false;
+	DL_DELETE2(deleg.writing, h, write_prev, write_next);
+	pthread_cond_broadcast(&deleg.cond);
+}
+
 void hold_free(struct hold *h)
 {
 	struct hold **table = hold_table(h);
@@ -270,10 +280,8 @@ void hold_free(struct hold *h)
 	}
 	assert(!h->pending_recalls);
 	hold_end_stat(h);
-	if (h->writes) {
-		DL_DELETE2(deleg.writing, h, write_prev, write_next);
-		pthread_cond_broadcast(&deleg.cond);
-	}
+	hold_end_writes(h);
+	mirror_end(h);
 	HASH_DEL(*table, h);
 	DL_DELETE(o->holds, h);
 	nameset_clear(&h->names);
@@ -283,7 +291,8 @@ void hold_free(struct hold *h)
 
 void hold_release_unused(struct hold *h)
 {
-	if (h->state == HOLD_LIVE && !h->contents && !h->stat_until && !h->while_open)
+	if (h->state == HOLD_LIVE && !h->contents && !h->stat_until && !h->while_open &&
+	    !h->mirror_until)
 		hold_free(h);
 	else
 		object_release_unused(h->o);

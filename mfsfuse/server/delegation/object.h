@@ -54,18 +54,21 @@ struct hold {
 	bool all_may_list; /* implies all_may_search */
 	bool estale_sent;  /* a change was answered with ESTALE */
 
-	/* For a file. The hold ends when none of the first three fields is set. */
+	/* For a file. The hold ends when none of the first four fields is set. */
+	uint64_t mirror_until; /* end of MFS_GRANT_MIRROR in milliseconds; 0: none */
 	bool contents;         /* MFS_GRANT_FILE */
 	uint64_t stat_until;   /* end of MFS_GRANT_STAT in milliseconds; 0: none */
 	uint64_t while_open;   /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
 	bool renew_on_release; /* renew MFS_GRANT_STAT when that file is released */
 	bool writes;           /* that file has MFS_GRANT_WRITES */
-	bool has_local_waiter; /* a local process waits for the end of that grant */
+	bool has_local_waiter; /* a local process waits for the end of that grant, or of the mirror
+				*/
 	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
 
-	struct hold *prev, *next;             /* in the object's list */
-	struct hold *until_prev, *until_next; /* in deleg.expiring */
-	struct hold *write_prev, *write_next; /* in deleg.writing */
+	struct hold *prev, *next;               /* in the object's list */
+	struct hold *until_prev, *until_next;   /* in deleg.expiring */
+	struct hold *write_prev, *write_next;   /* in deleg.writing */
+	struct hold *mirror_prev, *mirror_next; /* in the list of mirrors.c */
 	UT_hash_handle hh;
 };
 
@@ -111,6 +114,8 @@ struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct o
 void hold_free(struct hold *h);
 /* Frees a file's hold if it grants nothing, and releases a lease that no hold needs. */
 void hold_release_unused(struct hold *h);
+/* Ends MFS_GRANT_WRITES. */
+void hold_end_writes(struct hold *h);
 /* Starts a new period of MFS_GRANT_STAT. */
 void hold_renew(struct hold *h);
 /* Expires a batch of attribute grants. Returns true if more may be due. */
@@ -138,6 +143,11 @@ void object_times_changed(struct object *o, struct mutation *m);
 void object_name_changed(struct object *o, const char *name, struct mutation *m);
 /* Recalls all holds of the object. */
 void object_recall(struct object *o, struct mutation *m);
+/*
+ * The same for a change that a thread of ours has made to a file, except for a mirror that follows
+ * it. Without @m it is a write or close, and so comes from the mirror's client.
+ */
+void object_recall_unmirrored(struct object *o, struct mutation *m);
 /* Recalls all objects. Without @attributes_too, it skips files whose contents no session holds. */
 void objects_recall(bool attributes_too);
 /*

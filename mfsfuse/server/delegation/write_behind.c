@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
 #include "mfsfuse/server/signals.h"
@@ -140,36 +141,56 @@ static bool can_grant_writes(const struct request *rq, int fd)
 	       (uint64_t)v.f_bavail * v.f_frsize >= FREE_MIN;
 }
 
-/*
- * Creates the hold for a write grant. The mark must come first: a process that is already past the
- * gate counts as having the file open. The caller holds deleg.lock.
- */
-static bool begin_writes(const struct request *rq, const struct mfs_fh *fh, int fd)
+/* True if nobody holds the file, or only @own with its mirror. */
+static bool is_free_for_writes(const struct object_key *key, const struct hold *own)
 {
-	struct object_key key;
-	struct hold *h;
+	const struct object *o = object_find(key);
 
-	if (object_key(fd, &key) < 0 || object_find(&key) || lease_is_system_file(fd) ||
+	return !o ||
+	       (own && o->holds == own && !own->next && !own->writes && mirror_is_only_grant(own));
+}
+
+/*
+ * Returns the hold with a new write grant, or NULL. The mark must come first: a process that is
+ * already past the gate counts as having the file open. The caller holds deleg.lock.
+ */
+static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *fh, int fd)
+{
+	struct hold *h = hold_find(rq->s, fh);
+	struct object_key key;
+
+	if (object_key(fd, &key) < 0 || !is_free_for_writes(&key, h) ||
 	    fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) < 0)
-		return false;
-	h = lease_is_alone(fd) ? hold_new(rq->s, fh, &key, false) : NULL;
+		return NULL;
+	if (!lease_is_alone(fd))
+		h = NULL;
+	else if (!h)
+		h = hold_new(rq->s, fh, &key, false);
 	if (!h) {
 		behind_ungate(fd);
-		return false;
+		return NULL;
 	}
 	h->while_open = rq->h.file;
+	h->renew_on_release = false;
 	h->writes = true;
 	h->writes_renewed_ms = (uint64_t)clock_ms();
 	DL_APPEND2(deleg.writing, h, write_prev, write_next);
-	return true;
+	return h;
 }
 
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp)
 {
-	if (!can_grant_writes(rq, fd) || !grant_begin(rq, rp))
+	struct hold *h;
+	bool may_mirror;
+
+	if (!can_grant_writes(rq, fd) || lease_is_system_file(fd) || !grant_begin(rq, rp))
 		return;
-	if (begin_writes(rq, fh, fd))
+	may_mirror = mirror_prepare(rq, fh, fd);
+	h = begin_writes(rq, fh, fd);
+	if (h)
 		rp->h.b |= MFS_GRANT_WRITES;
+	if (may_mirror)
+		mirror_begin(h, fd, rp);
 	pthread_mutex_unlock(&deleg.lock);
 }
 
@@ -182,7 +203,7 @@ static bool try_writes(const struct request *rq, struct served_file *f)
 	if ((f->flags & O_ACCMODE) != O_WRONLY || f->was_offered ||
 	    (uint64_t)clock_ms() < f->write_refused_ms + RETRY_GRANT_MS)
 		return false;
-	if (!begin_writes(rq, &f->node, f->fd)) {
+	if (lease_is_system_file(f->fd) || !begin_writes(rq, &f->node, f->fd)) {
 		f->write_refused_ms = (uint64_t)clock_ms();
 		return false;
 	}
@@ -197,7 +218,9 @@ void behind_grant(const struct request *rq, struct served_file *f, struct reply 
 	if (!can_grant_writes(rq, f->fd) || !grant_begin(rq, rp))
 		return;
 	h = hold_find(rq->s, &f->node);
-	if (h ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE : try_writes(rq, f))
+	if (h && (h->writes || !mirror_is_only_grant(h))
+		    ? h->writes && h->while_open == f->id && h->state == HOLD_LIVE
+		    : try_writes(rq, f))
 		rp->h.b |= MFS_GRANT_WRITES;
 	if (h && rp->h.b)
 		h->writes_renewed_ms = (uint64_t)clock_ms();

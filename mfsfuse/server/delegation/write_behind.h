@@ -13,7 +13,8 @@
 void behind_start(void);
 
 /*
- * Grants MFS_GRANT_WRITES for a file that the request has just created, if the client asks for it.
+ * Grants MFS_GRANT_WRITES and MFS_GRANT_MIRROR for a file that the request has just created, if the
+ * client asks for the former.
  */
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp);
 /* Grants or renews MFS_GRANT_WRITES after a write. */

@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
@@ -160,6 +161,8 @@ int op_write(struct request *rq, struct reply *rp)
 		return r;
 	rp->h.a = done;
 	behind_grant(rq, file.f, rp);
+	if (mirror_renew(rq, rp))
+		(void)request_put_attr(rq, file.f->fd, rp);
 	return FAIL_POINT("mfsfuse/server/written");
 }
 

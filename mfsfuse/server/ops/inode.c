@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
@@ -181,6 +182,7 @@ int op_getattr(struct request *rq, struct reply *rp)
 		behind_flush_others(rq, fd);
 		grant_attr(rq, fd, rp);
 	}
+	(void)mirror_renew(rq, rp);
 	r = inode_stat(fd, &a);
 	if (r < 0)
 		return r;
@@ -278,6 +280,7 @@ int op_setattr(struct request *rq, struct reply *rp)
 	if (fd < 0)
 		return fd;
 	behind_flush_others(rq, fd);
+	m.is_mirrored = mirror_renew(rq, rp);
 	r = request_become(rq);
 	if (r < 0)
 		return r;

@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/mappers.h"
 #include "mfsfuse/server/writers.h"
@@ -65,18 +66,6 @@ static int open_to_execute(int fd)
 		return -errno;
 	credentials_raise();
 	return reopen_fd(fd, O_RDONLY | O_NOCTTY);
-}
-
-static int put_described(struct request *rq, struct reply *rp, int dir, int fd, struct mfs_fh *ret)
-{
-	struct mfs_attr a;
-	int r = inode_describe(rq->s, dir, fd, false, &a);
-
-	if (r == 0) {
-		*ret = a.fh;
-		mfs_put_attr(&rp->out, &a);
-	}
-	return r;
 }
 
 /* ------------------------------------------------------------------ mapping checks */
@@ -181,6 +170,7 @@ int op_open(struct request *rq, struct reply *rp)
 		return r;
 	if (flags & O_TRUNC)
 		behind_flush_others(rq, node.fd);
+	m.is_mirrored = mirror_renew(rq, rp);
 	others = check_local_writers(rq, node.fd, flags);
 	r = request_become(rq);
 	if (r < 0)
@@ -308,17 +298,22 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 	_cleanup_writer_ struct writer *writer =
 		begin_writing(rq, fd, c->flags, c->has_local_writers, rp);
 	_cleanup_fd_ int owned = fd;
-	struct mfs_fh fh;
+	struct mfs_attr a, now;
 	int r;
 
 	if (c->existed)
 		recall_for_open(rq, fd, writer);
-	r = put_described(rq, rp, dir, fd, &fh);
+	r = inode_describe(rq->s, dir, fd, false, &a);
 	if (r < 0)
 		return r;
 	if (writer && !c->existed)
-		behind_grant_new(rq, &fh, fd, rp);
-	return served_file_add(rq->s, rq->h.file, &fh,
+		behind_grant_new(rq, &a.fh, fd, rp);
+	/* A local process may have changed the file before it was watched. */
+	if (rp->h.b & MFS_GRANT_MIRROR && (inode_stat(fd, &now) < 0 || now.size ||
+					   now.ctime != a.ctime || now.ctime_ns != a.ctime_ns))
+		rp->h.b &= ~(uint64_t)MFS_GRANT_MIRROR;
+	mfs_put_attr(&rp->out, &a);
+	return served_file_add(rq->s, rq->h.file, &a.fh,
 			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
 						  may_map(rq, rp), rp->h.b});
 }

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
@@ -79,6 +80,7 @@ static int recall_contents(struct err *e)
 	{
 		recall_all(h, NULL);
 	}
+	mirrors_recall(true);
 	mark = deleg.age;
 	pthread_mutex_unlock(&deleg.lock);
 	while (!deleg_barrier_is_done(mark)) {

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Runs random readers and writers on home and two clients, with every kind of I/O, against a model of the files.
 
-    model.py LAB-COMMAND SEED STEPS
+    model.py LAB-COMMAND SEED STEPS [TURN]
 
-One node acts at a time. Data that is read must equal the model at once. So must sizes and names, with two
-exceptions: clients learn of changes at home a moment later, and stat(2) at home does not wait for a client's writes.
+One node acts at a time, for about TURN steps. Data that is read must equal the model at once. So must sizes and
+names, with two exceptions: clients learn of changes at home a moment later, and stat(2) at home does not wait for
+a client's writes.
 """
 import os
 import random
@@ -28,8 +29,9 @@ class File:
 
 
 class Model:
-    def __init__(self, nodes, seed):
+    def __init__(self, nodes, seed, turn):
         self.nodes, self.home, self.r = nodes, nodes[0], random.Random(seed)
+        self.turn, self.actor = turn, nodes[1]
         self.files = {}
         self.open = []  # (node, descriptor, flags, file)
         self.history = []
@@ -82,6 +84,9 @@ class Model:
         if how == "truncate":
             file.data = file.data[:self.r.randrange(len(file.data) + 1)]
             self.do(node, "truncate", path, len(file.data))
+            self.home_changed |= node.home
+            if node.home and self.writers(file):  # the file's creator may read from its mirror
+                self.wait_for_sizes()
         elif how == "unlink":
             del self.files[name]
             self.do(node, "unlink", path)
@@ -115,7 +120,9 @@ class Model:
             self.expect(self.do(node, "read_by", path, way), file.data)
 
     def step(self):
-        node, name, dice = self.r.choice(self.nodes), self.r.choice(NAMES), self.r.random()
+        if self.r.randrange(self.turn) == 0:
+            self.actor = self.r.choice(self.nodes)
+        node, name, dice = self.actor, self.r.choice(NAMES), self.r.random()
         names = {n: id(f) for n, f in self.files.items()}
         if name not in self.files or (dice < 0.15 and len(self.open) < 4):
             self.open_file(node, name)
@@ -158,7 +165,7 @@ class Model:
 
 def main():
     lab, seed, steps = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
-    model = Model([Node(lab, n) for n in ("n1", "n2", "n3")], seed)
+    model = Model([Node(lab, n) for n in ("n1", "n2", "n3")], seed, int((sys.argv[4:] or [1])[0]))
     model.nodes[1].must("mkdir", "/m")
     for step in range(steps):
         if step % 100 == 99:
