@@ -310,14 +310,14 @@ static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *sp
 }
 
 /* True if a guest can build the container for the next such copy in advance. */
-static bool is_child_away(const struct copy *c, const Mosix__JobSpec *spec)
+static bool is_start_away(const struct copy *c, const Mosix__JobSpec *spec)
 {
-	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && spec->parent && !spec->network &&
-	       jobid_home(c->key.job) != c->d->config.self &&
-	       jobid_home(c->key.job) == jobid_home(spec->parent);
+	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && !spec->restore_file &&
+	       !spec->network && jobid_home(c->key.job) != c->d->config.self &&
+	       (!spec->parent || jobid_home(c->key.job) == jobid_home(spec->parent));
 }
 
-/* @trees holds only what all children of the family share. */
+/* @trees holds only what all children of a family share, or all other jobs of a user and home. */
 static int take_spare(struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAssign trees,
 		      int *ret_fd)
 {
@@ -325,10 +325,10 @@ static int take_spare(struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAs
 	Mosix__JobSpec mounts = job_spec_for_mounts(spec);
 
 	trees.has_job = true;
-	trees.job = spec->parent;
+	trees.job = spec->parent ? spec->parent : jobid_make(jobid_home(c->key.job), 0);
 	order.assign = &trees;
 	order.spec = &mounts;
-	return guest_pool_take(c->d, is_child_away(c, spec) ? &order : NULL, &c->process, ret_fd);
+	return guest_pool_take(c->d, is_start_away(c, spec) ? &order : NULL, &c->process, ret_fd);
 }
 
 static int assign_guest(struct copy *c, Mosix__GuestAssign m)

@@ -37,11 +37,11 @@
 #define BURST_SECONDS 0.5
 #define CALM_SECONDS 3.0
 #define BURST_MAX 66
-/* Only its home knows when a family ends, so its stock ends this long after its last start. */
-#define FAMILY_SECONDS TEST_NUMBER("daemon/family-seconds", 10)
-#define FAMILIES_MAX 16
+/* Nobody says that the last job has come, so a stock ends this long after its last start. */
+#define STOCK_SECONDS TEST_NUMBER("daemon/stock-seconds", 10)
+#define STOCKS_MAX 16
 
-/* The idle guests of one sort: plain ones, or those that have built a family's container. */
+/* The idle guests of one sort: plain ones, or those that have built the same container. */
 struct stock {
 	struct guest_pool *pool;
 	uint8_t *order; /* a packed GuestPrepare; NULL in the plain stock and in unused ones */
@@ -62,10 +62,10 @@ struct pool_slot {
 struct guest_pool {
 	struct mosixd *d;
 	struct pool_slot *slots;
-	unsigned int count;       /* number of slots: @burst_count, plus one for each family */
+	unsigned int count;       /* number of slots: @burst_count, plus one for each stock */
 	unsigned int burst_count; /* the most that one stock holds: 2 per CPU, plus 2 */
-	struct stock stocks[1 + FAMILIES_MAX]; /* the plain one first */
-	bool failing;                          /* the last refill failed, which has been logged */
+	struct stock stocks[1 + STOCKS_MAX]; /* the plain one first */
+	bool failing;                        /* the last refill failed, which has been logged */
 	struct ev_timer refill_timer;
 	int mountinfo_fd; /* /proc/self/mountinfo, polled for changes */
 };
@@ -129,7 +129,7 @@ static struct stock *find_neediest(struct guest_pool *s)
 	struct stock *neediest = NULL;
 	unsigned int fewest = BURST_MAX;
 
-	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++) {
+	for (struct stock *k = s->stocks; k <= &s->stocks[STOCKS_MAX]; k++) {
 		const unsigned int n = count_ready(k);
 
 		if (n < k->target_count && n < fewest) {
@@ -148,7 +148,7 @@ static struct pool_slot *find_empty_slot(struct guest_pool *s)
 	return NULL;
 }
 
-/* A guest exits when its connection closes, unless it waits for the files of a family's home. */
+/* A guest exits when its connection closes, unless it waits for the files of a job's home. */
 static void dismiss(struct pool_slot *t)
 {
 	if (t->fd >= 0 && t->stock->order)
@@ -248,7 +248,7 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct stock *k = w->data;
-	const ev_tstamp remaining = k->last_take + FAMILY_SECONDS - ev_now(loop);
+	const ev_tstamp remaining = k->last_take + STOCK_SECONDS - ev_now(loop);
 
 	k->target_count = 1;
 	dismiss_idle(k, 1);
@@ -281,7 +281,7 @@ static struct stock *find_stock(struct guest_pool *s, const Mosix__GuestPrepare 
 	if (!order || msg_pack(&order->base, &packed, &len) < 0 ||
 	    len > message_info(MOSIX__MSG_TYPE__MSG_GUEST_PREPARE)->max)
 		return s->stocks;
-	for (struct stock *k = &s->stocks[1]; k <= &s->stocks[FAMILIES_MAX]; k++) {
+	for (struct stock *k = &s->stocks[1]; k <= &s->stocks[STOCKS_MAX]; k++) {
 		if (!k->order)
 			unused = k;
 		else if (k->order_len == len && memcmp(k->order, packed, len) == 0)
@@ -328,7 +328,7 @@ static int make_slots(struct guest_pool *s)
 	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 
 	s->burst_count = cpus < 1 ? 4 : MIN((unsigned int)cpus * 2 + 2, BURST_MAX);
-	s->count = s->burst_count + FAMILIES_MAX;
+	s->count = s->burst_count + STOCKS_MAX;
 	s->slots = calloc(s->count, sizeof(*s->slots));
 	if (!s->slots)
 		return -ENOMEM;
@@ -352,7 +352,7 @@ int guest_pool_new(struct mosixd *d, struct err *e)
 	}
 	d->guest_pool = s;
 	s->d = d;
-	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++) {
+	for (struct stock *k = s->stocks; k <= &s->stocks[STOCKS_MAX]; k++) {
 		k->pool = s;
 		timer_init(&k->shrink_timer, on_calm, k);
 	}
@@ -372,7 +372,7 @@ void guest_pool_free(struct mosixd *d)
 	if (!s)
 		return;
 	ev_timer_stop(d->loop, &s->refill_timer);
-	for (struct stock *k = s->stocks; k <= &s->stocks[FAMILIES_MAX]; k++)
+	for (struct stock *k = s->stocks; k <= &s->stocks[STOCKS_MAX]; k++)
 		close_stock(k);
 	for (unsigned int i = 0; i < s->count; i++) {
 		ev_io_stop(d->loop, &s->slots[i].died);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks the containers that a node builds in advance for the children of a family.
+# Checks the containers that a node builds in advance for the children of a family, and for other jobs.
 # everyday: a child in a ready container is like any other; changes at home; other users; moves; the end of a stock
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
@@ -24,7 +24,7 @@ has_ready() { [ -n "$(ready)" ]; }
 # begin_family USER: starts a family that runs a child on n2 for each call of "child"
 begin_family() {
 	wait_for 20 fails has_ready
-	test_number daemon/family-seconds 600 n2
+	test_number daemon/stock-seconds 600 n2
 	lab sh n1 sh -ec "rm -rf $top; install -d -o $1 $top"
 	lab sh -u "$1" n1 sh -ec "cd $top; mkfifo orders; cp /bin/sh far"
 	lab sh -u "$1" n1 mosix-run --spread --on n2 --send far sh -c "cd $top
@@ -49,7 +49,7 @@ child_in_ready() {
 }
 
 end_family() {
-	test_number daemon/family-seconds 0 n2
+	test_number daemon/stock-seconds 0 n2
 	child :
 	order end
 	wait "$root"
@@ -99,6 +99,22 @@ is_for_one_family() {
 	wait_for 10 no_link_down
 }
 try "no other job gets a family's container, which ends with its daemon" is_for_one_family
+
+is_for_one_user() {
+	local held other namespace=(mosix-run -n n2 readlink /proc/self/ns/user)
+	wait_for 20 fails has_ready
+	test_number daemon/stock-seconds 600 n2
+	lab sh -u alice n1 "${namespace[@]}"
+	wait_for 10 has_ready
+	held=$(ready)
+	other=$(lab sh -u bob n1 "${namespace[@]}")
+	fails grep -xF "$other" <<<"$held"
+	other=$(lab sh -u alice n1 "${namespace[@]}")
+	grep -xF "$other" <<<"$held"
+	lab sh n2 systemctl restart mosixd
+	wait_for 10 no_link_down
+}
+try "an ordinary job leaves a container for the next one of its user alone" is_for_one_user
 
 # Its connection to a server at home pulls it there.
 moves() {
