@@ -161,9 +161,8 @@ int file_places_stat_at(int dir, const char *path, struct statx *ret)
 
 	if (statx(dir, path, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, mask, ret) < 0)
 		return -errno;
-	/* mosix-mfs invents attributes without times for a node's "/" until somebody asks for them.
-	 */
-	if (S_ISDIR(ret->stx_mode) && !ret->stx_ctime.tv_sec &&
+	/* mosix-mfs invents attributes without times for a node's "/" and for unborn files. */
+	if ((S_ISDIR(ret->stx_mode) || S_ISREG(ret->stx_mode)) && !ret->stx_ctime.tv_sec &&
 	    statx(dir, path, AT_STATX_FORCE_SYNC | AT_NO_AUTOMOUNT, mask, ret) < 0)
 		return -errno;
 	return 0;

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #include "common/net/message.h"
@@ -12,6 +13,9 @@
 
 /* Frames to handle in one go before other connections get their turn. */
 #define FRAMES_AT_ONCE 64
+/* The pauses between two calls of must_wait() grow by this much, up to 20 ms. */
+#define WAIT_SECONDS 0.0002
+#define WAITS_MAX 100u
 
 /* Schedules conn_on_io(), whether or not the socket is ready. */
 static void conn_kick(struct conn *c)
@@ -31,7 +35,7 @@ static void conn_update_watcher(struct conn *c)
 	bool kicked = ev_is_pending(&c->io);
 	int events = 0;
 
-	if ((want & POLLIN) && !(c->blocked_on && c->ready))
+	if ((want & POLLIN) && !(c->blocked_on && c->ready) && !c->waits)
 		events |= EV_READ;
 	if ((want & POLLOUT) && !ev_is_pending(&c->flush))
 		events |= EV_WRITE;
@@ -66,10 +70,12 @@ static void conn_destroy(struct conn *c)
 
 static int conn_deliver_frames(struct conn *c)
 {
+	const struct conn_ops *ops = c->ops;
 	struct chan_frame f;
 	int r;
 
-	for (int i = 0; i < FRAMES_AT_ONCE; i++) {
+	/* A new owner has not been asked whether the remaining frames must wait. */
+	for (int i = 0; i < FRAMES_AT_ONCE && (c->ops == ops || !c->ops->must_wait); i++) {
 		if (c->blocked_on)
 			return 0;
 		r = chan_next(c->chan, &f);
@@ -88,13 +94,26 @@ static void conn_on_rested(struct ev_loop *loop, struct ev_timer *w, int revents
 	conn_kick(w->data);
 }
 
+static bool conn_check_wait(struct conn *c)
+{
+	c->waits = c->ops->must_wait && c->ops->must_wait(c, !c->waits)
+			   ? MIN(c->waits + 1, WAITS_MAX)
+			   : 0;
+	if (c->waits)
+		timer_restart(c->loop, &c->rest, c->waits * WAIT_SECONDS, 0.);
+	return c->waits;
+}
+
 static int conn_run(struct conn *c)
 {
-	int r, broken;
+	int r, broken = 0;
 
 	if (c->error)
 		return c->error;
-	broken = chan_process(c->chan);
+	if (c->waits)
+		chan_write(c->chan);
+	else
+		broken = chan_process(c->chan);
 	if (!c->ready && chan_is_ready(c->chan)) {
 		c->ready = true;
 		if (c->ops->ready)
@@ -105,7 +124,7 @@ static int conn_run(struct conn *c)
 	if (broken < 0)
 		return broken;
 	/* The end of the stream is reported only after the last buffered frame. */
-	r = conn_deliver_frames(c);
+	r = conn_check_wait(c) ? 0 : conn_deliver_frames(c);
 	if (r < 0 || c->freed)
 		return r;
 	if (c->blocked && chan_queued(c->chan) < CONN_LOW_WATER)

@@ -36,6 +36,11 @@ struct conn_ops {
 	 * that error.
 	 */
 	int (*frame)(struct conn *c, struct chan_frame *f);
+	/*
+	 * Asks whether the frames that have been read must wait. Nothing more is read meanwhile,
+	 * and the question comes again without @has_read. May be NULL.
+	 */
+	bool (*must_wait)(struct conn *c, bool has_read);
 	/* Called when the connection has broken or ended (@error < 0). Must call conn_free(). */
 	void (*closed)(struct conn *c, int error);
 };
@@ -53,6 +58,7 @@ struct conn {
 	struct conn *blocked_next;
 	int error;          /* first send error; the loop reports it */
 	unsigned int depth; /* nested runs of its callbacks */
+	unsigned int waits; /* how often in a row must_wait() has said yes */
 	bool ready;
 	bool freed; /* conn_free() was called; it takes effect at depth 0 */
 };

@@ -76,7 +76,10 @@ struct copy {
 	uint8_t token[PREAMBLE_TOKEN];
 	bool has_token;                  /* waits for an image connection with @token */
 	Mosix__GuestExited *exit_report; /* set in GUEST_ENDED */
-	bool detached;                   /* no deputy waits for it */
+	struct change_log *log;          /* see change_logs.h; or NULL */
+	uint64_t log_mark;               /* for the frames that have been read from the guest */
+	bool log_is_behind; /* it had not reached that mark when they were let through */
+	bool detached;      /* no deputy waits for it */
 	uint32_t uid;
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	char name[64];

@@ -20,6 +20,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/stray_datagrams.h"
@@ -69,6 +70,7 @@ void copy_ended(struct copy *c, Mosix__GuestExited *exited)
 static Mosix__GuestExited *make_lost_report(struct copy *c)
 {
 	Mosix__GuestExited *x = malloc(sizeof(*x));
+	const char *why = copy_log_failure(c);
 
 	if (!x)
 		return NULL;
@@ -79,8 +81,10 @@ static Mosix__GuestExited *make_lost_report(struct copy *c)
 	x->lost = true;
 	x->has_never_ran = x->never_ran = !c->may_have_run;
 	x->cpu_usec = c->cpu_usec;
-	x->text = strdup(c->killed ? "The job was killed"
-				   : "The job's guest process ended unexpectedly");
+	if (!why)
+		why = c->killed ? "The job was killed"
+				: "The job's guest process ended unexpectedly";
+	x->text = strdup(why);
 	if (!x->text) {
 		free(x);
 		return NULL;

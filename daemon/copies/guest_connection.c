@@ -22,6 +22,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
@@ -204,6 +205,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 			f->type);
 		return -EPROTO;
 	}
+	if (copy_log_check_failed(c))
+		return 0;
 	if (f->type == MOSIX__MSG_TYPE__MSG_LINK)
 		return on_link(c, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_FAMILY_CLIENT)
@@ -259,7 +262,13 @@ static void on_guest_closed(struct conn *conn, int error)
 		copy_await_guest(c);
 }
 
+static bool guest_must_wait(struct conn *conn, bool has_read)
+{
+	return copy_log_must_wait(conn->owner, has_read);
+}
+
 static const struct conn_ops guest_ops = {
+	.must_wait = guest_must_wait,
 	.frame = on_guest_frame,
 	.closed = on_guest_closed,
 };
@@ -325,6 +334,15 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		return -EPERM;
 	}
 	set_process(c, &p);
+	/* The hello may tell of the job's end. The guest dials again; other jobs must not wait. */
+	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED && copy_log_must_wait(c, true)) {
+		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
+		copy_await_guest(c);
+		copies_check_all_known(c->d);
+		return -EAGAIN;
+	}
+	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED && copy_log_check_failed(c))
+		return dismiss_stranger(s);
 	conn_free(c->conn);
 	c->conn = s->conn;
 	c->conn->ops = &guest_ops;

@@ -4,6 +4,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/stray_datagrams.h"
@@ -24,6 +25,7 @@ static void on_sampled(struct mosixd *d)
 {
 	stray_datagrams_report(d);
 	mfs_notices_send(d);
+	copies_check_logs(d);
 	copies_log_usage(d);
 }
 

@@ -182,6 +182,15 @@ static int set_mount_points(ProtobufCBinaryData **ret, size_t *ret_count, struct
 	return 0;
 }
 
+/* Another of same_trees may be a shared disk, on which a job could overtake its log. */
+static bool allows_change_log(const struct conf *conf)
+{
+	for (uint32_t i = 0; i < conf->same_count; i++)
+		if (!system_trees_around(conf->same_trees[i]))
+			return false;
+	return conf->change_log;
+}
+
 static bool has_older_node(struct mosixd *d)
 {
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
@@ -263,6 +272,7 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 	s->has_home_names = s->home_names = user_names_are_needed();
 	/* An older node could not take a job that has these mounts. */
 	s->has_shares_run = s->shares_run = !has_older_node(c->d);
+	s->has_change_log = s->change_log = allows_change_log(&c->d->config.conf);
 	r = set_caller(c, s);
 	if (r == 0)
 		r = set_name(s);

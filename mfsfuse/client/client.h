@@ -155,8 +155,11 @@ struct peer {
 	bool deleg_supported;    /* the server supports delegations */
 	bool deleg_requested;    /* MFS_OP_DELEGATE is in flight */
 	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
-	uint64_t dir_changed_ms; /* when the last such change ended */
+	uint64_t dir_changed_ms; /* when the last one ended, or a lookup prolonged its burst */
 	struct write_window write_window;
+	unsigned int records; /* under way (log/records.h) */
+	size_t record_bytes;
+	pthread_cond_t record_ended;
 	struct mirrors mirrors;
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
@@ -232,6 +235,8 @@ bool peers_key(uint8_t ret[32]);
 void peer_send(struct peer *p, struct call *c);
 /* Asks the peer's thread to connect. */
 void peer_want(struct peer *p);
+/* While @on, no peer begins to connect. */
+void peers_hold_connections(bool on);
 /* Wakes the peer's thread. Other threads need the peer's lock. */
 void peer_kick(struct peer *p);
 /* Returns the time at which the call stops waiting for a connection; 0 while connected. */
@@ -249,6 +254,7 @@ struct inode {
 	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
 	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
 	atomic_bool has_loose_acl; /* see opening_limit_seconds() */
+	atomic_bool is_twin;       /* see inode_give_handle() */
 	struct unsynced unsynced;  /* our changes that a power cut may lose */
 
 	/* Protected by the lock of inodes.c. */
@@ -292,6 +298,7 @@ struct inode {
 	struct new_dir *new_dir;     /* set if we made this directory (new_directories.c) */
 	char *target;                /* of a symbolic link; never changes once it is set */
 	struct file *files;          /* those in the peer's table */
+	struct file *logged;         /* the file whose records are all of its changes; or NULL */
 	struct file *reader;         /* see sealed/readers.h; or NULL */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 
@@ -398,6 +405,14 @@ void inode_locks_over(struct inode *i, unsigned int locks);
 void inode_ref_kernel(struct inode *i);
 /* Returns the peer's "/", with references as in inode_learn(). */
 struct inode *inode_of_peer(struct peer *p);
+/* An unborn file (log/new_files.h) has such a handle, which names nothing at the server. */
+struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file);
+bool inode_handle_is_unborn(const struct mfs_fh *fh);
+/* Gives it its real one. Returns false if another inode has that too; this one then caches nothing.
+ */
+bool inode_give_handle(struct inode *i, const struct mfs_attr *a);
+/* Returns i->fh. Only its kind and mount can be read without this, if the file may be unborn. */
+struct mfs_fh inode_handle(const struct inode *i);
 /* Returns the attributes as last seen. */
 struct mfs_attr inode_attr(struct inode *i);
 bool inode_is_dir(const struct inode *i);
@@ -427,15 +442,27 @@ void inodes_sweep(void);
 
 /* ------------------------------------------------------------------ open files */
 
+enum file_role {
+	FILE_OF_KERNEL,
+	/* The kernel knows none of these three (sealed/implied_files.h). */
+	FILE_READER,      /* stands for all programs that have the inode open */
+	FILE_WRITER,      /* serves a burst of writes */
+	FILE_DESCRIPTION, /* holds the locks of one open file description */
+	/* The kernel holds one pin of such a file, which ends with its last (log/new_files.h). */
+	FILE_LOGGED,
+	FILE_LOGGED_CLOSED, /* only in its record: the kernel has released it */
+};
+
 struct file {
 	uint64_t id; /* also its number at the server */
 	struct inode *inode;
 	struct peer *peer;
 	int flags;
 	uint32_t uid, gid; /* who opened it; used for the kernel's own requests */
-	uint64_t job;      /* only until it is in the record */
+	uint64_t job;      /* as in its record, unless it was restored */
 	bool dir;
-	uint8_t role;               /* enum file_role in sealed/implied_files.h */
+	uint8_t role;               /* enum file_role */
+	struct job_log *log;        /* a counted reference, or NULL */
 	atomic_uint pins;           /* threads and calls that use a file with a role */
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
 	struct file_rec *rec;       /* its record in the saved state */
@@ -456,6 +483,8 @@ struct file {
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */
 	int64_t check_ms;                /* when to check whether a reader is still needed */
 	bool closing;                    /* implied_close_if() has it in its list */
+	bool is_unborn;                  /* see log/new_files.h */
+	uint64_t logged_size;            /* valid while it is inode->logged */
 	bool was_missed;                 /* the last check found no user */
 	struct file *next_closing;
 	struct file *prev, *next; /* in inode->files */
@@ -473,6 +502,9 @@ bool file_add(struct file *f, struct inode *i);
 bool file_list(struct file *f);
 /* Ends a file of that table, also at the server if it is open there. */
 void file_close(struct file *f);
+/* Drops a pin and clears *@f, unless that is NULL. Call it with no lock held. */
+void file_unpinp(struct file **f);
+#define _cleanup_pin_ _cleanup_(file_unpinp)
 /* Writes the file's record to the saved state. Returns false if there is no room. */
 bool file_record(struct file *f, struct inode *i);
 /* Convert between a file and the handle that the kernel uses for it. */
@@ -512,18 +544,22 @@ struct call {
 	/* The peer's session_count when it was first sent; 0 if an earlier process sent it. */
 	uint64_t first_session;
 	bool in_calls, sent_once, queued, no_reply;
-	bool busy;             /* a thread is submitting or finishing it: others leave it alone */
-	bool parked;           /* in the table, but unsent until call_unpark() */
-	bool awaits_abandoned; /* unsent for now: see lock_must_wait() */
-	bool must_arrive;      /* send it even if the caller stops waiting */
-	bool is_undo;          /* undoes a lock whose caller stopped waiting */
-	bool waits_for_lock;   /* any signal interrupts it */
-	bool changes_locks;    /* takes or releases locks */
+	bool busy;           /* a thread is submitting or finishing it: others leave it alone */
+	bool parked;         /* in the table, but unsent until call_unpark() */
+	bool awaits_turn;    /* unsent for now: see lock_must_wait() and records_admit() */
+	bool must_arrive;    /* send it even if the caller stops waiting */
+	bool is_undo;        /* undoes a lock whose caller stopped waiting */
+	bool waits_for_lock; /* any signal interrupts it */
+	bool changes_locks;  /* takes or releases locks */
 	bool interrupted;
 	bool stale_retried; /* ESTALE is final */
 	uint64_t start;     /* milliseconds */
 	fuse_req_t req;     /* NULL: no kernel request waits (any more) */
 	pid_t pid;
+	uint64_t job;        /* for a call without a pid: the job that has opened its file */
+	struct job_log *log; /* that it is a record of, or must follow; a counted reference */
+	uint64_t log_mark;
+	fuse_req_t *early_req; /* see record_send() */
 	call_fn *done;
 
 	/* Context for done(). call_free() releases the references. */
@@ -616,6 +652,8 @@ bool call_is_abandoned(const struct call *c);
  * because the server carries out concurrent requests in any order. Needs the peer's lock.
  */
 bool lock_must_wait(const struct peer *p, const struct call *c); /* ops/lock.c */
+/* Sends the calls whose turn has come. Needs the peer's lock. */
+void calls_send_waiting(struct peer *p);
 /* Ends a call that has left the peer's table. Called by the peers' threads and the watchdog. */
 void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len);
 /* Removes a call from the peer's table. Needs the peer's lock. */

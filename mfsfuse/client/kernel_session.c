@@ -28,6 +28,7 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/log/job_logs.h"
 #include "mfsfuse/client/open_requests.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/saved_copies.h"
@@ -360,6 +361,7 @@ static int start_afresh(struct err *e)
 {
 	const int r = sealed_start(DAEMON_EPOLL_FD);
 
+	job_logs_take_over();
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 

@@ -238,7 +238,7 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	LOCK_SCOPE(&s->lock);
 	HASH_DEL(s->in_flight, rq);
-	if (op_must_run_once(rq->h.op)) {
+	if (op_must_run_once(rq->h.op) || rq->h.flags & MFS_FLAG_RECORD) {
 		struct cached_reply *slot =
 			&s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS];
 

@@ -218,6 +218,8 @@ enum mfs_grant {
 	 * Only the reply that creates a file begins this grant; see MFS_FLAG_MIRRORED.
 	 */
 	MFS_GRANT_MIRROR = 4096,
+	MFS_GRANT_RECORDS =
+		8192, /* CREATE, with MFS_GRANT_WRITES: records are unlikely to fail here */
 };
 
 enum mfs_recall {
@@ -236,13 +238,19 @@ enum mfs_flag {
 	/* OPEN: a small file's whole contents may follow its attributes in the reply. */
 	MFS_FLAG_FIRST_BYTES = 4,
 	MFS_FLAG_WANTS_WRITES = 8, /* CREATE, WRITE: asks for MFS_GRANT_WRITES */
-	MFS_FLAG_BEHIND = 16,      /* WRITE: later requests for the same mount must wait for it */
+	MFS_FLAG_BEHIND = 16,      /* later requests for the same mount must wait for it */
 	/* With RESENT: only this session has been sent the request, so it knows whether it ran. */
 	MFS_FLAG_SAME_SESSION = 32,
 	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
 	/* OPEN, GETATTR, SETATTR, WRITE: asks to renew MFS_GRANT_MIRROR, which comes with
 	   attributes. */
 	MFS_FLAG_MIRRORED = 128,
+	/*
+	 * CREATE, WRITE or SETATTR, with MFS_FLAG_BEHIND: a record of a job's log
+	 * (doc/change-log.md). In a resent CREATE, c is the size that later records may have given
+	 * the file. With an err of 0, the log has failed.
+	 */
+	MFS_FLAG_RECORD = 256,
 };
 
 enum mfs_fh_kind {
@@ -268,7 +276,7 @@ struct mfs_hdr {
 	uint16_t op;
 	uint16_t flags;
 	uint64_t xid;
-	uint32_t err; /* replies: 0 or a positive errno */
+	uint32_t err; /* replies: 0 or a positive errno; records: the job's number at this node */
 	uint32_t uid; /* requests: the calling user */
 	uint32_t gid;
 	uint32_t umask;

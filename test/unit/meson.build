@@ -5,6 +5,7 @@ unit_tests = {
   'common_array': [[], [dep_common]],
   'common_child': [[], [dep_common]],
   'common_launch': [[], [dep_common]],
+  'common_change_log': [[], [dep_common]],
   'common_number': [[], [dep_common]],
   'common_pack': [[], [dep_common]],
   'common_sock_diag': [[], [dep_common]],

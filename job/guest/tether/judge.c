@@ -204,6 +204,8 @@ static void judge_unix_connect(struct trial *t)
 		memcpy(s->name, name, s->name_len);
 		if (needs_home(t, false))
 			pull(t, "%s to the unix socket @%s", verb(t), name + 1);
+	} else {
+		t->verdict->reaches_nobody = true;
 	}
 }
 
@@ -240,7 +242,7 @@ static void judge_socket_call(struct trial *t)
 	char protocol[32];
 
 	if (t->call->number == SYS_listen) {
-		if (*find_protocol(t, protocol))
+		if (!t->copy->spec->user_placed && *find_protocol(t, protocol))
 			pull(t, "listens for clients");
 	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
 		return;
@@ -252,6 +254,8 @@ static void judge_socket_call(struct trial *t)
 		judge_unix_connect(t);
 	} else if (t->address.any.sa_family == AF_UNIX && !t->copy->spec->user_placed) {
 		pull(t, "binds to the unix socket %s%s", *name ? "" : "@", name + !*name);
+	} else {
+		t->verdict->reaches_nobody = t->address.any.sa_family == AF_NETLINK;
 	}
 }
 

@@ -25,8 +25,10 @@ struct verdict {
 		VERDICT_GROUP,  /* a kill() for the group that the job shares with its deputy */
 		VERDICT_LEADS,  /* the first process leaves that group, and so must the deputy */
 		VERDICT_CALL,   /* one of deputy_calls.h, which needs no judge */
+		VERDICT_LOG,    /* it goes on when home has applied the job's log of changes */
 	} kind;
-	bool is_datagram; /* a sendto() with an IP or unix address */
+	bool is_datagram;    /* a sendto() with an IP or unix address */
+	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };

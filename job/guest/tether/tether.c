@@ -19,6 +19,7 @@
 #include <linux/seccomp.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "common/change_log/file.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
@@ -35,6 +36,7 @@
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
+#define LOG_SECONDS 0.002  /* between two looks at the log of changes */
 #define ASK_SECONDS 0.5    /* between two requests to home for one call */
 #define ERESTARTNOINTR 513 /* the kernel's: restart the call, whatever the handlers' flags */
 /* How long the result of a signal waits for an interrupted kill() to start again. */
@@ -77,6 +79,8 @@ struct tether {
 	size_t call_count;
 	uint64_t last_serial;
 	ev_timer tick;
+	struct change_log *log; /* of the job (doc/change-log.md), or NULL */
+	ev_timer log_tick;
 
 	struct inspector judge;
 	struct shared_input input;
@@ -138,8 +142,32 @@ static bool answer(struct tether *t, struct call *c, int64_t result, uint32_t fl
 	return taken;
 }
 
+/* Returns true while home still lacks some of the log. */
+static bool close_log(struct tether *t)
+{
+	if (!t->log)
+		return false;
+	t->log->is_open = false;
+	return !change_log_has_reached(t->log, change_log_mark(t->log));
+}
+
+/* Nobody holds back what passes a socket. */
+static bool may_bypass_log(const struct call *c)
+{
+	const int n = c->what.number;
+
+	return !c->verdict.reaches_nobody &&
+	       (n == SYS_connect || n == SYS_bind || n == SYS_listen || n == SYS_sendto);
+}
+
 static void let_go_on(struct tether *t, struct call *c)
 {
+	if (may_bypass_log(c) && close_log(t)) {
+		c->is_judged = true;
+		c->verdict.kind = VERDICT_LOG;
+		ev_timer_again(event_loop, &t->log_tick);
+		return;
+	}
 	t->datagrams.count += c->verdict.is_datagram;
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
@@ -416,6 +444,11 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 
 bool tether_lets_go(struct tether *t, struct err *why)
 {
+	if (close_log(t)) {
+		err_set(why, 0,
+			"its new files have not reached its home yet; try again in a moment");
+		return false;
+	}
 	if (t->errand.state == ERRAND_NONE)
 		return true;
 	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
@@ -466,6 +499,17 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		if (!is_waiting(c))
 			forget(t, c);
 	advance(t);
+}
+
+static void on_log_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct tether *t = w->data;
+	struct call *c, *next;
+
+	ev_timer_stop(loop, w);
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (c->verdict.kind == VERDICT_LOG)
+			let_go_on(t, c);
 }
 
 static void close_listener(struct tether *t, int listener)
@@ -575,6 +619,15 @@ void tether_listen(void *tether, int fd)
 	close(fd);
 }
 
+void tether_open_log(struct tether *t)
+{
+	if (t->log || t->copy->gen != 1 || job_copy_is_at_home(t->copy))
+		return;
+	t->log = change_log_map(t->copy->job);
+	if (t->log)
+		t->log->is_open = true;
+}
+
 int tether_take_over(struct tether *t)
 {
 	struct received last;
@@ -618,6 +671,7 @@ struct tether *tether_new(const struct job_copy *copy, struct daemon_connection 
 	t->judge = (struct inspector){.copy = copy, .arg = t};
 	t->input = (struct shared_input){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
-	t->tick.data = t;
+	ev_timer_init(&t->log_tick, on_log_tick, 0, LOG_SECONDS);
+	t->tick.data = t->log_tick.data = t;
 	return t;
 }

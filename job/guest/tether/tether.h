@@ -24,6 +24,8 @@ void tether_set_relayed(struct tether *t, bool is_relayed);
 const struct sock_fprog *tether_filter(struct tether *t);
 /* Takes the listener of such a filter. @tether is a struct tether. */
 void tether_listen(void *tether, int fd);
+/* Opens the log of changes of a job that has started with a listener, until it uses a socket. */
+void tether_open_log(struct tether *t);
 
 /* Asks once for a move home, for a wait that the filter does not see. */
 void tether_pull(const struct tether *t, const char *why);

@@ -107,10 +107,13 @@ static void carry_out(struct invalidation *inv)
 
 static void invalidation_done(struct invalidation *inv)
 {
+	/* For a directory, the answer must not wait for a record that waits for a recall itself. */
+	static const struct mfs_fh on_no_mount = {.kind = MFS_FH_EMPTY};
 	struct peer *p = inv->peer;
 
 	if (inv->number)
-		acknowledge_recall(p, &inv->inode->fh, inv->number);
+		acknowledge_recall(p, inode_is_dir(inv->inode) ? &on_no_mount : &inv->inode->fh,
+				   inv->number);
 	if (inv->deleg_lost) {
 		pthread_mutex_lock(&p->lock);
 		assert(p->pending_invalidations);
@@ -252,7 +255,8 @@ void deleg_take_over(void)
 
 bool deleg_is_current(const struct inode *i, uint64_t age)
 {
-	return i->peer->deleg_on && age >= i->peer->deleg_min_age && age >= i->last_recall;
+	return i->peer->deleg_on && age >= i->peer->deleg_min_age && age >= i->last_recall &&
+	       !i->is_twin;
 }
 
 bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)

@@ -186,7 +186,7 @@ static bool take_result(struct mirror *m, struct call *c, const struct mfs_attr 
 	m->attr = *a;
 	if (c->h.op == MFS_OP_WRITE)
 		inode_note(c->inode, a);
-	else
+	else if (!m->changes) /* else it is a record, which leaves the size alone */
 		(void)resize(m, a->size);
 	return m->changes || !m->has_contents || m->len == a->size;
 }

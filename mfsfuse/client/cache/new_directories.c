@@ -53,8 +53,12 @@ bool new_dir_lacks(struct inode *dir, const char *name, uint32_t uid)
 
 	LOCK_SCOPE(&p->lock);
 	m = dir->new_dir;
-	return m && m->generation == p->deleg_generation && m->uid == uid &&
-	       (uint64_t)clock_ms() <= p->dir_changed_ms + BUSY_MS && !nameset_has(&m->names, name);
+	if (!m || m->generation != p->deleg_generation || m->uid != uid ||
+	    (uint64_t)clock_ms() > p->dir_changed_ms + BUSY_MS || nameset_has(&m->names, name))
+		return false;
+	/* git looks for all its files before it creates the first. */
+	p->dir_changed_ms = (uint64_t)clock_ms();
+	return true;
 }
 
 void new_dir_free(struct inode *dir)

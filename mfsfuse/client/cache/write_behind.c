@@ -19,6 +19,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/log/new_files.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */
 #define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
@@ -31,10 +32,7 @@
 #define WINDOW_BYTES_MAX ((size_t)8 << 20)
 #define WINDOW_COUNT (STATE_WRITES_MAX / 2)
 
-static atomic_uint_fast64_t last_id;
-
-/* Needs the peer's lock. */
-static bool has_write_grant(const struct file *f)
+bool behind_is_granted(const struct file *f)
 {
 	const struct write_grant *grant = &f->inode->write_grant;
 
@@ -114,6 +112,19 @@ bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 	return known || err;
 }
 
+struct write_rec *behind_save(const struct call *c)
+{
+	struct write_rec *rec = state_take(STATE_WRITES);
+
+	if (!rec)
+		return NULL;
+	memcpy(rec->frame, c->msg, c->len);
+	rec->inode = c->inode->id;
+	atomic_signal_fence(memory_order_release);
+	rec->id = call_next_xid();
+	return rec;
+}
+
 /* Needs the peer's lock. */
 static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
 {
@@ -137,16 +148,12 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	struct call *c = call_find(p, xid);
 	struct write_rec *rec;
 
-	if (!c || !c->req || !has_write_grant(c->file) || w->count == WINDOW_COUNT ||
-	    w->bytes + c->size > MAX(w->bytes_max, WINDOW_BYTES_MIN))
+	if (!c || !c->req || c->awaits_turn || !behind_is_granted(c->file) ||
+	    w->count == WINDOW_COUNT || w->bytes + c->size > MAX(w->bytes_max, WINDOW_BYTES_MIN))
 		return NULL;
-	rec = state_take(STATE_WRITES);
+	rec = behind_save(c);
 	if (!rec)
 		return NULL;
-	memcpy(rec->frame, c->msg, c->len);
-	rec->inode = c->inode->id;
-	atomic_signal_fence(memory_order_release);
-	rec->id = ++last_id;
 	enter_window(c, rec, c->file);
 	mirror_write_is_ordered(c);
 	c->file->wrote_ms = (uint64_t)clock_ms();
@@ -162,7 +169,7 @@ static bool choose_flags(struct call *c, int flags)
 
 	pthread_mutex_lock(&c->peer->lock);
 	burst = (uint64_t)clock_ms() <= c->file->wrote_ms + burst_ms;
-	granted = has_write_grant(c->file);
+	granted = behind_is_granted(c->file);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (burst || granted)
 		behind_ask(c, flags);
@@ -231,10 +238,10 @@ void behind_written(struct call *c, struct result *r)
 	f = file_find(p, c->h.file);
 	if (f)
 		update_write_grant(f, r);
-	if (f && c->req)
+	if (f && (c->req || c->h.flags & MFS_FLAG_RECORD))
 		f->wrote_ms = (uint64_t)clock_ms();
 	adapt_window(&p->write_window, c);
-	if (c->rec)
+	if (c->rec && !(c->h.flags & MFS_FLAG_RECORD))
 		leave_window(c, f, err);
 	pthread_mutex_unlock(&p->lock);
 	if (c->parked_xid)
@@ -304,6 +311,11 @@ static void restore_write(struct write_rec *rec)
 	c->sent_once = true;
 	c->size = h.len;
 	pack_raw(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
+	if (h.flags & MFS_FLAG_RECORD) {
+		c->rec = rec;
+		new_file_restore_record(c);
+		return;
+	}
 	pthread_mutex_lock(&c->peer->lock);
 	enter_window(c, rec, file_find(c->peer, h.file));
 	pthread_mutex_unlock(&c->peer->lock);
@@ -327,7 +339,6 @@ void behind_restore(void)
 			list[count++] = rec;
 	}
 	qsort(list, count, sizeof(*list), compare_ids);
-	last_id = count ? list[count - 1]->id : 0;
 	for (size_t n = 0; n < count; n++)
 		restore_write(list[n]);
 }

@@ -17,6 +17,7 @@ struct call;
 struct file;
 struct fuse_req;
 struct result;
+struct write_rec;
 
 /* An inode's write grant. The peer's lock protects it. */
 struct write_grant {
@@ -45,6 +46,10 @@ void behind_take(struct file *f, const struct result *r);
 bool behind_intercept(struct fuse_req *req, struct file *f, size_t size);
 /* Sends a WRITE, and answers it at once if the grant allows that. */
 void behind_write(struct call *c, int flags, void (*done)(struct call *c, struct result *r));
+/* True if the file has the grant. Needs the peer's lock. */
+bool behind_is_granted(const struct file *f);
+/* Copies the call into the saved state, under a rising number. Returns NULL if that is full. */
+struct write_rec *behind_save(const struct call *c);
 /* Updates grant and window. Call it at the end of every WRITE. */
 void behind_written(struct call *c, struct result *r);
 
@@ -58,7 +63,7 @@ int behind_error(struct file *f);
 int behind_take_error(struct file *f);
 void behind_close(struct file *f);
 
-/* Resends the writes that an earlier process answered early. Call it after restoring the files. */
+/* Resends the calls that an earlier process answered early. Call it after restoring the files. */
 void behind_restore(void);
 
 #endif

@@ -11,6 +11,7 @@
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/log/new_files.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
@@ -96,7 +97,7 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	pack_raw(&c->out, buf, size);
 	if (uses_page_cache(fi))
 		local_call(c, done_write);
-	else
+	else if (!new_file_write(c, fi->flags, done_write))
 		behind_write(c, fi->flags, done_write);
 }
 

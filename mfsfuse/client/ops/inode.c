@@ -17,6 +17,7 @@
 #include "mfsfuse/client/cache/new_directories.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/log/new_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/sealed/opening.h"
 
@@ -421,6 +422,7 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 	const struct file *f = file_of(fi);
+	struct mfs_setattr s;
 	struct call *c;
 
 	if (!i || !i->peer) {
@@ -436,18 +438,20 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		c->h.file = f->id;
 	if (to_set & FUSE_SET_ATTR_SIZE)
 		inode_changed(i);
-	mfs_put_setattr(&c->out, &(struct mfs_setattr){
-					 .valid = setattr_mask(to_set),
-					 .mode = st->st_mode,
-					 .uid = st->st_uid,
-					 .gid = st->st_gid,
-					 .size = (uint64_t)st->st_size,
-					 .atime = st->st_atim.tv_sec,
-					 .mtime = st->st_mtim.tv_sec,
-					 .atime_ns = (uint32_t)st->st_atim.tv_nsec,
-					 .mtime_ns = (uint32_t)st->st_mtim.tv_nsec,
-				 });
-	call_send(c, done_attr);
+	s = (struct mfs_setattr){
+		.valid = setattr_mask(to_set),
+		.mode = st->st_mode,
+		.uid = st->st_uid,
+		.gid = st->st_gid,
+		.size = (uint64_t)st->st_size,
+		.atime = st->st_atim.tv_sec,
+		.mtime = st->st_mtim.tv_sec,
+		.atime_ns = (uint32_t)st->st_atim.tv_nsec,
+		.mtime_ns = (uint32_t)st->st_mtim.tv_nsec,
+	};
+	mfs_put_setattr(&c->out, &s);
+	if (!new_file_setattr(c, &s))
+		call_send(c, done_attr);
 }
 
 /* ------------------------------------------------------------------ the rest */
@@ -477,8 +481,9 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 /* Repeats a call about a deleted inode for its directory or, if that is gone too, for "/". */
 static bool ask_again_above(struct call *c)
 {
+	const struct mfs_fh own = inode_handle(c->inode);
 	_cleanup_inode_ struct inode *dir =
-		mfs_fh_equal(&c->h.node, &c->inode->fh) ? inode_parent(c->inode) : NULL;
+		mfs_fh_equal(&c->h.node, &own) ? inode_parent(c->inode) : NULL;
 	struct call *again = c->h.node.kind == MFS_FH_ROOT ? NULL : call_again(c);
 
 	if (!again)

@@ -128,8 +128,7 @@ bool lock_must_wait(const struct peer *p, const struct call *c)
 	for (other = p->calls; other; other = other->hh.next) {
 		if (other == c)
 			older = false;
-		else if (!other->req && (older || !other->awaits_abandoned) &&
-			 are_same_locks(other, c))
+		else if (!other->req && (older || !other->awaits_turn) && are_same_locks(other, c))
 			return true;
 	}
 	return false;

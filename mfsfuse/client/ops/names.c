@@ -111,7 +111,7 @@ void client_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *
 		return;
 	inode_ref(i);
 	c->inode2 = i;
-	c->h.node = i->fh;
+	c->h.node = inode_handle(i);
 	c->h.file = file_hint(i);
 	mfs_put_fh(&c->out, &dir->fh);
 	mfs_put_string(&c->out, name, strlen(name));

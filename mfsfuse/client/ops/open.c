@@ -19,6 +19,8 @@
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/log/job_logs.h"
+#include "mfsfuse/client/log/new_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 
@@ -123,7 +125,8 @@ static struct file *file_by_handle(uint64_t handle)
 	const uint32_t number = (uint32_t)handle;
 	const struct file_rec *rec = number ? state_at(STATE_FILES, number - 1) : NULL;
 
-	if (!rec || rec->released || !rec->id || (uint32_t)(rec->id >> 1) != handle >> 32)
+	if (!rec || rec->released || rec->role == FILE_LOGGED_CLOSED || !rec->id ||
+	    (uint32_t)(rec->id >> 1) != handle >> 32)
 		return NULL;
 	return rec->file;
 }
@@ -168,7 +171,7 @@ static void done_release(struct call *c, struct result *r)
 	state_put(STATE_FILES, rec);
 }
 
-static void send_release(struct peer *p, struct file_rec *rec)
+static void send_release(struct peer *p, struct file_rec *rec, bool may_unlock)
 {
 	struct call *c = release_call(p, rec->id);
 
@@ -176,6 +179,7 @@ static void send_release(struct peer *p, struct file_rec *rec)
 		state_put(STATE_FILES, rec);
 		return;
 	}
+	c->job = may_unlock ? rec->job : 0;
 	c->off = state_number(STATE_FILES, rec);
 	call_send(c, done_release);
 }
@@ -193,6 +197,8 @@ void file_free(struct file *f, bool at_server)
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
 		DL_DELETE(f->inode->files, f);
+		if (f->inode->logged == f)
+			f->inode->logged = NULL;
 		lock_table_free(f);
 		if (at_server && f->rec && f->rec->flock)
 			f->inode->flocks_closing++;
@@ -202,10 +208,12 @@ void file_free(struct file *f, bool at_server)
 		file_release_number(f->peer, f->id);
 	} else if (at_server) {
 		f->rec->released = true;
-		send_release(f->peer, f->rec);
+		send_release(f->peer, f->rec,
+			     f->inode->was_locked || f->inode->locks || f->rec->flock);
 	} else {
 		state_put(STATE_FILES, f->rec);
 	}
+	job_log_putp(&f->log);
 	inode_put(f->inode);
 	free(f);
 }
@@ -214,6 +222,15 @@ void file_close(struct file *f)
 {
 	if (!local_release(f))
 		file_free(f, true);
+}
+
+void file_unpinp(struct file **pinned)
+{
+	struct file *f = steal_ptr(*pinned);
+	const bool is_counted = f && f->role == FILE_LOGGED;
+
+	if (f && --f->pins == 0 && is_counted)
+		file_close(f);
 }
 
 uint64_t file_hint(struct inode *i)
@@ -359,8 +376,10 @@ static void done_create(struct call *c, struct result *r)
 	inode_update(i, &a, true);
 	attr_cache_opened(c->file, &a, 0);
 	behind_take(c->file, r);
-	if (!known)
+	if (!known) {
 		mirror_take(c, r, i, &a);
+		new_file_created(c, r);
+	}
 	e.ino = i->id;
 	e.attr_timeout = known ? 0.0 : deleg_attr(i, NULL);
 	attr_to_stat(&a, &e.attr);
@@ -443,7 +462,7 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 {
 	struct call *c;
 
-	if (denied_answer(req, parent))
+	if (new_file_create_again(req, parent, fi) || denied_answer(req, parent))
 		return;
 	if (strlen(name) > MFS_NAME_MAX) {
 		fuse_reply_err(req, ENAMETOOLONG);
@@ -455,7 +474,8 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 	c->h.b = mode;
 	pack_raw(&c->out, name, strlen(name));
 	behind_ask(c, fi->flags);
-	call_send(c, done_create);
+	if (!new_file_create(c))
+		call_send(c, done_create);
 }
 
 void client_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi)
@@ -503,6 +523,8 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (!f)
 		maps_close_plain(ino, fi);
+	else if (f->role == FILE_LOGGED)
+		new_file_release(f);
 	else
 		file_close(f);
 	fuse_reply_err(req, 0);
@@ -535,7 +557,9 @@ static int restore_file(void *data)
 	f->uid = rec->uid;
 	f->gid = rec->gid;
 	f->dir = rec->dir;
-	f->role = rec->role;
+	f->role = rec->role == FILE_LOGGED_CLOSED ? FILE_LOGGED : rec->role;
+	f->pins = f->role == FILE_LOGGED;
+	f->is_unborn = inode_handle_is_unborn(&i->fh);
 	f->local = rec->local;
 	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
 	f->rec = rec;
@@ -555,7 +579,7 @@ static int restore_released(void *data)
 	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
 
 	if (p)
-		send_release(p, rec);
+		send_release(p, rec, true);
 	return 0;
 }
 
@@ -565,8 +589,12 @@ int files_restore(void)
 	const int r = state_each(STATE_FILES, restore_file);
 
 	state_each(STATE_LOCKS, lock_table_restore);
+	peers_hold_connections(true);
 	behind_restore();
+	job_logs_take_over();
 	state_each(STATE_FILES, restore_released);
+	new_files_sweep();
+	peers_hold_connections(false);
 	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
 		LOCK_SCOPE(&p->lock);
 		if (p->files)

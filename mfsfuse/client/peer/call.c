@@ -14,6 +14,7 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/log/records.h"
 
 /* Our own calls have odd xids; calls for the kernel use its request numbers, which are even. */
 static atomic_uint_fast64_t last_xid;
@@ -62,7 +63,8 @@ struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_
 
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
 {
-	struct call *c = call_new_internal(i->peer, op, &i->fh, room);
+	const struct mfs_fh fh = inode_handle(i);
+	struct call *c = call_new_internal(i->peer, op, &fh, room);
 
 	if (!c) {
 		if (req)
@@ -98,6 +100,7 @@ void call_set_file(struct call *c, struct file *f)
 	}
 	/* The kernel's own write-back has no caller: act as the user who opened the file. */
 	if (c->pid == 0) {
+		c->job = f->rec->job;
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
 	}
@@ -159,8 +162,8 @@ struct call *call_again(struct call *c)
 
 void call_free(struct call *c)
 {
-	if (c->pinned)
-		c->pinned->pins--;
+	file_unpinp(&c->pinned);
+	job_log_putp(&c->log);
 	inode_put(c->inode);
 	inode_put(c->inode2);
 	free(c->name);
@@ -187,8 +190,8 @@ static bool table_add(struct peer *p, struct call *c)
 /* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
-	c->awaits_abandoned = lock_must_wait(p, c);
-	if (!c->awaits_abandoned)
+	c->awaits_turn = lock_must_wait(p, c) || !records_admit(c);
+	if (!c->awaits_turn)
 		peer_send(p, c);
 	else if (!p->stream)
 		peer_want(p);
@@ -234,6 +237,7 @@ void call_send(struct call *c, call_fn *done)
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	mirror_call_begins(c);
+	records_call_begins(c);
 	submit_call(c);
 }
 
@@ -307,13 +311,12 @@ bool call_is_abandoned(const struct call *c)
 	return !c->req && (c->must_arrive || (c->changes_locks && c->sent_once));
 }
 
-/* Sends the calls that were waiting for another call about the same locks. */
-static void send_waiting_locks(struct peer *p)
+void calls_send_waiting(struct peer *p)
 {
 	struct call *c, *next;
 
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->awaits_abandoned)
+		if (c->awaits_turn)
 			send_in_turn(p, c);
 	}
 }
@@ -325,7 +328,7 @@ static void retire_call(struct call *c)
 	if (c->changes_locks) {
 		pthread_mutex_lock(&p->lock);
 		call_remove(c);
-		send_waiting_locks(p);
+		calls_send_waiting(p);
 		pthread_mutex_unlock(&p->lock);
 	}
 	call_free(c);
@@ -346,6 +349,7 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	if (!err)
 		unsynced_note(c);
 	c->done(c, &r);
+	records_call_ends(c, &r);
 	retire_call(c);
 }
 

@@ -24,6 +24,7 @@
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
+#include "mfsfuse/client/log/records.h"
 #include "mfsfuse/client/peer/connect.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -53,6 +54,8 @@ struct receiver {
 	uint64_t used_ms;                /* when a call, file or watch last needed the connection */
 	int unsent;                      /* bytes in TCP's send queue at the last check */
 };
+
+static atomic_bool connections_are_held;
 
 /* ------------------------------------------------------------------ sending */
 
@@ -152,7 +155,7 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 
 	pthread_mutex_lock(&p->lock);
 	c = call_find(p, rx->h.xid);
-	if (c && (c->queued || c->busy || c->parked || c->awaits_abandoned))
+	if (c && (c->queued || c->busy || c->parked || c->awaits_turn))
 		c = NULL; /* not sent yet, so this is not its reply */
 	/* A lock call stays in the table, so that others wait until any undo is sent. */
 	if (c && c->changes_locks)
@@ -344,6 +347,7 @@ static void mark_resent(struct call *c)
 	c->h.flags |= MFS_FLAG_RESENT | MFS_FLAG_SAME_SESSION;
 	if (c->first_session != c->peer->session_count)
 		c->h.flags &= (uint16_t)~MFS_FLAG_SAME_SESSION;
+	record_prepare_resend(c);
 	mfs_hdr_pack(&c->h, c->msg);
 }
 
@@ -358,7 +362,7 @@ static void connection_up(struct peer *p, struct stream *s)
 	p->broken = false;
 	p->connect_failed = false;
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->busy || c->parked || c->awaits_abandoned)
+		if (c->busy || c->parked || c->awaits_turn)
 			continue;
 		c->sent = 0;
 		if (c->sent_once)
@@ -432,6 +436,11 @@ uint64_t peer_deadline(const struct peer *p, const struct call *c)
 	return c->start + patience;
 }
 
+void peers_hold_connections(bool on)
+{
+	connections_are_held = on;
+}
+
 static void wait_wanted(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);
@@ -465,6 +474,8 @@ static void *peer_thread(void *arg)
 		struct stream *s;
 
 		wait_wanted(p);
+		while (connections_are_held)
+			usleep(1000);
 		if (!body)
 			body = malloc(MFS_BODY_MAX);
 		r = body ? peer_connect(p, &s) : -ENOMEM;

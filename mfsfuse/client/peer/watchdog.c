@@ -19,6 +19,7 @@
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/lock_notices.h"
+#include "mfsfuse/client/log/records.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define TICK_MS 100
@@ -72,7 +73,7 @@ static bool handle_interrupt(struct peer *p, struct call *c)
 	 * The kernel closes the file as soon as it has an answer. That must not overtake a lock
 	 * call in flight, or the server would keep the lock of a dead process.
 	 */
-	if (!p->stream || c->parked || c->awaits_abandoned)
+	if (!p->stream || c->parked || c->awaits_turn)
 		return c->waits_for_lock || was_killed(c->pid);
 	/* Cancel at each tick: the server ignores a CANCEL that overtakes the call. */
 	if (c->waits_for_lock)
@@ -158,6 +159,8 @@ static void check_call(struct peer *p, struct call *c, uint64_t now, struct ende
 	}
 	if (c->interrupted && c->req && handle_interrupt(p, c))
 		err = EINTR;
+	else if (records_refuse(c))
+		err = EIO;
 	else if (deadline && deadline <= now && !usage_is_at_home(c->pid, p->number))
 		err = EHOSTUNREACH;
 	if (err && e->count < BATCH)
@@ -175,6 +178,8 @@ static void check_peer(struct peer *p)
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->calls, c, next)
 		check_call(p, c, now, &e);
+	if (p->stream)
+		calls_send_waiting(p);
 	pthread_mutex_unlock(&p->lock);
 	for (unsigned int i = 0; i < e.count; i++) {
 		if (e.list[i].call)

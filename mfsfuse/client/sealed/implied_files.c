@@ -70,9 +70,3 @@ bool implied_close_if(enum file_role role, file_test *test, void *arg)
 	}
 	return is_left;
 }
-
-void file_unpinp(struct file **f)
-{
-	if (*f)
-		(*f)->pins--;
-}

@@ -11,14 +11,6 @@
 
 #include "mfsfuse/client/client.h"
 
-/* The value of file_rec.role. */
-enum file_role {
-	FILE_OF_KERNEL,
-	FILE_READER,      /* stands for all programs that have the inode open; see readers.h */
-	FILE_WRITER,      /* serves a burst of writes */
-	FILE_DESCRIPTION, /* holds the locks of one open file description; see descriptions.h */
-};
-
 /* Adds a file for the caller of @req, or for root if that is NULL. */
 struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_role role);
 
@@ -32,8 +24,5 @@ struct file *implied_find(struct inode *i, enum file_role role, file_test *test,
  * file in that role is left.
  */
 bool implied_close_if(enum file_role role, file_test *test, void *arg);
-
-void file_unpinp(struct file **f);
-#define _cleanup_pin_ _cleanup_(file_unpinp)
 
 #endif

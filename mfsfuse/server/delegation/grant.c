@@ -9,8 +9,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include <linux/fs.h>
 
 #include "common/clock.h"
 #include "common/fd.h"
@@ -190,16 +192,18 @@ bool grant_listed(const struct request *rq, const char *name)
 
 /* ------------------------------------------------------------------ directories */
 
+/* Also false if it ignores case, because a client could then not tell which names it has. */
 static bool is_empty_directory(int dir)
 {
 	_cleanup_fd_ int fd = reopen_fd(dir, O_RDONLY | O_DIRECTORY);
 	_Alignas(struct dirent64) char buf[1024];
 	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
 	unsigned int count = 0;
+	int flags = 0;
 
 	for (ssize_t at = 0; at < n; count++)
 		at += ((const struct dirent64 *)(const void *)(buf + at))->d_reclen;
-	return count == 2;
+	return count == 2 && (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 || !(flags & FS_CASEFOLD_FL));
 }
 
 /*

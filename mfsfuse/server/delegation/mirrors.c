@@ -80,8 +80,8 @@ static bool mark_gate(int fd, unsigned int how)
 
 bool mirror_prepare(const struct request *rq, const struct mfs_fh *fh, int fd)
 {
-	return request_has_feature(rq, MFS_FEATURE_MIRROR) && fh->kind == MFS_FH_HANDLE &&
-	       mark_gate(fd, FAN_MARK_ADD);
+	return request_has_feature(rq, MFS_FEATURE_MIRROR) && !(rq->h.flags & MFS_FLAG_RECORD) &&
+	       fh->kind == MFS_FH_HANDLE && mark_gate(fd, FAN_MARK_ADD);
 }
 
 static void grant_period(struct hold *h, struct reply *rp)

@@ -18,6 +18,7 @@
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/mappers.h"
+#include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/writers.h"
 
 /* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
@@ -277,6 +278,24 @@ static bool was_made(const struct request *rq, int dir, const char *name)
 	       S_ISREG(st.st_mode) && st.st_size == 0 && st.st_uid == rq->h.uid;
 }
 
+/*
+ * Opens the file of a record that may have run. So may later ones, which have filled the file or
+ * made it read-only. Its owner could undo the latter anyway.
+ */
+static int open_recorded(struct creation *c, int dir, const char *name)
+{
+	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	struct stat st;
+
+	if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid != c->rq->h.uid ||
+	    (uint64_t)st.st_size > c->rq->h.c)
+		return -EEXIST;
+	c->existed = true;
+	mutation_end(&c->m);
+	credentials_raise();
+	return reopen_fd(fd, (c->flags & ~O_TRUNC) | O_NONBLOCK);
+}
+
 static int create_or_open(struct creation *c, int dir, const char *name)
 {
 	const struct request *rq = c->rq;
@@ -287,6 +306,9 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 		return fd;
 	if (errno != EEXIST)
 		return -errno;
+	/* Later requests wait for a record, so it must not wait for a lease on somebody's file. */
+	if (rq->h.flags & MFS_FLAG_RECORD)
+		return rq->may_have_run ? open_recorded(c, dir, name) : -EEXIST;
 	if (rq->h.a & O_EXCL && !was_made(rq, dir, name))
 		return -EEXIST;
 	return open_existing(c, dir, name);
@@ -312,6 +334,8 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 	if (rp->h.b & MFS_GRANT_MIRROR && (inode_stat(fd, &now) < 0 || now.size ||
 					   now.ctime != a.ctime || now.ctime_ns != a.ctime_ns))
 		rp->h.b &= ~(uint64_t)MFS_GRANT_MIRROR;
+	if (rp->h.b & MFS_GRANT_WRITES && a.fh.kind == MFS_FH_HANDLE && records_have_room(rq, fd))
+		rp->h.b |= MFS_GRANT_RECORDS;
 	mfs_put_attr(&rp->out, &a);
 	return served_file_add(rq->s, rq->h.file, &a.fh,
 			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
@@ -327,19 +351,26 @@ int op_create(struct request *rq, struct reply *rp)
 {
 	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = open_flags(rq->h.a)};
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	const bool is_record = rq->h.flags & MFS_FLAG_RECORD;
 	char name[MFS_NAME_MAX + 1];
 	int fd, r;
 
+	/* The reply to its first run has left the cache. */
+	if (is_record && served_file_get(rq->s, rq->h.file, &file.f) == 0)
+		return request_put_attr(&(struct request){.h.node = file.f->node}, file.f->fd, rp);
 	r = request_name(rq, name);
 	if (r == 0)
 		r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, &dir);
 	if (r < 0)
 		return r;
-	mutation_dir(&c.m, dir.fd);
+	/* No kernel can retry a record. */
+	if (!is_record)
+		mutation_dir(&c.m, dir.fd);
 	grant_name(rq, dir.fd, name, rp);
 	r = request_become(rq);
 	if (r == 0)
-		r = mutation_begin(&c.m, rq, false);
+		r = mutation_begin(&c.m, rq, is_record);
 	if (r < 0)
 		return r;
 	umask((mode_t)(rq->h.umask & 0777));

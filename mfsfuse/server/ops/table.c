@@ -8,6 +8,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
+#include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/server.h"
 
 enum {
@@ -123,7 +124,10 @@ int request_run(struct request *rq, struct reply *rp)
 	credentials_raise();
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)
+		r = record_check(rq);
+	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
+	record_note(rq, rp, r);
 	if (r == 0)
 		count_bytes(rq, rp);
 	if (r == -ESTALE)

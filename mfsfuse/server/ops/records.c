@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps records from failing, and refuses those after a failure; see records.h. */
+#include "mfsfuse/server/ops/records.h"
+
+#include <errno.h>
+#include <sys/quota.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/fail_point.h"
+#include "common/scope_lock.h"
+
+#define FREE_KIB_MIN (256u << 10)
+#define FREE_INODES_MIN 4096u
+
+static bool is_far_below(uint64_t used, uint64_t margin, uint64_t soft, uint64_t hard)
+{
+	return (!soft || used + margin <= soft) && (!hard || used + margin <= hard);
+}
+
+static bool has_quota_room(int fd, int type, uint32_t id)
+{
+	struct dqblk q;
+
+	if (syscall(SYS_quotactl_fd, fd, QCMD((unsigned int)Q_GETQUOTA, (unsigned int)type), id,
+		    &q) < 0)
+		return true; /* there is no such quota */
+	return is_far_below(q.dqb_curspace >> 10, FREE_KIB_MIN, q.dqb_bsoftlimit,
+			    q.dqb_bhardlimit) &&
+	       is_far_below(q.dqb_curinodes, FREE_INODES_MIN, q.dqb_isoftlimit, q.dqb_ihardlimit);
+}
+
+/* statvfs() covers the quota of a project. */
+bool records_have_room(const struct request *rq, int fd)
+{
+	struct statvfs v;
+	struct stat st;
+
+	return fstatvfs(fd, &v) == 0 && (!v.f_files || v.f_favail >= FREE_INODES_MIN) &&
+	       fstat(fd, &st) == 0 && st.st_uid == rq->h.uid &&
+	       has_quota_room(fd, USRQUOTA, st.st_uid) && has_quota_room(fd, GRPQUOTA, st.st_gid);
+}
+
+static bool has_failed(const struct request *rq)
+{
+	LOCK_SCOPE(&rq->s->lock);
+	for (size_t i = 0; i < ARRAY_SIZE(rq->s->failed_jobs); i++)
+		if (rq->s->failed_jobs[i] == rq->h.err)
+			return true;
+	return false;
+}
+
+int record_check(const struct request *rq)
+{
+	if (!(rq->h.flags & MFS_FLAG_RECORD))
+		return 0;
+	return !rq->h.err || has_failed(rq) ? -ECANCELED : FAIL_POINT("mfs/apply");
+}
+
+void record_note(const struct request *rq, const struct reply *rp, int result)
+{
+	struct session *s = rq->s;
+
+	if (!(rq->h.flags & MFS_FLAG_RECORD) || result == -ECANCELED ||
+	    (result == 0 && (rq->h.op != MFS_OP_WRITE || rp->h.a == rq->h.len)))
+		return;
+	LOCK_SCOPE(&s->lock);
+	s->failed_jobs[s->failed_jobs_next++ % ARRAY_SIZE(s->failed_jobs)] = rq->h.err;
+}

@@ -1,0 +1,211 @@
+#!/bin/bash
+# Checks the log of changes, with which a job away from home goes on before its new files have arrived there.
+# everyday: nobody hears from the job before home has its files; refused records; crashes and a cut link
+# time limit: 600 s
+# threads: yes
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+work=$job_base/work/j
+on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail /tmp/sign{,.ckpt}; lab sh n1 umount /mfs 2>/dev/null'
+on_exit "lab sh n1 sh -c 'sed -i /^change_log/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
+lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
+test_number mfs/busy-ms 60000 n2
+test_number mfs/streak-ms 60000 n2
+test_number mfs/writes-idle-ms 60000 n1
+relayed_output
+
+at_home() { lab sh -u alice n1 env -C "$work" bash -ec "$1"; }
+has_stage() { lab sh n2 pgrep -x "$1"; }
+resume_log() { lab sh n1 sh -c 'rm -f /run/mosix-fail/mfs.apply*'; }
+crash() { kill_listed "$1" pgrep -x "$2"; }
+go() { lab sh n2 pkill -USR1 -x ready; }
+
+# begin BEFORE AFTER [OPTION...]: starts the job "j" on n2, and waits for its stage "ready". After "go" it makes five
+# files, reaches the stage "ahead", and runs the Python code AFTER. A stage is its process's name, which no log holds up.
+begin() {
+	resume_log
+	lab sh n1 sh -c 'pkill -KILL -u alice; true'
+	wait_for 20 fails lab sh n2 pgrep -u alice
+	job_dir j
+	lab push n1 - "$work/job.py" <<-PY
+		import fcntl, os, signal, socket, time
+		def stage(name): os.write(comm, name.encode())
+		def make(n):
+		    fd = os.open(f"{n}", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o400, dir_fd=new)
+		    os.write(fd, b"%d " % n); os.fchmod(fd, 0o444); os.utime(fd, (n, n)); os.close(fd)
+		comm = os.open("/proc/self/comm", os.O_WRONLY)
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+		$1
+		os.mkdir("new"); new = os.open("new", os.O_PATH)
+		for n in range(10, 30): make(n)
+		os.mkdir("drained"); stage("ready"); signal.sigwait([signal.SIGUSR1])
+		for n in range(30, 35): make(n)
+		stage("ahead")
+		$2
+	PY
+	job_start j -n n2 "${@:3}" -- 'python3 -u job.py'
+	wait_for 20 has_stage ready
+}
+run_ahead() { test_number mfs/apply pause n1 && go && wait_for 20 has_stage ahead && fails at_home 'test -e new/30'; }
+assert_files() { assert_eq "$(at_home 'cat new/*; stat -c "%Y %a" new/*' | xargs)" "$(echo {10..34} {10..34}\ 444)"; }
+
+# ---------------------------------------------------------------- the promise
+
+held() { # BEFORE AFTER SIGN...: the command SIGN succeeds once somebody has heard from the job
+	begin "$1" "$2"
+	run_ahead
+	sleep 0.5 # nothing shows that a sign is being held
+	fails "${@:3}"
+	resume_log
+	wait_for 20 "${@:3}"
+	assert_files
+}
+stay='; time.sleep(99)'
+try "the job runs ahead of home, but its output waits" held '' "print('sign')$stay" at_home 'test -s out'
+try "... so does a file on another disk" held 'f = open("/tmp/sign", "ab", 0)' "f.write(b'x')$stay" at_home 'test -s /tmp/sign'
+try "... a file on a third node" held 'd = os.open("/mfs/3/tmp", 0)' "os.mkdir('sign', dir_fd=d)$stay" lab sh n3 test -e /tmp/sign
+try "... a signal" held '' "os.kill(os.getppid(), signal.SIGSTOP)$stay" lab sh n1 pgrep -u alice -r T
+try "... a socket" held '' "s = socket.socket(); s.bind(('', 4711)); stage('bound')$stay" has_stage bound
+lock='f = os.open("/tmp/sign", os.O_RDWR | os.O_CREAT); fcntl.flock(f, fcntl.LOCK_EX); os.close(os.dup(f))'
+try "... an unlock" held "$lock" "fcntl.flock(f, fcntl.LOCK_UN)$stay" at_home 'flock -n /tmp/sign true'
+try "... the close of a locked file" held "$lock" "os.close(f)$stay" at_home 'flock -n /tmp/sign true'
+try "... and fsync" held 'f = open("/tmp/sign")' "os.fsync(f); stage('synced')$stay" has_stage synced
+
+exits() { # [COMMAND]
+	begin '' 'stage("ready"); signal.sigwait([signal.SIGUSR1]); os._exit(0)'
+	test_number mfs/apply pause n1
+	go
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.apply.reached
+	wait_for 20 go
+	wait_for 20 fails has_stage 'ready|ahead'
+	eval "${1:-}"
+	sleep 0.5
+	fails job_ended j
+	resume_log
+	job_wait j 30
+	assert_files
+}
+try "its exit status waits" exits
+try "... also through a restart of mosixd" exits 'lab sh n2 systemctl restart mosixd; wait_for 10 no_link_down'
+
+moves() {
+	needs_moves
+	begin '' 'f = os.open("open", os.O_WRONLY | os.O_CREAT, dir_fd=new); stage("ready"); signal.sigwait([signal.SIGUSR1])
+os.write(f, b"late"); os.rename("new/open", "open")'
+	test_number mfs/apply pause n1
+	go
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.apply.reached
+	lab sh n1 mosixctl migrate "$(job_id j)" n3 &
+	sleep 0.5
+	assert_eq "$(job_field j node)" 2
+	resume_log
+	wait $!
+	lab sh n3 pkill -USR1 -x ready
+	job_wait j 20
+	assert_files
+	assert_eq "$(at_home 'cat open')" late
+}
+try "a move waits, and takes a new open file along" moves
+
+no_checkpoint() {
+	begin '' 'time.sleep(999)'
+	run_ahead
+	lab sh -u alice n1 mosixctl checkpoint "$(job_id j)" /tmp/sign.ckpt >"$test_tmp/output" 2>&1 &
+	sleep 3 # the guest gives up, but its answer waits like all others
+	fails at_home 'test -e /tmp/sign.ckpt'
+	resume_log
+	wait $! || grep 'have not reached its home' "$test_tmp/output"
+}
+try "so does a checkpoint" no_checkpoint
+
+own_view() {
+	begin '' 'for n in range(40, 90):
+    f = os.open(f"{n}", os.O_WRONLY | os.O_CREAT, 0o666, dir_fd=new); os.write(f, b"text"); path = f"/proc/self/fd/{f}"
+    [lambda: os.ftruncate(f, 2), lambda: os.link(f"new/{n}", f"link{n}"), lambda: open(path, "a").write("more"), int][n % 4]()
+    os.utime(f); os.lseek(f, 0, os.SEEK_END); os.write(f, b"."); s = os.fstat(f); os.close(f)
+    print(s.st_ino % 2**48, s.st_size, s.st_nlink, "%d.%09d" % divmod(s.st_mtime_ns, 10**9), open(f"new/{n}").read())'
+	go
+	job_wait j 20
+	at_home 'for n in {40..89}; do echo $(stat -c "%i %s %h %.9Y" new/$n) $(cat new/$n); done | diff - out'
+	assert_eq "$(at_home 'cat new/4[0-3]')" te.text.textmore.text.
+}
+try "the job sees home's inode numbers and times" own_view
+
+without_log() { # BEFORE [OPTION...]
+	begin "$1" '' "${@:2}"
+	test_number mfs/apply error n1
+	go
+	job_wait j 20
+	assert_files
+}
+switched_off() {
+	lab sh n1 sh -c 'printf "\n[files]\nchange_log = no\n" >>/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	without_log ''
+	lab sh n1 sh -c 'sed -i /^change_log/d /etc/mosix/mosixd.conf; systemctl reload mosixd'
+}
+try "a job has no log after it has used a socket" without_log 'socket.socket().connect_ex(("10.77.0.1", 9))'
+try "... without the tether" without_log '' --no-tether
+try "... or with change_log = no" switched_off
+
+# ---------------------------------------------------------------- failures
+
+refused() { # AFTER [COMMAND]
+	begin 'open("good", "w").write("good")' "$1"
+	run_ahead
+	at_home 'echo theirs >new/31'
+	eval "${2:-}"
+	resume_log
+	wait_for 30 job_ended j
+	assert_match "$(at_home 'cat rc err')" '^[1-9].*could not create 31 \(File exists\)'
+	assert_eq "$(at_home 'cat out good new/3?')" 'good30 theirs'
+	wait_for 20 fails lab sh n2 pgrep -u alice
+}
+try "a refused record fails the job, and nothing later happens" refused 'print("done"); os.rename("new/30", "good")'
+try "... also if the job is silent" refused 'time.sleep(999)'
+try "... or if the server has crashed in between" refused 'print("done")' 'crash n1 mosix-mfsd'
+
+survives() { # COMMAND
+	needs_repeats
+	begin '' 'os.stat("new/34"); print(len(os.listdir("new")))'
+	run_ahead
+	eval "$1"
+	resume_log
+	job_wait j 40
+	assert_files
+	assert_eq "$(at_home 'cat out')" 25
+	wait_for 20 fails lab sh n1 sh -c "ls -l /proc/\$(pgrep -x mosix-mfsd)/fd | grep $work/new/"
+}
+try "the log survives a crash of mosix-mfs" survives 'crash n2 mosix-mfs'
+try "... of mosix-mfsd" survives 'crash n1 mosix-mfsd'
+try "... of both, after home has applied it and a cut link has lost the replies" survives \
+	'lab net n2 cut; resume_log; wait_for 20 assert_files; crash n1 mosix-mfsd; crash n2 mosix-mfs; lab net n2 heal'
+try "... and a frozen mosix-mfs" survives \
+	'lab sh n2 pkill -STOP -x mosix-mfs; resume_log; wait_for 20 assert_files; lab sh n2 pkill -CONT -x mosix-mfs'
+
+dies_at() { # FAIL-POINT
+	needs_repeats
+	begin '' ''
+	test_number "$1" kill n2
+	go
+	job_wait j 40
+	fails lab sh n2 test -e "/run/mosix-fail/${1/\//.}"
+	assert_files
+}
+for point in unborn record settle; do try "mosix-mfs dies at mfs/$point" dies_at mfs/$point; done
+
+unpacks() { # [NODE PROGRAM]
+	job_dir j
+	at_home 'tar -C /usr -cf all.tar include; mkdir there'
+	job_start j -n n2 -- 'sh -c "tar -C there -xpf all.tar; sleep 0.5"'
+	[ $# = 0 ] || { needs_repeats && wait_for 20 at_home '[ $(find there | wc -l) -gt 200 ]' && crash "$@"; }
+	job_wait j 60
+	assert_eq "$(at_home 'cat err; tar -C there -df all.tar | grep -v "[UG]id differs"; diff -r --no-dereference {/usr,there}/include')" ''
+}
+lab sh n2 rm /run/mosix-fail/mfs.{busy,streak}-ms
+try "tar unpacks /usr/include" unpacks
+try "... while mosix-mfsd crashes" unpacks n1 mosix-mfsd
+try "... while mosix-mfs crashes" unpacks n2 mosix-mfs
