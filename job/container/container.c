@@ -277,6 +277,7 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 				"this node's exports restrict the job's home, but its mosix-mfs "
 				"does not offer %s, which applies them; run 'mosixctl check'",
 				mfs);
+		r = mount_origins_add(&c->origins, mfs, NULL);
 		strcpy(mfs, CONF_MFS_MOUNT);
 	}
 	for (size_t i = 0; r >= 0 && t->mfs[i]; i++)
@@ -340,10 +341,12 @@ static void copy_resolver(const char *run)
 		_cleanup_free_ char *text = NULL, *from = NULL, *to = NULL;
 		size_t len;
 
-		if (path_join(&from, "/run", names[i]) < 0 || path_join(&to, run, names[i]) < 0 ||
-		    file_read_at(AT_FDCWD, from, 1u << 16, &text, &len) < 0)
+		if (path_join(&from, "/run", names[i]) < 0 || path_join(&to, run, names[i]) < 0)
 			continue;
-		(void)write_file(to, text, len);
+		if (file_read_at(AT_FDCWD, from, 1u << 16, &text, &len) < 0)
+			(void)unlink(to);
+		else
+			(void)write_file(to, text, len);
 	}
 }
 

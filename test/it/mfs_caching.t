@@ -474,15 +474,16 @@ for change in 'echo new 1<>file' 'chmod 600 file' 'ln file other' 'perl -e "trun
 	try "... and after its close: $change" closed_file "$change"
 done
 
-reader_passes() {
+each_node_up rm -f /run/mosix-fail/mfs.mirror-ms
+
+is_marked() { lab sh n1 sh -c "cat /proc/\$(pgrep -x mosix-mfsd)/fdinfo/* | grep \"^fanotify ino:\$(printf %x \$(stat -c %i $home/file)) \""; }
+mirror_ends() {
 	fresh
 	away 'echo text >file'
-	wait_for 10 fails lab sh n1 sh -c "ls -l /proc/\$(pgrep -x mosix-mfsd)/fd | grep $home/file"
-	assert_eq "$(at_home 'cat file')" text
-	assert_requests_at_most 0 'cat file' read getxattr recalled
+	is_marked
+	wait_for 20 fails is_marked
 }
-try "a reader at home recalls nothing" reader_passes
-each_node_up rm -f /run/mosix-fail/mfs.mirror-ms
+try "the server stops watching a file that its client leaves alone" mirror_ends
 
 # ---------------------------------------------------------------- all together
 

@@ -151,6 +151,7 @@ void mirror_call_begins(struct call *c)
 		return;
 	LOCK_SCOPE(&c->peer->lock);
 	m = valid_mirror(c->inode);
+	c->mirror_version = m ? m->version : 0;
 	if (!m || effect == UNKNOWN_CHANGE || (effect == CHANGES && m->unordered)) {
 		mirror_free(c->inode);
 		return;
@@ -215,7 +216,10 @@ static bool follow_call(struct call *c, struct result r)
 /* Any other answer brings new attributes, or makes the kernel drop its own. */
 void mirror_call_ends(struct call *c, const struct result *r)
 {
-	if (c->mirror_version && !follow_call(c, *r) && (c->h.op == MFS_OP_OPEN || r->err))
+	const bool was_abandoned = !c->req && !c->rec;
+
+	if (c->mirror_version &&
+	    ((!follow_call(c, *r) && c->h.op == MFS_OP_OPEN) || r->err || was_abandoned))
 		fuse_lowlevel_notify_inval_inode(peer_session(c->peer), c->inode->id, -1, 0);
 }
 

@@ -169,11 +169,13 @@ void done_attr(struct call *c, struct result *r)
 		return;
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
-	else if (valid || !S_ISREG(a.mode))
+	else if (!valid && S_ISREG(a.mode))
+		reply_shifted(c->req, c->inode, &a);
+	else if (c->h.op == MFS_OP_SETATTR) /* Linux 6.12 may apply this answer after a recall */
+		reply_attr(c->req, &a, 0.0);
+	else
 		reply_attr(c->req, &a,
 			   opening_limit_seconds(c->inode, deleg_attr_seconds(c, r, c->inode, &a)));
-	else
-		reply_shifted(c->req, c->inode, &a);
 }
 
 /* ------------------------------------------------------------------ lookup */

@@ -381,7 +381,6 @@ static void done_create(struct call *c, struct result *r)
 		new_file_created(c, r);
 	}
 	e.ino = i->id;
-	e.attr_timeout = known ? 0.0 : deleg_attr(i, NULL);
 	attr_to_stat(&a, &e.attr);
 	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
 	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)

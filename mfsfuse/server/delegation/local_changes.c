@@ -220,7 +220,6 @@ void deleg_start(void)
 	deleg.files_max = server.pins_max / 8 < 50000 ? server.pins_max / 8 : 50000;
 	lease_start();
 	behind_start();
-	mirrors_start();
 	r = open_event_sources();
 	if (r == 0)
 		r = thread_start(watch_thread, NULL, 0);

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The server's side of MFS_GRANT_MIRROR. A client that has created a file knows all that it has
- * done to it, so those changes cause no recall. Any other change does, and a gate holds local
- * writers until then. The grant ends without a message when the client has left the file alone for
- * a while.
+ * done to it, so those changes cause no recall. Any other change does, and so does a local open().
+ * The grant ends without a message when the client has left the file alone for a while.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_MIRRORS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_MIRRORS_H
 
 #include "mfsfuse/server/delegation/object.h"
 
-void mirrors_start(void);
 /*
  * Renews the session's grant for the request's file, if it has one. Returns true if the reply now
  * carries it; the attributes for that reply must be read afterwards.
@@ -19,10 +17,9 @@ bool mirror_renew(const struct request *rq, struct reply *rp);
 
 /* The rest needs deleg.lock. */
 
-/* Closes the gate of a new file. Do that before checking that nobody else has the file open. */
-bool mirror_prepare(const struct request *rq, const struct mfs_fh *fh, int fd);
-/* Completes that with the grant. Without a hold, it opens the gate again. */
-void mirror_begin(struct hold *h, int fd, struct reply *rp);
+/* Adds the grant to the write grant @h of a new file, whose gate then stays until both have ended.
+ */
+void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp);
 void mirror_end(struct hold *h);
 /* True if the hold has a mirror, and no grant that its client's own writes would make wrong. */
 bool mirror_is_only_grant(const struct hold *h);

@@ -92,6 +92,7 @@ struct deleg {
 	unsigned int files, files_max; /* objects with a descriptor */
 	struct hold *expiring;         /* holds with stat_until, the earliest first */
 	struct hold *writing;          /* holds with MFS_GRANT_WRITES */
+	bool has_local_waiters;        /* a hold has got has_local_waiter since mirrors_recall() */
 	struct recall *recalls;
 	struct mutation *mutations;
 };

@@ -27,13 +27,13 @@
 #define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)
 #define RETRY_GRANT_MS 1000u /* before retrying a refused grant */
 
-/* Returns the hold with the file's write grant, or NULL. The caller holds deleg.lock. */
-static struct hold *find_write_hold(const struct object_key *key)
+/* Returns the hold with the file's write grant or mirror, or NULL. The caller holds deleg.lock. */
+static struct hold *find_gated_hold(const struct object_key *key)
 {
 	const struct object *o = object_find(key);
 	struct hold *h = o ? o->holds : NULL;
 
-	while (h && !h->writes)
+	while (h && !h->writes && !h->mirror_until)
 		h = h->next;
 	return h;
 }
@@ -41,15 +41,15 @@ static struct hold *find_write_hold(const struct object_key *key)
 /* ------------------------------------------------------------------ local processes */
 
 /*
- * Asks the watch thread to recall the write grant, because a gate's threads lack the server's
+ * Asks the watch thread to recall that hold, because a gate's threads lack the server's
  * descriptors. Returns false if there is no such grant. The caller holds deleg.lock.
  */
 static bool request_write_recall(const struct object_key *key)
 {
-	struct hold *h = find_write_hold(key);
+	struct hold *h = find_gated_hold(key);
 
 	if (h && !h->has_local_waiter) {
-		h->has_local_waiter = true;
+		h->has_local_waiter = deleg.has_local_waiters = true;
 		kill(getpid(), WRITE_GRANT_SIGNAL);
 	}
 	return h;
@@ -84,7 +84,7 @@ static bool behind_decide(const struct gate_event *event)
 	LOCK_SCOPE(&deleg.lock);
 	while (request_write_recall(&key))
 		pthread_cond_wait(&deleg.cond, &deleg.lock);
-	behind_ungate(event->fd);
+	fanotify_mark(event->gate->fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, event->fd, NULL);
 	return true;
 }
 
@@ -100,9 +100,18 @@ void behind_start(void)
 	gate_start(&gate);
 }
 
+void behind_ungate_locked(int fd)
+{
+	struct object_key key;
+
+	if (object_key(fd, &key) < 0 || !find_gated_hold(&key))
+		fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, AT_FDCWD, fd_path(fd).s);
+}
+
 void behind_ungate(int fd)
 {
-	fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+	LOCK_SCOPE(&deleg.lock);
+	behind_ungate_locked(fd);
 }
 
 /* ------------------------------------------------------------------ other clients */
@@ -123,8 +132,8 @@ bool behind_flush_others(const struct request *rq, int fd)
 		return false;
 	(void)mutation_begin(&m, rq, false);
 	pthread_mutex_lock(&deleg.lock);
-	h = find_write_hold(&key);
-	foreign = h && h->s != rq->s;
+	h = find_gated_hold(&key);
+	foreign = h && h->writes && h->s != rq->s;
 	if (foreign)
 		recall_all(h, &m);
 	pthread_mutex_unlock(&deleg.lock);
@@ -167,7 +176,7 @@ static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *
 	else if (!h)
 		h = hold_new(rq->s, fh, &key, false);
 	if (!h) {
-		behind_ungate(fd);
+		behind_ungate_locked(fd);
 		return NULL;
 	}
 	h->while_open = rq->h.file;
@@ -181,16 +190,14 @@ static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp)
 {
 	struct hold *h;
-	bool may_mirror;
 
 	if (!can_grant_writes(rq, fd) || lease_is_system_file(fd) || !grant_begin(rq, rp))
 		return;
-	may_mirror = mirror_prepare(rq, fh, fd);
 	h = begin_writes(rq, fh, fd);
-	if (h)
+	if (h) {
 		rp->h.b |= MFS_GRANT_WRITES;
-	if (may_mirror)
-		mirror_begin(h, fd, rp);
+		mirror_begin(rq, h, fd, rp);
+	}
 	pthread_mutex_unlock(&deleg.lock);
 }
 

@@ -19,8 +19,10 @@ void behind_start(void);
 void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd, struct reply *rp);
 /* Grants or renews MFS_GRANT_WRITES after a write. */
 void behind_grant(const struct request *rq, struct served_file *f, struct reply *rp);
-/* Lets local processes open the file freely again. Call this before closing a gated descriptor. */
+/* Lets local processes open the file freely again, unless a grant still needs the gate. */
 void behind_ungate(int fd);
+/* The same for a caller that holds deleg.lock. */
+void behind_ungate_locked(int fd);
 
 /*
  * Waits until other clients have sent their pending writes to @fd. Returns true if it had to wait;

@@ -331,9 +331,10 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 	if (writer && !c->existed)
 		behind_grant_new(rq, &a.fh, fd, rp);
 	/* A local process may have changed the file before it was watched. */
-	if (rp->h.b & MFS_GRANT_MIRROR && (inode_stat(fd, &now) < 0 || now.size ||
-					   now.ctime != a.ctime || now.ctime_ns != a.ctime_ns))
-		rp->h.b &= ~(uint64_t)MFS_GRANT_MIRROR;
+	if (rp->h.b & MFS_GRANT_MIRROR && inode_stat(fd, &now) == 0) {
+		now.fh = a.fh;
+		a = now;
+	}
 	if (rp->h.b & MFS_GRANT_WRITES && a.fh.kind == MFS_FH_HANDLE && records_have_room(rq, fd))
 		rp->h.b |= MFS_GRANT_RECORDS;
 	mfs_put_attr(&rp->out, &a);
