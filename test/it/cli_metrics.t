@@ -63,6 +63,8 @@ ended() {
 	local deputy
 	lab sh -u alice n1 sh -c 'mosix-run -J ended -h sleep 60 </dev/null >/dev/null 2>&1' &
 	wait_for 10 job_id ended
+	# Only a running job takes this signal. One that is killed during its start has another status.
+	wait_for 10 lab sh n1 mosixctl kill -CONT "$(job_id ended)"
 	deputy=$(job_field ended pid)
 	lab sh n1 kill -STOP "$deputy"
 	wait_for 10 lab sh n1 mosixctl kill -KILL "$(job_id ended)"
