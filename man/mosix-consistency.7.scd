@@ -12,11 +12,13 @@ describes the guarantees that these programs can rely on.
 
 # WHEN A CHANGE IS SEEN
 
+These rules have one exception, under NEW FILES OF JOBS.
+
 *Contents.* A program that opens a file, on any node, sees all earlier writes. A program that
 already has the file open sees another program's *write*(2) as soon as that call has returned.
 
-*Names and attributes changed on a client.* All nodes see the change when the call returns, with one
-exception. While a client writes to a file in quick succession and no other program has it open,
+*Names and attributes changed on a client.* All nodes see the change when the call returns. But
+while a client writes to a file in quick succession and no other program has it open,
 *stat*(2) and *truncate*(2) on the server do not wait for the writes in flight. Those writes have
 arrived by the time *close*(2) or *fsync*(2) returns.
 
@@ -24,7 +26,8 @@ arrived by the time *close*(2) or *fsync*(2) returns.
 within a millisecond. A job sees the changes at its home before it starts, before it continues after
 a move, and before it receives any later input from *mosix-run* or any later signal. Clients do
 not cache names and attributes that changed in the last two seconds (ten seconds before Linux 6.13),
-so they see further changes at once.
+so they see further changes at once. A client does cache a file that it has just created, and sees
+*chmod*(2) or *truncate*(2) of that file by name shortly afterwards.
 
 *Times.* Access times may be out of date. The modification time may also be out of date if a process
 on the server changes the file through a mapping. This lasts until that process unmaps the file, and
@@ -41,6 +44,23 @@ only with O_PATH.
 
 Clients do not cache files that the server has on a network file system or on overlayfs. They ask
 the server each time.
+
+# NEW FILES OF JOBS
+
+A job that has started away from home may create, write and close small new files before its home
+has them. They arrive in order, usually within milliseconds, and before any of these takes effect:
+the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
+its exit status. So whoever hears from the job finds its files.
+
+A message can overtake the files if the job sends it with *sendmsg*(2) on an unconnected socket,
+through a socket of a 32-bit program, or through a FIFO to another job on its node. Call *fsync*(2)
+first in such a program.
+
+If home cannot create or write such a file, the job is killed. Nothing that it did afterwards takes
+effect, and *mosix-run* names the file and the error. A full disk rarely causes this, because the
+job waits for home when less than 256 MiB is free.
+
+*change_log = no* in *mosixd.conf*(5) makes all jobs wait for home.
 
 # WHAT THIS COSTS LOCAL PROGRAMS
 
@@ -148,7 +168,8 @@ The link is cut, or the client is frozen
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were
-	closed are complete.
+	closed are complete, except for a job's last new files: of those, up to 48 changes and 1 MiB
+	may be lost, if nobody has heard from the job since.
 
 The server crashes or loses power
 	Data that its kernel had not written to disk is lost, as it would be for a local program.

@@ -31,7 +31,8 @@ databases and crashes. *mosix-exports*(5) limits which files a node offers, and 
 which nodes use them.
 
 A program that a user may execute but not read runs only on the node that stores it. On any other
-node, the user could read the program from the memory of the process.
+node, the user could read the program from the memory of the process. Jobs can run such programs
+from their *sealed_trees* (*mosixd.conf*(5)), where the kernel prevents that.
 
 A job whose home is another node reaches the files of a third node through a separate connection,
 which serves the jobs of that home. The job therefore shares those files with the other processes on
@@ -86,8 +87,9 @@ fail with "Stale file handle".
 
 *-K*, *--kept*
 	Use file descriptor 4 as _/dev/fuse_ and file descriptor 5 as a memory file, which is
-	initially empty. The process that starts *mosix-mfs* keeps both open. If an earlier
-	*mosix-mfs* used them, the new one takes over from it.
+	initially empty. If 6 is another _/dev/fuse_ and 7 an epoll instance, also mount
+	_/run/mosix/sealed_ for the system trees of jobs. The process that starts *mosix-mfs* keeps
+	these open. If an earlier *mosix-mfs* used them, the new one takes over from it.
 
 *-s*, *--socket* _PATH_
 	Connect to this node's own server at _PATH_. The default is _/run/mosix/mfsd.sock_.

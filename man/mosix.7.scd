@@ -336,6 +336,11 @@ may not search. And if a job takes away the right to search a directory, the nam
 cached there work for some milliseconds more, because Linux drops none while *chmod*(2) holds the
 directory. So *chmod a-x . FILE* may succeed instead of failing for FILE.
 
+_/usr_, _/etc_ and _/opt_ are separate mounts in a job whose user can change nothing there. So
+*rename*(2) and *link*(2) across their edge fail with EXDEV instead of EACCES or EPERM. Away from
+home they have another device number, so *find / -xdev* skips them. *sealed_trees* in
+*mosixd.conf*(5) turns this off.
+
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.
 

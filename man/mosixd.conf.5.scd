@@ -164,6 +164,16 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	map the file. The setting applies to files that other nodes open after it takes effect; see
 	*mosix-consistency*(7). Default: *no*.
 
+*sealed_trees* = *yes* | *no*
+	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
+	on other nodes, if their user can change nothing in that tree. The log names any file that
+	prevents this. See "Files away from home" in *mosix*(7). Default: *yes*.
+
+*change_log* = *yes* | *no*
+	With *yes*, this node's new jobs on other nodes go on before their new files have arrived
+	here. With *no*, they wait for this node when they create or close a file. See NEW FILES OF
+	JOBS in *mosix-consistency*(7). Default: *yes*.
+
 # [NETWORK]
 
 These settings apply to the jobs whose home is this node. See SERVERS in *mosix-run*(1).
