@@ -64,6 +64,8 @@ int program_start(const struct program *p, int argc, char **argv)
 	/* Request buffers are allocated and freed all the time: keep their memory in the heap. */
 	mallopt(M_MMAP_THRESHOLD, 8 << 20);
 	mallopt(M_TRIM_THRESHOLD, 64 << 20);
+	/* Each arena then keeps its largest buffer, and by default each thread gets an arena. */
+	mallopt(M_ARENA_MAX, 4);
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);
 	if (p->start(&e) >= 0)
 		return EXIT_SUCCESS;
