@@ -408,8 +408,7 @@ struct inode *inode_of_peer(struct peer *p);
 /* An unborn file (log/new_files.h) has such a handle, which names nothing at the server. */
 struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file);
 bool inode_handle_is_unborn(const struct mfs_fh *fh);
-/* Gives it its real one. Returns false if another inode has that too; this one then caches nothing.
- */
+/* Gives it its real one. False if another inode has that too; this one then caches nothing. */
 bool inode_give_handle(struct inode *i, const struct mfs_attr *a);
 /* Returns i->fh. Only its kind and mount can be read without this, if the file may be unborn. */
 struct mfs_fh inode_handle(const struct inode *i);

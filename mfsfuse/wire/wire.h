@@ -242,8 +242,7 @@ enum mfs_flag {
 	/* With RESENT: only this session has been sent the request, so it knows whether it ran. */
 	MFS_FLAG_SAME_SESSION = 32,
 	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
-	/* OPEN, GETATTR, SETATTR, WRITE: asks to renew MFS_GRANT_MIRROR, which comes with
-	   attributes. */
+	/* OPEN, GETATTR, SETATTR, WRITE: asks for a renewed MFS_GRANT_MIRROR, with attributes. */
 	MFS_FLAG_MIRRORED = 128,
 	/*
 	 * CREATE, WRITE or SETATTR, with MFS_FLAG_BEHIND: a record of a job's log

@@ -23,8 +23,8 @@
 #define LOGGED_BYTES (1u << 20)
 /* Programs that use a new name as a lock do not create many in a row. */
 #define STREAK_MIN 8
-#define STREAK_MS \
-	TEST_NUMBER("mfs/streak-ms", 100) /* so long, home still has the room that it had */
+/* For so long, we trust that home still has the room that it had. */
+#define STREAK_MS TEST_NUMBER("mfs/streak-ms", 100)
 #define UNLOGGED_FLAGS (O_APPEND | O_SYNC | O_DSYNC | O_DIRECT)
 
 /* ------------------------------------------------------------------ files with a log */
@@ -96,8 +96,7 @@ void new_file_note_other_call(const struct call *c)
 		c->inode2->logged = NULL;
 }
 
-/* Returns the pinned file through which the caller's changes to c->inode can be records, or NULL.
- */
+/* Pins the file through which the caller's changes to c->inode can be records, if there is one. */
 static struct file *pin_logged(const struct call *c, uint64_t end, uint64_t *ret_size)
 {
 	struct file *f;
@@ -158,8 +157,8 @@ bool new_file_setattr(struct call *c, const struct mfs_setattr *s)
 	if (!s->valid || s->valid & (MFS_SET_SIZE | MFS_SET_UID | MFS_SET_GID) ||
 	    (sets_mode && s->mode & (S_ISUID | S_ISGID)) || !prepare_record(c, f))
 		return false;
-	c->h.xid =
-		call_next_xid(); /* if the kernel resends the request, it becomes a second call */
+	/* If the kernel resends the request, it becomes a second call. */
+	c->h.xid = call_next_xid();
 	req = record_send(c, done_logged_attr);
 	attr_to_stat(&a, &st);
 	if (sets_mode)

@@ -150,8 +150,7 @@ static void send_open(fuse_req_t req, struct inode *i, size_t acl_size)
 	}
 	c->file->role = FILE_READER;
 	c->file->pins = 1;
-	/* A request that the kernel resends must not get the reply for an earlier process's file.
-	 */
+	/* A resent request must not get the reply for an earlier process's file. */
 	c->h.xid = c->h.file = c->file->id;
 	c->size = acl_size;
 	if (req)

@@ -37,8 +37,7 @@ static struct sweeper sweeper = {.sweep = sweep_readers, .pause_ms = 500};
 
 /* ------------------------------------------------------------------ making readers */
 
-/* Returns the inode's reader, pinned. @offer, which may be NULL, replaces one that does not work.
- */
+/* Returns the inode's reader, pinned. @offer, which may be NULL, replaces a broken one. */
 static struct file *pin_reader(struct inode *i, struct file *offer)
 {
 	LOCK_SCOPE(&i->peer->lock);
@@ -150,8 +149,7 @@ static bool is_unused(struct file *f, void *unused)
 	return was_missed && f->was_missed;
 }
 
-/* The kernel opens a file by itself until its invalidation has ended. Returns true if drops wait.
- */
+/* The kernel opens a file by itself until its invalidation has ended. True if drops wait. */
 static bool count_ended_drops(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);

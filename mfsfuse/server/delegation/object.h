@@ -61,8 +61,7 @@ struct hold {
 	uint64_t while_open;   /* the open file with MFS_GRANT_WHILE_OPEN or MFS_GRANT_WRITES */
 	bool renew_on_release; /* renew MFS_GRANT_STAT when that file is released */
 	bool writes;           /* that file has MFS_GRANT_WRITES */
-	bool has_local_waiter; /* a local process waits for the end of that grant, or of the mirror
-				*/
+	bool has_local_waiter; /* a local process waits for that grant or the mirror to end */
 	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
 
 	struct hold *prev, *next;               /* in the object's list */

@@ -132,8 +132,7 @@ static void descend(struct walk *w, int dir, const char *name)
 		w->levels[w->depth++] = (struct level){entries, strlen(w->path)};
 }
 
-/* True if the path may still be of interest: it lies in a tree that may be sealed, or holds some.
- */
+/* True if the path lies in a tree that may still be sealed, or holds such trees. */
 static bool matters(const struct walk *w)
 {
 	return system_trees_around(w->path) & ~w->f->unsealed || system_tree_at(w->path);
