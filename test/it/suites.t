@@ -63,3 +63,13 @@ fsx_passes() {
 	done
 }
 try "fsx finds no error on /mfs" fsx_passes
+
+# A file has its mirror and its records only while it is new, so these runs are many and short.
+fsx_passes_in_job() {
+	[ -n "${FSX:-}" ] || skip "FSX is not set"
+	lab push n1 "$FSX" /home/alice/fsx
+	# shellcheck disable=SC2016
+	lab sh -u alice n1 mosix-run -L -n n2 sh -ec 'cd "$(mktemp -d -p .)"
+		for seed in $(seq 200); do ../fsx -q -N 50 -FKuHzCIJBE -S $seed $seed; done'
+}
+try "... nor in the new files of a job" fsx_passes_in_job
