@@ -337,9 +337,13 @@ cached there work for some milliseconds more, because Linux drops none while *ch
 directory. So *chmod a-x . FILE* may succeed instead of failing for FILE.
 
 _/usr_, _/etc_ and _/opt_ are separate mounts in a job whose user can change nothing there. So
-*rename*(2) and *link*(2) across their edge fail with EXDEV instead of EACCES or EPERM. Away from
-home they have another device number, so *find / -xdev* skips them. *sealed_trees* in
-*mosixd.conf*(5) turns this off.
+*rename*(2) and *link*(2) across their edge fail with EXDEV instead of EACCES or EPERM.
+*sealed_trees* in *mosixd.conf*(5) turns this off.
+
+Away from home, those trees share one device number, and all other files of the home share another.
+So *find -xdev*, *rm --one-file-system* and *-x* of *cp*, *du* and *rsync* enter other mounts there,
+and skip those trees. If *mosix-run* finds such an option in its command, it keeps the job at home,
+or warns if you have asked for other nodes. It does not read script files: run those with *-h*.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.

@@ -9,6 +9,7 @@
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
 #include "cli/run/home_shm.h"
+#include "cli/run/mount_edges.h"
 #include "cli/run/replicas.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
@@ -43,6 +44,17 @@ static int run_job(struct deputy *d)
 	return deputy_end(&end);
 }
 
+/* Binds the job to its home, unless the user has asked for other nodes. */
+static void keep_mount_edges(struct run_opts *o)
+{
+	o->home = !o->node && !o->on && !o->best && !o->spread && !o->replicas && !o->recover;
+	fprintf(stderr,
+		"mosix-run: the command asks to stay on one file system, which works only on its "
+		"home node; %s\n",
+		o->home ? "the job stays there"
+			: "elsewhere it enters other mounts too, so use --home");
+}
+
 int main(int argc, char **argv)
 {
 	static struct run_checkpoint checkpoint;
@@ -60,6 +72,8 @@ int main(int argc, char **argv)
 		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
 		      "command names there; put them into /tmp\n",
 		      stderr);
+	if (!opts.home && !opts.restore && mount_edges_matter(opts.argv))
+		keep_mount_edges(&opts);
 	if (opts.spread && !kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
 		fprintf(stderr,
 			"mosix-run: the job's programs will all start on this node, because "
