@@ -38,19 +38,26 @@ begin() {
 		    fd = os.open(f"{n}", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o400, dir_fd=new)
 		    os.write(fd, b"%d " % n); os.fchmod(fd, 0o444); os.utime(fd, (n, n)); os.close(fd)
 		comm = os.open("/proc/self/comm", os.O_WRONLY)
-		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+		signal.pthread_sigmask(signal.SIG_BLOCK, go := [signal.SIGUSR1, signal.SIGUSR2])
 		$1
 		os.mkdir("new"); new = os.open("new", os.O_PATH)
 		for n in range(10, 30): make(n)
-		os.mkdir("drained"); stage("ready"); signal.sigwait([signal.SIGUSR1])
+		os.mkdir("drained"); stage("ready"); is_watched = signal.sigwait(go) == signal.SIGUSR2
 		for n in range(30, 35): make(n)
 		stage("ahead")
+		if is_watched: signal.sigwait(go)
 		$2
 	PY
 	job_start j -n n2 "${@:3}" -- 'python3 -u job.py'
 	wait_for 20 has_stage ready
 }
-run_ahead() { test_number mfs/apply pause n1 && go && wait_for 20 has_stage ahead && fails at_home 'test -e new/30'; }
+# Like "go", but home applies nothing. The job stays at "ahead" until the test has seen it there.
+run_ahead() {
+	test_number mfs/apply pause n1
+	lab sh n2 pkill -USR2 -x ready
+	wait_for 20 lab sh n2 pkill -USR2 -x ahead
+	fails at_home 'test -e new/30'
+}
 assert_files() { assert_eq "$(at_home 'cat new/*; stat -c "%Y %a" new/*' | xargs)" "$(echo {10..34} {10..34}\ 444)"; }
 
 # ---------------------------------------------------------------- the promise

@@ -210,6 +210,7 @@ without_views() {
 	trap 'lab sh n1 rm -f /run/mosix-fail/container.view /run/mosix-fail/mfs.upgrades' EXIT
 	export_mark=n2 export_only "$top/payroll n2 none"
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.view'
+	lab sh n1 systemctl reload mosixd # drops the containers that are ready
 	is_turned_away 'exports.*mosixctl check'
 	is_admitted n3
 	lab sh n1 rm /run/mosix-fail/container.view
