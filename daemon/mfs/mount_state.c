@@ -112,7 +112,7 @@ int mfs_mount_state_prepare(struct mfs_mount_state *k)
 	return 0;
 }
 
-/* Copies the connection @which and the descriptor after it, whose file type must be @type. */
+/* Copies the connection @which and the descriptor after it, whose type must be @type (0: any). */
 static int adopt_pair(struct mfs_mount_state *k, const struct process *p, int which, mode_t type)
 {
 	_cleanup_fd_ int fuse = pidfd_getfd(p->pidfd, FIRST_FD + which, 0);
@@ -123,7 +123,8 @@ static int adopt_pair(struct mfs_mount_state *k, const struct process *p, int wh
 		return -errno;
 	if (fstat(fuse, &st) < 0 || fstat(other, &st2) < 0)
 		return -errno;
-	if (!S_ISCHR(st.st_mode) || st.st_rdev != FUSE_DEVICE || (st2.st_mode & type) != type)
+	if (!S_ISCHR(st.st_mode) || st.st_rdev != FUSE_DEVICE ||
+	    (type && (st2.st_mode & S_IFMT) != type))
 		return -EBADF;
 	store_fd(k, which, steal_fd(&fuse));
 	store_fd(k, which + 1, steal_fd(&other));
