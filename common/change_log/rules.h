@@ -4,8 +4,8 @@
  * I/O nor a clock, and test/unit/common/test_change_log.c runs them in every order.
  *
  * Three processes of the job's node share this state. mosix-mfs issues records with rising numbers,
- * and notes their results. The guest opens and closes the log. Whoever is about to pass anything on
- * for the job takes a mark, and waits until the log has reached it.
+ * and notes their results. The guest opens and closes the log. Before mosixd, mosix-mfs or the
+ * guest passes anything on for the job, it takes a mark and waits until the log has reached that.
  */
 #ifndef MOSIX_COMMON_CHANGE_LOG_RULES_H
 #define MOSIX_COMMON_CHANGE_LOG_RULES_H

@@ -32,7 +32,7 @@ struct mirror {
 	struct mirror *prev, *next;
 };
 
-/* What a call does to the file c->inode. The server recalls the mirror for other changes. */
+/* A call has one of these effects on c->inode. The server recalls the mirror for other changes. */
 enum effect { NO_EFFECT, LOOKS, CHANGES, UNKNOWN_CHANGE };
 
 static enum effect effect_of(const struct call *c)
