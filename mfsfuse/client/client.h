@@ -37,6 +37,7 @@
 #include "common/net/stream.h"
 #include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/cache/writable_dirs.h"
 #include "mfsfuse/client/cache/write_behind.h"
 #include "mfsfuse/client/saved_state.h"
 #include "mfsfuse/client/unsynced.h"
@@ -295,7 +296,8 @@ struct inode {
 	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
 	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
-	struct new_dir *new_dir;     /* set if we made this directory (new_directories.c) */
+	struct known_dir *known_dir; /* see cache/known_directories.h; or NULL */
+	struct dir_writer writer;
 	char *target;                /* of a symbolic link; never changes once it is set */
 	struct file *files;          /* those in the peer's table */
 	struct file *logged;         /* the file whose records are all of its changes; or NULL */
@@ -501,6 +503,8 @@ bool file_add(struct file *f, struct inode *i);
 bool file_list(struct file *f);
 /* Ends a file of that table, also at the server if it is open there. */
 void file_close(struct file *f);
+/* Answers an OPEN with a file of that table, so that the kernel drops its pages. */
+void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi);
 /* Drops a pin and clears *@f, unless that is NULL. Call it with no lock held. */
 void file_unpinp(struct file **f);
 #define _cleanup_pin_ _cleanup_(file_unpinp)
@@ -570,6 +574,7 @@ struct call {
 	uint64_t off;
 	uint64_t dir_changes;    /* peer->dir_changes when the call was sent */
 	uint64_t mirror_version; /* of the inode's mirror when the call was sent; 0: none */
+	bool is_append;          /* to that mirror */
 	struct write_rec *rec;   /* a write that was answered early */
 	uint64_t parked_xid;     /* xid of a parked call that waits for this one; 0: none */
 

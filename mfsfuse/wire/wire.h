@@ -32,6 +32,7 @@
 #define MFS_FH_SIZE 40
 #define MFS_FH_DATA 24
 #define MFS_ATTR_SIZE 144
+#define MFS_SETATTR_ROOM 64
 #define MFS_SESSION_SIZE 16
 
 #define MFS_NAME_MAX 255u
@@ -44,6 +45,7 @@
 #define MFS_FIRST_BYTES_MAX (128u << 10)
 #define MFS_STAT_SECONDS 600
 #define MFS_MIRROR_MS 2000
+#define MFS_MIRROR_BYTES (1u << 20)
 
 /* The client's kernel adds this to the flags of an OPEN when it opens a file for execution. */
 #define FMODE_EXEC 0x20
@@ -73,6 +75,8 @@ enum mfs_op {
 	 * a: flags; body: fh of new directory, string old, string new -> a: grants for the new name
 	 */
 	MFS_OP_RENAME = 26,
+	/* Like UNLINK, for a file with MFS_GRANT_SOLE, and never of another. body: its fh, name */
+	MFS_OP_REMOVE = 27,
 
 	/*
 	 * With MFS_FEATURE_MAPS, OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file
@@ -170,6 +174,8 @@ enum mfs_feature {
 	MFS_FEATURE_BEHIND = 64,   /* MFS_GRANT_WRITES and its two flags */
 	MFS_FEATURE_PRIVATE = 128, /* MFS_GRANT_PRIVATE */
 	MFS_FEATURE_MIRROR = 256,  /* MFS_GRANT_MIRROR */
+	/* MFS_FLAG_HAS_LOG. The recalls for all earlier changes precede each ordinary reply. */
+	MFS_FEATURE_LOG = 512,
 };
 
 enum mfs_holder {
@@ -195,7 +201,7 @@ enum mfs_grant {
 	MFS_GRANT_NAME = 1,  /* the result of looking up the request's name, even if negative */
 	MFS_GRANT_ATTR = 2,  /* the directory attributes in the reply */
 	MFS_GRANT_FILE = 4,  /* contents and attributes; any user may open the file for reading */
-	MFS_GRANT_EXEC = 8,  /* with MFS_GRANT_FILE: any user may open it for execution */
+	MFS_GRANT_EXEC = 8,  /* with FILE: any user may execute it; with SOLE: no noexec */
 	MFS_GRANT_LIST = 16, /* any user may open the request's directory for reading */
 	MFS_GRANT_OWN = 32,  /* like MFS_GRANT_NAME, but only for the requesting user */
 	/*
@@ -220,6 +226,16 @@ enum mfs_grant {
 	MFS_GRANT_MIRROR = 4096,
 	MFS_GRANT_RECORDS =
 		8192, /* CREATE, with MFS_GRANT_WRITES: records are unlikely to fail here */
+	/*
+	 * With MFS_GRANT_MIRROR: nobody else uses the file, the server keeps it even without a
+	 * name, and records are unlikely to fail. An OPEN ends this grant.
+	 */
+	MFS_GRANT_SOLE = 1 << 14,
+	/* CREATE, REMOVE: the directory's attributes end the reply, with MFS_GRANT_ATTR's meaning.
+	 */
+	MFS_GRANT_PARENT = 1 << 15,
+	/* CREATE: the user may add names to the directory, and remove those of its own files. */
+	MFS_GRANT_WRITABLE = 1 << 16,
 };
 
 enum mfs_recall {
@@ -245,11 +261,12 @@ enum mfs_flag {
 	/* OPEN, GETATTR, SETATTR, WRITE: asks for a renewed MFS_GRANT_MIRROR, with attributes. */
 	MFS_FLAG_MIRRORED = 128,
 	/*
-	 * CREATE, WRITE or SETATTR, with MFS_FLAG_BEHIND: a record of a job's log
+	 * CREATE, WRITE, SETATTR or REMOVE, with MFS_FLAG_BEHIND: a record of a job's log
 	 * (doc/change-log.md). In a resent CREATE, c is the size that later records may have given
 	 * the file. With an err of 0, the log has failed.
 	 */
 	MFS_FLAG_RECORD = 256,
+	MFS_FLAG_HAS_LOG = 512, /* CREATE: asks for the grants from MFS_GRANT_RECORDS on */
 };
 
 enum mfs_fh_kind {

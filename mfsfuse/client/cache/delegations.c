@@ -18,8 +18,8 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/granted_rights.h"
+#include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/local_opens.h"
-#include "mfsfuse/client/cache/new_directories.h"
 #include "mfsfuse/client/sealed/readers.h"
 
 /* A task that makes the kernel drop something from its caches. */
@@ -349,6 +349,7 @@ static bool changes_directory(const struct call *c)
 	case MFS_OP_SYMLINK:
 	case MFS_OP_LINK:
 	case MFS_OP_UNLINK:
+	case MFS_OP_REMOVE:
 	case MFS_OP_RMDIR:
 	case MFS_OP_RENAME:
 	case MFS_OP_CREATE:
@@ -382,7 +383,7 @@ void deleg_call_begins(struct call *c)
 	c->dir_changes = p->dir_changes;
 	if (changes_directory(c)) {
 		p->dir_changes_in_flight++;
-		new_dir_note(c);
+		known_dir_note(c);
 		note_change(c);
 	}
 }
@@ -398,14 +399,17 @@ void deleg_call_ends(struct call *c)
 	note_change(c);
 }
 
-/* Returns false if the attributes may predate one of our own changes. */
+/*
+ * Returns false if the attributes may predate one of our own changes. Those of one directory run
+ * one at a time, so the reply to the last shows them all.
+ */
 static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a,
 		      uint64_t grants)
 {
 	struct peer *p = c->peer;
 
 	LOCK_SCOPE(&p->lock);
-	if (p->dir_changes_in_flight || c->dir_changes != p->dir_changes)
+	if (p->dir_changes_in_flight || (c->dir_changes != p->dir_changes && !changes_directory(c)))
 		return false;
 	i->grant_count += i->grant != p->deleg_generation + 1;
 	i->grant = p->deleg_generation + 1;
@@ -426,6 +430,17 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 		return 0.0;
 	deleg_keep(i);
 	return CACHED_SECONDS;
+}
+
+bool deleg_take_parent(const struct call *c, struct result r)
+{
+	struct mfs_attr a;
+
+	if (!deleg_granted(&r, c->inode, MFS_GRANT_PARENT) || !result_attr(c, &r, &a) ||
+	    !S_ISDIR(a.mode))
+		return false;
+	deleg_keep(c->inode);
+	return take_attr(c, c->inode, &a, 0);
 }
 
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a)
@@ -471,7 +486,7 @@ bool deleg_may_open(const struct inode *i, uint32_t uid, int flags)
 bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return rights_allow_access(rights_of(i), uid, mask);
+	return rights_allow_access(rights_of(i), uid, mask) || mirror_allows_access(i, uid, mask);
 }
 
 bool deleg_rules_out_acl(const struct inode *i)
@@ -529,11 +544,11 @@ static bool revoke_grants(struct inode *i, const struct mfs_hdr *h, const char *
 	LOCK_SCOPE(&i->peer->lock);
 	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
 		i->grant = i->stat_grant.generation = i->write_grant.generation = 0;
-		new_dir_free(i);
+		known_dir_free(i);
 		mirror_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
-		i->search_grant = i->attrs_listed_until = 0;
+		i->search_grant = i->attrs_listed_until = i->writer.until = 0;
 	return cached;
 }
 
@@ -624,7 +639,7 @@ void deleg_forget(struct inode *i)
 	const bool granted = i->kernel_caches && (i->grant || inode_is_dir(i));
 
 	name_cache_forget(i);
-	new_dir_free(i);
+	known_dir_free(i);
 	LOCK_SCOPE(&i->peer->lock);
 	mirror_free(i);
 	if (granted && i->peer->deleg_on)

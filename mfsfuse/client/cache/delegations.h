@@ -49,6 +49,8 @@ void deleg_take_dir(const struct result *r, struct inode *dir);
 /* Stores the reply's grant of @i's attributes and returns how long the kernel may cache them. */
 double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
 			  const struct mfs_attr *a);
+/* Stores MFS_GRANT_PARENT from the rest of a reply. Returns false if there is none to use. */
+bool deleg_take_parent(const struct call *c, struct result r);
 /* Stores the grants in the reply to an OPEN. */
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a);
 

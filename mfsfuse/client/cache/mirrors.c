@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 #include <utlist.h>
 
 #include "common/array.h"
@@ -15,16 +16,18 @@
 #include "mfsfuse/client/cache/delegations.h"
 
 #define MIRROR_MS TEST_NUMBER("mfs/mirror-ms", MFS_MIRROR_MS)
-#define FILE_BYTES_MAX (1u << 20)
 #define PEER_BYTES_MAX (32u << 20)
 
 struct mirror {
 	struct inode *inode;
-	uint64_t generation;          /* peer->deleg_generation when it was granted */
-	uint64_t until;               /* milliseconds */
-	uint64_t version;             /* rises when a change begins or ends */
-	unsigned int changes;         /* calls under way; `attr` is valid without any */
-	const struct call *unordered; /* the one of them that a later call could overtake */
+	uint64_t generation;                /* peer->deleg_generation when it was granted */
+	uint64_t until;                     /* milliseconds */
+	uint64_t version;                   /* rises when a change begins or ends */
+	unsigned int changes;               /* calls under way; `attr` is valid without any */
+	const struct call *unordered;       /* the one of them that a later call could overtake */
+	unsigned int appends, mode_changes; /* those of them of these kinds */
+	uint64_t owner;                     /* the job with MFS_GRANT_SOLE, or 0 */
+	bool is_on_exec_mount;
 	struct mfs_attr attr;
 	bool has_contents;
 	uint8_t *data;
@@ -70,8 +73,8 @@ static bool resize(struct mirror *m, uint64_t len)
 	size_t *total = &m->inode->peer->mirrors.bytes;
 	const size_t before = m->room;
 
-	if (!m->has_contents || len > FILE_BYTES_MAX || (len > before && *total > PEER_BYTES_MAX) ||
-	    ARRAY_RESERVE(m->data, m->room, len) < 0) {
+	if (!m->has_contents || len > MFS_MIRROR_BYTES ||
+	    (len > before && *total > PEER_BYTES_MAX) || ARRAY_RESERVE(m->data, m->room, len) < 0) {
 		drop_contents(m);
 		return false;
 	}
@@ -82,12 +85,38 @@ static bool resize(struct mirror *m, uint64_t len)
 	return true;
 }
 
-static void apply_write(struct mirror *m, const struct call *c)
+/* Returns what a change sets besides data. */
+static struct mfs_setattr settings_of(const struct call *c)
 {
-	const uint64_t at = c->file && c->file->flags & O_APPEND ? m->len : c->h.a;
+	struct mfs_setattr s = {.valid = c->h.op == MFS_OP_OPEN ? MFS_SET_SIZE : 0};
 
-	if (c->h.len && resize(m, MAX(m->len, at + c->h.len)))
-		memcpy(m->data + at, c->msg + MFS_HDR_SIZE, c->h.len);
+	if (c->h.op == MFS_OP_SETATTR)
+		mfs_get_setattr(&(struct unpacker){.data = c->out.data, .len = c->h.len}, &s);
+	return s;
+}
+
+static void apply_change(struct mirror *m, struct call *c)
+{
+	const struct mfs_setattr s = settings_of(c);
+
+	/* A restarted server looks there to see whether the append has run. */
+	if (c->is_append && m->has_contents)
+		c->h.a = m->len;
+	if (s.valid & MFS_SET_SIZE)
+		(void)resize(m, s.size);
+	if (c->h.op == MFS_OP_WRITE && c->h.len && resize(m, MAX(m->len, c->h.a + c->h.len)))
+		memcpy(m->data + c->h.a, c->out.data, c->h.len);
+}
+
+/* Counts a change that begins (1) or ends (-1). */
+static void count_change(struct mirror *m, const struct call *c, int step)
+{
+	m->version++;
+	m->changes += (unsigned int)step;
+	if (c->is_append)
+		m->appends += (unsigned int)step;
+	if (settings_of(c).valid & MFS_SET_MODE)
+		m->mode_changes += (unsigned int)step;
 }
 
 /* ------------------------------------------------------------------ start and end */
@@ -104,6 +133,8 @@ void mirror_take(const struct call *c, const struct result *r, struct inode *i,
 			     .generation = p->deleg_generation,
 			     .until = c->start + MIRROR_MS,
 			     .version = 1,
+			     .owner = r->h->b & MFS_GRANT_SOLE ? c->file->job : 0,
+			     .is_on_exec_mount = r->h->b & MFS_GRANT_EXEC,
 			     .attr = *a,
 			     .has_contents = a->size == 0};
 	deleg_keep(i);
@@ -158,13 +189,12 @@ void mirror_call_begins(struct call *c)
 	}
 	c->h.flags |= MFS_FLAG_MIRRORED;
 	if (effect == CHANGES) {
-		m->changes++;
-		m->version++;
+		c->is_append = c->h.op == MFS_OP_WRITE && c->file && c->file->flags & O_APPEND;
+		count_change(m, c, 1);
 		m->unordered = c;
+		apply_change(m, c);
 	}
 	c->mirror_version = m->version;
-	if (c->h.op == MFS_OP_WRITE)
-		apply_write(m, c);
 }
 
 void mirror_write_is_ordered(struct call *c)
@@ -182,13 +212,10 @@ static bool take_result(struct mirror *m, struct call *c, const struct mfs_attr 
 		return m->changes || m->version != c->mirror_version ||
 		       stamp_is_same_version(stamp_of(a), stamp_of(&m->attr));
 	mirror_write_is_ordered(c);
-	m->changes--;
-	m->version++;
+	count_change(m, c, -1);
 	m->attr = *a;
 	if (c->h.op == MFS_OP_WRITE)
 		inode_note(c->inode, a);
-	else if (!m->changes) /* else it is a record, which leaves the size alone */
-		(void)resize(m, a->size);
 	return m->changes || !m->has_contents || m->len == a->size;
 }
 
@@ -207,6 +234,8 @@ static bool follow_call(struct call *c, struct result r)
 		mirror_free(c->inode);
 		return false;
 	}
+	if (!(r.h->b & MFS_GRANT_SOLE))
+		m->owner = 0;
 	m->until = MAX(m->until, c->start + MIRROR_MS);
 	DL_DELETE(c->peer->mirrors.list, m);
 	DL_APPEND(c->peer->mirrors.list, m);
@@ -228,14 +257,15 @@ void mirror_call_ends(struct call *c, const struct result *r)
 /* Only a reply of the server can tell the kernel to drop pages whose times prove nothing. */
 double mirror_attr(struct inode *i, struct mfs_attr *ret)
 {
-	const uint64_t now = (uint64_t)clock_ms();
+	/* A reader of an own file has no lease, so its GETATTR must renew the mirror in time. */
+	const uint64_t soon = (uint64_t)clock_ms() + MIRROR_MS / 4;
 	const struct mirror *m = valid_mirror(i);
 
-	if (!m || m->changes || (i->has_pages && inode_is_racy(i)))
+	if (!m || soon >= m->until || m->changes || (i->has_pages && inode_is_racy(i)))
 		return 0.0;
 	if (ret)
 		*ret = m->attr;
-	return (double)(m->until - now) / 1000;
+	return (double)(m->until - soon) / 1000;
 }
 
 bool mirror_exists(const struct inode *i)
@@ -270,4 +300,57 @@ bool mirror_read(const struct call *c,
 	if (copy)
 		answer(c, copy, len);
 	return copy;
+}
+
+/* ------------------------------------------------------------------ own files */
+
+bool mirror_is_own(const struct inode *i, uint64_t job, uint64_t *ret_size)
+{
+	const struct mirror *m = valid_mirror(i);
+
+	if (!m || !job || m->owner != job || !m->has_contents)
+		return false;
+	if (ret_size)
+		*ret_size = m->len;
+	return true;
+}
+
+void mirror_disown(struct inode *i)
+{
+	if (i->mirror)
+		i->mirror->owner = 0;
+}
+
+bool mirror_allows_access(const struct inode *i, uint32_t uid, int mask)
+{
+	const struct mirror *m = valid_mirror(i);
+
+	return m && m->owner && m->attr.uid == uid && !m->mode_changes &&
+	       (m->is_on_exec_mount || !(mask & X_OK)) && ((int)(m->attr.mode >> 6) & mask) == mask;
+}
+
+bool mirror_allows_open(const struct inode *i, uint64_t job, int flags)
+{
+	const int mode = flags & O_ACCMODE;
+	const int mask = (mode == O_WRONLY ? 0 : R_OK) | (mode == O_RDONLY ? 0 : W_OK) |
+			 (flags & FMODE_EXEC ? X_OK : 0);
+
+	return mirror_is_own(i, job, NULL) && (mask & W_OK || !(flags & O_TRUNC)) &&
+	       mirror_allows_access(i, i->mirror->attr.uid, mask);
+}
+
+/*
+ * A restarted server gets the records under way again, and must come to the same result. It could
+ * not change a removed file, and would repeat an append whose bytes have been overwritten.
+ */
+bool mirror_allows_record(const struct call *c, uint64_t job)
+{
+	const struct inode *i = c->h.op == MFS_OP_REMOVE ? c->inode2 : c->inode;
+	const struct mirror *m = i->mirror;
+
+	if (!mirror_is_own(i, job, NULL) || m->attr.uid != c->h.uid)
+		return false;
+	if (c->h.op == MFS_OP_REMOVE)
+		return !m->changes;
+	return m->unordered == c && (c->is_append || !m->appends);
 }

@@ -11,6 +11,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/job_usage.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
 static struct job_log *table;
@@ -70,6 +71,16 @@ struct job_log *job_log_find(uint64_t job)
 struct job_log *job_log_get(uint64_t job)
 {
 	return find_log(job, true);
+}
+
+struct job_log *job_log_of_caller(fuse_req_t req, const struct peer *p)
+{
+	const struct fuse_ctx *caller = fuse_req_ctx(req);
+	const uint64_t job =
+		p->view || !(p->features & MFS_FEATURE_LOG) ? 0 : usage_job_of(caller->pid);
+	_cleanup_log_ struct job_log *l = jobid_home(job) == p->number ? job_log_get(job) : NULL;
+
+	return l && l->shared->is_open && l->shared->uid == caller->uid ? steal_ptr(l) : NULL;
 }
 
 void job_log_putp(struct job_log **l)

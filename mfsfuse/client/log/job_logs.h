@@ -22,6 +22,8 @@ struct job_log {
 /* Return a counted reference, or NULL. The first finds only a log that may have had records. */
 struct job_log *job_log_find(uint64_t job);
 struct job_log *job_log_get(uint64_t job);
+/* The same for the caller of @req, if its log is open and @p is its home. */
+struct job_log *job_log_of_caller(fuse_req_t req, const struct peer *p);
 void job_log_putp(struct job_log **l);
 #define _cleanup_log_ _cleanup_(job_log_putp)
 

@@ -10,12 +10,10 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/job_id.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/new_directories.h"
-#include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/log/records.h"
 #include "mfsfuse/client/ops/operations.h"
 
@@ -25,19 +23,12 @@
 #define STREAK_MIN 8
 /* For so long, we trust that home still has the room that it had. */
 #define STREAK_MS TEST_NUMBER("mfs/streak-ms", 100)
-#define UNLOGGED_FLAGS (O_APPEND | O_SYNC | O_DSYNC | O_DIRECT)
 
 /* ------------------------------------------------------------------ files with a log */
 
 static struct job_log *log_for(const struct call *c)
 {
-	const struct file *f = c->file;
-	_cleanup_log_ struct job_log *l = NULL;
-
-	if (c->peer->view || c->peer->number != jobid_home(f->job) || f->flags & UNLOGGED_FLAGS)
-		return NULL;
-	l = job_log_get(f->job);
-	return l && l->shared->is_open && l->shared->uid == f->uid ? steal_ptr(l) : NULL;
+	return c->file->flags & UNLOGGED_FLAGS ? NULL : job_log_of_caller(c->req, c->peer);
 }
 
 /* Takes the reference to @l. Needs the peer's lock. */
@@ -46,13 +37,12 @@ static void attach_log(struct file *f, struct job_log *l)
 	f->log = l;
 	f->pins = 1;
 	f->role = f->rec->role = FILE_LOGGED;
-	f->inode->logged = f;
 }
 
 /* Counts the creations in a row that could have been records. Needs the peer's lock. */
 static void count_streak(struct job_log *l, const struct call *c, const struct result *r)
 {
-	const bool is_good = r->h && r->h->b & MFS_GRANT_RECORDS && c->inode->new_dir;
+	const bool is_good = r->h && r->h->b & MFS_GRANT_RECORDS && known_dir_is_new(c->inode);
 
 	l->streak =
 		is_good && l->streak_mount == c->h.node.mount ? MIN(l->streak + 1, STREAK_MIN) : 0;
@@ -68,7 +58,7 @@ void new_file_created(const struct call *c, const struct result *r)
 		return;
 	LOCK_SCOPE(&c->peer->lock);
 	count_streak(l, c, r);
-	if (r->h->b & MFS_GRANT_RECORDS)
+	if (r->h->b & MFS_GRANT_SOLE)
 		attach_log(c->file, steal_ptr(l));
 }
 
@@ -85,7 +75,7 @@ bool new_file_allows(const struct call *c)
 {
 	const struct file *f = c->file;
 
-	return f->inode->logged == f && !f->err && (f->is_unborn || behind_is_granted(f));
+	return f && f->inode->logged == f && !f->err && (f->is_unborn || behind_is_granted(f));
 }
 
 void new_file_note_other_call(const struct call *c)
@@ -96,75 +86,20 @@ void new_file_note_other_call(const struct call *c)
 		c->inode2->logged = NULL;
 }
 
-/* Pins the file through which the caller's changes to c->inode can be records, if there is one. */
-static struct file *pin_logged(const struct call *c, uint64_t end, uint64_t *ret_size)
+bool new_file_prepare(struct call *c, const struct job_log *l, uint64_t *ret_size)
 {
+	const uint64_t end = c->h.op == MFS_OP_WRITE ? c->h.a + c->size : 0;
 	struct file *f;
 
 	LOCK_SCOPE(&c->peer->lock);
 	f = c->inode->logged;
-	if (!f || f->uid != c->h.uid || (c->file && c->file != f) || end > LOGGED_BYTES)
-		return NULL;
-	*ret_size = f->logged_size = MAX(f->logged_size, end);
-	f->pins++;
-	return f;
-}
-
-static bool prepare_record(struct call *c, struct file *f)
-{
-	if (!f || usage_job_of(c->pid) != f->job)
+	if (!f || f->log != l || (c->file && c->file != f) || end > LOGGED_BYTES)
 		return false;
+	f->logged_size = MAX(f->logged_size, end);
+	if (ret_size)
+		*ret_size = f->logged_size;
 	if (!c->file)
 		call_set_file(c, f);
-	return true;
-}
-
-bool new_file_write(struct call *c, int flags, call_fn *done)
-{
-	const size_t len = c->size;
-	const pid_t pid = c->pid;
-	uint64_t size;
-	_cleanup_pin_ struct file *f = pin_logged(c, c->h.a + len, &size);
-	fuse_req_t req;
-
-	if (flags & UNLOGGED_FLAGS || !prepare_record(c, f))
-		return false;
-	behind_ask(c, 0);
-	req = record_send(c, done);
-	if (req) {
-		fuse_reply_write(req, len);
-		usage_count(pid, f->peer, 0, len);
-	}
-	return true;
-}
-
-/* A record's attributes are out of date when they arrive, and the kernel does not get them. */
-static void done_logged_attr(struct call *c, struct result *r)
-{
-	if (c->req)
-		done_attr(c, r);
-}
-
-/* The kernel believes the size in the answer, and asks again for the rest. */
-bool new_file_setattr(struct call *c, const struct mfs_setattr *s)
-{
-	const bool sets_mode = s->valid & MFS_SET_MODE;
-	struct mfs_attr a = inode_attr(c->inode);
-	_cleanup_pin_ struct file *f = pin_logged(c, 0, &a.size);
-	struct stat st;
-	fuse_req_t req;
-
-	if (!s->valid || s->valid & (MFS_SET_SIZE | MFS_SET_UID | MFS_SET_GID) ||
-	    (sets_mode && s->mode & (S_ISUID | S_ISGID)) || !prepare_record(c, f))
-		return false;
-	/* If the kernel resends the request, it becomes a second call. */
-	c->h.xid = call_next_xid();
-	req = record_send(c, done_logged_attr);
-	attr_to_stat(&a, &st);
-	if (sets_mode)
-		st.st_mode = S_IFREG | (s->mode & 07777);
-	if (req)
-		fuse_reply_attr(req, &st, 0.0);
 	return true;
 }
 
@@ -174,12 +109,13 @@ static bool may_create_early(const struct call *c, const struct job_log *l)
 {
 	const struct mfs_attr dir = inode_attr(c->inode);
 
-	if ((c->file->flags & O_ACCMODE) != O_WRONLY || c->sent_once || dir.uid != c->h.uid ||
-	    (dir.mode & (S_IWUSR | S_IXUSR)) != (S_IWUSR | S_IXUSR) ||
-	    c->h.b & (S_ISUID | S_ISGID) || !new_dir_lacks(c->inode, c->name, c->h.uid))
+	if ((c->file->flags & (O_ACCMODE | O_APPEND)) != O_WRONLY || c->sent_once ||
+	    dir.uid != c->h.uid || (dir.mode & (S_IWUSR | S_IXUSR)) != (S_IWUSR | S_IXUSR) ||
+	    c->h.b & (S_ISUID | S_ISGID))
 		return false;
 	LOCK_SCOPE(&c->peer->lock);
-	return l->streak == STREAK_MIN && l->streak_mount == c->h.node.mount &&
+	return known_dir_is_being_filled(c->inode, c->name, c->h.uid) && l->streak == STREAK_MIN &&
+	       l->streak_mount == c->h.node.mount &&
 	       (uint64_t)clock_ms() <= l->streak_ms + STREAK_MS;
 }
 
@@ -256,6 +192,7 @@ static bool add_unborn(struct call *c, struct job_log *l)
 	LOCK_SCOPE(&c->peer->lock);
 	if (i) {
 		i->rec->finder = c->h.uid + 1;
+		i->logged = f;
 		attach_log(f, l);
 	}
 	return i;
@@ -268,6 +205,8 @@ bool new_file_create(struct call *c)
 	struct file *f = c->file;
 	fuse_req_t req;
 
+	if (l)
+		c->h.flags |= MFS_FLAG_HAS_LOG;
 	if (!l || !may_create_early(c, l))
 		return false;
 	if (!add_unborn(c, l)) {
@@ -279,7 +218,7 @@ bool new_file_create(struct call *c)
 	name_cache_remove(c->inode, c->name);
 	call_set_file(c, f);
 	FAIL_POINT("mfs/unborn");
-	req = record_send(c, done_birth);
+	req = record_send(c, f->log, done_birth);
 	if (req)
 		answer_create(req, f, fi);
 	return true;
@@ -330,10 +269,13 @@ void new_file_restore_record(struct call *c)
 
 	if (f)
 		call_set_file(c, f);
-	if (c->h.op == MFS_OP_CREATE)
-		c->name = strndup((const char *)c->out.data, c->out.len);
-	if (c->h.op == MFS_OP_CREATE && !c->name)
-		abort(); /* the next process tries again */
+	if (c->h.op == MFS_OP_CREATE || c->h.op == MFS_OP_REMOVE) {
+		const size_t skip = c->h.op == MFS_OP_REMOVE ? MFS_FH_SIZE : 0;
+
+		c->name = strndup((const char *)c->out.data + skip, c->out.len - skip);
+		if (!c->name)
+			abort(); /* the next process tries again */
+	}
 	record_restore(c, c->h.op == MFS_OP_CREATE ? done_birth : done_err);
 }
 

@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides which changes become records (records.h): the first writes to a file that a job has just
- * created, and its mode and times. A close then has nothing to wait for.
+ * Creates the files of jobs with a log. While a job fills its own new directories, a creation is a
+ * record (records.h). Such a file has no mirror, but its first writes, its mode and its times are
+ * records too, until it is closed or used in another way.
  *
- * While a job fills its own new directories, so do the creations. Such a file is *unborn* until
- * home's reply brings its handle. The kernel must not cache its made-up attributes, so a program
- * that asks for the inode number or the times waits, and gets home's.
+ * It is *unborn* until home's reply brings its handle. The kernel must not cache its made-up
+ * attributes, so a program that asks for the inode number or the times waits, and gets home's.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_LOG_NEW_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_LOG_NEW_FILES_H
 
 #include "mfsfuse/client/client.h"
 
-/* These three take over the call, which is ready to be sent, if they return true. */
+/* Takes over the CREATE, which is ready to be sent, if it returns true. */
 bool new_file_create(struct call *c);
-bool new_file_write(struct call *c, int flags, call_fn *done);
-bool new_file_setattr(struct call *c, const struct mfs_setattr *s);
+/*
+ * Returns true, with c->file set, if the WRITE or SETATTR @c may become a record about such a file.
+ * @ret_size may be NULL.
+ */
+bool new_file_prepare(struct call *c, const struct job_log *l, uint64_t *ret_size);
 /* Answers a CREATE that an earlier process has made a record of, and returns true then. */
 bool new_file_create_again(fuse_req_t req, fuse_ino_t parent, const struct fuse_file_info *fi);
 /* Takes the grant from the reply to an ordinary CREATE, before the kernel gets its answer. */

@@ -14,6 +14,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/new_files.h"
+#include "mfsfuse/client/log/own_files.h"
 
 /* A recall waits for all records under way. */
 #define RECORDS_MAX (STATE_WRITES_MAX * 3 / 4)
@@ -62,7 +63,8 @@ static bool try_issue(struct call *c)
 	struct change_log *shared = c->log->shared;
 	const struct mfs_hdr plain = c->h;
 
-	if (!shared->is_open || !has_room(c) || !is_in_order(c) || !new_file_allows(c))
+	if (!shared->is_open || !has_room(c) || !is_in_order(c) ||
+	    (!new_file_allows(c) && !mirror_allows_record(c, c->log->job)))
 		return false;
 	c->log->mount = c->h.node.mount;
 	c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_RECORD;
@@ -90,20 +92,25 @@ static void await_room(const struct call *c)
 	struct peer *p = c->peer;
 
 	LOCK_SCOPE(&p->lock);
-	while (p->stream && p->records >= RECORDS_MAX &&
+	while (p->stream && (p->records >= RECORDS_MAX || !is_in_order(c)) &&
 	       pthread_cond_clockwait(&p->record_ended, &p->lock, CLOCK_MONOTONIC, &end) == 0)
 		;
 }
 
-fuse_req_t record_send(struct call *c, call_fn *done)
+fuse_req_t record_send(struct call *c, struct job_log *l, call_fn *done)
 {
 	fuse_req_t req = NULL;
 
-	c->log = c->file->log;
-	c->log->refs++;
-	/* cppcheck-suppress autoVariables ; records_admit() takes it back within call_send() */
-	c->early_req = &req;
-	await_room(c);
+	/* If the kernel resends the request, it becomes a second call. */
+	if (c->h.op == MFS_OP_SETATTR || c->h.op == MFS_OP_REMOVE)
+		c->h.xid = call_next_xid();
+	if (l) {
+		c->log = l;
+		l->refs++;
+		/* cppcheck-suppress autoVariables ; records_admit() takes it back in call_send() */
+		c->early_req = &req;
+		await_room(c);
+	}
 	call_send(c, done);
 	if (req)
 		FAIL_POINT("mfs/record");
@@ -200,6 +207,7 @@ bool records_admit(struct call *c)
 
 	if (early && try_issue(c))
 		*early = steal_ptr(c->req);
+	own_file_note_call(c);
 	if (c->h.flags & MFS_FLAG_RECORD)
 		return true;
 	if (c->h.op == MFS_OP_OPEN || !only_looks(c))
@@ -211,16 +219,22 @@ bool records_admit(struct call *c)
 
 /* ------------------------------------------------------------------ results */
 
-static void fail_record(const struct call *c, struct inode *i, int err)
+static const char *verb_of(const struct call *c)
+{
+	if (c->h.op == MFS_OP_CREATE)
+		return "create";
+	return c->h.op == MFS_OP_REMOVE ? "remove" : "write";
+}
+
+static void fail_record(const struct call *c, int err)
 {
 	char name[MFS_NAME_MAX + 1] = "a file", text[CHANGE_LOG_TEXT_MAX];
 
-	if (i)
-		inode_put(inode_place(i, name));
+	inode_put(inode_place(c->inode, name));
 	snprintf(text, sizeof(text),
 		 "Home could not %s %.60s (%s); the job had been told that it could, so it was "
 		 "killed",
-		 c->h.op == MFS_OP_CREATE ? "create" : "write", name, strerror(err));
+		 verb_of(c), c->name ? c->name : name, strerror(err));
 	LOCK_SCOPE(&c->peer->lock);
 	job_log_fail(c->log, text);
 }
@@ -232,7 +246,7 @@ static void settle(struct call *c, bool is_applied)
 		change_log_settle(c->log->shared, c->rec->id, true);
 	state_put(STATE_WRITES, steal_ptr(c->rec));
 	count_record(c, -1);
-	pthread_cond_signal(&c->peer->record_ended);
+	pthread_cond_broadcast(&c->peer->record_ended);
 	calls_send_waiting(c->peer);
 }
 
@@ -245,7 +259,7 @@ void records_call_ends(struct call *c, const struct result *r)
 	if (!err && c->h.op == MFS_OP_WRITE && r->h->a < c->h.len)
 		err = ENOSPC;
 	if (err && c->log)
-		fail_record(c, c->pinned ? c->pinned->inode : NULL, err);
+		fail_record(c, err);
 	/* This may close the file at home, where the next command may be about to execute it. */
 	file_unpinp(&c->pinned);
 	FAIL_POINT("mfs/settle");

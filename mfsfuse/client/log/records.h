@@ -9,11 +9,14 @@
 
 #include "mfsfuse/client/log/job_logs.h"
 
+/* A program that opens a file with these flags wants to wait. */
+#define UNLOGGED_FLAGS (O_SYNC | O_DSYNC | O_DIRECT)
+
 /*
- * Sends @c, a call about a file with a log. Returns the kernel's request, which the caller must
- * answer, if it has become a record. Otherwise it is an ordinary call, and @done answers.
+ * Sends @c. Returns the kernel's request, which the caller must answer, if the call has become a
+ * record of @l (may be NULL). Otherwise it is an ordinary call, and @done answers.
  */
-fuse_req_t record_send(struct call *c, call_fn *done);
+fuse_req_t record_send(struct call *c, struct job_log *l, call_fn *done);
 /* Resends a record that an earlier process has left. Takes @c, whose c->rec is set. */
 void record_restore(struct call *c, call_fn *done);
 

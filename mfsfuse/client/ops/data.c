@@ -11,7 +11,7 @@
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/log/new_files.h"
+#include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
@@ -97,7 +97,7 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	pack_raw(&c->out, buf, size);
 	if (uses_page_cache(fi))
 		local_call(c, done_write);
-	else if (!new_file_write(c, fi->flags, done_write))
+	else if (!own_file_write(c, fi->flags, done_write))
 		behind_write(c, fi->flags, done_write);
 }
 
@@ -178,7 +178,8 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	c = call_new_file(req, MFS_OP_COPY, fi_in, 8);
 	if (!c)
 		return;
-	if (to->peer != c->peer) {
+	/* The kernel then reads and writes, which takes no round trip between two mirrors. */
+	if (to->peer != c->peer || (file_is_own(to) && file_is_own(c->file))) {
 		call_refuse(c, EXDEV);
 		return;
 	}

@@ -14,10 +14,10 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/new_directories.h"
+#include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
-#include "mfsfuse/client/log/new_files.h"
+#include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/sealed/opening.h"
 
@@ -129,7 +129,7 @@ void done_entry(struct call *c, struct result *r)
 	i->rec->finder = c->h.uid + 1;
 	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
 	if (deleg_granted(r, i, MFS_GRANT_EMPTY))
-		new_dir_begin(i, c->h.uid);
+		known_dir_begin(i, c->h.uid);
 	reply_entry_cached(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
 }
 
@@ -294,7 +294,7 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	if (new_dir_lacks(dir, name, fuse_req_ctx(req)->uid)) {
+	if (known_dir_rules_out(req, dir, name)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}
@@ -433,7 +433,7 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 	}
 	if (!f && denied_answer_unless_open(req, ino))
 		return;
-	c = call_new(req, MFS_OP_SETATTR, i, 64);
+	c = call_new(req, MFS_OP_SETATTR, i, MFS_SETATTR_ROOM);
 	if (!c)
 		return;
 	if (f && !f->dir)
@@ -452,7 +452,7 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		.mtime_ns = (uint32_t)st->st_mtim.tv_nsec,
 	};
 	mfs_put_setattr(&c->out, &s);
-	if (!new_file_setattr(c, &s))
+	if (!own_file_setattr(c, &s))
 		call_send(c, done_attr);
 }
 
@@ -477,7 +477,10 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 	if (!c)
 		return;
 	c->h.a = (uint64_t)(mask & 7);
-	call_send(c, done_err);
+	if (dir_is_writable(c) && (!(mask & R_OK) || deleg_may_access(i, c->h.uid, R_OK)))
+		call_refuse(c, 0);
+	else
+		call_send(c, done_err);
 }
 
 /* Repeats a call about a deleted inode for its directory or, if that is gone too, for "/". */

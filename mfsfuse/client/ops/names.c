@@ -7,6 +7,7 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /* Creates a call about a name in a peer's directory. On failure, answers @req and returns NULL. */
@@ -60,15 +61,16 @@ static void done_removed(struct call *c, struct result *r)
 	if (!r->err) {
 		inode_name_deleted(c->inode->id, c->name);
 		deleg_take_name(c, r, 0, false);
+		(void)deleg_take_parent(c, *r);
 	}
 	done_err(c, r);
 }
 
 void client_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_NAME_MAX);
+	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_FH_SIZE + MFS_NAME_MAX);
 
-	if (!c)
+	if (!c || own_file_unlink(c, done_removed))
 		return;
 	pack_raw(&c->out, name, strlen(name));
 	send_removal(c, c->inode, name, done_removed);

@@ -13,6 +13,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
@@ -21,6 +22,7 @@
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/log/job_logs.h"
 #include "mfsfuse/client/log/new_files.h"
+#include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 
@@ -380,6 +382,9 @@ static void done_create(struct call *c, struct result *r)
 		mirror_take(c, r, i, &a);
 		new_file_created(c, r);
 	}
+	writable_dir_take(c, r);
+	if (deleg_take_parent(c, *r))
+		known_dir_count(c);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
 	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
@@ -417,6 +422,26 @@ static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, co
 	return c;
 }
 
+static void release_file(struct file *f)
+{
+	if (f->role == FILE_LOGGED)
+		new_file_release(f);
+	else
+		file_close(f);
+}
+
+void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
+{
+	fi.fh = file_handle(f);
+	if (!f->dir) {
+		fi.direct_io = fi.parallel_direct_writes = bypasses_page_cache(f);
+		fi.keep_cache = 0;
+		maps_open_again(f, &fi);
+	}
+	if (fuse_reply_open(req, &fi) == -ENOENT)
+		release_file(f);
+}
+
 /*
  * Answers a resent open that an earlier process carried out but did not answer. The file was
  * restored with all others, under the number of the request.
@@ -427,14 +452,10 @@ static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_in
 
 	if (!f || f->inode != i)
 		return false;
-	fi->fh = file_handle(f);
-	if (!f->dir) {
-		fi->direct_io = bypasses_page_cache(f);
-		fi->keep_cache = 0;
-		maps_open_again(f, fi);
-	}
-	if (fuse_reply_open(req, fi) == -ENOENT)
-		file_close(f);
+	if (f->role == FILE_LOGGED)
+		own_file_finish_open(req, f, fi);
+	else
+		file_answer_open(req, f, *fi);
 	return true;
 }
 
@@ -445,7 +466,8 @@ void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (i && i->peer && answer_restored(req, i, fi))
 		return;
-	if (denied_answer(req, ino) || (i && i->peer && local_open(req, i, fi)))
+	if (denied_answer(req, ino) ||
+	    (i && i->peer && (local_open(req, i, fi) || own_file_open(req, i, fi))))
 		return;
 	c = open_call(req, MFS_OP_OPEN, ino, NULL, fi);
 	if (!c)
@@ -522,10 +544,8 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (!f)
 		maps_close_plain(ino, fi);
-	else if (f->role == FILE_LOGGED)
-		new_file_release(f);
 	else
-		file_close(f);
+		release_file(f);
 	fuse_reply_err(req, 0);
 }
 

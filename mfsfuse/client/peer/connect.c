@@ -145,7 +145,8 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		.version_max = MFS_VERSION_MAX,
 		.features = MFS_FEATURE_DELEGATIONS | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
 			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_STAT |
-			    MFS_FEATURE_BEHIND | MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR,
+			    MFS_FEATURE_BEHIND | MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR |
+			    MFS_FEATURE_LOG,
 		.epoch = p->epoch,
 		.node = client.self,
 		.home = p->view,

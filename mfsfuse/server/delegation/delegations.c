@@ -34,7 +34,7 @@ uint64_t deleg_features(void)
 	if (deleg.fan < 0)
 		return 0;
 	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
-	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR;
+	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR | MFS_FEATURE_LOG;
 }
 
 /* ------------------------------------------------------------------ recalls */
@@ -139,6 +139,7 @@ void object_recall(struct object *o, struct mutation *m)
 {
 	struct hold *h, *next;
 
+	lone_changer_note(o, m);
 	o->changed_age = ++deleg.age;
 	DL_FOREACH_SAFE (o->holds, h, next)
 		recall_all(h, waiting_mutation(h, m));
@@ -204,6 +205,7 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 {
 	struct hold *h, *next;
 
+	lone_changer_note(o, m);
 	/*
 	 * A local process made the change and does not wait for recalls. Make sure that its next
 	 * change finds nothing to recall.

@@ -154,6 +154,8 @@ void mutation_begin_inode(struct mutation *m, const struct request *rq, int fd);
  */
 void mutation_end(struct mutation *m);
 #define _cleanup_mutation_ _cleanup_(mutation_end)
+/* Sends the recalls for all changes so far, so that they precede the reply to @rq. */
+void deleg_catch_up(const struct request *rq);
 
 /* ------------------------------------------------------------------ barrier */
 

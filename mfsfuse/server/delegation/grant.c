@@ -19,6 +19,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
 
@@ -123,10 +124,11 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 		good = object_key(fd, &key) == 0 && (!dir || has_mode(fd, S_IFDIR, 0, 0));
 		pthread_mutex_lock(&deleg.lock);
 		h = hold_find(s, fh);
-		if (!h && good && s->delegating)
+		if (!h && good && s->delegating && !mirror_is_sole(&key))
 			h = hold_make(s, fh, &key, fd, dir);
 	}
-	return h && h->state == HOLD_LIVE && h->o->dir == dir && !h->writes ? h : NULL;
+	return h && h->state == HOLD_LIVE && h->o->dir == dir && !h->writes && !h->is_sole ? h
+											   : NULL;
 }
 
 /* ------------------------------------------------------------------ names */
@@ -192,18 +194,24 @@ bool grant_listed(const struct request *rq, const char *name)
 
 /* ------------------------------------------------------------------ directories */
 
-/* Also false if it ignores case, because a client could then not tell which names it has. */
+bool dir_ignores_case(int fd)
+{
+	int flags = 0;
+
+	return ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && flags & FS_CASEFOLD_FL;
+}
+
+/* Also false if it ignores case. */
 static bool is_empty_directory(int dir)
 {
 	_cleanup_fd_ int fd = reopen_fd(dir, O_RDONLY | O_DIRECTORY);
 	_Alignas(struct dirent64) char buf[1024];
 	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
 	unsigned int count = 0;
-	int flags = 0;
 
 	for (ssize_t at = 0; at < n; count++)
 		at += ((const struct dirent64 *)(const void *)(buf + at))->d_reclen;
-	return count == 2 && (ioctl(fd, FS_IOC_GETFLAGS, &flags) < 0 || !(flags & FS_CASEFOLD_FL));
+	return count == 2 && !dir_ignores_case(fd);
 }
 
 /*
@@ -250,7 +258,8 @@ void grant_attr(const struct request *rq, int fd, struct reply *rp)
 
 	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
-	if (S_ISDIR(st.st_mode) && !is_recent_change(st.st_ctim.tv_sec))
+	if (S_ISDIR(st.st_mode) &&
+	    (!is_recent_change(st.st_ctim.tv_sec) || is_lone_changer(rq->s, &rq->h.node)))
 		hold_grant_attr(grant_hold(rq->s, &rq->h.node, fd, true), rp);
 	pthread_mutex_unlock(&deleg.lock);
 }

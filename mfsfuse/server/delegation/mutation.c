@@ -205,3 +205,14 @@ void mutation_end(struct mutation *m)
 	pthread_cond_broadcast(&deleg.cond);
 	m->begun = false;
 }
+
+/* No program learns anything from the reply to a request that it does not wait for. */
+void deleg_catch_up(const struct request *rq)
+{
+	if (deleg.fan < 0 || !request_has_feature(rq, MFS_FEATURE_LOG) ||
+	    rq->h.flags & MFS_FLAG_BEHIND)
+		return;
+	credentials_raise();
+	LOCK_SCOPE(&deleg.lock);
+	local_changes_drain();
+}

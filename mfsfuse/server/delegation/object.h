@@ -8,6 +8,7 @@
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_OBJECT_H
 
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/delegation/lone_changers.h"
 #include "mfsfuse/wire/name_set.h"
 
 #define RECALL_MS 2000u
@@ -29,6 +30,7 @@ struct object {
 	uint64_t no_grants_until;
 	struct nameset recent[2];
 	uint64_t recent_since;
+	struct changers changers;
 	struct hold *holds;
 	UT_hash_handle hh, by_fd;
 };
@@ -62,6 +64,8 @@ struct hold {
 	bool renew_on_release; /* renew MFS_GRANT_STAT when that file is released */
 	bool writes;           /* that file has MFS_GRANT_WRITES */
 	bool has_local_waiter; /* a local process waits for that grant or the mirror to end */
+	bool is_sole;
+	int sole_fd;                /* with is_sole: keeps the file (MFS_GRANT_SOLE) */
 	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
 
 	struct hold *prev, *next;               /* in the object's list */
@@ -89,6 +93,7 @@ struct deleg {
 	uint64_t age;        /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
+	unsigned int sole_files;       /* holds with is_sole */
 	struct hold *expiring;         /* holds with stat_until, the earliest first */
 	struct hold *writing;          /* holds with MFS_GRANT_WRITES */
 	bool has_local_waiters;        /* a hold has got has_local_waiter since mirrors_recall() */
@@ -187,6 +192,8 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 
 bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
 bool has_xattr(int fd, const char *name);
+/* A client cannot tell from a listing which names such a directory has. */
+bool dir_ignores_case(int fd);
 
 /* write_behind.c */
 

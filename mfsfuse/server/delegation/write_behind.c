@@ -116,28 +116,38 @@ void behind_ungate(int fd)
 
 /* ------------------------------------------------------------------ other clients */
 
+static bool may_have_early_changes(void)
+{
+	LOCK_SCOPE(&deleg.lock);
+	return deleg.writing || deleg.sole_files;
+}
+
+/* Returns true if another client may change the file early, and recalls that right for @m. */
+static bool check_other_writer(const struct request *rq, const struct object_key *key,
+			       struct mutation *m)
+{
+	struct hold *h;
+
+	LOCK_SCOPE(&deleg.lock);
+	h = find_gated_hold(key);
+	if (!h || h->s == rq->s || (!h->writes && !h->is_sole))
+		return false;
+	if (m)
+		recall_all(h, m);
+	return true;
+}
+
 bool behind_flush_others(const struct request *rq, int fd)
 {
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct object_key key;
-	struct hold *h;
-	bool foreign;
 
-	pthread_mutex_lock(&deleg.lock);
-	h = deleg.writing;
-	while (h && h->s == rq->s)
-		h = h->write_next;
-	pthread_mutex_unlock(&deleg.lock);
-	if (!h || object_key(fd, &key) < 0)
+	if (!may_have_early_changes() || object_key(fd, &key) < 0 ||
+	    !check_other_writer(rq, &key, NULL))
 		return false;
 	(void)mutation_begin(&m, rq, false);
-	pthread_mutex_lock(&deleg.lock);
-	h = find_gated_hold(&key);
-	foreign = h && h->writes && h->s != rq->s;
-	if (foreign)
-		recall_all(h, &m);
-	pthread_mutex_unlock(&deleg.lock);
-	return foreign;
+	(void)check_other_writer(rq, &key, &m);
+	return true;
 }
 
 /* ------------------------------------------------------------------ grants */

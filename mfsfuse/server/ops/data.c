@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/ops/records.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)
@@ -163,6 +164,7 @@ int op_write(struct request *rq, struct reply *rp)
 	behind_grant(rq, file.f, rp);
 	if (mirror_renew(rq, rp))
 		(void)request_put_attr(rq, file.f->fd, rp);
+	records_check_room(rq, file.f->fd, rp);
 	return FAIL_POINT("mfsfuse/server/written");
 }
 

@@ -163,14 +163,15 @@ int op_open(struct request *rq, struct reply *rp)
 	int flags = open_flags(rq->h.a), r;
 	bool others;
 
+	/* This comes first: the grant would keep a file that has been replaced. */
+	mirror_end_sole(rq);
 	r = inode_fd_open_real(rq->s, &rq->h.node, -EISDIR, &node);
 	if (r < 0)
 		return r;
 	r = check_regular_file(node.fd);
 	if (r < 0)
 		return r;
-	if (flags & O_TRUNC)
-		behind_flush_others(rq, node.fd);
+	behind_flush_others(rq, node.fd);
 	m.is_mirrored = mirror_renew(rq, rp);
 	others = check_local_writers(rq, node.fd, flags);
 	r = request_become(rq);
@@ -335,9 +336,8 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 		now.fh = a.fh;
 		a = now;
 	}
-	if (rp->h.b & MFS_GRANT_WRITES && a.fh.kind == MFS_FH_HANDLE && records_have_room(rq, fd))
-		rp->h.b |= MFS_GRANT_RECORDS;
 	mfs_put_attr(&rp->out, &a);
+	records_grant(rq, dir, fd, &a.fh, rp);
 	return served_file_add(rq->s, rq->h.file, &a.fh,
 			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
 						  may_map(rq, rp), rp->h.b});

@@ -3,6 +3,7 @@
 #include "mfsfuse/server/ops/records.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/quota.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -11,6 +12,7 @@
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/mirrors.h"
 
 #define FREE_KIB_MIN (256u << 10)
 #define FREE_INODES_MIN 4096u
@@ -33,14 +35,51 @@ static bool has_quota_room(int fd, int type, uint32_t id)
 }
 
 /* statvfs() covers the quota of a project. */
-bool records_have_room(const struct request *rq, int fd)
+static bool has_room(const struct request *rq, int fd, struct statvfs *v)
 {
-	struct statvfs v;
 	struct stat st;
 
-	return fstatvfs(fd, &v) == 0 && (!v.f_files || v.f_favail >= FREE_INODES_MIN) &&
-	       fstat(fd, &st) == 0 && st.st_uid == rq->h.uid &&
+	return fstatvfs(fd, v) == 0 && (uint64_t)v->f_bavail * v->f_frsize >> 10 >= FREE_KIB_MIN &&
+	       (!v->f_files || v->f_favail >= FREE_INODES_MIN) && fstat(fd, &st) == 0 &&
+	       st.st_uid == rq->h.uid && st.st_size <= MFS_MIRROR_BYTES &&
 	       has_quota_room(fd, USRQUOTA, st.st_uid) && has_quota_room(fd, GRPQUOTA, st.st_gid);
+}
+
+static bool may_be_append_only(int dir)
+{
+	struct statx st;
+
+	return statx(dir, "", AT_EMPTY_PATH, 0, &st) < 0 || st.stx_attributes & STATX_ATTR_APPEND;
+}
+
+void records_grant(const struct request *rq, int dir, int fd, const struct mfs_fh *fh,
+		   struct reply *rp)
+{
+	struct statvfs v;
+
+	if (rq->h.op != MFS_OP_CREATE || !(rq->h.flags & MFS_FLAG_HAS_LOG) ||
+	    !(rp->h.b & MFS_GRANT_WRITES) || fh->kind != MFS_FH_HANDLE || !has_room(rq, fd, &v))
+		return;
+	rp->h.b |= MFS_GRANT_RECORDS;
+	if (!(rp->h.b & MFS_GRANT_MIRROR))
+		return;
+	mirror_grant_sole(rq, fh, rp);
+	if (!(v.f_flag & ST_NOEXEC))
+		rp->h.b |= MFS_GRANT_EXEC;
+	/* With a granted name, the directory was watched before the creation proved the right. */
+	if (rp->h.b & (MFS_GRANT_NAME | MFS_GRANT_OWN) && !may_be_append_only(dir))
+		rp->h.b |= MFS_GRANT_WRITABLE;
+	lone_changer_grant(rq, dir, rp);
+}
+
+void records_check_room(const struct request *rq, int fd, struct reply *rp)
+{
+	struct statvfs v;
+
+	if (!(rp->h.b & MFS_GRANT_SOLE) || has_room(rq, fd, &v))
+		return;
+	rp->h.b &= ~(uint64_t)MFS_GRANT_SOLE;
+	mirror_end_sole(rq);
 }
 
 static bool has_failed(const struct request *rq)

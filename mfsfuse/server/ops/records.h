@@ -5,8 +5,11 @@
 
 #include "mfsfuse/server/server.h"
 
-/* True if no limit on inodes and no quota is near for the request's new file @fd. */
-bool records_have_room(const struct request *rq, int fd);
+/* Adds the grants for a log to the finished reply about the new file @fd in @dir. */
+void records_grant(const struct request *rq, int dir, int fd, const struct mfs_fh *fh,
+		   struct reply *rp);
+/* Ends MFS_GRANT_SOLE after a write to @fd, if the file has outgrown its mirror or the disk. */
+void records_check_room(const struct request *rq, int fd, struct reply *rp);
 /* Returns -ECANCELED for a record that follows a failed one of its job, and otherwise 0. */
 int record_check(const struct request *rq);
 /* Notes the @result of any request. */

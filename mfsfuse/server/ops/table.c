@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
@@ -42,12 +43,14 @@ static const struct {
 	[MFS_OP_SYMLINK] = {"symlink", op_symlink, ONCE},
 	[MFS_OP_LINK] = {"link", op_link, ONCE},
 	[MFS_OP_UNLINK] = {"unlink", op_unlink, ONCE},
+	[MFS_OP_REMOVE] = {"remove", op_remove, ONCE},
 	[MFS_OP_RMDIR] = {"rmdir", op_rmdir, ONCE},
 	[MFS_OP_RENAME] = {"rename", op_rename, ONCE},
 	[MFS_OP_OPEN] = {"open", op_open, ONCE},
 	[MFS_OP_CREATE] = {"create", op_create, ONCE},
 	[MFS_OP_TMPFILE] = {"tmpfile", op_tmpfile, ONCE},
-	[MFS_OP_REOPEN] = {"reopen", op_reopen, ONCE},
+	/* A new mosix-mfs sends so many that they would push its records out of the reply cache. */
+	[MFS_OP_REOPEN] = {"reopen", op_reopen, 0},
 	[MFS_OP_OPENDIR] = {"opendir", op_opendir, ONCE},
 	[MFS_OP_RELEASE] = {"release", op_release, NO_USER},
 	[MFS_OP_READ] = {"read", op_read, 0},
@@ -128,6 +131,8 @@ int request_run(struct request *rq, struct reply *rp)
 	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
 	record_note(rq, rp, r);
+	if (!(ops[rq->h.op].flags & (NO_REPLY | NO_USER)))
+		deleg_catch_up(rq);
 	if (r == 0)
 		count_bytes(rq, rp);
 	if (r == -ESTALE)
