@@ -213,6 +213,9 @@ These counters of *mosixctl metrics* show the work of *mosix-relay*(8):
 	Dropped packets, by _reason_: no_way if there was no link or no room, and forbidden if a job
 	used a false sender or a receiver that it may not reach.
 
+*mosix_mfs_round_trips_total* counts the round trips for which programs on this node have waited, by the node
+number of the file _server_. It leaves out what *mosix-mfs* sends while the program runs on.
+
 # SEE ALSO
 
 *mosixd.conf*(5), *mosix.map*(5), *mosix-run*(1), *mosixctl*(1), *mosix-relay*(8),

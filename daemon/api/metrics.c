@@ -240,6 +240,27 @@ static void write_served(const Mosix__MfsServerStats *m, struct metrics_write *w
 			       m->rows[i]->request ? m->rows[i]->request : "");
 }
 
+/* mosix-mfs reports the views of one server next to each other. */
+static void write_round_trips(struct mosixd *d, struct metrics_write *w)
+{
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	mfs_fill_reply(d, &m);
+	if (m.n_mfs_servers)
+		metrics_family(w, "mosix_mfs_round_trips", "counter", NULL,
+			       "Round trips to file servers for which programs here have waited.");
+	for (size_t i = 0; i < m.n_mfs_servers;) {
+		const uint32_t node = m.mfs_servers[i]->node;
+		uint64_t sum = 0;
+		char server[16];
+
+		for (; i < m.n_mfs_servers && m.mfs_servers[i]->node == node; i++)
+			sum += m.mfs_servers[i]->requests;
+		snprintf(server, sizeof(server), "%u", node);
+		metrics_sample(w, (double)sum, "_total", "server", server);
+	}
+}
+
 /* ------------------------------------------------------------------ the daemon itself */
 
 static double resident_bytes(void)
@@ -290,6 +311,7 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_gossip(d, &w);
 	write_relay(&d->counters, &w);
 	write_served(mfs_served(d), &w);
+	write_round_trips(d, &w);
 	write_process(&w);
 	metrics_end(&w);
 	failed = ferror(w.f);

@@ -275,6 +275,12 @@ struct call *call_find(struct peer *p, uint64_t xid)
 	return c;
 }
 
+/* A call that was held back has waited for another one's round trip. Needs the peer's lock. */
+static void count_wait(const struct call *c)
+{
+	c->peer->counts.requests += c->req != NULL;
+}
+
 void call_unpark(struct peer *p, uint64_t xid, int err)
 {
 	struct call *c;
@@ -283,6 +289,7 @@ void call_unpark(struct peer *p, uint64_t xid, int err)
 	c = call_find(p, xid);
 	if (c && c->parked) {
 		c->parked = false;
+		count_wait(c);
 		if (err)
 			call_remove(c);
 		else
@@ -316,8 +323,11 @@ void calls_send_waiting(struct peer *p)
 	struct call *c, *next;
 
 	HASH_ITER (hh, p->calls, c, next) {
-		if (c->awaits_turn)
-			send_in_turn(p, c);
+		if (!c->awaits_turn)
+			continue;
+		send_in_turn(p, c);
+		if (!c->awaits_turn)
+			count_wait(c);
 	}
 }
 
