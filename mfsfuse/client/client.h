@@ -145,6 +145,8 @@ struct peer {
 	struct stream *stream; /* NULL: not connected */
 	int wake_fd;           /* eventfd that wakes the peer's thread; -1: no thread yet */
 	bool broken;           /* the connection must be closed */
+	bool is_corked;
+	unsigned int gathered; /* calls behind that cork */
 	bool wanted;           /* a call or open file needs the connection */
 	bool connect_failed;   /* the last attempt to connect failed, and that was logged */
 	uint64_t connect_failed_since;
@@ -551,6 +553,7 @@ struct call {
 	bool parked;         /* in the table, but unsent until call_unpark() */
 	bool awaits_turn;    /* unsent for now: see lock_must_wait() and records_admit() */
 	bool must_arrive;    /* send it even if the caller stops waiting */
+	bool may_linger;     /* nobody waits for it, so it may share a packet with later calls */
 	bool is_undo;        /* undoes a lock whose caller stopped waiting */
 	bool waits_for_lock; /* any signal interrupts it */
 	bool changes_locks;  /* takes or releases locks */

@@ -5,7 +5,7 @@
  *
  * The connection's idle threads wait in one epoll set, which wakes one of them when data arrives.
  * That thread reads a request, rearms the set and runs the request itself, so a request costs one
- * wake-up. There is always one more thread than there are requests in flight.
+ * wake-up. There is always one more thread than there are batches in flight (request_order.h).
  */
 #include <errno.h>
 #include <poll.h>
@@ -30,6 +30,7 @@
 #include "mfsfuse/server/request_order.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
+#include "mfsfuse/wire/sockets.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define THREADS_MAX 512
@@ -39,6 +40,7 @@
 #define HANDSHAKES_MAX 64u /* connections in their handshake */
 #define SILENCE_MS 12000   /* clients ping every second or two */
 #define SEND_MS 20000
+#define BATCH_MAX 32
 
 struct conn {
 	struct stream *stream;
@@ -52,8 +54,10 @@ struct conn {
 	int always_ready; /* an eventfd in that set, which is armed for data that TLS has buffered
 			   */
 	_Atomic int64_t
-		last_request_ms;   /* clock_ms() of the last request; 0 while a thread reads */
-	pthread_mutex_t send_lock; /* held while writing to the stream */
+		last_request_ms;    /* clock_ms() of the last request; 0 while a thread reads */
+	struct request *read_ahead; /* for the next reader: it did not fit into a batch */
+	pthread_mutex_t send_lock;  /* held while writing to the stream */
+	bool is_corked;             /* protected by send_lock */
 
 	/* Frames for the client that are not replies; callback_thread() sends them. */
 	struct callback_queue callbacks;
@@ -62,6 +66,14 @@ struct conn {
 static atomic_uint handshakes;
 
 /* ------------------------------------------------------------------ life cycle */
+
+static void request_free(struct request *rq)
+{
+	if (rq) {
+		free(rq->body);
+		free(rq);
+	}
+}
 
 void conn_get(struct conn *c)
 {
@@ -72,6 +84,7 @@ void conn_put(struct conn *c)
 {
 	if (atomic_fetch_sub(&c->refs, 1) != 1)
 		return;
+	request_free(c->read_ahead);
 	stream_free(c->stream);
 	if (c->s)
 		session_put(c->s);
@@ -171,8 +184,10 @@ static int send_reply(struct conn *c, struct reply *rp)
 static void conn_send(struct conn *c, struct reply *rp)
 {
 	LOCK_SCOPE(&c->send_lock);
+	socket_cork(stream_fd(c->stream), &c->is_corked, c->is_corked || rp->has_sequel);
 	if (atomic_load(&c->dead) || send_reply(c, rp) < 0)
 		conn_shut(c);
+	socket_cork(stream_fd(c->stream), &c->is_corked, rp->has_sequel);
 }
 
 static void send_callbacks(struct conn *c)
@@ -184,6 +199,7 @@ static void send_callbacks(struct conn *c)
 		if (atomic_load(&c->dead) ||
 		    stream_write_full(c->stream, cb->frame, cb->len, SEND_MS) < 0)
 			conn_shut(c);
+		socket_cork(stream_fd(c->stream), &c->is_corked, false);
 		next = cb->next;
 		free(cb);
 	}
@@ -260,14 +276,6 @@ unsigned int conn_key(struct session *s)
 }
 
 /* ------------------------------------------------------------------ receiving */
-
-static void request_free(struct request *rq)
-{
-	if (rq) {
-		free(rq->body);
-		free(rq);
-	}
-}
 
 static int read_request(struct conn *c, struct request **ret)
 {
@@ -354,7 +362,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ requests */
 
-static int serve_request(struct conn *c, struct request *rq)
+static int serve_request(struct conn *c, struct request *rq, bool has_sequel)
 {
 	_cleanup_(reply_buffer_putp) uint8_t *buf = reply_buffer_take();
 	struct reply rp;
@@ -363,6 +371,7 @@ static int serve_request(struct conn *c, struct request *rq)
 	if (!buf)
 		return -ENOMEM;
 	reply_init(&rp, rq, buf);
+	rp.has_sequel = has_sequel;
 	if (!c->s)
 		return rq->h.op == MFS_OP_HELLO ? serve_hello(c, rq, &rp) : -EPROTO;
 	if (!op_has_reply(rq->h.op)) {
@@ -417,7 +426,8 @@ static int conn_thread_start(struct conn *c)
 static int conn_arm(struct conn *c, int how)
 {
 	struct epoll_event e = {.events = EPOLLIN | EPOLLONESHOT};
-	const int fd = stream_pending(c->stream) ? c->always_ready : stream_fd(c->stream);
+	const int fd =
+		c->read_ahead || stream_pending(c->stream) ? c->always_ready : stream_fd(c->stream);
 
 	atomic_store(&c->last_request_ms, clock_ms());
 	return epoll_ctl(c->epoll, how, fd, &e) < 0 ? -errno : 0;
@@ -467,43 +477,80 @@ static int wait_turn(struct conn *c)
 	}
 }
 
-static int take_request(struct conn *c)
+/* HELLO must complete before another thread reads. */
+static int take_hello(struct conn *c)
 {
 	struct request *rq = NULL;
-	int r = atomic_load(&c->dead) ? -ECONNRESET : read_request(c, &rq);
-	const bool greeted = c->s;
+	int r = read_request(c, &rq);
 
-	/* HELLO must complete before another thread reads. */
-	if (r == 0 && !greeted) {
-		upgrade_request_begins(rq->h.op);
-		r = serve_request(c, rq);
-		upgrade_request_ends();
-	}
-	if (r == 0 && greeted)
-		order_enter(rq);
-	/* The client may have resent this write, and later ones, on a new connection by now. */
-	if (r == 0 && rq->h.flags & MFS_FLAG_BEHIND && atomic_load(&c->dead))
-		r = -ECONNRESET;
 	if (r < 0)
-		conn_shut(c);
-	/* Rearm even after an error: each thread wakes the next one, so that all of them exit. */
-	(void)conn_arm(c, EPOLL_CTL_MOD);
-	if (r == 0 && greeted) {
-		order_wait(rq);
-		if (op_must_run_once(rq->h.op))
-			FAIL_POINT("mfs/received");
-		upgrade_request_begins(rq->h.op);
-		r = serve_request(c, rq);
-		upgrade_request_ends();
-	}
-	if (rq)
-		order_leave(rq);
+		return r;
+	upgrade_request_begins(rq->h.op);
+	r = serve_request(c, rq, false);
+	upgrade_request_ends();
 	request_free(rq);
 	return r;
 }
 
+/* Also after an error, the caller must end the *@count requests in @batch. */
+static int read_batch(struct conn *c, struct request *batch[BATCH_MAX], size_t *count)
+{
+	struct request *last = NULL;
+
+	do {
+		const int r = c->read_ahead ? 0 : read_request(c, &c->read_ahead);
+
+		if (r < 0 || (last && !order_joins_batch(last, c->read_ahead)))
+			return r;
+		last = batch[(*count)++] = steal_ptr(c->read_ahead);
+		order_enter(last);
+		/* The client may have resent this write, and later ones, on a new connection. */
+		if (last->h.flags & MFS_FLAG_BEHIND && atomic_load(&c->dead))
+			return -ECONNRESET;
+	} while (*count < BATCH_MAX && order_may_extend_batch(last) && stream_pending(c->stream));
+	return 0;
+}
+
+static int serve_in_turn(struct conn *c, struct request *rq, bool has_sequel)
+{
+	int r;
+
+	order_wait(rq);
+	if (op_must_run_once(rq->h.op))
+		FAIL_POINT("mfs/received");
+	upgrade_request_begins(rq->h.op);
+	r = serve_request(c, rq, has_sequel);
+	upgrade_request_ends();
+	return r;
+}
+
+static int take_requests(struct conn *c)
+{
+	struct request *batch[BATCH_MAX];
+	size_t count = 0;
+	int r;
+
+	if (atomic_load(&c->dead))
+		r = -ECONNRESET;
+	else if (!c->s)
+		r = take_hello(c);
+	else
+		r = read_batch(c, batch, &count);
+	if (r < 0)
+		conn_shut(c);
+	/* Rearm even after an error: each thread wakes the next one, so that all of them exit. */
+	(void)conn_arm(c, EPOLL_CTL_MOD);
+	for (size_t i = 0; i < count; i++) {
+		if (r == 0)
+			r = serve_in_turn(c, batch[i], i + 1 < count);
+		order_leave(batch[i]);
+		request_free(batch[i]);
+	}
+	return r;
+}
+
 /*
- * Serves one request. Returns false if the thread is no longer needed or the connection has ended.
+ * Serves one batch. Returns false if the thread is no longer needed or the connection has ended.
  */
 static bool conn_serve_next(struct conn *c)
 {
@@ -512,7 +559,7 @@ static bool conn_serve_next(struct conn *c)
 	if (r == 0)
 		return false;
 	if (r > 0)
-		r = take_request(c);
+		r = take_requests(c);
 	if (r < 0) {
 		conn_shut(c);
 		/* Detach now: other threads may stay blocked on file locks for long. */

@@ -29,6 +29,21 @@ static const struct request *find_blocker(const struct request *rq)
 	return NULL;
 }
 
+/* Not after another early write, which is large: the next one arrives while it runs. */
+bool order_may_extend_batch(const struct request *last)
+{
+	if (last->h.op == MFS_OP_RELEASE)
+		return last->h.node.kind == MFS_FH_HANDLE;
+	return last->h.flags & MFS_FLAG_BEHIND &&
+	       (last->h.flags & MFS_FLAG_RECORD || last->h.op == MFS_OP_REOPEN);
+}
+
+bool order_joins_batch(const struct request *last, const struct request *next)
+{
+	return next->h.node.mount == last->h.node.mount &&
+	       (order_may_extend_batch(next) || next->h.op == MFS_OP_GETATTR);
+}
+
 void order_enter(struct request *rq)
 {
 	struct session *s = rq->s;

@@ -9,6 +9,12 @@
 
 #include "mfsfuse/server/server.h"
 
+/*
+ * Requests that would wait for each other anyway form a batch, which one thread runs. The first
+ * function says whether a batch can go on after @last, the second whether with @next.
+ */
+bool order_may_extend_batch(const struct request *last);
+bool order_joins_batch(const struct request *last, const struct request *next);
 /* Records the request's place in the order. Call this before the next request is read. */
 void order_enter(struct request *rq);
 /* Waits for the earlier writes that the request must see. Call this before running it. */

@@ -158,6 +158,7 @@ struct reply {
 	struct served_file *file; /* if set, send its `len` bytes at `off` instead of `out` */
 	off_t off;
 	size_t len;
+	bool has_sequel; /* the next reply follows at once, and may share its packet */
 };
 
 /*

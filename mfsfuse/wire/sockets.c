@@ -52,3 +52,10 @@ int net_load_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e)
 	explicit_bzero(cluster, sizeof(cluster));
 	return r;
 }
+
+void socket_cork(int fd, bool *is_on, bool on)
+{
+	if (*is_on != on)
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_CORK, &(int){on}, sizeof(int));
+	*is_on = on;
+}

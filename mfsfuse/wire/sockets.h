@@ -4,6 +4,7 @@
 #define MOSIX_MFSFUSE_WIRE_SOCKETS_H
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -18,5 +19,7 @@ int net_parse_address(const char *text, struct sockaddr_in *ret, struct err *e);
 void net_tune(int fd);
 /* Loads the cluster key from @path and derives the file system's key from it. */
 int net_load_key(const char *path, uint8_t ret[KEY_SIZE], struct err *e);
+/* While @on, TCP gathers small writes, for up to 200 ms. *@is_on remembers the socket's state. */
+void socket_cork(int fd, bool *is_on, bool on);
 
 #endif

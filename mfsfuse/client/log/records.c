@@ -28,7 +28,7 @@ static void count_record(struct call *c, int change)
 {
 	c->peer->records += (unsigned int)change;
 	c->peer->record_bytes += (size_t)change * c->h.len;
-	c->must_arrive = true;
+	c->must_arrive = c->may_linger = true;
 	job_logs_count_record(change);
 }
 

@@ -173,8 +173,10 @@ static void done_release(struct call *c, struct result *r)
 	state_put(STATE_FILES, rec);
 }
 
-static void send_release(struct peer *p, struct file_rec *rec, bool may_unlock)
+/* @f is NULL if an earlier process has released the file. */
+static void send_release(struct peer *p, struct file_rec *rec, const struct file *f)
 {
+	const bool may_unlock = !f || f->inode->was_locked || f->inode->locks || rec->flock;
 	struct call *c = release_call(p, rec->id);
 
 	if (!c) {
@@ -182,6 +184,10 @@ static void send_release(struct peer *p, struct file_rec *rec, bool may_unlock)
 		return;
 	}
 	c->job = may_unlock ? rec->job : 0;
+	/* Home cannot execute a file while it has it open for writing. */
+	c->may_linger = !may_unlock && f->log && !(inode_attr(f->inode).mode & 0111);
+	if (c->may_linger)
+		c->h.node = inode_handle(f->inode);
 	c->off = state_number(STATE_FILES, rec);
 	call_send(c, done_release);
 }
@@ -210,8 +216,7 @@ void file_free(struct file *f, bool at_server)
 		file_release_number(f->peer, f->id);
 	} else if (at_server) {
 		f->rec->released = true;
-		send_release(f->peer, f->rec,
-			     f->inode->was_locked || f->inode->locks || f->rec->flock);
+		send_release(f->peer, f->rec, f);
 	} else {
 		state_put(STATE_FILES, f->rec);
 	}
@@ -598,7 +603,7 @@ static int restore_released(void *data)
 	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
 
 	if (p)
-		send_release(p, rec, true);
+		send_release(p, rec, NULL);
 	return 0;
 }
 

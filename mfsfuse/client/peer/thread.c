@@ -26,6 +26,7 @@
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/log/records.h"
 #include "mfsfuse/client/peer/connect.h"
+#include "mfsfuse/wire/sockets.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define PING_MS 1500u
@@ -43,6 +44,9 @@
 /* After this long without a connection, the server has certainly ended our session. */
 #define SESSION_EXPIRED_MS 120000u
 #define IDLE_MS 60000u
+/* With so many records under way, further ones leave in batches, or when a reply comes. */
+#define GATHER_FROM_RECORDS 4
+#define GATHERED_MAX 12
 
 /* The state of a connection's receiving side. */
 struct receiver {
@@ -117,6 +121,26 @@ void peer_want(struct peer *p)
 	watchdog_kick();
 }
 
+static void send_gathered(struct peer *p)
+{
+	p->gathered = 0;
+	socket_cork(stream_fd(p->stream), &p->is_corked, false);
+}
+
+/* Like write_call(). A packet costs both nodes more than a small record does. */
+static bool write_or_gather(struct peer *p, struct call *c)
+{
+	const bool gathers = c->may_linger && (p->is_corked || p->records >= GATHER_FROM_RECORDS);
+	bool is_written;
+
+	if (gathers)
+		socket_cork(stream_fd(p->stream), &p->is_corked, true);
+	is_written = write_call(p, c);
+	if (!gathers || ++p->gathered == GATHERED_MAX)
+		send_gathered(p);
+	return is_written;
+}
+
 void peer_send(struct peer *p, struct call *c)
 {
 	if (!p->stream) {
@@ -125,7 +149,7 @@ void peer_send(struct peer *p, struct call *c)
 			call_free(c);
 		return;
 	}
-	if (!p->queue && write_call(p, c)) {
+	if (!p->queue && write_or_gather(p, c)) {
 		mark_sent(c);
 		return;
 	}
@@ -283,6 +307,7 @@ static int wait_event(struct peer *p)
 
 	pthread_mutex_lock(&p->lock);
 	flush_queue(p);
+	send_gathered(p);
 	broken = p->broken;
 	if (p->queue)
 		fds[0].events |= POLLOUT;
@@ -359,7 +384,7 @@ static void connection_up(struct peer *p, struct stream *s)
 	pthread_mutex_lock(&p->lock);
 	assert(!p->stream && !p->queue && !p->deleg_on);
 	p->stream = s;
-	p->broken = false;
+	p->broken = p->is_corked = false;
 	p->connect_failed = false;
 	HASH_ITER (hh, p->calls, c, next) {
 		if (c->busy || c->parked || c->awaits_turn)
