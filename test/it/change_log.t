@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the log of changes, with which a job away from home goes on before its new files have arrived there.
-# everyday: nobody hears from the job before home has its files; refused records; crashes and a cut link
+# everyday: nobody hears from the job before home has its files; own files; refused records; crashes and a cut link
 # time limit: 600 s
 # threads: yes
 # shellcheck disable=SC2016
@@ -203,6 +203,96 @@ dies_at() { # FAIL-POINT
 	assert_files
 }
 for point in unborn record settle; do try "mosix-mfs dies at mfs/$point" dies_at mfs/$point; done
+
+# ---------------------------------------------------------------- own files
+
+test_number mfs/mirror-ms 600000 n1 n2
+own='os.mkdir("own"); os.chdir("own")
+def put(name, flags, text): f = os.open(name, os.O_WRONLY | flags, 0o644); os.write(f, text); os.close(f)
+for name in "abc": put(name, os.O_CREAT, b"old ")
+here = os.open(".", os.O_PATH); os.chdir("..")'
+changes='os.fchdir(here); os.unlink("c"); put("a", os.O_APPEND, b"1 "); put("a", os.O_APPEND, b"2 ")
+put("b", os.O_TRUNC, b"3"); os.chmod("b", 0o400); stage("changed"); signal.sigwait(go); print(*sorted(os.listdir()))'
+are_changes_home() { [ "$(at_home 'cat own/[ab]; stat -c " %a" own/b')" = 'old 1 2 3 400' ]; }
+change_own_files() { # COMMAND
+	begin "$own" "$changes"
+	run_ahead
+	wait_for 20 lab sh n2 pkill -USR1 -x changed
+	assert_eq "$(at_home 'stat -c %s own/[abc]' | xargs)" '4 4 4'
+	eval "$1"
+	resume_log
+}
+own_files() { # COMMAND NAMES
+	change_own_files "$1"
+	job_wait j 40
+	are_changes_home
+	assert_eq "$(at_home 'cat out')" "$2"
+	wait_for 20 fails lab sh n1 sh -c "ls -l /proc/\$(pgrep -x mosix-mfsd)/fd | grep /own/"
+}
+lose_replies() { lab net n2 cut && resume_log && wait_for 20 at_home '[ $(stat -c %a own/b) = 400 ]'; }
+try "a job appends to, truncates and removes its own files ahead of home" own_files '' 'a b'
+try "... through a crash of mosix-mfs" own_files 'needs_repeats; crash n2 mosix-mfs' 'a b'
+try "... once, if a new server gets the records again; a new file of that name stays" own_files \
+	'lose_replies; crash n1 mosix-mfsd; at_home ": >own/c"; lab net n2 heal' 'a b c'
+
+renamed_at_home() {
+	change_own_files 'at_home "mv own/c own/d"'
+	wait_for 30 job_ended j
+	assert_match "$(at_home 'cat rc err')" '^[1-9].*could not remove c '
+	assert_eq "$(at_home 'cat out own/*')" 'old old old '
+}
+try "the job fails if home has renamed a file that it takes for removed" renamed_at_home
+
+dies_in_open() {
+	needs_repeats
+	begin "$own" 'put("own/a", os.O_TRUNC, b"1")'
+	test_number mfs/own-open kill n2
+	go
+	job_wait j 40
+	fails lab sh n2 test -e /run/mosix-fail/mfs.own-open
+	assert_eq "$(at_home 'cat own/a')" 1
+}
+try "O_TRUNC survives a crash of mosix-mfs" dies_in_open
+
+deleted_at_home() {
+	begin "$own" 'f = os.open("a", os.O_RDWR | os.O_APPEND, dir_fd=here); os.write(f, b"new"); stage("changed")
+signal.sigwait(go); os.fsync(f); print(os.pread(f, 9, 0).decode(), os.fstat(f).st_nlink)'
+	run_ahead
+	wait_for 20 lab sh n2 pkill -USR1 -x changed
+	lab sh n1 rm "$work/own/a" /run/mosix-fail/mfs.apply
+	job_wait j 20
+	assert_eq "$(at_home 'cat out')" 'old new 0'
+}
+try "an early open works although home deletes the file first" deleted_at_home
+
+# The server's watch thread stands still, so only the reply that shows the job "flag" can bring the recalls.
+sees_home() {
+	begin "$own"'; make = int' 'assert os.path.exists("flag"); print(open("own/a").read(), os.path.exists("own/d"))'
+	test_number mfs/watch pause n1
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.watch.reached
+	at_home 'printf new >a; mv a own/a; : >own/d; : >flag'
+	go
+	job_wait j 20
+	lab sh n1 rm /run/mosix-fail/mfs.watch{,.reached}
+	assert_eq "$(at_home 'cat out')" 'new True'
+}
+try "a job that has seen a change at home sees the earlier ones" sees_home
+
+same_as_at_home() {
+	local node script='mkdir d; cd d; can() { eval "$1" 2>/dev/null && echo yes || echo no; }
+		echo : >f; can ./f; chmod 700 f; can ./f; can "[ -x f ]"
+		echo >g; chmod 400 g; can ": >>g"; can "[ -w g ]"; echo >h; chmod 200 h; can "cat h"; can ": <>h"
+		echo >i; chmod 500 .; can "rm -f i"; can "[ -w . ]"; chmod 700 .; ls
+		echo 1 >j; echo 2 >k; cat j >>k; cat j k >l; cat l; cd ..; rm -rf d'
+	job_dir j
+	lab push n1 - "$work/script" <<<"$script"
+	for node in 1 2; do at_home "mosix-run -L -n $node bash script >$node"; done
+	at_home 'grep -q no 1; diff 1 2'
+}
+try "own files keep their permissions" same_as_at_home
+each_node_up rm -f /run/mosix-fail/mfs.{mirror-ms,watch}
+
+# ---------------------------------------------------------------- a real program
 
 unpacks() { # [NODE PROGRAM]
 	job_dir j

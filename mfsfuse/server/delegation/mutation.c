@@ -100,6 +100,9 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	m->tid = gettid();
 	m->brief = brief;
 	LOCK_SCOPE(&deleg.lock);
+	/* The events of this thread's earlier writes and closes must not count as ours. */
+	if (deleg.sole_files)
+		local_changes_drain();
 	DL_APPEND(deleg.mutations, m);
 	m->begun = true;
 	while (mutation_must_wait(m)) {
