@@ -47,8 +47,8 @@ the server each time.
 
 # NEW FILES OF JOBS
 
-A job that has started away from home may create, write and close small new files before its home
-has them. They arrive in order, usually within milliseconds, and before any of these takes effect:
+A job that has started away from home may create, write, reopen and remove its small new files
+before its home knows. These changes arrive in order, usually within milliseconds, and before any of these takes effect:
 the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
 its exit status. So whoever hears from the job finds its files.
 
@@ -56,9 +56,11 @@ A message can overtake the files if the job sends it with *sendmsg*(2) on an unc
 through a socket of a 32-bit program, or through a FIFO to another job on its node. Call *fsync*(2)
 first in such a program.
 
-If home cannot create or write such a file, the job is killed. Nothing that it did afterwards takes
+If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes
 effect, and *mosix-run* names the file and the error. A full disk rarely causes this, because the
 job waits for home when less than 256 MiB is free.
+
+The job's node also caches the directories that only it has changed in the last two seconds.
 
 *change_log = no* in *mosixd.conf*(5) makes all jobs wait for home.
 
@@ -160,6 +162,8 @@ as follows:
 *mosix-mfs*, *mosix-mfsd* or *mosixd* is killed
 	No data is lost, unless the kernel cannot resend FUSE requests (see *mosix-mfs*(8)). On such
 	a kernel, the death of *mosix-mfs* breaks the open files and loses the writes in flight.
+	A file that is deleted but still open ends with *mosix-mfsd*. After the death of *mosix-mfs*,
+	the first *stat*(2) of a file may show a modification time that is up to 3 ns off.
 
 The link is cut, or the client is frozen
 	No data is lost. The writes in flight arrive when the client returns. After two seconds,
