@@ -61,17 +61,16 @@ agrees() { # SEED BURSTS
 		hold n2 unborn
 		release n2 unborn
 	fi
-	while :; do
-		hold n1 apply
-		release n1 apply
-		! job_more_lines j "$2" || break
-		more_bursts 2
-	done
+	more_bursts $(($2 / 3))
+	tell stall
+	while ! job_more_lines j "$2"; do more_bursts 10; done
+	lab sh n1 rm -f /run/mosix-fail/mfs.apply.reached
+	await lab sh n1 test -e /run/mosix-fail/mfs.apply.reached # the log is still in use
 	tell stop
 	verdict
 }
-bursts=40
-! campaign || bursts=300
+bursts=100
+! campaign || bursts=500
 for seed in ${SEEDS:-1 $(in_campaign 2 3 4)}; do
 	try "job and home agree with the model, seed $seed" agrees "$seed" "${BURSTS:-$bursts}"
 done

@@ -7,11 +7,13 @@ steers it with files in its directory:
 
     fault   names a fault that may happen now, so expect only what mosix-consistency(7) promises then
     dead    the job's node has died; the file holds the number of the last fsync that has returned
+    stall   make home apply no record at the start of each burst, so that output could overtake the records
     stop    let the job end
 """
 import json
 import mmap
 import os
+import pathlib
 import re
 import select
 import subprocess
@@ -22,6 +24,7 @@ import time
 import tree
 from model import STAMPS_NS, Model
 
+APPLY = pathlib.Path("/run/mosix-fail/mfs.apply")
 TIME_MASK = ~3  # inode_shift_time() of mosix-mfs uses these bits
 
 
@@ -129,11 +132,27 @@ class Checker:
                      f"{sorted(nearest - found)}, but home has {sorted(nearest & found)}")
         print(f"home holds {count} of {len(history)} calls, and had to hold {count_min}")
 
+    def send(self, job):
+        print(json.dumps(self.plan("job", self.model.burst)), file=job.stdin, flush=True)
+
+    def send_stalled(self, job):
+        APPLY.write_text("pause")
+        try:
+            self.send(job)
+            if select.select([job.stdout], [], [], 0.02)[0]:
+                self.compare(["stat"], but=self.model.inodes_being_written())
+        finally:
+            APPLY.unlink()
+
     def run(self, job):
         while not told("stop"):
             reported, fault = len(self.model.history), told("fault")
             self.model.server_may_die = bool(re.search("crash.* n1", fault))
-            print(json.dumps(self.plan("job", self.model.burst)), file=job.stdin, flush=True)
+            self.model.syncs_often = fault == "death"
+            if told("stall"):
+                self.send_stalled(job)
+            else:
+                self.send(job)
             while not select.select([job.stdout], [], [], 0.05)[0]:
                 if told("dead"):
                     return self.check_prefix(max(reported, int(told("dead")) + 1))

@@ -34,7 +34,7 @@ class Model:
     def __init__(self, top, seed):
         self.twin, self.r = Twin(top), random.Random(seed)
         self.history = []
-        self.server_may_die = False
+        self.server_may_die = self.syncs_often = False
         self.flags = {}  # of the open slots
         self.directory, self.last_name = OLD_DIRECTORIES[0], NAMES[0]
 
@@ -114,6 +114,8 @@ class Model:
             return
         if "RDONLY" not in flags and self.chance(80):
             self.write(slot)
+        if self.syncs_often and self.chance(70):
+            self.do("fsync", slot)
         while self.chance(45):
             self.use(slot)
         if len(self.flags) > OPEN_MAX or not self.chance(keep_percent):
@@ -212,7 +214,7 @@ class Model:
         self.close_if_endangered(lambda s: s.st_nlink == 0)
         while len(list(self.twin.walk())) > ENTRIES_MAX:
             self.remove_tree()
-        for action in self.r.choices(list(weights), weights.values(), k=self.r.choice([3, 20, 60])):
+        for action in self.r.choices(list(weights), weights.values(), k=self.r.choice([1, 2, 3, 20, 60])):
             action()
 
     def interfere(self):
