@@ -31,11 +31,11 @@ requests() {
 	lab sh n1 mosixctl metrics | awk '/^mosix_mfs_requests_total/ && !/"ping"/ { sum += $2 } END { print sum + 0 }'
 }
 
-# bench_tool NODE NAME: compiles NAME.c of this folder into /root/NAME on NODE
+# bench_tool NODE NAME [LIBRARY...]: compiles NAME.c of this folder into /root/NAME on NODE
 bench_tool() {
 	local n=$1 tool=$2
 	lab push "$n" "$bench_dir/$tool.c" "/root/$tool.c"
-	lab sh "$n" gcc -O2 -D_GNU_SOURCE -pthread -o "/root/$tool" "/root/$tool.c"
+	lab sh "$n" gcc -O2 -D_GNU_SOURCE -pthread -o "/root/$tool" "/root/$tool.c" "${@:3}"
 }
 
 # bench_install LAYER NODE...: installs the programs of test/lab/mktools; the lab needs --writable-usr
