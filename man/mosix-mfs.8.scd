@@ -68,6 +68,8 @@ System calls behave the same on files of other nodes as on local files, except a
 - *fanotify*(7) reports only what processes on the same node do through the mount. File leases
   (F_SETLEASE) likewise protect only against those processes. *inotify*(7) reports more; see
   *mosix*(7).
+- All files have one device number. So *find -xdev*, *rm --one-file-system* and the like cannot skip
+  another file system, and fail there with "Invalid cross-device link" (see *mosix*(7)).
 
 # UNREACHABLE NODES
 

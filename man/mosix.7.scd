@@ -341,9 +341,14 @@ _/usr_, _/etc_ and _/opt_ are separate mounts in a job whose user can change not
 *sealed_trees* in *mosixd.conf*(5) turns this off.
 
 Away from home, those trees share one device number, and all other files of the home share another.
-So *find -xdev*, *rm --one-file-system* and *-x* of *cp*, *du* and *rsync* enter other mounts there,
-and skip those trees. If *mosix-run* finds such an option in its command, it keeps the job at home,
-or warns if you have asked for other nodes. It does not read script files: run those with *-h*.
+That misleads *find -xdev* and the option *--one-file-system* (*-x*) of *rm*, *cp*, *du*, *rsync* and
+*tar*. If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
+have asked for other nodes. If one of these programs runs elsewhere, as from a script, it fails with
+"Invalid cross-device link" at each mount that it should skip, and it skips those trees.
+*mosix-run* warns of both; run such a job with *-h*.
+
+Nothing stops other programs that compare device numbers, a walk that follows a symbolic link into
+another file system (*find -L*), or one that enters a mount made in those trees after the job's start.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.

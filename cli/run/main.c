@@ -52,7 +52,7 @@ static void keep_mount_edges(struct run_opts *o)
 		"mosix-run: the command asks to stay on one file system, which works only on its "
 		"home node; %s\n",
 		o->home ? "the job stays there"
-			: "elsewhere it enters other mounts too, so use --home");
+			: "elsewhere it fails at other mounts or enters them, so use --home");
 }
 
 int main(int argc, char **argv)

@@ -6,40 +6,34 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/system/walkers.h"
 
-static bool is_edge_option(const char *word, bool has_short_option)
-{
-	return !strcmp(word, "--one-file-system") || !strcmp(word, "-xdev") ||
-	       !strcmp(word, "-mount") ||
-	       (has_short_option && word[0] == '-' && word[1] != '-' && strchr(word, 'x'));
-}
-
-/* @has_short_option: an earlier word has named a program for which -x has this meaning. */
-static bool search_words(char *words, bool *has_short_option)
+/* *@walker is the last such program that a word has named, or NULL. */
+static bool search_words(char *words, const struct walker **walker)
 {
 	for (const char *word; (word = strsep(&words, " \t\"'`()"));) {
-		const char *name = basename(word);
+		const struct walker *named = walker_find(basename(word));
 
-		if (is_edge_option(word, *has_short_option))
+		if (walker_is_edge_option(NULL, word) || walker_is_edge_option(*walker, word))
 			return true;
-		if (!strcmp(name, "cp") || !strcmp(name, "du") || !strcmp(name, "rsync"))
-			*has_short_option = true;
+		if (named)
+			*walker = named;
 	}
 	return false;
 }
 
 bool mount_edges_matter(char *const *argv)
 {
-	bool has_short_option = false;
+	const struct walker *walker = NULL;
 
 	for (; *argv; argv++) {
 		_cleanup_free_ char *script = strdup(*argv);
 
 		for (char *rest = script; rest;) {
-			if (search_words(strsep(&rest, ";&|\n"), &has_short_option))
+			if (search_words(strsep(&rest, ";&|\n"), &walker))
 				return true;
 			if (rest)
-				has_short_option = false;
+				walker = NULL;
 		}
 	}
 	return false;

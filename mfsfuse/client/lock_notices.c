@@ -72,6 +72,16 @@ void lock_notices_unsealed(uint64_t job, struct inode *i)
 	post(job, MFS_NOTICE_HINT, text);
 }
 
+void lock_notices_mount_edge(uint64_t job)
+{
+	static _Atomic uint64_t told[TOLD_JOBS];
+
+	if (atomic_exchange(&told[job % TOLD_JOBS], job) != job)
+		post(job, MFS_NOTICE_HINT,
+		     "a command asks to stay on one file system; away from home it fails at other "
+		     "mounts, and may skip /usr, /etc and /opt; run the job with -h");
+}
+
 static void report_lasting(uint64_t job, struct inode *i)
 {
 	const struct file_name name = name_of(i);

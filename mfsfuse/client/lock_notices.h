@@ -14,6 +14,8 @@
 void lock_notices_lost(uint64_t job, struct inode *i);
 /* Reports that @job writes @i through the sealed mount, which does not follow close(). */
 void lock_notices_unsealed(uint64_t job, struct inode *i);
+/* Reports that a walk of @job does not end where it would at home (ops/mount_edges.h). */
+void lock_notices_mount_edge(uint64_t job);
 
 /*
  * A record lock on a file that gets no FLUSH may outlast close(). A short one only looks like a
