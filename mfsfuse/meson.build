@@ -37,6 +37,7 @@ mosix_mfsd = executable('mosix-mfsd', 'server/main.c',
 )
 
 lib_mfs_client = static_library('mfs-client',
+  'client/ops/mount_edges.c',
   'client/open_requests.c', 'client/retire.c', 'client/saved_copies.c',
   'client/attributes.c', 'client/cache/write_behind.c', 'client/peer/call.c', 'client/peer/connect.c', 'client/cache/page_copies.c', 'client/ops/data.c', 'client/cache/delegations.c', 'client/ops/open.c', 'client/cache/first_bytes.c', 'client/lock_table.c',
   'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/inode_places.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',

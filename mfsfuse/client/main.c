@@ -27,6 +27,7 @@
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/client/ops/mount_edges.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/retire.h"
@@ -116,7 +117,7 @@ const struct fuse_lowlevel_ops client_fuse_ops = {
 	.open = replay_open,
 	.create = client_create,
 	.tmpfile = client_tmpfile,
-	.opendir = client_opendir,
+	.opendir = mount_edges_opendir,
 	.release = client_release,
 	.releasedir = client_release,
 	.flush = client_flush,

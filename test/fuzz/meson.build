@@ -33,6 +33,7 @@ fuzz_targets = {
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
   'unread_input': [[], [dep_ckpt]],
+  'walkers': [[], [dep_common]],
   'xfer': [[], [dep_ckpt_worker]],
 }
 

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "job/guest/tether/held_call.h"
+#include "common/system/held_call.h"
 
 #define AWAITED_MAX 64
 #define AWAITED_NAME_MAX 28

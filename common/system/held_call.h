@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A system call in which a thread of the job waits. */
-#ifndef MOSIX_JOB_GUEST_TETHER_HELD_CALL_H
-#define MOSIX_JOB_GUEST_TETHER_HELD_CALL_H
+/* A system call in which a thread waits. */
+#ifndef MOSIX_COMMON_SYSTEM_HELD_CALL_H
+#define MOSIX_COMMON_SYSTEM_HELD_CALL_H
 
 #include <stdbool.h>
 #include <stdint.h>

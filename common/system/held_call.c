@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads a thread's system call and its memory; see held_call.h. */
-#include "job/guest/tether/held_call.h"
+#include "common/system/held_call.h"
 
 #include <sys/uio.h>
 
