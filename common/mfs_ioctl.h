@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The ioctls with which root asks mosix-mfs about an open file. The migration engine (ckpt/) needs
- * them because the local kernel does not have this information.
+ * them because the local kernel does not have this information. A guest announces its job.
  */
 #ifndef MOSIX_COMMON_MFS_IOCTL_H
 #define MOSIX_COMMON_MFS_IOCTL_H
@@ -115,5 +115,16 @@ enum mfs_use {
 #define MFS_IOC_USES _IOR('m', 0x55, uint32_t)
 /* Costs far less, but may leave out readers, and may guess. */
 #define MFS_IOC_WRITERS _IOR('m', 0x57, uint32_t)
+
+#define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
+
+struct mfs_start {
+	uint64_t job;
+	uint64_t program; /* a hash of its path */
+	uint32_t uid, gid;
+};
+
+/* On MFS_PRIMER: announces a job, and waits at most a second for its files (doc/first-run.md). */
+#define MFS_IOC_START _IOW('m', 0x53, struct mfs_start)
 
 #endif

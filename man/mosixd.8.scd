@@ -192,6 +192,10 @@ _/var/lib/mosix/nodes_
 _/var/lib/mosix/mfs-era_
 	Lets other nodes detect that this node has lost power.
 
+_/var/lib/mosix/profiles/_
+	The system files that users' programs have needed on other nodes, so that further nodes can
+	fetch them in advance. You may delete this directory at any time.
+
 _/var/lib/mosix/checkpoint.key_
 	The key for checkpoints. *Back up this file*: without it, no checkpoint of this node's jobs
 	can be restored.

@@ -1,7 +1,7 @@
 # Builds /mfs, the cluster file system: wire protocol, server, FUSE client and mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
-  'wire/retire.c', 'wire/upgrade.c',
+  'wire/block_hash.c', 'wire/profile.c', 'wire/retire.c', 'wire/upgrade.c',
   'wire/daemon_link.c', 'wire/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_proto, dependency('libxxhash').as_system()],
@@ -15,6 +15,7 @@ dep_mfs_wire = declare_dependency(
 # All of the server except main().
 lib_mfs_srv = static_library('mfs-srv',
   'server/upgrade/retire.c', 'server/upgrade/saved_sessions.c', 'server/upgrade/upgrade.c',
+  'server/first_run/hashes.c', 'server/first_run/profiles.c',
   'server/survey/findings.c', 'server/survey/survey.c',
   'server/credentials.c', 'server/mounts.c',
   'server/locks/loans.c', 'server/locks/local_requests.c', 'server/locks/offers.c',
@@ -38,6 +39,8 @@ mosix_mfsd = executable('mosix-mfsd', 'server/main.c',
 
 lib_mfs_client = static_library('mfs-client',
   'client/ops/mount_edges.c',
+  'client/first_run/duplicates.c', 'client/first_run/learning.c', 'client/first_run/local_reads.c',
+  'client/first_run/pieces.c', 'client/first_run/plan.c', 'client/first_run/prefetch.c',
   'client/open_requests.c', 'client/retire.c', 'client/saved_copies.c',
   'client/attributes.c', 'client/cache/write_behind.c', 'client/peer/call.c', 'client/peer/connect.c', 'client/cache/page_copies.c', 'client/ops/data.c', 'client/cache/delegations.c', 'client/ops/open.c', 'client/cache/first_bytes.c', 'client/lock_table.c',
   'client/denied_names.c', 'client/inotify/subscriptions.c', 'client/inodes.c', 'client/inode_places.c', 'client/ops/ioctl.c', 'client/cache/cached_names.c', 'client/ops/readdir.c', 'client/cache/local_opens.c',

@@ -3,10 +3,15 @@
 #include "job/guest/copy_container.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sched.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/hash.h"
 #include "common/job_id.h"
+#include "common/mfs_ioctl.h"
 #include "job/container/job_spec.h"
 #include "job/container/namespaces.h"
 
@@ -70,6 +75,21 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 	c = (struct job_copy){.job = m->assign->job, .tree = m->assign->tree, .spec = m->spec};
 	if (build(&ready.container, &c, m->assign, &e) == 0)
 		(void)namespaces_make_ready(&ready.namespaces, &ready.container);
+}
+
+void copy_container_prefetch(const struct job_copy *c)
+{
+	const Mosix__JobSpec *spec = c->spec;
+	struct mfs_start start = {.job = c->job, .uid = spec->uid, .gid = spec->gid};
+	const ProtobufCBinaryData *program = spec->has_program ? &spec->program : spec->argv;
+	_cleanup_fd_ int fd = -1;
+
+	if (job_copy_is_at_home(c) || !spec->uid || !spec->sealed_trees || !spec->n_argv)
+		return;
+	start.program = hash_more(HASH_START, program->data, program->len);
+	fd = open(CONF_MFS_SEALED "/" MFS_PRIMER, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0)
+		(void)ioctl(fd, MFS_IOC_START, &start);
 }
 
 int copy_container_build(struct container *ret, const struct job_copy *c,

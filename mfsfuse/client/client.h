@@ -82,6 +82,7 @@ enum task_kind {
 	TASK_RECOVER,     /* looks up inodes that the server has lost */
 	TASK_MAPPED,      /* looks for mappings of a file */
 	TASK_LOCKS,       /* see sealed/locks.h */
+	TASK_DUPLICATES,  /* see first_run/duplicates.h */
 	TASK_KINDS,
 };
 
@@ -580,6 +581,9 @@ struct call {
 	bool is_append;          /* to that mirror */
 	struct write_rec *rec;   /* a write that was answered early */
 	uint64_t parked_xid;     /* xid of a parked call that waits for this one; 0: none */
+
+	struct prefetch *prefetch; /* that waits for it (first_run/prefetch.c) */
+	uint64_t piece_version;    /* see pieces_call() */
 
 	UT_hash_handle hh;
 	struct call *prev, *next; /* in peer->queue */

@@ -23,6 +23,8 @@
 #include "common/system/child.h"
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/first_run/learning.h"
+#include "mfsfuse/client/first_run/pieces.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/job_usage.h"
@@ -254,9 +256,16 @@ static void *serve_kernel(void *arg)
 	exit(session_run() == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
+static int tick(struct chan *c)
+{
+	learning_report();
+	pieces_expire();
+	return usage_report(c);
+}
+
 static int start_client(struct err *e)
 {
-	static const struct dlink_ops ops = {.config = take_config, .tick = usage_report};
+	static const struct dlink_ops ops = {.config = take_config, .tick = tick};
 	uint8_t key[KEY_SIZE];
 	bool resumed;
 	int r = watchdog_start();

@@ -183,6 +183,11 @@ void exports_note_found(const struct request *rq, int fd, const struct mfs_attr 
 		link_path_set(rq->s, &a->fh, path);
 }
 
+bool exports_show(const struct request *rq, const char *path)
+{
+	return !is_subject_to_exports(rq) || check_path(rq->s, path, USE_PASS) == 0;
+}
+
 bool exports_can_look_up(const struct request *rq, int dir, const char *name)
 {
 	return !is_subject_to_exports(rq) || check_fd(rq, dir, name, USE_PASS) == 0;
@@ -343,6 +348,7 @@ int exports_check(const struct request *rq)
 	/* These act on open files, which keep the access that they were opened with. */
 	case MFS_OP_RELEASE:
 	case MFS_OP_READ:
+	case MFS_OP_HASHES:
 	case MFS_OP_WRITE:
 	case MFS_OP_PATCH:
 	case MFS_OP_FSYNC:
@@ -356,6 +362,9 @@ int exports_check(const struct request *rq)
 	case MFS_OP_FLOCK:
 	case MFS_OP_OFFER_LOCKS:
 	case MFS_OP_JOIN_LOCKS:
+	/* A node gets only those entries of a profile that exports_show() allows. */
+	case MFS_OP_GET_PROFILE:
+	case MFS_OP_ADD_PROFILE:
 	/* These concern only the session. */
 	case MFS_OP_PING:
 	case MFS_OP_CANCEL:

@@ -16,6 +16,8 @@ void exports_configure(const Mosix__MfsConfig *config);
 bool exports_await(void);
 /* Checks a request before it runs. Returns 0 or a negative errno for the client. */
 int exports_check(const struct request *rq);
+/* True if the request's node may know of @path. */
+bool exports_show(const struct request *rq, const char *path);
 /* True if the request's node may look up @name in @dir. */
 bool exports_can_look_up(const struct request *rq, int dir, const char *name);
 /* Notes that the request has found the inode @fd by a name, which later checks may need. */

@@ -40,7 +40,10 @@
 #define MFS_XATTR_MAX 65536u    /* a value, or a list of names */
 #define MFS_DATA_MAX (1u << 20) /* of one READ, WRITE or READDIR */
 #define MFS_BODY_MAX (MFS_DATA_MAX + 4096u)
-#define MFS_RUN_HEAD 8u /* before the data of each run in a PATCH */
+#define MFS_RUN_HEAD 8u   /* before the data of each run in a PATCH */
+#define MFS_HASH_SIZE 32u /* SHA-256 */
+#define MFS_HASH_BLOCK (64u << 10)
+#define MFS_HASH_SPAN (4u << 20)
 #define MFS_LIST_MAX (MFS_DATA_MAX / 16)
 #define MFS_FIRST_BYTES_MAX (128u << 10)
 #define MFS_STAT_SECONDS 600
@@ -147,6 +150,11 @@ enum mfs_op {
 	 * b covers the whole gap; else every file counts as changed.
 	 */
 	MFS_OP_EVENTS = 73,
+
+	/* See profile.h. Older servers return ENOSYS for these three. */
+	MFS_OP_GET_PROFILE = 74, /* a: the user's program, as in struct mfs_start -> profile */
+	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
+	MFS_OP_HASHES = 76, /* file, a: offset -> the hash of each block in MFS_HASH_SPAN bytes */
 
 	MFS_OP_END,
 	MFS_OP_CALLBACK = 0x8000, /* server to client, from here on; they have no reply */

@@ -10,6 +10,7 @@
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
+#include "mfsfuse/client/first_run/local_reads.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -28,7 +29,7 @@ static void answer_read(const struct call *c, const uint8_t *data, size_t len)
 	fuse_reply_buf(c->req, (const char *)data, len);
 }
 
-static void done_read(struct call *c, struct result *r)
+void done_read(struct call *c, struct result *r)
 {
 	if (r->err == 0 && r->in.len > c->size)
 		r->err = EIO;
@@ -53,7 +54,7 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 	if (mirror_read(c, answer_read) ||
 	    (uses_page_cache(fi) && first_bytes_read(c, answer_read)))
 		call_free(c);
-	else
+	else if (!local_reads_take(c))
 		local_call(c, done_read);
 }
 

@@ -44,6 +44,9 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask);
 void client_statfs(fuse_req_t req, fuse_ino_t ino);
 
 /* symlink.c */
+/* True for a symbolic link whose target could be cached, but is not. */
+bool lacks_link_target(struct inode *i);
+void done_readlink(struct call *c, struct result *r);
 void client_readlink(fuse_req_t req, fuse_ino_t ino);
 /*
  * Sends a call that removes or replaces @name in @dir. If that is a symbolic link, it reads the
@@ -71,6 +74,7 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi); /* lock.c */
 
 /* data.c */
+void done_read(struct call *c, struct result *r);
 void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 		  struct fuse_file_info *fi);

@@ -40,7 +40,7 @@ static void take_link_target(struct call *c, struct result *r, char ret[MFS_TARG
 	cache_link_target(c->inode, ret);
 }
 
-static void done_readlink(struct call *c, struct result *r)
+void done_readlink(struct call *c, struct result *r)
 {
 	char target[MFS_TARGET_MAX + 1];
 
@@ -65,7 +65,7 @@ static void done_last_readlink(struct call *c, struct result *r)
 	call_unpark(c->peer, c->parked_xid, 0);
 }
 
-static bool lacks_link_target(struct inode *i)
+bool lacks_link_target(struct inode *i)
 {
 	bool lacks;
 

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -111,15 +113,23 @@ static bool take_opened(struct call *c, struct result *r, const struct mfs_attr 
 	return is_same || !c->inode->has_pages;
 }
 
+static bool list_reader(struct file *f)
+{
+	LOCK_SCOPE(&f->peer->lock);
+	f->rec->released = false;
+	return file_list(f);
+}
+
 /* A user who may not read the file may still execute it or read its ACL; the kernel decides. */
-static void done_open(struct call *c, struct result *r)
+void opening_done(struct call *c, struct result *r)
 {
 	const bool may_be_open = !r->err || (!r->h && c->sent_once);
 	bool has_valid_pages = true;
 	struct call *acl = NULL;
 	struct mfs_attr a;
 
-	if (result_attr(c, r, &a) && !file_add(c->file, c->inode))
+	FAIL_POINT("mfs/sealed-open");
+	if (result_attr(c, r, &a) && !list_reader(c->file))
 		r->err = ENFILE;
 	if (r->err)
 		file_free(c->file, may_be_open);
@@ -137,25 +147,49 @@ static void done_open(struct call *c, struct result *r)
 		send_acl_call(acl);
 }
 
-static void send_open(fuse_req_t req, struct inode *i, size_t acl_size)
+/* Until the reply its record counts as released, so the next mosix-mfs would close the file. */
+static struct file *new_reader(struct inode *i)
+{
+	struct file *f = file_new(NULL, i, O_RDONLY, false);
+
+	if (!f)
+		return NULL;
+	f->role = FILE_READER;
+	f->pins = 1;
+	if (!file_record(f, i)) {
+		file_free(f, false);
+		return NULL;
+	}
+	f->rec->released = true;
+	return f;
+}
+
+struct call *opening_call(fuse_req_t req, struct inode *i)
 {
 	struct call *c = call_new(req, MFS_OP_OPEN, i, 0);
 
 	if (!c)
-		return;
-	c->file = file_new(NULL, i, O_RDONLY, false);
+		return NULL;
+	c->file = new_reader(i);
 	if (!c->file) {
-		call_refuse(c, ENOMEM);
-		return;
+		call_refuse(c, ENFILE);
+		return NULL;
 	}
-	c->file->role = FILE_READER;
-	c->file->pins = 1;
 	/* A resent request must not get the reply for an earlier process's file. */
 	c->h.xid = c->h.file = c->file->id;
+	return c;
+}
+
+static void send_open(fuse_req_t req, struct inode *i, size_t acl_size)
+{
+	struct call *c = opening_call(req, i);
+
+	if (!c)
+		return;
 	c->size = acl_size;
 	if (req)
 		first_bytes_ask(c);
-	call_send(c, done_open);
+	call_send(c, opening_done);
 }
 
 static bool needs_open(struct inode *i)

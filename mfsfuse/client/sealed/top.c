@@ -9,12 +9,11 @@
 
 #include "common/config/settings.h"
 #include "common/fd.h"
+#include "common/mfs_ioctl.h"
 #include "common/number.h"
 #include "common/system/child.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/ops/operations.h"
-
-#define PRIMER "primer"
 
 static struct stat stat_of(fuse_ino_t ino)
 {
@@ -31,9 +30,11 @@ void top_lookup(fuse_req_t req, const char *name)
 
 	if (p)
 		root_reply_peer(req, peer_view(p, p->number), CACHED_SECONDS);
-	else if (strcmp(name, PRIMER) == 0)
+	else if (strcmp(name, MFS_PRIMER) == 0)
 		fuse_reply_entry(req, &(struct fuse_entry_param){.ino = TOP_INO_PRIMER,
 								 .generation = 1,
+								 .entry_timeout = CACHED_SECONDS,
+								 .attr_timeout = CACHED_SECONDS,
 								 .attr = stat_of(TOP_INO_PRIMER)});
 	else
 		fuse_reply_err(req, ENOENT);
@@ -57,7 +58,7 @@ void top_prime(void)
 
 	if (state_head()->sealed_is_primed || child_fork(&setup, NULL) != 0)
 		return;
-	fd = open(CONF_MFS_SEALED "/" PRIMER, O_RDONLY | O_CLOEXEC);
+	fd = open(CONF_MFS_SEALED "/" MFS_PRIMER, O_RDONLY | O_CLOEXEC);
 	if (fd >= 0 && fd_poll(fd, POLLIN, 0) == POLLIN && close(fd) == 0)
 		state_head()->sealed_is_primed = true;
 	_exit(0);

@@ -8,6 +8,8 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/first_run/hashes.h"
+#include "mfsfuse/server/first_run/profiles.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/server.h"
@@ -73,6 +75,9 @@ static const struct {
 	[MFS_OP_RECALLED] = {"recalled", op_recalled, NO_REPLY},
 	[MFS_OP_RETURN] = {"return", op_return, NO_REPLY},
 	[MFS_OP_EVENTS] = {"events", op_events, 0},
+	[MFS_OP_GET_PROFILE] = {"get_profile", op_get_profile, NO_USER},
+	[MFS_OP_ADD_PROFILE] = {"add_profile", op_add_profile, NO_USER},
+	[MFS_OP_HASHES] = {"hashes", op_hashes, 0},
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
 	[MFS_OP_SETLK] = {"setlk", op_setlk, 0},
 	[MFS_OP_FLOCK] = {"flock", op_flock, 0},
