@@ -168,7 +168,8 @@ as follows:
 The link is cut, or the client is frozen
 	No data is lost. The writes in flight arrive when the client returns. After two seconds,
 	other programs stop waiting and see the file without those writes. The late writes then
-	overwrite any data that other programs wrote to the same bytes.
+	overwrite any data that other programs wrote to the same bytes. If a job has just opened a
+	new file of its own with O_TRUNC, that arrives late too.
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were

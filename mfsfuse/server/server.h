@@ -108,6 +108,7 @@ struct session {
 	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
 	uint64_t evicted[EVICTED_SLOTS]; /* the xids that have left the reply cache last */
 	unsigned int evicted_next;       /* modulo EVICTED_SLOTS */
+	bool repeats_records;            /* resent ones do not use the reply cache any more */
 	uint32_t failed_jobs[64];        /* see ops/records.h */
 	unsigned int failed_jobs_next;
 };

@@ -187,14 +187,28 @@ static const struct cached_reply *reply_cache_find(const struct session *s, uint
 	return NULL;
 }
 
-/* For a resent request that is neither running nor in the reply cache. */
-static bool may_have_run(const struct session *s, const struct mfs_hdr *h)
+static bool was_evicted(const struct session *s, const struct mfs_hdr *h)
 {
 	for (size_t i = 0; i < EVICTED_SLOTS; i++) {
 		if (s->evicted[i] == h->xid)
 			return true;
 	}
-	return !(h->flags & MFS_FLAG_SAME_SESSION);
+	return false;
+}
+
+/* Returns the cached reply to a resent request, or NULL if it must run. */
+static const struct cached_reply *check_resent(struct session *s, struct request *rq)
+{
+	const struct cached_reply *old = reply_cache_find(s, rq->h.xid);
+	const bool has_run = old || was_evicted(s, &rq->h);
+	const bool is_record = rq->h.flags & MFS_FLAG_RECORD;
+
+	/* A record that runs again may undo later ones, so those must run again too. */
+	s->repeats_records |= is_record && has_run && !old;
+	if (is_record && s->repeats_records)
+		old = NULL;
+	rq->may_have_run = !old && (has_run || !(rq->h.flags & MFS_FLAG_SAME_SESSION));
+	return old;
 }
 
 int request_begin(struct session *s, struct request *rq, struct reply *rp)
@@ -213,10 +227,8 @@ int request_begin(struct session *s, struct request *rq, struct reply *rp)
 		rp->h.flags = 0;
 		return rq->h.flags & MFS_FLAG_RESENT ? 0 : -EPROTO;
 	}
-	if (rq->h.flags & MFS_FLAG_RESENT) {
-		old = reply_cache_find(s, rq->h.xid);
-		rq->may_have_run = !old && may_have_run(s, &rq->h);
-	}
+	if (rq->h.flags & MFS_FLAG_RESENT)
+		old = check_resent(s, rq);
 	if (old) {
 		rp->h = old->hdr;
 		pack_raw(&rp->out, old->body, old->hdr.len);
@@ -238,7 +250,7 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	LOCK_SCOPE(&s->lock);
 	HASH_DEL(s->in_flight, rq);
-	if (op_must_run_once(rq->h.op) || rq->h.flags & MFS_FLAG_RECORD) {
+	if (op_must_run_once(rq->h.op)) {
 		struct cached_reply *slot =
 			&s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS];
 

@@ -10,7 +10,7 @@ lab_need 3
 unbalanced
 needs_fail_points
 work=$job_base/work/j
-on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail /tmp/sign{,.ckpt}; lab sh n1 umount /mfs 2>/dev/null'
+on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail /tmp/sign{,.ckpt}; lab sh n1 umount /srv/again /mfs 2>/dev/null'
 on_exit "lab sh n1 sh -c 'sed -i /^change_log/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
 lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 test_number mfs/busy-ms 60000 n2
@@ -253,6 +253,29 @@ dies_in_open() {
 	assert_eq "$(at_home 'cat own/a')" 1
 }
 try "O_TRUNC survives a crash of mosix-mfs" dies_in_open
+
+# mosix-mfs dies after home has removed the file, but before the kernel has its answer.
+dies_in_unlink() {
+	needs_repeats
+	begin "$own; make = int" 'os.unlink("own/c")'
+	test_number mfs/record pause n2
+	go
+	wait_for 20 at_home '[ ! -e own/c ] && echo theirs >own/c'
+	crash n2 mosix-mfs
+	lab sh n2 rm /run/mosix-fail/mfs.record{,.reached}
+	job_wait j 40
+	assert_eq "$(at_home 'cat own/c')" theirs
+}
+try "... and a repeated unlink spares the next file of that name" dies_in_unlink
+
+two_mounts() {
+	lab sh n1 sh -c 'mkdir -p /srv/again; mount --bind /home/alice /srv/again'
+	begin "$own" 'os.mkdir("/srv/again/work/j/own/x"); os.stat("own/x")'
+	go
+	job_wait j 20
+	lab sh n1 umount /srv/again
+}
+try "a job sees its own change through another mount of the directory" two_mounts
 
 deleted_at_home() {
 	begin "$own" 'f = os.open("a", os.O_RDWR | os.O_APPEND, dir_fd=here); os.write(f, b"new"); stage("changed")

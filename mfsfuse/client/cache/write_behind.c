@@ -94,17 +94,19 @@ void behind_close(struct file *f)
 
 /* ------------------------------------------------------------------ writes */
 
+bool behind_has_request(struct peer *p)
+{
+	if (!request_is_resent())
+		return false;
+	LOCK_SCOPE(&p->lock);
+	return call_find(p, request_number());
+}
+
 bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 {
-	bool known = false;
-	int err;
+	const bool known = behind_has_request(f->peer);
+	const int err = known ? 0 : behind_take_error(f);
 
-	if (request_is_resent()) {
-		pthread_mutex_lock(&f->peer->lock);
-		known = call_find(f->peer, request_number());
-		pthread_mutex_unlock(&f->peer->lock);
-	}
-	err = known ? 0 : behind_take_error(f);
 	if (known)
 		fuse_reply_write(req, size);
 	else if (err)

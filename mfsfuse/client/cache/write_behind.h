@@ -16,6 +16,7 @@
 struct call;
 struct file;
 struct fuse_req;
+struct peer;
 struct result;
 struct write_rec;
 
@@ -39,6 +40,8 @@ void behind_ask(struct call *c, int flags);
 /* Stores or ends the grant, according to the reply to a CREATE or WRITE. */
 void behind_take(struct file *f, const struct result *r);
 
+/* True if an earlier process has accepted the current request, and it is still under way. */
+bool behind_has_request(struct peer *p);
 /*
  * Returns true if it has answered a write of @size bytes itself: with an earlier write's error, or
  * with success because an earlier process had already accepted this write.

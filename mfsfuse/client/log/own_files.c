@@ -83,7 +83,7 @@ static fuse_req_t truncate_file(fuse_req_t req, struct file *f, const struct fus
 
 void own_file_finish_open(fuse_req_t req, struct file *f, const struct fuse_file_info *fi)
 {
-	if (f->flags & O_TRUNC)
+	if (f->flags & O_TRUNC && !behind_has_request(f->peer))
 		req = truncate_file(req, f, fi);
 	if (req)
 		file_answer_open(req, f, *fi);
@@ -187,6 +187,8 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 	    (sets_mode && s->mode & (S_ISUID | S_ISGID)) ||
 	    (!is_own(c->inode, l, &a.size) && !new_file_prepare(c, l, &a.size)))
 		return false;
+	/* If the kernel resends the request, it becomes a second call. */
+	c->h.xid = call_next_xid();
 	req = record_send(c, l, done_logged_attr);
 	attr_to_stat(&a, &st);
 	if (sets_mode)
@@ -203,6 +205,10 @@ bool own_file_unlink(struct call *c, call_fn *done)
 	_cleanup_inode_ struct inode *i = l ? inode_at(c->inode->id, c->name) : NULL;
 	fuse_req_t req;
 
+	if (behind_has_request(c->peer)) {
+		call_refuse(c, 0);
+		return true;
+	}
 	if (!i || !is_own(i, l, NULL) || !dir_is_writable(c))
 		return false;
 	name_cache_revoke(c->inode, c->name);

@@ -19,7 +19,7 @@
 /* A recall waits for all records under way. */
 #define RECORDS_MAX (STATE_WRITES_MAX * 3 / 4)
 #define RECORD_BYTES_MAX (1u << 20)
-#define ROOM_WAIT_MS 5
+#define ROOM_WAIT_MS TEST_NUMBER("mfs/room-wait-ms", 5)
 
 /* ------------------------------------------------------------------ issuing */
 
@@ -101,9 +101,6 @@ fuse_req_t record_send(struct call *c, struct job_log *l, call_fn *done)
 {
 	fuse_req_t req = NULL;
 
-	/* If the kernel resends the request, it becomes a second call. */
-	if (c->h.op == MFS_OP_SETATTR || c->h.op == MFS_OP_REMOVE)
-		c->h.xid = call_next_xid();
 	if (l) {
 		c->log = l;
 		l->refs++;

@@ -180,7 +180,7 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	if (!c)
 		return;
 	/* The kernel then reads and writes, which takes no round trip between two mirrors. */
-	if (to->peer != c->peer || (file_is_own(to) && file_is_own(c->file))) {
+	if (to->peer != c->peer || file_is_local(to) || (file_is_own(to) && file_is_own(c->file))) {
 		call_refuse(c, EXDEV);
 		return;
 	}

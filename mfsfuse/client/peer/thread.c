@@ -18,6 +18,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/net/tls_record.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
@@ -127,10 +128,14 @@ static void send_gathered(struct peer *p)
 	socket_cork(stream_fd(p->stream), &p->is_corked, false);
 }
 
-/* Like write_call(). A packet costs both nodes more than a small record does. */
+/*
+ * Like write_call(). A packet costs both nodes more than a small record does. The server would
+ * begin to read a larger one, and then wait for its corked end.
+ */
 static bool write_or_gather(struct peer *p, struct call *c)
 {
-	const bool gathers = c->may_linger && (p->is_corked || p->records >= GATHER_FROM_RECORDS);
+	const bool gathers = c->may_linger && c->len <= TLS_CONTENT_MAX &&
+			     (p->is_corked || p->records >= GATHER_FROM_RECORDS);
 	bool is_written;
 
 	if (gathers)

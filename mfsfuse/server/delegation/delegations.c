@@ -201,6 +201,14 @@ static bool is_name_granted(const struct object *o, const char *name)
 	return false;
 }
 
+/* A client knows of its own changes, but takes a directory on two mounts for two directories. */
+static bool knows_of_change(const struct hold *h, const struct mutation *m)
+{
+	return m && h->s == m->s &&
+	       (h->fh.mount == m->node->mount || h->fh.kind != MFS_FH_HANDLE ||
+		m->node->kind != MFS_FH_HANDLE);
+}
+
 void object_name_changed(struct object *o, const char *name, struct mutation *m)
 {
 	struct hold *h, *next;
@@ -224,8 +232,7 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 
 		if (h->state == HOLD_RECALLING)
 			recall_all(h, waiting_mutation(h, m));
-		/* A client's kernel knows of its own changes. */
-		if (h->state != HOLD_LIVE || (m && h->s == m->s))
+		if (h->state != HOLD_LIVE || knows_of_change(h, m))
 			continue;
 		if (nameset_take(&h->names, name))
 			what |= MFS_RECALL_NAME;
@@ -233,7 +240,8 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 			what |= MFS_RECALL_ATTR;
 		h->attr = h->reports_new_names = false;
 		if (what)
-			recall_send(h, what, what & MFS_RECALL_NAME ? name : NULL, m);
+			recall_send(h, what, what & MFS_RECALL_NAME ? name : NULL,
+				    waiting_mutation(h, m));
 	}
 }
 

@@ -119,6 +119,7 @@ int object_key(int fd, struct object_key *ret);
 struct mutation {
 	struct mutation *prev, *next;
 	struct session *s;
+	const struct mfs_fh *node; /* of its request */
 	int tid;
 	bool begun;
 	bool brief;       /* see mutation_begin() */

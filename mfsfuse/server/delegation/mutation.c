@@ -97,6 +97,7 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	if (deleg.fan < 0)
 		return 0;
 	m->s = rq->s;
+	m->node = &rq->h.node;
 	m->tid = gettid();
 	m->brief = brief;
 	LOCK_SCOPE(&deleg.lock);
@@ -167,11 +168,15 @@ static bool wait_for_recalls_until(const struct mutation *m, uint64_t end)
 static void wait_for_recalls(struct mutation *m)
 {
 	const uint64_t begin = (uint64_t)clock_ms();
-	struct session *s;
+	struct session *s = find_late_session(m);
 
 	/* Mutations that wait for this one may now have to fail with ESTALE. */
 	if (m->pending_recalls)
 		pthread_cond_broadcast(&deleg.cond);
+	/* The waits of many records in a row would add up to the deadline of a recall. */
+	if (s && m->brief && may_deadlock(m) &&
+	    s->recalls->deadline + DEADLOCK_MS <= begin + RECALL_MS)
+		return;
 	for (uint64_t ms = DEADLOCK_MS; ms <= RECALL_MS; ms += DEADLOCK_MS) {
 		if (wait_for_recalls_until(m, begin + ms) || (m->brief && may_deadlock(m)))
 			return;

@@ -36,7 +36,7 @@ static const struct {
 	[MFS_OP_LOOKUP] = {"lookup", op_lookup, 0},
 	[MFS_OP_PARENT] = {"parent", op_parent, 0},
 	[MFS_OP_GETATTR] = {"getattr", op_getattr, 0},
-	[MFS_OP_SETATTR] = {"setattr", op_setattr, 0},
+	[MFS_OP_SETATTR] = {"setattr", op_setattr, ONCE},
 	[MFS_OP_READLINK] = {"readlink", op_readlink, 0},
 	[MFS_OP_ACCESS] = {"access", op_access, 0},
 	[MFS_OP_STATFS] = {"statfs", op_statfs, 0},
