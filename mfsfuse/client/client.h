@@ -108,6 +108,7 @@ struct peer {
 		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
 		atomic_uint_fast64_t read_bytes, written_bytes;
 	} counts;
+	atomic_uint prefetches; /* under way (first_run/prefetch.c) */
 	struct workers workers[TASK_KINDS];
 
 	/* Protected by the lock of peer/node_table.c. */
@@ -365,6 +366,8 @@ void inode_forget(fuse_ino_t id, uint64_t count);
  * none.
  */
 struct inode *inode_at(uint64_t parent, const char *name);
+/* Records that the inode was found as @name in @parent. */
+void inode_note_place(struct inode *i, uint64_t parent, const char *name);
 /* Records that we have removed or replaced @name in @parent. */
 void inode_name_deleted(uint64_t parent, const char *name);
 /*

@@ -3,8 +3,11 @@
 #include "mfsfuse/wire/profile.h"
 
 #include <errno.h>
+#include <stdio.h>
 
+#include "common/cleanup.h"
 #include "common/system_trees.h"
+#include "mfsfuse/wire/name_set.h"
 
 #define ENTRY_HEAD_BYTES 4u
 
@@ -56,15 +59,30 @@ int profile_get(struct unpacker *in, struct profile_entry *ret)
 	return profile_entry_is_valid(ret) ? 1 : -EPROTO;
 }
 
-/* A path with control characters may hide another entry from this search, which costs one trip. */
+/* Returns true if the entry is new to @seen. */
+static bool check_new(struct nameset *seen, const struct profile_entry *e)
+{
+	char key[sizeof(e->path) + 16];
+
+	snprintf(key, sizeof(key), "%u %u%s", (unsigned int)e->kind, (unsigned int)e->piece,
+		 e->path);
+	if (nameset_has(seen, key))
+		return false;
+	nameset_add(seen, key);
+	return true;
+}
+
 int profile_merge(struct packer *profile, struct unpacker in)
 {
+	_cleanup_(nameset_clear) struct nameset seen = {0};
+	struct unpacker own = {.data = profile->data, .len = profile->len};
 	struct profile_entry e;
 	int r;
 
-	for (const uint8_t *at = in.data; (r = profile_get(&in, &e)) > 0; at = in.data)
-		if (!profile->len ||
-		    !memmem(profile->data, profile->len, at, (size_t)(in.data - at)))
+	while (profile_get(&own, &e) > 0)
+		(void)check_new(&seen, &e);
+	while ((r = profile_get(&in, &e)) > 0)
+		if (check_new(&seen, &e))
 			profile_put(profile, &e);
 	return r;
 }

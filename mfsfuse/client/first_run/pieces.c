@@ -66,11 +66,16 @@ static bool has_piece(const struct piece_key *key)
 	return find_piece(key);
 }
 
+/* Needs the lock. */
+static bool has_room(size_t len)
+{
+	return HASH_COUNT(pieces) < PIECES_MAX && total_bytes + len <= BYTES_MAX;
+}
+
 static bool insert_piece(struct piece *p)
 {
 	LOCK_SCOPE(&lock);
-	if (find_piece(&p->key) || HASH_COUNT(pieces) >= PIECES_MAX ||
-	    total_bytes + p->len > BYTES_MAX)
+	if (find_piece(&p->key) || !has_room(p->len))
 		return false;
 	HASH_ADD(hh, pieces, key, sizeof(p->key), p);
 	if (p->hh.tbl)
@@ -84,6 +89,20 @@ static void free_piece(struct piece *p)
 	free(p);
 }
 
+/* Takes the oldest piece out of the table, if it has expired or there is no room for @len bytes. */
+static struct piece *take_old_piece(size_t len)
+{
+	struct piece *p;
+
+	LOCK_SCOPE(&lock);
+	p = pieces;
+	if (!p || (clock_ms() < p->until_ms && has_room(len)))
+		return NULL;
+	HASH_DEL(pieces, p);
+	total_bytes -= p->len;
+	return p;
+}
+
 static void add_piece(const struct piece_key *key, const void *bytes, size_t len)
 {
 	struct piece *p = malloc(sizeof(*p) + len);
@@ -93,6 +112,8 @@ static void add_piece(const struct piece_key *key, const void *bytes, size_t len
 	*p = (struct piece){.key = *key, .until_ms = clock_ms() + KEEP_MS, .len = len};
 	memcpy(p->bytes, bytes, len);
 	inode_ref(key->inode);
+	for (struct piece *old; (old = take_old_piece(len));)
+		free_piece(old);
 	if (!insert_piece(p))
 		free_piece(p);
 }
@@ -154,25 +175,12 @@ size_t pieces_copy(struct inode *i, enum piece_kind kind, uint64_t offset, size_
 	return done;
 }
 
-static struct piece *take_old_piece(void)
-{
-	struct piece *p;
-
-	LOCK_SCOPE(&lock);
-	p = pieces;
-	if (!p || clock_ms() < p->until_ms)
-		return NULL;
-	HASH_DEL(pieces, p);
-	total_bytes -= p->len;
-	return p;
-}
-
 void pieces_expire(void)
 {
 	size_t freed = 0;
 	struct piece *p;
 
-	while ((p = take_old_piece())) {
+	while ((p = take_old_piece(0))) {
 		freed += p->len;
 		free_piece(p);
 	}

@@ -232,8 +232,11 @@ static struct inode *take_inode(const struct call *c, struct result *r)
 	if (!result_attr(c, r, &a) || !(S_ISDIR(a.mode) || S_ISREG(a.mode) || S_ISLNK(a.mode)))
 		return NULL;
 	i = inode_find(c->peer, &a.fh);
-	if (i)
+	if (i) {
+		/* The denials of the directories above it count (denied_names.h). */
+		inode_note_place(i, c->inode->id, c->name);
 		return i;
+	}
 	i = inode_learn(c->peer, &a, c->inode->id, c->name, NULL);
 	if (!i)
 		return NULL;

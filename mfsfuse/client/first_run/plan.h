@@ -9,7 +9,7 @@
 
 #include "mfsfuse/client/client.h"
 
-#define WAVE_CALLS_MAX 256u
+#define WAVE_CALLS_MAX 192u
 
 struct wave {
 	struct call *calls[WAVE_CALLS_MAX];

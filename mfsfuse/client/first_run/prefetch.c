@@ -15,7 +15,7 @@
 #include "mfsfuse/wire/start_thread.h"
 
 #define LIMIT_MS TEST_NUMBER("mfs/prefetch-ms", 1000)
-#define THREADS_MAX 8u
+#define HOME_THREADS_MAX 2u /* their waves leave the server threads for other requests */
 #define PROGRAMS_MAX 1024u
 
 struct prefetch {
@@ -31,7 +31,6 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the next tw
 static uint64_t programs[PROGRAMS_MAX]; /* a ring of those that have started here */
 static unsigned int program_count;
 static pthread_cond_t wave_ended = PTHREAD_COND_INITIALIZER;
-static atomic_uint threads;
 
 /* ------------------------------------------------------------------ waves */
 
@@ -126,7 +125,7 @@ static void *prefetch_thread(void *arg)
 	FAIL_POINT("mfs/prefetched");
 	release_guest(f);
 	plan_free(f->plan);
-	threads--;
+	f->sealed->prefetches--;
 	return NULL;
 }
 
@@ -153,9 +152,9 @@ static bool try_thread(const struct prefetch *arguments)
 	if (!f)
 		return false;
 	*f = *arguments;
-	if (++threads <= THREADS_MAX && thread_start(prefetch_thread, f, 0) == 0)
+	if (++f->sealed->prefetches <= HOME_THREADS_MAX && thread_start(prefetch_thread, f, 0) == 0)
 		return true;
-	threads--;
+	f->sealed->prefetches--;
 	free(f);
 	return false;
 }
@@ -168,6 +167,7 @@ void prefetch_start(fuse_req_t req, const struct mfs_start *start)
 	f.sealed = f.ordinary ? peer_view(f.ordinary, f.ordinary->number) : NULL;
 	if (f.sealed)
 		learning_begin(f.sealed, start, fuse_req_ctx(req)->pid);
-	if (!f.sealed || !check_first_start(start) || request_is_resent() || !try_thread(&f))
+	if (!f.sealed || f.sealed->prefetches >= HOME_THREADS_MAX || !check_first_start(start) ||
+	    request_is_resent() || !try_thread(&f))
 		release_guest(&f);
 }
