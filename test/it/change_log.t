@@ -273,7 +273,7 @@ two_mounts() {
 	begin "$own" 'os.mkdir("/srv/again/work/j/own/x"); os.stat("own/x")'
 	go
 	job_wait j 20
-	lab sh n1 umount /srv/again
+	wait_for 20 lab sh n1 umount /srv/again
 }
 try "a job sees its own change through another mount of the directory" two_mounts
 
