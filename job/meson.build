@@ -15,7 +15,7 @@ lib_job = static_library('job',
   'container/stdio_move.c', 'container/terminal.c', 'container/usage.c', 'container/network.c',
   'container/bpf_program.c', 'container/descriptor_spec.c', 'container/home_addresses.c',
   'container/loopback_servers.c', 'container/mount_origins.c', 'container/namespaces.c',
-  'container/pid_range.c', 'container/pipe_pieces.c',
+  'container/pid_range.c', 'container/pipe_pieces.c', 'container/ready_init.c', 'init/entry.c',
   'names/nscd.c',
   c_args: job_args,
   include_directories: root_inc,
@@ -26,7 +26,7 @@ dep_job = declare_dependency(link_with: lib_job, dependencies: [dep_common, dep_
 # mosix-init runs inside the container and is part of every image, so it is static and small. It is
 # never built with sanitizers, because their runtimes cannot be linked statically.
 executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/descriptors.c', 'init/spec.c', 'init/start.c',
-  'init/syscall_filter.c', '../common/fd.c',
+  'init/entry.c', 'init/syscall_filter.c', 'init/waiting.c', '../common/fd.c',
   c_args: job_args + ['-ffunction-sections'],
   link_args: ['-static', '-Wl,--gc-sections'],
   override_options: ['b_sanitize=none'],

@@ -13,9 +13,9 @@ mosix-guest - hold one copy of a job on a node
 *mosixd*(8) starts one *mosix-guest* for each copy of a job on its node, whatever the job's home. Do
 not run it by hand. File descriptor 3 is the connection on which *mosixd* assigns it a job. The
 daemon always keeps a spare process ready, so that a new job does not wait for the program to load,
-nor for the mounts that all jobs have. While a family (*mosix-spread*(7)) sends children to the node,
-further spare processes build their containers in advance. Such a process is named *mosix-spare*
-until it gets a job.
+nor for the mounts that all jobs have. For ten seconds after a job has started on the node,
+further spare processes hold containers for the next jobs of that user or family. Such a process is
+named *mosix-spare* until it gets a job.
 
 The guest process creates the job's container (namespaces, mounts and control group) and holds the
 other ends of the job's standard input, output and terminal. It starts *mosix-init*(8) and, during a

@@ -18,7 +18,8 @@ in the container's _/run/mosix.state_. When the program ends, *mosix-init* waits
 remaining processes, or with *mosix-run --wait-all* until they end. Then it exits, and the kernel
 kills what is left.
 
-*mosix-init* moves with the job.
+*mosix-init* moves with the job. In a container that has no job yet, it waits under the name
+*mosix-ready*.
 
 # SEE ALSO
 

@@ -315,10 +315,10 @@ static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *sp
 }
 
 /* True if a guest can build the container for the next such copy in advance. */
-static bool is_start_away(const struct copy *c, const Mosix__JobSpec *spec)
+static bool is_plain_start(const struct copy *c, const Mosix__JobSpec *spec)
 {
 	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && !spec->restore_file &&
-	       !spec->network && jobid_home(c->key.job) != c->d->config.self &&
+	       !spec->network && !spec->spread && !spec->split &&
 	       (!spec->parent || jobid_home(c->key.job) == jobid_home(spec->parent));
 }
 
@@ -333,7 +333,7 @@ static int take_spare(struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAs
 	trees.job = spec->parent ? spec->parent : jobid_make(jobid_home(c->key.job), 0);
 	order.assign = &trees;
 	order.spec = &mounts;
-	return guest_pool_take(c->d, is_start_away(c, spec) ? &order : NULL, &c->process, ret_fd);
+	return guest_pool_take(c->d, is_plain_start(c, spec) ? &order : NULL, &c->process, ret_fd);
 }
 
 static int assign_guest(struct copy *c, Mosix__GuestAssign m)

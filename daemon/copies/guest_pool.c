@@ -10,10 +10,10 @@
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -67,7 +67,9 @@ struct guest_pool {
 	struct stock stocks[1 + STOCKS_MAX]; /* the plain one first */
 	bool failing;                        /* the last refill failed, which has been logged */
 	struct ev_timer refill_timer;
-	int mountinfo_fd; /* /proc/self/mountinfo, polled for changes */
+	int mountinfo_fd; /* /proc/self/mountinfo */
+	int changes_fd;   /* epoll on it: the file is always readable, so only edges count */
+	struct ev_io changes;
 };
 
 static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
@@ -79,17 +81,6 @@ static int spawn_guest(struct mosixd *d, struct process *ret, int *ret_fd)
 		return fd;
 	*ret_fd = fd;
 	return 0;
-}
-
-/*
- * Returns true once after each change of the mount table. A change makes the idle guests useless,
- * because each has the mounts from the time of its start.
- */
-static bool poll_mount_change(const struct guest_pool *s)
-{
-	struct pollfd p = {.fd = s->mountinfo_fd, .events = POLLPRI};
-
-	return poll(&p, 1, 0) != 0;
 }
 
 /* Schedules a refill in @seconds, unless one is due sooner. */
@@ -186,6 +177,26 @@ static void close_stock(struct stock *k)
 	k->last_take = 0;
 }
 
+/*
+ * A change of the mount table makes the idle guests useless. They must go at once, because a ready
+ * container would keep an unmounted file system in use.
+ */
+static void follow_mounts(struct guest_pool *s)
+{
+	struct epoll_event edge;
+
+	if (epoll_wait(s->changes_fd, &edge, 1, 0) == 0)
+		return;
+	dismiss_all(s);
+	for (struct stock *k = &s->stocks[1]; k <= &s->stocks[STOCKS_MAX]; k++)
+		close_stock(k);
+}
+
+static void on_mount_change(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	follow_mounts(w->data);
+}
+
 static void on_idle_guest_died(struct ev_loop *loop, struct ev_io *w, int revents)
 {
 	struct pool_slot *t = w->data;
@@ -236,8 +247,6 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 	if (!t || !k)
 		return;
-	if (poll_mount_change(s))
-		dismiss_all(s);
 	r = fill_slot(t, k);
 	if (r < 0 && !s->failing)
 		log_warn("Cannot start a spare guest process: %s", strerror(-r));
@@ -299,11 +308,11 @@ int guest_pool_take(struct mosixd *d, const Mosix__GuestPrepare *order, struct p
 		    int *ret_fd)
 {
 	struct guest_pool *s = d->guest_pool;
-	struct stock *k = find_stock(s, order);
 	struct pool_slot *t;
+	struct stock *k;
 
-	if (poll_mount_change(s))
-		dismiss_all(s);
+	follow_mounts(s);
+	k = find_stock(s, order);
 	note_start(k);
 	refill_later(s, REFILL_SECONDS);
 	t = find_ready(k);
@@ -344,6 +353,7 @@ static int make_slots(struct guest_pool *s)
 
 int guest_pool_new(struct mosixd *d, struct err *e)
 {
+	struct epoll_event edges = {.events = EPOLLIN | EPOLLET};
 	struct guest_pool *s = calloc(1, sizeof(*s));
 
 	if (!s || make_slots(s) < 0) {
@@ -359,8 +369,11 @@ int guest_pool_new(struct mosixd *d, struct err *e)
 	s->stocks[0].target_count = 1;
 	timer_init(&s->refill_timer, on_refill, s);
 	s->mountinfo_fd = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-	if (s->mountinfo_fd < 0)
-		return err_sys(e, -errno, "Cannot open /proc/self/mountinfo");
+	s->changes_fd = s->mountinfo_fd < 0 ? -1 : epoll_create1(EPOLL_CLOEXEC);
+	if (s->changes_fd < 0 ||
+	    epoll_ctl(s->changes_fd, EPOLL_CTL_ADD, s->mountinfo_fd, &edges) < 0)
+		return err_sys(e, -errno, "Cannot watch /proc/self/mountinfo");
+	reader_start(d->loop, &s->changes, on_mount_change, s, s->changes_fd);
 	refill_later(s, REFILL_SECONDS);
 	return 0;
 }
@@ -379,6 +392,8 @@ void guest_pool_free(struct mosixd *d)
 		process_close(&s->slots[i].process);
 		fd_close(s->slots[i].fd);
 	}
+	ev_io_stop(d->loop, &s->changes);
+	fd_close(s->changes_fd);
 	fd_close(s->mountinfo_fd);
 	free(s->slots);
 	free(s);

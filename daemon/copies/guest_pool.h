@@ -2,7 +2,7 @@
 /*
  * The daemon keeps mosix-guest processes ready, so that a new copy need not wait for the program to
  * load. The pool normally holds one, and more while starts come in quick succession. For each
- * family or user that sends jobs here, it holds further ones that have built their container.
+ * family or user that starts jobs here, it holds further ones that have built their container.
  */
 #ifndef MOSIX_DAEMON_COPIES_GUEST_POOL_H
 #define MOSIX_DAEMON_COPIES_GUEST_POOL_H

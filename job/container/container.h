@@ -26,9 +26,10 @@
 #include "ckpt/process/own_shm.h"
 #include "common/err.h"
 #include "job/container/mount_origins.h"
+#include "job/init/entry.h"
 #include "job/init/init.h"
 
-struct ready_namespaces;
+struct ready_init;
 
 struct container {
 	char *dir;
@@ -54,20 +55,21 @@ struct container_start {
 	int joins;          /* not 0: a pidfd whose namespaces it joins, except that of PIDs */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;
-	/* If set, the job enters these (namespaces.h), and must need neither function below. */
-	const struct ready_namespaces *ready;
+	/* If set, this mosix-init is tried first (ready_init.h). The job must need no network. */
+	struct ready_init *ready;
 	/*
 	 * If set, the job gets a network namespace, and this function prepares it for process
 	 * @pid before the job runs.
 	 */
 	int (*set_up_network)(void *arg, pid_t pid, struct err *e);
 	void *arg;
-	/* If set, this function is called when process @pid has entered the container. */
+	/* If set, this is called when process @pid is in the container; with @ready, maybe twice.
+	 */
 	int (*add_mounts)(void *mounts_arg, pid_t pid, struct err *e);
 	void *mounts_arg;
 };
 
-#define CONTAINER_TTY (-2)
+#define CONTAINER_TTY ENTRY_TTY
 /* The gid of terminals on every distribution. It is a number because names differ between nodes. */
 #define CONTAINER_TTY_GROUP 5
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starts a job's first process from the guest: forks it into new or ready namespaces, sets its
- * priority and hard limits, and executes mosix-init. Also turns a failed start into a message for
- * the user. See container.h.
+ * Starts a job's first process from the guest: forks it into new namespaces, sets its priority and
+ * hard limits, and executes mosix-init; or has a waiting mosix-init fork it. Also turns a failed
+ * start into a message for the user. See container.h.
  */
 #include "job/container/container.h"
 
@@ -25,12 +25,13 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 #include "job/container/namespaces.h"
+#include "job/container/ready_init.h"
 
 struct child {
 	const struct container *c;
 	const struct container_start *s;
-	int spec_fd;
-	int error_fd; /* write end */
+	const int *fds; /* of mosix-init */
+	int error_fd;   /* write end */
 	int go_fd;    /* a byte lets the child execute; child_run() needs an earlier one to mount */
 	int go_write; /* the parent's end; the child closes it to notice the parent's death */
 };
@@ -44,43 +45,12 @@ static void child_fail(const struct child *k, enum init_stage stage, uint32_t de
 	_exit(126);
 }
 
-/*
- * Installs the descriptors of mosix-init and closes all others. Moves them to high numbers first,
- * because one may occupy another's target number.
- */
-static int child_fds(const struct child *k)
-{
-	int want[LINK_STREAM_END];
-
-	memcpy(want, k->s->fds, sizeof(want));
-	want[INIT_SPEC_FD] = k->spec_fd;
-	want[INIT_ERROR_FD] = k->error_fd;
-	for (int i = 0; i < LINK_STREAM_END; i++) {
-		int fd = want[i];
-
-		if (fd < 0 && i > STDERR_FILENO)
-			continue;
-		if (fd < 0)
-			fd = open(fd == CONTAINER_TTY ? k->s->tty : "/dev/null", O_RDWR | O_NOCTTY);
-		want[i] = fd < 0 ? -1 : fcntl(fd, F_DUPFD, LINK_STREAM_END);
-		if (want[i] < 0)
-			return errno;
-	}
-	if (close_range(0, LINK_STREAM_END - 1, CLOSE_RANGE_CLOEXEC) < 0)
-		return errno;
-	for (int i = 0; i < LINK_STREAM_END; i++)
-		if (want[i] >= 0 && dup2(want[i], i) < 0)
-			return errno;
-	return close_range(LINK_STREAM_END, ~0U, 0) < 0 ? errno : 0;
-}
-
 static void exec_init(struct child *k)
 {
 	static char *const argv[] = {(char *)"mosix-init", NULL}, *const envp[] = {NULL};
-	const int r = child_fds(k);
 
-	if (r)
-		child_fail(k, INIT_STAGE_CONTAINER, STEP_STDIO, r);
+	if (!entry_install_fds(k->fds, k->s->tty))
+		child_fail(k, INIT_STAGE_CONTAINER, STEP_STDIO, errno);
 	k->error_fd = INIT_ERROR_FD;
 	execve(INIT_PATH, argv, envp);
 	child_fail(k, INIT_STAGE_INIT, 0, errno);
@@ -94,18 +64,6 @@ static void await_go(const struct child *k)
 		_exit(125);
 }
 
-/* @error and @step are the result of entering the container. */
-static void child_finish(struct child *k, int error, uint32_t step)
-{
-	/* Even after a failure, wait until the parent has finished its work on this process. */
-	await_go(k);
-	if (error)
-		child_fail(k, INIT_STAGE_CONTAINER, step, error);
-	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
-		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
-	exec_init(k);
-}
-
 static void child_run(struct child *k)
 {
 	uint32_t step = 0;
@@ -115,7 +73,13 @@ static void child_run(struct child *k)
 	r = namespaces_enter(k->c, k->s, &step);
 	if (k->s->add_mounts)
 		(void)send(k->go_fd, &(char){r == 0}, 1, MSG_NOSIGNAL);
-	child_finish(k, r, step);
+	/* Even after a failure, wait until the parent has finished its work on this process. */
+	await_go(k);
+	if (r)
+		child_fail(k, INIT_STAGE_CONTAINER, step, r);
+	if (sethostname(k->s->hostname, strlen(k->s->hostname)) < 0)
+		child_fail(k, INIT_STAGE_CONTAINER, STEP_HOSTNAME, errno);
+	exec_init(k);
 }
 
 /*
@@ -149,12 +113,12 @@ static int apply_privileged_setup(pid_t pid, const struct container_start *s, st
  * The new PID namespace must belong to the joined user namespace. So a child that has joined one
  * forks a sibling, and tells the parent its PID or a negative errno. Returns only in the sibling.
  */
-static void fork_sibling(const struct child *k, int joined, unsigned long namespaces)
+static void fork_sibling(const struct child *k, int joined)
 {
 	pid_t pid = joined;
 
 	if (joined == 0) {
-		pid = (pid_t)syscall(SYS_clone, namespaces | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
+		pid = (pid_t)syscall(SYS_clone, CLONE_NEWPID | CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
 		if (pid == 0)
 			return;
 		pid = pid < 0 ? -errno : pid;
@@ -171,54 +135,29 @@ static void child_join(struct child *k)
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
 	r = setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) < 0 ? -errno : 0;
-	fork_sibling(k, r, CLONE_NEWPID);
+	fork_sibling(k, r);
 	dprintf(last_pid, "%u", k->s->first_pid - 1);
 	await_go(k);
 	exec_init(k);
 }
 
-/* The namespaces that no ready container has. */
-static unsigned long own_namespaces(const struct container_start *s)
-{
-	return CLONE_NEWPID | CLONE_NEWUTS | (s->shares_ipc ? 0 : CLONE_NEWIPC) |
-	       (s->set_up_network ? CLONE_NEWNET : 0);
-}
-
-static void child_run_ready(struct child *k)
-{
-	uint32_t step = 0;
-	struct err e;
-	int r = apply_privileged_setup(getpid(), k->s, &e);
-
-	if (r == 0)
-		r = namespaces_join_ready(k->s->ready);
-	fork_sibling(k, r, own_namespaces(k->s));
-	r = namespaces_enter_ready(k->s, &step);
-	child_finish(k, r, step);
-}
-
-static bool forks_sibling(const struct container_start *s)
-{
-	return s->joins || s->ready;
-}
-
 /* Signals stay blocked until the child has set up its own handling. */
 static pid_t spawn_child(struct child *k)
 {
-	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | own_namespaces(k->s);
+	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
+				    (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
+				    (k->s->set_up_network ? CLONE_NEWNET : 0);
 	_cleanup_fd_ int pidfd = -1;
 	sigset_t all, old;
 	pid_t pid;
 
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &old);
-	pid = cgroup_fork(k->s->cgroup, forks_sibling(k->s) ? 0 : namespaces, &pidfd);
+	pid = cgroup_fork(k->s->cgroup, k->s->joins ? 0 : namespaces, &pidfd);
 	if (!pid) {
 		close(k->go_write);
 		if (k->s->joins)
 			child_join(k);
-		else if (k->s->ready)
-			child_run_ready(k);
 		else
 			child_run(k);
 		_exit(125);
@@ -270,39 +209,64 @@ static pid_t take_sibling(int go, pid_t child)
 	return recv(go, &pid, sizeof(pid), MSG_DONTWAIT) == sizeof(pid) ? pid : -ECHILD;
 }
 
+static pid_t start_fresh(const struct container *c, const struct container_start *s, const int *fds,
+			 struct err *e)
+{
+	_cleanup_fd_ int go = -1;
+	int ends[2], r;
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return err_sys(e, -errno, "cannot create a pair of sockets");
+	go = ends[1];
+	pid = spawn_child(&(struct child){c, s, fds, fds[INIT_ERROR_FD], ends[0], go});
+	close(ends[0]);
+	if (pid > 0 && s->joins)
+		pid = take_sibling(go, pid);
+	if (pid < 0)
+		return err_sys(e, pid, "cannot create the job's namespaces");
+	r = s->joins ? release_child(go, e) : set_up_child(go, pid, s, e);
+	if (r >= 0)
+		return pid;
+	kill(pid, SIGKILL);
+	child_wait(pid);
+	return r;
+}
+
+static pid_t start_ready(const struct container_start *s, const int *fds)
+{
+	const pid_t waiting = ready_init_pid(s->ready);
+	struct err ignored;
+	int r = apply_privileged_setup(waiting, s, &ignored);
+
+	if (r >= 0 && s->add_mounts)
+		r = s->add_mounts(s->mounts_arg, waiting, &ignored);
+	return r < 0 ? r : ready_init_start(s->ready, s, fds);
+}
+
 int container_start(const struct container *c, const struct container_start *s, pid_t *ret_pid,
 		    int *ret_error_fd, struct err *e)
 {
 	_cleanup_fd_ int spec_fd = spec_file(s->spec), error_read = -1, error_write = -1;
-	_cleanup_fd_ int go_read = -1, go_write = -1;
-	int error_ends[2], go_ends[2], r;
-	struct child k;
-	pid_t pid;
+	int fds[LINK_STREAM_END], ends[2];
+	pid_t pid = -1;
 
 	if (spec_fd < 0)
 		return err_sys(e, spec_fd, "cannot pass the job's specification to mosix-init");
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, error_ends) < 0)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, -errno, "cannot create a pair of sockets");
-	error_read = error_ends[0];
-	error_write = error_ends[1];
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, go_ends) < 0)
-		return err_sys(e, -errno, "cannot create a pair of sockets");
-	go_read = go_ends[0];
-	go_write = go_ends[1];
+	error_read = ends[0];
+	error_write = ends[1];
+	memcpy(fds, s->fds, sizeof(fds));
+	fds[INIT_SPEC_FD] = spec_fd;
+	fds[INIT_ERROR_FD] = error_write;
 
-	k = (struct child){c, s, spec_fd, error_write, go_read, go_write};
-	pid = spawn_child(&k);
-	go_read = fd_close(go_read);
-	if (pid > 0 && forks_sibling(s))
-		pid = take_sibling(go_write, pid);
+	if (s->ready)
+		pid = start_ready(s, fds);
 	if (pid < 0)
-		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = forks_sibling(s) ? release_child(go_write, e) : set_up_child(go_write, pid, s, e);
-	if (r < 0) {
-		kill(pid, SIGKILL);
-		child_wait(pid);
-		return r;
-	}
+		pid = start_fresh(c, s, fds, e);
+	if (pid < 0)
+		return pid;
 	*ret_pid = pid;
 	*ret_error_fd = steal_fd(&error_read);
 	return 0;

@@ -82,6 +82,11 @@ bool job_spec_never_moves(const Mosix__JobSpec *spec)
 	return spec->home_only && !spec->spread;
 }
 
+const char *job_spec_hostname(const Mosix__JobSpec *spec)
+{
+	return spec->hostname ? spec->hostname : "localhost";
+}
+
 Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 {
 	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
@@ -97,6 +102,8 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.uid = spec->uid;
 	s.shares_run = spec->shares_run;
 	s.automatic = job_spec_shares_memory(spec);
+	s.has_home_only = s.home_only = job_spec_never_moves(spec);
+	s.hostname = spec->hostname;
 	return s;
 }
 

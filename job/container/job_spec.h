@@ -60,9 +60,10 @@ uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
 bool job_spec_shares_memory(const Mosix__JobSpec *spec);
 /* True if no process of the job can ever leave its home. */
 bool job_spec_never_moves(const Mosix__JobSpec *spec);
+const char *job_spec_hostname(const Mosix__JobSpec *spec);
 /*
- * Returns only those fields of @spec that decide its mounts away from home, if it has no network of
- * its own. The result borrows from @spec.
+ * Returns only those fields of @spec that decide its container, if it has no network of its own.
+ * The result borrows from @spec.
  */
 Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec);
 

@@ -13,12 +13,12 @@
 #include "common/job_id.h"
 #include "common/mfs_ioctl.h"
 #include "job/container/job_spec.h"
-#include "job/container/namespaces.h"
+#include "job/container/ready_init.h"
 
 static struct {
 	bool was_ordered;
-	struct container container;
-	struct ready_namespaces *namespaces; /* NULL if the preparation has failed */
+	struct container container; /* zero if the preparation has failed */
+	struct ready_init *init;    /* or NULL */
 } ready;
 
 static int build(struct container *ret, const struct job_copy *c, const Mosix__GuestAssign *a,
@@ -73,8 +73,12 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 		return;
 	ready.was_ordered = true;
 	c = (struct job_copy){.job = m->assign->job, .tree = m->assign->tree, .spec = m->spec};
-	if (build(&ready.container, &c, m->assign, &e) == 0)
-		(void)namespaces_make_ready(&ready.namespaces, &ready.container);
+	if (build(&ready.container, &c, m->assign, &e) < 0)
+		return;
+	/* mosix-init comes from home, and while it waits it can reach this node's processes. */
+	if (!m->assign->n_restricted_trees)
+		ready.init = ready_init_new(&ready.container, job_spec_hostname(m->spec),
+					    job_spec_shares_memory(m->spec));
 }
 
 void copy_container_prefetch(const struct job_copy *c)
@@ -97,18 +101,18 @@ int copy_container_build(struct container *ret, const struct job_copy *c,
 {
 	int r = 0;
 
-	if (ready.namespaces && container_refresh(&ready.container) &&
-	    !namespaces_poll_change(ready.namespaces)) {
+	if (ready.container.dir && container_refresh(&ready.container) &&
+	    (!ready.init || ready_init_is_intact(ready.init, &ready.container))) {
 		*ret = ready.container;
 		return 0;
 	}
-	ready.namespaces = namespaces_free(ready.namespaces);
+	ready.init = ready_init_free(ready.init);
 	if (ready.was_ordered)
 		r = container_discard(&ready.container, e);
 	return r < 0 ? r : build(ret, c, a, e);
 }
 
-const struct ready_namespaces *copy_container_namespaces(void)
+struct ready_init *copy_container_init(void)
 {
-	return ready.namespaces;
+	return ready.init;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Builds the container that a copy's JobSpec and GuestAssign describe. A spare guest can do so in
- * advance, for the next child of a family (doc/families.md).
+ * advance, for the next job of a user or a family (doc/container.md).
  */
 #ifndef MOSIX_JOB_GUEST_COPY_CONTAINER_H
 #define MOSIX_JOB_GUEST_COPY_CONTAINER_H
@@ -16,7 +16,7 @@ void copy_container_prefetch(const struct job_copy *c);
 /* Takes the prepared container if it is still right, and else builds one. */
 int copy_container_build(struct container *ret, const struct job_copy *c,
 			 const Mosix__GuestAssign *a, struct err *e);
-/* Returns the namespaces that came with a prepared container, or NULL. */
-const struct ready_namespaces *copy_container_namespaces(void);
+/* Returns the mosix-init that waits in a prepared container, or NULL. */
+struct ready_init *copy_container_init(void);
 
 #endif

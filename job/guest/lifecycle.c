@@ -198,7 +198,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	int child[LINK_STREAM_END], r;
 	struct container_start s = {
 		.cgroup = g->copy.cgroup,
-		.hostname = g->copy.spec->hostname ? g->copy.spec->hostname : "localhost",
+		.hostname = job_spec_hostname(g->copy.spec),
 		.fds = child,
 		.nice = g->copy.spec->nice,
 		.shares_ipc = job_spec_shares_memory(g->copy.spec),
@@ -229,7 +229,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
 	child[INIT_BUNDLE_FD] = bundle;
-	s.ready = copy_container_namespaces();
+	s.ready = copy_container_init();
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)

@@ -8,7 +8,8 @@
  * If it then closes, the program is running; otherwise it brings one struct init_error. The pipe of
  * each extra stream of the job link has the stream's number as its descriptor. If some descriptors
  * are real, INIT_BUNDLE_FD is a *bundle*: a socket in which they wait in rising order, one per
- * message. The deputy fills it, and nobody but mosix-init opens it.
+ * message. The deputy fills it, and nobody but mosix-init opens it. A mosix-init that is started
+ * before its job gets the same descriptors later (waiting.h).
  *
  * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
  * main process, plus INIT_TO_GROUP to signal its process group. The values INIT_FOREGROUND and

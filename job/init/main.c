@@ -14,6 +14,7 @@
 
 #include "common/version.h"
 #include "job/init/init_priv.h"
+#include "job/init/waiting.h"
 
 #define STATE_TRIES 100
 #define STATE_RETRY_USEC 100000
@@ -201,6 +202,7 @@ int main(int argc, char **argv)
 	version_exit_if_asked(argc, argv);
 	sigfillset(&set);
 	sigprocmask(SIG_BLOCK, &set, NULL);
+	waiting_become_first();
 	job = init_start();
 
 	sigemptyset(&set);

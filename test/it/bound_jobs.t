@@ -91,7 +91,9 @@ try "its restore puts nothing into home's /dev" no_device_for_late_pages
 
 old_checkpoint() {
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo error >/run/mosix-fail/container.share'
+	drop_stocks n1
 	bound test ! -e /run/lock
 	saved_and_restored 'rm -r /run/mosix-fail'
+	drop_stocks n1
 }
 try "the checkpoint of a bound job that shared nothing is restored" old_checkpoint

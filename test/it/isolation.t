@@ -314,10 +314,12 @@ filter_forgotten() {
 	on_exit "lab sh n1 rm -rf /run/mosix-fail"
 	test_number restore/forgets-home 1 n1
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.share' # as an older mosix-guest
+	drop_stocks n1
 	job_dir saved
 	save_job -h --no-tether sleep 1000 # an older mosixd gives no tether
 	save_job --restore saved -n n1
 	lab sh n1 rm -r /run/mosix-fail
+	drop_stocks n1
 	says_no 'has no system call filter; run or restore it at home' as_alice mosix-run -d --restore saved -n n2
 	id=$(as_alice mosix-run -d --restore saved -n n1)
 	says_no 'has no system call filter' as_alice mosixctl migrate "$id" n2

@@ -165,6 +165,12 @@ test_number() {
 # shorten NAME VALUE [NODE...]: shortens a timeout with test_number in the everyday run; a campaign keeps the real one
 shorten() { campaign || test_number "$@"; }
 
+# drop_stocks NODE: ends the node's ready containers, as any change of its mounts does
+drop_stocks() {
+	lab sh "$1" sh -ec 'mount -t tmpfs none /mnt; umount /mnt'
+	wait_for 10 fails lab sh "$1" pgrep -x mosix-ready
+}
+
 # no_reports: prints the sanitizer reports of all processes on all nodes; fails if there are any
 no_reports() {
 	local found

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the containers that a node builds in advance for the children of a family, and for other jobs.
-# everyday: a child in a ready container is like any other; changes at home; other users; moves; the end of a stock
+# everyday: a job in a ready container is like any other; changes at home; other users; faults; moves; the end of a stock
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -9,17 +9,23 @@ needs_fail_points
 unbalanced
 top=/var/tmp/ready
 runtime=/run/user/$(lab sh n1 id -u alice)
-on_exit "lab sh n1 rm -rf $top; each_node_up rm -rf /run/mosix-fail"
+on_exit "each_node_up rm -rf $top /run/mosix-fail; drop_stocks n1; drop_stocks n2"
 on_exit "lab sh n1 sh -c '! umount -ql $runtime || rmdir $runtime'"
 
-# Prints the user namespace of each ready container on n2. Its guest also holds two mount namespaces, and that of the node.
-ready() {
-	lab sh n2 sh -c 'for pid in $(pgrep -x mosix-spare); do
-		links=$(readlink /proc/$pid/fd/*)
-		[ $(echo "$links" | grep -c ^mnt:) != 3 ] || echo "$links" | grep ^user:
+# waiting [NODE]: prints the directory in /proc of each mosix-init that waits there, or on n2
+waiting() {
+	lab sh "${1:-n2}" sh -c 'for pid in $(pgrep -x mosix-ready); do
+		! grep -qs ^mosix-init /proc/$pid/cmdline || echo /proc/$pid
 	done'
 }
-has_ready() { [ -n "$(ready)" ]; }
+has_ready() { [ -n "$(waiting "${1:-}")" ]; }
+# Prints the user namespace of each ready container on n2.
+ready() { waiting | lab sh n2 xargs -I {} readlink {}/ns/user; }
+
+# A script that prints what a job has inherited.
+look='cut -d " " -f 4- /proc/self/mountinfo | sort; cat /proc/1/comm /proc/self/uid_map /proc/self/oom_score_adj'
+look+='; cat /proc/self/limits /proc/sysvipc/msg; grep -E "^(Cap|Sig[BI]|Sec|NoNew)" /proc/self/status; ls /proc/$$/fd'
+look+='; grep ^CapBnd /proc/1/status; grep -c /jobs/ /proc/1/cgroup; hostname; nice'
 
 # begin_family USER: starts a family that runs a child on n2 for each call of "child"
 begin_family() {
@@ -57,9 +63,7 @@ end_family() {
 }
 
 is_like_any_other() { # USER
-	local first look='cut -d " " -f 4- /proc/self/mountinfo | sort; cat /proc/1/comm /proc/self/uid_map /proc/self/oom_score_adj'
-	look+='; cat /proc/self/limits /proc/sysvipc/msg; grep -E "^(Cap|Sig[BI]|Sec|NoNew)" /proc/self/status; ls /proc/$$/fd'
-	look+='; hostname; nice'
+	local first
 	begin_family "$1"
 	first=$(child "$look")
 	assert_match "$first" 'fuse.*mosix-init'
@@ -124,3 +128,119 @@ moves() {
 	end_family
 }
 try "a child moves out of a ready container" moves
+
+# job SCRIPT: runs it as $user with the options $how, after "ready" or "new" for its container
+job() {
+	# shellcheck disable=SC2086
+	lab sh -u "$user" n1 nice mosix-run $how sh -c "readlink /proc/self/ns/user | cmp -s /run/mark && echo ready || echo new
+		$1"
+}
+user=alice
+
+# stock NODE [SCRIPT]: runs a first job, which leaves one ready container on NODE, and marks that
+stock() {
+	test_number daemon/stock-seconds 600 "$1"
+	drop_stocks "$1"
+	job "${2:-:}"
+	wait_for 10 has_ready "$1"
+	lab sh "$1" sh -c "cd $(waiting "$1") && readlink ns/user >root/run/mark"
+}
+
+is_alike_at_home() { # USER OPTIONS
+	local user=$1 how=$2 first
+	first=$(stock n1 "$look")
+	assert_match "$first" '^new.*mosix-init'
+	assert_eq "$(job "$look")" "ready${first#new}"
+}
+try "at home, a job in a ready container sees what the first job saw" is_alike_at_home alice '-n n1'
+try "so does a job of root that is bound to its home" is_alike_at_home root --home
+
+is_for_bound_jobs() {
+	how=--home stock n1
+	assert_eq "$(how='-n n1' job :)" new
+}
+try "only a job that is bound to its home gets a container with home's devices" is_for_bound_jobs
+
+follows_mounts() {
+	local how=--home
+	lab sh n1 mkdir -p $top/disk
+	stock n1
+	lab sh n1 mount -t tmpfs none $top/disk
+	assert_eq "$(job "stat -fc %T $top/disk")" $'new\ntmpfs'
+	stock n1
+	lab sh n1 mount -o remount,bind,ro $top/disk
+	assert_match "$(job "touch $top/disk/file 2>&1")" '^new.*Read-only'
+	stock n1
+	lab sh n1 umount $top/disk
+	wait_for 10 fails lab sh n1 sh -c "grep -qs $top/disk /proc/[0-9]*/mountinfo"
+}
+try "ready containers follow home's mounts, and let go of an unmounted file system" follows_mounts
+
+follows_same_tree() {
+	local how='-n n2' tree=$top/same
+	each_node_up sh -c "mkdir -p $tree; hostname >$tree/node"
+	lab sh n1 sh -c "printf '\n[cluster]\nsame_trees = $tree\n' >>/etc/mosix/mosixd.conf; systemctl reload mosixd"
+	stock n2
+	assert_eq "$(job "cat $tree/node")" $'ready\nn2'
+	stock n2
+	lab sh n1 sh -c "mv $tree $tree.old; cp -r $tree.old $tree"
+	assert_eq "$(job "cat $tree/node")" $'new\nn2'
+}
+on_exit "lab sh n1 sh -c 'sed -i /^same_trees/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
+try "a job gets a new container if home has replaced the mount point of one of same_trees" follows_same_tree
+
+follows_init() {
+	local how='-n n1' libexec=/usr/libexec/mosix
+	lab sh n1 sh -ec "cp -a $libexec $top/libexec; mount --bind $top/libexec $libexec"
+	stock n1
+	lab sh n1 sh -ec "cd $libexec; cp mosix-init new; mv new mosix-init"
+	assert_eq "$(job :)" new
+}
+on_exit "lab sh n1 umount -ql /usr/libexec/mosix"
+try "so does a job after mosix-init has been replaced" follows_init
+
+survives_loss() {
+	local how='-n n2' init
+	stock n2
+	kill_listed n2 pgrep -x mosix-ready
+	wait_for 10 fails has_ready
+	assert_eq "$(job 'echo once')" $'new\nonce'
+	stock n2
+	init=$(waiting)
+	lab sh n2 kill -STOP "${init#/proc/}"
+	job 'echo once' >"$test_tmp/out" &
+	# The guest passes the job's nice value on when it has checked the container.
+	wait_for 10 lab sh n2 sh -c "ps -o nice= ${init#/proc/} | grep -qvw 0"
+	lab sh n2 kill -KILL "${init#/proc/}"
+	wait $!
+	assert_eq "$(<"$test_tmp/out")" $'new\nonce'
+}
+try "a job runs once if the waiting mosix-init is killed, before or during the start" survives_loss
+
+leaves_home() {
+	local how='-n n1' id
+	stock n1
+	job "until [ -e $top/go ]; do sleep 0.05; done; grep -c ' / fuse' /proc/mounts" >"$test_tmp/moved" &
+	wait_for 10 test -s "$test_tmp/moved"
+	id=$(lab sh n1 ls /run/mosix/jobs)
+	lab sh n1 mosixctl migrate "$id" n2
+	lab sh n1 touch $top/go
+	wait $!
+	assert_eq "$(<"$test_tmp/moved")" $'ready\n1'
+}
+try "a job moves out of a ready container at home" leaves_home
+
+has_built() { lab sh n2 sh -c 'for pid in $(pgrep -x mosix-spare); do
+	grep -q copy/root /proc/$pid/mountinfo && grep -q poll /proc/$pid/wchan && exit; done; false'; }
+
+distrusts_restricted_home() {
+	local how='-n n2'
+	lab sh n2 sh -c "echo '/srv all ro' >/etc/mosix/exports; systemctl reload mosixd"
+	drop_stocks n2
+	job :
+	wait_for 10 has_built
+	fails has_ready
+	job :
+}
+on_exit "lab sh n2 sh -c 'rm -f /etc/mosix/exports; systemctl reload mosixd'"
+try "the mosix-init of a home that the exports restrict never waits outside a job" distrusts_restricted_home
