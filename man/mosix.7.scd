@@ -348,7 +348,7 @@ have asked for other nodes. If one of these programs runs elsewhere, as from a s
 *mosix-run* warns of both; run such a job with *-h*.
 
 Nothing stops other programs that compare device numbers, a walk that follows a symbolic link into
-another file system (*find -L*), or one that enters a mount made in those trees after the job's start.
+another file system (*find -L*), or one that enters a mount within those trees.
 
 Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
 that were built without large file support.

@@ -458,6 +458,7 @@ enum file_role {
 	/* The kernel holds one pin of such a file, which ends with its last (log/new_files.h). */
 	FILE_LOGGED,
 	FILE_LOGGED_CLOSED, /* only in its record: the kernel has released it */
+	FILE_LISTER,        /* see sealed/listers.h */
 };
 
 struct file {
@@ -488,7 +489,9 @@ struct file {
 	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
 	uint64_t wrote_ms;               /* when it was created or last written */
 	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */
-	int64_t check_ms;                /* when to check whether a reader is still needed */
+	int64_t check_ms;                /* when to check whether a reader or lister is needed */
+	pid_t lister;                    /* the thread whose lister it is */
+	bool is_listing_granted;         /* a recall would drop all that it has listed */
 	bool closing;                    /* implied_close_if() has it in its list */
 	bool is_unborn;                  /* see log/new_files.h */
 	uint64_t logged_size;            /* valid while it is inode->logged */

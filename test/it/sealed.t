@@ -50,15 +50,29 @@ without_requests() {
 	fresh 'echo data >file'
 	on n2 'for i in {1..5}; do read -r <file; done'
 	on n2 'python3 -c "if 1:
-		import resource
+		import os, resource
 		waits = lambda: resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
 		before = waits()
 		for _ in range(1000): assert open(\"file\", \"rb\", 0).read() == b\"data\n\"
+		for _ in range(1000): assert os.listdir(\".\") == [\"file\"]
 		assert waits() - before < 20, waits() - before"'
 	user=root fails is_sealed
 	fails lab sh -u alice n2 ls /run/mosix/sealed/1
 }
 try "a user's job opens and reads a cached file without waiting" without_requests
+
+listings() { # RESTLESS-SECONDS
+	test_number mfs/restless-seconds "$1" n1
+	fresh 'mkdir d; cd d; seq 3000 | xargs touch; touch -d @1 .'
+	has_names() { assert_eq "$(on n2 'for i in 1 2 3 4; do ls d | wc -l & done; wait' | uniq)" "$1"; }
+	has_names 3000
+	as_root 'rm d/1; touch -d @1 d'
+	wait_for 5 has_names 2999
+	as_root 'rm d/2'
+	has_names 2998
+}
+try "it sees each change of a directory that is not delegated" listings 10
+try "... or that is" listings 0
 
 writable() { # CHANGE SEALED-FOR-BOB
 	fresh 'mkdir -p a/b; : >a/b/file'

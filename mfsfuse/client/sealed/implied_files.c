@@ -9,7 +9,7 @@
 
 struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_role role)
 {
-	struct file *f = file_new(req, i, flags, false);
+	struct file *f = file_new(req, i, flags, role == FILE_LISTER);
 
 	if (!f)
 		return NULL;

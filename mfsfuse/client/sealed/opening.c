@@ -90,6 +90,11 @@ static void drop_pages_then(const struct inode *i, struct call *acl)
 	}
 }
 
+void opening_drop_pages(const struct inode *i)
+{
+	drop_pages_then(i, NULL);
+}
+
 /* The kernel notices any other change by itself, and a drop could make it ignore @now. */
 void opening_compare(const struct inode *i, const struct mfs_attr *old, const struct mfs_attr *now)
 {

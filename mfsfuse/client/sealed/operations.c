@@ -15,7 +15,9 @@
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/sealed/descriptions.h"
+#include "mfsfuse/client/sealed/listers.h"
 #include "mfsfuse/client/sealed/locks.h"
 #include "mfsfuse/client/sealed/opening.h"
 #include "mfsfuse/client/sealed/readers.h"
@@ -126,6 +128,30 @@ static void sealed_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fu
 		client_fsync(req, ino, datasync, fi);
 }
 
+/* An earlier version may have opened the directory. Made-up directories need no open file. */
+static void list_with(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+		      struct fuse_file_info *fi, __typeof__(client_readdir) *list)
+{
+	_cleanup_inode_ struct inode *dir = fi->fh ? NULL : served_inode(ino);
+	const bool needs_lister = dir && dir->fh.kind != MFS_FH_EMPTY;
+	_cleanup_pin_ struct file *f = needs_lister ? lister_get(req, dir) : NULL;
+
+	if (!needs_lister || (!denied_answer(req, ino) && imply(req, fi, f)))
+		list(req, ino, size, off, fi);
+}
+
+static void sealed_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+			   struct fuse_file_info *fi)
+{
+	list_with(req, ino, size, off, fi, client_readdir);
+}
+
+static void sealed_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
+			       struct fuse_file_info *fi)
+{
+	list_with(req, ino, size, off, fi, client_readdirplus);
+}
+
 /* ------------------------------------------------------------------ writing */
 
 /* A job writes here only if it has got that right after it came to this node. */
@@ -185,7 +211,9 @@ struct fuse_lowlevel_ops sealed_operations(void)
 	ops.lookup = sealed_lookup;
 	ops.getattr = sealed_getattr;
 	ops.getxattr = sealed_getxattr;
-	ops.open = sealed_open;
+	ops.open = ops.opendir = sealed_open;
+	ops.readdir = sealed_readdir;
+	ops.readdirplus = sealed_readdirplus;
 	ops.read = sealed_read;
 	ops.lseek = sealed_lseek;
 	ops.fsync = sealed_fsync;
@@ -209,5 +237,7 @@ int sealed_start(int epoll_fd)
 
 	if (r == 0)
 		r = descriptions_start(epoll_fd);
+	if (r == 0)
+		r = listers_start();
 	return r < 0 ? r : sweeper_start(&writer_sweeper);
 }
