@@ -65,6 +65,11 @@ bool path_is_of_node(const char *path)
 	return false;
 }
 
+bool mount_type_is_nfs(const char *type)
+{
+	return strcmp(type, "nfs") == 0 || strcmp(type, "nfs4") == 0;
+}
+
 bool mount_point_is_valid(const char *point)
 {
 	return !path_is_of_node(point) && is_normalised_path(point);

@@ -13,6 +13,7 @@
 
 /* False for the kernel's own file systems. Jobs do not get them, and /mfs shows them empty. */
 bool mount_type_has_user_files(const char *type);
+bool mount_type_is_nfs(const char *type);
 
 /*
  * True if @point may be a mount point in a job's tree: it is absolute and normalised, is not "/",

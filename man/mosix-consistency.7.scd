@@ -42,8 +42,14 @@ that the client saw last, and calls that would change or reopen the file fail wi
 handle". So does *fstat*(2) if another node has deleted a regular file or a directory that is held
 only with O_PATH.
 
-Clients do not cache files that the server has on a network file system or on overlayfs. They ask
-the server each time.
+*NFS.* If the server has a file on NFS and another machine changes it, a job sees that when it
+starts or moves, or when it locks the file. Otherwise it may see the change a minute late, even if
+it opens the file again. A write on the server to a file that was unchanged for a minute is seen
+shortly afterwards, like a change of its attributes. Mount NFS with *lookupcache=positive* or *noac*
+to keep clients from caching it. They never cache other network file systems.
+
+*ZFS and overlayfs.* Clients see a rollback of ZFS some seconds late. The same holds on overlayfs
+for stores to a mapping whose file is closed.
 
 # NEW FILES OF JOBS
 

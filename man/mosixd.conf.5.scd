@@ -174,6 +174,13 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	here. With *no*, they wait for this node when they create or close a file. See NEW FILES OF
 	JOBS in *mosix-consistency*(7). Default: *yes*.
 
+*own_nfs* = *yes* | *no*
+	With *yes*, a job of this node that starts on another node uses that node's own mount of
+	an NFS export, if both have it at the same path. That is faster, but the job and this node
+	are then two clients of NFS: each may miss the other's new files for up to a minute, and
+	they share no FIFOs or sockets there. After a move the job uses this node's mount. Jobs with
+	*--spread* and directories of an automounter's map are left out. Default: *no*.
+
 # [NETWORK]
 
 These settings apply to the jobs whose home is this node. See SERVERS in *mosix-run*(1).

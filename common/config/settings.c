@@ -339,6 +339,7 @@ static const struct key keys[] = {
 	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
 	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},
 	{"files", "sealed_trees", set_bool, offsetof(struct conf, sealed_trees), 0, 0, 0},
+	{"files", "own_nfs", set_bool, offsetof(struct conf, own_nfs), 0, 0, 0},
 	{"files", "change_log", set_bool, offsetof(struct conf, change_log), 0, 0, 0},
 	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, 0},
 	{"network", "pool", set_pool, 0, 0, 0, 0},

@@ -63,6 +63,7 @@ struct conf {
 	uint32_t memory_reserve; /* MiB */
 	bool guard_opens;        /* [files] guard_opens: see mfsfuse/server/local_mappings.h */
 	bool sealed_trees;       /* [files] sealed_trees: see common/system_trees.h */
+	bool own_nfs;            /* [files] own_nfs: see daemon/copies/own_nfs.h */
 	bool change_log;         /* [files] change_log: see doc/change-log.md */
 	bool live_moves;         /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */

@@ -37,7 +37,7 @@ static int parse_line(char *line, struct mountinfo *ret)
 {
 	enum { ID, PARENT, DEVICE, ROOT, POINT, OPTIONS, FIELDS };
 	char *tail = strstr(line, " - "), *field[FIELDS];
-	const char *type;
+	const char *type, *source;
 
 	if (!tail)
 		return -EINVAL;
@@ -46,7 +46,7 @@ static int parse_line(char *line, struct mountinfo *ret)
 	for (int i = 0; i < FIELDS; i++)
 		field[i] = strsep(&line, " ");
 	type = strsep(&tail, " ");
-	strsep(&tail, " "); /* the source, which may be empty */
+	source = strsep(&tail, " ");
 	if (!field[OPTIONS] || !*type)
 		return -EINVAL;
 	mount_point_unescape(field[ROOT]);
@@ -59,7 +59,8 @@ static int parse_line(char *line, struct mountinfo *ret)
 				  field[POINT],
 				  field[OPTIONS],
 				  type,
-				  tail ? tail : ""};
+				  tail ? tail : "",
+				  source ? source : ""};
 	return 1;
 }
 

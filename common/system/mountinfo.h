@@ -18,6 +18,7 @@ struct mountinfo {
 	char *mount_options;
 	const char *type;
 	const char *options; /* of the file system, not of the mount */
+	const char *source;  /* still escaped; may be empty */
 };
 
 /*

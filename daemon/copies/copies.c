@@ -36,7 +36,9 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/copy_state.h"
 #include "daemon/copies/guest_pool.h"
+#include "daemon/copies/own_nfs.h"
 #include "daemon/journal.pb-c.h"
+#include "job/container/home_mounts.h"
 #include "job/container/job_spec.h"
 
 #define REPAIR_MS 5000
@@ -336,6 +338,27 @@ static int take_spare(struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAs
 	return guest_pool_take(c->d, is_plain_start(c, spec) ? &order : NULL, &c->process, ret_fd);
 }
 
+/*
+ * Only a job's first copy uses this node's mounts of NFS: a later one could miss what the job has
+ * written elsewhere, and could not take over its locks. The list borrows from @spec.
+ */
+static void list_own_trees(const struct copy *c, const Mosix__JobSpec *spec, Mosix__GuestAssign *m)
+{
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+
+	if (!spec->n_nfs_mounts || spec->n_nfs_mounts > MOUNTS_MAX ||
+	    c->state != MOSIX__GUEST_STATE__GUEST_STARTING || spec->restore_file || spec->parent ||
+	    m->n_restricted_trees || mount_table_read(&table, 0) < 0)
+		return;
+	for (size_t i = 0; i < spec->n_nfs_mounts; i++) {
+		char *point = spec->nfs_mounts[i]->point;
+
+		if (own_nfs_matches(&table, spec->nfs_mounts[i]))
+			m->own_trees[m->n_own_trees++] =
+				(ProtobufCBinaryData){strlen(point), (uint8_t *)point};
+	}
+}
+
 static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 {
 	char group[CGROUP_PATH_MAX + 64];
@@ -356,7 +379,8 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 {
 	const uint32_t home = jobid_home(c->key.job);
 	const size_t room = spec->n_same_trees + 1;
-	_cleanup_free_ ProtobufCBinaryData *lists = calloc(2 * room, sizeof(*lists));
+	_cleanup_free_ ProtobufCBinaryData *lists =
+		calloc(2 * room + spec->n_nfs_mounts, sizeof(*lists));
 	Mosix__GuestAssign trees = MOSIX__GUEST_ASSIGN__INIT;
 	char tree[64] = "/";
 	int fd, r;
@@ -365,7 +389,9 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot start a guest process");
 	trees.restricted_trees = lists;
 	trees.read_only_trees = lists + room;
+	trees.own_trees = lists + 2 * room;
 	list_restricted_trees(c, spec, &trees);
+	list_own_trees(c, spec, &trees);
 	if (home != c->d->config.self)
 		snprintf(tree, sizeof(tree), CONF_MFS_MOUNT "/%u", home);
 	trees.tree = tree;

@@ -22,6 +22,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/copies/own_nfs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
 #include "daemon/mfs/sealed_trees.h"
@@ -203,6 +204,8 @@ static bool has_older_node(struct mosixd *d)
 static bool is_for_all_nodes(struct mosixd *d, const Mosix__JobSpec *s, const char *path,
 			     enum export_access wanted)
 {
+	if (own_nfs_covers(s, path))
+		return false;
 	for (size_t i = 0; i < s->n_same_trees; i++) {
 		const ProtobufCBinaryData *tree = &s->same_trees[i];
 
@@ -229,6 +232,31 @@ static int add_sealed_trees(struct mosixd *d, const Mosix__JobSpec *s, struct mo
 	return r == -ENOSPC ? 0 : r;
 }
 
+static bool is_wholly_exported(struct mosixd *d, const Mosix__JobSpec *s, const char *tree)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->number != d->config.self &&
+		    !exports_are_uniform(&d->config.exports, n->number, tree))
+			return false;
+	return is_for_all_nodes(d, s, tree, EXPORT_WRITE);
+}
+
+/* The members of a family must see each other's files at once. */
+static int offer_nfs_mounts(struct mosixd *d, Mosix__JobSpec *s, const struct mounts *home)
+{
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+	int r;
+
+	own_nfs_clear(s);
+	if (!d->config.conf.own_nfs || s->home_only || s->spread || s->parent)
+		return 0;
+	r = mount_table_read(&table, 0);
+	for (size_t i = 0; r >= 0 && i < home->count; i++)
+		if (is_wholly_exported(d, s, home->points[i]))
+			r = own_nfs_offer(s, &table, home->points[i]);
+	return r;
+}
+
 static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
 {
 	_cleanup_(mounts_done) struct mounts home = {0}, same = {0}, mfs = {0};
@@ -240,6 +268,8 @@ static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
 		r = mounts_add_tree(&home, &same, conf->same_trees[i]);
 	if (r >= 0)
 		r = set_mount_points(&s->same_trees, &s->n_same_trees, &same);
+	if (r >= 0)
+		r = offer_nfs_mounts(d, s, &home);
 	if (r >= 0)
 		r = add_sealed_trees(d, s, &home);
 	if (r >= 0)
@@ -272,7 +302,6 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 	s->has_home_names = s->home_names = user_names_are_needed();
 	/* An older node could not take a job that has these mounts. */
 	s->has_shares_run = s->shares_run = !has_older_node(c->d);
-	s->has_change_log = s->change_log = allows_change_log(&c->d->config.conf);
 	r = set_caller(c, s);
 	if (r == 0)
 		r = set_name(s);
@@ -282,6 +311,8 @@ static int complete_spec(const struct client *c, Mosix__JobSpec *s)
 		r = set_mounts(c->d, s);
 	if (r == 0)
 		relay_unreachable_files(c->d, s);
+	s->has_change_log = s->change_log =
+		allows_change_log(&c->d->config.conf) && !s->n_nfs_mounts;
 	return r;
 }
 

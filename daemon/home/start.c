@@ -360,7 +360,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 int job_send_start(struct job *j)
 {
 	if (j->copy.node != j->d->config.self &&
-	    mfs_barrier(j->d, on_barrier_passed, j->id, j->copy.gen))
+	    mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen))
 		return 0;
 	return send_start(j);
 }

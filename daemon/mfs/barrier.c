@@ -46,7 +46,7 @@ static void barrier_on_timeout(struct ev_loop *loop, struct ev_timer *w, int rev
 	barrier_complete(w->data);
 }
 
-bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+static bool barrier_begin(struct mosixd *d, bool polls, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 {
 	Mosix__MfsBarrier m = MOSIX__MFS_BARRIER__INIT;
 	struct conn *c = mfs_server_conn(d);
@@ -59,6 +59,7 @@ bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 	s->fn = fn;
 	s->a = a;
 	s->b = b;
+	m.has_polls = m.polls = polls;
 	m.has_number = true;
 	m.number = s->number;
 	if (conn_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER, &m.base, -1) < 0) {
@@ -68,6 +69,16 @@ bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 	DL_APPEND(d->barriers, s);
 	timer_start(d->loop, &s->timer, barrier_on_timeout, s, WAIT_SECONDS, 0.0);
 	return true;
+}
+
+bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+{
+	return barrier_begin(d, false, fn, a, b);
+}
+
+bool mfs_barrier_polling(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+{
+	return barrier_begin(d, true, fn, a, b);
 }
 
 void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m)

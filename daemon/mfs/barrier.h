@@ -23,6 +23,8 @@ typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
  * mosix-mfsd cannot be asked, in which case it serves no node either.
  */
 bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
+/* The same, and also for the changes that other machines have made on NFS. That takes longer. */
+bool mfs_barrier_polling(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
 /* For mfs.c: handles a reply from mosix-mfsd. */
 void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m);

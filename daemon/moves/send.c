@@ -47,7 +47,7 @@ static void on_barrier_passed(struct mosixd *d, uint64_t move, uint64_t node)
 static void send_prepare(struct move *mv, uint32_t node)
 {
 	if (node == mv->d->config.self ||
-	    !mfs_barrier(mv->d, on_barrier_passed, mv->machine.ref.move, node))
+	    !mfs_barrier_polling(mv->d, on_barrier_passed, mv->machine.ref.move, node))
 		send_prepare_now(mv, node);
 }
 

@@ -247,7 +247,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 
 	for (size_t i = 0; r >= 0 && t->home[i]; i++) {
 		bool same = word_list_has(t->same, t->home[i]);
-		bool own = !strcmp(t->tree, "/") || (same && !is_restricted(t, t->home[i]));
+		bool own = !strcmp(t->tree, "/") || (same && !is_restricted(t, t->home[i])) ||
+			   (t->own && word_list_has(t->own, t->home[i]));
 		_cleanup_free_ char *source = NULL;
 
 		if (t->resolver && !strcmp(t->home[i], t->resolver_path))

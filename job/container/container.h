@@ -100,6 +100,8 @@ struct container_trees {
 	const char *const *restricted;
 	/* The same_trees that the exports make read-only as a whole; or NULL. */
 	const char *const *read_only;
+	/* The home_mounts whose files this node has mounted itself, by NFS; or NULL. */
+	const char *const *own;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
 	bool bound_to_home; /* the job gets this node's /dev, and shares as below */

@@ -25,7 +25,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		 struct err *e)
 {
 	_cleanup_(strings_freep) char **home = NULL, **same = NULL, **mfs = NULL;
-	_cleanup_(strings_freep) char **restricted = NULL, **read_only = NULL;
+	_cleanup_(strings_freep) char **restricted = NULL, **read_only = NULL, **own = NULL;
 	const Mosix__JobSpec *spec = c->spec;
 	char tree[JOB_TREE_MAX];
 	struct container_trees t = {
@@ -43,7 +43,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 	if (t.shares_shm && !job_copy_is_at_home(c) && unshare(CLONE_NEWIPC) < 0)
 		return err_sys(e, -errno, "cannot create the job's IPC namespace");
 	if (strings_from(a->restricted_trees, a->n_restricted_trees, &restricted) < 0 ||
-	    strings_from(a->read_only_trees, a->n_read_only_trees, &read_only) < 0)
+	    strings_from(a->read_only_trees, a->n_read_only_trees, &read_only) < 0 ||
+	    strings_from(a->own_trees, a->n_own_trees, &own) < 0)
 		return err_set(e, -EINVAL, "bad list of restricted trees");
 	r = job_spec_mounts(spec->home_mounts, spec->n_home_mounts, &home, e);
 	if (r >= 0)
@@ -60,6 +61,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 	t.same = (const char *const *)same;
 	t.restricted = (const char *const *)restricted;
 	t.read_only = (const char *const *)read_only;
+	t.own = (const char *const *)own;
 	t.mfs = (const char *const *)mfs;
 	return container_build(ret, &t, e);
 }

@@ -302,7 +302,8 @@ struct inode {
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
 	struct known_dir *known_dir; /* see cache/known_directories.h; or NULL */
 	struct dir_writer writer;
-	char *target;                /* of a symbolic link; never changes once it is set */
+	char *target;                /* of a symbolic link */
+	struct stamp target_stamp;   /* of a pinned link, when it had that target */
 	struct file *files;          /* those in the peer's table */
 	struct file *logged;         /* the file whose records are all of its changes; or NULL */
 	struct file *reader;         /* see sealed/readers.h; or NULL */

@@ -10,21 +10,26 @@
 #include <sys/eventfd.h>
 #include <utlist.h>
 
+#include "common/clock.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/delegation/polling.h"
 #include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
 /* Further barriers get no reply; the daemon gives up on each after two seconds. */
 #define WAITING_MAX 16384u
+#define ROUND_MS 1000 /* the rest of that time is for the recalls */
 
 struct pending_barrier {
 	struct pending_barrier *next;
 	struct chan *c; /* gets no reply once it is closed */
 	uint64_t number, mark;
+	uint64_t round; /* of polling; 0: none, or it has ended */
+	int64_t begun_ms;
 };
 
 static struct pending_barrier *barriers;
@@ -49,17 +54,31 @@ static int send_barrier_reply(struct chan *c, uint64_t number)
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK, &m.base, -1);
 }
 
-int daemon_barrier_begin(struct chan *c, uint64_t number)
+static uint64_t begin_round(void)
 {
+	LOCK_SCOPE(&deleg.lock);
+	return polling_begin_round();
+}
+
+static bool end_round(const struct pending_barrier *s)
+{
+	LOCK_SCOPE(&deleg.lock);
+	return polling_end_round(s->round, clock_ms() - s->begun_ms >= ROUND_MS);
+}
+
+int daemon_barrier_begin(struct chan *c, uint64_t number, bool polls)
+{
+	const uint64_t round = polls ? begin_round() : 0;
 	const uint64_t mark = deleg_barrier_begin();
 	struct pending_barrier *s;
 
-	if (!mark)
+	if (!mark && !round)
 		return send_barrier_reply(c, number);
 	s = count < WAITING_MAX ? malloc(sizeof(*s)) : NULL;
 	if (!s)
 		return 0;
-	*s = (struct pending_barrier){.c = c, .number = number, .mark = mark};
+	*s = (struct pending_barrier){
+		.c = c, .number = number, .mark = mark, .round = round, .begun_ms = clock_ms()};
 	LL_PREPEND(barriers, s);
 	count++;
 	deleg_barrier_notify(wake);
@@ -73,7 +92,11 @@ int daemon_barrier_poll(struct chan *c)
 	int r = 0;
 
 	LL_FOREACH_SAFE (barriers, s, next) {
-		if (!deleg_barrier_is_done(s->mark))
+		if (s->round && end_round(s)) {
+			s->round = 0;
+			s->mark = deleg_barrier_begin();
+		}
+		if (s->round || !deleg_barrier_is_done(s->mark))
 			continue;
 		LL_DELETE(barriers, s);
 		count--;

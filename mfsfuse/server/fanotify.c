@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "common/array.h"
+
 int fan_open(void)
 {
 	return fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
@@ -14,18 +16,31 @@ int fan_open(void)
 			     O_RDONLY | O_CLOEXEC);
 }
 
+struct object_key fan_key_of(const struct file_handle *fh)
+{
+	struct object_key key = {.type = fh->handle_type, .len = fh->handle_bytes};
+	unsigned int hash[OBJECT_HANDLE_MAX / sizeof(unsigned int)];
+
+	if (key.len <= sizeof(key.data)) {
+		memcpy(key.data, fh->f_handle, key.len);
+		return key;
+	}
+	for (unsigned int i = 0; i < ARRAY_SIZE(hash); i++)
+		HASH_VALUE(fh->f_handle + i, key.len - i, hash[i]);
+	key.len = sizeof(key.data);
+	memcpy(key.data, hash, key.len);
+	return key;
+}
+
 /* Parses a record with a file handle and, if @named, a name after the handle. */
 static void read_object(const void *record, bool named, struct fan_object *ret)
 {
 	const struct fanotify_event_info_fid *info = record;
 	const struct file_handle *fh = (const struct file_handle *)(const void *)info->handle;
 
-	if (fh->handle_bytes > OBJECT_HANDLE_MAX)
-		return;
 	ret->known = true;
-	ret->key = (struct object_key){.type = fh->handle_type, .len = fh->handle_bytes};
+	ret->key = fan_key_of(fh);
 	memcpy(&ret->key.fsid, &info->fsid, sizeof(ret->key.fsid));
-	memcpy(ret->key.data, fh->f_handle, ret->key.len);
 	if (named)
 		ret->name = (const char *)fh->f_handle + fh->handle_bytes;
 }

@@ -6,6 +6,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_FANOTIFY_H
 #define MOSIX_MFSFUSE_SERVER_FANOTIFY_H
 
+#include <fcntl.h>
 #include <sys/fanotify.h>
 
 #include "mfsfuse/server/delegation/delegations.h"
@@ -34,6 +35,8 @@ struct fan_buffer {
 	uint8_t events[65536];
 };
 
+/* Returns the key of a handle, without its fsid. The key of a long handle is a hash. */
+struct object_key fan_key_of(const struct file_handle *fh);
 /* Creates a non-blocking group for fan_read(). Returns its descriptor, or -1 and sets errno. */
 int fan_open(void);
 /* Calls @take for each queued event. */

@@ -228,12 +228,6 @@ static int pin_inode(struct session *s, int parent, int fd, const struct mount_i
 	return pin_make(s, &t, ret);
 }
 
-static uint64_t mount_number(const struct statx *x)
-{
-	/* Old kernels have only the mount id that is reused after an unmount. */
-	return x->stx_mask & STATX_MNT_ID_UNIQUE ? x->stx_mnt_id : x->stx_mnt_id | 1ull << 63;
-}
-
 static struct statx root_id;
 
 int handles_init(void)
@@ -270,7 +264,7 @@ int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_a
 	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
 		  STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) < 0)
 		return -errno;
-	r = mounts_find(fd, mount_number(&x), &m);
+	r = mounts_find(fd, &x, &m);
 	if (r < 0)
 		return r;
 	if (hidden || m.kind != MOUNT_SERVE) {

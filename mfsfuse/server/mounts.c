@@ -19,13 +19,16 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/mount_point.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/system/mount_attributes.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/closer.h"
+#include "mfsfuse/server/pins/nfs_files.h"
 #include "mfsfuse/server/server.h"
 
 #define IDLE_MS 5000
@@ -100,7 +103,8 @@ static uint64_t fnv(uint64_t h, const char *s)
 
 struct mountinfo_line {
 	uint64_t mountinfo_id;
-	char *root, *path, *fstype, *source;
+	uint32_t device;
+	char *root, *path, *fstype, *source, *options;
 };
 
 /*
@@ -121,12 +125,15 @@ static bool line_parse(char *s, struct mountinfo_line *ret)
 		return false;
 	rest = dash + 3;
 	ret->mountinfo_id = number_after(field[0], "", 10);
+	ret->device = (uint32_t)(number_after(field[2], "", 10) << KERNEL_MINOR_BITS |
+				 number_after(field[2], ":", 10));
 	ret->root = field[3];
 	ret->path = field[4];
 	ret->fstype = strsep(&rest, " ");
 	if (!rest)
 		return false;
 	ret->source = strsep(&rest, " ");
+	ret->options = rest;
 	mount_point_unescape(ret->path);
 	return true;
 }
@@ -142,6 +149,26 @@ static uint64_t wire_id(const struct mountinfo_line *l)
 	return h ? h : 1;
 }
 
+static struct mount_info describe_mount(const struct mountinfo_line *l)
+{
+	const bool is_overlay = strcmp(l->fstype, "overlay") == 0;
+	const bool is_nfs = mount_type_is_nfs(l->fstype);
+	const bool is_shared = (is_nfs && l->options && nfs_allows_caching(l->options)) ||
+			       (is_overlay && TEST_NUMBER("mfs/overlay-is-shared", 0));
+
+	return (struct mount_info){
+		.wire_id = wire_id(l),
+		.kind = fstype_kind(l->fstype),
+		.has_handles = has_handles(l->fstype),
+		.remote = is_remote(l->fstype),
+		.is_nfs = is_nfs,
+		.is_polled = is_shared || is_overlay || strcmp(l->fstype, "zfs") == 0,
+		.is_shared = is_shared,
+		.splits_links = is_overlay,
+		.device = l->device,
+	};
+}
+
 /* Adds a line of mountinfo to the table. A known mount keeps its entry and so its descriptor. */
 static void add_mountinfo_line(const struct mountinfo_line *l)
 {
@@ -150,6 +177,10 @@ static void add_mountinfo_line(const struct mountinfo_line *l)
 
 	for (m = mounts; m; m = m->next) {
 		if (m->mountinfo_id == l->mountinfo_id && m->info.wire_id == wire) {
+			/* A mount with other options may have taken its place. */
+			if (!has_handles(l->fstype))
+				m->info = describe_mount(l);
+			m->info.device = l->device;
 			m->listed = true;
 			return;
 		}
@@ -163,11 +194,7 @@ static void add_mountinfo_line(const struct mountinfo_line *l)
 		return;
 	}
 	m->mountinfo_id = l->mountinfo_id;
-	m->info.wire_id = wire;
-	m->info.kind = fstype_kind(l->fstype);
-	m->info.has_handles = has_handles(l->fstype);
-	m->info.remote = is_remote(l->fstype);
-	m->info.is_nfs = strcmp(l->fstype, "nfs") == 0 || strcmp(l->fstype, "nfs4") == 0;
+	m->info = describe_mount(l);
 	m->fd = m->detached_fd = -1;
 	m->listed = m->has_changed = true;
 	/* Prepend: if the same tree is mounted twice at one path, the last mount is on top. */
@@ -260,8 +287,11 @@ static struct mnt *assign_unique_id(int fd, uint64_t unique)
 	return NULL;
 }
 
-int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
+int mounts_find(int fd, const struct statx *x, struct mount_info *ret)
 {
+	/* Old kernels have only the mount id that is reused after an unmount. */
+	const uint64_t unique =
+		x->stx_mnt_id | (x->stx_mask & STATX_MNT_ID_UNIQUE ? 0 : 1ull << 63);
 	const struct mnt *m;
 
 	LOCK_SCOPE(&lock);
@@ -277,6 +307,15 @@ int mounts_find(int fd, uint64_t unique, struct mount_info *ret)
 		return -ESTALE;
 	*ret = m->info;
 	return 0;
+}
+
+int mounts_find_fd(int fd, struct mount_info *ret)
+{
+	struct statx x;
+
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID_UNIQUE, &x) < 0)
+		return -errno;
+	return mounts_find(fd, &x, ret);
 }
 
 static struct mnt *find_by_wire_id(uint64_t wire)

@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/stat.h>
 
 #include "mfsfuse/wire/wire.h"
 
@@ -33,13 +34,20 @@ struct mount_info {
 	bool has_handles; /* gives persistent handles */
 	bool remote;      /* attributes may be stale unless statx() synchronises */
 	bool is_nfs;
+	bool is_polled;    /* it reports only some changes (delegation/polling.h) */
+	bool is_shared;    /* it is polled, has no leases, and other machines change it */
+	bool splits_links; /* a write silently parts a name from the file's other hard links */
+	uint32_t device;   /* tells its file system from all others that are mounted */
 };
 
 /*
- * Finds the mount of @fd; @unique is its id from statx(). Needs the server's capabilities. Returns
+ * Finds the mount of @fd; @x has its STATX_MNT_ID_UNIQUE. Needs the server's capabilities. Returns
  * 0 or a negative errno (-ESTALE: no such mount).
  */
-int mounts_find(int fd, uint64_t unique, struct mount_info *ret);
+int mounts_find(int fd, const struct statx *x, struct mount_info *ret);
+
+/* The same for any descriptor. It never waits for the file system. */
+int mounts_find_fd(int fd, struct mount_info *ret);
 
 /*
  * Opens a file handle in a mount. Returns an O_PATH descriptor or a negative errno (-ESTALE). Needs

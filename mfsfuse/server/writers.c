@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/local_mappings.h"
@@ -89,11 +90,13 @@ static void note_lockless(const struct file_key *k)
 
 static bool get_file_key(int fd, struct file_key *ret)
 {
-	struct stat st;
+	struct statx st;
 
-	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode))
+	/* The caller may hold deleg.lock, and so must not wait for NFS. */
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &st) < 0 ||
+	    !S_ISREG(st.stx_mode))
 		return false;
-	*ret = (struct file_key){.dev = st.st_dev, .ino = st.st_ino};
+	*ret = (struct file_key){.dev = file_dev(&st), .ino = st.stx_ino};
 	return true;
 }
 

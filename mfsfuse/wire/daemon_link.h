@@ -25,9 +25,9 @@ struct dlink_ops {
 	int (*tick)(struct chan *c);
 	/*
 	 * Starts a barrier: the daemon wants a reply once all clients know of all earlier changes.
-	 * NULL in the client.
+	 * @polls is that of MfsBarrier. NULL in the client.
 	 */
-	int (*barrier)(struct chan *c, uint64_t number);
+	int (*barrier)(struct chan *c, uint64_t number, bool polls);
 	/* Runs after a write to wake_fd, which is an eventfd or -1. */
 	int (*woken)(struct chan *c);
 	int wake_fd;

@@ -184,6 +184,8 @@ enum mfs_feature {
 	MFS_FEATURE_MIRROR = 256,  /* MFS_GRANT_MIRROR */
 	/* MFS_FLAG_HAS_LOG. The recalls for all earlier changes precede each ordinary reply. */
 	MFS_FEATURE_LOG = 512,
+	/* MFS_GRANT_UNLEASED. Each REOPEN names the user who has opened the file. */
+	MFS_FEATURE_UNLEASED = 2048,
 };
 
 enum mfs_holder {
@@ -244,6 +246,11 @@ enum mfs_grant {
 	MFS_GRANT_PARENT = 1 << 15,
 	/* CREATE: the user may add names to the directory, and remove those of its own files. */
 	MFS_GRANT_WRITABLE = 1 << 16,
+	/*
+	 * With MFS_GRANT_FILE: the server does not keep the file, so the client follows each local
+	 * open with a REOPEN. MFS_RECALL_ATTR ends this grant too.
+	 */
+	MFS_GRANT_UNLEASED = 1 << 20,
 };
 
 enum mfs_recall {

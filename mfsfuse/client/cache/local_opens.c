@@ -11,12 +11,22 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 
+/* With so many REOPENs under way, an open that would add one waits for the server instead. */
+#define REOPENS_AHEAD_MAX 64u
+
 /* ------------------------------------------------------------------ opening */
+
+/* Needs the peer's lock. */
+static bool is_unleased(const struct inode *i)
+{
+	return i->open_grants & MFS_GRANT_UNLEASED;
+}
 
 static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags);
+	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
+	       !(is_unleased(i) && i->peer->reopening >= REOPENS_AHEAD_MAX);
 }
 
 /*
@@ -46,6 +56,12 @@ static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_inf
 	return true;
 }
 
+static bool needs_reopen_now(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return is_unleased(i);
+}
+
 static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, bool dir)
 {
 	struct file *f = file_new(req, i, fi->flags, dir);
@@ -58,6 +74,8 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 		return false;
 	}
 	FAIL_POINT("mfs/opened");
+	if (needs_reopen_now(i))
+		local_open_at_server(i, false);
 	fi->fh = file_handle(f);
 	fi->keep_cache = !dir;
 	if (dir)
@@ -146,6 +164,8 @@ static struct call *reopen_call(struct file *f)
 	if (!c)
 		return NULL;
 	c->file = f;
+	c->h.uid = f->uid; /* NFS may refuse root */
+	c->h.gid = f->gid;
 	c->h.file = f->id;
 	c->h.a = (uint64_t)f->flags;
 	f->opening++;

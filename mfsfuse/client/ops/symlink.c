@@ -8,24 +8,55 @@
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
-/* Caches the target. A symbolic link never changes: a new link has a new handle. */
-static void cache_link_target(struct inode *i, const char *target)
+/*
+ * Returns false if the link's target may not be cached now. A link never changes, but a new one may
+ * have the pin of an old one. Only delegated attributes tell them apart.
+ */
+static bool get_link_stamp(struct inode *i, struct stamp *ret)
 {
-	LOCK_SCOPE(&i->peer->lock);
-	if (!i->target && i->fh.kind == MFS_FH_HANDLE)
-		i->target = strdup(target);
+	struct mfs_attr a = {0};
+
+	if (i->fh.kind != MFS_FH_HANDLE && deleg_attr(i, &a) <= 0)
+		return false;
+	*ret = stamp_of(&a);
+	return true;
 }
 
-static bool answer_cached_link(fuse_req_t req, struct inode *i)
+static void cache_link_target(struct inode *i, const char *target)
 {
-	bool known;
+	struct stamp stamp;
 
-	pthread_mutex_lock(&i->peer->lock);
-	known = i->target && i->peer->stream;
-	pthread_mutex_unlock(&i->peer->lock);
-	if (known)
-		fuse_reply_readlink(req, i->target);
-	return known;
+	if (!get_link_stamp(i, &stamp))
+		return;
+	LOCK_SCOPE(&i->peer->lock);
+	free(i->target);
+	i->target = strdup(target);
+	i->target_stamp = stamp;
+}
+
+static bool get_cached_target(struct inode *i, char ret[MFS_TARGET_MAX + 1])
+{
+	struct stamp stamp;
+
+	if (!get_link_stamp(i, &stamp))
+		return false;
+	LOCK_SCOPE(&i->peer->lock);
+	if (!i->target || !i->peer->stream || !stamp_is_same_version(stamp, i->target_stamp))
+		return false;
+	strlcpy(ret, i->target, MFS_TARGET_MAX + 1);
+	return true;
+}
+
+/* The kernel caches every target, so it must drop that of a pinned link again. */
+static void answer_link(fuse_req_t req, struct inode *i, const char *target)
+{
+	if (i->fh.kind == MFS_FH_HANDLE) {
+		fuse_reply_readlink(req, target);
+		return;
+	}
+	deleg_keep(i);
+	fuse_reply_readlink(req, target);
+	deleg_drop_link(i);
 }
 
 /* Copies the target from the reply, and caches it. Sets r->err if there is none. */
@@ -45,16 +76,10 @@ void done_readlink(struct call *c, struct result *r)
 	char target[MFS_TARGET_MAX + 1];
 
 	take_link_target(c, r, target);
-	if (r->err || !c->req) {
+	if (r->err || !c->req)
 		done_err(c, r);
-	} else if (c->inode->fh.kind == MFS_FH_HANDLE) {
-		fuse_reply_readlink(c->req, target);
-	} else {
-		/* Without handles, as on sshfs, a new link may have the inode of the old one. */
-		deleg_keep(c->inode);
-		fuse_reply_readlink(c->req, target);
-		deleg_drop_link(c->inode);
-	}
+	else
+		answer_link(c->req, c->inode, target);
 }
 
 static void done_last_readlink(struct call *c, struct result *r)
@@ -92,6 +117,7 @@ void send_removal(struct call *c, const struct inode *dir, const char *name, cal
 void client_readlink(fuse_req_t req, fuse_ino_t ino)
 {
 	_cleanup_inode_ struct inode *i = NULL;
+	char target[MFS_TARGET_MAX + 1];
 	struct call *c;
 
 	if (root_readlink(req, ino) || denied_answer(req, ino))
@@ -101,8 +127,10 @@ void client_readlink(fuse_req_t req, fuse_ino_t ino)
 		fuse_reply_err(req, i ? EINVAL : ESTALE);
 		return;
 	}
-	if (answer_cached_link(req, i))
+	if (get_cached_target(i, target)) {
+		answer_link(req, i, target);
 		return;
+	}
 	c = call_new(req, MFS_OP_READLINK, i, 0);
 	if (c)
 		call_send(c, done_readlink);

@@ -34,7 +34,7 @@ uint64_t deleg_features(void)
 	if (deleg.fan < 0)
 		return 0;
 	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
-	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR | MFS_FEATURE_LOG;
+	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR | MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED;
 }
 
 /* ------------------------------------------------------------------ recalls */
@@ -56,9 +56,7 @@ static void recall_end(struct recall *r)
 		hold_free(h);
 	free(r);
 	pthread_cond_broadcast(&deleg.cond);
-	/* If the eventfd is full, a wake-up is pending. */
-	if (wake_fd >= 0)
-		(void)eventfd_write(wake_fd, 1);
+	deleg_barrier_wake();
 }
 
 /* Stops granting and disconnects the client, which then drops its whole cache. */
@@ -169,7 +167,7 @@ void objects_recall(bool attributes_too)
 	struct object *o, *next;
 
 	HASH_ITER (hh, deleg.objects, o, next) {
-		if (attributes_too || o->dir || o->fd >= 0)
+		if (attributes_too || o->dir || o->fd >= 0 || o->polled)
 			object_recall(o, NULL);
 	}
 	mirrors_recall(true);
@@ -205,8 +203,8 @@ static bool is_name_granted(const struct object *o, const char *name)
 static bool knows_of_change(const struct hold *h, const struct mutation *m)
 {
 	return m && h->s == m->s &&
-	       (h->fh.mount == m->node->mount || h->fh.kind != MFS_FH_HANDLE ||
-		m->node->kind != MFS_FH_HANDLE);
+	       (h->fh.mount == m->node->mount || h->fh.kind == MFS_FH_ROOT ||
+		m->node->kind == MFS_FH_ROOT);
 }
 
 void object_name_changed(struct object *o, const char *name, struct mutation *m)
@@ -376,6 +374,13 @@ bool deleg_barrier_is_done(uint64_t mark)
 {
 	LOCK_SCOPE(&deleg.lock);
 	return !deleg.recalls || deleg.recalls->number > mark;
+}
+
+void deleg_barrier_wake(void)
+{
+	/* If the eventfd is full, a wake-up is pending. */
+	if (wake_fd >= 0)
+		(void)eventfd_write(wake_fd, 1);
 }
 
 void deleg_barrier_notify(int fd)

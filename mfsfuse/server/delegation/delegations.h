@@ -40,6 +40,8 @@ void deleg_end(struct session *s);
 
 /* Grants @name in the request's directory. Call this before looking the name up. */
 void grant_name(const struct request *rq, int dir, const char *name, struct reply *rp);
+/* Takes that grant back if the name of @fd, with attributes @a, can change without an event. */
+void grant_review_name(int fd, const struct mfs_attr *a, struct reply *rp);
 /*
  * Like grant_name(), for another directory. Returns the grants and puts only their age in the
  * reply.
@@ -85,6 +87,11 @@ void grant_end(struct session *s, const struct served_file *f);
 void deleg_begin_writing(const struct request *rq, int fd);
 /* Recalls all of @fd's file, without waiting. Returns the same as object_key(). */
 int deleg_recall_file(int fd);
+/*
+ * Recalls the session's MFS_GRANT_UNLEASED of a file, if any, and waits. The server then knows all
+ * its opens, and the client reads afresh, as NFS promises to the holder of a new lock.
+ */
+void deleg_end_unleased(struct session *s, const struct mfs_fh *fh);
 
 /*
  * Reopens a file whose contents the session holds, even if it is unlinked. Returns a descriptor or
@@ -111,6 +118,8 @@ struct object_key {
  * changes.
  */
 int object_key(int fd, struct object_key *ret);
+/* The same, but also on a polled file system (polling.h). */
+int deleg_key(int fd, struct object_key *ret);
 
 #define MUTATION_DIRS 4
 

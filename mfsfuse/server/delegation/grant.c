@@ -21,6 +21,8 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/delegation/polling.h"
+#include "mfsfuse/server/pins/nfs_files.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
 
 /* Each object keeps an inode in the kernel's memory. */
@@ -44,6 +46,13 @@ bool has_xattr(int fd, const char *name)
 {
 	return getxattr(fd_path(fd).s, name, NULL, 0) >= 0 ||
 	       (errno != ENODATA && errno != EOPNOTSUPP);
+}
+
+bool may_have_acl(int fd, bool is_nfs)
+{
+	if (is_nfs)
+		return nfs_may_have_acl(fd);
+	return has_xattr(fd, "system.posix_acl_access");
 }
 
 bool grant_begin(const struct request *rq, struct reply *rp)
@@ -95,40 +104,105 @@ static bool watch_new(struct object *o, int fd)
 	return true;
 }
 
-static struct hold *hold_make(struct session *s, const struct mfs_fh *fh,
-			      const struct object_key *key, int fd, bool dir)
-{
-	const bool room = dir ? check_room_for_dir(s) : has_room_for_files(s, SESSION_FILES_MAX);
-	struct hold *h = room ? hold_new(s, fh, key, dir) : NULL;
+/* What a new hold needs to know. Reading it may take long. */
+struct candidate {
+	int fd;
+	bool dir;
+	struct object_key key;
+	struct mount_info mount;
+	struct polled_version version;
+};
 
-	if (!h)
+static bool read_candidate(const struct session *s, struct candidate *c)
+{
+	if (mounts_find_fd(c->fd, &c->mount) < 0 || deleg_key(c->fd, &c->key) < 0 ||
+	    (c->dir && !has_mode(c->fd, S_IFDIR, 0, 0)))
+		return false;
+	if (c->mount.is_shared && !(s->features & MFS_FEATURE_UNLEASED))
+		return false;
+	return !c->mount.is_polled || polling_admit(c->fd, &c->mount, &c->version);
+}
+
+/* Returns what every user may do in a directory: nothing, X_OK, or also R_OK. */
+static int read_public_rights(const struct candidate *c)
+{
+	if (!c->dir || !has_mode(c->fd, S_IFDIR, 0111, 0) || may_have_acl(c->fd, c->mount.is_nfs))
+		return 0;
+	return has_mode(c->fd, S_IFDIR, 0444, 0) ? R_OK | X_OK : X_OK;
+}
+
+static void set_public_rights(struct hold *h, int rights)
+{
+	h->all_may_search = rights & X_OK;
+	h->all_may_list = rights & R_OK;
+}
+
+/*
+ * Completes a new hold on a polled file system, and returns it or NULL. Drops the lock meanwhile:
+ * events can then recall the hold, but it grants nothing.
+ */
+static struct hold *complete_polled(struct hold *h, const struct candidate *c)
+{
+	const struct mfs_fh fh = h->fh;
+	struct session *s = h->s;
+	bool is_watched;
+	int rights;
+
+	h->maker = gettid();
+	is_watched = polling_watch(h, c->fd, &c->mount, &c->version);
+	pthread_mutex_unlock(&deleg.lock);
+	rights = is_watched ? read_public_rights(c) : 0;
+	pthread_mutex_lock(&deleg.lock);
+	h = hold_find(s, &fh);
+	if (!h || h->maker != gettid())
 		return NULL;
-	if (!h->o->marked && !watch_new(h->o, fd)) {
+	if (!is_watched) {
 		hold_free(h);
 		return NULL;
 	}
-	h->all_may_search =
-		dir && has_mode(fd, S_IFDIR, 0111, 0) && !has_xattr(fd, "system.posix_acl_access");
-	h->all_may_list = h->all_may_search && has_mode(fd, S_IFDIR, 0444, 0);
+	h->maker = 0;
+	h->o->changed_age = ++deleg.age; /* what other threads have read so far was not watched */
+	set_public_rights(h, rights);
 	return h;
+}
+
+static struct hold *hold_make(struct session *s, const struct mfs_fh *fh, const struct candidate *c)
+{
+	const bool room = c->dir ? check_room_for_dir(s) : has_room_for_files(s, SESSION_FILES_MAX);
+	struct hold *h = room ? hold_new(s, fh, &c->key, c->dir) : NULL;
+
+	if (!h)
+		return NULL;
+	if (c->mount.is_polled)
+		return complete_polled(h, c);
+	if (!h->o->marked && !watch_new(h->o, c->fd)) {
+		hold_free(h);
+		return NULL;
+	}
+	set_public_rights(h, read_public_rights(c));
+	return h;
+}
+
+static bool can_grant(const struct hold *h)
+{
+	return h && h->state == HOLD_LIVE && !h->maker;
 }
 
 struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir)
 {
+	struct candidate c = {.fd = fd, .dir = dir};
 	struct hold *h = hold_find(s, fh);
-	struct object_key key;
 	bool good;
 
 	if (!h) {
 		pthread_mutex_unlock(&deleg.lock);
-		good = object_key(fd, &key) == 0 && (!dir || has_mode(fd, S_IFDIR, 0, 0));
+		good = read_candidate(s, &c);
 		pthread_mutex_lock(&deleg.lock);
 		h = hold_find(s, fh);
-		if (!h && good && s->delegating && !mirror_is_sole(&key))
-			h = hold_make(s, fh, &key, fd, dir);
+		if (!h && good && s->delegating && !mirror_is_sole(&c.key))
+			h = hold_make(s, fh, &c);
 	}
-	return h && h->state == HOLD_LIVE && h->o->dir == dir && !h->writes && !h->is_sole ? h
-											   : NULL;
+	return can_grant(h) && h->o->dir == dir && !h->writes && !h->is_sole ? h : NULL;
 }
 
 /* ------------------------------------------------------------------ names */
@@ -136,8 +210,7 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 /* Returns the grants that are possible for names in the directory of @h. */
 static uint64_t name_grants(const struct hold *h)
 {
-	if (!h || h->state != HOLD_LIVE || !h->o->dir ||
-	    (uint64_t)clock_ms() < h->o->no_grants_until)
+	if (!can_grant(h) || !h->o->dir || (uint64_t)clock_ms() < h->o->no_grants_until)
 		return 0;
 	if (h->all_may_search)
 		return MFS_GRANT_NAME | (h->all_may_list ? MFS_GRANT_LIST : 0);
@@ -175,9 +248,19 @@ void grant_name(const struct request *rq, int dir, const char *name, struct repl
 	rp->h.b |= grant_name_in(rq, &rq->h.node, dir, name, rp);
 }
 
+void grant_review_name(int fd, const struct mfs_attr *a, struct reply *rp)
+{
+	struct mount_info mount;
+
+	if (a->fh.kind == MFS_FH_PIN && !S_ISDIR(a->mode) && a->nlink > 1 &&
+	    (mounts_find_fd(fd, &mount) < 0 || mount.splits_links))
+		rp->h.b &= ~(uint64_t)(MFS_GRANT_NAME | MFS_GRANT_OWN);
+}
+
 bool grant_listing(const struct request *rq, int dir, struct reply *rp)
 {
-	if (!grant_begin(rq, rp))
+	/* Each entry would need a pin, which the client may never learn of and give back. */
+	if (rq->h.node.kind == MFS_FH_PIN || !grant_begin(rq, rp))
 		return false;
 	rp->h.b |= name_grants(grant_hold(rq->s, &rq->h.node, dir, true));
 	pthread_mutex_unlock(&deleg.lock);
@@ -224,7 +307,7 @@ void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, str
 	if (!request_has_feature(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
 		return;
 	h = grant_hold(rq->s, fh, dir, true);
-	if (h && !h->o->changed_age && is_empty_directory(dir)) {
+	if (h && !h->o->polled && !h->o->changed_age && is_empty_directory(dir)) {
 		h->o->no_grants_until = 0;
 		h->reports_new_names = has_mode(dir, S_IFDIR, S_IXUSR, 0);
 		rp->h.b |= h->reports_new_names ? MFS_GRANT_EMPTY : 0;
@@ -272,6 +355,6 @@ void grant_attr_known(const struct request *rq, const struct mfs_attr *a, struct
 		return;
 	LOCK_SCOPE(&deleg.lock);
 	h = rq->s->delegating ? hold_find(rq->s, &a->fh) : NULL;
-	if (h && h->o->dir && h->state == HOLD_LIVE && h->o->changed_age <= rp->h.c)
+	if (can_grant(h) && h->o->dir && h->o->changed_age <= rp->h.c)
 		hold_grant_attr(h, rp);
 }

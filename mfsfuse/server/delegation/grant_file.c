@@ -21,6 +21,7 @@
 #define FREQUENT_OPENS 3u
 #define FREQUENT_OPENS_MS 10000u
 #define UNCHANGED_SECONDS TEST_NUMBER("mfs/settled-seconds", 3600)
+#define UNLEASED_SECONDS TEST_NUMBER("mfs/unleased-seconds", 60)
 
 /* ------------------------------------------------------------------ attributes */
 
@@ -33,7 +34,7 @@ static bool is_on_exec_mount(int fd)
 
 static bool can_grant_stat(const struct request *rq, const struct mfs_attr *a)
 {
-	return request_has_feature(rq, MFS_FEATURE_STAT) && a->fh.kind == MFS_FH_HANDLE &&
+	return request_has_feature(rq, MFS_FEATURE_STAT) &&
 	       (S_ISREG(a->mode) || S_ISLNK(a->mode)) && !is_recent_change(a->ctime);
 }
 
@@ -84,7 +85,7 @@ void deleg_begin_writing(const struct request *rq, int fd)
 	_cleanup_mutation_ struct mutation m = {.is_mirrored = rq->h.flags & MFS_FLAG_MIRRORED};
 	struct object_key key;
 
-	if (deleg.fan < 0 || object_key(fd, &key) < 0)
+	if (deleg.fan < 0 || deleg_key(fd, &key) < 0)
 		return;
 	(void)mutation_begin(&m, rq, false);
 	recall_file(&key, &m);
@@ -107,7 +108,7 @@ int deleg_recall_file(int fd)
  * and no ACL. Root's private files are left out: a lasting lease could fail a writer of
  * /etc/shadow.
  */
-static uint64_t open_grants(const struct request *rq, int fd)
+static uint64_t open_grants(const struct request *rq, int fd, bool is_nfs)
 {
 	struct stat st;
 	uint64_t grants = MFS_GRANT_FILE;
@@ -116,7 +117,7 @@ static uint64_t open_grants(const struct request *rq, int fd)
 	if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_mode & (S_ISUID | S_ISGID) ||
 	    has_xattr(fd, "security.capability"))
 		return 0;
-	if ((st.st_mode & 0444) != 0444 || has_xattr(fd, "system.posix_acl_access")) {
+	if ((st.st_mode & 0444) != 0444 || may_have_acl(fd, is_nfs)) {
 		if (!request_has_feature(rq, MFS_FEATURE_PRIVATE) || st.st_uid == 0 ||
 		    st.st_uid != rq->h.uid || !(st.st_mode & S_IRUSR))
 			return 0;
@@ -206,7 +207,11 @@ static struct hold *hold_leased(const struct request *rq, int fd)
 
 	if ((!h || h->o->fd < 0) && check_room_for_lease(rq->s)) {
 		pthread_mutex_unlock(&deleg.lock);
-		file = mounts_open_detached(fh, O_RDONLY);
+		/* A pin keeps the mount busy anyway. */
+		if (fh->kind == MFS_FH_PIN)
+			file = reopen_fd(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+		else
+			file = mounts_open_detached(fh, O_RDONLY);
 		pthread_mutex_lock(&deleg.lock);
 	}
 	h = grant_hold(rq->s, fh, fd, false);
@@ -232,21 +237,21 @@ static void grant_while_open(struct hold *h, uint64_t file, bool calm, struct re
 	rp->h.b |= MFS_GRANT_WHILE_OPEN | (calm ? MFS_GRANT_STAT : 0);
 }
 
-void grant_file(const struct request *rq, int fd, struct reply *rp)
+static void grant_leased(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
 	bool calm, is_system, for_long, briefly;
 	uint64_t grants;
 	struct hold *h;
 
-	if (rq->h.node.kind != MFS_FH_HANDLE || fstat(fd, &st) < 0 || !grant_begin(rq, rp))
+	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
 	calm = !is_recent_change(st.st_ctim.tv_sec);
 	is_system = lease_is_system_file(fd);
 	for_long = calm && check_worth_delegating(&rq->h.node, &st, is_system);
 	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !is_system;
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
-	grants = h && for_long ? open_grants(rq, fd) : 0;
+	grants = h && for_long ? open_grants(rq, fd, false) : 0;
 	if (grants)
 		grant_contents(h, grants, rp);
 	else if (h && briefly && !h->while_open)
@@ -254,6 +259,62 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 	else if (h)
 		hold_release_unused(h);
 	pthread_mutex_unlock(&deleg.lock);
+}
+
+/*
+ * NFS gives no lease, and would keep a deleted file in its directory for the server's descriptor.
+ * No writer waits for the recall, so only a file that has been left alone for a while qualifies.
+ */
+static void grant_unleased(const struct request *rq, int fd, bool is_nfs, struct reply *rp)
+{
+	uint64_t grants;
+	struct stat st;
+	struct hold *h;
+	bool is_held;
+
+	if (fstat(fd, &st) < 0 || time(NULL) - st.st_ctim.tv_sec < UNLEASED_SECONDS ||
+	    !grant_begin(rq, rp))
+		return;
+	h = grant_hold(rq->s, &rq->h.node, fd, false);
+	is_held = h && !writers_exist(fd);
+	if (is_held)
+		h->contents = true;
+	else if (h)
+		hold_release_unused(h);
+	pthread_mutex_unlock(&deleg.lock);
+	grants = is_held ? open_grants(rq, fd, is_nfs) : 0;
+	if (grants)
+		rp->h.b |= grants | MFS_GRANT_UNLEASED;
+}
+
+void grant_file(const struct request *rq, int fd, struct reply *rp)
+{
+	struct mount_info mount = {0};
+
+	credentials_raise();
+	if (rq->h.node.kind != MFS_FH_HANDLE &&
+	    (mounts_find_fd(fd, &mount) < 0 || !mount.is_polled))
+		return;
+	if (mount.is_shared)
+		grant_unleased(rq, fd, mount.is_nfs, rp);
+	else
+		grant_leased(rq, fd, rp);
+}
+
+void deleg_end_unleased(struct session *s, const struct mfs_fh *fh)
+{
+	struct hold *h;
+
+	if (fh->kind != MFS_FH_PIN)
+		return;
+	LOCK_SCOPE(&deleg.lock);
+	h = hold_find(s, fh);
+	/* A client that is connecting cannot answer, and drops its cache anyway. */
+	if (!s->delegating || !h || !h->contents || h->o->fd >= 0)
+		return;
+	recall_all(h, NULL);
+	while ((h = hold_find(s, fh)) && h->pending_recalls)
+		pthread_cond_wait(&deleg.cond, &deleg.lock);
 }
 
 void grant_end(struct session *s, const struct served_file *f)
@@ -278,5 +339,6 @@ int deleg_reopen(struct session *s, const struct mfs_fh *fh)
 
 	LOCK_SCOPE(&deleg.lock);
 	h = hold_find(s, fh);
-	return h && h->contents ? reopen_fd(h->o->fd, O_RDONLY | O_NOCTTY) : -ESTALE;
+	return h && h->contents && h->o->fd >= 0 ? reopen_fd(h->o->fd, O_RDONLY | O_NOCTTY)
+						 : -ESTALE;
 }

@@ -13,12 +13,16 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/delegation/polled_events.h"
+#include "mfsfuse/server/delegation/polling.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/fanotify.h"
 #include "mfsfuse/server/mounts.h"
@@ -39,7 +43,7 @@
 
 #define TICK_MS 250
 
-static int mountinfo = -1, signals = -1;
+static int mountinfo = -1, signals = -1, polled_events = -1;
 static unsigned int marks; /* protected by deleg.lock */
 
 static void marks_flush(void)
@@ -57,6 +61,12 @@ static void marks_flush(void)
 	}
 }
 
+bool local_changes_mark(int fan, int fd, bool dir)
+{
+	return fanotify_mark(fan, FAN_MARK_ADD, dir ? DIR_EVENTS : FILE_EVENTS, AT_FDCWD,
+			     fd_path(fd).s) == 0;
+}
+
 bool local_changes_watch(struct object *o, int fd)
 {
 	if (o->dir && ++marks > MARKS_MAX)
@@ -64,8 +74,7 @@ bool local_changes_watch(struct object *o, int fd)
 	o->mount = o->dir ? 0 : mounts_detached_id(o->fh.mount);
 	if (!o->dir && !o->mount)
 		return false;
-	o->marked = fanotify_mark(deleg.fan, FAN_MARK_ADD, o->dir ? DIR_EVENTS : FILE_EVENTS,
-				  AT_FDCWD, fd_path(fd).s) == 0;
+	o->marked = local_changes_mark(deleg.fan, fd, o->dir);
 	return o->marked;
 }
 
@@ -127,6 +136,7 @@ void local_changes_drain(void)
 	static struct fan_buffer buffer;
 
 	fan_read(deleg.fan, &buffer, handle_change_event, NULL);
+	polled_events_read(&buffer, handle_change_event);
 }
 
 /* ------------------------------------------------------------------ the thread */
@@ -150,18 +160,26 @@ static int run_timeouts(void)
 	return ms < 0 || ms > TICK_MS ? TICK_MS : ms;
 }
 
+static void tick(void)
+{
+	deleg_drop_disconnected();
+	LOCK_SCOPE(&deleg.lock);
+	polling_tick();
+}
+
 static void *watch_thread(void *arg)
 {
-	struct pollfd fds[3] = {
+	struct pollfd fds[] = {
 		{.fd = deleg.fan, .events = POLLIN},
 		{.fd = signals, .events = POLLIN},
 		{.fd = mountinfo, .events = POLLPRI},
+		{.fd = polled_events, .events = POLLIN},
 	};
 	uint64_t ticked = 0;
 	int ms = TICK_MS;
 
 	for (;;) {
-		if (poll(fds, 3, ms) < 0 && errno != EINTR)
+		if (poll(fds, ARRAY_SIZE(fds), ms) < 0 && errno != EINTR)
 			usleep(10000);
 		FAIL_POINT("mfs/watch");
 		pthread_mutex_lock(&deleg.lock);
@@ -173,9 +191,9 @@ static void *watch_thread(void *arg)
 			mount_changes_check();
 		ms = run_timeouts();
 		pthread_mutex_unlock(&deleg.lock);
-		if ((uint64_t)clock_ms() - ticked > TICK_MS) {
+		if ((uint64_t)clock_ms() - ticked >= TICK_MS) {
 			ticked = (uint64_t)clock_ms();
-			deleg_drop_disconnected();
+			tick();
 		}
 	}
 	return NULL;
@@ -209,6 +227,9 @@ static int open_event_sources(void)
 	deleg.fan = fan_open();
 	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
 		return -errno;
+	polled_events = polled_events_start();
+	if (polled_events < 0)
+		return polled_events;
 	return mount_changes_start();
 }
 

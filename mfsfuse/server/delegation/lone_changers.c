@@ -21,8 +21,8 @@ void lone_changer_note(struct object *o, const struct mutation *m)
 
 static bool changes_alone(const struct hold *h)
 {
-	return h && h->o->dir && h->state == HOLD_LIVE && h->o->changers.last == h->s &&
-	       !is_recent_change(h->o->changers.others_at) &&
+	return h && h->o->dir && !h->o->polled && h->state == HOLD_LIVE &&
+	       h->o->changers.last == h->s && !is_recent_change(h->o->changers.others_at) &&
 	       (uint64_t)clock_ms() >= h->o->no_grants_until;
 }
 

@@ -25,7 +25,7 @@ void mutation_dir(struct mutation *m, int fd)
 {
 	if (m->dir_count == MUTATION_DIRS || deleg.fan < 0)
 		return;
-	if (object_key(fd, &m->dirs[m->dir_count]) == 0)
+	if (deleg_key(fd, &m->dirs[m->dir_count]) == 0)
 		m->dir_count++;
 }
 

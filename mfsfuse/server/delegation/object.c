@@ -20,6 +20,8 @@
 #include "common/fail_point.h"
 #include "mfsfuse/server/closer.h"
 #include "mfsfuse/server/delegation/mirrors.h"
+#include "mfsfuse/server/delegation/polled_events.h"
+#include "mfsfuse/server/delegation/polling.h"
 #include "mfsfuse/server/mounts.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
@@ -60,6 +62,15 @@ int object_key(int fd, struct object_key *ret)
 	memcpy(&ret->fsid, &f.f_fsid, sizeof(ret->fsid));
 	memcpy(ret->data, u.fh.f_handle, ret->len);
 	return 0;
+}
+
+int deleg_key(int fd, struct object_key *ret)
+{
+	struct mount_info mount = {0};
+
+	if (mounts_find_fd(fd, &mount) == 0 && mount.is_polled)
+		return polled_events_key(mount.device, fd, ret);
+	return mount.remote ? -EOPNOTSUPP : object_key(fd, ret);
 }
 
 struct object *object_find(const struct object_key *key)
@@ -203,6 +214,7 @@ void object_release_unused(struct object *o)
 	if (o->holds)
 		return;
 	assert(!o->leased && !o->marked && o->fd < 0);
+	polling_forget(o);
 	HASH_DEL(deleg.objects, o);
 	nameset_clear(&o->recent[0]);
 	nameset_clear(&o->recent[1]);

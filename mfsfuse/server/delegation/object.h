@@ -31,6 +31,7 @@ struct object {
 	struct nameset recent[2];
 	uint64_t recent_since;
 	struct changers changers;
+	struct polled *polled; /* see polling.h; such an object is never `marked` */
 	struct hold *holds;
 	UT_hash_handle hh, by_fd;
 };
@@ -47,6 +48,7 @@ struct hold {
 	struct mfs_fh fh; /* as the session knows it */
 	enum hold_state state;
 	unsigned int pending_recalls;
+	int maker; /* the thread that is still starting its watch; else 0 */
 
 	/* For a directory. */
 	struct nameset names;   /* the granted names */
@@ -140,6 +142,9 @@ bool object_has_recent(struct object *o, const char *name);
 void object_add_recent(struct object *o, const char *name);
 
 /* delegations.c */
+
+/* Makes the waiting barriers look again. */
+void deleg_barrier_wake(void);
 void recall_all(struct hold *h, struct mutation *m);
 /* Recalls one name of a directory, if it is granted. */
 void recall_name(struct hold *h, const char *name);
@@ -172,6 +177,8 @@ void deleg_drop_disconnected(void);
 
 /* Reads and handles all queued fanotify events. */
 void local_changes_drain(void);
+/* Adds a mark to the fanotify group @fan. Needs no lock. */
+bool local_changes_mark(int fan, int fd, bool dir);
 bool local_changes_watch(struct object *o, int fd);
 void local_changes_unwatch(struct object *o);
 
@@ -194,6 +201,7 @@ bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
 bool has_xattr(int fd, const char *name);
 /* A client cannot tell from a listing which names such a directory has. */
 bool dir_ignores_case(int fd);
+bool may_have_acl(int fd, bool is_nfs);
 
 /* write_behind.c */
 

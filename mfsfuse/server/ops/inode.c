@@ -114,6 +114,8 @@ int op_lookup(struct request *rq, struct reply *rp)
 	r = inode_describe(rq->s, dir.fd, fd, name_is_hidden(&rq->h.node, name), &a);
 	if (r == 0 && S_ISREG(a.mode) && behind_flush_others(rq, fd))
 		r = inode_describe(rq->s, dir.fd, fd, false, &a);
+	if (r == 0)
+		grant_review_name(fd, &a, rp);
 	if (r == 0 && S_ISDIR(a.mode))
 		grant_attr_known(rq, &a, rp);
 	if (r == 0 && grant_stat(rq, fd, &a, rp))

@@ -25,6 +25,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
@@ -591,6 +592,8 @@ int op_setlk(struct request *rq, struct reply *rp)
 	else if (r == 0)
 		lock_owner_set_unlocked(rq->s, o, false);
 	lock_owner_put(rq->s, o);
+	if (r == 0)
+		deleg_end_unleased(rq->s, &rq->h.node);
 	return r;
 }
 
@@ -659,6 +662,8 @@ int op_flock(struct request *rq, struct reply *rp)
 		file.f->flocked = op != LOCK_UN;
 	if (r == 0 && op != LOCK_UN)
 		writer_note_lock(file.f->writer, file.f->fd);
+	if (r == 0)
+		deleg_end_unleased(rq->s, &file.f->node);
 	return r;
 }
 

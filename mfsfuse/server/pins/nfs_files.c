@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/xattr.h>
 
 #include "mfsfuse/server/server.h"
 
@@ -31,4 +32,32 @@ int nfs_handle_open(int dir, union nfs_handle *handle)
 	const int fd = open_by_handle_at(dir, &handle->fh, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 
 	return fd < 0 ? -errno : fd;
+}
+
+/* The kernel shows noac as these times too, and lookupcache only if it is restricted. */
+bool nfs_allows_caching(const char *options)
+{
+	return strstr(options, ",sec=sys") && !strstr(options, ",acregmax=0") &&
+	       !strstr(options, ",acdirmax=0") && !strstr(options, ",lookupcache=");
+}
+
+bool nfs_may_have_acl(int fd)
+{
+	/* Three entries that allow something. Their flags and rights are shown as dots. */
+	static const char plain[] = "\0\0\0\3"
+				    "\0\0\0\0........\0\0\0\6OWNER@\0\0"
+				    "\0\0\0\0........\0\0\0\6GROUP@\0\0"
+				    "\0\0\0\0........\0\0\0\11EVERYONE@\0\0";
+	char acl[sizeof(plain)];
+	const ssize_t len = getxattr(fd_path(fd).s, "system.nfs4_acl", acl, sizeof(acl));
+
+	if (len < 0 && errno == EOPNOTSUPP)
+		return getxattr(fd_path(fd).s, "system.posix_acl_access", NULL, 0) >= 0 ||
+		       errno != ENODATA;
+	if (len != sizeof(plain))
+		return true;
+	for (size_t i = 0; i < sizeof(plain); i++)
+		if (plain[i] != '.' && plain[i] != acl[i])
+			return true;
+	return false;
 }

@@ -14,6 +14,7 @@
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/closer.h"
+#include "mfsfuse/server/delegation/delegations.h"
 
 /* A pin's handle has the device and the inode number. The device's top bits hold the generation. */
 #define GENERATION_SHIFT 48
@@ -222,6 +223,29 @@ int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret)
 	return 0;
 }
 
+int pin_copy(struct session *s, const struct mfs_fh *fh, struct pin_copy *ret)
+{
+	const struct pin *p;
+
+	LOCK_SCOPE(&s->lock);
+	p = pin_find(s, fh);
+	if (!p)
+		return -ESTALE;
+	*ret = (struct pin_copy){.fd = fcntl(p->fd, F_DUPFD_CLOEXEC, 0)};
+	if (p->handle)
+		ret->handle = *p->handle;
+	return ret->fd < 0 ? -errno : 0;
+}
+
+int pin_copy_open(struct pin_copy *copy)
+{
+	_cleanup_fd_ int fd = steal_fd(&copy->fd);
+
+	if (!copy->handle.fh.handle_bytes)
+		return steal_fd(&fd);
+	return nfs_handle_open(fd, &copy->handle);
+}
+
 void pin_put(struct session *s, struct pin *p)
 {
 	LOCK_SCOPE(&s->lock);
@@ -285,15 +309,17 @@ static bool expects_release(struct session *s, const struct mfs_fh *node, bool i
 void pin_await_release(struct session *s, const struct mfs_fh *fh, int dir, const char *name)
 {
 	const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
-	const int64_t begin = clock_ms();
 	struct mfs_fh node;
 	struct statx st;
+	int64_t begin;
 
 	if (fh->kind != MFS_FH_PIN || !has_seen_nfs ||
 	    statx(dir, name, flags, STATX_INO | STATX_SIZE, &st) < 0 ||
 	    !pin_find_nfs(s, &(struct pin_target){fh->mount, file_dev(&st), st.stx_ino, -1, NULL},
 			  &node))
 		return;
+	deleg_end_unleased(s, &node);
+	begin = clock_ms();
 	while (clock_ms() - begin < RELEASE_MS && expects_release(s, &node, !st.stx_size))
 		usleep(PAUSE_US);
 	while (clock_ms() - begin < CLOSE_MS && session_is_closing(s, &node))

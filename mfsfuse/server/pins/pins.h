@@ -17,6 +17,17 @@ struct pin_target {
 	const union nfs_handle *handle; /* if not NULL, @fd is from nfs_open_directory() */
 };
 
+/* Leads to a pin's inode even after the session has ended. */
+struct pin_copy {
+	int fd;
+	union nfs_handle handle; /* of length 0 if @fd is the inode itself */
+};
+
+/* Never waits for the file system. Returns 0 or a negative errno. */
+int pin_copy(struct session *s, const struct mfs_fh *fh, struct pin_copy *ret);
+/* Uses up @copy. Returns an O_PATH descriptor or a negative errno. */
+int pin_copy_open(struct pin_copy *copy);
+
 /* For inode_fd_open() and inode_fd_done(). */
 int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret);
 void pin_put(struct session *s, struct pin *p);

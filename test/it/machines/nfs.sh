@@ -4,11 +4,19 @@
 
 nfs_mounted() {
 	on 2 sh -ec 'install -d -m 700 -o alice /srv/export/alice
-		echo "/srv/export vm1(rw,async,root_squash,no_subtree_check)" >/etc/exports
+		echo "/srv/export 10.77.0.0/24(rw,async,root_squash,no_subtree_check)" >/etc/exports
 		nfsconf --set nfsd grace-time 10
 		systemctl start nfs-server'
 	on 1 mount -o X-mount.mkdir vm2:/srv/export /nfs
 	fails on 1 ls /nfs/alice
+	# Only files that are a minute old are cached, so the later steps need them now.
+	as_alice 2 'set -e; cd /srv/export/alice; mkdir old; cd old; mkdir read changed open gone
+		for dir in *; do seq 20 | split -l 1 - $dir/x; done'
+	# The ACL of "barred" leaves the mode at 644, and gives user 65533 no rights.
+	on 2 python3 -c 'import os, struct
+for name in "public", "barred": open("/srv/export/" + name, "w").write("text")
+entries = (1, 6, -1), (2, 0, 65533), (4, 4, -1), (16, 4, -1), (32, 4, -1)
+os.setxattr("/srv/export/barred", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pack("<HHi", *e) for e in entries))'
 }
 
 # on_nfs: runs the script on standard input as alice on vm1, in an empty directory
@@ -70,4 +78,82 @@ nfs_job_moved() {
 		xargs <log; ls -A | xargs
 	SH
 	)" $'a b\ngo log program saved'
+}
+
+# ---------------------------------------------------------------- caching
+
+in_old() { as_alice 1 "set -e; cd /nfs/alice/old; $1" 2>&1; }
+job_in_old() { in_old "mosix-run -L -n vm2 sh -ec '$1' </dev/null"; }
+
+# Prints how many requests vm1 has answered for which a reader waits. The counters lag, so a statfs marks the present.
+served() {
+	local marks
+	marks=$(counted statfs)
+	on 2 stat -f /mfs/1/srv >/dev/null
+	wait_for 20 has_more statfs "$marks"
+	counted 'lookup|getattr|open|opendir|read|readdir|list'
+}
+counted() { on 1 mosixctl metrics | awk "/^mosix_mfs_requests_total.*\"($1)\"/ { n += \$2 } END { print n + 0 }"; }
+has_more() { [ "$(counted "$1")" -gt "$2" ]; }
+
+reads_from_cache() {
+	local before
+	before=$(served)
+	job_in_old 'for file in read/*; do read -r line <$file; test "$line"; : </nfs/public; done' &&
+		assert_between $(($(served) - before)) 0 15 requests
+}
+nfs_cached() { wait_for 180 reads_from_cache; }
+
+nfs_acl_kept() {
+	local stranger=(setpriv --reuid 65533 --regid 65533 --clear-groups)
+	as_alice 2 'cat /mfs/1/nfs/barred /mfs/1/nfs/public'
+	on 2 "${stranger[@]}" cat /mfs/1/nfs/public
+	assert_match "$(on 2 "${stranger[@]}" cat /mfs/1/nfs/barred 2>&1)" 'Permission denied'
+}
+
+nfs_changes_seen() {
+	job_in_old 'cat changed/*; test ! -e changed/new'
+	as_alice 2 'cd /srv/export/alice/old/changed; echo a >xaa; mv xab kept; echo b >xab; echo c >new'
+	assert_eq "$(job_in_old 'cd changed; cat xaa xab new' | xargs)" "a b c"
+	# Input passes a barrier without polling, so only an event can show this change.
+	assert_eq "$(in_old '{ until [ -e ../started ]; do sleep 0.2; done; echo d >changed/xad; echo; } |
+		mosix-run -L -n vm2 sh -c "cat changed/xad; : >../started; read -r line; cat changed/xad"' | xargs)" "4 d"
+}
+
+nfs_cached_files_deleted() {
+	job_in_old 'cat gone/* open/*'
+	assert_eq "$(in_old '{ until [ -e ../opened ]; do sleep 0.2; done; rm open/xaa; echo; } | mosix-run -L -n vm2 sh -c "
+		exec 3<open/xaa; : >../opened; read -r line; test -e open/xaa || echo gone
+		exec 4<open/xab; rm open/xab; cat <&3; cat <&4"' | xargs)" "gone 1 2"
+	in_old 'rm -r gone'
+}
+
+# ---------------------------------------------------------------- a node's own mount
+
+type_in_job() { job_in_old 'stat -f -c %T .'; }
+nfs_own_mount() {
+	on 2 mount -o X-mount.mkdir 10.77.0.2:/srv/export /nfs
+	assert_match "$(type_in_job)" ^fuse
+	on 1 sh -c 'printf "[files]\nown_nfs = yes\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd'
+	assert_eq "$(type_in_job)" nfs
+	on 2 mount -o remount,bind,ro /nfs
+	assert_match "$(type_in_job)" ^fuse
+	on 2 mount -o remount,bind,rw /nfs
+}
+
+nfs_own_mount_left() {
+	assert_eq "$(on_nfs <<-'SH'
+		mosix-run -L -n vm2 echo a >log
+		job=$(mosix-run -d -n vm2 sh -c 'exec 3>>log 4>lock; flock 4; stat -f -c %T . >&3
+			until [ -e ~/unlock ]; do sleep 1; done; exec 4>&-; echo b >&3; rm ~/unlock
+			until [ -e go ]; do sleep 1; done; stat -f -c %T . | cut -c -4 >&3')
+		until grep -q nfs log; do sleep 0.2; done
+		flock -n lock true || echo locked
+		mosixctl migrate -q $job vm1 2>/dev/null || echo stays
+		: >~/unlock; while [ -e ~/unlock ]; do sleep 0.2; done
+		for node in vm1 vm2; do mosixctl migrate -q $job $node; done
+		: >go; mosixctl wait $job
+		xargs <log
+	SH
+	)" $'locked\nstays\na nfs b fuse'
 }

@@ -83,7 +83,7 @@ static void acknowledge(struct session *s, uint64_t number)
 
 static void test_change_of_name_recalls_only_its_holders(void **state)
 {
-	struct mutation m = {.s = one};
+	struct mutation m = {.s = one, .node = &dir_fh};
 	struct hold *h = hold_name(two, "a");
 
 	hold_name(one, "a");
