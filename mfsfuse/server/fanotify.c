@@ -56,7 +56,7 @@ static void read_record(const struct fanotify_event_info_header *h, struct fan_e
 		read_object(h, false, &e->dir);
 		break;
 	case FAN_EVENT_INFO_TYPE_NEW_DFID_NAME:
-		read_object(h, true, &e->known_dir);
+		read_object(h, true, &e->new_dir);
 		break;
 	case FAN_EVENT_INFO_TYPE_FID:
 		read_object(h, false, &e->self);

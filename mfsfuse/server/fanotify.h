@@ -22,7 +22,7 @@ struct fan_event {
 	uint64_t mask; /* FAN_Q_OVERFLOW: events were lost; no other field is set */
 	pid_t tid;     /* the thread that made the change */
 	struct fan_object dir, self;
-	struct fan_object known_dir; /* for FAN_RENAME; `dir` is then the old directory */
+	struct fan_object new_dir; /* for FAN_RENAME; `dir` is then the old directory */
 };
 
 #define FAN_EVENT_MAX 2048 /* ample for two handles and two names */

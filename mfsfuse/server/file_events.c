@@ -176,18 +176,18 @@ static void send_rename_events(struct events *ev, const struct fan_event *e,
 		other = find_other_half(h, FAN_MOVED_FROM, to, FAN_MOVED_TO);
 		send_event(ev, h, FAN_MOVED_FROM | dir, other ? ++ev->last_move : 0, e->dir.name);
 		if (other)
-			send_event(ev, other, FAN_MOVED_TO | dir, ev->last_move, e->known_dir.name);
+			send_event(ev, other, FAN_MOVED_TO | dir, ev->last_move, e->new_dir.name);
 	}
 	LL_FOREACH (to ? to->handles : NULL, h) {
 		if (!find_other_half(h, FAN_MOVED_TO, from, FAN_MOVED_FROM))
-			send_event(ev, h, FAN_MOVED_TO | dir, 0, e->known_dir.name);
+			send_event(ev, h, FAN_MOVED_TO | dir, 0, e->new_dir.name);
 	}
 }
 
 static void report_rename(struct events *ev, const struct fan_event *e, bool own)
 {
 	const struct watched_object *from = find_watched(ev, &e->dir),
-				    *to = find_watched(ev, &e->known_dir);
+				    *to = find_watched(ev, &e->new_dir);
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const bool both = from && to && from->mask & FAN_MOVED_FROM && to->mask & FAN_MOVED_TO;
 	const uint64_t move = both ? ++ev->last_move : 0;
@@ -195,7 +195,7 @@ static void report_rename(struct events *ev, const struct fan_event *e, bool own
 	if (from)
 		record_watched_event(ev, from, FAN_MOVED_FROM | dir, move, e->dir.name);
 	if (to)
-		record_watched_event(ev, to, FAN_MOVED_TO | dir, move, e->known_dir.name);
+		record_watched_event(ev, to, FAN_MOVED_TO | dir, move, e->new_dir.name);
 	if (!own)
 		send_rename_events(ev, e, from, to);
 }
