@@ -281,7 +281,9 @@ enum mfs_flag {
 	 * the file. With an err of 0, the log has failed.
 	 */
 	MFS_FLAG_RECORD = 256,
-	MFS_FLAG_HAS_LOG = 512, /* CREATE: asks for the grants from MFS_GRANT_RECORDS on */
+	/* LOOKUP, CREATE, REMOVE: the caller has a log, and can use MFS_GRANT_RECORDS to _WRITABLE.
+	 */
+	MFS_FLAG_HAS_LOG = 512,
 };
 
 enum mfs_fh_kind {

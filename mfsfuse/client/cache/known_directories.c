@@ -9,7 +9,6 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/log/job_logs.h"
 #include "mfsfuse/wire/name_set.h"
 
 /*
@@ -139,18 +138,15 @@ bool known_dir_is_being_filled(const struct inode *dir, const char *name, uint32
 	       (uint64_t)clock_ms() <= dir->peer->dir_changed_ms + BUSY_MS;
 }
 
-bool known_dir_rules_out(fuse_req_t req, struct inode *dir, const char *name)
+bool known_dir_rules_out(struct inode *dir, const char *name, uint32_t uid, bool has_log)
 {
-	_cleanup_log_ struct job_log *l = job_log_of_caller(req, dir->peer);
-	const uint32_t uid = fuse_req_ctx(req)->uid;
-
 	LOCK_SCOPE(&dir->peer->lock);
 	if (known_dir_is_being_filled(dir, name, uid)) {
 		/* git looks for all its files before it creates the first. */
 		dir->peer->dir_changed_ms = (uint64_t)clock_ms();
 		return true;
 	}
-	if (!l || !lacks_name(dir, name, uid))
+	if (!has_log || !lacks_name(dir, name, uid))
 		return false;
 	/* A second lookup asks home, whose answer the kernel can cache. */
 	nameset_add(&dir->known_dir->names, name);

@@ -13,8 +13,8 @@
 void known_dir_begin(struct inode *dir, uint32_t uid);
 /* Counts a creation whose reply has delegated its directory's attributes, and may list that. */
 void known_dir_count(const struct call *c);
-/* Returns true if the caller of @req may be told that the name is absent. */
-bool known_dir_rules_out(fuse_req_t req, struct inode *dir, const char *name);
+/* Returns true if such a caller may be told that the name is absent. */
+bool known_dir_rules_out(struct inode *dir, const char *name, uint32_t uid, bool has_log);
 
 /* The rest needs the peer's lock, unless the inode is being freed. */
 

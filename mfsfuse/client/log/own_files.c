@@ -213,6 +213,7 @@ bool own_file_unlink(struct call *c, call_fn *done)
 		return false;
 	name_cache_revoke(c->inode, c->name);
 	c->h.op = MFS_OP_REMOVE;
+	c->h.flags |= MFS_FLAG_HAS_LOG;
 	mfs_put_fh(&c->out, &i->fh);
 	pack_raw(&c->out, c->name, strlen(c->name));
 	c->inode2 = steal_ptr(i);

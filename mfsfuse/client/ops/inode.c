@@ -17,6 +17,7 @@
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/log/job_logs.h"
 #include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/sealed/opening.h"
@@ -272,6 +273,7 @@ static bool lookup_dots(fuse_req_t req, struct inode *dir, const char *name)
 void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *dir = inode_get(parent);
+	_cleanup_log_ struct job_log *log = NULL;
 	struct call *c;
 	int err;
 
@@ -294,7 +296,8 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	if (known_dir_rules_out(req, dir, name)) {
+	log = job_log_of_caller(req, dir->peer);
+	if (known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid, log)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}
@@ -302,6 +305,8 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (!c)
 		return;
 	pack_raw(&c->out, name, strlen(name));
+	if (log)
+		c->h.flags |= MFS_FLAG_HAS_LOG;
 	stat_ahead_send(c, done_lookup);
 }
 

@@ -14,7 +14,6 @@
 #include <unistd.h>
 #include <linux/fs.h>
 
-#include "common/clock.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
@@ -207,21 +206,28 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 
 /* ------------------------------------------------------------------ names */
 
-/* Returns the grants that are possible for names in the directory of @h. */
-static uint64_t name_grants(const struct hold *h)
+/* A job that creates or removes a file is likely to be the next to use that name. */
+static bool is_own_name(const struct request *rq, const struct hold *h)
 {
-	if (!can_grant(h) || !h->o->dir || (uint64_t)clock_ms() < h->o->no_grants_until)
+	return rq->h.flags & MFS_FLAG_HAS_LOG && rq->h.op != MFS_OP_LOOKUP && !h->o->polled;
+}
+
+/* Returns the grants that are possible for names in the directory of @h. */
+static uint64_t name_grants(const struct request *rq, const struct hold *h)
+{
+	if (!can_grant(h) || !h->o->dir ||
+	    (object_is_paused(h->o, rq->h.flags & MFS_FLAG_HAS_LOG) && !is_own_name(rq, h)))
 		return 0;
 	if (h->all_may_search)
 		return MFS_GRANT_NAME | (h->all_may_list ? MFS_GRANT_LIST : 0);
 	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
 }
 
-static uint64_t hold_grant_name(struct hold *h, const char *name)
+static uint64_t hold_grant_name(const struct request *rq, struct hold *h, const char *name)
 {
-	const uint64_t grants = name_grants(h);
+	const uint64_t grants = name_grants(rq, h);
 
-	if (!grants || object_has_recent(h->o, name))
+	if (!grants || (object_has_recent(h->o, name) && !is_own_name(rq, h)))
 		return 0;
 	nameset_add(&h->names, name);
 	if (!h->names.all)
@@ -238,7 +244,7 @@ uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int di
 
 	if (!grant_begin(rq, rp))
 		return 0;
-	grants = hold_grant_name(grant_hold(rq->s, fh, dir, true), name);
+	grants = hold_grant_name(rq, grant_hold(rq->s, fh, dir, true), name);
 	pthread_mutex_unlock(&deleg.lock);
 	return grants;
 }
@@ -262,7 +268,7 @@ bool grant_listing(const struct request *rq, int dir, struct reply *rp)
 	/* Each entry would need a pin, which the client may never learn of and give back. */
 	if (rq->h.node.kind == MFS_FH_PIN || !grant_begin(rq, rp))
 		return false;
-	rp->h.b |= name_grants(grant_hold(rq->s, &rq->h.node, dir, true));
+	rp->h.b |= name_grants(rq, grant_hold(rq->s, &rq->h.node, dir, true));
 	pthread_mutex_unlock(&deleg.lock);
 	return rp->h.b;
 }
@@ -272,7 +278,7 @@ bool grant_listed(const struct request *rq, const char *name)
 {
 	LOCK_SCOPE(&deleg.lock);
 	return has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
-	       hold_grant_name(hold_find(rq->s, &rq->h.node), name);
+	       hold_grant_name(rq, hold_find(rq->s, &rq->h.node), name);
 }
 
 /* ------------------------------------------------------------------ directories */

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <time.h>
 
-#include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/object.h"
 
@@ -23,7 +22,7 @@ static bool changes_alone(const struct hold *h)
 {
 	return h && h->o->dir && !h->o->polled && h->state == HOLD_LIVE &&
 	       h->o->changers.last == h->s && !is_recent_change(h->o->changers.others_at) &&
-	       (uint64_t)clock_ms() >= h->o->no_grants_until;
+	       !object_is_paused(h->o, true);
 }
 
 bool is_lone_changer(struct session *s, const struct mfs_fh *fh)

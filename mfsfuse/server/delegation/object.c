@@ -102,12 +102,14 @@ static int grant_pause_seconds(void)
 }
 
 /* Coarse timestamps cannot show a second change that follows soon, so they need a longer wait. */
+static int calm_seconds(void)
+{
+	return server.fine_times ? MIN(grant_pause_seconds(), 2) : grant_pause_seconds();
+}
+
 bool is_recent_change(int64_t ctime)
 {
-	const int seconds =
-		server.fine_times ? MIN(grant_pause_seconds(), 2) : grant_pause_seconds();
-
-	return llabs((int64_t)time(NULL) - ctime) < seconds;
+	return llabs((int64_t)time(NULL) - ctime) < calm_seconds();
 }
 
 static uint64_t grant_pause_ms(void)
@@ -118,6 +120,13 @@ static uint64_t grant_pause_ms(void)
 void object_pause_grants(struct object *o)
 {
 	o->no_grants_until = (uint64_t)clock_ms() + grant_pause_ms();
+}
+
+bool object_is_paused(const struct object *o, bool for_log)
+{
+	const int sooner = for_log && !o->polled ? grant_pause_seconds() - calm_seconds() : 0;
+
+	return (uint64_t)clock_ms() + (uint64_t)sooner * 1000u < o->no_grants_until;
 }
 
 /*

@@ -135,6 +135,8 @@ bool object_is_used(const struct object *o);
  * process has changed a granted name.
  */
 void object_pause_grants(struct object *o);
+/* The pause is shorter for a job with a log, which cannot hear of a change before its recall. */
+bool object_is_paused(const struct object *o, bool for_log);
 /* True if the inode has changed so lately that it is likely to change again. */
 bool is_recent_change(int64_t ctime);
 /* True if the name is known to have changed so recently that it is likely to change again. */
