@@ -43,8 +43,9 @@ handle". So does *fstat*(2) if another node has deleted a regular file or a dire
 only with O_PATH.
 
 *NFS.* If the server has a file on NFS and another machine changes it, a job sees that when it
-starts or moves, or when it locks the file. Otherwise it may see the change a minute late, even if
-it opens the file again. A write on the server to a file that was unchanged for a minute is seen
+starts or moves, and when it locks or opens the file. But in its first five seconds on a node, an
+open may show the file as it was at the start. Changed names and attributes may show a minute late.
+A write on the server to a file that was unchanged for a minute is seen
 shortly afterwards, like a change of its attributes. Mount NFS with *lookupcache=positive* or *noac*
 to keep clients from caching it. They never cache other network file systems.
 

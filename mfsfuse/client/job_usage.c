@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -145,6 +147,20 @@ void usage_count_request(pid_t pid, struct peer *p)
 {
 	p->counts.requests++;
 	usage_add(pid, p->number, 0, 0, 1);
+}
+
+bool usage_job_is_new(pid_t pid, int seconds)
+{
+	const size_t len = strlen(usage.jobs);
+	char name[512], path[sizeof(usage.path) + sizeof(name)];
+	struct stat st;
+
+	if (!len || cgroup_name_of(pid, name, sizeof(name)) < 0 ||
+	    strncmp(name, usage.jobs, len) != 0)
+		return false;
+	snprintf(path, sizeof(path), "%s%.*s", usage.path, (int)strcspn(name + len, "/"),
+		 name + len);
+	return stat(path, &st) == 0 && llabs(time(NULL) - st.st_mtime) < seconds;
 }
 
 uint64_t usage_job_of(pid_t pid)

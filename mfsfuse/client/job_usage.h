@@ -25,6 +25,8 @@ void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_
 void usage_count_request(pid_t pid, struct peer *p);
 /* Returns the job of the process, or 0. */
 uint64_t usage_job_of(pid_t pid);
+/* True if the job of @pid has started on this node, or moved here, within the last @seconds. */
+bool usage_job_is_new(pid_t pid, int seconds);
 /*
  * Returns true if the process belongs to a job whose home is @node. For pid 0, the kernel, returns
  * true if any such job runs here.

@@ -443,12 +443,25 @@ bool deleg_take_parent(const struct call *c, struct result r)
 	return take_attr(c, c->inode, &a, 0);
 }
 
+/* Ends a grant without a lease if the file has changed, and returns true then. */
+static bool end_outdated_grant(struct inode *i, const struct mfs_attr *a)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	if (!deleg_holds_locked(i) || !(i->open_grants & MFS_GRANT_UNLEASED) ||
+	    stamp_is_same_version(stamp_of(a), stamp_of(&i->grant_attr)))
+		return false;
+	i->grant = i->stat_grant.generation = 0;
+	return true;
+}
+
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a)
 {
 	struct inode *i = c->inode;
 	struct peer *p = c->peer;
 	const uint64_t grants = deleg_is_current(i, r->h->c) ? r->h->b : 0;
 
+	if (end_outdated_grant(i, a))
+		(void)try_invalidate(i, -1);
 	attr_cache_opened(c->file, a, grants);
 	if (!(grants & MFS_GRANT_FILE))
 		return;

@@ -10,23 +10,31 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/job_usage.h"
 
 /* With so many REOPENs under way, an open that would add one waits for the server instead. */
 #define REOPENS_AHEAD_MAX 64u
+/* Home has asked NFS before the job came. Later opens must show what other machines have written.
+ */
+#define UNLEASED_OPEN_SECONDS 5
 
 /* ------------------------------------------------------------------ opening */
 
-/* Needs the peer's lock. */
 static bool is_unleased(const struct inode *i)
 {
+	LOCK_SCOPE(&i->peer->lock);
 	return i->open_grants & MFS_GRANT_UNLEASED;
 }
 
 static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 {
+	const bool needs_reopen = is_unleased(i);
+
+	if (needs_reopen && !usage_job_is_new(fuse_req_ctx(req)->pid, UNLEASED_OPEN_SECONDS))
+		return false;
 	LOCK_SCOPE(&i->peer->lock);
 	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
-	       !(is_unleased(i) && i->peer->reopening >= REOPENS_AHEAD_MAX);
+	       !(needs_reopen && i->peer->reopening >= REOPENS_AHEAD_MAX);
 }
 
 /*
@@ -56,12 +64,6 @@ static bool add_local_file(struct file *f, struct inode *i, struct fuse_file_inf
 	return true;
 }
 
-static bool needs_reopen_now(const struct inode *i)
-{
-	LOCK_SCOPE(&i->peer->lock);
-	return is_unleased(i);
-}
-
 static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_info *fi, bool dir)
 {
 	struct file *f = file_new(req, i, fi->flags, dir);
@@ -74,7 +76,7 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 		return false;
 	}
 	FAIL_POINT("mfs/opened");
-	if (needs_reopen_now(i))
+	if (is_unleased(i))
 		local_open_at_server(i, false);
 	fi->fh = file_handle(f);
 	fi->keep_cache = !dir;

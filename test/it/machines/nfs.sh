@@ -118,6 +118,13 @@ nfs_changes_seen() {
 	# Input passes a barrier without polling, so only an event can show this change.
 	assert_eq "$(in_old '{ until [ -e ../started ]; do sleep 0.2; done; echo d >changed/xad; echo; } |
 		mosix-run -L -n vm2 sh -c "cat changed/xad; : >../started; read -r line; cat changed/xad"' | xargs)" "4 d"
+	# Only a job's first five seconds rely on the round before its start.
+	job_in_old 'sleep 5; cat changed/xae; : >/tmp/has-read; while [ -e /tmp/has-read ]; do sleep 0.2; done
+		test "$(cat changed/xae)" = longer' &
+	wait_for 60 on 1 test -e /tmp/has-read
+	as_alice 2 'echo longer >/srv/export/alice/old/changed/xae'
+	on 1 rm /tmp/has-read
+	wait $!
 }
 
 nfs_cached_files_deleted() {
