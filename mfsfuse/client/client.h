@@ -171,6 +171,7 @@ struct peer {
 	unsigned int unswept_drops;         /* see readers_on_drop() */
 	unsigned int drops_in_sweep;        /* those of them that the current round covers */
 	unsigned int reopening;             /* local opens that are being sent to the server */
+	unsigned int reopening_unleased;    /* those of them on NFS, which may hang */
 	pthread_cond_t reopened;            /* signals the end of each */
 
 	struct call *calls; /* calls that await a reply, by xid, oldest first */

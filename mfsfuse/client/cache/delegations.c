@@ -182,7 +182,8 @@ void deleg_ask(struct peer *p)
 
 	pthread_mutex_lock(&p->lock);
 	go = ready && allowed && p->stream && p->deleg_supported && !p->deleg_on &&
-	     !p->deleg_requested && !p->pending_invalidations && !p->reopening && !p->unswept_drops;
+	     !p->deleg_requested && !p->pending_invalidations &&
+	     p->reopening == p->reopening_unleased && !p->unswept_drops;
 	p->deleg_requested = p->deleg_requested || go;
 	pthread_mutex_unlock(&p->lock);
 	if (!go)

@@ -34,7 +34,7 @@ static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 		return false;
 	LOCK_SCOPE(&i->peer->lock);
 	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
-	       !(needs_reopen && i->peer->reopening >= REOPENS_AHEAD_MAX);
+	       !(needs_reopen && i->peer->reopening_unleased >= REOPENS_AHEAD_MAX);
 }
 
 /*
@@ -148,6 +148,7 @@ static void done_reopen(struct call *c, struct result *r)
 	}
 	assert(p->reopening && f->opening);
 	p->reopening--;
+	p->reopening_unleased -= (unsigned int)c->off;
 	gone = --f->opening == 0 && f->released;
 	pthread_cond_broadcast(&p->reopened);
 	pthread_mutex_unlock(&p->lock);
@@ -172,6 +173,8 @@ static struct call *reopen_call(struct file *f)
 	c->h.a = (uint64_t)f->flags;
 	f->opening++;
 	f->peer->reopening++;
+	c->off = (f->inode->open_grants & MFS_GRANT_UNLEASED) != 0;
+	f->peer->reopening_unleased += (unsigned int)c->off;
 	return c;
 }
 

@@ -128,28 +128,44 @@ static void sealed_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fu
 		client_fsync(req, ino, datasync, fi);
 }
 
-/* An earlier version may have opened the directory. Made-up directories need no open file. */
-static void list_with(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
-		      struct fuse_file_info *fi, __typeof__(client_readdir) *list)
+/* Like imply(). An earlier version may have opened the directory; a made-up one needs no file. */
+static bool imply_lister(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
+			 struct file **ret_pinned)
 {
 	_cleanup_inode_ struct inode *dir = fi->fh ? NULL : served_inode(ino);
-	const bool needs_lister = dir && dir->fh.kind != MFS_FH_EMPTY;
-	_cleanup_pin_ struct file *f = needs_lister ? lister_get(req, dir) : NULL;
 
-	if (!needs_lister || (!denied_answer(req, ino) && imply(req, fi, f)))
-		list(req, ino, size, off, fi);
+	if (!dir || dir->fh.kind == MFS_FH_EMPTY)
+		return true;
+	if (denied_answer(req, ino))
+		return false;
+	*ret_pinned = lister_get(req, dir);
+	return imply(req, fi, *ret_pinned);
+}
+
+static void sealed_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)
+{
+	_cleanup_pin_ struct file *f = NULL;
+
+	if (imply_lister(req, ino, fi, &f))
+		client_fsync(req, ino, datasync, fi);
 }
 
 static void sealed_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 			   struct fuse_file_info *fi)
 {
-	list_with(req, ino, size, off, fi, client_readdir);
+	_cleanup_pin_ struct file *f = NULL;
+
+	if (imply_lister(req, ino, fi, &f))
+		client_readdir(req, ino, size, off, fi);
 }
 
 static void sealed_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 			       struct fuse_file_info *fi)
 {
-	list_with(req, ino, size, off, fi, client_readdirplus);
+	_cleanup_pin_ struct file *f = NULL;
+
+	if (imply_lister(req, ino, fi, &f))
+		client_readdirplus(req, ino, size, off, fi);
 }
 
 /* ------------------------------------------------------------------ writing */
@@ -217,6 +233,7 @@ struct fuse_lowlevel_ops sealed_operations(void)
 	ops.read = sealed_read;
 	ops.lseek = sealed_lseek;
 	ops.fsync = sealed_fsync;
+	ops.fsyncdir = sealed_fsyncdir;
 	ops.write = sealed_write;
 	ops.fallocate = sealed_fallocate;
 	ops.getlk = sealed_getlk;

@@ -19,6 +19,7 @@
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
+#include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/signals.h"
 
 /* On a fuller disk each write waits for the server, and so reports its own ENOSPC. */
@@ -152,11 +153,14 @@ bool behind_flush_others(const struct request *rq, int fd)
 
 /* ------------------------------------------------------------------ grants */
 
+/* A grant looks at the file under deleg.lock, where a network file system must not be touched. */
 static bool can_grant_writes(const struct request *rq, int fd)
 {
+	struct mount_info mount;
 	struct statvfs v;
 
-	return rq->h.flags & MFS_FLAG_WANTS_WRITES && fstatvfs(fd, &v) == 0 &&
+	return rq->h.flags & MFS_FLAG_WANTS_WRITES && mounts_find_fd(fd, &mount) == 0 &&
+	       !mount.remote && !mount.is_polled && fstatvfs(fd, &v) == 0 &&
 	       (uint64_t)v.f_bavail * v.f_frsize >= FREE_MIN;
 }
 
