@@ -65,7 +65,7 @@ enum mfs_op {
 	MFS_OP_GETATTR = 12,  /* node, file if open -> attr */
 	MFS_OP_SETATTR = 13,  /* node, file, body: struct mfs_setattr -> attr */
 	MFS_OP_READLINK = 14, /* -> target */
-	MFS_OP_ACCESS = 15,   /* a: R_OK… */
+	MFS_OP_ACCESS = 15,   /* a: R_OK… -> with MFS_GRANT_ATTR: attr */
 	MFS_OP_STATFS = 16,   /* -> struct mfs_statfs */
 
 	MFS_OP_MKNOD = 20,   /* a: mode, b: makedev() of Linux's new encoding; name -> attr */

@@ -463,6 +463,15 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 
 /* ------------------------------------------------------------------ the rest */
 
+static void done_access(struct call *c, struct result *r)
+{
+	struct mfs_attr a;
+
+	if (deleg_granted(r, c->inode, MFS_GRANT_ATTR) && result_attr(c, r, &a))
+		(void)deleg_attr_seconds(c, r, c->inode, &a);
+	done_err(c, r);
+}
+
 void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
@@ -485,7 +494,7 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 	if (dir_is_writable(c) && (!(mask & R_OK) || deleg_may_access(i, c->h.uid, R_OK)))
 		call_refuse(c, 0);
 	else
-		call_send(c, done_err);
+		call_send(c, done_access);
 }
 
 /* Repeats a call about a deleted inode for its directory or, if that is gone too, for "/". */

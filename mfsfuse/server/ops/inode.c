@@ -328,7 +328,9 @@ int op_access(struct request *rq, struct reply *rp)
 	/* Without AT_EACCESS the kernel would check the server's real uid. */
 	if (syscall(SYS_faccessat2, node.fd, "", mask, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return -errno;
-	return 0;
+	/* With these the client can answer the next chdir() of the owner. */
+	grant_attr(rq, node.fd, rp);
+	return rp->h.b ? request_put_attr(rq, node.fd, rp) : 0;
 }
 
 int op_statfs(struct request *rq, struct reply *rp)
