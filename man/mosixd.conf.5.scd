@@ -178,7 +178,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	With *yes*, a job of this node that starts on another node uses that node's own mount of
 	an NFS export, if both have it at the same path. That is faster, but the job and this node
 	are then two clients of NFS: each may miss the other's new files for up to a minute, and
-	they share no FIFOs or sockets there. After a move the job uses this node's mount. Jobs with
+	they share no FIFOs or sockets there. If this node has such an export, each job that starts
+	elsewhere is locked there, as with *mosix-run -L*. If you unlock it and it moves, it uses this
+	node's mount, and may miss its own new files for as long. Jobs with
 	*--spread* and directories of an automounter's map are left out. Default: *no*.
 
 # [NETWORK]

@@ -356,9 +356,22 @@ static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 		on_send_failed(j, r);
 }
 
+/* After a move the job would use home's mount, which may miss its new files for a minute. */
+static int lock_to_own_nfs(struct job *j)
+{
+	if (!j->spec->n_nfs_mounts || j->spec->restore_file || j->copy.node == j->d->config.self)
+		return 0;
+	j->spec->has_lock = j->spec->lock = true;
+	return job_write_record(j);
+}
+
 /* Another node must first see the earlier changes to this node's files (daemon/mfs/barrier.h). */
 int job_send_start(struct job *j)
 {
+	const int r = lock_to_own_nfs(j);
+
+	if (r < 0)
+		return r;
 	if (j->copy.node != j->d->config.self &&
 	    mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen))
 		return 0;

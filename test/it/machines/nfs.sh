@@ -155,6 +155,7 @@ nfs_own_mount_left() {
 			until [ -e ~/unlock ]; do sleep 1; done; exec 4>&-; echo b >&3; rm ~/unlock
 			until [ -e go ]; do sleep 1; done; stat -f -c %T . | cut -c -4 >&3')
 		until grep -q nfs log; do sleep 0.2; done
+		mosixctl migrate -q $job vm1 2>&1 | grep -q unlock; mosixctl unlock $job >/dev/null
 		flock -n lock true || echo locked
 		mosixctl migrate -q $job vm1 2>/dev/null || echo stays
 		: >~/unlock; while [ -e ~/unlock ]; do sleep 0.2; done
