@@ -39,7 +39,6 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 	return r;
 }
 
-/* /run and /dev look empty, but jobs need three of their directories, and reach those by name. */
 static int look_up_in_hidden(struct request *rq, const char *name, struct reply *rp)
 {
 	const bool is_shm = strcmp(name, "shm") == 0;
@@ -47,7 +46,7 @@ static int look_up_in_hidden(struct request *rq, const char *name, struct reply 
 	struct mfs_attr a;
 	int r;
 
-	if (!is_shm && strcmp(name, "lock") != 0 && strcmp(name, "user") != 0)
+	if (!mfs_may_be_in_empty(name))
 		return -ENOENT;
 	credentials_raise();
 	top = openat(server.root, is_shm ? "dev" : "run",
