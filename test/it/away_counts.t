@@ -51,14 +51,15 @@ counts() { # TITLE TRIPS WAITS
 }
 row() { try "$1: at most $2 trips and $3 waits" counts "$@"; }
 
-row python 0 60
-row '55 commands' 0 70
-row 'gcc -c' 5 50
+# Each absolute path through the private home costs a wait: 26 of Python's, 41 of numpy's and 514 of its own copy's.
+row python 0 75
+row '55 commands' 0 105
+row 'gcc -c' 5 60
 row 'tar x' 70 7000
 if campaign; then
 	work_download
-	row numpy 0 135
-	row 'own numpy' 0 300
-	row 'git clone' 1500 9000
-	row configure 1500 20000
+	row numpy 0 180
+	row 'own numpy' 0 860
+	row 'git clone' 1300 8200
+	row configure 1250 19000
 fi
