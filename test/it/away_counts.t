@@ -14,6 +14,7 @@ needs_fail_points
 needs_repeats
 on_exit 'each_node_up rm -rf /run/mosix-fail /opt/{git,numpy} /home/alice/work; lab sh n1 chmod 755 /home/alice'
 test_number mfs/settled-seconds 0 n1 # the lab's /usr is new
+test_number mfs/restless-seconds 0 n1
 # The counts must not depend on how busy the machine is.
 for limit in busy streak room-wait; do test_number "mfs/$limit-ms" 2000 n2; done
 for limit in mirror writes-idle; do test_number "mfs/$limit-ms" 60000; done
@@ -61,5 +62,5 @@ if campaign; then
 	row numpy 0 180
 	row 'own numpy' 0 860
 	row 'git clone' 1300 8200
-	row configure 1250 19000
+	row configure 1700 19000 # a creation counts twice if it has to wait for the log
 fi
