@@ -21,16 +21,19 @@
 #include <linux/sched.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/system/child.h"
 
 #define IN_CHILD __attribute__((no_sanitize("address", "thread", "undefined")))
 #define FIRST_FD 3
+#define CLOSE_WAIT_MS 200
 
 struct child {
 	_Alignas(16) char stack[16384];
-	atomic_int shares_memory; /* the kernel clears it at execve() or exit */
+	atomic_int shares_memory;      /* the kernel clears it at execve() or exit */
+	volatile int64_t closes_by_ms; /* 0 once it has closed our descriptors */
 	int fds[LAUNCH_FDS_MAX];
 	size_t fd_count;
 	char **argv;
@@ -76,6 +79,7 @@ IN_CHILD static void run_child(struct child *c)
 	const char *reason;
 	long r = move_fds(c);
 
+	c->closes_by_ms = 0;
 	call(SYS_setsid, 0, 0, 0, 0);
 	for (int sig = 1; sig < NSIG; sig++)
 		call(SYS_rt_sigaction, sig, (long)zeroes, 0, sizeof(*zeroes));
@@ -179,10 +183,18 @@ pid_t launch_program(const struct launch *l, int *ret_pidfd)
 	args.stack = (uintptr_t)c->stack;
 	args.stack_size = sizeof(c->stack);
 	c->shares_memory = 1;
+	c->closes_by_ms = clock_ms() + CLOSE_WAIT_MS;
 	pid = clone_child(&args, c);
 	if (pid < 0)
 		c->shares_memory = 0;
 	else
 		*ret_pidfd = pidfd;
 	return pid;
+}
+
+void launch_await_closes(void)
+{
+	for (const struct child *c = children; c; c = c->next)
+		while (c->shares_memory && clock_ms() < c->closes_by_ms)
+			usleep(100);
 }

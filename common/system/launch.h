@@ -27,5 +27,7 @@ struct launch {
  * this.
  */
 pid_t launch_program(const struct launch *l, int *ret_pidfd);
+/* A new child has copies of all our descriptors until it runs. This waits briefly for that. */
+void launch_await_closes(void);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/net/interface.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
+#include "common/system/launch.h"
 #include "daemon/network/network_priv.h"
 
 #define PORTS_MAX 8192 /* of a node */
@@ -73,6 +74,7 @@ static const struct reservation *find_overlap(const struct network *n,
 static void release_port(struct network *n, struct reservation *r)
 {
 	HASH_DEL(n->ports, r);
+	launch_await_closes();
 	fd_close(r->fd);
 	free(r);
 }
