@@ -18,6 +18,7 @@ layers=/srv/layers
 on_exit 'each_node_up rm -rf /run/mosix-fail; each_node_up umount /mfs 2>/dev/null; lab sh n1 sh -c "umount -l $home; rm -rf $home $layers"'
 test_number mfs/restless-seconds 0 n1
 test_number mfs/unleased-seconds 0 n1
+test_number mfs/settled-seconds 0 n1
 for node in n2 n3; do
 	lab sh $node sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 	wait_for 20 lab sh $node test -d /mfs/1/srv
@@ -39,11 +40,11 @@ fresh() { # SCRIPT: mounts a new overlay, whose lower layer SCRIPT fills
 survey='cat d/* 2>&1 || true; stat -c "%n %s %a" d/*; readlink d/link*; ls -d d/new 2>&1 || true'
 files='mkdir d; seq 30 | split -l 1 - d/x; for n in {1..20}; do ln -s xaa d/link$n; done'
 
-few_requests() {
+few_requests() { # WHERE
 	fresh "$files"
-	away "$survey; $survey" >/dev/null
+	"$1" "$survey; $survey" >/dev/null
 	in_job true # polls
-	assert_between "$(round_trips_of n2 agrees away "$survey")" 0 15 "round trips"
+	assert_between "$(round_trips_of n2 agrees "$1" "$survey")" 0 15 "round trips"
 }
 
 changes_seen() {
@@ -95,7 +96,7 @@ model() {
 	python3 -B "$test_dir/mfs/model.py" "$lab_command" 1 1000
 }
 
-try "a second reading of an overlay needs few requests" few_requests
+try "a second reading of an overlay needs few requests" few_requests away
 try "changes are seen, also those that copy a file up" changes_seen
 try "... and that part two hard links" hard_links
 try "an open file outlives its name" deleted_while_open
@@ -118,15 +119,22 @@ hung_server() {
 	assert_eq "$(in_job 'cat file')" newer
 }
 
-locked() { # COMMAND
+opened() {
 	cached_file away
-	assert_eq "$(away "$1; cat file")" newer
+	assert_eq "$(away 'cat file')" newer
 }
 
-try "without leases, a second reading needs few requests too" few_requests
+locked() { # COMMAND: locks descriptor 3
+	fresh true
+	at_home 'echo old >file'
+	assert_eq "$(away "cat file >/dev/null; exec 3<file; read -r <&3; echo more >>/mfs/1$layers/upper/file; $1; cat <&3")" more
+}
+
+try "without leases, a new job needs few requests too" few_requests in_job
 try "... changes are seen" changes_seen
 try "... and an open file outlives its name" deleted_while_open
 try "a new job sees the changes of other machines" new_job
 try "... also if the polling hangs" hung_server
-try "so does a program that takes a flock" locked 'flock -s file true'
-try "... or a record lock" locked 'python3 -c "import fcntl; fcntl.lockf(open(\"file\"), fcntl.LOCK_SH)"'
+try "so does any other program that opens the file" opened
+try "... or takes a flock" locked 'flock -s 3'
+try "... or a record lock" locked 'python3 -c "import fcntl; fcntl.lockf(3, fcntl.LOCK_SH)"'

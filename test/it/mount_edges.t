@@ -39,7 +39,7 @@ prepare() { # COMMAND
 }
 assert_spared() { # OUTPUT
 	assert_match "$1" 'disk.*Invalid cross-device link|cannot remove .tree/disk'
-	assert_eq "$(at_home 'find . -name kept')" ./tree/disk/kept
+	assert_eq "$(at_home 'find . -regex "./\(tree\|copy\|empty\)/.*kept"')" ./tree/disk/kept
 }
 spares() { # COMMAND [CHECK-AT-HOME]
 	local output
