@@ -204,6 +204,16 @@ dies_at() { # FAIL-POINT
 }
 for point in unborn record settle; do try "mosix-mfs dies at mfs/$point" dies_at mfs/$point; done
 
+read_only_file() {
+	begin '' '' --no-tether
+	test_number mfs/changed kill n1
+	go
+	job_wait j 40
+	fails lab sh n1 test -e /run/mosix-fail/mfs.changed
+	assert_files
+}
+try "without a log, the creation of a read-only file survives a crash of mosix-mfsd too" read_only_file
+
 # ---------------------------------------------------------------- own files
 
 test_number mfs/mirror-ms 600000 n1 n2

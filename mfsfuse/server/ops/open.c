@@ -280,16 +280,16 @@ static bool was_made(const struct request *rq, int dir, const char *name)
 }
 
 /*
- * Opens the file of a record that may have run. So may later ones, which have filled the file or
- * made it read-only. Its owner could undo the latter anyway.
+ * Opens the file of a request that may have run, whatever its mode, which its owner could change
+ * anyway. Later records may have filled it up to @size_max.
  */
-static int open_recorded(struct creation *c, int dir, const char *name)
+static int open_made(struct creation *c, int dir, const char *name, uint64_t size_max)
 {
 	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid != c->rq->h.uid ||
-	    (uint64_t)st.st_size > c->rq->h.c)
+	    (uint64_t)st.st_size > size_max)
 		return -EEXIST;
 	c->existed = true;
 	mutation_end(&c->m);
@@ -309,9 +309,11 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 		return -errno;
 	/* Later requests wait for a record, so it must not wait for a lease on somebody's file. */
 	if (rq->h.flags & MFS_FLAG_RECORD)
-		return rq->may_have_run ? open_recorded(c, dir, name) : -EEXIST;
+		return rq->may_have_run ? open_made(c, dir, name, rq->h.c) : -EEXIST;
 	if (rq->h.a & O_EXCL && !was_made(rq, dir, name))
 		return -EEXIST;
+	if (~mode & (S_IRUSR | S_IWUSR) && was_made(rq, dir, name))
+		return open_made(c, dir, name, 0);
 	return open_existing(c, dir, name);
 }
 
