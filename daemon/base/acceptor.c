@@ -7,6 +7,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/launch.h"
 #include "daemon/base/watchers.h"
 
 #define ACCEPT_AT_ONCE 16
@@ -60,6 +61,7 @@ void acceptor_close(struct acceptor *a, struct ev_loop *loop)
 {
 	ev_io_stop(loop, &a->io);
 	ev_timer_stop(loop, &a->pause);
+	launch_await_closes(); /* somebody may want the port next */
 	fd_close(a->io.fd);
 }
 
