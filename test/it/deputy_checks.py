@@ -285,7 +285,8 @@ def signals():
     for name in "HUP", "INT", "TERM", "USR1", "USR2", "ALRM", "WINCH", "RTMIN+3":
         if name == "WINCH":
             continue
-        p = start("bash", "-c", "trap 'echo got; exit 3' %s; echo ready; while :; do sleep 0.05; done"
+        # Not bash, which can hang if a trapped SIGINT comes while it waits for a child.
+        p = start("sh", "-c", "trap 'echo got; exit 3' %s; echo ready; while :; do sleep 0.05; done"
                   % name, stdout=subprocess.PIPE)
         equal(p.stdout.readline(), b"ready\n", "line")
         number = signal.SIGRTMIN + 3 if name == "RTMIN+3" else getattr(signal, "SIG" + name)
