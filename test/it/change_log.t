@@ -216,6 +216,9 @@ try "without a log, the creation of a read-only file survives a crash of mosix-m
 
 # ---------------------------------------------------------------- own files
 
+# mosixd gives up a mount whose mosix-mfs dies early eight times. A new one counts afresh.
+lab sh n2 sh -c 'systemctl reset-failed mosixd; systemctl restart mosixd'
+wait_for 20 no_link_down
 test_number mfs/mirror-ms 600000 n1 n2
 own='os.mkdir("own"); os.chdir("own")
 def put(name, flags, text): f = os.open(name, os.O_WRONLY | flags, 0o644); os.write(f, text); os.close(f)
