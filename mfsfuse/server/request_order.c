@@ -29,7 +29,7 @@ static const struct request *find_blocker(const struct request *rq)
 	return NULL;
 }
 
-/* Not after another early write, which is large: the next one arrives while it runs. */
+/* Any other early write runs alone. It may be large, so the next should arrive while it runs. */
 bool order_may_extend_batch(const struct request *last)
 {
 	if (last->h.op == MFS_OP_RELEASE)

@@ -241,8 +241,7 @@ enum mfs_grant {
 	 * name, and records are unlikely to fail. An OPEN ends this grant.
 	 */
 	MFS_GRANT_SOLE = 1 << 14,
-	/* CREATE, REMOVE: the directory's attributes end the reply, with MFS_GRANT_ATTR's meaning.
-	 */
+	/* CREATE, REMOVE: the reply ends with the directory's attributes, and grants them. */
 	MFS_GRANT_PARENT = 1 << 15,
 	/* CREATE: the user may add names to the directory, and remove those of its own files. */
 	MFS_GRANT_WRITABLE = 1 << 16,
@@ -281,8 +280,7 @@ enum mfs_flag {
 	 * the file. With an err of 0, the log has failed.
 	 */
 	MFS_FLAG_RECORD = 256,
-	/* LOOKUP, CREATE, REMOVE: the caller has a log, and can use MFS_GRANT_RECORDS to _WRITABLE.
-	 */
+	/* LOOKUP, CREATE, REMOVE: the caller has a log, and asks for the grants that need one. */
 	MFS_FLAG_HAS_LOG = 512,
 };
 

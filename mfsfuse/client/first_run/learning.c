@@ -25,7 +25,7 @@ static unsigned int job_count;
 
 /* ------------------------------------------------------------------ reporting */
 
-/* Frees them too. */
+/* Sends the notes home, and frees them. */
 static void send_notes(struct followed *j)
 {
 	_cleanup_free_ uint8_t *notes = j->notes.data;

@@ -101,7 +101,7 @@ void opening_compare(const struct inode *i, const struct mfs_attr *old, const st
 	if (i->has_pages && !stamp_is_same_version(stamp_of(old), stamp_of(now)) &&
 	    stamp_is_same_data(stamp_of(old), stamp_of(now)) && old->mode == now->mode &&
 	    old->uid == now->uid && old->gid == now->gid)
-		drop_pages_then(i, NULL);
+		opening_drop_pages(i);
 }
 
 /* ------------------------------------------------------------------ the OPEN */

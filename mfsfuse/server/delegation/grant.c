@@ -103,7 +103,7 @@ static bool watch_new(struct object *o, int fd)
 	return true;
 }
 
-/* What a new hold needs to know. Reading it may take long. */
+/* grant_hold() reads these facts for a new hold without the lock, because that may take long. */
 struct candidate {
 	int fd;
 	bool dir;

@@ -205,7 +205,7 @@ static void retire(struct object *o)
 
 /* ------------------------------------------------------------------ checks */
 
-/* What a thread needs to read a version without the lock. */
+/* A checker copies these fields, so that it can read the version without the lock. */
 struct check {
 	struct object_key key;
 	struct mfs_fh fh;
