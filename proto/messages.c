@@ -122,7 +122,12 @@ static const struct message_info table[] = {
 	ROW(SPLIT_REQUEST,       D(split_request),       LARGE,       0,          FROM_GUEST),
 	ROW(SPLIT_RESULT,        D(split_result),        KIB,         0,          TO_GUEST),
 
-	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  0),
+	ROW(ROOM_REQUEST,        D(room_request),        SMALL,       0,          PEER),
+	ROW(ROOM_OFFER,          D(room_offer),          KIB,         0,          PEER),
+	ROW(PARK_REQUEST,        D(park_request),        2 * KIB,     0,          PEER),
+	ROW(PARK_REFUSED,        D(park_request),        2 * KIB,     0,          PEER),
+
+	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  FROM_USER),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED_ACK,       D(guest_ref),           SMALL,       0,          FROM_USER),

@@ -202,6 +202,17 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	}
 }
 
+static void set_queue(struct parts *p, const struct run_opts *o)
+{
+	p->spec.queue = o->queue;
+	p->spec.has_time_limit = o->time_limit != 0;
+	p->spec.time_limit = o->time_limit;
+	p->spec.on_end = (char *)o->on_end;
+	p->start.has_serial = p->start.has_waiting_job = o->queue != NULL;
+	p->start.serial = o->serial;
+	p->start.waiting_job = o->waiting_job;
+}
+
 /* Sets what ties the job to the caller's other processes: descriptors and process IDs. */
 static void set_family(struct parts *p, const struct run_opts *o, const struct user_descriptors *ud)
 {
@@ -218,7 +229,9 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.pid = (uint32_t)getpid();
 	p->start.parent_pid = (uint32_t)getppid();
 	p->start.has_untethered = p->start.untethered = o->no_tether;
-	p->start.n_pids = pid_ranges_propose(p->pids);
+	/* mosixd proposes them when such a job has its turn. */
+	if (!o->queue || !o->detach)
+		p->start.n_pids = pid_ranges_propose(p->pids);
 	p->start.pids = p->pid_list;
 	for (size_t i = 0; i < p->start.n_pids; i++)
 		p->pid_list[i] = &p->pids[i];
@@ -294,6 +307,7 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_options(&p, o, io);
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
+	set_queue(&p, o);
 	set_family(&p, o, ud);
 	if (o->automatic) {
 		set_automatic(&p, o->automatic);

@@ -66,6 +66,10 @@ struct run_opts {
 	size_t send_count;
 	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */
 	bool wait_all;                         /* the job ends with its last process */
+	Mosix__QueueOptions *queue;            /* NULL: the job starts at once */
+	uint32_t time_limit;                   /* seconds; 0: none */
+	const char *on_end;                    /* a shell command, or NULL */
+	uint64_t serial, waiting_job;          /* as in JobStart */
 	bool verbose;
 	bool reports_usage; /* at the job's end */
 	bool no_terminal;   /* give the job no terminal; treat one as a pipe */

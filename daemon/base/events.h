@@ -74,6 +74,9 @@ struct subscriptions {
 
 	void (*count_jobs)(struct mosixd *d, struct job_counts *counts);
 
+	/* Asks subscribers to add the memory that is granted to jobs which have not come yet. */
+	void (*count_granted)(struct mosixd *d, uint32_t *memory_mib);
+
 	/* ---- published by sample/, once a second */
 
 	/* Asks subscribers to add what the jobs on this node demand and use. */
@@ -132,6 +135,16 @@ struct subscriptions {
 	void (*job_recorded)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
+	/*
+	 * A try of @j has ended, is lost or could not start; j->returns says whether another
+	 * follows. Never frees @j.
+	 */
+	void (*job_ended)(struct job *j);
+	/* @j has been parked, or is parked no longer. Never frees @j. */
+	void (*parking_changed)(struct job *j);
+	/* Asks for the owner of a job that waits in the queue. Leaves *@ret_uid if there is none.
+	 */
+	void (*find_waiting)(struct mosixd *d, uint64_t job, int64_t *ret_uid);
 	/* @j is about to leave the table. */
 	void (*job_dropped)(struct job *j);
 	/*

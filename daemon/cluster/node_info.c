@@ -52,7 +52,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->descriptors = TEST_NUMBER("node/descriptors", 1) != 0;
 	m->has_tunnels = true;
 	m->tunnels = TEST_NUMBER("node/tunnels", 1) != 0;
-	m->has_families = true;
+	m->has_families = m->has_queue = true;
+	m->queue = TEST_NUMBER("node/queue", 1) != 0;
 	m->families = TEST_NUMBER("node/families", 1) != 0;
 	m->node = node;
 	m->cpus = cpus > 0 ? (uint32_t)cpus : 1;

@@ -36,6 +36,7 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/copy_state.h"
 #include "daemon/copies/guest_pool.h"
+#include "daemon/copies/need.h"
 #include "daemon/copies/own_nfs.h"
 #include "daemon/journal.pb-c.h"
 #include "job/container/home_mounts.h"
@@ -208,8 +209,12 @@ void copy_drop(struct copy *c)
 void copy_write_record(const struct copy *c)
 {
 	Mosix__GuestRecord m = MOSIX__GUEST_RECORD__INIT;
+	const Mosix__Need need = need_to_wire(&c->need);
+	uint8_t packed[NEED_PACKED_MAX];
 	int r;
 
+	m.has_need = true;
+	m.need = (ProtobufCBinaryData){mosix__need__pack(&need, packed), packed};
 	m.has_job = m.has_gen = m.has_pid = m.has_pid_start = m.has_uid = m.has_started = true;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;
@@ -264,6 +269,7 @@ void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size)
 static void take_description(struct copy *c, const Mosix__JobSpec *spec)
 {
 	c->uid = spec->uid;
+	c->need = need_of_spec(spec);
 	c->detached = spec->detach;
 	c->start_time = (uint64_t)time(NULL);
 	snprintf(c->name, sizeof(c->name), "%s", spec->name ? spec->name : "");

@@ -16,6 +16,7 @@
 #include "common/net/preamble.h"
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
+#include "policy/queue/wish.h"
 #include "proto/mosix.pb-c.h"
 
 #define JOB_CLASS_MAX 7u
@@ -81,6 +82,7 @@ struct copy {
 	bool log_is_behind; /* it had not reached that mark when they were let through */
 	bool detached;      /* no deputy waits for it */
 	uint32_t uid;
+	struct need need;    /* as declared; known from the start, and after a restart */
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	char name[64];
 	char command[256];

@@ -14,12 +14,14 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/need.h"
 #include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/sample/tcp_bytes.h"
@@ -27,6 +29,8 @@
 static void recover_record(void *arg, void *message)
 {
 	const Mosix__GuestRecord *m = message;
+	_cleanup_(msg_freep) Mosix__Need *need =
+		msg_unpack(&mosix__need__descriptor, m->need.data, m->need.len);
 	struct mosixd *d = arg;
 	struct copy *c;
 
@@ -38,6 +42,7 @@ static void recover_record(void *arg, void *message)
 	c->inherited = true;
 	c->process.pid = m->pid;
 	c->uid = m->uid;
+	c->need = need_from_wire(need);
 	c->start_time = m->started;
 	c->detached = m->detached;
 	c->move_peer = m->other;

@@ -15,6 +15,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/need.h"
 #include "daemon/sample/sample.h"
 
 /* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
@@ -74,6 +75,8 @@ int copies_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 	/* An earlier daemon may have frozen it. */
 	frozen = c->settings.frozen || (!c->settings.received && c->inherited);
 	take_settings(&c->settings, m);
+	if (m->need)
+		c->need = need_from_wire(m->need);
 	copy_home_is_back(c);
 	if (c->settings.frozen || frozen)
 		copy_apply_freezer(c);

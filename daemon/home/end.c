@@ -130,6 +130,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	log_end(j);
 	job_send_ended(j);
 	job_waiters_notify(j);
+	PUBLISH(j->d, job_ended, j);
 	/* Without a live deputy, no acknowledgement will come. */
 	if (j->deputy.pidfd < 0)
 		job_archive_end(j);

@@ -102,6 +102,15 @@ bool ended_jobs_has(const struct mosixd *d, uint64_t job)
 	return ended_job_find(d, job);
 }
 
+int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
+{
+	const struct ended_job *x = ended_job_find(d, job);
+
+	if (!x || (uid && uid != x->record->uid))
+		return -ESRCH;
+	return !x->record->lost && !x->record->status;
+}
+
 static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 {
 	mosix__job_record__init(m);
@@ -269,10 +278,14 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 {
 	const struct ended_job *x = ended_job_find(d, job);
 	const struct job *j = jobs_find(d, job);
-	uint32_t owner = x ? x->record->uid : j ? j->spec->uid : who->uid;
+	int64_t owner = -1;
 	Mosix__JobRecord m;
 
-	if ((!x && !j) || (who->uid && who->uid != owner)) {
+	if (x || j)
+		owner = x ? x->record->uid : j->spec->uid;
+	else
+		PUBLISH(d, find_waiting, d, job, &owner);
+	if (owner < 0 || (who->uid && who->uid != owner)) {
 		request_fail(d, who, ESRCH,
 			     "There is no job %s. Exit statuses are kept only for detached jobs, "
 			     "for a week",
@@ -281,7 +294,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	}
 	if (x) {
 		reply_ended(d, who, x->record);
-	} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
+	} else if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->returns) {
 		/* Its deputy is still busy with the output. */
 		fill_end_record(&m, j);
 		reply_ended(d, who, &m);

@@ -20,6 +20,8 @@ struct requester;
 /* Adds a copy of @record to the list in memory. */
 void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record);
 bool ended_jobs_has(const struct mosixd *d, uint64_t job);
+/* Returns 1 if @job has ended with status 0, 0 if otherwise, or -ESRCH if @uid knows of no end. */
+int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
 /* Records how a detached job ended. Returns true if job_stored() will report the write. */
 bool ended_jobs_add(const struct job *j);
 void ended_jobs_free(struct mosixd *d);

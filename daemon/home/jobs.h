@@ -108,6 +108,8 @@ struct job {
 	uint32_t status;             /* in JOB_ENDED: the status as from wait(2) */
 	uint64_t max_rss;            /* in JOB_ENDED: bytes */
 	bool lost;                   /* it ended without an exit status, as when its node died */
+	bool timed_out;              /* its time limit has passed */
+	bool returns;                /* in JOB_ENDED: it goes back into the queue */
 	bool end_saved;              /* the journal has recorded the end */
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */
 	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */

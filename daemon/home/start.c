@@ -156,6 +156,7 @@ void job_start_failed(struct job *j, uint32_t status, const char *text)
 	j->status = status << 8;
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
 	job_waiters_notify(j);
+	PUBLISH(j->d, job_ended, j);
 	job_forget(j);
 }
 
