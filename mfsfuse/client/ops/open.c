@@ -273,7 +273,9 @@ static bool fill_file_info(struct call *c, struct result *r, bool keep)
 	fi->fh = file_handle(c->file);
 	fi->direct_io = fi->parallel_direct_writes = bypasses_page_cache(c->file);
 	fi->keep_cache = keep && !fi->direct_io;
-	r->err = maps_open(c->file, fi, r->h && r->h->a);
+	/* The server has not checked a file that was refused, but its other opens may be gone now.
+	 */
+	r->err = maps_open(c->file, fi, (r->h && r->h->a) || c->h.c == MFS_MAP_REFUSED);
 	return r->err == 0;
 }
 

@@ -4,6 +4,7 @@ import fcntl
 import mmap
 import os
 import sys
+import threading
 import time
 
 path, go = sys.argv[1:]
@@ -66,7 +67,11 @@ assert os.read(r, 100) == b"before\nafter\n"
 assert sorted(os.listdir(d)) == ["contended", "f", "lock"]
 check_locks()
 check_contended()
-os.close(contended)
-contended = os.open("contended", os.O_RDWR)
-check_contended()
+# The last file that refuses mappings may be closed while the next one is being opened.
+for turn in range(200):
+    closer = threading.Timer(turn % 20 / 1e5, os.close, [contended])
+    closer.start()
+    contended = os.open("contended", os.O_RDWR)
+    closer.join()
+    check_contended()
 assert os.stat(os.path.basename(path)).st_size == 13
