@@ -163,6 +163,14 @@ static int parse_short_options(struct ctl *ctl, const struct subcommand *sub, co
 	return 0;
 }
 
+/* A signal and a negative priority begin with a dash too. */
+static bool is_short_option(const struct subcommand *sub, const char *arg)
+{
+	if (arg[0] != '-' || !arg[1] || sub->run == ctl_kill)
+		return false;
+	return sub->run != ctl_priority || !isdigit((unsigned char)arg[1]);
+}
+
 int ctl_parse_options(struct ctl *ctl, const struct subcommand *sub, int argc, char **argv)
 {
 	struct args a = {.next = argv, .count = argc};
@@ -177,7 +185,7 @@ int ctl_parse_options(struct ctl *ctl, const struct subcommand *sub, int argc, c
 			only_args = true;
 		else if (!only_args && !strncmp(arg, "--", 2))
 			r = parse_long_option(ctl, sub, arg, &a);
-		else if (!only_args && arg[0] == '-' && arg[1] && sub->run != ctl_kill)
+		else if (!only_args && is_short_option(sub, arg))
 			r = parse_short_options(ctl, sub, arg, &a);
 		else
 			ctl->argv[ctl->argc++] = arg;

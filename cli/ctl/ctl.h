@@ -181,6 +181,8 @@ int ctl_lock(struct ctl *ctl);
 int ctl_unlock(struct ctl *ctl);
 int ctl_freeze(struct ctl *ctl);
 int ctl_continue(struct ctl *ctl);
+int ctl_park(struct ctl *ctl);
+int ctl_priority(struct ctl *ctl);
 int ctl_drain(struct ctl *ctl);
 int ctl_undrain(struct ctl *ctl);
 int ctl_block(struct ctl *ctl);

@@ -81,8 +81,16 @@ const struct subcommand ctl_subcommands[] = {
 	 "Pauses all processes of the jobs until 'continue'. Frozen jobs keep their memory\n"
 	 "and use no CPU.",
 	 NULL},
-	{"continue", ctl_continue, "j", "PID|JOB...", "resume frozen jobs", "Resumes frozen jobs.",
-	 NULL},
+	{"park", ctl_park, "j", "PID|JOB...", "save jobs to disk and free their memory",
+	 "Saves the jobs to disk and frees their memory. They stay parked until 'continue',\n"
+	 "or until 'migrate' resumes them on a node.",
+	 "mosixctl park 1.17"},
+	{"continue", ctl_continue, "j", "PID|JOB...", "resume frozen or parked jobs",
+	 "Resumes frozen jobs. A parked or waiting job goes on when a node has room.", NULL},
+	{"priority", ctl_priority, "j", "N PID|JOB...", "change the priority of queued jobs",
+	 "Sets the priority of jobs that were started with --queue, from -100 to 100. Your\n"
+	 "job with the highest one goes first, and may park one with a lower priority.",
+	 "mosixctl priority 10 1.17\nmosixctl priority -5 1.18 1.19"},
 	{"bring", ctl_bring, "jqaW", "[NODE]", "bring your jobs home",
 	 "Moves the jobs that you started on the node back to it.", NULL},
 

@@ -12,10 +12,12 @@
 
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
+#include "cli/queue_options.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include "common/number.h"
+#include "policy/queue/wish.h"
 
 /* ------------------------------------------------------------------ interruption */
 
@@ -305,11 +307,9 @@ struct job_result {
 	json_t *rows;
 };
 
-static void control_job(struct ctl *ctl, Mosix__RequestOp op, const char *text,
-			struct job_result *res)
+static void control_job(struct ctl *ctl, Mosix__Request q, const char *text, struct job_result *res)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = client_request(op);
 	struct err e = {0};
 	json_t *row;
 	int r;
@@ -327,8 +327,8 @@ static void control_job(struct ctl *ctl, Mosix__RequestOp op, const char *text,
 	json_array_append_new(res->rows, row);
 }
 
-/* Applies @op to each job in turn. A failure for one job does not stop the others. */
-static int control_jobs(struct ctl *ctl, Mosix__RequestOp op, const char *name)
+/* Applies @request to each job in turn. A failure for one job does not stop the others. */
+static int control_jobs(struct ctl *ctl, Mosix__Request request, const char *name)
 {
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	struct job_result res = {.status = CTL_OK};
@@ -347,7 +347,7 @@ static int control_jobs(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 		return r;
 	res.rows = ctl->json ? json_array() : NULL;
 	for (int i = 0; i < ctl->argc; i++)
-		control_job(ctl, op, ctl->argv[i], &res);
+		control_job(ctl, request, ctl->argv[i], &res);
 	if (!ctl->json)
 		return res.status;
 	o = json_object();
@@ -358,20 +358,38 @@ static int control_jobs(struct ctl *ctl, Mosix__RequestOp op, const char *name)
 
 int ctl_lock(struct ctl *ctl)
 {
-	return control_jobs(ctl, MOSIX__REQUEST_OP__OP_LOCK, "lock");
+	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_LOCK), "lock");
 }
 
 int ctl_unlock(struct ctl *ctl)
 {
-	return control_jobs(ctl, MOSIX__REQUEST_OP__OP_UNLOCK, "unlock");
+	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_UNLOCK), "unlock");
 }
 
 int ctl_freeze(struct ctl *ctl)
 {
-	return control_jobs(ctl, MOSIX__REQUEST_OP__OP_FREEZE, "freeze");
+	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_FREEZE), "freeze");
 }
 
 int ctl_continue(struct ctl *ctl)
 {
-	return control_jobs(ctl, MOSIX__REQUEST_OP__OP_CONTINUE, "continue");
+	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_CONTINUE), "continue");
+}
+
+int ctl_park(struct ctl *ctl)
+{
+	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_PARK), "park");
+}
+
+int ctl_priority(struct ctl *ctl)
+{
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PRIORITY);
+
+	if (!ctl->argc || !queue_priority_parse(ctl->argv[0], &q.priority))
+		return ctl_usage("priority needs a number from %d to %d, followed by jobs",
+				 -PRIORITY_MAX, PRIORITY_MAX);
+	q.has_priority = true;
+	ctl->argv++;
+	ctl->argc--;
+	return control_jobs(ctl, q, "priority");
 }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/queue_options.h"
 #include "common/array.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
@@ -39,8 +40,11 @@ enum {
 	OPT_NO_TETHER,
 	OPT_WAIT_ALL,
 	OPT_SPREAD,
-	OPT_SEND
+	OPT_SEND,
+	OPT_RETRY
 };
+
+static struct queue_options queue;
 
 static const struct argp_option options[] = {
 	{"spread", OPT_SPREAD, NULL, 0, "let the job's processes use all nodes, each on its own",
@@ -55,8 +59,6 @@ static const struct argp_option options[] = {
 	{"or-home", 'F', NULL, 0, "with --on: run at home if none of those nodes is available", 0},
 	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
-	{"memory", 'm', "SIZE", 0, "memory that the job will need (in MiB, or with K, M, G or T)",
-	 0},
 	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
 	{"io-bound", 'i', NULL, 0, "the job mostly uses files: keep it near them", 0},
 	{"class", 'G', "N", 0, "class of the job, 0 to 7; a node may refuse some classes", 0},
@@ -74,43 +76,36 @@ static const struct argp_option options[] = {
 	 "wait for the processes that the program leaves running", 0},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
 	 0},
-	{NULL, 0, NULL, 0, "Servers:", 2},
+	{"retry", OPT_RETRY, "N", 0,
+	 "with --detach: start the job again up to N times if it fails or is lost",
+	 QUEUE_OPTIONS_GROUP},
+	{NULL, 0, NULL, 0, "Servers:", 3},
 	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
-	 2},
+	 3},
 	{"no-net", OPT_NO_NET, NULL, 0, "share the node's network, even if --net is the default",
-	 2},
+	 3},
 	{"publish", 'p', "PORTS", 0,
 	 "lead a port of this node to the job, like 8080:80 or 127.0.0.1:53:53/udp; implies --net",
-	 2},
+	 3},
 	{"home-port", OPT_HOME_PORT, "PORTS", 0,
 	 "let the job reach these TCP ports of this node's 127.0.0.1, like 5432,6379; implies "
 	 "--net",
-	 2},
+	 3},
 	{"replicas", OPT_REPLICAS, "N", 0,
-	 "keep N copies running, and spread the connections to their ports over them", 2},
-	{NULL, 0, NULL, 0, "Checkpoints:", 1},
+	 "keep N copies running, and spread the connections to their ports over them", 3},
+	{NULL, 0, NULL, 0, "Checkpoints:", 2},
 	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
-	 1},
-	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 1},
-	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 1},
+	 2},
+	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 2},
+	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 2},
 	{"recover", OPT_RECOVER, NULL, 0,
-	 "with --detach: resume from the last checkpoint when the job's node dies", 1},
+	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,
-	 "resume from the checkpoint FILE instead of starting a program", 1},
+	 "resume from the checkpoint FILE instead of starting a program", 2},
 	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
-	 "with --restore: go on in the file that the job had as its standard output", 1},
+	 "with --restore: go on in the file that the job had as its standard output", 2},
 	{0},
 };
-
-/* Parses a size in bytes. A number without a suffix means MiB, as in the classic mosrun. */
-static uint64_t parse_size(struct argp_state *state, const char *text)
-{
-	double mib = 0;
-
-	if (!quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib))
-		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 2G", text);
-	return (uint64_t)(mib * (1 << 20));
-}
 
 static uint32_t parse_class(struct argp_state *state, const char *text)
 {
@@ -132,12 +127,13 @@ static uint32_t parse_seconds(struct argp_state *state, const char *text)
 }
 
 static uint32_t parse_count(struct argp_state *state, const char *option, const char *text,
-			    uint32_t max)
+			    uint32_t min, uint32_t max)
 {
-	const int64_t n = number_parse_lax(text, 1, max);
+	const int64_t n = number_parse_lax(text, min, max);
 
 	if (n < 0)
-		argp_error(state, "%s needs a number from 1 to %u, not '%s'", option, max, text);
+		argp_error(state, "%s needs a number from %u to %u, not '%s'", option, min, max,
+			   text);
 	return (uint32_t)n;
 }
 
@@ -148,7 +144,7 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	if (key == OPT_EVERY)
 		o->checkpoint_every = parse_seconds(state, arg);
 	else if (key == OPT_KEEP)
-		o->keep = parse_count(state, "--keep", arg, CHECKPOINT_KEEP_MAX);
+		o->keep = parse_count(state, "--keep", arg, 1, CHECKPOINT_KEEP_MAX);
 	else if (key == OPT_FILE)
 		o->checkpoint_file = arg;
 	else if (key == OPT_RESTORE)
@@ -175,7 +171,7 @@ static void parse_home_ports(struct argp_state *state, Mosix__JobNetwork *to, co
 			argp_error(state, "--home-port takes %d ports at most", HOME_PORTS_MAX);
 		else
 			ports[to->n_home_ports++] =
-				parse_count(state, "--home-port", word, UINT16_MAX);
+				parse_count(state, "--home-port", word, 1, UINT16_MAX);
 	}
 }
 
@@ -188,7 +184,7 @@ static error_t parse_network_option(int key, const char *arg, struct argp_state 
 	if (key == OPT_NO_NET)
 		o->shared_network = true;
 	else if (key == OPT_REPLICAS)
-		o->replicas = parse_count(state, "--replicas", arg, RUN_REPLICAS_MAX);
+		o->replicas = parse_count(state, "--replicas", arg, 1, RUN_REPLICAS_MAX);
 	else if (key == OPT_NET || key == 'p' || key == OPT_HOME_PORT)
 		o->network = &network;
 	else
@@ -264,6 +260,12 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "start it as a service, as with systemd-run"},
 		{o->replicas && (o->restore || o->checkpoint_every),
 		 "--replicas starts copies anew and takes no checkpoint options"},
+		{o->replicas && o->queue, "--replicas and --queue exclude each other"},
+		{queue.message.retries && !o->queue, "--retry needs --queue"},
+		{queue.message.retries && !o->detach,
+		 "--retry needs --detach: input from a terminal or pipe cannot be read again"},
+		{queue.message.retries && (o->recover || o->restore),
+		 "--retry excludes --recover and --restore, because it starts the program anew"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
@@ -327,8 +329,10 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case 'r':
 		o->on = arg;
 		return 0;
-	case 'm':
-		o->memory = parse_size(state, arg);
+	case OPT_RETRY:
+		queue.message.has_retries = true;
+		queue.message.retries =
+			parse_count(state, "--retry", arg, 0, QUEUE_OPTIONS_RETRY_MAX);
 		return 0;
 	case 'G':
 		o->job_class = parse_class(state, arg);
@@ -342,12 +346,19 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case OPT_SEND:
 		parse_programs(state, o, arg);
 		return 0;
+	case ARGP_KEY_INIT:
+		state->child_inputs[0] = &queue;
+		return 0;
 	case ARGP_KEY_ARG:
 		o->argv = state->argv + state->next - 1;
 		o->argc = state->argc - state->next + 1;
 		state->next = state->argc;
 		return 0;
 	case ARGP_KEY_END:
+		o->queue = queue.queue ? &queue.message : NULL;
+		o->memory = queue.memory;
+		o->time_limit = queue.time_limit;
+		o->on_end = queue.on_end;
 		check_options(state, o);
 		return 0;
 	default:
@@ -360,6 +371,7 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 	static const struct argp argp = {
 		.options = options,
 		.parser = parse_option,
+		.children = queue_options_children,
 		.args_doc = "PROGRAM [ARG...]\n--restore FILE",
 		.doc = "Run PROGRAM as a job that may move among the nodes of the cluster, as if "
 		       "it ran here.\vSee mosix-run(1).",
