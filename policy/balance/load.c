@@ -6,6 +6,7 @@
 #include "policy/balance/load.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 /* Returns (a·old + b·sample)/(a + b), rounded towards @sample so that it converges. */
 static uint32_t smooth(uint32_t old, uint32_t sample, uint32_t a, uint32_t b)
@@ -54,6 +55,13 @@ bool load_is_owner_busy(bool was, const struct node_facts *n, uint64_t guests)
 bool load_is_memory_low(bool was, const struct node_facts *n, uint32_t stalled)
 {
 	return n->mem_free < n->mem_total / 4 && stalled >= (was ? 25 : 100);
+}
+
+uint32_t load_reserve_mib(uint32_t total_mib, uint32_t setting_mib)
+{
+	const uint32_t reserve = setting_mib ? setting_mib : MAX(total_mib / 20, 64);
+
+	return MIN(reserve, total_mib / 4);
 }
 
 uint32_t node_capacity(const struct node_facts *n)

@@ -45,6 +45,8 @@ bool load_is_owner_busy(bool was, const struct node_facts *n, uint64_t guests);
  * stalls come from some lower limit and do not count. @was is the previous result.
  */
 bool load_is_memory_low(bool was, const struct node_facts *n, uint32_t stalled);
+/* Returns the memory that a node keeps free. @setting_mib is memory_reserve; 0: the default. */
+uint32_t load_reserve_mib(uint32_t total_mib, uint32_t setting_mib);
 
 /* Returns CPUs times speed, in 1/1000 standard CPUs; at least 1. */
 uint32_t node_capacity(const struct node_facts *n);
