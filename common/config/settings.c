@@ -496,7 +496,6 @@ void conf_init(struct conf *c)
 		.home_threshold = 50,
 		.residency = CONF_DEFAULT,
 		.hysteresis = CONF_DEFAULT,
-		.memory_reserve = CONF_DEFAULT,
 		.mesh = 16,
 		.grace = 120,
 		.live_moves = true,

@@ -81,6 +81,7 @@ struct mosixd {
 	struct sample *sample;
 	struct balancer *balancer;
 	struct evacuations *evacuations;
+	struct park_request *park_requests;
 	struct mfs *mfs;
 	struct pending_barrier *barriers;
 	struct Mosix__TreeSurvey *tree_survey; /* mfs/sealed_trees.h; NULL: none yet */

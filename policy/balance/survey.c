@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "policy/balance/balance_priv.h"
+#include "policy/balance/load.h"
 
 /* Slots of the survey that are reserved for one job's home, file nodes and allowed nodes. */
 #define TARGETS_FOR_JOB 16
@@ -16,14 +17,7 @@
 
 uint32_t node_reserve(const struct balance *b, const struct node_facts *n)
 {
-	uint32_t reserve = b->config.memory_reserve;
-
-	if (!reserve) {
-		reserve = n->mem_total / 20;
-		if (reserve < 64)
-			reserve = 64;
-	}
-	return reserve < n->mem_total / 4 ? reserve : n->mem_total / 4;
+	return load_reserve_mib(n->mem_total, b->config.memory_reserve);
 }
 
 /* The margin of 10 % covers the measuring error between equal CPUs. */
