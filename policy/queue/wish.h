@@ -47,6 +47,9 @@ struct room_report {
 	uint32_t memory_mib, free_memory_mib; /* that jobs may have */
 	uint64_t next_job;                    /* of any home, which it will serve next; 0: none */
 	uint32_t next_uid;
+	uint32_t fixed_cpus,
+		fixed_mib; /* held outside of the queue, so waiting may not free them */
+	bool can_park;     /* parking would make room for @next_job */
 };
 
 #endif
