@@ -23,7 +23,7 @@ static char *decision_reason(const Mosix__Decision *d)
 static bool is_staying(const Mosix__Decision *d)
 {
 	return !d->to || d->to == d->from || d->reason == BALANCE_NOTHING ||
-	       d->reason >= BALANCE_STAYS_LOCKED;
+	       (d->reason >= BALANCE_STAYS_LOCKED && d->reason != BALANCE_ROOM);
 }
 
 /* ------------------------------------------------------------------ JSON output */

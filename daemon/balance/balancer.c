@@ -185,6 +185,24 @@ static void balancer_decide(struct mosixd *d)
 		send_move_request(d, c, &dec);
 }
 
+int balancer_make_room(struct copy *c, uint32_t to)
+{
+	struct mosixd *d = c->d;
+	struct balance_decision dec;
+	struct job_facts facts;
+	struct balance_view v;
+
+	if (d->stopping || !expire_move_request(d))
+		return -EBUSY;
+	if (balancer_view(d, &v) < 0)
+		return -ENOMEM;
+	balancer_job_facts(c, &facts);
+	if (!balance_make_room(d->balancer->policy, &v, &facts, to, &dec))
+		return -EPERM;
+	send_move_request(d, c, &dec);
+	return 0;
+}
+
 int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
@@ -322,6 +340,7 @@ int balancer_new(struct mosixd *d, struct err *e)
 	if (!b)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
 	arc4random_buf(&seed, sizeof(seed));
+	load_sample(&b->owner, 0); /* the work of booting must not count fully */
 	fill_policy_config(d, &c);
 	b->policy = balance_new(&c, seed, NULL);
 	if (!b->policy)

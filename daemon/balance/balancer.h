@@ -9,9 +9,13 @@
 #define MOSIX_DAEMON_BALANCE_BALANCER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/err.h"
 
+struct balance_view;
+struct copy;
+struct job_facts;
 struct mosixd;
 struct node;
 struct node_facts;
@@ -23,6 +27,21 @@ void balancer_reload(struct mosixd *d);
 
 /* Gets the facts by which balancing judges @n. Returns false if it is unreachable or unknown. */
 bool balancer_node_facts(const struct node *n, struct node_facts *ret);
+void balancer_job_facts(const struct copy *c, struct job_facts *ret);
+/*
+ * Builds the current view, which is valid until the next call of the balancer. It visits every copy
+ * and every node. Returns 0 or -ENOMEM.
+ */
+int balancer_view(struct mosixd *d, struct balance_view *ret);
+/* Returns the runnable tasks outside the jobs and mosixd's processes, in 1/1000 and smoothed. */
+uint32_t balancer_owner_tasks(struct mosixd *d);
+
+/*
+ * Asks the home of @c to move it to node @to, because a waiting job needs its room. Returns 0,
+ * -EBUSY while another automatic move leaves this node, -EPERM if the copy may not go there now, or
+ * -ENOMEM. The move may still fail.
+ */
+int balancer_make_room(struct copy *c, uint32_t to);
 
 extern const struct subscriptions balance_subscriptions;
 

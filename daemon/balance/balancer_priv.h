@@ -10,6 +10,7 @@
 #include "daemon/balance/balancer.h"
 #include "daemon/copies/copies.h"
 #include "policy/balance/balance.h"
+#include "policy/balance/load.h"
 #include "proto/mosix.pb-c.h"
 
 struct job;
@@ -29,6 +30,7 @@ struct balancer {
 	struct node_facts *nodes;
 	struct job_facts *jobs;
 	size_t node_max, job_max;
+	struct load_views owner; /* see balancer_owner_tasks() */
 	int64_t splits_until_ms; /* see SPLIT_LOAD_MS */
 };
 
@@ -76,11 +78,9 @@ void balancer_describe_load(struct mosixd *d, uint32_t to, struct node_facts *fa
 bool balancer_is_waiting(struct copy *c, char why[ERR_MAX]);
 
 /* view.c */
-/* Builds the current view, which is valid until the next call. Returns 0 or -ENOMEM. */
-int balancer_view(struct mosixd *d, struct balance_view *ret);
-/* Does the same for this node and its copies only. */
+void balancer_on_sampled(struct mosixd *d);
+/* Like balancer_view(), for this node and its copies only. */
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
-void balancer_job_facts(const struct copy *c, struct job_facts *ret);
 /* Returns true if this node is waiting for the reply to a MoveRequest about @c. */
 bool balancer_has_requested_move(const struct copy *c);
 

@@ -165,6 +165,17 @@ bool balancer_node_facts(const struct node *n, struct node_facts *ret)
 	return node_is_reachable(n) && (n->self || best_facts(n, ret));
 }
 
+uint32_t balancer_owner_tasks(struct mosixd *d)
+{
+	return d->balancer->owner.leaving;
+}
+
+void balancer_on_sampled(struct mosixd *d)
+{
+	load_sample(&d->balancer->owner, sample_details(d)->owner_tasks);
+	admin_publish_flags(d);
+}
+
 static int fill_nodes(struct mosixd *d, struct balance_view *v)
 {
 	struct balancer *b = d->balancer;

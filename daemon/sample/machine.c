@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -257,12 +258,19 @@ static uint32_t read_pressure(struct sample_node *n, unsigned int which, int64_t
 	return n->sampled_ns ? time_share(before, usec, ns) : 0;
 }
 
+/* Divides the @tasks outside jobs, which have @used so much CPU, by the owner's part of that. */
+static uint32_t owner_share(uint32_t tasks, uint32_t used, uint32_t by_owner)
+{
+	return by_owner < IDLE ? 0 : (uint32_t)((uint64_t)MAX(tasks, used) * by_owner / used);
+}
+
 static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		       struct sample_reading *ret)
 {
 	uint64_t used = cpu_usec(cgroup_limits_top(&n->limits)),
-		 by_jobs = cpu_usec(n->config.jobs_cgroup), wait = 0;
-	uint32_t of_jobs = 0, waiting = 0;
+		 by_jobs = cpu_usec(n->config.jobs_cgroup), own = cpu_usec(n->config.own_cgroup),
+		 wait = 0;
+	uint32_t of_jobs = 0, of_mosix = 0, waiting = 0, in_jobs;
 	int64_t ns = now_ns - n->sampled_ns;
 
 	(void)(n->config.jobs_cgroup &&
@@ -270,12 +278,16 @@ static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sampl
 	if (n->sampled_ns) {
 		ret->details.busy = time_share(n->used_usec, used, ns);
 		of_jobs = time_share(n->jobs_usec, by_jobs, ns);
+		of_mosix = time_share(n->own_usec, own, ns);
 		waiting = time_share(n->jobs_stalled_usec, wait, ns);
 	}
 	n->used_usec = used;
 	n->jobs_usec = by_jobs;
+	n->own_usec = own;
 	n->jobs_stalled_usec = wait;
 	of_jobs = of_jobs < ret->details.busy ? of_jobs : ret->details.busy;
+	of_mosix = MIN(MAX(of_mosix, of_jobs), ret->details.busy);
+	in_jobs = demand_of_jobs(jobs, of_jobs, waiting);
 	if (n->config.whole_machine) {
 		uint32_t all = runnable_whole(n, ret->details.busy, n->sampled_ns ? ns : 0);
 
@@ -285,9 +297,12 @@ static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sampl
 		 */
 		ret->details.runnable = all > jobs->demand ? all : jobs->demand;
 	} else {
-		ret->details.runnable = demand_of_jobs(jobs, of_jobs, waiting) +
-					demand_of_others(n, now_ns, ret->details.busy - of_jobs);
+		ret->details.runnable =
+			in_jobs + demand_of_others(n, now_ns, ret->details.busy - of_jobs);
 	}
+	ret->details.owner_tasks =
+		owner_share(ret->details.runnable - MIN(in_jobs, ret->details.runnable),
+			    ret->details.busy - of_jobs, ret->details.busy - of_mosix);
 }
 
 void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,

@@ -20,6 +20,7 @@ struct sample_node_config {
 	bool whole_machine;      /* not in a container */
 	uint32_t cpus;           /* CPUs in the affinity mask, in 1/1000 */
 	const char *jobs_cgroup; /* cgroup of all jobs; not owned */
+	const char *own_cgroup;  /* its parent, which also holds mosixd and the guests; not owned */
 	/* Returns true if @pid belongs to a job; the demand of jobs is counted separately. */
 	bool (*is_job_process)(void *arg, pid_t pid);
 	void *arg;
@@ -40,7 +41,7 @@ struct sample_node {
 	uint32_t quota;                 /* CPU limit as last read; 0 = none */
 	uint64_t swap_total, swap_free; /* bytes */
 	/* Counters at the time of the last sample. */
-	uint64_t used_usec, jobs_usec, wait_ns;
+	uint64_t used_usec, jobs_usec, own_usec, wait_ns;
 	uint64_t stalled_usec[PRESSURES], jobs_stalled_usec;
 };
 

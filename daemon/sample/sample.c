@@ -116,6 +116,7 @@ static int open_node(struct mosixd *d)
 		.whole_machine = sample_node_is_whole(),
 		.cpus = sample_node_affinity(),
 		.jobs_cgroup = s->jobs_cgroup,
+		.own_cgroup = d->cgroup,
 		.is_job_process = is_of_job,
 		.arg = d,
 	};

@@ -30,8 +30,9 @@ struct sample_pressure {
 /* The sampled values that struct node_facts lacks. */
 struct sample_details {
 	struct sample_pressure pressure;
-	uint32_t busy;                  /* CPUs that were used, in 1/1000 */
-	uint32_t runnable;              /* in the last second, unsmoothed, in 1/1000 */
+	uint32_t busy;        /* CPUs that were used, in 1/1000 */
+	uint32_t runnable;    /* in the last second, unsmoothed, in 1/1000 */
+	uint32_t owner_tasks; /* the part of @runnable outside the cgroup of mosixd and its jobs */
 	uint32_t swap_total, swap_free; /* MiB */
 	bool limited;                   /* a container or a limit restricts the node */
 };

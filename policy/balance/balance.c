@@ -3,6 +3,7 @@
  * The balancer of one node: its set-up, and the order in which it tries the reasons for a move
  * (drain, memory, owner, load). See balance.h.
  */
+#include <math.h>
 #include <stdlib.h>
 
 #include "policy/balance/balance_priv.h"
@@ -100,6 +101,28 @@ bool balance_decide(struct balance *b, const struct balance_view *v, struct bala
 		if (v->jobs[i].job == ret->job)
 			b->pending =
 				*history_debit(b, v->now_ms, &v->jobs[i], ret->to, ret->move_ms);
+	return true;
+}
+
+bool balance_make_room(struct balance *b, const struct balance_view *v, const struct job_facts *j,
+		       uint32_t to, struct balance_decision *ret)
+{
+	struct job_facts bound = *j;
+	struct pick p;
+
+	if ((j->flags & HELD_UNLESS_FORCED) || v->off || (v->self->flags & NODE_NO_MOVES) ||
+	    !job_allows_node(j, to))
+		return false;
+	bound.allowed = &to;
+	bound.allowed_count = 1;
+	history_expire(b, v->now_ms);
+	survey_make(b, v, SURVEY_LEAVING);
+	p = pick_target(b, &b->random, &bound, PICK_MEMORY, (double)INFINITY);
+	if (!p.target)
+		return false;
+	*ret = (struct balance_decision){.reason = BALANCE_ROOM};
+	decision_fill(b, j, &p, ret);
+	b->pending = *history_debit(b, v->now_ms, j, to, ret->move_ms);
 	return true;
 }
 

@@ -111,6 +111,8 @@ enum balance_reason {
 	BALANCE_STAYS_OFF,
 	BALANCE_STAYS_LISTENS,
 	BALANCE_STAYS_PULLED,
+	/* The numbers travel between nodes, so new reasons come last. */
+	BALANCE_ROOM, /* a waiting job needs the room of this one */
 	BALANCE_REASONS,
 };
 
@@ -147,6 +149,13 @@ struct balance_decision {
  * A job may always go home, even if its home takes no guests.
  */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
+
+/*
+ * Decides that @j moves to node @to for a waiting job, and debits that node. Returns false if
+ * something holds the job, or the node cannot take it.
+ */
+bool balance_make_room(struct balance *b, const struct balance_view *v, const struct job_facts *j,
+		       uint32_t to, struct balance_decision *ret);
 
 /* Reports, for users, what balance_decide() would decide about @j. Has no effect on decisions. */
 void balance_explain(struct balance *b, const struct balance_view *v, const struct job_facts *j,

@@ -25,6 +25,10 @@ enum {
 	REFUSED_MAX_MS = 120000,
 };
 
+/* The flags that keep a job from every move, and from those that nobody has ordered. */
+#define HELD_ALWAYS (JOB_MOVING | JOB_UNMOVABLE | JOB_LOCKED)
+#define HELD_UNLESS_FORCED (HELD_ALWAYS | JOB_STAYS | JOB_FROZEN | JOB_LISTENS | JOB_PULLED)
+
 /* Load that was promised to a node and does not show in its numbers yet. */
 struct debit {
 	uint64_t job;
@@ -140,6 +144,7 @@ void survey_note_sample(struct balance *b, const struct balance_view *v);
 void survey_make(struct balance *b, const struct balance_view *v, enum survey_as as);
 /* Returns true if a task that runs alone is clearly faster on @a than on @b. */
 bool node_is_faster(const struct node_facts *a, const struct node_facts *b);
+bool job_allows_node(const struct job_facts *j, uint32_t node);
 uint32_t node_reserve(const struct balance *b, const struct node_facts *n);
 
 enum pick_for {

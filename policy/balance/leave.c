@@ -43,12 +43,10 @@ static struct pick pick_home(struct balance *b, const struct job_facts *j)
 static bool pick_first_to_leave(struct balance *b, const struct balance_view *v, bool guests_only,
 				bool forced, struct balance_decision *ret)
 {
-	uint32_t held = JOB_MOVING | JOB_UNMOVABLE | JOB_LOCKED;
+	const uint32_t held = forced ? HELD_ALWAYS : HELD_UNLESS_FORCED;
 	uint32_t soonest = UINT32_MAX;
 	bool found = false;
 
-	/* Moving a frozen job frees no CPU. */
-	held |= forced ? 0 : JOB_STAYS | JOB_FROZEN | JOB_LISTENS | JOB_PULLED;
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 		struct pick p;

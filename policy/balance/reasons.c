@@ -29,6 +29,7 @@ static const struct {
 	[BALANCE_STAYS_PULLED] =
 		{"pulled",
 		 "The job stays at home for a while, because it has needed something there"},
+	[BALANCE_ROOM] = {"room", "A waiting job needs the job's room"},
 };
 
 const char *balance_reason_name(enum balance_reason r)

@@ -212,7 +212,7 @@ static int compare_nodes(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static bool is_node_allowed(const struct job_facts *j, uint32_t node)
+bool job_allows_node(const struct job_facts *j, uint32_t node)
 {
 	return !j->allowed ||
 	       bsearch(&node, j->allowed, j->allowed_count, sizeof(node), compare_nodes) != NULL;
@@ -232,7 +232,7 @@ static void add_targets_for_job(struct balance *b, const struct job_facts *j)
 	for (unsigned int i = 0; i < JOB_FILE_NODES && j->files[i].rate; i++)
 		add_target_by_number(b, j->files[i].node);
 	for (size_t i = 0; j->allowed && i < v->node_count; i++)
-		if (is_node_allowed(j, v->nodes[i].node))
+		if (job_allows_node(j, v->nodes[i].node))
 			add_target_once(b, &v->nodes[i]);
 	b->survey->scale.longest = longest; /* keep the computed prices valid */
 }
@@ -297,7 +297,7 @@ enum balance_why pick_why(struct balance *b, const struct target *t, const struc
 
 	if (why)
 		return why;
-	if (!is_node_allowed(j, t->facts->node))
+	if (!job_allows_node(j, t->facts->node))
 		return BALANCE_WHY_ALLOWED;
 	if (t->room < room_needed(b, t, j, what))
 		return BALANCE_WHY_MEMORY;
