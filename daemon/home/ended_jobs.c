@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the records of ended detached jobs and the requests that wait for jobs (ended_jobs.h). */
+/* Keeps the records of ended detached jobs and answers requests about them (ended_jobs.h). */
 #include "daemon/home/ended_jobs.h"
 
 #include <errno.h>
@@ -9,71 +9,165 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/base/clients.h"
+#include "daemon/base/ledger.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/links.h"
-#include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
+#include "daemon/home/exit_statuses.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
 
-#define KEEP_SECONDS (7 * 24 * 3600u)
-#define KEEP_PER_USER 1000u
-#define WAITERS_PER_USER 1000u /* root is never refused */
+#define RECORDS_PER_USER TEST_NUMBER("ended/records", 1000)
+#define SWEEP_MS 60000
 
 struct ended_job {
 	Mosix__JobRecord *record;
-	struct ended_job *prev, *next; /* the oldest first */
+	struct owner *owner;
+	struct ended_job *prev, *next; /* of its owner, the oldest first */
+	UT_hash_handle hh;
 };
 
-struct end_waiter {
-	struct requester who;
-	uint64_t job;
-	struct end_waiter *prev, *next;
+struct owner {
+	uint32_t uid;
+	unsigned int count;
+	struct ended_job *jobs;
+	UT_hash_handle hh;
 };
 
-/* ------------------------------------------------------------------ the list */
+struct ended_jobs {
+	struct ended_job *records;
+	struct owner *owners;
+	int64_t sweep_ms; /* when to look for expired records again */
+	struct exit_statuses *statuses;
+	struct ledger *ledger; /* of the statuses */
+};
 
-static void ended_job_remove(struct mosixd *d, struct ended_job *x)
+/* ------------------------------------------------------------------ exit statuses */
+
+static const struct exit_status *find_status(const struct mosixd *d, uint64_t job)
 {
-	job_store_remove(d, x->record->job);
-	DL_DELETE(d->jobs->ended, x);
+	return exit_statuses_find(d->jobs->ended->statuses, job, (uint64_t)time(NULL));
+}
+
+static void write_status(struct ended_jobs *t, const struct exit_status *s)
+{
+	uint8_t buf[EXIT_STATUS_PACKED_BYTES];
+	struct packer p = packer_on(buf, sizeof(buf));
+
+	exit_status_pack(&p, s);
+	ledger_add(t->ledger, &p);
+}
+
+static void describe_statuses(void *arg)
+{
+	struct ended_jobs *t = arg;
+	const struct exit_status *s;
+
+	for (size_t i = 0; (s = exit_statuses_at(t->statuses, i)); i++)
+		write_status(t, s);
+}
+
+static bool take_status(void *arg, struct unpacker *entry)
+{
+	return exit_statuses_unpack(((struct ended_jobs *)arg)->statuses, entry);
+}
+
+static int add_status(struct ended_jobs *t, const Mosix__JobRecord *m)
+{
+	const struct exit_status *known = exit_statuses_find(t->statuses, m->job, 0);
+	const struct exit_status s = {.job = m->job,
+				      .uid = m->uid,
+				      .ended = (uint32_t)m->ended,
+				      .node = (uint16_t)m->node,
+				      .status = (uint16_t)m->status,
+				      .lost = m->lost,
+				      .timed_out = m->timed_out};
+
+	if (known && known->ended == s.ended)
+		return 0;
+	write_status(t, &s);
+	return exit_statuses_add(t->statuses, &s);
+}
+
+int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
+{
+	const struct exit_status *s = find_status(d, job);
+
+	if (!s || (uid && uid != s->uid))
+		return -ESRCH;
+	return !s->lost && !s->timed_out && !s->status;
+}
+
+/* ------------------------------------------------------------------ whole records */
+
+static void ended_job_free(struct ended_jobs *t, struct ended_job *x)
+{
+	HASH_DEL(t->records, x);
+	DL_DELETE(x->owner->jobs, x);
+	if (!--x->owner->count) {
+		HASH_DEL(t->owners, x->owner);
+		free(x->owner);
+	}
 	msg_free(x->record);
 	free(x);
 }
 
-/* Drops expired records, and the oldest record of @uid if that user is at the limit. */
+static void ended_job_remove(struct mosixd *d, struct ended_job *x)
+{
+	job_store_remove(d, x->record->job);
+	ended_job_free(d->jobs->ended, x);
+}
+
+static struct owner *find_owner(const struct ended_jobs *t, uint32_t uid)
+{
+	struct owner *o;
+
+	HASH_FIND(hh, t->owners, &uid, sizeof(uid), o);
+	return o;
+}
+
+static struct owner *get_owner(struct ended_jobs *t, uint32_t uid)
+{
+	struct owner *o = find_owner(t, uid);
+
+	if (o)
+		return o;
+	o = calloc(1, sizeof(*o));
+	if (!o)
+		return NULL;
+	o->uid = uid;
+	HASH_ADD(hh, t->owners, uid, sizeof(uid), o);
+	return o;
+}
+
+/* Drops the oldest records of @uid if that user is at the limit, and expired records. */
 static void make_room(struct mosixd *d, uint32_t uid)
 {
 	const uint64_t now = (uint64_t)time(NULL);
-	struct ended_job *x, *next, *oldest = NULL;
-	unsigned int count = 0;
+	struct ended_jobs *t = d->jobs->ended;
+	struct ended_job *x, *next;
+	const struct owner *o;
 
-	DL_FOREACH_SAFE (d->jobs->ended, x, next) {
-		if (x->record->ended + KEEP_SECONDS < now) {
+	while ((o = find_owner(t, uid)) && o->count >= RECORDS_PER_USER)
+		ended_job_remove(d, o->jobs);
+	if (clock_ms() < t->sweep_ms)
+		return;
+	t->sweep_ms = clock_ms() + SWEEP_MS;
+	HASH_ITER (hh, t->records, x, next)
+		if (x->record->ended + EXIT_STATUS_SECONDS < now)
 			ended_job_remove(d, x);
-			continue;
-		}
-		if (x->record->uid != uid)
-			continue;
-		oldest = oldest ? oldest : x;
-		count++;
-	}
-	if (count >= KEEP_PER_USER)
-		ended_job_remove(d, oldest);
 }
 
 static struct ended_job *ended_job_find(const struct mosixd *d, uint64_t job)
 {
 	struct ended_job *x;
 
-	DL_FOREACH (d->jobs->ended, x)
-		if (x->record->job == job)
-			return x;
-	return NULL;
+	HASH_FIND(hh, d->jobs->ended->records, &job, sizeof(job), x);
+	return x;
 }
 
 static int compare_end_times(const struct ended_job *a, const struct ended_job *b)
@@ -85,30 +179,32 @@ static int compare_end_times(const struct ended_job *a, const struct ended_job *
 
 void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
 {
+	_cleanup_(msg_freep) Mosix__JobRecord *copy = msg_copy(&record->base);
 	struct ended_job *x = calloc(1, sizeof(*x));
+	struct ended_jobs *t = d->jobs->ended;
+	struct owner *o = NULL;
 
-	if (x)
-		x->record = msg_copy(&record->base);
-	if (!x || !x->record) {
+	if (add_status(t, record) == 0 && x && copy)
+		o = get_owner(t, record->uid);
+	if (!o) {
 		log_err("Job %s: out of memory, its exit status is lost", jobid_str(record->job).s);
 		free(x);
 		return;
 	}
-	DL_INSERT_INORDER(d->jobs->ended, x, compare_end_times);
+	x->record = steal_ptr(copy);
+	x->owner = o;
+	o->count++;
+	HASH_ADD_KEYPTR(hh, t->records, &x->record->job, sizeof(record->job), x);
+	/* Records from disk come in any order. */
+	if (o->jobs && record->ended < o->jobs->prev->record->ended)
+		DL_INSERT_INORDER(o->jobs, x, compare_end_times);
+	else
+		DL_APPEND(o->jobs, x);
 }
 
 bool ended_jobs_has(const struct mosixd *d, uint64_t job)
 {
-	return ended_job_find(d, job);
-}
-
-int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
-{
-	const struct ended_job *x = ended_job_find(d, job);
-
-	if (!x || (uid && uid != x->record->uid))
-		return -ESRCH;
-	return !x->record->lost && !x->record->status;
+	return ended_job_find(d, job) || find_status(d, job);
 }
 
 static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
@@ -123,6 +219,7 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 	m->command = (char *)j->command;
 	m->status = j->status;
 	m->lost = j->lost;
+	m->has_timed_out = m->timed_out = j->timed_out;
 	m->text = (char *)j->end_reason;
 	m->started = j->start_time;
 	m->start_node = j->start_node;
@@ -171,6 +268,7 @@ static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
 	row->status = m->status;
 	row->ended = m->ended;
 	row->lost = m->lost;
+	row->has_timed_out = row->timed_out = m->timed_out;
 	row->problem = m->text;
 }
 
@@ -179,10 +277,10 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
 	_cleanup_free_ Mosix__JobRow **list = NULL;
 	_cleanup_free_ Mosix__JobRow *rows = NULL;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
-	struct ended_job *x;
-	size_t max = 0;
+	struct ended_jobs *t = d->jobs->ended;
+	size_t max = HASH_COUNT(t->records);
 
-	DL_COUNT(d->jobs->ended, x, max);
+	HASH_SORT(t->records, compare_end_times);
 	max = max < REPORT_ROWS_MAX ? max : REPORT_ROWS_MAX;
 	rows = calloc(max + 1, sizeof(*rows));
 	list = calloc(max + 1, sizeof(*list));
@@ -190,7 +288,7 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
 		request_fail(d, who, ENOMEM, "Out of memory");
 		return;
 	}
-	DL_FOREACH (d->jobs->ended, x) {
+	for (const struct ended_job *x = t->records; x; x = x->hh.next) {
 		if (m.n_jobs == max || (!all && x->record->uid != who->uid))
 			continue;
 		fill_row(&rows[m.n_jobs], x->record);
@@ -215,74 +313,30 @@ static void reply_ended(struct mosixd *d, const struct requester *who,
 	request_answer(d, who, &m);
 }
 
-static void waiter_free(struct mosixd *d, struct end_waiter *w)
+static Mosix__JobRecord record_of_status(const struct exit_status *s)
 {
-	DL_DELETE(d->jobs->waiters, w);
-	free(w);
-}
-
-/*
- * Returns true if @uid may add a waiter. At the limit, evicts the user's oldest waiter from another
- * node, because no node reports when such a client has gone.
- */
-static bool make_room_for_waiter(struct mosixd *d, uint32_t uid)
-{
-	struct end_waiter *w, *oldest = NULL;
-	unsigned int count = 0;
-
-	DL_FOREACH (d->jobs->waiters, w) {
-		count += w->who.uid == uid;
-		if (!oldest && w->who.uid == uid && w->who.node)
-			oldest = w;
-	}
-	if (!uid || count < WAITERS_PER_USER)
-		return true;
-	if (!oldest)
-		return false;
-	request_fail(d, &oldest->who, EAGAIN,
-		     "Too many of your requests are waiting for jobs to end");
-	waiter_free(d, oldest);
-	return true;
-}
-
-void job_waiters_client_gone(struct mosixd *d, uint64_t client)
-{
-	struct end_waiter *w, *next;
-
-	if (!d->jobs)
-		return;
-	DL_FOREACH_SAFE (d->jobs->waiters, w, next)
-		if (w->who.client_serial == client)
-			waiter_free(d, w);
-}
-
-static void wait_for_end(struct mosixd *d, const struct requester *who, uint64_t job)
-{
-	struct end_waiter *w = make_room_for_waiter(d, who->uid) ? calloc(1, sizeof(*w)) : NULL;
-	Mosix__Reply m = MOSIX__REPLY__INIT;
-
-	if (!w) {
-		request_fail(d, who, EAGAIN,
-			     "Too many of your requests are waiting for jobs to end; try again");
-		return;
-	}
-	w->who = *who;
-	w->job = job;
-	DL_APPEND(d->jobs->waiters, w);
-	/* Confirm the wait, so that the requester may ask again if the final reply is lost. */
-	m.has_more = m.more = true;
-	request_answer(d, who, &m);
+	return (Mosix__JobRecord){.job = s->job,
+				  .uid = s->uid,
+				  .node = s->node,
+				  .status = s->status,
+				  .ended = s->ended,
+				  .lost = s->lost,
+				  .timed_out = s->timed_out,
+				  .text = s->lost ? (char *)"The reason is no longer kept" : NULL};
 }
 
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 {
 	const struct ended_job *x = ended_job_find(d, job);
 	const struct job *j = jobs_find(d, job);
+	const struct exit_status *s = j ? NULL : find_status(d, job);
 	int64_t owner = -1;
 	Mosix__JobRecord m;
 
 	if (x || j)
 		owner = x ? x->record->uid : j->spec->uid;
+	else if (s)
+		owner = s->uid;
 	else
 		PUBLISH(d, find_waiting, d, job, &owner);
 	if (owner < 0 || (who->uid && who->uid != owner)) {
@@ -294,55 +348,57 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	}
 	if (x) {
 		reply_ended(d, who, x->record);
+	} else if (s) {
+		m = record_of_status(s);
+		reply_ended(d, who, &m);
 	} else if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->returns) {
 		/* Its deputy is still busy with the output. */
 		fill_end_record(&m, j);
 		reply_ended(d, who, &m);
 	} else {
-		wait_for_end(d, who, job);
+		job_waiters_add(d, who, job);
 	}
 }
 
 void job_waiters_notify(const struct job *j)
 {
-	struct end_waiter *w, *next;
-	Mosix__JobRecord m;
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	Mosix__JobRow row, *list = &row;
+	Mosix__JobRecord record;
 
-	fill_end_record(&m, j);
-	DL_FOREACH_SAFE (j->d->jobs->waiters, w, next) {
-		if (w->job != j->id)
-			continue;
-		reply_ended(j->d, &w->who, &m);
-		waiter_free(j->d, w);
-	}
+	fill_end_record(&record, j);
+	fill_row(&row, &record);
+	m.n_jobs = 1;
+	m.jobs = &list;
+	job_waiters_answer(j->d, j->id, &m);
 }
 
-void job_waiters_node_down(const struct node *n)
+/* ------------------------------------------------------------------ start and stop */
+
+int ended_jobs_new(struct mosixd *d, struct err *e)
 {
-	struct end_waiter *w, *next;
+	struct ended_jobs *t = calloc(1, sizeof(*t));
+	const struct ledger_owner owner = {CONF_STATE "/statuses", CONF_RUN "/statuses",
+					   take_status, describe_statuses, t};
 
-	DL_FOREACH_SAFE (n->d->jobs->waiters, w, next)
-		if (w->who.node == n->number)
-			waiter_free(n->d, w);
-}
-
-void job_waiters_mark_nodes(struct mosixd *d)
-{
-	struct end_waiter *w;
-
-	DL_FOREACH (d->jobs->waiters, w)
-		links_mark(d, w->who.node);
+	d->jobs->ended = t;
+	if (t)
+		t->statuses = exit_statuses_new();
+	if (t && t->statuses)
+		t->ledger = ledger_new(d->loop, &owner);
+	return t && t->ledger ? 0 : err_sys(e, -ENOMEM, "Cannot read %s", owner.path);
 }
 
 void ended_jobs_free(struct mosixd *d)
 {
-	struct ended_job *x, *x_next;
-	struct end_waiter *w, *w_next;
+	struct ended_jobs *t = steal_ptr(d->jobs->ended);
 
-	DL_FOREACH_SAFE (d->jobs->ended, x, x_next) {
-		msg_free(x->record);
-		free(x);
-	}
-	DL_FOREACH_SAFE (d->jobs->waiters, w, w_next)
-		free(w);
+	job_waiters_free();
+	if (!t)
+		return;
+	ledger_free(t->ledger);
+	exit_statuses_free(t->statuses);
+	while (t->records)
+		ended_job_free(t, t->records);
+	free(t);
 }

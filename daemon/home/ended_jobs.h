@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Remembers the detached jobs that have ended, for `mosixctl ps --ended`, and the requests that
- * wait for the end of a job, for `mosixctl wait`. The records stay on disk
- * (daemon/home/job_store.h) for a week, at most the last thousand of each user.
+ * Remembers for a week how detached jobs have ended, for `mosixctl ps --ended`, `mosixctl wait` and
+ * the jobs that start after others. The last thousand of each user keep their whole record
+ * (job_store.h), and many more their exit status (exit_statuses.h). Both outlive a reboot.
  */
 #ifndef MOSIX_DAEMON_HOME_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_JOBS_H
@@ -10,13 +10,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/err.h"
+#include "daemon/home/end_waiters.h"
 #include "daemon/journal.pb-c.h"
 
 struct job;
 struct mosixd;
-struct node;
-struct requester;
 
+/* Reads the exit statuses from disk. Returns 0, or -ENOMEM with @e set. */
+int ended_jobs_new(struct mosixd *d, struct err *e);
 /* Adds a copy of @record to the list in memory. */
 void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record);
 bool ended_jobs_has(const struct mosixd *d, uint64_t job);
@@ -33,11 +35,5 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all);
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job);
 /* Tells all waiters of @j how it ended. */
 void job_waiters_notify(const struct job *j);
-/* Drops the waiters of a local client that has disconnected. */
-void job_waiters_client_gone(struct mosixd *d, uint64_t client);
-/* Drops the waiters from @n, whose link is down. That node informs its users itself. */
-void job_waiters_node_down(const struct node *n);
-/* Marks the links to nodes with waiters as needed. */
-void job_waiters_mark_nodes(struct mosixd *d);
 
 #endif

@@ -379,6 +379,8 @@ int jobs_new(struct mosixd *d, struct err *e)
 	if (r < 0)
 		return r;
 	r = job_store_new(d, e);
+	if (r == 0)
+		r = ended_jobs_new(d, e);
 	if (r < 0)
 		return r;
 	r = journal_read(JOURNAL_JOBS, &mosix__job_record__descriptor, load_record, d);

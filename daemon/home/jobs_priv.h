@@ -8,14 +8,12 @@
 #include "daemon/home/jobs.h"
 #include "policy/balance/balance.h"
 
-struct ended_job;
+struct ended_jobs;
 struct reported_node;
-struct end_waiter;
 
 struct jobs {
 	struct job *table;
-	struct ended_job *ended;    /* ended detached jobs (ended_jobs.h) */
-	struct end_waiter *waiters; /* requests of mosixctl wait (ended_jobs.h) */
+	struct ended_jobs *ended;
 	struct reported_node
 		*reported_nodes;   /* nodes that have listed their copies (job_search.c) */
 	unsigned int search_count; /* jobs from before a reboot that are not found yet */

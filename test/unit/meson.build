@@ -85,6 +85,8 @@ unit_tests = {
   'cli_screen': [[], [dep_ctl]],
   'cli_user_fd': [[], [dep_deputy]],
   'daemon_connection': [[], [dep_daemon]],
+  'daemon_exit_statuses': [[], [dep_daemon]],
+  'daemon_ledger': [[], [dep_daemon]],
   'daemon_firewall': [['../../daemon/check/firewall_rules.c'], [dep_common, dep_jansson]],
   'daemon_job': [[], [dep_daemon]],
   'daemon_metrics': [[], [dep_daemon]],
