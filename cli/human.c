@@ -4,9 +4,9 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/safe_text.h"
 
 struct human human_bytes(uint64_t bytes)
@@ -55,6 +55,17 @@ struct human human_usec(uint64_t usec)
 	return h;
 }
 
+struct human human_date(uint64_t seconds)
+{
+	const time_t when = (time_t)seconds;
+	struct human h = {"?"};
+	struct tm tm;
+
+	if (localtime_r(&when, &tm))
+		strftime(h.s, sizeof(h.s), "%F %H:%M", &tm);
+	return h;
+}
+
 struct human human_thousandths(uint64_t n)
 {
 	struct human h;
@@ -81,11 +92,11 @@ char *human_safe(const char *text)
 
 char *human_vsafe(const char *fmt, va_list ap)
 {
-	_cleanup_free_ char *text = NULL;
+	char *text = NULL;
 
 	if (vasprintf(&text, fmt, ap) < 0)
 		text = NULL;
-	return text ? human_safe(text) : NULL;
+	return text ? text_make_safe(text) : NULL;
 }
 
 size_t human_width(const char *text)

@@ -22,6 +22,8 @@ struct human {
 struct human human_bytes(uint64_t bytes);
 /* Formats a duration: "740 us", "23 ms", "1.25 s", "2 min 5 s", "3 h 12 min", "4 d 2 h". */
 struct human human_usec(uint64_t usec);
+/* Formats seconds since the epoch as local time: "2026-12-20 17:05". */
+struct human human_date(uint64_t seconds);
 /* Formats @n / 1000: "17", "1.5", "0.25". */
 struct human human_thousandths(uint64_t n);
 /* Formats a count of @thing, here "job": "0 jobs", "1 job", "12 jobs". */

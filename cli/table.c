@@ -146,7 +146,8 @@ static void lay_out(const struct table *t, size_t width, struct layout *ret)
 
 static void print_spaces(FILE *out, size_t n)
 {
-	fprintf(out, "%*s", (int)n, "");
+	while (n--)
+		putc_unlocked(' ', out);
 }
 
 static void print_cell(const struct table *t, FILE *out, size_t row, size_t col, size_t width)
@@ -167,7 +168,7 @@ static void print_cut(FILE *out, const char *text, size_t max)
 	for (const char *p = text; *p; p++) {
 		if (((unsigned char)*p & 0xc0) != 0x80 && max && n++ == max)
 			return;
-		putc(*p, out);
+		putc_unlocked(*p, out);
 	}
 }
 

@@ -20,8 +20,8 @@ Jobs start in the current directory, with _/dev/null_ as standard input. When a 
 terminal it also shows a progress line. Otherwise it reports only the lines that fail.
 
 After *^C*, *mosix-batch* starts no more lines and waits for the running jobs. A second *^C*, or a
-SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds later. Jobs never
-outlive *mosix-batch*.
+SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds later. Jobs outlive
+*mosix-batch* only with *--detach*.
 
 # OPTIONS
 
@@ -67,11 +67,53 @@ outlive *mosix-batch*.
 *-v*, *--verbose*
 	Report on each job's standard error where the job runs and where it moves.
 
+*--name* _NAME_
+	Give all jobs this name, by which *mosixctl*(1) can choose them.
+
+*--detach*
+	Hand the lines to the queue and exit (see DETACHED BATCHES). Implies *--queue*.
+
+*-q*, *--queue*
+	Let each job wait until a node has room for it. A waiting job counts as a running one for
+	*--jobs* and *^C*. With *--nodes*, jobs wait for those nodes and do not fall back to home.
+
+*-m*, *--memory* _SIZE_, *--time-limit* _TIME_, *--on-end* _COMMAND_
+	As in *mosix-run*(1), for each job.
+
+*--cpus* _N_, *--priority* _N_, *--after* _JOBS_
+	Likewise. These need *--queue* or *--detach*.
+
 *-?*, *--help*, *--usage*
 	Print a short help text.
 
 *-V*, *--version*
 	Print the version.
+
+# DETACHED BATCHES
+
+```
+mosix-batch --detach --name night -m 2G -o results jobs.txt >numbers
+mosixctl wait --name night
+mosixctl ps --ended --name night
+```
+
+With *--detach*, each line becomes a job as by *mosix-run --queue --detach*. *mosix-batch* prints
+the jobs' numbers in the order of the lines, and exits with 0 once all are queued. The default name
+of the jobs is that of _FILE_, or *batch*. *--jobs*, *--keep-order*, *--fail-fast* and *--verbose*
+are refused, and four options change:
+
+- *--output* writes both standard output and standard error to _DIR_/_NUMBER_*.out*. Without it,
+  they go to mosix-_JOB_.out.
+- *--retry* also restarts a line that fails, 100 times at most.
+- *--state* records a line when it is queued, however it ends. The same command then queues only
+  the lines that are new or were left over.
+- *--json* prints the counts *lines*, *queued* and *skipped*, an array *jobs* of objects with *line*
+  and *job*, and an array *unconfirmed* of line numbers.
+
+*mosix-batch* stops at *^C*, or with status 125 if a line is refused. It then prints the numbers of
+the jobs so far, which stay in the queue, and lists on standard error which lines are queued and
+which are not. If *mosixd* dies, or after a second *^C*, it lists up to 256 unconfirmed lines too.
+These may be queued although *--state* has not recorded them; look for them with *mosixctl ps*.
 
 # EXIT STATUS
 

@@ -63,7 +63,9 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *-m*, *--memory* _SIZE_
 	Declare how much memory the job will need, so that it starts on a node with that much free.
 	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024), as in _512M_
-	or _1.5GiB_. The job is refused if no node has that much memory.
+	or _1.5GiB_. The job is refused if no node has that much memory. Its node reserves the
+	memory. If no node has it free, the job waits with *--queue*, and otherwise starts with a
+	warning.
 
 *-c*, *--cpu-bound*
 	Declare that the job mostly computes. The choice of node then ignores where its files are.
@@ -87,6 +89,32 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *-o*, *--output* _FILE_
 	With *--detach*: truncate _FILE_, and write the job's standard output and standard error to
 	it.
+
+*-q*, *--queue*
+	Wait until a node has the job's CPUs and memory free, and run there (see THE QUEUE). Excludes
+	*--replicas*.
+
+*--cpus* _N_
+	With *--queue*: wait for _N_ free CPUs on one node (default 1).
+
+*--priority* _N_
+	With *--queue*: set the priority, from -100 to 100 (default 0).
+
+*--after* _JOB_[,_JOB_...]
+	With *--queue*: wait until these jobs of the same home have ended with status 0. If one
+	fails, this job ends with status 125 without having run. White space separates jobs too. The
+	option can be repeated, for up to 1000 jobs.
+
+*--retry* _N_
+	With *--queue* and *--detach*: if the job fails or is lost, start it again, up to _N_ times
+	(at most 100). It keeps its number and appends to its output. A job that its user has killed
+	does not start again. Excludes *--recover* and *--restore*.
+
+*--time-limit* _TIME_
+	Send the job SIGTERM when it has run this long, and SIGKILL 10 seconds later. Its status is
+	then 124. The time in which it waits, is frozen or is parked does not count. _TIME_ has the
+	suffix *s*, *m*, *h* or *d*, or one of Slurm's forms _M_:_S_, _H_:_M_:_S_ and
+	_D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm.
 
 *--net*
 	Give the job its own network, so that its connections can move (see SERVERS).
@@ -184,13 +212,38 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 with the same signal (without a core dump), so the shell reports 128 plus the signal number. SERVERS
 describes the status with *--replicas*. *mosix-run* reports its own failures as follows:
 
-|[ *125*
-:< *mosix-run* or MOSIX failed: the options are invalid, the job could not be set up, its output
+|[ *124*
+:< the job has reached its *--time-limit*
+|  *125*
+:  *mosix-run* or MOSIX failed: the options are invalid, the job could not be set up, its output
    could not be written, it read input that another process had read, or it was lost with its node
 |  *126*
 :  no daemon runs on this node, or _PROGRAM_ cannot be executed
 |  *127*
 :  _PROGRAM_ was not found
+
+# THE QUEUE
+
+```
+a=$(mosix-run -q -d -m 4G --time-limit 2h ./simulate)
+b=$(mosix-run -q -d --cpus 4 --after "$a" ./analyse)
+mosixctl explain "$b"       # what does it wait for?
+mosixctl wait "$b"
+```
+
+With *--queue* and *--detach*, *mosix-run* prints the job's number as soon as the job is on its
+home's disk. The waiting job outlives a logout, a restart of *mosixd* and a reboot. Without
+*--output*, it writes to mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run*
+waits with the job. *mosix-batch*(1) queues many jobs at once. A user can have 200,000 waiting jobs
+on one home.
+
+Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
+with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a
+negative priority also yields to other users. A positive priority goes before other users only if
+root has set it.
+
+A signal that would end a process ends a waiting job. *mosixctl freeze* holds a waiting job back,
+*mosixctl continue* releases it, and *mosixctl priority* changes its priority.
 
 # DESCRIPTORS
 
@@ -387,4 +440,4 @@ mosix-run -d --restore mosix-1.17.ckpt
 
 # SEE ALSO
 
-*mosix*(7), *mosix-spread*(7), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)
+*mosix*(7), *mosix-spread*(7), *mosix-batch*(1), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)

@@ -17,6 +17,10 @@ On any node, you can specify a job by its number, such as *1.17*. You can also g
 process on this node: either the job's *mosix-run*(1) or, if the job runs here, any of its
 processes.
 
+Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
+your jobs of this home that match all these options when the command begins. If none matches, they
+fail, except for *wait*. The same options filter the list of *ps*.
+
 # COMMANDS
 
 *status* [*-j*]
@@ -58,9 +62,9 @@ processes.
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
 	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
 	with status 1. With *-e* (*--ended*), list this node's detached jobs that ended within the
-	last week, and how they ended; only *-a*, *-l* and *-j* can be combined with it. *-a* includes the
-	jobs of all users (root only), and *-l* shows more columns. *-o* selects columns from this
-	table, separated by commas:
+	last week, and how they ended; only *-a*, *-l*, *-j*, *--name* and *--user* can be combined
+	with it. *-a* includes the jobs of all users (root only), and *-l* shows more columns. *-o*
+	selects columns from this table, separated by commas:
 
 |[ *job*, *pid*, *user*
 :< job number, process ID at home, owner
@@ -85,6 +89,14 @@ processes.
    ready
 |  *parent*, *children*
 :  the root of a child; the number of a root's living children
+|  *priority*, *cpus*, *after*
+:  these options of a job with *--queue*; *after* shows the first four jobs
+|  *submitted*, *tries*
+:  when such a job was queued; how often it has started
+|  *declared*, *limit*
+:  the job's *--memory* and *--time-limit*
+
+	Waiting and parked jobs have no node. Only their home lists them, the waiting ones last.
 
 	Only the job's home knows *address*, *ports* and *weight*. Without *-o*, *ps* adds the first
 	two if a listed job has them.
@@ -108,6 +120,7 @@ processes.
 	refresh every two seconds until you press *q*. Press *P* to sort by CPU, *M* by memory, *T*
 	by time, *D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll.
 	*t* lists or hides the children of families. With *-b* or *-n*, print plain text for scripts.
+	*top* and *mon* count all waiting jobs, but list only the oldest 500.
 
 *mon* [*-A*] [*-d* _SECONDS_]
 	Show each node as a bar on a full screen, and refresh every second. The bars show load
@@ -145,11 +158,13 @@ processes.
 	the signal number if a signal killed the job, 125 if the job was lost or its result is
 	unknown, 127 if there is no such job, and 3 if no daemon runs on this node. The result of a
 	detached job stays available for a week. The wait continues across a restart of *mosixd*.
+	The status is 124 if the job has reached its time limit. If options choose the jobs, it is 0
+	however they end; *ps --ended* shows their results.
 
-*kill* [*-*_SIGNAL_] _PID_|_JOB_
+*kill* [*-*_SIGNAL_] _PID_|_JOB_...
 	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
 	TERM. KILL ends all processes of the job. A replica may finish its requests first (see
-	SERVERS in *mosix-run*(1)).
+	SERVERS in *mosix-run*(1)). A signal that would end a process ends a waiting job.
 
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it. Then show what load
@@ -158,6 +173,8 @@ processes.
 	expected duration of the move, and how much slower the job runs away from its files or from
 	the node that it talks to. The job moves when the saving exceeds the threshold. The exit
 	status is 1 if the job cannot move.
+
+	For a waiting or parked job, report what it waits for and who is ahead of it.
 
 	The root of a family never moves; *explain* counts its children. For a child, it names the
 	root. It advises *--spread* if several processes of another job wait for a CPU while other
@@ -170,7 +187,15 @@ processes.
 
 *freeze*, *continue* [*-j*] _PID_|_JOB_...
 	Stop all processes of the jobs, or resume them. A frozen job keeps its memory but uses no
-	CPU.
+	CPU. A waiting job that is frozen does not start.
+
+*park* [*-j*] _PID_|_JOB_...
+	Save the jobs to disk and free their memory. They stay parked until *continue* lets them go
+	on where there is room, or until *migrate* resumes them on a given node.
+
+*priority* [*-j*] _N_ _PID_|_JOB_...
+	Set the priority of jobs that were started with *--queue* to _N_, from -100 to 100 (see THE
+	QUEUE in *mosix-run*(1)).
 
 *bring* [*-jqaW*] [_NODE_]
 	Move your jobs whose home is _NODE_ back to that node. With *-a*, move the jobs of all users
@@ -215,7 +240,7 @@ processes.
 	_mosix.map.old_. In _mosixd.conf_, it disables _seeds_, and also the port and _grace_ if
 	*join* wrote them. Root only.
 
-	The command fails, and the machine remains a node, if jobs started here are still running,
+	The command fails, and the machine remains a node, if jobs started here still run or wait,
 	if jobs of other nodes cannot leave, or if files below /mfs are in use. With *--force*, it
 	ends those jobs instead; jobs that can leave still do. No job can leave while *mosixd* is
 	not running, so start it first.
@@ -276,7 +301,8 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	The exit status is 1 if all remaining jobs are held, which means that they are locked, are
 	bound to the node, or have failed to move three times. It is also 1 if switching the node
 	off would end jobs because their *mosix-run* runs there. The node's detached jobs would wait
-	for it to return.
+	for it to return. The jobs in its queue go on starting on other nodes, but not while it is
+	down; *drain* says how many there are.
 
 *undrain* [*-jq*] [_NODE_]
 	End a drain, so that the node accepts jobs again.
@@ -318,6 +344,15 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 *-e*, *--ended*
 	*ps*: list detached jobs that have ended.
+
+*--waiting*
+	Choose the jobs that wait in the queue for their start.
+
+*--name* _PATTERN_
+	Choose the jobs whose name matches this shell pattern. '\*' matches all.
+
+*--user* _USER_
+	Choose the jobs of _USER_ instead of your own (root only).
 
 *-w*, *--watch*
 	*nodes*: refresh the list until you press *q*.
@@ -427,6 +462,8 @@ either null or a node object as printed by *nodes*.
 :  the CPUs (in thousandths) and memory that the node may use
 |  *jobs*, *guests*
 :  jobs whose home is the node; jobs of other nodes that run on it
+|  *waiting*, *parked*
+:  such jobs whose home is the node; 0 without a link to it
 |  *kernel*, *criu*, *version*
 :  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
 
@@ -443,12 +480,19 @@ either null or a node object as printed by *nodes*.
 |  *home*, *node*, *start_node*
 :  numbers of the home node, the current node and the node where the job started
 |  *state*
-:  starting, running, stopped, frozen, moving, killed, unreachable (the job's node is not linked),
+:  waiting or parked (_node_ is then 0), starting, running, stopped, frozen, moving, killed,
+   unreachable (the job's node is not linked),
    or ended (a guest has ended, but its home does not know yet)
 |  *cpu_usec*, *rss_bytes*, *moves*
 :  total CPU time of all processes, current memory, number of moves
 |  *started*
-:  start time in seconds since 1970
+:  start time in seconds since 1970; for a waiting job, the time when it was queued
+|  *memory_declared_bytes*, *time_limit_s*
+:  the job's *--memory* and *--time-limit*, or null
+|  *cpus*, *priority*, *retries*, *after*
+:  the options of a job with *--queue*; otherwise null, and an empty array
+|  *submitted*, *tries*
+:  when such a job was queued, in seconds since 1970; how often it has started
 |  *lock*, *frozen*
 :  whether the job is locked to its node; whether it is frozen
 |  *used*, *demand*
@@ -483,6 +527,8 @@ have _node_, _name_ and _text_ (the reason).
 :  number of the signal that killed the job, or null
 |  *lost*, *problem*
 :  true if the job was lost instead of ending by itself; the reason, or null
+|  *timed_out*
+:  true if its time limit has ended the job; _problem_ then says so
 |  *cpu_usec*, *moves*
 :  as above
 |  *max_rss_bytes*
@@ -525,8 +571,12 @@ one that would be made now, and the others are past decisions:
 :  the node whose files the job uses most or to which it talks most, or 0; the time that the job
    loses away from that node, as a share of its CPU work
 
-*lock*, *unlock*, *freeze* and *continue* print an array _jobs_ of objects with _job_ (as given on
-the command line), _ok_ and _text_ (the reason for a failure).
+For a waiting or parked job, *explain* adds an object _waiting_. It has _reason_ (after, cpus,
+memory, turn, nodes or user), an array _messages_, _ahead_ (the number of jobs of the same user and
+home that go first) and an array _jobs_ (those that it waits for, or the first ones ahead).
+
+*lock*, *unlock*, *freeze*, *park*, *continue* and *priority* print an array _jobs_ of objects with
+_job_ (as given on the command line), _ok_ and _text_ (the reason for a failure).
 
 *drain*, *bring* and the other node commands print _node_ (null for this node) and _text_. Commands
 that move jobs add:
@@ -541,8 +591,8 @@ that move jobs add:
 
 If *drain* has waited, it also reports what switching the node off would do to the node's own jobs.
 _ending_ is an array of up to 32 jobs that would end, with _job_, _held_ and _text_. _waiting_ is
-the number of detached jobs that would wait for the node. *drain*, *expel* and *bring* print all of
-this even when they are interrupted.
+the number of detached jobs that would wait for the node, and _queued_ that of the jobs in its
+queue. *drain*, *expel* and *bring* print all of this even when they are interrupted.
 
 *init*, *join* and *leave* print _changed_ (false if nothing needed to change) and an array _steps_
 of objects with _step_, _changed_ and _text_. *init* and *join* add _node_, _name_, _address_,

@@ -7,11 +7,13 @@
  *	input.c       reads the lines
  *	state_file.c  records finished lines, so that a later run skips them (--state)
  *	runner.c      starts and ends jobs
+ *	submit.c      hands the lines to the queue instead, without deputies (--detach)
  *	output.c      prints the jobs' output, the progress line and the summary
  */
 #ifndef MOSIX_CLI_BATCH_BATCH_H
 #define MOSIX_CLI_BATCH_BATCH_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,19 +21,24 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "cli/queue_options.h"
 #include "cli/run/job_start.h"
 #include "common/err.h"
 
 #define BATCH_LINES_MAX 10000000u
 #define BATCH_AT_ONCE_MAX 1024u
+#define BATCH_ARGC 3 /* sh -c LINE */
 
 struct batch_opts {
 	const char *file; /* NULL: standard input */
 	const char *nodes;
+	const char *name;   /* of the jobs, or NULL */
 	const char *output; /* directory, or NULL */
 	const char *state;  /* file, or NULL */
 	unsigned int jobs;  /* 0: as many as the cluster can take */
 	unsigned int retry; /* most restarts of a line that is lost with its node */
+	struct queue_options job;
+	bool detach;
 	bool keep_order;
 	bool fail_fast;
 	bool dry_run;
@@ -44,6 +51,8 @@ enum batch_line_state {
 	LINE_SKIPPED, /* an earlier run has finished it */
 	LINE_RUNNING,
 	LINE_ENDED,
+	LINE_SENT, /* to the queue, which has not answered yet */
+	LINE_QUEUED,
 };
 
 struct batch_line {
@@ -110,13 +119,16 @@ void batch_free_lines(struct batch *b);
  * message in @e.
  */
 int batch_state_open(struct batch *b, size_t *ret_gone, struct err *e);
-/* Records that @l has succeeded. Call it only after the line's output has been written. */
+/* Records that @l is queued, or that it has succeeded and its output has been written. */
 int batch_state_add(struct batch *b, const struct batch_line *l, struct err *e);
 /* Flushes the added records to disk. */
 int batch_state_sync(struct batch *b, struct err *e);
 
 /* runner.c */
 
+/* Returns the options for the job of @l. They point to @argv, which this function fills. */
+struct run_opts batch_line_options(const struct batch *b, const struct batch_line *l,
+				   char *argv[BATCH_ARGC + 1]);
 /* Allocates slots for b->at_once jobs. */
 int batch_run_init(struct batch *b, struct err *e);
 /*
@@ -147,6 +159,8 @@ void batch_output_done(struct batch *b);
 void batch_progress(struct batch *b, bool now);
 /* Prints one line on standard error, replacing the progress line. */
 void batch_say(struct batch *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Prints and frees @summary. Returns 0 or -errno. */
+int batch_print_json(json_t *summary);
 int batch_summary(struct batch *b, struct err *e);
 
 #endif

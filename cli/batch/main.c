@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/batch/batch.h"
+#include "cli/batch/submit.h"
 #include "cli/capacity.h"
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
@@ -26,6 +27,8 @@
 
 const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
+enum { OPT_DETACH = 256, OPT_NAME };
+
 static const struct argp_option options[] = {
 	{"jobs", 'j', "N", 0, "run N jobs at a time (default: 2 for each processor of the cluster)",
 	 0},
@@ -33,11 +36,17 @@ static const struct argp_option options[] = {
 	{"keep-order", 'k', NULL, 0, "show outputs in the order of the lines", 0},
 	{"output", 'o', "DIR", 0, "write outputs to DIR/LINE.out and DIR/LINE.err", 0},
 	{"state", 's', "FILE", 0, "record finished lines in FILE, and skip them next time", 0},
-	{"retry", 'R', "N", 0, "restart a line up to N times if it is lost with its node", 0},
+	{"retry", 'R', "N", 0,
+	 "restart a line up to N times if it is lost with its node; with --detach, also if it "
+	 "fails",
+	 0},
 	{"fail-fast", 'f', NULL, 0, "end all jobs when a line fails", 0},
 	{"dry-run", 'd', NULL, 0, "print the lines instead of running them", 0},
 	{"json", 'J', NULL, 0, "print a summary in JSON at the end", 0},
 	{"verbose", 'v', NULL, 0, "say where each job runs", 0},
+	{"name", OPT_NAME, "NAME", 0, "name of the jobs, for mosixctl", 0},
+	{"detach", OPT_DETACH, NULL, 0,
+	 "hand the lines to the queue, print their job numbers and exit", QUEUE_OPTIONS_GROUP},
 	{0},
 };
 
@@ -69,6 +78,20 @@ static bool *option_flag(struct batch_opts *o, int key)
 	}
 }
 
+static void finish_detach_options(struct argp_state *state, struct batch_opts *o)
+{
+	if (o->jobs || o->keep_order || o->fail_fast || o->verbose)
+		argp_error(state, "--detach excludes --jobs, --keep-order, --fail-fast and "
+				  "--verbose, because mosix-batch does not stay");
+	if (o->retry > QUEUE_OPTIONS_RETRY_MAX)
+		argp_error(state, "with --detach, --retry takes %d at most",
+			   QUEUE_OPTIONS_RETRY_MAX);
+	o->job.message.has_retries = o->retry != 0;
+	o->job.message.retries = o->retry;
+	if (!o->name)
+		o->name = o->file && strcmp(o->file, "-") != 0 ? basename(o->file) : "batch";
+}
+
 static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
 	struct batch_opts *o = state->input;
@@ -92,6 +115,19 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case 's':
 		o->state = arg;
+		return 0;
+	case OPT_NAME:
+		o->name = arg;
+		return 0;
+	case OPT_DETACH:
+		o->detach = o->job.queue = true;
+		return 0;
+	case ARGP_KEY_INIT:
+		state->child_inputs[0] = &o->job;
+		return 0;
+	case ARGP_KEY_END:
+		if (o->detach)
+			finish_detach_options(state, o);
 		return 0;
 	case ARGP_KEY_ARG:
 		if (o->file)
@@ -162,6 +198,8 @@ static int run_lines(struct batch *b, struct err *e)
 	int r;
 
 	r = plan_concurrency(b, e);
+	if (r == 0 && b->opts.detach)
+		return batch_submit(b, e);
 	if (r == 0)
 		r = batch_run_init(b, e);
 	if (r == 0)
@@ -230,6 +268,7 @@ int main(int argc, char **argv)
 	static const struct argp argp = {
 		.options = options,
 		.parser = parse_option,
+		.children = queue_options_children,
 		.args_doc = "[FILE]",
 		.doc = "Run each line of FILE, or of standard input, as a job on the best node of "
 		       "the cluster.\vSee mosix-batch(1).",

@@ -212,13 +212,23 @@ static json_t *failure_to_json(const struct batch_line *l)
 	return o;
 }
 
+int batch_print_json(json_t *summary)
+{
+	int r = 0;
+
+	errno = 0;
+	if (!summary || json_dumpf(summary, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6)) < 0)
+		r = -(errno ? errno : EIO);
+	putchar('\n');
+	json_decref(summary);
+	return r;
+}
+
 static int print_json(const struct batch *b)
 {
 	size_t ended = b->skipped + b->succeeded + b->failed;
 	json_t *failures = json_array(), *all;
-	int r = 0;
 
-	errno = 0;
 	for (size_t i = 0; i < b->count; i++) {
 		const struct batch_line *l = &b->lines[i];
 
@@ -230,11 +240,7 @@ static int print_json(const struct batch *b)
 			"skipped", (json_int_t)b->skipped, "not_started",
 			(json_int_t)(b->count - ended), "seconds",
 			(double)(clock_ms() - b->begun_ms) / 1e3, "failures", failures);
-	if (!all || json_dumpf(all, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6)) < 0)
-		r = -(errno ? errno : EIO);
-	putchar('\n');
-	json_decref(all);
-	return r;
+	return batch_print_json(all);
 }
 
 int batch_summary(struct batch *b, struct err *e)

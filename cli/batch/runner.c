@@ -24,6 +24,32 @@
 /* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */
 #define KILL_MS 5000
 
+struct run_opts batch_line_options(const struct batch *b, const struct batch_line *l,
+				   char *argv[BATCH_ARGC + 1])
+{
+	const struct queue_options *job = &b->opts.job;
+
+	argv[0] = (char *)"/bin/sh";
+	argv[1] = (char *)"-c";
+	argv[2] = l->text;
+	argv[3] = NULL;
+	return (struct run_opts){
+		.message_prefix = "mosix-batch",
+		.name = b->opts.name,
+		.best = !job->queue,
+		.or_home = !job->queue,
+		.detach = b->opts.detach,
+		.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL,
+		.memory = job->memory,
+		.time_limit = job->time_limit,
+		.on_end = job->on_end,
+		.no_terminal = true,
+		.verbose = b->opts.verbose,
+		.argv = argv,
+		.argc = BATCH_ARGC,
+	};
+}
+
 /* ------------------------------------------------------------------------- in the child */
 
 /* Replaces @fd, which is open: main() has occupied all standard descriptors. */
@@ -84,16 +110,8 @@ static int run_deputy(struct deputy *d, struct batch_report *report)
 static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 			     struct batch_report *report)
 {
-	char *argv[] = {(char *)"/bin/sh", (char *)"-c", l->text, NULL};
-	struct run_opts opts = {
-		.message_prefix = "mosix-batch",
-		.best = true,
-		.or_home = true,
-		.no_terminal = true,
-		.verbose = b->opts.verbose,
-		.argv = argv,
-		.argc = 3,
-	};
+	char *argv[BATCH_ARGC + 1];
+	struct run_opts opts = batch_line_options(b, l, argv);
 	struct deputy d;
 	int r = set_stdio(b, l);
 

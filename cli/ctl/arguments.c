@@ -13,7 +13,7 @@
 #include "common/cleanup.h"
 
 static const struct option {
-	char letter; /* a digit: no short option, only an ID for struct subcommand */
+	char letter; /* unless a letter: no short option, only an ID for struct subcommand */
 	const char *name;
 	const char *arg; /* NULL: the option takes no value */
 	size_t offset;   /* of a bool or a const char * in struct ctl */
@@ -25,6 +25,11 @@ static const struct option {
 	{'e', "ended", NULL, offsetof(struct ctl, ended), "list detached jobs that have ended"},
 	{'c', "cluster", NULL, offsetof(struct ctl, cluster), "list the jobs of all nodes"},
 	{'t', "tree", NULL, offsetof(struct ctl, tree), "list the children of jobs with --spread"},
+	{'<', "waiting", NULL, offsetof(struct ctl, waiting),
+	 "choose the jobs that wait in the queue"},
+	{'=', "name", "PATTERN", offsetof(struct ctl, name),
+	 "choose the jobs with this name, like 'fit-*'"},
+	{'@', "user", "USER", offsetof(struct ctl, user), "choose the jobs of this user (root)"},
 	{'o', "fields", "FIELDS", offsetof(struct ctl, fields),
 	 "show these columns, like job,node,pcpu"},
 	{'s', "sort", "FIELD", offsetof(struct ctl, sort),
@@ -71,8 +76,8 @@ void ctl_print_options(FILE *out, const struct subcommand *sub)
 
 		if (!strchr(letters, o->letter))
 			continue;
-		n = isdigit(o->letter) ? fprintf(out, "      ")
-				       : fprintf(out, "  -%c, ", o->letter);
+		n = !isalpha(o->letter) ? fprintf(out, "      ")
+					: fprintf(out, "  -%c, ", o->letter);
 		n += fprintf(out, "--%s%s%s", o->name, o->arg ? " " : "", o->arg ? o->arg : "");
 		fprintf(out, "%*s%s\n", n < 24 ? 24 - n : 3, "", o->text);
 	}
@@ -83,7 +88,7 @@ void ctl_print_options(FILE *out, const struct subcommand *sub)
 
 static const struct option *find_letter(const struct subcommand *sub, char letter)
 {
-	for (size_t i = 0; i < OPTIONS && !isdigit(letter); i++)
+	for (size_t i = 0; i < OPTIONS && isalpha((unsigned char)letter); i++)
 		if (options[i].letter == letter && strchr(sub->options, letter))
 			return &options[i];
 	return NULL;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/ctl/waiting_jobs.h"
 #include "cli/daemon_client.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -93,7 +94,7 @@ static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 
 	snprintf(number, sizeof(number), "%u", n->node);
 	one.node = number;
-	r = client_ask(x->ctl->chan, &one, NULL, NULL, &m, e);
+	r = waiting_jobs_ask_all(x->ctl->chan, &one, &m, e);
 	if (r == -ECONNRESET)
 		return r;
 	if (r < 0) {

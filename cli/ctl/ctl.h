@@ -24,11 +24,14 @@ enum ctl_exit {
 struct ctl {
 	bool json;
 	bool quiet;
-	bool all;            /* ps, top, bring: jobs of all users */
-	bool wide;           /* ps -l */
-	bool ended;          /* ps: detached jobs that have ended */
-	bool cluster;        /* ps: jobs of all nodes */
-	bool tree;           /* ps, top: a row for each child of a family */
+	bool all;     /* ps, top, bring: jobs of all users */
+	bool wide;    /* ps -l */
+	bool ended;   /* ps: detached jobs that have ended */
+	bool cluster; /* ps: jobs of all nodes */
+	bool tree;    /* ps, top: a row for each child of a family */
+	bool waiting; /* this and the next two choose jobs (job_choice.h) */
+	const char *name;
+	const char *user;
 	bool no_wait;        /* drain, expel, bring */
 	bool watch;          /* nodes: refresh periodically */
 	bool batch;          /* top: plain text, no full screen */
@@ -49,6 +52,9 @@ struct ctl {
 	char **argv;
 	struct chan *chan; /* set by ctl_connect() */
 };
+
+/* The IDs of --waiting, --name and --user, for subcommand.options. */
+#define CTL_CHOICE "<=@"
 
 struct subcommand {
 	const char *name; /* NULL: `text` is the title of a group of subcommands */
@@ -118,6 +124,8 @@ int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progre
 	    Mosix__Reply **ret);
 /* Like ctl_ask(), for a request that consists only of its operation. */
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret);
+/* Like ctl_ask(), for OP_PS. All waiting jobs follow the others. */
+int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 /* Like ctl_ask(), for a request about a job. Shows progress; ^C cancels (progress.c). */
 int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 
@@ -133,6 +141,7 @@ int ctl_table_print(const struct table *t);
 
 /* Returns @text as a JSON string, with invalid UTF-8 replaced. */
 json_t *ctl_json_str(const char *text);
+json_t *ctl_json_jobs(const uint64_t *jobs, size_t count);
 void ctl_json_put_uint(json_t *o, const char *key, uint64_t value);
 /* Formats and frees @o. The caller frees the text, which is NULL if out of memory. */
 char *ctl_json_text(json_t *o);
@@ -177,6 +186,9 @@ int ctl_checkpoint(struct ctl *ctl);
 int ctl_kill(struct ctl *ctl);
 
 /* steering.c */
+
+/* Applies @q to each job that the subcommand @name is about, even if that fails for some. */
+int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name);
 int ctl_lock(struct ctl *ctl);
 int ctl_unlock(struct ctl *ctl);
 int ctl_freeze(struct ctl *ctl);

@@ -7,8 +7,8 @@
 
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 
+#include "cli/ctl/job_choice.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/human.h"
 #include "cli/table.h"
@@ -42,7 +42,9 @@ json_t *ended_json(const Mosix__JobRow *row)
 	json_object_set_new(o, "signal",
 			    by_signal ? json_integer(WTERMSIG((int)row->status)) : json_null());
 	json_object_set_new(o, "lost", json_boolean(row->lost));
-	json_object_set_new(o, "problem", row->lost ? ctl_json_str(row->problem) : json_null());
+	json_object_set_new(o, "problem",
+			    row->lost || row->timed_out ? ctl_json_str(row->problem) : json_null());
+	json_object_set_new(o, "timed_out", json_boolean(row->timed_out));
 	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
 	if (row->has_max_rss)
 		ctl_json_put_uint(o, "max_rss_bytes", row->max_rss);
@@ -63,21 +65,12 @@ static void add_status(struct table *t, const Mosix__JobRow *row)
 
 	if (row->lost)
 		table_add(t, "lost");
+	else if (row->timed_out)
+		table_add(t, "timeout");
 	else if (name)
 		table_add(t, "SIG%s", name);
 	else
 		table_add(t, "%d", ended_exit_status(row));
-}
-
-static void add_time(struct table *t, uint64_t seconds)
-{
-	time_t when = (time_t)seconds;
-	struct tm tm;
-	char text[32] = "?";
-
-	if (localtime_r(&when, &tm))
-		strftime(text, sizeof(text), "%F %H:%M", &tm);
-	table_add(t, "%s", text);
 }
 
 static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bool wide)
@@ -95,9 +88,10 @@ static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bo
 
 		table_add(t, "%s", jobid_str(row->job).s);
 		table_add(t, "%s", user_name(row->uid, buf, sizeof(buf)));
-		table_add(t, "%s", client_node_name(nodes, row->node, buf, sizeof(buf)));
+		table_add(t, "%s",
+			  row->node ? client_node_name(nodes, row->node, buf, sizeof(buf)) : "-");
 		add_status(t, row);
-		add_time(t, row->ended);
+		table_add(t, "%s", human_date(row->ended).s);
 		table_add(t, "%s", human_usec(row->cpu_usec).s);
 		if (wide)
 			table_add(t, "%s", row->has_max_rss ? human_bytes(row->max_rss).s : "-");
@@ -111,17 +105,18 @@ int ctl_ps_ended(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
+	Mosix__Request q = job_choice_request(ctl);
 	json_t *o, *rows;
 	int r;
 
-	if (ctl->cluster || ctl->tree || ctl->fields || ctl->sort)
-		return ctl_usage("ps --ended lists the jobs of this node with fixed columns; it "
-				 "can be combined only with --all, --long and --json");
-	q.has_all = q.has_ended = true;
-	q.all = ctl->all;
-	q.ended = true;
+	if (ctl->cluster || ctl->tree || ctl->fields || ctl->sort || ctl->waiting)
+		return ctl_usage(
+			"ps --ended lists the jobs of this node with fixed columns; it "
+			"can be combined only with --all, --name, --user, --long and --json");
+	q.has_ended = q.ended = true;
 	r = ctl_ask(ctl, &q, NULL, NULL, &m);
+	if (!r)
+		r = job_choice_filter(ctl, m);
 	if (!r && !ctl->json)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 	if (r)

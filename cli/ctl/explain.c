@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl explain: prints whether a job can move, and the balancer's decisions about it with their
- * costs and loads.
+ * costs and loads. For a waiting or parked job, it prints what the job waits for.
  */
 #include <time.h>
 
@@ -53,6 +53,19 @@ static json_t *decision_json(const Mosix__Decision *d)
 	return o;
 }
 
+static json_t *waiting_json(const Mosix__Waiting *w)
+{
+	json_t *o = json_object(), *messages = json_array();
+
+	for (size_t i = 0; i < w->n_sentences; i++)
+		json_array_append_new(messages, ctl_json_str(w->sentences[i]));
+	json_object_set_new(o, "reason", ctl_json_str(w->reason));
+	json_object_set_new(o, "messages", messages);
+	json_object_set_new(o, "ahead", json_integer(w->ahead));
+	json_object_set_new(o, "jobs", ctl_json_jobs(w->jobs, w->n_jobs));
+	return o;
+}
+
 static int explain_json(const Mosix__Reply *m)
 {
 	json_t *o = json_object(), *reasons = json_array(), *decisions = json_array();
@@ -61,6 +74,8 @@ static int explain_json(const Mosix__Reply *m)
 		json_array_append_new(reasons, ctl_json_str(m->reasons[i]));
 	for (size_t i = 0; i < m->n_decisions; i++)
 		json_array_append_new(decisions, decision_json(m->decisions[i]));
+	if (m->waiting)
+		json_object_set_new(o, "waiting", waiting_json(m->waiting));
 	if (m->checkpoint)
 		json_object_set_new(o, "checkpoint", ctl_json_str(m->checkpoint));
 	if (m->family)
@@ -152,11 +167,24 @@ static void print_note(const char *note)
 		puts(text);
 }
 
+static void print_waiting(const char *job, const Mosix__Waiting *w)
+{
+	printf("%s waits:\n", job);
+	for (size_t i = 0; i < w->n_sentences; i++) {
+		_cleanup_free_ char *text = human_safe(w->sentences[i]);
+
+		printf("  %s.\n", text ? text : "");
+	}
+}
+
 static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mosix__Reply *nodes)
 {
 	size_t before = 0;
 
-	printf(m->movable ? "%s can move.\n" : "%s cannot move now:\n", ctl->argv[0]);
+	if (m->waiting)
+		print_waiting(ctl->argv[0], m->waiting);
+	else
+		printf(m->movable ? "%s can move.\n" : "%s cannot move now:\n", ctl->argv[0]);
 	for (size_t i = 0; i < m->n_reasons; i++) {
 		_cleanup_free_ char *text = human_safe(m->reasons[i]);
 

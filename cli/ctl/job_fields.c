@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/ctl/waiting_jobs.h"
 #include "cli/daemon_client.h"
 #include "cli/human.h"
 #include "cli/table.h"
@@ -18,6 +19,7 @@
 #include "common/net/published_port.h"
 
 #define PORTS_SHOWN 4 /* --json has them all */
+#define AFTER_SHOWN 4 /* likewise */
 
 struct job_field {
 	const char *name;
@@ -48,6 +50,25 @@ const char *user_name(uint32_t uid, char *buf, size_t size)
 	}
 	snprintf(buf, size, "%s", known);
 	return buf;
+}
+
+const Mosix__QueueOptions *job_queue_of(const Mosix__JobRow *row)
+{
+	static const Mosix__QueueOptions none = MOSIX__QUEUE_OPTIONS__INIT;
+
+	return row->queue ? row->queue : &none;
+}
+
+uint32_t job_cpus(const Mosix__JobRow *row)
+{
+	if (!row->queue)
+		return 0;
+	return row->queue->cpus ? row->queue->cpus : 1;
+}
+
+uint32_t job_tries(const Mosix__JobRow *row)
+{
+	return job_queue_of(row)->tries + !job_is_waiting(row);
 }
 
 const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size)
@@ -230,6 +251,57 @@ static void add_weight(struct table *t, const Mosix__JobRow *row, const Mosix__R
 		table_add(t, "-");
 }
 
+static void add_if_queued(struct table *t, const Mosix__JobRow *row, long long number)
+{
+	if (row->queue)
+		table_add(t, "%lld", number);
+	else
+		table_add(t, "-");
+}
+
+static void add_priority(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	add_if_queued(t, row, job_queue_of(row)->priority);
+}
+
+static void add_cpus(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	add_if_queued(t, row, job_cpus(row));
+}
+
+static void add_tries(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	add_if_queued(t, row, job_tries(row));
+}
+
+static void add_declared(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->memory_hint ? human_bytes(row->memory_hint).s : "-");
+}
+
+static void add_limit(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s",
+		  row->time_limit ? human_usec(row->time_limit * UINT64_C(1000000)).s : "-");
+}
+
+static void add_submitted(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->queue ? human_date(row->queue->submitted_ms / 1000).s : "-");
+}
+
+static void add_after(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	const Mosix__QueueOptions *q = job_queue_of(row);
+	char text[(AFTER_SHOWN + 1) * JOBID_TEXT_MAX] = "-";
+	size_t len = 0;
+
+	for (size_t i = 0; i < q->n_after && i < AFTER_SHOWN; i++)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", i ? "," : "",
+					jobid_str(q->after[i]).s);
+	table_add(t, "%s%s", text, q->n_after > AFTER_SHOWN ? ",..." : "");
+}
+
 /* ------------------------------------------------------------------ sort keys */
 
 /* clang-format off */
@@ -251,6 +323,12 @@ static double by_address(const Mosix__JobRow *row) { return row->network ? row->
 static double by_weight(const Mosix__JobRow *row) { return row->weight; }
 static double by_parent(const Mosix__JobRow *row) { return (double)row->parent; }
 static double by_children(const Mosix__JobRow *row) { return row->children; }
+static double by_priority(const Mosix__JobRow *row) { return job_queue_of(row)->priority; }
+static double by_cpus(const Mosix__JobRow *row) { return job_cpus(row); }
+static double by_tries(const Mosix__JobRow *row) { return job_tries(row); }
+static double by_declared(const Mosix__JobRow *row) { return (double)row->memory_hint; }
+static double by_limit(const Mosix__JobRow *row) { return row->time_limit; }
+static double by_submitted(const Mosix__JobRow *row) { return (double)job_queue_of(row)->submitted_ms; }
 static const char *by_name(const Mosix__JobRow *row) { return text_of(row->name); }
 static const char *by_command(const Mosix__JobRow *row) { return text_of(row->command); }
 static const char *by_state(const Mosix__JobRow *row) { return text_of(row->state); }
@@ -280,6 +358,13 @@ static const struct job_field fields[] = {
 	{"moves", ">MOVES", add_moves, by_moves, NULL},
 	{"parent", ">PARENT", add_parent, by_parent, NULL},
 	{"children", ">CHILDREN", add_children, by_children, NULL},
+	{"priority", ">PRIORITY", add_priority, by_priority, NULL},
+	{"cpus", ">CPUS", add_cpus, by_cpus, NULL},
+	{"declared", ">DECLARED", add_declared, by_declared, NULL},
+	{"limit", ">LIMIT", add_limit, by_limit, NULL},
+	{"tries", ">TRIES", add_tries, by_tries, NULL},
+	{"submitted", ">SUBMITTED", add_submitted, by_submitted, NULL},
+	{"after", "AFTER", add_after, NULL, NULL},
 	{"cwd", "DIRECTORY", add_cwd, NULL, NULL},
 	{"command", "COMMAND", add_command, NULL, by_command},
 };
@@ -298,7 +383,7 @@ static const struct job_field *find_field(const char *name)
 
 static int unknown_field(const char *name, struct err *e)
 {
-	char all[256] = "";
+	char all[ERR_MAX] = "";
 
 	for (size_t i = 0; i < FIELDS; i++) {
 		strcat(all, i ? ", " : "");
@@ -370,6 +455,9 @@ static int compare_rows(const void *a, const void *b, void *order)
 	} else if (o->field->text) {
 		r = strcmp(o->field->text(x), o->field->text(y));
 	}
+	/* A long queue must not hide the jobs that sleep. */
+	if (!r && job_is_waiting(x) != job_is_waiting(y))
+		return job_is_waiting(x) ? 1 : -1;
 	/* Break ties by job number, so that equal rows keep their order between updates. */
 	if (!r)
 		return (x->job > y->job) - (x->job < y->job);

@@ -57,6 +57,12 @@ const char *user_name(uint32_t uid, char *buf, size_t size);
 /* Formats the job's state, like "running" or "frozen, locked". */
 const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size);
 
+/* These two return zeros for a job that has not come through the queue. */
+const Mosix__QueueOptions *job_queue_of(const Mosix__JobRow *row);
+uint32_t job_cpus(const Mosix__JobRow *row);
+/* Returns how often the job has started. */
+uint32_t job_tries(const Mosix__JobRow *row);
+
 /* Adds address and ports before the last column of a default list, if any of @jobs has them. */
 void job_fields_add_network(struct job_fields *f, const Mosix__Reply *jobs);
 

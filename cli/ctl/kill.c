@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl kill: parses the signal and asks mosixd to send it to a job. */
+/* mosixctl kill: parses the signal and asks mosixd to send it to jobs. */
 #include <signal.h>
 #include <string.h>
 
 #include "cli/ctl/ctl.h"
-#include "common/cleanup.h"
-#include "common/net/message.h"
 #include "common/number.h"
 
 /* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */
@@ -34,9 +32,8 @@ static int signal_number(const char *text)
 
 int ctl_kill(struct ctl *ctl)
 {
-	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_KILL);
-	int sig = SIGTERM, i = 0, r;
+	int sig = SIGTERM, i = 0;
 
 	if (ctl->argc && ctl->argv[0][0] == '-') {
 		const char *name = ctl->argv[i++] + 1;
@@ -47,12 +44,9 @@ int ctl_kill(struct ctl *ctl)
 		if (!sig)
 			return ctl_usage("there is no signal '%s'", name);
 	}
-	if (ctl->argc - i != 1)
-		return ctl_usage("kill needs one job or process number");
-	r = ctl_parse_job(ctl->argv[i], &q);
-	if (r)
-		return r;
+	ctl->argv += i;
+	ctl->argc -= i;
 	q.has_signal = true;
 	q.signal = (uint32_t)sig;
-	return ctl_ask(ctl, &q, NULL, NULL, &reply);
+	return ctl_control_jobs(ctl, q, "kill");
 }

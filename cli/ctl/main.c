@@ -25,7 +25,7 @@ const struct subcommand ctl_subcommands[] = {
 	 "Prints how many tasks at a time keep the cluster busy: two for each CPU of the\n"
 	 "nodes that accept jobs from this node now.",
 	 "mosix-run --spread make -j$(mosixctl nproc)"},
-	{"ps", ctl_ps, "jaectlos", "", "list jobs and where they run",
+	{"ps", ctl_ps, "jaectlos" CTL_CHOICE, "", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
 	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"
 	 "A job with --spread has one row, which sums its children; --tree lists them.",
@@ -42,6 +42,7 @@ const struct subcommand ctl_subcommands[] = {
 	{"explain", ctl_explain, "j", "PID|JOB", "say why a job is where it is",
 	 "Says whether the job can move now and, if not, what prevents it. Also shows what\n"
 	 "load balancing would do with the job, and the numbers behind that decision.\n"
+	 "For a waiting or parked job, says what it waits for and who is ahead of it.\n"
 	 "The exit status is 1 if the job cannot move.",
 	 "mosixctl explain 1.17"},
 	{"mfs", ctl_mfs, "j", "", "show this node's use of /mfs",
@@ -64,33 +65,35 @@ const struct subcommand ctl_subcommands[] = {
 	 "the job uses are not saved. 'mosix-run --restore FILE' starts a new job from\n"
 	 "the saved state.",
 	 "mosixctl checkpoint 1.17 run.ckpt"},
-	{"kill", ctl_kill, "", "[-SIGNAL] PID|JOB", "send a signal to a job",
+	{"kill", ctl_kill, CTL_CHOICE, "[-SIGNAL] PID|JOB...", "send a signal to jobs",
 	 "Sends SIGNAL, a name or a number, to the first process of the job. The default\n"
-	 "is TERM. KILL ends all processes of the job.",
-	 "mosixctl kill 1.17\nmosixctl kill -USR1 1.17"},
-	{"wait", ctl_wait, "jq", "PID|JOB...", "wait until jobs have ended",
+	 "is TERM. KILL ends all processes of the job. Either ends a waiting job.",
+	 "mosixctl kill 1.17\nmosixctl kill -USR1 1.17\nmosixctl kill --waiting"},
+	{"wait", ctl_wait, "jq" CTL_CHOICE, "PID|JOB...", "wait until jobs have ended",
 	 "Waits until the jobs have ended, and exits with the status of the last one. The\n"
 	 "status is 128 plus the signal number if a signal killed the job, 125 if the job\n"
-	 "was lost, 127 if there is no such job, and 3 if mosixd is not running.",
-	 "id=$(mosix-run -d ./batch) && mosixctl wait $id"},
-	{"lock", ctl_lock, "j", "PID|JOB...", "keep jobs where they are",
+	 "was lost, 127 if there is no such job, and 3 if mosixd is not running.\n"
+	 "If options choose the jobs, the status is 0 however they end.",
+	 "id=$(mosix-run -d ./batch) && mosixctl wait $id\nmosixctl wait --name night"},
+	{"lock", ctl_lock, "j" CTL_CHOICE, "PID|JOB...", "keep jobs where they are",
 	 "Keeps jobs where they are until 'unlock'. Even 'migrate' does not move them.", NULL},
-	{"unlock", ctl_unlock, "j", "PID|JOB...", "let locked jobs move again",
+	{"unlock", ctl_unlock, "j" CTL_CHOICE, "PID|JOB...", "let locked jobs move again",
 	 "Lets locked jobs move again.", NULL},
-	{"freeze", ctl_freeze, "j", "PID|JOB...", "pause jobs",
+	{"freeze", ctl_freeze, "j" CTL_CHOICE, "PID|JOB...", "pause jobs",
 	 "Pauses all processes of the jobs until 'continue'. Frozen jobs keep their memory\n"
-	 "and use no CPU.",
+	 "and use no CPU. A waiting job is held back.",
 	 NULL},
-	{"park", ctl_park, "j", "PID|JOB...", "save jobs to disk and free their memory",
+	{"park", ctl_park, "j" CTL_CHOICE, "PID|JOB...", "save jobs to disk and free their memory",
 	 "Saves the jobs to disk and frees their memory. They stay parked until 'continue',\n"
 	 "or until 'migrate' resumes them on a node.",
 	 "mosixctl park 1.17"},
-	{"continue", ctl_continue, "j", "PID|JOB...", "resume frozen or parked jobs",
+	{"continue", ctl_continue, "j" CTL_CHOICE, "PID|JOB...", "resume frozen or parked jobs",
 	 "Resumes frozen jobs. A parked or waiting job goes on when a node has room.", NULL},
-	{"priority", ctl_priority, "j", "N PID|JOB...", "change the priority of queued jobs",
+	{"priority", ctl_priority, "j" CTL_CHOICE, "N PID|JOB...",
+	 "change the priority of queued jobs",
 	 "Sets the priority of jobs that were started with --queue, from -100 to 100. Your\n"
 	 "job with the highest one goes first, and may park one with a lower priority.",
-	 "mosixctl priority 10 1.17\nmosixctl priority -5 1.18 1.19"},
+	 "mosixctl priority 10 1.17\nmosixctl priority -5 --name night"},
 	{"bring", ctl_bring, "jqaW", "[NODE]", "bring your jobs home",
 	 "Moves the jobs that you started on the node back to it.", NULL},
 

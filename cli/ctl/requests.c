@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/ctl/ctl.h"
+#include "cli/ctl/waiting_jobs.h"
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
@@ -60,6 +61,16 @@ int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret)
 	q.has_all = true;
 	q.all = geteuid() == 0;
 	return ctl_ask(ctl, &q, NULL, NULL, ret);
+}
+
+int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
+{
+	const int r = ctl_connect(ctl);
+	struct err e = {0};
+
+	if (r)
+		return r;
+	return waiting_jobs_ask_all(ctl->chan, q, ret, &e) < 0 ? ctl_fail(CTL_FAILED, &e) : 0;
 }
 
 int ctl_parse_job(const char *text, Mosix__Request *q)
@@ -132,6 +143,15 @@ json_t *ctl_json_str(const char *text)
 	return safe ? json_string(safe) : NULL;
 }
 
+json_t *ctl_json_jobs(const uint64_t *jobs, size_t count)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < count; i++)
+		json_array_append_new(list, json_string(jobid_str(jobs[i]).s));
+	return list;
+}
+
 void ctl_json_put_uint(json_t *o, const char *key, uint64_t value)
 {
 	json_object_set_new(o, key, json_integer((json_int_t)value));
@@ -152,7 +172,8 @@ static void escape_controls(const unsigned char *json, FILE *out)
 
 char *ctl_json_text(json_t *o)
 {
-	_cleanup_free_ char *json = o ? json_dumps(o, JSON_INDENT(2)) : NULL, *text = NULL;
+	_cleanup_free_ char *json = o ? json_dumps(o, JSON_INDENT(2) | JSON_ENCODE_ANY) : NULL,
+			    *text = NULL;
 	size_t len;
 	FILE *f = json ? open_memstream(&text, &len) : NULL;
 	bool failed;

@@ -8,17 +8,16 @@
 
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/ctl.h"
+#include "cli/ctl/job_choice.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/job_tree.h"
+#include "cli/ctl/jobs_json.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
 #include "cli/node_list.h"
 #include "cli/table.h"
 #include "common/cleanup.h"
-#include "common/job_id.h"
-#include "common/net/job_address.h"
 #include "common/net/message.h"
-#include "common/net/published_port.h"
 
 static const char *text_of(const char *text)
 {
@@ -77,6 +76,8 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	ctl_json_put_uint(o, "memory_free_bytes", load->memory_free);
 	ctl_json_put_uint(o, "jobs", load->jobs);
 	ctl_json_put_uint(o, "guests", load->guests);
+	ctl_json_put_uint(o, "waiting", load->waiting);
+	ctl_json_put_uint(o, "parked", load->parked);
 	put(o, "kernel", ctl_json_str(info->kernel));
 	put(o, "criu", ctl_json_str(criu_text(info->criu_version, criu, sizeof(criu))));
 	put(o, "version", ctl_json_str(node_version_of(row)));
@@ -168,6 +169,8 @@ static void print_self(const Mosix__NodeRow *row)
 	printf("Memory:   %s, %s free\n", human_bytes(node_memory(row)).s,
 	       human_bytes(load->memory_free).s);
 	printf("Jobs:     %u of this node, %s\n", load->jobs, human_count(load->guests, "guest").s);
+	if (load->waiting || load->parked)
+		printf("Queue:    %u waiting, %u parked\n", load->waiting, load->parked);
 	if (notes && *notes)
 		printf("Notes:    %s\n", notes);
 }
@@ -226,88 +229,6 @@ int ctl_metrics(struct ctl *ctl)
 	return CTL_OK;
 }
 
-static json_t *cwd_json(const Mosix__JobRow *row)
-{
-	_cleanup_free_ char *text =
-		strndup(row->has_cwd ? (const char *)row->cwd.data : "", row->cwd.len);
-
-	return ctl_json_str(text);
-}
-
-static json_t *port_json(const Mosix__PublishedPort *p)
-{
-	const struct port_text host = published_port_host_text(p);
-	json_t *o = json_object();
-
-	put(o, "host_address", host.s[0] ? ctl_json_str(host.s) : json_null());
-	ctl_json_put_uint(o, "host_port", p->host_port);
-	ctl_json_put_uint(o, "port", p->port);
-	put(o, "protocol", ctl_json_str(p->udp ? "udp" : "tcp"));
-	return o;
-}
-
-static void put_network(json_t *o, const Mosix__JobRow *row)
-{
-	const Mosix__JobNetwork *n = row->network;
-	json_t *ports = json_array();
-
-	for (size_t i = 0; n && i < n->n_ports; i++)
-		json_array_append_new(ports, port_json(n->ports[i]));
-	put(o, "address", n ? ctl_json_str(job_address_text(n->address, AF_INET).s) : json_null());
-	put(o, "address6",
-	    n ? ctl_json_str(job_address_text(n->address, AF_INET6).s) : json_null());
-	put(o, "ports", ports);
-	put(o, "weight", row->has_weight ? json_integer(row->weight) : json_null());
-}
-
-static json_t *job_json(const Mosix__JobRow *row)
-{
-	json_t *o = json_object();
-	char user[64];
-
-	put(o, "job", ctl_json_str(jobid_str(row->job).s));
-	put(o, "pid", json_integer(row->pid));
-	ctl_json_put_uint(o, "uid", row->uid);
-	put(o, "user", ctl_json_str(user_name(row->uid, user, sizeof(user))));
-	ctl_json_put_uint(o, "home", row->home);
-	ctl_json_put_uint(o, "node", row->node);
-	ctl_json_put_uint(o, "start_node", row->start_node);
-	put(o, "state", ctl_json_str(row->state));
-	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
-	ctl_json_put_uint(o, "rss_bytes", row->rss);
-	ctl_json_put_uint(o, "moves", row->moves);
-	ctl_json_put_uint(o, "started", row->started);
-	put(o, "lock", json_boolean(row->lock));
-	put(o, "frozen", json_boolean(row->frozen));
-	ctl_json_put_uint(o, "used", row->used);
-	ctl_json_put_uint(o, "demand", row->demand);
-	ctl_json_put_uint(o, "processes", row->processes);
-	ctl_json_put_uint(o, "net_bytes", row->net_bytes);
-	ctl_json_put_uint(o, "net_rate", row->net_rate);
-	ctl_json_put_uint(o, "memory_total_bytes", row->memory_total);
-	put(o, "spread", json_boolean(row->spread));
-	put(o, "parent", row->parent ? ctl_json_str(jobid_str(row->parent).s) : json_null());
-	ctl_json_put_uint(o, "children", row->children);
-	put_network(o, row);
-	put(o, "cwd", cwd_json(row));
-	put(o, "name", ctl_json_str(row->name));
-	put(o, "command", ctl_json_str(row->command));
-	return o;
-}
-
-/* @missing lists the nodes that did not answer; it is NULL without --cluster. */
-static json_t *jobs_json(const Mosix__Reply *m, json_t *missing)
-{
-	json_t *o = json_object(), *rows = json_array();
-
-	for (size_t i = 0; i < m->n_jobs; i++)
-		json_array_append_new(rows, job_json(m->jobs[i]));
-	put(o, "jobs", rows);
-	if (missing)
-		put(o, "missing", json_incref(missing));
-	return o;
-}
-
 static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__Reply *m)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -329,20 +250,19 @@ static int print_jobs(struct ctl *ctl, const struct job_fields *f, const Mosix__
 static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missing)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
-	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
+	const Mosix__Request q = job_choice_request(ctl);
 	struct err e;
 	int r;
 
-	q.has_all = true;
-	q.all = ctl->all;
-	q.has_tree = q.tree = ctl->tree;
-	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask(ctl, &q, NULL, NULL, &m);
+	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask_jobs(ctl, &q, &m);
+	if (!r)
+		r = job_choice_filter(ctl, m);
 	if (r)
 		return r;
 	if (ctl->sort)
 		job_rows_sort(m->jobs, m->n_jobs, ctl->sort, &e);
 	job_tree_arrange(m->jobs, m->n_jobs);
-	r = ctl->json ? ctl_json_print(jobs_json(m, missing)) : print_jobs(ctl, f, m);
+	r = ctl->json ? jobs_json_print(m, missing) : print_jobs(ctl, f, m);
 	return r || !json_array_size(missing) ? r : CTL_FAILED;
 }
 

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The subcommands of mosixctl that control a node (drain, block, expel, bring, stay, speed,
- * balance) or several jobs (lock, freeze), and their opposites.
+ * balance) or several jobs (lock, freeze, park, priority), and their opposites.
  */
 #include "cli/ctl/steering.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/ctl/ctl.h"
+#include "cli/ctl/job_choice.h"
 #include "cli/human.h"
 #include "cli/queue_options.h"
 #include "common/cleanup.h"
@@ -82,6 +84,7 @@ static json_t *control_json(const struct ctl *ctl, const Mosix__Reply *m)
 	if (m->has_ending_count) {
 		json_object_set_new(o, "ending", stays_json(m->ending, m->n_ending));
 		json_object_set_new(o, "waiting", json_integer(m->waiting_count));
+		json_object_set_new(o, "queued", json_integer(m->waiting_jobs));
 	}
 	return o;
 }
@@ -129,6 +132,10 @@ static void control_print(const struct ctl *ctl, const Mosix__Reply *m, const ch
 	if (m->waiting_count)
 		printf("%s of the node will pause while it is down and continue when it is back\n",
 		       human_count(m->waiting_count, "detached job").s);
+	if (m->waiting_jobs)
+		printf("%s of the node cannot start while it is down; only detached ones stay in "
+		       "its queue\n",
+		       human_count(m->waiting_jobs, "waiting job").s);
 }
 
 struct waiting {
@@ -180,6 +187,18 @@ static bool show_waiting(const Mosix__Reply *m, void *data)
 	return progress_show(m, &w->progress);
 }
 
+/* Returns how many jobs wait in the queue of @node, or 0 if it does not say. */
+static uint32_t count_waiting_jobs(char *node)
+{
+	_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
+	struct err e;
+
+	q.has_all = q.all = true;
+	q.node = node;
+	return client_ask_once(&q, &ps, &e) < 0 ? 0 : ps->waiting_jobs;
+}
+
 /* Sends a request about a node, waits until it has been carried out, and prints the result. */
 static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 {
@@ -198,6 +217,8 @@ static int send_control(struct ctl *ctl, Mosix__Request *q, const char *name)
 	free(old_json);
 	if (r)
 		return r;
+	if (m->has_ending_count)
+		m->waiting_jobs = count_waiting_jobs(q->node);
 	if (ctl->json)
 		r = ctl_json_print(control_json(ctl, m));
 	else
@@ -302,83 +323,86 @@ int ctl_balance(struct ctl *ctl)
 
 /* ------------------------------------------------------------------ jobs */
 
-struct job_result {
-	int status;
-	json_t *rows;
-};
-
-static void control_job(struct ctl *ctl, Mosix__Request q, const char *text, struct job_result *res)
+/* Applies @q to one job, and adds the outcome to @rows or prints a failure. Returns 0 or -errno. */
+static int control_job(struct ctl *ctl, Mosix__Request q, const struct job_choice *jobs,
+		       size_t index, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	const char *text = job_choice_at(jobs, index);
 	struct err e = {0};
 	json_t *row;
 	int r;
 
 	(void)ctl_parse_job(text, &q);
 	r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
-	if (r < 0)
-		res->status = ctl->json ? CTL_FAILED : ctl_fail(CTL_FAILED, &e);
+	if (r == -ESRCH && jobs->matches)
+		return 0; /* it has ended since it was listed */
+	if (r < 0 && !ctl->json)
+		ctl_fail(CTL_FAILED, &e);
 	if (!ctl->json)
-		return;
+		return r;
 	row = json_object();
 	json_object_set_new(row, "job", ctl_json_str(text));
 	json_object_set_new(row, "ok", json_boolean(r == 0));
 	json_object_set_new(row, "text", ctl_json_str(r ? e.text : m->text));
-	json_array_append_new(res->rows, row);
+	json_array_append_new(rows, row);
+	return r;
 }
 
-/* Applies @request to each job in turn. A failure for one job does not stop the others. */
-static int control_jobs(struct ctl *ctl, Mosix__Request request, const char *name)
+int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	struct job_result res = {.status = CTL_OK};
-	json_t *o;
-	int r;
+	/* Waiting jobs then come first, so that they do not start in the room of the others. */
+	const bool stops = q.op == MOSIX__REQUEST_OP__OP_KILL ||
+			   q.op == MOSIX__REQUEST_OP__OP_FREEZE ||
+			   q.op == MOSIX__REQUEST_OP__OP_PARK;
+	_cleanup_(job_choice_done) struct job_choice jobs = {0};
+	int status = job_choice_init(&jobs, ctl, name);
+	json_t *rows;
 
-	if (!ctl->argc)
-		return ctl_usage("%s needs a job or process number", name);
-	for (int i = 0; i < ctl->argc; i++) {
-		r = ctl_parse_job(ctl->argv[i], &q);
-		if (r)
-			return r;
+	if (!status)
+		status = ctl_connect(ctl);
+	if (status)
+		return status;
+	if (!jobs.count)
+		return ctl_error("no job of this node matches");
+	rows = ctl->json ? json_array() : NULL;
+	for (size_t i = 0; i < jobs.count; i++) {
+		const size_t index = stops && jobs.matches ? jobs.count - 1 - i : i;
+		const int r = control_job(ctl, q, &jobs, index, rows);
+
+		if (r < 0)
+			status = CTL_FAILED;
+		if (r == -ECONNRESET && jobs.matches)
+			break;
 	}
-	r = ctl_connect(ctl);
-	if (r)
-		return r;
-	res.rows = ctl->json ? json_array() : NULL;
-	for (int i = 0; i < ctl->argc; i++)
-		control_job(ctl, request, ctl->argv[i], &res);
-	if (!ctl->json)
-		return res.status;
-	o = json_object();
-	json_object_set_new(o, "jobs", res.rows);
-	r = ctl_json_print(o);
-	return r ? r : res.status;
+	if (ctl->json && ctl_json_print(json_pack("{s:o}", "jobs", rows)))
+		return CTL_FAILED;
+	return status;
 }
 
 int ctl_lock(struct ctl *ctl)
 {
-	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_LOCK), "lock");
+	return ctl_control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_LOCK), "lock");
 }
 
 int ctl_unlock(struct ctl *ctl)
 {
-	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_UNLOCK), "unlock");
+	return ctl_control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_UNLOCK), "unlock");
 }
 
 int ctl_freeze(struct ctl *ctl)
 {
-	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_FREEZE), "freeze");
+	return ctl_control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_FREEZE), "freeze");
 }
 
 int ctl_continue(struct ctl *ctl)
 {
-	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_CONTINUE), "continue");
+	return ctl_control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_CONTINUE), "continue");
 }
 
 int ctl_park(struct ctl *ctl)
 {
-	return control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_PARK), "park");
+	return ctl_control_jobs(ctl, client_request(MOSIX__REQUEST_OP__OP_PARK), "park");
 }
 
 int ctl_priority(struct ctl *ctl)
@@ -391,5 +415,5 @@ int ctl_priority(struct ctl *ctl)
 	q.has_priority = true;
 	ctl->argv++;
 	ctl->argc--;
-	return control_jobs(ctl, q, "priority");
+	return ctl_control_jobs(ctl, q, "priority");
 }

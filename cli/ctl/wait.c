@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cli/ctl/ended_jobs.h"
-#include "cli/human.h"
+#include "cli/ctl/job_choice.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
@@ -59,11 +59,14 @@ static int ask_with_retries(struct ctl *ctl, const Mosix__Request *q, Mosix__Rep
 	}
 }
 
-static void print_lost(const Mosix__JobRow *row)
+static void print_problem(const Mosix__JobRow *row)
 {
-	_cleanup_free_ char *text = human_safe(row->problem);
+	const char *text = row->problem ? row->problem : "";
 
-	fprintf(stderr, "mosixctl: job %s is lost: %s\n", jobid_str(row->job).s, text ? text : "");
+	if (row->lost)
+		ctl_warn("job %s is lost: %s", jobid_str(row->job).s, text);
+	else if (row->timed_out)
+		ctl_warn("job %s has reached its time limit", jobid_str(row->job).s);
 }
 
 /* Appends a job's row. @problem says why its exit status is unknown, or is NULL. */
@@ -85,7 +88,11 @@ static int wait_failed(const struct ctl *ctl, const char *target, json_t *rows, 
 	return ctl->json ? status : ctl_fail(status, e);
 }
 
-static int wait_for_job(struct ctl *ctl, const char *target, json_t *rows)
+/*
+ * Returns the job's status, but 0 for a job that options have @matched: they miss the jobs that
+ * have ended already, so the status would depend on chance.
+ */
+static int wait_for_job(struct ctl *ctl, const char *target, bool matched, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_WAIT);
@@ -94,14 +101,17 @@ static int wait_for_job(struct ctl *ctl, const char *target, json_t *rows)
 
 	(void)ctl_parse_job(target, &q);
 	r = ask_with_retries(ctl, &q, &m, &e);
+	if (r == -ESRCH && matched)
+		return 0;
 	if (r == 0 && !m->n_jobs)
 		r = err_set(&e, -EPROTO, "mosixd did not report how job %s ended", target);
 	if (r < 0)
 		return wait_failed(ctl, target, rows, r == -ESRCH ? EXIT_NO_JOB : EXIT_UNKNOWN, &e);
-	add_row(rows, ended_json(m->jobs[0]), NULL);
-	if (m->jobs[0]->lost && !ctl->quiet)
-		print_lost(m->jobs[0]);
-	return ended_exit_status(m->jobs[0]);
+	if (rows)
+		add_row(rows, ended_json(m->jobs[0]), NULL);
+	if (!ctl->quiet)
+		print_problem(m->jobs[0]);
+	return matched ? 0 : ended_exit_status(m->jobs[0]);
 }
 
 static int connect_first(struct ctl *ctl)
@@ -116,26 +126,18 @@ static int connect_first(struct ctl *ctl)
 
 int ctl_wait(struct ctl *ctl)
 {
-	Mosix__Request q = MOSIX__REQUEST__INIT;
-	json_t *o, *rows;
-	int status = 0;
+	_cleanup_(job_choice_done) struct job_choice jobs = {0};
+	int status = job_choice_init(&jobs, ctl, "wait");
+	json_t *rows;
 
-	if (!ctl->argc)
-		return ctl_usage("wait needs a job (or process number)");
-	for (int i = 0; i < ctl->argc && !status; i++)
-		status = ctl_parse_job(ctl->argv[i], &q);
-	if (!status)
+	if (!status && !ctl->chan)
 		status = connect_first(ctl);
 	if (status)
 		return status;
-	o = json_object();
-	rows = json_array();
-	for (int i = 0; i < ctl->argc; i++)
-		status = wait_for_job(ctl, ctl->argv[i], rows);
-	json_object_set_new(o, "jobs", rows);
+	rows = ctl->json ? json_array() : NULL;
+	for (size_t i = 0; i < jobs.count && !(jobs.matches && status); i++)
+		status = wait_for_job(ctl, job_choice_at(&jobs, i), jobs.matches, rows);
 	if (ctl->json)
-		(void)ctl_json_print(o);
-	else
-		json_decref(o);
+		(void)ctl_json_print(json_pack("{s:o}", "jobs", rows));
 	return status;
 }

@@ -4,6 +4,8 @@
 
 #include <unistd.h>
 
+#include "cli/ctl/waiting_jobs.h"
+#include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/net/message.h"
@@ -20,6 +22,7 @@ void live_done(struct live *l)
 	async_client_done(&l->action);
 	msg_free(steal_ptr(l->nodes));
 	msg_free(steal_ptr(l->jobs));
+	msg_free(steal_ptr(l->next_jobs));
 }
 
 void live_refresh_now(struct live *l)
@@ -47,6 +50,10 @@ static void request_list(struct live *l, struct async_client *a, Mosix__RequestO
 	q.has_all = true;
 	q.all = l->all;
 	q.has_tree = q.tree = l->tree;
+	if (op == MOSIX__REQUEST_OP__OP_PS && l->next_jobs) {
+		q.has_waiting_from = true;
+		q.waiting_from = l->next_jobs->waiting_from;
+	}
 	if (!a->busy && async_client_send(a, &q, &e) < 0)
 		note_failure(l, &e);
 }
@@ -83,6 +90,26 @@ static void take_reply(struct live *l, struct async_client *a, Mosix__Reply **ke
 	*keep = steal_ptr(m);
 }
 
+/* Takes the list of jobs or, after that, the first page of the waiting ones. */
+static void take_jobs(struct live *l)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+
+	take_reply(l, &l->jobs_client, &m);
+	if (m && !l->next_jobs) {
+		l->next_jobs = steal_ptr(m);
+		if (l->next_jobs->has_waiting_from)
+			request_list(l, &l->jobs_client, MOSIX__REQUEST_OP__OP_PS);
+	} else if (m) {
+		/* If this fails, the heading still counts them. */
+		(void)waiting_jobs_merge(l->next_jobs, m, LIVE_WAITING_MAX);
+	}
+	if (!l->next_jobs || l->jobs_client.busy)
+		return;
+	msg_free(l->jobs);
+	l->jobs = steal_ptr(l->next_jobs);
+}
+
 /* Returns a new reply with the error @r and @text (msg_free()), or NULL when out of memory. */
 static Mosix__Reply *make_error_reply(int r, const char *text)
 {
@@ -117,8 +144,23 @@ void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer)
 	/* A signal also ends the wait: the terminal was resized, or the program must stop. */
 	poll(p, 4, left > 0 ? (int)left : 0);
 	take_reply(l, &l->nodes_client, &l->nodes);
-	take_reply(l, &l->jobs_client, &l->jobs);
+	take_jobs(l);
 	r = async_client_receive(&l->action, ret_answer, &e);
 	if (r < 0)
 		*ret_answer = make_error_reply(r, e.text);
+}
+
+struct human live_queue_text(const Mosix__Reply *jobs)
+{
+	struct human h = {""};
+	unsigned int parked = 0;
+	int len = 0;
+
+	for (size_t i = 0; i < jobs->n_jobs; i++)
+		parked += job_is_parked(jobs->jobs[i]);
+	if (jobs->waiting_jobs)
+		len = snprintf(h.s, sizeof(h.s), ", %u waiting", jobs->waiting_jobs);
+	if (parked)
+		snprintf(h.s + len, sizeof(h.s) - (size_t)len, ", %u parked", parked);
+	return h;
 }

@@ -10,6 +10,9 @@
 #include <stdint.h>
 
 #include "cli/ctl/async_client.h"
+#include "cli/human.h"
+
+#define LIVE_WAITING_MAX 500 /* a screen lists the oldest waiting jobs, and counts the rest */
 
 struct live {
 	int interval_ms;
@@ -18,6 +21,7 @@ struct live {
 	bool tree;       /* a row for each child of a family */
 	struct async_client nodes_client, jobs_client, action;
 	Mosix__Reply *nodes, *jobs; /* the latest replies; NULL: none yet */
+	Mosix__Reply *next_jobs;    /* becomes @jobs when its waiting jobs have come */
 	struct err problem;         /* why updates fail; "" if they work */
 	int64_t next_ms;            /* when to ask again */
 	uint32_t failures;          /* consecutive failed requests */
@@ -34,5 +38,8 @@ void live_refresh_now(struct live *l);
  * reply made here.
  */
 void live_wait(struct live *l, int fd, Mosix__Reply **ret_answer);
+
+/* Formats what waits in a reply to OP_PS, like ", 900 waiting, 1 parked", or "". */
+struct human live_queue_text(const Mosix__Reply *jobs);
 
 #endif

@@ -15,6 +15,7 @@
 #include "cli/ctl/job_tree.h"
 #include "cli/ctl/node_fields.h"
 #include "cli/human.h"
+#include "cli/screen/live_data.h"
 #include "cli/table.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -89,22 +90,25 @@ static const char *view_name(enum mon_view view)
 
 static void draw_title(const struct mon *m, struct grid *g, size_t count)
 {
-	size_t all = m->nodes ? m->nodes->n_nodes : 0, there = 0;
+	size_t all = m->nodes ? m->nodes->n_nodes : 0, there = 0, placed = 0;
 	unsigned int col;
 
 	for (size_t i = 0; i < all; i++)
 		there += node_is_present(m->nodes->nodes[i]);
+	for (size_t i = 0; m->jobs && i < m->jobs->n_jobs; i++)
+		placed += m->jobs->jobs[i]->node != 0;
 	col = grid_print(g, 0, 0, GRID_TITLE, "MOSIX %s", view_name(m->view));
 	col = grid_print(g, 0, col, GRID_PLAIN, "  %zu of %zu nodes", there, all);
 	if (m->view == MON_JOBS)
-		grid_print(g, 0, col, GRID_PLAIN, "  %s, sorted by %s",
-			   human_count(m->jobs ? m->jobs->n_jobs : 0, "job").s,
-			   mon_sort_field(m) + (*mon_sort_field(m) == '-'));
+		col = grid_print(g, 0, col, GRID_PLAIN, "  %s%s, sorted by %s",
+				 human_count(placed, "job").s,
+				 m->jobs ? live_queue_text(m->jobs).s : "",
+				 mon_sort_field(m) + (*mon_sort_field(m) == '-'));
 	else if (m->view < MON_FIRST_TABLE && count > m->page_size)
 		grid_print(g, 0, col, GRID_PLAIN, "  %s%zu-%zu of %zu%s", m->first_bar ? "< " : "",
 			   m->first_bar + 1, m->first_bar + m->page_size, count,
 			   m->first_bar + m->page_size < count ? " >" : "");
-	if (g->cols >= 70)
+	if (g->cols >= 70 && col < g->cols - 14)
 		grid_text(g, 0, g->cols - 14, GRID_DIM, "h help  q quit");
 }
 
@@ -138,6 +142,10 @@ static void draw_node_line(const Mosix__NodeRow *row, struct grid *g, unsigned i
 	col = append_if_fits(g, y, col, "load %.2f", l->load / 100.0);
 	col = append_if_fits(g, y, col, "%s", human_count(l->guests, "guest").s);
 	col = append_if_fits(g, y, col, "%s", human_count(l->jobs, "own job").s);
+	if (l->waiting)
+		col = append_if_fits(g, y, col, "%u waiting", l->waiting);
+	if (l->parked)
+		col = append_if_fits(g, y, col, "%u parked", l->parked);
 	col = append_if_fits(g, y, col, "%s of %s free", human_bytes(l->memory_free).s,
 			     human_bytes(node_memory(row)).s);
 	append_if_fits(g, y, col, "%s CPU%s of speed %.2f", human_thousandths(node_cpus(row)).s,

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "cli/ctl/node_fields.h"
+#include "cli/ctl/waiting_jobs.h"
 #include "cli/screen/screen.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -168,7 +169,8 @@ static bool job_action_key(struct mon *m, int key, struct mon_action *ret)
 		a.op = row->lock ? MOSIX__REQUEST_OP__OP_UNLOCK : MOSIX__REQUEST_OP__OP_LOCK;
 		break;
 	case 'f':
-		a.op = row->frozen ? MOSIX__REQUEST_OP__OP_CONTINUE : MOSIX__REQUEST_OP__OP_FREEZE;
+		a.op = row->frozen || job_is_parked(row) ? MOSIX__REQUEST_OP__OP_CONTINUE
+							 : MOSIX__REQUEST_OP__OP_FREEZE;
 		break;
 	case 'K':
 		a.op = MOSIX__REQUEST_OP__OP_KILL;

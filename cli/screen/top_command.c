@@ -13,6 +13,7 @@
 #include "cli/ctl/job_fields.h"
 #include "cli/ctl/job_tree.h"
 #include "cli/ctl/node_fields.h"
+#include "cli/ctl/waiting_jobs.h"
 #include "cli/human.h"
 #include "cli/screen/grid.h"
 #include "cli/screen/live_data.h"
@@ -65,14 +66,14 @@ static void format_job_count(const Mosix__Reply *m, char *buf, size_t size)
 	size_t jobs = 0, children = 0;
 
 	for (size_t i = 0; i < m->n_jobs; i++) {
-		jobs += !m->jobs[i]->parent;
+		jobs += !m->jobs[i]->parent && m->jobs[i]->node;
 		children += m->jobs[i]->children;
 	}
 	if (children)
-		snprintf(buf, size, ", %s, %zu %s", human_count(jobs, "job").s, children,
-			 children == 1 ? "child" : "children");
+		snprintf(buf, size, ", %s, %zu %s%s", human_count(jobs, "job").s, children,
+			 children == 1 ? "child" : "children", live_queue_text(m).s);
 	else
-		snprintf(buf, size, ", %s", human_count(m->n_jobs, "job").s);
+		snprintf(buf, size, ", %s%s", human_count(jobs, "job").s, live_queue_text(m).s);
 }
 
 static void format_heading(const struct top *t, char *buf, size_t size)
@@ -119,23 +120,25 @@ static void fit_columns(struct top *t, struct table *table)
 }
 
 /* Draws the key hints, or the reason why updates fail. Returns the next row. */
-static unsigned int draw_help(struct top *t)
+static unsigned int draw_help(struct top *t, unsigned int row)
 {
 	const char *problem = t->live.problem.text;
 
 	if (problem[0])
-		return grid_paragraph(&t->grid, 1, 5, GRID_BAD, problem);
-	grid_text(&t->grid, 1, 0, GRID_DIM,
+		return grid_paragraph(&t->grid, row, row + 4, GRID_BAD, problem);
+	grid_text(&t->grid, row, 0, GRID_DIM,
 		  t->nodes ? "q quit  arrows scroll"
 			   : "q quit  t tree  sort: P cpu  M memory  T time  "
 			     "D demand  N node  J job");
-	return 2;
+	return row + 1;
 }
 
 static int top_draw(struct top *t)
 {
 	_cleanup_(table_freep) struct table *table = make_table(t);
 	struct grid *g = &t->grid;
+	/* Its counts end the heading, and may need a second row. */
+	const bool has_queue = t->live.jobs && live_queue_text(t->live.jobs).s[0];
 	unsigned int row;
 	char text[256];
 	int r;
@@ -144,8 +147,7 @@ static int top_draw(struct top *t)
 	if (r < 0)
 		return r;
 	format_heading(t, text, sizeof(text));
-	grid_text(g, 0, 0, GRID_TITLE, text);
-	row = draw_help(t);
+	row = draw_help(t, grid_paragraph(g, 0, has_queue ? 2 : 1, GRID_TITLE, text));
 	if (table)
 		fit_columns(t, table);
 	if (table && grid_table(g, row, g->rows, table, &t->scroll) < 0)
@@ -265,6 +267,19 @@ static int read_count(const char *text, unsigned long *ret)
 	return 0;
 }
 
+static int add_waiting_jobs(struct ctl *ctl, Mosix__Request q, Mosix__Reply *jobs)
+{
+	_cleanup_(msg_freep) Mosix__Reply *page = NULL;
+	int r;
+
+	q.has_waiting_from = true;
+	q.waiting_from = jobs->waiting_from;
+	r = ctl_ask(ctl, &q, NULL, NULL, &page);
+	if (!r && waiting_jobs_merge(jobs, page, LIVE_WAITING_MAX) < 0)
+		return ctl_error("out of memory");
+	return r;
+}
+
 static int print_once(struct ctl *ctl, struct top *t)
 {
 	_cleanup_(table_freep) struct table *table = NULL;
@@ -280,6 +295,8 @@ static int print_once(struct ctl *ctl, struct top *t)
 	q.all = t->live.all;
 	q.has_tree = q.tree = t->live.tree;
 	r = ctl_ask(ctl, &q, NULL, NULL, &t->live.jobs);
+	if (!r && t->live.jobs->has_waiting_from)
+		r = add_waiting_jobs(ctl, q, t->live.jobs);
 	if (!r)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &t->live.nodes);
 	if (r)

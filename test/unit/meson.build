@@ -188,6 +188,13 @@ fake_cluster = executable('fake_cluster', 'cli/fake_cluster.c',
   dependencies: [dep_common],
 )
 if find_program('python3', required: false).found()
+  test('cli_queue', find_program('cli/test_queue.py'),
+    args: [mosixctl, mosix_run, mosix_batch],
+    env: {'PYTHONDONTWRITEBYTECODE': '1'},
+    protocol: 'tap',
+    suite: ['unit', 'cli'],
+    timeout: 180,
+  )
   foreach name : ['fake', 'help', 'screens']
     test('cli_' + name, find_program('cli/test_@0@.py'.format(name)),
       args: [fake_cluster, mosixctl, mosix_run],

@@ -48,9 +48,9 @@ static void add_job(const struct leaving *l, const Mosix__JobRow *row, struct jo
 
 	ret->moving += row->state && !strcmp(row->state, "moving");
 	if (++ret->count <= LISTED_MAX)
-		snprintf(ret->list + len, sizeof(ret->list) - len, "%s%s on %s", len ? ", " : "",
-			 jobid_str(row->job).s,
-			 client_node_name(l->nodes, row->node, buf, sizeof(buf)));
+		snprintf(ret->list + len, sizeof(ret->list) - len, "%s%s %s%s", len ? ", " : "",
+			 jobid_str(row->job).s, row->node ? "on " : "in the queue",
+			 row->node ? client_node_name(l->nodes, row->node, buf, sizeof(buf)) : "");
 	else if (ret->count == LISTED_MAX + 1)
 		snprintf(ret->list + len, sizeof(ret->list) - len, ", ...");
 }
@@ -63,8 +63,11 @@ static int list_jobs(const struct leaving *l, enum whose whose, struct jobs *ret
 		     Mosix__Reply **ret_ps)
 {
 	_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
-	int r = ctl_ask_op(l->s->ctl, MOSIX__REQUEST_OP__OP_PS, &ps);
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
+	int r;
 
+	q.has_all = q.all = true;
+	r = ctl_ask_jobs(l->s->ctl, &q, &ps);
 	*ret = (struct jobs){0};
 	for (size_t i = 0; !r && i < ps->n_jobs; i++)
 		if (is_selected(l, whose, ps->jobs[i]))
@@ -81,7 +84,8 @@ static void kill_own_jobs(const struct leaving *l, const Mosix__Reply *ps)
 
 	q.has_job = q.has_signal = true;
 	q.signal = SIGKILL;
-	for (size_t i = 0; i < ps->n_jobs; i++) {
+	/* Backwards, so that waiting jobs do not start in the room of the others. */
+	for (size_t i = ps->n_jobs; i-- > 0;) {
 		Mosix__Reply *m = NULL;
 
 		if (!is_selected(l, OWN, ps->jobs[i]))
