@@ -36,6 +36,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/copies/guest_pool.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/memory/subscriptions.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
@@ -47,9 +48,9 @@
 
 static const struct subscriptions *const parts[] = {
 	&sample_subscriptions,  &copies_subscriptions,  &mfs_subscriptions,
-	&home_subscriptions,    &tunnels_subscriptions, &moves_subscriptions,
-	&balance_subscriptions, &memory_subscriptions,  &network_subscriptions,
-	&api_subscriptions,
+	&home_subscriptions,    &parking_subscriptions, &tunnels_subscriptions,
+	&moves_subscriptions,   &balance_subscriptions, &memory_subscriptions,
+	&network_subscriptions, &api_subscriptions,
 };
 
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */

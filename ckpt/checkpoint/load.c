@@ -83,7 +83,7 @@ int store_load(struct store *s)
 	/*
 	 * If a restored job was lost before its first checkpoint, go back to the file it came from.
 	 */
-	if (r == -ENOENT && s->request->spec->restore_file)
+	if (r == -ENOENT && !s->request->parking && s->request->spec->restore_file)
 		r = open_checkpoint(s, s->request->spec->restore_file, &l);
 	if (r == 0 && *l.file.base_name)
 		r = send_base(s, &l);

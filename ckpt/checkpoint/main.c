@@ -16,6 +16,7 @@
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
+#include "common/parked_image.h"
 #include "common/version.h"
 
 #define SEND_ERROR_MS 1000
@@ -27,24 +28,38 @@
 static int become_user(const Mosix__JobSpec *spec)
 {
 	if (setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0 ||
-	    seteuid(spec->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0 ||
-	    prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)
+	    seteuid(spec->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
 		return -errno;
 	return 0;
 }
 
+static bool is_parked_image(const char *path)
+{
+	return strncmp(path, PARKED_DIR "/", sizeof(PARKED_DIR)) == 0 &&
+	       !strchr(path + sizeof(PARKED_DIR), '/');
+}
+
 static int run_order(struct store *s, const char *verb, const char *tree)
 {
+	const bool parks = strcmp(verb, "park") == 0,
+		   as_root = parks || strcmp(verb, "resume") == 0;
 	int r;
 
 	if (!s->request || !s->request->spec || s->request->key.len != KEY_SIZE ||
-	    !s->request->path)
+	    !s->request->path || (as_root && !is_parked_image(s->request->path)))
 		return err_set(&s->err, -EPROTO, STORE_PROGRAM " got an incomplete order");
+	if (s->request->parking && !as_root)
+		return err_set(&s->err, -ENOTSUP,
+			       "an older MOSIX started the job; move it once, then try again");
 	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	r = s->tree_fd < 0 ? -errno : become_user(s->request->spec);
+	r = s->tree_fd < 0 ? -errno : 0;
+	if (r == 0 && !as_root)
+		r = become_user(s->request->spec);
+	if (r == 0 && prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)
+		r = -errno;
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot reach the files of the job's home");
-	return strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
+	return parks || strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
 }
 
 static int report_result(struct store *s, int result)

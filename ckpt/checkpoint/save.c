@@ -6,9 +6,11 @@
  */
 #include <endian.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <math.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/series.h"
@@ -18,9 +20,14 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/pack.h"
+#include "common/parked_image.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
+
+#define FLUSH_BYTES (4u << 20)
+/* Parked jobs leave this much of home's disk to its journal and its other programs. */
+#define RESERVE_BYTES ((uint64_t)TEST_NUMBER("store/reserve-mib", 256) << 20)
 
 /* Checksums of a process's pages, as a restore will have them at this point of the file. */
 struct process {
@@ -40,6 +47,7 @@ struct saver {
 	struct series_name unfinished;
 	struct checkpoint_file file;
 	bool becomes_base; /* later checkpoints need its sums */
+	uint64_t flush_at; /* offset */
 	uint8_t sums_key[KEY_SIZE];
 	struct process *processes;
 	struct page_batch batch;
@@ -168,6 +176,11 @@ static int save_frame(struct saver *s)
 		return err_set(e, -EPIPE, "The process that saves the job has ended");
 	if (h.kind == XFER_FAIL)
 		return err_set(e, -ECANCELED, "%.*s", (int)h.len, (const char *)body);
+	/* A job that is parked sends each page once, so it needs no sums. */
+	if (h.kind == XFER_PAGES && s->store->request->parking) {
+		r = checkpoint_file_write(&s->file, RECORD_PAGES, s->frame, XFER_HEADER + h.len, e);
+		return r < 0 ? r : XFER_PAGES;
+	}
 	r = h.kind == XFER_PAGES ? save_pages(s, body, h.len) : write_batch(s);
 	if (r == 0 && h.kind != XFER_PAGES)
 		r = checkpoint_file_write(&s->file, RECORD_FRAME, s->frame, XFER_HEADER + h.len, e);
@@ -206,6 +219,34 @@ static int write_file(struct saver *s)
 	return r < 0 ? r : checkpoint_file_finish(&s->file, &s->store->err);
 }
 
+/* Keeps the image out of the page cache, and off the disk's reserve. */
+static int flush_image(struct saver *s)
+{
+	struct statvfs fs;
+
+	if (s->file.offset < s->flush_at)
+		return 0;
+	s->flush_at = s->file.offset + FLUSH_BYTES;
+	if (fdatasync(s->file.fd) < 0 || fstatvfs(s->file.fd, &fs) < 0)
+		return -errno;
+	(void)posix_fadvise(s->file.fd, 0, 0, POSIX_FADV_DONTNEED);
+	return fs.f_bavail * fs.f_frsize < RESERVE_BYTES ? -ENOSPC : 0;
+}
+
+static int write_image(struct saver *s)
+{
+	int r = create_file(s);
+
+	while (r >= 0 && r != XFER_DONE) {
+		r = flush_image(s);
+		if (r < 0)
+			return err_sys(&s->store->err, r, "cannot write to " PARKED_DIR " at home");
+		r = save_frame(s);
+	}
+	FAIL_POINT("store/received");
+	return r < 0 ? r : checkpoint_file_finish(&s->file, &s->store->err);
+}
+
 int store_save(struct store *store)
 {
 	const Mosix__CheckpointRequest *order = store->request;
@@ -220,11 +261,14 @@ int store_save(struct store *store)
 		return r;
 	s->unfinished = series_begin(&s->series, order->job);
 	signal(SIGTERM, cancel_save);
-	r = write_file(s);
+	r = order->parking ? write_image(s) : write_file(s);
 	if (r == 0)
 		r = series_publish(&s->series, s->unfinished.s, order->keep, &store->err);
 	if (r < 0)
 		unlinkat(s->series.dir, s->unfinished.s, 0);
+	/* The guest kills a job that is parked as soon as the worker has this answer. */
+	if (r == 0 && order->parking)
+		(void)xfer_write_end(store->worker, NULL, -1);
 	store->bytes = s->file.offset;
 	return r;
 }

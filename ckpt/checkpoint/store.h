@@ -5,7 +5,7 @@
  * the rights of the job's user.
  *
  * mosix-guest starts it as "mosix-store save|load TREE" with the descriptors below. TREE is the
- * home node's "/".
+ * home node's "/". The verbs park and resume do the same as root, for the image of a parked job.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_STORE_H
 #define MOSIX_CKPT_CHECKPOINT_STORE_H

@@ -117,7 +117,7 @@ int images_open(uint64_t size)
 	return dir < 0 ? -errno : dir;
 }
 
-uint64_t images_memory_budget(void)
+uint64_t images_memory_free(void)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t total = UINT64_MAX, free;
@@ -128,7 +128,12 @@ uint64_t images_memory_budget(void)
 	free = number_after(text, "MemAvailable:", 10) * 1024;
 	if (cgroup_limits_find(&limits, "") == 0)
 		cgroup_limits_memory(&limits, &total, &free);
-	return free / 10 * 9;
+	return free;
+}
+
+uint64_t images_memory_budget(void)
+{
+	return images_memory_free() / 10 * 9;
 }
 
 uint64_t images_used(int dir)

@@ -29,6 +29,8 @@ int images_open(uint64_t size);
  * Using more would make the kernel's OOM killer attack jobs.
  */
 uint64_t images_memory_budget(void);
+/* The same without a margin. */
+uint64_t images_memory_free(void);
 /* Returns how many bytes the files in the directory take. */
 uint64_t images_used(int dir);
 /* True if @name is one of the files that make up a dump. Logs and statistics are not. */

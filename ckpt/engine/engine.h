@@ -106,9 +106,11 @@ struct engine_dump {
 	uint32_t downtime_ms;    /* engine_copy(): ends when the rest takes this many ms */
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
 	bool checkpoint;         /* the stream goes to the file that @address names */
-	int store_fd;            /* socket to mosix-store, for engine_copy() (borrowed) */
-	bool own_network;        /* the job has a network namespace, whose connections move */
-	const void *state;       /* the guest's blob, sent along with the images */
+	bool parks;   /* with @checkpoint: memory is short, and all of it is copied after the freeze
+		       */
+	int store_fd; /* socket to mosix-store, for engine_copy() (borrowed) */
+	bool own_network;  /* the job has a network namespace, whose connections move */
+	const void *state; /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
@@ -129,6 +131,7 @@ struct engine_restore {
 	size_t inherit_count;
 	struct file_user user; /* criu uses paths with these rights */
 	bool checkpoint;       /* the images come from a checkpoint */
+	bool was_parked;       /* with @checkpoint: the job still has the same standard output */
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
 	struct engine_home home; /* if zeroed, the job gets no later mounts */

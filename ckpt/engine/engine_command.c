@@ -70,6 +70,7 @@ static void dump_to_message(const struct engine_dump *d, Worker__Dump *ret, Work
 	ret->n_mounts = d->mount_count;
 	ret->has_init = ret->has_port = ret->has_token = ret->has_key = true;
 	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
+	ret->has_parks = ret->parks = d->parks;
 	ret->has_own_network = ret->own_network = d->own_network;
 	ret->init = d->init;
 	ret->cgroup = as_proto_string(d->cgroup);
@@ -235,6 +236,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_late = m->late = !r->shares_dev;
 	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
+	m->has_was_parked = m->was_parked = r->was_parked;
 	m->has_at_home = m->at_home = r->at_home;
 	m->has_home_ns = m->has_home_mountinfo = r->home.ns > 0;
 	m->home_ns = r->home.ns;

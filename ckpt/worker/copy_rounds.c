@@ -136,7 +136,7 @@ static int copy_pid(struct source *s, pid_t pid)
 	struct copied_process *p = find_or_add_process(s->copier, pid, &st);
 
 	/* A job can have thousands of small processes, and criu saves those anyway. */
-	if (!p || (s->copier->last_round && !p->has_sent))
+	if (!p || (s->copier->last_round && !p->has_sent && !s->cmd->parks))
 		return 0;
 	if (!s->copier->last_round)
 		p->forked = memory_is_fork_shared(pid);
@@ -323,6 +323,25 @@ static dev_t shm_device(const struct source *s)
 	return path && stat(path, &st) == 0 ? st.st_dev : 0;
 }
 
+/* Has the last round send all the memory that can travel in rounds. */
+static int skip_rounds(struct source *s)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	const int n = tasks_list(s->cmd->cgroup, &list);
+	struct copier *c = s->copier;
+	struct proc_stat st;
+	int r;
+
+	for (int i = 0; i < n; i++) {
+		struct copied_process *p = find_or_add_process(c, list[i], &st);
+
+		if (p)
+			p->forked = memory_is_fork_shared(list[i]);
+	}
+	r = n < 0 ? n : update_shared_areas(c, list, n);
+	return r < 0 ? err_sys(&s->err, r, "Cannot copy the job's memory") : 0;
+}
+
 int source_copy(struct source *s)
 {
 	const int64_t enough = (s->cmd->downtime ? s->cmd->downtime : DOWNTIME_MS) * 1000;
@@ -332,6 +351,8 @@ int source_copy(struct source *s)
 	pid_t unwatched = 0;
 
 	c->shm_dev = shm_device(s);
+	if (s->cmd->parks)
+		return skip_rounds(s);
 	for (c->round = 1; c->round <= ROUNDS_MAX; c->round++) {
 		const uint64_t sent = c->bytes_sent;
 		int r;

@@ -423,7 +423,8 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	d->images_fd = images_open(0);
 	if (d->images_fd < 0)
 		return d->images_fd;
-	memory = images_memory_budget();
+	/* A parked job resumes as soon as it fits, and has no source at which it could stay. */
+	memory = m->has_key ? images_memory_budget() : images_memory_free();
 	r = page_store_new(&d->pages, d->images_fd, memory);
 	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
 }

@@ -71,7 +71,7 @@ int destination_fix_images(struct destination *d)
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
 	if (r == 0 && d->cmd->graft)
 		r = grafted_edit_images(d->images_fd, d->cmd->graft, d->extra);
-	if (r == 0 && d->checkpoint && !d->cmd->keeps_output)
+	if (r == 0 && d->checkpoint && !d->cmd->keeps_output && !d->cmd->was_parked)
 		r = saved_output_redirect(d->images_fd, d->extra);
 	if (r == 0)
 		r = extra_add_locks(d->images_fd, d->extra);

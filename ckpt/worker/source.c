@@ -37,7 +37,8 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
-#define GHOST_LIMIT (1u << 30) /* largest open deleted file that can move */
+#define GHOST_LIMIT (1u << 30)     /* largest open deleted file that can move */
+#define PARKING_BUDGET (64u << 20) /* for images, however little memory is free */
 #define CRIU_TIMEOUT_S 60
 #define CRIU_END_MS 60000
 #define SEIZED "query-ext-files" /* criu's notification once it holds all threads */
@@ -456,6 +457,8 @@ static int start_dump(struct source *s)
 	if (r < 0)
 		return r;
 	s->images_budget = images_memory_budget();
+	if (s->cmd->parks && s->images_budget < PARKING_BUDGET)
+		s->images_budget = PARKING_BUDGET;
 	s->images_fd = images_open(s->images_budget);
 	if (s->images_fd < 0)
 		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");

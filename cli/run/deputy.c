@@ -357,8 +357,9 @@ static bool is_finished(struct deputy *d)
 		return true;
 	if (!d->ended)
 		return false;
-	/* A lost job sends no more output: deliver only what has arrived. */
-	return d->lost ? deputy_stream_is_idle(d) : deputy_stream_is_delivered(d);
+	/* A lost or parked job sends no more output: deliver only what has arrived. */
+	return d->lost || d->parking.is_parked ? deputy_stream_is_idle(d)
+					       : deputy_stream_is_delivered(d);
 }
 
 static struct deputy_end end_of_job(struct deputy *d)

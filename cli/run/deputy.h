@@ -9,6 +9,7 @@
  *	deputy_stream.c  copies output and keys between the user's descriptors and the link
  *	deputy_family.c  does what an automatic child needs beyond that
  *	deputy_input.c   copies input from pipes and files
+ *	deputy_parking.c lets the user end a parked job
  *	deputy_signal.c  signals, job control, foreground and background
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
@@ -44,6 +45,15 @@ struct deputy_input {
 	bool is_reopened;
 	bool has_offset; /* the job has opened it, and has left it at @offset */
 	off_t offset;
+};
+
+/* Signal n is bit n - 1. */
+struct deputy_parking {
+	bool is_parked;
+	bool has_warned;       /* that the next SIGINT kills the job */
+	uint8_t interrupt_key; /* this and the next two are as in Parking */
+	uint64_t fatal_signals, ignored_signals;
+	uint64_t waiting_signals; /* the job may not have got these yet */
 };
 
 struct deputy {
@@ -90,6 +100,7 @@ struct deputy {
 	int64_t held_since;       /* when a signal was first seen to wait for the start; 0 = none */
 	uint64_t ignored_signals; /* by the caller; signal n is bit n - 1 */
 	struct group_witness witness;
+	struct deputy_parking parking;
 	int64_t stop_deadline;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
 	bool cont_again;             /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	int64_t stale_stop_until;    /* until then, LINK_STOPPED belongs to a stop that is over */
@@ -215,6 +226,15 @@ void deputy_input_settle(struct deputy *d);
 void deputy_input_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);
 /* Does the same as deputy_input_settle() for files, once the job has ended. */
 void deputy_input_give_back(struct deputy *d);
+
+/* deputy_parking.c */
+
+void deputy_parking_begin(struct deputy *d, const Mosix__Parking *m);
+/* Call these for all signals and keys that go to the job, parked or not. */
+void deputy_parking_note_signal(struct deputy *d, int sig);
+void deputy_parking_note_keys(struct deputy *d, const uint8_t *keys, size_t len);
+/* Call this after the job link has received frames. */
+void deputy_parking_forget_delivered(struct deputy *d);
 
 /* deputy_stream.c */
 

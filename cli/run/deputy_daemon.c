@@ -104,7 +104,8 @@ static void on_ended(struct deputy *d, Mosix__JobEnded *m)
 	if (d->ended && !m->lost)
 		return;
 	d->ended = true;
-	d->lost = m->lost;
+	d->lost = m->lost && !m->parked;
+	d->parking.is_parked = m->parked;
 	d->pulled = m->pulled;
 	d->status = m->status;
 	d->cpu_usec = m->cpu_usec;
@@ -124,6 +125,8 @@ static void on_moved(struct deputy *d, const Mosix__JobMoved *m)
 
 static void on_notice(struct deputy *d, const Mosix__JobNotice *m)
 {
+	if (m->parking)
+		deputy_parking_begin(d, m->parking);
 	if (m->text)
 		deputy_say(d, "%s", m->text);
 }
@@ -143,6 +146,7 @@ static void on_link_up(struct deputy *d, const Mosix__LinkUp *m)
 		output_file_let_go(d->descriptors.output);
 	}
 	path_down(d);
+	d->parking.is_parked = false;
 	d->direct = direct;
 	d->gen = m->gen;
 	d->path_up = true;

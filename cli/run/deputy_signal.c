@@ -210,6 +210,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
 	deputy_family_post(d);
+	deputy_parking_forget_delivered(d);
 	while (endpoint_control_next(d->ep, &f) && !deputy_family_holds(d, &f)) {
 		int kind = f.kind, arg = f.arg;
 
@@ -321,6 +322,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	group = group_witness_saw(&d->witness, sig) || typed;
 	if (!typed || d->leaves_keys || !send_as_key(d, sig))
 		forward_signal(d, sig, group);
+	deputy_parking_note_signal(d, sig);
 	if (sig == SIGTSTP && !ignored)
 		d->stop_deadline = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
 }

@@ -20,6 +20,7 @@
 #include "daemon/copies/usage.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/sample/sample.h"
 
 void report_status(struct mosixd *d, const struct requester *who)
@@ -174,6 +175,8 @@ static const char *job_state_name(const struct job *j)
 {
 	if (j->killed)
 		return "killed";
+	if (job_is_parked(j))
+		return "parked";
 	if (j->moving)
 		return "moving";
 	if (j->search || !node_is_reachable(nodes_find(j->d, j->copy.node)))
@@ -226,7 +229,7 @@ static void add_job(struct job_rows *rs, struct job *j)
 		return;
 	row->pid = visible_pid(rs, j);
 	row->uid = j->spec->uid;
-	row->node = j->copy.node;
+	row->node = job_is_parked(j) ? 0 : j->copy.node;
 	row->state = (char *)job_state_name(j);
 	row->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
 	row->rss = j->rss;

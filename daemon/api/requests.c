@@ -30,6 +30,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
 
@@ -72,6 +73,10 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 		target = nodes_find_text(d, m->node);
 	if (!target) {
 		request_fail(d, who, ENOENT, "There is no node %.128s in this cluster", m->node);
+		return;
+	}
+	if (job_is_parked(j)) {
+		job_resume_for_user(j, target, who);
 		return;
 	}
 	if (target->number == j->copy.node && !j->move) {
@@ -177,6 +182,9 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 	case MOSIX__REQUEST_OP__OP_CHECKPOINT:
 		checkpoint_request(j, who, m->path);
 		break;
+	case MOSIX__REQUEST_OP__OP_PARK:
+		job_park_for_user(j, who);
+		break;
 	case MOSIX__REQUEST_OP__OP_CANCEL:
 		do_cancel(j, who);
 		break;
@@ -198,7 +206,7 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 
 static bool is_about_job(Mosix__RequestOp op)
 {
-	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_CHECKPOINT;
+	return op >= MOSIX__REQUEST_OP__OP_MIGRATE && op <= MOSIX__REQUEST_OP__OP_PARK;
 }
 
 /* ------------------------------------------------------------------ routing */

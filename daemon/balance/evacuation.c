@@ -103,7 +103,7 @@ static void count_copies(struct mosixd *d, struct evacuation *w)
 
 static bool is_away(const struct evacuation *w, const struct job *j)
 {
-	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed &&
+	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed && j->copy.node &&
 	       j->copy.node != j->d->config.self && (w->all_users || j->spec->uid == w->who.uid);
 }
 

@@ -22,6 +22,7 @@ struct histogram {
 struct counters {
 	uint64_t started[2];  /* jobs of this home: [here, elsewhere] */
 	uint64_t moves[2][2]; /* of their moves: [by balancing, by a user][failed, done] */
+	uint64_t parkings[2], resumes[2]; /* of those jobs: [failed, done] */
 	uint64_t move_bytes;
 	struct histogram move_duration, move_downtime;
 	uint64_t decisions[BALANCE_REASONS];

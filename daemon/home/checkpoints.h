@@ -17,15 +17,18 @@
 
 struct job;
 struct node;
+struct parking;
 
 /* The checkpoint state in struct job. Times are by clock_usec(). */
 struct job_checkpoints {
 	uint64_t req;         /* number and time of the order in flight; 0: none */
 	struct requester who; /* who.by_daemon: nobody waits */
 	uint32_t gen;
-	int64_t due_usec;   /* of the next one in the series; 0: not planned yet */
-	int64_t saved_usec; /* of the last one in the series */
-	char *problem;      /* why the last try failed, or NULL */
+	bool parks;              /* the order is to park the job */
+	struct parking *parking; /* NULL unless the job is parked (saved/parking.h) */
+	int64_t due_usec;        /* of the next one in the series; 0: not planned yet */
+	int64_t saved_usec;      /* of the last one in the series */
+	char *problem;           /* why the last try failed, or NULL */
 
 	bool awaits_recovery;    /* the job waits for its recovery */
 	unsigned int recoveries; /* since the last checkpoint */
@@ -46,6 +49,11 @@ int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e);
 int checkpoint_check_node(const struct node *n, struct err *e);
 /* Returns true for a path that is relative or too long; false for NULL. */
 bool checkpoint_path_is_bad(const char *path);
+/* Returns 0 if the job can be saved now, whether or not it is frozen. */
+int checkpoint_check_job(const struct job *j, struct err *e);
+/* Sends the order to save such a job, and to park it unless @parking is NULL. */
+int checkpoint_order(struct job *j, const struct requester *who, const char *path,
+		     Mosix__Parking *parking, struct err *e);
 void checkpoint_request(struct job *j, const struct requester *who, const char *path);
 /* Cancels the checkpoint that a user waits for. Returns false if there is none. */
 bool checkpoint_cancel(const struct job *j);
@@ -71,6 +79,9 @@ int checkpoint_bind_to_home(struct mosixd *d, Mosix__JobStart *m, struct err *e)
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m);
+/* Sends @m with @order, to which it adds the key. */
+int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
+			    const Mosix__CheckpointRequest *order);
 
 /* ---------------------------------------------------------------- checkpoint_recover.c */
 

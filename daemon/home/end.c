@@ -21,6 +21,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parking.h"
 
 void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
@@ -43,7 +44,9 @@ void job_send_ended(struct job *j)
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.status = j->status;
-	m.lost = j->lost;
+	/* An older deputy would wait for the rest of a parked job's output. */
+	m.has_parked = m.parked = !j->copy.node && !j->lost;
+	m.lost = j->lost || m.parked;
 	m.has_cpu_usec = m.has_max_rss = true;
 	m.cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
 	m.max_rss = j->max_rss;
@@ -86,6 +89,7 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	j->pending_writes -= writes;
 	if (j->pending_writes)
 		return true;
+	parking_review(j);
 	if (j->start_unconfirmed)
 		job_send_start_result(j, 0, NULL);
 	j->start_unconfirmed = false;
@@ -96,7 +100,7 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (j->state == MOSIX__JOB_STATE__JOB_ENDED || parking_on_copy_end(j, m, text))
 		return;
 	/* A job with an exit status has run, even if GuestStartResult never arrived. */
 	if (m && !m->lost)
@@ -146,6 +150,8 @@ static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 
 bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
 {
+	if (parking_needs_report(j, gen))
+		return false;
 	/* The end of another copy is not the job's. */
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->copy.node != from)
 		return true;
@@ -221,6 +227,7 @@ void job_kill(struct job *j, const char *why)
 	j->killed = true;
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot record that it was killed", jobid_str(j->id).s);
+	parking_review(j);
 	/* During a move, only the arbiter knows which copy to kill. */
 	if (j->moving)
 		PUBLISH(j->d, moving_job_killed, j, why);

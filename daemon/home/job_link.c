@@ -19,6 +19,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parking.h"
 #include "job/link/link.h"
 
 static void fill_link_up(Mosix__LinkUp *m, const struct job *j, bool direct)
@@ -67,6 +68,10 @@ static void join_remote(struct job *j)
 
 void job_link_update(struct job *j)
 {
+	if (job_is_parked(j)) {
+		parking_tell_deputy(j, NULL);
+		return;
+	}
 	if (j->job_link_up || !j->client || j->spec->detach ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
 	    !node_is_reachable(nodes_find(j->d, j->copy.node)))

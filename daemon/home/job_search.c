@@ -157,7 +157,7 @@ static int choose_true_copy(struct job *j, bool all)
 				 .move = h->move,
 				 .state = copy_state(h->state)},
 			.node = r->copies[i].node,
-			.exited = h->exited && !h->exited->lost,
+			.exited = h->exited && (!h->exited->lost || h->exited->parking),
 			.committed = h->committed,
 			.other_told = h->other && check_reported(j->d, h->other),
 		};

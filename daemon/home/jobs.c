@@ -27,6 +27,8 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parked_files.h"
+#include "daemon/home/saved/parking.h"
 
 #define JOB_SEQ CONF_STATE "/job.seq"
 #define MOVE_SEQ CONF_STATE "/move.seq"
@@ -389,6 +391,7 @@ int jobs_new(struct mosixd *d, struct err *e)
 				 load_stored_record, d);
 	/* mosixctl ps lists the jobs in this order. */
 	HASH_SORT(d->jobs->table, compare_numbers);
+	parking_start(d);
 	return r < 0 ? err_sys(e, r, "Cannot read the journal of jobs") : 0;
 }
 
@@ -459,6 +462,7 @@ void jobs_free(struct mosixd *d)
 		job_drop(j);
 	ended_jobs_free(d);
 	jobs_search_free(d);
+	parked_files_stop();
 	job_store_free(d);
 	job_numbers_close(&d->jobs->job_numbers);
 	job_numbers_close(&d->jobs->move_numbers);

@@ -18,6 +18,7 @@
 #include "daemon/copies/copy_state.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parking.h"
 
 /* Returns the job's true copy according to the journal; generation 0 if there is none. */
 static struct handover_job recorded_copy(const struct job *j, uint64_t id)
@@ -47,6 +48,8 @@ static void resume_job(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	if (j->copy.node != node || j->copy.gen != h->gen || j->moving)
 		return;
+	if (h->state == MOSIX__GUEST_STATE__GUEST_RUNNING && job_is_parked(j))
+		parking_on_resumed(j);
 	if (h->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
 		job_started(j);
 	job_catch_up(j);

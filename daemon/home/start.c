@@ -27,6 +27,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
@@ -170,6 +171,10 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 
 	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
+	if (job_is_parked(j)) {
+		parking_on_start_result(j, m);
+		return 0;
+	}
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING) {
 		if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && j->spec->checkpoint_every)
 			recovery_started(j, m);

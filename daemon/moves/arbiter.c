@@ -18,6 +18,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "job/container/descriptor_spec.h"
@@ -323,6 +324,8 @@ static int check_job(const struct job *j, const struct node *target, const struc
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed ||
 	    j->checkpoints.awaits_recovery)
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
+	if (job_is_parked(j) || job_is_parking(j))
+		return err_set(e, -EBUSY, "Job %s is parked, or about to be", id.s);
 	if ((j->moving || j->queued_move) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)

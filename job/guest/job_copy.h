@@ -21,9 +21,10 @@ struct job_copy {
 	char *tree;           /* "/" at home, else where the home node's tree is mounted */
 	Mosix__JobSpec *spec; /* NULL until the job starts or arrives */
 	struct container container;
-	pid_t init;        /* 0 = none */
-	bool stopped;      /* by a signal */
-	bool follows_name; /* it ran tail -F at its last move */
+	pid_t init;              /* 0 = none */
+	bool stopped;            /* by a signal */
+	bool follows_name;       /* it ran tail -F at its last move */
+	Mosix__Parking *parking; /* while the copy is being parked or resumed; else NULL */
 	struct guest_machine machine;
 };
 

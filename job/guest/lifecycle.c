@@ -257,6 +257,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	network_begin(g->network, 0);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
+		g->copy.parking = steal_ptr(m->restore->parking);
 		GUEST_STEP(g, LOAD, .detail = m->restore);
 		return;
 	}
@@ -533,7 +534,7 @@ static char *list_warnings(const struct guest *g)
 	return len ? text : NULL;
 }
 
-static void send_exited(struct guest *g, const struct guest_event *ev)
+static Mosix__GuestExited *describe_end(const struct guest *g)
 {
 	Mosix__GuestExited *m = &life.exited;
 
@@ -554,6 +555,24 @@ static void send_exited(struct guest *g, const struct guest_event *ev)
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);
+	return m;
+}
+
+static void send_exited(struct guest *g, const struct guest_event *ev)
+{
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &describe_end(g)->base);
+}
+
+/* A process that survives the kill stays frozen, and mosixd kills it again. */
+static void end_parked(struct guest *g, const struct guest_event *ev)
+{
+	Mosix__GuestExited *m = describe_end(g);
+
+	m->parking = g->copy.parking;
+	m->text = (char *)"its home could not record that it was parked";
+	streams_link_down(g->streams);
+	(void)guest_kill_all(g);
+	network_end(g->network);
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
 }
 
@@ -629,6 +648,7 @@ bool guest_kill_all(struct guest *g)
 guest_action_fn *const guest_job_actions[GUEST_ACTIONS] = {
 	[GUEST_DO_SEND_STARTED] = send_started,
 	[GUEST_DO_SEND_EXITED] = send_exited,
+	[GUEST_DO_PARK] = end_parked,
 };
 
 void guest_job_init(struct guest *g)

@@ -313,6 +313,30 @@ static int find_lasting(const struct job_copy *c, const struct question *q, stru
 	return r;
 }
 
+/* Returns false, with the reason in @ret, if the job would lose something while it is parked. */
+static bool can_park(const struct job_copy *c, struct obstacles *ret)
+{
+	struct err e;
+
+	if (ret->listening.text[0])
+		err_set(&e, 0, "%s, and its clients would not find it", ret->listening.text);
+	else if (park_check_descriptors(c, &e) == 0)
+		return true;
+	text_make_safe(e.text);
+	snprintf(ret->reasons[0], ERR_MAX, "%s", e.text);
+	ret->count = 1;
+	return false;
+}
+
+static void find_moment_to_park(const struct job_copy *c, struct obstacles *ret)
+{
+	ret->signals = park_check_signals(c);
+	if (ret->signals.is_pending) {
+		ret->moment.kind = MOMENT_BAD;
+		err_set(&ret->moment.why, 0, "it keeps getting signals; try again");
+	}
+}
+
 static int find_obstacles(const struct job_copy *c, const void *question, void *answer)
 {
 	const struct file_user user = job_spec_user(c->spec);
@@ -324,8 +348,12 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		return r;
 	if (!c->spec->network)
 		(void)listening_find(c->cgroup, &ret->listening);
+	if (c->parking && q->search != SEARCH_TO_EXPLAIN && !can_park(c, ret))
+		return 0;
 	if (q->search == SEARCH_FROZEN) {
 		find_moment(c, q, &ret->moment);
+		if (c->parking)
+			find_moment_to_park(c, ret);
 		if (job_copy_is_borrowed(c) && !borrowed_is_as_planned(c)) {
 			ret->moment.kind = MOMENT_BAD;
 			err_set(&ret->moment.why, 0, "the process is busy with its family");

@@ -13,6 +13,7 @@
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
+#include "job/guest/move/park_check.h"
 
 /* Tells the user that a search had no answer. */
 #define OBSTACLES_UNKNOWN "its processes cannot be inspected now; try again"
@@ -47,7 +48,8 @@ struct moment {
 
 struct obstacles {
 	struct moment moment;
-	struct listening listening; /* of a job without its own network; no obstacle by itself */
+	struct listening listening;  /* of a job without its own network; no obstacle by itself */
+	struct park_signals signals; /* of a frozen job that is being parked */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };

@@ -64,6 +64,7 @@ static int write_order(const struct store_process *s, const Mosix__CheckpointReq
 
 	spec.n_argv = spec.n_envp = 0;
 	whole.spec = &spec;
+	whole.parking = s->copy->parking;
 	r = fd < 0 ? -errno : msg_write_file(fd, &whole.base);
 	return r < 0 ? r : steal_fd(&fd);
 }

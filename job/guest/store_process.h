@@ -13,7 +13,7 @@ typedef void store_ended_fn(void *arg, const Mosix__CheckpointResult *result);
 
 struct store_process *store_process_new(const struct job_copy *copy, store_ended_fn *on_ended,
 					void *arg);
-/* Starts mosix-store, which must not run yet. @verb is "save" or "load". */
+/* Starts mosix-store, which must not run yet. ckpt/checkpoint/store.h lists the verbs. */
 int store_process_start(struct store_process *s, const char *verb,
 			const Mosix__CheckpointRequest *order, struct err *e);
 /* Returns 0 unless mosix-store runs. Nobody else may reap it. */

@@ -113,6 +113,7 @@ const char *guest_event_name(enum guest_event_kind kind)
 		[GUEST_ON_BAD_MOMENT] = "bad moment",
 		[GUEST_ON_TIMER] = "timer",
 		[GUEST_ON_PACKED] = "state packed",
+		[GUEST_ON_PARKED] = "image on disk",
 		[GUEST_ON_RESTORED] = "restored",
 		[GUEST_ON_KILLED] = "copy killed",
 		[GUEST_ON_SURVIVED] = "copy not killed",

@@ -85,7 +85,9 @@ enum guest_event_kind {
 	GUEST_ON_BAD_MOMENT, /* it has found a short-lived one in the frozen job */
 	GUEST_ON_TIMER,      /* it is time for the next try */
 	GUEST_ON_PACKED,     /* the state that travels besides the images is ready */
-	GUEST_ON_RESTORED,   /* the copy is complete and frozen, and the worker is gone */
+	GUEST_ON_PARKED,   /* in place of DUMPED: the image of a job that is to be parked is on disk
+			    */
+	GUEST_ON_RESTORED, /* the copy is complete and frozen, and the worker is gone */
 	GUEST_ON_KILLED,
 	GUEST_ON_SURVIVED, /* some process of the copy could still run */
 	GUEST_EVENTS,
@@ -123,7 +125,7 @@ enum guest_action {
 	GUEST_DO_SEARCH_AGAIN, /* → MOVABLE, FAILED */
 	GUEST_DO_FREEZE,       /* and searches once more → PACKED, BAD_MOMENT, FAILED */
 	GUEST_DO_RETRY,        /* → TIMER, FAILED */
-	GUEST_DO_DUMP,         /* → DUMPED, FAILED */
+	GUEST_DO_DUMP,         /* → DUMPED, PARKED, FAILED */
 	GUEST_DO_SEND_DUMPED,
 	GUEST_DO_HOLD,         /* freezes the job again after the worker's end */
 	GUEST_DO_PASS_PACKETS, /* to the destination */
@@ -140,6 +142,7 @@ enum guest_action {
 	GUEST_DO_YIELD,       /* → CANCEL, and then the same event again */
 	GUEST_DO_AWAIT_STORE, /* → STORED, at once if that has come before */
 	GUEST_DO_SEND_SAVED,
+	GUEST_DO_PARK, /* kills the copy, and reports its end */
 	/* destination */
 	GUEST_DO_PREPARE, /* → WORKER_READY, FAILED */
 	GUEST_DO_SEND_PREPARED,

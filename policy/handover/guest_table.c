@@ -82,6 +82,7 @@ static const struct guest_row rows[] = {
 	ROW(AT(FROZEN), GOT(PACKED), ANY, DUMPING, DO(DUMP)),
 	ROW(AT(DUMPING), GOT(DUMPED), MOVING, DUMPED, DO(SEND_DUMPED)),
 	ROW(AT(DUMPING), GOT(DUMPED), ANY, SAVED, DO(TELL_ABORT)),
+	ROW(AT(DUMPING), GOT(PARKED), ANY, ENDED, DO(END), DO(PARK)),
 
 	/* It fails. Once criu may hold the job, the worker must be gone before the thaw. */
 	ROW(STILL_RUNS, FAILS, ANY, RUNNING, DO(DISMISS), DO(SEND_FAILED), DO(END)),

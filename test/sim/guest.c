@@ -256,6 +256,11 @@ static void perform(struct copy *c, enum guest_action action, const struct guest
 	case GUEST_DO_SEND_SAVED:
 		send_saved(c);
 		break;
+	case GUEST_DO_PARK:
+		send_saved(c);
+		c->body = BODY_EXITED;
+		send_event(c, HANDOVER_GUEST_ENDED, 0);
+		break;
 	case GUEST_DO_PREPARE:
 		start_worker(c, WORK_PREPARE);
 		break;
@@ -404,6 +409,13 @@ bool guest_report(struct world *w, unsigned int node, unsigned int slot)
 	return true;
 }
 
+/* To moves, parking is the end of the job. */
+static void park(struct world *w, struct copy *c)
+{
+	world_excuse(w, c);
+	STEP(c, PARKED);
+}
+
 bool guest_detour(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -414,6 +426,8 @@ bool guest_detour(struct world *w, unsigned int node, unsigned int slot)
 		STEP(c, PAUSE);
 	else if (c->guest.work == WORK_SEARCH_FROZEN)
 		STEP(c, BAD_MOMENT);
+	else if (c->guest.work == WORK_END_DUMP && c->guest.store == STORE_DONE)
+		park(w, c);
 	else
 		return false;
 	return true;

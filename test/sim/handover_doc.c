@@ -263,6 +263,7 @@ static const char *const guest_actions[GUEST_ACTIONS] = {
 	[GUEST_DO_YIELD] = "cancel the checkpoint, and try again",
 	[GUEST_DO_AWAIT_STORE] = "wait for mosix-store",
 	[GUEST_DO_SEND_SAVED] = "report the checkpoint",
+	[GUEST_DO_PARK] = "kill the copy and report it as parked",
 	[GUEST_DO_PREPARE] = "build the container, start the worker",
 	[GUEST_DO_SEND_PREPARED] = "MovePrepareResult",
 	[GUEST_DO_READ_STORE] = "read the checkpoint",

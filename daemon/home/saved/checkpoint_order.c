@@ -19,6 +19,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 
 /* Separate from the cluster key, because checkpoints must survive a change of that key. */
 #define SECRET_FILE CONF_STATE "/checkpoint.key"
@@ -90,7 +91,7 @@ static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointReques
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 }
 
-static int check_can_save(const struct job *j, struct err *e)
+int checkpoint_check_job(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
@@ -101,8 +102,8 @@ static int check_can_save(const struct job *j, struct err *e)
 		return err_set(e, -ENOTSUP,
 			       "It runs under --spread, and a checkpoint holds only the processes "
 			       "of one node");
-	if (j->frozen)
-		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
+	if (job_is_parked(j))
+		return err_set(e, -EAGAIN, "It is parked; try again when it runs");
 	if (j->moving || j->checkpoints.req)
 		return err_set(e, -EBUSY, "It is being moved or saved; try again");
 	if (!n || !node_is_linked(n))
@@ -111,8 +112,17 @@ static int check_can_save(const struct job *j, struct err *e)
 	return 0;
 }
 
-static int order_checkpoint(struct job *j, const struct requester *who, const char *path,
-			    struct err *e)
+static int check_can_save(const struct job *j, struct err *e)
+{
+	const int r = checkpoint_check_job(j, e);
+
+	if (r == 0 && j->frozen)
+		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
+	return r;
+}
+
+int checkpoint_order(struct job *j, const struct requester *who, const char *path,
+		     Mosix__Parking *parking, struct err *e)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const char *series = j->spec->checkpoint_file;
@@ -127,7 +137,8 @@ static int order_checkpoint(struct job *j, const struct requester *who, const ch
 	m.has_key = m.has_head = m.has_keep = true;
 	m.key = (ProtobufCBinaryData){sizeof(key), key};
 	m.path = (char *)path;
-	m.keep = series && strcmp(path, series) == 0 ? j->spec->checkpoint_keep : 0;
+	m.parking = parking;
+	m.keep = !parking && series && strcmp(path, series) == 0 ? j->spec->checkpoint_keep : 0;
 	r = sign_head(j, key, &m.head);
 	if (r == 0)
 		r = send_order(j, (uint64_t)now, &m);
@@ -137,6 +148,7 @@ static int order_checkpoint(struct job *j, const struct requester *who, const ch
 	/* The time serves as a request number that no earlier daemon has used. */
 	j->checkpoints.req = (uint64_t)now;
 	j->checkpoints.who = *who;
+	j->checkpoints.parks = parking != NULL;
 	j->checkpoints.gen = j->copy.gen;
 	return 0;
 }
@@ -160,7 +172,7 @@ void checkpoint_request(struct job *j, const struct requester *who, const char *
 	if (!path || checkpoint_path_is_bad(path))
 		r = err_set(&e, -EINVAL, "The file name is not valid");
 	if (r == 0)
-		r = order_checkpoint(j, who, path, &e);
+		r = checkpoint_order(j, who, path, NULL, &e);
 	if (r < 0)
 		refuse_request(j, who, -r, e.text);
 }
@@ -203,7 +215,7 @@ void checkpoint_tick(struct job *j)
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
 	if (every && now >= c->due_usec && check_can_save(j, NULL) == 0 &&
-	    order_checkpoint(j, &nobody, j->spec->checkpoint_file, &e) < 0)
+	    checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e) < 0)
 		plan_next(j, e.text);
 }
 
@@ -230,7 +242,9 @@ void checkpoint_fail(struct job *j, const char *why)
 	if (!j->checkpoints.req)
 		return;
 	j->checkpoints.req = 0;
-	if (j->checkpoints.who.by_daemon)
+	if (j->checkpoints.parks)
+		parking_refused(j, &j->checkpoints.who, why);
+	else if (j->checkpoints.who.by_daemon)
 		plan_next(j, why);
 	else
 		refuse_request(j, &j->checkpoints.who, EIO, why);
@@ -259,6 +273,8 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 		checkpoint_fail(j, m->error);
 		return 0;
 	}
+	if (j->checkpoints.parks)
+		return 0;
 	reply_to_requester(j, m);
 	if (m->more)
 		return 0;

@@ -18,6 +18,7 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "job/container/descriptor_spec.h"
 
 #define KEEP_DEFAULT 2u
@@ -240,22 +241,32 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	return r;
 }
 
+int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
+			    const Mosix__CheckpointRequest *order)
+{
+	Mosix__CheckpointRequest with_key = *order;
+	Mosix__GuestStart whole = *m;
+	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
+	const int r = checkpoint_key(j->spec->uid, key, NULL);
+
+	if (r < 0)
+		return r;
+	with_key.has_key = whole.has_signal_seq = true;
+	with_key.key = (ProtobufCBinaryData){sizeof(key), key};
+	whole.restore = &with_key;
+	whole.signal_seq = j->signal_seq - j->signal_count;
+	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
+}
+
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 {
 	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
-	Mosix__GuestStart whole = *m;
-	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
-	int r = 0;
 
+	if (job_is_parked(j))
+		return parking_send_start(j, *m);
 	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;
-	if (order.path) {
-		r = checkpoint_key(j->spec->uid, key, NULL);
-		order.has_key = whole.has_signal_seq = true;
-		order.key = (ProtobufCBinaryData){sizeof(key), key};
-		whole.restore = &order;
-		whole.signal_seq = j->signal_seq - j->signal_count;
-	}
-	return r < 0 ? r
-		     : node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
+	if (order.path)
+		return checkpoint_send_restore(j, m, &order);
+	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
 }

@@ -30,7 +30,7 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	/* An older guest ignores the last parts, and does not send them. */
 	if (r >= 0)
 		r = streams_pack_pieces(g->streams, &p);
-	if (!job_copy_is_saving(&g->copy)) {
+	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
 		pack_u8(&p, g->copy.follows_name);
 	}
@@ -50,7 +50,8 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 			 struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e)
 {
-	const bool is_move = g->copy.machine.move;
+	/* A parked job has the same number and deputy as before. */
+	const bool is_move = g->copy.machine.move || g->copy.parking;
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t magic = unpack_u32(&u), version = unpack_u32(&u), serial;
 	uint64_t job = unpack_u64(&u), signal_seq, max_rss;

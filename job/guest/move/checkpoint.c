@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Starts checkpoints and answers home. source.c saves the job, as it would in a move. Home gets its
- * reply when the job runs again and the file is on disk, or at the first failure.
+ * reply when the job runs again and the file is on disk, or at the first failure. A job that is
+ * parked does not run again, and the end of its copy is the reply.
  */
+#include <errno.h>
+
+#include "common/cleanup.h"
+#include "common/net/message.h"
 #include "job/guest/move/move.h"
 
 static struct {
@@ -42,6 +47,7 @@ void checkpoint_report_progress(struct guest *g, uint64_t bytes)
 void checkpoint_fail(struct guest *g, const char *text)
 {
 	store_process_cancel(g->store);
+	msg_free(steal_ptr(g->copy.parking));
 	send_error(g, checkpoint.req, text);
 	checkpoint.req = 0;
 }
@@ -77,6 +83,21 @@ static void refuse_save(struct guest *g, const struct guest_event *ev)
 	send_error(g, m->req, "The job is starting, moving or ending; try again");
 }
 
+static int spawn_store(struct guest *g, const Mosix__CheckpointRequest *m, struct err *e)
+{
+	int r;
+
+	if (!m->parking)
+		return store_process_start(g->store, "save", m, e);
+	g->copy.parking = msg_copy(&m->parking->base);
+	if (!g->copy.parking)
+		return err_set(e, -ENOMEM, "out of memory");
+	r = store_process_start(g->store, "park", m, e);
+	if (r < 0)
+		msg_free(steal_ptr(g->copy.parking));
+	return r;
+}
+
 static void start_store(struct guest *g, const struct guest_event *ev)
 {
 	const Mosix__CheckpointRequest *m = ev->detail;
@@ -84,7 +105,7 @@ static void start_store(struct guest *g, const struct guest_event *ev)
 
 	if (store_process_pid(g->store)) {
 		send_error(g, m->req, "The previous checkpoint is still being written; try again");
-	} else if (store_process_start(g->store, "save", m, &e) < 0) {
+	} else if (spawn_store(g, m, &e) < 0) {
 		send_error(g, m->req, e.text);
 	} else {
 		checkpoint.req = m->req;

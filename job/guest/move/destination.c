@@ -4,10 +4,12 @@
  * the images, votes, and then runs or discards the copy. A start from a checkpoint is a move from
  * mosix-store, without a move number and without a vote.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <linux/openat2.h>
 
 #include "ckpt/preload/environment.h"
 #include "ckpt/state/lock_outcome.h"
@@ -16,13 +18,18 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "common/net/preamble.h"
+#include "common/parked_image.h"
 #include "common/system/cgroup.h"
+#include "common/system/child.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/move/filter_check.h"
 #include "job/guest/move/move.h"
+
+#define TAKE_MS 60000
 
 static struct {
 	uint8_t token[PREAMBLE_TOKEN];
@@ -91,7 +98,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.tether = tether_filter(g->tether);
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
-	restore.keeps_output = g->copy.spec->same_output;
+	restore.keeps_output = g->copy.spec->same_output && !g->copy.parking;
+	restore.was_parked = g->copy.parking != NULL;
 	restore.needs_tether = g->copy.spec->automatic;
 	restore.graft = borrowed_graft(&g->copy);
 	restore.take_listener = tether_listen;
@@ -115,6 +123,26 @@ static int set_up_network(struct guest *g, pid_t pid, struct err *e)
 	return 0;
 }
 
+/* Runs in a child, because home may not answer. See common/parked_image.h. */
+static int take_image(void *arg)
+{
+	const struct job_copy *c = arg;
+	const struct parked_image image = {c->job, c->parking->gen, c->gen};
+	char buf[JOB_TREE_MAX];
+	_cleanup_fd_ int tree = open(job_copy_find_tree(c, buf), O_PATH | O_CLOEXEC);
+	_cleanup_fd_ int dir = tree < 0 ? -errno
+					: open_resolved(tree, PARKED_DIR, O_RDONLY | O_DIRECTORY,
+							RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
+
+	if (dir < 0)
+		return dir;
+	if (renameat(dir, basename(parked_path(image, "").s), dir,
+		     basename(parked_path(image, PARKED_TAKEN).s)) < 0 ||
+	    fsync(dir) < 0)
+		return -errno;
+	return 0;
+}
+
 static int complete_restore(struct guest *g, pid_t init, struct err *e)
 {
 	const char *cgroup = g->copy.cgroup;
@@ -134,6 +162,9 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	r = network_restore(g->network, !g->copy.machine.move, e);
 	if (r < 0)
 		return r;
+	r = g->copy.parking ? child_call("mosix-resume", take_image, &g->copy, TAKE_MS) : 0;
+	if (r < 0)
+		return err_sys(e, r, "cannot take the job's image from its home");
 	return FAIL_POINT("destination/restored") < 0 ? err_set(e, -EIO, "fail point") : 0;
 }
 
@@ -206,7 +237,8 @@ static void prepare_destination(struct guest *g, const struct guest_event *ev)
 	struct err e = {0};
 
 	if (prepare_restore(g, &e) < 0 ||
-	    (!ev->move && store_process_start(g->store, "load", ev->detail, &e) < 0))
+	    (!ev->move && store_process_start(g->store, g->copy.parking ? "resume" : "load",
+					      ev->detail, &e) < 0))
 		GUEST_STEP(g, FAILED, .text = e.text);
 }
 
@@ -260,10 +292,11 @@ static void run_job(struct guest *g, const struct guest_event *ev)
 static void settle_job(struct guest *g, const struct guest_event *ev)
 {
 	const int tty = streams_stdio(g->streams)->master;
+	_cleanup_(msg_freep) Mosix__Parking *parking = steal_ptr(g->copy.parking);
 	struct job_stdio_spec stdio;
 
 	usage_wait_resumed(g->copy.cgroup);
-	if (ev->move)
+	if (ev->move || parking)
 		return;
 	/* A job from a checkpoint has a new terminal. */
 	guest_set_foreground(g, !g->copy.spec->background);

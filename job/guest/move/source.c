@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <termios.h>
 
 #include "ckpt/engine/write_watch.h"
 #include "ckpt/state/lock_outcome.h"
@@ -295,6 +297,9 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		GUEST_STEP(g, COPIED);
 	} else if (ev->kind == ENGINE_NETWORK) {
 		mute_network(g);
+	} else if (ev->kind == ENGINE_DUMPED && g->copy.parking) {
+		g->copy.parking->memory = MAX(g->copy.parking->memory, ev->bytes);
+		GUEST_STEP(g, PARKED);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
 		vote_if_safe(g);
@@ -324,6 +329,7 @@ static struct engine_dump describe_dump(const struct job_copy *c)
 		.token = source.to.token,
 		.key = source.to.key,
 		.checkpoint = job_copy_is_saving(c),
+		.parks = c->parking != NULL,
 	};
 }
 
@@ -339,7 +345,7 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
 	d.store_fd = store_process_take_stream(g->store);
-	if (source.to.takes_pages)
+	if (source.to.takes_pages && !d.parks)
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
 	move_follow_copy(g);
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
@@ -421,6 +427,9 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 	const bool waits = patient && m->faults != source.faults;
 
 	source.walks |= m->walks;
+	/* Each thaw would let the job grow on a node that has no memory left. */
+	if (c->parking && !c->parking->by_user && m->kind == MOMENT_DOUBT && !source.walks)
+		return true;
 	if (!has_run_since_last_check(c) && patient)
 		return false;
 	if (m->kind == MOMENT_DOUBT)
@@ -498,6 +507,20 @@ static int pack_state(struct guest *g, uint8_t **ret, size_t *ret_len, struct er
 	return r < 0 ? err_sys(e, r, "cannot save the job's standard input and output") : 0;
 }
 
+/* Tells home and the deputy how the user can end the job while it is parked. */
+static void note_signals(struct guest *g, const struct park_signals *signals)
+{
+	const int tty = streams_stdio(g->streams)->master;
+	Mosix__Parking *m = g->copy.parking;
+	struct termios modes;
+
+	m->has_fatal_signals = m->has_ignored_signals = m->has_interrupt_key = true;
+	m->fatal_signals = signals->fatal;
+	m->ignored_signals = signals->ignored;
+	if (tty >= 0 && tcgetattr(tty, &modes) == 0 && modes.c_lflag & ISIG)
+		m->interrupt_key = modes.c_cc[VINTR];
+}
+
 static void on_frozen_search(void *arg, void *answer)
 {
 	const struct obstacles *o = obstacles_from(answer);
@@ -507,13 +530,16 @@ static void on_frozen_search(void *arg, void *answer)
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
 
-	if (!o) {
-		GUEST_STEP(g, FAILED, .refused = true, .text = OBSTACLES_UNKNOWN);
+	if (!o || (g->copy.parking && o->count)) {
+		GUEST_STEP(g, FAILED, .refused = true,
+			   .text = o ? o->reasons[0] : OBSTACLES_UNKNOWN);
 		return;
 	}
 	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
 	warn_if_listening(g, o);
+	if (g->copy.parking)
+		note_signals(g, &o->signals);
 	source.pledges_lock = o->moment.pledges_lock;
 	g->copy.follows_name = o->moment.follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&

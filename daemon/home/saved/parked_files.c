@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the passes over the images of parked jobs; see parked_files.h. */
+#include "daemon/home/saved/parked_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+#include <linux/magic.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/number.h"
+#include "daemon/base/mosixd.h"
+
+#define RETRY_SECONDS 2.0
+#define TIDY_SECONDS 60.0 /* between passes, while there are files */
+
+struct entry {
+	struct parked_file file;
+	struct parked_path path;
+	enum parked_verdict verdict;
+};
+
+static struct {
+	struct mosixd *d;
+	enum { PASS_NONE, PASS_LISTING, PASS_ACTING } phase;
+	uint64_t begun, wanted; /* numbers of passes */
+	struct ev_timer timer;
+	struct ev_async thread_ended;
+	pthread_t thread;
+	int last_error;
+
+	/* These belong to the thread while there is one. */
+	struct entry *entries;
+	size_t count, capacity;
+	int error;
+} files;
+
+/* ------------------------------------------------------------------ the threads */
+
+static bool parse_name(const char *name, struct parked_file *ret)
+{
+	uint32_t parts[4];
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+		uint64_t number;
+
+		if ((i && *name++ != '.') || !number_take(&name, 10, &number) ||
+		    number > UINT32_MAX)
+			return false;
+		parts[i] = (uint32_t)number;
+	}
+	ret->image = (struct parked_image){jobid_make(parts[0], parts[1]), parts[2], parts[3]};
+	ret->kind = *name ? PARKED_FILE_UNFINISHED : PARKED_FILE_READY;
+	if (strcmp(name, PARKED_TAKEN) == 0)
+		ret->kind = PARKED_FILE_TAKEN;
+	return true;
+}
+
+static void list_files(void)
+{
+	_cleanup_dir_ DIR *dir = NULL;
+
+	files.error = fd_opendir(AT_FDCWD, PARKED_DIR, &dir);
+	while (files.error == 0) {
+		const struct dirent *found;
+		struct entry e = {0};
+
+		errno = 0;
+		found = readdir(dir);
+		if (!found) {
+			files.error = -errno;
+			return;
+		}
+		snprintf(e.path.s, sizeof(e.path.s), PARKED_DIR "/%.95s", found->d_name);
+		if (parse_name(found->d_name, &e.file))
+			files.error = ARRAY_APPEND(files.entries, files.capacity, files.count, e);
+	}
+	if (files.error == -ENOENT)
+		files.error = 0;
+}
+
+static void carry_out(struct entry *e)
+{
+	_cleanup_fd_ int dir = -1;
+
+	if (e->verdict == PARKED_REMOVE)
+		(void)unlink(e->path.s); /* a later pass tries again */
+	if (e->verdict != PARKED_TAKE_BACK)
+		return;
+	e->file.image.next_gen++;
+	dir = open(PARKED_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (dir < 0 || rename(e->path.s, parked_path(e->file.image, "").s) < 0 || fsync(dir) < 0) {
+		files.error = -errno;
+		e->verdict = PARKED_KEEP;
+	}
+}
+
+static void *run_phase(void *unused)
+{
+	if (files.phase == PASS_LISTING)
+		list_files();
+	else
+		for (size_t i = 0; i < files.count; i++)
+			carry_out(&files.entries[i]);
+	ev_async_send(files.d->loop, &files.thread_ended);
+	return NULL;
+}
+
+/* ------------------------------------------------------------------ the loop */
+
+static void end_pass(int error)
+{
+	if (error < 0 && error != files.last_error)
+		log_warn("Cannot use %s: %s; trying again", PARKED_DIR, strerror(-error));
+	files.last_error = error;
+	files.phase = PASS_NONE;
+	if (error < 0)
+		timer_restart(files.d->loop, &files.timer, RETRY_SECONDS, 0.0);
+	else if (files.wanted > files.begun)
+		timer_restart(files.d->loop, &files.timer, 0.0, 0.0);
+	else if (files.count)
+		timer_restart(files.d->loop, &files.timer, TIDY_SECONDS, 0.0);
+	free(steal_ptr(files.entries));
+	files.count = files.capacity = 0;
+	if (error == 0)
+		parking_on_pass_done(files.d, files.begun);
+}
+
+/* The thread blocks all signals, because the loop handles them. */
+static void start_phase(void)
+{
+	sigset_t all, before;
+	int r;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	r = -pthread_create(&files.thread, NULL, run_phase, NULL);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (r < 0)
+		end_pass(r);
+}
+
+static void on_thread_ended(struct ev_loop *loop, struct ev_async *w, int revents)
+{
+	pthread_join(files.thread, NULL);
+	if (files.phase == PASS_LISTING && files.error == 0 && files.count) {
+		for (size_t i = 0; i < files.count; i++)
+			files.entries[i].verdict =
+				parking_judge_file(files.d, &files.entries[i].file);
+		files.phase = PASS_ACTING;
+		start_phase();
+		return;
+	}
+	for (size_t i = 0; i < files.count; i++)
+		if (files.entries[i].verdict == PARKED_TAKE_BACK)
+			parking_on_taken_back(files.d, files.entries[i].file.image);
+	end_pass(files.error);
+}
+
+static void begin_pass(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	files.begun++;
+	files.phase = PASS_LISTING;
+	start_phase();
+}
+
+uint64_t parked_files_request_pass(void)
+{
+	if (files.d && files.phase == PASS_NONE)
+		timer_restart(files.d->loop, &files.timer, 0.0, 0.0);
+	files.wanted = files.begun + 1;
+	return files.wanted;
+}
+
+int parked_files_check(struct err *e)
+{
+	struct statfs fs;
+
+	if (statfs(PARKED_DIR, &fs) < 0)
+		return err_sys(e, -errno, "its home cannot use " PARKED_DIR);
+	if (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC)
+		return err_set(e, -ENOTSUP,
+			       "its home keeps " PARKED_DIR " in memory; mount a disk there");
+	return 0;
+}
+
+void parked_files_start(struct mosixd *d)
+{
+	(void)mkdir_p(PARKED_DIR, 0700); /* parked_files_check() reports a failure */
+	files.d = d;
+	ev_async_init(&files.thread_ended, on_thread_ended);
+	ev_async_start(d->loop, &files.thread_ended);
+	timer_start(d->loop, &files.timer, begin_pass, NULL, 0.0, 0.0);
+}
+
+void parked_files_stop(void)
+{
+	if (!files.d)
+		return;
+	if (files.phase != PASS_NONE)
+		pthread_join(files.thread, NULL);
+	ev_async_stop(files.d->loop, &files.thread_ended);
+	ev_timer_stop(files.d->loop, &files.timer);
+	free(files.entries);
+	memset(&files, 0, sizeof(files));
+}

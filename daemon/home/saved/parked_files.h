@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Looks after the directory with the images of parked jobs (common/parked_image.h). It works in
+ * passes: a thread lists the files, the loop judges each, and a thread removes or renames them. So
+ * the loop never waits for the disk, and a pass also clears up after any crash.
+ */
+#ifndef MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
+#define MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
+
+#include <stdbool.h>
+
+#include "common/err.h"
+#include "common/parked_image.h"
+
+struct mosixd;
+
+struct parked_file {
+	struct parked_image image;
+	enum { PARKED_FILE_UNFINISHED, PARKED_FILE_READY, PARKED_FILE_TAKEN } kind;
+};
+
+enum parked_verdict {
+	PARKED_KEEP,
+	PARKED_REMOVE,
+	PARKED_TAKE_BACK, /* makes it ready for the generation after its next one */
+};
+
+/* Prepares the directory, and starts the first pass. */
+void parked_files_start(struct mosixd *d);
+void parked_files_stop(void);
+/* Returns 0, or a negative errno with a message if this node cannot keep images. */
+int parked_files_check(struct err *e);
+/* Asks for a pass that begins after this call, and returns its number. */
+uint64_t parked_files_request_pass(void);
+
+/* A pass calls these, in this order. They are defined in parking.c. */
+enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_file *f);
+void parking_on_taken_back(struct mosixd *d, struct parked_image renamed);
+/* Only if it has taken back all that it should. Otherwise another pass follows. */
+void parking_on_pass_done(struct mosixd *d, uint64_t pass);
+
+#endif

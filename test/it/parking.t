@@ -1,0 +1,290 @@
+#!/bin/bash
+# Checks that a parked job gives up its memory and later goes on as it was, exactly once (doc/parking.md).
+# everyday: parked jobs keep their streams and signals, and can be killed; refusals; a failed resume
+# campaign: killed processes, cut links and power cuts while a job is saved, parked or resumed
+# time limit: 900 s
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+needs_moves
+needs_fail_points
+on_exit 'each_node_up rm -rf /run/mosix-fail'
+try_or_end "the programs are built" payload_install
+
+park() { wait_for 20 here mosixctl park "$job"; }
+is() { [ "$(job_field "$name" state) $(job_field "$name" node)" = "$*" ]; } # STATE NODE
+is_parked() { [ "$(job_field "$name" state)" = parked ]; }
+resume() { wait_for 20 here mosixctl migrate "$job" "$1"; }
+no_images() { assert_eq "$(lab sh n1 ls /var/lib/mosix/parked)" "" images; }
+no_copy() { fails lab sh "$1" pgrep -x 'mosix-(guest|init)'; }
+has() { here grep -q "$2" "$1"; } # FILE PATTERN
+refused() { # PATTERN COMMAND...
+	(fails here mosixctl "${@:2}") >"$test_tmp/said" 2>&1 && assert_match "$(<"$test_tmp/said")" "$1"
+}
+
+# attached SHELL-COMMAND: runs it in the background, with $run for mosix-run, until its job has made the file "ready"
+attached() {
+	new_directory
+	here env --default-signal run="mosix-run -J $name" bash -c "$1"'; echo $? >rc.new; mv rc.new rc' &
+	wait_for 10 here test -e ready
+	job=$(job_id "$name")
+}
+ends_with() {
+	wait_for 20 job_ended "$name"
+	assert_eq "$(here cat rc)" "$1" "exit status"
+	wait_for 10 no_images
+}
+signal_deputy() { here bash -c "kill -$1 $(job_field "$name" pid)"; }
+
+# ---------------------------------------------------------------- the job goes on
+
+detached() {
+	local from=n1 to
+	ledger_start 24 -n n1 "$@"
+	for to in n2 n2 n1; do
+		park
+		is_parked
+		wait_for 10 no_copy $from
+		refused 'It is parked' checkpoint "$job" saved
+		fails here ls /var/lib/mosix/parked
+		resume $to
+		is running "${to#n}"
+		from=$to
+	done
+	wait_for 10 no_images
+	job_move "$name" n3
+	ledger_ends_well 0
+}
+try "a parked job has no processes, and resumes on another node or the same" detached
+
+# The reader takes nothing at first, so that all buffers are full.
+streams() {
+	attached 'set -o pipefail; seq 400000 | $run -n n2 sh -c "echo \$\$ >ready; cat; read -r now _ </proc/self/stat
+		[ \$now = \$(cat ready) ] && exit 7" 2>err | { until [ -e go ]; do sleep 0.05; done; cat >out; }'
+	park
+	resume n1
+	park
+	here touch go
+	resume n3
+	ends_with 7
+	here sh -c 'seq 400000 | cmp - out'
+	assert_eq "$(here cut -d : -f 2 err | xargs)" \
+		"job $job is parked job $job has resumed on n1 job $job is parked job $job has resumed on n3"
+}
+try "an attached job keeps its PID, streams and exit status, and its user is told" streams
+
+files_and_signals() {
+	attached '$run -n n2 sh -c "trap \"echo usr1\" USR1; trap \"echo term; echo 3 >&3; exit 3\" TERM
+		exec 3>>log; echo 1 >&3; echo begun; : >ready; while :; do sleep 0.05; done" >out 2>err'
+	park
+	here sh -c 'echo 2 >>log'
+	signal_deputy USR1
+	resume n3
+	wait_for 10 has out usr1
+	park
+	here mosixctl kill -TERM "$job"
+	resume n1
+	ends_with 3
+	assert_eq "$(here cat out log | xargs)" "begun usr1 term 1 2 3"
+}
+try "signals with handlers wait for the resume, and open files may grow meanwhile" files_and_signals
+
+# ---------------------------------------------------------------- the job is killed
+
+killed() { # STATUS COMMAND...
+	attached '$run -n n2 sh -c ": >ready; exec sleep 1000" 2>err'
+	park
+	"${@:2}"
+	ends_with "$1"
+	fails has err lost
+}
+by_mosixctl() { here mosixctl kill -KILL "$job"; }
+try "SIGTERM ends a parked job" killed 143 signal_deputy TERM
+try "mosixctl kill ends it" killed 137 by_mosixctl
+try "the death of its deputy ends it" killed 137 signal_deputy KILL
+
+# in_terminal SHELL-COMMAND: runs it as a job in a terminal, whose keys come from type_keys
+in_terminal() { attached "mkfifo keys; echo ${1@Q} >job.sh"'; script -qefc "exec $run -n n2 sh job.sh" /dev/null <>keys >out'; }
+type_keys() { here sh -c 'printf "$0" >keys' "$1"; }
+is_told() { [ "$(here grep -c 'is parked' out)" = "$1" ]; } # TIMES
+
+terminal() {
+	in_terminal ': >ready; exec sed -u s/^/got-/'
+	park
+	type_keys 'one\n'
+	resume n3
+	wait_for 10 has out got-one
+	park
+	wait_for 10 is_told 2
+	type_keys '\003'
+	ends_with 130
+}
+try "keys wait for the resume, but ^C ends a parked job" terminal
+
+handles_interrupt() {
+	in_terminal 'trap : INT; : >ready; read -r line'
+	park
+	wait_for 10 is_told 1
+	type_keys '\003'
+	wait_for 10 has out 'interrupt it again'
+	is_parked
+	type_keys '\003'
+	ends_with 137
+}
+try "if the job handles ^C, a second one kills it" handles_interrupt
+
+# ---------------------------------------------------------------- refusals
+
+stays() { # PATTERN NODE PYTHON-CODE
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n "$2" python3 -c "import fcntl, os, socket, time
+$3
+os.mkdir('ready'); time.sleep(1000)")
+	wait_for 10 here test -e ready
+	wait_for 10 refused "$1" park "$job"
+	is running "${2#n}"
+	kill_job
+}
+for node in n2 $(in_campaign n1); do
+	try "a job with a file lock on $node is not parked" \
+		stays 'holds a lock on .*/file' "$node" 'f = open("file", "w"); fcntl.flock(f, fcntl.LOCK_SH)'
+	try "nor one with a file that it could not open again" \
+		stays 'may not open again' "$node" 'os.open("file", os.O_WRONLY | os.O_CREAT, 0o444)'
+done
+try "nor one that listens" stays 'clients would not find it' n1 's = socket.create_server(("127.0.0.1", 0))'
+
+full_disk() {
+	ledger_start 8 -n n2
+	test_number store/reserve-mib 2000000000 n2
+	trap 'lab sh n2 rm /run/mosix-fail/store.reserve-mib' EXIT
+	wait_for 10 refused 'No space left' park "$job"
+	wait_for 10 no_images
+	ledger_ends_well 0
+}
+try "a job runs on if home's disk is full" full_disk
+
+failed_resume() {
+	attached '$run -n n2 sh -c "exec 3>file; : >ready; until [ -e stop ]; do sleep 0.05; done" 2>err'
+	park
+	here mv file aside
+	refused 'cannot resume on n3' migrate "$job" n3
+	is_parked
+	wait_for 10 has err 'stays parked: .*file'
+	here cat err
+	here mv aside file
+	resume n3
+	here touch stop
+	ends_with 0
+}
+try "after a failed resume the job stays parked, and its user is told" failed_resume
+
+campaign || exit 0
+
+# ---------------------------------------------------------------- faults
+
+on_exit 'for n in n1 n2 n3; do lab start $n; lab net $n heal; done >/dev/null 2>&1'
+
+try "a job with its own network can be parked" detached --net
+
+few_megabytes() {
+	local group before peak
+	ledger_start 200 -n n2
+	here mosixctl freeze "$job"
+	hold_at n2 store/received park "$job"
+	lab sh n2 sh -c 'for p in $(pgrep "mosix-(store|ckpt|mfs)|criu"); do grep -E "^(Name|VmHWM|RssAnon|RssShmem)" /proc/$p/status|xargs echo "#"; done; echo "#" $(fincore /mfs/n1/var/lib/mosix/parked/*)'
+	go_on n2
+	comes_through
+}
+
+# hold_at NODE FAIL-POINT MOSIXCTL-ARGUMENT...: gives the command, and waits until it has come to the fail point
+hold_at() {
+	test_number "${2//\//.}" pause "$1"
+	here mosixctl "${@:3}" &
+	wait_for 30 lab sh "$1" test -e "/run/mosix-fail/${2//\//.}.reached"
+}
+go_on() { lab sh "$1" rm -rf /run/mosix-fail; }
+comes_through() {
+	wait_for 30 no_link_down
+	wait_for 60 here mosixctl migrate "$job" n4
+	here mosixctl continue "$job"
+	ledger_ends_well 0
+	wait_for 70 no_images
+	wait_for 30 no_leftovers
+}
+try "parking needs only a few MiB" few_megabytes
+
+kill_one() { lab sh "$1" sh -c "systemctl reset-failed mosixd; kill -KILL \$(pgrep -x $2)"; } # NODE NAME
+power_cut() {
+	lab kill "$1"
+	lab start "$1"
+	wait_for 30 lab sh "$1" mosixctl balance off
+}
+cut_link() {
+	lab net "$1" cut
+	wait_for 60 fails no_link_down
+	go_on "$1"
+	lab net "$1" heal
+}
+
+while_saved() { # NODE FAIL-POINT FAULT...
+	ledger_start 8 -n n2
+	hold_at "$1" "$2" park "$job"
+	"${@:3}"
+	go_on "$1"
+	comes_through
+}
+while read -ra row; do
+	try "the job survives at ${row[1]} of its parking: ${row[*]:2}" while_saved "${row[@]}"
+done <<'END'
+n2 store/received kill_one n2 mosix-store
+n2 store/received kill_one n2 mosix-guest
+n2 store/received kill_one n2 mosixd
+n2 store/received kill_one n1 mosixd
+n2 store/received cut_link n2
+n2 ckpt/confirmed kill_one n2 mosix-ckpt
+n1 daemon/park/reported kill_one n1 mosixd
+n1 daemon/park/reported power_cut n1
+n1 daemon/park/recorded kill_one n1 mosixd
+n1 daemon/park/recorded power_cut n1
+n1 daemon/park/recorded power_cut n2
+END
+
+while_resumed() { # NODE FAIL-POINT FAULT...
+	ledger_start 8 -n n2
+	park
+	hold_at "$1" "$2" migrate "$job" n3
+	"${@:3}"
+	go_on "$1"
+	comes_through
+}
+while read -ra row; do
+	try "the job survives at ${row[1]} of its resume: ${row[*]:2}" while_resumed "${row[@]}"
+done <<'END'
+n1 daemon/resume/recorded kill_one n1 mosixd
+n3 ckpt/restored kill_one n3 mosix-ckpt
+n3 ckpt/restored lose_guests n3
+n3 ckpt/restored kill_one n3 mosixd
+n3 ckpt/restored cut_link n3
+n3 ckpt/restored power_cut n3
+n3 ckpt/restored power_cut n1
+n3 destination/restored kill_one n1 mosixd
+n1 daemon/resume/reported kill_one n1 mosixd
+n1 daemon/resume/reported power_cut n1
+END
+
+# Home has not heard that the copy ran.
+not_twice() {
+	ledger_start 8 -n n2
+	park
+	hold_at n1 daemon/resume/reported migrate "$job" n3
+	job_goes_on "$name"
+	power_cut n3
+	kill_one n1 mosixd
+	go_on n1
+	wait_for 60 refused lost wait "$job"
+	wait_for 10 no_images
+}
+try "a job that has run on a node which then dies is lost, and does not run again" not_twice
