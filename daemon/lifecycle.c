@@ -41,16 +41,17 @@
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
 #include "daemon/network/network.h"
+#include "daemon/queue/queue.h"
 #include "daemon/reload_command.h"
 #include "daemon/sample/sample.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "daemon/tunnels/tunnel.h"
 
 static const struct subscriptions *const parts[] = {
-	&sample_subscriptions,  &copies_subscriptions,  &mfs_subscriptions,
-	&home_subscriptions,    &parking_subscriptions, &tunnels_subscriptions,
-	&moves_subscriptions,   &balance_subscriptions, &memory_subscriptions,
-	&network_subscriptions, &api_subscriptions,
+	&sample_subscriptions, &copies_subscriptions,  &mfs_subscriptions,
+	&home_subscriptions,   &parking_subscriptions, &tunnels_subscriptions,
+	&moves_subscriptions,  &balance_subscriptions, &memory_subscriptions,
+	&queue_subscriptions,  &network_subscriptions, &api_subscriptions,
 };
 
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
@@ -153,6 +154,8 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = gossip_io_new(d, e);
 	if (r == 0)
+		r = queue_new(d, e);
+	if (r == 0)
 		r = control_socket_new(d, e);
 	if (r == 0)
 		r = reload_new(d, e);
@@ -173,6 +176,7 @@ void mosixd_free(struct mosixd *d)
 	moves_free(d);
 	tunnels_free(d);
 	jobs_free(d);
+	queue_free();
 	copies_free(d);
 	guest_pool_free(d);
 	nodes_free(d);

@@ -17,7 +17,7 @@ if dep_systemd.found()
 endif
 
 dep_daemon_parts = [dependency('threads'), dep_tls, dep_common, dep_policy, dep_ckpt, dep_job, dep_ev,
-  dep_systemd]
+  dep_systemd, dependency('libzstd').as_system()]
 
 # Everything but main(), so that unit tests can link it.
 lib_daemon = static_library('daemon',
@@ -119,6 +119,7 @@ lib_daemon = static_library('daemon',
   'home/family.c',
   'home/job_pids.c',
   'home/job_search.c',
+  'home/queued_start.c',
   'home/reconcile.c',
   'home/signals.c',
   'home/spec.c',
@@ -151,6 +152,19 @@ lib_daemon = static_library('daemon',
   'memory/budget.c',
   'memory/park_request.c',
   'memory/subscriptions.c',
+  'queue/asking.c',
+  'queue/commands.c',
+  'queue/dependencies.c',
+  'queue/deputies.c',
+  'queue/explain.c',
+  'queue/granting.c',
+  'queue/parked.c',
+  'queue/samples.c',
+  'queue/submit.c',
+  'queue/subscriptions.c',
+  'queue/time_limit.c',
+  'queue/turns.c',
+  'queue/waiting.c',
   'network/addresses.c',
   'network/agent_check.c',
   'network/gateway.c',

@@ -33,6 +33,7 @@
 #include "common/net/message.h"
 
 #define TICK_MS 250
+#define NOTICE_MS 1000
 #define HEAP_KEPT_BYTES (2 << 20)
 #define ACK_FLUSH_MS 1000
 /* How long to wait for a new daemon if the old one went away while it started the job. */
@@ -108,7 +109,7 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
 	if (!*until)
 		*until = clock_ms() + AWAY_MS;
 	d->daemon = chan_free(d->daemon);
-	while (!d->daemon && (clock_ms() < *until || d->opts->automatic)) {
+	while (!d->daemon && (clock_ms() < *until || d->opts->automatic || d->waiting_job)) {
 		poll(NULL, 0, TICK_MS);
 		deputy_signal_release_late(d);
 		deputy_daemon_redial(d);
@@ -122,7 +123,7 @@ static bool wait_for_daemon(struct deputy *d, int64_t *until)
  */
 static int wait_started(struct deputy *d, int64_t until, struct err *e)
 {
-	while (!d->started) {
+	while (!d->started && !d->turn) {
 		struct chan_frame f;
 		int r = d->daemon ? chan_recv(d->daemon, &f, TICK_MS) : -ENOTCONN;
 
@@ -137,6 +138,11 @@ static int wait_started(struct deputy *d, int64_t until, struct err *e)
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
 		d->start_unknown = until || (r != -ECONNRESET && !chan_has_lost_output(d->daemon));
 		d->never_ran = !d->start_unknown;
+		if (d->never_ran && d->waiting_job) {
+			poll(NULL, 0, TICK_MS);
+			d->turn = TURN_DUE;
+			break;
+		}
 		/* A detached job has no deputy, so the next daemon cannot be asked. */
 		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
 			err_sys(e, r == -EPIPE ? -ECONNRESET : r,
@@ -165,7 +171,7 @@ static int find_allowed(struct deputy *d, struct err *e)
 	const Mosix__NodeRow *row;
 	int r;
 
-	if (!o->on)
+	if (!o->on || d->allowed.nodes)
 		return 0;
 	if (client_ask_nodes(&d->node_table, e) < 0)
 		return -EPROTO;
@@ -184,11 +190,15 @@ static int find_allowed(struct deputy *d, struct err *e)
 
 static int request_job(struct deputy *d, struct err *e)
 {
+	struct run_opts opts = *d->opts;
 	int r;
 
-	r = client_connect(&d->daemon, e);
-	if (r < 0)
-		return RUN_EXIT_CANNOT_RUN;
+	opts.waiting_job = d->waiting_job;
+	while (client_connect(&d->daemon, e) < 0) {
+		if (!d->waiting_job)
+			return RUN_EXIT_CANNOT_RUN;
+		poll(NULL, 0, TICK_MS);
+	}
 	if (find_allowed(d, e) < 0 || deputy_descriptors_find(d, e) < 0)
 		return RUN_EXIT_FAILED;
 	if (!d->opts->detach)
@@ -197,7 +207,7 @@ static int request_job(struct deputy *d, struct err *e)
 	if (r < 0)
 		err_sys(e, r, "cannot start a job");
 	else
-		r = job_start_send(d->daemon, d->opts, &d->allowed, &d->io, &d->descriptors, e);
+		r = job_start_send(d->daemon, &opts, &d->allowed, &d->io, &d->descriptors, e);
 	if (r == -E2BIG)
 		return RUN_EXIT_CANNOT_RUN;
 	if (r < 0)
@@ -206,17 +216,58 @@ static int request_job(struct deputy *d, struct err *e)
 	if (!d->opts->detach)
 		group_witness_start(&d->witness);
 	r = wait_started(d, 0, e);
-	if (!r && d->opts->verbose)
+	if (!r && d->opts->verbose && d->started && !(opts.queue && opts.detach))
 		say_start(d);
 	return r;
 }
 
+/*
+ * Undoes request_job(), and waits until the request has to be sent again. Signals act on the deputy
+ * meanwhile. Returns 0, or an exit status with a message in @e.
+ */
+static int wait_for_turn(struct deputy *d, bool tells_user, struct err *e)
+{
+	int r = deputy_descriptors_put_off(d);
+
+	if (r < 0) {
+		err_sys(e, r, "cannot open standard output again");
+		return RUN_EXIT_FAILED;
+	}
+	group_witness_stop(&d->witness);
+	d->ep = endpoint_free(d->ep);
+	sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
+	while (d->turn == TURN_AWAITED && !d->started) {
+		struct chan_frame f;
+
+		r = chan_recv(d->daemon, &f, tells_user ? NOTICE_MS : -1);
+		if (r >= 0)
+			deputy_daemon_message(d, &f);
+		else if (r != -ETIMEDOUT)
+			break;
+		else if (tells_user)
+			deputy_say(d, "job %s waits in the queue; 'mosixctl explain %s' says why",
+				   jobid_str(d->waiting_job).s, jobid_str(d->waiting_job).s);
+		tells_user = false;
+	}
+	d->turn = TURN_NONE;
+	d->daemon = chan_free(d->daemon);
+	d->io.background = term_exists(&d->io.term) && term_is_background(&d->io.term);
+	d->path_down_at = clock_ms();
+	return d->started ? start_failed(d, e) : 0;
+}
+
 int deputy_start(struct deputy *d, struct err *e)
 {
+	bool tells_user = d->opts->queue && (d->opts->verbose || isatty(STDERR_FILENO));
 	int status;
 
 	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
 	status = request_job(d, e);
+	for (; !status && d->turn; tells_user = false) {
+		status = wait_for_turn(d, tells_user, e);
+		if (!status)
+			status = request_job(d, e);
+	}
 	if (status)
 		sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
 	return status;

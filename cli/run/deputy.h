@@ -76,6 +76,11 @@ struct deputy {
 	uint32_t node;            /* where the job runs */
 	Mosix__Reply *node_table; /* the reply to OP_NODES, with --verbose or --on */
 
+	/* With --queue. */
+	enum { TURN_NONE, TURN_AWAITED, TURN_DUE } turn; /* due: the request must be sent again */
+	uint64_t waiting_job;
+	uint32_t start_signal; /* has ended the waiting job; 0 = none */
+
 	struct endpoint *ep;
 	uint32_t gen; /* generation of the copy at the other end of the path */
 	bool path_up;
@@ -196,6 +201,8 @@ void deputy_descriptors_start(struct deputy *d, bool taken);
 void deputy_descriptors_note_offset(struct deputy *d, unsigned int stream, uint64_t offset);
 /* Leaves the user's files where the ended job has stopped. */
 void deputy_descriptors_give_back(struct deputy *d);
+/* Returns the descriptors to the user, because the job has to wait. */
+int deputy_descriptors_put_off(struct deputy *d);
 
 /* deputy_family.c */
 

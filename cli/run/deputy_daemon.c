@@ -88,7 +88,15 @@ static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 	d->predecessor = fd_close(d->predecessor);
 	if (d->started)
 		return;
+	if (d->opts->queue && !d->opts->detach && (m->waits || m->has_turn)) {
+		d->turn = m->has_turn ? TURN_DUE : TURN_AWAITED;
+		d->waiting_job = m->job ? m->job : d->waiting_job;
+		return;
+	}
+	if (m->warning)
+		deputy_say(d, "%s", m->warning);
 	d->started = true;
+	d->start_signal = m->signal;
 	d->job = m->job;
 	d->node = m->node;
 	d->start_error = m->error;

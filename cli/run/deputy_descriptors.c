@@ -73,6 +73,15 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 	return r;
 }
 
+int deputy_descriptors_put_off(struct deputy *d)
+{
+	/* This undoes output_file_let_go(). */
+	const int r = output_file_prepare_write(d->descriptors.output);
+
+	user_descriptors_done(&d->descriptors);
+	return r;
+}
+
 static void say_lost(struct deputy *d, const char *why)
 {
 	if (*d->descriptors.lost)

@@ -23,12 +23,15 @@ static int run_job(struct deputy *d)
 	int status;
 
 	status = deputy_start(d, &e);
+	if (d->start_signal)
+		return deputy_end(&(struct deputy_end){.signal = (int)d->start_signal});
 	if (status) {
 		deputy_say(d, "%s", e.text);
 		return status;
 	}
 	if (d->opts->detach) {
-		if (!d->opts->output && !d->opts->restore && isatty(STDERR_FILENO))
+		if (!d->opts->output && !d->opts->restore && !d->opts->queue &&
+		    isatty(STDERR_FILENO))
 			deputy_say(d,
 				   "the output of job %s is dropped; --output FILE would keep it",
 				   jobid_str(d->job).s);

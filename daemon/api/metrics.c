@@ -139,6 +139,32 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 	metrics_sample(w, (double)d->counters.job_tcp_bytes, "_total");
 }
 
+static void write_counter(struct metrics_write *w, const char *name, uint64_t value,
+			  const char *help)
+{
+	metrics_family(w, name, "counter", NULL, help);
+	metrics_sample(w, (double)value, "_total");
+}
+
+static void write_queue(struct mosixd *d, struct metrics_write *w)
+{
+	struct job_counts counts = {0};
+
+	PUBLISH(d, count_jobs, d, &counts);
+	write_gauge(w, "mosix_waiting_jobs", NULL, counts.waiting,
+		    "Jobs in the queue of this home.");
+	write_gauge(w, "mosix_parked_jobs", NULL, counts.parked, "Parked jobs of this home.");
+	metrics_family(w, "mosix_queue_wait_seconds", "histogram", "seconds",
+		       "Time from the submission of this home's jobs to their start.");
+	metrics_histogram(w, &d->counters.queue_wait);
+	write_counter(w, "mosix_grants", d->counters.grants,
+		      "Times that this node has offered room to a home.");
+	write_counter(w, "mosix_job_retries", d->counters.retries,
+		      "Failed or lost jobs of this home that went back into the queue.");
+	write_counter(w, "mosix_job_timeouts", d->counters.time_limits,
+		      "Jobs of this home that reached their time limit.");
+}
+
 static void write_moves(const struct counters *m, struct metrics_write *w)
 {
 	metrics_family(w, "mosix_moves", "counter", NULL, "Moves of jobs whose home is this node.");
@@ -306,6 +332,7 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_load(d, &w);
 	write_pressure(d, &w);
 	write_jobs(d, &w);
+	write_queue(d, &w);
 	write_moves(&d->counters, &w);
 	write_members(d, &w);
 	write_gossip(d, &w);

@@ -21,6 +21,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/queue/commands.h"
 #include "daemon/sample/sample.h"
 
 void report_status(struct mosixd *d, const struct requester *who)
@@ -97,10 +98,14 @@ static void fill_node(struct node_row *w, struct node *n)
 		w->row.info = &w->info;
 	}
 	mosix__load__init(&w->load);
-	if (known)
+	if (n->self)
+		advertised_load_fill(n->d, 0, &w->load);
+	else if (known)
 		load_from_facts(&facts, &w->load);
 	else
 		load_copy(&w->load, &n->load);
+	if (n->peer)
+		load_copy_queue(&w->load, &n->load);
 	if (known || w->row.up)
 		w->row.load = &w->load;
 	(void)gossip_io_state(n, &w->row.incarnation);
@@ -183,7 +188,7 @@ static const char *job_state_name(const struct job *j)
 		return "unreachable";
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
 		return "starting";
-	if (family_is_frozen(j))
+	if (family_is_frozen(j) || j->awaits_memory)
 		return "frozen";
 	return j->stopped ? "stopped" : "running";
 }
@@ -249,6 +254,11 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->network = j->spec->network;
 	row->has_weight = row->network && row->network->service;
 	row->weight = j->network.weight;
+	row->queue = j->spec->queue;
+	row->has_memory_hint = j->spec->has_memory_hint;
+	row->memory_hint = j->spec->memory_hint;
+	row->has_time_limit = j->spec->has_time_limit;
+	row->time_limit = j->spec->time_limit;
 	add_job_usage(row, j);
 }
 
@@ -397,6 +407,7 @@ void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool t
 		request_fail(d, who, ENOMEM, "Out of memory");
 		return;
 	}
+	queue_announce(d, who, all, &m);
 	m.n_jobs = rs.count;
 	m.jobs = list;
 	request_answer(d, who, &m);

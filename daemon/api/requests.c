@@ -33,6 +33,7 @@
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
+#include "daemon/queue/commands.h"
 
 #define CHECK_SECONDS 20.0
 
@@ -170,6 +171,8 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		job_wait(d, who, id);
 		return;
 	}
+	if (queue_answer(d, who, id, m))
+		return;
 	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
 	    (who->uid != 0 && who->uid != j->spec->uid)) {
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
@@ -239,7 +242,7 @@ static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t 
 		return who->uid && who->uid != j->spec->uid ? 0 : j->id;
 	c = inside ? NULL : copies_find_pid(d, pid);
 	if (!c)
-		return 0;
+		return inside ? 0 : queue_job_of_pid(who, pid);
 	return who->uid && who->uid != c->uid ? 0 : c->key.job;
 }
 
@@ -265,13 +268,15 @@ static void route_job_request(struct mosixd *d, const struct requester *who, Mos
 	}
 }
 
-/* Answers "ps" with the running jobs or the ended ones. */
+/* Answers "ps" with the running jobs, the waiting or the ended ones. */
 static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
 	const bool all = m->all && who->uid == 0;
 
 	if (m->ended)
 		ended_jobs_report(d, who, all);
+	else if (m->has_waiting_from)
+		queue_list(d, who, all, m->waiting_from);
 	else
 		report_jobs(d, who, all, m->tree);
 }

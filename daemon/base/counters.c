@@ -8,8 +8,12 @@ void counters_init(struct counters *c)
 {
 	static const double seconds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
 							      1,    2.5,   5,    10,  30};
+	static const double waits[HISTOGRAM_BUCKETS - 1] = {0.1,  1,     10,    60,    300,   900,
+							    3600, 10800, 28800, 86400, 604800};
 
-	*c = (struct counters){.move_duration.bounds = seconds, .move_downtime.bounds = seconds};
+	*c = (struct counters){.move_duration.bounds = seconds,
+			       .move_downtime.bounds = seconds,
+			       .queue_wait.bounds = waits};
 }
 
 void histogram_add(struct histogram *h, double seconds)

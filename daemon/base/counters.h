@@ -24,6 +24,8 @@ struct counters {
 	uint64_t moves[2][2]; /* of their moves: [by balancing, by a user][failed, done] */
 	uint64_t parkings[2], resumes[2]; /* of those jobs: [failed, done] */
 	uint64_t move_bytes;
+	uint64_t grants, retries, time_limits;
+	struct histogram queue_wait;
 	struct histogram move_duration, move_downtime;
 	uint64_t decisions[BALANCE_REASONS];
 	uint64_t job_tcp_bytes;  /* sent and received by jobs on this node */

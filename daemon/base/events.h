@@ -19,6 +19,7 @@
 struct Mosix__JobRecord;
 struct balance_decision;
 struct chan_frame;
+struct client;
 struct copy;
 struct job;
 struct job_facts;
@@ -30,9 +31,10 @@ struct preamble;
 struct sample_of_jobs;
 
 struct job_counts {
-	unsigned int home_jobs;      /* jobs whose home is this node */
-	unsigned int copies;         /* copies on this node, of any home */
-	unsigned int foreign_copies; /* live copies of other homes' jobs */
+	unsigned int home_jobs;       /* jobs whose home is this node */
+	unsigned int copies;          /* copies on this node, of any home */
+	unsigned int foreign_copies;  /* live copies of other homes' jobs */
+	unsigned int waiting, parked; /* jobs of this home */
 };
 
 /* The callbacks of one part. Members that the part does not need stay NULL. */
@@ -112,9 +114,14 @@ struct subscriptions {
 	 */
 	int (*admit_job)(struct mosixd *d, const struct job_facts *job, uint32_t claimed_load,
 			 struct err *e);
+	/* Likewise for a job that needs room of the queue. Ends its @grant, which may be 0. */
+	int (*take_room)(struct mosixd *d, uint32_t home, const Mosix__JobSpec *spec,
+			 uint64_t grant, struct err *e);
 
 	/* ---- published by home/ */
 
+	/* Takes the place of job_start() for a job of the queue. */
+	void (*job_submitted)(struct client *c, Mosix__JobStart *m, int *bundle);
 	/* Asks on which node a new job starts. A negative result means that none can take it. */
 	int (*place_job)(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
 			 struct balance_decision *ret_decision, struct err *e);
@@ -135,6 +142,9 @@ struct subscriptions {
 	void (*job_recorded)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
+	/* The end of @j is about to be recorded. Subscribers may change its status and j->returns.
+	 */
+	void (*job_ending)(struct job *j);
 	/*
 	 * A try of @j has ended, is lost or could not start; j->returns says whether another
 	 * follows. Never frees @j.

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/config/settings.h"
@@ -38,4 +39,14 @@ int instance_lock(bool *ret_again, struct err *e)
 	/* The file stays open and locked until the process exits. */
 	*ret_again = again;
 	return 0;
+}
+
+/* Nobody writes to the lock file, so its time is that of its creation. */
+uint64_t instance_journal_id(void)
+{
+	struct stat st;
+
+	if (stat(LOCK_FILE, &st) < 0)
+		return 0;
+	return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec;
 }

@@ -4,6 +4,7 @@
 #define MOSIX_DAEMON_BASE_INSTANCE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/err.h"
 
@@ -13,5 +14,7 @@
  * errno.
  */
 int instance_lock(bool *ret_again, struct err *e);
+/* Returns a number that stays the same until /run/mosix is lost, or 0. */
+uint64_t instance_journal_id(void);
 
 #endif

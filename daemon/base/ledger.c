@@ -19,7 +19,7 @@
 #define RETRY_SECONDS 10.0
 #define SLACK_BYTES (16u << 10) /* spares a small file frequent rewrites */
 #define TAIL_BYTES_MAX (32u << 20)
-#define FILE_BYTES_MAX (1u << 30)
+#define FILE_BYTES_MAX (UINT64_C(8) << 30)
 
 struct ledger {
 	struct ev_loop *loop;
@@ -29,7 +29,9 @@ struct ledger {
 	size_t tail_bytes;
 	size_t spare_bytes; /* by which the file may still grow */
 	bool is_stale;      /* the file lacks more than the pending lines */
-	bool is_urgent, has_failed;
+	bool is_urgent;
+	int error;
+	uint64_t batch_serial; /* of the last entry that a write has taken */
 	enum { IDLE, DESCRIBING, WRITING } state;
 	struct ev_timer timer;
 	struct ev_async written;
@@ -65,6 +67,7 @@ static void prepare_batch(struct ledger *l)
 	} else {
 		l->spare_bytes -= l->pending.len;
 	}
+	l->batch_serial = l->serial;
 	l->batch = l->pending;
 	l->pending = (struct packer){0};
 	l->is_stale = l->is_urgent = false;
@@ -86,10 +89,10 @@ static void finish_batch(struct ledger *l, int r)
 	(void)FAIL_POINT("ledger/written");
 	l->state = IDLE;
 	drop_lines(&l->batch);
-	if (r < 0 && !l->has_failed)
+	if (r < 0 && !l->error)
 		log_err("Cannot write %s: %s. Until this is fixed, a reboot loses its new entries",
 			l->owner.path, strerror(-r));
-	l->has_failed = r < 0;
+	l->error = r;
 	l->is_stale |= r < 0;
 	if (r < 0)
 		return;
@@ -111,11 +114,10 @@ static void schedule(struct ledger *l)
 {
 	if (l->state != IDLE || !is_behind(l))
 		return;
-	if (l->is_urgent && !l->has_failed)
+	if (l->is_urgent && !l->error)
 		timer_restart(l->loop, &l->timer, 0.0, 0.0);
 	else if (!ev_is_active(&l->timer))
-		timer_restart(l->loop, &l->timer, l->has_failed ? RETRY_SECONDS : DELAY_SECONDS,
-			      0.0);
+		timer_restart(l->loop, &l->timer, l->error ? RETRY_SECONDS : DELAY_SECONDS, 0.0);
 }
 
 static void *run_thread(void *arg)
@@ -133,10 +135,17 @@ static void join_thread(struct ledger *l)
 	finish_batch(l, l->result);
 }
 
+static void go_on(struct ledger *l)
+{
+	schedule(l);
+	if (l->owner.written)
+		l->owner.written(l->owner.arg, l->batch_serial, l->error);
+}
+
 static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 {
 	join_thread(w->data);
-	schedule(w->data);
+	go_on(w->data);
 }
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -150,21 +159,23 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	r = -pthread_create(&l->thread, NULL, run_thread, l);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (r < 0)
+	if (r < 0) {
 		finish_batch(l, r);
-	schedule(l);
+		go_on(l);
+	}
 }
 
-void ledger_add(struct ledger *l, const struct packer *entry)
+uint64_t ledger_add(struct ledger *l, const struct packer *entry)
 {
 	const size_t start = l->pending.len;
 
+	l->serial++;
 	if (entry->failed || (l->state != DESCRIBING && l->tail_bytes > TAIL_BYTES_MAX))
 		l->pending.failed = true;
 	else
-		ledger_lines_put(&l->pending, ++l->serial, entry->data, entry->len);
+		ledger_lines_put(&l->pending, l->serial, entry->data, entry->len);
 	if (l->state == DESCRIBING)
-		return;
+		return l->serial;
 	l->tail_bytes += l->pending.len - start;
 	if (l->pending.failed)
 		l->is_stale = true;
@@ -172,6 +183,12 @@ void ledger_add(struct ledger *l, const struct packer *entry)
 				l->pending.len - start) < 0)
 		l->is_urgent = true;
 	schedule(l);
+	return l->serial;
+}
+
+int ledger_error(const struct ledger *l)
+{
+	return l->error;
 }
 
 void ledger_hurry(struct ledger *l)

@@ -22,6 +22,8 @@ struct ledger_owner {
 	/* Calls ledger_add() with entries from which take() can rebuild the whole state. */
 	void (*describe)(void *arg);
 	void *arg;
+	/* The entries up to @serial are on disk, unless @error is negative. May be NULL. */
+	void (*written)(void *arg, uint64_t serial, int error);
 };
 
 /* Reads the entries, and logs any damage. Blocks. Returns NULL if out of memory. */
@@ -29,8 +31,11 @@ struct ledger *ledger_new(struct ev_loop *loop, const struct ledger_owner *owner
 /* Waits for the disk, and may call describe(). */
 void ledger_free(struct ledger *l);
 
-void ledger_add(struct ledger *l, const struct packer *entry);
+/* Returns the serial of the entry. */
+uint64_t ledger_add(struct ledger *l, const struct packer *entry);
 /* Lets the entries that were added go to disk without the usual delay. */
 void ledger_hurry(struct ledger *l);
+/* Returns 0, or the negative errno of the last write. */
+int ledger_error(const struct ledger *l);
 
 #endif

@@ -24,7 +24,14 @@ static inline void timer_restart(struct ev_loop *loop, struct ev_timer *w, doubl
 	ev_timer_start(loop, w);
 }
 
-/* Does both, for a timer that does not run. */
+/* Lets a timer expire in the loop's next turn, once for any number of calls. */
+static inline void timer_soon(struct ev_loop *loop, struct ev_timer *w)
+{
+	if (!ev_is_active(w) && !ev_is_pending(w))
+		timer_restart(loop, w, 0.0, 0.0);
+}
+
+/* Does timer_init() and timer_restart(), for a timer that does not run. */
 static inline void timer_start(struct ev_loop *loop, struct ev_timer *w, timer_fn *fn, void *data,
 			       double seconds, double repeat)
 {

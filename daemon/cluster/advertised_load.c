@@ -35,10 +35,15 @@ void advertised_load_facts(struct mosixd *d, uint32_t to, struct node_facts *ret
 
 void advertised_load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
 {
+	struct job_counts counts = {0};
 	struct node_facts f;
 
 	advertised_load_facts(d, to, &f);
 	load_from_facts(&f, ret);
+	PUBLISH(d, count_jobs, d, &counts);
+	ret->has_waiting = ret->has_parked = true;
+	ret->waiting = counts.waiting;
+	ret->parked = counts.parked;
 }
 
 void advertised_load_send(struct mosixd *d, uint32_t node)
@@ -49,6 +54,13 @@ void advertised_load_send(struct mosixd *d, uint32_t node)
 	advertised_load_fill(d, node, &load);
 	m.load = &load;
 	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_PING, &m.base);
+}
+
+void load_copy_queue(Mosix__Load *to, const Mosix__Load *from)
+{
+	to->has_waiting = to->has_parked = from->has_waiting;
+	to->waiting = from->waiting;
+	to->parked = from->parked;
 }
 
 void load_copy(Mosix__Load *to, const Mosix__Load *from)
@@ -68,4 +80,5 @@ void load_copy(Mosix__Load *to, const Mosix__Load *from)
 	to->flags = from->flags;
 	to->classes = from->classes;
 	to->cpu_class = from->cpu_class;
+	load_copy_queue(to, from);
 }

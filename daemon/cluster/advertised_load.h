@@ -19,5 +19,7 @@ void advertised_load_send(struct mosixd *d, uint32_t node);
 void load_from_facts(const struct node_facts *f, Mosix__Load *ret);
 /* Copies only the numbers, so @to shares no memory with @from. */
 void load_copy(Mosix__Load *to, const Mosix__Load *from);
+/* Copies only the counts of waiting and parked jobs, which gossip does not carry. */
+void load_copy_queue(Mosix__Load *to, const Mosix__Load *from);
 
 #endif

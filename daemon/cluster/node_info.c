@@ -19,6 +19,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/version.h"
+#include "daemon/base/instance.h"
 
 #define KERNEL_MAJOR 6
 #define KERNEL_MINOR 7
@@ -52,7 +53,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->descriptors = TEST_NUMBER("node/descriptors", 1) != 0;
 	m->has_tunnels = true;
 	m->tunnels = TEST_NUMBER("node/tunnels", 1) != 0;
-	m->has_families = m->has_queue = true;
+	m->has_families = m->has_queue = m->has_journal = true;
+	m->journal = instance_journal_id();
 	m->queue = TEST_NUMBER("node/queue", 1) != 0;
 	m->families = TEST_NUMBER("node/families", 1) != 0;
 	m->node = node;

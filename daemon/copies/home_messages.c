@@ -95,7 +95,9 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		return -EPROTO;
 	if (c)
 		return 0;
-	r = copies_check_room(d, from, &e);
+	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;
+	if (r == 0)
+		r = copies_check_room(d, from, &e);
 	if (r == 0 && m->placed)
 		r = check_admission(d, from, m, &e);
 	if (r == 0)

@@ -42,14 +42,37 @@ void deputy_detach(struct job *j, struct client *c)
 	job_link_down(j);
 }
 
-void deputy_refuse(struct client *c, uint32_t status, const char *text)
+static void send_result(struct client *c, uint64_t serial, Mosix__JobStartResult m)
+{
+	m.has_serial = serial != 0;
+	m.serial = serial;
+	if (c)
+		conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
+}
+
+static Mosix__JobStartResult make_refusal(const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
 	m.has_error = m.has_never_ran = m.never_ran = true;
-	m.error = status;
+	m.error = EXIT_FAILED;
 	m.text = (char *)text;
-	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
+	return m;
+}
+
+void deputy_refuse(struct client *c, uint64_t serial, const char *text)
+{
+	send_result(c, serial, make_refusal(text));
+}
+
+void deputy_send_waits(struct client *c, uint64_t job, uint64_t serial, bool has_turn)
+{
+	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
+
+	m.has_job = m.has_waits = m.waits = true;
+	m.has_has_turn = m.has_turn = has_turn;
+	m.job = job;
+	send_result(c, serial, m);
 }
 
 void deputy_send_moved(struct job *j)
@@ -96,7 +119,11 @@ static void refuse_hello(struct client *c, uint64_t job)
 
 	/* A recorded job would have been found: it was never recorded, or its start failed. */
 	if (!job) {
-		deputy_refuse(c, EXIT_FAILED, "mosixd was restarted before it started the job");
+		Mosix__JobStartResult refusal =
+			make_refusal("mosixd was restarted before it started the job");
+
+		refusal.has_has_turn = refusal.has_turn = true;
+		send_result(c, 0, refusal);
 		return;
 	}
 	m.has_job = m.has_lost = true;
@@ -183,9 +210,12 @@ static int on_start(struct client *c, const struct chan_frame *f)
 	_cleanup_fd_ int bundle = chan_take_fd(c->conn->chan);
 
 	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
-	if (!m)
+	if (!m || c->job)
 		return -EPROTO;
-	job_start(c, m, &bundle);
+	if (m->spec && m->spec->queue)
+		PUBLISH(c->d, job_submitted, c, m, &bundle);
+	else
+		job_start(c, m, &bundle);
 	return 0;
 }
 

@@ -21,7 +21,8 @@ void deputy_send_moved(struct job *j);
 void deputy_send_notice(struct job *j, const char *text);
 /* Passes on a notice from a node on which the job runs or has run. */
 int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m);
-/* Sends JobStartResult with an error to a client that has no job. */
-void deputy_refuse(struct client *c, uint32_t status, const char *text);
+/* These answer the JobStart with that @serial, which has led to no running job. @c may be NULL. */
+void deputy_refuse(struct client *c, uint64_t serial, const char *text);
+void deputy_send_waits(struct client *c, uint64_t job, uint64_t serial, bool has_turn);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/system/wait_status.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/connection.h"
+#include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
@@ -68,10 +69,24 @@ static void log_end(const struct job *j)
 
 void job_archive_end(struct job *j)
 {
-	if (j->spec->detach && ended_jobs_add(j))
+	if (j->spec->detach && !j->returns && ended_jobs_add(j))
 		j->pending_writes++;
 	else if (!j->pending_writes)
 		job_forget(j);
+}
+
+/* Goes on with a start that has waited for its record. May free @j. */
+static void begin_recorded(struct job *j, int r)
+{
+	struct err e;
+
+	if (r == 0 && !j->killed) {
+		job_begin(j);
+		return;
+	}
+	err_sys(&e, r, "cannot write the job's record to " JOURNAL_DETACHED);
+	j->never_ran = true;
+	job_start_failed(j, EXIT_FAILED, j->killed ? "The job was killed" : e.text);
 }
 
 bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
@@ -95,6 +110,8 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	j->start_unconfirmed = false;
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		job_forget(j);
+	else if (j->queued.awaits_record)
+		begin_recorded(j, r);
 	return true;
 }
 
@@ -110,6 +127,8 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	if (j->spec->automatic && !j->spec->split && !j->never_ran)
 		job_started(j);
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING) {
+		j->never_ran |= j->queued.awaits_record;
+		j->lost = j->spec->queue && !j->never_ran && !j->killed;
 		job_start_failed(j, EXIT_FAILED, m && m->text ? m->text : text);
 		return;
 	}
@@ -127,13 +146,15 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		 m && m->text      ? m->text
 		 : j->lost && text ? text
 				   : "");
+	PUBLISH(j->d, job_ending, j);
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	family_note_end(j);
 	log_end(j);
 	job_send_ended(j);
-	job_waiters_notify(j);
+	if (!j->returns)
+		job_waiters_notify(j);
 	PUBLISH(j->d, job_ended, j);
 	/* Without a live deputy, no acknowledgement will come. */
 	if (j->deputy.pidfd < 0)
@@ -201,6 +222,7 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 		return 0;
 	j->rss = m->rss;
 	j->stopped = m->stopped;
+	j->awaits_memory = m->awaits_memory;
 	j->demand = m->demand;
 	j->used = m->used;
 	j->processes = m->processes;

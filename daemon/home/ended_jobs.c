@@ -378,8 +378,12 @@ void job_waiters_notify(const struct job *j)
 int ended_jobs_new(struct mosixd *d, struct err *e)
 {
 	struct ended_jobs *t = calloc(1, sizeof(*t));
-	const struct ledger_owner owner = {CONF_STATE "/statuses", CONF_RUN "/statuses",
-					   take_status, describe_statuses, t};
+	const struct ledger_owner owner = {CONF_STATE "/statuses",
+					   CONF_RUN "/statuses",
+					   take_status,
+					   describe_statuses,
+					   t,
+					   NULL};
 
 	d->jobs->ended = t;
 	if (t)

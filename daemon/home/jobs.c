@@ -218,6 +218,9 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->signals.len = j->signal_count;
 	m->has_frozen = true;
 	m->frozen = j->frozen;
+	m->has_returns = m->returns = j->returns;
+	m->has_node_journal = j->queued.node_journal != 0;
+	m->node_journal = j->queued.node_journal;
 	fill_move(m, j);
 	PUBLISH(j->d, describe_job, j, m);
 }
@@ -297,6 +300,8 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->max_rss = m->max_rss;
 	j->earlier_net_bytes = m->net_bytes;
 	j->frozen = m->frozen;
+	j->returns = m->returns;
+	j->queued.node_journal = m->node_journal;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
 		return;
 	j->signal_seq = m->signal_seq;

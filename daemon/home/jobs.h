@@ -66,6 +66,16 @@ struct job_pull {
 	uint32_t missed_gen;         /* the last copy of whose stray datagrams the user was told */
 };
 
+/* What a job of the queue, or one with a time limit, needs beside its spec. */
+struct job_queued {
+	uint64_t grant;        /* serial of the room in which it starts */
+	uint64_t node_journal; /* NodeInfo.journal of that node */
+	bool awaits_record;    /* its GuestStart waits until its record is written */
+	bool own_fault;        /* its start has failed, and would on any node */
+	uint64_t ran_ms;       /* what counts against its time limit, */
+	int64_t counted_ms;    /* up to this time of clock_ms(); 0 = its start */
+};
+
 struct job {
 	struct mosixd *d;
 	uint64_t id;
@@ -128,6 +138,7 @@ struct job {
 	uint32_t demand, used, processes; /* demand: runnable tasks, used: CPUs; both in 1/1000 */
 	uint64_t net_bytes, net_rate;     /* TCP traffic; the rate in bytes/s */
 	bool stopped;                     /* by a signal such as SIGSTOP */
+	bool awaits_memory;               /* its node has frozen it */
 
 	bool frozen;                     /* by mosixctl freeze */
 	struct decision_note *decisions; /* the most recent ones, oldest first */
@@ -150,6 +161,7 @@ struct job {
 	struct job_network network;
 	struct job_pull pull;
 	struct job_kill kill;
+	struct job_queued queued;
 	UT_hash_handle hh;
 };
 
@@ -185,6 +197,32 @@ void job_begin(struct job *j);
 /* Ends a job that has not run and never will, with the exit status @status. May free @j. */
 void job_start_failed(struct job *j, uint32_t status, const char *text);
 
+/* These return 0, or a negative errno with @e set. The first checks the limits on jobs. */
+int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e);
+/* Checks the request of @c, and adds the caller's identity and limits to it. */
+int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e);
+int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
+
+/* queued_start.c */
+
+struct job_turn {
+	uint32_t node;
+	uint64_t grant;
+	uint32_t gen; /* of the first copy */
+};
+
+/*
+ * Does job_start() for a checked and numbered request; @c and @bundle are NULL if it is detached.
+ * Returns a negative errno with @e set if no job has come of it.
+ */
+int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, int *bundle,
+		      const struct job_turn *turn, struct err *e);
+/* Ends a waiting job with the wait(2) @status. Takes @spec. @c is its deputy or NULL. */
+int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
+		      const char *why);
+/* Does the same for a job that is on its way back into the queue. May free @j. */
+void job_end_returning(struct job *j, uint32_t status, const char *why);
+
 /* spec.c */
 
 /* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
@@ -217,6 +255,8 @@ int job_lock(struct job *j, bool on, struct err *e);
 int job_freeze(struct job *j, bool on, struct err *e);
 /* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
 int job_search_error(const struct job *j, struct err *e);
+/* Sends the job's settings (GuestSettings) to the node where it runs. */
+void job_send_settings(const struct job *j);
 /* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */
 void jobs_send_settings(struct mosixd *d);
 /* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
@@ -244,6 +284,12 @@ bool job_waits_for_node(const struct job *j);
 
 /* placement.c */
 
+/*
+ * Checks that some node could ever take the job. Sets *@ret_node to the only one on which it may
+ * start, or to 0. Returns 0, or a negative errno with @e set.
+ */
+int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
+			struct err *e);
 /* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
 int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
 

@@ -42,6 +42,8 @@ int64_t job_record_born_usec(const Mosix__JobRecord *m);
 
 /* spec.c */
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
+/* Describes this node as it is now. job_spec_check() does that, unless the job waits detached. */
+int job_spec_complete(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
 /* Gives the job its own network if that is the default and its user has not declined it. */
 int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e);
 /* Moves the descriptors and process IDs of @m into its spec, and checks them. */
@@ -51,6 +53,13 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e);
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* start.c */
+/* Makes the job of a checked and numbered request, to start on @n. Returns NULL with @e set. */
+struct job *job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
+		       const struct node *n, const struct balance_decision *dec, struct err *e);
+/* Records and starts that job. @c and @bundle may be NULL if it is detached. May free @j. */
+void job_launch(struct job *j, struct client *c, int *bundle, const struct balance_decision *dec);
+/* Like job_start_failed(), with a wait(2) @status. */
+void job_end_start(struct job *j, uint32_t status, const char *text);
 int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
 /* Fails or places again the jobs whose GuestStart was never sent because the link to @n failed. */
 void jobs_link_failed(struct node *n);
@@ -141,9 +150,9 @@ int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
 int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 void jobs_node_down(struct node *n);
 
-/* user_settings.c */
-/* Sends the job's settings (GuestSettings) to the node where it runs. */
-void job_send_settings(const struct job *j);
+/* queued_start.c */
+/* Call it before the end of a job whose node has no copy of it; sets j->never_ran if it can. */
+void job_note_missing(struct job *j);
 
 /* signals.c */
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);

@@ -33,7 +33,7 @@ static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct no
 	if (!job_spec_tolerates(m->spec, n->number))
 		return err_set(e, -EINVAL, "%s is not among the nodes that the job may run on",
 			       node_title(d, n->number));
-	if (!node_is_reachable(n))
+	if (!node_is_reachable(n) && !m->spec->queue)
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
 			       node_title(d, n->number), n->link_problem[0] ? ": " : "",
 			       n->link_problem);
@@ -97,6 +97,18 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, struct err *
 		node_title(d, largest), size_text(most, there));
 }
 
+int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
+			struct err *e)
+{
+	struct node *n = NULL;
+	int r = check_memory(d, m, e);
+
+	if (r == 0 && (m->spec->home_only || (m->node && m->node[0])))
+		r = find_named_node(d, m, &n, e);
+	*ret_node = n ? n->number : 0;
+	return r;
+}
+
 int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,
 		    struct balance_decision *dec, struct err *e)
 {
@@ -104,12 +116,9 @@ int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **re
 	int r;
 
 	*dec = (struct balance_decision){.reason = BALANCE_NOTHING};
-	r = check_memory(d, m, e);
-	if (r < 0)
-		return r;
-	if (m->spec->home_only || (m->node && m->node[0]))
-		return find_named_node(d, m, ret, e);
-	r = ASK(d, place_job, d, m, &number, dec, e);
+	r = job_check_placement(d, m, &number, e);
+	if (r == 0 && !number)
+		r = ASK(d, place_job, d, m, &number, dec, e);
 	if (r == 0)
 		*ret = nodes_find(d, number);
 	return r;

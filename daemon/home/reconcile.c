@@ -19,6 +19,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/parking.h"
+#include "job/container/job_spec.h"
 
 /* Returns the job's true copy according to the journal; generation 0 if there is none. */
 static struct handover_job recorded_copy(const struct job *j, uint64_t id)
@@ -117,6 +118,7 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 		if (j->start_epoch == n->link_epoch ||
 		    !reconcile_is_missing(&recorded, n->number, rows, count))
 			continue;
+		job_note_missing(j);
 		if (j->move)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
 		else
@@ -158,7 +160,7 @@ int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m)
 
 bool job_waits_for_node(const struct job *j)
 {
-	return j->spec->detach && !j->spec->recover;
+	return j->spec->detach && !job_spec_needs_lease(j->spec);
 }
 
 void jobs_node_dead(struct node *n, bool detached)

@@ -32,6 +32,7 @@
 
 #define NAME_LEN 63
 #define IGNORED_MAX 64
+#define ON_END_MAX 4096
 #define NODE_MAX 65535
 
 static bool is_string(const ProtobufCBinaryData *b)
@@ -57,6 +58,10 @@ static int check_strings(const Mosix__JobSpec *s, struct err *e)
 	if (s->has_program &&
 	    (!s->program.len || s->program.len >= PATH_MAX || !is_string(&s->program)))
 		return err_set(e, -EINVAL, "The program's path is not valid");
+	if (s->on_end && strlen(s->on_end) > ON_END_MAX)
+		return err_set(e, -E2BIG,
+			       "the command of --on-end exceeds %d bytes; put it into a script",
+			       ON_END_MAX);
 	return 0;
 }
 
@@ -292,28 +297,21 @@ static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
 	}
 }
 
-static int complete_spec(const struct client *c, Mosix__JobSpec *s)
+int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 {
 	struct utsname u;
-	int r;
+	int r = uname(&u) < 0 ? -errno : set_string(&s->hostname, u.nodename, sizeof(u.nodename));
 
-	if (uname(&u) < 0)
-		return -errno;
 	s->has_home_names = s->home_names = user_names_are_needed();
 	/* An older node could not take a job that has these mounts. */
-	s->has_shares_run = s->shares_run = !has_older_node(c->d);
-	r = set_caller(c, s);
+	s->has_shares_run = s->shares_run = !has_older_node(d);
 	if (r == 0)
-		r = set_name(s);
-	if (r == 0)
-		r = set_string(&s->hostname, u.nodename, sizeof(u.nodename));
-	if (r == 0)
-		r = set_mounts(c->d, s);
-	if (r == 0)
-		relay_unreachable_files(c->d, s);
-	s->has_change_log = s->change_log =
-		allows_change_log(&c->d->config.conf) && !s->n_nfs_mounts;
-	return r;
+		r = set_mounts(d, s);
+	if (r < 0)
+		return err_sys(e, r, "Cannot describe the job");
+	relay_unreachable_files(d, s);
+	s->has_change_log = s->change_log = allows_change_log(&d->config.conf) && !s->n_nfs_mounts;
+	return 0;
 }
 
 static int check_network(const Mosix__JobNetwork *n, struct err *e)
@@ -349,8 +347,9 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 		r = job_apply_caller_limits(c, s, e);
 	if (r < 0)
 		return r;
-	r = complete_spec(c, s);
-	return r < 0 ? err_sys(e, r, "Cannot describe the job") : 0;
+	if (set_caller(c, s) < 0 || set_name(s) < 0)
+		return err_sys(e, -ENOMEM, "Cannot describe the job");
+	return s->queue && s->detach ? 0 : job_spec_complete(c->d, s, e);
 }
 
 /* The job has these process IDs only in its own namespace, so a false one gives it no right. */
@@ -403,6 +402,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "take a restored job that had a file as its standard output";
 	else if (info && s->parent && !info->families)
 		lack = "run a job that another one has started (--spread)";
+	else if (info && s->queue && !info->queue)
+		lack = "run a job of the queue (--queue)";
 	else if (info && s->shares_run && !info->descriptors)
 		lack = "give a job the /run/lock of its home";
 	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <time.h>
 
 #include "common/cleanup.h"
@@ -39,6 +40,12 @@
 /* Overhead of each argument: its entry in the list and the header of malloc(). */
 #define STRING_BYTES 48
 
+/* True if no command waits to hear whether the job starts. */
+static bool is_unattended(const struct job *j)
+{
+	return j->spec->queue && j->spec->detach;
+}
+
 void job_send_start_result(struct job *j, uint32_t status, const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
@@ -50,6 +57,8 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.error = status;
 	m.text = (char *)text;
 	m.node = j->copy.node;
+	m.has_signal = status && WIFSIGNALED(j->status);
+	m.signal = WTERMSIG(j->status);
 	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
 	m.has_never_ran = m.never_ran = j->never_ran;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
@@ -148,17 +157,36 @@ void job_started(struct job *j)
 	job_link_update(j);
 }
 
+void job_end_start(struct job *j, uint32_t status, const char *text)
+{
+	if (j->copy.node)
+		log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
+	ev_timer_stop(j->d->loop, &j->start_timer);
+	job_search_end(j);
+	drop_args(j);
+	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
+	j->status = status;
+	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
+	PUBLISH(j->d, job_ending, j);
+	if (j->returns) {
+		deputy_send_waits(j->client, j->id, 0, false);
+	} else {
+		job_send_start_result(j, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + status,
+				      text);
+		job_waiters_notify(j);
+	}
+	if (is_unattended(j))
+		j->end_saved = job_write_record(j) >= 0;
+	PUBLISH(j->d, job_ended, j);
+	if (is_unattended(j))
+		job_archive_end(j);
+	else
+		job_forget(j);
+}
+
 void job_start_failed(struct job *j, uint32_t status, const char *text)
 {
-	log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
-	ev_timer_stop(j->d->loop, &j->start_timer);
-	job_send_start_result(j, status, text);
-	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
-	j->status = status << 8;
-	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
-	job_waiters_notify(j);
-	PUBLISH(j->d, job_ended, j);
-	job_forget(j);
+	job_end_start(j, status << 8, text);
 }
 
 int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
@@ -199,6 +227,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
 		return 0;
 	j->never_ran = !m->pid;
+	j->queued.own_fault = m->own_fault || (j->spec->restore_file && !m->refused);
 	if (m->exec_error)
 		status = m->exec_error == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
 	if (m->text && m->text[0])
@@ -243,7 +272,7 @@ void jobs_link_failed(struct node *n)
 
 /* ------------------------------------------------------------------ the request */
 
-static int check_room(struct mosixd *d, uid_t uid, struct err *e)
+int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e)
 {
 	if (jobs_count(d) >= JOBS_MAX)
 		return err_set(e, -EAGAIN, "This node has reached its limit of %u jobs", JOBS_MAX);
@@ -267,8 +296,8 @@ static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct e
 		       max >> 20);
 }
 
-/* Numbers the job. This precedes placement, because a decision names its job. */
-static int set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
+/* This precedes placement, because a decision names its job. */
+int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 {
 	uint64_t seq;
 	int r;
@@ -283,7 +312,7 @@ static int set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot allocate a job number (see /var/lib/mosix)") : 0;
 }
 
-/* @c is the deputy, or NULL for a split, whose process becomes that later. */
+/* @c is the deputy, if the job has one. The process of a split becomes that later. */
 static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
 			   const struct node *n, struct err *e)
 {
@@ -305,7 +334,7 @@ static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobS
 	spec_command(m->spec, j->command, sizeof(j->command));
 	j->spec = steal_ptr(m->spec);
 	r = job_note_cpu(j, node_info(n));
-	if (r == 0 && !c)
+	if (r == 0 && j->spec->split)
 		r = process_open(&j->deputy, j->spec->split->pid, j->spec->split->start);
 	else if (r == 0 && !j->spec->detach)
 		r = process_open_peer(&j->deputy, client_fd(c));
@@ -323,8 +352,14 @@ static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobS
 static int send_start(struct job *j)
 {
 	Mosix__GuestStart m = MOSIX__GUEST_START__INIT;
+	const struct node *n = nodes_find(j->d, j->copy.node);
 	int r;
 
+	/* The link may have changed while the start waited, and its list would lack the copy. */
+	if (n)
+		j->start_epoch = node_epoch(n);
+	m.has_grant = j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.grant;
+	m.grant = j->queued.grant;
 	m.has_job = m.has_gen = m.has_placed = m.has_claimed_load = true;
 	m.job = j->id;
 	m.gen = j->copy.gen;
@@ -387,34 +422,27 @@ int job_send_start(struct job *j)
 void job_arm_start_timeout(struct job *j)
 {
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
-	if (j->spec->restore_file)
+	if (j->spec->restore_file || is_unattended(j))
 		return;
 	timer_start(j->d->loop, &j->start_timer, on_start_timeout, j, START_SECONDS, 0.0);
 }
 
-/* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */
-static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
-			      struct balance_decision *dec, struct err *e)
+int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e)
 {
-	struct node *n = NULL;
-	struct job *j;
-
-	if (c->job || !m->spec) {
-		err_set(e, 0, "This request is not valid");
-		return NULL;
-	}
-	if (check_room(c->d, c->uid, e) < 0 || job_spec_inherit(m, bundle, e) < 0 ||
-	    job_pids_choose(c->d, c->uid, m, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
+	if (!m->spec)
+		return err_set(e, -EINVAL, "This request is not valid");
+	if (job_spec_inherit(m, bundle, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
 	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
-	    job_spec_default_network(c->d, m, e) < 0 || checkpoint_bind_to_home(c->d, m, e) < 0 ||
-	    set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
-		return NULL;
-	if (m->spec->automatic && n->self) {
-		family_add_stayer(c);
-		err_set(e, 0, "Home is the best node");
-		return NULL;
-	}
-	j = new_job(c->d, c, m, n, e);
+	    job_spec_default_network(c->d, m, e) < 0)
+		return -EINVAL;
+	return checkpoint_bind_to_home(c->d, m, e);
+}
+
+struct job *job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
+		       const struct node *n, const struct balance_decision *dec, struct err *e)
+{
+	struct job *j = new_job(d, c, m, n, e);
+
 	if (!j)
 		return NULL;
 	j->placed_by_policy = dec->reason != BALANCE_NOTHING;
@@ -423,8 +451,8 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	j->claimed_load = dec->load_there;
 	fit_descriptors(j);
 	if (checkpoint_accept_job(j, m, e) < 0 ||
-	    job_spec_check_node(j->spec, nodes_find(c->d, j->copy.node), e) < 0 ||
-	    (j->spec->network && ASK(c->d, admit_network, j, e) < 0)) {
+	    job_spec_check_node(j->spec, nodes_find(d, j->copy.node), e) < 0 ||
+	    (j->spec->network && ASK(d, admit_network, j, e) < 0)) {
 		job_drop(j);
 		return NULL;
 	}
@@ -432,12 +460,60 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	return j;
 }
 
+/* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */
+static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
+			      struct balance_decision *dec, struct err *e)
+{
+	struct node *n = NULL;
+
+	if (jobs_check_room(c->d, c->uid, e) < 0 || job_check_request(c, m, bundle, e) < 0 ||
+	    job_pids_choose(c->d, c->uid, m, e) < 0 || job_set_number(c->d, m->spec, e) < 0 ||
+	    job_choose_node(c->d, m, &n, dec, e) < 0)
+		return NULL;
+	if (m->spec->automatic && n->self) {
+		family_add_stayer(c);
+		err_set(e, 0, "Home is the best node");
+		return NULL;
+	}
+	return job_create(c->d, c, m, n, dec, e);
+}
+
 void job_begin(struct job *j)
 {
-	const int r = job_send_start(j);
+	int r;
 
+	/* After a power cut, the queue would start a job without a record a second time. */
+	j->queued.awaits_record = is_unattended(j) && j->pending_writes;
+	if (j->queued.awaits_record)
+		return;
+	FAIL_POINT("daemon/job/recorded");
+	r = job_send_start(j);
 	if (r < 0)
 		on_send_failed(j, r);
+}
+
+void job_launch(struct job *j, struct client *c, int *bundle, const struct balance_decision *dec)
+{
+	struct err e;
+	int r;
+
+	if (bundle && descriptor_spec_first_real(j->spec) >= 0)
+		j->bundle = steal_fd(bundle);
+	if (c)
+		deputy_attach(j, c);
+	r = job_write_record(j);
+	if (r < 0) {
+		err_sys(&e, r, "Cannot write the job's record (see /run/mosix)");
+		j->never_ran = j->queued.awaits_record = true;
+		job_start_failed(j, EXIT_FAILED, e.text);
+		return;
+	}
+	job_note_placement(j, dec);
+	job_arm_start_timeout(j);
+	if (j->spec->network)
+		PUBLISH(j->d, network_wanted, j);
+	else
+		job_begin(j);
 }
 
 void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
@@ -445,30 +521,13 @@ void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
 	struct balance_decision dec;
 	struct job *j;
 	struct err e;
-	int r;
 
 	FAIL_POINT("daemon/job/start");
 	j = accept_job(c, m, *bundle, &dec, &e);
-	if (!j) {
-		deputy_refuse(c, EXIT_FAILED, e.text);
-		return;
-	}
-	if (descriptor_spec_first_real(j->spec) >= 0)
-		j->bundle = steal_fd(bundle);
-	deputy_attach(j, c);
-	r = job_write_record(j);
-	if (r < 0) {
-		err_sys(&e, r, "Cannot write the job's record (see /run/mosix)");
-		j->never_ran = true;
-		job_start_failed(j, EXIT_FAILED, e.text);
-		return;
-	}
-	job_note_placement(j, &dec);
-	job_arm_start_timeout(j);
-	if (j->spec->network)
-		PUBLISH(j->d, network_wanted, j);
+	if (j)
+		job_launch(j, c, bundle, &dec);
 	else
-		job_begin(j);
+		deputy_refuse(c, 0, e.text);
 }
 
 void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
@@ -480,8 +539,8 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	struct err e;
 
 	if (!parent || parent->killed || family_is_frozen(parent) || parent->spec->lock ||
-	    d->admin.stay || check_room(d, m->spec->uid, &e) < 0 ||
-	    job_pids_choose(d, m->spec->uid, m, &e) < 0 || set_number(d, m->spec, &e) < 0 ||
+	    d->admin.stay || jobs_check_room(d, m->spec->uid, &e) < 0 ||
+	    job_pids_choose(d, m->spec->uid, m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
 	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
 		return;
 	j = new_job(d, NULL, m, nodes_find(d, d->config.self), &e);

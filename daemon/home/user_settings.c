@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/need.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 
@@ -17,8 +18,11 @@ static void send_settings(const struct job *j, bool frozen)
 {
 	Mosix__GuestSettings m = MOSIX__GUEST_SETTINGS__INIT;
 	const Mosix__JobSpec *s = j->spec;
+	const struct need need = need_of_spec(s);
+	Mosix__Need wire_need = need_to_wire(&need);
 	uint32_t home = j->d->config.self;
 
+	m.need = &wire_need;
 	m.has_job = m.has_gen = m.has_lock = m.has_frozen = m.has_stay = true;
 	m.job = j->id;
 	m.gen = j->copy.gen;

@@ -13,6 +13,13 @@
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 
+/* Such a job may crowd another node for a while, or a full queue would never let it go. */
+static bool must_leave(const Mosix__Decision *why)
+{
+	return why->reason == BALANCE_DRAIN || why->reason == BALANCE_OWNER ||
+	       why->reason == BALANCE_MEMORY;
+}
+
 static void send_prepare_now(struct move *mv, uint32_t node)
 {
 	Mosix__MovePrepare m = MOSIX__MOVE_PREPARE__INIT;
@@ -30,6 +37,8 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 		m.claimed_load = mv->job->move_request->decision.load_there;
 		m.demand = mv->job->move_request->demand;
 		m.memory = mv->job->move_request->memory;
+		m.has_needs_room = m.needs_room =
+			m.spec->queue && !must_leave(&mv->job->move_request->decision);
 	}
 	FAIL_POINT("daemon/move/prepare");
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &m.base);

@@ -77,6 +77,16 @@ bool job_spec_shares_memory(const Mosix__JobSpec *spec)
 	return spec->spread || spec->automatic;
 }
 
+bool job_spec_has_retries(const Mosix__JobSpec *spec)
+{
+	return spec->queue && spec->queue->tries < spec->queue->retries;
+}
+
+bool job_spec_needs_lease(const Mosix__JobSpec *spec)
+{
+	return spec->recover || job_spec_has_retries(spec);
+}
+
 bool job_spec_never_moves(const Mosix__JobSpec *spec)
 {
 	return spec->home_only && !spec->spread;
@@ -153,6 +163,7 @@ int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct e
 		s.cwd = string_from(&spec->cwd);
 	if (r >= 0 && spec->has_output) {
 		s.output = string_from(&spec->output);
+		s.keeps_output = spec->queue && spec->queue->tries;
 		r = s.output ? 0 : -EINVAL;
 	}
 	if (spec->has_program)

@@ -60,6 +60,10 @@ uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
 bool job_spec_shares_memory(const Mosix__JobSpec *spec);
 /* True if no process of the job can ever leave its home. */
 bool job_spec_never_moves(const Mosix__JobSpec *spec);
+/* True if the job starts again when this try fails. */
+bool job_spec_has_retries(const Mosix__JobSpec *spec);
+/* True if home replaces a copy that it cannot reach; see job/guest/lease.h. */
+bool job_spec_needs_lease(const Mosix__JobSpec *spec);
 const char *job_spec_hostname(const Mosix__JobSpec *spec);
 /*
  * Returns only those fields of @spec that decide its container, if it has no network of its own.

@@ -11,6 +11,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/keeper.h"
 
@@ -93,7 +94,7 @@ static void renew_lease(struct ev_loop *loop, ev_timer *w, int revents)
 
 void lease_start(struct lease *l, bool frozen)
 {
-	if (!l->copy->spec->recover || job_copy_is_at_home(l->copy))
+	if (!job_spec_needs_lease(l->copy->spec) || job_copy_is_at_home(l->copy))
 		return;
 	l->expired = frozen;
 	l->until_ms = frozen ? 0 : lease_clock_ms() + FIRST_LEASE_MS;

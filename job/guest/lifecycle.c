@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -50,6 +51,7 @@ static struct {
 	ev_io error_io, init_io, watch_io;
 	uint32_t status;  /* wait status of the last change that init reported */
 	bool has_begun;   /* the program may have been executed */
+	bool own_fault;   /* see GuestStartResult */
 	bool killed;      /* the job has got SIGKILL */
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
@@ -69,6 +71,7 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
 	m.text = (char *)text;
+	m.has_own_fault = m.own_fault = life.own_fault;
 	m.has_pid = life.has_begun;
 	m.pid = (int32_t)g->copy.init;
 	daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
@@ -101,6 +104,19 @@ static void on_program_started(struct guest *g)
 	GUEST_STEP(g, STARTED);
 }
 
+/* True for a wrong path or program, unlike a cut link or a full disk. */
+static bool is_own_fault(const struct init_error *ie)
+{
+	static const uint32_t errors[] = {ENOENT,       EACCES, EPERM,   ENOTDIR, EISDIR, ELOOP,
+					  ENAMETOOLONG, EROFS,  ENOEXEC, E2BIG,   ETXTBSY};
+
+	for (size_t i = 0; i < ARRAY_SIZE(errors); i++)
+		if (ie->error == errors[i])
+			return ie->stage == INIT_STAGE_CWD || ie->stage == INIT_STAGE_OUTPUT ||
+			       ie->stage == INIT_STAGE_EXEC;
+	return false;
+}
+
 static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
@@ -122,6 +138,7 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	watch_close(&life.error_io, &life.error_fd);
 	if (n == sizeof(ie)) {
 		container_explain(&g->copy.container, &life.init_spec, &ie, &e);
+		life.own_fault = is_own_fault(&ie);
 		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
 	} else {
 		on_program_started(g);

@@ -135,6 +135,7 @@ struct init_spec {
 	size_t tether_size; /* in bytes; 0: none */
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
+	bool keeps_output;   /* that file is not emptied first */
 	const char *program; /* a path, or a name to look up in PATH */
 	const char *const *argv, *const *envp; /* NULL-terminated */
 };

@@ -104,6 +104,8 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	 */
 	if (s->output)
 		pack_string(p, s->output);
+	if (s->output && s->keeps_output)
+		pack_u8(p, true);
 }
 
 static const char *unpack_string(struct unpacker *u)
@@ -209,6 +211,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	s->envp = unpack_strings(u);
 	if (!u->failed && u->len)
 		s->output = unpack_string(u);
+	s->keeps_output = u->len && unpack_bool(u);
 	if (u->failed || u->len)
 		return -EPROTO;
 	if (!s->groups || !s->argv || !s->envp)

@@ -160,9 +160,9 @@ void init_become_user(const struct init_spec *s)
 		init_fail(INIT_STAGE_CREDENTIALS, 0, errno);
 }
 
-static void open_output(const char *path)
+static void open_output(const char *path, int flags)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_NOCTTY | O_CLOEXEC, 0666);
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY | O_CLOEXEC | flags, 0666);
 
 	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
 		init_fail(INIT_STAGE_OUTPUT, 0, errno);
@@ -205,7 +205,7 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 	if (chdir(s->cwd) < 0)
 		init_fail(INIT_STAGE_CWD, 0, errno);
 	if (s->output)
-		open_output(s->output);
+		open_output(s->output, s->keeps_output ? 0 : O_TRUNC);
 	if ((s->program_inode && !is_same_program(s)) || (s->automatic && lacks_far_library(s)))
 		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
 	if (s->closed_input)

@@ -25,9 +25,11 @@ static void make_child(Mosix__JobSpec *s)
 	s->has_parent = s->has_automatic = s->automatic = true;
 	s->parent = s->parent ? s->parent : s->job;
 	s->spread = s->home_only = s->detach = s->wait_all = s->user_placed = false;
-	s->has_output = s->has_program = false;
+	s->has_output = s->has_program = s->has_time_limit = false;
 	s->n_send = s->n_envp = 0;
 	s->pids = NULL;
+	s->queue = NULL;
+	s->on_end = NULL;
 }
 
 static void set_descriptors(struct parts *p, struct plan *plan)

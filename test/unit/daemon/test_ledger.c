@@ -37,8 +37,8 @@ static void add(uint64_t n)
 static uint64_t reopen(void)
 {
 	sum = 0;
-	ledger = ledger_new(EV_DEFAULT,
-			    &(struct ledger_owner){"disk/file", "tail", take, describe, NULL});
+	ledger = ledger_new(EV_DEFAULT, &(struct ledger_owner){"disk/file", "tail", take, describe,
+							       NULL, NULL});
 	return sum;
 }
 

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes a struct job of a job that has waited in the queue (daemon/queue/turns.h), in order to
+ * start it or to report its end. See jobs.h.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/deputy.h"
+#include "daemon/home/jobs_priv.h"
+#include "job/container/pid_range.h"
+
+/* The PIDs and mounts of this node have changed since the submission. */
+static int complete_detached(struct mosixd *d, Mosix__JobStart *m, struct err *e)
+{
+	Mosix__PidRange ranges[JOB_PID_RANGES_MAX];
+	const size_t count = m->n_pids ? 0 : pid_ranges_propose(ranges);
+
+	for (size_t i = 0; i < count; i++)
+		if (!MSG_APPEND(m, pids, &ranges[i]))
+			return err_sys(e, -ENOMEM, "Cannot start the job");
+	return job_spec_complete(d, m->spec, e);
+}
+
+static uint64_t journal_of(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return n && node_info(n) ? node_info(n)->journal : 0;
+}
+
+int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, int *bundle,
+		      const struct job_turn *turn, struct err *e)
+{
+	const struct balance_decision none = {.reason = BALANCE_NOTHING};
+	struct job *j;
+
+	if ((!c && complete_detached(d, m, e) < 0) || job_pids_choose(d, m->spec->uid, m, e) < 0)
+		return -EINVAL;
+	j = job_create(d, c, m, nodes_find(d, turn->node), &none, e);
+	if (!j)
+		return -EINVAL;
+	j->copy.gen = turn->gen;
+	j->queued = (struct job_queued){.grant = turn->grant, .node_journal = journal_of(j)};
+	job_launch(j, c, bundle, &none);
+	return 0;
+}
+
+/* A node keeps each copy in its journal until home has acknowledged its end. */
+void job_note_missing(struct job *j)
+{
+	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.node_journal &&
+			j->queued.node_journal == journal_of(j);
+}
+
+int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
+		      const char *why)
+{
+	const int r = spec->on_end ? job_spec_complete(d, spec, NULL) : 0;
+	struct job *j = r < 0 ? NULL : job_add(d, spec->job);
+
+	if (!j) {
+		msg_free(spec);
+		return -ENOMEM;
+	}
+	msg_free(steal_ptr(spec->network)); /* it has got no address */
+	j->spec = spec;
+	j->never_ran = true;
+	j->start_time = (uint64_t)time(NULL);
+	j->born_usec = clock_usec();
+	spec_command(spec, j->command, sizeof(j->command));
+	if (c && !c->job)
+		deputy_attach(j, c);
+	job_end_start(j, status, why);
+	return 0;
+}
+
+void job_end_returning(struct job *j, uint32_t status, const char *why)
+{
+	j->returns = j->lost = j->timed_out = false;
+	j->killed = true;
+	job_end_start(j, status, why);
+}

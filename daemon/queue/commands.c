@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists, signals, holds and reorders waiting jobs; see commands.h. */
+#include "daemon/queue/commands.h"
+
+#include <errno.h>
+#include <signal.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
+#include "daemon/queue/deputies.h"
+#include "daemon/queue/explain.h"
+#include "daemon/queue/parked.h"
+#include "daemon/queue/submit.h"
+#include "daemon/queue/turns.h"
+
+#define PAGE_ROWS 4000
+#define PAGE_BYTES (2u << 20)
+
+static bool may_control(const struct requester *who, uint32_t owner)
+{
+	return !who->uid || who->uid == owner;
+}
+
+/* ------------------------------------------------------------------ ps */
+
+struct page {
+	Mosix__JobRow rows[PAGE_ROWS], *list[PAGE_ROWS];
+	Mosix__QueueOptions options[PAGE_ROWS];
+};
+
+static void fill_row(Mosix__JobRow *row, const Mosix__WaitingJob *m)
+{
+	mosix__job_row__init(row);
+	row->has_job = row->has_uid = row->has_home = row->has_started = row->has_cwd = true;
+	row->job = m->job;
+	row->uid = m->uid;
+	row->home = jobid_home(m->job);
+	row->state = (char *)"waiting";
+	row->name = m->name;
+	row->command = m->command;
+	row->cwd = m->cwd;
+	row->started = m->submitted_ms / 1000;
+	row->has_pid = m->deputy_pid != 0;
+	row->pid = m->deputy_pid;
+	row->has_frozen = row->frozen = m->held;
+	row->has_memory_hint = m->memory_mib != 0;
+	row->memory_hint = (uint64_t)m->memory_mib << 20;
+	row->has_time_limit = m->time_limit != 0;
+	row->time_limit = m->time_limit;
+}
+
+void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_t from)
+{
+	const struct client *asker = clients_find(d, who->client_serial);
+	_cleanup_free_ struct page *p = malloc(sizeof(*p));
+	const struct waiting_job *w = waiting_find(from);
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	size_t bytes = 0;
+
+	if (!p) {
+		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
+	}
+	for (w = w ? w : waiting_first(); w; w = w->hh.next) {
+		Mosix__JobRow *row;
+
+		if (w->record->job < from || (!all && w->record->uid != who->uid) ||
+		    !turns_is_waiting(d, w))
+			continue;
+		if (m.n_jobs == PAGE_ROWS || bytes > PAGE_BYTES)
+			break;
+		row = p->list[m.n_jobs] = &p->rows[m.n_jobs];
+		fill_row(row, w->record);
+		row->has_pid &= !asker || !asker->inside; /* a family has its own PIDs */
+		row->queue = &p->options[m.n_jobs++];
+		*row->queue = waiting_options(w);
+		bytes += w->bytes;
+	}
+	m.jobs = p->list;
+	m.has_waiting_from = w != NULL;
+	m.waiting_from = w ? w->record->job : 0;
+	request_answer(d, who, &m);
+}
+
+void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mosix__Reply *m)
+{
+	m->waiting_jobs = all ? waiting_count() : waiting_count_user(who->uid);
+	for (const struct job *j = jobs_first(d); j && m->waiting_jobs; j = j->hh.next)
+		if ((all || j->spec->uid == who->uid) && !j->returns && waiting_find(j->id))
+			m->waiting_jobs--;
+	m->has_waiting_jobs = m->has_waiting_from = m->waiting_jobs > 0;
+	m->waiting_from = 1;
+}
+
+uint64_t queue_job_of_pid(const struct requester *who, pid_t pid)
+{
+	const struct waiting_job *w = deputies_find_job(pid);
+
+	return w && may_control(who, w->record->uid) ? w->record->job : 0;
+}
+
+/* ------------------------------------------------------------------ one job */
+
+/* Either of @w and @j may be NULL. */
+static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
+			int32_t priority, struct err *e)
+{
+	if (priority < -PRIORITY_MAX || priority > PRIORITY_MAX)
+		return err_set(e, -EINVAL, "a priority is a number from -%d to %d", PRIORITY_MAX,
+			       PRIORITY_MAX);
+	if (j && !j->spec->queue)
+		return err_set(e, -EINVAL, "job %s has no priority: it was started without --queue",
+			       jobid_str(j->id).s);
+	if (w) {
+		w->record->priority = priority;
+		w->record->rank = submit_rank(uid, priority);
+		turns_update(d, w);
+	}
+	if (j) {
+		j->spec->queue->priority = priority;
+		j->spec->queue->rank = submit_rank(uid, priority);
+		(void)job_write_record(j);
+		job_send_settings(j);
+		parked_update(j);
+	}
+	return 0;
+}
+
+static int hold(struct mosixd *d, struct waiting_job *w, bool on)
+{
+	w->record->held = on;
+	turns_update(d, w);
+	return 0;
+}
+
+/* Does what the signal would do to a process without handlers. */
+static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t signal, struct err *e)
+{
+	struct job *returning = jobs_find(d, w->record->job);
+
+	if (signal < 1 || signal > 64)
+		return err_set(e, -EINVAL, "There is no signal %u", signal);
+	if (signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH)
+		return 0;
+	if (signal >= SIGCONT && signal <= SIGTTOU)
+		return hold(d, w, signal != SIGCONT);
+	if (returning)
+		job_end_returning(returning, signal, "it was killed while it waited");
+	else
+		turns_end(d, w, signal, "it was killed while it waited");
+	return 0;
+}
+
+static int control_waiting(struct mosixd *d, struct waiting_job *w, const Mosix__Request *m,
+			   struct err *e)
+{
+	if (m->op == MOSIX__REQUEST_OP__OP_KILL)
+		return send_signal(d, w, m->signal, e);
+	if (m->op == MOSIX__REQUEST_OP__OP_FREEZE || m->op == MOSIX__REQUEST_OP__OP_PARK ||
+	    m->op == MOSIX__REQUEST_OP__OP_CONTINUE)
+		return hold(d, w, m->op != MOSIX__REQUEST_OP__OP_CONTINUE);
+	return err_set(e, -EAGAIN, "job %s is still waiting in the queue (see mosixctl explain)",
+		       jobid_str(w->record->job).s);
+}
+
+static bool asks_to_end(const Mosix__Request *m)
+{
+	return m->op == MOSIX__REQUEST_OP__OP_KILL &&
+	       (m->signal == SIGHUP || m->signal == SIGINT || m->signal == SIGQUIT ||
+		m->signal == SIGKILL || m->signal == SIGTERM);
+}
+
+bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
+		  const Mosix__Request *m)
+{
+	struct waiting_job *w = waiting_find(job);
+	const bool waits = w && turns_is_waiting(d, w);
+	struct job *j = waits ? NULL : jobs_find(d, job);
+	struct err e;
+	int r = 0;
+
+	if ((!waits && (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED)) ||
+	    !may_control(who, waits ? w->record->uid : j->spec->uid))
+		return false;
+	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && (waits || job_is_parked(j))) {
+		if (waits)
+			explain_waiting(d, who, w);
+		else
+			explain_parked(j, who);
+		return true;
+	}
+	if (j && j->spec->queue && asks_to_end(m))
+		j->spec->queue->retries = j->spec->queue->tries;
+	if (m->op == MOSIX__REQUEST_OP__OP_PRIORITY)
+		r = set_priority(d, w, j, who->uid, m->priority, &e);
+	else if (waits)
+		r = control_waiting(d, w, m, &e);
+	else if (w && j->state == MOSIX__JOB_STATE__JOB_STARTING && asks_to_end(m))
+		job_kill(j, "it got a signal during its start");
+	else
+		return false;
+	if (r < 0)
+		request_fail(d, who, -r, "%s", e.text);
+	else
+		request_done(d, who, NULL);
+	return true;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Answers the requests of mosixctl about waiting jobs, and about the priority of any job. */
+#ifndef MOSIX_DAEMON_QUEUE_COMMANDS_H
+#define MOSIX_DAEMON_QUEUE_COMMANDS_H
+
+#include <sys/types.h>
+
+#include "daemon/cluster/requester.h"
+
+/* Returns false, without an answer, if the request about @job is not one for the queue. */
+bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
+		  const Mosix__Request *m);
+/* Answers with one page of the waiting jobs of the requester, or of @all users. */
+void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
+/* Tells in the answer to a plain OP_PS whether there are such jobs. */
+void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mosix__Reply *m);
+/* Returns the waiting job whose deputy is @pid, if the requester may see it; or 0. */
+uint64_t queue_job_of_pid(const struct requester *who, pid_t pid);
+
+#endif

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Watches the deputies of waiting jobs, and knows their connections; see deputies.h. */
+#include "daemon/queue/deputies.h"
+
+#include <errno.h>
+
+#include "common/cleanup.h"
+#include "common/user_count.h"
+#include "daemon/base/mosixd.h"
+
+#define DEPUTIES_PER_USER 4096 /* each takes a descriptor */
+
+static struct waiting_deputy {
+	struct mosixd *d;
+	struct waiting_job *job;
+	struct process process;
+	uint64_t client; /* its serial; 0: none */
+	struct ev_io watcher;
+	deputy_died_fn *died;
+	UT_hash_handle hh;
+} *deputies;
+
+static struct user_count *per_user;
+
+static struct waiting_deputy *find_pid(pid_t pid)
+{
+	struct waiting_deputy *x;
+
+	HASH_FIND(hh, deputies, &pid, sizeof(pid), x);
+	return x;
+}
+
+static struct waiting_deputy *deputy_of(const struct waiting_job *w)
+{
+	struct waiting_deputy *x = find_pid(w->record->deputy_pid);
+
+	return x && x->job == w ? x : NULL;
+}
+
+static void on_died(struct ev_loop *loop, struct ev_io *watcher, int revents)
+{
+	const struct waiting_deputy *x = watcher->data;
+
+	ev_io_stop(loop, watcher);
+	x->died(x->d, x->job);
+}
+
+int deputies_add(struct mosixd *d, struct waiting_job *w, deputy_died_fn *died)
+{
+	_cleanup_free_ struct waiting_deputy *fresh = malloc(sizeof(*fresh));
+	const Mosix__WaitingJob *m = w->record;
+	struct waiting_deputy *x;
+	int r;
+
+	if (!fresh || find_pid(m->deputy_pid) ||
+	    !user_count_add(&per_user, m->uid, DEPUTIES_PER_USER))
+		return -EAGAIN;
+	*fresh = (struct waiting_deputy){.d = d, .job = w, .died = died};
+	r = process_open(&fresh->process, m->deputy_pid, m->deputy_start);
+	if (r < 0) {
+		user_count_remove(&per_user, m->uid);
+		return r;
+	}
+	x = steal_ptr(fresh);
+	reader_start(d->loop, &x->watcher, on_died, x, x->process.pidfd);
+	HASH_ADD(hh, deputies, process.pid, sizeof(pid_t), x);
+	return 0;
+}
+
+void deputies_remove(const struct waiting_job *w)
+{
+	struct waiting_deputy *x = deputy_of(w);
+
+	if (!x)
+		return;
+	HASH_DEL(deputies, x);
+	user_count_remove(&per_user, w->record->uid);
+	ev_io_stop(x->d->loop, &x->watcher);
+	process_close(&x->process);
+	free(x);
+}
+
+struct waiting_job *deputies_find_job(pid_t pid)
+{
+	const struct waiting_deputy *x = find_pid(pid);
+
+	return x && !process_has_ended(&x->process) ? x->job : NULL;
+}
+
+void deputies_attach(const struct waiting_job *w, struct client *c)
+{
+	struct waiting_deputy *x = deputy_of(w);
+
+	if (!x)
+		return;
+	x->client = c ? c->serial : 0;
+	if (c)
+		c->pending_requests++; /* so that it is not closed as idle */
+}
+
+struct client *deputies_client(const struct waiting_job *w)
+{
+	const struct waiting_deputy *x = deputy_of(w);
+
+	return x ? clients_find(x->d, x->client) : NULL;
+}

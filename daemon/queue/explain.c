@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Puts the state of a waiting or parked job into sentences; see explain.h. */
+#include "daemon/queue/explain.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "common/job_id.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
+#include "daemon/queue/parked.h"
+#include "daemon/queue/turns.h"
+
+#define SENTENCES_MAX 10
+
+struct answer {
+	Mosix__Waiting m;
+	char texts[SENTENCES_MAX][ERR_MAX], *list[SENTENCES_MAX];
+	uint64_t ahead[2];
+};
+
+/* Adds a sentence. The first @reason that is not NULL becomes that of the answer. */
+__attribute__((format(printf, 3, 4))) static void say(struct answer *a, const char *reason,
+						      const char *format, ...)
+{
+	va_list args;
+
+	if (!a->m.reason)
+		a->m.reason = (char *)reason;
+	if (a->m.n_sentences == SENTENCES_MAX)
+		return;
+	va_start(args, format);
+	vsnprintf(a->texts[a->m.n_sentences], ERR_MAX, format, args);
+	va_end(args);
+	a->list[a->m.n_sentences] = a->texts[a->m.n_sentences];
+	a->m.n_sentences++;
+}
+
+static const char *plural(size_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
+static void say_lack(struct answer *a, const char *node, const struct need *need,
+		     const struct room_report *r)
+{
+	if (!r->cpus)
+		say(a, "turn", "It waits for an answer from %s", node);
+	else if (r->free_cpus < need->cpus)
+		say(a, "cpus", "It waits for %u CPU%s; the best node, %s, has %u of %u free",
+		    need->cpus, plural(need->cpus), node, r->free_cpus, r->cpus);
+	if (r->cpus && r->free_memory_mib < need->memory_mib)
+		say(a, "memory", "It waits for %u MiB of memory; %s has %u of %u MiB free",
+		    need->memory_mib, node, r->free_memory_mib, r->memory_mib);
+	else if (r->cpus && !r->free_memory_mib)
+		say(a, "memory", "It waits because %s is short of memory", node);
+	if (!a->m.reason)
+		say(a, "turn", "It waits for its turn on %s", node);
+}
+
+static void say_place(struct mosixd *d, struct answer *a, uint64_t job, const struct need *need,
+		      const struct line_job *in_line)
+{
+	const struct line_place p = asking_explain(in_line);
+	const uint64_t next = p.report.next_job;
+
+	if (p.node)
+		say_lack(a, node_title(d, p.node), need, &p.report);
+	else
+		say(a, "nodes",
+		    "It waits for a node: those that it may run on are down, drained, blocked or "
+		    "too small (see mosixctl nodes)");
+	if (p.is_reserved)
+		say(a, NULL, "%s gathers room for it", node_title(d, p.node));
+	a->m.has_ahead = true;
+	a->m.ahead = p.ahead;
+	a->m.jobs = a->ahead;
+	if (p.ahead) {
+		say(a, NULL, "Its user has %u job%s ahead of it, first job %s", p.ahead,
+		    plural(p.ahead), jobid_str(p.first_ahead).s);
+		a->ahead[a->m.n_jobs++] = p.first_ahead;
+	}
+	if (next && next != job && next != p.first_ahead) {
+		say(a, NULL, "The next job on %s is %s, of user %u", node_title(d, p.node),
+		    jobid_str(next).s, p.report.next_uid);
+		a->ahead[a->m.n_jobs++] = next;
+	}
+	if (p.other_jobs)
+		say(a, NULL, "It takes turns with %u job%s of other users of its home",
+		    p.other_jobs, plural(p.other_jobs));
+}
+
+static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)
+{
+	if (m->held)
+		say(a, "user", "It is held back until mosixctl continue");
+	if (m->n_after == 1)
+		say(a, "after", "It waits for job %s to succeed", jobid_str(m->after[0]).s);
+	else if (m->n_after)
+		say(a, "after", "It waits for job %s and %zu more to succeed",
+		    jobid_str(m->after[0]).s, m->n_after - 1);
+	if (!m->held && !m->n_after)
+		say(a, "user", "It waits for its mosix-run (process %d), which may be stopped",
+		    m->deputy_pid);
+	a->m.jobs = m->after;
+	a->m.n_jobs = m->n_after;
+}
+
+static void send_answer(struct mosixd *d, const struct requester *who, struct answer *a)
+{
+	Mosix__Reply reply = MOSIX__REPLY__INIT;
+
+	a->m.sentences = a->list;
+	reply.waiting = &a->m;
+	request_answer(d, who, &reply);
+}
+
+void explain_waiting(struct mosixd *d, const struct requester *who, const struct waiting_job *w)
+{
+	const struct need need = waiting_need(w);
+	struct answer a = {.m = MOSIX__WAITING__INIT};
+	struct err e;
+
+	if (turns_check_home(d, &e) < 0 || jobs_check_room(d, need.uid, &e) < 0)
+		say(&a, "nodes", "It cannot start now: %s", e.text);
+	if (w->in_line)
+		say_place(d, &a, w->record->job, &need, w->in_line);
+	else if (w->state == WAITING_BLOCKED || w->state == WAITING_DOOMED)
+		say_blocks(&a, w->record);
+	else
+		say(&a, "turn", "It will try to start soon");
+	if (w->failed_starts && w->problem)
+		say(&a, NULL, "Its last start has failed: %s", w->problem);
+	if (w->record->tries)
+		say(&a, NULL, "This is try %u of %u", w->record->tries + 1, w->record->retries + 1);
+	send_answer(d, who, &a);
+}
+
+void explain_parked(const struct job *j, const struct requester *who)
+{
+	const struct need need = parked_need(j);
+	struct answer a = {.m = MOSIX__WAITING__INIT};
+
+	say(&a, NULL, "It is parked: %s", job_parked_why(j));
+	if (parked_in_line(j))
+		say_place(j->d, &a, j->id, &need, parked_in_line(j));
+	else if (j->frozen)
+		say(&a, "user", "It stays parked until mosixctl continue");
+	else if (job_wants_resume(j))
+		say(&a, "nodes", "It waits for a node that can restore it (see mosixctl nodes)");
+	else
+		say(&a, "turn", "It will try to go on soon");
+	send_answer(j->d, who, &a);
+}

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Builds the view of this node's room, and carries out its decisions; see granting.h. Grants live
+ * only in memory. A job whose grant a restart or a broken link has voided must find room anew.
+ */
+#include "daemon/queue/granting.h"
+
+#include <errno.h>
+#include <sys/param.h>
+
+#include "common/array.h"
+#include "daemon/balance/balancer.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/need.h"
+#include "daemon/memory/budget.h"
+#include "daemon/memory/park_request.h"
+#include "policy/queue/room.h"
+
+#define JOB_CANNOT_MOVE \
+	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED)
+
+struct wishing_home {
+	uint32_t number;
+	bool needs_report;
+	UT_hash_handle hh;
+};
+
+static struct room *room;
+static struct wishing_home *homes;
+static struct ev_timer decide;
+
+/* ------------------------------------------------------------------ the view */
+
+static bool is_holder(const struct copy *c)
+{
+	return c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded;
+}
+
+static struct holder describe_holder(const struct copy *c, bool moves_are_off)
+{
+	struct holder h = {.job = c->key.job, .need = c->need, .can_park = copy_may_be_parked(c)};
+	struct job_facts f;
+
+	balancer_job_facts(c, &f);
+	if (h.need.limit_s)
+		h.need.limit_s -= MIN(f.age_ms / 1000, h.need.limit_s - 1);
+	h.demand = f.demand;
+	h.memory_mib = f.memory;
+	h.here_ms = f.here_ms;
+	h.can_move = !moves_are_off && !(f.flags & JOB_CANNOT_MOVE);
+	h.is_leaving = copy_is_being_parked(c) || c->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+		       c->state == MOSIX__GUEST_STATE__GUEST_DUMPED ||
+		       (c->state == MOSIX__GUEST_STATE__GUEST_RUNNING && f.flags & JOB_MOVING);
+	return h;
+}
+
+/* The view is valid until the next call here or to the balancer. */
+static int make_view(struct mosixd *d, struct room_view *ret)
+{
+	static struct holder *holders;
+	static size_t holders_max;
+	const struct memory_budget budget = memory_budget(d);
+	const uint32_t guests_max = d->admin.block ? 0 : d->config.conf.guests_max;
+	const uint32_t guests = copies_count_foreign(d);
+	struct balance_view cluster;
+	size_t count = 0;
+
+	if (balancer_view(d, &cluster) < 0 ||
+	    ARRAY_RESERVE(holders, holders_max, copies_count(d)) < 0)
+		return -ENOMEM;
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (is_holder(c))
+			holders[count++] = describe_holder(c, cluster.off);
+	*ret = (struct room_view){.now_ms = cluster.now_ms,
+				  .self = cluster.self,
+				  .nodes = cluster.nodes,
+				  .node_count = cluster.node_count,
+				  .owner_tasks = balancer_owner_tasks(d),
+				  .guest_places = guests_max - MIN(guests, guests_max),
+				  .memory_mib = budget.total_mib,
+				  .free_memory_mib = budget.free_mib,
+				  .holders = holders,
+				  .holder_count = count};
+	return 0;
+}
+
+/* ------------------------------------------------------------------ decisions */
+
+static void send_grant(struct mosixd *d, uint32_t home, const struct grant *g)
+{
+	Mosix__RoomOffer m = MOSIX__ROOM_OFFER__INIT;
+	Mosix__Grant grant = MOSIX__GRANT__INIT;
+	Mosix__Need need = need_to_wire(&g->need);
+	struct wishing_home *h;
+
+	HASH_FIND(hh, homes, &home, sizeof(home), h);
+	if (h)
+		h->needs_report = true;
+	grant.has_serial = grant.has_job = true;
+	grant.serial = g->serial;
+	grant.job = g->job;
+	grant.need = &need;
+	m.grant = &grant;
+	if (node_send(d, home, MOSIX__MSG_TYPE__MSG_ROOM_OFFER, &m.base) < 0)
+		room_forget_home(room, home);
+	else
+		d->counters.grants++;
+}
+
+static void send_report(struct mosixd *d, uint32_t home, const struct room_report *r)
+{
+	Mosix__RoomReport report = MOSIX__ROOM_REPORT__INIT;
+	Mosix__RoomOffer m = MOSIX__ROOM_OFFER__INIT;
+
+	report.has_cpus = report.has_free_cpus = report.has_memory_mib = true;
+	report.has_free_memory_mib = report.has_next_job = report.has_next_uid = true;
+	report.has_fixed_cpus = report.has_fixed_mib = true;
+	report.cpus = r->cpus;
+	report.free_cpus = r->free_cpus;
+	report.memory_mib = r->memory_mib;
+	report.free_memory_mib = r->free_memory_mib;
+	report.next_job = r->next_job;
+	report.next_uid = r->next_uid;
+	report.fixed_cpus = r->fixed_cpus;
+	report.fixed_mib = r->fixed_mib;
+	report.has_can_park = report.can_park = r->can_park;
+	m.report = &report;
+	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_ROOM_OFFER, &m.base);
+}
+
+static void displace(struct mosixd *d, const struct room_action *a)
+{
+	struct copy *c = copies_first(d);
+
+	while (c && (c->key.job != a->holder || !is_holder(c)))
+		c = c->hh.next;
+	if (c && a->kind == ROOM_PARK)
+		(void)park_request(c, a->grant.job);
+	else if (c)
+		(void)balancer_make_room(c, a->node);
+}
+
+static void on_decide(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct mosixd *d = w->data;
+	struct room_report report;
+	struct room_action a;
+	struct room_view v;
+
+	if (make_view(d, &v) < 0)
+		return;
+	while (room_decide(room, &v, &a)) {
+		if (a.kind == ROOM_GRANT) {
+			send_grant(d, a.node, &a.grant);
+			continue;
+		}
+		displace(d, &a);
+		if (make_view(d, &v) < 0)
+			return;
+	}
+	report = room_report(room, &v);
+	for (struct wishing_home *h = homes; h; h = h->hh.next) {
+		if (h->needs_report)
+			send_report(d, h->number, &report);
+		h->needs_report = false;
+	}
+}
+
+static void decide_soon(struct mosixd *d)
+{
+	if (room && (homes || !room_is_idle(room)))
+		timer_soon(d->loop, &decide);
+}
+
+/* ------------------------------------------------------------------ events */
+
+static void note_home(uint32_t number, bool has_wishes)
+{
+	struct wishing_home *h;
+
+	HASH_FIND(hh, homes, &number, sizeof(number), h);
+	if (h && !has_wishes) {
+		HASH_DEL(homes, h);
+		free(h);
+		return;
+	}
+	h = has_wishes && !h ? malloc(sizeof(*h)) : NULL;
+	if (h) {
+		*h = (struct wishing_home){.number = number, .needs_report = true};
+		HASH_ADD(hh, homes, number, sizeof(h->number), h);
+	}
+}
+
+static int take_wishes(uint32_t home, const Mosix__RoomRequest *m)
+{
+	struct wish wishes[WISHES_MAX];
+
+	if (m->n_wishes > WISHES_MAX)
+		return -EPROTO;
+	for (size_t i = 0; i < m->n_wishes; i++) {
+		const Mosix__Wish *w = m->wishes[i];
+
+		wishes[i] = (struct wish){.job = w->job,
+					  .need = need_from_wire(w->need),
+					  .count = w->count,
+					  .waited_ms = w->waited_ms,
+					  .use = w->use,
+					  .reserves = w->reserves,
+					  .resumes = w->resumes};
+	}
+	note_home(home, m->n_wishes > 0);
+	return room_set_wishes(room, clock_ms(), home, m->n_wishes ? wishes : NULL, m->n_wishes);
+}
+
+int granting_on_request(struct mosixd *d, uint32_t from, const Mosix__RoomRequest *m)
+{
+	int r;
+
+	for (size_t i = 0; i < m->n_declined; i++)
+		room_release(room, from, m->declined[i]);
+	r = m->keeps_wishes ? 0 : take_wishes(from, m);
+	decide_soon(d);
+	return r;
+}
+
+int granting_take_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *spec, uint64_t grant,
+		       struct err *e)
+{
+	const struct need need = need_of_spec(spec);
+	struct room_view v;
+
+	if (room_release(room, home, grant) ||
+	    (make_view(d, &v) == 0 && room_admits(room, &v, &need)))
+		return 0;
+	return err_set(e, -EAGAIN, "%s has no room for the job now", node_title(d, d->config.self));
+}
+
+void granting_count(struct mosixd *d, uint32_t *memory_mib)
+{
+	if (room)
+		*memory_mib += room_granted_mib(room);
+}
+
+void granting_on_copy_gone(struct copy *c)
+{
+	decide_soon(c->d);
+}
+
+void granting_on_link_down(const struct node *n)
+{
+	if (!room)
+		return;
+	note_home(n->number, false);
+	room_forget_home(room, n->number);
+	decide_soon(n->d);
+}
+
+void granting_mark_links(struct mosixd *d)
+{
+	for (const struct wishing_home *h = homes; h; h = h->hh.next)
+		links_mark(d, h->number);
+}
+
+void granting_tick(struct mosixd *d)
+{
+	for (struct wishing_home *h = homes; h; h = h->hh.next)
+		h->needs_report = true;
+	decide_soon(d);
+}
+
+int granting_new(struct mosixd *d)
+{
+	timer_init(&decide, on_decide, d);
+	/* No serial of an earlier daemon may pass for one of ours. */
+	room = room_new((uint64_t)clock_read_nsec(CLOCK_REALTIME));
+	return room ? 0 : -ENOMEM;
+}

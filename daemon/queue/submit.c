@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes new jobs into the queue; see submit.h. */
+#include "daemon/queue/submit.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/job_id.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy.h"
+#include "daemon/home/jobs.h"
+#include "daemon/queue/deputies.h"
+#include "daemon/queue/turns.h"
+
+#define AFTER_MAX 1000
+#define RETRIES_MAX 100
+
+/* A job in WAITING_NEW, which nothing else frees. */
+static struct submission {
+	struct waiting_job *job;
+	uint64_t write;           /* serial of its record */
+	uint64_t client, request; /* their serials */
+	struct submission *prev, *next;
+} *unconfirmed;
+
+int32_t submit_rank(uint32_t uid, int32_t priority)
+{
+	return uid ? MIN(priority, 0) : priority;
+}
+
+static int check_options(const Mosix__JobStart *m, struct err *e)
+{
+	const Mosix__JobSpec *s = m->spec;
+	const Mosix__QueueOptions *q = s->queue;
+
+	if (m->or_home)
+		return err_set(e, -EINVAL, "--queue excludes --or-home; add this node to --on");
+	if (q->base.n_unknown_fields || q->cpus > NEED_CPUS_MAX || q->priority > PRIORITY_MAX ||
+	    q->priority < -PRIORITY_MAX || q->n_after > AFTER_MAX || q->retries > RETRIES_MAX ||
+	    (q->retries && (!s->detach || s->recover || s->restore_file)) || s->automatic ||
+	    (s->detach && s->n_descriptors) || (s->network && s->network->service))
+		return err_set(e, -EINVAL, "the job's options for the queue are not valid");
+	return 0;
+}
+
+static int check_after(struct mosixd *d, const Mosix__JobSpec *s, struct err *e)
+{
+	for (size_t i = 0; i < s->queue->n_after; i++) {
+		const uint64_t job = s->queue->after[i];
+
+		if (jobid_home(job) != d->config.self)
+			return err_set(e, -EINVAL,
+				       "--after needs a job of this node; submit on %s to wait "
+				       "for job %s",
+				       node_title(d, jobid_home(job)), jobid_str(job).s);
+		if (turns_outcome(d, job, s->uid) == OUTCOME_UNKNOWN)
+			return err_set(e, -ESRCH,
+				       "--after: there is no job %s; exit statuses are kept only "
+				       "for detached jobs, for a week",
+				       jobid_str(job).s);
+	}
+	return 0;
+}
+
+/* Returns the last known CPUs of @n, or 0 if they are not known. */
+static uint32_t count_cpus(const struct node *n)
+{
+	struct node_facts f;
+
+	return howmany(gossip_io_facts(n, &f) && f.cpus ? f.cpus : n->load.cpus, 1000);
+}
+
+/* Refuses a job that would wait for ever. A node that is down counts, since it may come back. */
+static int check_cpus(struct mosixd *d, const Mosix__JobSpec *s, uint32_t only, struct err *e)
+{
+	uint32_t most = 0;
+
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
+		if (!node_is_listed(n) || (node_info(n) && !node_info(n)->queue) ||
+		    !(only ? n->number == only : job_spec_allows(s, n->number)))
+			continue;
+		if (!count_cpus(n) || count_cpus(n) >= s->queue->cpus)
+			return 0;
+		most = MAX(most, count_cpus(n));
+	}
+	if (!most)
+		return err_set(e, -ENOTSUP,
+			       "no node that the job may run on has a queue; upgrade MOSIX there");
+	return err_set(
+		e, -EINVAL,
+		"no node that the job may run on has %u CPUs; ask for at most %u with --cpus",
+		s->queue->cpus, most);
+}
+
+static int set_default_output(Mosix__JobSpec *s, struct err *e)
+{
+	char *name;
+
+	if (!s->detach || s->has_output || s->restore_file)
+		return 0;
+	if (asprintf(&name, "mosix-%s.out", jobid_str(s->job).s) < 0)
+		return err_sys(e, -ENOMEM, "cannot queue the job");
+	s->has_output = true;
+	s->output = (ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	return 0;
+}
+
+static int disk_error(int error, struct err *e)
+{
+	return err_sys(e, error, "cannot queue the job, because mosixd cannot write " QUEUE_FILE);
+}
+
+static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
+{
+	_cleanup_free_ struct submission *fresh = malloc(sizeof(*fresh));
+	Mosix__JobSpec *s = m->spec;
+	struct submission *x;
+	struct waiting_job *w;
+	uint32_t node;
+	int r;
+
+	if (!fresh || waiting_disk_error() < 0)
+		return disk_error(fresh ? waiting_disk_error() : -ENOMEM, e);
+	s->queue->rank = submit_rank(c->uid, s->queue->priority);
+	if (job_check_placement(c->d, m, &node, e) < 0 || check_cpus(c->d, s, node, e) < 0 ||
+	    check_after(c->d, s, e) < 0 || job_set_number(c->d, s, e) < 0 ||
+	    set_default_output(s, e) < 0)
+		return -EINVAL;
+	w = waiting_add(m, node, e);
+	if (!w)
+		return -EAGAIN;
+	if (!s->detach) {
+		w->record->has_deputy_pid = w->record->has_deputy_start = true;
+		w->record->deputy_pid = c->process.pid;
+		w->record->deputy_start = c->process.start;
+	}
+	r = turns_watch(c->d, w);
+	if (r < 0) {
+		turns_forget(c->d, w);
+		return err_sys(e, r, "cannot queue the job (use --detach for thousands of jobs)");
+	}
+	deputies_attach(w, c);
+	c->pending_requests++;
+	x = steal_ptr(fresh);
+	*x = (struct submission){
+		.job = w, .write = waiting_save(w), .client = c->serial, .request = m->serial};
+	DL_APPEND(unconfirmed, x);
+	waiting_hurry();
+	return 0;
+}
+
+static int take_request(struct client *c, Mosix__JobStart *m, int *bundle, struct err *e)
+{
+	struct waiting_job *w = m->spec->detach ? NULL : deputies_find_job(c->process.pid);
+
+	if (job_check_request(c, m, *bundle, e) < 0 || check_options(m, e) < 0)
+		return -EINVAL;
+	if (w && w->record->uid == c->uid) {
+		turns_on_deputy(w, c, m, bundle);
+		return 0;
+	}
+	if (m->waiting_job)
+		return err_set(e, -ESRCH, "job %s was ended while it waited",
+			       jobid_str(m->waiting_job).s);
+	return add_job(c, m, e);
+}
+
+void submit_job(struct client *c, Mosix__JobStart *m, int *bundle)
+{
+	struct err e;
+
+	if (take_request(c, m, bundle, &e) < 0)
+		deputy_refuse(c, m->serial, e.text);
+}
+
+void submit_on_written(void *daemon, uint64_t serial, int error)
+{
+	struct err e;
+
+	while (unconfirmed && (unconfirmed->write <= serial || error < 0)) {
+		_cleanup_free_ struct submission *x = unconfirmed;
+		struct client *c = clients_find(daemon, x->client);
+
+		DL_DELETE(unconfirmed, x);
+		if (c)
+			c->pending_requests--;
+		if (error < 0) {
+			disk_error(error, &e);
+			deputy_refuse(c, x->request, e.text);
+			turns_forget(daemon, x->job);
+		} else {
+			deputy_send_waits(c, x->job->record->job, x->request, false);
+			turns_accept(daemon, x->job);
+		}
+	}
+}

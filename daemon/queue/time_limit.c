@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts the time of running jobs, and signals them; see time_limit.h. */
+#include "daemon/queue/time_limit.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "common/fail_point.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/family.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
+
+#define EXIT_TIMED_OUT 124 /* as of timeout(1) */
+#define KILL_AFTER_MS TEST_NUMBER("queue/kill-after-ms", 10000)
+#define RECORD_MS 60000 /* the most that a reboot of home makes it forget */
+
+static bool is_running(const struct job *j)
+{
+	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->search && !family_is_frozen(j) &&
+	       !j->awaits_memory && !job_is_parked(j) && !j->checkpoints.awaits_recovery;
+}
+
+/* May free @j. */
+static void count_time(struct job *j, int64_t now)
+{
+	const uint64_t limit_ms = j->spec->time_limit * UINT64_C(1000), before = j->queued.ran_ms;
+	const struct node *n = nodes_find(j->d, j->copy.node);
+	const int64_t since = j->queued.counted_ms ? j->queued.counted_ms : j->born_usec / 1000;
+
+	j->queued.counted_ms = now;
+	if (!is_running(j) || !n || node_is_lost(n))
+		return;
+	j->queued.ran_ms += (uint64_t)(now - since);
+	if (!j->timed_out && j->queued.ran_ms >= limit_ms) {
+		log_info("Job %s has reached its time limit", jobid_str(j->id).s);
+		j->timed_out = true;
+		j->queued.ran_ms = limit_ms;
+		j->d->counters.time_limits++;
+		(void)job_signal(j, SIGTERM, NULL);
+	} else if (before < limit_ms + KILL_AFTER_MS &&
+		   j->queued.ran_ms >= limit_ms + KILL_AFTER_MS) {
+		(void)job_signal(j, SIGKILL, NULL);
+	} else if (before / RECORD_MS != j->queued.ran_ms / RECORD_MS) {
+		(void)job_write_record(j);
+	}
+}
+
+void time_limit_tick(struct mosixd *d)
+{
+	const int64_t now = clock_ms();
+
+	for (struct job *j = jobs_first(d), *next; j; j = next) {
+		next = j->hh.next;
+		if (j->spec->time_limit)
+			count_time(j, now);
+	}
+}
+
+void time_limit_on_job_ending(struct job *j)
+{
+	if (!j->timed_out || j->lost)
+		return;
+	j->status = EXIT_TIMED_OUT << 8;
+	snprintf(j->end_reason, sizeof(j->end_reason), "job %s has reached its time limit of %u s",
+		 jobid_str(j->id).s, j->spec->time_limit);
+}
+
+void time_limit_describe(const struct job *j, Mosix__JobRecord *record)
+{
+	record->has_timed_out = record->timed_out = j->timed_out;
+	record->has_ran_ms = record->has_counted_ms = j->spec->time_limit != 0;
+	record->ran_ms = j->queued.ran_ms;
+	record->counted_ms = j->queued.counted_ms;
+}
+
+void time_limit_load(struct job *j, const Mosix__JobRecord *record)
+{
+	j->timed_out = record->timed_out;
+	j->queued.ran_ms = record->ran_ms;
+	/* Only a record of this boot has born_usec. */
+	j->queued.counted_ms = record->has_born_usec ? record->counted_ms : clock_ms();
+}

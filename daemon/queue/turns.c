@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes the states of waiting jobs, and starts and ends them; see turns.h. */
+#include "daemon/queue/turns.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/copies/need.h"
+#include "daemon/home/deputy.h"
+#include "daemon/home/ended_jobs.h"
+#include "daemon/home/jobs.h"
+#include "daemon/queue/dependencies.h"
+#include "daemon/queue/deputies.h"
+#include "job/container/job_spec.h"
+
+#define CALL_SECONDS 5.0 /* for which a stopped deputy may block its room */
+#define FAILED_STARTS_MAX TEST_NUMBER("queue/failed-starts", 12)
+#define FIRST_REST_SECONDS 0.25
+#define DOOMED_PER_SECOND 2000.0
+#define BOOT_USEC INT64_C(600000000)
+/* The record on disk may lack the generations of the last try. */
+#define GENERATION_LEAP 100000u
+
+static struct mosixd *daemon_state; /* for the timers */
+static bool has_users;              /* one has submitted a job, or the boot is over */
+static unsigned int unlisted;       /* jobs in WAITING_NEW and WAITING_STARTED */
+
+/* ------------------------------------------------------------------ states */
+
+static bool is_unlisted(const struct waiting_job *w)
+{
+	return w->state == WAITING_NEW || w->state == WAITING_STARTED;
+}
+
+static void set_state(struct mosixd *d, struct waiting_job *w, enum waiting_state state)
+{
+	w->in_line = asking_remove(d, w->in_line);
+	ev_timer_stop(d->loop, &w->timer);
+	if (state != WAITING_CALLED && state != WAITING_STARTED)
+		asking_decline(d, &w->grant);
+	unlisted -= is_unlisted(w);
+	w->state = state;
+	unlisted += is_unlisted(w);
+}
+
+static void set_state_for(struct mosixd *d, struct waiting_job *w, enum waiting_state state,
+			  double seconds)
+{
+	set_state(d, w, state);
+	timer_restart(d->loop, &w->timer, seconds, 0.0);
+}
+
+static void set_problem(struct waiting_job *w, const char *text)
+{
+	free(w->problem);
+	w->problem = strdup(text);
+}
+
+/* Puts @w into the line, unless something blocks it. */
+static void line_up(struct mosixd *d, struct waiting_job *w)
+{
+	const Mosix__WaitingJob *m = w->record;
+	const struct line_request rq = {.job = m->job,
+					.need = waiting_need(w),
+					.since_ms = asking_time_ms(m->submitted_ms),
+					.allowed = m->n_allowed ? m->allowed : NULL,
+					.allowed_count = (uint32_t)m->n_allowed};
+
+	if (m->held || m->n_after || (m->deputy_pid && !deputies_client(w))) {
+		set_state(d, w, WAITING_BLOCKED);
+		return;
+	}
+	set_state(d, w, WAITING_IN_LINE);
+	w->in_line = asking_add(d, &rq);
+	if (!w->in_line)
+		set_state_for(d, w, WAITING_RESTING, FIRST_REST_SECONDS);
+}
+
+void turns_update(struct mosixd *d, struct waiting_job *w)
+{
+	waiting_save(w);
+	if (w->state == WAITING_BLOCKED || w->state == WAITING_IN_LINE)
+		line_up(d, w);
+}
+
+void turns_forget(struct mosixd *d, struct waiting_job *w)
+{
+	set_state(d, w, WAITING_BLOCKED);
+	dependencies_remove(w);
+	deputies_remove(w);
+	waiting_remove(w);
+}
+
+bool turns_is_waiting(struct mosixd *d, const struct waiting_job *w)
+{
+	const struct job *j = w->state == WAITING_STARTED ? jobs_find(d, w->record->job) : NULL;
+
+	return !is_unlisted(w) || (j && j->returns);
+}
+
+unsigned int turns_count(void)
+{
+	return waiting_count() - unlisted;
+}
+
+/* ------------------------------------------------------------------ ends */
+
+/* Stands in for a request that cannot be read, so that its user still learns of the end. */
+static Mosix__JobSpec *make_bare_spec(const Mosix__WaitingJob *m)
+{
+	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
+
+	s.has_job = s.has_uid = s.has_detach = true;
+	s.job = m->job;
+	s.uid = m->uid;
+	s.detach = !m->deputy_pid;
+	s.name = m->name;
+	return msg_copy(&s.base);
+}
+
+void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = waiting_request(w);
+	Mosix__JobSpec *spec = m ? steal_ptr(m->spec) : make_bare_spec(w->record);
+
+	set_state(d, w, WAITING_BLOCKED);
+	/* This frees @w through turns_on_job_ended(). */
+	if (!spec || job_end_unstarted(d, deputies_client(w), spec, status, why) < 0)
+		set_state_for(d, w, WAITING_DOOMED, 1.0);
+}
+
+/* Ends @w later, so that neither a long chain nor a wide fan of jobs holds up the daemon. */
+static void doom(struct mosixd *d, struct waiting_job *w, const char *why)
+{
+	static double next;
+	const double now = (double)clock_usec() / 1e6;
+
+	set_problem(w, why);
+	if (w->state == WAITING_NEW)
+		return; /* see turns_accept() */
+	next = MAX(next + 1 / DOOMED_PER_SECOND, now);
+	set_state_for(d, w, WAITING_DOOMED, next - now);
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int revents)
+{
+	struct waiting_job *w = timer->data;
+
+	if (w->state == WAITING_DOOMED) {
+		turns_end(daemon_state, w, EXIT_FAILED << 8, w->problem);
+		return;
+	}
+	if (w->state == WAITING_CALLED)
+		deputies_attach(w, NULL);
+	line_up(daemon_state, w);
+}
+
+static void on_deputy_died(struct mosixd *d, struct waiting_job *w)
+{
+	if (!is_unlisted(w))
+		turns_end(d, w, SIGKILL, "its mosix-run ended while it waited");
+	else
+		set_problem(w, "its mosix-run has ended");
+}
+
+/* ------------------------------------------------------------------ --after */
+
+enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
+{
+	const struct waiting_job *w = waiting_find(job);
+	const struct job *j = jobs_find(d, job);
+	int r;
+
+	if ((w && uid && uid != w->record->uid) || (j && uid && uid != j->spec->uid))
+		return OUTCOME_UNKNOWN;
+	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->returns)
+		return j->status || j->lost ? OUTCOME_FAILURE : OUTCOME_SUCCESS;
+	if (j || (w && w->state != WAITING_NEW))
+		return OUTCOME_OPEN;
+	r = ended_jobs_outcome(d, job, uid);
+	if (r < 0)
+		return OUTCOME_UNKNOWN;
+	return r ? OUTCOME_SUCCESS : OUTCOME_FAILURE;
+}
+
+static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome outcome)
+{
+	struct waiting_job *w;
+	struct err e;
+
+	err_set(&e, 0, "it did not run, because job %s %s", jobid_str(job).s,
+		outcome == OUTCOME_FAILURE ? "has failed" : "has ended with an unknown status");
+	while (outcome != OUTCOME_OPEN && (w = dependencies_take(job))) {
+		Mosix__WaitingJob *m = w->record;
+		size_t kept = 0;
+
+		if (outcome != OUTCOME_SUCCESS) {
+			dependencies_remove(w);
+			doom(d, w, e.text);
+			continue;
+		}
+		for (size_t i = 0; i < m->n_after; i++)
+			if (m->after[i] != job)
+				m->after[kept++] = m->after[i];
+		m->n_after = kept;
+		turns_update(d, w);
+	}
+}
+
+/* ------------------------------------------------------------------ new and recovered jobs */
+
+int turns_watch(struct mosixd *d, struct waiting_job *w)
+{
+	Mosix__WaitingJob *m = w->record;
+	size_t kept = 0;
+	int r;
+
+	unlisted++;
+	timer_init(&w->timer, on_timer, w);
+	for (size_t i = 0; i < m->n_after; i++)
+		if (turns_outcome(d, m->after[i], 0) != OUTCOME_SUCCESS)
+			m->after[kept++] = m->after[i];
+	m->n_after = kept;
+	r = dependencies_add(w);
+	for (size_t i = 0; i < kept; i++)
+		tell_dependants(d, m->after[i], turns_outcome(d, m->after[i], 0));
+	return r == 0 && m->deputy_pid ? deputies_add(d, w, on_deputy_died) : r;
+}
+
+void turns_accept(struct mosixd *d, struct waiting_job *w)
+{
+	_cleanup_free_ char *problem = steal_ptr(w->problem);
+
+	has_users = true;
+	line_up(d, w);
+	if (problem)
+		doom(d, w, problem);
+}
+
+/* A job names only lower numbers in --after, so those have their states already. */
+static void recover(struct mosixd *d, struct waiting_job *w)
+{
+	const enum job_outcome outcome = turns_outcome(d, w->record->job, 0);
+	struct job *j = jobs_find(d, w->record->job);
+	const int r = turns_watch(d, w);
+
+	if (outcome == OUTCOME_SUCCESS || outcome == OUTCOME_FAILURE) {
+		turns_forget(d, w);
+		return;
+	}
+	if (w->record->gen)
+		w->record->gen += GENERATION_LEAP;
+	if (j) {
+		set_state(d, w, WAITING_STARTED);
+		turns_on_job_recorded(j);
+		return;
+	}
+	if (r < 0)
+		set_problem(w, r == -ESRCH ? "its mosix-run has ended" : strerror(-r));
+	turns_accept(d, w);
+}
+
+void turns_recover(struct mosixd *d)
+{
+	daemon_state = d;
+	for (struct waiting_job *w = waiting_first(), *next; w; w = next) {
+		next = w->hh.next;
+		recover(d, w);
+	}
+	has_users = d->was_running;
+}
+
+/* ------------------------------------------------------------------ starts */
+
+int turns_check_home(struct mosixd *d, struct err *e)
+{
+	if (waiting_disk_error() < 0)
+		return err_sys(e, waiting_disk_error(), "mosixd cannot write " QUEUE_FILE);
+	/* systemd removes this file once the users' directories are mounted. */
+	if (!has_users && clock_usec() - d->started_usec < BOOT_USEC &&
+	    access("/run/nologin", F_OK) == 0)
+		return err_set(e, -EAGAIN, "the job's home is still booting (see /run/nologin)");
+	return 0;
+}
+
+/* May free @w. */
+static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mosix__JobStart *m,
+		  int *bundle)
+{
+	const struct job_turn turn = {w->grant.node, w->grant.serial, ++w->record->gen};
+	struct err e;
+
+	set_state(d, w, WAITING_STARTED);
+	if (job_start_granted(d, c, m, bundle, &turn, &e) < 0)
+		turns_end(d, w, EXIT_FAILED << 8, e.text);
+}
+
+void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
+	struct client *deputy = deputies_client(w);
+
+	if (turns_check_home(d, NULL) < 0 || jobs_check_room(d, w->record->uid, NULL) < 0) {
+		asking_pause(d, grant.node, w->record->uid);
+		asking_decline(d, &grant);
+		return;
+	}
+	FAIL_POINT("queue/granted");
+	w->grant = grant;
+	if (deputy) {
+		set_state_for(d, w, WAITING_CALLED, CALL_SECONDS);
+		deputy_send_waits(deputy, w->record->job, 0, true);
+		return;
+	}
+	if (w->record->deputy_pid) {
+		set_state(d, w, WAITING_BLOCKED);
+		return;
+	}
+	m = waiting_request(w);
+	if (m)
+		start(d, w, NULL, m, NULL);
+	else
+		turns_end(d, w, EXIT_FAILED << 8, "its record in " QUEUE_FILE " cannot be read");
+}
+
+/* The deputy could ask for more than it has waited for. */
+static int bind_request(const struct waiting_job *w, Mosix__JobSpec *s, struct err *e)
+{
+	const Mosix__QueueOptions options = waiting_options(w);
+	const struct need granted = waiting_need(w);
+	struct need asked;
+
+	s->job = w->record->job;
+	msg_free(s->queue);
+	s->queue = msg_copy(&options.base);
+	asked = need_of_spec(s);
+	if (memcmp(&asked, &granted, sizeof(asked)) != 0 ||
+	    (s->home_only && w->grant.node != s->home))
+		return err_set(e, -EINVAL, "the job has changed while it waited");
+	return 0;
+}
+
+void turns_on_deputy(struct waiting_job *w, struct client *c, Mosix__JobStart *m, int *bundle)
+{
+	struct err e;
+
+	deputies_attach(w, c);
+	if (w->state == WAITING_BLOCKED || (w->state == WAITING_CALLED && w->record->held))
+		line_up(c->d, w);
+	if (w->state != WAITING_CALLED)
+		deputy_send_waits(c, w->record->job, 0, false);
+	else if (bind_request(w, m->spec, &e) < 0)
+		turns_end(c->d, w, EXIT_FAILED << 8, e.text);
+	else
+		start(c->d, w, c, m, bundle);
+}
+
+/* ------------------------------------------------------------------ the life of the struct job */
+
+static struct waiting_job *find_started(const struct job *j)
+{
+	struct waiting_job *w = j->spec && j->spec->queue ? waiting_find(j->id) : NULL;
+
+	return w && w->state == WAITING_STARTED ? w : NULL;
+}
+
+void turns_on_job_recorded(struct job *j)
+{
+	struct waiting_job *w = find_started(j);
+
+	if (!w || j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+		return;
+	if (w->grant.node == j->copy.node) {
+		const int64_t waited_ms = clock_ms() - asking_time_ms(w->record->submitted_ms);
+
+		histogram_add(&j->d->counters.queue_wait, (double)waited_ms / 1000);
+		w->grant.node = 0;
+	}
+	asking_decline(j->d, &w->grant);
+	w->failed_starts = 0;
+	if (!job_spec_has_retries(j->spec)) {
+		turns_forget(j->d, w);
+	} else if (w->record->tries <= j->spec->queue->tries) {
+		w->record->tries = j->spec->queue->tries + 1;
+		waiting_save(w);
+	}
+}
+
+void turns_on_job_ending(struct job *j)
+{
+	struct waiting_job *w = find_started(j);
+
+	if (!w || j->killed)
+		return;
+	if (j->never_ran && !j->queued.own_fault) {
+		w->failed_starts += !j->queued.awaits_record; /* a full disk ends no job */
+		j->returns = w->failed_starts < FAILED_STARTS_MAX;
+		asking_pause(j->d, w->grant.node, j->spec->uid);
+		set_problem(w, j->end_reason);
+	} else if ((j->status || j->lost) && job_spec_has_retries(j->spec)) {
+		j->returns = true;
+		w->record->tries = j->spec->queue->tries + 1;
+		j->d->counters.retries++;
+	}
+	asking_decline(j->d, &w->grant);
+	if (!j->returns)
+		return;
+	log_info("Job %s goes back into the queue", jobid_str(j->id).s);
+	w->record->gen = j->copy.gen ? j->copy.gen + 1 : w->record->gen + GENERATION_LEAP;
+	waiting_save(w);
+	deputies_attach(w, j->client);
+}
+
+void turns_on_job_ended(struct job *j)
+{
+	struct waiting_job *w = waiting_find(j->id);
+
+	/* While the daemon starts, turns_recover() will find the end. */
+	if (j->returns || !daemon_state)
+		return;
+	if (w)
+		turns_forget(j->d, w);
+	tell_dependants(j->d, j->id, turns_outcome(j->d, j->id, 0));
+}
+
+void turns_on_job_dropped(struct job *j)
+{
+	struct waiting_job *w = j->returns && !j->d->stopping ? find_started(j) : NULL;
+
+	if (!w)
+		return;
+	if (w->record->deputy_pid && deputies_find_job(w->record->deputy_pid) != w)
+		doom(j->d, w, "its mosix-run has ended");
+	else
+		set_state_for(j->d, w, WAITING_RESTING,
+			      FIRST_REST_SECONDS * (1u << w->failed_starts));
+}

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The table of this home's waiting jobs, and its copy on disk. A waiting job is far smaller than a
+ * struct job, and becomes one only when it has its turn (turns.h).
+ */
+#ifndef MOSIX_DAEMON_QUEUE_WAITING_H
+#define MOSIX_DAEMON_QUEUE_WAITING_H
+
+#include <uthash.h>
+
+#include "common/config/settings.h"
+#include "common/err.h"
+#include "daemon/journal.pb-c.h"
+#include "daemon/queue/asking.h"
+#include "proto/mosix.pb-c.h"
+
+#define QUEUE_FILE CONF_STATE "/queue"
+
+enum waiting_state {
+	WAITING_NEW,     /* its record is not on disk yet, or the daemon is starting */
+	WAITING_BLOCKED, /* by other jobs, by its user, or because its deputy is away */
+	WAITING_IN_LINE,
+	WAITING_CALLED,  /* it has room, and its deputy has been asked to start it */
+	WAITING_STARTED, /* it is a struct job now, but may come back */
+	WAITING_RESTING, /* after a start that has failed */
+	WAITING_DOOMED,  /* a job that it waits for has failed */
+};
+
+struct waiting_job {
+	Mosix__WaitingJob *record;
+	uint32_t bytes; /* that count against its user's limit */
+	UT_hash_handle hh;
+
+	/* turns.c owns the rest. */
+	enum waiting_state state;
+	uint32_t failed_starts;
+	char *problem;            /* why the last start has failed, or why it is doomed; or NULL */
+	struct line_job *in_line; /* in WAITING_IN_LINE */
+	struct grant_ref grant;   /* until the job runs */
+	struct dependency *after; /* see dependencies.h */
+	struct ev_timer timer;    /* ends WAITING_CALLED, WAITING_RESTING and WAITING_DOOMED */
+};
+
+/* Reads the table. @written is that of daemon/base/ledger.h. Returns 0 or -ENOMEM. */
+int waiting_open(struct mosixd *d, void (*written)(void *d, uint64_t serial, int error));
+/* Waits until the disk has all changes. */
+void waiting_close(void);
+/* Returns 0, or the negative errno with which the disk refuses changes. */
+int waiting_disk_error(void);
+
+struct waiting_job *waiting_find(uint64_t job);
+/* The jobs follow in the order of their numbers. */
+struct waiting_job *waiting_first(void);
+unsigned int waiting_count(void);
+unsigned int waiting_count_user(uint32_t uid);
+
+/*
+ * Adds the job of the checked request @m, which may start only on @node unless that is 0. Call
+ * waiting_save() next. Returns NULL with @e set if a limit is reached.
+ */
+struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node, struct err *e);
+/* Writes w->record within a second, or sooner after waiting_hurry(). Returns its serial. */
+uint64_t waiting_save(const struct waiting_job *w);
+void waiting_hurry(void);
+void waiting_remove(struct waiting_job *w);
+
+/* Returns the request with the job's present options, or NULL. The caller frees it. */
+Mosix__JobStart *waiting_request(const struct waiting_job *w);
+/* The result borrows from @w. */
+Mosix__QueueOptions waiting_options(const struct waiting_job *w);
+struct need waiting_need(const struct waiting_job *w);
+
+#endif
