@@ -6,11 +6,16 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 
-#define BLOCK 64
+/* A block that lasts less than BURST_MS doubles the next. A crash skips the rest of a block. */
+#define BLOCK_MIN 64
+#define BLOCK_MAX 16384
+#define BURST_MS 10000
 
 int job_numbers_open(struct job_numbers *s, const char *path, struct err *e)
 {
@@ -44,10 +49,15 @@ int job_numbers_next(struct job_numbers *s, uint64_t *ret)
 	int r;
 
 	if (s->next == s->limit) {
-		r = write_limit(s, s->limit + BLOCK);
+		const bool is_burst = s->block && clock_ms() - s->reserved_ms < BURST_MS;
+		const uint64_t block = is_burst ? MIN(2 * s->block, BLOCK_MAX) : BLOCK_MIN;
+
+		r = write_limit(s, s->limit + block);
 		if (r < 0)
 			return r;
-		s->limit += BLOCK;
+		s->limit += block;
+		s->block = block;
+		s->reserved_ms = clock_ms();
 	}
 	*ret = s->next++;
 	return 0;

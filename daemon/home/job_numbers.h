@@ -13,7 +13,9 @@
 struct job_numbers {
 	const char *path; /* not copied */
 	uint64_t next;
-	uint64_t limit; /* first number that is not reserved */
+	uint64_t limit;      /* first number that is not reserved */
+	uint64_t block;      /* size of the last block; 0 = none yet */
+	int64_t reserved_ms; /* its time, by clock_ms() */
 };
 
 /* Reads the sequence from @path. If the file is missing, the sequence starts at 1. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the thread that writes the records of detached jobs to disk, and its queue (job_store.h). */
+/* Runs the thread that writes the records of detached jobs to disk, and its queues (job_store.h).
+ */
 #include "daemon/home/job_store.h"
 
 #include <errno.h>
@@ -7,9 +8,11 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <uthash.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
@@ -20,9 +23,20 @@
 #include "common/scope_lock.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/home/jobs.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
 #define RETRY_SECONDS 10.0
+/* A batch takes up to this many orders from each queue, so no queue waits for another to empty. */
+#define ORDERS_PER_QUEUE 16
+
+enum queue {
+	QUEUE_STARTS,
+	QUEUE_JOBS,    /* other changes of the jobs in the table */
+	QUEUE_BACKLOG, /* no process waits for these */
+	QUEUE_FAILED,  /* waits for the timer, and gives nothing to a batch */
+	QUEUES,
+};
 
 /* A write or removal. At most one per job is queued: a later order replaces the earlier. */
 struct store_request {
@@ -30,8 +44,10 @@ struct store_request {
 	uint8_t *data; /* NULL: remove the record */
 	size_t len;
 	unsigned int writes; /* number of writes to report to job_stored() */
-	int result;
+	int fd, result;
+	enum queue queue;
 	struct store_request *prev, *next;
+	UT_hash_handle hh;
 };
 
 struct job_store {
@@ -39,10 +55,12 @@ struct job_store {
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the fields down to @stopping */
 	pthread_cond_t cond;
-	struct store_request *queued, *current, *done;
+	struct store_request *batch, *done; /* for the thread, and from it */
 	bool stopping;
-	struct store_request
-		*failed; /* to be retried; only the loop uses the fields from here on */
+	/* Only the loop uses the fields from here on. */
+	struct store_request *queues[QUEUES];
+	struct store_request *by_job; /* the orders in the queues */
+	bool is_busy;                 /* a batch has not been reported yet */
 	struct ev_timer retry_timer;
 	struct ev_async written; /* wakes the loop */
 	bool failure_logged;
@@ -54,44 +72,107 @@ static void order_free(struct store_request *o)
 	free(o);
 }
 
+static void free_orders(struct store_request *list)
+{
+	struct store_request *o, *next;
+
+	DL_FOREACH_SAFE (list, o, next)
+		order_free(o);
+}
+
 /* ------------------------------------------------------------------ the thread */
 
-static int execute_order(const struct store_request *o)
+struct draft_name {
+	char s[JOBID_TEXT_MAX + sizeof(".tmp")];
+};
+
+/* journal_read() removes such a file if we die before it has its final name. */
+static struct draft_name draft_name(const struct store_request *o)
+{
+	struct draft_name name;
+
+	snprintf(name.s, sizeof(name.s), "%s.tmp", jobid_str(o->job).s);
+	return name;
+}
+
+static int write_draft(int dir, struct store_request *o)
+{
+	int r;
+
+	o->fd = openat(dir, draft_name(o).s, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
+		       0600);
+	if (o->fd < 0)
+		return -errno;
+	r = fd_write_full(o->fd, o->data, o->len);
+	(void)sync_file_range(o->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	return r;
+}
+
+static void adopt_draft(int dir, struct store_request *o)
+{
+	o->fd = fd_close(o->fd);
+	if (o->result == 0 && renameat(dir, draft_name(o).s, dir, jobid_str(o->job).s) < 0)
+		o->result = -errno;
+	if (o->result < 0)
+		(void)unlinkat(dir, draft_name(o).s, 0);
+}
+
+static int remove_record(int dir, const struct store_request *o)
+{
+	return unlinkat(dir, jobid_str(o->job).s, 0) < 0 && errno != ENOENT ? -errno : 0;
+}
+
+/*
+ * Takes all records through each step together. The file system then commits its journal twice for
+ * the batch, not for each record. syncfs() would also wait for the data of all other programs.
+ * Returns an error that concerns the whole batch, or 0.
+ */
+static int execute_steps(struct store_request *batch)
 {
 	_cleanup_fd_ int dir = open(JOURNAL_DETACHED, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const struct jobid_text name = jobid_str(o->job);
+	struct store_request *o;
+	bool has_written = false;
 
 	if (dir < 0)
 		return -errno;
-	if (o->data)
-		return file_replace_at(dir, name.s, o->data, o->len, 0600);
-	return unlinkat(dir, name.s, 0) < 0 && errno != ENOENT ? -errno : 0;
+	DL_FOREACH (batch, o)
+		o->result = o->data ? write_draft(dir, o) : remove_record(dir, o);
+	DL_FOREACH (batch, o)
+		if (o->data && o->result == 0 &&
+		    sync_file_range(o->fd, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER) < 0)
+			o->result = -errno;
+	DL_FOREACH (batch, o)
+		if (o->data && o->result == 0 && fdatasync(o->fd) < 0)
+			o->result = -errno;
+	DL_FOREACH (batch, o) {
+		if (!o->data)
+			continue;
+		adopt_draft(dir, o);
+		has_written = true;
+	}
+	return has_written && fsync(dir) < 0 ? -errno : 0;
 }
 
-static struct store_request *next_order(struct job_store *s)
+static struct store_request *await_batch(struct job_store *s)
 {
-	struct store_request *o;
-
 	LOCK_SCOPE(&s->lock);
-	while (!s->queued && !s->stopping)
+	while (!s->batch && !s->stopping)
 		pthread_cond_wait(&s->cond, &s->lock);
-	o = s->queued;
-	if (o)
-		DL_DELETE(s->queued, o);
-	s->current = o;
-	return o;
+	return steal_ptr(s->batch);
 }
 
 static void *write_orders(void *arg)
 {
 	struct job_store *s = arg;
-	struct store_request *o;
+	struct store_request *batch;
 
-	while ((o = next_order(s))) {
-		o->result = execute_order(o);
+	while ((batch = await_batch(s))) {
+		const int r = execute_steps(batch);
+
+		for (struct store_request *o = batch; o && r < 0; o = o->next)
+			o->result = r;
 		pthread_mutex_lock(&s->lock);
-		s->current = NULL;
-		DL_APPEND(s->done, o);
+		s->done = batch;
 		pthread_mutex_unlock(&s->lock);
 		ev_async_send(s->d->loop, &s->written);
 	}
@@ -115,38 +196,66 @@ static struct store_request *take_done(struct job_store *s)
 	return steal_ptr(s->done);
 }
 
-static struct store_request *find_order(struct store_request *from, uint64_t job)
+static struct store_request *find_order(const struct job_store *s, uint64_t job)
 {
 	struct store_request *o;
 
-	LL_SEARCH_SCALAR(from, o, job, job);
+	HASH_FIND(hh, s->by_job, &job, sizeof(job), o);
 	return o;
 }
 
-/*
- * Passes the unreported writes of @o to a later order for the same job. Returns false if there is
- * none.
- */
-static bool pass_to_later_order(struct job_store *s, const struct store_request *o,
-				struct store_request *rest)
+static void enqueue(struct job_store *s, struct store_request *o, enum queue queue)
 {
-	struct store_request *later = find_order(rest, o->job);
-
-	LOCK_SCOPE(&s->lock);
-	if (!later)
-		later = find_order(s->done, o->job);
-	if (!later && s->current && s->current->job == o->job)
-		later = s->current;
-	if (!later)
-		later = find_order(s->queued, o->job);
-	if (later)
-		later->writes += o->writes;
-	return later;
+	o->queue = queue;
+	DL_APPEND(s->queues[queue], o);
+	HASH_ADD(hh, s->by_job, job, sizeof(o->job), o);
 }
 
+static struct store_request *dequeue(struct job_store *s, struct store_request *o)
+{
+	DL_DELETE(s->queues[o->queue], o);
+	HASH_DEL(s->by_job, o);
+	return o;
+}
+
+static struct store_request *take_batch(struct job_store *s)
+{
+	struct store_request *batch = NULL;
+
+	for (int queue = 0; queue < QUEUE_FAILED; queue++) {
+		for (int i = 0; i < ORDERS_PER_QUEUE && s->queues[queue]; i++) {
+			struct store_request *o = dequeue(s, s->queues[queue]);
+
+			DL_APPEND(batch, o);
+		}
+	}
+	return batch;
+}
+
+static void start_batch(struct job_store *s)
+{
+	struct store_request *batch = s->is_busy ? NULL : take_batch(s);
+
+	if (!batch)
+		return;
+	s->is_busy = true;
+	pthread_mutex_lock(&s->lock);
+	s->batch = batch;
+	pthread_mutex_unlock(&s->lock);
+	pthread_cond_signal(&s->cond);
+}
+
+/* A later order for the same job takes over the unreported writes of @o. */
 static void schedule_retry(struct job_store *s, struct store_request *o)
 {
-	DL_APPEND(s->failed, o);
+	struct store_request *later = find_order(s, o->job);
+
+	if (later) {
+		later->writes += o->writes;
+		order_free(o);
+		return;
+	}
+	enqueue(s, o, QUEUE_FAILED);
 	if (!ev_is_active(&s->retry_timer))
 		timer_restart(s->d->loop, &s->retry_timer, RETRY_SECONDS, 0.0);
 }
@@ -160,43 +269,43 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 		log_write_error(s, o);
 		if (o->writes && job_stored(s->d, o->job, o->writes, o->result))
 			o->writes = 0;
-		if (o->result < 0 && !pass_to_later_order(s, o, next))
+		if (o->result < 0)
 			schedule_retry(s, o);
 		else
 			order_free(o);
 	}
+	s->is_busy = false;
+	start_batch(s);
 }
 
-/* Replaces the order for the same job in *@list, if there is one: @o takes over its writes. */
-static void absorb_order(struct store_request **list, struct store_request *o)
+/* A detached job has a client until mosix-run has printed its number. */
+static enum queue queue_for(struct mosixd *d, uint64_t job)
 {
-	struct store_request *earlier = find_order(*list, o->job);
+	const struct job *j = jobs_find(d, job);
 
-	if (!earlier)
-		return;
-	DL_DELETE(*list, earlier);
-	o->writes += earlier->writes;
-	order_free(earlier);
+	if (!j)
+		return QUEUE_BACKLOG;
+	return j->state == MOSIX__JOB_STATE__JOB_STARTING || j->client ? QUEUE_STARTS : QUEUE_JOBS;
 }
 
 static void queue_order(struct job_store *s, struct store_request *o)
 {
-	absorb_order(&s->failed, o);
-	pthread_mutex_lock(&s->lock);
-	absorb_order(&s->queued, o);
-	DL_APPEND(s->queued, o);
-	pthread_cond_signal(&s->cond);
-	pthread_mutex_unlock(&s->lock);
+	struct store_request *earlier = find_order(s, o->job);
+
+	if (earlier) {
+		o->writes += earlier->writes;
+		order_free(dequeue(s, earlier));
+	}
+	enqueue(s, o, queue_for(s->d, o->job));
+	start_batch(s);
 }
 
 static void on_retry(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct job_store *s = w->data;
-	struct store_request *o, *next, *list = s->failed;
 
-	s->failed = NULL;
-	DL_FOREACH_SAFE (list, o, next)
-		queue_order(s, o);
+	while (s->queues[QUEUE_FAILED])
+		queue_order(s, dequeue(s, s->queues[QUEUE_FAILED]));
 }
 
 int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *record)
@@ -268,7 +377,7 @@ int job_store_new(struct mosixd *d, struct err *e)
 void job_store_free(struct mosixd *d)
 {
 	struct job_store *s = d->job_store;
-	struct store_request *o, *next;
+	struct store_request *batch;
 
 	if (!s)
 		return;
@@ -279,9 +388,13 @@ void job_store_free(struct mosixd *d)
 	pthread_join(s->thread, NULL);
 	ev_async_stop(d->loop, &s->written);
 	ev_timer_stop(d->loop, &s->retry_timer);
-	DL_CONCAT(s->done, s->failed);
-	DL_FOREACH_SAFE (s->done, o, next)
-		order_free(o);
+	while ((batch = take_batch(s))) {
+		(void)execute_steps(batch);
+		free_orders(batch);
+	}
+	HASH_CLEAR(hh, s->by_job);
+	free_orders(s->queues[QUEUE_FAILED]);
+	free_orders(s->done);
 	free(s);
 	d->job_store = NULL;
 }

@@ -5,7 +5,8 @@
  * (daemon/home/job_search.c).
  *
  * A disk can block a writer for seconds, and the daemon's loop must never block. One thread
- * therefore writes the records, in the order in which they were queued.
+ * therefore writes the records, in batches. The records of one job keep their order, but that of a
+ * starting job overtakes those of other jobs.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_STORE_H
 #define MOSIX_DAEMON_HOME_JOB_STORE_H

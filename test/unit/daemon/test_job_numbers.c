@@ -85,6 +85,22 @@ static void test_damaged(void **state)
 	}
 }
 
+static void test_burst(void **state)
+{
+	unsigned int writes = 0;
+	struct job_numbers s;
+	uint64_t n;
+
+	assert_int_equal(job_numbers_open(&s, path, NULL), 0);
+	for (int i = 0; i < 100000; i++) {
+		writes += s.next == s.limit;
+		assert_int_equal(job_numbers_next(&s, &n), 0);
+	}
+	assert_in_range(writes, 1, 30);
+	assert_int_equal(job_numbers_open(&s, path, NULL), 0);
+	assert_in_range(s.next, n + 1, n + 16384);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -93,6 +109,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_close, setup, teardown),
 		cmocka_unit_test(test_cannot_write),
 		cmocka_unit_test_setup_teardown(test_damaged, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_burst, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
