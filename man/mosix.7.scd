@@ -103,6 +103,24 @@ Each job runs in its own container.
 
 # LIMITS
 
+## Numbers of jobs
+
+*mosix-run* refuses a job beyond one of these limits at once, and names the limit:
+
+- A home has up to 16,384 jobs that have started, and 4,096 of one user.
+- Up to 8,192 commands wait for jobs at a home, and 2,048 of one user. Each *mosix-run* without *-d*
+  counts, also while its job is in the queue.
+- A home's queue holds 1,000,000 jobs and 1 GiB of their descriptions, such as arguments and
+  environments. One user may have 200,000 jobs and 256 MiB there.
+- A node runs up to 8,192 jobs. By default, 100 of them may come from other homes (_max_ in
+  *mosixd.conf*(5)).
+- A node takes no job while *mosixd*(8) is short of file descriptors, or while the machine has more
+  than nine tenths of _kernel.threads-max_ threads.
+
+Beside its program, a running job takes about 1.5 MiB, five threads and three descriptors of *mosixd*
+on its node. A waiting *mosix-run* takes three descriptors at home. On a node with 1,000 jobs, a new
+*inotify*(7) watch may get its first events from other nodes some seconds late.
+
 ## Where "this machine" is not home
 
 A job on another node does not come home for the following:

@@ -27,7 +27,7 @@
 #include "daemon/home/jobs.h"
 #include "proto/messages.h"
 
-#define CLIENTS_MAX 8192
+#define CLIENTS_MAX (DEPUTIES_MAX + 512)
 #define IDLE_SECONDS TEST_NUMBER("control/idle-seconds", 30)
 /*
  * A deputy that stops reading is disconnected when this much is queued. The job link's window keeps
@@ -147,12 +147,7 @@ static int client_take_share(struct clients *ct, struct client *c)
 {
 	if (c->uid == 0 || ct->count < CLIENTS_MAX)
 		c->share = user_share_take(&ct->users, c->uid);
-	if (!c->share)
-		return -EAGAIN;
-	/* The share is new, but jobs of the user's earlier deputies may still be starting. */
-	if (c->share->connections == 1)
-		c->share->memory.used = jobs_starting_bytes(c->d, c->uid);
-	return 0;
+	return c->share ? 0 : -EAGAIN;
 }
 
 static void add_client(struct mosixd *d, int fd, uint64_t inside)

@@ -63,7 +63,10 @@ static unsigned int count_staying(struct mosixd *d)
 
 bool admin_must_expel(struct mosixd *d)
 {
-	return evacuation_is_expelling(d) || count_staying(d) > d->config.conf.guests_max;
+	const uint32_t max = d->config.conf.guests_max;
+
+	return evacuation_is_expelling(d) ||
+	       (copies_count_foreign(d) > max && count_staying(d) > max);
 }
 
 static bool is_owner_busy(struct mosixd *d)

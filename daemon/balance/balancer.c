@@ -89,33 +89,25 @@ void balancer_clear_pauses(struct mosixd *d)
 
 /* ------------------------------------------------------------------ asking */
 
-static struct copy *requested_copy(struct mosixd *d)
-{
-	const struct balancer *b = d->balancer;
-
-	return b->move_request.job ? copies_find(d, b->move_request.job, b->move_request.gen)
-				   : NULL;
-}
-
 bool balancer_is_urgent(struct copy *c)
 {
-	return c->d->admin.drain ||
-	       (requested_copy(c->d) == c && c->d->balancer->move_request.reason == BALANCE_MEMORY);
+	const struct asked_move *a = balancer_find_asked(c->d->balancer, c->key);
+
+	return c->d->admin.drain || (a && a->reason == BALANCE_MEMORY);
 }
 
 bool balancer_keeps_listener(struct copy *c, uint32_t to)
 {
-	const struct balancer *b = c->d->balancer;
-	const bool forced = b->move_request.reason == BALANCE_DRAIN ||
-			    b->move_request.reason == BALANCE_MEMORY ||
-			    (b->move_request.reason == BALANCE_OWNER && admin_must_expel(c->d));
+	const struct asked_move *a = balancer_find_asked(c->d->balancer, c->key);
 
-	return balancer_has_requested_move(c) && b->move_request.to == to && !forced;
+	if (!a || a->to != to || a->reason == BALANCE_DRAIN || a->reason == BALANCE_MEMORY)
+		return false;
+	return a->reason != BALANCE_OWNER || !admin_must_expel(c->d);
 }
 
-static void forget_move_request(struct mosixd *d)
+static void forget_asked(struct balancer *b, struct asked_move *a)
 {
-	d->balancer->move_request.job = 0;
+	*a = b->asked[--b->asked_count];
 }
 
 static void send_move_request(struct mosixd *d, struct copy *c, const struct balance_decision *dec)
@@ -139,12 +131,14 @@ static void send_move_request(struct mosixd *d, struct copy *c, const struct bal
 		mark_stuck(c, 0, "its home cannot be reached");
 		return;
 	}
-	b->move_request.job = c->key.job;
-	b->move_request.gen = m.gen;
-	b->move_request.to = dec->to;
-	b->move_request.reason = dec->reason;
-	b->move_request.memory = facts.memory;
-	b->move_request.since_usec = clock_usec();
+	b->asked[b->asked_count++] = (struct asked_move){
+		.job = m.job,
+		.gen = m.gen,
+		.to = dec->to,
+		.memory = facts.memory,
+		.reason = dec->reason,
+		.since_usec = clock_usec(),
+	};
 }
 
 static struct copy *find_running_copy(struct mosixd *d, uint64_t job)
@@ -155,34 +149,37 @@ static struct copy *find_running_copy(struct mosixd *d, uint64_t job)
 	return NULL;
 }
 
-/* Forgets a MoveRequest that has timed out or whose copy is gone. Returns true if none is pending.
- */
-static bool expire_move_request(struct mosixd *d)
+/* Forgets the requests that have timed out or whose copy is gone. Returns how many are left. */
+static size_t expire_asked(struct mosixd *d)
 {
 	struct balancer *b = d->balancer;
 
-	if (!b->move_request.job)
-		return true;
-	if (requested_copy(d) && clock_usec() - b->move_request.since_usec < ASK_TIMEOUT_USEC)
-		return false;
-	forget_move_request(d);
-	return true;
+	for (size_t i = b->asked_count; i-- > 0;) {
+		struct asked_move *a = &b->asked[i];
+
+		if (!copies_find(d, a->job, a->gen) ||
+		    clock_usec() - a->since_usec >= ASK_TIMEOUT_USEC)
+			forget_asked(b, a);
+	}
+	return b->asked_count;
 }
 
 static void balancer_decide(struct mosixd *d)
 {
 	struct balance_decision dec;
 	struct balance_view v;
-	struct copy *c;
 
-	if (d->stopping || !copies_count(d) || !expire_move_request(d) ||
-	    balancer_view(d, &v) < 0 || !v.job_count || !v.node_count)
+	if (d->stopping || balancer_view(d, &v) < 0 || !v.job_count || !v.node_count)
 		return;
-	if (!balance_decide(d->balancer->policy, &v, &dec))
-		return;
-	c = find_running_copy(d, dec.job);
-	if (c && dec.to != d->config.self)
-		send_move_request(d, c, &dec);
+	for (size_t n = expire_asked(d); n < (v.in_parallel ? BALANCE_MOVES_MAX : 1); n++) {
+		struct copy *c;
+
+		if (!balance_decide(d->balancer->policy, &v, &dec))
+			return;
+		c = find_running_copy(d, dec.job);
+		if (c && dec.to != d->config.self)
+			send_move_request(d, c, &dec);
+	}
 }
 
 int balancer_make_room(struct copy *c, uint32_t to)
@@ -192,7 +189,7 @@ int balancer_make_room(struct copy *c, uint32_t to)
 	struct job_facts facts;
 	struct balance_view v;
 
-	if (d->stopping || !expire_move_request(d))
+	if (d->stopping || expire_asked(d))
 		return -EBUSY;
 	if (balancer_view(d, &v) < 0)
 		return -ENOMEM;
@@ -206,26 +203,29 @@ int balancer_make_room(struct copy *c, uint32_t to)
 int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *m)
 {
 	struct balancer *b = d->balancer;
-	int64_t now = clock_ms(), took = clock_usec() - b->move_request.since_usec;
+	struct asked_move *a = balancer_find_asked(b, (struct copy_key){m->job, m->gen});
+	const int64_t now = clock_ms();
 	struct copy *c;
 
 	if (jobid_home(m->job) != from)
 		return -EPROTO;
-	if (b->move_request.job != m->job || b->move_request.gen != m->gen)
+	if (!a)
 		return 0;
-	c = requested_copy(d);
+	c = copies_find(d, m->job, m->gen);
 	if (!m->moved && m->refused)
-		balance_refused(b->policy, now, m->job, b->move_request.to);
+		balance_refused(b->policy, now, m->job, a->to);
 	else
-		balance_moved(b->policy, now, m->job, b->move_request.to, m->moved,
-			      (uint32_t)(m->total_usec / 1000), b->move_request.memory);
+		balance_moved(b->policy, now, m->job, a->to, m->moved,
+			      (uint32_t)(m->total_usec / 1000), a->memory);
 	if (!m->moved && !m->refused && c)
-		mark_stuck(c, node_is_reachable(nodes_find(d, b->move_request.to)) ? took : 0,
+		mark_stuck(c,
+			   node_is_reachable(nodes_find(d, a->to)) ? clock_usec() - a->since_usec
+								   : 0,
 			   m->text);
 	if (!m->moved)
-		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s,
-			 node_title(d, b->move_request.to), m->text ? m->text : "?");
-	forget_move_request(d);
+		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s, node_title(d, a->to),
+			 m->text ? m->text : "?");
+	forget_asked(b, a);
 	if (m->moved)
 		balancer_decide_soon(d);
 	evacuation_update_soon(d);
@@ -241,7 +241,10 @@ void balancer_on_copy_removed(struct copy *c)
 {
 	struct balancer *b = c->d->balancer;
 
-	if (!b || c->d->stopping)
+	if (!b)
+		return;
+	balancer_unlist_copy(c);
+	if (c->d->stopping)
 		return;
 	/* The policy must remember a job that has only left, until its new node reports it. */
 	if (c->exit_report)
@@ -251,8 +254,11 @@ void balancer_on_copy_removed(struct copy *c)
 
 void balancer_on_link_down(struct node *n)
 {
-	if (jobid_home(n->d->balancer->move_request.job) == n->number)
-		forget_move_request(n->d);
+	struct balancer *b = n->d->balancer;
+
+	for (size_t i = b->asked_count; i-- > 0;)
+		if (jobid_home(b->asked[i].job) == n->number)
+			forget_asked(b, &b->asked[i]);
 }
 
 /* ------------------------------------------------------------------ explaining */
@@ -295,9 +301,14 @@ static void balancer_on_timer(struct ev_loop *loop, struct ev_timer *t, int reve
 		balancer_decide(d);
 }
 
-void balancer_on_copy_added(struct mosixd *d)
+void balancer_on_copy_added(struct copy *c)
 {
-	if (d->balancer && !ev_is_active(&d->balancer->timer))
+	struct mosixd *d = c->d;
+
+	if (!d->balancer)
+		return;
+	balancer_list_copy(c);
+	if (!ev_is_active(&d->balancer->timer))
 		ev_timer_again(d->loop, &d->balancer->timer);
 }
 
@@ -340,6 +351,7 @@ int balancer_new(struct mosixd *d, struct err *e)
 	if (!b)
 		return err_sys(e, -ENOMEM, "Cannot start the balancer");
 	arc4random_buf(&seed, sizeof(seed));
+	b->age_factor = 1;
 	load_sample(&b->owner, 0); /* the work of booting must not count fully */
 	fill_policy_config(d, &c);
 	b->policy = balance_new(&c, seed, NULL);
@@ -360,6 +372,7 @@ void balancer_free(struct mosixd *d)
 	balance_free(b->policy);
 	free(b->nodes);
 	free(b->jobs);
+	free(b->listed);
 	free(b);
 	d->balancer = NULL;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixd's balancer. It gathers the facts for the policy (policy/balance/balance.h) and carries out
- * the policy's decisions. Each node decides for the copies that run on it, and moves one at a time:
+ * the policy's decisions. Each node decides for the copies that run on it. For each move
  * it sends MoveRequest to the job's home and gets the result in MoveResult. The lower layers reach
  * the balancer through events; see subscriptions.c.
  */

@@ -15,22 +15,29 @@
 
 struct job;
 
+/* A move that this node has asked a home for and is waiting on. */
+struct asked_move {
+	uint64_t job;
+	uint32_t gen, to;
+	uint32_t memory; /* MiB */
+	enum balance_reason reason;
+	int64_t since_usec;
+};
+
 struct balancer {
 	struct balance *policy;
 	struct ev_timer timer;
-	/* The move that this node has asked a home for and is waiting on; job 0 = none. */
-	struct {
-		uint64_t job;
-		uint32_t gen, to;
-		uint32_t memory; /* MiB */
-		enum balance_reason reason;
-		int64_t since_usec;
-	} move_request;
+	struct asked_move asked[BALANCE_MOVES_MAX];
+	size_t asked_count;
+	const struct copy **listed; /* the copies of a short view */
+	size_t listed_count, listed_max;
+	bool is_list_complete; /* false before the first sample, and without memory */
 	/* The arrays that the view points to, reused for each view. */
 	struct node_facts *nodes;
 	struct job_facts *jobs;
 	size_t node_max, job_max;
 	struct load_views owner; /* see balancer_owner_tasks() */
+	unsigned int age_factor; /* 1 except in tests */
 	int64_t splits_until_ms; /* see SPLIT_LOAD_MS */
 };
 
@@ -38,7 +45,7 @@ struct balancer {
 /* Schedules a decision for the next turn of the loop. Call it when a job may have to leave. */
 void balancer_decide_soon(struct mosixd *d);
 /* Restarts the timer that decides once a second; it stops while the node has no copies. */
-void balancer_on_copy_added(struct mosixd *d);
+void balancer_on_copy_added(struct copy *c);
 void balancer_on_copy_removed(struct copy *c);
 void balancer_on_link_down(struct node *n);
 /* Learns from a successful move of this home's job that this balancer did not decide. */
@@ -79,9 +86,17 @@ bool balancer_is_waiting(struct copy *c, char why[ERR_MAX]);
 
 /* view.c */
 void balancer_on_sampled(struct mosixd *d);
-/* Like balancer_view(), for this node and its copies only. */
+/* Add a new copy to the short views, and take it out before it is freed. */
+void balancer_list_copy(const struct copy *c);
+void balancer_unlist_copy(const struct copy *c);
+/*
+ * Like balancer_view(), but leaves out most copies that rested at the last sample. So the view for
+ * a start or an end takes no longer beside thousands of sleeping jobs.
+ */
+int balancer_view_short(struct mosixd *d, struct balance_view *ret);
+/* Does the same for this node and its copies only. */
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
-/* Returns true if this node is waiting for the reply to a MoveRequest about @c. */
-bool balancer_has_requested_move(const struct copy *c);
+/* Returns the MoveRequest about a copy whose reply this node is waiting for, or NULL. */
+struct asked_move *balancer_find_asked(struct balancer *b, struct copy_key copy);
 
 #endif

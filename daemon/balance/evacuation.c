@@ -24,9 +24,9 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move.h"
+#include "daemon/sample/sample.h"
 
 #define TICK_SECONDS 0.5
-#define BRING_AT_ONCE 2u
 /* A job counts as stuck after this many failed moves. */
 #define TRIES_MAX 3u
 #define WAITING_MAX 256u
@@ -256,18 +256,34 @@ static void bring_one(struct job *j)
 	snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", e.text);
 }
 
+static bool can_overlap(const struct job *j, unsigned int count, uint64_t bytes)
+{
+	struct node_facts source;
+
+	return balance_can_overlap(sample_facts(j->d), count, mib(bytes)) &&
+	       (!balancer_node_facts(nodes_find(j->d, j->copy.node), &source) ||
+		balance_can_overlap(&source, count, mib(bytes)));
+}
+
 static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 {
 	unsigned int moving = 0;
+	uint64_t bytes = 0;
 
-	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		moving += (j->moving || j->queued_move) && is_away(w, j);
-	for (struct job *j = jobs_first(d); j && moving < BRING_AT_ONCE; j = j->hh.next) {
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		if (!(j->moving || j->queued_move) || !is_away(w, j))
+			continue;
+		moving++;
+		bytes += j->rss;
+	}
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		if (!is_away(w, j) || j->moving || j->move || j->queued_move ||
 		    j->bring_tries >= TRIES_MAX)
 			continue;
+		bytes += j->rss;
+		if (++moving > 1 && !can_overlap(j, moving, bytes))
+			return;
 		bring_one(j);
-		moving++;
 	}
 }
 
@@ -293,7 +309,12 @@ static void evacuation_step(struct mosixd *d, struct evacuation *w)
 
 void evacuation_update_soon(struct mosixd *d)
 {
-	if (d->evacuations->list)
+	const struct evacuation *w = d->evacuations->list;
+
+	/* A count visits every copy, so a drain that is far from its end waits for the tick. */
+	while (w && w->op != MOSIX__REQUEST_OP__OP_BRING && w->left - w->stuck > REASON_LOOKUPS_MAX)
+		w = w->next;
+	if (w)
 		timer_restart(d->loop, &d->evacuations->timer, 0.0, TICK_SECONDS);
 }
 

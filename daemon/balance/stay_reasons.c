@@ -88,7 +88,7 @@ static bool has_no_destination(struct copy *c, char text[ERR_MAX])
 	struct job_facts facts;
 	struct balance_view v;
 
-	if (balancer_view(d, &v) < 0)
+	if (balancer_view_short(d, &v) < 0)
 		return false;
 	balancer_job_facts(c, &facts);
 	sentence_add(&s, "no other node can take it");
@@ -112,7 +112,7 @@ bool balancer_is_waiting(struct copy *c, char why[ERR_MAX])
 	uint32_t home = jobid_home(c->key.job);
 
 	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number ||
-	    balancer_has_requested_move(c))
+	    balancer_find_asked(c->d->balancer, c->key))
 		return false;
 	if (!node_is_reachable(nodes_find(c->d, home))) {
 		snprintf(why, ERR_MAX, "its home, %s, cannot be reached", node_title(c->d, home));

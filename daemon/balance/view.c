@@ -26,11 +26,15 @@
 
 /* ------------------------------------------------------------------ jobs */
 
-bool balancer_has_requested_move(const struct copy *c)
-{
-	const struct balancer *b = c->d->balancer;
+/* A short view keeps this many resting copies, so on most nodes it sees at once when one wakes. */
+#define RESTING_MAX 32u
 
-	return b->move_request.job == c->key.job && b->move_request.gen == c->key.gen;
+struct asked_move *balancer_find_asked(struct balancer *b, struct copy_key copy)
+{
+	for (struct asked_move *a = b->asked; a < b->asked + b->asked_count; a++)
+		if (a->job == copy.job && a->gen == copy.gen)
+			return a;
+	return NULL;
 }
 
 static uint32_t flags_of(const struct copy *c)
@@ -45,7 +49,7 @@ static uint32_t flags_of(const struct copy *c)
 	if (settings->stay)
 		flags |= JOB_STAYS;
 	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number ||
-	    balancer_has_requested_move(c))
+	    balancer_find_asked(c->d->balancer, c->key))
 		flags |= JOB_MOVING;
 	if (!settings->received || balancer_pause_s(c) ||
 	    !node_is_reachable(nodes_find(c->d, jobid_home(c->key.job))))
@@ -76,8 +80,7 @@ void balancer_job_facts(const struct copy *c, struct job_facts *ret)
 			ret->mem_hint = mib(j->spec->memory_hint);
 		return;
 	}
-	/* Tests age jobs faster, so that they need not wait until a move pays. */
-	age *= TEST_NUMBER("balance/age-factor", 1);
+	age *= c->d->balancer->age_factor;
 	ret->age_ms = age < INT32_MAX ? (uint32_t)age : INT32_MAX;
 	ret->mem_hint = c->settings.memory_hint;
 	ret->job_class = c->settings.job_class;
@@ -85,22 +88,63 @@ void balancer_job_facts(const struct copy *c, struct job_facts *ret)
 	ret->allowed_count = c->settings.allowed_count;
 }
 
-static int fill_jobs(struct mosixd *d, struct balance_view *v)
+void balancer_list_copy(const struct copy *c)
+{
+	struct balancer *b = c->d->balancer;
+
+	if (ARRAY_RESERVE(b->listed, b->listed_max, b->listed_count + 1) < 0)
+		b->is_list_complete = false;
+	else
+		b->listed[b->listed_count++] = c;
+}
+
+void balancer_unlist_copy(const struct copy *c)
+{
+	struct balancer *b = c->d->balancer;
+
+	for (size_t i = b->listed_count; i-- > 0;)
+		if (b->listed[i] == c)
+			b->listed[i] = b->listed[--b->listed_count];
+}
+
+static void list_copies(struct mosixd *d)
+{
+	unsigned int resting = 0;
+
+	d->balancer->listed_count = 0;
+	d->balancer->is_list_complete = true;
+	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
+		struct job_facts facts;
+
+		balancer_job_facts(c, &facts);
+		if (!balance_is_resting(&facts) || resting++ < RESTING_MAX)
+			balancer_list_copy(c);
+	}
+}
+
+static void add_job(struct balance_view *v, const struct copy *c)
+{
+	if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded)
+		balancer_job_facts(c, &c->d->balancer->jobs[v->job_count++]);
+}
+
+static int fill_jobs(struct mosixd *d, struct balance_view *v, bool is_short)
 {
 	struct balancer *b = d->balancer;
-	size_t n = 0;
-	int r;
+	const int r = ARRAY_RESERVE(b->jobs, b->job_max, copies_count(d));
 
-	r = ARRAY_RESERVE(b->jobs, b->job_max, copies_count(d));
 	if (r < 0)
 		return r;
-	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
-		if (c->state == MOSIX__GUEST_STATE__GUEST_ENDED || c->discarded)
-			continue;
-		balancer_job_facts(c, &b->jobs[n++]);
-	}
+	/* Tests age jobs faster, so that they need not wait until a move pays. */
+	b->age_factor = TEST_NUMBER("balance/age-factor", 1);
 	v->jobs = b->jobs;
-	v->job_count = n;
+	if (is_short && b->is_list_complete) {
+		for (size_t i = 0; i < b->listed_count; i++)
+			add_job(v, b->listed[i]);
+		return 0;
+	}
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		add_job(v, c);
 	return 0;
 }
 
@@ -173,6 +217,7 @@ uint32_t balancer_owner_tasks(struct mosixd *d)
 void balancer_on_sampled(struct mosixd *d)
 {
 	load_sample(&d->balancer->owner, sample_details(d)->owner_tasks);
+	list_copies(d);
 	admin_publish_flags(d);
 }
 
@@ -232,7 +277,7 @@ static bool can_return_from(void *arg, const struct node_facts *node)
 	       compatibility_check(n, nodes_find(d, d->config.self), NULL, NULL) != -ENOTSUP;
 }
 
-int balancer_view_self(struct mosixd *d, struct balance_view *ret)
+static int fill_self(struct mosixd *d, struct balance_view *ret, bool is_short)
 {
 	*ret = (struct balance_view){
 		.now_ms = clock_ms(),
@@ -240,16 +285,29 @@ int balancer_view_self(struct mosixd *d, struct balance_view *ret)
 		.drain = d->admin.drain,
 		.expel = admin_must_expel(d),
 		.off = admin_is_balancing_off(d),
+		.in_parallel = d->admin.drain || evacuation_is_expelling(d),
 		.fits = can_run_on,
 		.returns = can_return_from,
 		.arg = d,
 	};
-	return fill_jobs(d, ret);
+	return fill_jobs(d, ret, is_short);
+}
+
+int balancer_view_self(struct mosixd *d, struct balance_view *ret)
+{
+	return fill_self(d, ret, true);
+}
+
+int balancer_view_short(struct mosixd *d, struct balance_view *ret)
+{
+	int r = fill_self(d, ret, true);
+
+	return r < 0 ? r : fill_nodes(d, ret);
 }
 
 int balancer_view(struct mosixd *d, struct balance_view *ret)
 {
-	int r = balancer_view_self(d, ret);
+	int r = fill_self(d, ret, false);
 
 	return r < 0 ? r : fill_nodes(d, ret);
 }

@@ -11,7 +11,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "common/err.h"
 #include "daemon/base/process.h"
+
+#define DEPUTIES_MAX 8192u
 
 struct conn;
 struct job;
@@ -48,5 +51,7 @@ struct client *clients_find(const struct mosixd *d, uint64_t serial);
 int client_fd(const struct client *c);
 /* Adds @bytes, which may be negative, to the memory that counts against the user's share. */
 void clients_charge(struct mosixd *d, uid_t uid, ssize_t bytes);
+/* Returns 0 if @c may stay connected as a deputy, or -EAGAIN with @e set. */
+int client_check_stay(const struct client *c, struct err *e);
 
 #endif

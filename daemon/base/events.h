@@ -88,7 +88,7 @@ struct subscriptions {
 
 	/* ---- published by copies/ */
 
-	void (*copy_added)(struct mosixd *d);
+	void (*copy_added)(struct copy *c);
 	/* Asks for the bundle (job/init/init.h) of a job that starts. The asker closes it. */
 	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
 	/* A process of @job has connected to the daemon. The subscriber steals @fd. */

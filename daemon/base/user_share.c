@@ -4,11 +4,12 @@
 
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/fail_point.h"
 
-#define CONNECTIONS_MAX 2048
+#define CONNECTIONS_MAX (USER_DEPUTIES_MAX + 128) /* so that mosixctl still gets through */
 #define MIB_MIN 64ul
 #define MEMORY_PART 16ul /* a user gets 1/16 of the machine's memory */
 
@@ -32,7 +33,7 @@ struct user_share *user_share_find(struct user_share *table, uid_t uid)
 	return s;
 }
 
-struct user_share *user_share_take(struct user_share **table, uid_t uid)
+static struct user_share *find_or_add(struct user_share **table, uid_t uid)
 {
 	struct user_share *s = user_share_find(*table, uid);
 
@@ -44,7 +45,22 @@ struct user_share *user_share_take(struct user_share **table, uid_t uid)
 		s->memory.max = memory_max(uid);
 		HASH_ADD(hh, *table, uid, sizeof(s->uid), s);
 	}
-	if (uid != 0 && s->connections >= CONNECTIONS_MAX)
+	return s;
+}
+
+static void free_if_unused(struct user_share **table, struct user_share *s)
+{
+	if (s->connections || s->starting_bytes)
+		return;
+	HASH_DEL(*table, s);
+	free(s);
+}
+
+struct user_share *user_share_take(struct user_share **table, uid_t uid)
+{
+	struct user_share *s = find_or_add(table, uid);
+
+	if (!s || (uid != 0 && s->connections >= CONNECTIONS_MAX))
 		return NULL;
 	s->connections++;
 	return s;
@@ -52,8 +68,21 @@ struct user_share *user_share_take(struct user_share **table, uid_t uid)
 
 void user_share_return(struct user_share **table, struct user_share *s)
 {
-	if (!s || --s->connections)
+	if (!s)
 		return;
-	HASH_DEL(*table, s);
-	free(s);
+	s->connections--;
+	free_if_unused(table, s);
+}
+
+void user_share_charge_start(struct user_share **table, uid_t uid, size_t before, size_t bytes)
+{
+	struct user_share *s = find_or_add(table, uid);
+
+	if (!s)
+		return;
+	/* The earlier charge may have found no memory. */
+	before = MIN(before, s->starting_bytes);
+	s->starting_bytes += bytes - before;
+	s->memory.used += bytes - before;
+	free_if_unused(table, s);
 }

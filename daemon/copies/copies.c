@@ -28,6 +28,7 @@
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/journal.h"
+#include "daemon/base/kernel_limits.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
@@ -43,6 +44,8 @@
 #include "job/container/job_spec.h"
 
 #define REPAIR_MS 5000
+/* The list of a home's copies must fit into one GuestList. */
+#define COPIES_MAX TEST_NUMBER("copies/max", 8192)
 
 struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen)
 {
@@ -65,12 +68,13 @@ unsigned int copies_count(struct mosixd *d)
 
 unsigned int copies_count_foreign(struct mosixd *d)
 {
-	unsigned int n = 0;
+	return d->copies->foreign_count;
+}
 
-	for (struct copy *c = d->copies->table; c; c = c->hh.next)
-		n += jobid_home(c->key.job) != d->config.self &&
-		     c->state != MOSIX__GUEST_STATE__GUEST_ENDED;
-	return n;
+static bool is_live_and_foreign(const struct copy *c)
+{
+	return jobid_home(c->key.job) != c->d->config.self &&
+	       c->state != MOSIX__GUEST_STATE__GUEST_ENDED;
 }
 
 const char *copy_title(const struct copy *c)
@@ -88,7 +92,9 @@ void copy_set_state(struct copy *c, Mosix__GuestState state)
 		log_debug("Copy %s: %s -> %s", copy_title(c),
 			  c->state_known ? wire_state_name(c->state) : "new",
 			  wire_state_name(state));
+	c->d->copies->foreign_count -= is_live_and_foreign(c);
 	c->state = state;
+	c->d->copies->foreign_count += is_live_and_foreign(c);
 	c->state_known = true;
 }
 
@@ -164,7 +170,8 @@ struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
 	c->log = gen == 1 ? change_log_map(job) : NULL;
 	timer_init(&c->timer, copy_on_timer, c);
 	HASH_ADD(hh, d->copies->table, key, sizeof(c->key), c);
-	PUBLISH(d, copy_added, d);
+	d->copies->foreign_count += is_live_and_foreign(c);
+	PUBLISH(d, copy_added, c);
 	return c;
 }
 
@@ -192,6 +199,7 @@ static bool is_user_cgroup_needed(const struct mosixd *d, uint32_t uid)
 void copy_drop(struct copy *c)
 {
 	HASH_DEL(c->d->copies->table, c);
+	c->d->copies->foreign_count -= is_live_and_foreign(c);
 	PUBLISH(c->d, copy_removed, c);
 	ev_io_stop(c->d->loop, &c->died);
 	ev_timer_stop(c->d->loop, &c->timer);
@@ -410,12 +418,25 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot talk to the guest process") : 0;
 }
 
+static int check_limits(struct mosixd *d, struct err *e)
+{
+	const char *title = node_title(d, d->config.self);
+
+	if (copies_count(d) >= COPIES_MAX)
+		return err_set(e, -EAGAIN, "%s has reached its limit of %u running jobs", title,
+			       COPIES_MAX);
+	/* usage.c may yet open a file for each copy. */
+	return kernel_limits_check(title, copies_count(d), e);
+}
+
 int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
 	       Mosix__GuestState state, struct copy **ret, struct err *e)
 {
 	int r = check_exports_apply(d, jobid_home(job), e);
 	struct copy *c;
 
+	if (r == 0)
+		r = check_limits(d, e);
 	if (r < 0)
 		return r;
 	c = copy_add(d, job, gen);

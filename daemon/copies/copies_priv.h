@@ -33,6 +33,7 @@ struct copy_traffic {
 
 struct copies {
 	struct copy *table;
+	unsigned int foreign_count; /* copies of other homes that have not ended */
 	struct local_socket *socket;
 	bool all_known; /* every copy from an earlier daemon is accounted for */
 	struct traffic_sampler traffic;

@@ -327,6 +327,12 @@ void copies_send_list(struct mosixd *d, uint32_t home)
 	}
 	m.n_guests = n;
 	m.guests = list;
+	if (node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_LIST, &m.base) != -EMSGSIZE)
+		return;
+	/* Thousands of copies have ended with a text. The list always fits without those. */
+	for (unsigned int i = 0; i < n; i++)
+		if (rows[i].exited)
+			free(steal_ptr(rows[i].exited->text));
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_GUEST_LIST, &m.base);
 }
 

@@ -11,6 +11,7 @@
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
+struct job;
 struct mosixd;
 
 /* The job's last request. */
@@ -24,6 +25,9 @@ struct job_kill {
 
 /* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */
 int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e);
+/* Call the first when a job is recorded or loaded, and the second when it is dropped. */
+void job_pids_note(struct job *j);
+void job_pids_forget(struct job *j);
 
 /* These handle MSG_KILL_ASK and MSG_KILL_DONE. */
 int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m);

@@ -281,17 +281,6 @@ const struct handover_job *job_search_record(const struct job *j)
 	return &j->search->record;
 }
 
-static int replace_copies(struct job *j, uint32_t from, const Mosix__GuestList *list)
-{
-	int r = 0;
-
-	forget_copies(j->search, from);
-	for (size_t i = 0; i < list->n_guests && r == 0; i++)
-		if (list->guests[i]->job == j->id)
-			r = add_copy(j->search, from, list->guests[i]);
-	return r;
-}
-
 int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list)
 {
 	struct node *n = nodes_find(d, from);
@@ -301,9 +290,12 @@ int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList 
 	if (!d->jobs->search_count || !n)
 		return 0;
 	r = note_reported(d, n);
-	HASH_ITER (hh, d->jobs->table, j, tmp)
-		if (j->search && r == 0)
-			r = replace_copies(j, from, list);
+	jobs_search_node_down(n);
+	for (size_t i = 0; i < list->n_guests && r == 0; i++) {
+		j = jobs_find(d, list->guests[i]->job);
+		if (j && j->search)
+			r = add_copy(j->search, from, list->guests[i]);
+	}
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		if (j->search && r == 0)
 			try_finish_search(j, from);

@@ -73,15 +73,6 @@ int jobs_next_move(struct mosixd *d, uint64_t *ret)
 	return job_numbers_next(&d->jobs->move_numbers, ret);
 }
 
-size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid)
-{
-	size_t n = 0;
-
-	for (struct job *j = d->jobs->table; j; j = j->hh.next)
-		n += j->spec_bytes && j->spec->uid == uid ? j->spec_bytes : 0;
-	return n;
-}
-
 struct job *job_add(struct mosixd *d, uint64_t id)
 {
 	struct job *j = calloc(1, sizeof(*j));
@@ -122,6 +113,7 @@ void job_drop(struct job *j)
 	job_search_end(j);
 	PUBLISH(j->d, job_dropped, j);
 	input_relay_reset(j);
+	job_pids_forget(j);
 	job_charge_bytes(j, 0);
 	HASH_DEL(j->d->jobs->table, j);
 	ev_io_stop(j->d->loop, &j->deputy_died);
@@ -232,6 +224,7 @@ int job_write_record(struct job *j)
 	Mosix__JobSpec without = *j->spec;
 	int r;
 
+	job_pids_note(j);
 	fill_record(&m, j);
 	/* Leave out arguments and environment: only the start needs them, and they may be large. */
 	without.n_argv = without.n_envp = 0;
@@ -332,6 +325,7 @@ static void load_record(void *arg, void *message)
 	j->start_epoch = UINT64_MAX;
 	load_fields(j, m);
 	load_move(j, m);
+	job_pids_note(j);
 	j->cpu_features.xfeatures = m->xfeatures;
 	j->cpu_features.xsave_size = m->xsave_size;
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);

@@ -176,8 +176,6 @@ struct job *jobs_find(struct mosixd *d, uint64_t id);
 struct job *jobs_first(struct mosixd *d);
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid);
 unsigned int jobs_count(struct mosixd *d);
-/* Returns the size of the arguments and environments of the user's jobs that are starting. */
-size_t jobs_starting_bytes(struct mosixd *d, uint32_t uid);
 /* Allocates the number of a new move. Returns 0 or a negative errno. */
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
 /* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */

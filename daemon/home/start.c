@@ -102,7 +102,7 @@ void job_charge_bytes(struct job *j, size_t bytes)
 {
 	if (bytes == j->spec_bytes)
 		return;
-	clients_charge(j->d, j->spec->uid, (ssize_t)bytes - (ssize_t)j->spec_bytes);
+	user_share_charge_start(&j->d->clients.users, j->spec->uid, j->spec_bytes, bytes);
 	j->spec_bytes = bytes;
 }
 
@@ -276,7 +276,7 @@ int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e)
 {
 	if (jobs_count(d) >= JOBS_MAX)
 		return err_set(e, -EAGAIN, "This node has reached its limit of %u jobs", JOBS_MAX);
-	if (uid && jobs_count_user(d, uid) >= JOBS_PER_USER)
+	if (uid && jobs_count(d) >= JOBS_PER_USER && jobs_count_user(d, uid) >= JOBS_PER_USER)
 		return err_set(e, -EAGAIN, "You have reached the limit of %u jobs per user",
 			       JOBS_PER_USER);
 	return 0;
@@ -287,7 +287,7 @@ static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct e
 {
 	size_t max = c->share->memory.max / 2;
 
-	if (jobs_starting_bytes(c->d, c->uid) + args_bytes(s) <= max)
+	if (c->share->starting_bytes + args_bytes(s) <= max)
 		return 0;
 	return err_set(e, -EAGAIN,
 		       "Cannot start the job now: arguments and environments of your jobs that "
@@ -467,6 +467,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	struct node *n = NULL;
 
 	if (jobs_check_room(c->d, c->uid, e) < 0 || job_check_request(c, m, bundle, e) < 0 ||
+	    (!m->spec->detach && client_check_stay(c, e) < 0) ||
 	    job_pids_choose(c->d, c->uid, m, e) < 0 || job_set_number(c->d, m->spec, e) < 0 ||
 	    job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;

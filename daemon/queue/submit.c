@@ -127,7 +127,8 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	if (!fresh || waiting_disk_error() < 0)
 		return disk_error(fresh ? waiting_disk_error() : -ENOMEM, e);
 	s->queue->rank = submit_rank(c->uid, s->queue->priority);
-	if (job_check_placement(c->d, m, &node, e) < 0 || check_cpus(c->d, s, node, e) < 0 ||
+	if ((!s->detach && client_check_stay(c, e) < 0) ||
+	    job_check_placement(c->d, m, &node, e) < 0 || check_cpus(c->d, s, node, e) < 0 ||
 	    check_after(c->d, s, e) < 0 || job_set_number(c->d, s, e) < 0 ||
 	    set_default_output(s, e) < 0)
 		return -EINVAL;

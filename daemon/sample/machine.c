@@ -24,9 +24,10 @@
 #define CPU_SETS 8192
 /* A larger /proc/schedstat is too expensive to read every second. */
 #define SCHEDSTAT_MAX (64u << 10)
-#define BUSY_JOBS 50 /* 1/1000 CPU */
-#define IDLE 10      /* 1/1000 CPU; below this, skip the scan of /proc */
-#define RARELY 8     /* samples between reads of values that hardly change */
+#define BUSY_JOBS 50           /* 1/1000 CPU */
+#define IDLE 10                /* 1/1000 CPU; below this, skip the scan of /proc */
+#define SCANNED_PER_SAMPLE 400 /* processes, on average */
+#define RARELY 8               /* samples between reads of values that hardly change */
 
 static const char *const pressure_names[PRESSURES] = {"cpu", "memory", "io"};
 
@@ -233,19 +234,36 @@ static uint32_t demand_of_jobs(const struct sample_of_jobs *jobs, uint32_t used,
 	return sum < used + pressure && lost >= BUSY_JOBS ? used + pressure : sum;
 }
 
+/*
+ * A node with many processes scans them less often, so that the cost per second stays the same.
+ * Until the next scan, it assumes that as many wait as before, or fewer if they use less CPU.
+ */
 static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t used)
 {
+	struct process_scan *s = &n->scan;
+	uint32_t processes = 0;
 	struct dirent *e;
 
 	/* Never skip the first scan: it is the baseline for later ones. */
 	if (n->sampled_ns && used < IDLE)
 		return used;
+	s->used_sum += used;
+	if (s->samples++ < s->pause)
+		return used +
+		       (uint32_t)((uint64_t)s->waiting * MIN(used, s->used) / MAX(s->used, 1));
 	cpu_demand_begin(n->demand, now_ns);
 	rewinddir(n->proc);
-	while ((e = readdir(n->proc)))
-		if (e->d_name[0] >= '1' && e->d_name[0] <= '9')
-			cpu_demand_add_process(n->demand, (pid_t)number_after(e->d_name, "", 10));
-	return cpu_demand_end(n->demand, used, 0);
+	while ((e = readdir(n->proc))) {
+		if (e->d_name[0] < '1' || e->d_name[0] > '9')
+			continue;
+		cpu_demand_add_process(n->demand, (pid_t)number_after(e->d_name, "", 10));
+		processes++;
+	}
+	*s = (struct process_scan){.pause = processes / SCANNED_PER_SAMPLE,
+				   .used = (uint32_t)(s->used_sum / s->samples)};
+	s->waiting = cpu_demand_end(n->demand, s->used, 0);
+	s->waiting -= MIN(s->waiting, s->used);
+	return used + s->waiting;
 }
 
 /* ------------------------------------------------------------------ the whole sample */

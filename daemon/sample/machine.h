@@ -28,12 +28,21 @@ struct sample_node_config {
 
 enum { PRESSURE_CPU, PRESSURE_MEMORY, PRESSURE_IO, PRESSURES };
 
+/* The last scan of a container's processes. */
+struct process_scan {
+	uint32_t used, waiting; /* CPUs and tasks outside jobs, in 1/1000 */
+	uint32_t pause;         /* samples that go without a scan after it */
+	uint32_t samples;       /* since then */
+	uint64_t used_sum;      /* over those samples */
+};
+
 struct sample_node {
 	struct sample_node_config config;
 	struct limits limits;
 	struct task_times_source source;
 	struct demand *demand; /* in a container: demand of processes outside jobs */
 	DIR *proc;
+	struct process_scan scan;
 	int loadavg;                    /* on a whole machine: /proc/loadavg */
 	uint32_t poll_sum, poll_count;  /* sum and count of its readings */
 	int64_t sampled_ns;             /* time of the last sample, in ns */

@@ -15,6 +15,8 @@
 
 #define SHARE 32         /* a job gets this part of all PIDs */
 #define PID_MAX_MIN 8192 /* below it, no range is far from the others */
+#define TAKEN_MAX 16     /* ranges with more processes are equally bad */
+#define PID_POSITION 258 /* /proc lists a process at its PID plus this */
 
 struct candidate {
 	uint32_t first, taken;
@@ -26,30 +28,53 @@ static int compare_use(const void *a, const void *b)
 	       (int)((const struct candidate *)b)->taken;
 }
 
+/* Reads only a few entries, because the kernel makes an inode for each process that it lists. */
+static uint32_t count_taken(int proc, uint32_t first, uint32_t count)
+{
+	const size_t one_entry = 32; /* bytes: room for any PID, but not for two */
+	struct dirent64 entry;
+	uint32_t taken = 0;
+
+	if (lseek(proc, (off_t)first + PID_POSITION, SEEK_SET) < 0)
+		return 0;
+	while (taken < TAKEN_MAX && getdents64(proc, &entry, one_entry) > 0) {
+		const uint64_t pid = number_after(entry.d_name, "", 10);
+
+		if (pid >= first + count)
+			break;
+		taken += pid >= first;
+	}
+	return taken;
+}
+
+static uint32_t last_pid(void)
+{
+	uint64_t pid;
+
+	if (file_read_number(AT_FDCWD, "/proc/sys/kernel/ns_last_pid", 10, &pid) < 0)
+		return (uint32_t)getpid();
+	return (uint32_t)pid;
+}
+
 size_t pid_ranges_propose(Mosix__PidRange ret[JOB_PID_RANGES_MAX])
 {
-	_cleanup_dir_ DIR *proc = opendir("/proc");
+	_cleanup_fd_ int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	uint32_t random[JOB_PID_RANGES_MAX], count, starts;
 	struct candidate list[JOB_PID_RANGES_MAX] = {0};
-	const uint32_t own = (uint32_t)getpid();
-	const struct dirent *entry;
+	const uint32_t last = last_pid();
 	uint64_t max = 0;
 
-	if (!proc || file_read_number(AT_FDCWD, "/proc/sys/kernel/pid_max", 10, &max) < 0 ||
+	if (proc < 0 || file_read_number(AT_FDCWD, "/proc/sys/kernel/pid_max", 10, &max) < 0 ||
 	    max < PID_MAX_MIN || max > INT32_MAX ||
 	    getrandom(random, sizeof(random), GRND_NONBLOCK) != sizeof(random))
 		return 0;
 	count = (uint32_t)max / SHARE;
 	starts = (uint32_t)max - count - INIT_PIDS_MIN;
-	/* The machine counts on from our own PID, so begin a quarter to three quarters ahead. */
-	for (size_t i = 0; i < JOB_PID_RANGES_MAX; i++)
+	/* The machine counts on from its last PID, so begin a quarter to three quarters ahead. */
+	for (size_t i = 0; i < JOB_PID_RANGES_MAX; i++) {
 		list[i].first =
-			INIT_PIDS_MIN + (own + starts / 4 + random[i] % (starts / 2)) % starts;
-	while ((entry = readdir(proc))) {
-		const uint32_t pid = (uint32_t)number_after(entry->d_name, "", 10);
-
-		for (size_t i = 0; i < JOB_PID_RANGES_MAX; i++)
-			list[i].taken += pid >= list[i].first && pid < list[i].first + count;
+			INIT_PIDS_MIN + (last + starts / 4 + random[i] % (starts / 2)) % starts;
+		list[i].taken = count_taken(proc, list[i].first, count);
 	}
 	qsort(list, JOB_PID_RANGES_MAX, sizeof(*list), compare_use);
 	for (size_t i = 0; i < JOB_PID_RANGES_MAX; i++) {

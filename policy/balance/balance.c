@@ -72,6 +72,8 @@ static bool is_worth_a_survey(const struct balance *b, const struct balance_view
 static bool decide_move(struct balance *b, const struct balance_view *v,
 			struct balance_decision *ret)
 {
+	const uint64_t moving_mib = history_prune_pending(b, v);
+
 	*ret = (struct balance_decision){.to = v->self->node};
 	if (v->job_count == 0)
 		return false;
@@ -79,7 +81,9 @@ static bool decide_move(struct balance *b, const struct balance_view *v,
 		ret->reason = BALANCE_STAYS_UNMOVABLE;
 		return false;
 	}
-	if (history_has_pending_move(b, v)) {
+	if (b->pending_count) {
+		if (v->in_parallel && decide_further(b, v, moving_mib, ret))
+			return true;
 		ret->reason = BALANCE_STAYS_BUSY;
 		return false;
 	}
@@ -99,8 +103,7 @@ bool balance_decide(struct balance *b, const struct balance_view *v, struct bala
 		return false;
 	for (size_t i = 0; i < v->job_count; i++)
 		if (v->jobs[i].job == ret->job)
-			b->pending =
-				*history_debit(b, v->now_ms, &v->jobs[i], ret->to, ret->move_ms);
+			history_begin_move(b, v->now_ms, &v->jobs[i], ret);
 	return true;
 }
 
@@ -122,7 +125,7 @@ bool balance_make_room(struct balance *b, const struct balance_view *v, const st
 		return false;
 	*ret = (struct balance_decision){.reason = BALANCE_ROOM};
 	decision_fill(b, j, &p, ret);
-	b->pending = *history_debit(b, v->now_ms, j, to, ret->move_ms);
+	history_begin_move(b, v->now_ms, j, ret);
 	return true;
 }
 

@@ -15,7 +15,8 @@
  *
  * - Call balance_decide() once a second, after the samples, and as soon as a move has ended
  *   (balance_moved(), balance_refused()): a second move may follow within the same second. The
- *   balancer decides nothing else while the chosen job is JOB_MOVING.
+ *   balancer decides nothing else while the chosen job is JOB_MOVING, unless the view says
+ *   @in_parallel.
  * - Before a job starts on another node or moves there, ask that node. It calls balance_accept()
  *   with @claimed set to load_there, or to balance_claim() for a start. If it refuses, call
  *   balance_refused() here and retry: balance_place() at once (up to PLACE_TRIES times, then the
@@ -27,7 +28,8 @@
  * - Number a job before placing it. Refusals are stored by job number, and a placed job counts
  *   against its node until home calls balance_forget().
  * - Pass the exact list of jobs in every call, including balance_place() and balance_accept(): it
- *   tells which jobs have come and gone since the last sample.
+ *   tells which jobs have come and gone since the last sample. Those two and balance_exported()
+ * need not get every job for which balance_is_resting() holds.
  *
  * Sources: Amir, Awerbuch, Barak, Borgstrom, Keren, "An opportunity cost approach for job
  * assignment in a scalable computing cluster" (cost); Barak & Braverman, "Memory ushering in a
@@ -76,6 +78,7 @@ struct balance_view {
 	bool drain;        /* all jobs must leave */
 	bool expel;        /* guests must leave: reclaim, or the owner's order */
 	bool off;          /* no moves for load; drain, expel and memory still apply */
+	bool in_parallel;  /* drain and expel may move several jobs at a time */
 	uint32_t own_work; /* tasks outside the jobs here, in 1/1000, that placement leaves out */
 	/*
 	 * Returns true if @job can run on a CPU with @node's features, or if that is not known yet.
@@ -150,6 +153,11 @@ struct balance_decision {
  */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 
+#define BALANCE_MOVES_MAX 8u
+
+/* Returns true if @n has the CPUs and memory to be one end of @count moves of @mib in all. */
+bool balance_can_overlap(const struct node_facts *n, size_t count, uint64_t mib);
+
 /*
  * Decides that @j moves to node @to for a waiting job, and debits that node. Returns false if
  * something holds the job, or the node cannot take it.
@@ -179,6 +187,9 @@ enum balance_why {
 /* Returns why @n, one of @v's nodes, cannot take @j. Used to explain decisions to users. */
 enum balance_why balance_why_stays(struct balance *b, const struct balance_view *v,
 				   const struct job_facts *j, const struct node_facts *n);
+
+/* Returns true if @j adds nothing to its node's load, nor to the memory that is promised there. */
+bool balance_is_resting(const struct job_facts *j);
 
 /* A new job that needs a node. */
 struct place_request {

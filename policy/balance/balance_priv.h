@@ -94,9 +94,8 @@ struct balance {
 	 * The fields that are read every second come first: with thousands of balancers in one
 	 * process, each cache line costs a miss.
 	 */
-	size_t debit_count, heard_count, refusal_count, left_next;
-	struct debit pending; /* the move that was decided; job 0 = none */
-	double others[2];     /* 1/1000 tasks here outside jobs: last sample, the one before */
+	size_t debit_count, heard_count, refusal_count, left_next, pending_count;
+	double others[2]; /* 1/1000 tasks here outside jobs: last sample, the one before */
 	int64_t others_ms;
 	bool moved; /* a move has ended since the last sample */
 	struct survey *survey;
@@ -104,6 +103,7 @@ struct balance {
 	struct balance_config config;
 	struct random random;
 	struct move_cost move_cost;
+	struct debit pending[BALANCE_MOVES_MAX]; /* the moves that were decided */
 	struct left left[LEFT_MAX];
 	struct debit debits[DEBITS_MAX];
 	struct heard heard[HEARD_MAX];
@@ -122,16 +122,20 @@ const struct debit *history_debit(struct balance *b, int64_t now_ms, const struc
  */
 void history_sum_debits(struct balance *b, int64_t now_ms, const struct node_facts *n,
 			double *coming, double *there, double *memory);
-/* Drops the debit of @job, which has arrived on this node. */
-void history_arrived(struct balance *b, uint64_t job, uint32_t self);
+/* Drops the debits of the jobs that have arrived on this node. */
+void history_arrived(struct balance *b, const struct balance_view *v);
 void history_expire(struct balance *b, int64_t now_ms);
 void history_sum_left(const struct balance *b, int64_t now_ms, double *tasks, double *memory);
 /* Returns @n, or newer facts that balance_heard() has recorded for that node. */
 const struct node_facts *history_newest_facts(struct balance *b, int64_t now_ms,
 					      const struct node_facts *n);
 bool history_is_refused(const struct balance *b, int64_t now_ms, uint64_t job, uint32_t node);
-/* Returns true if the move that was decided last is still under way. */
-bool history_has_pending_move(const struct balance *b, const struct balance_view *v);
+/* Debits the target of @d, a decision about @j, and keeps the move as pending. */
+void history_begin_move(struct balance *b, int64_t now_ms, const struct job_facts *j,
+			const struct balance_decision *d);
+bool history_is_pending(const struct balance *b, uint64_t job);
+/* Forgets the pending moves that are no longer under way. Returns the MiB of the other ones. */
+uint64_t history_prune_pending(struct balance *b, const struct balance_view *v);
 uint32_t history_move_ms(const struct balance *b, const struct job_facts *j);
 /* Returns the part of a move's expected duration in which the job stands still. */
 uint32_t history_downtime_ms(const struct balance *b, const struct job_facts *j);
@@ -188,6 +192,9 @@ double here_cost(struct survey *s, const struct job_facts *j);
 bool leave_is_drained(const struct balance_view *v);
 bool decide_drain(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_owner(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
+/* Adds a move to the pending ones, whose jobs have @moving_mib. */
+bool decide_further(struct balance *b, const struct balance_view *v, uint64_t moving_mib,
+		    struct balance_decision *ret);
 bool decide_memory(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_load(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 /* Explains a job that must leave, as if it were first in line. Returns false if it may stay. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the balancer's state between decisions: debits, refusals, facts from peers' replies, the
- * move under way, and the estimated duration of moves.
+ * moves under way, and the estimated duration of moves.
  */
 #include <math.h>
 
@@ -51,12 +51,20 @@ static struct debit *find_debit(struct balance *b, uint64_t job, uint32_t node)
 	return NULL;
 }
 
-void history_arrived(struct balance *b, uint64_t job, uint32_t self)
+/* Searches from the end, where callers put their new jobs. */
+static const struct job_facts *find_job(const struct balance_view *v, uint64_t job)
 {
-	struct debit *d = b->debit_count ? find_debit(b, job, self) : NULL;
+	for (size_t i = v->job_count; job && i-- > 0;)
+		if (v->jobs[i].job == job)
+			return &v->jobs[i];
+	return NULL;
+}
 
-	if (d)
-		drop_debit(b, (size_t)(d - b->debits));
+void history_arrived(struct balance *b, const struct balance_view *v)
+{
+	for (size_t i = b->debit_count; i-- > 0;)
+		if (b->debits[i].node == v->self->node && find_job(v, b->debits[i].job))
+			drop_debit(b, i);
 }
 
 void history_expire(struct balance *b, int64_t now_ms)
@@ -182,8 +190,9 @@ static void back_off(struct balance *b, int64_t now_ms, uint64_t job, uint32_t n
 
 static void end_pending(struct balance *b, uint64_t job)
 {
-	if (b->pending.job == job)
-		b->pending = (struct debit){0};
+	for (size_t i = b->pending_count; i-- > 0;)
+		if (b->pending[i].job == job)
+			b->pending[i] = b->pending[--b->pending_count];
 }
 
 void balance_refused(struct balance *b, int64_t now_ms, uint64_t job, uint32_t node)
@@ -250,15 +259,37 @@ void balance_forget(struct balance *b, uint64_t job)
 			b->refusals[i] = b->refusals[--b->refusal_count];
 }
 
-bool history_has_pending_move(const struct balance *b, const struct balance_view *v)
+void history_begin_move(struct balance *b, int64_t now_ms, const struct job_facts *j,
+			const struct balance_decision *d)
 {
-	if (!b->pending.job)
-		return false;
-	for (size_t i = 0; i < v->job_count; i++)
-		if (v->jobs[i].job == b->pending.job)
-			return (v->jobs[i].flags & JOB_MOVING) ||
-			       v->now_ms - b->pending.made_ms < PENDING_MS;
-	return false; /* the job has left or ended */
+	const struct debit *debit = history_debit(b, now_ms, j, d->to, d->move_ms);
+
+	if (b->pending_count < BALANCE_MOVES_MAX)
+		b->pending[b->pending_count++] = *debit;
+}
+
+bool history_is_pending(const struct balance *b, uint64_t job)
+{
+	for (size_t i = 0; i < b->pending_count; i++)
+		if (b->pending[i].job == job)
+			return true;
+	return false;
+}
+
+uint64_t history_prune_pending(struct balance *b, const struct balance_view *v)
+{
+	uint64_t mib = 0;
+
+	for (size_t i = b->pending_count; i-- > 0;) {
+		const struct job_facts *j = find_job(v, b->pending[i].job);
+
+		if (j &&
+		    ((j->flags & JOB_MOVING) || v->now_ms - b->pending[i].made_ms < PENDING_MS))
+			mib += j->memory;
+		else
+			b->pending[i] = b->pending[--b->pending_count];
+	}
+	return mib;
 }
 
 static uint32_t copy_time_ms(const struct balance *b, double mib)

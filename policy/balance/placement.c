@@ -17,6 +17,8 @@
  * that much. More slack would let a second job in.
  */
 #define SLACK 0.25
+/* A running job with less demand is welcome under any load, such as that of a drain's moves. */
+#define IDLE_DEMAND 50
 /* Extra load that the last try tolerates, because the job has to run somewhere. */
 #define CLAIM_LAST (LOAD_STANDARD / 2)
 /* If the job cannot run at home, this many final tries tolerate any load. */
@@ -162,7 +164,8 @@ bool balance_accept(struct balance *b, const struct balance_view *v, const struc
 		return false;
 	load = target_load(here);
 	more = LOAD_STANDARD * tasks * here->cost.per_cpu * here->cost.pace;
-	if ((here->cost.tasks + tasks) * here->cost.per_cpu > 1 &&
+	if ((fresh || j->demand >= IDLE_DEMAND) &&
+	    (here->cost.tasks + tasks) * here->cost.per_cpu > 1 &&
 	    load > claimed + fmax(b->config.near_load, more * SLACK))
 		return false;
 	history_debit(b, v->now_ms, j, v->self->node, fresh ? 0 : history_move_ms(b, j));

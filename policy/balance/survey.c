@@ -53,7 +53,7 @@ static void add_target(struct balance *b, const struct node_facts *n)
 }
 
 /*
- * Sums the tasks (in 1/1000) of the jobs here, except the one that is leaving. A job that no sample
+ * Sums the tasks (in 1/1000) of the jobs here, except those that are leaving. A job that no sample
  * shows yet counts as at least one task.
  */
 static double tasks_of_jobs(const struct balance *b, const struct balance_view *v)
@@ -63,7 +63,7 @@ static double tasks_of_jobs(const struct balance *b, const struct balance_view *
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 
-		if (j->job != b->pending.job)
+		if (!history_is_pending(b, j->job))
 			tasks += j->here_ms < SAMPLE_MS ? fmax(j->demand, 1000) : j->demand;
 	}
 	return tasks;
@@ -80,8 +80,7 @@ static void coming_here(struct balance *b, const struct balance_view *v, double 
 	double there;
 
 	now.age_ms = 0;
-	for (size_t i = 0; i < v->job_count && b->debit_count; i++)
-		history_arrived(b, v->jobs[i].job, v->self->node);
+	history_arrived(b, v);
 	history_sum_debits(b, v->now_ms, &now, ret_tasks, &there, ret_memory);
 }
 
@@ -141,10 +140,15 @@ static double memory_promised(const struct balance *b, const struct balance_view
 	for (size_t i = 0; i < v->job_count; i++) {
 		const struct job_facts *j = &v->jobs[i];
 
-		if (job_is_below_hint(j) && j->job != b->pending.job)
+		if (job_is_below_hint(j) && !history_is_pending(b, j->job))
 			promised += j->mem_hint - j->memory;
 	}
 	return promised;
+}
+
+bool balance_is_resting(const struct job_facts *j)
+{
+	return !j->demand && j->here_ms >= 2 * SAMPLE_MS && !job_is_below_hint(j);
 }
 
 static void add_self(struct balance *b, const struct balance_view *v, enum survey_as as)

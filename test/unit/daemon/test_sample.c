@@ -205,12 +205,47 @@ static void test_speed(void **state)
 	assert_in_range(b, a / 2, a * 2);
 }
 
+/* One of 1,200 processes wants a CPU and gets half. A quarter of that is the work of MOSIX. */
+static void test_crowded_container(void **state)
+{
+	const struct sample_of_jobs jobs = {0};
+	char *dir = machine(), path[512], own[512];
+	unsigned int scans = 0;
+	struct sample_reading r;
+	struct sample_node n;
+
+	for (int pid = 101; pid < 1300; pid++) {
+		char name[32];
+
+		snprintf(name, sizeof(name), "proc/%d", pid);
+		put(dir, name, "");
+	}
+	node_open(&n, dir, false, path);
+	snprintf(own, sizeof(own), "%s/sys/fs/cgroup/mosixd.service", dir);
+	n.config.own_cgroup = own;
+	for (unsigned long long i = 0; i < 20; i++) {
+		set_process(dir, 100, 500 * i, 500 * i);
+		put_number(dir, "sys/fs/cgroup/cpu.stat", "usage_usec %llu\n", 500000 * i);
+		put_number(dir, "sys/fs/cgroup/mosixd.service/cpu.stat", "usage_usec %llu\n",
+			   125000 * i);
+		sample_node_read(&n, (int64_t)(i + 1) * SECOND, &jobs, &r);
+		scans += n.scan.samples == 0;
+		if (scans < 2)
+			continue;
+		assert_int_equal(r.details.runnable, 1000);
+		assert_int_equal(r.details.owner_tasks, 750);
+	}
+	assert_int_equal(scans, 5);
+	sample_node_close(&n);
+	test_rmdir(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_whole_machine), cmocka_unit_test(test_schedstat),
 		cmocka_unit_test(test_container),     cmocka_unit_test(test_real_machine),
-		cmocka_unit_test(test_speed),
+		cmocka_unit_test(test_speed),         cmocka_unit_test(test_crowded_container),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

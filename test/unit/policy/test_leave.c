@@ -213,13 +213,82 @@ static void test_listener(void **state)
 	world_done(&w);
 }
 
+/* Returns how many of 20 jobs of @mib a drain moves at a time, with so much free memory. */
+static unsigned int count_overlap(uint32_t cpus, uint32_t mib, uint32_t free_here,
+				  uint32_t free_there)
+{
+	unsigned int count = 0, moving = 0;
+	struct world w;
+
+	world_init(&w, 2, 20);
+	w.view.drain = w.view.in_parallel = true;
+	w.self.cpus = w.nodes[0].cpus = cpus * 1000;
+	w.self.mem_free = free_here;
+	w.nodes[0].mem_free = free_there;
+	for (size_t i = 0; i < 20; i++)
+		w.jobs[i].memory = mib;
+	for (; world_decide(&w); count++) {
+		assert_false(moving >> w.decision.job & 1);
+		moving |= 1u << w.decision.job;
+	}
+	world_done(&w);
+	return count;
+}
+
+static void test_overlap(void **state)
+{
+	assert_int_equal(count_overlap(64, 1, 4000, 4000), BALANCE_MOVES_MAX);
+	assert_int_equal(count_overlap(1, 1, 4000, 4000), 3);
+	assert_int_equal(count_overlap(64, 600, 4000, 4000), 1);
+	assert_int_equal(count_overlap(64, 100, 600, 4000), 2);
+	assert_int_equal(count_overlap(64, 100, 4000, 600), 2);
+	assert_int_equal(count_overlap(64, 100, 10, 4000), 1);
+}
+
+static void test_busy_node_takes_sleeping_job(void **state)
+{
+	struct job_facts j = world_job(9);
+	struct world w;
+
+	world_init(&w, 2, 4);
+	assert_false(balance_accept(w.balance, &w.view, &j, 0));
+	j.demand = 0;
+	assert_true(balance_accept(w.balance, &w.view, &j, 0));
+	world_done(&w);
+}
+
+static void test_make_room(void **state)
+{
+	struct world w;
+
+	world_init(&w, 4, 2);
+	w.jobs[0].flags = JOB_LISTENS;
+	w.nodes[0].mem_free = 10;
+	w.nodes[1].runnable = 500; /* node 4 would be cheaper */
+	assert_false(balance_make_room(w.balance, &w.view, &w.jobs[0], 3, &w.decision));
+	assert_false(balance_make_room(w.balance, &w.view, &w.jobs[1], 2, &w.decision));
+	assert_true(balance_make_room(w.balance, &w.view, &w.jobs[1], 3, &w.decision));
+	assert_reason(&w, BALANCE_ROOM);
+	assert_int_equal(w.decision.to, 3);
+	assert_false(world_decide(&w));
+	assert_reason(&w, BALANCE_STAYS_BUSY);
+	world_done(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_drain),      cmocka_unit_test(test_drain_order),
-		cmocka_unit_test(test_nowhere),    cmocka_unit_test(test_expel),
-		cmocka_unit_test(test_expel_home), cmocka_unit_test(test_owner),
-		cmocka_unit_test(test_order),      cmocka_unit_test(test_listener),
+		cmocka_unit_test(test_drain),
+		cmocka_unit_test(test_drain_order),
+		cmocka_unit_test(test_nowhere),
+		cmocka_unit_test(test_expel),
+		cmocka_unit_test(test_expel_home),
+		cmocka_unit_test(test_owner),
+		cmocka_unit_test(test_order),
+		cmocka_unit_test(test_listener),
+		cmocka_unit_test(test_overlap),
+		cmocka_unit_test(test_busy_node_takes_sleeping_job),
+		cmocka_unit_test(test_make_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
