@@ -20,6 +20,7 @@
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/sample/sample.h"
+#include "policy/balance/load.h"
 
 /* Looks up and checks the node that the user named. */
 static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,
@@ -69,7 +70,8 @@ static const char *size_text(uint32_t mem, char buf[24])
  * Refuses a job for which all nodes are too small. An unreachable node counts, because it may come
  * back, and a node of unknown size counts as large enough.
  */
-static int check_memory(struct mosixd *d, const Mosix__JobStart *m, struct err *e)
+static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct node *only,
+			struct err *e)
 {
 	uint32_t need = mib(m->spec->memory_hint), most = 0, largest = 0;
 	char asked[24], there[24];
@@ -77,7 +79,10 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, struct err *
 	for (struct node *n = need ? nodes_first(d) : NULL; n; n = n->hh.next) {
 		uint32_t memory = memory_of(n);
 
-		if (!node_is_listed(n) ||
+		/* The queue grants no part of the reserve. */
+		if (m->spec->queue)
+			memory -= load_reserve_mib(memory, d->config.conf.memory_reserve);
+		if (!node_is_listed(n) || (only && n != only) ||
 		    !(job_spec_allows(m->spec, n->number) || (n->self && m->or_home)))
 			continue;
 		if (!memory || memory >= need)
@@ -93,20 +98,20 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, struct err *
 		e, -EINVAL,
 		"No node %s %s of memory: the largest, %s, has %s. Ask for no more than that "
 		"with --memory",
-		m->spec->n_allowed ? "that the job may run on has" : "has", size_text(need, asked),
-		node_title(d, largest), size_text(most, there));
+		only || m->spec->n_allowed ? "that the job may run on has" : "has",
+		size_text(need, asked), node_title(d, largest), size_text(most, there));
 }
 
 int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
 			struct err *e)
 {
 	struct node *n = NULL;
-	int r = check_memory(d, m, e);
+	int r = 0;
 
-	if (r == 0 && (m->spec->home_only || (m->node && m->node[0])))
+	if (m->spec->home_only || (m->node && m->node[0]))
 		r = find_named_node(d, m, &n, e);
 	*ret_node = n ? n->number : 0;
-	return r;
+	return r < 0 ? r : check_memory(d, m, m->spec->queue && !m->spec->spread ? n : NULL, e);
 }
 
 int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **ret,

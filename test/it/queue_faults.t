@@ -128,12 +128,12 @@ full_disk() {
 	afresh
 	blocker=$(occupy n2)
 	job=$(submit --on n2 sh -c 'echo once >>ran')
-	on_exit "lab sh n1 chattr -i /var/lib/mosix{,/jobs,/queue}"
-	lab sh n1 chattr +i /var/lib/mosix{,/jobs,/queue}
+	on_exit "lab sh n1 umount -ql /var/lib/mosix"
+	lab sh n1 mount --bind -o ro /var/lib/mosix /var/lib/mosix
 	assert_match "$(fails submit sh -c 'echo refused >>ran' 2>&1)" "/var/lib/mosix"
 	here mosixctl kill "$blocker"
 	wait_for 10 explains "$job" "cannot write"
-	lab sh n1 chattr -i /var/lib/mosix{,/jobs,/queue}
+	lab sh n1 umount -l /var/lib/mosix
 	campaign || crash n1
 	ends_with 0 "$job"
 	assert_eq "$(here cat ran)" once

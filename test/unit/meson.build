@@ -95,6 +95,7 @@ unit_tests = {
   'daemon_move_steps': [[], [dep_daemon]],
   'daemon_own_nfs': [[], [dep_daemon]],
   'daemon_sample': [['../../daemon/sample/speed_benchmark.c'], [dep_daemon]],
+  'daemon_samples': [[], [dep_daemon]],
   'daemon_tcp_bytes': [[], [dep_daemon]],
   'daemon_gossip_card': [[], [dep_daemon]],
   'daemon_gossip_session': [[], [dep_daemon]],
