@@ -92,7 +92,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *-q*, *--queue*
 	Wait until a node has the job's CPUs and memory free, and run there (see THE QUEUE). Excludes
-	*--replicas*.
+	*--replicas* and *--or-home*.
 
 *--cpus* _N_
 	With *--queue*: wait for _N_ free CPUs on one node (default 1).

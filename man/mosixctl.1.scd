@@ -383,8 +383,8 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 *-q*, *--quiet*
 	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
-	*init* and *join* still print problems of the cluster. *wait*: do not report why a job was
-	lost or that *mosixd* is down. *invite*: print only the token.
+	*init* and *join* still print problems of the cluster. *wait*: do not report why a job has
+	failed or that *mosixd* is down. *invite*: print only the token.
 
 *--trace*
 	*migrate*: print the duration of each step on each node.
@@ -526,9 +526,10 @@ have _node_, _name_ and _text_ (the reason).
 |  *signal*
 :  number of the signal that killed the job, or null
 |  *lost*, *problem*
-:  true if the job was lost instead of ending by itself; the reason, or null
+:  true if the job was lost instead of ending by itself; why it was lost, could not start or was
+   ended by MOSIX, or null
 |  *timed_out*
-:  true if its time limit has ended the job; _problem_ then says so
+:  true if its time limit has ended the job
 |  *cpu_usec*, *moves*
 :  as above
 |  *max_rss_bytes*

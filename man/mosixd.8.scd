@@ -175,6 +175,9 @@ _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 	The next job number and the next move number. If one of these files is lost, write a number
 	that has not been used yet to it.
 
+_/var/lib/mosix/queue_
+	The jobs that wait in the queue of this home, with their environments.
+
 _/var/lib/mosix/speed_
 	The speed of one CPU, as measured at the first start or set by the administrator. If the
 	file is missing, the daemon measures the speed again.
@@ -204,6 +207,20 @@ _/var/lib/mosix/checkpoint.key_
 
 The daemon logs to the systemd journal (*journalctl -u mosixd*). Each move has a number, such as
 3:17, which all participating nodes use in their logs.
+
+These metrics show the queue:
+
+*mosix_waiting_jobs*, *mosix_parked_jobs*
+	The waiting and the parked jobs of this home.
+
+*mosix_queue_wait_seconds*
+	A histogram of the time from the submission of this home's jobs to their start.
+
+*mosix_job_retries_total*, *mosix_job_timeouts_total*
+	Its jobs that went back into the queue after a failure; those that reached their time limit.
+
+*mosix_grants_total*
+	How often this node has offered room to a home.
 
 These counters of *mosixctl metrics* show the work of *mosix-relay*(8):
 

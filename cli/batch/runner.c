@@ -89,6 +89,10 @@ static int run_deputy(struct deputy *d, struct batch_report *report)
 	int status;
 
 	status = deputy_start(d, &e);
+	report->job = d->waiting_job;
+	/* Its user has killed the waiting job, so --retry must not bring it back. */
+	if (d->start_signal)
+		return deputy_end(&(struct deputy_end){.signal = (int)d->start_signal});
 	if (status) {
 		report->lost = true;
 		snprintf(report->text, sizeof(report->text), "%s", e.text);

@@ -27,6 +27,11 @@ int ended_exit_status(const Mosix__JobRow *row)
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
+bool ended_has_problem(const Mosix__JobRow *row)
+{
+	return row->lost || (row->status && row->problem && *row->problem);
+}
+
 json_t *ended_json(const Mosix__JobRow *row)
 {
 	json_t *o = json_object();
@@ -43,7 +48,7 @@ json_t *ended_json(const Mosix__JobRow *row)
 			    by_signal ? json_integer(WTERMSIG((int)row->status)) : json_null());
 	json_object_set_new(o, "lost", json_boolean(row->lost));
 	json_object_set_new(o, "problem",
-			    row->lost || row->timed_out ? ctl_json_str(row->problem) : json_null());
+			    ended_has_problem(row) ? ctl_json_str(row->problem) : json_null());
 	json_object_set_new(o, "timed_out", json_boolean(row->timed_out));
 	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
 	if (row->has_max_rss)
@@ -73,6 +78,17 @@ static void add_status(struct table *t, const Mosix__JobRow *row)
 		table_add(t, "%d", ended_exit_status(row));
 }
 
+/* Adds the reason for a failure too, unless the status names it. */
+static void add_command(struct table *t, const Mosix__JobRow *row)
+{
+	const char *command = row->command ? row->command : "";
+
+	if (ended_has_problem(row) && !row->lost && !row->timed_out && WIFEXITED((int)row->status))
+		table_add(t, "%s  # %s", command, row->problem);
+	else
+		table_add(t, "%s", command);
+}
+
 static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bool wide)
 {
 	static const char *const columns[] = {"JOB",  "USER", "NODE",    ">STATUS", "ENDED",
@@ -96,7 +112,7 @@ static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bo
 		if (wide)
 			table_add(t, "%s", row->has_max_rss ? human_bytes(row->max_rss).s : "-");
 		table_add(t, "%s", human_usec(ran * 1000000).s);
-		table_add(t, "%s", row->command ? row->command : "");
+		add_command(t, row);
 	}
 	return ctl_table_print(t);
 }

@@ -8,5 +8,7 @@
 /* Returns the status that a shell would have in $?, or 125 if the job is lost. */
 int ended_exit_status(const Mosix__JobRow *row);
 json_t *ended_json(const Mosix__JobRow *row);
+/* True if the job is lost, or has failed for the reason in row->problem. */
+bool ended_has_problem(const Mosix__JobRow *row);
 
 #endif

@@ -67,6 +67,8 @@ static void print_problem(const Mosix__JobRow *row)
 		ctl_warn("job %s is lost: %s", jobid_str(row->job).s, text);
 	else if (row->timed_out)
 		ctl_warn("job %s has reached its time limit", jobid_str(row->job).s);
+	else if (ended_has_problem(row))
+		ctl_warn("job %s has failed: %s", jobid_str(row->job).s, text);
 }
 
 /* Appends a job's row. @problem says why its exit status is unknown, or is NULL. */
