@@ -186,7 +186,7 @@ static const char *job_state_name(const struct job *j)
 		return "moving";
 	if (j->search || !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return "unreachable";
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING || job_looks_unstarted(j))
 		return "starting";
 	if (family_is_frozen(j) || j->awaits_memory)
 		return "frozen";

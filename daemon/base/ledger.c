@@ -165,7 +165,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	}
 }
 
-uint64_t ledger_add(struct ledger *l, const struct packer *entry)
+void ledger_add(struct ledger *l, const struct packer *entry)
 {
 	const size_t start = l->pending.len;
 
@@ -175,7 +175,7 @@ uint64_t ledger_add(struct ledger *l, const struct packer *entry)
 	else
 		ledger_lines_put(&l->pending, l->serial, entry->data, entry->len);
 	if (l->state == DESCRIBING)
-		return l->serial;
+		return;
 	l->tail_bytes += l->pending.len - start;
 	if (l->pending.failed)
 		l->is_stale = true;
@@ -183,7 +183,6 @@ uint64_t ledger_add(struct ledger *l, const struct packer *entry)
 				l->pending.len - start) < 0)
 		l->is_urgent = true;
 	schedule(l);
-	return l->serial;
 }
 
 int ledger_error(const struct ledger *l)
@@ -191,10 +190,11 @@ int ledger_error(const struct ledger *l)
 	return l->error;
 }
 
-void ledger_hurry(struct ledger *l)
+uint64_t ledger_hurry(struct ledger *l)
 {
 	l->is_urgent = true;
 	schedule(l);
+	return l->serial;
 }
 
 /* Removes what file_replace_at() has left when an earlier daemon was killed. */

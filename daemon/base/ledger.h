@@ -31,10 +31,9 @@ struct ledger *ledger_new(struct ev_loop *loop, const struct ledger_owner *owner
 /* Waits for the disk, and may call describe(). */
 void ledger_free(struct ledger *l);
 
-/* Returns the serial of the entry. */
-uint64_t ledger_add(struct ledger *l, const struct packer *entry);
-/* Lets the entries that were added go to disk without the usual delay. */
-void ledger_hurry(struct ledger *l);
+void ledger_add(struct ledger *l, const struct packer *entry);
+/* Lets the entries that were added go to disk without delay. Returns the last one's serial. */
+uint64_t ledger_hurry(struct ledger *l);
 /* Returns 0, or the negative errno of the last write. */
 int ledger_error(const struct ledger *l);
 

@@ -48,7 +48,10 @@ static int on_start_result(struct copy *c, Mosix__GuestStartResult *m)
 		return -EPROTO;
 	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING)
 		return 0;
-	if (m->error || m->exec_error)
+	/* Without a trace here, the queue could start a program again that has begun. */
+	if (m->error && m->pid && c->need.cpus)
+		copy_kill(c);
+	else if (m->error || m->exec_error)
 		copy_leave(c);
 	else
 		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);

@@ -99,6 +99,8 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	 */
 	if (j && r < 0 && j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return false;
+	if (j && r < 0 && job_looks_unstarted(j))
+		return false;
 	if (!j || j->pending_writes < writes)
 		return true;
 	j->pending_writes -= writes;

@@ -211,15 +211,18 @@ struct job_turn {
 
 /*
  * Does job_start() for a checked and numbered request; @c and @bundle are NULL if it is detached.
- * Returns a negative errno with @e set if no job has come of it.
+ * Returns a negative errno with @e set if no job has come of it; -EAGAIN if one may later.
  */
 int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, int *bundle,
 		      const struct job_turn *turn, struct err *e);
+/*
+ * True until the disk shows that a job of the queue runs. It must not move meanwhile: if home lost
+ * power, it would miss the job on its first node, and start it again.
+ */
+bool job_looks_unstarted(const struct job *j);
 /* Ends a waiting job with the wait(2) @status. Takes @spec. @c is its deputy or NULL. */
 int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
 		      const char *why);
-/* Does the same for a job that is on its way back into the queue. May free @j. */
-void job_end_returning(struct job *j, uint32_t status, const char *why);
 
 /* spec.c */
 

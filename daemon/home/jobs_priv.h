@@ -53,9 +53,9 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e);
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 /* start.c */
-/* Makes the job of a checked and numbered request, to start on @n. Returns NULL with @e set. */
-struct job *job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
-		       const struct node *n, const struct balance_decision *dec, struct err *e);
+/* Makes the job of a checked and numbered request, to start on @n. -EAGAIN: a shortage. */
+int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, const struct node *n,
+	       const struct balance_decision *dec, struct job **ret, struct err *e);
 /* Records and starts that job. @c and @bundle may be NULL if it is detached. May free @j. */
 void job_launch(struct job *j, struct client *c, int *bundle, const struct balance_decision *dec);
 /* Like job_start_failed(), with a wait(2) @status. */

@@ -40,12 +40,13 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 {
 	const struct balance_decision none = {.reason = BALANCE_NOTHING};
 	struct job *j;
+	int r;
 
 	if ((!c && complete_detached(d, m, e) < 0) || job_pids_choose(d, m->spec->uid, m, e) < 0)
 		return -EINVAL;
-	j = job_create(d, c, m, nodes_find(d, turn->node), &none, e);
-	if (!j)
-		return -EINVAL;
+	r = job_create(d, c, m, nodes_find(d, turn->node), &none, &j, e);
+	if (r < 0)
+		return r;
 	j->copy.gen = turn->gen;
 	j->queued = (struct job_queued){.grant = turn->grant, .node_journal = journal_of(j)};
 	job_launch(j, c, bundle, &none);
@@ -57,6 +58,11 @@ void job_note_missing(struct job *j)
 {
 	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.node_journal &&
 			j->queued.node_journal == journal_of(j);
+}
+
+bool job_looks_unstarted(const struct job *j)
+{
+	return j->spec->queue && j->start_unconfirmed;
 }
 
 int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
@@ -79,11 +85,4 @@ int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, 
 		deputy_attach(j, c);
 	job_end_start(j, status, why);
 	return 0;
-}
-
-void job_end_returning(struct job *j, uint32_t status, const char *why)
-{
-	j->returns = j->lost = j->timed_out = false;
-	j->killed = true;
-	job_end_start(j, status, why);
 }

@@ -438,26 +438,31 @@ int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct e
 	return checkpoint_bind_to_home(c->d, m, e);
 }
 
-struct job *job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m,
-		       const struct node *n, const struct balance_decision *dec, struct err *e)
+int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, const struct node *n,
+	       const struct balance_decision *dec, struct job **ret, struct err *e)
 {
 	struct job *j = new_job(d, c, m, n, e);
+	int r;
 
 	if (!j)
-		return NULL;
+		return -EAGAIN;
 	j->placed_by_policy = dec->reason != BALANCE_NOTHING;
 	j->best = m->best;
 	j->or_home = m->or_home;
 	j->claimed_load = dec->load_there;
 	fit_descriptors(j);
-	if (checkpoint_accept_job(j, m, e) < 0 ||
-	    job_spec_check_node(j->spec, nodes_find(d, j->copy.node), e) < 0 ||
-	    (j->spec->network && ASK(d, admit_network, j, e) < 0)) {
+	r = checkpoint_accept_job(j, m, e);
+	if (r >= 0)
+		r = job_spec_check_node(j->spec, nodes_find(d, j->copy.node), e);
+	if (r >= 0 && j->spec->network)
+		r = ASK(d, admit_network, j, e);
+	if (r < 0) {
 		job_drop(j);
-		return NULL;
+		return r;
 	}
 	job_charge_bytes(j, args_bytes(j->spec));
-	return j;
+	*ret = j;
+	return 0;
 }
 
 /* Makes all checks before a record is written. Returns the new job, or NULL with @e set. */
@@ -465,6 +470,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 			      struct balance_decision *dec, struct err *e)
 {
 	struct node *n = NULL;
+	struct job *j = NULL;
 
 	if (jobs_check_room(c->d, c->uid, e) < 0 || job_check_request(c, m, bundle, e) < 0 ||
 	    (!m->spec->detach && client_check_stay(c, e) < 0) ||
@@ -476,7 +482,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 		err_set(e, 0, "Home is the best node");
 		return NULL;
 	}
-	return job_create(c->d, c, m, n, dec, e);
+	return job_create(c->d, c, m, n, dec, &j, e) < 0 ? NULL : j;
 }
 
 void job_begin(struct job *j)

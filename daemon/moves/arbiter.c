@@ -322,7 +322,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 	if (j->search)
 		return job_search_error(j, e);
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed ||
-	    j->checkpoints.awaits_recovery)
+	    j->checkpoints.awaits_recovery || job_looks_unstarted(j))
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	if (job_is_parked(j) || job_is_parking(j))
 		return err_set(e, -EBUSY, "Job %s is parked, or about to be", id.s);

@@ -37,7 +37,7 @@ static void fill_row(Mosix__JobRow *row, const Mosix__WaitingJob *m)
 	row->job = m->job;
 	row->uid = m->uid;
 	row->home = jobid_home(m->job);
-	row->state = (char *)"waiting";
+	row->state = (char *)(m->has_end_status ? "killed" : "waiting");
 	row->name = m->name;
 	row->command = m->command;
 	row->cwd = m->cwd;
@@ -138,18 +138,13 @@ static int hold(struct mosixd *d, struct waiting_job *w, bool on)
 /* Does what the signal would do to a process without handlers. */
 static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t signal, struct err *e)
 {
-	struct job *returning = jobs_find(d, w->record->job);
-
 	if (signal < 1 || signal > 64)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH)
 		return 0;
 	if (signal >= SIGCONT && signal <= SIGTTOU)
 		return hold(d, w, signal != SIGCONT);
-	if (returning)
-		job_end_returning(returning, signal, "it was killed while it waited");
-	else
-		turns_end(d, w, signal, "it was killed while it waited");
+	turns_end(d, w, signal, "it was killed while it waited");
 	return 0;
 }
 

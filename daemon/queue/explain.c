@@ -124,13 +124,15 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 
 	if (turns_check_home(d, &e) < 0 || jobs_check_room(d, need.uid, &e) < 0)
 		say(&a, "nodes", "It cannot start now: %s", e.text);
-	if (w->in_line)
+	if (w->record->end_reason)
+		say(&a, "user", "It is about to end: %s", w->record->end_reason);
+	else if (w->in_line)
 		say_place(d, &a, w->record->job, &need, w->in_line);
-	else if (w->state == WAITING_BLOCKED || w->state == WAITING_DOOMED)
+	else if (w->state == WAITING_BLOCKED)
 		say_blocks(&a, w->record);
 	else
 		say(&a, "turn", "It will try to start soon");
-	if (w->failed_starts && w->problem)
+	if (w->problem)
 		say(&a, NULL, "Its last start has failed: %s", w->problem);
 	if (w->record->tries)
 		say(&a, NULL, "This is try %u of %u", w->record->tries + 1, w->record->retries + 1);

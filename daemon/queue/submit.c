@@ -19,6 +19,7 @@
 
 #define AFTER_MAX 1000
 #define RETRIES_MAX 100
+#define SPEC_BYTES_MAX (64u << 10)
 
 /* A job in WAITING_NEW, which nothing else frees. */
 static struct submission {
@@ -33,6 +34,13 @@ int32_t submit_rank(uint32_t uid, int32_t priority)
 	return uid ? MIN(priority, 0) : priority;
 }
 
+/* Home replaces or checks some fields of a detached job only at its start. */
+static bool is_oversized(Mosix__JobSpec s)
+{
+	s.n_argv = s.n_envp = s.n_groups = 0;
+	return mosix__job_spec__get_packed_size(&s) > SPEC_BYTES_MAX;
+}
+
 static int check_options(const Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobSpec *s = m->spec;
@@ -43,7 +51,8 @@ static int check_options(const Mosix__JobStart *m, struct err *e)
 	if (q->base.n_unknown_fields || q->cpus > NEED_CPUS_MAX || q->priority > PRIORITY_MAX ||
 	    q->priority < -PRIORITY_MAX || q->n_after > AFTER_MAX || q->retries > RETRIES_MAX ||
 	    (q->retries && (!s->detach || s->recover || s->restore_file)) || s->automatic ||
-	    (s->detach && s->n_descriptors) || (s->network && s->network->service))
+	    (s->detach && (s->n_descriptors || is_oversized(*s))) ||
+	    (s->network && s->network->service))
 		return err_set(e, -EINVAL, "the job's options for the queue are not valid");
 	return 0;
 }
@@ -132,14 +141,9 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	    check_after(c->d, s, e) < 0 || job_set_number(c->d, s, e) < 0 ||
 	    set_default_output(s, e) < 0)
 		return -EINVAL;
-	w = waiting_add(m, node, e);
+	w = waiting_add(m, node, &c->process, e);
 	if (!w)
 		return -EAGAIN;
-	if (!s->detach) {
-		w->record->has_deputy_pid = w->record->has_deputy_start = true;
-		w->record->deputy_pid = c->process.pid;
-		w->record->deputy_start = c->process.start;
-	}
 	r = turns_watch(c->d, w);
 	if (r < 0) {
 		turns_forget(c->d, w);
@@ -149,9 +153,8 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	c->pending_requests++;
 	x = steal_ptr(fresh);
 	*x = (struct submission){
-		.job = w, .write = waiting_save(w), .client = c->serial, .request = m->serial};
+		.job = w, .write = waiting_hurry(), .client = c->serial, .request = m->serial};
 	DL_APPEND(unconfirmed, x);
-	waiting_hurry();
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/param.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -24,7 +25,9 @@
 #define CALL_SECONDS 5.0 /* for which a stopped deputy may block its room */
 #define FAILED_STARTS_MAX TEST_NUMBER("queue/failed-starts", 12)
 #define FIRST_REST_SECONDS 0.25
-#define DOOMED_PER_SECOND 2000.0
+#define SHORTAGE_SECONDS 5.0
+#define ENDS_PER_TURN 32
+#define ENDS_UNDER_WAY_MAX 256
 #define BOOT_USEC INT64_C(600000000)
 /* The record on disk may lack the generations of the last try. */
 #define GENERATION_LEAP 100000u
@@ -32,6 +35,9 @@
 static struct mosixd *daemon_state; /* for the timers */
 static bool has_users;              /* one has submitted a job, or the boot is over */
 static unsigned int unlisted;       /* jobs in WAITING_NEW and WAITING_STARTED */
+static struct waiting_job *doomed;
+static unsigned int ends_under_way; /* of doomed jobs whose records are not on disk yet */
+static struct ev_timer ending;
 
 /* ------------------------------------------------------------------ states */
 
@@ -46,6 +52,12 @@ static void set_state(struct mosixd *d, struct waiting_job *w, enum waiting_stat
 	ev_timer_stop(d->loop, &w->timer);
 	if (state != WAITING_CALLED && state != WAITING_STARTED)
 		asking_decline(d, &w->grant);
+	if (w->state == WAITING_DOOMED)
+		DL_DELETE(doomed, w);
+	if (state == WAITING_DOOMED) {
+		DL_APPEND(doomed, w);
+		timer_soon(d->loop, &ending);
+	}
 	unlisted -= is_unlisted(w);
 	w->state = state;
 	unlisted += is_unlisted(w);
@@ -64,7 +76,7 @@ static void set_problem(struct waiting_job *w, const char *text)
 	w->problem = strdup(text);
 }
 
-/* Puts @w into the line, unless something blocks it. */
+/* Puts @w into the line, unless it has to end or something blocks it. */
 static void line_up(struct mosixd *d, struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
@@ -74,6 +86,10 @@ static void line_up(struct mosixd *d, struct waiting_job *w)
 					.allowed = m->n_allowed ? m->allowed : NULL,
 					.allowed_count = (uint32_t)m->n_allowed};
 
+	if (m->has_end_status) {
+		set_state(d, w, WAITING_DOOMED);
+		return;
+	}
 	if (m->held || m->n_after || (m->deputy_pid && !deputies_client(w))) {
 		set_state(d, w, WAITING_BLOCKED);
 		return;
@@ -116,8 +132,10 @@ unsigned int turns_count(void)
 /* Stands in for a request that cannot be read, so that its user still learns of the end. */
 static Mosix__JobSpec *make_bare_spec(const Mosix__WaitingJob *m)
 {
+	Mosix__QueueOptions options = MOSIX__QUEUE_OPTIONS__INIT;
 	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
 
+	s.queue = &options;
 	s.has_job = s.has_uid = s.has_detach = true;
 	s.job = m->job;
 	s.uid = m->uid;
@@ -126,38 +144,49 @@ static Mosix__JobSpec *make_bare_spec(const Mosix__WaitingJob *m)
 	return msg_copy(&s.base);
 }
 
-void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
+/* Frees @w through turns_on_job_ended(), unless memory runs out. */
+static int end_now(struct mosixd *d, struct waiting_job *w)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = waiting_request(w);
 	Mosix__JobSpec *spec = m ? steal_ptr(m->spec) : make_bare_spec(w->record);
+	int r = -ENOMEM;
 
-	set_state(d, w, WAITING_BLOCKED);
-	/* This frees @w through turns_on_job_ended(). */
-	if (!spec || job_end_unstarted(d, deputies_client(w), spec, status, why) < 0)
-		set_state_for(d, w, WAITING_DOOMED, 1.0);
+	ends_under_way++;
+	if (spec)
+		r = job_end_unstarted(d, deputies_client(w), spec, w->record->end_status,
+				      w->record->end_reason);
+	ends_under_way -= r < 0;
+	return r;
 }
 
-/* Ends @w later, so that neither a long chain nor a wide fan of jobs holds up the daemon. */
-static void doom(struct mosixd *d, struct waiting_job *w, const char *why)
+/* Ends a few jobs at a time, so that a mass of them fills neither the table of jobs nor /run. */
+static void end_doomed(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
-	static double next;
-	const double now = (double)clock_usec() / 1e6;
+	for (int i = 0; doomed && ends_under_way < ENDS_UNDER_WAY_MAX; i++) {
+		if (i == ENDS_PER_TURN || end_now(daemon_state, doomed) < 0) {
+			timer_restart(loop, timer, i == ENDS_PER_TURN ? 0.0 : SHORTAGE_SECONDS,
+				      0.0);
+			return;
+		}
+	}
+}
 
-	set_problem(w, why);
-	if (w->state == WAITING_NEW)
-		return; /* see turns_accept() */
-	next = MAX(next + 1 / DOOMED_PER_SECOND, now);
-	set_state_for(d, w, WAITING_DOOMED, next - now);
+void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
+{
+	if (w->record->has_end_status)
+		return;
+	w->record->has_end_status = true;
+	w->record->end_status = status;
+	w->record->end_reason = strdup(why);
+	waiting_save(w);
+	if (!is_unlisted(w))
+		line_up(d, w);
 }
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
 	struct waiting_job *w = timer->data;
 
-	if (w->state == WAITING_DOOMED) {
-		turns_end(daemon_state, w, EXIT_FAILED << 8, w->problem);
-		return;
-	}
 	if (w->state == WAITING_CALLED)
 		deputies_attach(w, NULL);
 	line_up(daemon_state, w);
@@ -165,10 +194,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int revents)
 
 static void on_deputy_died(struct mosixd *d, struct waiting_job *w)
 {
-	if (!is_unlisted(w))
-		turns_end(d, w, SIGKILL, "its mosix-run ended while it waited");
-	else
-		set_problem(w, "its mosix-run has ended");
+	turns_end(d, w, SIGKILL, "its mosix-run ended while it waited");
 }
 
 /* ------------------------------------------------------------------ --after */
@@ -204,7 +230,7 @@ static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome out
 
 		if (outcome != OUTCOME_SUCCESS) {
 			dependencies_remove(w);
-			doom(d, w, e.text);
+			turns_end(d, w, EXIT_FAILED << 8, e.text);
 			continue;
 		}
 		for (size_t i = 0; i < m->n_after; i++)
@@ -217,6 +243,13 @@ static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome out
 
 /* ------------------------------------------------------------------ new and recovered jobs */
 
+static int compare_jobs(const void *a, const void *b)
+{
+	const uint64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
 int turns_watch(struct mosixd *d, struct waiting_job *w)
 {
 	Mosix__WaitingJob *m = w->record;
@@ -225,10 +258,16 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 
 	unlisted++;
 	timer_init(&w->timer, on_timer, w);
+	if (m->n_after)
+		qsort(m->after, m->n_after, sizeof(*m->after), compare_jobs);
 	for (size_t i = 0; i < m->n_after; i++)
-		if (turns_outcome(d, m->after[i], 0) != OUTCOME_SUCCESS)
+		if ((!kept || m->after[i] != m->after[kept - 1]) &&
+		    turns_outcome(d, m->after[i], 0) != OUTCOME_SUCCESS)
 			m->after[kept++] = m->after[i];
-	m->n_after = kept;
+	if (kept != m->n_after) {
+		m->n_after = kept;
+		waiting_save(w);
+	}
 	r = dependencies_add(w);
 	for (size_t i = 0; i < kept; i++)
 		tell_dependants(d, m->after[i], turns_outcome(d, m->after[i], 0));
@@ -237,12 +276,8 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 
 void turns_accept(struct mosixd *d, struct waiting_job *w)
 {
-	_cleanup_free_ char *problem = steal_ptr(w->problem);
-
 	has_users = true;
 	line_up(d, w);
-	if (problem)
-		doom(d, w, problem);
 }
 
 /* A job names only lower numbers in --after, so those have their states already. */
@@ -250,12 +285,21 @@ static void recover(struct mosixd *d, struct waiting_job *w)
 {
 	const enum job_outcome outcome = turns_outcome(d, w->record->job, 0);
 	struct job *j = jobs_find(d, w->record->job);
-	const int r = turns_watch(d, w);
+	int r;
 
-	if (outcome == OUTCOME_SUCCESS || outcome == OUTCOME_FAILURE) {
+	/* A power cut may have left an entry from before the start. */
+	if (j)
+		w->record->n_after = 0;
+	r = turns_watch(d, w);
+	if (outcome == OUTCOME_SUCCESS || outcome == OUTCOME_FAILURE ||
+	    ended_jobs_has(d, w->record->job)) {
 		turns_forget(d, w);
 		return;
 	}
+	if (r == -ESRCH)
+		on_deputy_died(d, w);
+	else if (r < 0)
+		turns_end(d, w, EXIT_FAILED << 8, strerror(-r));
 	if (w->record->gen)
 		w->record->gen += GENERATION_LEAP;
 	if (j) {
@@ -263,14 +307,13 @@ static void recover(struct mosixd *d, struct waiting_job *w)
 		turns_on_job_recorded(j);
 		return;
 	}
-	if (r < 0)
-		set_problem(w, r == -ESRCH ? "its mosix-run has ended" : strerror(-r));
-	turns_accept(d, w);
+	line_up(d, w);
 }
 
 void turns_recover(struct mosixd *d)
 {
 	daemon_state = d;
+	timer_init(&ending, end_doomed, NULL);
 	for (struct waiting_job *w = waiting_first(), *next; w; w = next) {
 		next = w->hh.next;
 		recover(d, w);
@@ -297,10 +340,20 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 {
 	const struct job_turn turn = {w->grant.node, w->grant.serial, ++w->record->gen};
 	struct err e;
+	int r;
 
 	set_state(d, w, WAITING_STARTED);
-	if (job_start_granted(d, c, m, bundle, &turn, &e) < 0)
+	r = job_start_granted(d, c, m, bundle, &turn, &e);
+	if (r == 0)
+		return;
+	set_problem(w, e.text);
+	set_state_for(d, w, WAITING_RESTING, SHORTAGE_SECONDS);
+	if (r == -EAGAIN || r == -ENOMEM) {
+		asking_pause(d, turn.node, w->record->uid);
+		deputy_send_waits(c, w->record->job, 0, false);
+	} else {
 		turns_end(d, w, EXIT_FAILED << 8, e.text);
+	}
 }
 
 void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
@@ -386,6 +439,7 @@ void turns_on_job_recorded(struct job *j)
 	}
 	asking_decline(j->d, &w->grant);
 	w->failed_starts = 0;
+	free(steal_ptr(w->problem));
 	if (!job_spec_has_retries(j->spec)) {
 		turns_forget(j->d, w);
 	} else if (w->record->tries <= j->spec->queue->tries) {
@@ -435,11 +489,13 @@ void turns_on_job_dropped(struct job *j)
 {
 	struct waiting_job *w = j->returns && !j->d->stopping ? find_started(j) : NULL;
 
-	if (!w)
-		return;
-	if (w->record->deputy_pid && deputies_find_job(w->record->deputy_pid) != w)
-		doom(j->d, w, "its mosix-run has ended");
-	else
+	if (w)
 		set_state_for(j->d, w, WAITING_RESTING,
-			      FIRST_REST_SECONDS * (1u << w->failed_starts));
+			      w->record->has_end_status
+				      ? 0
+				      : FIRST_REST_SECONDS * (1u << w->failed_starts));
+	if (ends_under_way && !j->start_node) {
+		ends_under_way--;
+		timer_soon(j->d->loop, &ending);
+	}
 }

@@ -33,7 +33,7 @@ int turns_watch(struct mosixd *d, struct waiting_job *w);
 void turns_accept(struct mosixd *d, struct waiting_job *w);
 /* Applies a change of w->record, and saves it. */
 void turns_update(struct mosixd *d, struct waiting_job *w);
-/* Ends the job with the wait(2) @status. It must not be a struct job now. May free @w. */
+/* Ends the job with the wait(2) @status. That happens soon, or when it comes back from a try. */
 void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why);
 /* Frees @w without a report to anybody. */
 void turns_forget(struct mosixd *d, struct waiting_job *w);

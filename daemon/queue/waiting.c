@@ -117,13 +117,13 @@ static void drop(struct waiting_job *w)
 
 /* ------------------------------------------------------------------ the disk */
 
-static uint64_t append(const Mosix__QueueRecord *m)
+static void append(const Mosix__QueueRecord *m)
 {
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t len = 0;
 	const int r = msg_pack(&m->base, &data, &len);
 
-	return ledger_add(ledger, &(struct packer){.data = data, .len = len, .failed = r < 0});
+	ledger_add(ledger, &(struct packer){.data = data, .len = len, .failed = r < 0});
 }
 
 static void append_sample(Mosix__SampleRequest *sample)
@@ -134,12 +134,12 @@ static void append_sample(Mosix__SampleRequest *sample)
 	append(&m);
 }
 
-uint64_t waiting_save(const struct waiting_job *w)
+static void append_job(Mosix__WaitingJob *job)
 {
 	Mosix__QueueRecord m = MOSIX__QUEUE_RECORD__INIT;
 
-	m.job = w->record;
-	return append(&m);
+	m.job = job;
+	append(&m);
 }
 
 static void append_all(void *arg)
@@ -147,12 +147,20 @@ static void append_all(void *arg)
 	for (const struct queue_user *u = users; u; u = u->hh.next)
 		samples_visit(&u->samples, append_sample);
 	for (const struct waiting_job *w = table; w; w = w->hh.next)
-		waiting_save(w);
+		append_job(w->record);
 }
 
-void waiting_hurry(void)
+void waiting_save(const struct waiting_job *w)
 {
-	ledger_hurry(ledger);
+	Mosix__WaitingJob changed = *w->record;
+
+	changed.has_difference = false;
+	append_job(&changed);
+}
+
+uint64_t waiting_hurry(void)
+{
+	return ledger_hurry(ledger);
 }
 
 void waiting_remove(struct waiting_job *w)
@@ -186,6 +194,11 @@ static void take_record(const struct mosixd *d, Mosix__QueueRecord *m)
 	struct waiting_job *earlier = waiting_find(m->job ? m->job->job : m->removed);
 	struct queue_user *u;
 
+	if (earlier && m->job && !m->job->has_difference) {
+		m->job->has_difference = true;
+		m->job->difference.len = earlier->record->difference.len;
+		m->job->difference.data = steal_ptr(earlier->record->difference.data);
+	}
 	if (earlier)
 		drop(earlier);
 	if (m->sample) {
@@ -285,7 +298,8 @@ static Mosix__WaitingJob *make_record(const Mosix__JobSpec *s, uint32_t node)
 	return msg_copy(&m.base);
 }
 
-struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node, struct err *e)
+struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
+				const struct process *deputy, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__WaitingJob *record = make_record(m->spec, node);
 	_cleanup_free_ struct waiting_job *w = calloc(1, sizeof(*w));
@@ -300,6 +314,12 @@ struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node, struct 
 	}
 	if (sample)
 		append_sample(sample);
+	if (!m->spec->detach) {
+		record->has_deputy_pid = record->has_deputy_start = true;
+		record->deputy_pid = deputy->pid;
+		record->deputy_start = deputy->start;
+	}
+	append_job(record);
 	insert(u, w, steal_ptr(record));
 	return steal_ptr(w);
 }

@@ -10,6 +10,7 @@
 
 #include "common/config/settings.h"
 #include "common/err.h"
+#include "daemon/base/process.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/queue/asking.h"
 #include "proto/mosix.pb-c.h"
@@ -23,7 +24,7 @@ enum waiting_state {
 	WAITING_CALLED,  /* it has room, and its deputy has been asked to start it */
 	WAITING_STARTED, /* it is a struct job now, but may come back */
 	WAITING_RESTING, /* after a start that has failed */
-	WAITING_DOOMED,  /* a job that it waits for has failed */
+	WAITING_DOOMED,  /* its end is decided, but not yet reported */
 };
 
 struct waiting_job {
@@ -34,11 +35,12 @@ struct waiting_job {
 	/* turns.c owns the rest. */
 	enum waiting_state state;
 	uint32_t failed_starts;
-	char *problem;            /* why the last start has failed, or why it is doomed; or NULL */
-	struct line_job *in_line; /* in WAITING_IN_LINE */
-	struct grant_ref grant;   /* until the job runs */
-	struct dependency *after; /* see dependencies.h */
-	struct ev_timer timer;    /* ends WAITING_CALLED, WAITING_RESTING and WAITING_DOOMED */
+	char *problem;                   /* why the last start has failed, or NULL */
+	struct line_job *in_line;        /* in WAITING_IN_LINE */
+	struct grant_ref grant;          /* until the job runs */
+	struct dependency *after;        /* see dependencies.h */
+	struct ev_timer timer;           /* ends WAITING_CALLED and WAITING_RESTING */
+	struct waiting_job *prev, *next; /* in WAITING_DOOMED */
 };
 
 /* Reads the table. @written is that of daemon/base/ledger.h. Returns 0 or -ENOMEM. */
@@ -55,13 +57,15 @@ unsigned int waiting_count(void);
 unsigned int waiting_count_user(uint32_t uid);
 
 /*
- * Adds the job of the checked request @m, which may start only on @node unless that is 0. Call
- * waiting_save() next. Returns NULL with @e set if a limit is reached.
+ * Adds the job of the checked request @m, which may start only on @node unless that is 0.
+ * Returns NULL with @e set if a limit is reached.
  */
-struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node, struct err *e);
-/* Writes w->record within a second, or sooner after waiting_hurry(). Returns its serial. */
-uint64_t waiting_save(const struct waiting_job *w);
-void waiting_hurry(void);
+struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
+				const struct process *deputy, struct err *e);
+/* Writes the changes of w->record within a second. */
+void waiting_save(const struct waiting_job *w);
+/* Writes all changes without that delay, and returns the serial of the last one. */
+uint64_t waiting_hurry(void);
 void waiting_remove(struct waiting_job *w);
 
 /* Returns the request with the job's present options, or NULL. The caller frees it. */

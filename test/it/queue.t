@@ -175,6 +175,20 @@ step "an urgent job parks another, which goes on afterwards" urgent
 
 campaign || exit 0
 
+mass_end() {
+	local first
+	first=$(occupy n2)
+	here sh -c 'yes touch ran | head -n 6000 | mosix-batch --detach --after "$0,$0" >jobs' "$first"
+	here mosixctl kill "$first"
+	ends_with 125 "$(here sed -n 1000p jobs)"
+	here mosix-run true
+	crash n1
+	ends_with 125 "$(here tail -n 1 jobs)"
+	assert_eq "$(here sh -c 'mosixctl wait --json $(cat jobs)' | grep -c '"exit_status": 125')" 6000
+	here test ! -e ran
+}
+step "6,000 jobs end with the one that they wait for, and other jobs start meanwhile" mass_end
+
 stopped_deputy() {
 	local blocker pid next
 	blocker=$(occupy n2)
