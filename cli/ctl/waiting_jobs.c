@@ -84,10 +84,10 @@ int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply *
 	page.has_waiting_from = true;
 	page.waiting_from = before->waiting_from;
 	r = client_ask(c, &page, NULL, NULL, &pages, e);
-	if (r == 0)
+	if (r >= 0)
 		r = add_pages(c, page, pages, e);
 	/* Only @after has a job that has just started; only @before, one that now waits again. */
-	if (r == 0)
+	if (r >= 0)
 		r = client_ask(c, q, NULL, NULL, &after, e);
 	if (r < 0)
 		return r;

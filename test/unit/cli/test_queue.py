@@ -120,8 +120,8 @@ def options():
 
     assert not {"queue", "time_limit", "on_end"} & spec().keys()
     assert spec("-q")["queue"] == {} and spec("--on-end", "mail me")["on_end"] == "mail me"
-    assert spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\n1.4\n")["queue"] == dict(
-        cpus=3, priority=-100, retries=2, after=[HOME + n for n in (1, 2, 3, 4)])
+    queue = spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\n1.4\n")["queue"]
+    assert queue == dict(cpus=3, priority=-100, retries=2, after=[HOME + n for n in (1, 2, 3, 4)])
     for text, seconds in {"90": 90, "1.5h": 5400, "30:05": 1805, "1:30:09": 5409, "2-1": 176400, "1-0:30": 88200,
                           "1-01:01:01": 90061}.items():
         assert spec("--time-limit", text)["time_limit"] == seconds, text
