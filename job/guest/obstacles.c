@@ -313,14 +313,14 @@ static int find_lasting(const struct job_copy *c, const struct question *q, stru
 	return r;
 }
 
-/* Returns false, with the reason in @ret, if the job would lose something while it is parked. */
+/* Returns false, with the reason in @ret, if the job must not be parked. */
 static bool can_park(const struct job_copy *c, struct obstacles *ret)
 {
 	struct err e;
 
 	if (ret->listening.text[0])
 		err_set(&e, 0, "%s, and its clients would not find it", ret->listening.text);
-	else if (park_check_descriptors(c, &e) == 0)
+	else if (park_check(c, &e) == 0)
 		return true;
 	text_make_safe(e.text);
 	snprintf(ret->reasons[0], ERR_MAX, "%s", e.text);

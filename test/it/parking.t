@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a parked job gives up its memory and later goes on as it was, exactly once (doc/parking.md).
 # everyday: parked jobs keep their streams and signals, and can be killed; refusals; a failed resume
-# campaign: killed processes, cut links and power cuts while a job is saved, parked or resumed
+# campaign: killed processes, cut links and power cuts while a job is saved, parked or resumed; small nodes
 # time limit: 900 s
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -21,7 +21,7 @@ resume() { wait_for 20 here mosixctl migrate "$job" "$1"; }
 no_images() { assert_eq "$(lab sh n1 ls /var/lib/mosix/parked)" "" images; }
 no_copy() { fails lab sh "$1" pgrep -x 'mosix-(guest|init)'; }
 has() { here grep -q "$2" "$1"; } # FILE PATTERN
-refused() { # PATTERN COMMAND...
+refused() { # PATTERN MOSIXCTL-ARGUMENT...
 	(fails here mosixctl "${@:2}") >"$test_tmp/said" 2>&1 && assert_match "$(<"$test_tmp/said")" "$1"
 }
 
@@ -173,7 +173,6 @@ failed_resume() {
 	refused 'cannot resume on n3' migrate "$job" n3
 	is_parked
 	wait_for 10 has err 'stays parked: .*file'
-	here cat err
 	here mv aside file
 	resume n3
 	here touch stop
@@ -188,16 +187,7 @@ campaign || exit 0
 on_exit 'for n in n1 n2 n3; do lab start $n; lab net $n heal; done >/dev/null 2>&1'
 
 try "a job with its own network can be parked" detached --net
-
-few_megabytes() {
-	local group before peak
-	ledger_start 200 -n n2
-	here mosixctl freeze "$job"
-	hold_at n2 store/received park "$job"
-	lab sh n2 sh -c 'for p in $(pgrep "mosix-(store|ckpt|mfs)|criu"); do grep -E "^(Name|VmHWM|RssAnon|RssShmem)" /proc/$p/status|xargs echo "#"; done; echo "#" $(fincore /mfs/n1/var/lib/mosix/parked/*)'
-	go_on n2
-	comes_through
-}
+try "so can one that is saved for a recovery" detached --recover --checkpoint-every 1
 
 # hold_at NODE FAIL-POINT MOSIXCTL-ARGUMENT...: gives the command, and waits until it has come to the fail point
 hold_at() {
@@ -211,10 +201,9 @@ comes_through() {
 	wait_for 60 here mosixctl migrate "$job" n4
 	here mosixctl continue "$job"
 	ledger_ends_well 0
-	wait_for 70 no_images
+	wait_for 10 no_images
 	wait_for 30 no_leftovers
 }
-try "parking needs only a few MiB" few_megabytes
 
 kill_one() { lab sh "$1" sh -c "systemctl reset-failed mosixd; kill -KILL \$(pgrep -x $2)"; } # NODE NAME
 power_cut() {
@@ -272,8 +261,28 @@ n3 ckpt/restored power_cut n3
 n3 ckpt/restored power_cut n1
 n3 destination/restored kill_one n1 mosixd
 n1 daemon/resume/reported kill_one n1 mosixd
-n1 daemon/resume/reported power_cut n1
 END
+
+# The job has no deleted file, which would not survive.
+found_again() {
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c 'until [ -e stop ]; do echo $((i += 1)); sleep 0.05; done')
+	park
+	hold_at n1 daemon/resume/reported migrate "$job" n3
+	job_goes_on "$name"
+	power_cut n1
+	comes_through
+}
+try "after a reboot home finds a job that has resumed unnoticed" found_again
+
+new_daemon() {
+	local before
+	before=$(log_count n1 'its deputy is back')
+	kill_one n1 mosixd
+	wait_for 20 log_has n1 'its deputy is back' "$before"
+	signal_deputy TERM
+}
+try "a parked job keeps its deputy when mosixd is killed" killed 143 new_daemon
 
 # Home has not heard that the copy ran.
 not_twice() {
@@ -288,3 +297,31 @@ not_twice() {
 	wait_for 10 no_images
 }
 try "a job that has run on a node which then dies is lost, and does not run again" not_twice
+
+# ---------------------------------------------------------------- small nodes
+
+[ -z "$sanitizers" ] || exit 0
+lab_need 2 --mem 512M
+unbalanced
+
+oom_kills() { lab sh -x "$1" sh -c 'cat /run/cgroup1/memory/memory.oom_control /sys/fs/cgroup/memory.events 2>/dev/null; true' |
+	awk '$1 == "oom_kill" { n += $2 } END { print n + 0 }'; }
+
+fills_its_node() { # NODE
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n "$1" python3 -c "import os, time, zlib
+memory = os.urandom(300 << 20); before = zlib.crc32(memory)
+os.mkdir('ready')
+while not os.path.exists('stop'): time.sleep(0.05)
+exit(zlib.crc32(memory) != before)")
+	wait_for 30 here test -e ready
+	park
+	resume "$1"
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(oom_kills "$1")" 0 "OOM kills"
+}
+try "a job of 300 MiB is parked and resumed on a home of 512 MiB" fills_its_node n1
+try "the same on another node of 512 MiB" fills_its_node n2
+try "a job is not parked if its forks make its image too large for 512 MiB" \
+	stays 'since a fork' n2 'memory = os.urandom(250 << 20); os.fork() or time.sleep(1000)'

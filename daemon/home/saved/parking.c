@@ -126,7 +126,9 @@ static int check_node(const struct job *j, const struct node *n, struct err *e)
 
 bool job_can_resume_on(const struct job *j, const struct node *n)
 {
-	return check_node(j, n, NULL) == 0;
+	const int r = check_node(j, n, NULL);
+
+	return r == 0 || r == -EAGAIN;
 }
 
 /* ------------------------------------------------------------------ changes of state */
@@ -363,6 +365,8 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant)
 	struct err e;
 	int r;
 
+	if (check_node(j, n, NULL) < 0)
+		return false;
 	p->grant = grant;
 	p->was_refused = false;
 	j->copy.node = n->number;
@@ -383,11 +387,13 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant)
 	return r == 0;
 }
 
-void job_resume_for_user(struct job *j, const struct node *n, const struct requester *who)
+void job_resume_for_user(struct job *j, struct node *n, const struct requester *who)
 {
 	struct err e;
 	int r = check_node(j, n, &e);
 
+	if (r == -EAGAIN)
+		link_make(n);
 	if (!is_in_state(j, PARKING_WAITING) && !is_in_state(j, PARKING_BACKING_OFF))
 		r = err_set(&e, -EBUSY, "it is being parked or resumed; try again");
 	if (r < 0) {
@@ -527,6 +533,7 @@ static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 		log_err("The record of the parked job %s cannot be used", jobid_str(j->id).s);
 }
 
+/* The last daemon may have renamed an image without recording that, so take all of them back. */
 void parking_start(struct mosixd *d)
 {
 	parked_files_start(d);
@@ -553,6 +560,13 @@ static void on_link_lost(struct node *n)
 			doubt_resume(j, PARKING_DOUBTED, "the link to that node is down");
 }
 
+/* A parking that failed at its last step has left a complete image. */
+static void on_job_ended(struct job *j)
+{
+	if (j->checkpoints.parks)
+		parked_files_request_pass();
+}
+
 MESSAGE_HANDLER(parking_on_request)
 
 static const struct message_handler messages[] = {
@@ -567,5 +581,6 @@ const struct subscriptions parking_subscriptions = {
 	.describe_job = describe_job,
 	.job_loaded = on_job_loaded,
 	.job_recorded = parking_review,
+	.job_ended = on_job_ended,
 	.job_dropped = parking_free,
 };

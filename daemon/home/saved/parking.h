@@ -31,7 +31,7 @@ bool job_wants_resume(const struct job *j);
 uint64_t job_parked_memory(const struct job *j);
 /* Returns why it was parked, or why its last resume failed: a clause without a full stop. */
 const char *job_parked_why(const struct job *j);
-/* True if the job's options, CPU features and image suit @n, whether or not there is room. */
+/* False if the job's options, CPU features or image are known not to suit @n. Ignores room. */
 bool job_can_resume_on(const struct job *j, const struct node *n);
 /*
  * Resumes a job that wants it, on a node that suits it. Never frees @j. Returns false if that
@@ -39,7 +39,7 @@ bool job_can_resume_on(const struct job *j, const struct node *n);
  */
 bool job_resume(struct job *j, const struct node *n, uint64_t grant);
 /* Handles mosixctl migrate. */
-void job_resume_for_user(struct job *j, const struct node *n, const struct requester *who);
+void job_resume_for_user(struct job *j, struct node *n, const struct requester *who);
 
 /* Handles mosixctl park. */
 void job_park_for_user(struct job *j, const struct requester *who);

@@ -15,6 +15,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/system/cgroup_limits.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/init/init.h"
@@ -85,7 +86,38 @@ static int check_process(const struct job_copy *c, pid_t pid, struct remote_lock
 	return 0;
 }
 
-int park_check_descriptors(const struct job_copy *c, struct err *e)
+static uint64_t node_memory_bytes(void)
+{
+	uint64_t total = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)getpagesize(),
+		 unused = total;
+	struct limits limits;
+
+	if (cgroup_limits_find(&limits, "") == 0)
+		cgroup_limits_memory(&limits, &total, &unused);
+	return total;
+}
+
+/* criu saves a page once for each process that shares it since a fork, and a resume holds all. */
+static int check_image_size(const pid_t *pids, int count, struct err *e)
+{
+	uint64_t image_kib = 0, own_kib = 0;
+
+	for (int i = 0; i < count; i++) {
+		_cleanup_free_ char *sums = NULL;
+
+		if (proc_read(pids[i], "smaps_rollup", &sums) < 0)
+			continue;
+		image_kib += number_after(sums, "\nAnonymous:", 10);
+		own_kib += number_after(sums, "\nPss_Anon:", 10);
+	}
+	if (image_kib <= own_kib + own_kib / 8 || image_kib << 10 <= node_memory_bytes() / 4 * 3)
+		return 0;
+	return err_set(e, -E2BIG,
+		       "its processes share memory since a fork, and would need %lu MiB to resume",
+		       image_kib >> 10);
+}
+
+int park_check(const struct job_copy *c, struct err *e)
 {
 	_cleanup_free_ pid_t *pids = NULL;
 	struct remote_locks remote = {0};
@@ -94,7 +126,7 @@ int park_check_descriptors(const struct job_copy *c, struct err *e)
 
 	for (int i = 0; r == 0 && i < count; i++)
 		r = check_process(c, pids[i], &remote, e);
-	return r;
+	return r < 0 ? r : check_image_size(pids, count, e);
 }
 
 static struct park_signals signals_of(const char *status)
@@ -113,7 +145,7 @@ struct park_signals park_check_signals(const struct job_copy *c)
 	const int count = tasks_list(c->cgroup, &pids);
 	struct park_signals of_main = {0};
 	bool init_has_order = false;
-	uint64_t oldest = UINT64_MAX;
+	uint64_t lowest = UINT64_MAX;
 
 	for (int i = 0; i < count; i++) {
 		_cleanup_free_ char *status = NULL;
@@ -127,8 +159,8 @@ struct park_signals park_check_signals(const struct job_copy *c)
 		rank = (uint32_t)inner == c->spec->pid ? 0 : (uint64_t)inner;
 		if (pids[i] == c->init) {
 			init_has_order = number_after(status, "\nShdPnd:", 16) & BIT(INIT_SIGNAL);
-		} else if ((uint32_t)inner != c->spec->parent_pid && rank < oldest) {
-			oldest = rank;
+		} else if ((uint32_t)inner != c->spec->parent_pid && rank < lowest) {
+			lowest = rank;
 			of_main = signals_of(status);
 		}
 	}

@@ -15,9 +15,9 @@ struct park_signals {
 
 /*
  * Returns 0, or a negative errno with a message if the job holds something that it would lose while
- * it has no processes. The caller has called file_reader_become().
+ * it has no processes, or might never find room again. The caller has called file_reader_become().
  */
-int park_check_descriptors(const struct job_copy *c, struct err *e);
+int park_check(const struct job_copy *c, struct err *e);
 
 struct park_signals park_check_signals(const struct job_copy *c);
 
