@@ -12,11 +12,11 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
-#include "common/parked_image.h"
 #include "common/version.h"
 
 #define SEND_ERROR_MS 1000

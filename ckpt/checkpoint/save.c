@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/memory/page_sums.h"
@@ -20,7 +21,6 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/pack.h"
-#include "common/parked_image.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>

@@ -9,7 +9,6 @@
  *	deputy_stream.c  copies output and keys between the user's descriptors and the link
  *	deputy_family.c  does what an automatic child needs beyond that
  *	deputy_input.c   copies input from pipes and files
- *	deputy_parking.c lets the user end a parked job
  *	deputy_signal.c  signals, job control, foreground and background
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
@@ -234,15 +233,6 @@ void deputy_input_note_offset(struct deputy *d, unsigned int stream, uint64_t of
 /* Does the same as deputy_input_settle() for files, once the job has ended. */
 void deputy_input_give_back(struct deputy *d);
 
-/* deputy_parking.c */
-
-void deputy_parking_begin(struct deputy *d, const Mosix__Parking *m);
-/* Call these for all signals and keys that go to the job, parked or not. */
-void deputy_parking_note_signal(struct deputy *d, int sig);
-void deputy_parking_note_keys(struct deputy *d, const uint8_t *keys, size_t len);
-/* Call this after the job link has received frames. */
-void deputy_parking_forget_delivered(struct deputy *d);
-
 /* deputy_stream.c */
 
 void deputy_stream_init(struct deputy *d);
@@ -272,6 +262,9 @@ void deputy_signal_hold(void);
 void deputy_signal_release_late(struct deputy *d);
 int deputy_signal_init(struct deputy *d);
 void deputy_signal_read(struct deputy *d);
+/* These let the user end a parked job (doc/parking.md). Pass all keys of a raw terminal. */
+void deputy_signal_note_parked(struct deputy *d, const Mosix__Parking *m);
+void deputy_signal_note_keys(struct deputy *d, const uint8_t *keys, size_t len);
 /*
  * Handles the job's reports that it stopped or ended, and stops or continuations that are due.
  * Returns true if it handled any.

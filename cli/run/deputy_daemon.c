@@ -134,7 +134,7 @@ static void on_moved(struct deputy *d, const Mosix__JobMoved *m)
 static void on_notice(struct deputy *d, const Mosix__JobNotice *m)
 {
 	if (m->parking)
-		deputy_parking_begin(d, m->parking);
+		deputy_signal_note_parked(d, m->parking);
 	if (m->text)
 		deputy_say(d, "%s", m->text);
 }

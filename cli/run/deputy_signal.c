@@ -7,11 +7,13 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/run/family/proxy.h"
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/job_id.h"
 
 /* How long a signal waits for the news that the job has started. */
 #define HOLD_MS 1000
@@ -78,6 +80,69 @@ int deputy_signal_init(struct deputy *d)
 	if (term_exists(&d->io.term))
 		term_restore_on_crash(&d->io.term);
 	return 0;
+}
+
+/* ------------------------------------------------------------------------ a parked job */
+
+static bool has_signal(uint64_t set, int sig)
+{
+	return set >> (sig - 1) & 1;
+}
+
+/* Signals wait in the job link until the job resumes, so send home those that would end it. */
+static void signal_parked_job(struct deputy *d, int sig)
+{
+	struct deputy_parking *p = &d->parking;
+
+	if (has_signal(p->fatal_signals, sig)) {
+		deputy_daemon_signal(d, sig);
+		return;
+	}
+	if (sig != SIGINT || has_signal(p->ignored_signals, sig))
+		return;
+	if (p->has_warned)
+		deputy_daemon_signal(d, SIGKILL);
+	else
+		deputy_say(d,
+			   "job %s is parked, and handles the interrupt when it resumes; "
+			   "interrupt it again to kill it now",
+			   jobid_str(d->job).s);
+	p->has_warned = true;
+}
+
+static void forget_delivered(struct deputy *d)
+{
+	if (endpoint_control_is_finished(d->ep) && endpoint_is_flushed(d->ep, LINK_TTY_IN))
+		d->parking.waiting_signals = 0;
+}
+
+static void note_signal(struct deputy *d, int sig)
+{
+	d->parking.waiting_signals |= UINT64_C(1) << (sig - 1);
+	if (d->parking.is_parked)
+		signal_parked_job(d, sig);
+}
+
+void deputy_signal_note_keys(struct deputy *d, const uint8_t *keys, size_t len)
+{
+	const uint8_t key = d->parking.interrupt_key;
+
+	if (d->parking.is_parked && key && memchr(keys, key, len))
+		note_signal(d, SIGINT);
+}
+
+void deputy_signal_note_parked(struct deputy *d, const Mosix__Parking *m)
+{
+	struct deputy_parking *p = &d->parking;
+
+	p->has_warned &= p->is_parked;
+	p->is_parked = true;
+	p->fatal_signals = m->fatal_signals;
+	p->ignored_signals = m->ignored_signals;
+	p->interrupt_key = (uint8_t)m->interrupt_key;
+	for (int sig = 1; sig < NSIG; sig++)
+		if (has_signal(p->waiting_signals & p->fatal_signals, sig))
+			deputy_daemon_signal(d, sig);
 }
 
 /* ---------------------------------------------------------------------------- stopping */
@@ -210,7 +275,7 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
 	deputy_family_post(d);
-	deputy_parking_forget_delivered(d);
+	forget_delivered(d);
 	while (endpoint_control_next(d->ep, &f) && !deputy_family_holds(d, &f)) {
 		int kind = f.kind, arg = f.arg;
 
@@ -293,7 +358,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 {
 	int sig = (int)info->ssi_signo;
 	bool typed = info->ssi_code == SI_KERNEL;
-	const bool ignored = d->ignored_signals >> (sig - 1) & 1;
+	const bool ignored = has_signal(d->ignored_signals, sig);
 	struct winsize w;
 	bool group;
 
@@ -322,7 +387,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 	group = group_witness_saw(&d->witness, sig) || typed;
 	if (!typed || d->leaves_keys || !send_as_key(d, sig))
 		forward_signal(d, sig, group);
-	deputy_parking_note_signal(d, sig);
+	note_signal(d, sig);
 	if (sig == SIGTSTP && !ignored)
 		d->stop_deadline = clock_ms() + (deputy_daemon_is_lost(d) ? 1 : STOP_WAIT_MS);
 }

@@ -116,7 +116,7 @@ static void keys_typed(struct deputy *d, const uint8_t *buf, size_t len)
 	}
 	send_keys(d, buf, len);
 	if (d->io.term.raw)
-		deputy_parking_note_keys(d, buf, len);
+		deputy_signal_note_keys(d, buf, len);
 	/* A line without a newline was ended by the end-of-file key, which read() hides. */
 	if (!d->io.term.raw && buf[len - 1] != '\n')
 		put_key(d, VEOF);

@@ -60,6 +60,17 @@ detached() {
 }
 try "a parked job has no processes, and resumes on another node or the same" detached
 
+continued() {
+	ledger_start 1 -n n2
+	park
+	here mosixctl lock "$job"
+	refused 'locked to n2' migrate "$job" n3
+	here mosixctl continue "$job"
+	wait_for 20 is running 2
+	ledger_ends_well 0
+}
+try "mosixctl continue lets it resume, a locked one on its node" continued
+
 # The reader takes nothing at first, so that all buffers are full.
 streams() {
 	attached 'set -o pipefail; seq 400000 | $run -n n2 sh -c "echo \$\$ >ready; cat; read -r now _ </proc/self/stat
@@ -174,11 +185,10 @@ failed_resume() {
 	is_parked
 	wait_for 10 has err 'stays parked: .*file'
 	here mv aside file
-	resume n3
 	here touch stop
 	ends_with 0
 }
-try "after a failed resume the job stays parked, and its user is told" failed_resume
+try "after a failed resume the job stays parked, its user is told, and home tries again" failed_resume
 
 campaign || exit 0
 

@@ -50,8 +50,10 @@ static bool parse_name(const char *name, struct parked_file *ret)
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
 		uint64_t number;
 
-		if ((i && *name++ != '.') || !number_take(&name, 10, &number) ||
-		    number > UINT32_MAX)
+		if (i && *name != '.')
+			return false;
+		name += i > 0;
+		if (!number_take(&name, 10, &number) || number > UINT32_MAX)
 			return false;
 		parts[i] = (uint32_t)number;
 	}

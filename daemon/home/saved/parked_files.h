@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Looks after the directory with the images of parked jobs (common/parked_image.h). It works in
- * passes: a thread lists the files, the loop judges each, and a thread removes or renames them. So
- * the loop never waits for the disk, and a pass also clears up after any crash.
+ * Looks after the directory with the images of parked jobs (ckpt/checkpoint/parked_image.h). It
+ * works in passes: a thread lists the files, the loop judges each, and a thread removes or renames
+ * them. So the loop never waits for the disk, and a pass also clears up after any crash.
  */
 #ifndef MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
 #define MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
 
 #include <stdbool.h>
 
+#include "ckpt/checkpoint/parked_image.h"
 #include "common/err.h"
-#include "common/parked_image.h"
 
 struct mosixd;
 

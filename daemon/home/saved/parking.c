@@ -3,7 +3,8 @@
  * Follows a parked job from the end of its saved copy until the next copy runs (parking.h).
  *
  * Home never guesses whether that copy has run. After a failure, and in any doubt, it tries to take
- * the image back (common/parked_image.h). If that succeeds, the copy has not run and never will.
+ * the image back (ckpt/checkpoint/parked_image.h). If that succeeds, the copy has not run and never
+ * will.
  */
 #include "daemon/home/saved/parking.h"
 

@@ -11,6 +11,7 @@
 #include <sys/random.h>
 #include <linux/openat2.h>
 
+#include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/preload/environment.h"
 #include "ckpt/state/lock_outcome.h"
 #include "common/cleanup.h"
@@ -20,7 +21,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/net/preamble.h"
-#include "common/parked_image.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "job/container/job_spec.h"
@@ -123,7 +123,7 @@ static int set_up_network(struct guest *g, pid_t pid, struct err *e)
 	return 0;
 }
 
-/* Runs in a child, because home may not answer. See common/parked_image.h. */
+/* Runs in a child, because home may not answer. See ckpt/checkpoint/parked_image.h. */
 static int take_image(void *arg)
 {
 	const struct job_copy *c = arg;

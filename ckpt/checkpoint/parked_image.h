@@ -9,8 +9,8 @@
  * A copy takes its image by a rename, and home takes it back by a rename to a higher NEXT. Only one
  * of them can succeed, so no image runs twice.
  */
-#ifndef MOSIX_COMMON_PARKED_IMAGE_H
-#define MOSIX_COMMON_PARKED_IMAGE_H
+#ifndef MOSIX_CKPT_CHECKPOINT_PARKED_IMAGE_H
+#define MOSIX_CKPT_CHECKPOINT_PARKED_IMAGE_H
 
 #include <stdio.h>
 
