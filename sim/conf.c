@@ -13,6 +13,7 @@
 
 #include "common/array.h"
 #include "common/number.h"
+#include "policy/queue/rules.h"
 #include "sim/policies/policy.h"
 
 static void *key_field(struct sim_conf *c, const struct conf_key *k)
@@ -83,7 +84,7 @@ static bool set_path(struct sim_conf *c, const struct conf_key *k, const char *t
 {
 	size_t n = strlen(text);
 
-	if (!n || n >= sizeof(c->trace))
+	if (!n || n >= SIM_PATH_MAX)
 		return false;
 	memcpy(key_field(c, k), text, n + 1);
 	return true;
@@ -107,6 +108,17 @@ static bool set_arrivals(struct sim_conf *c, const struct conf_key *k, const cha
 	c->arrivals_a = a;
 	c->arrivals_b = b;
 	return isfinite(a) && a > 0 && isfinite(b) && a <= SIM_JOBS_MAX;
+}
+
+static bool set_estimates(struct sim_conf *c, const struct conf_key *k, const char *text)
+{
+	if (!strcmp(text, "log"))
+		c->estimates = ESTIMATES_LOG;
+	else if (!strcmp(text, "none"))
+		c->estimates = ESTIMATES_NONE;
+	else
+		return set_number(c, k, text);
+	return true;
 }
 
 static bool set_gossip(struct sim_conf *c, const struct conf_key *k, const char *text)
@@ -194,6 +206,10 @@ const struct conf_key conf_keys[] = {
 	{"jobs", "make-jobs", "N", "make -j N", set_count, AT(make_jobs), 1, 1000000},
 	{"jobs", "link-length", "DIST", "CPU seconds of a link", set_length, AT(link_length), 0, 0},
 	{"jobs", "trace", "FILE", "jobs come from this file", set_path, AT(trace), 0, 0},
+	{"jobs", "swf", "FILE", "compare queues on this log in the Standard Workload Format",
+	 set_path, AT(swf), 0, 0},
+	{"jobs", "estimates", "HOW", "time limits with --swf: log, none, or X for 1 to X run times",
+	 set_estimates, AT(estimates), 1, 1000},
 	{"moves", "move-fixed", "SECONDS", "fixed time of every move", set_number, AT(move_fixed),
 	 0, 3600},
 	{"moves", "bandwidth", "MIB/S", "rate at which memory moves", set_number,
@@ -287,6 +303,24 @@ int sim_conf_set(struct sim_conf *c, const struct conf_key *k, const char *text,
 	return 0;
 }
 
+static int check_swf(const struct sim_conf *c, struct err *e)
+{
+	if (c->nodes > SWF_NODES_MAX)
+		return err_set(e, -EINVAL, "nodes: --swf takes at most %u", SWF_NODES_MAX);
+	if (floor(c->cpus.low) != c->cpus.high)
+		return err_set(e, -EINVAL, "cpus: --swf needs one whole number for all nodes");
+	if (c->memory.low != c->memory.high || c->memory.low < c->cpus.low * UNDECLARED_MIB)
+		return err_set(
+			e, -EINVAL,
+			"memory: --swf needs one size for all nodes, of at least %u MiB per CPU",
+			UNDECLARED_MIB);
+	if (*c->trace || c->policies != sim_policy_mask("all", 3))
+		return err_set(
+			e, -EINVAL,
+			"--swf has its own jobs and policies; leave out --trace and --policy");
+	return 0;
+}
+
 int sim_conf_check(const struct sim_conf *c, struct err *e)
 {
 	if (c->cpus.low < c->cpus.high && c->cpus.low < 1)
@@ -301,5 +335,7 @@ int sim_conf_check(const struct sim_conf *c, struct err *e)
 			       "rate:PER-SECOND or bound the lengths (bpareto)");
 	if (c->make_units && c->make_links > c->make_units)
 		return err_set(e, -EINVAL, "make-links: there are only %u units", c->make_units);
+	if (*c->swf)
+		return check_swf(c, e);
 	return 0;
 }

@@ -14,6 +14,10 @@
 #define SIM_NODES_MAX 10000u
 #define SIM_JOBS_MAX 20000000u
 #define SIM_HOURS_MAX 1000.0
+#define SIM_PATH_MAX 256
+#define SWF_NODES_MAX 256u
+#define ESTIMATES_LOG 0
+#define ESTIMATES_NONE (-1)
 
 struct range {
 	double low, high;
@@ -55,7 +59,9 @@ struct sim_conf {
 	uint32_t make_links;    /* each links a share of the units; one more links them all */
 	uint32_t make_jobs;     /* make -j */
 	struct dist link_length;
-	char trace[256]; /* jobs come from this file */
+	char trace[SIM_PATH_MAX]; /* jobs come from this file */
+	char swf[SIM_PATH_MAX];   /* compare queues on this log instead */
+	double estimates;         /* time limits are 1 to this many run times; or ESTIMATES_* */
 	/* [moves] */
 	double move_fixed;     /* seconds */
 	double move_bandwidth; /* MiB/s */

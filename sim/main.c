@@ -11,6 +11,7 @@
 #include "common/array.h"
 #include "common/version.h"
 #include "sim/policies/policy.h"
+#include "sim/queue/compare.h"
 #include "sim/report/report.h"
 #include "sim/run.h"
 
@@ -60,6 +61,10 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case ARGP_KEY_ARG:
 		argp_error(state, "unexpected argument \"%s\"", arg);
 		return EINVAL;
+	case ARGP_KEY_END:
+		if (*o->conf.swf && (o->plots || o->write_trace))
+			argp_error(state, "--plot and --write-trace do not work with --swf");
+		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;
 	}
@@ -209,5 +214,7 @@ int main(int argc, char **argv)
 	parse_command_line(&o, argc, argv);
 	if (sim_conf_check(&o.conf, &e) < 0)
 		return print_error(&e, 2);
+	if (*o.conf.swf)
+		return compare_queues(&o.conf, o.json, stdout, &e) < 0 ? print_error(&e, 1) : 0;
 	return simulate(&o, &e) < 0 ? print_error(&e, 1) : 0;
 }
