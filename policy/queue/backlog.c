@@ -356,7 +356,7 @@ static struct kind *kind_at(struct backlog *b, struct user *u, uint32_t depth, u
 	return NULL;
 }
 
-size_t backlog_front(struct backlog *b, struct kind *ret[FRONT_MAX], size_t *ret_users)
+size_t backlog_front(struct backlog *b, struct kind *ret[FRONT_MAX], uint32_t ret_users[FRONT_MAX])
 {
 	struct user *users[FRONT_MAX];
 	uint32_t user_count, budget = FILTERS_MAX;
@@ -366,20 +366,18 @@ size_t backlog_front(struct backlog *b, struct kind *ret[FRONT_MAX], size_t *ret
 	user_count = MIN(tree_size(b->turns), FRONT_MAX);
 	for (uint32_t i = 0; i < user_count; i++)
 		users[i] = USER(tree_at(b->turns, i), by_turn);
-	*ret_users = 0;
-	for (uint32_t depth = 0; user_count; depth++) {
-		uint32_t kept = 0;
-
+	for (uint32_t depth = 0, left = user_count; left && count < FRONT_MAX; depth++) {
 		for (uint32_t i = 0; i < user_count && count < FRONT_MAX; i++) {
-			ret[count] = kind_at(b, users[i], depth, &budget);
-			if (!ret[count])
+			if (!users[i])
 				continue;
-			count++;
-			users[kept++] = users[i];
+			ret[count] = kind_at(b, users[i], depth, &budget);
+			if (ret[count]) {
+				ret_users[count++] = i;
+			} else {
+				users[i] = NULL;
+				left--;
+			}
 		}
-		user_count = kept;
-		if (!depth)
-			*ret_users = kept;
 	}
 	return count;
 }

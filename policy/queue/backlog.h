@@ -45,9 +45,9 @@ double backlog_use(const struct kind *k, int64_t now_ms);
 /* Says that the filter may now pass kinds that it has refused. */
 void backlog_review(struct backlog *b);
 /*
- * Lists the first kind of each of *@ret_users users, then their second kinds, and so on. Returns
- * the length of the list.
+ * Lists the first kind of each user, then their second kinds, and so on. @ret_users gets the place
+ * of each kind's user, which is below FRONT_MAX. Returns the length of both lists.
  */
-size_t backlog_front(struct backlog *b, struct kind *ret[FRONT_MAX], size_t *ret_users);
+size_t backlog_front(struct backlog *b, struct kind *ret[FRONT_MAX], uint32_t ret_users[FRONT_MAX]);
 
 #endif

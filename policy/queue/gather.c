@@ -67,6 +67,9 @@ static bool is_candidate(const struct eviction_query *q, const struct holder *h)
 		return false;
 	if (q->parks)
 		return h->can_park && h->need.cpus && is_more_urgent(q->need, &h->need);
+	/* Where an equally large holder fits, the waiting job can start itself. */
+	if (holder_space(h).cpus >= q->need->cpus && holder_space(h).mib >= q->need->memory_mib)
+		return false;
 	return h->can_move && h->here_ms >= SETTLE_MS;
 }
 

@@ -8,6 +8,7 @@
 #include "common/array.h"
 #include "policy/queue/backlog.h"
 #include "policy/queue/rules.h"
+#include "policy/random.h"
 
 #define SPARE_NODES 7u   /* that a kind asks besides one for each job */
 #define GAP_WISHES 8u    /* of WISHES_MAX are kept for jobs that seem to fit at once */
@@ -48,6 +49,7 @@ struct node {
 struct line {
 	uint32_t self;
 	struct backlog *backlog;
+	struct random random;
 	struct node **nodes; /* a ring by number, which begins at @self */
 	size_t node_count, node_capacity;
 	int64_t now_ms, tick_ms;
@@ -94,17 +96,25 @@ static struct space size_of(const struct node *n)
 			      n->report.cpus ? n->report.memory_mib : n->facts.mem_total};
 }
 
-/* True if @n would take the jobs of @k when it is empty. */
-static bool is_suitable(const struct line *l, const struct node *n, const struct kind *k)
+/* True if gossip says that @n would take the jobs of @k when it is empty. */
+static bool is_promising(const struct line *l, const struct node *n, const struct kind *k)
 {
+	const struct space size = {whole_cpus(&n->facts),
+				   MAX(n->facts.mem_total, n->report.memory_mib)};
 	const struct line_request *rq = &k->first;
 
-	if (!has_space(size_of(n), &rq->need) || !is_open_to(&n->facts, l->self, &rq->need))
+	if (!has_space(size, &rq->need) || !is_open_to(&n->facts, l->self, &rq->need))
 		return false;
 	if (rq->resumes && (n->facts.flags & NODE_NO_MOVES))
 		return false;
 	return !rq->allowed || bsearch(&n->facts.node, rq->allowed, rq->allowed_count,
 				       sizeof(*rq->allowed), compare_numbers);
+}
+
+/* Likewise, but knows that the node may have reported less memory for jobs. */
+static bool is_suitable(const struct line *l, const struct node *n, const struct kind *k)
+{
+	return has_space(size_of(n), &k->first.need) && is_promising(l, n, k);
 }
 
 static bool has_node(void *data, const struct kind *k)
@@ -124,6 +134,7 @@ struct line *line_new(uint32_t self, uint64_t seed)
 	if (!l)
 		return NULL;
 	l->self = self;
+	random_seed(&l->random, seed);
 	l->backlog = backlog_new(seed, has_node, l);
 	if (!l->backlog)
 		return line_free(l);
@@ -173,7 +184,7 @@ static struct node *get_node(struct line *l, uint32_t node)
 	n = calloc(1, sizeof(*n));
 	if (!n)
 		return NULL;
-	memmove(l->nodes + i + 1, l->nodes + i, (l->node_count++ - i) * sizeof(*l->nodes));
+	memmove(l->nodes + i + 1, l->nodes + i, (l->node_count++ - i) * sizeof(struct node *));
 	l->nodes[i] = n;
 	return n;
 }
@@ -214,7 +225,7 @@ void line_forget_node(struct line *l, uint32_t node)
 	if (!find_node(l, node))
 		return;
 	free(l->nodes[i]);
-	memmove(l->nodes + i, l->nodes + i + 1, (--l->node_count - i) * sizeof(*l->nodes));
+	memmove(l->nodes + i, l->nodes + i + 1, (--l->node_count - i) * sizeof(struct node *));
 	l->has_plan = false;
 }
 
@@ -312,11 +323,11 @@ static void ask_busy_nodes(struct line *l, struct kind *k, uint32_t jobs_ahead)
 	uint32_t left = k->count + SPARE_NODES;
 
 	if (!k->first_asked)
-		k->first_asked = 1 + (uint32_t)(k->id % (jobs_ahead + 1));
+		k->first_asked = 1 + random_below(&l->random, jobs_ahead + 1);
 	for (size_t i = 0; i < l->node_count && left; i++) {
 		struct node *n = l->nodes[(k->first_asked - 1 + i) % l->node_count];
 
-		if (is_suitable(l, n, k) && ask(n, k, WISHES_MAX - GAP_WISHES))
+		if (is_promising(l, n, k) && ask(n, k, WISHES_MAX - GAP_WISHES))
 			left--;
 	}
 }
@@ -386,16 +397,18 @@ static struct node *choose_gatherer(const struct line *l, struct kind *k)
 	return present ? present : best;
 }
 
-static void ask_gatherer(struct line *l, struct kind *k)
+/* Returns false if no node can gather room for @k. */
+static bool ask_gatherer(struct line *l, struct kind *k)
 {
 	struct node *n = choose_gatherer(l, k);
 
 	k->gatherer = 0;
 	if (!n || !ask(n, k, WISHES_MAX))
-		return;
+		return false;
 	k->gatherer = n->facts.node;
 	n->asks[n->ask_count - 1].reserves = true;
 	n->gatherings++;
+	return true;
 }
 
 static void clear_plan(struct line *l)
@@ -417,7 +430,8 @@ static void plan(struct line *l, int64_t now_ms)
 {
 	const int64_t passed_s = (now_ms - l->tick_ms + 1000 - TICK_MS) / 1000;
 	uint32_t jobs_ahead = 0;
-	size_t users;
+	bool is_served[FRONT_MAX] = {0}; /* by user: an earlier kind has a gatherer */
+	uint32_t users[FRONT_MAX];
 
 	l->now_ms = now_ms;
 	if (passed_s > 0)
@@ -425,16 +439,16 @@ static void plan(struct line *l, int64_t now_ms)
 	else if (l->has_plan)
 		return;
 	clear_plan(l);
-	l->front_count = backlog_front(l->backlog, l->front, &users);
+	l->front_count = backlog_front(l->backlog, l->front, users);
 	for (size_t i = 0; i < l->front_count; i++) {
 		struct kind *k = l->front[i];
 		const bool has_room = ask_roomy_nodes(l, k);
 
 		if (!has_room || k->first_asked || now_ms - k->first.since_ms >= HOPE_MS)
 			ask_busy_nodes(l, k, jobs_ahead);
-		if (i < users && k->first_asked) {
+		if (!is_served[users[i]] && k->first_asked) {
 			k->gathered_s += (uint32_t)MAX(0, MIN(passed_s, 60));
-			ask_gatherer(l, k);
+			is_served[users[i]] = ask_gatherer(l, k);
 		} else {
 			k->gatherer = 0;
 		}

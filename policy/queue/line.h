@@ -30,7 +30,8 @@ struct line_request {
 struct line *line_new(uint32_t self, uint64_t seed);
 struct line *line_free(struct line *l); /* returns NULL */
 
-/* Returns NULL if out of memory. A job that comes back gets its former place. */
+/* The job must not be in the line yet. If it comes back, it gets its former place. Returns NULL if
+ * out of memory. */
 struct line_job *line_add(struct line *l, const struct line_request *rq);
 void line_remove(struct line *l, struct line_job *j);
 
@@ -47,7 +48,7 @@ uint32_t line_next_wishes(struct line *l, int64_t now_ms, struct wish ret[WISHES
 			  size_t *ret_count);
 /*
  * Returns the job that gets the room, which the caller then removes; or 0 to decline it. Either
- * way line_next_wishes() will return @node.
+ * way line_next_wishes() will return @node, if the line knows it.
  */
 uint64_t line_match(struct line *l, int64_t now_ms, uint32_t node, const struct grant *g);
 

@@ -5,6 +5,8 @@
  */
 #include "policy/queue/room.h"
 
+#include <float.h>
+
 #include "common/array.h"
 #include "policy/queue/gather.h"
 #include "policy/queue/tree.h"
@@ -13,10 +15,11 @@
 #define GRANTS_MAX 4096u
 #define USERS_MAX 1024u /* beyond that, users without wishes are forgotten at once */
 #define WAITED_MAX_MS (UINT64_C(1) << 48)
-#define CROSSING_MS 1000   /* wishes may not yet reflect a grant of this age */
-#define HELD_USE_S 60.0    /* a CPU that a user holds counts as used for this long */
-#define PATIENCE_MS 10000  /* until the head has waited so long, any job may fill a gap */
-#define OVERDUE_MS 3600000 /* after gathering for so long, it overtakes other users */
+#define CROSSING_MS 1000    /* wishes may not yet reflect a grant of this age */
+#define HELD_USE_S 60.0     /* a CPU that a user holds counts as used for this long */
+#define PATIENCE_MS 10000   /* until the head has waited so long, any job may fill a gap */
+#define OVERDUE_MS 14400000 /* after gathering for so long, it overtakes other users */
+#define LONG_JOB_S 3600u
 #define EVICT_AFTER_MS 2000
 #define CLAIM_MS 60000        /* room that evictions free is kept for their job */
 #define PARK_TRIES 4u         /* then home had better try another node */
@@ -37,6 +40,7 @@ struct entry {
 	uint32_t home;
 	struct user *user;
 	int64_t since_ms, told_ms, reserved_ms;
+	double use;         /* of its user, as it counts for this wish */
 	uint32_t evictions; /* plans that were begun for it */
 	int64_t evicted_ms; /* when the last one was */
 };
@@ -72,6 +76,7 @@ struct survey {
 	int64_t guest_places;
 	struct entry *first, *head;
 	struct gap gap; /* before the head */
+	bool is_self_blocked;
 };
 
 #define USER(t) TREE_OWNER(t, struct user, link)
@@ -160,6 +165,7 @@ static void inherit(struct room *r, uint32_t home, size_t old_count)
 
 			if (e->wish.job != old->wish.job)
 				continue;
+			e->use = old->use;
 			e->reserved_ms = old->reserved_ms;
 			e->evictions = old->evictions;
 			e->evicted_ms = old->evicted_ms;
@@ -177,6 +183,7 @@ static int add_entry(struct room *r, int64_t now_ms, uint32_t home, const struct
 		.since_ms = now_ms - (int64_t)MIN(w->waited_ms, WAITED_MAX_MS),
 		.told_ms = now_ms,
 		.reserved_ms = now_ms,
+		.use = DBL_MAX,
 	};
 
 	e.wish.use = has_use && w->use > 0 ? fmin(w->use, USE_MAX) : 0;
@@ -267,8 +274,7 @@ static void update_use(struct room *r, const struct room_view *v)
 	for (size_t i = 0; i < v->holder_count; i++) {
 		const struct holder *h = &v->holders[i];
 		const double cpus = (double)holder_space(h).cpus;
-		const double used =
-			cpus * fmin((double)MIN(passed_ms, h->here_ms), USE_HALF_LIFE_MS) / 1000;
+		const double used = cpus * (double)MIN(passed_ms, h->here_ms) / 1000;
 		struct user *u = find_user(r, h->need.uid);
 
 		if (!u)
@@ -289,6 +295,12 @@ static void update_use(struct room *r, const struct room_view *v)
 		e->user->since_ms = MIN(e->user->since_ms, e->since_ms);
 		if (e->wish.use > 0)
 			e->user->use += e->wish.use * use_decay(v->now_ms - e->told_ms);
+	}
+	/* Otherwise the small jobs that its user starts elsewhere would hold a large job back. */
+	for (size_t i = 0; i < r->entry_count; i++) {
+		struct entry *e = &r->entries[i];
+
+		e->use = e->wish.reserves ? fmin(e->use * decay, e->user->use) : e->user->use;
 	}
 }
 
@@ -313,8 +325,8 @@ static bool is_before(const struct entry *a, const struct entry *b, int64_t now_
 		return has_claim(a, now_ms);
 	if (has_claim(a, now_ms) && a->reserved_ms != b->reserved_ms)
 		return a->reserved_ms < b->reserved_ms;
-	if (a->user->use != b->user->use)
-		return a->user->use < b->user->use;
+	if (a->user != b->user && a->use != b->use)
+		return a->use < b->use;
 	if (a->user->since_ms != b->user->since_ms)
 		return a->user->since_ms < b->user->since_ms;
 	if (a->user != b->user)
@@ -364,6 +376,22 @@ static struct gap find_gap(struct room *r, const struct survey *s)
 	return gather_gap(head, s->soon, r->releases, count);
 }
 
+/* True if long jobs of the head's own user are in its way. That user could keep it so for ever. */
+static bool is_self_blocked(const struct survey *s)
+{
+	const struct need *head = &s->head->wish.need;
+	struct space left = s->reachable;
+
+	for (size_t i = 0; i < s->view->holder_count; i++) {
+		const struct holder *h = &s->view->holders[i];
+
+		if (h->need.uid == head->uid && h->need.cpus && !h->is_leaving &&
+		    (!h->need.limit_s || h->need.limit_s > LONG_JOB_S))
+			left = space_minus(left, holder_space(h));
+	}
+	return !has_space(left, head);
+}
+
 static struct survey measure(const struct room *r, const struct room_view *v)
 {
 	struct survey s = {.view = v, .guest_places = v->guest_places};
@@ -406,8 +434,10 @@ static struct survey survey(struct room *r, const struct room_view *v)
 		if (e->wish.reserves && is_before(e, s.head, v->now_ms))
 			s.head = e;
 	}
-	if (s.head)
+	if (s.head) {
 		s.gap = find_gap(r, &s);
+		s.is_self_blocked = is_self_blocked(&s);
+	}
 	return s;
 }
 
@@ -415,17 +445,20 @@ static struct survey survey(struct room *r, const struct room_view *v)
 static bool is_gap_filler(const struct survey *s, const struct need *need)
 {
 	const int64_t waited_ms = s->view->now_ms - s->head->since_ms;
+	const struct need *head = &s->head->wish.need;
 
 	if (has_space(s->gap.spare, need))
 		return true;
 	if (s->head->evictions && has_claim(s->head, s->view->now_ms))
 		return false;
+	if (s->is_self_blocked && need->uid != head->uid && need->rank == head->rank)
+		return true;
 	if (s->gap.length_s != GATHER_NEVER)
 		return need->limit_s && need->limit_s <= s->gap.length_s;
 	/* Nobody knows when the head can start. Such a job at most doubles its wait. */
 	if (need->limit_s && need->limit_s <= waited_ms / 1000)
 		return true;
-	return waited_ms < PATIENCE_MS && !is_more_urgent(&s->head->wish.need, need);
+	return waited_ms < PATIENCE_MS && !is_more_urgent(head, need);
 }
 
 /* True if grants for all jobs of @e may have been on their way when home counted the jobs. */

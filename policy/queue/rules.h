@@ -10,7 +10,7 @@
 #include "policy/balance/facts.h"
 #include "policy/queue/wish.h"
 
-#define USE_HALF_LIFE_MS 3600e3
+#define USE_HALF_LIFE_MS 86400e3
 #define USE_MAX 1e15       /* CPU seconds */
 #define USE_OF_START 1.0   /* so that jobs which use no CPU take turns too */
 #define UNDECLARED_MIB 16u /* must be free for a job that has declared no memory */
