@@ -16,7 +16,8 @@ policies and prints a comparison. One of the policies is the actual decision cod
 Time is simulated, so an hour on a cluster of 32 nodes takes a few seconds. The same settings and
 seed always give identical output.
 
-MODEL below describes what the simulation includes and what it leaves out.
+MODEL below describes what the simulation includes and what it leaves out. With *--swf*,
+*mosix-sim* compares queues instead (see QUEUES).
 
 # OPTIONS
 
@@ -103,6 +104,13 @@ range or a single value. Each node gets a random value from the range.
 
 *--trace* _FILE_
 	Read the jobs from _FILE_ (see TRACES).
+
+*--swf* _FILE_
+	Compare queues on the log in _FILE_, or on standard input if _FILE_ is *-* (see QUEUES).
+
+*--estimates* _HOW_
+	The time limits of the jobs of *--swf*: *log* for the requested times (the default), *none*,
+	or a number _X_ for random limits of 1 to _X_ times the run time. No job is cut short.
 
 ## Moves and starts
 
@@ -236,6 +244,36 @@ standard CPU. _HINT_ is 1 if the job's size is known at its start. The jobs list
 wait for this job, and must have higher numbers. A line *parallel* _N_ limits how many jobs run at a
 time. *#* starts a comment.
 
+# QUEUES
+
+*--swf* reads the Standard Workload Format of the Parallel Workloads Archive. It uses each job's
+submission time, run time, processors, memory, requested time and user. It skips jobs that lack one
+of the first three, and records of partial runs. A job that is wider than a node becomes several
+parts, which start independently; it ends with its last part. Four policies run the log:
+
+*fcfs*
+	A central scheduler starts jobs in the order of their submission.
+
+*easy*
+	EASY backfilling: a later job starts at once if, by the time limits, it does not delay the
+	first waiting job. Jobs without a limit all count as equally and very long.
+
+*easy-pooled*
+	The same, as if all nodes were one machine.
+
+*ours*
+	The code of *mosixd*(8), with a queue at each home.
+
+The cluster has up to 256 equal nodes (*--nodes*, *--cpus*, *--memory*). *--homes*, *--latency*,
+*--start-remote*, *--move-fixed* and *--bandwidth* apply to *ours*. Where the log has no sizes,
+*--job-memory* gives the memory per CPU that a move copies. Of the other settings, only
+*--estimates* and *--seed* have an effect.
+
+_slowdown_ is the mean bounded slowdown: the time from a job's submission to its end, divided by its
+run time or by 10 seconds if that is more, and at least 1. _parts_ is the same mean over all parts.
+_wait_ and _longest_ are the mean and the largest time in which a job did not run, and _widest_ is
+that mean for the jobs with the most processors. _messages_ counts those between nodes, per part.
+
 # MODEL
 
 The jobs on a node share its CPUs evenly, and no job uses more than one CPU. A job therefore runs at
@@ -280,6 +318,12 @@ Compare *xargs -P 64* as one job (*none*) and under *mosix-run --spread* (*ours*
 
 ```
 mosix-sim --scenario family --nodes 32 --make-jobs 64 --length fixed:1 --policy none,ours
+```
+
+Compare queues on a compressed log:
+
+```
+zcat jobs.swf.gz | mosix-sim --swf - --nodes 6 --cpus 16 --memory 64G --estimates 5
 ```
 
 # SEE ALSO

@@ -21,7 +21,7 @@ enum field {
 	REQUESTED_MEMORY = 9,
 	STATUS = 10,
 	USER = 11,
-	FIELDS_USED
+	FIELDS_USED = 12,
 };
 
 /* Returns 1 for a job, 0 for a line to skip, or -EINVAL. */

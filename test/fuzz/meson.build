@@ -33,6 +33,7 @@ fuzz_targets = {
   'resolver': [[], [dep_common]],
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
+  'swf': [[], [dep_sim]],
   'unread_input': [[], [dep_ckpt]],
   'walkers': [[], [dep_common]],
   'xfer': [[], [dep_ckpt_worker]],

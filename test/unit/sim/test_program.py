@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """test_program.py MOSIX_SIM - tests mosix-sim's reports, charts and errors, on clusters that run in no time."""
+import gzip
 import json
 import os
+import random
 import re
 import subprocess
 import sys
@@ -20,9 +22,9 @@ CHARTS = ["gossip-age.svg", "slowdown-cdf.svg", "slowdown.svg", "spread.svg"]
 SVG = "{http://www.w3.org/2000/svg}"
 
 
-def sim(*options, check=0, out=subprocess.PIPE):
+def sim(*options, check=0, out=subprocess.PIPE, data=None):
     """Runs mosix-sim. Returns its output, or its standard error if it is expected to fail."""
-    done = subprocess.run([SIM, *options], stdout=out, stderr=subprocess.PIPE, text=True)
+    done = subprocess.run([SIM, *options], input=data, stdout=out, stderr=subprocess.PIPE, text=True)
     assert done.returncode == check, "%s: status %d, not %d\n%s" % (options, done.returncode, check, done.stderr)
     assert bool(check) == bool(done.stderr), done.stderr
     return done.stderr if check else done.stdout
@@ -156,4 +158,71 @@ def errors():
         assert said.startswith("mosix-sim: the results cannot be written"), said
 
 
-run_tests([report, charts, by_seed, large_window, line_ends, errors])
+def swf(*jobs):
+    """Returns a log. Each job is (submission, run time, processors, requested time, user)."""
+    return "".join("%d %d -1 %d %d -1 -1 -1 %d -1 1 %d 1 -1 -1 -1 -1 -1\n" % (i, *job) for i, job in enumerate(jobs))
+
+
+def queues(log, options):
+    return {r["policy"]: r for r in json.loads(sim("--swf", "-", "-j", *options.split(), data=log))["results"]}
+
+
+def queue_rivals():
+    """The second job is the widest. The third would delay it, the fourth ends in time, the last uses a spare CPU."""
+    log = swf((0, 100, 4, 100, 1), (1, 100, 7, 100, 1), (2, 50, 2, 200, 1), (3, 50, 2, 50, 1), (4, 500, 1, 500, 1))
+    got = queues(log, "--nodes 1 --cpus 8")
+    assert got["fcfs"]["wait_seconds"] == {"mean": (99 + 198 + 197 + 196) / 5, "max": 198, "widest": 99}, got
+    for name in "easy", "easy-pooled", "ours":
+        assert got[name]["wait_seconds"] == {"mean": (99 + 198) / 5, "max": 198, "widest": 99}, got
+        assert abs(got[name]["bounded_slowdown"] - (3 + 1.99 + 4.96) / 5) < 1e-6, got
+    assert queues(log, "--nodes 1 --cpus 8 --estimates 1")["easy"]["wait_seconds"]["max"] == 99
+    assert queues(log, "--nodes 1 --cpus 8 --estimates none")["easy"]["wait_seconds"]["mean"] == (99 + 198 + 197) / 5
+
+
+def queue_parts():
+    """A wide job ends with its last part. A move joins two idle CPUs, and its job pays for it."""
+    for r in queues(swf((0, 100, 5, -1, 1)), "--nodes 2 --cpus 2").values():
+        assert round(r["bounded_slowdown"], 2) == 2 and round(r["bounded_slowdown_of_parts"], 2) == 1.33, r
+    log = swf((0, 900, 1, -1, 1), (10, 50, 1, -1, 1), (20, 900, 1, -1, 1), (100, 10, 2, -1, 2))
+    got = queues(log, "--nodes 2 --cpus 2 --move-fixed 20")
+    assert [got[name]["wait_seconds"]["widest"] for name in ("easy", "easy-pooled")] == [800, 0], got
+    waits = got["ours"]["wait_seconds"]
+    assert got["ours"]["moves"] == 1 and 20 < waits["widest"] < 30 and waits["mean"] > 40 / 4, got
+
+
+def queue_goal():
+    """Users differ in the length of their jobs, as they do in real logs."""
+    draw = random.Random(1).random
+    users = [int(8 * draw()) for _ in range(600)]
+    log = swf(*((35 * i, 20 * 2 ** user * draw(), 2 ** int(4 * draw()), -1, user) for i, user in enumerate(users)))
+    for estimates in "1", "5", "none":
+        got = queues(log, "--nodes 5 --cpus 8 --estimates " + estimates)
+        assert got["ours"]["bounded_slowdown"] < got["easy"]["bounded_slowdown"] < got["fcfs"]["bounded_slowdown"], got
+
+
+def log_forms():
+    log = swf((0, 100, 2, -1, 1), (5, 0, 1, -1, -1), (7, -1, 1, -1, 1), (8, 5, -1, -1, 1))
+    log += "5 9 -1 12.5 -1 -1 -1 2 10 -1 1 2\n5 9 -1 6 2 -1 -1 2 10 -1 2 2\n"
+    options = "--swf", "-", "--nodes", "1", "--cpus", "2"
+    text = sim(*options, data=log)
+    assert "3 jobs in 3 parts, 3 lines skipped" in text, text
+    assert [row[0] for row in tables(text)[0]] == ["policy", "fcfs", "easy", "easy-pooled", "ours"], text
+    for form in ("\ufeff; Version: 2.2\r\n\r\n" + log.replace("\n", "\r\n"), " " + log.replace(" ", "\t "),
+                 "\n".join(reversed(log.splitlines()))):
+        assert sim(*options, data=form) == text, form
+
+
+def log_errors():
+    for log, text in (("; nothing\n", "has no job"), (";\n1 2 3\n", ":2: not in the Standard Workload Format"),
+                      ("1 nan 3\n", "field 2 is not a number"), (swf((0, 10 ** 12, 1, 1, 1)), "too large"),
+                      (swf((0, 1, 10 ** 8, 1, 1)), "raise --cpus")):
+        assert text in sim("--swf", "-", check=1, data=log), log
+    with tempfile.NamedTemporaryFile(buffering=0) as packed:
+        packed.write(gzip.compress(swf((0, 1, 1, 1, 1)).encode()))
+        assert "zcat FILE | mosix-sim --swf -" in sim("--swf", packed.name, check=1)
+    for line in "--nodes 257", "--cpus 1-2", "--cpus 1.5", "--memory 8M", "--policy ours", "--plot x", "--estimates 0":
+        assert line.split()[0][2:] in sim("--swf", "/none", *line.split(), check=2), line
+
+
+run_tests([report, charts, by_seed, large_window, line_ends, errors, queue_rivals, queue_parts, queue_goal,
+           log_forms, log_errors])
