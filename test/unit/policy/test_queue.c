@@ -75,7 +75,7 @@ static void make_job(uint64_t number)
 {
 	struct job *j = &jobs[number];
 
-	*j = (struct job){.rq = {number, {.uid = draw(3), .cpus = 1}, now_ms}};
+	*j = (struct job){.rq = {number, {.uid = draw(3), .cpus = 1}, .since_ms = now_ms}};
 	j->home = 1 + draw(NODES);
 	j->left_ms = 1000 + draw(20000);
 	j->rq.need.limit_s = 30 * draw(2);
