@@ -60,6 +60,9 @@ static const struct argp_option options[] = {
 	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
 	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
+	/* These abbreviations are older than --cpus. */
+	{"cp", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"cpu", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"io-bound", 'i', NULL, 0, "the job mostly uses files: keep it near them", 0},
 	{"class", 'G', "N", 0, "class of the job, 0 to 7; a node may refuse some classes", 0},
 	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", 0},

@@ -193,6 +193,11 @@ static int stop_service(struct setup *s)
 	(void)umount2(CONF_MFS_SEALED, MNT_DETACH);
 	(void)umount2(CONF_MFS_MOUNT, MNT_DETACH);
 	leave_jobs_forget();
+	/* Otherwise the waiting jobs would start when this machine joins again. */
+	if (s->ctl->force) {
+		(void)unlink(CONF_STATE "/queue");
+		(void)unlink(CONF_RUN "/queue");
+	}
 	setup_note(s, "service", true, "mosixd is stopped, and will not start at boot");
 	return 0;
 }
