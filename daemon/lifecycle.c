@@ -37,6 +37,7 @@
 #include "daemon/copies/guest_pool.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/memory/guard.h"
 #include "daemon/memory/subscriptions.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
@@ -144,6 +145,8 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	if (r == 0)
 		r = balancer_new(d, e);
 	if (r == 0)
+		r = memory_guard_new(d, e);
+	if (r == 0)
 		r = mfs_new(d, e);
 	if (r == 0)
 		r = network_new(d, e);
@@ -178,6 +181,7 @@ void mosixd_free(struct mosixd *d)
 	jobs_free(d);
 	queue_free();
 	copies_free(d);
+	memory_guard_free(d);
 	guest_pool_free(d);
 	nodes_free(d);
 	pending_requests_free(d);

@@ -137,6 +137,11 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	The amount of memory to keep free on this node. Jobs leave when less is free. The default,
 	0, means 5 % of the memory, but at least 64 MiB.
 
+*memory_guard* = *yes* | *no*
+	With *yes*, a node that is about to run out of memory and swap freezes the jobs that grow.
+	They go on when there is room; if none comes free, the node has jobs parked. With *no*, jobs
+	still move away, but otherwise the kernel's OOM killer ends one. Default: *yes*.
+
 # [MOVES]
 
 *live* = *yes* | *no*

@@ -127,7 +127,7 @@ uint64_t images_memory_free(void)
 		return 0;
 	free = number_after(text, "MemAvailable:", 10) * 1024;
 	if (cgroup_limits_find(&limits, "") == 0)
-		cgroup_limits_memory(&limits, &total, &free);
+		cgroup_limits_headroom(&limits, &total, &free);
 	return free;
 }
 

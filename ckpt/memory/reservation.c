@@ -53,6 +53,13 @@ static uint64_t reserved_by_others(int fd)
 	return sum;
 }
 
+uint64_t reservations_pending_bytes(const char *path)
+{
+	_cleanup_fd_ int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+	return fd < 0 ? 0 : reserved_by_others(fd);
+}
+
 /* Locks the first free slot. Returns its offset or a negative errno. */
 static off_t take_slot(int fd, uint64_t bytes)
 {

@@ -27,5 +27,7 @@ int reservation_new(struct reservation **ret, const char *path, uint64_t bytes, 
 struct reservation *reservation_free(struct reservation *r);
 /* Releases the part that has @arrived: the node no longer counts those bytes as free. */
 void reservation_shrink(const struct reservation *r, uint64_t arrived);
+/* Returns the memory that all workers still expect. */
+uint64_t reservations_pending_bytes(const char *path);
 
 #endif

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/mountinfo.h"
@@ -197,16 +198,20 @@ uint32_t cgroup_limits_cpu(const struct limits *l)
 /* ------------------------------------------------------------------ memory */
 
 struct memory_names {
-	const char *limit, *usage, *inactive;
+	const char *limit, *usage;
+	const char *caches[3]; /* the keys of memory.stat that count as free */
 };
 
-/* Returns the bytes of inactive page cache, which the kernel can reclaim at once. */
-static uint64_t inactive_file(const char *dir, const char *key)
+static uint64_t cached_bytes(const char *dir, const struct memory_names *n)
 {
+	uint64_t sum = 0;
 	char buf[8192];
 
-	return kernel_file_read(dir, "memory.stat", buf, sizeof(buf)) ? kernel_file_number(buf, key)
-								      : 0;
+	if (!kernel_file_read(dir, "memory.stat", buf, sizeof(buf)))
+		return 0;
+	for (size_t i = 0; i < ARRAY_SIZE(n->caches) && n->caches[i]; i++)
+		sum += kernel_file_number(buf, n->caches[i]);
+	return sum;
 }
 
 static bool apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,
@@ -224,8 +229,8 @@ static bool apply_memory_limits(const struct limits_chain *c, const struct memor
 			*total = limit;
 		if (!read_number(c->dirs[i], n->usage, &usage))
 			continue;
-		if (n->inactive)
-			reclaimable = inactive_file(c->dirs[i], n->inactive);
+		if (n->caches[0])
+			reclaimable = cached_bytes(c->dirs[i], n);
 		usage -= reclaimable < usage ? reclaimable : usage;
 		limit -= usage < limit ? usage : limit;
 		if (limit < *free)
@@ -236,9 +241,9 @@ static bool apply_memory_limits(const struct limits_chain *c, const struct memor
 
 bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
 {
-	static const struct memory_names v2 = {"memory.max", "memory.current", "inactive_file"};
-	static const struct memory_names v1 = {"memory.limit_in_bytes", "memory.usage_in_bytes",
-					       "total_inactive_file"};
+	static const struct memory_names v2 = {"memory.max", "memory.current", {"inactive_file"}};
+	static const struct memory_names v1 = {
+		"memory.limit_in_bytes", "memory.usage_in_bytes", {"total_inactive_file"}};
 
 	bool a = apply_memory_limits(&l->v2, &v2, total, free);
 	bool b = apply_memory_limits(&l->memory, &v1, total, free);
@@ -246,9 +251,23 @@ bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *fre
 	return a || b;
 }
 
+void cgroup_limits_headroom(const struct limits *l, uint64_t *total, uint64_t *free)
+{
+	static const struct memory_names v2 = {
+		"memory.max",
+		"memory.current",
+		{"inactive_file", "active_file", "slab_reclaimable"}};
+	static const struct memory_names v1 = {"memory.limit_in_bytes",
+					       "memory.usage_in_bytes",
+					       {"total_inactive_file", "total_active_file"}};
+
+	apply_memory_limits(&l->v2, &v2, total, free);
+	apply_memory_limits(&l->memory, &v1, total, free);
+}
+
 void cgroup_limits_swap(const struct limits *l, uint64_t *total, uint64_t *free)
 {
-	static const struct memory_names v2 = {"memory.swap.max", "memory.swap.current", NULL};
+	static const struct memory_names v2 = {"memory.swap.max", "memory.swap.current", {NULL}};
 
 	apply_memory_limits(&l->v2, &v2, total, free);
 }

@@ -42,6 +42,8 @@ uint32_t cgroup_limits_cpu(const struct limits *l);
  * cgroups allow. Returns true if a limit lowered *@total.
  */
 bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
+/* Likewise, but even caches in use count as free: the kernel drops them before it kills. */
+void cgroup_limits_headroom(const struct limits *l, uint64_t *total, uint64_t *free);
 /* Like cgroup_limits_memory(), for swap. */
 void cgroup_limits_swap(const struct limits *l, uint64_t *total, uint64_t *free);
 

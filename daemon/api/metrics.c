@@ -109,6 +109,12 @@ static void write_pressure(struct mosixd *d, struct metrics_write *w)
 		    "Swap that the node may use.");
 	write_gauge(w, "mosix_swap_free_bytes", "bytes", (double)m->swap_free * (1 << 20),
 		    "Swap that is still free.");
+	metrics_family(w, "mosix_memory_actions", "counter", NULL,
+		       "Times that a lack of memory made this node freeze a job, ask to park one, "
+		       "or leave one to the kernel.");
+	metrics_sample(w, (double)d->counters.memory_freezes, "_total", "action", "freeze");
+	metrics_sample(w, (double)d->counters.memory_parks, "_total", "action", "park");
+	metrics_sample(w, (double)d->counters.memory_unbounded, "_total", "action", "give_up");
 }
 
 /* ------------------------------------------------------------------ jobs and moves */

@@ -321,7 +321,9 @@ static const char *copy_state_name(const struct copy *c)
 	case MOSIX__GUEST_STATE__GUEST_STARTING:
 		return "starting";
 	case MOSIX__GUEST_STATE__GUEST_RUNNING:
-		return c->settings.frozen ? "frozen" : c->stopped ? "stopped" : "running";
+		if (c->settings.frozen || c->awaits_memory)
+			return "frozen";
+		return c->stopped ? "stopped" : "running";
 	case MOSIX__GUEST_STATE__GUEST_DUMPING:
 	case MOSIX__GUEST_STATE__GUEST_DUMPED:
 	case MOSIX__GUEST_STATE__GUEST_RESTORING:

@@ -13,6 +13,7 @@
 #include "daemon/balance/admin_priv.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/usage.h"
 #include "daemon/home/family.h"
@@ -247,6 +248,17 @@ void balancer_on_job_dropped(struct job *j)
 		balance_forget(d->balancer->policy, j->id);
 }
 
+/* True if a job of @memory_mib would take what is declared or granted, or what jobs wait for. */
+static bool is_reserved_for_others(struct mosixd *d, uint32_t memory_mib)
+{
+	struct node_facts own;
+
+	sample_refresh_memory(d);
+	advertised_load_facts(d, 0, &own);
+	return sample_is_starved(d) ||
+	       (own.mem_promised && (uint64_t)own.mem_promised + memory_mib > own.mem_free);
+}
+
 int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t claimed, struct err *e)
 {
 	const char *title = node_title(d, d->config.self);
@@ -254,6 +266,8 @@ int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t cla
 
 	if (d->admin.drain)
 		return err_set(e, -EAGAIN, "%s is being drained", title);
+	if (j->home == d->config.self && j->age_ms && is_reserved_for_others(d, j->memory))
+		return err_set(e, -EAGAIN, "other jobs need the memory of %s", title);
 	if (j->home == d->config.self)
 		return 0;
 	if (j->job_class <= JOB_CLASS_MAX && !(d->config.conf.guest_classes & 1u << j->job_class))

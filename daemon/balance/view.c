@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/array.h"
 #include "common/fail_point.h"
@@ -20,9 +21,12 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/copies/copy_memory.h"
 #include "daemon/copies/usage.h"
-#include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
+
+/* MiB/s. A copy that is frozen for memory must move only to a node where it can grow. */
+#define FROZEN_GROWTH 48
 
 /* ------------------------------------------------------------------ jobs */
 
@@ -44,7 +48,7 @@ static uint32_t flags_of(const struct copy *c)
 
 	if (settings->lock)
 		flags |= JOB_LOCKED;
-	if (settings->frozen)
+	if (settings->frozen || c->awaits_memory)
 		flags |= JOB_FROZEN;
 	if (settings->stay)
 		flags |= JOB_STAYS;
@@ -69,20 +73,13 @@ void balancer_job_facts(const struct copy *c, struct job_facts *ret)
 
 	copy_usage_facts((struct copy *)c, ret);
 	ret->flags |= flags_of(c);
-	if (!c->settings.received) {
-		/*
-		 * Home has not sent the settings yet, so the job is just starting. Its expected
-		 * memory counts already.
-		 */
-		const struct job *j = jobs_find(c->d, c->key.job);
-
-		if (j)
-			ret->mem_hint = mib(j->spec->memory_hint);
+	ret->mem_hint = copy_reserved_mib(c);
+	if (c->awaits_memory)
+		ret->growth = FROZEN_GROWTH;
+	if (!c->settings.received)
 		return;
-	}
 	age *= c->d->balancer->age_factor;
 	ret->age_ms = age < INT32_MAX ? (uint32_t)age : INT32_MAX;
-	ret->mem_hint = c->settings.memory_hint;
 	ret->job_class = c->settings.job_class;
 	ret->allowed = c->settings.allowed;
 	ret->allowed_count = c->settings.allowed_count;
@@ -173,7 +170,7 @@ static bool facts_from_load_or_gossip(const struct node *n, struct node_facts *r
 		.speed = l->speed,
 		.runnable = l->runnable,
 		.mem_total = (uint32_t)(l->memory_total >> 20),
-		.mem_free = (uint32_t)(l->memory_free >> 20),
+		.mem_free = mib(l->memory_free) - MIN(mib(l->memory_free), l->promised_mib),
 		.guests = (uint16_t)l->guests,
 		.jobs = (uint16_t)l->jobs,
 		.classes = (uint8_t)l->classes,
@@ -290,6 +287,7 @@ static int fill_self(struct mosixd *d, struct balance_view *ret, bool is_short)
 		.returns = can_return_from,
 		.arg = d,
 	};
+	PUBLISH(d, count_granted, d, &ret->granted_mib);
 	return fill_jobs(d, ret, is_short);
 }
 

@@ -28,6 +28,7 @@ struct counters {
 	struct histogram queue_wait;
 	struct histogram move_duration, move_downtime;
 	uint64_t decisions[BALANCE_REASONS];
+	uint64_t memory_freezes, memory_parks, memory_unbounded; /* policy/memory/shortage.h */
 	uint64_t job_tcp_bytes;  /* sent and received by jobs on this node */
 	uint64_t relay_bytes[2]; /* [received, sent] */
 	uint64_t relay_passed_on, relay_dropped, relay_refused; /* packets; see RelayUsage */

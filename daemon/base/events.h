@@ -106,6 +106,9 @@ struct subscriptions {
 	int (*guest_frame)(struct copy *c, const struct chan_frame *f, const void *m);
 	/* Asks subscribers to amend the report about @c that goes to its home. */
 	void (*describe_copy)(struct copy *c, Mosix__GuestHello *report);
+	/* Likewise for the reports that the job has started, and that it has exited. */
+	void (*describe_start)(struct copy *c, Mosix__GuestStartResult *result);
+	void (*describe_end)(struct copy *c, Mosix__GuestExited *report);
 	/* Asks what balancing would decide about @c now. @decision points into @text. */
 	void (*explain_copy)(struct copy *c, Mosix__Decision *decision, char text[ERR_MAX]);
 	/*

@@ -81,6 +81,7 @@ struct mosixd {
 	struct sample *sample;
 	struct balancer *balancer;
 	struct evacuations *evacuations;
+	struct memory_guard *memory_guard;
 	struct park_request *park_requests;
 	struct mfs *mfs;
 	struct pending_barrier *barriers;

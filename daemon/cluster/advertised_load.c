@@ -16,6 +16,8 @@ void load_from_facts(const struct node_facts *f, Mosix__Load *ret)
 	ret->has_flags = ret->has_classes = ret->has_cpu_class = true;
 	ret->load = load_index(f);
 	ret->memory_free = (uint64_t)f->mem_free << 20;
+	ret->has_promised_mib = f->mem_promised != 0;
+	ret->promised_mib = f->mem_promised;
 	ret->guests = f->guests;
 	ret->jobs = f->jobs;
 	ret->cpus = f->cpus;
@@ -71,6 +73,7 @@ void load_copy(Mosix__Load *to, const Mosix__Load *from)
 	to->has_flags = to->has_classes = to->has_cpu_class = true;
 	to->load = from->load;
 	to->memory_free = from->memory_free;
+	to->promised_mib = from->promised_mib;
 	to->guests = from->guests;
 	to->jobs = from->jobs;
 	to->cpus = from->cpus;

@@ -38,7 +38,6 @@ struct copy_settings {
 	bool lock, frozen, stay;
 	bool cpu_bound, io_bound;
 	uint8_t job_class;
-	uint32_t memory_hint;      /* MiB */
 	int64_t born_usec;         /* start of the job on any node, by clock_usec() */
 	int64_t pulled_until_usec; /* see GuestSettings.pulled_seconds */
 	uint32_t *allowed;         /* sorted nodes that it may run on; NULL = any */
@@ -61,6 +60,9 @@ struct copy {
 	bool killed;               /* the daemon has ordered it to die */
 	bool discarded;            /* on its way out; home needs no (further) GuestExited */
 	bool frozen_for_dead_home; /* see dead_home.c */
+	bool awaits_memory;        /* frozen for lack of it; see copy_memory.h */
+	uint32_t arriving_mib;     /* that its move is expected to bring; 0: unknown */
+	uint32_t resume_mib;       /* that home has asked for, if the copy comes from a file */
 	bool job_link_up;          /* job link frames are relayed to and from home */
 	struct conn *conn;         /* to the guest; NULL while it is disconnected */
 	struct process process;

@@ -42,7 +42,8 @@ void copy_home_is_back(struct copy *c)
 	if (!c->frozen_for_dead_home)
 		return;
 	c->frozen_for_dead_home = false;
-	if (c->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !c->settings.frozen)
+	if (c->state == MOSIX__GUEST_STATE__GUEST_RUNNING && !c->settings.frozen &&
+	    !c->awaits_memory)
 		r = copy_thaw(c);
 	if (r < 0)
 		log_err("Cannot thaw copy %s: %s", copy_title(c), strerror(-r));

@@ -56,6 +56,7 @@ static int on_start_result(struct copy *c, Mosix__GuestStartResult *m)
 	else
 		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
 	c->init_pid = m->pid;
+	PUBLISH(c->d, describe_start, c, m);
 	/* Simulates a message that is lost with the link. */
 	if (FAIL_POINT("daemon/guest/started") < 0)
 		return 0;
@@ -75,6 +76,7 @@ static int on_exited(struct copy *c, Mosix__GuestExited *m)
 		msg_free(m);
 		return -EPROTO;
 	}
+	PUBLISH(c->d, describe_end, c, m);
 	copy_ended(c, m);
 	PUBLISH(c->d, copy_exited, c);
 	return 0;

@@ -107,6 +107,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		refuse_start(d, from, m, r, &e);
 		return 0;
 	}
+	c->resume_mib = m->restore ? c->need.memory_mib : 0;
 	PUBLISH(d, take_bundle, d, m->job, &bundle);
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base, bundle);
 	return 0;

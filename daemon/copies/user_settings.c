@@ -26,7 +26,7 @@ void copy_apply_freezer(const struct copy *c)
 	int r;
 
 	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || c->move_number || c->checkpoint_req ||
-	    c->frozen_for_dead_home)
+	    c->frozen_for_dead_home || (c->awaits_memory && !c->settings.frozen))
 		return;
 	copy_cgroup(c, group, sizeof(group));
 	/* Do not wait for the freeze to complete. */
@@ -52,7 +52,6 @@ static void take_settings(struct copy_settings *w, Mosix__GuestSettings *m)
 	w->cpu_bound = m->cpu_bound;
 	w->io_bound = m->io_bound;
 	w->job_class = m->job_class <= JOB_CLASS_MAX ? (uint8_t)m->job_class : 0;
-	w->memory_hint = mib(m->memory_hint);
 	w->born_usec =
 		clock_usec() - (int64_t)(m->age_ms < INT32_MAX ? m->age_ms : INT32_MAX) * 1000;
 	w->pulled_until_usec = clock_usec() + (int64_t)m->pulled_seconds * 1000000;
@@ -77,6 +76,8 @@ int copies_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 	take_settings(&c->settings, m);
 	if (m->need)
 		c->need = need_from_wire(m->need);
+	else if (!c->need.memory_mib) /* an older daemon has not recorded it */
+		c->need.memory_mib = mib(m->memory_hint);
 	copy_home_is_back(c);
 	if (c->settings.frozen || frozen)
 		copy_apply_freezer(c);

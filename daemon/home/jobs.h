@@ -119,6 +119,7 @@ struct job {
 	uint64_t max_rss;            /* in JOB_ENDED: bytes */
 	bool lost;                   /* it ended without an exit status, as when its node died */
 	bool timed_out;              /* its time limit has passed */
+	bool lacked_memory;          /* its node did not have the declared memory at its start */
 	bool returns;                /* in JOB_ENDED: it goes back into the queue */
 	bool end_saved;              /* the journal has recorded the end */
 	bool end_unacked;            /* the guest keeps its report until the end is recorded */

@@ -61,6 +61,9 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.signal = WTERMSIG(j->status);
 	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
 	m.has_never_ran = m.never_ran = j->never_ran;
+	if (j->lacked_memory)
+		m.warning = (char *)"the job starts although the memory that it declares is not "
+				    "free, so it may be frozen or parked; with -q it would wait";
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
@@ -215,6 +218,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 			(void)job_note_cpu(j, node_info(n));
 		if (n && node_info(n) && !node_info(n)->descriptors)
 			j->spec->shares_run = false;
+		j->lacked_memory = m->lacks_memory && !j->spec->automatic;
 		job_started(j);
 		if (j->killed)
 			job_send_kill(j);

@@ -4,32 +4,63 @@
 
 #include <sys/param.h>
 
+#include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies.h"
+#include "daemon/copies/copy_memory.h"
+#include "daemon/copies/usage.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
 
-/* Sums what the copies have declared but not taken yet. */
-static uint64_t promised_mib(struct mosixd *d)
+#define DEBITED_MS 1000 /* for which a home itself counts a job against the node that it chose */
+
+static bool is_debited_by(struct copy *c, uint32_t node)
+{
+	struct job_facts facts;
+
+	if (jobid_home(c->key.job) != node || c->need.cpus)
+		return false;
+	copy_usage_facts(c, &facts);
+	return facts.here_ms < DEBITED_MS;
+}
+
+/* Sums what is reserved for copies but not taken yet, as node @to must count it; 0: all of it. */
+static uint64_t promised_mib(struct mosixd *d, uint32_t to)
 {
 	uint64_t sum = 0;
 
-	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded)
-			sum += c->need.memory_mib - MIN(c->need.memory_mib, mib(c->rss));
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (copy_reserved_mib(c) > mib(c->rss) && !is_debited_by(c, to))
+			sum += copy_reserved_mib(c) - mib(c->rss);
+	return sum;
+}
+
+static uint32_t granted_mib(struct mosixd *d)
+{
+	uint32_t sum = 0;
+
+	PUBLISH(d, count_granted, d, &sum);
 	return sum;
 }
 
 struct memory_budget memory_budget(struct mosixd *d)
 {
-	const struct node_facts *n;
-	uint32_t reserve;
-	uint64_t taken;
+	const struct sample_headroom h = sample_read_headroom(d);
+	const uint32_t reserve = load_reserve_mib(h.total_mib, d->config.conf.memory_reserve);
+	const uint64_t taken = sample_is_starved(d) ? h.free_mib : reserve + promised_mib(d, 0);
 
-	sample_refresh_memory(d);
-	n = sample_facts(d);
-	reserve = load_reserve_mib(n->mem_total, d->config.conf.memory_reserve);
-	taken = reserve + promised_mib(d);
-	return (struct memory_budget){.total_mib = n->mem_total - reserve,
-				      .free_mib = n->mem_free - (uint32_t)MIN(taken, n->mem_free)};
+	return (struct memory_budget){.total_mib = h.total_mib - reserve,
+				      .free_mib = h.free_mib - (uint32_t)MIN(taken, h.free_mib)};
+}
+
+void memory_budget_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts)
+{
+	facts->mem_promised = (uint32_t)MIN(promised_mib(d, to) + granted_mib(d), UINT32_MAX);
+}
+
+void memory_budget_describe_start(struct copy *c, Mosix__GuestStartResult *result)
+{
+	result->has_lacks_memory = result->lacks_memory =
+		c->need.memory_mib && !c->need.cpus &&
+		memory_budget(c->d).free_mib <= granted_mib(c->d);
 }

@@ -5,7 +5,11 @@
 
 #include <stdint.h>
 
+#include "proto/mosix.pb-c.h"
+
+struct copy;
 struct mosixd;
+struct node_facts;
 
 struct memory_budget {
 	uint32_t total_mib; /* that all jobs together may have, which excludes the reserve */
@@ -16,5 +20,9 @@ struct memory_budget {
 
 /* Reads the node's free memory anew. */
 struct memory_budget memory_budget(struct mosixd *d);
+
+/* For subscriptions.c. */
+void memory_budget_describe_load(struct mosixd *d, uint32_t to, struct node_facts *facts);
+void memory_budget_describe_start(struct copy *c, Mosix__GuestStartResult *result);
 
 #endif

@@ -108,6 +108,18 @@ int park_request(struct copy *c, uint64_t urgent_job)
 	return send_request(c, &m);
 }
 
+int park_request_for_memory(struct copy *c, uint32_t resume_mib)
+{
+	Mosix__ParkRequest m = MOSIX__PARK_REQUEST__INIT;
+	char text[ERR_MAX];
+
+	snprintf(text, sizeof(text), "memory is short on %s", node_title(c->d, c->d->config.self));
+	m.text = text;
+	m.memory = (uint64_t)resume_mib << 20;
+	c->d->counters.memory_parks++;
+	return send_request(c, &m);
+}
+
 int park_request_on_refused(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m)
 {
 	const struct copy *c = copies_find(d, m->job, m->gen);

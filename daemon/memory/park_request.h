@@ -20,6 +20,8 @@ struct node;
  * copy_may_be_parked(), or another negative errno.
  */
 int park_request(struct copy *c, uint64_t urgent_job);
+/* Likewise, because memory is short. It resumes where @resume_mib are free. */
+int park_request_for_memory(struct copy *c, uint32_t resume_mib);
 bool copy_is_being_parked(const struct copy *c);
 bool copy_may_be_parked(const struct copy *c);
 

@@ -22,6 +22,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/copies/copy_state.h"
 #include "daemon/moves/move_priv.h"
+#include "daemon/sample/sample.h"
 
 static uint32_t copy_gen(enum handover_role role, const struct handover_ref *ref)
 {
@@ -164,6 +165,7 @@ static void begin_destination(struct move *mv)
 	}
 	c->move_number = mv->machine.ref.move;
 	c->move_peer = mv->prepare->source;
+	c->arriving_mib = mib(mv->prepare->memory);
 	copy_write_record(c);
 	copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mv->prepare->base);
 }

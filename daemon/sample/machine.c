@@ -22,6 +22,7 @@
 /* Inode number of the initial pid namespace, a kernel constant. */
 #define FIRST_PID_NS 0xEFFFFFFCu
 #define CPU_SETS 8192
+#define MEMINFO_MAX 4096
 /* A larger /proc/schedstat is too expensive to read every second. */
 #define SCHEDSTAT_MAX (64u << 10)
 #define BUSY_JOBS 50           /* 1/1000 CPU */
@@ -139,13 +140,36 @@ static uint64_t meminfo(const char *text, const char *key)
 	return number_after(text, key, 10) << 10;
 }
 
+static bool read_meminfo(const struct sample_node *n, char text[MEMINFO_MAX])
+{
+	char dir[LIMITS_PATH_MAX];
+
+	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
+	return kernel_file_read(dir, "meminfo", text, MEMINFO_MAX);
+}
+
+void sample_node_headroom(const struct sample_node *n, struct sample_headroom *ret)
+{
+	uint64_t total, free, swap_total, swap;
+	char text[MEMINFO_MAX];
+
+	if (!read_meminfo(n, text))
+		return;
+	total = meminfo(text, "MemTotal:");
+	free = meminfo(text, "MemAvailable:");
+	swap_total = swap = meminfo(text, "SwapFree:");
+	cgroup_limits_headroom(&n->limits, &total, &free);
+	if (swap)
+		cgroup_limits_swap(&n->limits, &swap_total, &swap);
+	*ret = (struct sample_headroom){mib(total), mib(free), mib(swap)};
+}
+
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 {
 	uint64_t total, free;
-	char text[4096], dir[LIMITS_PATH_MAX];
+	char text[MEMINFO_MAX];
 
-	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
-	if (!kernel_file_read(dir, "meminfo", text, sizeof(text)))
+	if (!read_meminfo(n, text))
 		return;
 	total = meminfo(text, "MemTotal:");
 	free = meminfo(text, "MemAvailable:");

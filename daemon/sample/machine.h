@@ -83,6 +83,8 @@ void sample_node_poll_runnable(struct sample_node *n);
 /* Takes a sample. Rates cover the time since the previous one. @now_ns is monotonic. */
 void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample_of_jobs *jobs,
 		      struct sample_reading *ret);
+/* Leaves @ret as it is if the kernel does not answer. */
+void sample_node_headroom(const struct sample_node *n, struct sample_headroom *ret);
 /* Reads only the current memory values into @ret. */
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret);
 

@@ -192,6 +192,7 @@ const struct node_facts *sample_facts(struct mosixd *d)
 
 	PUBLISH(d, count_jobs, d, &n);
 	s->facts.flags = s->flags | (d->own_info->criu_problem ? NODE_NO_MOVES : 0);
+	s->facts.flags |= s->is_starved ? NODE_MEMORY_LOW : 0;
 	s->facts.speed = sample_speed(d);
 	s->facts.runnable = s->views.leaving;
 	s->facts.guests = (uint16_t)MIN(n.foreign_copies, UINT16_MAX);
@@ -202,6 +203,29 @@ const struct node_facts *sample_facts(struct mosixd *d)
 const struct sample_details *sample_details(const struct mosixd *d)
 {
 	return &d->sample->details;
+}
+
+struct sample_headroom sample_least_headroom(const struct mosixd *d)
+{
+	return (struct sample_headroom){d->sample->facts.mem_total, d->sample->facts.mem_free, 0};
+}
+
+struct sample_headroom sample_read_headroom(const struct mosixd *d)
+{
+	struct sample_headroom h = sample_least_headroom(d);
+
+	sample_node_headroom(&d->sample->node, &h);
+	return h;
+}
+
+void sample_set_starved(struct mosixd *d, bool starved)
+{
+	d->sample->is_starved = starved;
+}
+
+bool sample_is_starved(const struct mosixd *d)
+{
+	return d->sample->is_starved;
 }
 
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags)

@@ -51,6 +51,20 @@ const struct node_facts *sample_facts(struct mosixd *d);
 void sample_refresh_memory(struct mosixd *d);
 const struct sample_details *sample_details(const struct mosixd *d);
 
+/* What programs can still take before the kernel kills one. */
+struct sample_headroom {
+	uint32_t total_mib;
+	uint32_t free_mib; /* with all caches that the kernel can drop */
+	uint32_t swap_mib; /* free */
+};
+
+struct sample_headroom sample_read_headroom(const struct mosixd *d);
+/* Returns a lower bound from the last sample, without a system call. */
+struct sample_headroom sample_least_headroom(const struct mosixd *d);
+/* A node is starved while it keeps a job frozen for lack of memory. It reports NODE_MEMORY_LOW. */
+void sample_set_starved(struct mosixd *d, bool starved);
+bool sample_is_starved(const struct mosixd *d);
+
 /* Sets the flags in @mask to their values in @flags (enum node_flag). */
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags);
 void sample_set_classes(struct mosixd *d, uint8_t classes);

@@ -29,6 +29,7 @@ struct sample {
 	struct node_facts facts;
 	struct sample_details details;
 	uint32_t stalled; /* pressure.memory, smoothed */
+	bool is_starved;
 	struct sample_speed speed;
 	uint32_t flags; /* set by sample_set_flags() */
 };

@@ -151,6 +151,7 @@ static void on_split_result(struct guest *g, void *m)
 
 static void on_look(struct guest *g, void *m)
 {
+	guest_source_freeze_for_memory(g);
 	stats_wake(g->stats);
 }
 

@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ckpt/process/interrupted_calls.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -27,6 +28,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
+#include "common/system/memory_mark.h"
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
@@ -425,6 +427,17 @@ static bool tell_init(int order)
 	return pidfd_send_signal(life.init_fd, INIT_SIGNAL, &si, 0) == 0 || errno == ESRCH;
 }
 
+/* A job that awaits memory must be able to end. mosixd freezes it again if it grows instead. */
+static void thaw_to_end(const struct guest *g, int sig)
+{
+	struct call_waits none = {0};
+
+	if ((sig == SIGKILL || sig == SIGTERM || sig == SIGINT || sig == SIGHUP) &&
+	    job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING &&
+	    !lease_is_expired(g->lease) && memory_mark_is_set(g->copy.cgroup))
+		(void)calls_thaw(g->copy.cgroup, &none);
+}
+
 bool guest_signal(struct guest *g, int sig, bool group)
 {
 	/* A signal sent now would not be part of the state that a move carries. */
@@ -436,6 +449,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	if (tell_init(sig | (group ? INIT_TO_GROUP : 0))) {
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
+		thaw_to_end(g, sig);
 		if (sig == SIGCONT)
 			stats_soon(g->stats);
 		if (sig == SIGSTOP || sig == SIGTSTP)

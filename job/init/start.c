@@ -195,6 +195,8 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		(void)setpgid(0, 0);
 	if (tty >= 0 && !s->background)
 		(void)tcsetpgrp(tty, getpgrp());
+	/* The OOM killer takes jobs first. Set from outside, the value could not be lowered. */
+	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "1000");
 	if (s->tether_size)
 		install_tether(s);
 	reset_signals(s->ignored_signals);

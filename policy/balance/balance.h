@@ -80,6 +80,7 @@ struct balance_view {
 	bool off;          /* no moves for load; drain, expel and memory still apply */
 	bool in_parallel;  /* drain and expel may move several jobs at a time */
 	uint32_t own_work; /* tasks outside the jobs here, in 1/1000, that placement leaves out */
+	uint32_t granted_mib; /* of this node, to jobs of the queue that have not come yet */
 	/*
 	 * Returns true if @job can run on a CPU with @node's features, or if that is not known yet.
 	 * NULL means always.

@@ -24,13 +24,14 @@ enum node_flag {
 };
 
 struct node_facts {
-	uint32_t node;      /* number */
-	uint32_t flags;     /* enum node_flag */
-	uint32_t cpus;      /* usable CPUs in 1/1000, by affinity and quota */
-	uint32_t speed;     /* of one CPU, relative to SPEED_STANDARD */
-	uint32_t runnable;  /* runnable tasks in 1/1000; load.h describes the views */
-	uint32_t mem_total; /* usable MiB */
-	uint32_t mem_free;  /* MiB that are available without harm */
+	uint32_t node;         /* number */
+	uint32_t flags;        /* enum node_flag */
+	uint32_t cpus;         /* usable CPUs in 1/1000, by affinity and quota */
+	uint32_t speed;        /* of one CPU, relative to SPEED_STANDARD */
+	uint32_t runnable;     /* runnable tasks in 1/1000; load.h describes the views */
+	uint32_t mem_total;    /* usable MiB */
+	uint32_t mem_free;     /* MiB that are available without harm */
+	uint32_t mem_promised; /* MiB of those that are reserved; only in a report over a link */
 	uint16_t guests, jobs;
 	uint8_t classes;    /* bit c: takes guests of class c (mosix-run -G) */
 	uint32_t cpu_class; /* hash of the CPU's features; equal hash, equal features */

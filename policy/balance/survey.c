@@ -158,7 +158,7 @@ static void add_self(struct balance *b, const struct balance_view *v, enum surve
 	coming_here(b, v, &coming, &memory);
 	history_sum_left(b, v->now_ms, &left, &left_memory);
 	tasks = as == SURVEY_LEAVING ? tasks_leaving(b, v) : tasks_now(b, v);
-	b->survey->promised = memory_promised(b, v);
+	b->survey->promised = memory_promised(b, v) + v->granted_mib;
 	memory += b->survey->promised - left_memory;
 	target_init(b, &b->survey->here, v->self, tasks + coming, memory);
 	b->survey->tasks = b->survey->here.cost.tasks;

@@ -15,14 +15,6 @@ lab_need 4 --mem 512M
 [ -z "$sanitizers" ] || skip "these nodes have too little memory for sanitizers"
 on_exit "kill_jobs >/dev/null 2>&1"
 
-# oom_kills: prints the number of OOM kills on all nodes
-oom_kills() {
-	local n
-	for n in n1 n2 n3 n4; do
-		lab sh -x $n sh -c 'cat /run/cgroup1/memory/memory.oom_control /sys/fs/cgroup/memory.events 2>/dev/null; true'
-	done | awk '$1 == "oom_kill" { n += $2 } END { print n + 0 }'
-}
-
 prepare() {
 	spin_install
 	configure "[balance]

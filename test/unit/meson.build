@@ -39,6 +39,7 @@ unit_tests = {
   'policy_gossip': [['policy/gossip_world.c'], [dep_policy]],
   'policy_load': [[], [dep_policy]],
   'policy_leave': [[], [dep_policy]],
+  'policy_shortage': [[], [dep_policy]],
   'policy_memory': [[], [dep_policy]],
   'policy_participants': [[], [dep_policy]],
   'policy_placement': [[], [dep_policy]],

@@ -9,6 +9,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
+#include "common/system/memory_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
@@ -50,7 +51,7 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
-	bool listens, has_told_of_mapping;
+	bool listens, has_told_of_mapping, has_told_of_memory;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
@@ -155,7 +156,16 @@ static bool has_changed(const struct stats *s, const Mosix__GuestStats *m)
 
 	return m->demand >= IDLE_DEMAND || s->reported.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
 	       m->net_rate != s->reported.net_rate || m->stopped != s->reported.stopped ||
-	       m->processes != s->reported.processes || m->listens != s->reported.listens;
+	       m->processes != s->reported.processes || m->listens != s->reported.listens ||
+	       m->awaits_memory != s->reported.awaits_memory;
+}
+
+static void tell_of_memory(struct stats *s)
+{
+	if (!s->has_told_of_memory)
+		daemon_tell_user(s->daemon, "the job is frozen until its node has memory for it; "
+					    "with -q and -m it would wait before it starts");
+	s->has_told_of_memory = true;
 }
 
 static void send_stats(struct stats *s, const struct usage_numbers *n)
@@ -177,6 +187,9 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
 	m.has_listens = m.listens = s->listens;
+	m.has_awaits_memory = m.awaits_memory = memory_mark_is_set(s->copy->cgroup);
+	if (m.awaits_memory && s->reported.awaits_memory)
+		tell_of_memory(s);
 	probes_report(s->probes, &m);
 	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
 	/* An idle child may be waiting for something that only a sample finds. */
@@ -242,7 +255,8 @@ static void on_sample(void *arg, void *answer)
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
 		send_stats(s, &sample->numbers);
-		probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);
+		if (!s->reported.awaits_memory)
+			probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);
 	} else if (!sample) {
 		report_stop(s);
 	}

@@ -23,6 +23,7 @@
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
+#include "common/system/memory_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/measure/stats.h"
@@ -121,6 +122,21 @@ static void begin_waiting(void)
 	source.walks = source.has_doubted = false;
 }
 
+/* Such a job must not run even for a moment: it would take the memory that its dump needs. */
+static bool awaits_memory(const struct job_copy *c)
+{
+	return memory_mark_is_set(c->cgroup);
+}
+
+void guest_source_freeze_for_memory(struct guest *g)
+{
+	const bool owns_freezer = job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+				  g->copy.machine.state == GUEST_STORING;
+
+	if (owns_freezer && !job_copy_is_frozen(&g->copy) && awaits_memory(&g->copy))
+		(void)cgroup_freeze(g->copy.cgroup, 0);
+}
+
 static void begin_source(struct guest *g, const struct guest_event *ev)
 {
 	if (ev->move)
@@ -131,6 +147,7 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 	probes_stop_measuring(g->probes);
 	source.waits.wake = tether_restart_calls;
 	source.waits.arg = g->tether;
+	guest_source_freeze_for_memory(g);
 	move_begin();
 	begin_waiting();
 }
@@ -345,7 +362,7 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
 	d.store_fd = store_process_take_stream(g->store);
-	if (source.to.takes_pages && !d.parks)
+	if (source.to.takes_pages && !d.parks && !awaits_memory(&g->copy))
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
 	move_follow_copy(g);
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
@@ -360,13 +377,17 @@ static void pause_job(struct guest *g, const struct guest_event *ev)
 {
 	const struct engine_event *request = ev->detail;
 
-	write_watch_pause(move_engine(), g->copy.cgroup, &source.waits, request->pid);
+	write_watch_pause(move_engine(), g->copy.cgroup, &source.waits,
+			  awaits_memory(&g->copy) ? 0 : request->pid);
 }
 
 static void unpause_job(struct guest *g, const struct guest_event *ev)
 {
-	const int r = write_watch_resume(g->copy.cgroup, &source.waits);
+	int r;
 
+	if (awaits_memory(&g->copy))
+		return;
+	r = write_watch_resume(g->copy.cgroup, &source.waits);
 	if (r < 0)
 		log_err("Job %s: cannot resume it cleanly after a pause: %s",
 			jobid_str(g->copy.job).s, strerror(-r));
@@ -428,7 +449,8 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 
 	source.walks |= m->walks;
 	/* Each thaw would let the job grow on a node that has no memory left. */
-	if (c->parking && !c->parking->by_user && m->kind == MOMENT_DOUBT && !source.walks)
+	if (m->kind == MOMENT_DOUBT && !source.walks &&
+	    (awaits_memory(c) || (c->parking && !c->parking->by_user)))
 		return true;
 	if (!has_run_since_last_check(c) && patient)
 		return false;
@@ -675,7 +697,9 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	streams_thaw(g->streams);
-	r = lease_is_expired(g->lease) ? 0 : calls_thaw(g->copy.cgroup, &source.waits);
+	r = lease_is_expired(g->lease) || awaits_memory(&g->copy)
+		    ? 0
+		    : calls_thaw(g->copy.cgroup, &source.waits);
 	if (r < 0)
 		log_err("Job %s: cannot thaw it cleanly: %s", jobid_str(g->copy.job).s,
 			strerror(-r));

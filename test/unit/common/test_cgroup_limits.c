@@ -78,6 +78,7 @@ static void test_v2(void **state)
 /* The limits are in cgroup v1, mounted at an unusual place; "/" is the container's own cgroup. */
 static void test_v1(void **state)
 {
+	uint64_t total = 16 * GIB, free = 8 * GIB;
 	char *dir = test_mkdir();
 	struct limits l;
 
@@ -92,10 +93,13 @@ static void test_v1(void **state)
 	put(dir, "run/cg 1/cpu/cpu.cfs_period_us", "20000\n");
 	put(dir, "run/cg 1/memory/memory.limit_in_bytes", "536870912\n");
 	put(dir, "run/cg 1/memory/memory.usage_in_bytes", "314572800\n");
-	put(dir, "run/cg 1/memory/memory.stat", "inactive_file 1\ntotal_inactive_file 104857600\n");
+	put(dir, "run/cg 1/memory/memory.stat",
+	    "inactive_file 1\ntotal_inactive_file 104857600\ntotal_active_file 10485760\n");
 	assert_int_equal(cgroup_limits_find(&l, dir), 0);
 	assert_int_equal(cgroup_limits_cpu(&l), 250);
 	check_memory(&l, 512 * MIB, 312 * MIB);
+	cgroup_limits_headroom(&l, &total, &free);
+	assert_int_equal(free, 322 * MIB);
 	/* These values mean no limit. */
 	put(dir, "run/cg 1/cpu/cpu.cfs_quota_us", "-1\n");
 	put(dir, "run/cg 1/memory/memory.limit_in_bytes", "9223372036854771712\n");

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides which jobs of a node stop, go on or are parked when its memory runs out (doc/memory.md).
+ * The code is pure; daemon/memory/guard.c measures and acts.
+ *
+ * Read the node's free memory after each shortage_pause_ms(). While shortage_is_near(), or a job
+ * is frozen, also measure the jobs, call shortage_decide() and carry out each tenant's action.
+ * Afterwards start again with zeroed structs.
+ */
+#ifndef MOSIX_POLICY_MEMORY_SHORTAGE_H
+#define MOSIX_POLICY_MEMORY_SHORTAGE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "policy/queue/wish.h"
+
+#define SHORTAGE_GROWTH_MIB 4u /* a smaller change of memory is noise */
+
+enum tenant_state {
+	TENANT_RUNS,
+	TENANT_FROZEN,
+	TENANT_LEADS,     /* it may grow down to the floor */
+	TENANT_UNBOUNDED, /* nothing more can be done for it: it may take all that is left */
+};
+
+enum tenant_action { TENANT_KEEP, TENANT_FREEZE, TENANT_THAW, TENANT_PARK };
+
+/* A job on the node. */
+struct tenant {
+	/* The caller sets these before each decision. */
+	struct need need;
+	uint32_t size_mib;
+	uint32_t elsewhere_mib; /* all memory of the largest other node that would take it */
+	bool is_busy;           /* it has used the CPU since the last decision */
+	bool is_held;           /* it is frozen for another reason */
+	bool is_leaving;        /* it is moving, or being saved */
+	bool can_park;
+
+	/* It sets these once; then they belong to the policy. */
+	enum tenant_state state;
+	uint32_t base_mib; /* the size from which growth counts */
+	int64_t busy_ms, frozen_ms;
+
+	enum tenant_action action;
+	uint32_t resume_mib; /* with TENANT_PARK: what must be free where it resumes */
+};
+
+struct shortage_view {
+	int64_t now_ms;
+	uint32_t total_mib, reserve_mib;
+	uint32_t free_mib;   /* before the kernel kills; includes page cache and swap */
+	uint32_t coming_mib; /* of that, what jobs will take that are moving here or resuming */
+	struct tenant *const *tenants;
+	size_t count;
+};
+
+/* What the policy remembers about the node. */
+struct shortage {
+	uint64_t room_mib;      /* that the jobs had or could get at the last decision */
+	uint64_t most_room_mib; /* likewise, at any decision */
+	int64_t grew_ms, thawed_ms, left_ms;
+	bool stops_all; /* until the next thaw, even jobs that do not grow are frozen */
+};
+
+/* Returns how long jobs on @cpus CPUs need at least to make @free_mib critical. */
+uint32_t shortage_pause_ms(uint32_t total_mib, uint32_t free_mib, uint32_t cpus);
+bool shortage_is_near(uint32_t total_mib, uint32_t free_mib);
+/* Sets the action and the state of each tenant. */
+void shortage_decide(struct shortage *s, const struct shortage_view *v);
+
+#endif

@@ -1,0 +1,216 @@
+#!/bin/bash
+# Checks that more jobs than the memory holds destroy no work (doc/memory.md). test/unit/policy/test_shortage.c checks
+# which job is frozen or parked.
+# everyday: declared memory is reserved; a job that grows waits for memory, across a crash of mosixd
+# campaign: moves and parking of such jobs, the last resorts, and 20 jobs on 4 GiB
+# time limit: 1800 s
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/jobs.sh
+. "${0%/*}/jobs.sh"
+# shellcheck source=test/it/balance.sh
+. "${0%/*}/balance.sh"
+lab_need 4 --mem 1G
+[ -z "$sanitizers" ] || skip "these nodes have too little memory for sanitizers"
+needs_fail_points
+try_or_end "the programs are installed" spin_install
+
+as_user() { lab sh -u "$job_user" n1 "$@"; }
+file_of() { lab sh -x n1 cat "$job_base/work/$1"; }
+resize() { as_user sh -c 'echo "$1" >"work/$0.new"; mv "work/$0.new" "work/$0.size"' "$@"; }
+grow() { # NAME MIB OPTION...: starts the job NAME1, which takes MIB
+	resize "$1" "$2"
+	as_user rm -f "work/${1}1.out" "work/${1}1.err"
+	run_jobs "$1" 1 "${@:3}" "$job_base/grow" "$1.size"
+}
+has() { assert_match "$(file_of "${1}1.out")" "$2 MiB"; }
+is() { assert_eq "$(job_field "${1}1" state)" "$2" "state of $1"; }
+was_told() { assert_eq "$(file_of "${1}1.err" | grep -c "$2")" 1 "messages"; }
+# ends_well NAME: ends the job, which checks its memory
+ends_well() {
+	as_user mosixctl kill "$(job_id "${1}1")"
+	wait_for 60 file_of "${1}1.rc"
+	assert_match "$(file_of "${1}1.rc") $(file_of "${1}1.out" | xargs)" '^0 .*all right$'
+}
+actions() { lab sh -x "$1" mosixctl metrics | awk -v a="\"$2\"" '/^mosix_memory_actions_total/ && index($1, a) { print $2 }'; }
+# time_factor N: sets the speed of n2's patience; at 0 it neither parks nor gives up
+time_factor() { test_number memory/time-factor "$1" n2; }
+crash_daemon() {
+	lab sh -x n2 sh -c 'systemctl reset-failed mosixd; kill -KILL "$(systemctl show -P MainPID mosixd)"; systemctl restart mosixd'
+	wait_for 30 links_up
+}
+
+with_kills() { # COUNT COMMAND...: checks that the kernel kills COUNT processes meanwhile
+	local before
+	before=$(oom_kills)
+	"${@:2}"
+	assert_eq $(($(oom_kills) - before)) "$1" "OOM kills"
+}
+step() { # TEXT KILLS COMMAND...
+	try "$1" with_kills "${@:2}"
+	kill_jobs >/dev/null 2>&1
+	time_factor 1
+}
+
+reserved() {
+	grow first 1 -n 2 -L -m 600
+	wait_for 30 has first 1
+	assert_eq "$(file_of first1.err)" ""
+	crash_daemon
+	assert_match "$(as_user mosix-run -n 2 -m 600 true 2>&1)" 'is not free.* -q '
+}
+step "declared memory stays reserved, and a job without room gets a warning" 0 reserved
+
+has_or_is_frozen() { has "$@" || is "$1" frozen; }
+# stuck: leaves the job "holder" on n2, and beside it the job "grower", frozen
+stuck() {
+	local mib=200
+	time_factor 0
+	grow holder 500 -n 2 -L
+	wait_for 60 has holder 500
+	grow grower $mib -n 2 -L
+	# Small steps, so that the result does not depend on how soon mosixd gets a CPU.
+	while wait_for 60 has_or_is_frozen grower $mib && ! is grower frozen; do
+		mib=$((mib + 30))
+		resize grower $mib
+	done
+	is grower frozen
+	resize grower 600
+}
+waits() {
+	stuck
+	wait_for 30 was_told grower 'frozen until its node has memory'
+	assert_eq "$(actions n2 freeze)" 1 "freezes"
+	crash_daemon
+	wait_for 30 is grower frozen
+	is holder running
+	ends_well holder
+	time_factor 1
+	wait_for 60 has grower 600
+	ends_well grower
+	was_told grower 'frozen until'
+}
+step "a job that grows is frozen until there is room, even if mosixd crashes" 0 waits
+
+campaign || exit 0
+
+placed() {
+	local refusals
+	refusals=$(log_count n1 'refused by n2')
+	grow first 1 -n 2 -L -m 600
+	grow other 100 -n 3 -L
+	wait_for 30 has first 1
+	wait_for 30 has other 100
+	crash_daemon
+	grow second 1 -r 2,3 -m 600
+	wait_for 30 has second 1
+	on_node second1 3
+	assert_eq "$(log_count n1 'refused by n2')" "$refusals" refusals
+}
+step "placement avoids the node with the most free memory if that is reserved" 0 placed
+
+killed() {
+	stuck
+	as_user mosixctl kill -HUP "$(job_id grower1)"
+	wait_for 60 file_of grower1.rc
+	assert_eq "$(file_of grower1.rc)" 129
+}
+step "a signal ends a job that waits for memory" 0 killed
+
+is_frozen_on_n2() { lab sh -x n2 sh -c "grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/$1.*/cgroup.freeze"; }
+user_freezes() {
+	local id thaws
+	stuck
+	id=$(job_id grower1) thaws=$(log_count n2 'no longer waits')
+	as_user mosixctl freeze "$id"
+	ends_well holder
+	time_factor 1
+	wait_for 30 log_has n2 'no longer waits' "$thaws"
+	lab sh -x n2 mosixctl nodes
+	is_frozen_on_n2 "$id"
+	as_user mosixctl continue "$id"
+	wait_for 60 has grower 600
+}
+step "free memory does not thaw a job that its user has frozen" 0 user_freezes
+
+ushered() {
+	needs_moves
+	stuck
+	as_user mosixctl unlock "$(job_id grower1)"
+	wait_for 90 has grower 600
+	wait_for 30 fails on_node grower1 2
+	assert_eq "$(lab sh "n$(where grower1)" sh -c 'cat "/proc/$(pgrep -x grow)/oom_score_adj"')" 1000
+	ends_well grower
+}
+step "a frozen job moves to a node with room, and stays first for the OOM killer" 0 ushered
+
+parked() {
+	needs_moves
+	stuck
+	time_factor 10
+	wait_for 120 has grower 600
+	wait_for 30 is holder parked
+	ends_well grower
+	wait_for 120 is holder running
+	ends_well holder
+}
+step "an idle job is parked for one that grows" 0 parked
+
+owner() {
+	needs_moves
+	grow holder 500 -n 2 -L
+	wait_for 60 has holder 500
+	on_exit 'lab sh n2 rm -f /tmp/owner'
+	local asked
+	asked=$(actions n2 park)
+	while [ "$(actions n2 park)" = "$asked" ]; do
+		lab sh n2 sh -c 'head -c 10M /dev/zero >>/tmp/owner'
+	done
+	wait_for 120 is holder parked
+	lab sh n2 rm /tmp/owner
+	wait_for 120 is holder running
+	ends_well holder
+}
+step "a job is parked while the owner needs the memory" 0 owner
+
+nearly_all() {
+	local before mib=800
+	before=$(actions n2 give_up)
+	grow large $mib -n 2 -L
+	while wait_for 60 has large $mib && [ "$(actions n2 give_up)" = "$before" ]; do
+		mib=$((mib + 20))
+		resize large $mib
+	done
+	has large $mib
+	ends_well large
+}
+step "a job may use nearly all of a node" 0 nearly_all
+
+too_large() {
+	grow large 1500 -n 2
+	wait_for 180 file_of large1.rc
+	assert_eq "$(file_of large1.rc)" 137
+	was_told large 'fits on no node'
+}
+step "a job that fits on no node ends with a message" 1 too_large
+
+crowd() { # SECONDS OPTION...: the jobs take their memory after SECONDS
+	# shellcheck disable=SC2016
+	as_user bash -ec 'cd work; rm -f done*
+		for i in $(seq 20); do
+			mosix-run -d "$@" python3 -c "import time; time.sleep($0); b = b\"x\" * (307 << 20); time.sleep(15)
+assert b.count(b\"x\") == 307 << 20; open(\"done$i\", \"w\")" </dev/null
+		done >ids
+		timeout 500 mosixctl wait $(cat ids)' "$@"
+	assert_eq "$(as_user sh -c 'ls work/done* | wc -l')" 20 "jobs that have finished"
+}
+step "20 jobs that declare more memory than the cluster has all finish" 0 crowd 8 -m 327
+step "so do 20 jobs that declare nothing" 0 crowd 8
+step "so do 20 jobs that take their memory at once" 0 crowd 0
+
+switched_off() {
+	stuck
+	configure $'[balance]\nmemory_guard = no'
+	wait_for 60 lab sh -x n1 sh -c "cat $job_base/work/holder1.rc $job_base/work/grower1.rc | grep -x 137"
+}
+step "with memory_guard = no, a frozen job goes on and the kernel decides" 1 switched_off
