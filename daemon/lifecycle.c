@@ -14,6 +14,7 @@
 #include "common/array.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "daemon/accounts/accounts.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/requests.h"
@@ -49,10 +50,11 @@
 #include "daemon/tunnels/tunnel.h"
 
 static const struct subscriptions *const parts[] = {
-	&sample_subscriptions, &copies_subscriptions,  &mfs_subscriptions,
-	&home_subscriptions,   &parking_subscriptions, &tunnels_subscriptions,
-	&moves_subscriptions,  &balance_subscriptions, &memory_subscriptions,
-	&queue_subscriptions,  &network_subscriptions, &api_subscriptions,
+	&sample_subscriptions, &copies_subscriptions,   &mfs_subscriptions,
+	&home_subscriptions,   &parking_subscriptions,  &tunnels_subscriptions,
+	&moves_subscriptions,  &balance_subscriptions,  &memory_subscriptions,
+	&queue_subscriptions,  &accounts_subscriptions, &network_subscriptions,
+	&api_subscriptions,
 };
 
 /* Gets a node number from the seeds if the map does not list this node. Blocks for up to 3 s. */
@@ -110,6 +112,8 @@ static int recover_state(struct mosixd *d, struct err *e)
 		r = jobs_new(d, e);
 	if (r == 0)
 		r = copies_new(d, e);
+	if (r == 0)
+		r = accounts_new(d, e);
 	if (r < 0)
 		return r;
 	jobs_recover(d);
@@ -178,6 +182,7 @@ void mosixd_free(struct mosixd *d)
 	mfs_free(d);
 	moves_free(d);
 	tunnels_free(d);
+	accounts_free(d);
 	jobs_free(d);
 	queue_free();
 	copies_free(d);

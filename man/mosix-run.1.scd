@@ -116,6 +116,24 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	suffix *s*, *m*, *h* or *d*, or one of Slurm's forms _M_:_S_, _H_:_M_:_S_ and
 	_D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm.
 
+*--on-end* _COMMAND_
+	Run _COMMAND_ with *sh -c* when the job has ended, is lost, or is killed while it waits;
+	with *--retry*, after the last try. It runs once, as a detached job at home, with the job's
+	user, groups, directory, umask and limits. As in any job, set-user-ID and set-group-ID
+	programs gain no rights, which some *sendmail* programs need, and *mosixctl* and
+	*mosix-run* cannot reach the cluster. Its output is appended to the
+	job's output file, or dropped if there is none. *mosixctl ps --ended* shows its status.
+
+	Of your environment it gets only PATH, HOME, USER, LOGNAME, LANG, TZ, XDG_RUNTIME_DIR and
+	DBUS_SESSION_BUS_ADDRESS. These variables describe the job: MOSIX_JOB, MOSIX_NAME,
+	MOSIX_COMMAND, MOSIX_STATE (*done*, *failed*, *killed*, *timeout* or *lost*), MOSIX_STATUS
+	(as from *mosixctl wait*), MOSIX_REASON, MOSIX_LAST_NODE, MOSIX_CPU_SECONDS and
+	MOSIX_OUTPUT.
+
+	A command may run for 10 minutes, and four of yours run at a time. About 15,000 more can
+	wait, even across a reboot; *mosixd* logs and drops any further ones. They also wait while
+	home is drained.
+
 *--net*
 	Give the job its own network, so that its connections can move (see SERVERS).
 

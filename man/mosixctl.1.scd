@@ -51,6 +51,21 @@ fail, except for *wait*. The same options filter the list of *ps*.
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
 	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
 
+*usage* [*-j*] [*--by* _KEYS_] [*--since* _TIME_] [*--until* _TIME_]
+	Sum the number, CPU time and memory time of your ended jobs in the whole cluster; root sees
+	all users. Memory time is resident memory times its duration: 2 GiB for three hours are
+	6 GiB h. Each home answers for its own jobs. If one does not, *usage* names it and exits
+	with status 1.
+
+	A job counts in the hour in which it ends, in the time zone of its home. Each node gets
+	what the job has used there, and the last one counts the job. A family is one job, and so
+	are all tries of a job. A lost job counts up to its last report.
+
+	A home keeps about 50,000 sums. Beyond that, it joins the old hours of the users with the
+	most sums into days, then into months, and then into the period *earlier*. It warns if
+	*--since* or *--until* cuts through such a sum. Node *-* stands for jobs that ended on no
+	node, and for sums that have lost theirs.
+
 *nproc* [*-j*]
 	Print how many tasks at a time keep the cluster busy, for *make -j* or *xargs -P* under
 	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. A part of a CPU
@@ -393,6 +408,15 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	*migrate*: copy the job's memory while the job runs (*live*), or only after freezing it
 	(*stop*). The default comes from _live_ in *mosixd.conf*(5).
 
+*-B*, *--by* _KEYS_
+	*usage*: print a row for each *user* (the default), *node*, and *hour*, *day*, *week* or
+	*month*. Separate several keys by commas.
+
+*-S*, *--since* _TIME_; *-U*, *--until* _TIME_
+	*usage*: count only these hours. _TIME_ is like *2026-12*, *2026-12-31*,
+	*"2026-12-31 18:00"*, *18:00*, *today*, *yesterday*, *7d* or *"2 weeks ago"*. *--until*
+	includes the day or month that it names.
+
 *-W*, *--no-wait*
 	*drain*, *expel*, *bring*: start the operation and exit without waiting.
 
@@ -467,6 +491,11 @@ either null or a node object as printed by *nodes*.
 |  *kernel*, *criu*, *version*
 :  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
 
+*usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_ and
+_memory_byte_seconds_. The rows also have the keys of *--by*: _period_ (null for *earlier*), _uid_
+and _user_, and _node_. _exact_ is false if the sums cover more hours than were asked for, and
+_missing_ is as for *ps --cluster*.
+
 *nproc* prints _nproc_, and the numbers of _cpus_ and _nodes_ that it has counted.
 
 *ps* prints an array _jobs_ of objects:
@@ -536,6 +565,9 @@ have _node_, _name_ and _text_ (the reason).
 :  peak memory, or null if it is not known
 |  *started*, *ended*
 :  start and end time in seconds since 1970
+
+A home keeps all of these fields for each user's last 1,000 jobs. For the last 200,000, *wait* still
+knows the user, the node, and when and how the job ended; the other fields are 0 or empty.
 
 *wait* adds _ok_ and _text_. _ok_ is true if the result is known, even if the job failed or was lost.
 If the result of a job is unknown, _ok_ is false and _text_ gives the

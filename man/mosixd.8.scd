@@ -178,6 +178,11 @@ _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 _/var/lib/mosix/queue_
 	The jobs that wait in the queue of this home, with their environments.
 
+_/var/lib/mosix/accounts_, _/var/lib/mosix/statuses_
+	The sums for *mosixctl usage* with the *--on-end* commands that are due; the exit statuses of
+	detached jobs. New entries wait in _/run/mosix_ for a second, or until the disk has room, and
+	a power cut loses those. The daemon skips damaged entries, and logs their number.
+
 _/var/lib/mosix/speed_
 	The speed of one CPU, as measured at the first start or set by the administrator. If the
 	file is missing, the daemon measures the speed again.

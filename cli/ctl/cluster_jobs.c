@@ -71,7 +71,7 @@ static int take_rows(const struct job_query *x, Mosix__Reply *to, Mosix__Reply *
 	return 0;
 }
 
-static void note_missing(struct job_query *x, const Mosix__NodeRow *n, const char *why)
+void ctl_note_missing(json_t *missing, const Mosix__NodeRow *n, const char *why)
 {
 	json_t *o = json_object();
 	char number[16];
@@ -81,7 +81,7 @@ static void note_missing(struct job_query *x, const Mosix__NodeRow *n, const cha
 	json_object_set_new(o, "node", json_integer(n->node));
 	json_object_set_new(o, "name", ctl_json_str(n->name));
 	json_object_set_new(o, "text", ctl_json_str(why));
-	json_array_append_new(x->missing, o);
+	json_array_append_new(missing, o);
 }
 
 /* Adds the jobs of one node. If the node does not answer, notes it as missing and returns 0. */
@@ -98,7 +98,7 @@ static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 	if (r == -ECONNRESET)
 		return r;
 	if (r < 0) {
-		note_missing(x, n, e->text);
+		ctl_note_missing(x->missing, n, e->text);
 		return 0;
 	}
 	x->answered[x->answered_count++] = n->node;

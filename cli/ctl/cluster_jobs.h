@@ -7,6 +7,8 @@
 
 /* True if the node can be asked, even if there is no link to it at the moment. */
 bool ctl_can_answer(const Mosix__NodeRow *n);
+/* Prints that the jobs of @n are missing, and adds it to the JSON array @missing. */
+void ctl_note_missing(json_t *missing, const Mosix__NodeRow *n, const char *why);
 /*
  * Sends @q to each live node and merges the replies. Prints the nodes that did not answer and adds
  * them to the JSON array @missing. Returns 0 or an exit status.

@@ -48,6 +48,9 @@ struct ctl {
 	bool trace;          /* migrate */
 	bool openmetrics;    /* metrics */
 	const char *mode;    /* migrate */
+	const char *by;      /* usage */
+	const char *since;   /* usage */
+	const char *until;   /* usage */
 	int argc;            /* the arguments left after subcommand and options */
 	char **argv;
 	struct chan *chan; /* set by ctl_connect() */
@@ -210,6 +213,7 @@ int ctl_balance(struct ctl *ctl);
 int ctl_explain(struct ctl *ctl);
 int ctl_metrics(struct ctl *ctl); /* show.c */
 int ctl_nproc(struct ctl *ctl);
+int ctl_show_usage(struct ctl *ctl); /* usage/usage.c */
 int ctl_mfs(struct ctl *ctl);
 int ctl_keygen(struct ctl *ctl); /* config.c */
 int ctl_config(struct ctl *ctl);

@@ -45,6 +45,11 @@ const struct subcommand ctl_subcommands[] = {
 	 "For a waiting or parked job, says what it waits for and who is ahead of it.\n"
 	 "The exit status is 1 if the job cannot move.",
 	 "mosixctl explain 1.17"},
+	{"usage", ctl_show_usage, "jBSU", "", "sum what ended jobs have used",
+	 "Sums the number, CPU time and memory time of your ended jobs in the whole\n"
+	 "cluster; root sees all users. TIME is like 2026-12-31, '2026-12-31 18:00',\n"
+	 "yesterday or 7d, and counts in whole hours.",
+	 "mosixctl usage --since 7d --by day\nmosixctl usage --by month,user,node"},
 	{"mfs", ctl_mfs, "j", "", "show this node's use of /mfs",
 	 "Shows where the cluster file system is mounted, which nodes' files this node\n"
 	 "uses, which nodes use its files, the delegations, and how many operations did\n"

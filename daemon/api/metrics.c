@@ -197,6 +197,23 @@ static void write_moves(const struct counters *m, struct metrics_write *w)
 
 /* ------------------------------------------------------------------ the cluster */
 
+static void write_ends(const struct counters *c, struct metrics_write *w)
+{
+	metrics_family(w, "mosix_job_ends", "counter", NULL, "Ended jobs whose home is this node.");
+	for (int i = 0; i < JOB_RESULTS; i++)
+		metrics_sample(w, (double)c->ended[i], "_total", "result", job_result_names[i]);
+	metrics_family(w, "mosix_usage_cpu_seconds", "counter", "seconds",
+		       "CPU time of the ended jobs of this home, on all nodes.");
+	metrics_sample(w, (double)c->ended_cpu_usec / 1e6, "_total");
+	metrics_family(w, "mosix_usage_memory_byte_seconds", "counter", "seconds",
+		       "Resident memory of the ended jobs of this home, times its duration.");
+	metrics_sample(w, c->ended_byte_seconds, "_total");
+	metrics_family(w, "mosix_end_commands", "counter", NULL, "Commands of mosix-run --on-end.");
+	for (int done = 0; done < 2; done++)
+		metrics_sample(w, (double)c->end_commands[done], "_total", "result",
+			       done ? "done" : "failed");
+}
+
 static void write_members(struct mosixd *d, struct metrics_write *w)
 {
 	unsigned int count[GOSSIP_STATES] = {0}, age_count = 0;
@@ -340,6 +357,7 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_jobs(d, &w);
 	write_queue(d, &w);
 	write_moves(&d->counters, &w);
+	write_ends(&d->counters, &w);
 	write_members(d, &w);
 	write_gossip(d, &w);
 	write_relay(&d->counters, &w);

@@ -15,6 +15,7 @@
 #include <strings.h>
 
 #include "common/job_id.h"
+#include "daemon/accounts/accounts.h"
 #include "daemon/api/check_request.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/explain.h"
@@ -284,12 +285,14 @@ static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix
 static bool is_about_node(Mosix__RequestOp op)
 {
 	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
-	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS;
+	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS ||
+	       op == MOSIX__REQUEST_OP__OP_USAGE;
 }
 
 static bool needs_root(Mosix__RequestOp op)
 {
-	return op != MOSIX__REQUEST_OP__OP_BRING && op != MOSIX__REQUEST_OP__OP_PS;
+	return op != MOSIX__REQUEST_OP__OP_BRING && op != MOSIX__REQUEST_OP__OP_PS &&
+	       op != MOSIX__REQUEST_OP__OP_USAGE;
 }
 
 /* Handles a request about this node. */
@@ -302,6 +305,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		forget_request(d, who, m);
 	else if (m->op == MOSIX__REQUEST_OP__OP_PS)
 		answer_ps(d, who, m);
+	else if (m->op == MOSIX__REQUEST_OP__OP_USAGE)
+		accounts_report(d, who, m->usage);
 	else
 		admin_request(d, who, m);
 }

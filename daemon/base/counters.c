@@ -4,6 +4,8 @@
 
 #include <stddef.h>
 
+const char *const job_result_names[JOB_RESULTS] = {"done", "failed", "killed", "timeout", "lost"};
+
 void counters_init(struct counters *c)
 {
 	static const double seconds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,

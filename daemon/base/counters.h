@@ -19,6 +19,9 @@ struct histogram {
 	double sum;
 };
 
+enum job_result { JOB_DONE, JOB_FAILED, JOB_KILLED, JOB_TIMED_OUT, JOB_LOST, JOB_RESULTS };
+extern const char *const job_result_names[JOB_RESULTS];
+
 struct counters {
 	uint64_t started[2];  /* jobs of this home: [here, elsewhere] */
 	uint64_t moves[2][2]; /* of their moves: [by balancing, by a user][failed, done] */
@@ -27,6 +30,9 @@ struct counters {
 	uint64_t grants, retries, time_limits;
 	struct histogram queue_wait;
 	struct histogram move_duration, move_downtime;
+	uint64_t ended[JOB_RESULTS], ended_cpu_usec;
+	double ended_byte_seconds;
+	uint64_t end_commands[2]; /* of --on-end: [failed, done] */
 	uint64_t decisions[BALANCE_REASONS];
 	uint64_t memory_freezes, memory_parks, memory_unbounded; /* policy/memory/shortage.h */
 	uint64_t job_tcp_bytes;  /* sent and received by jobs on this node */

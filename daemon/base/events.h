@@ -143,6 +143,8 @@ struct subscriptions {
 	void (*job_loaded)(struct job *j, const struct Mosix__JobRecord *record);
 	/* The job's record is written: its node or state may have changed. */
 	void (*job_recorded)(struct job *j);
+	/* The job's copy has reported j->cpu_usec, and perhaps j->rss. */
+	void (*job_measured)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
 	/* The end of @j is about to be recorded. Subscribers may change its status and j->returns.

@@ -167,8 +167,12 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 
 static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 {
-	if (m->gen == j->copy.gen && m->cpu_usec)
-		j->cpu_usec = m->cpu_usec;
+	if (m->gen != j->copy.gen || !m->cpu_usec)
+		return;
+	j->cpu_usec = m->cpu_usec;
+	/* The job may go on in a new copy. */
+	if (m->lost || m->parking)
+		PUBLISH(j->d, job_measured, j);
 }
 
 bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
@@ -220,9 +224,11 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	if (!j || j->copy.gen != m->gen || j->copy.node != from)
 		return 0;
 	j->cpu_usec = m->cpu_usec;
+	if (!m->only_cpu)
+		j->rss = m->rss;
+	PUBLISH(d, job_measured, j);
 	if (m->only_cpu)
 		return 0;
-	j->rss = m->rss;
 	j->stopped = m->stopped;
 	j->awaits_memory = m->awaits_memory;
 	j->demand = m->demand;

@@ -17,7 +17,7 @@
 #include "daemon/base/ledger.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/requester.h"
-#include "daemon/home/exit_statuses.h"
+#include "daemon/home/ended/exit_statuses.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
 

@@ -2,7 +2,7 @@
 /*
  * Remembers for a week how detached jobs have ended, for `mosixctl ps --ended`, `mosixctl wait` and
  * the jobs that start after others. The last thousand of each user keep their whole record
- * (job_store.h), and many more their exit status (exit_statuses.h). Both outlive a reboot.
+ * (job_store.h), and many more their exit status (ended/exit_statuses.h). Both outlive a reboot.
  */
 #ifndef MOSIX_DAEMON_HOME_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_JOBS_H
@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "daemon/home/end_waiters.h"
+#include "daemon/home/ended/end_waiters.h"
 #include "daemon/journal.pb-c.h"
 
 struct job;

@@ -68,8 +68,7 @@ bool job_looks_unstarted(const struct job *j)
 int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
 		      const char *why)
 {
-	const int r = spec->on_end ? job_spec_complete(d, spec, NULL) : 0;
-	struct job *j = r < 0 ? NULL : job_add(d, spec->job);
+	struct job *j = job_add(d, spec->job);
 
 	if (!j) {
 		msg_free(spec);

@@ -23,6 +23,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/own_nfs.h"
+#include "daemon/home/ended/on_end.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/user_names.h"
 #include "daemon/mfs/sealed_trees.h"
@@ -337,6 +338,8 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	r = check_unknown_fields(s, e);
 	if (r == 0)
 		r = check_strings(s, e);
+	if (r == 0)
+		r = on_end_prepare(s, e);
 	if (r == 0)
 		r = check_numbers(s, e);
 	if (r == 0)

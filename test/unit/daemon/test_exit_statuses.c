@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests which exit statuses are kept (daemon/home/exit_statuses.h). */
-#include "daemon/home/exit_statuses.h"
+/* Tests which exit statuses are kept (daemon/home/ended/exit_statuses.h). */
+#include "daemon/home/ended/exit_statuses.h"
 #include "test/unit/harness.h"
 
 #define NOW 1800000000u

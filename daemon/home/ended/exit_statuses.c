@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Keeps exit statuses in an array, which it prunes and indexes anew when that is full. */
-#include "daemon/home/exit_statuses.h"
+#include "daemon/home/ended/exit_statuses.h"
 
 #include "common/cleanup.h"
 #include "common/hash.h"

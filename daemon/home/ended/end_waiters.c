@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds waiting requests by job, user, client and node; see end_waiters.h. */
-#include "daemon/home/end_waiters.h"
+#include "daemon/home/ended/end_waiters.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Holds the requests of `mosixctl wait` whose jobs have not ended yet. */
-#ifndef MOSIX_DAEMON_HOME_END_WAITERS_H
-#define MOSIX_DAEMON_HOME_END_WAITERS_H
+#ifndef MOSIX_DAEMON_HOME_ENDED_END_WAITERS_H
+#define MOSIX_DAEMON_HOME_ENDED_END_WAITERS_H
 
 #include "daemon/cluster/requester.h"
 

@@ -3,8 +3,8 @@
  * Remembers how very many jobs have ended, in some 50 bytes each: those of the last week, up to a
  * limit for each user. Adding and finding take constant time on average. No I/O and no clock.
  */
-#ifndef MOSIX_DAEMON_HOME_EXIT_STATUSES_H
-#define MOSIX_DAEMON_HOME_EXIT_STATUSES_H
+#ifndef MOSIX_DAEMON_HOME_ENDED_EXIT_STATUSES_H
+#define MOSIX_DAEMON_HOME_ENDED_EXIT_STATUSES_H
 
 #include "common/pack.h"
 
