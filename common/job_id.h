@@ -30,6 +30,14 @@ static inline uint32_t jobid_seq(uint64_t job)
 	return (uint32_t)job;
 }
 
+/* Compares two job numbers, for qsort(). */
+static inline int jobid_compare(const void *a, const void *b)
+{
+	const uint64_t *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
 /* Formats a job number. The text is returned by value, for use in printf(): jobid_str(job).s */
 struct jobid_text jobid_str(uint64_t job);
 

@@ -121,7 +121,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	with *--retry*, after the last try. It runs once, as a detached job at home, with the job's
 	user, groups, directory, umask and limits. As in any job, set-user-ID and set-group-ID
 	programs gain no rights, which some *sendmail* programs need, and *mosixctl* and
-	*mosix-run* cannot reach the cluster. Its output is appended to the
+	*mosix-run* cannot reach the cluster. It cannot signal other programs, and fails if the
+	directory is gone. Its output is appended to the
 	job's output file, or dropped if there is none. *mosixctl ps --ended* shows its status.
 
 	Of your environment it gets only PATH, HOME, USER, LOGNAME, LANG, TZ, XDG_RUNTIME_DIR and

@@ -40,6 +40,7 @@ static struct user {
 	unsigned int running;
 	size_t due_bytes;
 	bool is_stuck; /* the last start was refused */
+	int64_t rests_until_ms;
 	UT_hash_handle hh;
 } *users;
 
@@ -142,7 +143,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	HASH_ITER (hh, users, u, next) {
 		if (!u->line || u->running >= RUNNING_PER_USER)
 			continue;
-		if (start_command(w->data, u->line))
+		if (clock_ms() >= u->rests_until_ms && start_command(w->data, u->line))
 			timer_restart(loop, w, 0.0, 0.0);
 		else if (!ev_is_active(w))
 			timer_restart(loop, w, RETRY_SECONDS, 0.0);
@@ -234,8 +235,11 @@ bool end_commands_job_ended(struct job *j)
 	if (!c || c->state == WAITING)
 		return false;
 	start_soon(j->d);
-	/* The earlier daemon has ended before a guest had the job. */
-	if (c->state == ADOPTED && c->spec.len && !j->killed) {
+	/* A daemon has ended before a guest had the job, or this node lacks something now. */
+	if ((c->state == ADOPTED || (j->never_ran && !j->queued.own_fault)) && c->spec.len &&
+	    !j->killed) {
+		if (c->state != ADOPTED)
+			c->user->rests_until_ms = clock_ms() + (int64_t)(RETRY_SECONDS * 1000);
 		c->state = WAITING;
 		c->user->running--;
 		DL_PREPEND(c->user->line, c);

@@ -178,7 +178,7 @@ void ledger_add(struct ledger *l, const struct packer *entry)
 		return;
 	l->tail_bytes += l->pending.len - start;
 	if (l->pending.failed)
-		l->is_stale = true;
+		l->is_stale = l->is_urgent = true;
 	else if (append_to_file(l->owner.tail_path, O_CREAT, l->pending.data + start,
 				l->pending.len - start) < 0)
 		l->is_urgent = true;
@@ -220,7 +220,10 @@ static size_t read_entries(struct ledger *l, const char *path)
 	const int r = file_read_at(AT_FDCWD, path, FILE_BYTES_MAX, &text, &len);
 
 	remove_unfinished(path);
-	if (r == -ENOENT)
+	/* The file is sound, so the daemon must not go on without it. */
+	if (r == -ENOMEM || r == -EMFILE || r == -ENFILE)
+		l->error = r;
+	if (r == -ENOENT || l->error)
 		return 0;
 	if (r < 0) {
 		snprintf(aside, sizeof(aside), "%s.damaged", path);
@@ -245,9 +248,13 @@ struct ledger *ledger_new(struct ev_loop *loop, const struct ledger_owner *owner
 	timer_init(&l->timer, on_timer, l);
 	ev_async_init(&l->written, on_written);
 	l->written.data = l;
-	ev_async_start(loop, &l->written);
 	read_entries(l, owner->path);
 	l->tail_bytes = read_entries(l, owner->tail_path);
+	if (l->error) {
+		free(l);
+		return NULL;
+	}
+	ev_async_start(loop, &l->written);
 	l->is_stale = l->tail_bytes > 0;
 	schedule(l);
 	return l;

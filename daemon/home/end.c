@@ -101,6 +101,9 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 		return false;
 	if (j && r < 0 && job_looks_unstarted(j))
 		return false;
+	/* job_begin() will have to know that the record is missing. */
+	if (j && r < 0 && j->spec->queue && j->network.awaits)
+		return false;
 	if (!j || j->pending_writes < writes)
 		return true;
 	j->pending_writes -= writes;

@@ -493,8 +493,8 @@ void job_begin(struct job *j)
 {
 	int r;
 
-	/* After a power cut, the queue would start a job without a record a second time. */
-	j->queued.awaits_record = is_unattended(j) && j->pending_writes;
+	/* After a power cut, such a job would start a second time if it had no record. */
+	j->queued.awaits_record = (is_unattended(j) || j->spec->ended_job) && j->pending_writes;
 	if (j->queued.awaits_record)
 		return;
 	FAIL_POINT("daemon/job/recorded");

@@ -31,6 +31,7 @@ static void release_jobs(struct mosixd *d, const char *error)
 		j->network.awaits = 0;
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->killed)
 			continue;
+		j->never_ran = error != NULL;
 		if (error)
 			job_start_failed(j, EXIT_FAILED, error);
 		else

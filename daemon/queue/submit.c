@@ -138,12 +138,12 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	s->queue->rank = submit_rank(c->uid, s->queue->priority);
 	if ((!s->detach && client_check_stay(c, e) < 0) ||
 	    job_check_placement(c->d, m, &node, e) < 0 || check_cpus(c->d, s, node, e) < 0 ||
-	    check_after(c->d, s, e) < 0 || job_set_number(c->d, s, e) < 0 ||
-	    set_default_output(s, e) < 0)
+	    check_after(c->d, s, e) < 0 || waiting_check_limits(c->uid, e) < 0 ||
+	    job_set_number(c->d, s, e) < 0 || set_default_output(s, e) < 0)
 		return -EINVAL;
 	w = waiting_add(m, node, &c->process, e);
 	if (!w)
-		return -EAGAIN;
+		return -ENOMEM;
 	r = turns_watch(c->d, w);
 	if (r < 0) {
 		turns_forget(c->d, w);

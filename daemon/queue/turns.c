@@ -55,7 +55,11 @@ static void set_state(struct mosixd *d, struct waiting_job *w, enum waiting_stat
 	if (w->state == WAITING_DOOMED)
 		DL_DELETE(doomed, w);
 	if (state == WAITING_DOOMED) {
-		DL_APPEND(doomed, w);
+		/* A job with a deputy needs no disk for its end, and its user is waiting. */
+		if (w->record->deputy_pid)
+			DL_PREPEND(doomed, w);
+		else
+			DL_APPEND(doomed, w);
 		timer_soon(d->loop, &ending);
 	}
 	unlisted -= is_unlisted(w);
@@ -162,7 +166,9 @@ static int end_now(struct mosixd *d, struct waiting_job *w)
 /* Ends a few jobs at a time, so that a mass of them fills neither the table of jobs nor /run. */
 static void end_doomed(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
-	for (int i = 0; doomed && ends_under_way < ENDS_UNDER_WAY_MAX; i++) {
+	for (int i = 0; doomed; i++) {
+		if (ends_under_way >= ENDS_UNDER_WAY_MAX && !doomed->record->deputy_pid)
+			return;
 		if (i == ENDS_PER_TURN || end_now(daemon_state, doomed) < 0) {
 			timer_restart(loop, timer, i == ENDS_PER_TURN ? 0.0 : SHORTAGE_SECONDS,
 				      0.0);
@@ -171,16 +177,21 @@ static void end_doomed(struct ev_loop *loop, struct ev_timer *timer, int revents
 	}
 }
 
-void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
+static void doom(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
 {
 	if (w->record->has_end_status)
 		return;
 	w->record->has_end_status = true;
 	w->record->end_status = status;
 	w->record->end_reason = strdup(why);
-	waiting_save(w);
 	if (!is_unlisted(w))
 		line_up(d, w);
+}
+
+void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
+{
+	doom(d, w, status, why);
+	waiting_save(w);
 }
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int revents)
@@ -219,6 +230,7 @@ enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 
 static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome outcome)
 {
+	bool was_awaited = false;
 	struct waiting_job *w;
 	struct err e;
 
@@ -230,25 +242,22 @@ static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome out
 
 		if (outcome != OUTCOME_SUCCESS) {
 			dependencies_remove(w);
-			turns_end(d, w, EXIT_FAILED << 8, e.text);
+			doom(d, w, EXIT_FAILED << 8, e.text); /* as the next daemon would */
 			continue;
 		}
 		for (size_t i = 0; i < m->n_after; i++)
 			if (m->after[i] != job)
 				m->after[kept++] = m->after[i];
 		m->n_after = kept;
-		turns_update(d, w);
+		was_awaited = true;
+		if (w->state == WAITING_BLOCKED)
+			line_up(d, w);
 	}
+	if (was_awaited)
+		waiting_save_success(job);
 }
 
 /* ------------------------------------------------------------------ new and recovered jobs */
-
-static int compare_jobs(const void *a, const void *b)
-{
-	const uint64_t *x = a, *y = b;
-
-	return (*x > *y) - (*x < *y);
-}
 
 int turns_watch(struct mosixd *d, struct waiting_job *w)
 {
@@ -259,7 +268,7 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 	unlisted++;
 	timer_init(&w->timer, on_timer, w);
 	if (m->n_after)
-		qsort(m->after, m->n_after, sizeof(*m->after), compare_jobs);
+		qsort(m->after, m->n_after, sizeof(*m->after), jobid_compare);
 	for (size_t i = 0; i < m->n_after; i++)
 		if ((!kept || m->after[i] != m->after[kept - 1]) &&
 		    turns_outcome(d, m->after[i], 0) != OUTCOME_SUCCESS)

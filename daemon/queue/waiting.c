@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -35,6 +36,8 @@ static struct ledger *ledger;
 static struct waiting_job *table;
 static struct queue_user *users;
 static size_t total_bytes;
+static uint64_t *successes; /* those in the ledger, while it is read */
+static size_t success_count, success_max;
 
 static struct queue_user *find_user(uint32_t uid)
 {
@@ -158,6 +161,15 @@ void waiting_save(const struct waiting_job *w)
 	append_job(&changed);
 }
 
+void waiting_save_success(uint64_t job)
+{
+	Mosix__QueueRecord m = MOSIX__QUEUE_RECORD__INIT;
+
+	m.has_succeeded = true;
+	m.succeeded = job;
+	append(&m);
+}
+
 uint64_t waiting_hurry(void)
 {
 	return ledger_hurry(ledger);
@@ -201,6 +213,8 @@ static void take_record(const struct mosixd *d, Mosix__QueueRecord *m)
 	}
 	if (earlier)
 		drop(earlier);
+	if (m->succeeded && ARRAY_APPEND(successes, success_max, success_count, m->succeeded) < 0)
+		or_abort(NULL);
 	if (m->sample) {
 		u = or_abort(get_user(m->sample->uid));
 		samples_take(&u->samples, steal_ptr(m->sample));
@@ -226,7 +240,23 @@ static bool take_entry(void *arg, struct unpacker *entry)
 
 static int compare_numbers(const struct waiting_job *a, const struct waiting_job *b)
 {
-	return (a->record->job > b->record->job) - (a->record->job < b->record->job);
+	return jobid_compare(&a->record->job, &b->record->job);
+}
+
+static void apply_successes(void)
+{
+	if (!successes)
+		return;
+	qsort(successes, success_count, sizeof(*successes), jobid_compare);
+	for (const struct waiting_job *w = table; w; w = w->hh.next) {
+		Mosix__WaitingJob *m = w->record;
+
+		for (size_t i = m->n_after; i-- > 0;)
+			if (bsearch(&m->after[i], successes, success_count, sizeof(*successes),
+				    jobid_compare))
+				m->after[i] = m->after[--m->n_after];
+	}
+	free(steal_ptr(successes));
 }
 
 int waiting_open(struct mosixd *d, void (*written)(void *d, uint64_t serial, int error))
@@ -235,6 +265,7 @@ int waiting_open(struct mosixd *d, void (*written)(void *d, uint64_t serial, int
 							    take_entry, append_all, d, written});
 	if (!ledger)
 		return -ENOMEM;
+	apply_successes();
 	HASH_SORT(table, compare_numbers);
 	for (const struct waiting_job *w = table; w; w = w->hh.next)
 		samples_hold(&find_user(w->record->uid)->samples, w->record->sample);
@@ -252,9 +283,11 @@ void waiting_close(void)
 
 /* ------------------------------------------------------------------ records and requests */
 
-static int check_limits(const struct queue_user *u, struct err *e)
+int waiting_check_limits(uint32_t uid, struct err *e)
 {
-	if (u->jobs >= USER_JOBS_MAX || u->counted_bytes >= USER_BYTES_MAX)
+	const struct queue_user *u = find_user(uid);
+
+	if (u && (u->jobs >= USER_JOBS_MAX || u->counted_bytes >= USER_BYTES_MAX))
 		return err_set(e, -EAGAIN,
 			       "you have reached the limit of %u waiting jobs, or of %u MiB for "
 			       "their commands and environments; try again when some have run",
@@ -306,8 +339,6 @@ struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 	struct queue_user *u = get_user(m->spec->uid);
 	Mosix__SampleRequest *sample;
 
-	if (u && check_limits(u, e) < 0)
-		return NULL;
 	if (!u || !w || !record || samples_shrink(&u->samples, m, record, &sample) < 0) {
 		err_sys(e, -ENOMEM, "cannot queue the job");
 		return NULL;

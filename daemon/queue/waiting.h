@@ -56,14 +56,18 @@ struct waiting_job *waiting_first(void);
 unsigned int waiting_count(void);
 unsigned int waiting_count_user(uint32_t uid);
 
+/* Returns 0 if @uid may add a job, or -EAGAIN with @e set. */
+int waiting_check_limits(uint32_t uid, struct err *e);
 /*
  * Adds the job of the checked request @m, which may start only on @node unless that is 0.
- * Returns NULL with @e set if a limit is reached.
+ * Returns NULL with @e set if memory runs out.
  */
 struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 				const struct process *deputy, struct err *e);
 /* Writes the changes of w->record within a second. */
 void waiting_save(const struct waiting_job *w);
+/* Does that at one stroke for all records from whose `after` the caller removes @job. */
+void waiting_save_success(uint64_t job);
 /* Writes all changes without that delay, and returns the serial of the last one. */
 uint64_t waiting_hurry(void);
 void waiting_remove(struct waiting_job *w);

@@ -143,9 +143,11 @@ field_of() { here mosixctl ps --waiting --name "$1" -o "$2" | awk 'NR == 2 { pri
 has_written() { assert_eq "$(here xargs -a "$1")" "$2"; }
 
 deputies() {
-	local blocker kept signalled
+	local blocker kept signalled follower
 	blocker=$(occupy n2)
-	kept=$(deputy kept 'cat; exit 4')
+	kept=$(deputy kept cat)
+	follower=$(submit --after "$kept" true)
+	here mosixctl freeze "$follower"
 	signalled=$(deputy signalled cat)
 	deputy killed cat
 	here mosixctl kill -HUP "$(field_of killed pid)"
@@ -156,7 +158,11 @@ deputies() {
 	wait_for 10 state_is "$signalled" ""
 	state_is "$kept" waiting
 	here mosixctl kill "$blocker"
-	wait_for 20 has_written kept "before input status 4"
+	wait_for 20 has_written kept "before input status 0"
+	# Only the queue remembers how a job with a deputy has ended.
+	crash n1
+	here mosixctl continue "$follower"
+	ends_with 0 "$follower"
 }
 step "mosix-run -q waits with its streams, through a restart, until it runs or is killed" deputies
 
