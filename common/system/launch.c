@@ -3,6 +3,10 @@
  * Starts a child that runs beside its parent in the same memory until it executes the program; see
  * launch.h. The child has its own stack and a copy of its arguments. It also shares the parent's
  * thread-local data, such as errno, so it makes its system calls without the C library.
+ *
+ * A copy of a parent's thousands of descriptors is slow. It also keeps files alive that the parent
+ * closes, and their events make libev rebuild its whole epoll set. So the child shares the table,
+ * copies only its beginning, and fetches its own descriptors from a socket there, its mailbox.
  */
 #include "common/system/launch.h"
 
@@ -15,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <utlist.h>
@@ -29,6 +34,7 @@
 #define IN_CHILD __attribute__((no_sanitize("address", "thread", "undefined")))
 #define FIRST_FD 3
 #define CLOSE_WAIT_MS 200
+#define MAILBOXES 4 /* further children that start at the same time copy all descriptors */
 
 struct child {
 	_Alignas(16) char stack[16384];
@@ -36,6 +42,9 @@ struct child {
 	volatile int64_t closes_by_ms; /* 0 once it has closed our descriptors */
 	int fds[LAUNCH_FDS_MAX];
 	size_t fd_count;
+	int mailbox; /* or -1 */
+	struct msghdr mail;
+	_Alignas(struct cmsghdr) char rights[CMSG_SPACE(LAUNCH_FDS_MAX * sizeof(int))];
 	char **argv;
 	const char **envp; /* the C library never frees these strings */
 	char message[512]; /* for the log; the child appends the reason */
@@ -44,6 +53,8 @@ struct child {
 };
 
 static struct child *children;
+static int mailboxes[MAILBOXES];
+static size_t mailbox_count;
 
 IN_CHILD static long call(long number, long a, long b, long c, long d)
 {
@@ -54,12 +65,26 @@ IN_CHILD static long call(long number, long a, long b, long c, long d)
 	return number;
 }
 
+IN_CHILD static long fetch_fds(struct child *c)
+{
+	const volatile int *received = (void *)(c->rights + CMSG_LEN(0));
+	long r = call(SYS_close_range, c->mailbox + 1, ~0u, CLOSE_RANGE_UNSHARE, 0);
+
+	if (r >= 0)
+		r = call(SYS_recvmsg, c->mailbox, (long)&c->mail, MSG_DONTWAIT, 0);
+	for (size_t i = 0; i < c->fd_count; i++)
+		c->fds[i] = received[i];
+	return c->mail.msg_flags & MSG_CTRUNC ? -EMFILE : r;
+}
+
 /* Copies the descriptors out of the way first, because one may stand at another's number. */
 IN_CHILD static long move_fds(struct child *c)
 {
 	const long end = FIRST_FD + (long)c->fd_count;
 	long r = 0;
 
+	if (c->mailbox >= 0)
+		r = fetch_fds(c);
 	for (size_t i = 0; r >= 0 && i < c->fd_count; i++) {
 		r = call(SYS_fcntl, c->fds[i], F_DUPFD, end, 0);
 		c->fds[i] = (int)r;
@@ -152,6 +177,47 @@ static int copy_arguments(struct child *c, const struct launch *l)
 	return 0;
 }
 
+void launch_prepare(void)
+{
+	for (; mailbox_count < MAILBOXES; mailbox_count++) {
+		mailboxes[mailbox_count] = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+		if (mailboxes[mailbox_count] < 0)
+			return;
+	}
+}
+
+static int find_free_mailbox(void)
+{
+	for (size_t i = 0; i < mailbox_count; i++) {
+		const struct child *user;
+
+		LL_SEARCH_SCALAR(children, user, mailbox, mailboxes[i]);
+		if (!user)
+			return mailboxes[i];
+	}
+	return -1;
+}
+
+/* Returns the mailbox, or -1. It is a new socket, because a killed child may have left its mail. */
+static int post_fds(struct child *c)
+{
+	const size_t bytes = c->fd_count * sizeof(*c->fds);
+	const struct cmsghdr head = {
+		.cmsg_len = CMSG_LEN(bytes), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+	int ends[2], mailbox = find_free_mailbox();
+
+	if (mailbox < 0 || socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return -1;
+	memcpy(c->rights, &head, sizeof(head));
+	memcpy(c->rights + CMSG_LEN(0), c->fds, bytes);
+	c->mail = (struct msghdr){.msg_control = c->rights, .msg_controllen = CMSG_SPACE(bytes)};
+	if (sendmsg(ends[1], &c->mail, MSG_DONTWAIT) < 0 || dup3(ends[0], mailbox, O_CLOEXEC) < 0)
+		mailbox = -1;
+	fd_close(ends[0]);
+	fd_close(ends[1]);
+	return mailbox;
+}
+
 pid_t launch_program(const struct launch *l, int *ret_pidfd)
 {
 	_cleanup_fd_ int cgroup =
@@ -175,9 +241,13 @@ pid_t launch_program(const struct launch *l, int *ret_pidfd)
 	c = calloc(1, sizeof(*c));
 	if (!c)
 		return -ENOMEM;
+	c->mailbox = -1;
 	LL_PREPEND(children, c);
 	if (copy_arguments(c, l) < 0)
 		return -ENOMEM;
+	c->mailbox = post_fds(c);
+	if (c->mailbox >= 0)
+		args.flags |= CLONE_FILES;
 	args.pidfd = (uintptr_t)&pidfd;
 	args.child_tid = (uintptr_t)&c->shares_memory;
 	args.stack = (uintptr_t)c->stack;
@@ -185,6 +255,9 @@ pid_t launch_program(const struct launch *l, int *ret_pidfd)
 	c->shares_memory = 1;
 	c->closes_by_ms = clock_ms() + CLOSE_WAIT_MS;
 	pid = clone_child(&args, c);
+	if (pid < 0 && c->mailbox >= 0)
+		(void)recv(c->mailbox, &(char){0}, 1,
+			   MSG_DONTWAIT); /* closes the posted descriptors */
 	if (pid < 0)
 		c->shares_memory = 0;
 	else

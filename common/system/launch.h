@@ -21,13 +21,18 @@ struct launch {
 };
 
 /*
+ * Keeps launches cheap for a caller that will open many descriptors. Call it before those. A child
+ * then takes the caller's output as it is when the child first runs.
+ */
+void launch_prepare(void);
+/*
  * Returns the child's pid and a close-on-exec pidfd, or a negative errno. The program leads a new
  * session, has default signal handling, reads /dev/null, and shares the caller's output. If it
  * cannot be executed, the child logs that and exits with CHILD_FAILED. Only one thread may call
  * this.
  */
 pid_t launch_program(const struct launch *l, int *ret_pidfd);
-/* A new child has copies of all our descriptors until it runs. This waits briefly for that. */
+/* A new child may have copies of all our descriptors until it runs. This waits briefly for that. */
 void launch_await_closes(void);
 
 #endif

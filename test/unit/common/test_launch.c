@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests what a launched program inherits, and that its caller neither waits nor is changed. */
+#include <poll.h>
 #include <signal.h>
 
 #include "common/fd.h"
@@ -82,15 +83,35 @@ static void test_failure(void **state)
 	assert_int_equal(fd_write_full(log[1], page, sizeof(page)), 0);
 	dup2(log[1], STDERR_FILENO);
 	pid = start((struct launch){.argv = argv});
-	dup2(own, STDERR_FILENO);
 	assert_int_equal(fd_read_full(log[0], page, sizeof(page)), 0);
 	assert_int_equal(exit_code(pid), CHILD_FAILED);
+	dup2(own, STDERR_FILENO);
 	assert_holds(log[0], "<3>Cannot start /missing: No such file or directory\n");
+}
+
+/* The kernel never shrinks a table of descriptors, so its size shows what was copied. */
+static void test_copies_few_descriptors(void **state)
+{
+	const char *const argv[] = {"/bin/sh", "-c", "grep FDSize /proc/$$/status >&3", NULL};
+	int ends[2];
+
+	launch_prepare();
+	assert_int_equal(pipe(ends), 0);
+	assert_int_equal(dup2(ends[1], 900), 900);
+	assert_int_equal(exit_code(start((struct launch){argv, .fds = {900}, 1})), 0);
+	assert_holds(ends[0], "FDSize:\t64\n");
+	assert_int_equal(close(900) | close(ends[1]), 0);
+	assert_int_equal(fd_poll(ends[0], POLLIN, 0), POLLHUP);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_inheritance),
+		cmocka_unit_test(test_arguments_may_change_at_once),
+		cmocka_unit_test(test_failure),
+		cmocka_unit_test(test_copies_few_descriptors),
+		/* Again, now that the descriptors travel through mailboxes. */
 		cmocka_unit_test(test_inheritance),
 		cmocka_unit_test(test_arguments_may_change_at_once),
 		cmocka_unit_test(test_failure),
