@@ -121,6 +121,8 @@ Beside its program, a running job takes about 1.5 MiB, five threads and three de
 on its node. A waiting *mosix-run* takes three descriptors at home. On a node with 1,000 jobs, a new
 *inotify*(7) watch may get its first events from other nodes some seconds late.
 
+*mosixctl ps* lists any number of jobs. *top* and *mon* may leave out those beyond the first 6,000.
+
 ## Where "this machine" is not home
 
 A job on another node does not come home for the following:

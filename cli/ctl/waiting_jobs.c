@@ -69,11 +69,31 @@ static int add_pages(struct chan *c, Mosix__Request q, Mosix__Reply *pages, stru
 	return 0;
 }
 
+/* Gets the jobs that do not wait. Thousands of those need pages too. */
+static int ask_started(struct chan *c, Mosix__Request q, Mosix__Reply **all, struct err *e)
+{
+	int r = client_ask(c, &q, NULL, NULL, all, e);
+
+	while (r == 0 && (*all)->jobs_from > q.jobs_from) {
+		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+
+		q.has_jobs_from = true;
+		q.jobs_from = (*all)->jobs_from;
+		r = client_ask(c, &q, NULL, NULL, &m, e);
+		if (r < 0)
+			return r;
+		(*all)->jobs_from = m->jobs_from;
+		if (waiting_jobs_merge(*all, m, SIZE_MAX) < 0)
+			return err_sys(e, -ENOMEM, "cannot list the jobs");
+	}
+	return r;
+}
+
 int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply **ret, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *before = NULL, *pages = NULL, *after = NULL;
 	Mosix__Request page = *q;
-	int r = client_ask(c, q, NULL, NULL, &before, e);
+	int r = ask_started(c, *q, &before, e);
 
 	if (r < 0)
 		return r;
@@ -88,7 +108,7 @@ int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply *
 		r = add_pages(c, page, pages, e);
 	/* Only @after has a job that has just started; only @before, one that now waits again. */
 	if (r >= 0)
-		r = client_ask(c, q, NULL, NULL, &after, e);
+		r = ask_started(c, *q, &after, e);
 	if (r < 0)
 		return r;
 	if (waiting_jobs_merge(after, before, SIZE_MAX) < 0 ||

@@ -26,6 +26,6 @@ void report_nodes(struct mosixd *d, const struct requester *who);
  * Lists this home's jobs and other homes' copies here: the requester's own, or those of @all users.
  * A root's row sums its children, unless @tree is set or the requester is inside that family.
  */
-void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree);
+void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree, uint64_t from);
 
 #endif

@@ -5,10 +5,17 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "common/fail_point.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+
+/* Both leave room in their message for one more row. */
+#define PAGE_BYTES (3900u << 10)
+#define FORWARDED_PAGE_BYTES (900u << 10)
+#define ROW_HEADER_BYTES 4
 
 void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m)
 {
@@ -33,6 +40,38 @@ void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply 
 	if (!m->more && c->pending_requests)
 		c->pending_requests--;
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &m->base, -1);
+}
+
+static int compare_jobs(const void *a, const void *b)
+{
+	const uint64_t x = (*(Mosix__JobRow *const *)a)->job, y = (*(Mosix__JobRow *const *)b)->job;
+
+	return (x > y) - (x < y);
+}
+
+void request_answer_jobs(struct mosixd *d, const struct requester *who, Mosix__Reply *m,
+			 uint64_t from)
+{
+	const size_t max =
+		TEST_NUMBER("control/page-bytes", who->node ? FORWARDED_PAGE_BYTES : PAGE_BYTES);
+	size_t count = 0, bytes = 0;
+
+	if (!m->n_jobs || (!from && mosix__reply__get_packed_size(m) <= max)) {
+		request_answer(d, who, m);
+		return;
+	}
+	qsort(m->jobs, m->n_jobs, sizeof(*m->jobs), compare_jobs);
+	for (size_t i = 0; i < m->n_jobs && !m->has_jobs_from; i++) {
+		if (bytes >= max) {
+			m->has_jobs_from = true;
+			m->jobs_from = m->jobs[i]->job;
+		} else if (m->jobs[i]->job >= from) {
+			bytes += mosix__job_row__get_packed_size(m->jobs[i]) + ROW_HEADER_BYTES;
+			m->jobs[count++] = m->jobs[i];
+		}
+	}
+	m->n_jobs = count;
+	request_answer(d, who, m);
 }
 
 void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)

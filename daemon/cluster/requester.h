@@ -17,7 +17,7 @@
 
 struct mosixd;
 
-/* The most rows that fit into one answer. */
+/* The most nodes that fit into one answer. */
 #define REPORT_ROWS_MAX 6000u
 
 enum move_mode {
@@ -43,6 +43,9 @@ struct requester {
 
 /* Sends the answer @m, which is final unless m->more is set. Overwrites m->req. */
 void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply *m);
+/* Does the same with as many of m->jobs as fit, beginning with job @from (Request.jobs_from). */
+void request_answer_jobs(struct mosixd *d, const struct requester *who, Mosix__Reply *m,
+			 uint64_t from);
 void request_fail(struct mosixd *d, const struct requester *who, int error, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 /* Refuses a request that only root may make. */

@@ -102,7 +102,7 @@ static bool is_free(struct room room, const Mosix__PidRange *r)
  * If no proposal is free, takes the one with the most room, and ends it where the next job begins.
  * The new job then sees the early processes of older ones, as the check of a PID file needs it.
  */
-int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e)
+int job_pids_choose(uint32_t uid, Mosix__JobStart *m, struct err *e)
 {
 	struct room best;
 	size_t chosen = 0;

@@ -24,7 +24,7 @@ struct job_kill {
 };
 
 /* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */
-int job_pids_choose(struct mosixd *d, uint32_t uid, Mosix__JobStart *m, struct err *e);
+int job_pids_choose(uint32_t uid, Mosix__JobStart *m, struct err *e);
 /* Call the first when a job is recorded or loaded, and the second when it is dropped. */
 void job_pids_note(struct job *j);
 void job_pids_forget(struct job *j);

@@ -42,7 +42,7 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 	struct job *j;
 	int r;
 
-	if ((!c && complete_detached(d, m, e) < 0) || job_pids_choose(d, m->spec->uid, m, e) < 0)
+	if ((!c && complete_detached(d, m, e) < 0) || job_pids_choose(m->spec->uid, m, e) < 0)
 		return -EINVAL;
 	r = job_create(d, c, m, nodes_find(d, turn->node), &none, &j, e);
 	if (r < 0)

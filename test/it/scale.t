@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what many jobs need: moves that overlap, and limits that refuse a job at once and say why.
-# everyday: drain, expel and bring move several jobs at a time; the limits of copies, deputies and descriptors
+# everyday: drain, expel and bring move several jobs at a time; ps in pages; the limits of copies, deputies and descriptors
 # campaign: the same with 60 jobs
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -28,6 +28,16 @@ start_jobs() {
 	seq $count | alice xargs -I{} mosix-run -d -n n1 sleep 1d
 }
 try_or_end "$count jobs start" start_jobs
+
+pages() {
+	local all
+	all=$(listed job)
+	test_number control/page-bytes 150 n1
+	assert_eq "$(listed job)" "$all" "jobs at home"
+	assert_eq "$(lab sh -u alice n2 mosixctl ps -c -o job | awk 'NR > 1 { print $1 }')" "$all" "jobs as n2 sees them"
+	lab sh n1 rm /run/mosix-fail/control.page-bytes
+}
+try "ps lists jobs that do not fit into one reply" pages
 
 moving() { listed state | grep -cx moving; }
 has_several_moves() { [ "$(moving)" -ge 3 ]; }
