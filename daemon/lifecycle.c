@@ -14,6 +14,7 @@
 #include "common/array.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/launch.h"
 #include "daemon/accounts/accounts.h"
 #include "daemon/api/control_socket.h"
 #include "daemon/api/metrics.h"
@@ -126,6 +127,7 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	int r;
 
 	kernel_limits_raise();
+	launch_prepare();
 	d->started_usec = clock_usec();
 	d->parts = (struct parts){parts, ARRAY_SIZE(parts)};
 	counters_init(&d->counters);

@@ -74,7 +74,7 @@ static int ask_started(struct chan *c, Mosix__Request q, Mosix__Reply **all, str
 {
 	int r = client_ask(c, &q, NULL, NULL, all, e);
 
-	while (r == 0 && (*all)->jobs_from > q.jobs_from) {
+	while (r >= 0 && (*all)->jobs_from > q.jobs_from) {
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 
 		q.has_jobs_from = true;

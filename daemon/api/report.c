@@ -378,9 +378,9 @@ static uint64_t requester_root(struct mosixd *d, const struct requester *who)
 	return member ? root_of(member) : 0;
 }
 
-void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree)
+void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree, uint64_t from)
 {
-	const unsigned int max = MIN(jobs_count(d) + copies_count(d), REPORT_ROWS_MAX);
+	const unsigned int max = jobs_count(d) + copies_count(d);
 	_cleanup_free_ Mosix__JobRow *rows = calloc(max + 1, sizeof(*rows));
 	_cleanup_free_ Mosix__JobRow **list = calloc(max + 1, sizeof(*list));
 	struct job_rows rs = {
@@ -412,5 +412,5 @@ void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool t
 	queue_announce(d, who, all, &m);
 	m.n_jobs = rs.count;
 	m.jobs = list;
-	request_answer(d, who, &m);
+	request_answer_jobs(d, who, &m, from);
 }

@@ -275,11 +275,11 @@ static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix
 	const bool all = m->all && who->uid == 0;
 
 	if (m->ended)
-		ended_jobs_report(d, who, all);
+		ended_jobs_report(d, who, all, m->jobs_from);
 	else if (m->has_waiting_from)
 		queue_list(d, who, all, m->waiting_from);
 	else
-		report_jobs(d, who, all, m->tree);
+		report_jobs(d, who, all, m->tree, m->jobs_from);
 }
 
 static bool is_about_node(Mosix__RequestOp op)

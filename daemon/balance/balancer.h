@@ -33,6 +33,11 @@ void balancer_job_facts(const struct copy *c, struct job_facts *ret);
  * and every node. Returns 0 or -ENOMEM.
  */
 int balancer_view(struct mosixd *d, struct balance_view *ret);
+/*
+ * Like balancer_view(), but leaves out most copies that rested at the last sample. So the view for
+ * a start or an end takes no longer beside thousands of sleeping jobs.
+ */
+int balancer_view_short(struct mosixd *d, struct balance_view *ret);
 /* Returns the runnable tasks outside the jobs and mosixd's processes, in 1/1000 and smoothed. */
 uint32_t balancer_owner_tasks(struct mosixd *d);
 

@@ -89,12 +89,7 @@ void balancer_on_sampled(struct mosixd *d);
 /* Add a new copy to the short views, and take it out before it is freed. */
 void balancer_list_copy(const struct copy *c);
 void balancer_unlist_copy(const struct copy *c);
-/*
- * Like balancer_view(), but leaves out most copies that rested at the last sample. So the view for
- * a start or an end takes no longer beside thousands of sleeping jobs.
- */
-int balancer_view_short(struct mosixd *d, struct balance_view *ret);
-/* Does the same for this node and its copies only. */
+/* Like balancer_view_short(), for this node and its copies only. */
 int balancer_view_self(struct mosixd *d, struct balance_view *ret);
 /* Returns the MoveRequest about a copy whose reply this node is waiting for, or NULL. */
 struct asked_move *balancer_find_asked(struct balancer *b, struct copy_key copy);

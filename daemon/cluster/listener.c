@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <utlist.h>
 
@@ -30,7 +31,6 @@
 struct incoming_conn {
 	struct mosixd *d;
 	struct in_addr addr;
-	struct ev_io io;
 	struct ev_timer deadline;
 	uint8_t buf[PREAMBLE_SIZE];
 	size_t got; /* bytes in @buf */
@@ -40,16 +40,27 @@ struct incoming_conn {
 
 struct listener {
 	struct acceptor acceptor;
+	/*
+	 * An epoll set of the waiting sockets. libev never takes a socket out of its own set, and
+	 * rebuilds all of that when one that has gone to another process has an event.
+	 */
+	struct ev_io readable;
 	struct incoming_conn *waiting;
 	unsigned int count; /* length of @waiting */
 };
+
+static void unwatch(const struct incoming_conn *w)
+{
+	if (w->fd >= 0)
+		(void)epoll_ctl(w->d->listener->readable.fd, EPOLL_CTL_DEL, w->fd, NULL);
+}
 
 /* Frees @w and closes its socket, unless the caller has stolen it. */
 static void incoming_conn_free(struct incoming_conn *w)
 {
 	struct listener *l = w->d->listener;
 
-	ev_io_stop(w->d->loop, &w->io);
+	unwatch(w);
 	ev_timer_stop(w->d->loop, &w->deadline);
 	DL_DELETE(l->waiting, w);
 	l->count--;
@@ -79,9 +90,8 @@ static void route_connection(struct incoming_conn *w, const struct preamble *p)
 	}
 }
 
-static void incoming_conn_on_io(struct ev_loop *loop, struct ev_io *io, int revents)
+static void read_preamble(struct incoming_conn *w)
 {
-	struct incoming_conn *w = io->data;
 	struct preamble p;
 	ssize_t n;
 
@@ -92,11 +102,20 @@ static void incoming_conn_on_io(struct ev_loop *loop, struct ev_io *io, int reve
 		w->got += (size_t)n;
 		if (w->got < sizeof(w->buf))
 			return;
-		ev_io_stop(w->d->loop, &w->io);
+		unwatch(w);
 		if (preamble_unpack(w->buf, &p) == 0)
 			route_connection(w, &p);
 	}
 	incoming_conn_free(w);
+}
+
+static void listener_on_readable(struct ev_loop *loop, struct ev_io *io, int revents)
+{
+	struct epoll_event events[WAITING_MAX];
+	const int count = epoll_wait(io->fd, events, WAITING_MAX, 0);
+
+	for (int i = 0; i < count; i++)
+		read_preamble(events[i].data.ptr);
 }
 
 static void incoming_conn_on_deadline(struct ev_loop *loop, struct ev_timer *t, int revents)
@@ -124,15 +143,16 @@ static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 {
 	struct mosixd *d = arg;
 	struct incoming_conn *w = has_too_many_waiting(d, addr) ? NULL : calloc(1, sizeof(*w));
+	struct epoll_event event = {.events = EPOLLIN, .data.ptr = w};
 
-	if (!w) {
+	if (!w || epoll_ctl(d->listener->readable.fd, EPOLL_CTL_ADD, fd, &event) < 0) {
+		free(w);
 		fd_close(fd);
 		return;
 	}
 	w->d = d;
 	w->fd = fd;
 	w->addr = addr;
-	reader_start(d->loop, &w->io, incoming_conn_on_io, w, fd);
 	timer_start(d->loop, &w->deadline, incoming_conn_on_deadline, w, PREAMBLE_SECONDS, 0.0);
 	DL_APPEND(d->listener->waiting, w);
 	d->listener->count++;
@@ -142,8 +162,11 @@ int listener_new(struct mosixd *d, struct err *e)
 {
 	struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(d->config.conf.port)};
 	struct listener *l;
+	_cleanup_fd_ int set = epoll_create1(EPOLL_CLOEXEC);
 	int fd;
 
+	if (set < 0)
+		return err_sys(e, -errno, "Cannot listen");
 	fd = tcp_listen(&at, 128);
 	if (fd < 0)
 		return err_sys(e, fd, "Cannot listen on TCP port %u (see [node] port in %s)",
@@ -153,6 +176,7 @@ int listener_new(struct mosixd *d, struct err *e)
 		fd_close(fd);
 		return err_sys(e, -ENOMEM, "Cannot listen");
 	}
+	reader_start(d->loop, &l->readable, listener_on_readable, l, steal_fd(&set));
 	acceptor_start(&l->acceptor, d->loop, fd, listener_on_accepted, d);
 	d->listener = l;
 	return 0;
@@ -167,6 +191,8 @@ void listener_free(struct mosixd *d)
 	while (l->waiting)
 		incoming_conn_free(l->waiting);
 	acceptor_close(&l->acceptor, d->loop);
+	ev_io_stop(d->loop, &l->readable);
+	fd_close(l->readable.fd);
 	free(l);
 	d->listener = NULL;
 }

@@ -272,7 +272,7 @@ static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
 	row->problem = m->text;
 }
 
-void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
+void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from)
 {
 	_cleanup_free_ Mosix__JobRow **list = NULL;
 	_cleanup_free_ Mosix__JobRow *rows = NULL;
@@ -281,7 +281,6 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
 	size_t max = HASH_COUNT(t->records);
 
 	HASH_SORT(t->records, compare_end_times);
-	max = max < REPORT_ROWS_MAX ? max : REPORT_ROWS_MAX;
 	rows = calloc(max + 1, sizeof(*rows));
 	list = calloc(max + 1, sizeof(*list));
 	if (!rows || !list) {
@@ -289,14 +288,14 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all)
 		return;
 	}
 	for (const struct ended_job *x = t->records; x; x = x->hh.next) {
-		if (m.n_jobs == max || (!all && x->record->uid != who->uid))
+		if (!all && x->record->uid != who->uid)
 			continue;
 		fill_row(&rows[m.n_jobs], x->record);
 		list[m.n_jobs] = &rows[m.n_jobs];
 		m.n_jobs++;
 	}
 	m.jobs = list;
-	request_answer(d, who, &m);
+	request_answer_jobs(d, who, &m, from);
 }
 
 /* ------------------------------------------------------------------ waiting */

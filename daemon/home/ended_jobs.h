@@ -29,7 +29,7 @@ bool ended_jobs_add(const struct job *j);
 void ended_jobs_free(struct mosixd *d);
 
 /* Replies with the ended jobs of the requesting user, or of @all users. */
-void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all);
+void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
 
 /* Replies when the job ends, or at once if it has ended already. */
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job);

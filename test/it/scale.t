@@ -55,7 +55,21 @@ overlaps() {
 }
 try_or_end "a drain moves several jobs at a time" overlaps n1 n2 lab sh n1 mosixctl drain
 try_or_end "so does bring" overlaps n2 n1 alice mosixctl bring
-try_or_end "and a second drain" overlaps n1 n2 lab sh n1 mosixctl drain
+
+# libev builds a new epoll set, with the descriptors of all copies, after an event of a file that mosixd has closed.
+keeps_epoll_set() {
+	local tracer
+	lab sh n2 sh -c 'echo $$ >/tmp/tracer; exec strace -e epoll_create1 -p "$(systemctl show -P MainPID mosixd)"' \
+		2>"$test_tmp/calls" &
+	tracer=$!
+	wait_for 10 grep -q attached "$test_tmp/calls"
+	listed job | alice xargs -I{} mosixctl migrate {} n2
+	lab sh n2 sh -c 'kill "$(cat /tmp/tracer)"'
+	wait $tracer || true
+	echo "# $(grep -c epoll_create "$test_tmp/calls") new epoll sets"
+	assert_between "$(grep -c epoll_create "$test_tmp/calls")" 0 $((count - 1)) "new epoll sets"
+}
+try_or_end "a job that arrives does not make mosixd watch all descriptors anew" keeps_epoll_set
 
 # is_refused PATTERN OPTION...
 is_refused() {
