@@ -18,7 +18,7 @@ static bool is_debited_by(struct copy *c, uint32_t node)
 {
 	struct job_facts facts;
 
-	if (jobid_home(c->key.job) != node || c->need.cpus)
+	if (jobid_home(c->key.job) != node || c->need.cpus || c->inherited)
 		return false;
 	copy_usage_facts(c, &facts);
 	return facts.here_ms < DEBITED_MS;

@@ -210,6 +210,13 @@ static uint64_t attainable_mib(const struct shortage_view *v, uint64_t room_mib)
 	return safe - MIN(safe, v->reserve_mib);
 }
 
+/* A job may have declared more than will ever be free, and would then stay parked. */
+static bool could_resume(const struct tenant *t, uint64_t attainable)
+{
+	return t->can_park && restore_mib(t) <= attainable &&
+	       t->need.memory_mib <= attainable * 8 / 7;
+}
+
 /* A job that was growing asks for twice its size, so that it is parked a few times at most. */
 static void park(struct tenant *t, const struct levels *l, uint64_t attainable)
 {
@@ -239,8 +246,8 @@ static struct tenant *find_victim(const struct shortage_view *v, const struct te
 	for (size_t i = 0; i < v->count; i++) {
 		struct tenant *t = v->tenants[i];
 
-		if (t == head || t->action != TENANT_KEEP || !t->can_park ||
-		    t->size_mib < SMALL_MIB || restore_mib(t) > attainable)
+		if (t == head || t->action != TENANT_KEEP || t->size_mib < SMALL_MIB ||
+		    !could_resume(t, attainable))
 			continue;
 		if (head && compare_urgency(t, head) >= 0 && is_awaited(t, head, v->now_ms))
 			continue;
@@ -278,7 +285,7 @@ static void relieve(struct shortage *s, const struct shortage_view *v, const str
 	const uint64_t here = attainable_mib(v, l->room);
 	const uint64_t there = (uint64_t)head->elsewhere_mib * 3 / 4;
 	struct tenant *victim = find_victim(v, head, here);
-	const bool can_yield = head->can_park && restore_mib(head) <= here;
+	const bool can_yield = could_resume(head, here);
 
 	/* A more urgent job is parked only if the head itself cannot be. */
 	if (victim && (compare_urgency(victim, head) <= 0 || !can_yield))
@@ -287,7 +294,7 @@ static void relieve(struct shortage *s, const struct shortage_view *v, const str
 		return;
 	else if (can_yield && (victim || has_rival(v, l, head)))
 		park(head, l, here);
-	else if (head->can_park && there >= v->total_mib && there >= restore_mib(head))
+	else if (there >= v->total_mib && could_resume(head, there))
 		park(head, l, there);
 	else
 		thaw(s, v, head, TENANT_UNBOUNDED);

@@ -15,6 +15,7 @@ lab_need 4 --mem 1G
 needs_fail_points
 try_or_end "the programs are installed" spin_install
 
+groups=/sys/fs/cgroup/system.slice/mosixd.service/jobs
 as_user() { lab sh -u "$job_user" n1 "$@"; }
 file_of() { lab sh -x n1 cat "$job_base/work/$1"; }
 resize() { as_user sh -c 'echo "$1" >"work/$0.new"; mv "work/$0.new" "work/$0.size"' "$@"; }
@@ -62,11 +63,11 @@ reserved() {
 step "declared memory stays reserved, and a job without room gets a warning" 0 reserved
 
 has_or_is_frozen() { has "$@" || is "$1" frozen; }
-# stuck: leaves the job "holder" on n2, and beside it the job "grower", frozen
+# stuck [HOLDER-OPTION...]: leaves the job "holder" on n2, and beside it the job "grower", frozen
 stuck() {
 	local mib=200
 	time_factor 0
-	grow holder 500 -n 2 -L
+	grow holder 500 -n 2 -L "$@"
 	wait_for 60 has holder 500
 	grow grower $mib -n 2 -L
 	# Small steps, so that the result does not depend on how soon mosixd gets a CPU.
@@ -117,7 +118,7 @@ killed() {
 }
 step "a signal ends a job that waits for memory" 0 killed
 
-is_frozen_on_n2() { lab sh -x n2 sh -c "grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/$1.*/cgroup.freeze"; }
+is_frozen_on_n2() { lab sh -x n2 sh -c "grep -qx 1 $groups/$1.*/cgroup.freeze"; }
 user_freezes() {
 	local id thaws
 	stuck
@@ -139,7 +140,7 @@ ushered() {
 	as_user mosixctl unlock "$(job_id grower1)"
 	wait_for 90 has grower 600
 	wait_for 30 fails on_node grower1 2
-	assert_eq "$(lab sh "n$(where grower1)" sh -c 'cat "/proc/$(pgrep -x grow)/oom_score_adj"')" 1000
+	assert_eq "$(lab sh "n$(where grower1)" sh -c "sed 's|.*|/proc/&/oom_score_adj|' $groups/*/cgroup.procs | xargs sort -nu" | xargs)" "0 1000"
 	ends_well grower
 }
 step "a frozen job moves to a node with room, and stays first for the OOM killer" 0 ushered
@@ -155,6 +156,30 @@ parked() {
 	ends_well holder
 }
 step "an idle job is parked for one that grows" 0 parked
+
+refused() {
+	needs_moves
+	stuck -p 8080
+	time_factor 10
+	wait_for 120 is grower parked
+	log_has n2 'is not parked: it publishes ports'
+	ends_well holder
+	wait_for 120 has grower 600
+	ends_well grower
+}
+step "if home refuses to park that job, the one that grows is parked" 0 refused
+
+cached() {
+	local before
+	before=$(actions n2 freeze)
+	on_exit 'lab sh n2 rm -f /var/tmp/cached'
+	lab sh n2 sh -ec 'cd /var/tmp; dd if=/dev/zero of=cached bs=1M count=800 conv=fsync; cat cached cached cached >/dev/null'
+	grow large 600 -q -r 2 -m 620
+	wait_for 60 has large 600
+	assert_eq "$(actions n2 freeze)" "$before" freezes
+	lab sh n2 rm /var/tmp/cached
+}
+step "a full page cache is no shortage" 0 cached
 
 owner() {
 	needs_moves

@@ -230,6 +230,17 @@ static void test_no_deadlock_without_parking(void **state)
 	assert_true(a->has_ended && b->has_ended);
 }
 
+static void test_job_that_could_not_resume_stays(void **state)
+{
+	struct model *m = add(600, 600, 999);
+
+	m->sleeps = true;
+	m->t.need.memory_mib = TOTAL;
+	add(0, 600, 1);
+	pass(100);
+	assert_int_equal(m->parks, 0);
+}
+
 static void test_owner_gets_memory(void **state)
 {
 	const struct model *m = add(500, 500, 999);
@@ -317,6 +328,7 @@ int main(void)
 		cmocka_unit_test_setup(test_lone_job_waits_for_larger_node, reset),
 		cmocka_unit_test_setup(test_grower_yields_to_job_that_cannot_be_parked, reset),
 		cmocka_unit_test_setup(test_no_deadlock_without_parking, reset),
+		cmocka_unit_test_setup(test_job_that_could_not_resume_stays, reset),
 		cmocka_unit_test_setup(test_owner_gets_memory, reset),
 		cmocka_unit_test_setup(test_room_stays_for_arriving_job, reset),
 		cmocka_unit_test_setup(test_user_takes_over_freeze, reset),
