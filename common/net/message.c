@@ -15,7 +15,7 @@
  * encoded field is seldom shorter than a few bytes.
  */
 #define BUDGET_BASE (16u << 10)
-#define BUDGET_PER_BYTE 28
+#define BUDGET_PER_BYTE 32
 
 /* The overhead of malloc(): each chunk has a header and a minimum size. */
 #define CHUNK_HEADER 8

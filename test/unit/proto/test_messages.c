@@ -74,8 +74,8 @@ static void test_opening_messages(void **state)
 				want |= type && first[i].types[k] == type;
 			assert_int_equal(message_check(first[i].kind, PHASE_START, type, 0),
 					 want ? 0 : -EPROTO);
-			/* Of the opening messages, only a request may be repeated. */
-			if (want && type != T(REQUEST))
+			/* Of the opening messages, only requests and jobs may be repeated. */
+			if (want && type != T(REQUEST) && type != T(JOB_START))
 				assert_int_equal(message_check(first[i].kind, PHASE_OPEN, type, 0),
 						 -EPROTO);
 		}
