@@ -24,6 +24,7 @@ Mosix__Request job_choice_request(const struct ctl *ctl)
 
 static int64_t find_uid(const char *user)
 {
+	/* cppcheck-suppress getpwnamCalled ; mosixctl has one thread */
 	const struct passwd *pw = getpwnam(user);
 
 	return pw ? pw->pw_uid : number_parse(user, 0, UINT32_MAX);

@@ -218,7 +218,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 	}
 	if (m->spec->memory_hint)
 		sample_refresh_memory(d);
-	if ((m->spec->parent ? balancer_view : balancer_view_short)(d, &v) < 0)
+	if ((m->spec->parent ? balancer_view(d, &v) : balancer_view_short(d, &v)) < 0)
 		return fall_back(d, m, ret, ret_decision, e);
 	if (m->spec->parent)
 		view_for_child(d, m, &v);

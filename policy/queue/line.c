@@ -420,7 +420,9 @@ static void clear_plan(struct line *l)
 		struct node *n = l->nodes[i];
 
 		n->ask_count = n->gatherings = 0;
-		n->unplanned = is_wary && n->is_doubtful ? (struct space){0} : n->free;
+		n->unplanned = n->free;
+		if (is_wary && n->is_doubtful)
+			n->unplanned = (struct space){0};
 		if (n->unplanned.cpus > 0)
 			l->roomy[l->roomy_count++] = n;
 	}
