@@ -424,7 +424,7 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	if (d->images_fd < 0)
 		return d->images_fd;
 	/* A parked job resumes as soon as it fits, and has no source at which it could stay. */
-	memory = m->has_key ? images_memory_budget() : images_memory_free();
+	memory = m->was_parked ? images_memory_free() : images_memory_budget();
 	r = page_store_new(&d->pages, d->images_fd, memory);
 	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
 }

@@ -4,10 +4,14 @@
  * guest saves a checkpoint it owns the cgroup freezer.
  */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "common/job_id.h"
+#include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/sample/sample.h"
+#include "policy/balance/load.h"
 
 static void refuse_checkpoint(struct mosixd *d, uint64_t job, uint64_t req, const char *why)
 {
@@ -30,6 +34,20 @@ static const char *save_obstacle(const struct copy *c)
 	return c->checkpoint_req || c->frozen_for_dead_home ? "The job is busy; try again" : NULL;
 }
 
+/* An eighth is left out, because other programs vary and rss counts shared pages many times. */
+static uint64_t grantable_bytes(struct mosixd *d)
+{
+	const struct sample_headroom h = sample_read_headroom(d);
+	const uint32_t reserve_mib = load_reserve_mib(h.total_mib, d->config.conf.memory_reserve);
+	uint64_t room_mib = h.free_mib;
+
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (!c->exit_report && !c->discarded)
+			room_mib += mib(c->rss);
+	room_mib = MIN(room_mib, h.total_mib) * 7 / 8;
+	return (room_mib - MIN(room_mib, reserve_mib)) << 20;
+}
+
 int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__CheckpointRequest *m)
 {
 	struct copy *c = copies_find(d, m->job, m->gen);
@@ -43,6 +61,10 @@ int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__Checkpo
 	} else if (obstacle) {
 		refuse_checkpoint(d, m->job, m->req, obstacle);
 	} else {
+		if (m->parking) {
+			m->parking->has_room = true;
+			m->parking->room = grantable_bytes(d);
+		}
 		c->checkpoint_req = m->req;
 		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 	}

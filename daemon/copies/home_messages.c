@@ -93,6 +93,9 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	r = find_copy_of_home(d, from, m->job, m->gen, &c);
 	if (r < 0 || !m->spec || !m->gen)
 		return -EPROTO;
+	/* The destination of an aborted move has the generation that a resume uses next. */
+	if (c && m->restore && m->restore->parking && (c->discarded || c->move_number))
+		refuse_start(d, from, m, err_set(&e, -EBUSY, "an earlier copy is still there"), &e);
 	if (c)
 		return 0;
 	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;

@@ -99,7 +99,7 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	 */
 	if (j && r < 0 && j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return false;
-	if (j && r < 0 && job_looks_unstarted(j))
+	if (j && r < 0 && (job_looks_unstarted(j) || parking_awaits_record(j)))
 		return false;
 	/* job_begin() will have to know that the record is missing. */
 	if (j && r < 0 && j->spec->queue && j->network.awaits)

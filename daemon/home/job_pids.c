@@ -17,6 +17,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/job_spec.h"
 
@@ -214,12 +215,29 @@ static uint32_t look_at_home(const struct job *asker, const Mosix__Kill *m)
 	return m->signal || (asker->spec->uid && asker->spec->uid != uid) ? EPERM : 0;
 }
 
+/* Returns what kill() is to report. */
+static uint32_t signal_parked(struct job *asker, struct job *j, uint32_t signal)
+{
+	if (signal && job_signal(j, signal, NULL) < 0)
+		return EPERM;
+	asker->kill.is_delivered = true;
+	return 0;
+}
+
 /* If the user's own job does not answer, its process may well live. EPERM says so. */
 static void search(struct job *asker, const struct job *last, Mosix__Kill *m)
 {
 	const int64_t waited_ms = clock_ms() - asker->kill.begun_ms;
-	const struct job *j = next_candidate(asker, last, m->pid);
+	struct job *j = next_candidate(asker, last, m->pid);
 
+	if (asker->kill.is_delivered) {
+		answer(asker, m, 0);
+		return;
+	}
+	if (j && !j->copy.node && !is_stranger(j, asker) && parking_is_main_pid(j, m->pid)) {
+		answer(asker, m, signal_parked(asker, j, m->signal));
+		return;
+	}
 	if (j && is_stranger(j, asker) &&
 	    (waited_ms > STRANGERS_MS || ++asker->kill.strangers > STRANGERS_MAX))
 		j = NULL;
@@ -274,7 +292,7 @@ int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 		return 0;
 	if (asker->kill.gen != m->gen || asker->kill.serial != m->serial)
 		asker->kill = (struct job_kill){m->gen,     m->pid, m->signal, m->serial,
-						clock_ms(), 0,      m->tree};
+						clock_ms(), 0,      m->tree,   false};
 	asker->kill.strangers = 0;
 	/* The handler of a signal may read files that its sender has just changed. */
 	if (!m->signal || !mfs_barrier(d, begin_search, asker->id, m->serial))

@@ -6,6 +6,7 @@
 #ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
 #define MOSIX_DAEMON_HOME_JOB_PIDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -21,6 +22,7 @@ struct job_kill {
 	int64_t begun_ms;       /* when it came first, by clock_ms() */
 	unsigned int strangers; /* other users' jobs that were asked since it came last */
 	uint32_t tree;          /* see Kill */
+	bool is_delivered;      /* to a parked job; the guest may repeat its question */
 };
 
 /* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */

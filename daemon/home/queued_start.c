@@ -14,6 +14,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/parking.h"
 #include "job/container/pid_range.h"
 
 /* The PIDs and mounts of this node have changed since the submission. */
@@ -56,6 +57,8 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 /* A node keeps each copy in its journal until home has acknowledged its end. */
 void job_note_missing(struct job *j)
 {
+	if (job_is_parked(j))
+		parking_on_copy_missing(j, journal_of(j));
 	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.node_journal &&
 			j->queued.node_journal == journal_of(j);
 }

@@ -102,8 +102,6 @@ int park_request(struct copy *c, uint64_t urgent_job)
 	snprintf(text, sizeof(text), "the more urgent job %s needs its room on %s",
 		 jobid_str(urgent_job).s, node_title(c->d, c->d->config.self));
 	m.text = text;
-	/* Not c->rss, which counts shared pages many times. The guest knows the real size. */
-	m.memory = (uint64_t)c->need.memory_mib << 20;
 	m.has_urgent_job = true;
 	m.urgent_job = urgent_job;
 	return send_request(c, &m);

@@ -308,6 +308,120 @@ not_twice() {
 }
 try "a job that has run on a node which then dies is lost, and does not run again" not_twice
 
+# The old copy outlives the move, because its worker is held.
+move_not_over() {
+	ledger_start 1 -n n2
+	hold_at n2 ckpt/commit migrate "$job" n3
+	wait_for 20 refused 'last move is not over' park "$job"
+	go_on n2
+	park
+	comes_through
+}
+try "a job is not parked before its last move is over" move_not_over
+
+# The held guest keeps the copy of the aborted move alive.
+stale_copy() {
+	ledger_start 1 -n n2
+	hold_at n3 destination/restored migrate "$job" n3
+	kill_one n1 mosixd
+	park
+	wait_for 10 refused 'earlier copy is still there' migrate "$job" n3
+	go_on n3
+	resume n3
+	comes_through
+}
+try "a resume does not hang on the copy of an aborted move" stale_copy
+
+taken_unheard() {
+	ledger_start 1 -n n2
+	park
+	test_number destination/taken error n3
+	test_number daemon.guest.started error n3
+	here mosixctl migrate "$job" n3 &
+	wait_for 30 lab sh n1 sh -c 'ls /var/lib/mosix/parked/*.taken'
+	wait_for 30 no_copy n3
+	cut_link n3
+	comes_through
+}
+try "a job survives if a copy takes its image and fails, and the link loses that report" taken_unheard
+
+# small_disk DIRECTORY: mounts a new file system of 16 MiB there on n1, until the step ends
+small_disk() {
+	local loop disk=$test_tmp/disk$steps
+	truncate -s 16M "$disk"
+	mkfs.ext4 -q "$disk"
+	loop=$(losetup -f --show "$disk")
+	# shellcheck disable=SC2064
+	trap "lab sh n1 sh -c '! mountpoint -q $1 || umount -l $1'; losetup -d $loop" EXIT
+	lab sh n1 sh -c "mknod /root/disk b 7 ${loop#/dev/loop} && mount /root/disk $1 && rm -r /root/disk $1/lost+found"
+}
+
+really_full() { # NODE
+	small_disk /var/lib/mosix/parked
+	ledger_start 24 -n "$1"
+	test_number store/reserve-mib 0 "$1"
+	wait_for 10 refused 'No space left' park "$job"
+	go_on "$1"
+	wait_for 10 no_images
+	ledger_ends_well 0
+}
+for node in n1 n2; do
+	try "a job on $node runs on if its image fills a real disk" really_full $node
+done
+
+# The power cut takes the full disk away, and uncovers the record of the running job.
+unrecorded() {
+	local before
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c 'until [ -e stop ]; do echo $((i += 1)); sleep 0.05; done')
+	small_disk /var/lib/mosix/jobs
+	lab sh n1 sh -c 'cd /var/lib/mosix/jobs; cat /dev/zero >full; sync -f .; while echo >"full$((i += 1))"; do :; done'
+	before=$(log_count n1 'Cannot write to /var/lib/mosix/jobs')
+	here sh -c 'until mosixctl park "$0"; do sleep 0.1; done' "$job" &
+	wait_for 20 is_parked
+	wait_for 20 log_has n1 'Cannot write to /var/lib/mosix/jobs' "$before"
+	refused 'being parked' migrate "$job" n3
+	power_cut n1
+	comes_through
+}
+try "a job survives a reboot of a home that could not record its parking" unrecorded
+
+# ---------------------------------------------------------------- ports, tail -F and kill()
+
+publishes() {
+	ledger_start 1 -n n2 -p 8080:80
+	wait_for 10 refused 'publishes ports' park "$job"
+	ledger_ends_well 0
+}
+try "a job that publishes ports is not parked" publishes
+
+follows_name() {
+	new_directory
+	here touch log
+	job=$(here mosix-run -d -J "$name" -n n1 tail -F log)
+	wait_for 10 lab sh n1 sh -c 'grep -q "^inotify wd:2 " /proc/$(pgrep -nf "^tail -F log")/fdinfo/*'
+	wait_for 10 refused inotify park "$job"
+	kill_job
+}
+try "nor is tail -F, which would give its file up on another node" follows_name
+
+signal_by_job() { here mosix-run -n n3 sh -c 'kill "-$0" "$(cat pid)"' "$1"; }
+signalled_by_job() {
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c 'trap "echo usr1" USR1; echo $$ >pid; while :; do sleep 0.05; done')
+	wait_for 10 here test -s pid
+	park
+	signal_by_job 0
+	signal_by_job USR1
+	resume n2
+	wait_for 10 has out usr1
+	park
+	signal_by_job TERM
+	assert_status 143 here mosixctl wait "$job"
+	assert_eq "$(here cat out)" usr1
+}
+try "another job's kill() reaches the main process of a parked job" signalled_by_job
+
 # ---------------------------------------------------------------- small nodes
 
 [ -z "$sanitizers" ] || exit 0
@@ -335,3 +449,33 @@ try "a job of 300 MiB is parked and resumed on a home of 512 MiB" fills_its_node
 try "the same on another node of 512 MiB" fills_its_node n2
 try "a job is not parked if its forks make its image too large for 512 MiB" \
 	stays 'since a fork' n2 'memory = os.urandom(250 << 20); os.fork() or time.sleep(1000)'
+try "nor if it is larger than its node can grant" stays 'it would need .* can grant' n2 'memory = os.urandom(385 << 20)'
+
+declares_all() {
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -m 500M sh -c 'until [ -e stop ]; do sleep 0.05; done')
+	park
+	here touch stop
+	here mosixctl continue "$job"
+	wait_for 30 fails is_parked
+	here mosixctl wait "$job"
+}
+try "a job resumes although it has declared more than a node can grant" declares_all
+
+seems_larger_than_node() { [ "$(job_field "$name" rss_bytes)" -gt $((512 << 20)) ]; }
+maps_one_file() {
+	local cpus
+	new_directory
+	cpus=$(here mosixctl nodes --json | awk '$1 == "\"cpus_usable\":" && !seen++ { print int(($2 + 999) / 1000) }')
+	here truncate -s 100M file
+	job=$(here mosix-run -q -d -J "$name" --on n1 --cpus "$cpus" python3 -c "import mmap, os, time
+file = open('file'); pages = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
+os.fork(); os.fork(); os.fork(); pages[::4096]
+while not os.path.exists('stop'): time.sleep(0.2)")
+	wait_for 30 seems_larger_than_node
+	here mosix-run -q -d --on n1 --priority 1 sh -c 'until [ -e stop ]; do sleep 0.1; done'
+	wait_for 30 is_parked
+	here touch stop
+	here timeout 150 mosixctl wait "$job"
+}
+try "a job whose 8 processes map one file resumes after an urgent job" maps_one_file

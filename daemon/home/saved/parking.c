@@ -38,7 +38,7 @@ enum parking_state {
 	PARKING_DOUBTED,  /* … the resume goes on */
 	PARKING_REBOOTED, /* … job_search.c finds that copy */
 	PARKING_LOST,     /* … the job is lost with that copy */
-	PARKING_FAILED,   /* … home takes it all the same: that copy reports that it has not run */
+	PARKING_FAILED,   /* … home takes it all the same: that copy is known not to have run */
 };
 
 struct parking {
@@ -47,7 +47,8 @@ struct parking {
 	ProtobufCBinaryData packed; /* the facts, for the record */
 	struct requester who;       /* waits for the parking or the resume */
 	uint64_t grant;
-	uint64_t pass; /* the first one that must have found the image, if it is there */
+	uint64_t journal; /* NodeInfo.journal of the node on which it resumes; 0 = not known */
+	uint64_t pass;    /* the first one that must have found the image, if it is there */
 	uint32_t backoff_s;
 	bool is_recorded;
 	bool was_refused;   /* the node had no room for the last try, which is no failure */
@@ -88,7 +89,18 @@ bool job_wants_resume(const struct job *j)
 
 uint64_t job_parked_memory(const struct job *j)
 {
-	return MAX(j->checkpoints.parking->facts->memory, j->spec->memory_hint);
+	const Mosix__Parking *facts = j->checkpoints.parking->facts;
+	uint64_t declared = j->spec->memory_hint;
+
+	/* Only the queue has made sure that a node can grant as much. */
+	if (!j->spec->queue)
+		declared = MIN(declared, facts->room);
+	return MAX(facts->memory, declared);
+}
+
+bool parking_is_main_pid(const struct job *j, uint32_t pid)
+{
+	return job_is_parked(j) && pid == j->checkpoints.parking->facts->main_pid;
 }
 
 const char *job_parked_why(const struct job *j)
@@ -98,9 +110,14 @@ const char *job_parked_why(const struct job *j)
 	return *p->problem.text ? p->problem.text : p->facts->why;
 }
 
+bool parking_awaits_record(const struct job *j)
+{
+	return is_in_state(j, PARKING_RECORDING);
+}
+
 bool parking_needs_report(const struct job *j, uint32_t gen)
 {
-	return is_in_state(j, PARKING_RECORDING) && gen == j->checkpoints.parking->facts->gen;
+	return parking_awaits_record(j) && gen == j->checkpoints.parking->facts->gen;
 }
 
 static int check_node(const struct job *j, const struct node *n, struct err *e)
@@ -349,6 +366,9 @@ int parking_send_start(const struct job *j, Mosix__GuestStart m)
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	Mosix__JobSpec spec = *m.spec;
 
+	/* The order may have waited for a barrier, and home is taking the image back by now. */
+	if (p->state != PARKING_RESUMING)
+		return 0;
 	/* The node reserves this much, long before the copy has it. */
 	spec.has_memory_hint = true;
 	spec.memory_hint = job_parked_memory(j);
@@ -369,6 +389,7 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant)
 	if (check_node(j, n, NULL) < 0)
 		return false;
 	p->grant = grant;
+	p->journal = node_info(n)->journal;
 	p->was_refused = false;
 	j->copy.node = n->number;
 	j->start_epoch = node_epoch(n);
@@ -427,6 +448,18 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 	parking_on_resumed(j);
 	job_started(j);
 	job_catch_up(j);
+}
+
+/*
+ * A node keeps a copy that has run until home acknowledges its end. Home does so in PARKING_LOST,
+ * and an earlier daemon may have, which is why the record does not hold p->journal.
+ */
+void parking_on_copy_missing(struct job *j, uint64_t journal)
+{
+	const struct parking *p = j->checkpoints.parking;
+
+	if (journal && journal == p->journal && p->state < PARKING_LOST)
+		doubt_resume(j, PARKING_FAILED, "the link to that node was down");
 }
 
 /* Tells the user of each new problem once, and makes each try wait twice as long as the last. */

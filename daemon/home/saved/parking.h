@@ -55,6 +55,10 @@ int parking_on_request(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m);
 void parking_refused(const struct job *j, const struct requester *who, const char *why);
 /* Takes the arguments of job_end(). Returns true if the job does not end, or not yet. */
 bool parking_on_copy_end(struct job *j, const Mosix__GuestExited *m, const char *text);
+/* True if the job is parked, and a reboot would not show that yet. */
+bool parking_awaits_record(const struct job *j);
+/* True if the job is parked, and its main process has @pid. */
+bool parking_is_main_pid(const struct job *j, uint32_t pid);
 /* True if copy @gen must keep its exit report, because the parking is not recorded yet. */
 bool parking_needs_report(const struct job *j, uint32_t gen);
 /* Acts soon on a change of a parked job's signals, settings or record. Ignores other jobs. */
@@ -67,6 +71,8 @@ void parking_tell_deputy(const struct job *j, const char *text);
 /* Completes and sends the GuestStart of a resume. */
 int parking_send_start(const struct job *j, Mosix__GuestStart m);
 void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m);
+/* Notes that the node does not list the new copy. @journal is its NodeInfo.journal. */
+void parking_on_copy_missing(struct job *j, uint64_t journal);
 /* Notes that the new copy runs. */
 void parking_on_resumed(struct job *j);
 

@@ -49,6 +49,9 @@ static int check_can_park(const struct job *j, struct err *e)
 
 	if (r < 0)
 		return r;
+	/* Until the old copy is gone, the arbiter takes all reports about the job. */
+	if (j->move)
+		return err_set(e, -EBUSY, "its last move is not over yet; try again");
 	if (!node_info(n) || !node_info(n)->queue)
 		return err_set(e, -ENOTSUP, "%s has a MOSIX without parking; upgrade it",
 			       node_title(j->d, n->number));

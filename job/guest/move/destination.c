@@ -49,6 +49,7 @@ static struct engine_restore describe_view(const struct job_copy *c)
 		.mounts = c->container.mounts,
 		.mount_count = c->container.mount_count,
 		.user = job_spec_user(c->spec),
+		.was_parked = c->parking != NULL,
 	};
 }
 
@@ -68,8 +69,10 @@ void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 
 static void read_store(struct guest *g, const struct guest_event *ev)
 {
+	const struct engine_restore view = describe_view(&g->copy);
+
 	if (move_call_has_failed(
-		    engine_recv(move_engine(), store_process_take_stream(g->store), NULL, NULL)))
+		    engine_recv(move_engine(), store_process_take_stream(g->store), NULL, &view)))
 		GUEST_STEP(g, FAILED, .text = "cannot pass the checkpoint to the migration worker");
 }
 
@@ -99,7 +102,6 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
 	restore.keeps_output = g->copy.spec->same_output && !g->copy.parking;
-	restore.was_parked = g->copy.parking != NULL;
 	restore.needs_tether = g->copy.spec->automatic;
 	restore.graft = borrowed_graft(&g->copy);
 	restore.take_listener = tether_listen;
@@ -163,6 +165,8 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (r < 0)
 		return r;
 	r = g->copy.parking ? child_call("mosix-resume", take_image, &g->copy, TAKE_MS) : 0;
+	if (r == 0 && g->copy.parking)
+		r = FAIL_POINT("destination/taken");
 	if (r < 0)
 		return err_sys(e, r, "cannot take the job's image from its home");
 	return FAIL_POINT("destination/restored") < 0 ? err_set(e, -EIO, "fail point") : 0;

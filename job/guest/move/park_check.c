@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,7 +16,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
-#include "common/system/cgroup_limits.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/init/init.h"
@@ -86,21 +86,18 @@ static int check_process(const struct job_copy *c, pid_t pid, struct remote_lock
 	return 0;
 }
 
-static uint64_t node_memory_bytes(void)
+uint64_t park_check_memory_max(const struct job_copy *c)
 {
-	uint64_t total = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)getpagesize(),
-		 unused = total;
-	struct limits limits;
+	const uint64_t granted = c->spec->queue ? c->spec->memory_hint : 0;
+	const uint64_t offered = MAX(c->parking->room, c->parking->memory);
 
-	if (cgroup_limits_find(&limits, "") == 0)
-		cgroup_limits_memory(&limits, &total, &unused);
-	return total;
+	return MAX(granted, offered);
 }
 
 /* criu saves a page once for each process that shares it since a fork, and a resume holds all. */
-static int check_image_size(const pid_t *pids, int count, struct err *e)
+static int check_image_size(const struct job_copy *c, const pid_t *pids, int count, struct err *e)
 {
-	uint64_t image_kib = 0, own_kib = 0;
+	uint64_t image_kib = 0, own_kib = 0, shared_kib = 0;
 
 	for (int i = 0; i < count; i++) {
 		_cleanup_free_ char *sums = NULL;
@@ -109,12 +106,15 @@ static int check_image_size(const pid_t *pids, int count, struct err *e)
 			continue;
 		image_kib += number_after(sums, "\nAnonymous:", 10);
 		own_kib += number_after(sums, "\nPss_Anon:", 10);
+		shared_kib += number_after(sums, "\nPss_Shmem:", 10);
 	}
-	if (image_kib <= own_kib + own_kib / 8 || image_kib << 10 <= node_memory_bytes() / 4 * 3)
+	if ((image_kib + shared_kib) << 10 <= park_check_memory_max(c))
 		return 0;
-	return err_set(e, -E2BIG,
-		       "its processes share memory since a fork, and would need %lu MiB to resume",
-		       image_kib >> 10);
+	return err_set(e, -E2BIG, "%s would need %lu MiB to resume; its node can grant %lu MiB",
+		       image_kib > own_kib + own_kib / 8
+			       ? "its processes share memory since a fork, and"
+			       : "it",
+		       (image_kib + shared_kib) >> 10, park_check_memory_max(c) >> 20);
 }
 
 int park_check(const struct job_copy *c, struct err *e)
@@ -126,7 +126,7 @@ int park_check(const struct job_copy *c, struct err *e)
 
 	for (int i = 0; r == 0 && i < count; i++)
 		r = check_process(c, pids[i], &remote, e);
-	return r < 0 ? r : check_image_size(pids, count, e);
+	return r < 0 ? r : check_image_size(c, pids, count, e);
 }
 
 static struct park_signals signals_of(const char *status)
@@ -162,6 +162,7 @@ struct park_signals park_check_signals(const struct job_copy *c)
 		} else if ((uint32_t)inner != c->spec->parent_pid && rank < lowest) {
 			lowest = rank;
 			of_main = signals_of(status);
+			of_main.pid = inner;
 		}
 	}
 	if (c->spec->wait_all && count > 2 + job_copy_has_placeholder(c))

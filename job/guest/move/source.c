@@ -315,7 +315,9 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	} else if (ev->kind == ENGINE_NETWORK) {
 		mute_network(g);
 	} else if (ev->kind == ENGINE_DUMPED && g->copy.parking) {
-		g->copy.parking->memory = MAX(g->copy.parking->memory, ev->bytes);
+		const uint64_t bytes = MIN(ev->bytes, park_check_memory_max(&g->copy));
+
+		g->copy.parking->memory = MAX(g->copy.parking->memory, bytes);
 		GUEST_STEP(g, PARKED);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
@@ -429,6 +431,13 @@ static bool has_run_since_last_check(const struct job_copy *c)
 	return true;
 }
 
+/* Each thaw would let the job grow on a node that has no memory left. */
+static bool must_ignore_doubt(const struct job_copy *c, const struct moment *m)
+{
+	return m->kind == MOMENT_DOUBT && !source.walks &&
+	       (awaits_memory(c) || (c->parking && c->parking->memory));
+}
+
 /*
  * Counts doubts, and returns true when there were enough to rule out a walk.
  *
@@ -448,9 +457,7 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 	const bool waits = patient && m->faults != source.faults;
 
 	source.walks |= m->walks;
-	/* Each thaw would let the job grow on a node that has no memory left. */
-	if (m->kind == MOMENT_DOUBT && !source.walks &&
-	    (awaits_memory(c) || (c->parking && !c->parking->by_user)))
+	if (must_ignore_doubt(c, m))
 		return true;
 	if (!has_run_since_last_check(c) && patient)
 		return false;
@@ -537,6 +544,8 @@ static void note_signals(struct guest *g, const struct park_signals *signals)
 	struct termios modes;
 
 	m->has_fatal_signals = m->has_ignored_signals = m->has_interrupt_key = true;
+	m->has_main_pid = true;
+	m->main_pid = (uint32_t)signals->pid;
 	m->fatal_signals = signals->fatal;
 	m->ignored_signals = signals->ignored;
 	if (tty >= 0 && tcgetattr(tty, &modes) == 0 && modes.c_lflag & ISIG)
@@ -562,6 +571,9 @@ static void on_frozen_search(void *arg, void *answer)
 	warn_if_listening(g, o);
 	if (g->copy.parking)
 		note_signals(g, &o->signals);
+	if (g->copy.parking && must_ignore_doubt(&g->copy, &o->moment))
+		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
+				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
 	g->copy.follows_name = o->moment.follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
