@@ -14,6 +14,7 @@ script() {
 		trap "rm -r $PWD; jobs -rp | xargs -r kill 2>/dev/null || true" EXIT
 		await() { until [ -e "$1" ]; do sleep 0.02; done; }
 		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
+		save() { while [[ $(mosixctl ps -o state) = *starting* ]]; do :; done; mosixctl checkpoint "$@" >/dev/null; }
 		export waits=": >ready; until [ -e go ]; do sleep 0.02; done"
 		eval "$0"' "$(cat)" 2>&1 </dev/null
 }
@@ -125,7 +126,7 @@ try "the user is told if a job and another process read one open file at once" s
 checkpoint() {
 	assert_eq "$(script <<-'SH'
 		mosix-run sh -c "read a <&3; $waits; read b <&3; echo \$a \$b >&4; echo end" 3< <(seq 5) 4> >(cat) &
-		await ready; mosixctl checkpoint $! saved >/dev/null; kill -9 $!; wait $! 2>/dev/null || true
+		await ready; save $! saved; kill -9 $!; wait $! 2>/dev/null || true
 		: >go
 		mosix-run -n n2 --restore saved 3< <(seq 5) 4>result; cat result
 		mosix-run --restore saved 3< <(seq 5)
@@ -140,10 +141,10 @@ try "a restored job goes on with the pipes that it is given" checkpoint
 restored_output() { # COMMAND-BEFORE-CHECKPOINT DESCRIPTOR
 	assert_eq "$(script <<-SH
 		mosix-run -n n1 sh -c "test -f /dev/stdout && exec 3>>/dev/stdout && \$waits && echo b && echo c >&$2" >first &
-		await ready; $1; mosixctl checkpoint \$! saved >/dev/null; kill -9 \$!; wait \$! 2>/dev/null || true
+		await ready; $1; save \$! saved; kill -9 \$!; wait \$! 2>/dev/null || true
 		rm -f first ready
 		mosix-run -n n2 --restore saved >second &
-		move \$! n1; mosixctl checkpoint \$! again >/dev/null; : >go; wait \$!
+		move \$! n1; save \$! again; : >go; wait \$!
 		mosix-run --restore again | cat second - | xargs; ls -A | xargs
 	SH
 	)" $'b c b c\nagain go saved second'
@@ -155,7 +156,7 @@ try "or if that file was deleted" restored_output 'rm first; move $! n2' 1
 same_output() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n1 sh -c "echo .... body; $waits; perl -e 'seek STDOUT, 0, 0 or die; print qw(head)'" >first &
-		await ready; mosixctl checkpoint $! saved >/dev/null; kill -9 $!; wait $! 2>/dev/null || true
+		await ready; save $! saved; kill -9 $!; wait $! 2>/dev/null || true
 		mosix-run -n n2 --restore saved --same-output >second &
 		move $! n1; : >go; wait $!; cat first second
 	SH
@@ -166,7 +167,7 @@ try "with --same-output it goes on in its file, and can seek there" same_output
 same_output_refused() { # OPTION MESSAGE
 	assert_match "$(script <<-SH
 		mosix-run -n n2 $1 sh -c "echo a; \$waits; echo b" >first &
-		await ready; mosixctl checkpoint \$! saved >/dev/null; : >go; wait \$!
+		await ready; save \$! saved; : >go; wait \$!
 		for n in n1 n2; do mosix-run -n \$n --restore saved --same-output >first || echo \$? \$(wc -c <first); done
 	SH
 	)" "$2.*125 0.*$2.*125 0$"
