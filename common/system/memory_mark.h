@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <sys/xattr.h>
 
 #define MEMORY_MARK "user.mosix.awaits_memory"

@@ -2,6 +2,7 @@
 /* Keeps a list of dependencies for each job that others wait for; see dependencies.h. */
 #include "daemon/queue/dependencies.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <utlist.h>
 
@@ -62,6 +63,7 @@ static void forget(struct dependency *x)
 	DL_DELETE(a->list, x);
 	if (a->list)
 		return;
+	assert(awaited);
 	HASH_DEL(awaited, a);
 	free(a);
 }

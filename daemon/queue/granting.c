@@ -68,7 +68,7 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 	size_t count = 0;
 
 	if (balancer_view_short(d, &cluster) < 0 ||
-	    ARRAY_RESERVE(holders, holders_max, copies_count(d)) < 0)
+	    ARRAY_RESERVE(holders, holders_max, (size_t)copies_count(d) + 1) < 0)
 		return -ENOMEM;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
 		if (is_holder(c))
