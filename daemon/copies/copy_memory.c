@@ -10,7 +10,7 @@
 #include "common/log.h"
 #include "common/number.h"
 #include "common/system/cgroup.h"
-#include "common/system/memory_mark.h"
+#include "common/system/freeze_mark.h"
 #include "common/system/proc.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/copies/copies_priv.h"
@@ -82,11 +82,15 @@ void copy_set_awaits_memory(struct copy *c, bool awaits)
 
 	copy_cgroup(c, group, sizeof(group));
 	c->awaits_memory = awaits;
+	/* Home may have replaced a copy without a lease. Whoever removes the last mark thaws. */
+	if (!awaits && freeze_mark_is_set(group, MARK_LEASE))
+		(void)freeze_mark_set(group, MARK_MEMORY, false);
 	/* Only home knows whether the user has frozen an inherited copy; its settings thaw it. */
-	if (!awaits && (c->settings.received || !c->inherited))
+	if (!awaits && (c->settings.received || !c->inherited) &&
+	    !freeze_mark_is_set(group, MARK_LEASE))
 		copy_apply_freezer(c);
 	/* The mark outlasts the freeze at both ends, in case this daemon is killed in between. */
-	r = memory_mark_set(group, awaits);
+	r = freeze_mark_set(group, MARK_MEMORY, awaits);
 	if (r == 0 && awaits && !copy_is_being_dumped(c))
 		r = cgroup_freeze(group, 0);
 	if (r < 0 && r != -ETIMEDOUT && r != -ENOENT)
@@ -101,5 +105,5 @@ void copy_recover_awaits_memory(struct copy *c)
 	char group[CGROUP_PATH_MAX + 64];
 
 	copy_cgroup(c, group, sizeof(group));
-	c->awaits_memory = memory_mark_is_set(group);
+	c->awaits_memory = freeze_mark_is_set(group, MARK_MEMORY);
 }

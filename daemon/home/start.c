@@ -549,8 +549,8 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	struct job *j;
 	struct err e;
 
-	if (!parent || parent->killed || family_is_frozen(parent) || parent->spec->lock ||
-	    d->admin.stay || jobs_check_room(d, m->spec->uid, &e) < 0 ||
+	if (!parent || parent->killed || family_is_frozen(parent) || parent->awaits_memory ||
+	    parent->spec->lock || d->admin.stay || jobs_check_room(d, m->spec->uid, &e) < 0 ||
 	    job_pids_choose(m->spec->uid, m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
 	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
 		return;

@@ -33,6 +33,7 @@
 #define TICK_MS 1000   /* between two samples of the node */
 #define FROZEN_MS 100  /* between two decisions while a copy is frozen */
 #define KEEP_MS 5000   /* for which the measurements go on after a shortage */
+#define SAVE_MS 60000  /* for which others wait for a checkpoint, whose disk may hang */
 #define BUSY_SHARE 100 /* a copy is busy if it uses more than this fraction of a CPU */
 #define COST_SHARE 5   /* the measurements take at most this fraction of a CPU */
 
@@ -40,6 +41,7 @@ struct watched {
 	struct tenant tenant;
 	struct copy *copy;
 	uint64_t cpu_usec;
+	int64_t saving_ms;  /* the time that its checkpoints have taken in this shortage */
 	uint32_t peak_mib;  /* while it was unbounded; 0: it never was */
 	uint64_t oom_kills; /* by the kernel, before that */
 	UT_hash_handle hh;
@@ -147,8 +149,9 @@ static void measure(struct watched *w, int64_t elapsed_ms)
 	t->need = c->need;
 	t->need.memory_mib = copy_reserved_mib(c);
 	t->is_held = c->settings.frozen || c->frozen_for_dead_home;
-	t->is_leaving = c->move_number || copy_is_being_dumped(c) || copy_is_being_parked(c) ||
-			c->killed || c->discarded;
+	w->saving_ms += c->checkpoint_req ? MIN(elapsed_ms, TICK_MS) : 0;
+	t->is_leaving = c->move_number || (copy_is_being_dumped(c) && w->saving_ms < SAVE_MS) ||
+			copy_is_being_parked(c) || c->killed || c->discarded;
 	t->can_park = copy_may_be_parked(c);
 	t->elsewhere_mib = c->awaits_memory ? largest_elsewhere_mib(c) : 0;
 }

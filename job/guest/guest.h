@@ -124,7 +124,7 @@ bool guest_kill_all(struct guest *g);
 
 /* move/source.c */
 void guest_source_init(struct guest *g);
-/* Freezes a job that mosixd has marked during a move or checkpoint (memory_mark.h). */
+/* Freezes a job that mosixd has marked during a move or checkpoint (freeze_mark.h). */
 void guest_source_freeze_for_memory(struct guest *g);
 void guest_source_take_over(struct guest *g); /* in a successor */
 void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m);

@@ -11,6 +11,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/keeper.h"
@@ -45,6 +46,7 @@ static void hold_job(struct lease *l)
 	if (!l->expired)
 		log_warn("Job %s is frozen until its home answers", jobid_str(l->copy->job).s);
 	l->expired = true;
+	(void)freeze_mark_set(l->copy->cgroup, MARK_LEASE, true);
 	l->on_expired(l->arg);
 	if (!job_copy_is_frozen(l->copy))
 		(void)cgroup_freeze(l->copy->cgroup, 0);
@@ -97,6 +99,7 @@ void lease_start(struct lease *l, bool frozen)
 	if (!job_spec_needs_lease(l->copy->spec) || job_copy_is_at_home(l->copy))
 		return;
 	l->expired = frozen;
+	(void)freeze_mark_set(l->copy->cgroup, MARK_LEASE, frozen);
 	l->until_ms = frozen ? 0 : lease_clock_ms() + FIRST_LEASE_MS;
 	ev_timer_init(&l->timer, renew_lease, 0.0, RENEW_SECONDS);
 	l->timer.data = l;
@@ -112,7 +115,11 @@ void lease_granted(struct lease *l, const Mosix__Lease *m)
 	if (m->asked_ms > now || m->asked_ms <= now - length)
 		return;
 	l->until_ms = m->asked_ms + length;
-	r = l->expired && !job_copy_is_frozen(l->copy) && !m->frozen
+	if (!l->expired)
+		return;
+	(void)freeze_mark_set(l->copy->cgroup, MARK_LEASE, false);
+	r = !job_copy_is_frozen(l->copy) && !m->frozen &&
+			    !freeze_mark_is_set(l->copy->cgroup, MARK_MEMORY)
 		    ? calls_thaw(l->copy->cgroup, &none)
 		    : 0;
 	if (r < 0)

@@ -28,7 +28,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
-#include "common/system/memory_mark.h"
+#include "common/system/freeze_mark.h"
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
@@ -434,7 +434,7 @@ static void thaw_to_end(const struct guest *g, int sig)
 
 	if ((sig == SIGKILL || sig == SIGTERM || sig == SIGINT || sig == SIGHUP) &&
 	    job_copy_state(&g->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING &&
-	    !lease_is_expired(g->lease) && memory_mark_is_set(g->copy.cgroup))
+	    !lease_is_expired(g->lease) && freeze_mark_is_set(g->copy.cgroup, MARK_MEMORY))
 		(void)calls_thaw(g->copy.cgroup, &none);
 }
 

@@ -169,6 +169,44 @@ refused() {
 }
 step "if home refuses to park that job, the one that grows is parked" 0 refused
 
+modest() {
+	needs_moves
+	on_exit 'lab sh n2 rm -f /tmp/owner'
+	lab sh n2 sh -c 'head -c 100M /dev/zero >/tmp/owner'
+	stuck -p 8080
+	time_factor 10
+	wait_for 120 is grower parked
+	time_factor 0
+	lab sh n2 rm /tmp/owner
+	assert_match "$(as_user mosixctl explain "$(job_id grower1)")" 'waits for [0-9]+ MiB'
+	test_number park/modest-ms 0 n1
+	wait_for 60 was_told grower 'has resumed'
+}
+step "a job that has been parked for long resumes without room to grow" 0 modest
+lab sh n1 rm -f /run/mosix-fail/park.modest-ms
+
+# n2's mosixd does not know yet that it has lost its home when it finds the memory free.
+without_lease() {
+	local id thaws
+	on_exit "lab net n2 heal"
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 5\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	time_factor 0
+	lab sh n2 sh -c 'head -c 500M /dev/zero >/tmp/owner'
+	resize leased 600
+	id=$(as_user env -C work mosix-run -q -d -n 2 -L --retry 1 -J leased1 "$job_base/grow" leased.size)
+	wait_for 60 is leased frozen
+	lab net n2 cut
+	wait_for 30 log_has n2 "$id is frozen until its home answers"
+	thaws=$(log_count n2 'no longer waits')
+	lab sh -x n2 sh -c "grep usage_usec $groups/$id.*/cpu.stat >/tmp/used; rm /tmp/owner"
+	time_factor 1
+	wait_for 30 log_has n2 'no longer waits' "$thaws"
+	lab sh -x n2 sh -c "mosixctl status; grep usage_usec $groups/$id.*/cpu.stat | cmp - /tmp/used"
+	lab net n2 heal
+	wait_for 120 as_user grep '600 MiB' "work/mosix-$id.out"
+}
+step "free memory does not thaw a job whose lease has ended" 0 without_lease
+
 cached() {
 	local before
 	before=$(actions n2 freeze)

@@ -26,6 +26,7 @@
 #include "daemon/home/saved/parked_files.h"
 
 #define RECORD_RETRY_SECONDS 1.0
+#define MODEST_AFTER_MS TEST_NUMBER("park/modest-ms", 600000)
 #define BACKOFF_MAX_SECONDS 600u
 
 enum parking_state {
@@ -46,6 +47,7 @@ struct parking {
 	Mosix__Parking *facts;
 	ProtobufCBinaryData packed; /* the facts, for the record */
 	struct requester who;       /* waits for the parking or the resume */
+	int64_t since_ms;
 	uint64_t grant;
 	uint64_t journal; /* NodeInfo.journal of the node on which it resumes; 0 = not known */
 	uint64_t pass;    /* the first one that must have found the image, if it is there */
@@ -92,6 +94,9 @@ uint64_t job_parked_memory(const struct job *j)
 	const Mosix__Parking *facts = j->checkpoints.parking->facts;
 	uint64_t declared = j->spec->memory_hint;
 
+	/* Room to grow may never come free: those who hold it may be waiting for this job. */
+	if (clock_ms() - j->checkpoints.parking->since_ms >= MODEST_AFTER_MS)
+		return MAX(MIN(facts->memory, facts->size * 9 / 8), j->spec->queue ? declared : 0);
 	/* Only the queue has made sure that a node can grant as much. */
 	if (!j->spec->queue)
 		declared = MIN(declared, facts->room);
@@ -303,6 +308,7 @@ static bool parking_new(struct job *j, Mosix__Parking *facts)
 		return false;
 	}
 	p->facts = facts;
+	p->since_ms = clock_ms();
 	p->who = nobody;
 	timer_init(&p->review, on_review, j);
 	timer_init(&p->backoff, on_backoff_over, j);

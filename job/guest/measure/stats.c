@@ -9,7 +9,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
-#include "common/system/memory_mark.h"
+#include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
@@ -187,7 +187,8 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
 	m.has_listens = m.listens = s->listens;
-	m.has_awaits_memory = m.awaits_memory = memory_mark_is_set(s->copy->cgroup);
+	m.has_awaits_memory = m.awaits_memory = freeze_mark_is_set(s->copy->cgroup, MARK_MEMORY) &&
+						cgroup_is_freeze_requested(s->copy->cgroup);
 	if (m.awaits_memory && s->reported.awaits_memory)
 		tell_of_memory(s);
 	probes_report(s->probes, &m);

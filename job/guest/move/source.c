@@ -23,7 +23,7 @@
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
-#include "common/system/memory_mark.h"
+#include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/measure/stats.h"
@@ -125,7 +125,7 @@ static void begin_waiting(void)
 /* Such a job must not run even for a moment: it would take the memory that its dump needs. */
 static bool awaits_memory(const struct job_copy *c)
 {
-	return memory_mark_is_set(c->cgroup);
+	return freeze_mark_is_set(c->cgroup, MARK_MEMORY);
 }
 
 void guest_source_freeze_for_memory(struct guest *g)
@@ -318,6 +318,8 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		const uint64_t bytes = MIN(ev->bytes, park_check_memory_max(&g->copy));
 
 		g->copy.parking->memory = MAX(g->copy.parking->memory, bytes);
+		g->copy.parking->has_size = true;
+		g->copy.parking->size = bytes;
 		GUEST_STEP(g, PARKED);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
