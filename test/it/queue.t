@@ -242,3 +242,68 @@ drains() {
 	ends_with 0 "$later"
 }
 step "a drain empties a node although the others are full, and it then grants no room" drains
+
+terminal() {
+	here python3 - "$(occupy n2)" <<-'PY'
+		import os, pty, signal, subprocess, sys
+		signal.alarm(150)
+		def read_until(fd, text):
+		    seen = b""
+		    while text not in seen:
+		        seen += os.read(fd, 999)
+		def waiting():
+		    pid, fd = pty.fork()
+		    if not pid:
+		        signal.signal(signal.SIGINT, signal.SIG_DFL)
+		        os.execvp("mosix-run", ["mosix-run", "-q", "-r", "n2", "sh", "-c", "read a; echo got $a $(stty size)"])
+		    read_until(fd, b"waits in the queue")
+		    return pid, fd
+		pid, fd = waiting()
+		os.write(fd, b"\x03")
+		assert os.waitpid(pid, 0)[1] == signal.SIGINT
+		pid, fd = waiting()
+		os.write(fd, b"keys\n")
+		subprocess.run(["stty", "rows", "33", "cols", "77"], stdin=fd, check=True)
+		subprocess.run(["mosixctl", "kill", sys.argv[1]], check=True)
+		read_until(fd, b"got keys 33 77")
+		assert os.waitpid(pid, 0)[1] == 0
+	PY
+}
+step "^C ends a waiting job; another gets its terminal as it is at the start" terminal
+
+other_options() {
+	local job
+	here sh -c 'exec mosix-run -q -n n2 echo both ways 1<>out'
+	has_written out "both ways"
+	assert_eq "$(here sh -c 'seq 3 | mosix-run -q --spread xargs -P 3 -n 1 echo | sort | xargs')" "1 2 3"
+	ends_with 0 "$(submit --spread mosix-run -n n2 true)"
+	ends_with 0 "$(submit -p 8080 grep -q eth0 /proc/net/dev)"
+	job=$(submit sh -c 'until [ -e go ]; do sleep 0.1; done; exit 5')
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	here mosixctl kill "$job"
+	here touch go
+	ends_with 5 "$(submit --restore saved)"
+}
+step "-q works with --spread, --publish and --restore" other_options
+
+restart_all() {
+	each_node_up systemctl restart mosixd
+	wait_for 30 no_link_down
+}
+
+older_node() {
+	test_number node/queue 0 n2
+	restart_all
+	assert_match "$(fails submit --on n2 true 2>&1)" "upgrade MOSIX there"
+	here sh -c 'yes true | head -n 50 | mosix-batch --detach | xargs mosixctl wait'
+	assert_match "$(lab sh n2 mosixctl metrics)" "mosix_grants_total 0"
+}
+on_exit "lab sh n2 rm -f /run/mosix-fail/node.queue; each_node_up rm -f /etc/mosix/mosixd.conf; restart_all"
+step "a node without a queue is never asked for room" older_node
+
+without_mesh() {
+	each_node_up sh -c 'rm -f /run/mosix-fail/node.queue; printf "[cluster]\nmesh = 2\n" >/etc/mosix/mosixd.conf'
+	restart_all
+	for _ in 1 2 3 4; do occupy n1,n2,n3,n4; done
+}
+step "a home makes the links that its wishes need" without_mesh
