@@ -117,7 +117,7 @@ Each job runs in its own container.
 - A node takes no job while *mosixd*(8) is short of file descriptors, or while the machine has more
   than nine tenths of _kernel.threads-max_ threads.
 
-Beside its program, a running job takes about 1.5 MiB, five threads and three descriptors of *mosixd*
+Beside its program, a running job takes about 1.5 MiB, six threads and three descriptors of *mosixd*
 on its node. A waiting *mosix-run* takes three descriptors at home. On a node with 1,000 jobs, a new
 *inotify*(7) watch may get its first events from other nodes some seconds late.
 

@@ -38,6 +38,9 @@ int balancer_view(struct mosixd *d, struct balance_view *ret);
  * a start or an end takes no longer beside thousands of sleeping jobs.
  */
 int balancer_view_short(struct mosixd *d, struct balance_view *ret);
+typedef void copy_visitor(void *arg, const struct copy *c);
+/* Visits the copies of that view. They include all that had less memory than they reserve. */
+void balancer_visit_short(struct mosixd *d, copy_visitor *visit, void *arg);
 /* Returns the runnable tasks outside the jobs and mosixd's processes, in 1/1000 and smoothed. */
 uint32_t balancer_owner_tasks(struct mosixd *d);
 

@@ -119,8 +119,28 @@ static void list_copies(struct mosixd *d)
 	}
 }
 
-static void add_job(struct balance_view *v, const struct copy *c)
+static void visit_copies(struct mosixd *d, bool is_short, copy_visitor *visit, void *arg)
 {
+	const struct balancer *b = d->balancer;
+
+	if (is_short && b && b->is_list_complete) {
+		for (size_t i = 0; i < b->listed_count; i++)
+			visit(arg, b->listed[i]);
+		return;
+	}
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		visit(arg, c);
+}
+
+void balancer_visit_short(struct mosixd *d, copy_visitor *visit, void *arg)
+{
+	visit_copies(d, true, visit, arg);
+}
+
+static void add_job(void *view, const struct copy *c)
+{
+	struct balance_view *v = view;
+
 	if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded)
 		balancer_job_facts(c, &c->d->balancer->jobs[v->job_count++]);
 }
@@ -135,13 +155,7 @@ static int fill_jobs(struct mosixd *d, struct balance_view *v, bool is_short)
 	/* Tests age jobs faster, so that they need not wait until a move pays. */
 	b->age_factor = TEST_NUMBER("balance/age-factor", 1);
 	v->jobs = b->jobs;
-	if (is_short && b->is_list_complete) {
-		for (size_t i = 0; i < b->listed_count; i++)
-			add_job(v, b->listed[i]);
-		return 0;
-	}
-	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		add_job(v, c);
+	visit_copies(d, is_short, add_job, v);
 	return 0;
 }
 
