@@ -93,8 +93,8 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 
 ```
 mosix-batch --detach --name night -m 2G -o results jobs.txt >numbers
-mosixctl wait --name night
-mosixctl ps --ended --name night
+mosixctl ps --name night                # those that wait or run
+xargs mosixctl wait --json <numbers     # how each one has ended
 ```
 
 With *--detach*, each line becomes a job as by *mosix-run --queue --detach*. *mosix-batch* prints

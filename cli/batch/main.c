@@ -29,12 +29,17 @@ const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
 enum { OPT_DETACH = 256, OPT_NAME };
 
+/* An abbreviation of the option before it, which a later option would make ambiguous. */
+#define KEPT(name) {name, 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0}
+
 static const struct argp_option options[] = {
 	{"jobs", 'j', "N", 0, "run N jobs at a time (default: 2 for each processor of the cluster)",
 	 0},
 	{"nodes", 'r', "NODES", 0, "use these nodes only, like n1,3-5", 0},
+	KEPT("n"),
 	{"keep-order", 'k', NULL, 0, "show outputs in the order of the lines", 0},
 	{"output", 'o', "DIR", 0, "write outputs to DIR/LINE.out and DIR/LINE.err", 0},
+	KEPT("o"),
 	{"state", 's', "FILE", 0, "record finished lines in FILE, and skip them next time", 0},
 	{"retry", 'R', "N", 0,
 	 "restart a line up to N times if it is lost with its node; with --detach, also if it "
@@ -42,6 +47,7 @@ static const struct argp_option options[] = {
 	 0},
 	{"fail-fast", 'f', NULL, 0, "end all jobs when a line fails", 0},
 	{"dry-run", 'd', NULL, 0, "print the lines instead of running them", 0},
+	KEPT("d"),
 	{"json", 'J', NULL, 0, "print a summary in JSON at the end", 0},
 	{"verbose", 'v', NULL, 0, "say where each job runs", 0},
 	{"name", OPT_NAME, "NAME", 0, "name of the jobs, for mosixctl", 0},

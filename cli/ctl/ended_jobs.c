@@ -5,6 +5,7 @@
  */
 #include "cli/ctl/ended_jobs.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
@@ -117,6 +118,15 @@ static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bo
 	return ctl_table_print(t);
 }
 
+static int compare_ends(const void *a, const void *b)
+{
+	const Mosix__JobRow *x = *(Mosix__JobRow *const *)a, *y = *(Mosix__JobRow *const *)b;
+
+	if (x->ended != y->ended)
+		return x->ended < y->ended ? -1 : 1;
+	return jobid_compare(&x->job, &y->job);
+}
+
 int ctl_ps_ended(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
@@ -130,13 +140,15 @@ int ctl_ps_ended(struct ctl *ctl)
 			"ps --ended lists the jobs of this node with fixed columns; it "
 			"can be combined only with --all, --name, --user, --long and --json");
 	q.has_ended = q.ended = true;
-	r = ctl_ask(ctl, &q, NULL, NULL, &m);
+	r = ctl_ask_jobs(ctl, &q, &m);
 	if (!r)
 		r = job_choice_filter(ctl, m);
 	if (!r && !ctl->json)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 	if (r)
 		return r;
+	if (m->n_jobs)
+		qsort(m->jobs, m->n_jobs, sizeof(Mosix__JobRow *), compare_ends);
 	if (!ctl->json)
 		return print_ended_jobs(m, nodes, ctl->wide);
 	o = json_object();
