@@ -19,6 +19,7 @@
 #define RUNNING_PER_USER 4
 #define DUE_BYTES_PER_USER TEST_NUMBER("on-end/bytes", 16u << 20)
 #define DUE_BYTES_MAX (128u << 20)
+#define FAILED_STARTS_MAX 100
 #define RETRY_SECONDS 5.0
 
 static struct command {
@@ -30,6 +31,7 @@ static struct command {
 		STARTED, /* it has a job */
 		ADOPTED, /* the same, from a daemon that has ended since */
 	} state;
+	unsigned int failed_starts;
 	struct command *prev, *next;
 	UT_hash_handle hh;
 } *commands;
@@ -226,6 +228,11 @@ bool end_commands_job_recorded(struct job *j)
 	return c && j->state == MOSIX__JOB_STATE__JOB_RUNNING && drop_spec(c);
 }
 
+static bool may_start_later(const struct command *c, const struct job *j)
+{
+	return j->never_ran && !j->queued.own_fault && c->failed_starts < FAILED_STARTS_MAX;
+}
+
 bool end_commands_job_ended(struct job *j)
 {
 	struct command *c = find_command(j->spec->ended_job);
@@ -236,13 +243,13 @@ bool end_commands_job_ended(struct job *j)
 		return false;
 	start_soon(j->d);
 	/* A daemon has ended before a guest had the job, or this node lacks something now. */
-	if ((c->state == ADOPTED || (j->never_ran && !j->queued.own_fault)) && c->spec.len &&
-	    !j->killed) {
+	if ((c->state == ADOPTED || may_start_later(c, j)) && c->spec.len && !j->killed) {
 		if (c->state != ADOPTED)
 			c->user->rests_until_ms = clock_ms() + (int64_t)(RETRY_SECONDS * 1000);
+		c->failed_starts += !j->queued.awaits_record;
 		c->state = WAITING;
 		c->user->running--;
-		DL_PREPEND(c->user->line, c);
+		DL_APPEND(c->user->line, c);
 		return false;
 	}
 	j->d->counters.end_commands[result == JOB_DONE]++;

@@ -10,6 +10,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/copy_memory.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
 
@@ -91,6 +92,8 @@ int copy_on_checkpoint_result(struct copy *c, const Mosix__CheckpointResult *m)
 		c->checkpoint_req = 0;
 		if (c->settings.frozen)
 			copy_apply_freezer(c);
+		else if (c->is_thaw_due)
+			copy_set_awaits_memory(c, false);
 	}
 	(void)node_send(c->d, jobid_home(m->job), MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m->base);
 	return 0;

@@ -46,6 +46,12 @@ static bool is_unattended(const struct job *j)
 	return j->spec->queue && j->spec->detach;
 }
 
+/* After a power cut, such a job would start a second time if it had no record. */
+static bool needs_record_first(const struct job *j)
+{
+	return is_unattended(j) || j->spec->ended_job;
+}
+
 void job_send_start_result(struct job *j, uint32_t status, const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
@@ -426,7 +432,7 @@ int job_send_start(struct job *j)
 void job_arm_start_timeout(struct job *j)
 {
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
-	if (j->spec->restore_file || is_unattended(j))
+	if (j->spec->restore_file || needs_record_first(j))
 		return;
 	timer_start(j->d->loop, &j->start_timer, on_start_timeout, j, START_SECONDS, 0.0);
 }
@@ -493,8 +499,7 @@ void job_begin(struct job *j)
 {
 	int r;
 
-	/* After a power cut, such a job would start a second time if it had no record. */
-	j->queued.awaits_record = (is_unattended(j) || j->spec->ended_job) && j->pending_writes;
+	j->queued.awaits_record = needs_record_first(j) && j->pending_writes;
 	if (j->queued.awaits_record)
 		return;
 	FAIL_POINT("daemon/job/recorded");

@@ -16,7 +16,7 @@
 #include "daemon/queue/turns.h"
 
 #define PAGE_ROWS 4000
-#define PAGE_BYTES (2u << 20)
+#define PAGE_BYTES (900u << 10) /* a forwarded reply holds 1 MiB */
 
 static bool may_control(const struct requester *who, uint32_t owner)
 {
@@ -76,7 +76,7 @@ void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_
 		row->has_pid &= !asker || !asker->inside; /* a family has its own PIDs */
 		row->queue = &p->options[m.n_jobs++];
 		*row->queue = waiting_options(w);
-		bytes += w->bytes;
+		bytes += mosix__job_row__get_packed_size(row);
 	}
 	m.jobs = p->list;
 	m.has_waiting_from = w != NULL;

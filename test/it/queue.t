@@ -184,7 +184,8 @@ campaign || exit 0
 mass_end() {
 	local first
 	first=$(occupy n2)
-	here sh -c 'yes touch ran | head -n 6000 | mosix-batch --detach --after "$0,$0" >jobs' "$first"
+	here sh -c 'yes touch ran $(seq 100) | head -n 6000 | mosix-batch --detach --after "$0,$0" >jobs' "$first"
+	assert_eq "$(home=n2 here mosixctl ps --cluster | grep -c waiting)" 6000
 	here mosixctl kill "$first"
 	ends_with 125 "$(here sed -n 1000p jobs)"
 	here mosix-run true

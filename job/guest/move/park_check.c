@@ -97,24 +97,29 @@ uint64_t park_check_memory_max(const struct job_copy *c)
 /* criu saves a page once for each process that shares it since a fork, and a resume holds all. */
 static int check_image_size(const struct job_copy *c, const pid_t *pids, int count, struct err *e)
 {
-	uint64_t image_kib = 0, own_kib = 0, shared_kib = 0;
+	uint64_t image_kib = 0, own_kib = 0, shared_kib = 0,
+		 max_kib = park_check_memory_max(c) >> 10;
 
 	for (int i = 0; i < count; i++) {
 		_cleanup_free_ char *sums = NULL;
 
 		if (proc_read(pids[i], "smaps_rollup", &sums) < 0)
 			continue;
-		image_kib += number_after(sums, "\nAnonymous:", 10);
-		own_kib += number_after(sums, "\nPss_Anon:", 10);
+		image_kib +=
+			number_after(sums, "\nAnonymous:", 10) + number_after(sums, "\nSwap:", 10);
+		own_kib += number_after(sums, "\nPss_Anon:", 10) +
+			   number_after(sums, "\nSwapPss:", 10);
 		shared_kib += number_after(sums, "\nPss_Shmem:", 10);
 	}
-	if ((image_kib + shared_kib) << 10 <= park_check_memory_max(c))
+	/* The node has counted such pages for each process too, but will free them only once. */
+	max_kib -= MIN(max_kib, image_kib - MIN(image_kib, own_kib));
+	if (image_kib + shared_kib <= max_kib)
 		return 0;
 	return err_set(e, -E2BIG, "%s would need %lu MiB to resume; its node can grant %lu MiB",
 		       image_kib > own_kib + own_kib / 8
 			       ? "its processes share memory since a fork, and"
 			       : "it",
-		       (image_kib + shared_kib) >> 10, park_check_memory_max(c) >> 20);
+		       (image_kib + shared_kib) >> 10, max_kib >> 10);
 }
 
 int park_check(const struct job_copy *c, struct err *e)

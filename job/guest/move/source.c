@@ -573,7 +573,7 @@ static void on_frozen_search(void *arg, void *answer)
 	warn_if_listening(g, o);
 	if (g->copy.parking)
 		note_signals(g, &o->signals);
-	if (g->copy.parking && must_ignore_doubt(&g->copy, &o->moment))
+	if (must_ignore_doubt(&g->copy, &o->moment))
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
