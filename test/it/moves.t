@@ -15,7 +15,7 @@ unbalanced
 
 # usage NODE: prints the descriptors (total and by kind) and memory of mosixd and the file-system processes, then the
 # node's numbers of processes, cgroups and mounts. The memory excludes the 1 MiB buffer of each FUSE thread, because the
-# load decides how many of the 16 threads have started. Buffers that are not resident yet take nothing away.
+# load decides how many of each mount's 16 have started. Buffers that are not resident yet take nothing away.
 usage() {
 	lab sh "$1" bash -c '
 		kinds() {
@@ -23,7 +23,7 @@ usage() {
 				sed "s/:\[[0-9]*\]$//; s/.*\[\(.*\)\]/\1/; s/[^[:graph:]]/_/g" | sort | uniq -c
 		}
 		rss() {
-			workers=$(cat /proc/$1/task/*/comm | grep -c -m 16 ^fuse_worker)
+			workers=$(cat /proc/$1/task/*/comm | grep -c -m 32 ^fuse_worker)
 			awk -v buffers=$((workers * 1024)) "/^Rss(File|Shmem)/ { n += \$2 }
 				/^RssAnon/ && \$2 > buffers { n += \$2 - buffers } END { print n }" /proc/$1/status
 		}
