@@ -152,7 +152,7 @@ retry_elsewhere() {
 	lab net n3 cut
 	here mosixctl kill "$blocker"
 	ends_with 0 "$job"
-	lab sh n3 sh -c 'grep -x "frozen 1" $(find /sys/fs/cgroup -path "*/jobs/$0.*/cgroup.events")' "$job"
+	lab sh n3 sh -c 'grep -x 1 $(find /sys/fs/cgroup -path "*/jobs/$0.*/cgroup.freeze")' "$job"
 	lab net n3 heal
 	wait_for 30 fails lab sh n3 pgrep -u alice sleep
 }
