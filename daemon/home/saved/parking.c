@@ -494,7 +494,7 @@ enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_fil
 	const struct job *j = jobs_find(d, f->image.job);
 	const struct parking *p = j ? j->checkpoints.parking : NULL;
 
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || (!p && f->kind == PARKED_FILE_TAKEN))
 		return PARKED_REMOVE;
 	if (f->kind == PARKED_FILE_UNFINISHED)
 		return job_is_parking(j) ? PARKED_KEEP : PARKED_REMOVE;
