@@ -6,13 +6,13 @@
 #include <glob.h>
 #include <limits.h>
 #include <pthread.h>
-#include <signal.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "daemon/base/thread.h"
 #include "daemon/base/watchers.h"
 
 #define DELAY_SECONDS 1.0
@@ -151,14 +151,10 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct ledger *l = w->data;
-	sigset_t all, before;
 	int r;
 
 	prepare_batch(l);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	r = -pthread_create(&l->thread, NULL, run_thread, l);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	r = thread_start(&l->thread, run_thread, l);
 	if (r < 0) {
 		finish_batch(l, r);
 		go_on(l);

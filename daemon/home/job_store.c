@@ -7,7 +7,6 @@
 #include <ev.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +22,7 @@
 #include "common/scope_lock.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/thread.h"
 #include "daemon/home/jobs.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
@@ -337,19 +337,6 @@ void job_store_remove(struct mosixd *d, uint64_t job)
 	queue_order(d->job_store, o);
 }
 
-/* Starts the thread with all signals blocked, because the loop handles them. */
-static int start_thread(struct job_store *s)
-{
-	sigset_t all, before;
-	int r;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	r = -pthread_create(&s->thread, NULL, write_orders, s);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return r;
-}
-
 int job_store_new(struct mosixd *d, struct err *e)
 {
 	struct job_store *s = calloc(1, sizeof(*s));
@@ -364,7 +351,7 @@ int job_store_new(struct mosixd *d, struct err *e)
 	s->written.data = s;
 	ev_async_start(d->loop, &s->written);
 	timer_init(&s->retry_timer, on_retry, s);
-	r = start_thread(s);
+	r = thread_start(&s->thread, write_orders, s);
 	if (r < 0) {
 		ev_async_stop(d->loop, &s->written);
 		free(s);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <linux/magic.h>
@@ -16,6 +15,7 @@
 #include "common/log.h"
 #include "common/number.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/thread.h"
 
 #define RETRY_SECONDS 2.0
 #define TIDY_SECONDS 60.0 /* between passes, while there are files */
@@ -134,16 +134,10 @@ static void end_pass(int error)
 		parking_on_pass_done(files.d, files.begun);
 }
 
-/* The thread blocks all signals, because the loop handles them. */
 static void start_phase(void)
 {
-	sigset_t all, before;
-	int r;
+	const int r = thread_start(&files.thread, run_phase, NULL);
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	r = -pthread_create(&files.thread, NULL, run_phase, NULL);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (r < 0)
 		end_pass(r);
 }
