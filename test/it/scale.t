@@ -22,11 +22,7 @@ end_jobs() {
 }
 on_exit end_jobs
 
-start_jobs() {
-	lab sh n3 mosixctl block -q
-	lab sh n4 mosixctl block -q
-	seq $count | alice xargs -I{} mosix-run -d -n n1 sleep 1d
-}
+start_jobs() { seq $count | alice xargs -I{} mosix-run -d -n n1 --on n1,n2 sleep 1d; }
 try_or_end "$count jobs start" start_jobs
 
 pages() {
