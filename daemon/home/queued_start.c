@@ -40,13 +40,15 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 		      const struct job_turn *turn, struct err *e)
 {
 	const struct balance_decision none = {.reason = BALANCE_NOTHING};
-	struct job *j;
+	struct job *j = NULL;
 	int r;
 
-	if ((!c && complete_detached(d, m, e) < 0) || job_pids_choose(m->spec->uid, m, e) < 0)
-		return -EINVAL;
-	r = job_create(d, c, m, nodes_find(d, turn->node), &none, &j, e);
-	if (r < 0)
+	r = c ? 0 : complete_detached(d, m, e);
+	if (r == 0)
+		r = job_pids_choose(m->spec->uid, m, e);
+	if (r == 0)
+		r = job_create(d, c, m, nodes_find(d, turn->node), &none, &j, e);
+	if (r != 0)
 		return r;
 	j->copy.gen = turn->gen;
 	j->queued = (struct job_queued){.grant = turn->grant, .node_journal = journal_of(j)};
