@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Follows what each job of this home uses on each node, from the reports of its copies. A job's
- * meter is part of its journal record. That of a root leaves out its children, which have their
+ * meter is part of its journal record. A root's meter leaves out its children, which have their
  * own.
  */
 #ifndef MOSIX_DAEMON_ACCOUNTS_METERS_H

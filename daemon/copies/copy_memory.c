@@ -83,7 +83,7 @@ void copy_set_awaits_memory(struct copy *c, bool awaits)
 	copy_cgroup(c, group, sizeof(group));
 	c->awaits_memory = awaits;
 	c->is_thaw_due = !awaits && c->checkpoint_req;
-	/* Home may have replaced a copy without a lease. Whoever removes the last mark thaws. */
+	/* Home may have replaced a copy without a lease, so the guest thaws such a copy. */
 	if (!awaits && freeze_mark_is_set(group, MARK_LEASE))
 		(void)freeze_mark_set(group, MARK_MEMORY, false);
 	/* Only home knows whether the user has frozen an inherited copy; its settings thaw it. */

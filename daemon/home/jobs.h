@@ -66,7 +66,7 @@ struct job_pull {
 	uint32_t missed_gen;         /* the last copy of whose stray datagrams the user was told */
 };
 
-/* What a job of the queue, or one with a time limit, needs beside its spec. */
+/* Home keeps this state for a job of the queue, and for one with a time limit. */
 struct job_queued {
 	uint64_t grant;        /* serial of the room in which it starts */
 	uint64_t node_journal; /* NodeInfo.journal of that node */

@@ -24,7 +24,7 @@ static bool is_debited_by(const struct copy *c, uint32_t node)
 	return facts.here_ms < DEBITED_MS;
 }
 
-/* What is reserved for copies but not taken yet, as node @to must count it; 0: all of it. */
+/* Sums the memory that copies have reserved but not taken, as node @to counts it; 0: all. */
 struct promised {
 	uint32_t to;
 	uint64_t mib;

@@ -51,7 +51,7 @@ const struct node_facts *sample_facts(struct mosixd *d);
 void sample_refresh_memory(struct mosixd *d);
 const struct sample_details *sample_details(const struct mosixd *d);
 
-/* What programs can still take before the kernel kills one. */
+/* Programs can still take this much memory before the kernel kills one. */
 struct sample_headroom {
 	uint32_t total_mib;
 	uint32_t free_mib; /* with all caches that the kernel can drop */

@@ -56,7 +56,7 @@ struct shortage_view {
 	size_t count;
 };
 
-/* What the policy remembers about the node. */
+/* The policy keeps this state of the node between decisions. */
 struct shortage {
 	uint64_t room_mib;      /* that the jobs had or could get at the last decision */
 	uint64_t most_room_mib; /* likewise, at any decision */

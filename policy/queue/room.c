@@ -67,7 +67,7 @@ struct room {
 	uint64_t plan_job;
 };
 
-/* What follows from a view and the grants. */
+/* The room derives these numbers from a view and its grants. */
 struct survey {
 	const struct room_view *view;
 	struct space free;
