@@ -573,7 +573,7 @@ static void container_done(struct container *c)
 int container_build(struct container *ret, const struct container_trees *t, struct err *e)
 {
 	_cleanup_free_ char *dir = strdup(CONTAINER_DIR);
-	struct container c = {0};
+	struct container c = {.is_restricted = t->restricted && *t->restricted};
 	int r;
 
 	if (!dir || path_join(&c.root, dir, "/root") < 0)

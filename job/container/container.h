@@ -38,6 +38,7 @@ struct container {
 	struct engine_mount *mounts; /* in mount order */
 	size_t mount_count;
 	struct mount_origins *origins; /* of its binds */
+	bool is_restricted;            /* this node's exports restrict the job's home */
 };
 
 /* The parameters for starting the job's first process. All pointers are borrowed. */

@@ -69,8 +69,7 @@ static void child_run(struct child *k)
 	uint32_t step = 0;
 	int r;
 
-	await_go(k);
-	r = namespaces_enter(k->c, k->s, &step);
+	r = namespaces_enter(k->c, k->s, k->go_fd, &step);
 	if (k->s->add_mounts)
 		(void)send(k->go_fd, &(char){r == 0}, 1, MSG_NOSIGNAL);
 	/* Even after a failure, wait until the parent has finished its work on this process. */
@@ -184,17 +183,20 @@ static int release_child(int go, struct err *e)
 		       : err_sys(e, -errno, "the job's first process is gone");
 }
 
-static int set_up_child(int go, pid_t pid, const struct container_start *s, struct err *e)
+static int set_up_child(int go, pid_t pid, const struct container *c,
+			const struct container_start *s, struct err *e)
 {
 	char has_entered = false;
 	int r = namespaces_map_users(pid, e);
 
 	if (r >= 0 && s->set_up_network)
 		r = s->set_up_network(s->arg, pid, e);
-	if (r >= 0)
-		r = release_child(go, e);
-	if (r >= 0)
-		r = apply_privileged_setup(pid, s, e);
+	if (r < 0)
+		return r;
+	r = namespaces_admit(c, pid, go);
+	if (r < 0)
+		return err_sys(e, r, "the job's first process is gone");
+	r = apply_privileged_setup(pid, s, e);
 	if (r >= 0 && s->add_mounts && fd_read_full(go, &has_entered, 1) == 0 && has_entered)
 		r = s->add_mounts(s->mounts_arg, pid, e);
 	return r < 0 ? r : release_child(go, e);
@@ -225,7 +227,7 @@ static pid_t start_fresh(const struct container *c, const struct container_start
 		pid = take_sibling(go, pid);
 	if (pid < 0)
 		return err_sys(e, pid, "cannot create the job's namespaces");
-	r = s->joins ? release_child(go, e) : set_up_child(go, pid, s, e);
+	r = s->joins ? release_child(go, e) : set_up_child(go, pid, c, s, e);
 	if (r >= 0)
 		return pid;
 	kill(pid, SIGKILL);

@@ -1,19 +1,34 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Assembles a job's mounts, adds its /proc, and makes them its root; see namespaces.h. */
+/*
+ * Assembles a job's mounts, adds its /proc, and makes them its root; see namespaces.h.
+ *
+ * pivot_root() visits every thread of the machine, which takes milliseconds beside thousands of
+ * jobs. There the mounts go into an empty namespace instead. Only the real root can empty one,
+ * because Linux locks the mounts that a user namespace inherits.
+ */
 #include "job/container/namespaces.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/mount.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 #include "job/init/entry.h"
+
+/* From this many threads on, an empty namespace costs less than pivot_root(). */
+#define MANY_THREADS TEST_NUMBER("container/many-threads", 2000)
 
 int namespaces_map_users(pid_t pid, struct err *e)
 {
@@ -22,6 +37,54 @@ int namespaces_map_users(pid_t pid, struct err *e)
 	if (r >= 0)
 		r = file_write_at(AT_FDCWD, proc_path(pid, "gid_map").s, "0 0 4294967295");
 	return r < 0 ? err_sys(e, r, "cannot map the job's users") : 0;
+}
+
+/* Runs in a child. The user namespace of process @pid owns the mount namespace that it sends. */
+static bool send_empty_namespace(pid_t pid, int sk)
+{
+	_cleanup_fd_ int user = open(proc_path(pid, "ns/user").s, O_RDONLY | O_CLOEXEC);
+	_cleanup_fd_ int own = open("/proc/self/ns", O_PATH | O_CLOEXEC), empty = -1;
+
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	    umount2("/", MNT_DETACH) < 0 || setns(user, CLONE_NEWUSER) < 0 ||
+	    unshare(CLONE_NEWNS) < 0)
+		return false;
+	empty = openat(own, "mnt", O_RDONLY | O_CLOEXEC);
+	return unix_send_fd(sk, "", 1, empty, 0) == 1;
+}
+
+/* Returns a descriptor, or -1, as on a node whose own "/" is locked. */
+static int make_empty_namespace(pid_t pid)
+{
+	int sk[2], empty = -1;
+	pid_t child;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
+		return -1;
+	child = child_fork(&(struct child_setup){0}, NULL);
+	if (child == 0)
+		_exit(send_empty_namespace(pid, sk[1]) ? EXIT_SUCCESS : EXIT_FAILURE);
+	if (child > 0 && child_wait(child) == 0)
+		(void)unix_receive_fd(sk[0], &(char){0}, 1, &empty, MSG_DONTWAIT);
+	close(sk[0]);
+	close(sk[1]);
+	return empty;
+}
+
+int namespaces_admit(const struct container *c, pid_t pid, int sk)
+{
+	_cleanup_fd_ int empty = -1;
+	struct sysinfo machine;
+
+	/* Only pivot_root() locks "/". Home's mosix-init could unmount any other, and look below.
+	 */
+	if (!c->is_restricted && sysinfo(&machine) == 0 && machine.procs >= MANY_THREADS)
+		empty = make_empty_namespace(pid);
+	if (empty >= 0 && unix_send_fd(sk, "", 1, empty, 0) == 1)
+		return 0;
+	if (FAIL_POINT("container/pivot") < 0)
+		return -EIO;
+	return send(sk, "", 1, MSG_NOSIGNAL) == 1 ? 0 : -errno;
 }
 
 static int step_failed(uint32_t *ret_step, uint32_t n)
@@ -52,17 +115,35 @@ static int assemble(const struct container *c, uint32_t *ret_step)
 	return 0;
 }
 
-int namespaces_enter(const struct container *c, const struct container_start *s, uint32_t *ret_step)
+/* Makes the working directory the only tree of the caller's mount namespace. */
+static bool change_root(int empty)
 {
-	const int r = assemble(c, ret_step);
-	_cleanup_fd_ int proc = r ? -1 : entry_create_proc();
+	_cleanup_fd_ int tree = -1;
 
+	/* pivot_root() stacks the old root on top of the new one; unmount it from there. */
+	if (empty < 0)
+		return syscall(SYS_pivot_root, ".", ".") == 0 && umount2(".", MNT_DETACH) == 0 &&
+		       chdir("/") == 0;
+	tree = open_tree(AT_FDCWD, ".", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+	/* Each setns() takes the caller to the topmost mount on "/". */
+	return tree >= 0 && setns(empty, CLONE_NEWNS) == 0 &&
+	       move_mount(tree, "", AT_FDCWD, "/", MOVE_MOUNT_F_EMPTY_PATH) == 0 &&
+	       setns(empty, CLONE_NEWNS) == 0;
+}
+
+int namespaces_enter(const struct container *c, const struct container_start *s, int sk,
+		     uint32_t *ret_step)
+{
+	_cleanup_fd_ int empty = -1, proc = -1;
+	int r;
+
+	if (unix_receive_fd(sk, &(char){0}, 1, &empty, 0) != 1)
+		return EPIPE;
+	r = assemble(c, ret_step);
 	if (r)
 		return r;
+	proc = entry_create_proc();
 	if (proc < 0 || !entry_attach_proc(proc, s->first_pid, s->spec->uid == 0))
 		return step_failed(ret_step, STEP_PROC);
-	/* pivot_root() stacks the old root on top of the new one; unmount it from there. */
-	if (syscall(SYS_pivot_root, ".", ".") < 0 || umount2(".", MNT_DETACH) < 0 || chdir("/") < 0)
-		return step_failed(ret_step, STEP_PIVOT);
-	return 0;
+	return change_root(empty) ? 0 : step_failed(ret_step, STEP_PIVOT);
 }

@@ -21,11 +21,14 @@ enum container_step {
 
 /* Gives the new user namespace of process @pid all users and groups of this node. */
 int namespaces_map_users(pid_t pid, struct err *e);
+/* Lets process @pid, which waits at the other end of @sk, enter. Returns 0 or a negative errno. */
+int namespaces_admit(const struct container *c, pid_t pid, int sk);
 /*
- * Runs in the first process of new user, mount and PID namespaces. If the job's user is root, parts
- * of /proc become read-only. Returns 0, or a positive errno with the failed step in @ret_step.
+ * Runs in the first process of new user, mount and PID namespaces, and waits on @sk for
+ * namespaces_admit(). If the job's user is root, parts of /proc become read-only. Returns 0, or a
+ * positive errno with the failed step in @ret_step.
  */
-int namespaces_enter(const struct container *c, const struct container_start *s,
+int namespaces_enter(const struct container *c, const struct container_start *s, int sk,
 		     uint32_t *ret_step);
 
 #endif

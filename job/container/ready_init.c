@@ -53,22 +53,21 @@ static bool build_in_child(const struct container *c, int sk)
 {
 	const struct init_spec not_root = {.uid = 1};
 	uint32_t step;
-	char go;
 
-	return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && read(sk, &go, 1) == 1 &&
-	       namespaces_enter(c, &(struct container_start){.spec = &not_root}, &step) == 0 &&
+	return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
+	       namespaces_enter(c, &(struct container_start){.spec = &not_root}, sk, &step) == 0 &&
 	       send_file(sk, "/proc/self/ns/user", O_RDONLY) &&
 	       send_file(sk, "/proc/self/ns/mnt", O_RDONLY) && unshare(CLONE_NEWNS) == 0 &&
 	       send_file(sk, "/proc/self/ns/mnt", O_RDONLY) && send_file(sk, "/", O_PATH) &&
 	       umount2("/proc", MNT_DETACH) == 0;
 }
 
-static bool receive_files(struct ready_init *n, pid_t child, int sk)
+static bool receive_files(struct ready_init *n, const struct container *c, pid_t child, int sk)
 {
 	struct err e;
 	char byte;
 
-	if (namespaces_map_users(child, &e) < 0 || send(sk, "", 1, MSG_NOSIGNAL) != 1)
+	if (namespaces_map_users(child, &e) < 0 || namespaces_admit(c, child, sk) < 0)
 		return false;
 	for (size_t i = 0; i < FD_COUNT; i++)
 		if (unix_receive_fd(sk, &byte, 1, &n->fds[i], 0) != 1 || n->fds[i] < 0)
@@ -91,7 +90,7 @@ static bool make_namespaces(struct ready_init *n, const struct container *c)
 		_exit(build_in_child(c, sk[1]) ? EXIT_SUCCESS : EXIT_FAILURE);
 	}
 	close(sk[1]);
-	has_files = child > 0 && receive_files(n, child, sk[0]);
+	has_files = child > 0 && receive_files(n, c, child, sk[0]);
 	close(sk[0]);
 	return child > 0 && child_wait(child) == 0 && has_files;
 }

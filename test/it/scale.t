@@ -22,6 +22,21 @@ end_jobs() {
 }
 on_exit end_jobs
 
+# All later steps use such containers too.
+without_pivot() {
+	local node
+	for node in n1 n2; do
+		test_number container/many-threads 100000 $node
+		mounts $node >"$test_tmp/mounts"
+		test_number container/many-threads 1 $node
+		test_number container/pivot error $node
+		mounts $node --net >/dev/null
+		for _ in 1 2 3; do mounts $node | diff "$test_tmp/mounts" -; done
+	done
+}
+mounts() { alice mosix-run -n "$@" sh -c 'ls /..; cut -d " " -f 5-8 /proc/self/mountinfo | sed "s/:[0-9]*//g" | sort'; }
+try_or_end "among many threads, a job gets the same mounts without pivot_root()" without_pivot
+
 start_jobs() { seq $count | alice xargs -I{} mosix-run -d -n n1 --on n1,n2 sleep 1d; }
 try_or_end "$count jobs start" start_jobs
 
