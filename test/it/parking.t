@@ -332,7 +332,7 @@ stale_copy() {
 }
 try "a resume does not hang on the copy of an aborted move" stale_copy
 
-taken_unheard() {
+taken_unheard() { # FAULT...
 	ledger_start 1 -n n2
 	park
 	test_number destination/taken error n3
@@ -340,10 +340,32 @@ taken_unheard() {
 	here mosixctl migrate "$job" n3 &
 	wait_for 30 lab sh n1 sh -c 'ls /var/lib/mosix/parked/*.taken'
 	wait_for 30 no_copy n3
-	cut_link n3
+	"$@"
+	go_on n3
 	comes_through
 }
-try "a job survives if a copy takes its image and fails, and the link loses that report" taken_unheard
+try "a job survives if a copy takes its image and fails, and the link loses that report" taken_unheard cut_link n3
+try "the same if home's mosixd dies instead" taken_unheard kill_one n1 mosixd
+
+# The next daemon finds the image taken and the copy missing, just as above.
+lost_unheard() {
+	ledger_start 1 -n n2
+	park
+	test_number daemon.guest.started error n3
+	test_number daemon.resume.gone pause n1
+	here mosixctl migrate "$job" n3 &
+	wait_for 30 lab sh n1 sh -c 'ls /var/lib/mosix/parked/*.taken'
+	job_goes_on "$name"
+	lose_guests n3
+	wait_for 30 lab sh n1 test -e /run/mosix-fail/daemon.resume.gone.reached
+	wait_for 30 fails lab sh n3 sh -c 'ls /run/mosix/guests/*'
+	kill_one n1 mosixd
+	go_on n1
+	go_on n3
+	wait_for 60 refused lost wait "$job"
+	wait_for 10 no_images
+}
+try "but it does not run again if that copy has run" lost_unheard
 
 # small_disk DIRECTORY: mounts a new file system of 16 MiB there on n1, until the step ends
 small_disk() {
@@ -370,7 +392,7 @@ for node in n1 n2; do
 done
 
 # The power cut takes the full disk away, and uncovers the record of the running job.
-unrecorded() {
+unrecorded() { # FAULT...
 	local before
 	new_directory
 	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c 'until [ -e stop ]; do echo $((i += 1)); sleep 0.05; done')
@@ -380,11 +402,18 @@ unrecorded() {
 	here sh -c 'until mosixctl park "$0"; do sleep 0.1; done' "$job" &
 	wait_for 20 is_parked
 	wait_for 20 log_has n1 'Cannot write to /var/lib/mosix/jobs' "$before"
-	refused 'being parked' migrate "$job" n3
+	"$@"
+	wait_for 20 refused 'being parked' migrate "$job" n3
 	power_cut n1
 	comes_through
 }
-try "a job survives a reboot of a home that could not record its parking" unrecorded
+try "a job survives a reboot of a home that could not record its parking" unrecorded true
+next_daemon_fails() {
+	kill_one n1 mosixd
+	wait_for 20 log_has n1 'Cannot write to /var/lib/mosix/jobs' $((before + 1))
+	wait_for 30 no_link_down
+}
+try "the same if mosixd was killed in between" unrecorded next_daemon_fails
 
 # ---------------------------------------------------------------- ports, tail -F and kill()
 

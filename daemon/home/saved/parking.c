@@ -122,6 +122,8 @@ bool parking_awaits_record(const struct job *j)
 
 bool parking_needs_report(const struct job *j, uint32_t gen)
 {
+	if (is_in_state(j, PARKING_LOST))
+		return gen == j->copy.gen && j->checkpoints.parking->journal;
 	return parking_awaits_record(j) && gen == j->checkpoints.parking->facts->gen;
 }
 
@@ -265,6 +267,7 @@ static void complete_record(struct job *j)
 	release_saved_copy(j);
 	answer(j, NULL);
 	enter(j, PARKING_WAITING);
+	(void)job_write_record(j); /* or the next daemon would wait for the disk again */
 }
 
 static void on_review(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -351,10 +354,23 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	return true;
 }
 
+/* Home acknowledges the end of a lost copy only after this; see parking_on_copy_missing(). */
+static void forget_journal(struct job *j)
+{
+	struct parking *p = j->checkpoints.parking;
+	const uint64_t journal = p->journal;
+
+	p->journal = 0;
+	if (job_write_record(j) < 0)
+		p->journal = journal;
+}
+
 bool parking_on_copy_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	if (job_is_parked(j) && j->copy.node && (!m || (m->lost && !m->parking))) {
 		doubt_resume(j, PARKING_LOST, m && m->text ? m->text : text);
+		if (is_in_state(j, PARKING_LOST))
+			forget_journal(j);
 		return true;
 	}
 	if (job_is_parked(j))
@@ -457,8 +473,8 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 }
 
 /*
- * A node keeps a copy that has run until home acknowledges its end. Home does so in PARKING_LOST,
- * and an earlier daemon may have, which is why the record does not hold p->journal.
+ * A node keeps a copy that has run until home acknowledges its end, and home forgets p->journal
+ * before it does. So if the node still has that journal and lacks the copy, the copy has not run.
  */
 void parking_on_copy_missing(struct job *j, uint64_t journal)
 {
@@ -534,6 +550,7 @@ static void on_image_gone(struct job *j)
 {
 	const struct err why = j->checkpoints.parking->trouble;
 
+	FAIL_POINT("daemon/resume/gone");
 	if (is_in_state(j, PARKING_DOUBTED)) {
 		enter(j, PARKING_RESUMING);
 	} else if (is_in_state(j, PARKING_REBOOTED)) {
@@ -560,17 +577,27 @@ void parking_on_pass_done(struct mosixd *d, uint64_t pass)
 
 static void describe_job(const struct job *j, Mosix__JobRecord *record)
 {
-	record->has_parking = job_is_parked(j);
-	if (record->has_parking)
-		record->parking = j->checkpoints.parking->packed;
+	const struct parking *p = j->checkpoints.parking;
+
+	if (!p)
+		return;
+	record->has_parking = record->has_resume_journal = record->has_parking_unsafe = true;
+	record->parking = p->packed;
+	record->resume_journal = p->journal;
+	record->parking_unsafe = p->state == PARKING_RECORDING;
 }
 
 static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 {
-	if (record->has_parking &&
-	    !parking_new(j, msg_unpack(&mosix__parking__descriptor, record->parking.data,
-				       record->parking.len)))
+	if (!record->has_parking)
+		return;
+	if (!parking_new(j, msg_unpack(&mosix__parking__descriptor, record->parking.data,
+				       record->parking.len))) {
 		log_err("The record of the parked job %s cannot be used", jobid_str(j->id).s);
+		return;
+	}
+	j->checkpoints.parking->journal = record->resume_journal;
+	j->checkpoints.parking->is_recorded = !record->parking_unsafe;
 }
 
 /* The last daemon may have renamed an image without recording that, so take all of them back. */
@@ -582,10 +609,15 @@ void parking_start(struct mosixd *d)
 
 		if (!p)
 			continue;
+		if (!p->is_recorded && !j->search) {
+			parking_review(j); /* it goes on in PARKING_RECORDING */
+			continue;
+		}
 		p->is_recorded = true;
 		p->pass = parked_files_request_pass();
 		if (j->search) {
 			p->state = PARKING_REBOOTED;
+			p->journal = 0; /* the disk may have missed forget_journal() */
 			j->copy.node = j->copy.node ? j->copy.node : d->config.self;
 		} else {
 			p->state = j->copy.node ? PARKING_DOUBTED : PARKING_LOST;
