@@ -98,7 +98,7 @@ static const struct message_info table[] = {
 	ROW(LINK_DOWN,           D(guest_ref),           SMALL,       0,          PEER | TO_USER | TO_GUEST),
 
 	ROW(CHECKPOINT_REQUEST,  D(checkpoint_request),  LARGE,       0,          PEER | TO_GUEST),
-	ROW(CHECKPOINT_RESULT,   D(checkpoint_result),   SMALL,       0,          PEER | FROM_GUEST),
+	ROW(CHECKPOINT_RESULT,   D(checkpoint_result),   LARGE,       0,          PEER | FROM_GUEST),
 	ROW(LEASE_REQUEST,       D(lease),               SMALL,       0,          PEER | FROM_GUEST),
 	ROW(LEASE_GRANT,         D(lease),               SMALL,       0,          PEER | TO_GUEST),
 
