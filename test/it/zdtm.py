@@ -76,7 +76,7 @@ class Job:
             answer = json.loads(mosixctl("explain", "--json", str(self.run.pid)).stdout or "{}")
             if answer.get("movable"):
                 break
-            reasons = " ".join(answer.get("reasons", []))
+            reasons = " ".join(r for r in answer.get("reasons", []) if not r.startswith("The last try"))
             if reasons and not re.search("cannot be (inspected|listed)|not running here", reasons):
                 return reasons
             time.sleep(0.2)
