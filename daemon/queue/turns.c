@@ -23,7 +23,7 @@
 #include "job/container/job_spec.h"
 
 #define CALL_SECONDS 5.0 /* for which a stopped deputy may block its room */
-#define FAILED_STARTS_MAX 12u
+#define FAILED_STARTS_MAX TEST_NUMBER("queue/failed-starts", 12)
 #define FIRST_REST_SECONDS 0.25
 #define SHORTAGE_SECONDS 5.0
 #define ENDS_PER_TURN 32

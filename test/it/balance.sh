@@ -62,14 +62,6 @@ print(len(jobs), "jobs:", dict(sorted(on.items())))
 sys.exit(len(jobs) != count or not all(low <= on[n] <= high for n in nodes))' "$@"
 }
 
-# oom_kills: prints the number of OOM kills on all nodes
-oom_kills() {
-	local n
-	for n in n1 n2 n3 n4; do
-		lab sh -x $n sh -c 'cat /run/cgroup1/memory/memory.oom_control /sys/fs/cgroup/memory.events 2>/dev/null; true'
-	done | awk '$1 == "oom_kill" { n += $2 } END { print n + 0 }'
-}
-
 links_up() {
 	local n
 	for n in $(lab ls | awk '{ print $1 }'); do

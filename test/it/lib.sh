@@ -320,6 +320,14 @@ assert_between() {
 	fi
 }
 
+# oom_kills NODE...: prints the number of OOM kills on these nodes
+oom_kills() {
+	local n
+	for n; do
+		lab sh -x "$n" sh -c 'cat /run/cgroup1/memory/memory.oom_control /sys/fs/cgroup/memory.events 2>/dev/null; true'
+	done | awk '$1 == "oom_kill" { n += $2 } END { print n + 0 }'
+}
+
 # log_count NODE PATTERN: counts the matching lines in mosixd's log since the node booted
 log_count() { lab sh -x "$1" journalctl -q -b -o cat -u mosixd | grep -cE "$2" || true; }
 

@@ -34,7 +34,7 @@ all_have() { # COUNT MIB: checks that COUNT jobs have grown to MIB
 outgrow() {
 	local count=$1 how=$2 before i mib
 	shift 2
-	before=$(oom_kills)
+	before=$(oom_kills n{1..4})
 	lab sh -u "$job_user" n1 sh -c 'rm -f work/grow*; echo "$0" >work/size' "$1"
 	# shellcheck disable=SC2086
 	run_jobs grow "$count" $how /home/alice/grow size
@@ -49,7 +49,7 @@ outgrow() {
 		wait_for 30 lab sh -x n1 test -e "$job_base/work/grow$i.rc"
 		assert_match "$(lab sh -x n1 cat "$job_base/work/grow$i.rc" "$job_base/work/grow$i.out" | xargs)" '^0 .*all right$'
 	done
-	assert_eq "$(oom_kills)" "$before" "OOM kills"
+	assert_eq "$(oom_kills n{1..4})" "$before" "OOM kills"
 }
 step() {
 	try "$@"

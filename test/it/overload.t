@@ -43,9 +43,9 @@ crash_daemon() {
 
 with_kills() { # COUNT COMMAND...: checks that the kernel kills COUNT processes meanwhile
 	local before
-	before=$(oom_kills)
+	before=$(oom_kills n{1..4})
 	"${@:2}"
-	assert_eq $(($(oom_kills) - before)) "$1" "OOM kills"
+	assert_eq $(($(oom_kills n{1..4}) - before)) "$1" "OOM kills"
 }
 step() { # TEXT KILLS COMMAND...
 	try "$1" with_kills "${@:2}"

@@ -457,9 +457,6 @@ try "another job's kill() reaches the main process of a parked job" signalled_by
 lab_need 2 --mem 512M
 unbalanced
 
-oom_kills() { lab sh -x "$1" sh -c 'cat /run/cgroup1/memory/memory.oom_control /sys/fs/cgroup/memory.events 2>/dev/null; true' |
-	awk '$1 == "oom_kill" { n += $2 } END { print n + 0 }'; }
-
 fills_its_node() { # NODE
 	new_directory
 	job=$(here mosix-run -d -J "$name" -n "$1" python3 -c "import os, time, zlib

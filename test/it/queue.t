@@ -287,6 +287,18 @@ other_options() {
 }
 step "-q works with --spread, --publish and --restore" other_options
 
+never_starts() {
+	local before
+	before=$(log_count n1 'goes back into the queue')
+	test_number queue/failed-starts 3 n1
+	test_number container/many-threads 100000 n2
+	test_number container/pivot error n2
+	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
+	ends_with 125 "$(submit --on n2 --net true)"
+	wait_for 5 log_has n1 'goes back into the queue' $((before + 1))
+}
+step "a job that no node can start ends after some tries" never_starts
+
 restart_all() {
 	each_node_up systemctl restart mosixd
 	wait_for 30 no_link_down
