@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,6 +53,7 @@ struct findings {
 	bool fd_in_flight; /* a descriptor is in flight: criu would reopen it by name, unchecked */
 	bool follows_name; /* no reason by itself: see struct moment */
 	bool name_lookup;  /* a process waits for the name service */
+	bool has_events;   /* they wait in an inotify instance, and only a move repeats them */
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
 	enum walk_begun begun; /* known only if frozen; never set with another reason */
@@ -79,6 +81,8 @@ static const char *describe_obstacle(const struct findings *m, struct err *e)
 		return "when it has been received";
 	} else if (m->name_lookup) {
 		err_set(e, 0, "it waits for a reply from the name service");
+	} else if (m->has_events) {
+		err_set(e, 0, "it has unread inotify events");
 	} else if (m->dev_tty_open) {
 		err_set(e, 0, "it has /dev/tty open");
 		return "when that is closed";
@@ -174,10 +178,18 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
+static bool has_unread_events(pid_t pid, const struct proc_fds *f)
+{
+	_cleanup_fd_ int fd =
+		proc_fds_is(f, "anon_inode:inotify") ? tasks_copy_fd(pid, f->number) : -1;
+
+	return fd >= 0 && fd_poll(fd, POLLIN, 0);
+}
+
 static bool has_obstacle(const struct findings *m)
 {
 	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
-	       m->waiting || m->fd_in_flight || m->name_lookup;
+	       m->waiting || m->fd_in_flight || m->name_lookup || m->has_events;
 }
 
 static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_search *search,
@@ -202,6 +214,7 @@ static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_s
 			m->pledges_lock |= descriptor_locks_need_pledge(&locks);
 		}
 		m->follows_name |= !job_copy_is_saving(c) && tail_follows_name(pid, info);
+		m->has_events = job_copy_is_saving(c) && has_unread_events(pid, &f);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
 		if (tasks_is_socket(f.dir, f.name)) {
 			m->waiting = movable_waiting(pid, f.number);
