@@ -97,7 +97,8 @@ struct engine_dump {
 	size_t mount_count;
 	const char *const *external_ttys; /* "tty[RDEV:DEV]" keys */
 	size_t external_tty_count;
-	const char *address; /* numeric address of the destination's daemon, for the worker */
+	uint64_t first_start_usec; /* as in the job's spec */
+	const char *address;       /* numeric address of the destination's daemon, for the worker */
 	uint16_t port;
 	const uint8_t *token;    /* PREAMBLE_TOKEN bytes */
 	const uint8_t *key;      /* ENGINE_KEY_SIZE bytes */
@@ -129,6 +130,9 @@ struct engine_restore {
 	size_t mount_count;
 	const struct engine_inherit *inherit;
 	size_t inherit_count;
+	uint64_t *home_sockets; /* this and the next two as in mosix.CheckpointRequest */
+	size_t home_socket_count;
+	bool original_runs;
 	struct file_user user; /* criu uses paths with these rights */
 	bool checkpoint;       /* the images come from a checkpoint */
 	bool was_parked;       /* with @checkpoint: the job still has the same standard output */

@@ -72,6 +72,8 @@ static void dump_to_message(const struct engine_dump *d, Worker__Dump *ret, Work
 	ret->has_checkpoint = ret->checkpoint = d->checkpoint;
 	ret->has_parks = ret->parks = d->parks;
 	ret->has_own_network = ret->own_network = d->own_network;
+	ret->has_first_start_usec = d->checkpoint;
+	ret->first_start_usec = d->first_start_usec;
 	ret->init = d->init;
 	ret->cgroup = as_proto_string(d->cgroup);
 	ret->address = as_proto_string(d->address);
@@ -247,6 +249,9 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_tether = r->tether != NULL;
 	m->graft = r->graft;
 	m->has_needs_tether = m->needs_tether = r->needs_tether;
+	m->home_sockets = r->home_sockets;
+	m->n_home_sockets = r->home_socket_count;
+	m->has_original_runs = m->original_runs = r->original_runs;
 	m->has_placeholder = true;
 	m->placeholder = r->placeholder;
 	if (r->tether)

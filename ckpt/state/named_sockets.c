@@ -61,21 +61,23 @@ static bool is_missing(const struct named *n, const char *name)
 	return fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT;
 }
 
-/*
- * True if @name is a socket that no process on this node has open. Probes it by connecting a
- * datagram socket, which disturbs nobody.
- */
-static bool is_dead(const struct named *n, const char *name)
+/* Probes it by connecting a datagram socket, which disturbs nobody. */
+bool named_sockets_is_dead(int file)
 {
 	_cleanup_fd_ int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	struct sockaddr_un a = {.sun_family = AF_UNIX};
 	struct stat st;
 
-	return fd >= 0 && fstatat(n->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       S_ISSOCK(st.st_mode) &&
-	       (size_t)snprintf(a.sun_path, sizeof(a.sun_path), "%s/%s", fd_link(n->dir).s, name) <
-		       sizeof(a.sun_path) &&
+	snprintf(a.sun_path, sizeof(a.sun_path), "%s", fd_link(file).s);
+	return fd >= 0 && fstat(file, &st) == 0 && S_ISSOCK(st.st_mode) &&
 	       connect(fd, (struct sockaddr *)&a, sizeof(a)) < 0 && errno == ECONNREFUSED;
+}
+
+static bool is_dead(const struct named *n, const char *name)
+{
+	_cleanup_fd_ int file = openat(n->dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+
+	return file >= 0 && named_sockets_is_dead(file);
 }
 
 static bool add_name(const struct named *n)

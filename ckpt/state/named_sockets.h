@@ -17,6 +17,8 @@
 
 /* True if the socket was bound to a name that has since been removed. */
 bool named_sockets_is_nameless(int fd);
+/* True if the O_PATH descriptor @file is a socket that no process on this node has open. */
+bool named_sockets_is_dead(int file);
 /* Renames the sockets aside. Call it after the dump, before the other copy is restored. */
 void named_sockets_move_aside(pid_t init, const char *cgroup);
 /*

@@ -10,8 +10,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "ckpt/state/bound_names.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
@@ -139,6 +141,8 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
 	s->has_shares_run = s->shares_run = saved->shares_run;
+	if (saved->first_start_usec)
+		s->first_start_usec = saved->first_start_usec;
 	SWAP(s->restore_id, head->id);
 	s->has_pid = s->has_parent_pid = saved->has_pid;
 	s->pid = saved->pid;
@@ -228,6 +232,8 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	_cleanup_(checkpoint_head_done) struct checkpoint_head head = {0};
 	int r = check_options(j->spec, e);
 
+	j->spec->has_first_start_usec = true;
+	j->spec->first_start_usec = (uint64_t)clock_read_nsec(CLOCK_REALTIME) / 1000;
 	if (r == 0 && j->spec->checkpoint_every)
 		r = complete_series(j, e);
 	if (r == 0 && j->spec->restore_file)
@@ -258,6 +264,29 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
 }
 
+/* True if the saved job, or another that was restored from it, has not ended. */
+static bool has_twin(const struct job *j)
+{
+	for (const struct job *o = jobs_first(j->d); o; o = o->hh.next)
+		if (o != j && o->state != MOSIX__JOB_STATE__JOB_ENDED && !o->killed &&
+		    o->spec->uid == j->spec->uid && o->spec->first_start_usec &&
+		    o->spec->first_start_usec == j->spec->first_start_usec)
+			return true;
+	return false;
+}
+
+static int send_load(const struct job *j, const Mosix__GuestStart *m,
+		     Mosix__CheckpointRequest order)
+{
+	uint64_t sockets[BOUND_NAMES_MAX];
+
+	order.has_original_runs = order.original_runs = has_twin(j);
+	order.home_sockets = sockets;
+	if (j->copy.node != j->d->config.self)
+		order.n_home_sockets = bound_names_list(j->spec->uid, sockets);
+	return checkpoint_send_restore(j, m, &order);
+}
+
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 {
 	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
@@ -267,6 +296,6 @@ int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 		return parking_send_start(j, *m);
 	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;
 	if (order.path)
-		return checkpoint_send_restore(j, m, &order);
+		return send_load(j, m, order);
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
 }

@@ -8,11 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 #include <linux/openat2.h>
 
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/preload/environment.h"
+#include "ckpt/state/bound_names.h"
 #include "ckpt/state/lock_outcome.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -37,6 +39,9 @@ static struct {
 	uint8_t *state; /* the carried state; the keys of @inherit point into it */
 	struct engine_inherit inherit[ENGINE_INHERIT_MAX];
 	size_t inherit_count;
+	uint64_t home_sockets[BOUND_NAMES_MAX]; /* this and the next two from the order to load */
+	size_t home_socket_count;
+	bool original_runs;
 	int loans; /* see engine_take_loans() */
 } destination = {.loans = -1};
 
@@ -67,6 +72,14 @@ void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd)
 			   .text = "cannot pass the image connection to the migration worker");
 }
 
+static void note_rivals(const Mosix__CheckpointRequest *m)
+{
+	destination.original_runs = m->original_runs;
+	destination.home_socket_count = MIN(m->n_home_sockets, BOUND_NAMES_MAX);
+	for (size_t i = 0; i < destination.home_socket_count; i++)
+		destination.home_sockets[i] = m->home_sockets[i];
+}
+
 static void read_store(struct guest *g, const struct guest_event *ev)
 {
 	const struct engine_restore view = describe_view(&g->copy);
@@ -90,6 +103,9 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	if (r < 0)
 		return r;
 	restore.cgroup = g->copy.cgroup;
+	restore.home_sockets = destination.home_sockets;
+	restore.home_socket_count = destination.home_socket_count;
+	restore.original_runs = destination.original_runs;
 	restore.inherit = destination.inherit;
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
@@ -240,6 +256,8 @@ static void prepare_destination(struct guest *g, const struct guest_event *ev)
 {
 	struct err e = {0};
 
+	if (!ev->move)
+		note_rivals(ev->detail);
 	if (prepare_restore(g, &e) < 0 ||
 	    (!ev->move && store_process_start(g->store, g->copy.parking ? "resume" : "load",
 					      ev->detail, &e) < 0))

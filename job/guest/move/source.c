@@ -345,6 +345,7 @@ static struct engine_dump describe_dump(const struct job_copy *c)
 		.cgroup = c->cgroup,
 		.mounts = c->container.mounts,
 		.mount_count = c->container.mount_count,
+		.first_start_usec = c->spec->first_start_usec,
 		.address = source.to.address,
 		.port = source.to.port,
 		.token = source.to.token,
