@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "ckpt/checkpoint/fence.h"
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
 #include "common/cleanup.h"
@@ -28,7 +29,12 @@ static void loader_done(struct loader *l)
  */
 static bool is_of_job(const Mosix__CheckpointHead *head, const Mosix__JobSpec *spec)
 {
-	return head->spec->job == spec->job ||
+	const ProtobufCBinaryData theirs = head->spec->adopted_key, ours = spec->adopted_key;
+	/* A home that was installed anew repeats the job numbers of the one whose key it adopts. */
+	const bool is_of_home = theirs.len == ours.len &&
+				(!ours.len || memcmp(theirs.data, ours.data, ours.len) == 0);
+
+	return (is_of_home && head->spec->job == spec->job) ||
 	       (spec->restore_id.len == CHECKPOINT_ID_SIZE &&
 		memcmp(head->id.data, spec->restore_id.data, CHECKPOINT_ID_SIZE) == 0);
 }
@@ -42,6 +48,9 @@ static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 	r = series_open(&l->series, s->tree_fd, path, key, &s->err);
 	if (r == 0)
 		r = series_open_newest(&l->series, &l->file, &s->err);
+	if (r < 0)
+		return r;
+	r = fence_pass(s, l->file.head.fields->spec);
 	if (r < 0)
 		return r;
 	if (!is_of_job(l->file.head.fields, s->request->spec))

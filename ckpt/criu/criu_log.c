@@ -44,6 +44,18 @@ static const struct {
 	{"Cannot assign requested address", "the job uses an address that the other node lacks"},
 };
 
+/* A move can be repeated with new images, but a checkpoint stays as it is. */
+static const struct {
+	const char *pattern;
+	const char *advice;
+} checkpoint_advices[] = {
+	{"on restore: No such file", "a file that it had open is gone: put it back"},
+	{"on restore: Too many levels", "a symbolic link has replaced a file: put the file back"},
+	{"has bad size", "a file that it uses has changed: put the former version back"},
+	{"has bad build-ID", "a program or library has changed: put the former version back"},
+	{"Address already in use", "one of its ports is taken: end the program that has it"},
+};
+
 /* Errors that name no cause, or that criu also logs on success. */
 static const char *const noise[] = {
 	"RLIMIT_NOFILE",
@@ -135,6 +147,17 @@ void criu_log_to_error(const char *log, const char *errmsg, const char *what, st
 		err_set(e, -EIO, "%s: %s (criu: %s).", what, advice, text);
 	else
 		err_set(e, -EIO, "%s (criu: %s).", what, text);
+}
+
+void criu_log_advise_for_checkpoint(struct err *e)
+{
+	const struct err old = *e;
+	const char *cause = strstr(old.text, "(criu: ");
+
+	for (size_t i = 0; cause && i < ARRAY_SIZE(checkpoint_advices); i++)
+		if (strstr(cause, checkpoint_advices[i].pattern))
+			err_set(e, -EIO, "%.*s: %s %s", (int)strcspn(old.text, ":"), old.text,
+				checkpoint_advices[i].advice, cause);
 }
 
 void criu_log_translate_pids(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg)

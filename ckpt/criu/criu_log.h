@@ -15,6 +15,8 @@
  * log (NUL-terminated). @errmsg comes from criu's reply and is used if the log has no error.
  */
 void criu_log_to_error(const char *log, const char *errmsg, const char *what, struct err *e);
+/* Replaces the advice in such a message by one that suits the restore of a checkpoint. */
+void criu_log_advise_for_checkpoint(struct err *e);
 /*
  * Replaces the node's pids, which criu uses, in @e with the pids that the job sees. @inner
  * translates a pid, and returns 0 if the process is not part of the job.

@@ -18,6 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/process/tasks.h"
@@ -384,6 +385,8 @@ static int on_criu(struct destination *d)
 	if (!ev.success || ev.pid <= 0) {
 		worker_criu_error(d->w, d->images_fd, ev.errmsg, "criu could not restore the job",
 				  &d->err);
+		if (d->checkpoint)
+			criu_log_advise_for_checkpoint(&d->err);
 		return -EIO;
 	}
 	d->init = ev.pid;

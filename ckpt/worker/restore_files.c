@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/gone_mounts.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/criu/leftover_files.h"
@@ -135,8 +136,11 @@ static int use_former_init(struct destination *d)
 
 int destination_prepare_files(struct destination *d)
 {
+	const struct job_tree tree = tree_of(d);
 	int r = brief_criu(d);
 
+	if (r == 0 && d->checkpoint)
+		r = gone_mounts_remove(d->images_fd, &tree, &d->err);
 	if (r == 0)
 		r = unpack_shm(d);
 	if (r == 0)

@@ -40,6 +40,8 @@ int ctl_checkpoint(struct ctl *ctl)
 		r = ctl_ask_cancellable(ctl, &q, &m);
 	if (r)
 		return r;
+	if (m->warning)
+		ctl_warn("%s", m->warning);
 	if (ctl->json)
 		return saved_json(path, m);
 	if (!ctl->quiet)

@@ -75,9 +75,9 @@ const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size)
 {
 	const char *state = text_of(row->state);
 
-	snprintf(buf, size, "%s%s%s", state,
+	snprintf(buf, size, "%s%s%s%s", state,
 		 row->frozen && strcmp(state, "frozen") != 0 ? ", frozen" : "",
-		 row->lock ? ", locked" : "");
+		 row->lock ? ", locked" : "", row->save_problem ? ", unsaved" : "");
 	return buf;
 }
 
@@ -290,6 +290,16 @@ static void add_submitted(struct table *t, const Mosix__JobRow *row, const Mosix
 	table_add(t, "%s", row->queue ? human_date(row->queue->submitted_ms / 1000).s : "-");
 }
 
+static void add_saved(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->has_saved ? human_date(row->saved).s : "-");
+}
+
+static void add_unsaved(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->save_problem ? row->save_problem : "-");
+}
+
 static void add_after(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
 	const Mosix__QueueOptions *q = job_queue_of(row);
@@ -329,6 +339,7 @@ static double by_tries(const Mosix__JobRow *row) { return job_tries(row); }
 static double by_declared(const Mosix__JobRow *row) { return (double)row->memory_hint; }
 static double by_limit(const Mosix__JobRow *row) { return row->time_limit; }
 static double by_submitted(const Mosix__JobRow *row) { return (double)job_queue_of(row)->submitted_ms; }
+static double by_saved(const Mosix__JobRow *row) { return (double)row->saved; }
 static const char *by_name(const Mosix__JobRow *row) { return text_of(row->name); }
 static const char *by_command(const Mosix__JobRow *row) { return text_of(row->command); }
 static const char *by_state(const Mosix__JobRow *row) { return text_of(row->state); }
@@ -365,6 +376,8 @@ static const struct job_field fields[] = {
 	{"tries", ">TRIES", add_tries, by_tries, NULL},
 	{"submitted", ">SUBMITTED", add_submitted, by_submitted, NULL},
 	{"after", "AFTER", add_after, NULL, NULL},
+	{"saved", ">SAVED", add_saved, by_saved, NULL},
+	{"unsaved", "UNSAVED", add_unsaved, NULL, NULL},
 	{"cwd", "DIRECTORY", add_cwd, NULL, NULL},
 	{"command", "COMMAND", add_command, NULL, by_command},
 };

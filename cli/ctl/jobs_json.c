@@ -160,6 +160,11 @@ static bool put_job(const Mosix__JobRow *row)
 	put_int(KEY("children"), row->children);
 	ok &= put_network(row->network);
 	put_int_or_null(KEY("weight"), row->has_weight, row->weight);
+	put_int_or_null(KEY("saved"), row->has_saved, (int64_t)row->saved);
+	if (row->save_problem)
+		ok &= put_string(KEY("save_problem"), row->save_problem);
+	else
+		put_raw(KEY("save_problem"), "null");
 	return ok && cwd && put_queue(row) && put_string(KEY("cwd"), cwd) &&
 	       put_string(KEY("name"), row->name) && put_string(KEY("command"), row->command);
 }

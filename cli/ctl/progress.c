@@ -113,6 +113,7 @@ static void cancel_request(const Mosix__Request *request)
 	q.job = request->job;
 	q.has_pid = request->has_pid;
 	q.pid = request->pid;
+	q.path = request->path;
 	if (client_ask_once(&q, &m, &e) < 0) {
 		fputc('\n', stderr);
 		ctl_warn("%s (press ^C again to stop waiting without cancelling)", e.text);

@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/saved_mounts.h"
 
 static int prepare_series(struct run_checkpoint *c, struct run_opts *o, struct err *e)
 {
@@ -54,6 +55,7 @@ static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct 
 				"the saved job has a terminal as descriptor %d; restore it on one",
 				i);
 	}
+	o->missing_mounts = saved_mounts_find_missing(c->head.fields->spec);
 	o->restore = c->restore;
 	o->restore_head = &c->head;
 	c->argv[0] = c->head.fields->spec->name ? c->head.fields->spec->name : c->restore;

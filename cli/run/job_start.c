@@ -199,6 +199,9 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	if (o->restore_head) {
 		p->start.has_restore_head = true;
 		p->start.restore_head = o->restore_head->bytes;
+		p->start.has_new_home = p->start.new_home = o->new_home;
+		p->start.missing_mounts = o->restore_head->fields->spec->home_mounts;
+		p->start.n_missing_mounts = o->missing_mounts;
 	}
 }
 

@@ -28,6 +28,7 @@ enum {
 	OPT_FILE,
 	OPT_KEEP,
 	OPT_RECOVER,
+	OPT_NEW_HOME,
 	OPT_RESTORE,
 	OPT_SAME_OUTPUT,
 	OPT_NET,
@@ -105,6 +106,8 @@ static const struct argp_option options[] = {
 	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,
 	 "resume from the checkpoint FILE instead of starting a program", 2},
+	{"new-home", OPT_NEW_HOME, NULL, 0,
+	 "with --restore: the job's home is gone for good; this node replaces it", 2},
 	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
 	 "with --restore: go on in the file that the job had as its standard output", 2},
 	{0},
@@ -234,6 +237,7 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->spread && o->replicas, "--spread and --replicas exclude each other"},
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
+		{o->new_home && !o->restore, "--new-home needs --restore"},
 		{o->same_output && !o->restore, "--same-output needs --restore"},
 		{o->restore && o->wait_all,
 		 "--restore takes no --wait-all: the job keeps its own choice"},
@@ -284,6 +288,8 @@ static bool *option_flag(struct run_opts *o, int key)
 	switch (key) {
 	case OPT_READ_AHEAD:
 		return &o->read_ahead;
+	case OPT_NEW_HOME:
+		return &o->new_home;
 	case OPT_SAME_OUTPUT:
 		return &o->same_output;
 	case OPT_PIPE_OUTPUT:

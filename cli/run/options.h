@@ -57,9 +57,11 @@ struct run_opts {
 	uint32_t replicas;          /* 0: a single job */
 	bool read_ahead;            /* consume input before the job reads it */
 	bool pipe_output;           /* relay standard output even if it is a file */
-	bool same_output;           /* a restored job keeps the file on its standard output */
-	bool inherits;              /* the job gets the caller's files and further descriptors, … */
-	bool close_fds;             /* … but none above 2 */
+	bool new_home;
+	size_t missing_mounts; /* the first so many mounts in @restore_head */
+	bool same_output;      /* a restored job keeps the file on its standard output */
+	bool inherits;         /* the job gets the caller's files and further descriptors, … */
+	bool close_fds;        /* … but none above 2 */
 	bool no_tether;
 	bool spread; /* the job's processes may leave one by one */
 	char **send; /* patterns for the programs that always may */

@@ -171,6 +171,20 @@ static void write_queue(struct mosixd *d, struct metrics_write *w)
 		      "Jobs of this home that reached their time limit.");
 }
 
+static void write_checkpoints(struct mosixd *d, struct metrics_write *w)
+{
+	unsigned int unsaved = 0;
+
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		unsaved += j->state != MOSIX__JOB_STATE__JOB_ENDED && j->checkpoints.problem;
+	write_gauge(w, "mosix_unsaved_jobs", NULL, unsaved,
+		    "Jobs of this home whose last periodic checkpoint has failed.");
+	metrics_family(w, "mosix_checkpoints", "counter", NULL, "Checkpoints of this home's jobs.");
+	for (int done = 0; done < 2; done++)
+		metrics_sample(w, (double)d->counters.checkpoints[done], "_total", "result",
+			       done ? "done" : "failed");
+}
+
 static void write_moves(const struct counters *m, struct metrics_write *w)
 {
 	metrics_family(w, "mosix_moves", "counter", NULL, "Moves of jobs whose home is this node.");
@@ -356,6 +370,7 @@ static char *metrics_text(struct mosixd *d, enum metrics_format format)
 	write_pressure(d, &w);
 	write_jobs(d, &w);
 	write_queue(d, &w);
+	write_checkpoints(d, &w);
 	write_moves(&d->counters, &w);
 	write_ends(&d->counters, &w);
 	write_members(d, &w);

@@ -259,6 +259,10 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->memory_hint = j->spec->memory_hint;
 	row->has_time_limit = j->spec->has_time_limit;
 	row->time_limit = j->spec->time_limit;
+	row->has_saved = j->checkpoints.saved_usec != 0;
+	row->saved =
+		j->start_time + (uint64_t)((j->checkpoints.saved_usec - j->born_usec) / 1000000);
+	row->save_problem = j->checkpoints.problem;
 	add_job_usage(row, j);
 }
 

@@ -96,12 +96,17 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 		request_fail(d, who, -r, "%s", e.text);
 }
 
-static void do_cancel(struct job *j, const struct requester *who)
+static void do_cancel(struct job *j, const struct requester *who, const char *path)
 {
 	struct mosixd *d = j->d;
 	struct err e;
-	int r = !j->moving && checkpoint_cancel(j) ? 0 : move_cancel(j, &e); /* may free @j */
+	int r = 0;
 
+	/* A checkpoint that is over by now has its answer already. */
+	if (path)
+		(void)checkpoint_cancel(j, path);
+	else if (j->moving || !checkpoint_cancel(j, NULL))
+		r = move_cancel(j, &e); /* may free @j */
 	reply_result(d, who, r, &e);
 }
 
@@ -190,7 +195,7 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		job_park_for_user(j, who);
 		break;
 	case MOSIX__REQUEST_OP__OP_CANCEL:
-		do_cancel(j, who);
+		do_cancel(j, who, m->path);
 		break;
 	case MOSIX__REQUEST_OP__OP_KILL:
 		do_kill(j, who, m);
@@ -396,6 +401,8 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 		handle_job_request(d, &who, m->request->job, m->request);
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
+	} else if (m->request->op == MOSIX__REQUEST_OP__OP_ABANDON) {
+		copies_abandon(d, m->request->job, m->uid);
 	} else {
 		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
 	}

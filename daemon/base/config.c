@@ -30,6 +30,8 @@ static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err
 		r = key_derive(key, "relay", c->relay_key);
 	if (r == 0)
 		r = key_derive(key, "gossip", c->gossip_key);
+	if (r == 0)
+		r = key_derive(key, "checkpoint", c->checkpoint_key);
 	return r < 0 ? err_sys(e, r, "%s: cannot derive keys", c->conf.key_path) : 0;
 }
 

@@ -22,10 +22,11 @@ struct config {
 	uint8_t mfs_key[KEY_SIZE];
 	uint8_t relay_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];
-	uint32_t self;            /* own node number */
-	bool in_map;              /* the map lists this node */
-	bool number_fixed;        /* the map or [node] number sets the number */
-	struct map_node own_node; /* this node, whether the map lists it or not */
+	uint8_t checkpoint_key[KEY_SIZE]; /* seals the keys in the heads of checkpoints */
+	uint32_t self;                    /* own node number */
+	bool in_map;                      /* the map lists this node */
+	bool number_fixed;                /* the map or [node] number sets the number */
+	struct map_node own_node;         /* this node, whether the map lists it or not */
 };
 
 /*

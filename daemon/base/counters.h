@@ -26,6 +26,7 @@ struct counters {
 	uint64_t started[2];  /* jobs of this home: [here, elsewhere] */
 	uint64_t moves[2][2]; /* of their moves: [by balancing, by a user][failed, done] */
 	uint64_t parkings[2], resumes[2]; /* of those jobs: [failed, done] */
+	uint64_t checkpoints[2];          /* likewise */
 	uint64_t move_bytes;
 	uint64_t grants, retries, time_limits;
 	struct histogram queue_wait;

@@ -144,6 +144,11 @@ void copy_leave(struct copy *c);
 /* Returns 0 if this node may take another copy from @home, else a negative errno with @e set. */
 int copies_check_room(struct mosixd *d, uint32_t home, struct err *e);
 
+/* dead_home.c */
+
+/* Kills the copies of a job of user @uid, unless this node has a link to the job's home. */
+void copies_abandon(struct mosixd *d, uint64_t job, uint32_t uid);
+
 /* subscriptions.c */
 
 extern const struct subscriptions copies_subscriptions;

@@ -77,3 +77,19 @@ void copies_home_lost(struct node *home, bool expired)
 			freeze_copy(c);
 	}
 }
+
+void copies_abandon(struct mosixd *d, uint64_t job, uint32_t uid)
+{
+	const struct node *home = nodes_find(d, jobid_home(job));
+	struct copy *c, *tmp;
+
+	if (home && node_is_linked(home))
+		return;
+	HASH_ITER (hh, d->copies->table, c, tmp) {
+		if (c->key.job != job || c->uid != uid || c->killed)
+			continue;
+		log_warn("Killing copy %s: its user has restored the job at a new home",
+			 copy_title(c));
+		copy_kill(c);
+	}
+}

@@ -9,26 +9,30 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <string.h>
 
 #include "common/err.h"
-#include "common/net/cluster_key.h"
 #include "daemon/cluster/requester.h"
+#include "daemon/home/saved/save_notice.h"
 
 struct job;
 struct node;
 struct parking;
+struct save_request;
 
 /* The checkpoint state in struct job. Times are by clock_usec(). */
 struct job_checkpoints {
 	uint64_t req;         /* number and time of the order in flight; 0: none */
 	struct requester who; /* who.by_daemon: nobody waits */
 	uint32_t gen;
-	bool parks;              /* the order is to park the job */
-	struct parking *parking; /* NULL unless the job is parked (saved/parking.h) */
-	int64_t due_usec;        /* of the next one in the series; 0: not planned yet */
-	int64_t saved_usec;      /* of the last one in the series */
-	char *problem;           /* why the last try failed, or NULL */
+	bool parks;                    /* the order is to park the job */
+	struct parking *parking;       /* NULL unless the job is parked (saved/parking.h) */
+	int64_t due_usec;              /* of the next one in the series; 0: not planned yet */
+	int64_t saved_usec;            /* of the last one in the series */
+	char *problem;                 /* why the last try failed, or NULL */
+	unsigned int failures;         /* of the series, in a row */
+	unsigned int delays;           /* orders in a row that have found the job busy */
+	struct save_request *requests; /* of users, oldest first */
+	struct save_notices notices;
 
 	bool awaits_recovery;    /* the job waits for its recovery */
 	unsigned int recoveries; /* since the last checkpoint */
@@ -37,29 +41,24 @@ struct job_checkpoints {
 
 /* ---------------------------------------------------------------- checkpoint_order.c */
 
-/* Wipes a key when it goes out of scope; for _cleanup_(). */
-static inline void key_wipe(uint8_t (*key)[KEY_SIZE])
-{
-	explicit_bzero(*key, KEY_SIZE);
-}
-
-/* Derives the key of a user's checkpoints. Makes this node's secret at the first call. */
-int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e);
 /* Returns 0 if the node is known to be able to save and restore jobs. */
 int checkpoint_check_node(const struct node *n, struct err *e);
 /* Returns true for a path that is relative or too long; false for NULL. */
 bool checkpoint_path_is_bad(const char *path);
-/* Returns 0 if the job can be saved now, whether or not it is frozen. */
+/* Returns 0 if the job can be saved now, whether or not it is frozen; -EBUSY if soon. */
 int checkpoint_check_job(const struct job *j, struct err *e);
 /* Sends the order to save such a job, and to park it unless @parking is NULL. */
 int checkpoint_order(struct job *j, const struct requester *who, const char *path,
 		     Mosix__Parking *parking, struct err *e);
+/* Saves the job for a user, as soon as its start, move or other checkpoint is over. */
 void checkpoint_request(struct job *j, const struct requester *who, const char *path);
-/* Cancels the checkpoint that a user waits for. Returns false if there is none. */
-bool checkpoint_cancel(const struct job *j);
+/* Cancels a user's checkpoint to @path, or to any if that is NULL. False if there is none. */
+bool checkpoint_cancel(struct job *j, const char *path);
+/* Refuses the requests that still wait, and frees the state. */
+void checkpoints_done(struct job *j);
 /* Tells the requester of the checkpoint under way, if any, that it has failed. */
 void checkpoint_fail(struct job *j, const char *why);
-/* Orders the next checkpoint of a series when it is due. Call it once a second. */
+/* Orders the checkpoint that a user waits for, or that is due. Call it once a second. */
 void checkpoint_tick(struct job *j);
 /* Describes the job's series for mosixctl explain. Returns false if it has none. */
 bool checkpoint_describe(const struct job *j, struct err *ret);

@@ -126,7 +126,7 @@ void job_drop(struct job *j)
 	decisions_done(j);
 	free(j->move_request);
 	free(j->move_problem);
-	free(j->checkpoints.problem);
+	checkpoints_done(j);
 	cpu_done(&j->cpu_features);
 	free(j);
 }

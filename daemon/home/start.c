@@ -28,6 +28,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
@@ -163,6 +164,7 @@ void job_started(struct job *j)
 	else
 		job_send_start_result(j, 0, NULL);
 	job_send_settings(j);
+	former_job_abandon(j);
 	job_link_update(j);
 }
 

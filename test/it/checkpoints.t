@@ -329,8 +329,7 @@ failures() {
 	disturbed ckpt/frozen-again 'was killed|has ended' signal_process n2 KILL mosix-ckpt
 	disturbed ckpt/seized 'was killed' signal_process n2 KILL mosix-store
 	disturbed ckpt/frozen-again 'The link to its node broke' signal_process n2 KILL mosixd
-	disturbed store/received 'The job has to move' job_move "$name" n3
 	ledger_ends_well 0
 	files_are "out saved"
 }
-try "^C, a killed process or a move leave the job and its last checkpoint as they were" failures
+try "^C or a killed process leave the job and its last checkpoint as they were" failures

@@ -24,7 +24,7 @@ ledger_ends_well() {
 	here mosixctl wait "$job"
 	here rm stop
 	# shellcheck disable=SC2016
-	assert_between "$(here awk '$1 != last + 1 { n += $1 > last || $1 == 1 ? 1000 : 1 } { last = $1 } END { print n + 0 }' out)" \
+	assert_between "$(here awk '/^mosix-run: / { next } $1 != last + 1 { n += $1 > last || $1 == 1 ? 1000 : 1 } { last = $1 } END { print n + 0 }' out)" \
 		0 "$1" "jumps in the count"
 }
 

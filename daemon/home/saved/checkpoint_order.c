@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Orders checkpoints from the job's home (checkpoints.h): a single one at a user's request, or the
- * next one of a job's series. Also derives each user's checkpoint key, signs the head of each
+ * next one of a job's series. Either waits while the job is busy. Also signs the head of each
  * checkpoint, and handles the result or a cancellation.
  */
 #include <errno.h>
@@ -9,37 +9,49 @@
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
-#include <unistd.h>
+#include <utlist.h>
 
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
-#include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/word_list.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/parking.h"
 
-/* Separate from the cluster key, because checkpoints must survive a change of that key. */
-#define SECRET_FILE CONF_STATE "/checkpoint.key"
+#define FIRST_RETRY_SECONDS 2u
 #define RETRY_SECONDS 60u
+#define DELAYS_MAX 60u
+#define REQUESTS_MAX 16
 #define USEC 1000000
+#define HAS_LEFT "It has left its node; try again"
 
-int checkpoint_key(uint32_t uid, uint8_t ret[KEY_SIZE], struct err *e)
-{
-	uint8_t secret[KEY_SIZE];
-	char label[32];
-	int r = access(SECRET_FILE, F_OK) == 0 ? 0 : key_create(SECRET_FILE, NULL);
+struct save_request {
+	struct save_request *next;
+	struct requester who;
+	bool is_ordered; /* only the oldest can be */
+	bool is_cancelled;
+	char path[];
+};
 
-	snprintf(label, sizeof(label), "checkpoints of %u", uid);
-	if (r == 0)
-		r = key_load(SECRET_FILE, secret, NULL);
-	if (r == 0)
-		r = key_derive(secret, label, ret);
-	explicit_bzero(secret, sizeof(secret));
-	return r < 0 ? err_sys(e, r, "Cannot use " SECRET_FILE " (64 hex digits, mode 0600)") : 0;
-}
+/* The results that call for another order. Guests of all releases send these very words. */
+static const char *const busy_texts[] = {
+	HAS_LEFT,
+	"The job has to move; try again",
+	"The job is busy; try again",
+	"The job is starting, moving or ending; try again",
+	"The job's guest process does not answer; try again",
+	"The previous checkpoint is still being written; try again",
+	"The job has ended or left its node",
+	NULL,
+};
+
+/* A series has not failed if its job ends. */
+static const char *const end_texts[] = {"It has ended", "the job has just ended",
+					"The job was killed", NULL};
 
 int checkpoint_check_node(const struct node *n, struct err *e)
 {
@@ -63,8 +75,13 @@ static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufC
 {
 	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
 	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
-	uint8_t id[CHECKPOINT_ID_SIZE];
+	uint8_t id[CHECKPOINT_ID_SIZE], portable[SEALED_KEY_SIZE];
+	const int r = checkpoint_key_export(j, key, portable);
 
+	if (r < 0)
+		return r;
+	head.has_portable_key = true;
+	head.portable_key = (ProtobufCBinaryData){sizeof(portable), portable};
 	arc4random_buf(id, sizeof(id));
 	node.has_criu_version = node.has_xfeatures = true;
 	node.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
@@ -95,6 +112,8 @@ int checkpoint_check_job(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING && !j->killed)
+		return err_set(e, -EBUSY, "it is starting; try again");
 	if (j->search || j->checkpoints.awaits_recovery || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "It is not running");
@@ -121,24 +140,28 @@ static int check_can_save(const struct job *j, struct err *e)
 	return r;
 }
 
+static bool is_series(const struct job *j, const char *path)
+{
+	return j->spec->checkpoint_file && strcmp(path, j->spec->checkpoint_file) == 0;
+}
+
 int checkpoint_order(struct job *j, const struct requester *who, const char *path,
 		     Mosix__Parking *parking, struct err *e)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
-	const char *series = j->spec->checkpoint_file;
 	const int64_t now = clock_usec();
 	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
 	int r = checkpoint_check_node(nodes_find(j->d, j->copy.node), e);
 
 	if (r == 0)
-		r = checkpoint_key(j->spec->uid, key, e);
+		r = checkpoint_job_key(j, key, e);
 	if (r < 0)
 		return r;
 	m.has_key = m.has_head = m.has_keep = true;
 	m.key = (ProtobufCBinaryData){sizeof(key), key};
 	m.path = (char *)path;
 	m.parking = parking;
-	m.keep = !parking && series && strcmp(path, series) == 0 ? j->spec->checkpoint_keep : 0;
+	m.keep = !parking && is_series(j, path) ? j->spec->checkpoint_keep : 0;
 	r = sign_head(j, key, &m.head);
 	if (r == 0)
 		r = send_order(j, (uint64_t)now, &m);
@@ -153,6 +176,8 @@ int checkpoint_order(struct job *j, const struct requester *who, const char *pat
 	return 0;
 }
 
+/* ------------------------------------------------------------------ requests */
+
 static void refuse_request(const struct job *j, const struct requester *who, int error,
 			   const char *why)
 {
@@ -164,42 +189,140 @@ bool checkpoint_path_is_bad(const char *path)
 	return path && (*path != '/' || strlen(path) >= PATH_MAX);
 }
 
-void checkpoint_request(struct job *j, const struct requester *who, const char *path)
+static void drop_request(struct job *j, struct save_request *q)
 {
-	struct err e;
-	int r = check_can_save(j, &e);
-
-	if (!path || checkpoint_path_is_bad(path))
-		r = err_set(&e, -EINVAL, "The file name is not valid");
-	if (r == 0)
-		r = checkpoint_order(j, who, path, NULL, &e);
-	if (r < 0)
-		refuse_request(j, who, -r, e.text);
+	LL_DELETE(j->checkpoints.requests, q);
+	free(q);
 }
 
-bool checkpoint_cancel(const struct job *j)
+static void fail_request(struct job *j, struct save_request *q, int error, const char *why)
+{
+	refuse_request(j, &q->who, error, why);
+	drop_request(j, q);
+}
+
+static struct save_request *ordered_request(const struct job *j)
+{
+	struct save_request *q = j->checkpoints.requests;
+
+	return q && q->is_ordered ? q : NULL;
+}
+
+/* Orders the oldest request, unless the job is busy. */
+static void order_request(struct job *j)
+{
+	struct save_request *q;
+
+	while ((q = j->checkpoints.requests) && !j->checkpoints.req) {
+		struct err e;
+		int r = check_can_save(j, &e);
+
+		if (r == 0)
+			r = checkpoint_order(j, &q->who, q->path, NULL, &e);
+		q->is_ordered = r == 0;
+		if (r == 0 || r == -EBUSY)
+			return;
+		fail_request(j, q, -r, e.text);
+	}
+}
+
+void checkpoint_request(struct job *j, const struct requester *who, const char *path)
+{
+	Mosix__Reply waits = MOSIX__REPLY__INIT;
+	struct save_request *q;
+	int count;
+
+	if (!path || checkpoint_path_is_bad(path)) {
+		refuse_request(j, who, EINVAL, "The file name is not valid");
+		return;
+	}
+	LL_COUNT(j->checkpoints.requests, q, count);
+	q = count < REQUESTS_MAX ? calloc(1, sizeof(*q) + strlen(path) + 1) : NULL;
+	if (!q) {
+		refuse_request(j, who, EAGAIN,
+			       "too many of its checkpoints wait; try again when they are done");
+		return;
+	}
+	q->who = *who;
+	memcpy(q->path, path, strlen(path) + 1);
+	LL_APPEND(j->checkpoints.requests, q);
+	waits.has_more = waits.more = true;
+	waits.text = (char *)"waiting for the job's start, move or other checkpoint";
+	if (check_can_save(j, NULL) == -EBUSY)
+		request_answer(j->d, who, &waits);
+	order_request(j);
+}
+
+bool checkpoint_cancel(struct job *j, const char *path)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const struct job_checkpoints *c = &j->checkpoints;
+	struct save_request *found = NULL;
 
+	for (struct save_request *q = c->requests; q; q = q->next)
+		if (!path || strcmp(q->path, path) == 0)
+			found = q;
+	if (found && !found->is_ordered) {
+		fail_request(j, found, ECANCELED, "It was cancelled");
+		return true;
+	}
+	if (found)
+		found->is_cancelled = true;
+	else if (path)
+		return false;
 	return c->req && !c->who.by_daemon && c->gen == j->copy.gen &&
 	       send_order(j, c->req, &m) == 0;
 }
 
+void checkpoints_done(struct job *j)
+{
+	const char *why = j->d->stopping ? "mosixd stops; try again when it runs" : "It has ended";
+
+	while (j->checkpoints.requests)
+		fail_request(j, j->checkpoints.requests, ESRCH, why);
+	free(j->checkpoints.problem);
+}
+
 /* ------------------------------------------------------------------ series */
 
-/* Schedules the next checkpoint. @problem is why the last one failed, or NULL. */
-static void plan_next(struct job *j, const char *problem)
+static void plan_next(struct job *j, uint32_t max_seconds)
+{
+	j->checkpoints.due_usec =
+		clock_usec() + (int64_t)MIN(j->spec->checkpoint_every, max_seconds) * USEC;
+}
+
+static void series_succeeded(struct job *j, const char *warning)
 {
 	struct job_checkpoints *c = &j->checkpoints;
-	const uint32_t every = j->spec->checkpoint_every;
-	const bool is_new = problem && (!c->problem || strcmp(problem, c->problem) != 0);
 
-	if (is_new)
-		log_warn("Cannot save job %s: %s", jobid_str(j->id).s, problem);
+	c->saved_usec = clock_usec();
+	c->recoveries = c->failures = 0;
+	free(steal_ptr(c->problem));
+	if (warning)
+		save_notice_tell(j, warning);
+	else
+		save_notice_succeeded(j);
+	plan_next(j, UINT32_MAX);
+}
+
+/* A bad moment must not spoil the job's output, so a quick second try precedes the notice. */
+static void series_failed(struct job *j, const char *why)
+{
+	struct job_checkpoints *c = &j->checkpoints;
+	struct err notice;
+
+	if (!c->problem || strcmp(why, c->problem) != 0)
+		log_warn("Cannot save job %s: %s", jobid_str(j->id).s, why);
 	free(c->problem);
-	c->problem = problem ? strndup(problem, ERR_MAX) : NULL;
-	c->due_usec = clock_usec() + (int64_t)(is_new ? MIN(every, RETRY_SECONDS) : every) * USEC;
+	c->problem = strndup(why, ERR_MAX);
+	j->d->counters.checkpoints[false]++;
+	if (++c->failures == 1) {
+		plan_next(j, FIRST_RETRY_SECONDS);
+		return;
+	}
+	err_set(&notice, 0, "cannot save job %s: %s", jobid_str(j->id).s, why);
+	save_notice_tell(j, notice.text);
+	plan_next(j, c->failures == 2 ? RETRY_SECONDS : UINT32_MAX);
 }
 
 void checkpoint_tick(struct job *j)
@@ -208,15 +331,23 @@ void checkpoint_tick(struct job *j)
 	const int64_t every = (int64_t)j->spec->checkpoint_every * USEC, now = clock_usec();
 	struct job_checkpoints *c = &j->checkpoints;
 	struct err e;
+	int r;
 
 	if (c->gen != j->copy.gen)
-		checkpoint_fail(j, "It has left its node; try again");
+		checkpoint_fail(j, HAS_LEFT);
+	order_request(j);
 	/* Count from the job's start, so that a restart of mosixd delays no checkpoint. */
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
-	if (every && now >= c->due_usec && check_can_save(j, NULL) == 0 &&
-	    checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e) < 0)
-		plan_next(j, e.text);
+	if (!every || now < c->due_usec)
+		return;
+	r = check_can_save(j, &e);
+	if (r == -EBUSY || r == -EAGAIN || r == -EHOSTUNREACH)
+		return;
+	if (r == 0)
+		r = checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e);
+	if (r < 0)
+		series_failed(j, e.text);
 }
 
 bool checkpoint_describe(const struct job *j, struct err *ret)
@@ -239,15 +370,27 @@ bool checkpoint_describe(const struct job *j, struct err *ret)
 
 void checkpoint_fail(struct job *j, const char *why)
 {
-	if (!j->checkpoints.req)
+	struct job_checkpoints *c = &j->checkpoints;
+	struct save_request *q = ordered_request(j);
+
+	if (!c->req)
 		return;
-	j->checkpoints.req = 0;
-	if (j->checkpoints.parks)
-		parking_refused(j, &j->checkpoints.who, why);
-	else if (j->checkpoints.who.by_daemon)
-		plan_next(j, why);
-	else
-		refuse_request(j, &j->checkpoints.who, EIO, why);
+	c->req = 0;
+	if (c->parks) {
+		parking_refused(j, &c->who, why);
+		return;
+	}
+	c->delays = word_list_has(busy_texts, why) && c->delays < DELAYS_MAX ? c->delays + 1 : 0;
+	if (q && q->is_cancelled) {
+		fail_request(j, q, EIO, "It was cancelled");
+	} else if (q && c->delays) {
+		q->is_ordered = false;
+	} else if (q) {
+		j->d->counters.checkpoints[false]++;
+		fail_request(j, q, EIO, why);
+	} else if (!c->delays && !word_list_has(end_texts, why)) {
+		series_failed(j, why);
+	}
 }
 
 static void reply_to_requester(const struct job *j, const Mosix__CheckpointResult *m)
@@ -257,10 +400,24 @@ static void reply_to_requester(const struct job *j, const Mosix__CheckpointResul
 	a.has_more = a.has_bytes = a.has_downtime_usec = a.has_total_usec = true;
 	a.more = m->more;
 	a.text = m->more ? (char *)"saving" : NULL;
+	a.warning = m->warning;
 	a.bytes = m->bytes;
 	a.downtime_usec = m->downtime_usec;
 	a.total_usec = (uint64_t)clock_usec() - j->checkpoints.req;
 	request_answer(j->d, &j->checkpoints.who, &a);
+}
+
+static void checkpoint_succeeded(struct job *j, const char *warning)
+{
+	struct save_request *q = ordered_request(j);
+
+	j->checkpoints.req = j->checkpoints.delays = 0;
+	j->d->counters.checkpoints[true]++;
+	if (!q || is_series(j, q->path))
+		series_succeeded(j, warning);
+	if (q)
+		drop_request(j, q);
+	order_request(j);
 }
 
 int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
@@ -276,13 +433,7 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 	if (j->checkpoints.parks)
 		return 0;
 	reply_to_requester(j, m);
-	if (m->more)
-		return 0;
-	j->checkpoints.req = 0;
-	if (j->checkpoints.who.by_daemon) {
-		j->checkpoints.saved_usec = clock_usec();
-		j->checkpoints.recoveries = 0;
-		plan_next(j, NULL);
-	}
+	if (!m->more)
+		checkpoint_succeeded(j, m->warning);
 	return 0;
 }

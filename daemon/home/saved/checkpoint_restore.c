@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "ckpt/state/bound_names.h"
 #include "common/checkpoint_head.h"
@@ -18,8 +19,10 @@
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/parking.h"
 #include "job/container/descriptor_spec.h"
 
@@ -28,7 +31,8 @@
 static int check_options(const Mosix__JobSpec *s, struct err *e)
 {
 	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
-	    s->has_restore_id || s->has_unfiltered || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
+	    s->has_restore_id || s->has_unfiltered || s->has_adopted_key || s->has_former_job ||
+	    s->former_output || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
 	    (s->recover && !s->detach) ||
 	    (!s->checkpoint_every && (s->recover || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
@@ -129,6 +133,33 @@ static bool is_unfiltered(const Mosix__JobSpec *saved)
 	return saved->has_unfiltered ? saved->unfiltered : saved->home_only;
 }
 
+static bool has_point(const ProtobufCBinaryData *list, size_t count, ProtobufCBinaryData point)
+{
+	for (size_t i = 0; i < count; i++)
+		if (list[i].len == point.len && memcmp(list[i].data, point.data, point.len) == 0)
+			return true;
+	return false;
+}
+
+/* mosix-run looks for the mount points, which may block. It cannot uncover what a mount hides. */
+static void drop_missing_mounts(Mosix__JobSpec *saved, const Mosix__JobSpec *now,
+				const Mosix__JobStart *m)
+{
+	const size_t missing = MIN(m->n_missing_mounts, saved->n_home_mounts);
+	size_t count = 0;
+
+	for (size_t i = 0; i < saved->n_home_mounts; i++) {
+		const ProtobufCBinaryData point = saved->home_mounts[i];
+
+		if (has_point(m->missing_mounts, missing, point) &&
+		    !has_point(now->home_mounts, now->n_home_mounts, point))
+			free(point.data);
+		else
+			saved->home_mounts[count++] = point;
+	}
+	saved->n_home_mounts = count;
+}
+
 /* Takes the mounts, PIDs, id, command and CPU features from @head. criu needs the saved mounts. */
 static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
@@ -150,8 +181,40 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->pids, saved->pids);
 	s->has_restore_id = s->has_unfiltered = true;
 	s->unfiltered = is_unfiltered(saved);
+	s->former_output = save_notice_path(saved);
 	snprintf(j->command, sizeof(j->command), "%s", head->command);
 	return job_note_cpu(j, head->node);
+}
+
+/* A home that is up may run or recover the saved job, and has its own files. */
+static int check_former_home(struct mosixd *d, const Mosix__JobSpec *saved, struct err *e)
+{
+	const struct node *n = nodes_find(d, saved->home);
+
+	if (!n || node_is_lost(n))
+		return 0;
+	return err_set(
+		e, -EPERM,
+		"the home of the saved job is up, so only user %u can restore it, on node %u",
+		saved->uid, saved->home);
+}
+
+static int ask_for_consent(struct mosixd *d, const Mosix__JobSpec *saved, struct err *e)
+{
+	return err_set(e, -EPERM,
+		       "the home of the saved job, %s, does not answer; if it is gone for good, "
+		       "restore the job with --new-home",
+		       node_title(d, saved->home));
+}
+
+static int take_over(const struct job *j, const Mosix__JobStart *m, const Mosix__JobSpec *saved,
+		     struct err *e)
+{
+	const int r = check_former_home(j->d, saved, e);
+
+	j->spec->has_former_job = true;
+	j->spec->former_job = saved->job;
+	return r < 0 || m->new_home ? r : ask_for_consent(j->d, saved, e);
 }
 
 static int open_head(const struct job *j, const Mosix__JobStart *m, struct checkpoint_head *ret,
@@ -162,9 +225,13 @@ static int open_head(const struct job *j, const Mosix__JobStart *m, struct check
 	int r = checkpoint_head_parse(ret, &m->restore_head, name, e);
 
 	if (r == 0)
-		r = checkpoint_key(j->spec->uid, key, e);
-	if (r == 0)
-		r = checkpoint_head_verify(ret, key, name, e);
+		r = checkpoint_key_of_head(j->d, j->spec->uid, ret, name, key, e);
+	if (r < 0)
+		return r;
+	if ((r == KEY_OF_OTHER_HOME || m->new_home) && ret->fields->spec->home != j->d->config.self)
+		r = take_over(j, m, ret->fields->spec, e);
+	if (r >= 0)
+		r = checkpoint_key_adopt(j->spec, key, e);
 	return r < 0 ? r : check_caller(j->spec, ret->fields->spec, e);
 }
 
@@ -242,6 +309,8 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 		r = take_network(j->spec, m->shared_network, head.fields->spec, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
 		r = finalise_node(j, m, head.fields, e);
+	if (r == 0 && head.fields)
+		drop_missing_mounts(head.fields->spec, j->spec, m);
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)
 		r = err_sys(e, -ENOMEM, "Cannot start the job");
 	return r;
@@ -253,7 +322,7 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 	Mosix__CheckpointRequest with_key = *order;
 	Mosix__GuestStart whole = *m;
 	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
-	const int r = checkpoint_key(j->spec->uid, key, NULL);
+	const int r = checkpoint_job_key(j, key, NULL);
 
 	if (r < 0)
 		return r;

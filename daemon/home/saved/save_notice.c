@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends a notice to the deputy, or appends it to a detached job's output; see save_notice.h. */
+#include "daemon/home/saved/save_notice.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/openat2.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/hash.h"
+#include "common/safe_text.h"
+#include "common/system/child.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/reaper.h"
+#include "daemon/home/deputy.h"
+#include "daemon/home/jobs.h"
+
+#define QUIET_MS 3600000
+#define WRITE_SECONDS 60
+
+char *save_notice_path(const Mosix__JobSpec *s)
+{
+	const bool is_relative = s->output.len && s->output.data[0] != '/';
+	char *path;
+
+	if (!s->output.len)
+		return s->former_output ? strdup(s->former_output) : NULL;
+	if (asprintf(&path, "%.*s%s%.*s", is_relative ? (int)s->cwd.len : 0,
+		     (const char *)s->cwd.data, is_relative ? "/" : "", (int)s->output.len,
+		     (const char *)s->output.data) < 0)
+		return NULL;
+	return path;
+}
+
+/*
+ * Runs in a child, which must not allocate or lock. Its real user stays root, so the job's user
+ * cannot read the keys in its memory.
+ */
+static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char *line)
+{
+	struct stat st;
+	int fd;
+
+	alarm(WRITE_SECONDS);
+	if (syscall(SYS_setgroups, s->n_groups, s->groups) < 0 ||
+	    syscall(SYS_setresgid, -1, s->gid, -1) < 0 ||
+	    syscall(SYS_setresuid, -1, s->uid, -1) < 0)
+		return false;
+	fd = open_resolved(AT_FDCWD, path, O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY,
+			   RESOLVE_NO_MAGICLINKS);
+	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	       fd_write_full(fd, line, strlen(line)) == 0;
+}
+
+static void append_to_output(const struct job *j, const char *text)
+{
+	static const struct child_setup setup = {
+		.name = "mosix-notice", .unblock_signals = true, .close_fds = true};
+	_cleanup_free_ char *path = save_notice_path(j->spec);
+	struct process child = PROCESS_NULL;
+	char line[ERR_MAX + 16];
+
+	if (!path)
+		return;
+	snprintf(line, sizeof(line), "mosix-run: %s\n", text);
+	child.pid = child_fork(&setup, &child.pidfd);
+	if (child.pid == 0)
+		_exit(!append_as_user(j->spec, path, line));
+	(void)reaper_take(j->d->loop, &child);
+	process_close(&child);
+}
+
+/* Two reasons are the same if only their numbers differ, such as PIDs. */
+static uint64_t hash_reason(const char *why)
+{
+	uint64_t hash = HASH_START;
+
+	for (; *why; why++)
+		if (!isdigit((unsigned char)*why))
+			hash = hash_more(hash, why, 1);
+	return hash;
+}
+
+void save_notice_tell(struct job *j, const char *text)
+{
+	struct save_notices *told = &j->checkpoints.notices;
+	const uint64_t hash = hash_reason(text);
+	struct err notice;
+
+	for (unsigned int i = 0; i < told->count; i++)
+		if (told->hashes[i] == hash)
+			return;
+	if (told->count == SAVE_NOTICES_MAX || (!j->spec->detach && !j->client))
+		return;
+	told->hashes[told->count++] = hash;
+	told->last_ms = clock_ms();
+	err_set(&notice, 0, "%s", text);
+	if (j->spec->detach)
+		append_to_output(j, text_make_safe(notice.text));
+	else
+		deputy_send_notice(j, notice.text);
+}
+
+void save_notice_succeeded(struct job *j)
+{
+	struct save_notices *told = &j->checkpoints.notices;
+
+	if (clock_ms() - told->last_ms >= QUIET_MS)
+		told->count = 0;
+}
