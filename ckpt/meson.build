@@ -101,6 +101,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'criu/expired_timers.c',
   'criu/image_fix.c',
   'memory/page_sums.c',
+  'memory/quick_smaps.c',
   'memory/rseq.c',
   'memory/shared_memory.c',
   'memory/written_pages.c',
@@ -134,6 +135,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'worker/copy_pages.c',
   'worker/copy_rounds.c',
   'worker/destination.c',
+  'worker/forked_restore.c',
   'worker/late_setup.c',
   'worker/mapped_files.c',
   'worker/posix_locks.c',
@@ -168,14 +170,15 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
 # sanitizers, because those programs lack their runtime.
 as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
 paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
-         'preload/hide_mounts.c', 'preload/graft.c', 'preload/edited_copy.c', '../common/fd.c']
+         'preload/hide_mounts.c', 'preload/graft.c', 'preload/edited_copy.c',
+         'preload/worker_files.c', '../common/fd.c']
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/hide_tether.c',
                               'preload/skip_conntrack.c'],
   'mosix-criu': paths + ['preload/controlling_tty.c', 'preload/freeze_guard.c',
                          'preload/symlink_mounts.c', 'preload/clock_offsets.c',
                          'preload/zombie_status.c', 'preload/late_descriptors.c',
-                         '../common/fail_point.c'],
+                         'preload/forked_areas.c', '../common/fail_point.c'],
   'mosix-tar': ['preload/confine_tar.c', 'preload/hide_pages.c'],
 }
   shared_module(name, as_user, sources,

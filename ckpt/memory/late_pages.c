@@ -196,8 +196,7 @@ static struct member *member_from(const struct ranges *map)
 		m->pieces[i] = (struct piece){x->start, x->end, x->start, bit};
 		bit += (x->end - x->start) / PAGE_SIZE;
 	}
-	for (size_t i = 0; i < m->bits; i++)
-		m->missing[i / 64] |= UINT64_C(1) << (i % 64);
+	memset(m->missing, 0xff, (m->bits / 64 + 1) * sizeof(*m->missing));
 	m->missing_count = m->bits;
 	return m;
 }

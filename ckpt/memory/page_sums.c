@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #define XXH_STATIC_LINKING_ONLY /* declares XXH3_generateSecret() */
 #include <xxhash.h>
+#if __has_include(<xxh_x86dispatch.h>)
+#include <xxh_x86dispatch.h> /* the same sums, by the widest vectors that the CPU has */
+#endif
 
 #include "ckpt/memory/private_memory.h"
 
@@ -76,7 +79,7 @@ struct page_sums *page_sums_free(struct page_sums *s)
 }
 
 /* Returns the block, or NULL if none of its pages was sent. */
-static struct block *find_block(struct page_sums *s, uint64_t number)
+static struct block *find_block(const struct page_sums *s, uint64_t number)
 {
 	struct block *b = s->last;
 
@@ -109,6 +112,11 @@ static bool is_unsent(XXH128_hash_t sum)
 	return !sum.low64 && !sum.high64;
 }
 
+static XXH128_hash_t sum_of(const struct page_sums *s, const void *page)
+{
+	return XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
+}
+
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 {
 	const uint64_t number = address / PAGE_SIZE;
@@ -117,7 +125,7 @@ int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 
 	if (!b)
 		return -ENOMEM;
-	sum = XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
+	sum = sum_of(s, page);
 	if (XXH128_isEqual(sum, b->sums[number % PAGE_SUMS_BLOCK]))
 		return 0;
 	b->sent += is_unsent(b->sums[number % PAGE_SUMS_BLOCK]);
@@ -125,12 +133,22 @@ int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
 	return 1;
 }
 
-static XXH128_hash_t sum_at(struct page_sums *s, uint64_t address)
+static XXH128_hash_t sum_at(const struct page_sums *s, uint64_t address)
 {
 	const uint64_t number = address / PAGE_SIZE;
 	const struct block *b = find_block(s, number / PAGE_SUMS_BLOCK);
 
 	return b ? b->sums[number % PAGE_SUMS_BLOCK] : (XXH128_hash_t){0};
+}
+
+bool page_sums_has(const struct page_sums *s, uint64_t address)
+{
+	return !is_unsent(sum_at(s, address));
+}
+
+bool page_sums_is_unchanged(const struct page_sums *s, uint64_t address, const void *page)
+{
+	return XXH128_isEqual(sum_of(s, page), sum_at(s, address));
 }
 
 bool page_sums_find_equal(struct page_sums *s, uint64_t address, uint64_t *ret)

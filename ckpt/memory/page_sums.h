@@ -26,6 +26,9 @@ struct page_sums *page_sums_free(struct page_sums *s);
  * the last call for it, 0 if it is unchanged, or -ENOMEM.
  */
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page);
+/* True if the page was sent; true if it was sent with these contents. Threads may ask together. */
+bool page_sums_has(const struct page_sums *s, uint64_t address);
+bool page_sums_is_unchanged(const struct page_sums *s, uint64_t address, const void *page);
 /*
  * Finds another page that was sent with the contents just recorded for @address. If there is none,
  * returns false and enters this page for later searches.

@@ -74,31 +74,78 @@ void ranges_sort(struct ranges *r)
 	r->count = last + 1;
 }
 
+/* Returns the index of the first range that ends after @address. */
+static size_t ranges_seek(const struct ranges *r, uint64_t address)
+{
+	size_t low = 0, high = r->count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (r->list[middle].end <= address)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
 int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
 		 struct ranges *ret_rest)
 {
-	size_t k = 0;
+	size_t k = a->count ? ranges_seek(b, a->list[0].start) : 0;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < a->count; i++) {
 		const uint64_t end = a->list[i].end;
 
 		for (uint64_t at = a->list[i].start, next; r == 0 && at < end; at = next) {
+			struct ranges *to = ret_rest;
+
 			while (k < b->count && b->list[k].end <= at)
 				k++;
 			if (k == b->count || b->list[k].start >= end) {
 				next = end;
-				r = ranges_add(ret_rest, at, next);
 			} else if (b->list[k].start > at) {
 				next = b->list[k].start;
-				r = ranges_add(ret_rest, at, next);
 			} else {
-				next = b->list[k].end < end ? b->list[k].end : end;
-				r = ranges_add(ret_both, at, next);
+				next = MIN(b->list[k].end, end);
+				to = ret_both;
 			}
+			if (to)
+				r = ranges_add(to, at, next);
 		}
 	}
 	return r;
+}
+
+int ranges_remove(struct ranges *r, const struct ranges *other)
+{
+	_cleanup_(ranges_done) struct ranges all = *r;
+
+	*r = (struct ranges){0};
+	return ranges_split(&all, other, NULL, r);
+}
+
+int ranges_merge(struct ranges *r, const struct ranges *other)
+{
+	const int result = ranges_copy(r, other);
+
+	if (other->count)
+		ranges_sort(r);
+	return result;
+}
+
+bool ranges_has_all(const struct ranges *r, const struct ranges *other)
+{
+	for (size_t i = 0; i < other->count; i++) {
+		const struct range *x = &other->list[i];
+		const size_t k = ranges_seek(r, x->start);
+
+		if (k == r->count || r->list[k].start > x->start || r->list[k].end < x->end)
+			return false;
+	}
+	return true;
 }
 
 uint64_t ranges_bytes(const struct ranges *r)

@@ -37,10 +37,14 @@ int ranges_copy(struct ranges *ret, const struct ranges *from);
 void ranges_sort(struct ranges *r);
 /*
  * Splits @a: appends the parts that are also in @b to @ret_both, and the others to @ret_rest. Both
- * inputs must be sorted. Returns 0 or -ENOMEM.
+ * inputs must be sorted, and either output may be NULL. Returns 0 or -ENOMEM.
  */
 int ranges_split(const struct ranges *a, const struct ranges *b, struct ranges *ret_both,
 		 struct ranges *ret_rest);
+/* These three need lists as ranges_sort() leaves them. The first two return 0 or -ENOMEM. */
+int ranges_remove(struct ranges *r, const struct ranges *other);
+int ranges_merge(struct ranges *r, const struct ranges *other);
+bool ranges_has_all(const struct ranges *r, const struct ranges *other);
 
 /* The large private mappings of a process: one range per mapping, in ascending order. */
 struct areas {

@@ -24,6 +24,13 @@ int written_pages_begin(int uffd);
 int written_pages_find(int uffd, int pagemap, const struct ranges *mappings, struct ranges *ret);
 
 /*
+ * Does most of the work of the first written_pages_find() while the process runs; that call must
+ * still follow. Both together may miss a page, so call this only before any page has been sent.
+ */
+void written_pages_prepare(int uffd, int pagemap, const struct ranges *mappings,
+			   struct ranges *ret);
+
+/*
  * Like written_pages_find(), but for the last round, so it protects nothing. In the same walk
  * through the page tables it adds all pages with contents to @ret_all.
  */

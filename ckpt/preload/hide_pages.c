@@ -27,7 +27,9 @@
 #include "common/number.h"
 
 #define NAME_SIZE 256
+#define GUARD_PAGES (1u << 8) /* PAGE_IS_GUARD of Linux 6.15 */
 
+static pid_t init; /* the first process that criu has written to */
 static bool loaded;
 static const struct hidden_range *list;
 static size_t count;
@@ -155,17 +157,18 @@ int ioctl(int fd, unsigned long request, ...)
 	va_start(ap, request);
 	arg = va_arg(ap, struct pm_scan_arg *);
 	va_end(ap);
-	/* Pass on other scans, such as criu's search for guard pages. */
-	if (request != PAGEMAP_SCAN || !(arg->category_anyof_mask & PAGE_IS_PRESENT))
+	if (request != PAGEMAP_SCAN ||
+	    !(arg->category_anyof_mask & PAGE_IS_PRESENT || arg->category_mask == GUARD_PAGES))
 		return (int)syscall(SYS_ioctl, fd, request, arg);
+	/* A page that was sent is no guard page. criu would wait for the list next anyway. */
+	if (init && arg->category_mask == GUARD_PAGES)
+		load_list(true);
 	return find_process(fd, &process) ? scan_unhidden(fd, arg, process) : pagemap_scan(fd, arg);
 }
 
 /* The first process is exempt: it is the job's init, whose memory is not pre-copied. */
 bool hide_pages_may_write(pid_t pid)
 {
-	static pid_t init;
-
 	if (!init)
 		init = pid;
 	if (pid != init)

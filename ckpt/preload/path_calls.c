@@ -21,6 +21,7 @@
 #include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
 #include "ckpt/preload/user_paths.h"
+#include "ckpt/preload/worker_files.h"
 #include "common/fd.h"
 #include "common/word_list.h"
 
@@ -45,7 +46,9 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 
 	if (fd >= 0 && flags & O_CREAT && flags & O_EXCL)
 		file_owner_note_created(fd);
-	return graft_into(hide_mounts_in(fd, dir, path), path);
+	if (fd >= 0)
+		worker_files_note(dir, path);
+	return graft_into(hide_mounts_in(worker_files_replace_smaps(fd, path), dir, path), path);
 }
 
 static mode_t mode_argument(int flags, va_list ap)

@@ -6,19 +6,19 @@
 #include "ckpt/transfer/page_batch.h"
 
 #include <endian.h>
+#include <math.h>
 #include <string.h>
-
-#include "ckpt/transfer/codec.h"
 
 /*
  * Limits the pages per batch: repeated pages take little room, and the receiver should not have to
  * wait until they fill a batch.
  */
 #define BATCH_PAGES_MAX 2048u
+#define BATCHES_PER_CHOICE 8u /* trying the codecs takes time */
 
 bool page_batch_is_full(const struct page_batch *b)
 {
-	return b->len + XFER_HEADER + XFER_PAGES_HEAD + PAGE_SIZE > XFER_BATCH_MAX ||
+	return b->len + XFER_HEADER + XFER_PAGES_HEAD + PAGE_SIZE > PAGE_BATCH_BYTES ||
 	       b->pages == BATCH_PAGES_MAX;
 }
 
@@ -86,9 +86,18 @@ size_t page_batch_add_map(struct page_batch *b, uint64_t process, const struct r
 	return n;
 }
 
+static enum codec choose_codec(struct page_batch *b, double link)
+{
+	if (b->len < PAGE_BATCH_BYTES / 2 || isinf(link))
+		return codec_choose(b->frames, b->len, link);
+	if (b->large_batches++ % BATCHES_PER_CHOICE == 0)
+		b->codec = codec_choose(b->frames, b->len, link);
+	return b->codec;
+}
+
 const uint8_t *page_batch_take(struct page_batch *b, double link, size_t *ret_len)
 {
-	const enum codec codec = codec_choose(b->frames, b->len, link);
+	const enum codec codec = choose_codec(b, link);
 	const size_t len =
 		codec_compress(codec, b->frames, b->len, b->packed + XFER_HEADER, b->len);
 

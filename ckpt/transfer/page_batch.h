@@ -11,19 +11,24 @@
 #include <stdint.h>
 
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/transfer/codec.h"
 #include "ckpt/transfer/transfer.h"
+
+#define PAGE_BATCH_BYTES (256u << 10) /* stays in the CPU's cache, at both ends */
 
 /* A zeroed structure is an empty batch. It is too large for the stack. */
 struct page_batch {
 	size_t len;
 	size_t pages;
+	unsigned int large_batches; /* taken so far */
+	enum codec codec;           /* of the last of them */
 	struct {
 		struct xfer_head head;
 		size_t offset;
 		uint64_t process, start, end;
 	} last; /* the last frame, which may still grow */
-	uint8_t frames[XFER_BATCH_MAX];
-	uint8_t packed[XFER_HEADER + XFER_BATCH_MAX];
+	uint8_t frames[PAGE_BATCH_BYTES];
+	uint8_t packed[XFER_HEADER + PAGE_BATCH_BYTES];
 };
 
 /* The caller must take a full batch before it adds more. */

@@ -11,11 +11,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/preload/forked_plan.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
@@ -30,14 +32,27 @@
 #define CHUNK (128u << 10) /* a larger buffer costs page faults, and leaves the CPU's cache */
 #define PROGRESS_STEP (256u << 20)
 #define PROCESSES_MAX 65536u
+#define UNSORTED_MAX 1024u
+#define POOLED_RANGE_BYTES 128u /* about what a range in a pool takes until the restore ends */
+
+struct page_file {
+	int fd;
+	struct ranges arrived; /* finding the file's holes would take 10 ms per GiB */
+	size_t sorted;         /* their number after the last sort */
+};
+
+/* The pages that one process has in one pool. */
+struct share {
+	uint64_t owner;
+	struct ranges map;
+	UT_hash_handle hh;
+};
 
 struct process {
 	uint32_t pid; /* in the job's pid namespace */
-	int fd;
+	struct page_file file;
 	struct ranges map;
-	off_t hole;      /* first file hole after the start of the map's last range */
-	bool incomplete; /* the map lists a page that had not arrived */
-	pid_t restored;  /* pid on this node; 0 until it is found */
+	pid_t restored; /* pid on this node; 0 until it is found */
 	UT_hash_handle hh;
 };
 
@@ -45,6 +60,8 @@ struct page_store {
 	int dir;
 	uint64_t max, bytes; /* bytes that @dir may hold; bytes of pages received */
 	struct process *processes;
+	struct page_file pools[XFER_POOLS];
+	struct share *shares;
 	uint64_t ranges; /* total over all maps */
 	uint8_t *chunk;
 	struct page_progress progress;
@@ -59,6 +76,8 @@ int page_store_new(struct page_store **ret, int dir, uint64_t max)
 		return -ENOMEM;
 	s->dir = dir;
 	s->max = max;
+	for (unsigned int k = 0; k < XFER_POOLS; k++)
+		s->pools[k].fd = -1;
 	*ret = s;
 	return 0;
 }
@@ -66,14 +85,29 @@ int page_store_new(struct page_store **ret, int dir, uint64_t max)
 struct page_store *page_store_free(struct page_store *s)
 {
 	struct process *p, *next;
+	struct share *share, *next_share;
 
 	if (!s)
 		return NULL;
 	HASH_ITER (hh, s->processes, p, next) {
 		HASH_DEL(s->processes, p);
-		fd_close(p->fd);
+		fd_close(p->file.fd);
+		ranges_done(&p->file.arrived);
 		ranges_done(&p->map);
 		free(p);
+	}
+	HASH_ITER (hh, s->shares, share, next_share) {
+		HASH_DEL(s->shares, share);
+		ranges_done(&share->map);
+		free(share);
+	}
+	for (unsigned int k = 0; k < XFER_POOLS; k++) {
+		char name[32];
+
+		snprintf(name, sizeof(name), FORKED_PAGES, k + 1);
+		unlinkat(s->dir, name, 0);
+		fd_close(s->pools[k].fd);
+		ranges_done(&s->pools[k].arrived);
 	}
 	free(s->chunk);
 	free(s);
@@ -83,6 +117,20 @@ struct page_store *page_store_free(struct page_store *s)
 uint64_t page_store_bytes(const struct page_store *s)
 {
 	return s->bytes;
+}
+
+void page_store_report_to(struct page_store *s, const struct page_progress *progress)
+{
+	s->progress = *progress;
+}
+
+static int report_progress(struct page_store *s, size_t len)
+{
+	s->filled += len;
+	if (!s->progress.fn || s->filled - s->reported < PROGRESS_STEP)
+		return 0;
+	s->reported = s->filled;
+	return s->progress.fn(s->progress.arg, s->filled);
 }
 
 /* ------------------------------------------------------------------ receiving pages */
@@ -118,13 +166,13 @@ static int find_or_add_process(struct page_store *s, uint32_t pid, struct proces
 	if (!p)
 		return -ENOMEM;
 	p->pid = pid;
-	p->fd = create_page_file(s, pid);
-	if (p->fd >= 0)
+	p->file.fd = create_page_file(s, pid);
+	if (p->file.fd >= 0)
 		HASH_ADD(hh, s->processes, pid, sizeof(p->pid), p);
-	if (p->fd < 0 || !p->hh.tbl) {
-		int r = p->fd < 0 ? p->fd : -ENOMEM;
+	if (p->file.fd < 0 || !p->hh.tbl) {
+		int r = p->file.fd < 0 ? p->file.fd : -ENOMEM;
 
-		fd_close(p->fd);
+		fd_close(p->file.fd);
 		free(p);
 		return r;
 	}
@@ -137,27 +185,80 @@ static bool is_range(uint64_t start, uint64_t end)
 	return start % PAGE_SIZE == 0 && end % PAGE_SIZE == 0 && start < end && end <= ADDRESS_MAX;
 }
 
-/* Checks the header of a frame with @len bytes of memory, and looks up or adds its process. */
-static int admit_pages(struct page_store *s, const uint8_t *head, size_t len, struct process **ret)
+static bool has_room(const struct page_store *s, uint64_t bytes)
+{
+	return images_used(s->dir) + bytes <= s->max;
+}
+
+/* Returns k for an owner with XFER_POOL(k), and at least XFER_POOLS for any other. */
+static uint64_t pool_of(uint64_t owner)
+{
+	return (owner >> 32) - 1;
+}
+
+static int open_forked_pages(const struct page_store *s, unsigned int number)
+{
+	char name[32];
+	int fd;
+
+	snprintf(name, sizeof(name), FORKED_PAGES, number);
+	fd = openat(s->dir, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	return fd < 0 ? -errno : fd;
+}
+
+static int find_or_add_file(struct page_store *s, uint64_t owner, struct page_file **ret)
+{
+	const uint64_t k = pool_of(owner);
+	struct process *p;
+	int r;
+
+	if (k < XFER_POOLS && owner == XFER_POOL(k)) {
+		if (s->pools[k].fd < 0)
+			s->pools[k].fd = open_forked_pages(s, (unsigned int)k + 1);
+		*ret = &s->pools[k];
+		return MIN(s->pools[k].fd, 0);
+	}
+	if (owner > UINT32_MAX)
+		return -EPROTO;
+	r = find_or_add_process(s, (uint32_t)owner, &p);
+	if (r == 0)
+		*ret = &p->file;
+	return r;
+}
+
+static int store_pages(struct page_file *f, const uint8_t *pages, size_t len, uint64_t address)
+{
+	const int r = fd_pwrite_full(f->fd, pages, len, address);
+
+	if (f->arrived.count > 2 * f->sorted + UNSORTED_MAX) {
+		ranges_sort(&f->arrived);
+		f->sorted = f->arrived.count;
+	}
+	return r < 0 ? r : ranges_add(&f->arrived, address, address + len);
+}
+
+/* Checks the header of a frame with @len bytes of memory, and looks up or adds its file. */
+static int admit_pages(struct page_store *s, const uint8_t *head, size_t len,
+		       struct page_file **ret)
 {
 	const uint64_t address = le_get64(head), owner = le_get64(head + 8);
 
-	if (owner > UINT32_MAX || !is_range(address, address + len))
+	if (!is_range(address, address + len))
 		return -EPROTO;
-	if (images_used(s->dir) + len > s->max)
+	if (!has_room(s, len))
 		return -ENOSPC;
 	s->bytes += len;
-	return find_or_add_process(s, (uint32_t)owner, ret);
+	return find_or_add_file(s, owner, ret);
 }
 
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 {
-	struct process *p;
+	struct page_file *f;
 	int r;
 
 	len -= XFER_PAGES_HEAD;
-	r = admit_pages(s, body, len, &p);
-	return r < 0 ? r : fd_pwrite_full(p->fd, body + XFER_PAGES_HEAD, len, le_get64(body));
+	r = admit_pages(s, body, len, &f);
+	return r ? r : store_pages(f, body + XFER_PAGES_HEAD, len, le_get64(body));
 }
 
 /* Reads a stored page. Returns false if that page has not arrived. */
@@ -173,54 +274,169 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	const size_t count = (len - XFER_PAGES_HEAD) / 8;
 	uint8_t page[PAGE_SIZE];
 	uint64_t previous = 0;
-	struct process *p;
-	int r = len % 8 ? -EPROTO : admit_pages(s, body, count * PAGE_SIZE, &p);
+	struct page_file *f;
+	int r = len % 8 ? -EPROTO : admit_pages(s, body, count * PAGE_SIZE, &f);
 
 	for (size_t i = 0; r == 0 && i < count; i++) {
 		const uint64_t original = le_get64(body + XFER_PAGES_HEAD + i * 8);
 
-		if ((i == 0 || original != previous) && !read_page(p->fd, original, page))
+		if ((i == 0 || original != previous) && !read_page(f->fd, original, page))
 			return -EPROTO;
 		previous = original;
-		r = fd_pwrite_full(p->fd, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
+		r = store_pages(f, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
 	}
 	return r;
 }
 
-/*
- * Adds a range to the map and checks that all its pages have arrived: a missing page is a hole in
- * the file and would read as zeros. The search for holes takes milliseconds per GiB, so it runs
- * only once, while the source saves the job.
- */
-static int add_to_map(struct process *p, uint64_t start, uint64_t end)
+static int find_or_add_share(struct page_store *s, uint64_t owner, struct ranges **ret)
 {
-	if (p->hole < (off_t)end && !p->incomplete)
-		p->hole = lseek(p->fd, (off_t)start, SEEK_HOLE);
-	p->incomplete = p->hole < (off_t)end;
-	return ranges_add(&p->map, start, end);
+	struct share *share;
+
+	HASH_FIND(hh, s->shares, &owner, sizeof(owner), share);
+	if (!share) {
+		if (HASH_COUNT(s->shares) == PROCESSES_MAX)
+			return -EPROTO;
+		share = calloc(1, sizeof(*share));
+		if (!share)
+			return -ENOMEM;
+		share->owner = owner;
+		HASH_ADD(hh, s->shares, owner, sizeof(owner), share);
+		if (!share->hh.tbl) {
+			free(share);
+			return -ENOMEM;
+		}
+	}
+	*ret = &share->map;
+	return 0;
+}
+
+/* Looks up or adds the map that gets @count more ranges. */
+static int admit_ranges(struct page_store *s, uint64_t owner, size_t count, struct ranges **ret)
+{
+	struct process *p;
+	int r;
+
+	if (pool_of(owner) < XFER_POOLS && (uint32_t)owner) {
+		if (!has_room(s, count * POOLED_RANGE_BYTES))
+			return -ENOSPC;
+		s->max -= count * POOLED_RANGE_BYTES;
+		return find_or_add_share(s, owner, ret);
+	}
+	s->ranges += count;
+	/* Each range needs at least one received page, which bounds the number of ranges. */
+	if (owner > UINT32_MAX || s->ranges > s->bytes / PAGE_SIZE)
+		return -EPROTO;
+	r = find_or_add_process(s, (uint32_t)owner, &p);
+	if (r == 0)
+		*ret = &p->map;
+	return r;
 }
 
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 {
-	const uint64_t owner = le_get64(body);
-	struct process *p;
-	int r;
+	struct ranges *m;
+	int r = (len - 8) % 16 ? -EPROTO : admit_ranges(s, le_get64(body), len / 16, &m);
 
-	s->ranges += len / 16;
-	/* Each range needs at least one received page, which bounds the number of ranges. */
-	if ((len - 8) % 16 || owner > UINT32_MAX || s->ranges > s->bytes / PAGE_SIZE)
-		return -EPROTO;
-	r = find_or_add_process(s, (uint32_t)owner, &p);
 	for (size_t at = 8; r == 0 && at < len; at += 16) {
 		const uint64_t start = le_get64(body + at), end = le_get64(body + at + 8);
-		const struct ranges *m = &p->map;
 
 		if (!is_range(start, end) || (m->count && m->list[m->count - 1].end > start))
 			r = -EPROTO;
 		else
-			r = add_to_map(p, start, end);
+			r = ranges_add(m, start, end);
 	}
 	return r;
+}
+
+/* ------------------------------------------------------------------ pools */
+
+const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner)
+{
+	static const struct ranges none;
+	const uint32_t pid = (uint32_t)owner;
+	struct share *share;
+	struct process *p;
+
+	if (owner == pid) {
+		HASH_FIND(hh, s->processes, &pid, sizeof(pid), p);
+		return p ? &p->map : &none;
+	}
+	HASH_FIND(hh, s->shares, &owner, sizeof(owner), share);
+	return share ? &share->map : &none;
+}
+
+static int copy_pages(struct page_store *s, int from_fd, int to_fd, const struct ranges *pages)
+{
+	int r = has_room(s, ranges_bytes(pages)) ? 0 : -ENOSPC;
+
+	for (size_t i = 0; r == 0 && i < pages->count; i++) {
+		off_t from = (off_t)pages->list[i].start, to = from;
+
+		while (r == 0 && (uint64_t)from < pages->list[i].end) {
+			const size_t len = MIN(pages->list[i].end - (uint64_t)from, PROGRESS_STEP);
+			const ssize_t n = copy_file_range(from_fd, &from, to_fd, &to, len, 0);
+
+			if (n <= 0)
+				return n < 0 ? -errno : -EBADMSG;
+			r = report_progress(s, (size_t)n);
+		}
+	}
+	return r;
+}
+
+/* Makes a pool the page file of the only process that still uses it, so its pages can come late. */
+static int adopt_pool(struct page_store *s, struct share *share)
+{
+	struct page_file *pool = &s->pools[pool_of(share->owner)], own;
+	struct process *p;
+	int r = find_or_add_process(s, (uint32_t)share->owner, &p);
+
+	if (r || ranges_bytes(&p->map) >= ranges_bytes(&share->map) ||
+	    !has_room(s, ranges_bytes(&p->map)))
+		return r;
+	ranges_sort(&p->file.arrived);
+	if (!ranges_has_all(&p->file.arrived, &p->map))
+		return -EBADMSG;
+	r = copy_pages(s, p->file.fd, pool->fd, &p->map);
+	if (r < 0)
+		return r;
+	own = p->file;
+	p->file = *pool;
+	*pool = own;
+	r = ranges_merge(&p->map, &share->map);
+	ranges_done(&share->map);
+	return r < 0 ? r : ranges_merge(&p->file.arrived, &p->map);
+}
+
+int page_store_settle_pools(struct page_store *s, uint64_t *ret_bytes)
+{
+	unsigned int users[XFER_POOLS] = {0};
+	uint64_t bytes = 0;
+
+	for (unsigned int k = 0; k < XFER_POOLS; k++)
+		ranges_sort(&s->pools[k].arrived);
+	for (const struct share *share = s->shares; share; share = share->hh.next) {
+		if (!ranges_has_all(&s->pools[pool_of(share->owner)].arrived, &share->map))
+			return -EBADMSG;
+		users[pool_of(share->owner)]++;
+	}
+	for (struct share *share = s->shares; share; share = share->hh.next) {
+		const int r = users[pool_of(share->owner)] == 1 ? adopt_pool(s, share) : 0;
+
+		if (r < 0)
+			return r;
+		bytes += ranges_bytes(&share->map);
+	}
+	*ret_bytes = bytes;
+	return 0;
+}
+
+int page_store_copy_pooled(struct page_store *s, unsigned int k, const struct ranges *pages,
+			   unsigned int number)
+{
+	_cleanup_fd_ int fd = open_forked_pages(s, number);
+
+	return fd < 0 ? fd : copy_pages(s, s->pools[k].fd, fd, pages);
 }
 
 /* ------------------------------------------------------------------ filling processes */
@@ -259,15 +475,6 @@ static int write_to_process(struct target *t, const uint8_t *data, size_t len, u
 		address += (uint64_t)n;
 	}
 	return 0;
-}
-
-static int report_progress(struct page_store *s, size_t len)
-{
-	s->filled += len;
-	if (!s->progress.fn || s->filled - s->reported < PROGRESS_STEP)
-		return 0;
-	s->reported = s->filled;
-	return s->progress.fn(s->progress.arg, s->filled);
 }
 
 /*
@@ -331,7 +538,8 @@ static int find_owners(struct page_store *s, const char *cgroup)
 	for (p = s->processes; n >= 0 && p; p = p->hh.next) {
 		if (p->map.count && !p->restored)
 			return -ESRCH;
-		if (p->incomplete)
+		ranges_sort(&p->file.arrived);
+		if (!ranges_has_all(&p->file.arrived, &p->map))
 			return -EBADMSG;
 	}
 	return n < 0 ? n : 0;
@@ -352,7 +560,7 @@ int page_store_each_owner(struct page_store *s, const char *cgroup,
 	int r = find_owners(s, cgroup);
 
 	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next) {
-		const struct page_owner o = {p->restored, p->fd, &p->map};
+		const struct page_owner o = {p->restored, p->file.fd, &p->map};
 
 		if (p->map.count)
 			r = fn(arg, &o);
@@ -360,14 +568,12 @@ int page_store_each_owner(struct page_store *s, const char *cgroup,
 	return r;
 }
 
-int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max,
-		    const struct page_progress *progress)
+int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max)
 {
 	int r = find_owners(s, cgroup);
 
-	s->progress = *progress;
 	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next) {
-		const struct page_owner o = {p->restored, p->fd, &p->map};
+		const struct page_owner o = {p->restored, p->file.fd, &p->map};
 
 		if (!p->map.count || ranges_bytes(&p->map) > max)
 			continue;

@@ -26,7 +26,11 @@
  *
  *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
  *
- * In version 4 (ENGINE_STREAM_VERSION), EXTRA may offer write locks (ckpt/state/lock_handover.h).
+ * In version 4, EXTRA may offer write locks (ckpt/state/lock_handover.h).
+ *
+ * Version 5 (ENGINE_STREAM_VERSION) adds pools, which hold the pages that processes share since a
+ * fork. In PAGES and REPEAT, XFER_POOL(k) takes the place of the process and the zero. A MAP of
+ * XFER_POOL(k) | process lists the addresses at which that process has the pages of that pool.
  *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
@@ -52,6 +56,8 @@
 #define XFER_PAGES_MAX 255u       /* pages in one PAGES or REPEAT */
 #define XFER_MAP_MAX 65000u       /* ranges in one MAP */
 #define XFER_BATCH_MAX (2u << 20) /* bytes of the frames in one PACKED */
+#define XFER_POOLS 8u             /* so many different shared pages can have one address */
+#define XFER_POOL(k) (((uint64_t)(k) + 1) << 32)
 
 enum xfer_kind {
 	XFER_STATE = 1,

@@ -10,6 +10,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "ckpt/worker/copy_rounds.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -77,28 +78,28 @@ static int flush_if_full(struct source *s)
 	return page_batch_is_full(s->copier->batch) ? copy_flush(s) : 0;
 }
 
-static int send_page(struct source *s, struct copied_process *p, uint64_t address,
+/* Sends a page of a process or a pool, after @sums has recorded it. */
+static int send_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t address,
 		     const uint8_t *page)
 {
 	struct copier *c = s->copier;
 	uint64_t original;
 
-	if (s->can_pack && page_sums_find_equal(p->sums, address, &original))
-		page_batch_add_repeat(c->batch, p->inner_pid, address, original);
+	if (s->can_pack && page_sums_find_equal(sums, address, &original))
+		page_batch_add_repeat(c->batch, owner, address, original);
 	else
-		page_batch_add_page(c->batch, p->inner_pid, address, page);
+		page_batch_add_page(c->batch, owner, address, page);
 	c->bytes_sent += PAGE_SIZE;
-	p->has_sent = true;
 	return flush_if_full(s);
 }
 
-static int send_map(struct source *s, const struct copied_process *p, const struct ranges *map)
+static int send_map(struct source *s, uint64_t owner, const struct ranges *map)
 {
 	size_t done = 0;
 	int r;
 
 	do {
-		done += page_batch_add_map(s->copier->batch, p->inner_pid, map, done);
+		done += page_batch_add_map(s->copier->batch, owner, map, done);
 		r = flush_if_full(s);
 	} while (r == 0 && done < map->count);
 	return r;
@@ -106,30 +107,61 @@ static int send_map(struct source *s, const struct copied_process *p, const stru
 
 /* ------------------------------------------------------------------ memory */
 
-static int send_changed(struct source *s, struct copied_process *p, uint64_t address, size_t len)
-{
-	const uint8_t *data = s->copier->chunk;
-	int r = 0;
+typedef int page_sender(struct source *s, struct copied_process *p, uint64_t address,
+			const uint8_t *page);
 
-	for (size_t at = 0; r == 0 && at < len; at += PAGE_SIZE) {
-		r = page_sums_changed(p->sums, address + at, data + at);
+static int send_changed(struct source *s, struct copied_process *p, uint64_t address,
+			const uint8_t *page)
+{
+	const int r = page_sums_changed(p->sums, address, page);
+
+	p->has_sent = true;
+	return r <= 0 ? r : send_page(s, p->inner_pid, p->sums, address, page);
+}
+
+/*
+ * Finds the page in a pool, or sends it to the first that has none at this address. A pooled page
+ * never changes, because other processes may rely on it. If all pools are taken, criu saves it.
+ */
+static int send_pooled(struct source *s, struct copied_process *p, uint64_t address,
+		       const uint8_t *page)
+{
+	const struct page_sums *first = s->copier->pools[0];
+
+	/* Do not send a page again for a child that has ended before its own turn. */
+	if (!s->copier->last_round && page_sums_has(p->sums, address) &&
+	    !(first && page_sums_has(first, address)))
+		return 0;
+	page_sums_forget(p->sums, address);
+	p->has_sent = true;
+	for (unsigned int k = 0; k < XFER_POOLS; k++) {
+		struct page_sums **pool = &s->copier->pools[k];
+		int r = 0;
+
+		if (!*pool && page_sums_new(pool, tasks_memory(p->pid)) < 0)
+			return -ENOMEM;
+		if (!page_sums_has(*pool, address))
+			r = page_sums_changed(*pool, address, page);
+		else if (!page_sums_is_unchanged(*pool, address, page))
+			continue;
 		if (r > 0)
-			r = send_page(s, p, address + at, data + at);
+			r = send_page(s, XFER_POOL(k), *pool, address, page);
+		return r < 0 ? r : ranges_add(&p->pooled[k], address, address + PAGE_SIZE);
 	}
-	return r;
+	return 0;
 }
 
 /*
  * Returns the bytes read, or 0 if the first page is unreadable. Falls back to /proc/PID/mem for
- * pages that the process itself may not read. A split uses only that file, because
- * process_vm_readv() would give the process its own copy of each page that its parent has too.
+ * pages that the process itself may not read. After a fork it uses only that file, because
+ * process_vm_readv() would give the process its own copy of each page that it shares.
  */
 static ssize_t read_memory(const struct copied_process *p, uint64_t address, uint8_t *buf,
 			   size_t len)
 {
 	struct iovec own = {buf, len}, theirs = {(void *)(uintptr_t)address, len};
-	ssize_t n =
-		memory_leaves_parent(p->pid) ? 0 : process_vm_readv(p->pid, &own, 1, &theirs, 1, 0);
+	const bool shares = p->forked || memory_leaves_parent(p->pid);
+	ssize_t n = shares ? 0 : process_vm_readv(p->pid, &own, 1, &theirs, 1, 0);
 
 	if (n < 0 && errno == ESRCH)
 		return -ESRCH;
@@ -138,24 +170,26 @@ static ssize_t read_memory(const struct copied_process *p, uint64_t address, uin
 	return n < 0 ? 0 : n - n % (ssize_t)PAGE_SIZE;
 }
 
-/* Sends the changed pages of a range. Leaves unreadable pages, such as guard pages, to criu. */
-static int copy_range(struct source *s, struct copied_process *p, const struct range *range)
+/* Calls @fn for each page of a range. Leaves unreadable pages, such as guard pages, to criu. */
+static int copy_range(struct source *s, struct copied_process *p, const struct range *range,
+		      page_sender *fn)
 {
 	static const struct ranges none;
 
 	for (uint64_t at = range->start; at < range->end;) {
 		size_t len = range->end - at < COPY_CHUNK ? (size_t)(range->end - at) : COPY_CHUNK;
 		ssize_t n = read_memory(p, at, s->copier->chunk, len);
-		int r;
+		int r = 0;
 
 		if (n < 0)
 			return (int)n;
-		r = send_changed(s, p, at, (size_t)n);
+		for (size_t i = 0; r == 0 && i < (size_t)n; i += PAGE_SIZE)
+			r = fn(s, p, at + i, s->copier->chunk + i);
 		if (n == 0)
 			page_sums_forget(p->sums, at);
 		/* If no page has changed for a long time, send an empty map as a keep-alive. */
 		if (r == 0 && clock_ms() - s->copier->reported_ms > SILENCE_MS)
-			r = send_map(s, p, &none) < 0 ? -EIO : copy_flush(s);
+			r = send_map(s, p->inner_pid, &none) < 0 ? -EIO : copy_flush(s);
 		if (r < 0)
 			return r;
 		at += n ? (uint64_t)n : PAGE_SIZE;
@@ -170,7 +204,7 @@ static int copy_ranges(struct source *s, struct copied_process *p, const struct 
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ranges->count; i++)
-		r = copy_range(s, p, &ranges->list[i]);
+		r = copy_range(s, p, &ranges->list[i], send_changed);
 	return r;
 }
 
@@ -228,10 +262,9 @@ static int find_anonymous(const struct copied_process *p, int pagemap, bool last
 }
 
 /* Finds the private pages that can travel in rounds. */
-static int find_private(struct copied_process *p, bool last, struct ranges *ret_anonymous,
-			struct ranges *ret_of_files)
+static int find_private(struct copied_process *p, int pagemap, bool last,
+			struct ranges *ret_anonymous, struct ranges *ret_of_files)
 {
-	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 	int r = pagemap < 0 ? -ESRCH : 0;
 
 	if (r == 0 && !p->scanned) {
@@ -243,9 +276,62 @@ static int find_private(struct copied_process *p, bool last, struct ranges *ret_
 	if (r == 0)
 		r = memory_changed_file_pages(pagemap, &p->areas.of_files, ret_of_files);
 	if (r == 0 && p->forked)
-		r = memory_keep_exclusive(pagemap, ret_anonymous);
-	if (r == 0 && p->forked)
 		r = memory_keep_exclusive(pagemap, ret_of_files);
+	return r;
+}
+
+/* Keeps those pooled pages that are known to be unchanged, and removes them from @pages. */
+static int skip_pooled(struct copied_process *p, struct ranges *pages)
+{
+	_cleanup_(ranges_done) struct ranges unchanged = {0};
+	int r = 0;
+
+	ranges_sort(&p->written);
+	if (p->scanned)
+		r = ranges_split(pages, &p->written, NULL, &unchanged);
+	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++) {
+		_cleanup_(ranges_done) struct ranges before = p->pooled[k];
+
+		p->pooled[k] = (struct ranges){0};
+		r = ranges_split(&before, &unchanged, &p->pooled[k], NULL);
+		if (r == 0)
+			r = ranges_remove(pages, &p->pooled[k]);
+	}
+	return r;
+}
+
+static int send_pooled_map(struct source *s, const struct copied_process *p, unsigned int k)
+{
+	const struct ranges *map = &p->pooled[k];
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < map->count; i++)
+		r = hidden_add(&s->copier->hidden, hidden_process(p->pid), map->list[i].start,
+			       map->list[i].end);
+	return r < 0 || !map->count ? r : send_map(s, XFER_POOL(k) | p->inner_pid, map);
+}
+
+/* Sends those of @pages that another process has too. Leaves the process's own ones in @pages. */
+static int copy_forked(struct source *s, struct copied_process *p, int pagemap,
+		       struct ranges *pages)
+{
+	_cleanup_(ranges_done) struct ranges shared = {0};
+	int r = skip_pooled(p, pages);
+
+	if (r == 0)
+		r = ranges_copy(&shared, pages);
+	if (r == 0)
+		r = memory_keep_exclusive(pagemap, pages);
+	if (r == 0)
+		r = ranges_remove(&shared, pages);
+	for (size_t i = 0; r == 0 && i < shared.count; i++)
+		r = copy_range(s, p, &shared.list[i], send_pooled);
+	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++) {
+		ranges_sort(&p->pooled[k]);
+		r = ranges_remove(&p->written, &p->pooled[k]);
+		if (r == 0 && s->copier->last_round)
+			r = send_pooled_map(s, p, k);
+	}
 	return r;
 }
 
@@ -253,8 +339,13 @@ static int copy_private(struct source *s, struct copied_process *p)
 {
 	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
 	struct copier *c = s->copier;
-	int r = find_private(p, c->last_round, &anonymous, &of_files);
+	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+	int r = find_private(p, pagemap, c->last_round, &anonymous, &of_files);
 
+	if (r == 0 && p->forked && c->uses_pools)
+		r = copy_forked(s, p, pagemap, &anonymous);
+	else if (r == 0 && p->forked)
+		r = memory_keep_exclusive(pagemap, &anonymous);
 	if (r == 0)
 		r = p->scanned ? copy_written_in(s, p, &anonymous) : copy_ranges(s, p, &anonymous);
 	if (r == 0)
@@ -307,5 +398,5 @@ int copy_process(struct source *s, struct copied_process *p)
 	if (r < 0 && r != -ESRCH)
 		return r;
 	ranges_sort(&p->map);
-	return p->map.count ? send_map(s, p, &p->map) : 0;
+	return p->map.count ? send_map(s, p->inner_pid, &p->map) : 0;
 }

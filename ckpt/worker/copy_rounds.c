@@ -10,10 +10,16 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/written_pages.h"
+#include "ckpt/preload/environment.h"
+#include "ckpt/preload/worker_files.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -21,10 +27,11 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-#define ROUNDS_MAX 10
+#define ROUNDS_MAX 20
 #define NEWCOMERS_MAX 2 /* new processes that get an extra round; a build keeps starting more */
 #define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
 #define DOWNTIME_MS 30         /* default if an older mosixd sends none */
+#define HUGE_BYTES ((uint64_t)TEST_NUMBER("ckpt/huge-kib", 256 << 10) << 10)
 
 int copier_new(struct copier **ret)
 {
@@ -48,6 +55,9 @@ static void process_free(struct copier *c, struct copied_process *p)
 	ranges_done(&p->written);
 	ranges_done(&p->present);
 	ranges_done(&p->map);
+	for (unsigned int k = 0; k < XFER_POOLS; k++)
+		ranges_done(&p->pooled[k]);
+	quick_smaps_free(p->smaps);
 	areas_done(&p->areas);
 	fd_close(p->uffd);
 	free(p);
@@ -61,6 +71,8 @@ struct copier *copier_free(struct copier *c)
 		return NULL;
 	HASH_ITER (hh, c->processes, p, next)
 		process_free(c, p);
+	for (unsigned int k = 0; k < XFER_POOLS; k++)
+		page_sums_free(c->pools[k]);
 	hidden_done(&c->hidden);
 	shared_areas_done(&c->shared);
 	free(c->chunk);
@@ -130,29 +142,84 @@ static void note_fork(struct copier *c, pid_t pid)
 		p->forked = true;
 }
 
+static bool has_pooled(const struct copied_process *p)
+{
+	for (unsigned int k = 0; k < XFER_POOLS; k++)
+		if (p->pooled[k].count)
+			return true;
+	return false;
+}
+
+/* Marks the processes that share pages since a fork. One with pooled pages must keep its mark. */
+static void note_forks(struct copier *c, const pid_t *list, int count)
+{
+	uint64_t total = 0;
+	struct proc_stat st;
+
+	for (int i = 0; i < count; i++)
+		total += tasks_memory(list[i]);
+	for (int i = 0; i < count; i++) {
+		struct copied_process *p = find_or_add_process(c, list[i], &st);
+
+		if (!p || has_pooled(p))
+			continue;
+		/* Asking is slow, and needless if the other processes have little to share. */
+		p->forked = tasks_memory(p->pid) / 10 * 11 < total && memory_is_fork_shared(p->pid);
+		c->uses_pools |= c->may_pool && p->forked && memory_is_large(p->pid);
+	}
+}
+
+/* In the last round, marks the processes that were forked since the previous, and their parents. */
+static void note_new_forks(struct copier *c, const pid_t *list, int count)
+{
+	for (int i = 0; i < count; i++) {
+		struct proc_stat st = {0};
+
+		if (find_or_add_process(c, list[i], &st) || !st.start || st.state == 'Z' ||
+		    !memory_is_fork_shared(list[i]))
+			continue;
+		note_fork(c, st.parent);
+		c->uses_pools |= c->may_pool && memory_is_large(list[i]);
+		if (c->uses_pools && add_process(c, list[i], st.start))
+			note_fork(c, list[i]);
+	}
+}
+
 static int copy_pid(struct source *s, pid_t pid)
 {
+	struct copier *c = s->copier;
 	struct proc_stat st;
-	struct copied_process *p = find_or_add_process(s->copier, pid, &st);
+	struct copied_process *p = find_or_add_process(c, pid, &st);
 
-	/* A job can have thousands of small processes, and criu saves those anyway. */
-	if (!p || (s->copier->last_round && !p->has_sent && !s->cmd->parks))
+	if (!p)
 		return 0;
-	if (!s->copier->last_round)
-		p->forked = memory_is_fork_shared(pid);
+	/* A job can have thousands of small processes, and criu saves those anyway. */
+	if (c->last_round && !p->has_sent && !s->cmd->parks && !(p->forked && c->uses_pools))
+		return 0;
 	return copy_process(s, p);
 }
 
-/*
- * Marks the parents of processes that were forked since the previous round: they now share pages.
- */
-static void note_new_forks(struct copier *c, const pid_t *list, int count)
-{
-	struct proc_stat st;
+/* ------------------------------------------------------------------ smaps */
 
-	for (int i = 0; i < count; i++) {
-		if (!find_or_add_process(c, list[i], &st) && memory_is_fork_shared(list[i]))
-			note_fork(c, st.parent);
+static void prepare_smaps(struct copier *c)
+{
+	for (struct copied_process *p = c->processes; p; p = p->hh.next)
+		if (p->uffd >= 0)
+			p->smaps =
+				quick_smaps_new(p->pid, MAX(HUGE_BYTES, tasks_memory(p->pid) / 8));
+}
+
+void copier_save_smaps(struct copier *c, int images)
+{
+	for (struct copied_process *p = c->processes; p; p = p->hh.next) {
+		_cleanup_free_ char *text = NULL;
+		char name[IMAGE_NAME_MAX];
+
+		if (!p->smaps || quick_smaps_read(p->smaps, p->uffd, &text) < 0)
+			continue;
+		snprintf(name, sizeof(name), SMAPS_COPY, (int)p->pid);
+		if (images_write(images, name, (uint8_t *)text, strlen(text)) < 0)
+			unlinkat(images, name, 0);
 	}
 }
 
@@ -193,6 +260,18 @@ static void find_written(struct copied_process *p, bool last)
 	p->uffd_requested = false;
 }
 
+/* Keeps the first pause as short as the later ones. */
+static void prepare_tracking(struct copier *c)
+{
+	for (struct copied_process *p = c->processes; p; p = p->hh.next) {
+		_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
+		_cleanup_(areas_done) struct areas areas = {0};
+
+		if (p->uffd >= 0 && pagemap >= 0 && memory_areas(p->pid, &areas) == 0)
+			written_pages_prepare(p->uffd, pagemap, &areas.anonymous, &p->written);
+	}
+}
+
 static bool find_all_written(struct copier *c, bool paused)
 {
 	struct copied_process *p, *next;
@@ -219,7 +298,8 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 		struct copied_process *p =
 			memory_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
-		if (!p || p->uffd >= 0 || p->uffd_requested || memory_is_fork_shared(p->pid))
+		if (!p || p->uffd >= 0 || p->uffd_requested ||
+		    (!c->may_pool && memory_is_fork_shared(p->pid)))
 			continue;
 		p->uffd_requested = true;
 		return p->pid;
@@ -304,11 +384,14 @@ static int copy_round(struct source *s, pid_t unwatched)
 
 	if (r == 0)
 		r = n < 0 ? n : update_shared_areas(c, list, n);
-	if (c->last_round)
+	if (c->last_round) {
 		note_new_forks(c, list, n);
-	else
+	} else {
+		note_forks(c, list, n);
 		c->bytes_left = estimate_round_bytes(c, list, n);
-	for (int i = 0; r == 0 && i < n; i++)
+	}
+	/* Children come first, so that their parents find the shared pages in the pools. */
+	for (int i = n - 1; r == 0 && i >= 0; i--)
 		r = copy_pid(s, list[i]);
 	if (r == 0)
 		r = copy_flush(s);
@@ -329,15 +412,9 @@ static int skip_rounds(struct source *s)
 	_cleanup_free_ pid_t *list = NULL;
 	const int n = tasks_list(s->cmd->cgroup, &list);
 	struct copier *c = s->copier;
-	struct proc_stat st;
 	int r;
 
-	for (int i = 0; i < n; i++) {
-		struct copied_process *p = find_or_add_process(c, list[i], &st);
-
-		if (p)
-			p->forked = memory_is_fork_shared(list[i]);
-	}
+	note_forks(c, list, n);
 	r = n < 0 ? n : update_shared_areas(c, list, n);
 	return r < 0 ? err_sys(&s->err, r, "Cannot copy the job's memory") : 0;
 }
@@ -346,13 +423,17 @@ int source_copy(struct source *s)
 {
 	const int64_t enough = (s->cmd->downtime ? s->cmd->downtime : DOWNTIME_MS) * 1000;
 	struct copier *c = s->copier;
+	/* A round must shrink to this. So all rounds send at most 2 or 5 times the memory. */
+	const unsigned int percent = s->cmd->urgent ? 50 : 80;
 	uint64_t before = UINT64_MAX;
 	unsigned int newcomers = 0;
 	pid_t unwatched = 0;
 
 	c->shm_dev = shm_device(s);
+	c->may_pool = (s->cmd->stream_version >= 5 || s->cmd->checkpoint) && !getenv(GRAFT_ENV);
 	if (s->cmd->parks)
 		return skip_rounds(s);
+	prepare_tracking(c);
 	for (c->round = 1; c->round <= ROUNDS_MAX; c->round++) {
 		const uint64_t sent = c->bytes_sent;
 		int r;
@@ -361,11 +442,14 @@ int source_copy(struct source *s)
 		r = copy_round(s, unwatched);
 		if (r < 0)
 			return r;
+		if (c->round == 1)
+			prepare_smaps(c);
 		FAIL_POINT("ckpt/copied");
 		unwatched = newcomers < NEWCOMERS_MAX ? choose_unwatched(c, s->cmd->cgroup) : 0;
 		newcomers += unwatched != 0;
 		/* Stop when the job writes as fast as we send, or when the rest is sent soon. */
-		if (!unwatched && (c->bytes_sent - sent > before / 2 || c->sending_usec <= enough))
+		if (!unwatched &&
+		    (c->bytes_sent - sent > before / 100 * percent || c->sending_usec <= enough))
 			break;
 		/* The next round also sends all memory of the new process, so it may be longer. */
 		before = unwatched ? UINT64_MAX : c->bytes_sent - sent;

@@ -9,6 +9,7 @@
 #include "ckpt/criu/hidden_pages.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/quick_smaps.h"
 #include "ckpt/memory/shared_memory.h"
 #include "ckpt/transfer/page_batch.h"
 #include "ckpt/worker/source.h"
@@ -16,7 +17,7 @@
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
-#define COPY_CHUNK (1u << 20) /* bytes that are read at a time */
+#define COPY_CHUNK (256u << 10) /* bytes that are read at a time; they stay in the CPU's cache */
 
 struct copied_process {
 	pid_t pid;
@@ -30,16 +31,21 @@ struct copied_process {
 	struct ranges present; /* all anonymous pages, if the last round has @scanned them */
 	struct areas areas;    /* found in this round */
 	bool scanned;          /* @written is complete for @areas; else all pages are compared */
-	bool forked;           /* criu saves the pages that it shares with its relatives */
-	bool has_sent;         /* at least one page was sent */
-	struct ranges map;     /* last round: the pages that the destination fills in */
+	bool forked;       /* shares pages with its relatives; without pools, criu saves those */
+	bool has_sent;     /* at least one page was sent */
+	struct ranges map; /* last round: the pages that the destination fills in */
+	struct ranges pooled[XFER_POOLS]; /* pages that equal those of a pool; not in @sums */
+	struct quick_smaps *smaps;        /* or NULL */
 	UT_hash_handle hh;
 };
 
 struct copier {
 	struct copied_process *processes;
-	struct shared_areas shared; /* found in this round */
-	dev_t shm_dev;              /* device of the job's /dev/shm; 0 if unknown */
+	struct shared_areas shared;          /* found in this round */
+	dev_t shm_dev;                       /* device of the job's /dev/shm; 0 if unknown */
+	struct page_sums *pools[XFER_POOLS]; /* NULL until needed */
+	bool may_pool;                       /* the receiver knows pools */
+	bool uses_pools;                     /* and a large process shares pages */
 	uint8_t *chunk;
 	struct page_batch *batch;
 	uint64_t bytes_sent;     /* bytes of memory, not bytes on the wire */

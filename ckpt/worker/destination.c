@@ -217,15 +217,13 @@ static int tell_filled(void *arg, uint64_t bytes)
 
 static int give_memory(struct destination *d)
 {
-	const struct page_progress progress = {tell_filled, d};
 	int r;
 
 	if (!page_store_bytes(d->pages))
 		return 0;
 	r = rseq_save(&d->rseq, d->w->cgroup);
 	if (r == 0)
-		r = page_store_fill(d->pages, d->w->cgroup, d->cmd->late ? LATE_BYTES : UINT64_MAX,
-				    &progress);
+		r = page_store_fill(d->pages, d->w->cgroup, d->cmd->late ? LATE_BYTES : UINT64_MAX);
 	if (r == 0)
 		r = rseq_put_back(&d->rseq);
 	return r < 0 ? err_sys(&d->err, r, "Cannot restore the memory of the job") : 0;
@@ -429,6 +427,8 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	/* A parked job resumes as soon as it fits, and has no source at which it could stay. */
 	memory = m->was_parked ? images_memory_free() : images_memory_budget();
 	r = page_store_new(&d->pages, d->images_fd, memory);
+	if (r == 0)
+		page_store_report_to(d->pages, &(struct page_progress){tell_filled, d});
 	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
 }
 

@@ -15,6 +15,7 @@
 #include "ckpt/state/saved_output.h"
 #include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
+#include "ckpt/worker/forked_restore.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
@@ -80,6 +81,11 @@ int destination_fix_images(struct destination *d)
 		return -ENOLCK;
 	if (r == 0)
 		r = lock_handover_edit_image(d->images_fd, d->extra);
+	if (r == 0)
+		r = forked_restore_plan(d->images_fd, d->pages, &d->rseq);
+	if (r == -ENOSPC)
+		return err_set(&d->err, r,
+			       "The destination does not have enough memory for the job.");
 	if (r == 0)
 		r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);
 	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;

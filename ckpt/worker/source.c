@@ -473,7 +473,11 @@ static int start_dump(struct source *s)
 	named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
 	name_service_disconnect(s->cmd->cgroup);
 	r = request_dump(s);
-	return r < 0 ? r : source_queue_extra(s);
+	if (r == 0)
+		r = source_queue_extra(s);
+	if (r == 0)
+		copier_save_smaps(s->copier, s->images_fd);
+	return r;
 }
 
 static int run_dump(struct source *s)

@@ -110,6 +110,8 @@ struct copier *copier_free(struct copier *c);
  * source_copy_last() fills it.
  */
 int copier_hidden_fd(const struct copier *c);
+/* Spares criu the slow smaps of huge processes. No mapping may change after this call. */
+void copier_save_smaps(struct copier *c, int images);
 /* Makes a criu that waits for that file give up. */
 void copier_cancel(struct copier *c);
 uint64_t copier_bytes(const struct copier *c); /* memory sent so far */

@@ -89,9 +89,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	last = receive(x);
 	bytes = xfer_receiver_bytes(x);
 	fuzz_check(bytes <= MAX_BYTES);
-	fuzz_check(take_files() == bytes || last != XFER_GOT_ALL);
 	xfer_receiver_free(x);
+	(void)page_store_settle_pools(pages, &(uint64_t){0});
 	page_store_free(pages);
+	fuzz_check(take_files() == bytes || last != XFER_GOT_ALL);
 	stream_free(s);
 	return 0;
 }

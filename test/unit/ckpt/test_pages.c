@@ -130,7 +130,7 @@ static void wrong_frames(void **state)
 	put(body, 0, 0x10000);
 	put(body, 8, 0);
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
-	put(body, 8, 1ull << 32);
+	put(body, 8, XFER_POOL(XFER_POOLS));
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
 
 	put(body, 0, 2);
@@ -142,6 +142,39 @@ static void wrong_frames(void **state)
 	put(body, 8, 0x20000);
 	put(body, 16, 0x20000);
 	assert_int_equal(page_store_map(s, body, 24), -EPROTO);
+	page_store_free(s);
+	close(dir);
+	test_rmdir(path);
+}
+
+/* A process can have only those pages of a pool that have arrived there. */
+static void pooled_pages(void **state)
+{
+	static uint8_t body[XFER_PAGES_HEAD + PAGE_SIZE];
+	char *path = test_mkdir();
+	int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct page_store *s;
+	uint64_t bytes;
+
+	assert_int_equal(page_store_new(&s, dir, UINT64_MAX), 0);
+	put(body, 8, XFER_POOL(0) | 2);
+	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
+	for (unsigned int k = 0; k < 2; k++) {
+		put(body, 8, XFER_POOL(k));
+		assert_int_equal(page_store_put(s, body, sizeof(body)), 0);
+	}
+	put(body, 8, 0);
+	put(body, 16, PAGE_SIZE);
+	for (unsigned int pid = 2; pid <= 4; pid++) {
+		put(body, 0, XFER_POOL(pid / 4) | pid);
+		assert_int_equal(page_store_map(s, body, 24), 0);
+	}
+	assert_int_equal(page_store_settle_pools(s, &bytes), 0);
+	assert_int_equal(bytes, 2 * PAGE_SIZE);
+	assert_int_equal(ranges_bytes(page_store_map_of(s, 4)), PAGE_SIZE); /* it was alone */
+	put(body, 0, XFER_POOL(2) | 5);
+	assert_int_equal(page_store_map(s, body, 24), 0);
+	assert_int_equal(page_store_settle_pools(s, &bytes), -EBADMSG);
 	page_store_free(s);
 	close(dir);
 	test_rmdir(path);
@@ -226,6 +259,7 @@ int main(void)
 		cmocka_unit_test(changed_pages),
 		cmocka_unit_test(own_pages),
 		cmocka_unit_test(wrong_frames),
+		cmocka_unit_test(pooled_pages),
 		cmocka_unit_test(store_limit),
 		cmocka_unit_test(cpu_numbers),
 		cmocka_unit_test(wiped_areas),

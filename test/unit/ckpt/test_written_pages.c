@@ -8,8 +8,10 @@
 #include <sys/wait.h>
 #include <linux/userfaultfd.h>
 
+#include "ckpt/memory/quick_smaps.h"
 #include "ckpt/memory/written_pages.h"
 #include "ckpt/process/tasks.h"
+#include "common/system/proc.h"
 #include "test/unit/harness.h"
 
 #define AREA (4u << 20)
@@ -39,6 +41,10 @@ static void obey(char c)
 		mmap(area, AREA, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED,
 		     -1, 0);
 		area[9 * PAGE_SIZE] = 1;
+		break;
+	case 'f': /* changes flags that /proc/PID/maps does not show */
+		madvise(area, AREA, MADV_DONTFORK);
+		madvise(other, AREA, MADV_WIPEONFORK);
 		break;
 	default:
 		break;
@@ -131,6 +137,38 @@ static uint8_t *map(void)
 	return p;
 }
 
+static void remove_counts(char *smaps)
+{
+	char *rest = smaps, *line;
+
+	while ((line = strtok_r(rest, "\n", &rest))) {
+		if (!strchr(line, '-') && !strstr(line, "VmFlags:"))
+			continue;
+		memmove(smaps, line, strlen(line) + 1);
+		smaps += strlen(smaps);
+	}
+}
+
+/* The area at @other counts as huge. */
+static void check_quick_smaps(int uffd, pid_t pid)
+{
+	struct quick_smaps *q = quick_smaps_new(pid, LEFT * PAGE_SIZE);
+	char *quick, *real;
+
+	assert_non_null(q);
+	command('f');
+	assert_int_equal(quick_smaps_read(q, uffd, &quick), 0);
+	assert_int_equal(proc_read(pid, "smaps", &real), 0);
+	assert_string_not_equal(quick, real);
+	remove_counts(quick);
+	remove_counts(real);
+	assert_string_equal(quick, real);
+	assert_non_null(strstr(quick, " wf"));
+	quick_smaps_free(q);
+	free(quick);
+	free(real);
+}
+
 static void written_pages_are_found(void **state)
 {
 	unsigned char number;
@@ -167,6 +205,7 @@ static void written_pages_are_found(void **state)
 	command('n');
 	assert_int_equal(written(uffd, pid, area, 1, &first), 1);
 	assert_int_equal(first, 9);
+	check_quick_smaps(uffd, pid);
 	close(uffd);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
