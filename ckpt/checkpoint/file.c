@@ -14,11 +14,13 @@
 #include <unistd.h>
 
 #include "ckpt/transfer/codec.h"
+#include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/message.h"
 #include "common/net/seal.h"
 #include "common/pack.h"
 
-#define COMPRESS_MIN 256u /* bytes; also keeps END at a fixed size */
+#define COMPRESS_MIN 256u /* bytes; also keeps INDEX and END at a fixed size */
 
 struct record_head {
 	uint16_t kind, codec;
@@ -42,11 +44,14 @@ static struct nonce nonce_at(uint64_t offset)
 static int prepare_records(struct checkpoint_file *f, const uint8_t user_key[KEY_SIZE],
 			   struct err *e)
 {
-	char label[2 * CHECKPOINT_ID_SIZE + 1];
+	char label[2 * CHECKPOINT_ID_SIZE + 2] = "";
 	uint8_t key[KEY_SIZE];
 
 	for (size_t i = 0; i < CHECKPOINT_ID_SIZE; i++)
 		snprintf(label + 2 * i, 3, "%02x", f->head.fields->id.data[i]);
+	/* A shelf has the head of the checkpoint that wrote it, but must not have its key. */
+	if (f->is_shelf)
+		label[sizeof(label) - 2] = 's';
 	f->offset = f->head.bytes.len;
 	for (size_t i = 0; i < 2; i++)
 		f->buffers[i] = malloc(sizeof(struct record_head) + RECORD_MAX + SEAL_TAG);
@@ -86,7 +91,7 @@ int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, cons
 		r = fd_write_full(f->fd, f->buffers[1], sizeof(h) + stored);
 	if (r < 0)
 		return err_sys(e, r, "Cannot write %s", f->name);
-	if (kind == RECORD_SUMS && !f->sums_offset)
+	if (kind >= RECORD_SUMS && !f->sums_offset)
 		f->sums_offset = f->offset;
 	f->offset += sizeof(h) + stored;
 	return 0;
@@ -122,11 +127,27 @@ int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 	return r < 0 ? err_sys(e, r, "Cannot write %s", order->path) : write_base(f, base, e);
 }
 
+int checkpoint_file_write_list(struct checkpoint_file *f, const Kept__List *list, struct err *e)
+{
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len;
+
+	if (msg_pack(&list->base, &data, &len) < 0 || len > RECORD_MAX)
+		return err_sys(e, -ENOMEM, "Cannot write %s", f->name);
+	f->list_offset = f->offset;
+	return checkpoint_file_write(f, RECORD_LIST, data, len, e);
+}
+
 int checkpoint_file_finish(struct checkpoint_file *f, struct err *e)
 {
 	const uint64_t sums = htole64(f->sums_offset ? f->sums_offset : f->offset);
-	int r = checkpoint_file_write(f, RECORD_END, &sums, sizeof(sums), e);
+	const uint64_t list = htole64(f->list_offset);
+	int r = 0;
 
+	if (list)
+		r = checkpoint_file_write(f, RECORD_INDEX, &list, sizeof(list), e);
+	if (r == 0)
+		r = checkpoint_file_write(f, RECORD_END, &sums, sizeof(sums), e);
 	return r == 0 && fsync(f->fd) < 0 ? err_sys(e, -errno, "Cannot write %s", f->name) : r;
 }
 
@@ -170,6 +191,38 @@ int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct e
 		return checkpoint_damaged(f->name, e);
 	*ret = (struct record){ret->kind, f->buffers[0], (size_t)expanded};
 	return 0;
+}
+
+int checkpoint_file_read_at(struct checkpoint_file *f, uint64_t offset, struct record *ret,
+			    struct err *e)
+{
+	const uint64_t next = f->offset;
+	int r;
+
+	f->offset = offset;
+	r = checkpoint_file_read(f, ret, e);
+	f->offset = next;
+	return r;
+}
+
+int checkpoint_file_read_list(struct checkpoint_file *f, Kept__List **ret, struct err *e)
+{
+	struct record record;
+	int r = checkpoint_file_read_at(f, f->sums_offset, &record, e);
+
+	*ret = NULL;
+	if (r < 0 || record.kind == RECORD_SUMS || record.kind == RECORD_END)
+		return r;
+	r = checkpoint_file_read_at(f, f->size - 2 * END_SIZE, &record, e);
+	if (r == 0 && record.kind == RECORD_INDEX && record.len == sizeof(f->list_offset)) {
+		f->list_offset = le_get64(record.body);
+		r = checkpoint_file_read_at(f, f->list_offset, &record, e);
+	}
+	if (r < 0)
+		return r;
+	if (record.kind == RECORD_LIST)
+		*ret = kept_list_unpack(record.body, record.len);
+	return *ret ? 0 : checkpoint_damaged(f->name, e);
 }
 
 static int read_end(struct checkpoint_file *f, struct err *e)

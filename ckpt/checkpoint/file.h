@@ -15,18 +15,25 @@
 #include <limits.h>
 #include <stdint.h>
 
+#include "ckpt/kept/list.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/checkpoint_head.h"
 
 #define RECORD_MAX (XFER_HEADER + XFER_STATE_MAX)
 
-/* A file has BASE, then PAGES and FRAME in the order of the image stream, then SUMS, then END. */
+/*
+ * A file has BASE, then PAGES and FRAME in the order of the image stream, then PIECE, LIST, SUMS,
+ * INDEX and END. Releases before 0.4.0 write no PIECE, LIST or INDEX, and skip them in a restore.
+ */
 enum record_kind {
 	RECORD_BASE = 1, /* id and name of the checkpoint that has the unchanged pages; or empty */
 	RECORD_PAGES,    /* XFER_PAGES frames */
 	RECORD_FRAME,    /* one frame of any other kind */
 	RECORD_SUMS,     /* u64 process, then a block of its page sums (ckpt/memory/page_sums.h) */
-	RECORD_END,      /* u64 offset of the first SUMS, or of END */
+	RECORD_END,      /* u64 offset of the first record behind the image stream */
+	RECORD_PIECE,    /* bytes of a file of the job (contents.h) */
+	RECORD_LIST,     /* kept.List */
+	RECORD_INDEX,    /* u64 offset of LIST */
 };
 
 struct record {
@@ -41,7 +48,9 @@ struct checkpoint_file {
 	struct checkpoint_head head;
 	struct seal *seal;
 	uint64_t offset;      /* of the next record */
-	uint64_t sums_offset; /* offset of the first SUMS; 0 until one is written */
+	uint64_t sums_offset; /* where the image stream ends; 0 while it is written */
+	uint64_t list_offset; /* of LIST; 0 until that is written or read */
+	bool is_shelf;        /* see series.h; set it before the file is created or opened */
 
 	/* Set only for reading: */
 	uint64_t size;                /* of the file, in bytes */
@@ -64,7 +73,8 @@ int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 			   const struct checkpoint_file *base, struct err *e);
 int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, const void *body,
 			  size_t len, struct err *e);
-/* Writes END and flushes the file to disk. */
+int checkpoint_file_write_list(struct checkpoint_file *f, const Kept__List *list, struct err *e);
+/* Writes INDEX and END, and flushes the file to disk. */
 int checkpoint_file_finish(struct checkpoint_file *f, struct err *e);
 
 /* Opens the file, verifies its head, and reads END and BASE. */
@@ -75,6 +85,11 @@ int checkpoint_file_open_base(struct checkpoint_file *base, int dir,
 			      const struct checkpoint_file *f, const uint8_t key[KEY_SIZE],
 			      struct err *e);
 int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct err *e);
+/* The next two leave f->offset as it is. */
+int checkpoint_file_read_at(struct checkpoint_file *f, uint64_t offset, struct record *ret,
+			    struct err *e);
+/* Gets the list of kept files, or NULL if the checkpoint has none. */
+int checkpoint_file_read_list(struct checkpoint_file *f, Kept__List **ret, struct err *e);
 
 void checkpoint_file_done(struct checkpoint_file *f);
 

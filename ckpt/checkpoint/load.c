@@ -7,13 +7,16 @@
 #include <string.h>
 
 #include "ckpt/checkpoint/fence.h"
+#include "ckpt/checkpoint/load_files.h"
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
 #include "common/cleanup.h"
+#include "common/net/message.h"
 
 struct loader {
 	struct series series;
 	struct checkpoint_file file, base;
+	Kept__List *list; /* NULL if the checkpoint keeps no files */
 };
 
 static void loader_done(struct loader *l)
@@ -21,6 +24,7 @@ static void loader_done(struct loader *l)
 	series_done(&l->series);
 	checkpoint_file_done(&l->file);
 	checkpoint_file_done(&l->base);
+	msg_free(steal_ptr(l->list));
 }
 
 /*
@@ -55,17 +59,28 @@ static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 		return r;
 	if (!is_of_job(l->file.head.fields, s->request->spec))
 		return err_set(&s->err, -ENOENT, "%s is a checkpoint of another job", path);
-	return 0;
+	r = checkpoint_file_read_list(&l->file, &l->list, &s->err);
+	if (r == 0 && !l->list && s->request->spec->roll_back && !s->request->parking)
+		return err_set(&s->err, -ENOTSUP,
+			       "an older MOSIX wrote %s, so it holds no files; restore it without "
+			       "--roll-back",
+			       path);
+	return r;
 }
 
-static int send_file(struct store *s, struct checkpoint_file *f, bool only_pages)
+static int send_file(struct store *s, struct loader *l, struct checkpoint_file *f)
 {
+	const bool only_pages = f == &l->base;
+
 	while (f->offset < f->sums_offset) {
 		struct record record;
 		int r = checkpoint_file_read(f, &record, &s->err);
 
 		if (r < 0)
 			return r;
+		/* The last frame is DONE. */
+		if (!only_pages && l->list && f->offset == f->sums_offset)
+			return load_files(s, &l->series, f, l->list, record.body + XFER_HEADER);
 		if (record.kind == RECORD_PAGES || !only_pages)
 			r = stream_write_full(s->worker, record.body, record.len, -1);
 		if (r < 0)
@@ -79,13 +94,13 @@ static int send_base(struct store *s, struct loader *l)
 	int r = checkpoint_file_open_base(&l->base, l->series.dir, &l->file, l->series.key,
 					  &s->err);
 
-	return r < 0 ? r : send_file(s, &l->base, true);
+	return r < 0 ? r : send_file(s, l, &l->base);
 }
 
 int store_load(struct store *s)
 {
 	_cleanup_(loader_done) struct loader l = {
-		{.dir = -1}, CHECKPOINT_FILE_NULL, CHECKPOINT_FILE_NULL};
+		{.dir = -1}, CHECKPOINT_FILE_NULL, CHECKPOINT_FILE_NULL, NULL};
 	uint8_t answer[XFER_HEADER];
 	int r = open_checkpoint(s, s->request->path, &l);
 
@@ -97,8 +112,8 @@ int store_load(struct store *s)
 	if (r == 0 && *l.file.base_name)
 		r = send_base(s, &l);
 	if (r == 0)
-		r = send_file(s, &l.file, false);
-	if (r == 0)
+		r = send_file(s, &l, &l.file);
+	if (r == 0 && !l.list)
 		(void)stream_read_full(s->worker, answer, sizeof(answer), -1);
 	return r;
 }

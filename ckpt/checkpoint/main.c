@@ -10,10 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/store.h"
+#include "ckpt/process/file_user.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
@@ -31,6 +33,22 @@ static int become_user(const Mosix__JobSpec *spec)
 	    seteuid(spec->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
 		return -errno;
 	return 0;
+}
+
+int store_as_user(struct store *s, int (*fn)(void *arg), void *arg)
+{
+	const Mosix__JobSpec *spec = s->request->spec;
+	int r;
+
+	if (geteuid() == spec->uid)
+		return fn(arg);
+	r = file_user_become(
+		&(struct file_user){spec->uid, spec->gid, spec->groups, spec->n_groups});
+	r = r < 0 ? err_sys(&s->err, r, "cannot act as the job's user") : fn(arg);
+	/* A change of IDs clears the signal. */
+	if (file_user_become_root() < 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)
+		return err_set(&s->err, -EPERM, "cannot become root again");
+	return r;
 }
 
 static bool is_parked_image(const char *path)
@@ -69,12 +87,14 @@ static int report_result(struct store *s, int result)
 	m.has_bytes = true;
 	m.bytes = s->bytes;
 	m.error = result < 0 ? s->err.text : NULL;
+	m.warning = *s->warning.text ? s->warning.text : NULL;
 	return msg_write_file(STORE_REQUEST_FD, &m.base);
 }
 
 int main(int argc, char **argv)
 {
 	struct store s = {0};
+	struct rlimit files;
 	int r;
 
 	version_exit_if_asked(argc, argv);
@@ -83,6 +103,8 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0)
+		setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 	s.request = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_REQUEST_FD);
 	r = run_order(&s, argv[1], argv[2]);
 	if (r < 0)

@@ -14,17 +14,20 @@
 #include <unistd.h>
 
 #include "ckpt/checkpoint/parked_image.h"
+#include "ckpt/checkpoint/save_files.h"
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/transfer/page_batch.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/net/message.h"
 #include "common/pack.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
+#define WORKER_GONE "The process that saves the job has ended"
 #define FLUSH_BYTES (4u << 20)
 /* Parked jobs leave this much of home's disk to its journal and its other programs. */
 #define RESERVE_BYTES ((uint64_t)TEST_NUMBER("store/reserve-mib", 256) << 20)
@@ -44,7 +47,9 @@ struct sums_record {
 struct saver {
 	struct store *store;
 	struct series series;
-	struct series_name unfinished;
+	struct series_name unfinished, unfinished_shelf;
+	Kept__List *list, *base_list; /* of kept files; an older worker sends none */
+	struct save_files *files;
 	struct checkpoint_file file;
 	bool becomes_base; /* later checkpoints need its sums */
 	uint64_t flush_at; /* offset */
@@ -57,9 +62,15 @@ struct saver {
 /* Static because it is large and the SIGTERM handler needs it. */
 static struct saver saver;
 
-static void cancel_save(int sig)
+static void remove_unfinished(void)
 {
 	unlinkat(saver.series.dir, saver.unfinished.s, 0);
+	unlinkat(saver.series.dir, saver.unfinished_shelf.s, 0);
+}
+
+static void cancel_save(int sig)
+{
+	remove_unfinished();
 	_exit(128 + sig);
 }
 
@@ -105,14 +116,18 @@ static bool read_sums(struct saver *s, struct checkpoint_file *base)
 	struct page_sums *to;
 	struct record record;
 
-	base->offset = base->sums_offset;
+	if (checkpoint_file_read_list(base, &s->base_list, NULL) < 0)
+		return false;
+	base->offset = s->base_list ? base->list_offset : base->sums_offset;
+	if (s->base_list && checkpoint_file_read(base, &record, NULL) < 0)
+		return false;
 	while (checkpoint_file_read(base, &record, NULL) == 0 && record.len == sizeof(sums)) {
 		memcpy(&sums, record.body, sizeof(sums));
 		to = get_process_sums(s, le64toh(sums.process));
 		if (!to || page_sums_import(to, &sums.block) < 0)
 			break;
 	}
-	if (record.kind == RECORD_END)
+	if (record.kind == RECORD_INDEX || record.kind == RECORD_END)
 		return true;
 	forget_sums(s);
 	return false;
@@ -173,9 +188,13 @@ static int save_frame(struct saver *s)
 	if (stream_read_full(s->store->worker, s->frame, XFER_HEADER, -1) < 0 ||
 	    xfer_head_unpack(s->frame, &h) < 0 ||
 	    stream_read_full(s->store->worker, body, h.len, -1) < 0)
-		return err_set(e, -EPIPE, "The process that saves the job has ended");
+		return err_set(e, -EPIPE, WORKER_GONE);
 	if (h.kind == XFER_FAIL)
 		return err_set(e, -ECANCELED, "%.*s", (int)h.len, (const char *)body);
+	if (h.kind == XFER_MAPPED && !s->list) {
+		s->list = kept_list_unpack(body, h.len);
+		return s->list ? XFER_MAPPED : out_of_memory(s);
+	}
 	/* A job that is parked sends each page once, so it needs no sums. */
 	if (h.kind == XFER_PAGES && s->store->request->parking) {
 		r = checkpoint_file_write(&s->file, RECORD_PAGES, s->frame, XFER_HEADER + h.len, e);
@@ -199,52 +218,69 @@ static int create_file(struct saver *s)
 		return out_of_memory(s);
 	has_base = order->keep && series_open_base(&s->series, order->job, &base) &&
 		   read_sums(s, &base);
+	if (!has_base)
+		msg_free(steal_ptr(s->base_list));
 	s->becomes_base = order->keep && !has_base;
 	return checkpoint_file_create(&s->file, s->series.dir, s->unfinished.s, order,
 				      has_base ? &base : NULL, &s->store->err);
 }
 
-static int write_file(struct saver *s)
+/* Keeps the image of a parked job out of the page cache, and off the disk's reserve. */
+static int flush_image(void)
 {
-	int r = create_file(s);
-
-	while (r >= 0 && r != XFER_DONE)
-		r = save_frame(s);
-	if (r < 0)
-		return r;
-	/* Acknowledge now, so that the job need not wait for the disk. */
-	(void)xfer_write_end(s->store->worker, NULL, -1);
-	FAIL_POINT("store/received");
-	r = s->becomes_base ? write_sums(s) : 0;
-	return r < 0 ? r : checkpoint_file_finish(&s->file, &s->store->err);
-}
-
-/* Keeps the image out of the page cache, and off the disk's reserve. */
-static int flush_image(struct saver *s)
-{
+	struct saver *s = &saver;
 	struct statvfs fs;
+	int r = 0;
 
-	if (s->file.offset < s->flush_at)
+	if (!s->store->request->parking || s->file.offset < s->flush_at)
 		return 0;
 	s->flush_at = s->file.offset + FLUSH_BYTES;
 	if (fdatasync(s->file.fd) < 0 || fstatvfs(s->file.fd, &fs) < 0)
-		return -errno;
+		r = -errno;
+	else if (fs.f_bavail * fs.f_frsize < RESERVE_BYTES)
+		r = -ENOSPC;
 	(void)posix_fadvise(s->file.fd, 0, 0, POSIX_FADV_DONTNEED);
-	return fs.f_bavail * fs.f_frsize < RESERVE_BYTES ? -ENOSPC : 0;
+	return r < 0 ? err_sys(&s->store->err, r, "cannot write to " PARKED_DIR " at home") : 0;
 }
 
-static int write_image(struct saver *s)
+/* Writes all that must be read before the job resumes. */
+static int write_frozen(struct saver *s)
 {
 	int r = create_file(s);
 
 	while (r >= 0 && r != XFER_DONE) {
-		r = flush_image(s);
-		if (r < 0)
-			return err_sys(&s->store->err, r, "cannot write to " PARKED_DIR " at home");
-		r = save_frame(s);
+		r = flush_image();
+		if (r == 0)
+			r = save_frame(s);
 	}
+	if (r < 0 || !s->list)
+		return r < 0 ? r : 0;
+	return save_files_begin(&s->files,
+				&(struct save_files_setup){s->store, &s->series, &s->file, s->list,
+							   s->base_list, s->unfinished_shelf.s,
+							   flush_image});
+}
+
+static int write_file(struct saver *s)
+{
+	int r = write_frozen(s);
+
+	if (r < 0)
+		return r;
+	/*
+	 * Acknowledge now, so that the job need not wait for the disk. Without its worker the job
+	 * may have run already, while its files were read.
+	 */
+	if (!s->store->request->parking && xfer_write_end(s->store->worker, NULL, -1) < 0)
+		return err_set(&s->store->err, -EPIPE, WORKER_GONE);
 	FAIL_POINT("store/received");
-	return r < 0 ? r : checkpoint_file_finish(&s->file, &s->store->err);
+	if (s->files)
+		r = save_files_finish(s->files);
+	if (r == 0 && s->becomes_base)
+		r = write_sums(s);
+	if (r == 0)
+		r = checkpoint_file_finish(&s->file, &s->store->err);
+	return r == 0 && s->files ? save_files_publish(s->files) : r;
 }
 
 int store_save(struct store *store)
@@ -260,12 +296,15 @@ int store_save(struct store *store)
 	if (r < 0)
 		return r;
 	s->unfinished = series_begin(&s->series, order->job);
+	if (order->keep)
+		s->unfinished_shelf = series_begin(&s->series, order->job);
 	signal(SIGTERM, cancel_save);
-	r = order->parking ? write_image(s) : write_file(s);
+	r = write_file(s);
+	save_files_free(steal_ptr(s->files));
 	if (r == 0)
 		r = series_publish(&s->series, s->unfinished.s, order->keep, &store->err);
 	if (r < 0)
-		unlinkat(s->series.dir, s->unfinished.s, 0);
+		remove_unfinished();
 	/* The guest kills a job that is parked as soon as the worker has this answer. */
 	if (r == 0 && order->parking)
 		(void)xfer_write_end(store->worker, NULL, -1);

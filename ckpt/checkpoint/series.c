@@ -20,7 +20,9 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/net/message.h"
 #include "common/number.h"
+#include "common/pack.h"
 
 #define SUFFIX_MAX 48 /* most bytes that a suffix adds to NAME */
 #define RANDOM_DIGITS 8
@@ -177,6 +179,90 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 	       newest.size < ret->size / 2;
 }
 
+/* ------------------------------------------------------------------ shelves */
+
+static struct series_name shelf_name(const struct series *s, uint64_t id)
+{
+	struct series_name name;
+
+	snprintf(name.s, sizeof(name.s), "%s.files-%016lx", s->name, id);
+	return name;
+}
+
+uint64_t series_shelf_id(const struct checkpoint_file *shelf)
+{
+	return le_get64(shelf->head.fields->id.data) | 1;
+}
+
+int series_open_shelf(const struct series *s, uint64_t id, struct checkpoint_file *shelf,
+		      struct err *e)
+{
+	int r;
+
+	if (shelf->fd >= 0 && series_shelf_id(shelf) == id)
+		return 0;
+	checkpoint_file_done(shelf);
+	shelf->is_shelf = true;
+	r = checkpoint_file_open(shelf, s->dir, shelf_name(s, id).s, s->key, e);
+	if (r == 0 && series_shelf_id(shelf) != id)
+		r = checkpoint_damaged(shelf->name, e);
+	if (r < 0)
+		checkpoint_file_done(shelf);
+	return r;
+}
+
+struct shelves {
+	uint64_t *ids;
+	size_t count, capacity;
+};
+
+static void shelves_find(struct shelves *found, const struct series *s)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file shelf = CHECKPOINT_FILE_NULL;
+	_cleanup_dir_ DIR *d = NULL;
+	const struct dirent *entry;
+	int r = fd_opendir(s->dir, ".", &d);
+
+	while (r == 0 && (entry = readdir(d))) {
+		const char *dash = strrchr(entry->d_name, '-');
+		const uint64_t id = dash ? number_after(dash, "-", 16) : 0;
+
+		if (strcmp(shelf_name(s, id).s, entry->d_name) == 0 &&
+		    series_open_shelf(s, id, &shelf, NULL) == 0)
+			r = ARRAY_APPEND(found->ids, found->capacity, found->count, id);
+	}
+}
+
+/* Drops the shelves that the member with @number needs, or all if it cannot be read. */
+static void shelves_drop_needed(struct shelves *unused, const struct series *s, uint64_t number)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+	_cleanup_(msg_freep) Kept__List *list = NULL;
+	int r = checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->key, NULL);
+
+	if (r == 0)
+		r = checkpoint_file_read_list(&f, &list, NULL);
+	if (r < 0 && r != -ENOENT)
+		unused->count = 0;
+	for (size_t i = 0; list && i < list->n_files; i++)
+		for (size_t k = 0; k < unused->count; k++)
+			if (unused->ids[k] == list->files[i]->shelf)
+				unused->ids[k] = unused->ids[--unused->count];
+}
+
+static void remove_old_shelves(const struct series *s, const struct members *m)
+{
+	struct shelves unused = {0};
+
+	if (!m->last_unread)
+		shelves_find(&unused, s);
+	for (size_t i = m->count; unused.count && i-- > 0;)
+		shelves_drop_needed(&unused, s, m->list[i].number);
+	for (size_t i = 0; i < unused.count; i++)
+		unlinkat(s->dir, shelf_name(s, unused.ids[i]).s, 0);
+	free(unused.ids);
+}
+
 /* ------------------------------------------------------------------ a new checkpoint */
 
 /* Fails if NAME is something other than a checkpoint. */
@@ -315,14 +401,23 @@ static int add_member(const struct series *s, const char *unfinished, uint32_t k
 	r = link_member(s, member_name(s, number).s, unfinished);
 	if (r < 0 && !is_of_other_user(s, s->name))
 		return err_sys(e, r, "Cannot write %s", s->name);
-	if (members_add(&m, s, number) == 0 && members_newest(&m) == number)
+	if (members_add(&m, s, number) == 0 && members_newest(&m) == number) {
 		remove_old_members(s, &m, keep);
+		remove_old_shelves(s, &m);
+	}
 	if (r < 0)
 		return err_set(e, r,
 			       "Another user has taken the name %s, so no link leads to the newest "
 			       "checkpoint; it is the %s.NUMBER of yours with the highest number",
 			       s->name, s->name);
 	return 0;
+}
+
+int series_publish_shelf(const struct series *s, const char *unfinished, uint64_t id, struct err *e)
+{
+	const int r = rename_durably(s, unfinished, shelf_name(s, id).s);
+
+	return r < 0 ? err_sys(e, r, "Cannot write %s", s->name) : 0;
 }
 
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e)

@@ -4,6 +4,9 @@
  * for the next one. A single checkpoint is the file NAME. A series is NAME.1, NAME.2, …, and NAME
  * is a symbolic link to the newest one. A checkpoint gets its name only when it is complete and on
  * disk, and may replace only another checkpoint.
+ *
+ * A shelf, NAME.files-ID, holds programs and inputs for all members that need them. It is removed
+ * with the last of these.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SERIES_H
 #define MOSIX_CKPT_CHECKPOINT_SERIES_H
@@ -47,5 +50,13 @@ struct series_name series_begin(const struct series *s, uint64_t job);
  * last @keep members stay usable. It does so even if the call fails because of the link.
  */
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e);
+
+/* Returns the ID of an open shelf, which is never 0. */
+uint64_t series_shelf_id(const struct checkpoint_file *shelf);
+/* Makes @shelf the one with @id. It may be open already, and is closed after a failure. */
+int series_open_shelf(const struct series *s, uint64_t id, struct checkpoint_file *shelf,
+		      struct err *e);
+int series_publish_shelf(const struct series *s, const char *unfinished, uint64_t id,
+			 struct err *e);
 
 #endif

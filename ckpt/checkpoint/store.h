@@ -27,10 +27,13 @@ struct store {
 	const Mosix__CheckpointRequest *request;
 	int tree_fd; /* the directory TREE */
 	struct stream *worker;
-	uint64_t bytes; /* size of the file that store_save() has written */
+	uint64_t bytes;     /* size of the file that store_save() has written */
+	struct err warning; /* about that file */
 	struct err err;
 };
 
+/* main.c: calls @fn with the user's rights to files, also for a parked job. Returns its result. */
+int store_as_user(struct store *s, int (*fn)(void *arg), void *arg);
 /* save.c */
 int store_save(struct store *s);
 /* load.c */

@@ -27,6 +27,7 @@
 #include "common/fd.h"
 #include "common/file_identity.h"
 #include "common/net/message.h"
+#include "common/pack.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -34,6 +35,7 @@
 #define REMAP_IMAGE "remap-fpath.img"
 #define FILES_IMAGE "files.img"
 #define REMAP_GHOST 1
+#define SUBSTITUTE_ID (1u << 30) /* criu counts its own ghosts from 1 */
 #define HEAD_MAX 8192 /* bytes at the start of a ghost's image that hold its attributes */
 
 struct ghost {
@@ -165,6 +167,7 @@ static int find_ghost(struct preparation *p, uint32_t id, struct ghost **ret)
 		return 0;
 	g->id = id;
 	g->is_directory = S_ISDIR(head->mode);
+	g->goes_elsewhere = id >= SUBSTITUTE_ID;
 	HASH_ADD(hh, p->files->ghosts, original, sizeof(g->original), g);
 	if (!g->hh.tbl)
 		return -ENOMEM;
@@ -275,16 +278,18 @@ static int set_name(ProtobufCMessage *m, void *arg)
 
 	if (!g)
 		return 0;
-	if (g->is_adopted && !*p->files->warning.text)
+	if (g->is_adopted && g->id < SUBSTITUTE_ID && !*p->files->warning.text)
 		err_set(&p->files->warning, 0,
 			"The job's copy of the deleted file %s belongs to the job's user and "
 			"group.",
 			f->reg->name);
 	if (g->goes_elsewhere && p->shm_mount >= 0) {
-		err_set(&p->files->warning, 0,
-			"The job's copy of the deleted file %s lies below %s and belongs to the "
-			"job's user.",
-			f->reg->name, p->elsewhere);
+		if (g->id < SUBSTITUTE_ID)
+			err_set(&p->files->warning, 0,
+				"The job's copy of the deleted file %s lies below %s and belongs "
+				"to the "
+				"job's user.",
+				f->reg->name, p->elsewhere);
 		if (asprintf(&name, "%s%s", p->elsewhere, f->reg->name) < 0)
 			return -ENOMEM;
 		free(f->reg->name);
@@ -294,6 +299,75 @@ static int set_name(ProtobufCMessage *m, void *arg)
 	f->reg->has_mode = false; /* adopt() may have changed it */
 	fprintf(p->paths, "%s.cr.%x.ghost%c", f->reg->name, g->id, '\0');
 	return 1;
+}
+
+/* ------------------------------------------------------------------ substitutes */
+
+struct substitution {
+	int images;
+	const char *path;
+	uint32_t ghost;
+};
+
+static int refuse_remapped(ProtobufCMessage *m, void *id)
+{
+	return ((Image__Remap *)m)->orig_id == *(uint32_t *)id ? -EEXIST : 0;
+}
+
+static int append_remap(int images, uint32_t id, uint32_t ghost)
+{
+	const uint32_t magic[2] = {htole32(IMAGE_MAGIC_COMMON), htole32(IMAGE_MAGIC_REMAP_FPATH)};
+	_cleanup_fd_ int fd = openat(images, REMAP_IMAGE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	Image__Remap remap = IMAGE__REMAP__INIT;
+	int r = fd < 0 ? -errno : 0;
+	uint8_t entry[32];
+	size_t len;
+
+	remap.has_orig_id = remap.has_remap_id = remap.has_remap_type = true;
+	remap.orig_id = id;
+	remap.remap_id = ghost;
+	remap.remap_type = REMAP_GHOST;
+	len = image__remap__pack(&remap, entry + 4);
+	le_put(entry, len, 4);
+	if (r == 0 && lseek(fd, 0, SEEK_END) == 0)
+		r = fd_write_full(fd, magic, sizeof(magic));
+	return r < 0 ? r : fd_write_full(fd, entry, 4 + len);
+}
+
+static int remap_to_substitute(ProtobufCMessage *m, void *arg)
+{
+	Image__File *f = (Image__File *)m;
+	const struct substitution *s = arg;
+	int r;
+
+	if (!f->reg || !f->reg->name || strcmp(f->reg->name, s->path) != 0)
+		return 0;
+	/* The job may also hold a deleted file that once had this name. */
+	r = image_edit(s->images, REMAP_IMAGE, IMAGE_MAGIC_REMAP_FPATH, &image__remap__descriptor,
+		       refuse_remapped, &f->id);
+	if (r < 0 && r != -ENOENT)
+		return r == -EEXIST ? 0 : r;
+	return append_remap(s->images, f->id, s->ghost);
+}
+
+int ghost_files_substitute(int images, const char *path, const char *contents, uint32_t number)
+{
+	struct substitution s = {images, path, SUBSTITUTE_ID + number};
+	_cleanup_fd_ int fd = openat(images, contents, O_RDONLY | O_CLOEXEC);
+	Image__Ghost head = IMAGE__GHOST__INIT;
+	int r;
+
+	if (fd < 0 || renameat(images, contents, images, image_of(s.ghost).s) < 0)
+		return -errno;
+	/* No real file has the device 0, and adopt() sets the owner. */
+	head.has_uid = head.has_gid = head.has_mode = head.has_dev = head.has_ino = true;
+	head.mode = S_IFREG | S_IRUSR | S_IXUSR;
+	head.ino = s.ghost;
+	r = write_head(images, s.ghost, &head, fd, 0);
+	if (r < 0)
+		return r;
+	return image_edit(images, FILES_IMAGE, IMAGE_MAGIC_FILES, &image__file__descriptor,
+			  remap_to_substitute, &s);
 }
 
 /* ------------------------------------------------------------------ the interface */

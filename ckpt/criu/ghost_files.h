@@ -26,6 +26,12 @@ struct ghost_files;
 /* True if the images may hold a deleted file. */
 bool ghost_files_may_exist(int images);
 /*
+ * Makes the job get a deleted file in GHOST_FILES_ELSEWHERE wherever it had @path. That file has
+ * the bytes of the image @contents, which is removed. Each call needs another @number. Returns 0 or
+ * a negative errno.
+ */
+int ghost_files_substitute(int images, const char *path, const char *contents, uint32_t number);
+/*
  * Adapts the images of deleted files; call it when the job's /dev/shm is unpacked. Returns 0, or a
  * negative errno with a message in @e: -EISDIR if the job uses a deleted directory.
  */

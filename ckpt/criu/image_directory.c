@@ -51,6 +51,7 @@ static const char *const image_names[] = {
 	"ipcns-shm",
 	"ipcns-var",
 	"itimers",
+	"kept", /* ours: ckpt/kept/outcome.h */
 	"memfd",
 	"mm",
 	"mountpoints",

@@ -190,6 +190,32 @@ int file_places_access(const struct file_places *p, uint64_t place)
 	return (link.st_mode & S_IRUSR ? R_OK : 0) | (link.st_mode & S_IWUSR ? W_OK : 0);
 }
 
+enum place_mapping file_places_mapping(const struct file_places *p, uint64_t place)
+{
+	const struct mapping *m =
+		place & PLACE_MAPPING ? mapping_at(p, place & ~PLACE_MAPPING) : NULL;
+
+	if (m && m->shared)
+		return PLACE_MAPS_SHARED;
+	return m || place == PLACE_EXECUTABLE ? PLACE_MAPS_PRIVATELY : PLACE_MAPS_NOTHING;
+}
+
+bool file_places_is_appending(const struct file_places *p, uint64_t place)
+{
+	char path[32], text[128] = "";
+	_cleanup_fd_ int fd = -1;
+
+	snprintf(path, sizeof(path), "fdinfo/%lu", place);
+	fd = openat(p->proc, path, O_RDONLY | O_CLOEXEC);
+	return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 &&
+	       number_after(text, "flags:", 8) & O_APPEND;
+}
+
+bool file_places_is_process_gone(int error)
+{
+	return error == -ENOENT || error == -ESRCH || error == -EACCES;
+}
+
 struct place_name file_places_name(const struct file_places *p, uint64_t place)
 {
 	struct place_name name = {"A file of the job"};

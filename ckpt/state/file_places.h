@@ -8,11 +8,14 @@
 #define MOSIX_CKPT_STATE_FILE_PLACES_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 
 struct file_places;
+
+enum place_mapping { PLACE_MAPS_NOTHING, PLACE_MAPS_PRIVATELY, PLACE_MAPS_SHARED };
 
 struct place_name {
 	char s[PATH_MAX];
@@ -34,6 +37,12 @@ int file_places_stat(const struct file_places *p, uint64_t place, struct statx *
 int file_places_stat_at(int dir, const char *path, struct statx *ret);
 /* Returns the access that the place gives: R_OK and W_OK, or 0 for a directory link or O_PATH. */
 int file_places_access(const struct file_places *p, uint64_t place);
+/* The executable counts as a private mapping. */
+enum place_mapping file_places_mapping(const struct file_places *p, uint64_t place);
+/* True if the descriptor @place has O_APPEND. */
+bool file_places_is_appending(const struct file_places *p, uint64_t place);
+/* True if @error means that the process has exited or has already released its files. */
+bool file_places_is_process_gone(int error);
 /* Returns the file's name as /proc shows it, or words that can stand for it in a sentence. */
 struct place_name file_places_name(const struct file_places *p, uint64_t place);
 

@@ -103,12 +103,6 @@ static int find_home_mounts(const struct open_files_job *job, struct home_mounts
 	return job->root ? 0 : read_mount_ids(job->init, ret);
 }
 
-/* True if @error means that the process has exited or has already released its files. */
-static bool is_process_gone(int error)
-{
-	return error == -ENOENT || error == -ESRCH || error == -EACCES;
-}
-
 /*
  * The details of a place, in one number. The mark tells the file's device from that of the mount's
  * top directory, as with the subvolumes of btrfs; it is 0 if they are the same.
@@ -198,7 +192,7 @@ static int record_process(struct record rec, pid_t pid)
 	rec.places = places;
 	if (r == 0)
 		r = file_places_each(places, add_place, &rec);
-	return is_process_gone(r) ? 0 : r;
+	return file_places_is_process_gone(r) ? 0 : r;
 }
 
 int open_files_record(const struct open_files_job *job, Worker__Extra *extra)
@@ -328,7 +322,7 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 			 const Worker__OpenFiles *f, size_t i)
 {
 	struct place_name name;
-	struct statx st;
+	struct statx st = {0};
 
 	if (file_places_stat(places, f->places[i], &st) == 0 &&
 	    file_inode(st.stx_ino) == f->inodes[i] &&
@@ -338,6 +332,11 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 	name = file_places_name(places, f->places[i]);
 	if (name.s[proc_name_length(name.s)] &&
 	    ghost_files_has(c->ghosts, f->n_devices ? f->devices[i] : 0, f->inodes[i]))
+		return 0;
+	/* It has come from the checkpoint: as a copy, or through a link that criu has removed. */
+	if (c->job->is_approved && name.s[proc_name_length(name.s)])
+		return 0;
+	if (c->job->is_approved && c->job->is_approved(c->job->arg, name.s, file_inode(st.stx_ino)))
 		return 0;
 	if (c->job->checkpoint && is_former_init(name.s))
 		return 0;
@@ -387,7 +386,7 @@ int open_files_compare(const struct open_files_job *job, const Worker__Extra *ex
 	r = n < 0 ? n : find_home_mounts(job, &c.mounts);
 	for (int i = 0; r == 0 && i < n; i++) {
 		r = compare_process(&c, pids[i]);
-		if (is_process_gone(r))
+		if (file_places_is_process_gone(r))
 			r = 0;
 	}
 	home_mounts_done(&c.mounts);

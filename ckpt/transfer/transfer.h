@@ -24,7 +24,8 @@
  *
  * Version 3 adds:
  *
- *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
+ *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers
+ *OK. To mosix-store, in any version: body = kept.List; before DONE, without an answer
  *
  * In version 4, EXTRA may offer write locks (ckpt/state/lock_handover.h).
  *

@@ -357,6 +357,7 @@ static int on_restored(struct destination *d)
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/restored");
+	destination_answer_store(d, true);
 	steps_add(&d->w->steps, "checked");
 	worker_hurry(false);
 	/*
@@ -599,6 +600,7 @@ static void destination_done(struct destination *d)
 	fd_close(d->loans);
 	criu_free(d->criu, 0);
 	ghost_files_free(d->ghosts);
+	msg_free(d->kept);
 	msg_free(d->view);
 	msg_free(d->cmd);
 	msg_free(d->extra);
@@ -615,6 +617,7 @@ static int destination_fail(struct destination *d)
 		cgroup_kill(d->w->cgroup, WORKER_FREEZE_MS);
 	if (d->restore_requested)
 		destination_remove_leftovers(d);
+	destination_answer_store(d, false);
 	return worker_tell_failed(d->w, &d->err, false);
 }
 

@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "ckpt/criu/ghost_files.h"
+#include "ckpt/kept/list.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
 #include "ckpt/state/job_clocks.h"
@@ -45,6 +46,7 @@ struct destination {
 	uint64_t output_size;  /* from saved_output_size(), or 0 */
 	struct criu *criu;
 	struct ghost_files *ghosts;
+	Kept__List *kept;       /* the files that a checkpoint keeps, or NULL */
 	int loans;              /* see lock_handover_borrow() */
 	bool restore_requested; /* criu was asked to restore the job */
 	pid_t init;
@@ -93,6 +95,11 @@ int destination_prepare_files(struct destination *d);
 int destination_add_later_mounts(struct destination *d);
 /* Checks that the restored job has the right files. Returns the same. */
 int destination_compare_files(struct destination *d);
+/*
+ * Tells mosix-store whether its changes of files stay (ckpt/checkpoint/load_files.h), and waits for
+ * its end. If they stay, passes its warnings on.
+ */
+void destination_answer_store(struct destination *d, bool is_restored);
 /* Removes the temporary files of a criu that has failed. */
 void destination_remove_leftovers(struct destination *d);
 

@@ -4,6 +4,7 @@
  * destination.h.
  */
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/kept/outcome.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/former_init.h"
@@ -23,6 +25,8 @@
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+
+#define STORE_END_MS 10000
 
 static struct job_tree tree_of(const struct destination *d)
 {
@@ -39,6 +43,8 @@ static struct open_files_job job_of(const struct destination *d)
 		.root = d->init ? NULL : d->cmd->root,
 		.checkpoint = d->checkpoint,
 		.briefing = d->w->briefing,
+		.is_approved = d->kept ? kept_outcome_is_approved : NULL,
+		.arg = d->kept,
 	};
 }
 
@@ -134,6 +140,13 @@ static int use_former_init(struct destination *d)
 	return r < 0 ? err_sys(&d->err, r, "cannot look for the checkpoint's mosix-init") : 0;
 }
 
+static int take_kept_files(struct destination *d)
+{
+	const int r = kept_outcome_take(d->images_fd, &d->kept);
+
+	return r < 0 ? err_sys(&d->err, r, "cannot give the job the files of its checkpoint") : 0;
+}
+
 int destination_prepare_files(struct destination *d)
 {
 	const struct job_tree tree = tree_of(d);
@@ -147,6 +160,8 @@ int destination_prepare_files(struct destination *d)
 		r = images_each(d->images_fd, edit_mounts, d);
 	if (r == 0 && d->checkpoint)
 		r = use_former_init(d);
+	if (r == 0 && d->checkpoint)
+		r = take_kept_files(d);
 	return r < 0 ? r : prepare_ghosts(d);
 }
 
@@ -168,6 +183,16 @@ int destination_compare_files(struct destination *d)
 	if (r == 0 && d->output_size)
 		return saved_output_check(d->init, d->output_size, &d->err);
 	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;
+}
+
+void destination_answer_store(struct destination *d, bool is_restored)
+{
+	if (!d->checkpoint || !d->images_complete)
+		return;
+	if (xfer_write_end(d->net, is_restored ? NULL : &d->err, STORE_END_MS) == 0)
+		(void)fd_wait(stream_fd(d->net), POLLIN, STORE_END_MS);
+	for (size_t i = 0; is_restored && d->kept && i < d->kept->n_warnings; i++)
+		(void)worker_warn(d->w, d->kept->warnings[i]);
 }
 
 void destination_remove_leftovers(struct destination *d)

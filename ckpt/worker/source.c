@@ -133,6 +133,8 @@ static int on_post_dump(struct source *s)
 		r = expired_timers_rearm(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
 	if (r == 0 && s->cmd->checkpoint)
 		r = rights_check_images(s->images_fd, &s->err);
+	if (r == 0 && s->cmd->checkpoint)
+		r = source_send_files(s);
 	if (r < 0)
 		return r;
 	/* This must happen before the destination can have all images. */

@@ -87,6 +87,11 @@ int source_send(struct source *s);
 /* Sends the image data that criu has written since the last call, and pauses or resumes criu. */
 int source_poll_images(struct source *s);
 
+/* kept_files.c */
+
+/* Queues the list of the files that a checkpoint should keep. Call it when criu has finished. */
+int source_send_files(struct source *s);
+
 /* source.c */
 
 /* Returns the path of the job's /dev/shm as the worker sees it, or NULL if the job has none. */

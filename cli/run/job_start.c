@@ -195,6 +195,9 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	p->spec.checkpoint_keep = o->keep;
 	p->spec.checkpoint_file = (char *)o->checkpoint_file;
 	p->spec.has_recover = p->spec.recover = o->recover;
+	p->spec.has_roll_back = p->spec.roll_back = o->roll_back;
+	p->spec.has_keep_files = o->has_keep_files;
+	p->spec.keep_files = o->keep_files_bytes;
 	p->spec.restore_file = (char *)o->restore;
 	if (o->restore_head) {
 		p->start.has_restore_head = true;

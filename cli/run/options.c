@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ckpt/kept/limits.h"
 #include "cli/queue_options.h"
 #include "common/array.h"
 #include "common/checkpoint_head.h"
@@ -27,6 +28,8 @@ enum {
 	OPT_EVERY = 256,
 	OPT_FILE,
 	OPT_KEEP,
+	OPT_KEEP_FILES,
+	OPT_ROLL_BACK,
 	OPT_RECOVER,
 	OPT_NEW_HOME,
 	OPT_RESTORE,
@@ -102,6 +105,10 @@ static const struct argp_option options[] = {
 	 2},
 	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 2},
 	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 2},
+	{"keep-files", OPT_KEEP_FILES, "SIZE", 0,
+	 "let a checkpoint hold this much of the job's files (default: 512M)", 2},
+	{"roll-back", OPT_ROLL_BACK, NULL, 0,
+	 "with --restore or --recover: roll back the files that the job changes in place", 2},
 	{"recover", OPT_RECOVER, NULL, 0,
 	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,
@@ -143,6 +150,17 @@ static uint32_t parse_count(struct argp_state *state, const char *option, const 
 	return (uint32_t)n;
 }
 
+static void parse_keep_files(struct argp_state *state, struct run_opts *o, const char *text)
+{
+	double mib = 0;
+
+	if (!quantity_parse(text, QUANTITY_MIB, 0, KEEP_FILES_MAX >> 20, &mib))
+		argp_error(state, "--keep-files needs a size from 0 to %lluG, not '%s'",
+			   KEEP_FILES_MAX >> 30, text);
+	o->has_keep_files = true;
+	o->keep_files_bytes = (uint64_t)(mib * (1 << 20));
+}
+
 static error_t parse_checkpoint_option(int key, const char *arg, struct argp_state *state)
 {
 	struct run_opts *o = state->input;
@@ -151,6 +169,10 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 		o->checkpoint_every = parse_seconds(state, arg);
 	else if (key == OPT_KEEP)
 		o->keep = parse_count(state, "--keep", arg, 1, CHECKPOINT_KEEP_MAX);
+	else if (key == OPT_KEEP_FILES)
+		parse_keep_files(state, o, arg);
+	else if (key == OPT_ROLL_BACK)
+		o->roll_back = true;
 	else if (key == OPT_FILE)
 		o->checkpoint_file = arg;
 	else if (key == OPT_RESTORE)
@@ -238,6 +260,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
 		{o->new_home && !o->restore, "--new-home needs --restore"},
+		{o->roll_back && !o->restore && !o->recover,
+		 "--roll-back needs --restore or --recover"},
 		{o->same_output && !o->restore, "--same-output needs --restore"},
 		{o->restore && o->wait_all,
 		 "--restore takes no --wait-all: the job keeps its own choice"},

@@ -58,6 +58,9 @@ struct run_opts {
 	bool read_ahead;            /* consume input before the job reads it */
 	bool pipe_output;           /* relay standard output even if it is a file */
 	bool new_home;
+	bool roll_back;
+	bool has_keep_files;
+	uint64_t keep_files_bytes;
 	size_t missing_mounts; /* the first so many mounts in @restore_head */
 	bool same_output;      /* a restored job keeps the file on its standard output */
 	bool inherits;         /* the job gets the caller's files and further descriptors, … */

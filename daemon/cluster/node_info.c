@@ -47,6 +47,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->has_node = m->has_cpus = m->has_memory = true;
 	m->has_checkpoints = true;
 	m->checkpoints = TEST_NUMBER("node/checkpoints", 1) != 0;
+	m->has_keeps_files = true;
+	m->keeps_files = TEST_NUMBER("node/keeps-files", 1) != 0;
 	m->has_networks = true;
 	m->networks = TEST_NUMBER("node/networks", 1) != 0;
 	m->has_descriptors = true;

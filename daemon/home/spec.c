@@ -405,6 +405,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "take a restored job that had a file as its standard output";
 	else if (info && s->parent && !info->families)
 		lack = "run a job that another one has started (--spread)";
+	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
+		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
 	else if (info && s->queue && !info->queue)
 		lack = "run a job of the queue (--queue)";
 	else if (info && s->shares_run && !info->descriptors)

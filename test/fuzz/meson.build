@@ -17,6 +17,7 @@ fuzz_targets = {
   'http': [[], [dep_daemon]],
   'image': [[], [dep_ckpt_worker]],
   'job_spec': [[], [dep_job]],
+  'kept': [[], [dep_ckpt_worker]],
   'ledger': [[], [dep_daemon]],
   'letter': [[], [dep_ctl]],
   'link': [[], [dep_link]],

@@ -17,7 +17,7 @@ refused() { # PATTERN COMMAND...
 	(fails "${@:2}") >"$test_tmp/said" 2>&1
 	assert_match "$(<"$test_tmp/said")" "$1"
 }
-files_are() { assert_eq "$(here ls -A | xargs)" "$1" files; }
+files_are() { assert_eq "$(here ls -A -I 'saved.files-*' | xargs)" "$1" files; }
 
 # ---------------------------------------------------------------- saved and restored
 
@@ -256,13 +256,13 @@ try "a restore is refused if the user has left one of the job's groups" lost_gro
 overwritten_program() {
 	new_directory
 	here cp /usr/bin/sleep program
-	job=$(here mosix-run -d ./program 1000)
+	job=$(here mosix-run -d --keep-files 0 ./program 1000)
 	save
 	kill_job
 	here cp /usr/bin/yes program
 	refused 'program has bad (size|build-ID)' restore saved
 }
-try "a job whose program was overwritten is not restored" overwritten_program
+try "a job whose program was overwritten is not restored without a copy of that" overwritten_program
 
 explains_failure() {
 	new_directory

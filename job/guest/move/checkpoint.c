@@ -14,6 +14,7 @@ static struct {
 	uint64_t req;          /* 0 = none */
 	uint64_t bytes;        /* size of the checkpoint file */
 	int64_t downtime_usec; /* how long the job was frozen */
+	struct err warning;    /* from mosix-store */
 } checkpoint;
 
 static void send_result(struct guest *g, uint64_t req, Mosix__CheckpointResult *m)
@@ -70,6 +71,7 @@ void guest_save_stored(void *g, const Mosix__CheckpointResult *result)
 		GUEST_STEP(g, CANCEL, .text = result->error);
 	} else {
 		checkpoint.bytes = result->bytes;
+		err_set(&checkpoint.warning, 0, "%s", result->warning ? result->warning : "");
 		GUEST_STEP(g, STORED);
 	}
 }
@@ -131,6 +133,7 @@ static void send_saved(struct guest *g, const struct guest_event *ev)
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.bytes = checkpoint.bytes;
+	m.warning = *checkpoint.warning.text ? checkpoint.warning.text : NULL;
 	m.downtime_usec = (uint64_t)checkpoint.downtime_usec;
 	send_result(g, checkpoint.req, &m);
 	checkpoint.req = 0;

@@ -80,7 +80,7 @@ static void send_warning(struct guest *g, const char *text, bool harms)
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
 
 	log_info("Job %s: %s", jobid_str(g->copy.job).s, text);
-	if (harms && g->copy.parking)
+	if (harms && !g->copy.machine.move)
 		daemon_tell_user(g->daemon, "%s", text);
 	m.warning = (char *)text;
 	m.has_harms = m.harms = harms;

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Plans, puts back, and adds the images of ckpt/kept/outcome.h to the stream; see load_files.h. */
+#include "ckpt/checkpoint/load_files.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+#define XXH_STATIC_LINKING_ONLY
+#include <xxhash.h>
+
+#include "ckpt/checkpoint/contents.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/kept/outcome.h"
+#include "ckpt/kept/put_back.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
+#include "common/net/message.h"
+#include "common/pack.h"
+
+#define PULSE_MS TEST_NUMBER("store/pulse-ms", 1000)
+#define UNDO_SECONDS 2
+
+struct image {
+	XXH3_state_t hash;
+	uint64_t bytes;
+	uint32_t id;
+};
+
+struct loading {
+	struct image list_image;
+	struct store *store;
+	struct kept_restore restore;
+	struct contents *contents;
+	uint64_t image_count, image_bytes; /* of the whole stream */
+	int64_t pulse_at_ms;
+	int stream_error; /* the first; later frames are dropped */
+};
+
+/* ------------------------------------------------------------------ images */
+
+static void send_frame(struct loading *l, enum xfer_kind kind, uint32_t id, const void *body,
+		       size_t len)
+{
+	uint8_t head[XFER_HEADER];
+
+	xfer_head_pack(&(struct xfer_head){kind, id, (uint32_t)len}, head);
+	if (!l->stream_error)
+		l->stream_error = stream_write_full(l->store->worker, head, sizeof(head), -1);
+	if (!l->stream_error)
+		l->stream_error = stream_write_full(l->store->worker, body, len, -1);
+}
+
+static void send_pair(struct loading *l, enum xfer_kind kind, uint32_t id, uint64_t a, uint64_t b)
+{
+	uint8_t body[16];
+
+	le_put(body, a, 8);
+	le_put(body + 8, b, 8);
+	send_frame(l, kind, id, body, sizeof(body));
+}
+
+static void begin_image(struct loading *l, struct image *image, const char *name)
+{
+	*image = (struct image){.id = (uint32_t)l->image_count++};
+	XXH3_64bits_reset(&image->hash);
+	send_frame(l, XFER_FILE, image->id, name, strlen(name));
+}
+
+static void send_data(struct loading *l, struct image *image, const uint8_t *data, size_t len)
+{
+	XXH3_64bits_update(&image->hash, data, len);
+	image->bytes += len;
+	l->image_bytes += len;
+	for (size_t at = 0; at < len; at += XFER_DATA_MAX)
+		send_frame(l, XFER_DATA, image->id, data + at, MIN(len - at, XFER_DATA_MAX));
+}
+
+static void end_image(struct loading *l, const struct image *image)
+{
+	send_pair(l, XFER_END, image->id, image->bytes, XXH3_64bits_digest(&image->hash));
+}
+
+/* Keeps the worker waiting. These bytes set List.init, which the list behind them sets again. */
+static int pulse(void *arg)
+{
+	static const uint8_t field[] = {3 << 3, 0};
+	struct loading *l = arg;
+
+	if (clock_ms() >= l->pulse_at_ms) {
+		l->pulse_at_ms = clock_ms() + PULSE_MS;
+		send_data(l, &l->list_image, field, sizeof(field));
+	}
+	return l->stream_error;
+}
+
+static int read_piece(void *arg, const Kept__File *f, size_t piece, const uint8_t **ret,
+		      struct err *e)
+{
+	const struct loading *l = arg;
+
+	return contents_read(l->contents, l->restore.list, f, piece, ret, e);
+}
+
+static int send_copy(struct loading *l, size_t index)
+{
+	static uint8_t zeroes[KEPT_PIECE];
+	const Kept__File *f = l->restore.list->files[index];
+	char name[IMAGE_NAME_MAX];
+	struct image image;
+
+	snprintf(name, sizeof(name), KEPT_COPY_IMAGE, index);
+	begin_image(l, &image, name);
+	for (size_t i = 0; !l->stream_error && i < f->n_pieces; i++) {
+		const uint8_t *data;
+		const int r = read_piece(l, f, i, &data, &l->store->err);
+
+		if (r < 0)
+			return err_wrap(&l->store->err, r, "cannot read the saved %s", f->path);
+		send_data(l, &image, data ? data : zeroes, kept_piece_bytes(f, i));
+	}
+	end_image(l, &image);
+	return 0;
+}
+
+/* An upgrade may have replaced many libraries, which get one line. */
+static void turn_remarks_into_warnings(Kept__List *list)
+{
+	_cleanup_free_ char *of_program = NULL;
+	bool has_more = false;
+
+	for (size_t i = 0; i < list->n_files; i++) {
+		Kept__File *f = list->files[i];
+		_cleanup_free_ char *remark = steal_ptr(f->remark);
+
+		if (!remark)
+			continue;
+		if (f->action != KEPT_COPY || !kept_is_program(f))
+			kept_list_warn(list, "%s", remark);
+		else if (of_program)
+			has_more = true;
+		else
+			of_program = steal_ptr(remark);
+	}
+	if (of_program)
+		kept_list_warn(list, "%s%s", of_program,
+			       has_more ? ", as for further programs or libraries" : "");
+}
+
+static int send_list(struct loading *l)
+{
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len;
+
+	turn_remarks_into_warnings(l->restore.list);
+	if (msg_pack(&l->restore.list->base, &data, &len) < 0)
+		return err_set(&l->store->err, -ENOMEM, "out of memory");
+	send_data(l, &l->list_image, data, len);
+	end_image(l, &l->list_image);
+	send_pair(l, XFER_DONE, 0, l->image_count, l->image_bytes);
+	return 0;
+}
+
+/* ------------------------------------------------------------------ the restore */
+
+static int make_plan(void *arg)
+{
+	struct loading *l = arg;
+	const Kept__List *list = l->restore.list;
+	const int r = kept_plan(&l->restore);
+
+	if (r < 0)
+		return err_sys(&l->store->err, r, "cannot compare the job's files");
+	for (size_t i = 0; i < list->n_files; i++) {
+		const Kept__File *f = list->files[i];
+
+		if (f->action == KEPT_REFUSE)
+			return err_set(&l->store->err, -ESTALE, "%s", f->remark);
+		if (f->action == KEPT_ROLL_BACK && l->store->request->original_runs)
+			return err_set(
+				&l->store->err, -EBUSY,
+				"cannot roll back %s while the original job runs; end that first",
+				f->path);
+	}
+	return 0;
+}
+
+/* The job runs only after the worker's second OK. */
+static bool has_restore_failed(const struct loading *l)
+{
+	uint8_t answer[XFER_HEADER];
+	struct xfer_head h;
+
+	for (int i = 0; i < 2; i++)
+		if (l->stream_error ||
+		    stream_read_full(l->store->worker, answer, sizeof(answer), -1) < 0 ||
+		    xfer_head_unpack(answer, &h) < 0 || h.kind != XFER_OK)
+			return true;
+	return false;
+}
+
+/* Leaves a moment to take the changes back. Later on, another restore may rely on them. */
+static void end_soon(int sig)
+{
+	alarm(UNDO_SECONDS);
+}
+
+static int change_files(struct loading *l)
+{
+	_cleanup_(put_back_freep) struct put_back *p = put_back_new(&l->restore, read_piece);
+	int r;
+
+	if (!p)
+		return err_set(&l->store->err, -ENOMEM, "out of memory");
+	signal(SIGTERM, end_soon);
+	r = put_back_run(p, &l->store->err);
+	if (r == 0)
+		r = send_list(l);
+	if (r < 0 || has_restore_failed(l))
+		put_back_undo(p);
+	return r;
+}
+
+int load_files(struct store *s, const struct series *series, struct checkpoint_file *file,
+	       Kept__List *list, const uint8_t done[16])
+{
+	_cleanup_(contents_freep) struct contents *contents = contents_new(series, file);
+	struct loading l = {
+		.store = s,
+		.contents = contents,
+		.image_count = le_get64(done),
+		.image_bytes = le_get64(done + 8),
+	};
+	int r;
+
+	if (!contents)
+		return err_set(&s->err, -ENOMEM, "out of memory");
+	l.restore = (struct kept_restore){
+		.list = list,
+		.tree = s->tree_fd,
+		.rolls_back = s->request->spec->roll_back,
+		.keeps_output = s->request->spec->same_output,
+		.only_copies = s->request->parking != NULL,
+		.pulse = pulse,
+		.arg = &l,
+	};
+	begin_image(&l, &l.list_image, KEPT_LIST_IMAGE);
+	r = store_as_user(s, make_plan, &l);
+	for (size_t i = 0; r == 0 && i < list->n_files; i++)
+		if (list->files[i]->action == KEPT_COPY)
+			r = send_copy(&l, i);
+	return r < 0 ? r : change_files(&l);
+}

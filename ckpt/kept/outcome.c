@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Edits files.img as mosix-store's list demands; see outcome.h. */
+#include "ckpt/kept/outcome.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/ghost_files.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/images.pb-c.h"
+#include "ckpt/kept/plan.h"
+#include "common/cleanup.h"
+#include "common/net/message.h"
+
+/* criu would refuse an object file that the job has gone on writing. */
+static int drop_checks(ProtobufCMessage *entry, void *list)
+{
+	Image__RegFile *reg = ((Image__File *)entry)->reg;
+	const Kept__File *f = reg && reg->name ? kept_list_find(list, reg->name) : NULL;
+
+	if (!f || f->action != KEPT_USE || kept_is_program(f) || !reg->has_size)
+		return 0;
+	reg->has_size = false;
+	return 1;
+}
+
+int kept_outcome_take(int images, Kept__List **ret)
+{
+	_cleanup_(msg_freep) Kept__List *list = NULL;
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len;
+	int r = images_read(images, KEPT_LIST_IMAGE, CHAN_FRAME_MAX, &data, &len);
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	list = kept_list_unpack(data, len);
+	if (!list)
+		return -EBADMSG;
+	r = image_edit(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
+		       drop_checks, list);
+	for (size_t i = 0; r == 0 && i < list->n_files; i++) {
+		char name[IMAGE_NAME_MAX];
+
+		if (list->files[i]->action != KEPT_COPY)
+			continue;
+		snprintf(name, sizeof(name), KEPT_COPY_IMAGE, i);
+		r = ghost_files_substitute(images, list->files[i]->path, name, (uint32_t)i);
+	}
+	if (r == 0)
+		*ret = steal_ptr(list);
+	return r;
+}
+
+bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode)
+{
+	const Kept__File *f = kept_list_find(list, path);
+
+	return f && f->new_inode == inode &&
+	       (f->action == KEPT_USE || f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The worker's part in restoring kept files (list.h). mosix-store adds its list to criu's images,
+ * and the contents of each KEPT_COPY (plan.h).
+ */
+#ifndef MOSIX_CKPT_KEPT_OUTCOME_H
+#define MOSIX_CKPT_KEPT_OUTCOME_H
+
+#include "ckpt/kept/list.h"
+
+#define KEPT_LIST_IMAGE "kept.img"
+#define KEPT_COPY_IMAGE "kept-%zx.img" /* with the file's index in the list */
+
+/*
+ * Reads the list and adapts criu's images to it, before ghost_files_prepare(). Leaves *@ret alone
+ * if the checkpoint keeps no files. Returns 0 or a negative errno.
+ */
+int kept_outcome_take(int images, Kept__List **ret);
+/* True if mosix-store has approved this file under this name. @list may be NULL. */
+bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode);
+
+#endif

@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares each kept file with what has its name now, then chooses an action; see plan.h. */
+#include "ckpt/kept/plan.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <sys/syscall.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/file_identity.h"
+#include "common/pack.h"
+#include "common/system_trees.h"
+
+#define REPLACED "%s was replaced by another file after the checkpoint"
+#define CHANGED "%s has changed since the checkpoint"
+
+static uid_t user(void)
+{
+	return (uid_t)setfsuid((uid_t)-1);
+}
+
+bool kept_is_trusted_owner(const Kept__File *f, uid_t owner)
+{
+	return owner == f->uid || owner == user() || owner == 0;
+}
+
+int kept_pulse(const struct kept_restore *restore)
+{
+	return restore->pulse ? restore->pulse(restore->arg) : 0;
+}
+
+/* ------------------------------------------------------------------ states */
+
+/* Returns 1 if the file begins with the saved bytes, 0 if not, or a negative errno. */
+static int compare_bytes(const struct kept_restore *restore, const Kept__File *f, int fd)
+{
+	_cleanup_free_ uint8_t *data = malloc(KEPT_PIECE);
+
+	if (!data)
+		return -ENOMEM;
+	for (size_t i = 0; i < f->n_pieces; i++) {
+		const ssize_t n = fd_read_up_to(fd, data, kept_piece_bytes(f, i));
+		const int r = n < 0 ? (int)n : kept_pulse(restore);
+
+		if (r < 0)
+			return r;
+		if (!kept_has_sum(f, i, kept_sum_of(restore->list, data, (size_t)n)))
+			return 0;
+	}
+	return 1;
+}
+
+/* True for the saved file itself, and for one that an earlier restore has put in its place. */
+static bool is_original(const Kept__File *f, int found, const struct stat *st)
+{
+	uint8_t inode[sizeof(uint64_t)];
+
+	if (file_inode(st->st_ino) == f->inode)
+		return kept_is_trusted_owner(f, st->st_uid);
+	return st->st_uid == user() &&
+	       getxattr(fd_link(found).s, KEPT_ORIGIN, inode, sizeof(inode)) == sizeof(inode) &&
+	       le_get64(inode) == f->inode;
+}
+
+/* A program that reads or maps what it writes, as a database does, would notice a longer file. */
+static enum kept_state state_of_longer(const Kept__File *f)
+{
+	const bool reads_back = f->uses & KEPT_OVERWRITES && f->uses & KEPT_READS;
+
+	return reads_back || kept_is_program(f) ? KEPT_CHANGED : KEPT_GROWN;
+}
+
+static enum kept_state state_by_attributes(const Kept__File *f, const struct stat *st,
+					   bool original)
+{
+	const bool hides_writes = f->uses & KEPT_MAPS && f->uses & KEPT_OVERWRITES;
+
+	if (kept_looks_unchanged(f, st))
+		return hides_writes ? KEPT_CHANGED : KEPT_SAME;
+	if (!original)
+		return KEPT_REPLACED;
+	if ((uint64_t)st->st_size > f->size && f->uses & KEPT_WRITES)
+		return state_of_longer(f);
+	return KEPT_CHANGED;
+}
+
+/* Returns an enum kept_state or a negative errno. */
+static int state_of_regular(const struct kept_restore *restore, const Kept__File *f, int found,
+			    const struct stat *st)
+{
+	const bool original = is_original(f, found, st);
+	_cleanup_fd_ int fd = -1;
+	int equal;
+
+	if (!original && st->st_uid != f->uid)
+		return KEPT_REPLACED;
+	if (original && f->ctime_ns && kept_time_ns(st->st_ctim) == f->ctime_ns &&
+	    kept_looks_unchanged(f, st))
+		return KEPT_SAME;
+	fd = f->has_sums ? fd_reopen(found, O_RDONLY) : -EACCES;
+	if (fd == -EACCES || fd == -EPERM)
+		return (int)state_by_attributes(f, st, original);
+	equal = fd < 0 ? fd : compare_bytes(restore, f, fd);
+	if (equal < 0)
+		return equal;
+	if (equal && (uint64_t)st->st_size == f->size)
+		return KEPT_SAME;
+	if (equal && (original || f->size))
+		return (int)state_of_longer(f);
+	return original ? KEPT_CHANGED : KEPT_REPLACED;
+}
+
+static bool has_target(const Kept__File *f, int found)
+{
+	char target[PATH_MAX + 1] = "";
+
+	return readlinkat(found, "", target, PATH_MAX) > 0 && strcmp(target, f->target) == 0;
+}
+
+/* Returns an enum kept_state or a negative errno. */
+static int find_state(const struct kept_restore *restore, int root, const Kept__File *f,
+		      struct stat *st)
+{
+	_cleanup_fd_ int found = kept_look_up(root, f->path, st);
+
+	if (found == -ENOENT || found == -ENOTDIR || found == -ELOOP)
+		return KEPT_GONE;
+	if (found < 0)
+		return found == -EACCES || found == -EPERM ? KEPT_UNREACHABLE : found;
+	if ((st->st_mode ^ f->mode) & S_IFMT)
+		return KEPT_REPLACED;
+	if (S_ISREG(f->mode))
+		return state_of_regular(restore, f, found, st);
+	if (S_ISLNK(f->mode) && !has_target(f, found))
+		return KEPT_REPLACED;
+	return kept_is_trusted_owner(f, st->st_uid) ? KEPT_SAME : KEPT_REPLACED;
+}
+
+/* ------------------------------------------------------------------ actions */
+
+const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f)
+{
+	for (size_t i = 0; f->state == KEPT_GONE && i < list->n_files; i++)
+		if (list->files[i]->action == KEPT_USE && kept_is_same_file(list->files[i], f))
+			return list->files[i];
+	return NULL;
+}
+
+static int check_writable(const struct kept_restore *restore, const char *path, struct err *why)
+{
+	struct stat st;
+	_cleanup_fd_ int dir = kept_look_up(restore->tree, path, &st);
+	int r = dir;
+
+	if (r >= 0 && syscall(SYS_faccessat2, dir, "", W_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
+		r = -errno;
+	return r < 0 ? err_sys(why, r, "cannot write in %s", path) : 0;
+}
+
+/* Checks that the user can make @f again, with the directories that are gone. */
+static int check_creation(const struct kept_restore *restore, const Kept__File *f, struct err *why)
+{
+	const Kept__File *nearest = NULL, *dir = f;
+
+	if (S_ISREG(f->mode) && !f->has_sums && !kept_find_other_name(restore->list, f))
+		return err_set(why, -ENODATA, "the checkpoint does not hold it (see --keep-files)");
+	if (user() && f->uid != user())
+		return err_set(why, -EPERM, "it belongs to user %u", f->uid);
+	while (dir->path[1]) {
+		dir = kept_list_parent(restore->list, dir);
+		if (!dir || dir->state == KEPT_UNREACHABLE)
+			return err_set(why, -EACCES, "its directory cannot be reached");
+		if (dir->state == KEPT_REPLACED)
+			return err_set(why, -EPERM,
+				       "%s is now a link, a file or another user's directory",
+				       dir->path);
+		if (dir->state == KEPT_GONE && user() && dir->uid != user())
+			return err_set(why, -EPERM, "the directory %s of user %u is missing",
+				       dir->path, dir->uid);
+		if (dir->state == KEPT_SAME && !nearest)
+			nearest = dir;
+	}
+	return check_writable(restore, nearest ? nearest->path : "/", why);
+}
+
+static bool can_use_copy(const Kept__File *f)
+{
+	return f->has_sums && f->uses & KEPT_READS && !(f->uses & KEPT_WRITES);
+}
+
+/* Not even a job of root undoes an upgrade. */
+static bool is_of_system(const Kept__File *f)
+{
+	return !f->uid && !(f->uses & KEPT_SCRATCH) &&
+	       (kept_is_program(f) || system_trees_around(f->path));
+}
+
+static enum kept_action give_up(const Kept__File *f)
+{
+	return f->uses & KEPT_HELD ? KEPT_REFUSE : KEPT_SKIP;
+}
+
+static enum kept_action action_for_gone(const struct kept_restore *restore, const Kept__File *f,
+					struct err *remark)
+{
+	if (can_use_copy(f) && is_of_system(f))
+		return KEPT_COPY;
+	if (check_creation(restore, f, remark) == 0)
+		return KEPT_PUT_BACK;
+	if (can_use_copy(f))
+		return KEPT_COPY;
+	err_wrap(remark, 0, "%s is gone and cannot be put back", f->path);
+	return give_up(f);
+}
+
+static enum kept_action action_for_different(const struct kept_restore *restore,
+					     const Kept__File *f, const struct stat *now,
+					     struct err *remark)
+{
+	const bool is_written = S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_SCRATCH);
+	const bool is_replaced = f->state == KEPT_REPLACED;
+	bool can_roll_back = is_written && check_creation(restore, f, remark) == 0;
+
+	if (can_roll_back && (!S_ISREG(now->st_mode) || now->st_uid != f->uid)) {
+		err_set(remark, 0, "the name leads to a file of another kind or user");
+		can_roll_back = false;
+	}
+	if (restore->rolls_back && can_roll_back)
+		return KEPT_ROLL_BACK;
+	if (can_use_copy(f) && (is_replaced || kept_is_program(f) || restore->rolls_back))
+		return KEPT_COPY;
+	if (restore->rolls_back && is_written) {
+		err_wrap(remark, 0, CHANGED ", and cannot be rolled back", f->path);
+		return give_up(f);
+	}
+	if (is_replaced) {
+		err_set(remark, 0, REPLACED "%s", f->path,
+			can_roll_back ? "; to get the saved one, move it away or use --roll-back"
+				      : "");
+		return give_up(f);
+	}
+	err_set(remark, 0, CHANGED ", and may not match the job's memory%s", f->path,
+		can_roll_back ? "; --roll-back would restore it too" : "");
+	/* criu compares the size and build ID of a program that is skipped. */
+	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;
+}
+
+static enum kept_action choose_action(const struct kept_restore *restore, const Kept__File *f,
+				      const struct stat *now, struct err *remark)
+{
+	if (!f->uses || f->state == KEPT_UNREACHABLE ||
+	    (f->uses & KEPT_OUTPUT && !restore->keeps_output))
+		return KEPT_SKIP;
+	if (f->state == KEPT_SAME || f->state == KEPT_GROWN)
+		return KEPT_USE;
+	/* A copy would be the user's. See ckpt/state/former_init.h instead. */
+	if (f->uses & KEPT_INIT)
+		return KEPT_SKIP;
+	if (restore->only_copies || f->uses & KEPT_OF_NODE)
+		return can_use_copy(f) ? KEPT_COPY : KEPT_SKIP;
+	if (f->state == KEPT_GONE)
+		return action_for_gone(restore, f, remark);
+	return action_for_different(restore, f, now, remark);
+}
+
+static int plan_file(const struct kept_restore *restore, int root, Kept__File *f)
+{
+	struct err remark = {""};
+	struct stat now;
+	const int state = find_state(restore, root, f, &now);
+
+	if (state < 0) {
+		f->state = KEPT_UNREACHABLE;
+		f->action = give_up(f);
+		err_sys(&remark, state, "cannot compare %s with the checkpoint", f->path);
+	} else {
+		f->state = (uint32_t)state;
+		f->action = choose_action(restore, f, &now, &remark);
+	}
+	f->new_inode = file_inode(now.st_ino);
+	if (f->action == KEPT_COPY)
+		err_set(&remark, 0, "%s %s, so the job uses its copy from the checkpoint", f->path,
+			f->state == KEPT_GONE ? "is gone" : "has changed");
+	for (Kept__File *dir = f; f->action == KEPT_PUT_BACK && dir && dir->state == KEPT_GONE;
+	     dir = kept_list_parent(restore->list, dir))
+		dir->action = KEPT_PUT_BACK;
+	free(f->remark);
+	f->remark = *remark.text ? strdup(remark.text) : NULL;
+	return *remark.text && !f->remark ? -ENOMEM : kept_pulse(restore);
+}
+
+int kept_plan(const struct kept_restore *restore)
+{
+	_cleanup_fd_ int node = open("/", O_PATH | O_CLOEXEC);
+	int r = node < 0 ? -errno : 0;
+
+	for (size_t i = 0; r == 0 && i < restore->list->n_files; i++) {
+		Kept__File *f = restore->list->files[i];
+
+		r = plan_file(restore, f->uses & KEPT_OF_NODE ? node : restore->tree, f);
+	}
+	/* The other name of a file may have come later in the list. */
+	for (size_t i = 0; r == 0 && i < restore->list->n_files; i++) {
+		Kept__File *f = restore->list->files[i];
+
+		if (f->action == KEPT_REFUSE && kept_find_other_name(restore->list, f))
+			r = plan_file(restore, restore->tree, f);
+	}
+	return r;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides what a restore does about each kept file (list.h), and changes nothing on disk. The
+ * caller has the rights of the job's user. doc/kept-files.md has the rules as a table.
+ */
+#ifndef MOSIX_CKPT_KEPT_PLAN_H
+#define MOSIX_CKPT_KEPT_PLAN_H
+
+#include "ckpt/kept/list.h"
+
+/* An attribute of a written file that a restore has made: the inode number of the original. */
+#define KEPT_ORIGIN "user.mosix.origin"
+
+enum kept_state {
+	KEPT_SAME,     /* it has the saved bytes, under whatever inode number */
+	KEPT_GROWN,    /* further bytes follow them; without File.sums, it is just longer */
+	KEPT_CHANGED,  /* in place */
+	KEPT_REPLACED, /* another file has the name */
+	KEPT_GONE,
+	KEPT_UNREACHABLE,
+};
+
+enum kept_action {
+	KEPT_SKIP, /* if the job holds the file, it must have the saved inode number */
+	KEPT_USE,  /* the job gets what is there now */
+	KEPT_PUT_BACK,
+	KEPT_ROLL_BACK,
+	KEPT_COPY,   /* the job gets the kept contents as a deleted file */
+	KEPT_REFUSE, /* File.remark says what is in the way */
+};
+
+struct kept_restore {
+	Kept__List *list;
+	int tree;          /* the home node's "/" */
+	bool rolls_back;   /* --roll-back */
+	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
+	bool only_copies;  /* for a parked job: nothing on disk changes */
+	/* Is called often during long work; may be NULL. A negative errno ends the work. */
+	int (*pulse)(void *arg);
+	void *arg;
+};
+
+/* Sets state, action, new_inode and remark of each file. Returns 0 or a negative errno. */
+int kept_plan(const struct kept_restore *restore);
+/* If @f is gone, returns a name under which it is still there and in use; or NULL. */
+const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f);
+int kept_pulse(const struct kept_restore *restore);
+/* False if another user may have planted what has the name of @f now. */
+bool kept_is_trusted_owner(const Kept__File *f, uid_t owner);
+
+#endif

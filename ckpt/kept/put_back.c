@@ -1,0 +1,374 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes, names and takes back the files of a restore; see put_back.h. */
+#include "ckpt/kept/put_back.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/file_identity.h"
+#include "common/pack.h"
+
+#define BESIDE_MAX 99999u
+#define STEM_MAX 230 /* leaves room for the suffix and its number */
+
+struct name {
+	char s[NAME_MAX + 1];
+};
+
+/* The progress of one file. */
+struct work {
+	Kept__File *file;
+	int fd;              /* of the new regular file */
+	uint32_t temporary;  /* see temporary_name(); 0 while it has none */
+	unsigned int beside; /* see beside_name() */
+	bool has_name;
+	bool is_link; /* to a file that is still there */
+};
+
+struct put_back {
+	const struct kept_restore *restore;
+	put_back_read_fn *read;
+	size_t count;
+	struct work work[]; /* in the order of the list */
+};
+
+static struct name temporary_name(uint32_t number)
+{
+	struct name name;
+
+	snprintf(name.s, sizeof(name.s), ".mosix-restore-%08x", number);
+	return name;
+}
+
+/* It is hidden, so that the job does not take it for one of its files. */
+static struct name beside_name(const struct work *w)
+{
+	struct name name;
+
+	snprintf(name.s, sizeof(name.s), ".%.*s.replaced-%u", STEM_MAX, basename(w->file->path),
+		 w->beside);
+	return name;
+}
+
+/* Checks each directory on the way again, because another user may have made one since the plan. */
+static int open_parent(const struct put_back *p, const Kept__File *f)
+{
+	struct stat st;
+	_cleanup_fd_ int dir = kept_look_up(p->restore->tree, "/", &st);
+
+	for (const char *end = strchr(f->path + 1, '/'); dir >= 0 && end;
+	     end = strchr(end + 1, '/')) {
+		_cleanup_fd_ int above = steal_fd(&dir);
+		const Kept__File *saved;
+		char path[PATH_MAX];
+
+		snprintf(path, sizeof(path), "%.*s", (int)(end - f->path), f->path);
+		saved = kept_list_find(p->restore->list, path);
+		dir = kept_look_up(above, basename(path), &st);
+		if (dir >= 0 &&
+		    (!saved || !S_ISDIR(st.st_mode) || !kept_is_trusted_owner(saved, st.st_uid)))
+			return -EPERM;
+	}
+	return steal_fd(&dir);
+}
+
+static int set_time(const Kept__File *f, int dir, const char *name, int flags)
+{
+	struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+				    {f->mtime_ns / KEPT_SECOND_NS, f->mtime_ns % KEPT_SECOND_NS}};
+
+	if (times[1].tv_nsec < 0) {
+		times[1].tv_sec--;
+		times[1].tv_nsec += KEPT_SECOND_NS;
+	}
+	return utimensat(dir, name, times, flags) < 0 ? -errno : 0;
+}
+
+/* If the group or the ACL cannot be set, only the owner gets access. */
+static int set_rights(const Kept__File *f, int fd, mode_t more)
+{
+	const struct fd_link link = fd_link(fd);
+	mode_t mode = (f->mode & ALLPERMS) | more;
+
+	(void)removexattr(link.s, KEPT_ACL); /* from the directory's default */
+	if (chown(link.s, f->uid, f->gid) < 0 ||
+	    (f->has_acl && setxattr(link.s, KEPT_ACL, f->acl.data, f->acl.len, 0) < 0))
+		mode &= S_IRWXU;
+	if (!S_ISDIR(f->mode))
+		mode &= ACCESSPERMS;
+	return chmod(link.s, mode) < 0 ? -errno : set_time(f, AT_FDCWD, link.s, 0);
+}
+
+/* ------------------------------------------------------------------ new files */
+
+/* Makes a directory, a FIFO or a symbolic link. */
+static int make_special(struct work *w, int dir)
+{
+	Kept__File *f = w->file;
+	const char *name = basename(f->path);
+	_cleanup_fd_ int fd = -1;
+	struct stat st;
+	int r;
+
+	if (S_ISDIR(f->mode))
+		r = mkdirat(dir, name, S_IRWXU);
+	else if (S_ISLNK(f->mode))
+		r = symlinkat(f->target, dir, name);
+	else
+		r = mkfifoat(dir, name, S_IRUSR | S_IWUSR);
+	/* Jobs that are restored at the same time may share a directory. */
+	if (r < 0 && (errno != EEXIST || !S_ISDIR(f->mode)))
+		return -errno;
+	fd = kept_look_up(dir, name, &st);
+	if (fd < 0 || (st.st_mode ^ f->mode) & S_IFMT || st.st_uid != geteuid())
+		return fd < 0 ? fd : -EEXIST;
+	f->new_inode = file_inode(st.st_ino);
+	w->has_name = r == 0;
+	if (S_ISLNK(f->mode))
+		return set_time(f, dir, name, AT_SYMLINK_NOFOLLOW);
+	return w->has_name ? set_rights(f, fd, S_ISDIR(f->mode) ? S_IRWXU : 0) : 0;
+}
+
+/* Returns a descriptor if the file had another name, under which the job gets it too. */
+static int open_hard_link(const struct put_back *p, struct work *w)
+{
+	const Kept__File *used = kept_find_other_name(p->restore->list, w->file);
+	_cleanup_fd_ int fd = -1;
+	struct stat st;
+
+	if (used) {
+		fd = kept_look_up(p->restore->tree, used->path, &st);
+		w->is_link = fd >= 0 && file_inode(st.st_ino) == used->new_inode &&
+			     kept_is_trusted_owner(used, st.st_uid);
+		return w->is_link ? steal_fd(&fd) : -ESTALE;
+	}
+	for (const struct work *other = p->work; other < w; other++)
+		if (kept_is_same_file(other->file, w->file))
+			return fd_reopen(other->fd, O_PATH);
+	return -ENOENT;
+}
+
+/* NFS has no files without a name. */
+static int create_regular(struct work *w, int dir)
+{
+	const uint32_t number = arc4random() | 1;
+
+	if (TEST_NUMBER("store/tmpfile", 1))
+		w->fd = openat(dir, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+	if (w->fd >= 0)
+		return 0;
+	w->fd = openat(dir, temporary_name(number).s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+		       0600);
+	if (w->fd < 0)
+		return -errno;
+	w->temporary = number;
+	return 0;
+}
+
+static int write_regular(const struct put_back *p, const struct work *w, struct err *e)
+{
+	const Kept__File *f = w->file;
+	uint8_t origin[sizeof(uint64_t)];
+	int r = ftruncate(w->fd, (off_t)f->size) < 0 ? -errno : 0;
+
+	for (size_t i = 0; r == 0 && i < f->n_pieces; i++) {
+		const uint8_t *data;
+
+		r = p->read(p->restore->arg, f, i, &data, e);
+		if (r == 0 && data)
+			r = fd_pwrite_full(w->fd, data, kept_piece_bytes(f, i), i * KEPT_PIECE);
+		/* One flush at the end could outlast the worker's patience. */
+		if (r == 0 && (i % 32 == 31 || i + 1 == f->n_pieces) && fdatasync(w->fd) < 0)
+			r = -errno;
+		if (r == 0)
+			r = kept_pulse(p->restore);
+	}
+	if (r < 0)
+		return r;
+	le_put(origin, f->inode, sizeof(origin));
+	if (f->uses & KEPT_WRITES)
+		(void)fsetxattr(w->fd, KEPT_ORIGIN, origin, sizeof(origin), 0);
+	return set_rights(f, w->fd, 0);
+}
+
+static int prepare(const struct put_back *p, struct work *w, int dir, struct err *e)
+{
+	int r;
+
+	if (!S_ISREG(w->file->mode))
+		return make_special(w, dir);
+	w->fd = open_hard_link(p, w);
+	if (w->fd != -ENOENT || !w->file->has_sums)
+		return w->fd < 0 ? w->fd : 0;
+	r = create_regular(w, dir);
+	return r < 0 ? r : write_regular(p, w, e);
+}
+
+/* ------------------------------------------------------------------ their names */
+
+static int link_to(int fd, int dir, const char *name)
+{
+	return linkat(AT_FDCWD, fd_link(fd).s, dir, name, AT_SYMLINK_FOLLOW) < 0 ? -errno : 0;
+}
+
+static int link_beside(struct work *w, int dir)
+{
+	struct stat st;
+	_cleanup_fd_ int old = kept_look_up(dir, basename(w->file->path), &st);
+	int r = -EEXIST;
+
+	if (old < 0 || file_inode(st.st_ino) != w->file->new_inode)
+		return old < 0 ? old : -ESTALE;
+	while (r == -EEXIST && w->beside++ < BESIDE_MAX)
+		r = link_to(old, dir, beside_name(w).s);
+	return r;
+}
+
+static int roll_back(struct work *w, int dir)
+{
+	const struct name temporary = temporary_name(arc4random());
+	int r = link_beside(w, dir);
+
+	if (r < 0)
+		return r;
+	FAIL_POINT("store/set-beside");
+	r = link_to(w->fd, dir, temporary.s);
+	if (r == 0 && renameat(dir, temporary.s, dir, basename(w->file->path)) < 0) {
+		/* Through a broken link the rename may have happened, so both names stay. */
+		r = -errno;
+		unlinkat(dir, temporary.s, 0);
+	} else if (r < 0) {
+		unlinkat(dir, beside_name(w).s, 0);
+	}
+	return r;
+}
+
+static int publish(const struct put_back *p, struct work *w, int dir, struct err *e)
+{
+	Kept__File *f = w->file;
+	struct stat st;
+	int r;
+
+	if (w->fd < 0)
+		return 0;
+	if (fstat(w->fd, &st) < 0)
+		return -errno;
+	if (f->action == KEPT_ROLL_BACK)
+		r = roll_back(w, dir);
+	else
+		r = link_to(w->fd, dir, basename(f->path));
+	if (r < 0)
+		return r;
+	w->has_name = true;
+	f->new_inode = file_inode(st.st_ino);
+	if (w->beside)
+		kept_list_warn(p->restore->list, "%s is rolled back; its later contents are in %s",
+			       f->path, beside_name(w).s);
+	return 0;
+}
+
+/* Comes after the files in a directory, which change its time and need the right to write. */
+static int finish(struct work *w, int dir)
+{
+	_cleanup_fd_ int fd = -1;
+	struct stat st;
+
+	w->fd = fd_close(w->fd);
+	if (w->temporary)
+		unlinkat(dir, temporary_name(w->temporary).s, 0);
+	if (!w->has_name || !S_ISDIR(w->file->mode))
+		return 0;
+	fd = kept_look_up(dir, basename(w->file->path), &st);
+	if (fd < 0 || !S_ISDIR(st.st_mode) || file_inode(st.st_ino) != w->file->new_inode)
+		return -ESTALE;
+	return set_rights(w->file, fd, 0);
+}
+
+/* ------------------------------------------------------------------ the interface */
+
+static int for_each(struct put_back *p,
+		    int (*step)(const struct put_back *p, struct work *w, int dir, struct err *e),
+		    struct err *e)
+{
+	for (struct work *w = p->work; w < p->work + p->count; w++) {
+		_cleanup_fd_ int dir = open_parent(p, w->file);
+		struct err why = {""};
+		int r = dir < 0 ? dir : step(p, w, dir, &why);
+
+		if (r == 0)
+			r = kept_pulse(p->restore);
+		if (r < 0)
+			return err_set(e, r, "cannot put back %s: %s", w->file->path,
+				       *why.text ? why.text : strerror(-r));
+	}
+	return 0;
+}
+
+int put_back_run(struct put_back *p, struct err *e)
+{
+	int r = for_each(p, prepare, e);
+
+	if (r == 0) {
+		FAIL_POINT("store/files-written");
+		r = for_each(p, publish, e);
+	}
+	for (size_t i = p->count; i-- > 0;) {
+		_cleanup_fd_ int dir = open_parent(p, p->work[i].file);
+		const int finished = finish(&p->work[i], dir);
+
+		if (r == 0 && finished < 0)
+			r = err_sys(e, finished, "cannot put back %s", p->work[i].file->path);
+		(void)kept_pulse(p->restore);
+	}
+	return r;
+}
+
+void put_back_undo(struct put_back *p)
+{
+	for (size_t i = p->count; i-- > 0;) {
+		const struct work *w = &p->work[i];
+		const char *name = basename(w->file->path);
+		_cleanup_fd_ int dir = w->has_name ? open_parent(p, w->file) : -1;
+		struct stat st;
+
+		if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+		    file_inode(st.st_ino) != w->file->new_inode)
+			continue;
+		if (S_ISREG(st.st_mode) && !kept_looks_unchanged(w->file, &st) &&
+		    !(w->is_link && st.st_nlink > 1))
+			continue;
+		if (w->beside)
+			renameat(dir, beside_name(w).s, dir, name);
+		else
+			unlinkat(dir, name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0);
+	}
+}
+
+struct put_back *put_back_new(const struct kept_restore *restore, put_back_read_fn *read)
+{
+	const Kept__List *list = restore->list;
+	struct put_back *p = calloc(1, sizeof(*p) + list->n_files * sizeof(*p->work));
+
+	if (!p)
+		return NULL;
+	p->restore = restore;
+	p->read = read;
+	for (size_t i = 0; i < list->n_files; i++)
+		if (list->files[i]->action == KEPT_PUT_BACK ||
+		    list->files[i]->action == KEPT_ROLL_BACK)
+			p->work[p->count++] = (struct work){.file = list->files[i], .fd = -1};
+	return p;
+}
+
+void put_back_freep(struct put_back **p)
+{
+	free(*p);
+}

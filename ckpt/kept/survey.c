@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at the job's files through its own mounts, with its user's rights; see survey.h. */
+#include "ckpt/kept/survey.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <sys/xattr.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ckpt/process/file_user.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/file_identity.h"
+#include "common/mount_point.h"
+#include "common/net/message.h"
+#include "common/system/proc.h"
+
+#define COARSE_SECONDS 2 /* of file times */
+#define ACL_MAX 1024
+
+int kept_open_root(const Kept__List *list)
+{
+	struct capabilities usual = {0}, tracing;
+	_cleanup_fd_ int root = -1;
+	int r = capabilities_call(SYS_capget, &usual);
+
+	tracing = usual;
+	tracing.sets[0].effective |= 1u << CAP_SYS_PTRACE;
+	if (r == 0)
+		r = capabilities_call(SYS_capset, &tracing);
+	if (r < 0)
+		return r;
+	root = open_resolved(AT_FDCWD, proc_path(list->init, "root").s, O_PATH | O_DIRECTORY, 0);
+	r = capabilities_call(SYS_capset, &usual);
+	return r < 0 ? r : steal_fd(&root);
+}
+
+static bool is_in_same_trees(const Mosix__JobSpec *spec, const char *path)
+{
+	for (size_t i = 0; i < spec->n_same_trees; i++) {
+		char tree[PATH_MAX];
+
+		snprintf(tree, sizeof(tree), "%.*s", (int)spec->same_trees[i].len,
+			 (const char *)spec->same_trees[i].data);
+		if (path_is_within(path, tree))
+			return true;
+	}
+	return false;
+}
+
+static int note_target(Kept__List *list, Kept__File *f, int fd)
+{
+	char target[PATH_MAX];
+	const ssize_t len = readlinkat(fd, "", target, sizeof(target));
+
+	if (len < 0)
+		return -errno;
+	if (kept_list_reserve(list, (size_t)len) < 0)
+		return -E2BIG;
+	f->target = strndup(target, (size_t)len);
+	return f->target ? 0 : -ENOMEM;
+}
+
+/* With an ACL the group's bits are its mask. Without it they might give the group too much. */
+static void note_acl(Kept__List *list, Kept__File *f, int fd)
+{
+	uint8_t acl[ACL_MAX];
+	const ssize_t len = getxattr(fd_link(fd).s, KEPT_ACL, acl, sizeof(acl));
+
+	if (len < 0 && (errno == ENODATA || errno == ENOTSUP))
+		return;
+	if (len > 0 && kept_list_reserve(list, (size_t)len) == 0)
+		f->acl.data = malloc((size_t)len);
+	f->has_acl = f->acl.data != NULL;
+	if (!f->has_acl) {
+		f->mode &= ~(uint32_t)(S_IRWXG | S_IRWXO);
+		return;
+	}
+	f->acl.len = (size_t)len;
+	memcpy(f->acl.data, acl, f->acl.len);
+}
+
+static int note_file(Kept__List *list, int root, Kept__File *f, uid_t user)
+{
+	struct stat st;
+	_cleanup_fd_ int fd = kept_look_up(root, f->path, &st);
+
+	if (fd < 0)
+		return fd;
+	if (f->inode && f->inode != file_inode(st.st_ino))
+		return -ESTALE;
+	f->inode = file_inode(st.st_ino);
+	f->device = st.st_dev ^ (st.st_ino - f->inode);
+	f->mode = st.st_mode;
+	f->uid = st.st_uid;
+	f->gid = st.st_gid;
+	f->size = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
+	f->mtime_ns = kept_time_ns(st.st_mtim);
+	/* A write to a mapping need not change the times. */
+	if (st.st_ctime < time(NULL) - COARSE_SECONDS && !(f->uses & KEPT_WRITES))
+		f->ctime_ns = kept_time_ns(st.st_ctim);
+	if (S_ISLNK(st.st_mode))
+		return note_target(list, f, fd);
+	if (st.st_uid == user && st.st_mode & (S_IRWXG | S_IRWXO))
+		note_acl(list, f, fd);
+	return S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISFIFO(st.st_mode) ? 0 : -ENODEV;
+}
+
+int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool only_programs,
+		struct err *e)
+{
+	size_t count = 0;
+	int result = 0;
+
+	for (size_t i = 0; i < list->n_files; i++) {
+		Kept__File *f = list->files[i];
+		const bool must_be_program = only_programs || f->uses & KEPT_OF_NODE;
+		int r = -ENOENT;
+
+		if (result == 0 && (!must_be_program || f->uses & KEPT_MAPS) &&
+		    (!(f->uses & KEPT_OF_NODE) || is_in_same_trees(spec, f->path)))
+			r = note_file(list, root, f, spec->uid);
+		if (r == -ENOMEM || r == -EIO)
+			result = err_sys(e, r, "cannot look at %s", f->path);
+		if (r == -E2BIG)
+			list->is_cut_short = true;
+		if (r == 0 && (!must_be_program || kept_is_program(f)))
+			list->files[count++] = f;
+		else
+			msg_free(f);
+	}
+	list->n_files = count;
+	return result;
+}
+
+int kept_open_file(int root, const Kept__File *f)
+{
+	struct stat st;
+	_cleanup_fd_ int found = kept_look_up(root, f->path, &st);
+
+	if (found < 0)
+		return found;
+	if (!S_ISREG(st.st_mode) || file_inode(st.st_ino) != f->inode)
+		return -ESTALE;
+	return fd_reopen(found, O_RDONLY);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tells mosix-store which files a checkpoint should keep (ckpt/kept/list.h). See source.h. */
+#include <errno.h>
+
+#include "ckpt/kept/held.h"
+#include "ckpt/worker/source.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/net/message.h"
+
+int source_send_files(struct source *s)
+{
+	const struct open_files_job job = {.init = s->cmd->init,
+					   .cgroup = s->cmd->cgroup,
+					   .mounts = s->cmd->mounts,
+					   .mount_count = s->cmd->n_mounts};
+	_cleanup_(msg_freep) Kept__List *list = kept_list_new();
+	_cleanup_free_ uint8_t *data = NULL;
+	size_t len = 0;
+	int r = list ? kept_add_held(list, &job) : -ENOMEM;
+
+	if (r == 0)
+		r = msg_pack(&list->base, &data, &len);
+	if (r == 0 && TEST_NUMBER("node/keeps-files", 1))
+		r = xfer_sender_blob(s->sender, XFER_MAPPED, data, len);
+	return r < 0 ? err_sys(&s->err, r, "cannot list the job's files") : 0;
+}

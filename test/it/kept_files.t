@@ -1,0 +1,337 @@
+#!/bin/bash
+# Checks the files that a checkpoint keeps, and what a restore does with them (doc/kept-files.md).
+# everyday: files that are gone come back; a replaced library and --roll-back work; a full disk harms nothing
+# campaign: the same between other nodes; crashes, series, limits, parked jobs, --recover and older checkpoints
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 2
+unbalanced
+needs_fail_points
+on_exit 'each_node_up rm -rf /run/mosix-fail'
+try_or_end "the programs are built" payload_install
+
+as_root() { lab sh n1 env -C "$job_base/work/$name" "$@"; }
+# start BEFORE AFTER OPTION...: a shell runs BEFORE, waits for the file "go", and runs AFTER
+start() {
+	job=$(here mosix-run -d -J "$name" "${@:3}" ${shell:-sh} -ec \
+		"top=\$PWD; $1; : >\$top/ready; until [ -e \$top/go ]; do sleep 0.2; done; $2")
+	wait_for 60 here test -e ready
+}
+save() { wait_for 60 here mosixctl checkpoint "$job" "${1:-saved}"; }
+restore() {
+	job=$(here mosix-run -d -J "$name" --restore "$@" 2>"$test_tmp/said") && return
+	cat "$test_tmp/said" >&2
+	return 1
+}
+said() { assert_match "$(<"$test_tmp/said")" "$1"; }
+refused() { # PATTERN ARGUMENT...
+	fails restore "${@:2}"
+	said "$1"
+}
+run_out() {
+	here touch go
+	here mosixctl wait "$job"
+	here rm go
+}
+has() { assert_eq "$(here cat "$1" | xargs)" "$2" "contents of $1"; }
+# describe DIRECTORY: prints the names, attributes and contents below it
+describe() { here find "$1" -printf '%p %M %u %g %T@\n' -type f -printf '%p %n\n' -exec cksum {} \; | sort; }
+contents() { here find "$1" -printf '%p %i\n' -type f -exec cksum {} \; | sort; }
+no_fail_points() { each_node_up rm -rf /run/mosix-fail; }
+reached() { wait_for 60 lab sh "$2" test -e "/run/mosix-fail/${1/\//.}.reached"; } # POINT NODE
+store_ends() { wait_for 30 fails lab sh "$1" pgrep -x mosix-store; }
+
+# ---------------------------------------------------------------- files that are gone
+
+gone() { # FROM TO
+	local before
+	new_directory
+	here sh -c 'mkdir -p tmp/deep; cd tmp/deep; seq 400000 >input; truncate -s 3M holes; : >one; ln one two
+		chmod 440 input; chmod 710 ..; touch -d 2001-02-03 input'
+	start 'cd tmp/deep; exec 3>one 4<two 5<input 6<>holes; echo first >&3; read -r line <&5' \
+		'echo second >&3; { cat <&4; wc -l <&5; } >$top/result; cd /; rm -rf $top/tmp' -n "$1"
+	save
+	before=$(describe tmp)
+	run_out
+	here rm result
+	restore saved -n "$2"
+	said '^$'
+	assert_eq "$(describe tmp)" "$before"
+	run_out
+	has result "first second 399999"
+}
+try "files that are gone come back with their directories, links, modes and times" gone n2 n1
+
+in_the_way() {
+	new_directory
+	as_root mkdir -m 1777 tmp
+	start 'mkdir tmp/mine other; exec 3>tmp/mine/file; echo first >&3' 'echo second >&3'
+	save
+	kill_job
+	here rm -r tmp/mine
+	as_root install -d -o bob -m 777 tmp/mine
+	refused "tmp/mine is now a link, a file or another user's directory" saved
+	as_root sh -c 'rmdir tmp/mine && ln -s ../other tmp/mine && chown -h bob tmp/mine'
+	refused 'tmp/mine is now a link' saved
+	as_root sh -c 'rmdir other && rm tmp/mine'
+	here sh -c 'mkdir tmp/mine; echo first >tmp/mine/file; chmod 666 tmp/mine/file'
+	as_root chown bob tmp/mine/file
+	refused 'file was replaced by another file' saved
+	refused 'a file of another kind or user' saved --roll-back
+	has tmp/mine/file first
+}
+try "nothing is put back into another user's directory, link or file" in_the_way
+
+# ---------------------------------------------------------------- files that have changed
+
+# The job adds one to the number in a file that it keeps open.
+start_counter() { # FILE OPTION...
+	start "echo 1 >$1; exec 3<>$1" "echo \$((\$(cat $1) + 1)) >&3" "${@:2}"
+}
+
+rolled_back() { # NODE
+	new_directory
+	start_counter count -n "$1"
+	save
+	run_out
+	restore saved -n "$1"
+	said 'count has changed since the checkpoint.*--roll-back'
+	run_out
+	has count 3
+	restore saved --roll-back -n "$1"
+	said 'count is rolled back; its later contents are in .count.replaced-1'
+	run_out
+	has count 2
+	has .count.replaced-1 3
+	here sh -c 'echo newer >new; mv new count'
+	refused 'count was replaced by another file.*move it away or use --roll-back' saved -n "$1"
+	has count newer
+}
+try "a file that was changed in place causes a warning, or is rolled back" rolled_back n1
+
+# The shell and its C library lie in a directory of root's.
+start_installed() { # OPTION...
+	new_directory
+	as_root sh -c 'mkdir usr; cp /bin/sh /lib/x86_64-linux-gnu/libc.so.6 usr'
+	shell="env LD_LIBRARY_PATH=usr usr/sh" start 'unset LD_LIBRARY_PATH' 'echo well >result' "$@"
+}
+upgrade() { as_root sh -c 'rm usr/sh; cp /bin/true usr/new; mv usr/new usr/libc.so.6'; }
+
+upgraded() { # FROM TO
+	local before
+	start_installed -n "$1"
+	save
+	kill_job
+	as_root sh -c 'cp -r usr new; rm -r usr; mv new usr'
+	restore saved -n "$2"
+	said '^$'
+	kill_job
+	upgrade
+	before=$(describe usr)
+	restore saved -n "$2"
+	said 'libc.so.6 has changed, so the job uses its copy from the checkpoint'
+	job_move "$name" "$1"
+	save again
+	kill_job
+	restore again
+	run_out
+	has result well
+	assert_eq "$(describe usr)" "$before"
+}
+try "a job outlives an upgrade of its program and library, then moves and is saved again" upgraded n1 n2
+
+full_disk() {
+	local before
+	new_directory
+	as_root mount --mkdir -t tmpfs -o size=8M tmpfs small
+	trap 'as_root umount -l small' EXIT
+	start 'cd small; mkdir dir; echo 1 >count; head -c 2M /dev/urandom >dir/big; exec 3<>count 4<dir/big' \
+		'echo 2 >&3; rm -r dir'
+	save small/saved
+	# There is room for the job's memory, but not for its files.
+	here sh -c 'cat /dev/zero >small/filler 2>&-; truncate -s -1536K small/filler'
+	before=$(contents small)
+	wait_for 60 here sh -c "mosixctl checkpoint $job small/saved 2>&1 | grep 'No space left on device'"
+	store_ends n1
+	assert_eq "$(contents small)" "$before"
+	run_out
+	here sh -c 'head -c 2M /dev/zero >>small/filler'
+	before=$(contents small)
+	refused 'cannot put back .*big: No space left on device' small/saved --roll-back
+	assert_eq "$(contents small)" "$before"
+	here rm small/filler
+	restore small/saved --roll-back
+	has small/count 1
+	run_out
+}
+try "a full disk leaves the last checkpoint and the user's files as they were" full_disk
+
+campaign || exit 0
+
+try "files come back through /mfs" gone n1 n2
+try "a file is rolled back through /mfs" rolled_back n2
+try "a job that was saved away from home outlives an upgrade" upgraded n2 n1
+
+named_temporaries() {
+	trap no_fail_points EXIT
+	test_number store/tmpfile 0 n1
+	test_number store/pulse-ms 0 n1
+	gone n1 n1
+}
+try "files come back where a new file must have a name, as on NFS" named_temporaries
+
+crashes() { # NODE
+	local before point
+	trap no_fail_points EXIT
+	new_directory
+	start 'mkdir files; cd files; echo 1 >count; exec 3<>count 4>scratch; echo a >&4' 'echo 2 >&3; rm scratch'
+	save
+	run_out
+	before=$(contents files)
+	for point in 'store/files-written kill' 'ckpt/pre-resume error'; do
+		test_number "${point% *}" "${point#* }" "$1"
+		fails restore saved --roll-back -n "$1"
+		store_ends "$1"
+		no_fail_points
+		assert_eq "$(contents files)" "$before" "files after $point"
+	done
+	test_number store/set-beside kill "$1"
+	fails restore saved --roll-back -n "$1"
+	has files/count 2
+	restore saved --roll-back -n "$1"
+	has files/count 1
+	has files/scratch a
+	run_out
+}
+try "a restore that crashes or fails leaves the user's files whole" crashes n1
+try "also on another node" crashes n2
+
+# mosix-store waits just after the thaw, while the job changes one file and removes the other.
+frozen_moment() {
+	trap no_fail_points EXIT
+	new_directory
+	here cp /bin/sh program
+	shell=./program start 'echo 1 >count; exec 3<>count' 'echo 2 >&3; rm program; exec sleep 1000'
+	test_number store/received pause n1
+	save &
+	reached store/received n1
+	here touch go
+	wait_for 30 here test ! -e program
+	no_fail_points
+	wait $!
+	kill_job
+	here rm go count
+	restore saved
+	has count 1
+	here cmp program /bin/sh
+	kill_job
+}
+try "a checkpoint holds the files of the frozen moment, and reads programs while the job runs" frozen_moment
+
+shelves() { here sh -c 'ls saved.files-*'; }
+series() {
+	local first sum
+	trap no_fail_points EXIT
+	new_directory
+	here cp /bin/sleep program
+	job=$(here mosix-run -d -J "$name" --checkpoint-every 1h --checkpoint-file saved --keep 1 \
+		sh -c 'head -c 8M /dev/urandom >data; exec ./program 1000 3<>data')
+	wait_for 30 lab sh n1 pgrep -x program
+	save
+	first=$(shelves)
+	here sh -c 'head -c 8M /dev/urandom 1<>data'
+	save
+	job_move "$name" n2
+	save
+	here sh -c 'test ! -e saved.1 && echo changed 1<>data'
+	save
+	assert_eq "$(shelves)" "$first" "shelves after a new base"
+	assert_between "$(here stat -Lc %s saved)" $((1 << 20)) $((2 << 20)) "bytes of a later checkpoint"
+	test_number store/received kill n2
+	fails here mosixctl checkpoint "$job" saved
+	kill_job
+	sum=$(here cksum data program)
+	here sh -c "rm data program; mv $first away"
+	refused "cannot put back .*program: Cannot open $first" saved
+	here mv away "$first"
+	restore saved
+	assert_eq "$(here cksum data program)" "$sum"
+	kill_job
+	start : : --checkpoint-every 1h --checkpoint-file saved --keep 1 --keep-files 0
+	save
+	fails shelves
+	run_out
+}
+try "a series stores programs once and files by their changes, and removes what no member needs" series
+
+left_out() {
+	new_directory
+	here truncate -s 1T input
+	start 'exec 3<input' :
+	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold .*/input .too large for --keep-files'
+	kill_job
+	restore saved
+	kill_job
+	here rm input
+	refused 'input is gone and cannot be put back: the checkpoint does not hold it' saved
+}
+try "a file beyond the limit is named, and must stay" left_out
+
+unreadable() {
+	new_directory
+	as_root install -m 711 /bin/sh program
+	shell=./program start : :
+	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold .*/program .Permission denied'
+	kill_job
+	here rm -f program
+	refused 'program is gone and cannot be put back: the checkpoint does not hold it' saved
+}
+try "a checkpoint holds no program that its user may only execute" unreadable
+
+parked() { # NODE
+	start_installed -n "$1"
+	wait_for 60 here mosixctl park "$job"
+	upgrade
+	here mosixctl continue "$job"
+	run_out
+	has result well
+}
+try "a parked job outlives an upgrade of its library" parked n1
+try "also away from home" parked n2
+
+recovered() {
+	new_directory
+	start 'echo 1 >count; exec 3<>count 4>scratch; echo a >&4' \
+		'echo $(($(cat count) + 1)) >&3; mv scratch result; until [ -e end ]; do sleep 0.2; done' \
+		-n n2 --checkpoint-every 1h --checkpoint-file saved --recover --roll-back
+	save
+	here touch go
+	wait_for 30 here rm result
+	lose_guests n2
+	wait_for 60 here test -e result
+	here touch end
+	run_out
+	has count 2
+	has result a
+}
+try "--recover puts back and rolls back too" recovered
+
+older() {
+	trap no_fail_points EXIT
+	new_directory
+	start_counter count --checkpoint-every 1h --checkpoint-file saved
+	test_number node/keeps-files 0 n1
+	save
+	no_fail_points
+	save
+	kill_job
+	refused 'holds no files; restore it without --roll-back' saved.1 --roll-back
+	restore saved.1
+	run_out
+	restore saved.2 --roll-back
+	run_out
+	has count 2
+}
+try "a checkpoint without files restores, and its series goes on" older
