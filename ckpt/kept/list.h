@@ -33,11 +33,12 @@ enum kept_use {
 	KEPT_APPENDS = 1 << 2,    /* through a descriptor with O_APPEND */
 	KEPT_OVERWRITES = 1 << 3, /* through any other descriptor, or a shared mapping */
 	KEPT_MAPS = 1 << 4,
-	KEPT_RUNS = 1 << 5,    /* it is the executable, or mapped privately, like a library */
-	KEPT_INIT = 1 << 6,    /* mosix-init maps it */
-	KEPT_OUTPUT = 1 << 7,  /* the job's standard output (ckpt/state/saved_output.h) */
-	KEPT_OF_NODE = 1 << 8, /* it is no file of home */
-	KEPT_SCRATCH = 1 << 9, /* the job has made it, and may use it again by name */
+	KEPT_RUNS = 1 << 5,     /* it is the executable, or mapped privately, like a library */
+	KEPT_INIT = 1 << 6,     /* mosix-init maps it */
+	KEPT_OUTPUT = 1 << 7,   /* the job's standard output (ckpt/state/saved_output.h) */
+	KEPT_OF_NODE = 1 << 8,  /* it is no file of home */
+	KEPT_SCRATCH = 1 << 9,  /* the job has made it, and may use it again by name */
+	KEPT_WATCHED = 1 << 15, /* by inotify; any file of that name will do */
 };
 
 #define KEPT_WRITES (KEPT_APPENDS | KEPT_OVERWRITES)

@@ -216,7 +216,7 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	if (can_use_copy(f))
 		return KEPT_COPY;
 	err_wrap(remark, 0, "%s is gone and cannot be put back", f->path);
-	return give_up(f);
+	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f);
 }
 
 static enum kept_action action_for_different(const struct kept_restore *restore,

@@ -323,6 +323,10 @@ static int warn_of_changes(struct destination *d)
 		d->content & IMAGE_HAS_DUMPED_CORE
 			? "A child that has ended no longer reports that it dumped core."
 			: NULL,
+		d->checkpoint && d->content & IMAGE_HAS_INOTIFY
+			? "the job's watches (inotify) will not report what has changed since the "
+			  "checkpoint"
+			: NULL,
 		d->content & IMAGE_HAS_UNLINKED_SOCKET
 			? "A unix socket whose name was removed no longer reports that name."
 			: NULL,

@@ -2,10 +2,14 @@
 /* Tells mosix-store which files a checkpoint should keep (ckpt/kept/list.h). See source.h. */
 #include <errno.h>
 
+#include "ckpt/checkpoint/scratch_files.h"
+#include "ckpt/checkpoint/special_files.h"
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/kept/held.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/net/message.h"
 
 int source_send_files(struct source *s)
@@ -16,9 +20,17 @@ int source_send_files(struct source *s)
 					   .mount_count = s->cmd->n_mounts};
 	_cleanup_(msg_freep) Kept__List *list = kept_list_new();
 	_cleanup_free_ uint8_t *data = NULL;
+	_cleanup_fd_ int root = leftover_open_root(s->cmd->init);
+	const struct saved_job saved = {s->cmd, &s->user, root, list};
 	size_t len = 0;
 	int r = list ? kept_add_held(list, &job) : -ENOMEM;
 
+	if (root < 0)
+		r = root;
+	if (r == 0 && special_files_add(&saved, s->images_fd, &s->err) < 0)
+		return -ENOTSUP;
+	if (r == 0 && !s->cmd->parks)
+		r = scratch_files_add(&saved);
 	if (r == 0)
 		r = msg_pack(&list->base, &data, &len);
 	if (r == 0 && TEST_NUMBER("node/keeps-files", 1))

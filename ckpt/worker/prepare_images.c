@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/taken_names.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
@@ -18,6 +19,7 @@
 #include "ckpt/worker/forked_restore.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 
 static bool is_compared(const void *arg, const char *name)
 {
@@ -56,6 +58,22 @@ static int fix_image(void *arg, const char *name)
 	return r <= 0 ? r : images_write(d->images_fd, name, fixed, fixed_len);
 }
 
+static int check_names(struct destination *d)
+{
+	const Worker__Restore *c = d->cmd;
+	const struct proc_path guest_root = proc_path(getppid(), "root");
+	const struct taken_names_job job = {
+		.images = d->images_fd,
+		.tree = {c->root, c->mounts, c->n_mounts, d->user, NULL},
+		.home_root = c->at_home ? guest_root.s : NULL,
+		.home_sockets = c->home_sockets,
+		.home_socket_count = c->n_home_sockets,
+		.original_runs = c->original_runs,
+	};
+
+	return taken_names_check(&job, &d->err);
+}
+
 int destination_fix_images(struct destination *d)
 {
 	const uint8_t *extra;
@@ -63,6 +81,8 @@ int destination_fix_images(struct destination *d)
 	int r;
 
 	r = saved_registers_check(d->images_fd, &d->err);
+	if (r == 0 && d->checkpoint)
+		r = check_names(d);
 	if (r == 0 && d->checkpoint && d->cmd->keeps_output)
 		r = saved_output_size(d->images_fd, &d->output_size, &d->err);
 	if (r < 0)

@@ -5,7 +5,7 @@
  * done; otherwise the job would run if criu exited. The worker then waits for the decision, and
  * kills the old copy on a commit.
  *
- * Around the dump it refuses jobs that use AMX and unsafe checkpoints (ckpt/checkpoint/rights.h),
+ * Around the dump it refuses jobs that use AMX, lists the files of a checkpoint,
  * closes name service connections, packs /dev/shm and moves named sockets aside.
  */
 #include "ckpt/worker/source.h"
@@ -15,7 +15,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ckpt/checkpoint/rights.h"
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/expired_timers.h"
 #include "ckpt/criu/image_directory.h"
@@ -132,13 +131,12 @@ static int on_post_dump(struct source *s)
 	if (r == 0)
 		r = expired_timers_rearm(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
 	if (r == 0 && s->cmd->checkpoint)
-		r = rights_check_images(s->images_fd, &s->err);
-	if (r == 0 && s->cmd->checkpoint)
 		r = source_send_files(s);
 	if (r < 0)
 		return r;
 	/* This must happen before the destination can have all images. */
-	named_sockets_move_aside(s->cmd->init, s->cmd->cgroup);
+	if (!s->cmd->checkpoint)
+		named_sockets_move_aside(s->cmd->init, s->cmd->cgroup);
 	if (s->phase != SOURCE_SENDING)
 		return 0;
 	r = xfer_sender_finish(s->sender);

@@ -266,9 +266,9 @@ try "a job whose program was overwritten is not restored without a copy of that"
 
 explains_failure() {
 	new_directory
-	job=$(here mosix-run -d --checkpoint-every 1 sh -c 'mkfifo pipe; exec 3<>pipe; touch ready; exec sleep 1000')
+	job=$(here mosix-run -d --checkpoint-every 1 sh -c 'mkdir d; cd d; rmdir ../d; touch "$OLDPWD/ready"; exec sleep 1000')
 	wait_for 20 here test -e ready
-	wait_for 20 here sh -c "mosixctl explain $job | grep 'mosix-$job.ckpt every 1 s.* cannot hold the named pipe'"
+	wait_for 20 here sh -c "mosixctl explain $job | grep 'mosix-$job.ckpt every 1 s.* deleted directories'"
 	kill_job
 }
 try "explain tells why the checkpoints of a job fail" explains_failure

@@ -135,12 +135,12 @@ traced() {
 	done
 }
 
-in_checkpoints="plain mapped directory deleted deleted_with_directory shared_memory kernel"
+kinds="plain mapped directory deleted deleted_with_directory shared_memory kernel other_name fifo unix_socket"
 
 every_file_moves() {
 	new_work "$top/nfs/alice"
 	as_alice 'install -m 700 /usr/bin/python3 python3'
-	start "./python3 $top/every_file.py $in_checkpoints other_name fifo unix_socket"
+	start "./python3 $top/every_file.py $kinds"
 	travels right
 	end_job
 	traced lookup open create mknod mkdir link unlink rmdir setattr
@@ -149,7 +149,7 @@ try "root makes no call on the paths of a job with every kind of file that moves
 
 every_file_is_restored() {
 	new_work "$top/nfs/alice"
-	start "$top/every_file.py $in_checkpoints"
+	start "$top/every_file.py $kinds"
 	move n2
 	save_and_end
 	for node in n2 n1; do

@@ -72,6 +72,7 @@ unit_tests = {
   'ckpt_job_clocks': [[], [dep_ckpt_worker]],
   'ckpt_late_pages': [[], [dep_ckpt]],
   'ckpt_movable': [[], [dep_ckpt]],
+  'ckpt_name_search': [[], [dep_ckpt_worker]],
   'ckpt_pages': [[], [dep_ckpt_worker]],
   'ckpt_criu_progress': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],

@@ -1,0 +1,212 @@
+#!/bin/bash
+# Saves jobs that need names in the file system: named pipes, unix sockets, watched files, and closed temporary files.
+# everyday: these names are stale, gone or in use at the restore; the files of other programs stay out
+# campaign: the same from and to other nodes; Python's Manager; what a checkpoint or a parking refuses
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+tmp=/tmp/saved-names
+every_file=/opt/every_file.py
+on_exit "each_node_up rm -rf /run/mosix-fail $every_file $tmp"
+lab push n1 "$test_dir/../payload/every_file.py" $every_file
+
+end_with_step() { trap 'here mosixctl kill -KILL "$job" 2>/dev/null || true' EXIT; }
+
+# start NODE COMMAND...: starts $job, and waits for its first line. It has the empty directory $tmp.
+start() {
+	new_directory
+	lab sh n1 sh -c "rm -rf $tmp && install -d -o alice -g alice $tmp"
+	job=$(here mosix-run -d -o out -n "$@")
+	end_with_step
+	wait_for 20 job_more_lines "$name" 0
+}
+start_with() { start "$1" env -C $tmp python3 $every_file "${@:2}"; } # NODE KIND...
+save() { wait_for 20 here mosixctl checkpoint "$job" saved; }
+restore() { job=$(here mosix-run -d --restore saved -n "$1"); }
+
+refused() { # PATTERN COMMAND...
+	(fails "${@:2}") >"$test_tmp/said" 2>&1
+	assert_match "$(<"$test_tmp/said")" "$1"
+}
+
+# answers TEXT: checks the job's answer to SIGUSR1
+answers() {
+	local lines
+	lines=$(job_lines "$name")
+	here mosixctl kill -USR1 "$job"
+	wait_for 20 job_more_lines "$name" "$lines"
+	assert_eq "$(here tail -n "+$((lines + 1))" out)" "$1" "the job's answer"
+}
+
+names() { here find "$@" -printf '%p %M %n %l\n' | sort; }
+
+# ---------------------------------------------------------------- pipes, sockets and watches
+
+stale_or_gone() { # FROM TO
+	local before
+	start_with "$1" fifo unix_socket watch other_name
+	before=$(names $tmp)
+	save
+	assert_eq "$(names $tmp)" "$before" "names after the checkpoint"
+	answers right
+	refused 'socket is in use; end the original job first' restore "$2"
+	answers right
+	kill_job
+	restore "$2"
+	answers right
+	kill_job
+	here rm -r $tmp
+	restore "$1" 2>"$test_tmp/said"
+	grep 'watches .* will not report' "$test_tmp/said"
+	answers right
+	assert_eq "$(names $tmp)" "$before" "names after the restore"
+	kill_job
+}
+try "pipes, sockets, watches and second names are restored, whether stale or gone" stale_or_gone n2 n1
+! campaign || try "also from home to another node" stale_or_gone n1 n2
+
+# outsider CODE: runs Python's CODE in $tmp outside of MOSIX, and keeps what it has opened until outsider_ends
+outsider() {
+	here env -C $tmp python3 -c "import os, socket, time
+$1
+os.mkdir('held')
+while os.path.exists('held'): time.sleep(0.02)" &
+	wait_for 10 here test -e $tmp/held
+}
+outsider_ends() { here rmdir $tmp/held && wait $!; }
+
+in_use() {
+	local inode
+	start_with n1 fifo unix_socket
+	save
+	kill_job
+	outsider 'os.unlink("socket"); s = socket.create_server("socket", family=socket.AF_UNIX)'
+	inode=$(here stat -c %i $tmp/socket)
+	refused "$tmp/socket is in use" restore n1
+	refused "$tmp/socket is in use" restore n2
+	assert_eq "$(here stat -c %i $tmp/socket)" "$inode"
+	outsider_ends
+	outsider 'os.open("fifo", os.O_RDWR)'
+	refused "named pipe $tmp/fifo is in use" restore n1
+	outsider_ends
+	here sh -c "rm $tmp/socket; echo mine >$tmp/socket"
+	refused "$tmp/socket has been replaced" restore n1
+	assert_eq "$(here cat $tmp/socket)" mine
+}
+try "a restore leaves the sockets and pipes of other programs alone" in_use
+
+start_python() { # CODE [EXPRESSION]: starts a job in $tmp that runs CODE, and answers with EXPRESSION
+	start n1 env -C $tmp TMPDIR=$tmp python3 -uc "import ctypes, multiprocessing, os, signal, socket
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+libc = ctypes.CDLL(None)
+$1
+print('ready')
+while signal.sigwait([signal.SIGUSR1]): print(${2:-})"
+}
+
+manager() {
+	start_python 'm = multiprocessing.Manager(); first = m.list([1])' 'first, m.list([2])'
+	save
+	kill_job
+	here rm -r $tmp
+	restore n2
+	answers '[1] [2]'
+	kill_job
+}
+! campaign || try "Python's Manager takes new clients after a restore" manager
+
+closed_directory() {
+	start_python 'os.makedirs("a/b"); libc.inotify_add_watch(libc.inotify_init(), b"a/b", 0x100)'
+	save
+	kill_job
+	lab sh n1 sh -c "chown bob $tmp/a && chmod 700 $tmp/a"
+	refused "${tmp#/}/a/b" restore n1
+}
+! campaign || try "a watch is not restored where its user can no longer go" closed_directory
+
+reader_of_other_name() {
+	start_python 'os.mkdir("d"); print(7, file=open("a", "w")); os.link("a", "d/b"); f = open("a"); os.unlink("a")' \
+		'int(f.read())'
+	save
+	kill_job
+	here rm -r $tmp
+	restore n1
+	answers 7
+	kill_job
+}
+! campaign || try "a reader gets a copy of a file whose other name is elsewhere" reader_of_other_name
+
+not_saved() { # PATTERN CODE
+	start_python "$2" 1
+	wait_for 10 refused "$1" here mosixctl checkpoint "$job" saved
+	answers 1
+	kill_job
+}
+not_parked() {
+	start_with n1 fifo
+	wait_for 10 refused 'cannot keep the named pipe' here mosixctl park "$job"
+	answers right
+	kill_job
+}
+if campaign; then
+	try "a writer of such a file is not saved" not_saved 'has a name elsewhere' \
+		'os.mkdir("d"); f = open("a", "w"); os.link("a", "d/b"); os.unlink("a")'
+	try "nor is a socket behind a symbolic link" not_saved 'has a symbolic link' \
+		"os.symlink('.', 'l'); s = socket.create_server('$tmp/l/s', family=socket.AF_UNIX)"
+	try "a job with a named pipe is not parked" not_parked
+fi
+
+# ---------------------------------------------------------------- closed files
+
+# Of the files that the job names, one is older than the job, one is bob's, and one is a checkpoint.
+scratch_job='
+file=$(mktemp) deep=$(mktemp -p "$TMPDIR/older.d") near=$(mktemp -p .) dir=$(mktemp -d -p /var/tmp) empty=$(mktemp -d -p /tmp)
+echo 1 >"$file"; echo 2 >"$deep"; echo 3 >"$near"
+sh -c "cd $dir && mkdir -m 750 \$\$ && echo 4 >\$\$/\$\$ && ln -s \$\$/\$\$ link && mkfifo pipe"
+: older.file of-bob earlier
+trap "cat $file $deep $near $dir/link | xargs" USR1
+echo "$file $deep $near $dir $empty"
+while :; do sleep 0.1; done'
+
+scratch() { # FROM TO
+	local own before others=("$tmp"/{older.file,of-bob,unrelated,older.d/unrelated,earlier})
+	lab sh n1 rm -rf $tmp
+	lab sh -u alice n1 sh -c "mkdir -m 777 $tmp $tmp/older.d && touch $tmp/older.file $tmp/older.d/file && sleep 0.02"
+	new_directory
+	job=$(here env TMPDIR=$tmp mosix-run -d -o out -n "$1" bash -c "$scratch_job")
+	end_with_step
+	wait_for 20 job_more_lines "$name" 0
+	read -ra own < <(here cat out)
+	before=$(names "${own[@]}")
+	here touch $tmp/unrelated $tmp/older.d/unrelated
+	lab sh -u bob n1 touch $tmp/of-bob
+	wait_for 20 here mosixctl checkpoint "$job" $tmp/earlier
+	kill_job
+	job=$(here mosix-run -d --restore $tmp/earlier -n "$1")
+	save
+	kill_job
+	here rm -rf "${own[@]}" "${others[@]}"
+	restore "$2"
+	assert_eq "$(names "${own[@]}")" "$before" "the job's files"
+	assert_eq "$(here ls -d "${others[@]}" 2>/dev/null)" "" "other files"
+	answers "1 2 3 4"
+	kill_job
+	here rm -r "${own[@]}"
+}
+try "closed temporary files come back, and no others" scratch n1 n2
+! campaign || try "also if the job was saved away from home" scratch n2 n1
+
+too_many() {
+	test_number scratch/entries 5 n1
+	start_python 'for i in range(9): os.mkdir(str(i))'
+	save
+	kill_job
+	restore n1 2>"$test_tmp/said"
+	grep "may lack some of the job's temporary files" "$test_tmp/said"
+	kill_job
+}
+! campaign || try "the restore says if the search for them was cut short" too_many
