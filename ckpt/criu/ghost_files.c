@@ -43,6 +43,8 @@ struct ghost {
 		uint64_t dev, inode;
 	} original;
 	uint32_t id;
+	uint32_t first_use; /* criu names the ghost after this entry */
+	long path_offset;   /* of that name in @paths */
 	bool is_directory;
 	bool goes_elsewhere;
 	bool is_adopted;
@@ -192,6 +194,8 @@ static int add_use(ProtobufCMessage *m, void *arg)
 	if (r < 0)
 		return r;
 	use->id = remap->orig_id;
+	if (!use->ghost->first_use)
+		use->ghost->first_use = use->id;
 	HASH_ADD(hh, p->files->uses, id, sizeof(use->id), use);
 	if (!use->hh.tbl)
 		return -ENOMEM;
@@ -273,7 +277,7 @@ static int set_name(ProtobufCMessage *m, void *arg)
 {
 	Image__File *f = (Image__File *)m;
 	struct preparation *p = arg;
-	const struct ghost *g = ghost_of(p, f);
+	struct ghost *g = ghost_of(p, f);
 	char *name;
 
 	if (!g)
@@ -297,6 +301,8 @@ static int set_name(ProtobufCMessage *m, void *arg)
 		f->reg->mount = p->shm_mount;
 	}
 	f->reg->has_mode = false; /* adopt() may have changed it */
+	if (f->id == g->first_use)
+		g->path_offset = ftell(p->paths);
 	fprintf(p->paths, "%s.cr.%x.ghost%c", f->reg->name, g->id, '\0');
 	return 1;
 }
@@ -439,6 +445,14 @@ const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len)
 {
 	*ret_len = g ? g->paths_len : 0;
 	return g ? g->paths : NULL;
+}
+
+const char *ghost_files_path_of(const struct ghost_files *g, dev_t dev, uint64_t inode)
+{
+	for (const struct ghost *ghost = g->ghosts; ghost; ghost = ghost->hh.next)
+		if (ghost->original.inode == inode && ghost->original.dev == file_kernel_dev(dev))
+			return g->paths + ghost->path_offset;
+	return NULL;
 }
 
 const char *ghost_files_warning(const struct ghost_files *g)

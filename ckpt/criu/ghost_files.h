@@ -45,6 +45,8 @@ struct ghost_files *ghost_files_free(struct ghost_files *g);
  * (ckpt/criu/leftover_files.h).
  */
 const char *ghost_files_paths(const struct ghost_files *g, size_t *ret_len);
+/* Returns the one at which criu will create the file that had this identity, or NULL. */
+const char *ghost_files_path_of(const struct ghost_files *g, dev_t dev, uint64_t inode);
 /* Returns a sentence for the user if a copy has got another name or owner, or NULL. */
 const char *ghost_files_warning(const struct ghost_files *g);
 /*

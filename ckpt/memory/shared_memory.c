@@ -30,6 +30,7 @@ struct file {
 	 * needs the latter.
 	 */
 	bool mapped_privately;
+	bool has_code;
 	UT_hash_handle hh;
 };
 
@@ -71,7 +72,7 @@ static int add_area(struct shared_areas *areas, const struct proc_mapping *m, st
 {
 	if (ARRAY_RESERVE(areas->list, areas->size, areas->count + 1) < 0)
 		return -ENOMEM;
-	areas->list[areas->count] = (struct shared_area){*m, f->id};
+	areas->list[areas->count] = (struct shared_area){.mapping = *m, .file = f->id};
 	areas->list[areas->count++].mapping.name = NULL;
 	f->carrier = m->pid;
 	f->covered = m->offset + (m->end - m->start);
@@ -95,13 +96,15 @@ static int consider_mapping(void *arg, const struct proc_mapping *m)
 	if (!f)
 		return -ENOMEM;
 	f->mapped_privately |= !m->shared;
+	f->has_code |= m->executable;
 	if (!m->shared || !m->writable || m->end - m->start < MEMORY_AREA_MIN ||
 	    (f->carrier && f->carrier != m->pid) || m->offset < f->covered)
 		return 0;
 	return add_area(s->areas, m, f);
 }
 
-static void drop_privately_mapped(struct search *s)
+/* Applies what the other mappings of each file have shown. */
+static void review_areas(struct search *s)
 {
 	struct shared_areas *areas = s->areas;
 	size_t kept = 0;
@@ -109,8 +112,10 @@ static void drop_privately_mapped(struct search *s)
 	for (size_t i = 0; i < areas->count; i++) {
 		const struct file *f = find_or_add_file(s, areas->list[i].file);
 
-		if (f && !f->mapped_privately)
-			areas->list[kept++] = areas->list[i];
+		if (!f || f->mapped_privately)
+			continue;
+		areas->list[i].has_code = f->has_code;
+		areas->list[kept++] = areas->list[i];
 	}
 	areas->count = kept;
 }
@@ -126,7 +131,7 @@ int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, 
 		r = proc_maps_each(pids[i], consider_mapping, &s);
 	if (r == 1)
 		areas->count = 0;
-	drop_privately_mapped(&s);
+	review_areas(&s);
 	HASH_ITER (hh, s.files, f, next) {
 		HASH_DEL(s.files, f);
 		free(f);
@@ -140,12 +145,10 @@ void shared_areas_done(struct shared_areas *areas)
 	*areas = (struct shared_areas){0};
 }
 
-/*
- * Opens the file behind a mapping. Checks it through O_PATH first: the running job may have mapped
- * something else there, and root must not open an arbitrary file.
- */
-static int open_mapped_file(const struct proc_mapping *m)
+/* The running job may have mapped something else there, and root must not open just any file. */
+int shared_area_find(const struct shared_area *a)
 {
+	const struct proc_mapping *m = &a->mapping;
 	char path[PROC_MAPS_LINK_MAX];
 	_cleanup_fd_ int found = -1;
 	struct stat st;
@@ -155,7 +158,14 @@ static int open_mapped_file(const struct proc_mapping *m)
 	if (found < 0 || fstat(found, &st) < 0 || !S_ISREG(st.st_mode) || st.st_dev != m->dev ||
 	    st.st_ino != m->inode)
 		return -1;
-	return fd_reopen(found, O_RDONLY | O_NONBLOCK);
+	return steal_fd(&found);
+}
+
+int shared_area_open(const struct shared_area *a)
+{
+	_cleanup_fd_ int found = shared_area_find(a);
+
+	return found < 0 ? found : fd_reopen(found, O_RDONLY | O_NONBLOCK | O_NOATIME);
 }
 
 /*
@@ -174,7 +184,7 @@ int shared_area_pages(const struct shared_area *a, struct shared_extent *known, 
 	const struct proc_mapping *m = &a->mapping;
 	const off_t end = (off_t)(m->offset + (m->end - m->start));
 	const uint64_t base = m->start - m->offset;
-	_cleanup_fd_ int fd = open_mapped_file(m);
+	_cleanup_fd_ int fd = shared_area_open(a);
 	int r = 0;
 
 	for (off_t at = (off_t)m->offset; r == 0 && fd >= 0 && at < end;) {

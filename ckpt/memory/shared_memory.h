@@ -2,8 +2,8 @@
 /*
  * Finds a job's large shared memory for the source's worker: anonymous mappings, memfds, System V
  * segments and files in its /dev/shm. The first process that maps such a file for writing is its
- * carrier. The pages travel as pages of that process, and the destination writes them through its
- * restored mapping.
+ * carrier. Unless ckpt/worker/copy_shared.h takes the file, its pages travel as pages of that
+ * process, and the destination writes them through its restored mapping.
  */
 #ifndef MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
 #define MOSIX_CKPT_MEMORY_SHARED_MEMORY_H
@@ -15,6 +15,8 @@
 struct shared_area {
 	struct proc_mapping mapping; /* the carrier's mapping; its name is NULL */
 	struct hidden_owner file;
+	bool has_code; /* some process maps the file as executable */
+	bool is_taken; /* the file travels without its carrier */
 };
 
 /* Caches a part of a file that had no hole in this round. Initialise it to zero. */
@@ -35,6 +37,10 @@ struct shared_areas {
  */
 int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, dev_t shm_dev);
 void shared_areas_done(struct shared_areas *areas);
+
+/* These open the area's file, with O_PATH or for reading. The result is negative if it is gone. */
+int shared_area_find(const struct shared_area *a);
+int shared_area_open(const struct shared_area *a);
 
 /*
  * Adds to @ret the carrier's addresses of all whole pages that the file holds, no matter which

@@ -39,11 +39,24 @@
 
 /* ------------------------------------------------------------------ opening and looking */
 
+/* True for a deleted file of /dev/shm that the worker has filled (ckpt/worker/shared_setup.h). */
+static bool is_prepared_ghost(int dir, const char *path)
+{
+	const struct briefing_file *b = briefed_file();
+	const char *suffix = strrchr(path, '.');
+	struct stat st;
+
+	return b && b->task == BRIEFING_ARRIVAL && suffix && strcmp(suffix, ".ghost") == 0 &&
+	       user_paths_stat(dir, path, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_dev == b->shm_dev;
+}
+
 static int open_file(int dir, const char *path, int flags, mode_t mode)
 {
 	/* A job of root may hold a user's file. criu sets these bits again after the owner. */
-	const int fd = user_paths_open(dir, path, flags, mode & ~(mode_t)(S_ISUID | S_ISGID));
+	int fd = user_paths_open(dir, path, flags, mode & ~(mode_t)(S_ISUID | S_ISGID));
 
+	if (fd < 0 && errno == EEXIST && is_prepared_ghost(dir, path))
+		fd = user_paths_open(dir, path, (flags & ~(O_CREAT | O_EXCL)) | O_NOFOLLOW, 0);
 	if (fd >= 0 && flags & O_CREAT && flags & O_EXCL)
 		file_owner_note_created(fd);
 	if (fd >= 0)

@@ -19,6 +19,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/preload/forked_plan.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/transfer/shared_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -62,7 +63,9 @@ struct page_store {
 	struct process *processes;
 	struct page_file pools[XFER_POOLS];
 	struct share *shares;
-	uint64_t ranges; /* total over all maps */
+	struct shared_store *shared;  /* borrowed, or NULL */
+	struct page_file shared_file; /* borrowed from it for one frame */
+	uint64_t ranges;              /* total over all maps */
 	uint8_t *chunk;
 	struct page_progress progress;
 	uint64_t filled, reported; /* bytes copied into processes: now, at the last report */
@@ -109,6 +112,7 @@ struct page_store *page_store_free(struct page_store *s)
 		fd_close(s->pools[k].fd);
 		ranges_done(&s->pools[k].arrived);
 	}
+	ranges_done(&s->shared_file.arrived);
 	free(s->chunk);
 	free(s);
 	return NULL;
@@ -117,6 +121,16 @@ struct page_store *page_store_free(struct page_store *s)
 uint64_t page_store_bytes(const struct page_store *s)
 {
 	return s->bytes;
+}
+
+uint64_t page_store_used(const struct page_store *s)
+{
+	return images_used(s->dir) + (s->shared ? shared_store_used(s->shared) : 0);
+}
+
+void page_store_use_shared(struct page_store *s, struct shared_store *shared)
+{
+	s->shared = shared;
 }
 
 void page_store_report_to(struct page_store *s, const struct page_progress *progress)
@@ -187,7 +201,7 @@ static bool is_range(uint64_t start, uint64_t end)
 
 static bool has_room(const struct page_store *s, uint64_t bytes)
 {
-	return images_used(s->dir) + bytes <= s->max;
+	return page_store_used(s) + bytes <= s->max;
 }
 
 /* Returns k for an owner with XFER_POOL(k), and at least XFER_POOLS for any other. */
@@ -237,6 +251,16 @@ static int store_pages(struct page_file *f, const uint8_t *pages, size_t len, ui
 	return r < 0 ? r : ranges_add(&f->arrived, address, address + len);
 }
 
+int page_store_announce(struct page_store *s, uint32_t slot, const uint8_t *body, size_t len)
+{
+	return s->shared ? shared_store_announce(s->shared, slot, body, len) : -EPROTO;
+}
+
+static bool is_shared_file(const struct page_store *s, uint64_t owner)
+{
+	return s->shared && owner >= SHARED_OWNER && owner < SHARED_OWNER + SHARED_FILES_MAX;
+}
+
 /* Checks the header of a frame with @len bytes of memory, and looks up or adds its file. */
 static int admit_pages(struct page_store *s, const uint8_t *head, size_t len,
 		       struct page_file **ret)
@@ -248,7 +272,13 @@ static int admit_pages(struct page_store *s, const uint8_t *head, size_t len,
 	if (!has_room(s, len))
 		return -ENOSPC;
 	s->bytes += len;
-	return find_or_add_file(s, owner, ret);
+	if (!is_shared_file(s, owner))
+		return find_or_add_file(s, owner, ret);
+	s->shared_file.fd =
+		shared_store_admit(s->shared, (uint32_t)owner - SHARED_OWNER, address, len);
+	s->shared_file.arrived.count = 0;
+	*ret = &s->shared_file;
+	return MIN(s->shared_file.fd, 0);
 }
 
 int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
@@ -332,11 +362,29 @@ static int admit_ranges(struct page_store *s, uint64_t owner, size_t count, stru
 	return r;
 }
 
+static int map_shared_file(struct page_store *s, uint32_t slot, const uint8_t *body, size_t len)
+{
+	int r = 0;
+
+	for (size_t at = 8; r == 0 && at < len; at += 16) {
+		const uint64_t start = le_get64(body + at), end = le_get64(body + at + 8);
+
+		r = is_range(start, end) ? shared_store_keep(s->shared, slot, start, end) : -EPROTO;
+	}
+	return r;
+}
+
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 {
+	const uint64_t owner = le_get64(body);
 	struct ranges *m;
-	int r = (len - 8) % 16 ? -EPROTO : admit_ranges(s, le_get64(body), len / 16, &m);
+	int r;
 
+	if ((len - 8) % 16)
+		return -EPROTO;
+	if (is_shared_file(s, owner))
+		return map_shared_file(s, (uint32_t)owner - SHARED_OWNER, body, len);
+	r = admit_ranges(s, owner, len / 16, &m);
 	for (size_t at = 8; r == 0 && at < len; at += 16) {
 		const uint64_t start = le_get64(body + at), end = le_get64(body + at + 8);
 

@@ -15,6 +15,7 @@
 #include "ckpt/memory/private_memory.h"
 
 struct page_store;
+struct shared_store;
 
 /*
  * Creates a store whose files live in @dir (see images_open()). @dir is borrowed, and its contents
@@ -31,6 +32,13 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len);
 uint64_t page_store_bytes(const struct page_store *s); /* received so far */
+
+/* Lets the store take pages of shared memory, and write them into the files of @shared. */
+void page_store_use_shared(struct page_store *s, struct shared_store *shared);
+/* Takes the body of an XFER_SHARED frame. Returns as page_store_put() does. */
+int page_store_announce(struct page_store *s, uint32_t slot, const uint8_t *body, size_t len);
+/* Returns the bytes of memory that these files and the store's directory take. */
+uint64_t page_store_used(const struct page_store *s);
 
 /* A callback that reports the bytes copied at intervals. A negative result aborts the copy. */
 struct page_progress {

@@ -187,7 +187,7 @@ static int take_data(struct xfer_receiver *x)
 		return -EPROTO;
 	/* Images and stored pages count against the same limit. */
 	if (x->buf_len > x->max_bytes - x->bytes ||
-	    (x->pages && images_used(x->dir) + x->buf_len > x->max_bytes))
+	    (x->pages && page_store_used(x->pages) + x->buf_len > x->max_bytes))
 		return -ENOSPC;
 	r = select_file(x, f);
 	if (r < 0)
@@ -303,6 +303,9 @@ static int take_body(struct xfer_receiver *x)
 	case XFER_PACKED:
 		r = take_packed(x);
 		return r < 0 ? r : note_progress(x);
+	case XFER_SHARED:
+		return x->pages ? page_store_announce(x->pages, x->h.id, x->buf, x->buf_len)
+				: -EPROTO;
 	case XFER_FAIL:
 		return -ECANCELED;
 	case XFER_OK:

@@ -10,6 +10,7 @@
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/shared_file.h"
 #include "common/pack.h"
 
 static const struct {
@@ -29,6 +30,7 @@ static const struct {
 	[XFER_REPEAT] = {XFER_PAGES_HEAD + 8, XFER_PAGES_HEAD + XFER_PAGES_MAX * 8},
 	[XFER_PACKED] = {1, XFER_BATCH_MAX},
 	[XFER_MAPPED] = {0, XFER_EXTRA_MAX},
+	[XFER_SHARED] = {SHARED_FILE_HEAD, SHARED_FILE_HEAD + NAME_MAX},
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER])

@@ -33,6 +33,11 @@
  * fork. In PAGES and REPEAT, XFER_POOL(k) takes the place of the process and the zero. A MAP of
  * XFER_POOL(k) | process lists the addresses at which that process has the pages of that pool.
  *
+ * It also adds:
+ *
+ *	SHARED body = ckpt/memory/shared_file.h: the file of shared memory in slot @id from now on.
+ *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
+ *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
  */
@@ -75,6 +80,7 @@ enum xfer_kind {
 	XFER_REPEAT,
 	XFER_PACKED,
 	XFER_MAPPED,
+	XFER_SHARED,
 	_XFER_KIND_MAX,
 };
 

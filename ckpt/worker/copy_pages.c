@@ -79,8 +79,8 @@ static int flush_if_full(struct source *s)
 }
 
 /* Sends a page of a process or a pool, after @sums has recorded it. */
-static int send_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t address,
-		     const uint8_t *page)
+int copy_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t address,
+	      const uint8_t *page)
 {
 	struct copier *c = s->copier;
 	uint64_t original;
@@ -93,7 +93,7 @@ static int send_page(struct source *s, uint64_t owner, struct page_sums *sums, u
 	return flush_if_full(s);
 }
 
-static int send_map(struct source *s, uint64_t owner, const struct ranges *map)
+int copy_map(struct source *s, uint64_t owner, const struct ranges *map)
 {
 	size_t done = 0;
 	int r;
@@ -116,7 +116,7 @@ static int send_changed(struct source *s, struct copied_process *p, uint64_t add
 	const int r = page_sums_changed(p->sums, address, page);
 
 	p->has_sent = true;
-	return r <= 0 ? r : send_page(s, p->inner_pid, p->sums, address, page);
+	return r <= 0 ? r : copy_page(s, p->inner_pid, p->sums, address, page);
 }
 
 /*
@@ -145,7 +145,7 @@ static int send_pooled(struct source *s, struct copied_process *p, uint64_t addr
 		else if (!page_sums_is_unchanged(*pool, address, page))
 			continue;
 		if (r > 0)
-			r = send_page(s, XFER_POOL(k), *pool, address, page);
+			r = copy_page(s, XFER_POOL(k), *pool, address, page);
 		return r < 0 ? r : ranges_add(&p->pooled[k], address, address + PAGE_SIZE);
 	}
 	return 0;
@@ -189,7 +189,7 @@ static int copy_range(struct source *s, struct copied_process *p, const struct r
 			page_sums_forget(p->sums, at);
 		/* If no page has changed for a long time, send an empty map as a keep-alive. */
 		if (r == 0 && clock_ms() - s->copier->reported_ms > SILENCE_MS)
-			r = send_map(s, p->inner_pid, &none) < 0 ? -EIO : copy_flush(s);
+			r = copy_map(s, p->inner_pid, &none) < 0 ? -EIO : copy_flush(s);
 		if (r < 0)
 			return r;
 		at += n ? (uint64_t)n : PAGE_SIZE;
@@ -308,7 +308,7 @@ static int send_pooled_map(struct source *s, const struct copied_process *p, uns
 	for (size_t i = 0; r == 0 && i < map->count; i++)
 		r = hidden_add(&s->copier->hidden, hidden_process(p->pid), map->list[i].start,
 			       map->list[i].end);
-	return r < 0 || !map->count ? r : send_map(s, XFER_POOL(k) | p->inner_pid, map);
+	return r < 0 || !map->count ? r : copy_map(s, XFER_POOL(k) | p->inner_pid, map);
 }
 
 /* Sends those of @pages that another process has too. Leaves the process's own ones in @pages. */
@@ -378,7 +378,7 @@ static int copy_memory(struct source *s, struct copied_process *p)
 	int r = copy_private(s, p);
 
 	for (size_t i = 0; r == 0 && i < shared->count; i++) {
-		if (shared->list[i].mapping.pid == p->pid)
+		if (shared->list[i].mapping.pid == p->pid && !shared->list[i].is_taken)
 			r = copy_shared(s, p, &shared->list[i], &known);
 	}
 	return r;
@@ -398,5 +398,5 @@ int copy_process(struct source *s, struct copied_process *p)
 	if (r < 0 && r != -ESRCH)
 		return r;
 	ranges_sort(&p->map);
-	return p->map.count ? send_map(s, p->inner_pid, &p->map) : 0;
+	return p->map.count ? copy_map(s, p->inner_pid, &p->map) : 0;
 }

@@ -21,6 +21,7 @@
 #include "ckpt/preload/environment.h"
 #include "ckpt/preload/worker_files.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/worker/copy_shared.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -75,6 +76,7 @@ struct copier *copier_free(struct copier *c)
 		page_sums_free(c->pools[k]);
 	hidden_done(&c->hidden);
 	shared_areas_done(&c->shared);
+	shared_copy_free(c->files);
 	free(c->chunk);
 	free(c->batch);
 	free(c);
@@ -384,6 +386,8 @@ static int copy_round(struct source *s, pid_t unwatched)
 
 	if (r == 0)
 		r = n < 0 ? n : update_shared_areas(c, list, n);
+	if (r == 0 && c->files)
+		r = shared_copy_choose(c->files, s);
 	if (c->last_round) {
 		note_new_forks(c, list, n);
 	} else {
@@ -393,6 +397,8 @@ static int copy_round(struct source *s, pid_t unwatched)
 	/* Children come first, so that their parents find the shared pages in the pools. */
 	for (int i = n - 1; r == 0 && i >= 0; i--)
 		r = copy_pid(s, list[i]);
+	if (r == 0 && c->files && !c->last_round)
+		r = shared_copy_send(c->files, s);
 	if (r == 0)
 		r = copy_flush(s);
 	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "Cannot copy the job's memory") : r;
@@ -433,6 +439,8 @@ int source_copy(struct source *s)
 	c->may_pool = (s->cmd->stream_version >= 5 || s->cmd->checkpoint) && !getenv(GRAFT_ENV);
 	if (s->cmd->parks)
 		return skip_rounds(s);
+	if (!s->cmd->checkpoint && s->cmd->stream_version >= 5 && shared_copy_new(&c->files) < 0)
+		return err_sys(&s->err, -ENOMEM, "Cannot copy the job's memory");
 	prepare_tracking(c);
 	for (c->round = 1; c->round <= ROUNDS_MAX; c->round++) {
 		const uint64_t sent = c->bytes_sent;
@@ -479,6 +487,18 @@ int source_copy_last(struct source *s)
 	}
 	r = hidden_publish(&c->hidden);
 	return r < 0 ? err_sys(&s->err, r, "Cannot list the pages that were sent") : 0;
+}
+
+int source_copy_last_shared(struct source *s)
+{
+	int r;
+
+	if (!s->copier->files || !s->copier->shared.count)
+		return 0;
+	r = shared_copy_send(s->copier->files, s);
+	steps_add(&s->w->steps, "copied shared memory");
+	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "cannot copy the job's shared memory")
+				      : r;
 }
 
 void copier_cancel(struct copier *c)

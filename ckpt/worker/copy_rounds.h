@@ -46,6 +46,7 @@ struct copier {
 	struct page_sums *pools[XFER_POOLS]; /* NULL until needed */
 	bool may_pool;                       /* the receiver knows pools */
 	bool uses_pools;                     /* and a large process shares pages */
+	struct shared_copy *files; /* NULL if all shared memory travels with its carriers */
 	uint8_t *chunk;
 	struct page_batch *batch;
 	uint64_t bytes_sent;     /* bytes of memory, not bytes on the wire */
@@ -65,6 +66,10 @@ struct copier {
  * errno.
  */
 int copy_process(struct source *s, struct copied_process *p);
+/* These queue a page that @sums has just recorded, and a map. They return the same. */
+int copy_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t address,
+	      const uint8_t *page);
+int copy_map(struct source *s, uint64_t owner, const struct ranges *map);
 /* Sends the queued frames. Returns 0 or a negative errno. */
 int copy_flush(struct source *s);
 

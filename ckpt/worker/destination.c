@@ -97,6 +97,22 @@ static int send_request(struct destination *d, CriuOpts *opts)
 	return r;
 }
 
+static int set_up_shared_memory(struct destination *d)
+{
+	const struct job_tree tree = {
+		.mounts = d->cmd->mounts, .mount_count = d->cmd->n_mounts, .user = d->user};
+	const int r = shared_setup_new(&d->shared_setup, d->shared, d->images_fd, &tree, d->ghosts);
+
+	return r < 0 ? err_sys(&d->err, r, "cannot give the job its shared memory") : 0;
+}
+
+static int serve_shared_memory(struct destination *d)
+{
+	const int r = shared_setup_serve(d->shared_setup);
+
+	return r < 0 ? err_sys(&d->err, r, "cannot pass the job's shared memory to criu") : 0;
+}
+
 static int request_restore(struct destination *d)
 {
 	_cleanup_(criu_opts_done) CriuOpts opts = CRIU_OPTS__INIT;
@@ -105,6 +121,8 @@ static int request_restore(struct destination *d)
 	r = destination_fix_images(d);
 	if (r == 0)
 		r = destination_prepare_files(d);
+	if (r == 0)
+		r = set_up_shared_memory(d);
 	if (r < 0)
 		return r;
 	worker_criu_opts(&opts, d->images_fd, d->cmd->own_network);
@@ -219,6 +237,10 @@ static int give_memory(struct destination *d)
 {
 	int r;
 
+	if (!shared_setup_is_complete(d->shared_setup, d->init))
+		return err_set(&d->err, -ENOTSUP,
+			       "the destination's criu has not taken the job's shared memory; move "
+			       "the job with --mode stop");
 	if (!page_store_bytes(d->pages))
 		return 0;
 	r = rseq_save(&d->rseq, d->w->cgroup);
@@ -406,6 +428,19 @@ static bool has_mounts(const Worker__Restore *m)
 	return m && m->root;
 }
 
+static int create_stores(struct destination *d, uint64_t memory)
+{
+	const Worker__Restore *v = d->view;
+	const char *shm = v ? worker_mount_source(v->mounts, v->n_mounts, ENGINE_SHM_KEY) : NULL;
+	int r = shared_store_new(&d->shared, d->w->cgroup, shm);
+
+	if (r == 0)
+		r = page_store_new(&d->pages, d->images_fd, memory);
+	if (r == 0)
+		page_store_use_shared(d->pages, d->shared);
+	return r;
+}
+
 static int on_recv(struct destination *d, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Worker__Recv *m =
@@ -431,7 +466,7 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 		return d->images_fd;
 	/* A parked job resumes as soon as it fits, and has no source at which it could stay. */
 	memory = m->was_parked ? images_memory_free() : images_memory_budget();
-	r = page_store_new(&d->pages, d->images_fd, memory);
+	r = create_stores(d, memory);
 	if (r == 0)
 		page_store_report_to(d->pages, &(struct page_progress){tell_filled, d});
 	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
@@ -511,7 +546,7 @@ static int take_commands(struct destination *d)
 
 /* ------------------------------------------------------------------ the loop */
 
-enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
+enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_SHARED, POLL_COUNT };
 
 static int check_criu_progress(struct destination *d)
 {
@@ -543,6 +578,7 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 	p[POLL_GUEST] = (struct pollfd){chan_fd(d->w->chan), chan_events(d->w->chan), 0};
 	p[POLL_CRIU] = (struct pollfd){criu_fd(d->criu), POLLIN, 0};
 	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
+	p[POLL_SHARED] = (struct pollfd){shared_setup_fd(d->shared_setup), POLLIN, 0};
 	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1));
 	if (r < 0)
 		return -errno;
@@ -584,6 +620,8 @@ static int destination_step(struct destination *d)
 		chan_process(d->w->chan); /* an error surfaces after the last frame */
 	if (r == 0 && p[POLL_NET].revents)
 		r = destination_on_net(d);
+	if (r == 0 && p[POLL_SHARED].revents)
+		r = serve_shared_memory(d);
 	if (r == 0 && p[POLL_CRIU].revents)
 		r = on_criu(d);
 	return r;
@@ -598,6 +636,8 @@ static void destination_done(struct destination *d)
 	xfer_receiver_free(d->receiver);
 	reservation_free(d->reservation);
 	page_store_free(d->pages);
+	shared_setup_free(d->shared_setup);
+	shared_store_free(d->shared);
 	free(d->rseq.list);
 	stream_free(d->net);
 	fd_close(d->images_fd);

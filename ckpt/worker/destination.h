@@ -18,6 +18,7 @@
 #include "ckpt/state/job_clocks.h"
 #include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
+#include "ckpt/worker/shared_setup.h"
 #include "ckpt/worker/worker.h"
 
 struct destination {
@@ -27,6 +28,8 @@ struct destination {
 	struct reservation *reservation; /* for memory still to arrive, or NULL */
 	struct xfer_receiver *receiver;
 	struct page_store *pages; /* pages that arrived before the job */
+	struct shared_store *shared;
+	struct shared_setup *shared_setup;
 	struct rseq_areas rseq;
 	struct clock_readings clocks;
 	bool handshake_done, images_complete;

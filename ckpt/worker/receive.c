@@ -91,7 +91,7 @@ static int receive_stream(struct destination *d)
 	do {
 		r = xfer_receiver_pump(d->receiver, &d->err);
 		if (d->reservation)
-			reservation_shrink(d->reservation, images_used(d->images_fd));
+			reservation_shrink(d->reservation, page_store_used(d->pages));
 		if (r == 0)
 			return tell_received_bytes(d);
 		if (r == XFER_GOT_ALL)

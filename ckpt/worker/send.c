@@ -308,8 +308,7 @@ int source_on_net(struct source *s)
 										: 0;
 }
 
-/* Pauses criu while too much image data is unsent: it may write faster than the network sends. */
-static void throttle_criu(struct source *s)
+void source_throttle_criu(struct source *s)
 {
 	uint64_t waiting = images_used(s->images_fd), max = s->images_budget / 4;
 	/* Any remaining data is sent but not yet freed, or is sent only after criu has finished. */
@@ -339,6 +338,6 @@ int source_poll_images(struct source *s)
 		if (xfer_sender_bytes(s->sender) != before)
 			s->idle_ms = 0;
 	}
-	throttle_criu(s);
+	source_throttle_criu(s);
 	return r;
 }

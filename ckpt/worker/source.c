@@ -170,6 +170,8 @@ static int send_last_round(struct source *s)
 
 	if (r == 0)
 		r = pack_shm(s);
+	if (r == 0)
+		r = source_copy_last_shared(s);
 	return r < 0 ? r : source_start_sending(s);
 }
 

@@ -84,6 +84,8 @@ int source_start_sending(struct source *s);
 int source_on_net(struct source *s);
 /* Sends queued image data until the connection would block. */
 int source_send(struct source *s);
+/* Pauses criu while too much image data is unsent: it may write faster than the network sends. */
+void source_throttle_criu(struct source *s);
 /* Sends the image data that criu has written since the last call, and pauses or resumes criu. */
 int source_poll_images(struct source *s);
 
@@ -105,6 +107,9 @@ int source_take_abort(struct source *s, const struct chan_frame *f);
 /* These send the job's memory: in rounds while the job runs, and the rest once it is frozen. */
 int source_copy(struct source *s);
 int source_copy_last(struct source *s);
+/* Completes the last round with the files of copy_shared.h, for which criu and tar need not wait.
+ */
+int source_copy_last_shared(struct source *s);
 /* Takes the userfaultfd that comes with a WORKER_WATCH. Does not set s->err. */
 int source_watch(struct source *s, const struct chan_frame *f);
 

@@ -7,27 +7,40 @@ has_job() { [ -n "$(job_id "$1")" ]; }
 has_no_job() { ! has_job "$1"; }
 toy_said() { lab sh n1 grep -q "^$1" /root/toy.out; }
 
-toy_arguments() { echo "${MEMORY:-private} $1 $(($1 < 64 ? 4 : $1 < 1024 ? 20 : 50)) ${PROCESSES:-1}"; } # MIB
+toy_command() { # MIB
+	local rate=$(($1 < 64 ? 4 : $1 < 1024 ? 20 : 50))
+	case ${MEMORY:-private} in
+	postgres) echo "/root/postgres.sh $1" ;;
+	forked) echo "/root/toy forked $1 $rate ${PROCESSES:-9}" ;;
+	*) echo "/root/toy ${MEMORY:-private} $1 $rate ${PROCESSES:-1}" ;;
+	esac
+}
+
+toy_gap_ms() {
+	[ "${MEMORY:-}" != postgres ] || await 300 toy_said balanced
+	await 60 toy_said gap
+	lab sh n1 awk '/^gap/ { print $2 / 1e3 }' /root/toy.out
+}
 
 move_toy() { # MIB NAME: prints downtime and total in milliseconds
-	local mib=$1 name=$2 id begin end gap
+	local mib=$1 name=$2 id begin end gap node=n1
 	lab sh n1 rm -f /root/toy.ckpt /root/toy.out # the old output already says "ready"
-	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- /root/toy $(toy_arguments "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
+	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- $(toy_command "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
 	await 60 has_job "$name"
-	await 60 toy_said ready
+	await 600 toy_said ready
 	id=$(job_id "$name")
 	begin=${EPOCHREALTIME/[.,]/}
 	if [ -n "${CHECKPOINT:-}" ]; then
 		lab sh n1 mosixctl checkpoint -q "$id" /root/toy.ckpt
 	else
-		lab sh n1 mosixctl migrate -q "$id" n2
+		lab sh n1 mosixctl migrate -q ${TRACE:+--trace} "$id" n2 >&2
+		node=n2
 	fi
 	end=${EPOCHREALTIME/[.,]/}
-	lab sh n1 mosixctl kill -TERM "$id"
-	await 60 toy_said gap
-	gap=$(lab sh n1 sed -n 's/^gap \(.*\) us/\1/p' /root/toy.out)
+	lab sh $node pkill -TERM -o -x toy
+	gap=$(toy_gap_ms)
 	await 60 has_no_job "$name"
-	awk -v g="$gap" -v t=$((end - begin)) 'BEGIN { print g / 1e3, t / 1e3 }'
+	awk -v g="$gap" -v t=$((end - begin)) 'BEGIN { print g, t / 1e3 }'
 }
 
 quantiles() { # COLUMN FILE

@@ -4,15 +4,20 @@
  * starts idle children, and then changes MB_PER_S of its pages, some in each millisecond. At
  * SIGTERM it checks all memory and prints the longest gap between two ticks in microseconds.
  *
- * usage: toy private|shared MIB MB_PER_S PROCESSES
+ * usage: toy private|forked|shared|memfd|dev-shm|system-v MIB MB_PER_S PROCESSES
+ *
+ * "forked" is private memory that the children inherit.
  */
+#include <fcntl.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/shm.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -54,24 +59,46 @@ static void start_child(void)
 		pause();
 }
 
+static void *map_memory(const char *kind, size_t size)
+{
+	const int prot = PROT_READ | PROT_WRITE;
+	int fd = -1;
+
+	if (strcmp(kind, "private") == 0 || strcmp(kind, "forked") == 0)
+		return mmap(NULL, size, prot, MAP_ANONYMOUS | MAP_PRIVATE, -1, 0);
+	if (strcmp(kind, "shared") == 0)
+		return mmap(NULL, size, prot, MAP_ANONYMOUS | MAP_SHARED, -1, 0);
+	if (strcmp(kind, "system-v") == 0)
+		return shmat(shmget(IPC_PRIVATE, size, 0600), NULL, 0);
+	if (strcmp(kind, "memfd") == 0)
+		fd = memfd_create("toy", 0);
+	if (strcmp(kind, "dev-shm") == 0)
+		fd = shm_open("toy", O_RDWR | O_CREAT | O_EXCL, 0600);
+	if (ftruncate(fd, (off_t)size) < 0)
+		return MAP_FAILED;
+	return mmap(NULL, size, prot, MAP_SHARED, fd, 0);
+}
+
 int main(int argc, char **argv)
 {
 	uint64_t *mem, last, rate, gap = 0, writes = 0, due = 0;
 	size_t pages;
+	bool forked;
 
 	if (argc != 5)
 		return 2;
 	pages = strtoul(argv[2], NULL, 10) * 256;
 	rate = strtoul(argv[3], NULL, 10);
-	for (int i = 1; i < atoi(argv[4]); i++)
+	forked = strcmp(argv[1], "forked") == 0;
+	for (int i = 1; !forked && i < atoi(argv[4]); i++)
 		start_child();
-	mem = mmap(NULL, pages * PAGE_WORDS * sizeof(*mem), PROT_READ | PROT_WRITE,
-		   MAP_ANONYMOUS | (strcmp(argv[1], "shared") == 0 ? MAP_SHARED : MAP_PRIVATE), -1,
-		   0);
+	mem = map_memory(argv[1], pages * PAGE_WORDS * sizeof(*mem));
 	if (mem == MAP_FAILED)
 		return 1;
 	for (size_t i = 0; i < pages * PAGE_WORDS; i++)
 		mem[i] = word_after(i, 0, pages);
+	for (int i = 1; forked && i < atoi(argv[4]); i++)
+		start_child();
 	signal(SIGTERM, on_term);
 	puts("ready");
 	fflush(stdout);

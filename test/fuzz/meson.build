@@ -35,6 +35,7 @@ fuzz_targets = {
   'resolver': [[], [dep_common]],
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
+  'shared_file': [[], [dep_ckpt_worker]],
   'swf': [[], [dep_sim]],
   'unread_input': [[], [dep_ckpt]],
   'walkers': [[], [dep_common]],

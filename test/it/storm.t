@@ -1,8 +1,9 @@
 #!/bin/bash
 # Moves payload/storm, which verifies each of its pages, hundreds of times. All of its processes count as large: the
-# kernel tracks their writes, and they receive their memory late.
-# campaign: no wrong byte in 500 moves of memory that changes in every way
-# time limit: 1800 s
+# kernel tracks their writes, and they receive their memory late. it/forked does the same for memory that is shared
+# since a fork.
+# campaign: no wrong byte in 500 moves of memory that changes in every way, and in 400 of all kinds of shared memory
+# time limit: 2700 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 campaign || skip "only in the campaign"
@@ -13,10 +14,10 @@ test_number ckpt/watched-kib 0 n1 n2 n3
 test_number ckpt/late-kib 0 n1 n2 n3
 try_or_end "the programs are built" payload_install
 
-survives() { # THREADS MOVES
-	local name=storm$1 id i
+survives() { # THREADS MOVES [shared]
+	local name=storm$1${3:-} id i
 	job_dir "$name"
-	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800"
+	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800 ${3:-}"
 	wait_for 20 job_more_lines "$name" 0
 	id=$(job_id "$name")
 	for ((i = 1; i <= $2; i++)); do lab sh n1 mosixctl migrate -q "$id" n$((i % 3 + 1)) || break; done
@@ -47,3 +48,5 @@ try "1 thread, 420 moves" survives 1 420
 try "4 threads, 65 moves" survives 4 65
 try "16 threads, 10 moves" survives 16 10
 try "64 threads, 5 moves" survives 64 5
+try "shared memory, 1 thread, 360 moves" survives 1 360 shared
+try "shared memory, 4 threads, 40 moves" survives 4 40 shared

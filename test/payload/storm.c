@@ -5,10 +5,13 @@
  * determines its expected contents. Some areas are shared with the children, locked, backed by huge
  * pages, or mapped from a file.
  *
- * usage: storm THREADS SECONDS
+ * usage: storm THREADS SECONDS [shared]
+ *
+ * With "shared", all areas are shared memory of some kind, and some changes use a descriptor.
  *
  * Prints "bad N" and exits with status 0 if N is 0. SIGUSR1 ends it early.
  */
+#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -18,6 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -28,6 +32,7 @@
 #define REPORTS_MAX 5
 
 enum kind { SHARED, LOCKED, HUGE, OF_FILE, PLAIN };
+enum backing { ANONYMOUS, SEGMENT, MEMFD, NAMED, DELETED, BACKINGS };
 
 struct area {
 	enum kind kind;
@@ -35,9 +40,13 @@ struct area {
 	size_t pages;
 	uint32_t version[PAGES_MAX]; /* 0: all zeros (never written, or dropped) */
 	int prot;
+	enum backing backing; /* of a SHARED area */
+	int handle;           /* its descriptor, or the ID of its segment */
+	char name[32];        /* in /dev/shm */
 };
 
 static int zeros; /* memfd that backs the OF_FILE areas */
+static bool all_shared;
 static atomic_uint bad;
 static _Atomic time_t end;
 
@@ -90,10 +99,15 @@ static void change(struct area *a, uint64_t *x, bool writes)
 {
 	for (size_t n = a->pages / 4 + 1; n; n--) {
 		size_t i = next_random(x) % a->pages;
+		const bool by_call = a->backing >= MEMFD && i % 4 == 0;
+		uint64_t buf[PAGE / sizeof(uint64_t)], *to = by_call ? buf : page_of(a, i);
 
 		a->version[i]++;
 		for (size_t k = 0; writes && k < PAGE / sizeof(uint64_t); k++)
-			page_of(a, i)[k] = expected_word(a, i, k);
+			to[k] = expected_word(a, i, k);
+		if (writes && by_call)
+			expect(pwrite(a->handle, buf, PAGE, (off_t)(i * PAGE)) == PAGE, "pwrite",
+			       a);
 	}
 }
 
@@ -144,18 +158,54 @@ static void check_in_child(struct area *a, uint64_t *x)
 		change(a, x, false);
 }
 
-static void renew(struct area *a, uint64_t *x)
+static void release(struct area *a)
 {
 	if (a->mem)
 		munmap(a->mem, a->pages * PAGE);
+	if (a->backing == SEGMENT)
+		expect(shmctl(a->handle, IPC_RMID, NULL) == 0, "shmctl", a);
+	if (a->backing >= MEMFD)
+		close(a->handle);
+	if (a->backing == NAMED)
+		expect(shm_unlink(a->name) == 0, "shm_unlink", a);
 	memset(a, 0, sizeof(*a));
+}
+
+static void *map_area(struct area *a)
+{
+	const int flags = a->kind == SHARED ? MAP_SHARED : MAP_PRIVATE;
+	const size_t size = a->pages * PAGE;
+	static atomic_uint names;
+
+	if (a->backing == ANONYMOUS)
+		return mmap(NULL, size, a->prot, flags | (a->kind == OF_FILE ? 0 : MAP_ANONYMOUS),
+			    zeros, 0);
+	if (a->backing == SEGMENT) {
+		a->handle = shmget(IPC_PRIVATE, size, 0600);
+		return shmat(a->handle, NULL, 0);
+	}
+	snprintf(a->name, sizeof(a->name), "storm.%u", names++);
+	if (a->backing == MEMFD)
+		a->handle = memfd_create("storm", 0);
+	else
+		a->handle = shm_open(a->name, O_RDWR | O_CREAT | O_EXCL, 0600);
+	if (a->backing == DELETED)
+		shm_unlink(a->name);
+	expect(ftruncate(a->handle, (off_t)size) == 0, "ftruncate", a);
+	return mmap(NULL, size, a->prot, flags, a->handle, 0);
+}
+
+static void renew(struct area *a, uint64_t *x)
+{
+	release(a);
 	a->pages = 1 + next_random(x) % PAGES_MAX;
 	a->prot = PROT_READ | PROT_WRITE;
 	a->kind = next_random(x) % 4 ? PLAIN : (enum kind)(next_random(x) % PLAIN);
-	a->mem = mmap(NULL, a->pages * PAGE, a->prot,
-		      (a->kind == SHARED ? MAP_SHARED : MAP_PRIVATE) |
-			      (a->kind == OF_FILE ? 0 : MAP_ANONYMOUS),
-		      zeros, 0);
+	if (all_shared) {
+		a->kind = SHARED;
+		a->backing = (enum backing)(next_random(x) % BACKINGS);
+	}
+	a->mem = map_area(a);
 	if (a->mem == MAP_FAILED)
 		abort();
 	/* RLIMIT_MEMLOCK or the kernel may refuse these. */
@@ -213,6 +263,7 @@ int main(int argc, char **argv)
 
 	if (threads < 1 || threads > 64)
 		return 2;
+	all_shared = argc > 3;
 	zeros = memfd_create("zeros", 0);
 	if (ftruncate(zeros, PAGES_MAX * PAGE) < 0)
 		return 2;

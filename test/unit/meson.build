@@ -76,6 +76,7 @@ unit_tests = {
   'ckpt_pages': [[], [dep_ckpt_worker]],
   'ckpt_criu_progress': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],
+  'ckpt_shared_memory': [[], [dep_ckpt_worker]],
   'ckpt_written_pages': [[], [dep_ckpt_worker]],
   'ckpt_transfer': [[], [dep_ckpt_worker]],
   'cli_find_program': [[], [dep_deputy]],

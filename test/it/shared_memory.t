@@ -1,0 +1,115 @@
+#!/bin/bash
+# Moves payload/shared_memory.py, which changes each kind of shared memory while a fail point holds the move.
+# everyday: shared memory arrives in the files that the job maps, with all late changes
+# campaign: older nodes, and failures at the destination
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 4
+unbalanced
+needs_fail_points
+on_exit 'each_node_up rm -rf /run/mosix-fail'
+lab push n1 "$test_dir/../payload/shared_memory.py" "$job_base/shared_memory.py"
+
+start() { # NAME STEP...
+	name=$1
+	each_node_up rm -rf /run/mosix-fail
+	test_number ckpt/slice-kib 700 n1 n2
+	job_dir "$name"
+	job_start "$name" -n n1 -- "$job_base/shared_memory.py ${*:2}"
+	wait_for 30 job_more_lines "$name" 0
+	id=$(job_id "$name")
+}
+job_pid() { lab sh "$1" pgrep -n -u "$job_user" -f "^python3 $job_base/shared_memory.py"; } # NODE
+step() { # NODE
+	local lines
+	lines=$(job_lines "$name")
+	lab sh "$1" kill -USR1 "$(job_pid "$1")"
+	wait_for 30 job_more_lines "$name" "$lines" || ! lab sh n1 cat "$job_base/work/$name/err"
+}
+ends_well() { step "$1" && job_wait "$name" 30; } # NODE
+
+move_until() { # POINT FROM TO
+	test_number "ckpt/$1" pause "$2"
+	lab sh n1 mosixctl migrate "$id" "$3" &
+	wait_for 30 lab sh "$2" test -e "/run/mosix-fail/ckpt.$1.reached"
+}
+move_on() { # POINT FROM
+	lab sh "$2" rm "/run/mosix-fail/ckpt.$1"{,.reached}
+	wait $!
+}
+
+# shared_files NODE DIRECTORY: identifies the files of 2 MiB behind the links in a directory of /proc
+shared_files() {
+	lab sh "$1" sh -c "stat -L -c '%s %d:%i:%.9W' $2/* 2>/dev/null" | awk 'int($1 / 8192) == 256 { print $2 }' | sort -u
+}
+allocator() { lab sh n2 pgrep -x mosix-pages; }
+worker_files() { shared_files n2 "/proc/$(lab sh n2 awk '/^PPid/ { print $2 }' "/proc/$(allocator)/status")/fd"; }
+has_all_files() { [ "$(worker_files | wc -l)" = 10 ]; }
+
+in_place() {
+	local prepared cgroup
+	start place write check_with_times write check_with_times
+	move_until before-freeze n1 n2
+	wait_for 30 has_all_files
+	prepared=$(worker_files)
+	cgroup=$(lab sh n2 grep ^0:: "/proc/$(allocator)/cgroup")
+	step n1
+	move_on before-freeze n1
+	assert_eq "$(shared_files n2 "/proc/$(job_pid n2)/map_files")" "$prepared" "files that the job maps"
+	assert_eq "$(lab sh n2 grep ^0:: "/proc/$(job_pid n2)/cgroup")" "$cgroup" "cgroup that has allocated their pages"
+	step n2
+	move_until before-freeze n2 n1
+	step n2
+	move_on before-freeze n2
+	ends_well n1
+}
+try "the job maps the files that received its pages, with the changes of children, descriptors and lost mappings" in_place
+
+changes_at() { # POINT STEP...
+	local i
+	start "$2" "${@:2}" check
+	move_until "$1" n1 n2
+	for ((i = 1; i < $#; i++)); do step n1; done
+	move_on "$1" n1
+	ends_well n2
+}
+try "files grow, and change their names, keys, seals and mappings just before the freeze" changes_at before-freeze grow write reshape
+try "files shrink while the source reads them" changes_at shared-file shrink
+
+older_destination() {
+	start older write check check
+	test_number destination/stream-version 4 n2
+	move_until before-freeze n1 n2
+	step n1
+	assert_eq "$(allocator)" "" "process that allocates shared memory"
+	move_on before-freeze n1
+	step n2
+	job_move "$name" n1
+	ends_well n1
+}
+
+allocator_dies() {
+	start dies grow check
+	move_until before-freeze n1 n2
+	wait_for 30 has_all_files
+	lab sh n2 kill -KILL "$(allocator)"
+	step n1
+	if move_on before-freeze n1; then return 1; fi
+	job_move "$name" n2
+	ends_well n2
+}
+
+worker_dies() {
+	start killed check
+	test_number ckpt/received kill n2
+	if lab sh n1 mosixctl migrate "$id" n2; then return 1; fi
+	wait_for 30 lab sh n2 sh -c '! pgrep -x mosix-pages'
+	ends_well n1
+}
+
+if campaign; then
+	try "an older destination gets the pages with a process" older_destination
+	try "the job stays whole if its cgroup cannot pay for a page" allocator_dies
+	try "the job stays whole if the destination's worker is killed" worker_dies
+fi
+try "nothing is left behind" wait_for 30 no_leftovers
