@@ -186,6 +186,19 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	address, which must be free, and its published ports, unless *-p* gives others. A job that was
 	started with *--home* stays at home after a restore too.
 
+*--keep-files* _SIZE_
+	Let each checkpoint of the job hold up to _SIZE_ of its files, programs and libraries (default
+	512M, at most 32G). This also applies to *mosixctl checkpoint*. The job is frozen while the
+	files that it writes are read.
+
+*--roll-back*
+	With *--restore* or *--recover*: give each file that the job has changed in place the contents
+	that it had at the checkpoint. The replaced file stays beside it as _.NAME.replaced-N_. Other
+	programs that have the file open keep the replaced one.
+
+*--new-home*
+	With *--restore*: the home of the saved job is gone for good, and this node takes its place.
+
 *--same-output*
 	With *--restore*: the job goes on in the file that it had as its standard output. The restore
 	fails if the job had a pipe there, or if the file has become shorter. So do not redirect to
@@ -400,41 +413,8 @@ if that status was 0 or a signal killed it.
 
 # CHECKPOINTS
 
-*--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. A checkpoint is compressed
-and encrypted, except for its header, which names the command, its directory and the user. The file
-gets its name only when it is complete. Most files in a series hold only the changes since an
-earlier file, so copy all of them together. Checkpoints remain after the job ends. *mosixctl
-explain* shows when the job was last saved, or why saving failed.
-
-With *--recover*, the home does not wait for a node that stays unreachable. If the job has no
-checkpoint yet, it is lost. If the job ended on that node but could not report this to its home, it
-runs again from its last checkpoint.
-
-A restore rolls back the job's processes and memory, its _/dev/shm_, the deleted files that it has
-open, and its position in each open file.
-
-*A restore does not roll back any other file.* Everything that the job wrote, renamed or removed
-after the checkpoint stays that way, and the job repeats those operations:
-
-- A file that the job writes from start to end comes out correct.
-- A file that the job appends to, such as the *--output* file, gets the repeated lines twice.
-- A file that the job reads and changes in place, such as a database, may no longer match the job's
-  memory.
-- After a power cut at home, files may lack data written before the checkpoint, unless the job had
-  called *fsync*(2).
-
-The restore fails if an open file was removed or replaced, if the program or one of its libraries
-has changed, or if the user no longer has permission to open a file. End the original job first;
-otherwise both jobs write to the same files.
-
-Only the job's user can restore it, and only on its home node. A job that had a terminal needs one
-again. If the job read from pipes, supply the same input from the beginning; the part that the job
-has already read is skipped. The job writes to the new standard output through a pipe, even if it
-had a file there. A program that seeks in its output, as *zip*(1) does, needs *--same-output*.
-
-A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
-prevent a checkpoint. In addition, a checkpoint cannot hold named pipes, named unix sockets or
-*inotify*(7) watches.
+*--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. *mosix-checkpoints*(7) says
+what a checkpoint holds, what a restore does to files, and what can be in its way.
 
 # ENVIRONMENT
 
@@ -459,4 +439,5 @@ mosix-run -d --restore mosix-1.17.ckpt
 
 # SEE ALSO
 
-*mosix*(7), *mosix-spread*(7), *mosix-batch*(1), *mosixctl*(1), *mosixd*(8), *mosix-gateway*(8)
+*mosix*(7), *mosix-checkpoints*(7), *mosix-spread*(7), *mosix-batch*(1), *mosixctl*(1),
+*mosixd*(8), *mosix-gateway*(8)

@@ -110,6 +110,8 @@ fail, except for *wait*. The same options filter the list of *ps*.
 :  when such a job was queued; how often it has started
 |  *declared*, *limit*
 :  the job's *--memory* and *--time-limit*
+|  *saved*, *unsaved*
+:  with *--checkpoint-every*: when the job was last saved; why the last try has failed
 
 	Waiting and parked jobs have no node. Only their home lists them, the waiting ones last.
 
@@ -163,10 +165,19 @@ fail, except for *wait*. The same options filter the list of *ps*.
 
 *checkpoint* [*-jq*] _PID_|_JOB_ _FILE_
 	Save a job to _FILE_ on its home node, with the permissions of the job's user. The job keeps
-	running. *mosix-run --restore* starts a new job from the file (see CHECKPOINTS in
-	*mosix-run*(1)). An existing _FILE_ is replaced only if it is a checkpoint. If _FILE_ is the
-	job's *--checkpoint-file*, the checkpoint becomes part of that series. Ctrl-C cancels the
-	checkpoint.
+	running. *mosix-run --restore* starts a new job from the file (see
+	*mosix-checkpoints*(7)). An existing _FILE_ is replaced only if it is a checkpoint. If _FILE_ is the
+	job's *--checkpoint-file*, the checkpoint becomes part of that series. The command waits
+	while the job starts, moves or is being saved. Ctrl-C cancels the checkpoint.
+
+*checkpoint --verify* [*-jq*] [*--roll-back*] _FILE_
+	Say whether you could restore _FILE_ on this node now, list the obstacles, and note what a
+	restore would do to your files. The command changes nothing. The exit status is 1 if there is
+	an obstacle. *--roll-back* assumes that option of *mosix-run*(1).
+
+*checkpoint --info* [*-j*] _FILE_
+	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
+	user's, the command may show only its unchecked header, and exits with status 1.
 
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait for the jobs to end, and exit with the status of the last one. The status is 128 plus
@@ -522,6 +533,8 @@ _missing_ is as for *ps --cluster*.
 :  the options of a job with *--queue*; otherwise null, and an empty array
 |  *submitted*, *tries*
 :  when such a job was queued, in seconds since 1970; how often it has started
+|  *saved*, *save_problem*
+:  the time of the last checkpoint in its series; why the last try has failed; or null
 |  *lock*, *frozen*
 :  whether the job is locked to its node; whether it is frozen
 |  *used*, *demand*
@@ -579,6 +592,15 @@ action), _at_usec_ (the time since the move was requested, by the clock of the j
 _took_usec_ (the time since the previous step on the same node).
 
 *checkpoint* prints _file_, _downtime_usec_, _total_usec_ and _bytes_ (the size of the file).
+
+*checkpoint --verify* prints _file_, _restorable_ and the arrays _obstacles_ and _notes_. Their
+objects have _check_ (seal, base, home, groups, node, job, network, memory, mounts, init or files)
+and _text_.
+
+*checkpoint --info* prints _file_, _bytes_, _format_, _saved_ (seconds since 1970), _criu_, _job_,
+_home_, _uid_, _user_, _command_, _cwd_, _base_ (a file name or null), _memory_bytes_ and the arrays
+_children_ (file names), _processes_ (names), _obstacles_ and _files_. Each file has _name_, _bytes_,
+_written_ and _kept_ (the checkpoint holds its contents).
 
 *explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
 with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, or to

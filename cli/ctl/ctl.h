@@ -46,6 +46,9 @@ struct ctl {
 	bool force;          /* leave */
 	bool token;          /* join */
 	bool trace;          /* migrate */
+	bool verify;         /* checkpoint */
+	bool info;           /* checkpoint */
+	bool roll_back;      /* checkpoint */
 	bool openmetrics;    /* metrics */
 	const char *mode;    /* migrate */
 	const char *by;      /* usage */

@@ -65,11 +65,13 @@ const struct subcommand ctl_subcommands[] = {
 	 "Moves the job to NODE, or to its home node, and prints how long it was paused.\n"
 	 "If the move fails, the job keeps running where it was and the reason is printed.",
 	 "mosixctl migrate 1.17 n2\nmosixctl migrate $! home"},
-	{"checkpoint", ctl_checkpoint, "jq", "PID|JOB FILE", "save a running job to a file",
-	 "Saves the job to FILE on its home node; the job keeps running. The files that\n"
-	 "the job uses are not saved. 'mosix-run --restore FILE' starts a new job from\n"
-	 "the saved state.",
-	 "mosixctl checkpoint 1.17 run.ckpt"},
+	{"checkpoint", ctl_checkpoint, "jq809", "[PID|JOB] FILE",
+	 "save a job, or examine a saved one",
+	 "Saves the job to FILE on its home node; the job keeps running.\n"
+	 "'mosix-run --restore FILE' starts a new job from the saved state.\n"
+	 "--verify and --info take only FILE, and change nothing. The exit status of\n"
+	 "--verify is 1 if something is in the way of a restore.",
+	 "mosixctl checkpoint 1.17 run.ckpt\nmosixctl checkpoint --verify run.ckpt"},
 	{"kill", ctl_kill, CTL_CHOICE, "[-SIGNAL] PID|JOB...", "send a signal to jobs",
 	 "Sends SIGNAL, a name or a number, to the first process of the job. The default\n"
 	 "is TERM. KILL ends all processes of the job. Either ends a waiting job.",

@@ -21,6 +21,7 @@
 #include "daemon/api/explain.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/report.h"
+#include "daemon/api/verify_request.h"
 #include "daemon/balance/admin_commands.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/forget.h"
@@ -51,6 +52,7 @@ static void reply_result(struct mosixd *d, const struct requester *who, int r, c
 
 void requests_client_gone(struct mosixd *d, uint64_t client)
 {
+	verify_client_gone(client);
 	job_waiters_client_gone(d, client);
 	pending_requests_client_gone(d, client);
 }
@@ -378,6 +380,9 @@ void request_from_client(struct client *c, Mosix__Request *m)
 		break;
 	case MOSIX__REQUEST_OP__OP_MFS:
 		answer_mfs(d, &who);
+		break;
+	case MOSIX__REQUEST_OP__OP_VERIFY:
+		verify_request(c, m->verify);
 		break;
 	case MOSIX__REQUEST_OP__OP_INVITE:
 		invite_request(d, &who, m);

@@ -18,6 +18,7 @@ struct job;
 struct node;
 struct parking;
 struct save_request;
+struct verify_report;
 
 /* The checkpoint state in struct job. Times are by clock_usec(). */
 struct job_checkpoints {
@@ -76,6 +77,12 @@ int checkpoint_bind_to_home(struct mosixd *d, Mosix__JobStart *m, struct err *e)
  * checkpoint's head. May start the job at home instead of on the node that balancing chose.
  */
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e);
+/* Makes the checks of a restore on a verified @head, and reports all that they find. */
+void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
+			const Mosix__CheckpointHead *head, bool is_of_other_home,
+			struct verify_report *report);
+/* Returns another living job that stems from the same start as @s, or NULL. */
+const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m);
 /* Sends @m with @order, to which it adds the key. */

@@ -11,16 +11,17 @@
 #include "common/config/resolver.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "daemon/network/network.h"
 #include "daemon/network/network_priv.h"
 
 #define HOME_ADDRESSES_MAX 64
 
 /* Returns a bitmap of the pool's addresses that other jobs have, or NULL when out of memory. */
-static uint8_t *list_used(const struct job *new, struct pool pool)
+static uint8_t *list_used(struct mosixd *d, const struct job *new, struct pool pool)
 {
 	uint8_t *used = calloc(pool_size(pool) / 8, 1);
 
-	for (const struct job *j = jobs_first(new->d); used && j; j = j->hh.next) {
+	for (const struct job *j = jobs_first(d); used && j; j = j->hh.next) {
 		const uint32_t address = job_has_network(j) ? j->spec->network->address : 0;
 
 		if (j != new && pool_has_job(pool, address))
@@ -49,12 +50,12 @@ static uint32_t find_free(const uint8_t *used, struct pool pool, uint64_t job)
 }
 
 /* A changed pool takes effect when no job uses the old one any longer. */
-static struct pool current_pool(const struct job *new)
+static struct pool current_pool(struct mosixd *d, const struct job *new)
 {
-	for (const struct job *j = jobs_first(new->d); j; j = j->hh.next)
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
 		if (j != new && job_has_network(j))
-			return new->d->network->pool;
-	return new->d->config.conf.pool;
+			return d->network->pool;
+	return d->config.conf.pool;
 }
 
 /*
@@ -100,9 +101,28 @@ static int set_home_addresses(Mosix__JobNetwork *n, struct pool pool)
 	return 0;
 }
 
+static int check_address(const Mosix__JobNetwork *n, const uint8_t *used, struct pool pool,
+			 struct err *e)
+{
+	if (n->prefix == pool.prefix && used && is_free(used, pool, n->address))
+		return 0;
+	return err_set(e, -EADDRINUSE,
+		       "The saved job needs its address %s, which another job has or which "
+		       "is not in [network] pool; see mosixctl ps",
+		       job_address_text(n->address, AF_INET).s);
+}
+
+int network_check_saved(struct mosixd *d, const Mosix__JobNetwork *n, struct err *e)
+{
+	const struct pool pool = current_pool(d, NULL);
+	_cleanup_free_ uint8_t *used = d->config.conf.pool.prefix ? list_used(d, NULL, pool) : NULL;
+
+	return check_address(n, used, pool, e);
+}
+
 int address_assign(struct job *j, struct err *e)
 {
-	const struct pool pool = current_pool(j);
+	const struct pool pool = current_pool(j->d, j);
 	Mosix__JobNetwork *n = j->spec->network;
 	_cleanup_free_ uint8_t *used = NULL;
 
@@ -111,16 +131,13 @@ int address_assign(struct job *j, struct err *e)
 			e, -EPERM,
 			"This node gives jobs no networks of their own ([network] pool is off "
 			"in mosixd.conf)");
-	used = list_used(j, pool);
+	used = list_used(j->d, j, pool);
 	if (!used || (!n->has_address && set_resolver(n, pool) < 0) ||
 	    set_home_addresses(n, pool) < 0)
 		return err_sys(e, -ENOMEM, "Cannot give the job an address");
 	j->d->network->pool = pool;
-	if (n->has_address && (n->prefix != pool.prefix || !is_free(used, pool, n->address)))
-		return err_set(e, -EADDRINUSE,
-			       "The saved job needs its address %s, which another job has or which "
-			       "is not in [network] pool; see mosixctl ps",
-			       job_address_text(n->address, AF_INET).s);
+	if (n->has_address && check_address(n, used, pool, e) < 0)
+		return -EADDRINUSE;
 	if (!n->has_address)
 		n->address = find_free(used, pool, j->id);
 	n->has_address = n->has_prefix = true;

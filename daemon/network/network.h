@@ -8,6 +8,7 @@
 #define MOSIX_DAEMON_NETWORK_NETWORK_H
 
 #include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
 struct mosixd;
 
@@ -16,6 +17,8 @@ int network_new(struct mosixd *d, struct err *e);
 void network_free(struct mosixd *d);
 /* Applies a changed configuration. */
 void network_reload(struct mosixd *d);
+/* Returns 0 if a saved job could get its address back. */
+int network_check_saved(struct mosixd *d, const Mosix__JobNetwork *n, struct err *e);
 
 extern const struct subscriptions network_subscriptions;
 

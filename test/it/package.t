@@ -178,6 +178,8 @@ series_saved() {
 series_restored() {
 	read -r name job <"$test_tmp/series"
 	assert_status 137 here mosixctl wait "$job"
+	here mosixctl checkpoint --verify saved
+	assert_match "$(here mosixctl checkpoint --info saved)" 'ledger.py 24.*libc'
 	job=$(here mosix-run -d -n n1 --restore saved)
 	job_move "$name" n2
 	ledger_ends_well 1

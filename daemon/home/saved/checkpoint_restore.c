@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <sys/param.h>
 
+#include "ckpt/process/verify_report.h"
 #include "ckpt/state/bound_names.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
@@ -284,6 +285,11 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__C
 	int r = job_spec_check_node(j->spec, chosen, e) < 0 ? -ENOTSUP
 							    : check_node(chosen, head, e);
 
+	if (r == 0 && (j->spec->has_adopted_key || m->n_missing_mounts) &&
+	    !node_info(chosen)->keeps_files)
+		r = err_set(e, -ENOTSUP,
+			    "%s cannot restore a job whose home or mounts are gone; upgrade it",
+			    node_title(j->d, chosen->number));
 	j->placed_by_policy = false;
 	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
 		return r;
@@ -333,15 +339,14 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
 }
 
-/* True if the saved job, or another that was restored from it, has not ended. */
-static bool has_twin(const struct job *j)
+const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s)
 {
-	for (const struct job *o = jobs_first(j->d); o; o = o->hh.next)
-		if (o != j && o->state != MOSIX__JOB_STATE__JOB_ENDED && !o->killed &&
-		    o->spec->uid == j->spec->uid && o->spec->first_start_usec &&
-		    o->spec->first_start_usec == j->spec->first_start_usec)
-			return true;
-	return false;
+	for (const struct job *o = jobs_first(d); o; o = o->hh.next)
+		if (o->spec != s && o->state != MOSIX__JOB_STATE__JOB_ENDED && !o->killed &&
+		    o->spec->uid == s->uid && o->spec->first_start_usec &&
+		    o->spec->first_start_usec == s->first_start_usec)
+			return o;
+	return NULL;
 }
 
 static int send_load(const struct job *j, const Mosix__GuestStart *m,
@@ -349,7 +354,7 @@ static int send_load(const struct job *j, const Mosix__GuestStart *m,
 {
 	uint64_t sockets[BOUND_NAMES_MAX];
 
-	order.has_original_runs = order.original_runs = has_twin(j);
+	order.has_original_runs = order.original_runs = checkpoint_find_twin(j->d, j->spec) != NULL;
 	order.home_sockets = sockets;
 	if (j->copy.node != j->d->config.self)
 		order.n_home_sockets = bound_names_list(j->spec->uid, sockets);
@@ -367,4 +372,62 @@ int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 	if (order.path)
 		return send_load(j, m, order);
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base);
+}
+
+/* ------------------------------------------------------------------ the dry run */
+
+static void examine_nodes(struct mosixd *d, const Mosix__CheckpointHead *head,
+			  struct verify_report *report)
+{
+	const struct node *n =
+		is_unfiltered(head->spec) || head->spec->spread ? NULL : nodes_first(d);
+	struct err e;
+
+	if (check_node(nodes_find(d, d->config.self), head, &e) == 0)
+		return;
+	while (n && (!node_is_reachable(n) || check_node(n, head, NULL) < 0))
+		n = n->hh.next;
+	if (n)
+		err_wrap(&e, 0, "restore it with --node %u", n->number);
+	verify_report_add(report, "node", !n, "%s", e.text);
+}
+
+static void examine_streams(const Mosix__JobSpec *saved, struct verify_report *report)
+{
+	for (size_t i = 0; i < saved->n_stdio; i++) {
+		if (saved->stdio[i] == MOSIX__STDIO_KIND__STDIO_TTY)
+			verify_report_add(report, "job", false,
+					  "the job had a terminal; restore it on one");
+		else if (saved->stdio[i] == MOSIX__STDIO_KIND__STDIO_PIPE)
+			verify_report_add(report, "job", false,
+					  "the job had pipes; restore it without --detach, and "
+					  "with the same input");
+	}
+}
+
+void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
+			const Mosix__CheckpointHead *head, bool is_of_other_home,
+			struct verify_report *report)
+{
+	const Mosix__JobSpec *saved = head->spec;
+	const struct job *twin = checkpoint_find_twin(d, saved);
+	struct err e;
+
+	if (is_of_other_home && saved->home != d->config.self) {
+		const bool is_up = check_former_home(d, saved, &e) < 0;
+
+		if (!is_up)
+			(void)ask_for_consent(d, saved, &e);
+		verify_report_add(report, "home", is_up, "%s", e.text);
+	}
+	for (size_t i = 0; i <= saved->n_groups; i++)
+		if (check_group(caller, i ? saved->groups[i - 1] : saved->gid, &e) < 0)
+			verify_report_add(report, "groups", true,
+					  "%s; ask root to add you, and log in again", e.text);
+	examine_nodes(d, head, report);
+	examine_streams(saved, report);
+	if (twin)
+		verify_report_add(report, "job", false,
+				  "job %s still does the same work; end it first",
+				  jobid_str(twin->id).s);
 }

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-verify reads a checkpoint, and takes those steps of a restore that change nothing. mosixd
+ * starts it as "mosix-verify running|ended", which says what has become of the saved job.
+ * Descriptor 3 is a file that holds a VerifyRequest, and gets a VerifyResult.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "ckpt/checkpoint/contents.h"
+#include "ckpt/checkpoint/taken_names.h"
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/gone_mounts.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/images.pb-c.h"
+#include "ckpt/kept/plan.h"
+#include "ckpt/state/former_init.h"
+#include "ckpt/verify/named_files.h"
+#include "ckpt/verify/records.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/saved_mounts.h"
+#include "common/version.h"
+
+#define REQUEST_FD 3
+#define IMAGES_BYTES (128u << 20)
+
+static const Mosix__VerifyRequest *request;
+static struct verify_report report;
+static bool original_runs;
+static int root;
+
+/* One checkpoint file: that of a job, or of a member of a family. */
+struct member {
+	struct checkpoint_file file;
+	struct records records;
+	Kept__List *kept;
+	Worker__Restore *view; /* only the mounts */
+};
+
+static void member_done(struct member *m)
+{
+	checkpoint_file_done(&m->file);
+	fd_close(m->records.images);
+	msg_free(m->records.extra);
+	msg_free(m->kept);
+	msg_free(m->view);
+}
+
+/* The real user stays root, so the caller can neither trace this process nor read its key. */
+static void become_user(void)
+{
+	const Mosix__JobSpec *user = request->caller;
+
+	if (setgroups(user->n_groups, user->groups) < 0 || setegid(user->gid) < 0 ||
+	    seteuid(user->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
+		_exit(1);
+}
+
+static void become_root(void)
+{
+	if (seteuid(0) < 0 || setegid(0) < 0)
+		_exit(1);
+}
+
+static void add_obstacle(const char *check, const struct err *e)
+{
+	verify_report_add(&report, check, true, "%s", e->text);
+}
+
+/* ------------------------------------------------------------------ the checkpoint */
+
+static int make_images(void)
+{
+	_cleanup_fd_ int dir = -1;
+	int r;
+
+	become_root();
+	r = dir = images_open(IMAGES_BYTES);
+	if (dir >= 0 && fchownat(dir, ".", request->caller->uid, (gid_t)-1, 0) < 0)
+		r = -errno;
+	become_user();
+	return r < 0 ? r : steal_fd(&dir);
+}
+
+static void check_base(const struct series *series, const struct checkpoint_file *file)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file base = CHECKPOINT_FILE_NULL;
+	struct records records = {.images = -1};
+	struct err e;
+
+	if (checkpoint_file_open_base(&base, series->dir, file, series->key, &e) < 0)
+		verify_report_add(&report, "base", true, "%s; put the base back beside it", e.text);
+	else if (records_read(&records, &base, &e) < 0)
+		add_obstacle("base", &e);
+	report.result->memory += records.memory_bytes;
+}
+
+static int list_process(ProtobufCMessage *entry, void *arg)
+{
+	const Image__TaskCore *task = ((Image__Core *)entry)->tc;
+
+	if (task && task->comm)
+		verify_report_process(&report, task->comm);
+	return 0;
+}
+
+static int list_core(void *images, const char *name)
+{
+	if (strncmp(name, "core-", strlen("core-")) != 0 || strcmp(name, "core-1.img") == 0)
+		return 0;
+	return image_edit(*(int *)images, name, IMAGE_MAGIC_CORE, &image__core__descriptor,
+			  list_process, NULL);
+}
+
+/* ------------------------------------------------------------------ today's files */
+
+/* At home, the source of each mount is its mount point. Of two equal ones, the later counts. */
+static void add_mounts(Worker__Restore *view, const ProtobufCBinaryData *points, size_t count,
+		       bool of_home)
+{
+	for (size_t i = 0; i < count; i++) {
+		Worker__Mount mount = WORKER__MOUNT__INIT;
+		char path[PATH_MAX];
+
+		snprintf(path, sizeof(path), "%.*s", (int)points[i].len, (char *)points[i].data);
+		mount.key = mount.mountpoint = mount.source = path;
+		mount.has_of_home = mount.of_home = of_home;
+		report.has_failed |= !MSG_APPEND(view, mounts, &mount);
+	}
+}
+
+static void find_mounts(Worker__Restore *view, Mosix__JobSpec *saved)
+{
+	const size_t missing = saved_mounts_find_missing(saved);
+	char *resolver = saved->network ? saved->network->resolver_path : NULL;
+
+	add_mounts(view, saved->mfs_mounts, saved->n_mfs_mounts, true);
+	for (size_t i = 0; i < view->n_mounts; i++)
+		if (faccessat(AT_FDCWD, view->mounts[i]->source, F_OK, AT_EACCESS) < 0 &&
+		    errno == ENOENT)
+			verify_report_add(&report, "mounts", true,
+					  "the job had the cluster's files at %s; mount them there",
+					  view->mounts[i]->source);
+	if (missing < saved->n_home_mounts)
+		add_mounts(view, saved->home_mounts + missing, saved->n_home_mounts - missing,
+			   true);
+	add_mounts(view, saved->same_trees, saved->n_same_trees, false);
+	if (resolver)
+		add_mounts(view, &(ProtobufCBinaryData){strlen(resolver), (uint8_t *)resolver}, 1,
+			   false);
+}
+
+static void report_plan(const Kept__File *f)
+{
+	if (f->action == KEPT_PUT_BACK)
+		verify_report_add(&report, "files", false, "%s is gone, and would be put back",
+				  f->path);
+	else if (f->action == KEPT_ROLL_BACK)
+		verify_report_add(&report, "files", false, "%s would be rolled back", f->path);
+	else if (f->remark)
+		verify_report_add(&report, "files", f->action == KEPT_REFUSE, "%s", f->remark);
+}
+
+static int check_kept(const struct series *series, struct member *m, bool keeps_output)
+{
+	_cleanup_(contents_freep) struct contents *contents = contents_new(series, &m->file);
+	const struct kept_restore restore = {.list = m->kept,
+					     .tree = root,
+					     .rolls_back = request->roll_back,
+					     .keeps_output = keeps_output};
+	const int r = contents ? kept_plan(&restore) : -ENOMEM;
+	struct err e;
+
+	for (size_t i = 0; r == 0 && i < m->kept->n_files; i++)
+		report_plan(m->kept->files[i]);
+	if (r == 0 && contents_check(contents, m->kept, &e) < 0)
+		add_obstacle("seal", &e);
+	return r;
+}
+
+/* These steps take the user's rights by themselves. */
+static int check_as_root(const struct member *m, const struct job_tree *tree)
+{
+	const struct taken_names_job names = {.images = m->records.images,
+					      .tree = *tree,
+					      .home_root = "/",
+					      .original_runs = original_runs};
+	int r;
+
+	become_root();
+	r = former_init_use(m->records.images, tree);
+	if (r == 0)
+		r = taken_names_find(&names, &report.findings);
+	become_user();
+	return r;
+}
+
+static int check_files(const struct series *series, struct member *m, struct named_files files)
+{
+	const Worker__Restore empty = WORKER__RESTORE__INIT;
+	const Mosix__JobSpec *user = request->caller;
+	struct job_tree tree = {.root = "/",
+				.user = {user->uid, user->gid, user->groups, user->n_groups}};
+	struct err e;
+	int r;
+
+	m->view = msg_copy(&empty.base);
+	if (!m->view)
+		return -ENOMEM;
+	find_mounts(m->view, m->file.head.fields->spec);
+	tree.mounts = m->view->mounts;
+	tree.mount_count = m->view->n_mounts;
+	files.tree = &tree;
+	files.keeps_output = m->file.head.fields->spec->parent != 0;
+	if (gone_mounts_remove(files.images, &tree, &e) < 0)
+		add_obstacle("mounts", &e);
+	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
+	if (r == 0)
+		r = check_as_root(m, &tree);
+	return r < 0 ? r : named_files_check(&files);
+}
+
+/* ------------------------------------------------------------------ the request */
+
+static int examine_images(const struct series *series, struct member *m)
+{
+	const struct named_files files = {.images = m->records.images,
+					  .extra = m->records.extra,
+					  .kept = m->kept,
+					  .report = &report};
+	int r;
+
+	if (!request->only_contents)
+		return check_files(series, m, files);
+	r = images_each(files.images, list_core, &m->records.images);
+	return r < 0 ? r : named_files_list(&files);
+}
+
+static int read_member(const struct series *series, const char *name, struct member *m,
+		       struct err *e)
+{
+	int r = m->records.images = make_images();
+
+	if (r < 0)
+		return err_sys(e, r, "cannot make a directory for the images");
+	r = checkpoint_file_open(&m->file, series->dir, name, series->key, e);
+	if (r == 0 && *m->file.base_name)
+		check_base(series, &m->file);
+	if (r == 0)
+		r = records_read(&m->records, &m->file, e);
+	report.result->memory += m->records.memory_bytes;
+	return r < 0 ? r : checkpoint_file_read_list(&m->file, &m->kept, e);
+}
+
+static void examine_member(const struct series *series, const char *name, struct member *m)
+{
+	struct err e;
+	int r;
+
+	*m = (struct member){.file = CHECKPOINT_FILE_NULL};
+	if (read_member(series, name, m, &e) < 0) {
+		add_obstacle("seal", &e);
+		return;
+	}
+	r = examine_images(series, m);
+	if (r < 0)
+		verify_report_add(&report, "files", true, "cannot check the files of %s: %s", name,
+				  strerror(-r));
+}
+
+static void examine_all(const struct series *series)
+{
+	struct member first, child;
+
+	examine_member(series, series->name, &first);
+	if (*first.file.base_name)
+		report.result->base_name = strdup(first.file.base_name);
+	/* A file has a seal only if its head is authentic. */
+	for (size_t i = 0; first.file.seal && i < first.file.head.fields->n_children; i++) {
+		examine_member(series, first.file.head.fields->children[i], &child);
+		member_done(&child);
+	}
+	member_done(&first);
+	if (!request->only_contents && report.result->memory > images_memory_budget())
+		verify_report_add(&report, "memory", false,
+				  "the restore needs up to %" PRIu64
+				  " MiB, more than this node has "
+				  "free; choose another with --node",
+				  report.result->memory >> 20);
+}
+
+int main(int argc, char **argv)
+{
+	struct series series;
+	struct err e;
+
+	version_exit_if_asked(argc, argv);
+	request = argc == 2 ? msg_read_file(&mosix__verify_request__descriptor, REQUEST_FD) : NULL;
+	if (!request || !request->path || !request->caller || request->key.len != KEY_SIZE) {
+		fputs("mosix-verify is started by mosixd.\n", stderr);
+		return 2;
+	}
+	original_runs = strcmp(argv[1], "running") == 0;
+	root = open("/", O_PATH | O_CLOEXEC);
+	if (root < 0 || verify_report_init(&report) < 0)
+		return 1;
+	FAIL_POINT("verify/started");
+	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
+	become_user();
+	if (series_open(&series, root, request->path, request->key.data, &e) < 0)
+		add_obstacle("seal", &e);
+	else
+		examine_all(&series);
+	/* Skip the exit handlers: a leak checker could no longer trace this process. */
+	_exit(report.has_failed || msg_write_file(REQUEST_FD, &report.result->base) < 0);
+}

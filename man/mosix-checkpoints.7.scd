@@ -1,0 +1,125 @@
+mosix-checkpoints(7)
+
+# NAME
+
+mosix-checkpoints - saving jobs to files, and restoring them
+
+# EXAMPLES
+
+```
+mosix-run -d -o log --checkpoint-every 10m --recover ./simulate
+mosixctl checkpoint 1.17 run.ckpt
+mosixctl checkpoint --verify run.ckpt
+mosix-run -d --restore run.ckpt
+```
+
+# SAVING
+
+*--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. A checkpoint is compressed
+and encrypted, except for its header, which names the command, its directory and the user. The file
+gets its name only when it is complete. Most files in a series hold only the changes since an
+earlier file, so copy all of them together. Checkpoints remain after the job ends.
+
+A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
+prevent a checkpoint. A job that runs away from its home cannot be saved to a file below _/mfs_.
+
+If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. Until one succeeds,
+*mosixctl ps* at its home calls the job _unsaved_, and *mosixctl explain* says why. The home tries
+again after two seconds. If that fails too, it reports the reason on the job's standard error, which
+for a detached job is its *--output* file. It reports each reason once.
+
+# RESTORING
+
+A restore rolls back the job's processes and memory, its _/dev/shm_, the deleted files that it has
+open, and its position in each open file.
+
+Only the job's user can restore it. The user must still be in the job's groups, and have permission
+to open its files. End the original job first; otherwise both jobs write to the same files.
+
+A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
+beginning; the part that the job has already read is skipped. The job writes to the new standard
+output through a pipe, even if it had a file there. A program that seeks in its output, as *zip*(1)
+does, needs *--same-output*.
+
+With *--recover*, the home does not wait for a node that stays unreachable. If the job has no
+checkpoint yet, it is lost. If the job ended on that node but could not report this to its home, it
+runs again from its last checkpoint.
+
+The job needs the *mosix-init* with which it started. An upgrade keeps that program as
+_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. If it is missing, root can copy it from another node.
+
+# FILES OF THE JOB
+
+A checkpoint holds the files that the job has open or mapped, and its programs and libraries, up to
+*--keep-files*. A warning names what it leaves out. A series keeps programs and large inputs once, in
+_FILE.files-ID_; copy these with it.
+
+A restore puts back the user's files that are gone, with their directories. If a program, library or
+input has other bytes now, the job uses a private copy of the saved one; so it does not get a
+library's security fix.
+
+A file that has changed in place causes a warning, unless you give *--roll-back*. Without that option
+the restore fails if another file has the name of one that the job writes. Restore a database with
+*--roll-back*: otherwise its old journal may come back beside its newer data.
+
+A restore cuts off what the job alone has appended to a file since the checkpoint, and keeps that
+part beside the file as _.NAME.later-N_. Remove such files when you no longer need them. This covers
+the *--output* file, and closed files such as that of *echo >>log*. It covers standard output and
+error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*. A standard
+input that was a file goes on where it was.
+
+A warning names the files and directories that the job has created since. *--roll-back* renames them
+to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished.
+
+A file stays as it is, with a warning, if another program may have written to it, or if the saved job
+still runs. The job's lines may then appear twice. The same holds at a new home, and for files on
+NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files.
+
+After a power cut at home, files may lack data written before the checkpoint, unless the job had
+called *fsync*(2).
+
+## Temporary files
+
+A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
+_/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. It
+takes a file for the job's if it is the user's, is younger than the job, and the job has its name in
+memory, or that of a new directory above it. So it misses a file whose name the job computes anew,
+such as _/tmp/part$i_: keep those in a directory from *mktemp -d*. It may also take a file that the
+job only looks for, such as a stop file. It searches 256 MiB of memory, small pieces first.
+
+## Pipes, sockets and watches
+
+A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The
+restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
+another job on a third node. Watches do not report what has changed between checkpoint and restore.
+
+A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
+file open for writing that was deleted but has a name in another directory.
+
+# VERIFYING
+
+*mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks their seals, your
+groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files. It starts no process of the
+job, so it misses a port or a file lock that another program has taken. It also misses a program that
+the checkpoint does not hold, if another of the same size was written over it.
+
+# A NEW HOME
+
+Restore a job on its home while that node is up. If it is gone for good, use *mosix-run --restore*
+_FILE_ *--new-home* on another node of the cluster. That node must see the job's files under the same
+names, for example through NFS. It may lack the mounts that the job does not use. A home that was
+installed anew under its old number needs no option. A job with *--net* needs its address, so the new
+home must have the same _pool_ (*mosixd.conf*(5)).
+
+The restore ends the saved job on all nodes that it can reach. It also creates the empty file
+_mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old home cannot recover
+the job; so remove it if the restore has failed and you expect the old home back. *If the old home is
+only cut off, the job may still run there*, and both jobs then write to the same files.
+
+Another node cannot open a checkpoint from before version 0.4.0, or from before a change of the
+cluster key. Root must then give it the old home's _/var/lib/mosix/checkpoint.key_ from a backup.
+Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
+
+# SEE ALSO
+
+*mosix-run*(1), *mosixctl*(1), *mosix*(7), *mosix-spread*(7), *mosixd*(8)

@@ -1,0 +1,72 @@
+#!/bin/bash
+# Checks mosix-run --restore --new-home. All nodes mount the job's files; the lost home is n3, and the new one n2.
+# campaign: a checkpoint restores at a new home, and the old home that returns runs no second copy; changed keys
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+export LAB_SHARE=$test_tmp/share
+install -d -m 755 "$LAB_SHARE"
+install -d -o 1001 -g 1001 "$LAB_SHARE/work"
+on_exit 'lab down'
+lab_need 3
+unbalanced
+each_node_up sh -ec "echo /run/lab-share/work $job_base/work none bind,X-mount.mkdir >>/etc/fstab; mount $job_base/work" 2>/dev/null
+lab push n1 "$test_dir/../payload/ledger.py" "$job_base/work/ledger.py"
+
+series=(--recover --checkpoint-every 2 --checkpoint-file saved)
+at() { lab sh -u alice "$1" env -C "$job_base/work/$name" "${@:2}"; }
+refused() { assert_match "$(fails "${@:2}" 2>&1)" "$1"; }
+is_dead() { [ "$(see n2 n3)" = dead ]; }
+
+lost_home() { # NODE
+	local old
+	new_directory
+	lab sh n3 mount --mkdir -t tmpfs tmpfs /only-here
+	old=$(at n3 mosix-run -d -n "$1" -o out "${series[@]}" ../ledger.py 1)
+	job_goes_on "$name"
+	next_checkpoint
+	refused 'the home of the saved job is up' at n2 mosix-run -d --restore saved --new-home
+	lab kill n3
+	wait_for 60 is_dead
+	refused 'n3, does not answer; if it is gone for good' at n2 mosix-run -d --restore saved
+	assert_match "$(at n2 mosixctl checkpoint --verify saved)" 'would restore now.*--new-home'
+	at n2 install -m 644 saved /tmp/saved
+	refused 'only user 1001 can restore it' lab sh -u bob n2 mosix-run --restore /tmp/saved --new-home
+	at n2 rm /tmp/saved
+	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home --recover --checkpoint-every 1h)
+	wait_for 60 fails lab sh n1 pgrep -f 'ledger[.]py'
+	lab start n3
+	wait_for 60 no_link_down
+	refused 'restored it on another node' at n3 mosixctl wait "$old"
+	job_goes_on "$name"
+	lose_guests n2
+	wait_for 30 log_has n2 "Job $job is restored on"
+	at n2 mosixctl checkpoint "$job" again
+	kill_job
+	refused 'the home of the saved job is up' at n3 mosix-run -d --restore again
+	job=$(at n2 mosix-run -d --restore again)
+	ledger_ends_well 3
+}
+try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
+try "the new home ends a copy that waits for the old one on a third node" lost_home n1
+
+# with_new_key FILE COMMAND...: runs COMMAND while n2 has another key in FILE
+with_new_key() (
+	# shellcheck disable=SC2064
+	trap "lab sh n2 sh -c 'mv $1.old $1 && systemctl restart mosixd'" EXIT
+	lab sh n2 sh -c "mv $1 $1.old && mosixctl keygen -f $1 && systemctl restart mosixd"
+	"${@:2}"
+)
+on_n2() { lab sh -u alice n2 env -C /tmp "$@"; }
+restores() { on_n2 sh -ec 'job=$(mosix-run -d -n 2 --restore keyed); mosixctl kill $job; ! mosixctl wait $job'; }
+
+changed_keys() {
+	local own=/var/lib/mosix/checkpoint.key cluster=/etc/mosix/cluster.key
+	on_n2 sh -ec 'job=$(mosix-run -d sleep 1000); mosixctl checkpoint $job keyed; mosixctl kill $job'
+	with_new_key "$own" restores
+	with_new_key "$cluster" restores
+	with_new_key "$own" with_new_key "$cluster" refused 'has another user or home' restores
+	on_n2 rm keyed
+	wait_for 60 no_link_down
+}
+try "a checkpoint survives the loss of its home's key or a new cluster key, but not both" changed_keys
