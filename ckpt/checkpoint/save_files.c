@@ -135,6 +135,10 @@ static int choose_files(struct save_files *s, int root)
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
 		const Kept__File *old = find_in_base(s, c->file);
 
+		if (c->file->uses & KEPT_FOREIGN) {
+			leave_out(s, c->file, "it is no file of the job's home");
+			continue;
+		}
 		if (c->file->size > room) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;

@@ -9,6 +9,7 @@
 #include "ckpt/state/file_places.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
+#include "common/mount_point.h"
 #include "common/system/proc.h"
 
 struct walk {
@@ -50,7 +51,7 @@ static int add_place(void *arg, uint64_t place)
 	Kept__File *f;
 	int r;
 
-	if (*name.s != '/' || name.s[proc_name_length(name.s)] ||
+	if (*name.s != '/' || path_is_within(name.s, "/proc") || name.s[proc_name_length(name.s)] ||
 	    file_places_stat(w->places, place, &st) < 0 || !st.stx_nlink)
 		return 0;
 	if (S_ISREG(st.stx_mode))

@@ -38,6 +38,7 @@ enum kept_use {
 	KEPT_OUTPUT = 1 << 7,   /* the job's standard output (ckpt/state/saved_output.h) */
 	KEPT_OF_NODE = 1 << 8,  /* it is no file of home */
 	KEPT_SCRATCH = 1 << 9,  /* the job has made it, and may use it again by name */
+	KEPT_FOREIGN = 1 << 10, /* a restore cannot reach it through the tree of home */
 	KEPT_WATCHED = 1 << 15, /* by inotify; any file of that name will do */
 };
 

@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
@@ -18,7 +19,7 @@
 #include "common/system_trees.h"
 
 #define REPLACED "%s was replaced by another file after the checkpoint"
-#define CHANGED "%s has changed since the checkpoint"
+#define CHANGED "%.300s has changed since the checkpoint"
 
 static uid_t user(void)
 {
@@ -127,8 +128,11 @@ static bool has_target(const Kept__File *f, int found)
 static int find_state(const struct kept_restore *restore, int root, const Kept__File *f,
 		      struct stat *st)
 {
-	_cleanup_fd_ int found = kept_look_up(root, f->path, st);
+	_cleanup_fd_ int found = -1;
 
+	if (f->uses & KEPT_FOREIGN)
+		return KEPT_UNREACHABLE;
+	found = kept_look_up(root, f->path, st);
 	if (found == -ENOENT || found == -ENOTDIR || found == -ELOOP)
 		return KEPT_GONE;
 	if (found < 0)
@@ -245,7 +249,12 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 				      : "");
 		return give_up(f);
 	}
-	err_set(remark, 0, CHANGED ", and may not match the job's memory%s", f->path,
+	*remark = (struct err){""};
+	/* Every JVM changes this file, which holds only counters for its monitoring. */
+	if (strstr(f->path, "/hsperfdata_") && f->uses & KEPT_MAPS &&
+	    (uint64_t)now->st_size == f->size)
+		return KEPT_USE;
+	err_set(remark, 0, CHANGED ", and " KEPT_MISMATCH "%s", f->path,
 		can_roll_back ? "; --roll-back would restore it too" : "");
 	/* criu compares the size and build ID of a program that is skipped. */
 	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;
@@ -254,6 +263,10 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 static enum kept_action choose_action(const struct kept_restore *restore, const Kept__File *f,
 				      const struct stat *now, struct err *remark)
 {
+	if (f->uses & KEPT_FOREIGN && f->uses & KEPT_OVERWRITES && restore->rolls_back)
+		err_set(remark, 0,
+			"%.300s is no file of home and is not rolled back, so it " KEPT_MISMATCH,
+			f->path);
 	if (!f->uses || f->state == KEPT_UNREACHABLE ||
 	    (f->uses & KEPT_OUTPUT && !restore->keeps_output))
 		return KEPT_SKIP;
@@ -272,7 +285,7 @@ static enum kept_action choose_action(const struct kept_restore *restore, const 
 static int plan_file(const struct kept_restore *restore, int root, Kept__File *f)
 {
 	struct err remark = {""};
-	struct stat now;
+	struct stat now = {0};
 	const int state = find_state(restore, root, f, &now);
 
 	if (state < 0) {

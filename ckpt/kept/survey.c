@@ -40,13 +40,13 @@ int kept_open_root(const Kept__List *list)
 	return r < 0 ? r : steal_fd(&root);
 }
 
-static bool is_in_same_trees(const Mosix__JobSpec *spec, const char *path)
+static bool is_in_any(const ProtobufCBinaryData *trees, size_t count, const char *path)
 {
-	for (size_t i = 0; i < spec->n_same_trees; i++) {
+	for (size_t i = 0; i < count; i++) {
 		char tree[PATH_MAX];
 
-		snprintf(tree, sizeof(tree), "%.*s", (int)spec->same_trees[i].len,
-			 (const char *)spec->same_trees[i].data);
+		snprintf(tree, sizeof(tree), "%.*s", (int)trees[i].len,
+			 (const char *)trees[i].data);
 		if (path_is_within(path, tree))
 			return true;
 	}
@@ -119,17 +119,20 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool onl
 
 	for (size_t i = 0; i < list->n_files; i++) {
 		Kept__File *f = list->files[i];
-		const bool must_be_program = only_programs || f->uses & KEPT_OF_NODE;
 		int r = -ENOENT;
 
-		if (result == 0 && (!must_be_program || f->uses & KEPT_MAPS) &&
-		    (!(f->uses & KEPT_OF_NODE) || is_in_same_trees(spec, f->path)))
+		if (result == 0 && (!only_programs || f->uses & KEPT_MAPS) &&
+		    (!(f->uses & KEPT_OF_NODE) ||
+		     is_in_any(spec->same_trees, spec->n_same_trees, f->path)))
 			r = note_file(list, root, f, spec->uid);
 		if (r == -ENOMEM || r == -EIO)
 			result = err_sys(e, r, "cannot look at %s", f->path);
 		if (r == -E2BIG)
 			list->is_cut_short = true;
-		if (r == 0 && (!must_be_program || kept_is_program(f)))
+		if (is_in_any(spec->mfs_mounts, spec->n_mfs_mounts, f->path) ||
+		    (f->uses & KEPT_OF_NODE && !kept_is_program(f)))
+			f->uses |= KEPT_FOREIGN;
+		if (r == 0 && (!only_programs || kept_is_program(f)))
 			list->files[count++] = f;
 		else
 			msg_free(f);

@@ -108,8 +108,10 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 		j = jobs_find(d, j->spec->parent);
 	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && j->id != m->job)
 		return 0; /* the end of a root kills its children as a matter of course */
-	if (j)
+	if (j) {
+		save_notice_hold(j, m->text);
 		deputy_send_notice(j, m->text);
+	}
 	return 0;
 }
 

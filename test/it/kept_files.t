@@ -20,6 +20,7 @@ start() {
 	wait_for 60 here test -e ready
 }
 save() { wait_for 60 here mosixctl checkpoint "$job" "${1:-saved}"; }
+save_and_tell() { wait_for 60 here sh -c "mosixctl checkpoint $job saved 2>told" >&2 && here cat told; }
 restore() {
 	job=$(here mosix-run -d -J "$name" --restore "$@" 2>"$test_tmp/said") && return
 	cat "$test_tmp/said" >&2
@@ -50,7 +51,7 @@ gone() { # FROM TO
 	new_directory
 	here sh -c 'mkdir -p tmp/deep; cd tmp/deep; seq 400000 >input; truncate -s 3M holes; : >one; ln one two
 		chmod 440 input; chmod 710 ..; touch -d 2001-02-03 input'
-	start 'cd tmp/deep; exec 3>one 4<two 5<input 6<>holes; echo first >&3; read -r line <&5' \
+	start 'cd tmp/deep; exec 3>one 4<two 5<input 6<>holes 7</proc/self/stat; echo first >&3; read -r line <&5' \
 		'echo second >&3; { cat <&4; wc -l <&5; } >$top/result; cd /; rm -rf $top/tmp' -n "$1"
 	save
 	before=$(describe tmp)
@@ -270,7 +271,7 @@ left_out() {
 	new_directory
 	here truncate -s 1T input
 	start 'exec 3<input' :
-	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold .*/input .too large for --keep-files'
+	assert_match "$(save_and_tell)" 'does not hold .*/input .too large for --keep-files'
 	kill_job
 	restore saved
 	kill_job
@@ -283,12 +284,78 @@ unreadable() {
 	new_directory
 	as_root install -m 711 /bin/sh program
 	shell=./program start : :
-	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold .*/program .Permission denied'
+	assert_match "$(save_and_tell)" 'does not hold .*/program .Permission denied'
 	kill_job
 	here rm -f program
 	refused 'program is gone and cannot be put back: the checkpoint does not hold it' saved
 }
 try "a checkpoint holds no program that its user may only execute" unreadable
+
+locks_and_acl() {
+	local acl='import os; print(os.getxattr("file", "system.posix_acl_access"))' before
+	new_directory
+	start 'echo 1 >file; exec 3<>file; flock 3' 'echo 2 >&3'
+	here python3 -c 'import os, struct
+entries = (1, 6, -1), (2, 4, 1002), (4, 0, -1), (16, 4, -1), (32, 0, -1)
+os.setxattr("file", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pack("<HHi", *e) for e in entries))'
+	before=$(here python3 -c "$acl")
+	save
+	kill_job
+	here rm file
+	restore saved -n n2
+	assert_eq "$(here python3 -c "$acl")" "$before" ACL
+	fails here flock -n file true
+	run_out
+	restore saved
+	said 'file has changed since the checkpoint'
+	run_out
+}
+try "a file comes back with its ACL and lock, and a second restore knows it" locks_and_acl
+
+of_other_node() {
+	local node file=/mfs/2/tmp/kept$RANDOM
+	trap 'lab sh n1 umount -l /mfs' EXIT
+	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
+	new_directory
+	start_counter "$file"
+	assert_match "$(save_and_tell)" "$file .it is no file of the job's home"
+	kill_job
+	for node in n1 n2; do
+		restore saved --roll-back -n $node
+		said "$file is no file of home and is not rolled back"
+		run_out
+	done
+	has "$file" 3
+	here rm "$file"
+}
+try "another node's file is left out, and the job gets it as it is" of_other_node
+
+same_trees() {
+	trap 'lab sh n1 sh -c "sed -i /^same_trees/d /etc/mosix/mosixd.conf; mosixd --reload"; each_node_up rm -r /srv/same' EXIT
+	new_directory
+	each_node_up install -D /bin/sh /srv/same/sh
+	lab sh n1 sh -c 'printf "\n[cluster]\nsame_trees = /srv/same\n" >>/etc/mosix/mosixd.conf; mosixd --reload'
+	shell=/srv/same/sh start : 'echo well >result' -n n2
+	save
+	kill_job
+	lab sh n2 install /bin/true /srv/same/sh
+	restore saved -n n2
+	said '/srv/same/sh has changed'
+	run_out
+	has result well
+}
+try "a job outlives an upgrade in its node's same_trees" same_trees
+
+too_slow() {
+	trap no_fail_points EXIT
+	new_directory
+	start_counter count
+	test_number store/frozen-ms 0 n1
+	assert_match "$(save_and_tell)" 'count .it would keep the job frozen too long'
+	run_out
+	refused 'count has changed since the checkpoint, and cannot be rolled back' saved --roll-back
+}
+try "files that take too long are left out, and are not rolled back" too_slow
 
 parked() { # NODE
 	start_installed -n "$1"
@@ -301,11 +368,12 @@ parked() { # NODE
 try "a parked job outlives an upgrade of its library" parked n1
 try "also away from home" parked n2
 
-recovered() {
+output_matches() { [[ $(here cat out) =~ $1 ]]; }
+recovered() { # COUNT OUTPUT OPTION...
 	new_directory
 	start 'echo 1 >count; exec 3<>count 4>scratch; echo a >&4' \
 		'echo $(($(cat count) + 1)) >&3; mv scratch result; until [ -e end ]; do sleep 0.2; done' \
-		-n n2 --checkpoint-every 1h --checkpoint-file saved --recover --roll-back
+		-n n2 --checkpoint-every 1h --checkpoint-file saved -o out --recover "${@:3}"
 	save
 	here touch go
 	wait_for 30 here rm result
@@ -313,10 +381,12 @@ recovered() {
 	wait_for 60 here test -e result
 	here touch end
 	run_out
-	has count 2
+	has count "$1"
+	wait_for 30 output_matches "$2"
 	has result a
 }
-try "--recover puts back and rolls back too" recovered
+try "--recover puts back and rolls back too" recovered 2 '^$' --roll-back
+try "without --roll-back it warns in the job's output" recovered 3 'count has changed since the checkpoint'
 
 older() {
 	trap no_fail_points EXIT

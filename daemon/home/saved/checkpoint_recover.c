@@ -83,6 +83,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		recovery_failed(j, m->text);
 	} else {
 		j->end_reason[0] = '\0';
+		save_notice_recovered(j);
 		job_catch_up(j);
 	}
 }
@@ -92,6 +93,7 @@ static bool can_restore_on(const struct node *n, const struct job *j)
 	const struct node *last = nodes_find(j->d, j->copy.node);
 
 	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
+	       job_spec_check_node(j->spec, n, NULL) == 0 &&
 	       (j->spec->home_only ? n->self : job_spec_allows(j->spec, n->number)) &&
 	       compatibility_check_saved(node_info(last && node_info(last) ? last : n), n,
 					 &j->cpu_features, NULL) == 0;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/hash.h"
@@ -105,6 +106,23 @@ void save_notice_tell(struct job *j, const char *text)
 		append_to_output(j, text_make_safe(notice.text));
 	else
 		deputy_send_notice(j, notice.text);
+}
+
+void save_notice_hold(struct job *j, const char *text)
+{
+	struct err *held = &j->checkpoints.notices.of_recovery;
+
+	if (j->checkpoints.recoveries && !*held->text && strstr(text, KEPT_MISMATCH))
+		err_set(held, 0, "%s", text);
+}
+
+void save_notice_recovered(struct job *j)
+{
+	struct err *held = &j->checkpoints.notices.of_recovery;
+
+	if (*held->text)
+		save_notice_tell(j, held->text);
+	*held->text = '\0';
 }
 
 void save_notice_succeeded(struct job *j)

@@ -5,6 +5,7 @@
 
 #include <stdint.h>
 
+#include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
 #define SAVE_NOTICES_MAX 8
@@ -16,12 +17,19 @@ struct save_notices {
 	uint64_t hashes[SAVE_NOTICES_MAX];
 	unsigned int count;
 	int64_t last_ms;
+	struct err of_recovery; /* not told yet */
 };
 
 /* Does nothing if the user has been told that already. */
 void save_notice_tell(struct job *j, const char *text);
 /* Call it after a flawless checkpoint. Allows the same notices again, unless one is recent. */
 void save_notice_succeeded(struct job *j);
+/*
+ * Holds back a guest's first warning of a changed file until save_notice_recovered(). An earlier
+ * line in the job's output would keep the recovery from cutting that file.
+ */
+void save_notice_hold(struct job *j, const char *text);
+void save_notice_recovered(struct job *j);
 /* Returns the absolute path of a detached job's output, which the caller frees, or NULL. */
 char *save_notice_path(const Mosix__JobSpec *s);
 
