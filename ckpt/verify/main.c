@@ -28,7 +28,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include "common/saved_mounts.h"
+#include "common/system/saved_mounts.h"
 #include "common/version.h"
 
 #define REQUEST_FD 3

@@ -14,7 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/saved_mounts.h"
+#include "common/system/saved_mounts.h"
 
 static int prepare_series(struct run_checkpoint *c, struct run_opts *o, struct err *e)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the mounts of a saved job that a restore must do without (ckpt/criu/gone_mounts.h). */
-#ifndef MOSIX_COMMON_SAVED_MOUNTS_H
-#define MOSIX_COMMON_SAVED_MOUNTS_H
+#ifndef MOSIX_COMMON_SYSTEM_SAVED_MOUNTS_H
+#define MOSIX_COMMON_SYSTEM_SAVED_MOUNTS_H
 
 #include "proto/mosix.pb-c.h"
 

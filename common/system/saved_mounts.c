@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Looks mount points up with the caller's rights; see saved_mounts.h. */
-#include "common/saved_mounts.h"
+#include "common/system/saved_mounts.h"
 
 #include <errno.h>
 #include <fcntl.h>
