@@ -173,7 +173,7 @@ fail, except for *wait*. The same options filter the list of *ps*.
 *checkpoint --verify* [*-jq*] [*--roll-back*] _FILE_
 	Say whether you could restore _FILE_ on this node now, list the obstacles, and note what a
 	restore would do to your files. The command changes nothing. The exit status is 1 if there is
-	an obstacle. *--roll-back* assumes that option of *mosix-run*(1).
+	an obstacle.
 
 *checkpoint --info* [*-j*] _FILE_
 	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
@@ -411,6 +411,12 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
 	*init* and *join* still print problems of the cluster. *wait*: do not report why a job has
 	failed or that *mosixd* is down. *invite*: print only the token.
+
+*--verify*, *--info*
+	*checkpoint*: examine a file instead of saving a job.
+
+*--roll-back*
+	*checkpoint --verify*: assume that option of *mosix-run*(1).
 
 *--trace*
 	*migrate*: print the duration of each step on each node.
