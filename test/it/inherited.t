@@ -147,7 +147,7 @@ restored_output() { # COMMAND-BEFORE-CHECKPOINT DESCRIPTOR
 		move \$! n1; save \$! again; : >go; wait \$!
 		mosix-run --restore again | cat second - | xargs; ls -A | xargs
 	SH
-	)" $'b c b c\nagain go saved second'
+	)" $'b c b c\nagain go ready saved second'
 }
 try "a restored job writes to its new output, not to the file that it had" restored_output : 3
 try "even if it was saved on another node" restored_output 'move $! n2' 3

@@ -2,7 +2,7 @@
 # Checks the files that a checkpoint keeps, and what a restore does with them (doc/kept-files.md).
 # everyday: files that are gone come back; a replaced library and --roll-back work; a full disk harms nothing
 # campaign: the same between other nodes; crashes, series, limits, parked jobs, --recover and older checkpoints
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2086
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
