@@ -117,15 +117,27 @@ static XXH128_hash_t sum_of(const struct page_sums *s, const void *page)
 	return XXH3_128bits_withSecret(page, PAGE_SIZE, s->secret, sizeof(s->secret));
 }
 
+struct page_sum page_sums_compute(const struct page_sums *s, const void *page)
+{
+	const XXH128_hash_t sum = sum_of(s, page);
+
+	__builtin_prefetch(&s->hints[sum.low64 % s->hint_count]);
+	return (struct page_sum){sum.low64, sum.high64};
+}
+
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page)
+{
+	return page_sums_record(s, address, page_sums_compute(s, page));
+}
+
+int page_sums_record(struct page_sums *s, uint64_t address, struct page_sum computed)
 {
 	const uint64_t number = address / PAGE_SIZE;
 	struct block *b = find_or_add_block(s, number / PAGE_SUMS_BLOCK);
-	XXH128_hash_t sum;
+	const XXH128_hash_t sum = {computed.low, computed.high};
 
 	if (!b)
 		return -ENOMEM;
-	sum = sum_of(s, page);
 	if (XXH128_isEqual(sum, b->sums[number % PAGE_SUMS_BLOCK]))
 		return 0;
 	b->sent += is_unsent(b->sums[number % PAGE_SUMS_BLOCK]);

@@ -15,6 +15,10 @@
 
 struct page_sums;
 
+struct page_sum {
+	uint64_t low, high;
+};
+
 /*
  * Creates an empty set. @memory is the approximate size of the process in bytes; too small a value
  * only means that some equal pages go unnoticed.
@@ -26,6 +30,12 @@ struct page_sums *page_sums_free(struct page_sums *s);
  * the last call for it, 0 if it is unchanged, or -ENOMEM.
  */
 int page_sums_changed(struct page_sums *s, uint64_t address, const void *page);
+/*
+ * The same in two steps. If the caller computes several sums first, page_sums_find_equal() need
+ * not wait for the CPU's cache, which takes longer than the hashing.
+ */
+struct page_sum page_sums_compute(const struct page_sums *s, const void *page);
+int page_sums_record(struct page_sums *s, uint64_t address, struct page_sum computed);
 /* True if the page was sent; true if it was sent with these contents. Threads may ask together. */
 bool page_sums_has(const struct page_sums *s, uint64_t address);
 bool page_sums_is_unchanged(const struct page_sums *s, uint64_t address, const void *page);

@@ -107,24 +107,32 @@ int copy_map(struct source *s, uint64_t owner, const struct ranges *map)
 
 /* ------------------------------------------------------------------ memory */
 
-typedef int page_sender(struct source *s, struct copied_process *p, uint64_t address,
-			const uint8_t *page);
+/* Deals with the @count pages from @address on, which are in the copier's chunk. */
+typedef int page_sender(struct source *s, struct copied_process *p, uint64_t address, size_t count);
 
-static int send_changed(struct source *s, struct copied_process *p, uint64_t address,
-			const uint8_t *page)
+static int send_changed(struct source *s, struct copied_process *p, uint64_t address, size_t count)
 {
-	const int r = page_sums_changed(p->sums, address, page);
+	struct page_sum sums[COPY_CHUNK / PAGE_SIZE];
+	const uint8_t *data = s->copier->chunk;
+	int r = 0;
 
-	p->has_sent = true;
-	return r <= 0 ? r : copy_page(s, p->inner_pid, p->sums, address, page);
+	for (size_t i = 0; i < count; i++)
+		sums[i] = page_sums_compute(p->sums, data + i * PAGE_SIZE);
+	for (size_t i = 0; r == 0 && i < count; i++, address += PAGE_SIZE) {
+		r = page_sums_record(p->sums, address, sums[i]);
+		if (r > 0)
+			r = copy_page(s, p->inner_pid, p->sums, address, data + i * PAGE_SIZE);
+		p->has_sent = true;
+	}
+	return r;
 }
 
 /*
  * Finds the page in a pool, or sends it to the first that has none at this address. A pooled page
  * never changes, because other processes may rely on it. If all pools are taken, criu saves it.
  */
-static int send_pooled(struct source *s, struct copied_process *p, uint64_t address,
-		       const uint8_t *page)
+static int pool_page(struct source *s, struct copied_process *p, uint64_t address,
+		     const uint8_t *page)
 {
 	const struct page_sums *first = s->copier->pools[0];
 
@@ -151,6 +159,15 @@ static int send_pooled(struct source *s, struct copied_process *p, uint64_t addr
 	return 0;
 }
 
+static int send_pooled(struct source *s, struct copied_process *p, uint64_t address, size_t count)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < count; i++)
+		r = pool_page(s, p, address + i * PAGE_SIZE, s->copier->chunk + i * PAGE_SIZE);
+	return r;
+}
+
 /*
  * Returns the bytes read, or 0 if the first page is unreadable. Falls back to /proc/PID/mem for
  * pages that the process itself may not read. After a fork it uses only that file, because
@@ -170,7 +187,7 @@ static ssize_t read_memory(const struct copied_process *p, uint64_t address, uin
 	return n < 0 ? 0 : n - n % (ssize_t)PAGE_SIZE;
 }
 
-/* Calls @fn for each page of a range. Leaves unreadable pages, such as guard pages, to criu. */
+/* Reads a range and passes it to @fn. Leaves unreadable pages, such as guard pages, to criu. */
 static int copy_range(struct source *s, struct copied_process *p, const struct range *range,
 		      page_sender *fn)
 {
@@ -179,12 +196,11 @@ static int copy_range(struct source *s, struct copied_process *p, const struct r
 	for (uint64_t at = range->start; at < range->end;) {
 		size_t len = range->end - at < COPY_CHUNK ? (size_t)(range->end - at) : COPY_CHUNK;
 		ssize_t n = read_memory(p, at, s->copier->chunk, len);
-		int r = 0;
+		int r;
 
 		if (n < 0)
 			return (int)n;
-		for (size_t i = 0; r == 0 && i < (size_t)n; i += PAGE_SIZE)
-			r = fn(s, p, at + i, s->copier->chunk + i);
+		r = fn(s, p, at, (size_t)n / PAGE_SIZE);
 		if (n == 0)
 			page_sums_forget(p->sums, at);
 		/* If no page has changed for a long time, send an empty map as a keep-alive. */

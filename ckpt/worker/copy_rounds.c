@@ -436,7 +436,7 @@ int source_copy(struct source *s)
 	pid_t unwatched = 0;
 
 	c->shm_dev = shm_device(s);
-	c->may_pool = (s->cmd->stream_version >= 5 || s->cmd->checkpoint) && !getenv(GRAFT_ENV);
+	c->may_pool = s->cmd->may_pool && !getenv(GRAFT_ENV);
 	if (s->cmd->parks)
 		return skip_rounds(s);
 	if (!s->cmd->checkpoint && s->cmd->stream_version >= 5 && shared_copy_new(&c->files) < 0)
