@@ -398,6 +398,11 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 
 /* ------------------------------------------------------------------ pools */
 
+bool page_store_has_pools(const struct page_store *s)
+{
+	return s->shares;
+}
+
 const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner)
 {
 	static const struct ranges none;

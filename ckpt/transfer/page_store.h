@@ -48,6 +48,7 @@ struct page_progress {
 
 void page_store_report_to(struct page_store *s, const struct page_progress *progress);
 
+bool page_store_has_pools(const struct page_store *s);
 /* Returns the ranges that MAP frames have listed for @owner. */
 const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner);
 /*

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -34,6 +35,7 @@
 #define JOB_DEVICE "/dev/" JOB_NAME
 /* Offset of the scratch area below the stack pointer; it lies beyond the red zone. */
 #define SCRATCH 256
+#define DISCARD_MIN (64u << 10) /* fewer bytes are overwritten faster than a call is injected */
 #define ADDRESS_MAX (UINT64_C(1) << 47)
 #define MAPS_MAX (CHAN_FRAME_MAX / 4 / sizeof(struct range))
 
@@ -75,6 +77,58 @@ static int add_syscall_pages(void *arg, pid_t pid, pid_t tid)
 		r = add_used(l, used[i]);
 	l->has_32bit_thread |= r == -ENOTSUP;
 	return r == -ESRCH || r == -ENOTSUP ? 0 : r;
+}
+
+/*
+ * Marks the pages around each thread's rseq area as used. The kernel accesses them when the thread
+ * exits, and at that point no fault can be served.
+ */
+static int add_rseq_pages(struct late *l)
+{
+	const struct rseq_areas *p = &l->d->rseq;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < p->count; i++) {
+		r = add_used(l, p->list[i].address - PAGE_SIZE);
+		if (r == 0)
+			r = add_used(l, p->list[i].address);
+	}
+	ranges_sort(&l->used);
+	return r;
+}
+
+/*
+ * Finds the pages that are already mapped, so that they cause no fault, although they are empty or
+ * must be overwritten.
+ */
+static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct ranges *ret)
+{
+	_cleanup_fd_ int pagemap = open(proc_path(pid, "pagemap").s, O_RDONLY | O_CLOEXEC);
+
+	return pagemap < 0 ? -errno : memory_touched(pagemap, areas, ret);
+}
+
+/*
+ * Makes the process discard the pages that it has only carried for its children (forked_restore.h),
+ * so that its own can come late. Those that remain are overwritten before it runs.
+ */
+static void discard_carried(const struct late *l, const struct page_owner *o, struct injection *in)
+{
+	_cleanup_(ranges_done) struct ranges awaited = {0}, carried = {0};
+	_cleanup_(areas_done) struct areas areas = {0};
+
+	if (!page_store_has_pools(l->d->pages) || memory_areas(o->pid, &areas) < 0 ||
+	    ranges_split(o->map, &areas.anonymous, &awaited, NULL) < 0 ||
+	    ranges_remove(&awaited, &l->used) < 0 ||
+	    find_mapped_pages(o->pid, &awaited, &carried) < 0)
+		return;
+	for (size_t i = 0; i < carried.count; i++) {
+		const uint64_t start = carried.list[i].start, len = carried.list[i].end - start;
+
+		if (len >= DISCARD_MIN)
+			(void)inject_call(in, SYS_madvise, (long)start, (long)len, MADV_DONTNEED,
+					  0);
+	}
 }
 
 /* ------------------------------------------------------------------ opening userfaultfds */
@@ -120,8 +174,9 @@ static int inject_open_uffd(struct injection *in, pid_t pid, uint64_t path)
  * must get all its memory before it runs. Returns a negative errno only if the process may have
  * been left changed.
  */
-static int open_uffd(pid_t pid, int *ret)
+static int open_uffd(const struct late *l, const struct page_owner *o, int *ret)
 {
+	const pid_t pid = o->pid;
 	uint8_t path[sizeof(JOB_DEVICE)] = JOB_DEVICE;
 	struct injection in;
 	uint64_t scratch;
@@ -136,6 +191,8 @@ static int open_uffd(pid_t pid, int *ret)
 		*ret = inject_open_uffd(&in, pid, scratch);
 		r = inject_swap(pid, scratch, path, sizeof(path));
 	}
+	if (r == 0)
+		discard_carried(l, o, &in);
 	e = inject_end(&in);
 	return r < 0 ? r : e;
 }
@@ -149,7 +206,7 @@ static int open_owner_uffd(void *arg, const struct page_owner *o)
 
 	if (ARRAY_RESERVE(l->list, ARRAY_NO_CAPACITY, l->count + 1) < 0)
 		return -ENOMEM;
-	r = open_uffd(o->pid, &fd);
+	r = open_uffd(l, o, &fd);
 	if (r == 0 && fd >= 0 && ioctl(fd, UFFDIO_API, &api) == 0)
 		l->list[l->count++] = (struct opened){o->pid, steal_fd(&fd)};
 	return r;
@@ -159,8 +216,10 @@ static int open_while_stopped(void *arg)
 {
 	struct late *l = arg;
 	const char *cgroup = l->d->w->cgroup;
-	const int r = tasks_each_thread(cgroup, add_syscall_pages, l);
+	int r = tasks_each_thread(cgroup, add_syscall_pages, l);
 
+	if (r == 0)
+		r = add_rseq_pages(l);
 	FAIL_POINT("ckpt/late");
 	if (r < 0 || l->has_32bit_thread)
 		return r;
@@ -182,24 +241,6 @@ static int open_all_uffds(struct late *l)
 }
 
 /* ------------------------------------------------------------------ early and late pages */
-
-/*
- * Marks the pages around each thread's rseq area as used. The kernel accesses them when the thread
- * exits, and at that point no fault can be served.
- */
-static int add_rseq_pages(struct late *l)
-{
-	const struct rseq_areas *p = &l->d->rseq;
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < p->count; i++) {
-		r = add_used(l, p->list[i].address - PAGE_SIZE);
-		if (r == 0)
-			r = add_used(l, p->list[i].address);
-	}
-	ranges_sort(&l->used);
-	return r;
-}
 
 /*
  * Gives the process the pages of @from that are in @b, or those that are not if @others is set.
@@ -234,17 +275,6 @@ static int register_areas(int uffd, const struct ranges *areas)
 			return -errno;
 	}
 	return 0;
-}
-
-/*
- * Finds the pages that are already mapped, so that they cause no fault, although they are empty or
- * must be overwritten.
- */
-static int find_mapped_pages(pid_t pid, const struct ranges *areas, struct ranges *ret)
-{
-	_cleanup_fd_ int pagemap = open(proc_path(pid, "pagemap").s, O_RDONLY | O_CLOEXEC);
-
-	return pagemap < 0 ? -errno : memory_touched(pagemap, areas, ret);
 }
 
 /*
@@ -308,8 +338,6 @@ int destination_hand_over_pages(struct destination *d)
 	if (!page_store_has_owner(d->pages))
 		return 0;
 	r = open_all_uffds(&l);
-	if (r == 0)
-		r = add_rseq_pages(&l);
 	if (r == 0)
 		r = rseq_save(&d->rseq, d->w->cgroup);
 	if (r == 0)

@@ -11,6 +11,7 @@ fuzz_targets = {
   'endpoint': [[], [dep_link]],
   'exports': [[], [dep_common]],
   'firewall': [['../../daemon/check/firewall_rules.c'], [dep_common, dep_jansson]],
+  'forked': [[], [dep_ckpt_worker]],
   'ghosts': [[], [dep_ckpt_worker]],
   'gossip': [[], [dep_policy]],
   'grafted': [[], [dep_ckpt_worker]],

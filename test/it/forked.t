@@ -10,6 +10,7 @@ unbalanced
 needs_moves
 needs_fail_points
 test_number ckpt/huge-kib 1024 n1 n2
+test_number ckpt/late-kib 0 n2
 
 build() {
 	lab push n1 "$test_dir/../payload/forked.c" /tmp/forked.c
@@ -101,6 +102,22 @@ older_node() {
 	ends
 }
 
+restart_n3() {
+	lab sh n3 systemctl restart mosixd
+	wait_for 20 lab sh n1 mosix-run -n n3 true
+}
+
+older_cluster() {
+	local file=$job_base/work/mixed/ckpt
+	test_number node/pools 0 n3
+	trap 'lab sh n3 rm /run/mosix-fail/node.pools; restart_n3' EXIT
+	restart_n3
+	start mixed "20 0"
+	lab sh -u alice n1 mosixctl checkpoint "$(job_id mixed)" "$file"
+	assert_between "$(($(lab sh n1 stat -c %s "$file") >> 20))" 150 250 "MiB in the file"
+	ends
+}
+
 storm() { # JOBS MOVES
 	local i k
 	for ((k = 0; k < $1; k++)); do
@@ -117,5 +134,6 @@ try "a child starts or ends just before the freeze" forks_meanwhile before-freez
 if campaign; then
 	try "a child starts or ends between the rounds" forks_meanwhile copied
 	try "an older node gets them through criu" older_node
+	try "so does a checkpoint, while the cluster has such a node" older_cluster
 	try "100 moves while the memory changes" storm 5 20
 fi

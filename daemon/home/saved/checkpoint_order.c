@@ -53,6 +53,14 @@ static const char *const busy_texts[] = {
 static const char *const end_texts[] = {"It has ended", "the job has just ended",
 					"The job was killed", NULL};
 
+static bool can_all_restore_pools(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (!node_info(n) || !node_info(n)->restores_pools)
+			return false;
+	return true;
+}
+
 int checkpoint_check_node(const struct node *n, struct err *e)
 {
 	const Mosix__NodeInfo *info = node_info(n);
@@ -161,6 +169,8 @@ int checkpoint_order(struct job *j, const struct requester *who, const char *pat
 	m.key = (ProtobufCBinaryData){sizeof(key), key};
 	m.path = (char *)path;
 	m.parking = parking;
+	/* A parked job waits for room of the size of its image, but pooled pages may need more. */
+	m.has_may_pool = m.may_pool = !parking && can_all_restore_pools(j->d);
 	m.keep = !parking && is_series(j, path) ? j->spec->checkpoint_keep : 0;
 	r = sign_head(j, key, &m.head);
 	if (r == 0)
