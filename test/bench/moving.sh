@@ -10,20 +10,21 @@ toy_said() { lab sh n1 grep -q "^$1" /root/toy.out; }
 toy_command() { # MIB
 	local rate=$(($1 < 64 ? 4 : $1 < 1024 ? 20 : 50))
 	case ${MEMORY:-private} in
-	postgres) echo "/root/postgres.sh $1" ;;
+	postgres) echo "setpriv --reuid alice --regid alice --clear-groups /opt/postgres.sh $1" ;;
 	forked) echo "/root/toy forked $1 $rate ${PROCESSES:-9}" ;;
 	*) echo "/root/toy ${MEMORY:-private} $1 $rate ${PROCESSES:-1}" ;;
 	esac
 }
 
 toy_gap_ms() {
-	[ "${MEMORY:-}" != postgres ] || await 300 toy_said balanced
+	[ "${MEMORY:-}" != postgres ] || await 120 toy_said balanced
 	await 60 toy_said gap
 	lab sh n1 awk '/^gap/ { print $2 / 1e3 }' /root/toy.out
 }
 
 move_toy() { # MIB NAME: prints downtime and total in milliseconds
-	local mib=$1 name=$2 id begin end gap node=n1
+	local mib=$1 name=$2 id begin end gap node=n1 detail=-q
+	[ -z "${TRACE:-}" ] || detail=--trace
 	lab sh n1 rm -f /root/toy.ckpt /root/toy.out # the old output already says "ready"
 	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- $(toy_command "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
 	await 60 has_job "$name"
@@ -33,7 +34,7 @@ move_toy() { # MIB NAME: prints downtime and total in milliseconds
 	if [ -n "${CHECKPOINT:-}" ]; then
 		lab sh n1 mosixctl checkpoint -q "$id" /root/toy.ckpt
 	else
-		lab sh n1 mosixctl migrate -q ${TRACE:+--trace} "$id" n2 >&2
+		lab sh n1 mosixctl migrate $detail "$id" n2 >&2
 		node=n2
 	fi
 	end=${EPOCHREALTIME/[.,]/}

@@ -6,12 +6,11 @@
 set -e
 PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
 export PGDATA=/tmp/postgres.$1 PGHOST=/tmp/postgres.$1 PGDATABASE=postgres
-as_alice=(setpriv --reuid alice --regid alice --clear-groups)
 exec 3>&1 >&2
 cd /tmp
 
-[ -e "$PGDATA" ] || "${as_alice[@]}" initdb --no-sync --data-checksums --username root
-"${as_alice[@]}" postgres -k "$PGHOST" -c listen_addresses= -c restart_after_crash=off -c shared_buffers="$1MB" \
+[ -e "$PGDATA" ] || initdb --no-sync --data-checksums
+postgres -k "$PGHOST" -c listen_addresses= -c restart_after_crash=off -c shared_buffers="$1MB" \
 	-c wal_level=minimal -c max_wal_senders=0 &
 server=$!
 until pg_isready --quiet; do sleep 0.1; done
@@ -22,7 +21,7 @@ psql -c checkpoint -c "select pg_prewarm('pgbench_accounts'), pg_prewarm('pgbenc
 pgbench --no-vacuum --client 4 --time 3600 &
 clients=$!
 sleep 2
-/root/toy private 1 0 1 >&3
+/opt/toy private 1 0 1 >&3
 
 kill $clients
 balanced=$(psql -Atc 'select sum(delta) = (select sum(abalance) from pgbench_accounts) from pgbench_history')
