@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/array.h"
@@ -197,4 +198,34 @@ int shared_area_pages(const struct shared_area *a, struct shared_extent *known, 
 		r = ranges_add(ret, base + (uint64_t)data, base + (uint64_t)at);
 	}
 	return r;
+}
+
+/* Reads a byte of each page. Returns false if the process or its mapping is gone. */
+static bool touch_range(pid_t pid, const struct range *range)
+{
+	struct iovec theirs[UIO_MAXIOV];
+	uint8_t bytes[UIO_MAXIOV];
+
+	for (uint64_t at = range->start; at < range->end;) {
+		size_t n = 0;
+
+		for (; n < UIO_MAXIOV && at < range->end; at += PAGE_SIZE)
+			theirs[n++] = (struct iovec){(void *)(uintptr_t)at, 1};
+		if (process_vm_readv(pid, &(struct iovec){bytes, n}, 1, theirs, n, 0) != (ssize_t)n)
+			return false;
+	}
+	return true;
+}
+
+void shared_areas_touch(const struct shared_areas *areas)
+{
+	struct shared_extent known = {0};
+
+	for (size_t i = 0; i < areas->count; i++) {
+		_cleanup_(ranges_done) struct ranges pages = {0};
+		bool goes_on = shared_area_pages(&areas->list[i], &known, &pages) == 0;
+
+		for (size_t k = 0; goes_on && k < pages.count; k++)
+			goes_on = touch_range(areas->list[i].mapping.pid, &pages.list[k]);
+	}
 }

@@ -47,5 +47,7 @@ int shared_area_open(const struct shared_area *a);
  * process touched them. Adds nothing if the mapping is gone. Returns 0 or -ENOMEM.
  */
 int shared_area_pages(const struct shared_area *a, struct shared_extent *known, struct ranges *ret);
+/* Makes the carriers map all these pages, as far as possible. */
+void shared_areas_touch(const struct shared_areas *areas);
 
 #endif

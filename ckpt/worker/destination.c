@@ -386,6 +386,7 @@ static int on_restored(struct destination *d)
 	destination_answer_store(d, true);
 	steps_add(&d->w->steps, "checked");
 	worker_hurry(false);
+	shared_setup_touch(d->shared_setup, d->w->cgroup);
 	/*
 	 * The guest may run the job and close the channel before this call returns, so an error
 	 * must not kill the job. A guest that misses the event cleans up, as after our death.

@@ -15,13 +15,14 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/shared_memory.h"
 #include "ckpt/preload/prepared_memory.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/worker/worker.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/child.h"
 
 /* A file that waits for criu under a name. The name vanishes when criu takes the file. */
 struct offer {
@@ -35,6 +36,7 @@ struct shared_setup {
 	int run, shm; /* the job's directories, or negative */
 	int epoll_fd; /* watches the listeners; -1 if there is none */
 	ino_t ipc_ns; /* or 0 */
+	bool has_files;
 	struct offer *offers;
 	size_t count;
 };
@@ -216,6 +218,7 @@ static int place_files(struct shared_setup *s, struct shared_store *store,
 
 		if (fd < 0)
 			continue;
+		s->has_files = true;
 		if (f.kind == SHARED_MEMFD)
 			r = offer_memfd(s, &fd, &f);
 		else if (f.kind == SHARED_SYSTEM_V)
@@ -277,4 +280,21 @@ bool shared_setup_is_complete(const struct shared_setup *s, pid_t init)
 			return false;
 	}
 	return !s->ipc_ns || s->ipc_ns == tasks_namespace(init, "ipc");
+}
+
+/* The process outlives the worker, and the guest reaps it. */
+void shared_setup_touch(const struct shared_setup *s, const char *cgroup)
+{
+	const struct child_setup setup = {.name = "mosix-touch", .close_fds = true};
+	struct shared_areas areas = {0};
+	struct stat shm;
+	pid_t *pids;
+	int n;
+
+	if (!s->has_files || fstat(s->shm, &shm) < 0 || child_fork(&setup, NULL) != 0)
+		return;
+	n = tasks_list(cgroup, &pids);
+	if (n > 0 && shared_areas_find(&areas, pids, n, shm.st_dev) == 0)
+		shared_areas_touch(&areas);
+	_exit(0);
 }

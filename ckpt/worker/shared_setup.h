@@ -28,5 +28,10 @@ int shared_setup_fd(const struct shared_setup *s);
 int shared_setup_serve(struct shared_setup *s);
 /* True if criu has taken every file. Otherwise the job of @init would find zeros in its memory. */
 bool shared_setup_is_complete(const struct shared_setup *s, pid_t init);
+/*
+ * Starts a process that enters the pages into the page tables of the job in @cgroup while it runs.
+ * Balancing, reservations and `mosixctl ps` count only such pages as a job's memory.
+ */
+void shared_setup_touch(const struct shared_setup *s, const char *cgroup);
 
 #endif

@@ -45,6 +45,9 @@ shared_files() {
 allocator() { lab sh n2 pgrep -x mosix-pages; }
 worker_files() { shared_files n2 "/proc/$(lab sh n2 awk '/^PPid/ { print $2 }' "/proc/$(allocator)/status")/fd"; }
 has_all_files() { [ "$(worker_files | wc -l)" = 10 ]; }
+maps_all_pages() {
+	lab sh n2 awk '/^RssShmem/ { exit $2 < 20000 }' "/proc/$(job_pid n2)/status" && ! lab sh n2 pgrep -x mosix-touch
+}
 
 in_place() {
 	local prepared cgroup
@@ -57,6 +60,7 @@ in_place() {
 	move_on before-freeze n1
 	assert_eq "$(shared_files n2 "/proc/$(job_pid n2)/map_files")" "$prepared" "files that the job maps"
 	assert_eq "$(lab sh n2 grep ^0:: "/proc/$(job_pid n2)/cgroup")" "$cgroup" "cgroup that has allocated their pages"
+	wait_for 30 maps_all_pages
 	step n2
 	move_until before-freeze n2 n1
 	step n2
