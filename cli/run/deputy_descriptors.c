@@ -90,10 +90,29 @@ static void say_lost(struct deputy *d, const char *why)
 	*d->descriptors.lost = '\0';
 }
 
+/* The restore may have cut a file whose offset we share with the saved job's deputy. */
+static void avoid_hole(int fd)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && lseek(fd, 0, SEEK_CUR) > st.st_size)
+		lseek(fd, 0, SEEK_END);
+}
+
+static void avoid_holes(const struct user_descriptors *ud)
+{
+	avoid_hole(STDOUT_FILENO);
+	avoid_hole(STDERR_FILENO);
+	for (size_t i = 0; i < ud->count; i++)
+		avoid_hole((int)ud->list[i]->number);
+}
+
 void deputy_descriptors_start(struct deputy *d, bool taken)
 {
 	struct user_descriptors *ud = &d->descriptors;
 
+	if (d->opts->restore)
+		avoid_holes(ud);
 	if (d->opts->restore && *ud->lost && !d->opts->close_fds)
 		say_lost(d, "which it had when it was saved");
 	else if (!d->opts->restore)

@@ -383,6 +383,14 @@ bool streams_has_output(const struct streams *s)
 	return false;
 }
 
+bool streams_is_flushed(const struct streams *s)
+{
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i) && !endpoint_is_flushed(s->ep, i))
+			return false;
+	return true;
+}
+
 bool streams_is_finished(const struct streams *s)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {

@@ -20,8 +20,8 @@
 #include "common/scope_lock.h"
 #include "common/system/cgroup.h"
 #include "mfsfuse/client/client.h"
-#include "mfsfuse/client/job_groups.h"
 #include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/wire/job_groups.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 

@@ -188,6 +188,11 @@ bool exports_show(const struct request *rq, const char *path)
 	return !is_subject_to_exports(rq) || check_path(rq->s, path, USE_PASS) == 0;
 }
 
+bool exports_can_move(const struct request *rq, const char *path)
+{
+	return !is_subject_to_exports(rq) || check_path(rq->s, path, USE_MOVE) == 0;
+}
+
 bool exports_can_look_up(const struct request *rq, int dir, const char *name)
 {
 	return !is_subject_to_exports(rq) || check_fd(rq, dir, name, USE_PASS) == 0;
@@ -365,6 +370,8 @@ int exports_check(const struct request *rq)
 	/* A node gets only those entries of a profile that exports_show() allows. */
 	case MFS_OP_GET_PROFILE:
 	case MFS_OP_ADD_PROFILE:
+	/* The witness checks each path that it names or changes. */
+	case MFS_OP_WITNESS:
 	/* These concern only the session. */
 	case MFS_OP_PING:
 	case MFS_OP_CANCEL:

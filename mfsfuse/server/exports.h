@@ -18,6 +18,8 @@ bool exports_await(void);
 int exports_check(const struct request *rq);
 /* True if the request's node may know of @path. */
 bool exports_show(const struct request *rq, const char *path);
+/* True if it may also change and rename it. */
+bool exports_can_move(const struct request *rq, const char *path);
 /* True if the request's node may look up @name in @dir. */
 bool exports_can_look_up(const struct request *rq, int dir, const char *name);
 /* Notes that the request has found the inode @fd by a name, which later checks may need. */

@@ -8,6 +8,8 @@
 
 #include "common/array.h"
 
+#define QUEUE_READS_MAX 256 /* more than a full queue needs */
+
 int fan_open(void)
 {
 	return fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_REPORT_DFID_NAME |
@@ -104,23 +106,35 @@ static size_t parse_first_event(struct fan_buffer *b, const uint8_t *at, size_t 
 	return len;
 }
 
+/* Returns the number of bytes that it has read. */
+static size_t read_once(int fan, struct fan_buffer *b,
+			void (*take)(const struct fan_event *e, void *arg), void *arg)
+{
+	const ssize_t n = TEMP_FAILURE_RETRY(read(fan, b->events, sizeof(b->events)));
+	struct fan_event e;
+	size_t at = 0, len;
+
+	if (n <= 0)
+		return 0;
+	while ((len = parse_first_event(b, b->events + at, (size_t)n - at, &e))) {
+		take(&e, arg);
+		at += len;
+	}
+	return (size_t)n;
+}
+
 void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event *e, void *arg),
 	      void *arg)
 {
-	struct fan_event e;
-	ssize_t n;
+	while (read_once(fan, b, take, arg))
+		;
+}
 
-	for (;;) {
-		size_t at = 0, len;
-
-		n = read(fan, b->events, sizeof(b->events));
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
+void fan_read_queued(int fan, struct fan_buffer *b,
+		     void (*take)(const struct fan_event *e, void *arg), void *arg)
+{
+	for (int i = 0; i < QUEUE_READS_MAX; i++)
+		if (read_once(fan, b, take, arg) < sizeof(b->events) - FAN_EVENT_MAX)
 			return;
-		while ((len = parse_first_event(b, b->events + at, (size_t)n - at, &e))) {
-			take(&e, arg);
-			at += len;
-		}
-	}
+	take(&(struct fan_event){.mask = FAN_Q_OVERFLOW}, arg);
 }

@@ -42,5 +42,8 @@ int fan_open(void);
 /* Calls @take for each queued event. */
 void fan_read(int fan, struct fan_buffer *b, void (*take)(const struct fan_event *e, void *arg),
 	      void *arg);
+/* The same, but it ends even while new events keep coming. A flood counts as an overflow. */
+void fan_read_queued(int fan, struct fan_buffer *b,
+		     void (*take)(const struct fan_event *e, void *arg), void *arg);
 
 #endif

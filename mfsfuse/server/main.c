@@ -42,6 +42,8 @@
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
+#include "mfsfuse/server/witness/requests.h"
+#include "mfsfuse/server/witness/watch.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
@@ -294,6 +296,17 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 	return *ret_tcp < 0 ? *ret_tcp : 0;
 }
 
+static int start_witness(void)
+{
+	static struct listener listener;
+	const int fd = unix_listen(WITNESS_SOCK, 0600);
+
+	if (fd < 0)
+		return fd;
+	watch_start();
+	return start_listener(&listener, fd, witness_accept);
+}
+
 static int server_start(struct err *e)
 {
 	static struct dlink_ops ops = {
@@ -322,6 +335,10 @@ static int server_start(struct err *e)
 	/* Without a daemon there are no exports to wait for. */
 	if (opt.listen)
 		exports_configure(&(Mosix__MfsConfig)MOSIX__MFS_CONFIG__INIT);
+	else
+		r = start_witness();
+	if (r < 0)
+		return err_sys(e, r, "cannot listen on " WITNESS_SOCK);
 	if (local_fd >= 0)
 		r = start_listener(&local, local_fd, accept_local);
 	if (r == 0 && locks_fd >= 0) {

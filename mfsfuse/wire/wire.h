@@ -156,6 +156,9 @@ enum mfs_op {
 	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
 	MFS_OP_HASHES = 76, /* file, a: offset -> the hash of each block in MFS_HASH_SPAN bytes */
 
+	/* Only root may send it; older servers return ENOSYS. struct witness_request -> the same */
+	MFS_OP_WITNESS = 77,
+
 	MFS_OP_END,
 	MFS_OP_CALLBACK = 0x8000, /* server to client, from here on; they have no reply */
 	MFS_OP_RECALL = 0x8000,   /* node, a: number, b: enum mfs_recall; name */
@@ -170,6 +173,14 @@ enum mfs_op {
 	 */
 	MFS_OP_ASK_MAPPED = 0x8002,
 };
+
+/* True if the operation may create, rename or write a file. It then names its job in `err`. */
+static inline bool mfs_op_is_change(unsigned int op)
+{
+	return (op >= MFS_OP_MKNOD && op <= MFS_OP_CREATE) || op == MFS_OP_SETATTR ||
+	       op == MFS_OP_WRITE || op == MFS_OP_FALLOCATE || op == MFS_OP_COPY ||
+	       op == MFS_OP_PATCH;
+}
 
 enum mfs_feature {
 	MFS_FEATURE_DELEGATIONS = 1,
@@ -307,7 +318,7 @@ struct mfs_hdr {
 	uint16_t op;
 	uint16_t flags;
 	uint64_t xid;
-	uint32_t err; /* replies: 0 or a positive errno; records: the job's number at this node */
+	uint32_t err; /* replies: 0 or a positive errno; changes: the job's number at this node */
 	uint32_t uid; /* requests: the calling user */
 	uint32_t gid;
 	uint32_t umask;

@@ -38,6 +38,7 @@ fuzz_targets = {
   'session': [[], [dep_daemon]],
   'shared_file': [[], [dep_ckpt_worker]],
   'swf': [[], [dep_sim]],
+  'trail': [[], [dep_mfs_srv]],
   'unread_input': [[], [dep_ckpt]],
   'walkers': [[], [dep_common]],
   'xfer': [[], [dep_ckpt_worker]],

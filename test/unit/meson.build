@@ -110,7 +110,7 @@ unit_tests = {
   'daemon_job_store': [[], [dep_daemon]],
   'daemon_job_numbers': [[], [dep_daemon]],
   'mfs_client_caches': [[], [dep_mfs_client]],
-  'mfs_job_groups': [['../../mfsfuse/client/job_groups.c'], [dep_mfs_wire]],
+  'mfs_job_groups': [[], [dep_mfs_wire]],
   'mfs_kernel_features': [[], [dep_mfs_wire]],
   'mfs_name_set': [[], [dep_mfs_wire]],
   'mfs_page_copies': [[], [dep_mfs_client]],

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
@@ -33,6 +34,8 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
 		pack_u8(&p, g->copy.follows_name);
+	} else {
+		later_writes_pack(&p);
 	}
 	if (r >= 0 && p.failed)
 		r = -ENOMEM;
@@ -81,6 +84,8 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 		kill_orders_unpack(g->kill_orders, &u);
 		g->copy.follows_name = u.len && unpack_bool(&u);
 		g->copy.stopped = stopped;
+	} else {
+		later_writes_unpack(&u);
 	}
 	return 0;
 }

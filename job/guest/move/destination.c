@@ -29,6 +29,7 @@
 #include "job/container/usage.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/move/filter_check.h"
+#include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 
 #define TAKE_MS 60000
@@ -185,7 +186,9 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 		r = FAIL_POINT("destination/taken");
 	if (r < 0)
 		return err_sys(e, r, "cannot take the job's image from its home");
-	return FAIL_POINT("destination/restored") < 0 ? err_set(e, -EIO, "fail point") : 0;
+	if (FAIL_POINT("destination/restored") < 0)
+		return err_set(e, -EIO, "fail point");
+	return later_writes_arrive(g, e);
 }
 
 static void on_worker_event(struct guest *g, const struct engine_event *ev)
@@ -256,8 +259,10 @@ static void prepare_destination(struct guest *g, const struct guest_event *ev)
 {
 	struct err e = {0};
 
-	if (!ev->move)
+	if (!ev->move) {
 		note_rivals(ev->detail);
+		later_writes_note_restore(ev->detail);
+	}
 	if (prepare_restore(g, &e) < 0 ||
 	    (!ev->move && store_process_start(g->store, g->copy.parking ? "resume" : "load",
 					      ev->detail, &e) < 0))

@@ -27,6 +27,7 @@
 #include "job/container/job_spec.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/measure/stats.h"
+#include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 #include "job/guest/obstacles.h"
 
@@ -110,11 +111,12 @@ static void take_move_target(const Mosix__MoveBegin *m)
 }
 
 /* Asks for stream version 1, because mosix-store compares and compresses the pages itself. */
-static void take_checkpoint_target(const Mosix__CheckpointRequest *m)
+static void take_checkpoint_target(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	source.to = (struct target){.takes_pages = true, .stream_version = 1};
 	source.to.may_pool = m->may_pool;
 	snprintf(source.to.address, sizeof(source.to.address), "%s", basename(m->path));
+	later_writes_watch(g, m);
 }
 
 static void begin_waiting(void)
@@ -144,7 +146,7 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 	if (ev->move)
 		take_move_target(ev->detail);
 	else
-		take_checkpoint_target(ev->detail);
+		take_checkpoint_target(g, ev->detail);
 	socket_names_stop(g->socket_names);
 	probes_stop_measuring(g->probes);
 	source.waits.wake = tether_restart_calls;
@@ -277,7 +279,7 @@ static void search_first(struct guest *g, const struct guest_event *ev)
 {
 	if (socket_names_is_busy(g->socket_names) || late_memory_is_pending(g->late) ||
 	    lease_is_expired(g->lease) || explain_is_busy(g->explain) ||
-	    probes_is_tracing(g->probes))
+	    probes_is_tracing(g->probes) || later_writes_is_busy())
 		retry_after(WALK_SECONDS);
 	else
 		start_search(g, SEARCH_BEFORE_MOVE, on_first_search);
@@ -558,14 +560,25 @@ static void note_signals(struct guest *g, const struct park_signals *signals)
 		m->interrupt_key = modes.c_cc[VINTR];
 }
 
+static void pack_for_dump(struct guest *g)
+{
+	_cleanup_free_ uint8_t *state = NULL;
+	struct engine_dump d = describe_dump(&g->copy);
+	struct err e = {0};
+
+	if (pack_state(g, &state, &d.state_len, &e) < 0) {
+		GUEST_STEP(g, FAILED, .text = e.text);
+		return;
+	}
+	d.state = state;
+	GUEST_STEP(g, PACKED, .detail = &d);
+}
+
 static void on_frozen_search(void *arg, void *answer)
 {
 	const struct obstacles *o = obstacles_from(answer);
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
-	_cleanup_free_ uint8_t *state = NULL;
 	struct guest *g = arg;
-	struct engine_dump d = describe_dump(&g->copy);
-	struct err e = {0};
 
 	if (!o || (g->copy.parking && o->count)) {
 		GUEST_STEP(g, FAILED, .refused = true,
@@ -593,12 +606,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.stopped_usec = (uint32_t)source_frozen_usec();
 	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
 	move_report(g, &m);
-	if (pack_state(g, &state, &d.state_len, &e) < 0) {
-		GUEST_STEP(g, FAILED, .text = e.text);
-		return;
-	}
-	d.state = state;
-	GUEST_STEP(g, PACKED, .detail = &d);
+	later_writes_mark(g, pack_for_dump);
 }
 
 static void freeze_job(struct guest *g, const struct guest_event *ev)
@@ -772,6 +780,7 @@ void source_release(void)
 {
 	ev_timer_stop(event_loop, &source.retry);
 	inspector_stop(&source.inspector);
+	later_writes_stop();
 }
 
 void source_forget(void)

@@ -28,8 +28,8 @@
 #include "common/system/proc.h"
 #include "common/user_count.h"
 #include "mfsfuse/client/inotify/scan_and_replay.h"
-#include "mfsfuse/client/job_groups.h"
 #include "mfsfuse/wire/hash_table.h"
+#include "mfsfuse/wire/job_groups.h"
 
 #define PROCESSES_MAX 4096 /* per job */
 #define USER_ROWS_MAX 10000u

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Answers, in mosix-mfs, the ioctls of common/mfs_ioctl.h, with which a move inspects the files of
- * a job and hands over its locks.
+ * a job and hands over its locks. Also passes on requests to a witness.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -10,6 +10,7 @@
 
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
+#include "common/witness/request.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
@@ -219,10 +220,32 @@ static void join_locks(fuse_req_t req, const struct fuse_file_info *fi, const st
 
 /* ------------------------------------------------------------------ requests */
 
+static void done_witness(struct call *c, struct result *r)
+{
+	if (r->err == ENOSYS) /* an older server */
+		r->err = ENOTTY;
+	if (!r->err && r->in.len != sizeof(struct witness_request))
+		r->err = EIO;
+	if (r->err || !c->req)
+		done_err(c, r);
+	else
+		fuse_reply_ioctl(c->req, 0, r->in.data, r->in.len);
+}
+
+static void ask_witness(fuse_req_t req, const struct file *f, const void *m)
+{
+	struct call *c = call_new(req, MFS_OP_WITNESS, f->inode, sizeof(struct witness_request));
+
+	if (!c)
+		return;
+	pack_raw(&c->out, m, sizeof(struct witness_request));
+	call_send(c, done_witness);
+}
+
 static bool is_valid_request(unsigned int cmd, size_t in_len, size_t out_len)
 {
 	return (cmd == MFS_IOC_LOCKS || cmd == MFS_IOC_USES || cmd == MFS_IOC_WRITERS ||
-		cmd == MFS_IOC_OFFER || cmd == MFS_IOC_JOIN) &&
+		cmd == MFS_IOC_OFFER || cmd == MFS_IOC_JOIN || cmd == WITNESS_IOC) &&
 	       (!(_IOC_DIR(cmd) & _IOC_READ) || out_len >= _IOC_SIZE(cmd)) &&
 	       (!(_IOC_DIR(cmd) & _IOC_WRITE) || in_len >= _IOC_SIZE(cmd));
 }
@@ -233,10 +256,12 @@ void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 {
 	struct file *f = file_of(fi);
 
-	if (!is_valid_request(cmd, in_len, out_len) || !f || f->dir)
+	if (!is_valid_request(cmd, in_len, out_len) || !f || f->dir != (cmd == WITNESS_IOC))
 		fuse_reply_err(req, ENOTTY);
 	else if (fuse_req_ctx(req)->uid != 0)
 		fuse_reply_err(req, EPERM);
+	else if (cmd == WITNESS_IOC)
+		ask_witness(req, f, in);
 	else if (cmd == MFS_IOC_LOCKS)
 		answer_locks(req, f);
 	else if (cmd == MFS_IOC_OFFER)

@@ -9,6 +9,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/job_id.h"
 #include "common/scope_lock.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/cache/cached_names.h"
@@ -62,6 +63,11 @@ struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_
 	return c;
 }
 
+static void name_job(struct call *c, uint64_t job)
+{
+	c->h.err = jobid_home(job) == c->peer->number ? jobid_seq(job) : 0;
+}
+
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
 {
 	const struct mfs_fh fh = inode_handle(i);
@@ -83,6 +89,8 @@ struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t ro
 		c->h.gid = ctx->gid;
 		c->h.umask = ctx->umask;
 		c->h.xid = request_number();
+		if (mfs_op_is_change(op))
+			name_job(c, usage_job_of(c->pid));
 		if (request_is_resent()) {
 			c->sent_once = true;
 			c->h.flags = MFS_FLAG_RESENT;
@@ -155,6 +163,7 @@ struct call *call_again(struct call *c)
 	n->inode = c->inode;
 	n->h.uid = c->h.uid;
 	n->h.gid = c->h.gid;
+	n->h.err = c->h.err;
 	n->pid = c->pid;
 	n->req = c->req;
 	c->req = NULL;

@@ -13,6 +13,8 @@
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/server/witness/requests.h"
+#include "mfsfuse/server/witness/watch.h"
 
 enum {
 	NO_REPLY = 1,
@@ -83,6 +85,7 @@ static const struct {
 	[MFS_OP_FLOCK] = {"flock", op_flock, 0},
 	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, 0},
 	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, 0},
+	[MFS_OP_WITNESS] = {"witness", op_witness, 0},
 };
 
 static atomic_uint_fast64_t counts[MFS_OP_END];
@@ -130,6 +133,8 @@ int request_run(struct request *rq, struct reply *rp)
 	if (!(ops[rq->h.op].flags & (NO_REPLY | NO_USER)))
 		(void)request_become(rq);
 	credentials_raise();
+	if (mfs_op_is_change(rq->h.op))
+		watch_work_for(rq->h.err);
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)
 		r = record_check(rq);

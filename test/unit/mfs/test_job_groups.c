@@ -10,7 +10,7 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/job_id.h"
-#include "mfsfuse/client/job_groups.h"
+#include "mfsfuse/wire/job_groups.h"
 #include "test/unit/harness.h"
 
 static void test_jobs_group_from_own_group(void **state)

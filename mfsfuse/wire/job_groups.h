@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds the cgroups of jobs for mosix-mfs and mosix-mfs-inotify, which run in a sibling cgroup.
+ * Finds the cgroups of jobs for the programs of /mfs, which run in a sibling cgroup.
  * Each copy of a job has a cgroup, in "jobs" or in its user's cgroup below that (common/job_id.h).
  */
-#ifndef MOSIX_MFSFUSE_CLIENT_JOB_GROUPS_H
-#define MOSIX_MFSFUSE_CLIENT_JOB_GROUPS_H
+#ifndef MOSIX_MFSFUSE_WIRE_JOB_GROUPS_H
+#define MOSIX_MFSFUSE_WIRE_JOB_GROUPS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds and walks the cgroups of jobs. See job_groups.h. */
-#include "mfsfuse/client/job_groups.h"
+#include "mfsfuse/wire/job_groups.h"
 
 #include <errno.h>
 #include <fcntl.h>

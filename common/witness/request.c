@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Packs and sends requests to the witness; see request.h. */
+#include "common/witness/request.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+
+struct unpacker witness_data(const struct witness_request *m)
+{
+	return (struct unpacker){.data = m->data, .len = MIN(m->len, sizeof(m->data))};
+}
+
+const char *witness_next_line(struct unpacker *u)
+{
+	if (u->failed || !u->len)
+		return NULL;
+	return (const char *)unpack_raw(u, strnlen((const char *)u->data, u->len) + 1);
+}
+
+bool witness_next_file(struct unpacker *u, struct witness_file *ret)
+{
+	ret->use = (enum witness_use)unpack_u8(u);
+	ret->offset = unpack_u64(u);
+	ret->path = witness_next_line(u);
+	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_WORKS_IN;
+}
+
+void witness_add_file(struct witness_request *m, const struct witness_file *f)
+{
+	struct packer p = packer_on(m->data + m->len, sizeof(m->data) - m->len);
+	struct unpacker u = witness_data(m);
+	struct witness_file listed;
+
+	while (witness_next_file(&u, &listed))
+		if (listed.use == f->use && strcmp(listed.path, f->path) == 0)
+			return;
+	pack_u8(&p, (uint8_t)f->use);
+	pack_u64(&p, f->offset);
+	pack_raw(&p, f->path, strlen(f->path) + 1);
+	if (!p.failed)
+		m->len += (uint32_t)p.len;
+}
+
+int witness_ask(struct witness_request *m)
+{
+	_cleanup_fd_ int sk = unix_connect(WITNESS_SOCK);
+	struct witness_request reply;
+	int r = sk < 0 ? sk : fd_set_nonblock(sk, false);
+
+	if (r < 0)
+		return r;
+	if (send(sk, m, sizeof(*m), MSG_NOSIGNAL) != sizeof(*m))
+		return -ECONNRESET;
+	r = fd_read_full(sk, &reply, sizeof(reply));
+	if (r == 0)
+		*m = reply;
+	return r;
+}
+
+bool witness_is_following(uint64_t job)
+{
+	char path[sizeof(WITNESS_JOBS) + JOBID_TEXT_MAX];
+
+	snprintf(path, sizeof(path), WITNESS_JOBS "/%s", jobid_str(job).s);
+	return faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+void witness_speak_for(uint64_t job)
+{
+	struct witness_request m = {.kind = WITNESS_SPEAK, .job = job, .pid = getpid()};
+
+	if (witness_is_following(job))
+		(void)witness_ask(&m);
+}
+
+void witness_preview(const Mosix__CheckpointHead *head, bool roll_back,
+		     void (*say)(void *arg, const char *text), void *arg)
+{
+	struct witness_request m = {
+		.kind = WITNESS_PREVIEW,
+		.flags = roll_back ? WITNESS_ROLL_BACK : 0,
+		.first_start_usec = head->spec->first_start_usec,
+		.uid = head->spec->uid,
+		.gid = head->spec->gid,
+	};
+	struct unpacker lines;
+	const char *line;
+
+	if (!m.first_start_usec || head->spec->parent || head->id.len != sizeof(m.checkpoint))
+		return;
+	memcpy(m.checkpoint, head->id.data, sizeof(m.checkpoint));
+	if (witness_ask(&m) < 0) {
+		say(arg,
+		    "mosix-mfsd does not answer, so nothing would be cut from the job's files; "
+		    "see mosixctl check");
+		return;
+	}
+	for (lines = witness_data(&m); (line = witness_next_line(&lines));)
+		say(arg, line);
+}

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The guest's requests to the witness; see later_writes.h. */
+#include "job/guest/move/later_writes.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/child.h"
+#include "common/system/proc.h"
+#include "common/witness/request.h"
+#include "job/guest/inspector.h"
+#include "job/guest/move/move.h"
+
+#define ANSWER_SECONDS 20.0
+#define FLUSH_SECONDS 2.0
+#define LOOK_SECONDS 0.002
+#define ARRIVE_MS 2000
+#define REWIND_MS (30 * 60 * 1000) /* it copies what the job has appended */
+#define RESTART_TRIES 100
+#define RESTART_USEC 100000
+
+struct question {
+	enum witness_kind kind;
+	uint32_t flags;
+	pid_t deputy;
+	uint8_t checkpoint[CHECKPOINT_ID_SIZE];
+};
+
+static struct {
+	enum { LATER_IDLE, LATER_WATCHED, LATER_MARKED, LATER_UNSEEN } state;
+	struct question question;
+	struct inspector inspector;
+	ev_timer flush;
+	ev_tstamp flush_until;
+	void (*done)(struct guest *g);
+} later;
+
+/* ------------------------------------------------------------------ in a child */
+
+static void add_link(struct witness_request *m, int dir, const char *link, struct witness_file f)
+{
+	char path[PATH_MAX] = "";
+
+	f.path = path;
+	if (readlinkat(dir, link, path, sizeof(path) - 1) > 0 && path[0] == '/' &&
+	    strncmp(path, "/dev/", 5) != 0 && strncmp(path, "/proc/", 6) != 0)
+		witness_add_file(m, &f);
+}
+
+static int add_descriptor(const struct job_copy *c, struct witness_request *m, pid_t pid,
+			  const struct proc_fds *fds)
+{
+	_cleanup_free_ char *info = NULL;
+	struct witness_file f = {.use = WITNESS_APPENDS};
+	struct statx st;
+	uint64_t flags;
+	int copy;
+
+	if (statx(fds->dir, fds->name, AT_SYMLINK_NOFOLLOW, STATX_MODE, &st) < 0 ||
+	    !(st.stx_mode & S_IWUSR) ||
+	    statx(fds->dir, fds->name, AT_STATX_DONT_SYNC, 0, &st) < 0 || !S_ISREG(st.stx_mode) ||
+	    file_read_at(AT_FDCWD, proc_path(pid, "fdinfo/%d", fds->number).s, 1 << 20, &info,
+			 NULL) < 0)
+		return 0;
+	f.offset = number_after(info, "pos:", 10);
+	flags = number_after(info, "flags:", 8);
+	if (!(flags & O_APPEND))
+		f.use = flags & O_RDWR ? WITNESS_UPDATES : WITNESS_WRITES;
+	add_link(m, fds->dir, fds->name, f);
+	if (m->kind != WITNESS_MARK || job_copy_is_at_home(c))
+		return 0;
+	/* In /mfs, a close waits until home has the writes that were answered early. */
+	copy = tasks_copy_fd(pid, fds->number);
+	return copy < 0 || close(copy) < 0 ? -EIO : 0;
+}
+
+static int add_files(const struct job_copy *c, struct witness_request *m)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = tasks_list(c->cgroup, &pids);
+	int r = count < 0 ? count : 0;
+
+	for (int i = 0; r == 0 && i < count; i++) {
+		_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+
+		add_link(m, AT_FDCWD, proc_path(pids[i], "cwd").s,
+			 (struct witness_file){.use = WITNESS_WORKS_IN});
+		(void)proc_fds_open(&fds, pids[i]);
+		while (r == 0 && proc_fds_next(&fds))
+			r = add_descriptor(c, m, pids[i], &fds);
+	}
+	return r;
+}
+
+/* Returns -ENOTTY if the request has certainly ended without a reply. */
+static int send_request(const struct job_copy *c, struct witness_request *m)
+{
+	_cleanup_fd_ int tree = -1;
+	char buf[JOB_TREE_MAX];
+
+	if (!job_copy_is_at_home(c)) {
+		tree = open(job_copy_find_tree(c, buf), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (tree < 0)
+			return -ENOTTY;
+		return ioctl(tree, WITNESS_IOC, m) < 0 ? -errno : 0;
+	}
+	m->pid = c->init;
+	for (int tries = 0; witness_ask(m) < 0; tries++) {
+		if (m->kind != WITNESS_REWIND || later.state != LATER_MARKED ||
+		    tries == RESTART_TRIES)
+			return -ENOTTY;
+		usleep(RESTART_USEC);
+	}
+	return 0;
+}
+
+static int ask(const struct job_copy *c, const void *question, void *ret)
+{
+	const struct question *q = question;
+	struct witness_request *m = ret;
+	int r;
+
+	*m = (struct witness_request){
+		.kind = q->kind,
+		.flags = q->flags,
+		.job = c->job,
+		.first_start_usec = c->spec->first_start_usec,
+		.uid = c->spec->uid,
+		.gid = c->spec->gid,
+		.deputy = q->deputy,
+	};
+	memcpy(m->checkpoint, q->checkpoint, sizeof(m->checkpoint));
+	r = q->kind == WITNESS_ARRIVE ? 0 : add_files(c, m);
+	return r < 0 ? r : send_request(c, m);
+}
+
+/* ------------------------------------------------------------------ saving */
+
+static void on_answer(void *g, void *answer)
+{
+	const struct witness_request *m = answer;
+	const bool marks = later.question.kind == WITNESS_MARK;
+
+	if (!m || m->error)
+		later.state = LATER_UNSEEN;
+	else
+		later.state = marks ? LATER_MARKED : LATER_WATCHED;
+	if (marks)
+		later.done(g);
+}
+
+static void ask_inspector(enum witness_kind kind)
+{
+	static const struct inspection inspection = {"mosix-witness", ask, sizeof(struct question),
+						     sizeof(struct witness_request)};
+
+	later.question.kind = kind;
+	inspector_ask(&later.inspector, &inspection, &later.question, ANSWER_SECONDS, on_answer);
+}
+
+void later_writes_watch(struct guest *g, const Mosix__CheckpointRequest *order)
+{
+	_cleanup_(checkpoint_head_done) struct checkpoint_head head = {0};
+
+	later_writes_stop();
+	if (order->parking || !g->copy.spec->first_start_usec || g->copy.spec->parent ||
+	    checkpoint_head_parse(&head, &order->head, order->path, NULL) < 0 ||
+	    head.fields->id.len != CHECKPOINT_ID_SIZE)
+		return;
+	later.question = (struct question){.deputy = (pid_t)order->deputy_pid};
+	memcpy(later.question.checkpoint, head.fields->id.data, CHECKPOINT_ID_SIZE);
+	later.inspector = (struct inspector){.copy = &g->copy, .arg = g};
+	ask_inspector(WITNESS_WATCH);
+}
+
+bool later_writes_is_busy(void)
+{
+	return inspector_is_busy(&later.inspector);
+}
+
+/* A restored job repeats the output that the deputy had not confirmed, so there must be none. */
+static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	const struct guest *g = w->data;
+	const bool is_flushed = streams_is_flushed(g->streams);
+
+	if (!is_flushed && ev_time() < later.flush_until)
+		return;
+	ev_timer_stop(loop, w);
+	later.question.flags = is_flushed ? 0 : WITNESS_UNSENT_OUTPUT;
+	ask_inspector(WITNESS_MARK);
+}
+
+void later_writes_mark(struct guest *g, void (*done)(struct guest *g))
+{
+	if (later.state != LATER_WATCHED) {
+		done(g);
+		return;
+	}
+	later.done = done;
+	later.flush_until = ev_time() + FLUSH_SECONDS;
+	ev_timer_init(&later.flush, on_flush_timer, 0.0, LOOK_SECONDS);
+	later.flush.data = g;
+	ev_timer_start(event_loop, &later.flush);
+}
+
+void later_writes_stop(void)
+{
+	ev_timer_stop(event_loop, &later.flush);
+	inspector_stop(&later.inspector);
+	later.state = LATER_IDLE;
+}
+
+/* A mark that was not confirmed may have been made after the thaw. */
+void later_writes_pack(struct packer *p)
+{
+	pack_blob(p, later.question.checkpoint,
+		  later.state == LATER_MARKED ? CHECKPOINT_ID_SIZE : 0);
+}
+
+/* ------------------------------------------------------------------ restoring */
+
+void later_writes_note_restore(const Mosix__CheckpointRequest *order)
+{
+	later.question = (struct question){
+		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
+		.deputy = (pid_t)order->deputy_pid,
+	};
+}
+
+void later_writes_unpack(struct unpacker *u)
+{
+	size_t len = 0;
+	const uint8_t *id = u->len ? unpack_blob(u, CHECKPOINT_ID_SIZE, &len) : NULL;
+
+	later.state = id && len == CHECKPOINT_ID_SIZE ? LATER_MARKED : LATER_UNSEEN;
+	if (later.state == LATER_MARKED)
+		memcpy(later.question.checkpoint, id, len);
+}
+
+struct call {
+	const struct job_copy *copy;
+	struct witness_request *reply; /* shared with the child */
+};
+
+static int run_call(void *arg)
+{
+	const struct call *call = arg;
+
+	return ask(call->copy, &later.question, call->reply);
+}
+
+static int call_witness(const struct job_copy *c, enum witness_kind kind, int timeout_ms,
+			struct witness_request *ret)
+{
+	struct call call = {c, mmap(NULL, sizeof(*ret), PROT_READ | PROT_WRITE,
+				    MAP_SHARED | MAP_ANONYMOUS, -1, 0)};
+	int r;
+
+	if (call.reply == MAP_FAILED)
+		return -ENOMEM;
+	later.question.kind = kind;
+	r = child_call("mosix-witness", run_call, &call, timeout_ms);
+	*ret = *call.reply;
+	munmap(call.reply, sizeof(*ret));
+	return r;
+}
+
+static int rewind_job(struct guest *g, struct err *e)
+{
+	struct witness_request m = {0};
+	struct unpacker lines;
+	const char *line;
+	int r;
+
+	if (g->copy.spec->roll_back)
+		later.question.flags |= WITNESS_ROLL_BACK;
+	r = call_witness(&g->copy, WITNESS_REWIND, REWIND_MS, &m);
+	if (r == -ENOTTY || (r == 0 && m.error && !m.len)) {
+		move_warn_of_harm(g, "home cannot tell what the job has written since the "
+				     "checkpoint, so nothing is cut; look for repeated output");
+		return 0;
+	}
+	if (r < 0)
+		return err_sys(e, r,
+			       "cannot ask home what the job has written since the checkpoint");
+	for (lines = witness_data(&m); (line = witness_next_line(&lines));) {
+		if (m.error)
+			return err_set(e, -EIO, "%s", line);
+		move_warn_of_harm(g, line);
+	}
+	return 0;
+}
+
+int later_writes_arrive(struct guest *g, struct err *e)
+{
+	const struct job_copy *c = &g->copy;
+	struct witness_request m;
+
+	if (!c->machine.move && !c->parking && !c->spec->parent && c->spec->first_start_usec)
+		return rewind_job(g, e);
+	if (job_copy_is_at_home(c) && witness_is_following(c->job))
+		(void)call_witness(c, WITNESS_ARRIVE, ARRIVE_MS, &m);
+	return 0;
+}

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Maps threads to jobs; see authors.h. */
+#include "mfsfuse/server/witness/authors.h"
+
+#include <unistd.h>
+#include <linux/openat2.h>
+
+#include "common/array.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/system/cgroup.h"
+#include "common/system/mountinfo.h"
+#include "common/system/proc.h"
+#include "mfsfuse/server/fanotify.h"
+#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/witness/local_files.h"
+#include "mfsfuse/wire/hash_table.h"
+#include "mfsfuse/wire/job_groups.h"
+
+#define GROUPS_MAX 48 /* by default, all programs of root together get 128 */
+#define THREADS_MAX 65536u
+#define CLOSER_MS 1000
+#define SPEAKER_MS 5000
+
+struct thread {
+	pid_t tid;
+	uint32_t job;
+	int64_t until_ms;
+	UT_hash_handle hh;
+};
+
+static char jobs_cgroup[512];
+static struct thread *known;
+static struct thread *closers; /* count only once they are gone */
+static struct group {
+	uint32_t job;
+	int fan;
+} groups[GROUPS_MAX];
+
+void authors_init(void)
+{
+	if (cgroup_name_of(getpid(), jobs_cgroup, sizeof(jobs_cgroup)) < 0 ||
+	    job_groups_from_own(jobs_cgroup, sizeof(jobs_cgroup)) < 0)
+		jobs_cgroup[0] = '\0';
+}
+
+static struct thread *find_thread(struct thread *table, pid_t tid)
+{
+	struct thread *t;
+
+	HASH_FIND(hh, table, &tid, sizeof(tid), t);
+	return t;
+}
+
+static void remember(struct thread **table, pid_t tid, uint32_t job, int64_t until_ms)
+{
+	struct thread *t = find_thread(*table, tid);
+
+	if (!t && tid > 0 && HASH_COUNT(*table) < THREADS_MAX)
+		HASH_ADD_NEW(*table, tid, tid, t);
+	if (!t)
+		return;
+	t->job = job;
+	t->until_ms = until_ms;
+}
+
+static void note_closer(const struct fan_event *e, void *group)
+{
+	remember(&closers, e->tid, ((struct group *)group)->job, clock_ms() + CLOSER_MS);
+}
+
+static void read_groups(void)
+{
+	static struct fan_buffer buffer;
+
+	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
+		if (groups[i].job)
+			fan_read_queued(groups[i].fan, &buffer, note_closer, &groups[i]);
+}
+
+static uint32_t look_up(pid_t tid)
+{
+	const size_t len = strlen(jobs_cgroup);
+	const struct thread *t;
+	char name[512];
+	uint64_t job;
+	uint32_t gen;
+
+	if (cgroup_name_of(tid, name, sizeof(name)) < 0) {
+		read_groups();
+		t = find_thread(closers, tid);
+		return t ? t->job : 0;
+	}
+	if (!len || strncmp(name, jobs_cgroup, len) != 0 ||
+	    !jobid_from_group(name + len, &job, &gen))
+		return 0;
+	return jobid_home(job) == server.node ? jobid_seq(job) : 0;
+}
+
+uint32_t authors_find(pid_t tid)
+{
+	const struct thread *t = find_thread(known, tid);
+	uint32_t job;
+
+	if (t || tid <= 0)
+		return t ? t->job : 0;
+	job = look_up(tid);
+	remember(&known, tid, job, 0);
+	return job;
+}
+
+static void expire(struct thread **table, int64_t now_ms)
+{
+	struct thread *t, *next;
+
+	HASH_ITER (hh, *table, t, next) {
+		if (t->until_ms < now_ms) {
+			HASH_DEL(*table, t);
+			free(t);
+		}
+	}
+}
+
+void authors_expire(void)
+{
+	/* All events from before the previous call have been read, however long that took. */
+	static int64_t previous_ms = 1;
+
+	expire(&known, previous_ms);
+	expire(&closers, previous_ms);
+	previous_ms = clock_ms();
+	read_groups();
+}
+
+void authors_set_thread(pid_t tid, uint32_t job)
+{
+	remember(&known, tid, job, job ? INT64_MAX : 0);
+}
+
+void authors_add_speaker(pid_t pid, uint32_t job)
+{
+	remember(&known, pid, job, clock_ms() + SPEAKER_MS);
+}
+
+int authors_open_group(pid_t init)
+{
+	_cleanup_(mount_table_done) struct mount_table mounts = {0};
+	_cleanup_fd_ int root = open(proc_path(init, "root").s, O_PATH | O_CLOEXEC);
+	const int fan = root < 0 || mount_table_read(&mounts, init) < 0 ? -1 : fan_open();
+
+	for (size_t i = 0; fan >= 0 && i < mounts.count; i++) {
+		_cleanup_fd_ int top = -1;
+
+		if (local_files_is_local(mounts.lines[i].type))
+			top = open_resolved(root, mounts.lines[i].point, O_PATH,
+					    RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
+		if (top >= 0)
+			(void)fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT,
+					    FAN_MODIFY | FAN_CLOSE, AT_FDCWD, fd_path(top).s);
+	}
+	return fan;
+}
+
+int authors_swap_group(uint32_t job, int group)
+{
+	struct group *place = NULL;
+	int former;
+
+	read_groups();
+	for (struct group *g = groups; job && g < groups + ARRAY_SIZE(groups); g++)
+		if (g->job == job || (!g->job && !place))
+			place = g;
+	if (!place)
+		return group;
+	former = place->job ? place->fan : -1;
+	*place = (struct group){group < 0 ? 0 : job, group};
+	return former;
+}

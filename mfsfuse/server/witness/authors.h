@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Finds the job for which a thread has changed a file. Jobs go by jobid_seq() here, and 0 is none.
+ * The caller serialises all calls but authors_open_group().
+ *
+ * A living thread has its job's cgroup. But mkdir(1) is gone before anybody reads its event. So a
+ * further fanotify group reports who writes or closes a file through the job's own mounts, as every
+ * process does with its program when it ends.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
+#define MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+void authors_init(void);
+uint32_t authors_find(pid_t tid);
+/* Call this whenever all events have been read: thread IDs get reused. */
+void authors_expire(void);
+
+/* Says for which job one of our own threads works from now on. */
+void authors_set_thread(pid_t tid, uint32_t job);
+/* The same for another process, and for a few seconds. */
+void authors_add_speaker(pid_t pid, uint32_t job);
+
+/* Returns a group for the mounts of the container of @init, or -1. */
+int authors_open_group(pid_t init);
+/* Takes @group or -1 in place of the job's former one. Returns a descriptor to close, or -1. */
+int authors_swap_group(uint32_t job, int group);
+
+#endif

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds and measures the files of a trail; see lengths.h. */
+#include "mfsfuse/server/witness/lengths.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <linux/openat2.h>
+
+#include "common/array.h"
+#include "common/clock.h"
+#include "common/fd.h"
+
+#define WALK_NAMES_MAX 1024u
+#define WALK_DIRS_MAX 128
+
+/* A search of the job's working directories, nearest files first. */
+struct walk {
+	struct watch *w;
+	uid_t uid;
+	char *dirs[WALK_DIRS_MAX];
+	size_t dir_count, names;
+};
+
+static void add_file(struct watch *w, const struct local_file *file, enum witness_use use,
+		     bool is_doubtful)
+{
+	WITH_TRAIL(t, w);
+	struct trail_file *f = trail_add(t, &file->key, &file->dir_key, file->name);
+
+	if (!f)
+		return;
+	f->now.use = MAX(f->now.use, use);
+	if (use != WITNESS_CLOSED)
+		f->state = FILE_CHANGED;
+	if (is_doubtful)
+		f->facts.foreign = t->epoch;
+}
+
+static void add_directory(struct walk *walk, const char *path)
+{
+	for (size_t i = 0; i < walk->dir_count; i++)
+		if (strcmp(walk->dirs[i], path) == 0)
+			return;
+	if (walk->dir_count < WALK_DIRS_MAX && (walk->dirs[walk->dir_count] = strdup(path)))
+		walk->dir_count++;
+}
+
+/* Does not look at what is mounted there, whose server may hang. */
+static bool is_mount_point(int dir, const char *name)
+{
+	_cleanup_fd_ int fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
+
+	return fd == -EXDEV;
+}
+
+static void walk_directory(struct walk *walk, const char *top)
+{
+	const struct local_files *files = watch_files(walk->w);
+	_cleanup_dir_ DIR *dir = NULL;
+	const struct dirent *e;
+	LOCAL_FILE(file);
+
+	if (local_files_open(files, top, &file) < 0 || fd_opendir(file.fd, ".", &dir) < 0)
+		return;
+	while (walk->names++ < WALK_NAMES_MAX && (e = readdir(dir))) {
+		char path[PATH_MAX + NAME_MAX + 1];
+
+		snprintf(path, sizeof(path), "%s/%s", top, e->d_name);
+		if (e->d_name[0] == '.' || is_mount_point(dirfd(dir), e->d_name) ||
+		    local_files_open(files, path, &file) < 0 || file.st.st_uid != walk->uid)
+			continue;
+		if (S_ISDIR(file.st.st_mode))
+			add_directory(walk, path);
+		else if (S_ISREG(file.st.st_mode))
+			add_file(walk->w, &file, WITNESS_CLOSED, false);
+	}
+}
+
+/* ------------------------------------------------------------------ measuring */
+
+static size_t list_changed(struct watch *w, struct file_facts **ret)
+{
+	size_t count = 0, room = 0;
+	WITH_TRAIL(t, w);
+
+	for (struct trail_file *f = t->files; f; f = f->hh.next)
+		if (f->state == FILE_CHANGED && ARRAY_APPEND(*ret, room, count, f->facts) == 0)
+			f->state = FILE_BEING_MEASURED;
+	return count;
+}
+
+/* Returns true if the job is likely to append to the file. */
+static bool note_length(struct watch *w, const struct local_file *file, uint64_t sum)
+{
+	WITH_TRAIL(t, w);
+	struct trail_file *f = trail_find(t, &file->key);
+
+	if (!f || f->state != FILE_BEING_MEASURED)
+		return false;
+	f->state = FILE_MEASURED;
+	f->now.bytes = (uint64_t)file->st.st_size;
+	f->now.sum = sum;
+	if (!f->facts.seen_nsec)
+		f->facts.seen_nsec = clock_read_nsec(CLOCK_REALTIME);
+	return f->now.use == WITNESS_APPENDS || f->now.use == WITNESS_STREAM ||
+	       (f->now.use == WITNESS_CLOSED && f->facts.written > f->facts.created);
+}
+
+static void measure_changed(struct watch *w)
+{
+	_cleanup_free_ struct file_facts *changed = NULL;
+	const size_t count = list_changed(w, &changed);
+	LOCAL_FILE(file);
+
+	for (size_t i = 0; i < count; i++) {
+		_cleanup_fd_ int fd = -1;
+		struct sample sample;
+
+		if (local_files_find(watch_files(w), &changed[i], &file) == 0)
+			fd = local_file_read(&file);
+		/* After a power cut, the file must still have what the job will not write again. */
+		if (fd >= 0 && local_files_sample(fd, (uint64_t)file.st.st_size, &sample) &&
+		    note_length(w, &file, sample.sum))
+			watch_sync(steal_fd(&fd));
+	}
+}
+
+/* ------------------------------------------------------------------ requests */
+
+struct marking {
+	struct watch *w;
+	bool has_unsent_output;
+};
+
+static void add_open_file(void *arg, const struct witness_file *f)
+{
+	const struct marking *k = arg;
+	LOCAL_FILE(file);
+
+	if (local_files_open(watch_files(k->w), f->path, &file) == 0 && S_ISREG(file.st.st_mode))
+		add_file(k->w, &file, f->use, f->use == WITNESS_STREAM && k->has_unsent_output);
+}
+
+static void forget_uses(struct watch *w)
+{
+	WITH_TRAIL(t, w);
+
+	for (struct trail_file *f = t->files; f; f = f->hh.next)
+		f->now.use = WITNESS_CLOSED;
+}
+
+static void add_open_files(struct watch *w, const struct witness_request *m)
+{
+	struct marking k = {w, m->flags & WITNESS_UNSENT_OUTPUT};
+	struct witness_file f;
+
+	forget_uses(w);
+	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
+		if (f.use != WITNESS_WORKS_IN)
+			add_open_file(&k, &f);
+	local_files_each_stream(watch_files(w), m->deputy, add_open_file, &k);
+}
+
+void lengths_prepare(struct watch *w, const struct witness_request *m)
+{
+	struct walk walk = {.w = w, .uid = m->uid};
+	struct witness_file f;
+
+	{
+		WITH_TRAIL(t, w);
+		trail_make_room(t);
+	}
+	add_open_files(w, m);
+	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
+		if (f.use == WITNESS_WORKS_IN)
+			add_directory(&walk, f.path);
+	for (size_t i = 0; i < walk.dir_count; i++)
+		walk_directory(&walk, walk.dirs[i]);
+	for (size_t i = 0; i < walk.dir_count; i++)
+		free(walk.dirs[i]);
+	measure_changed(w);
+}
+
+/* The epoch begins before the measuring, so that it covers each write beyond a length. */
+void lengths_mark(struct watch *w, const struct witness_request *m)
+{
+	{
+		WITH_TRAIL(t, w);
+		t->epoch++;
+	}
+	add_open_files(w, m);
+	measure_changed(w);
+	WITH_TRAIL(t, w);
+	trail_mark(t, m->checkpoint);
+}
+
+void lengths_adopt(struct watch *w, const struct witness_request *m, uint32_t epoch)
+{
+	add_open_files(w, m);
+	measure_changed(w);
+	WITH_TRAIL(t, w);
+	trail_adopt(t, epoch);
+}

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds, opens and samples files for the witness; see local_files.h. */
+#include "mfsfuse/server/witness/local_files.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <unistd.h>
+#include <linux/openat2.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/mountinfo.h"
+#include "common/system/proc.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/server.h"
+#include "mfsfuse/wire/block_hash.h"
+
+#define EVENTS (FAN_MODIFY | FAN_CREATE | FAN_RENAME | FAN_DELETE_SELF | FAN_ONDIR)
+#define TOPS_MAX 256
+#define END_BYTES ((size_t)16 << 10)
+
+struct local_files {
+	uid_t uid;
+	gid_t gid;
+	struct top {
+		uint64_t fsid;
+		int fd;
+	} tops[TOPS_MAX];
+	size_t count;
+};
+
+bool local_files_is_local(const char *type)
+{
+	static const char *const types[] = {"ext2",  "ext3", "ext4", "xfs",
+					    "btrfs", "f2fs", "tmpfs"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++)
+		if (strcmp(type, types[i]) == 0)
+			return true;
+	return false;
+}
+
+static bool is_below(const char *path, const char *dir)
+{
+	const size_t len = strlen(dir);
+
+	return strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
+}
+
+static void add_mount(struct local_files *all, int fan, const struct mountinfo *m)
+{
+	_cleanup_fd_ int fd = -1;
+	struct object_key key;
+
+	/* A job has its own /run, /dev and /sys. */
+	if (!local_files_is_local(m->type) || strncmp(m->mount_options, "rw", 2) != 0 ||
+	    is_below(m->point, "/run") || is_below(m->point, "/dev") || is_below(m->point, "/sys"))
+		return;
+	fd = open_resolved(AT_FDCWD, m->point, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
+	if (fd >= 0 && object_key(fd, &key) == 0 && key.fsid &&
+	    fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_FILESYSTEM, EVENTS, fd, NULL) == 0)
+		all->tops[all->count++] = (struct top){key.fsid, steal_fd(&fd)};
+}
+
+struct local_files *local_files_new(int fan, uid_t uid, gid_t gid)
+{
+	_cleanup_(mount_table_done) struct mount_table mounts = {0};
+	struct local_files *all = mount_table_read(&mounts, 0) < 0 ? NULL : calloc(1, sizeof(*all));
+
+	if (!all)
+		return NULL;
+	all->uid = uid;
+	all->gid = gid;
+	for (size_t i = 0; i < mounts.count && all->count < TOPS_MAX; i++)
+		add_mount(all, fan, &mounts.lines[i]);
+	return all;
+}
+
+void local_files_freep(struct local_files **all)
+{
+	for (size_t i = 0; *all && i < (*all)->count; i++)
+		close((*all)->tops[i].fd);
+	free(*all);
+}
+
+void local_file_done(struct local_file *f)
+{
+	f->dir = fd_close(f->dir);
+	f->fd = fd_close(f->fd);
+}
+
+static int open_handle(const struct top *top, const struct object_key *key)
+{
+	union kernel_handle u;
+
+	if (top->fsid != key->fsid)
+		return -1;
+	u.fh.handle_type = key->type;
+	u.fh.handle_bytes = key->len;
+	memcpy(u.fh.f_handle, key->data, key->len);
+	credentials_raise();
+	return open_by_handle_at(top->fd, &u.fh, O_PATH | O_CLOEXEC);
+}
+
+int64_t local_files_mtime_nsec(const struct local_files *all, const struct object_key *key)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		_cleanup_fd_ int fd = open_handle(&all->tops[i], key);
+		struct stat st;
+
+		if (fd >= 0 && fstat(fd, &st) == 0 && !S_ISDIR(st.st_mode))
+			return stat_mtime_nsec(&st);
+	}
+	return -1;
+}
+
+int local_files_open(const struct local_files *all, const char *path, struct local_file *ret)
+{
+	const size_t len = strlen(path), dir_len = (size_t)(strrchr(path, '/') - path) + 1;
+	const int r = credentials_become(all->uid, all->gid);
+
+	local_file_done(ret);
+	if (r < 0 || len >= sizeof(ret->path))
+		return r < 0 ? r : -ENAMETOOLONG;
+	memcpy(ret->path, path, len + 1);
+	ret->path[dir_len] = '\0';
+	ret->dir = open_resolved(AT_FDCWD, ret->path, O_PATH, RESOLVE_NO_SYMLINKS);
+	ret->path[dir_len] = path[dir_len];
+	ret->name = ret->path + dir_len;
+	if (ret->dir < 0)
+		return ret->dir;
+	ret->fd = openat(ret->dir, ret->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (ret->fd < 0 || fstat(ret->fd, &ret->st) < 0)
+		return -ENOENT;
+	if (object_key(ret->fd, &ret->key) < 0)
+		return -EREMOTE;
+	if (object_key(ret->dir, &ret->dir_key) < 0)
+		ret->dir_key = (struct object_key){0};
+	for (size_t i = 0; i < all->count; i++)
+		if (all->tops[i].fsid == ret->key.fsid)
+			return 0;
+	return -EREMOTE;
+}
+
+int local_files_find(const struct local_files *all, const struct file_facts *facts,
+		     struct local_file *ret)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		_cleanup_fd_ int dir = open_handle(&all->tops[i], &facts->dir);
+		char path[PATH_MAX + sizeof(facts->name)];
+		size_t len;
+
+		if (dir < 0 || fd_read_path(dir, path) < 0)
+			continue;
+		len = path[1] ? strlen(path) : 0;
+		snprintf(path + len, sizeof(path) - len, "/%s", facts->name);
+		if (local_files_open(all, path, ret) == 0 &&
+		    memcmp(&ret->key, &facts->key, sizeof(ret->key)) == 0)
+			return 0;
+	}
+	return credentials_become(all->uid, all->gid) < 0 ? -EPERM : -ENOENT;
+}
+
+void local_files_each_stream(const struct local_files *all, pid_t deputy,
+			     void (*visit)(void *arg, const struct witness_file *f), void *arg)
+{
+	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+	uid_t uid;
+
+	credentials_raise();
+	if (deputy <= 0 || proc_uid(deputy, &uid) < 0 || uid != all->uid ||
+	    proc_fds_open(&fds, deputy) < 0)
+		return;
+	while (proc_fds_next(&fds)) {
+		char path[PATH_MAX] = "";
+		struct stat link;
+
+		/* The deputy holds a file that the job writes itself with O_PATH, so with no mode.
+		 */
+		if (fstatat(fds.dir, fds.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    (link.st_mode & (S_IRUSR | S_IWUSR)) != S_IRUSR &&
+		    readlinkat(fds.dir, fds.name, path, sizeof(path) - 1) > 0 && path[0] == '/')
+			visit(arg, &(struct witness_file){.use = WITNESS_STREAM, .path = path});
+		credentials_raise();
+	}
+}
+
+int local_file_read(const struct local_file *f)
+{
+	int fd;
+
+	if (!S_ISREG(f->st.st_mode))
+		return -EINVAL;
+	fd = reopen_fd(f->fd, O_RDONLY | O_NONBLOCK | O_NOATIME);
+	return fd == -EPERM ? reopen_fd(f->fd, O_RDONLY | O_NONBLOCK) : fd;
+}
+
+bool local_files_sample(int fd, uint64_t bytes, struct sample *ret)
+{
+	const size_t head = MIN(bytes, END_BYTES), tail = MIN(bytes - head, END_BYTES);
+	_cleanup_free_ uint8_t *buf = malloc(2 * END_BYTES);
+	uint8_t hash[MFS_HASH_SIZE];
+
+	if (!buf || pread(fd, buf, head, 0) != (ssize_t)head ||
+	    pread(fd, buf + head, tail, (off_t)(bytes - tail)) != (ssize_t)tail)
+		return false;
+	block_hash(buf, head + tail, hash);
+	*ret = (struct sample){le_get64(hash),
+			       head + tail == bytes || !memchr(buf, 0, head + tail)};
+	return true;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives one request to the witness the files on this node's own file systems, where the kernel sees
+ * every writer. Root only turns handles into paths and times. All else has the user's rights.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_WITNESS_LOCAL_FILES_H
+#define MOSIX_MFSFUSE_SERVER_WITNESS_LOCAL_FILES_H
+
+#include <sys/stat.h>
+
+#include "mfsfuse/server/witness/trail.h"
+
+struct local_files;
+
+struct local_file {
+	int dir, fd; /* both with O_PATH */
+	struct object_key key, dir_key;
+	struct stat st;
+	char path[PATH_MAX];
+	const char *name;
+};
+
+#define LOCAL_FILE(f) _cleanup_(local_file_done) struct local_file f = {.dir = -1, .fd = -1}
+void local_file_done(struct local_file *f);
+
+/* @type is as in mountinfo. */
+bool local_files_is_local(const char *type);
+
+/* Also makes the group @fan report the changes on these file systems. Returns NULL on failure. */
+struct local_files *local_files_new(int fan, uid_t uid, gid_t gid);
+void local_files_freep(struct local_files **all);
+
+/* Returns the file's mtime, or -1 if it is gone or is a directory. */
+int64_t local_files_mtime_nsec(const struct local_files *all, const struct object_key *key);
+
+/*
+ * These follow no symbolic link, and leave the thread with the user's rights. They return 0 or a
+ * negative errno: -EREMOTE, with ret->st set, if the file lies elsewhere.
+ */
+int local_files_open(const struct local_files *all, const char *path, struct local_file *ret);
+int local_files_find(const struct local_files *all, const struct file_facts *facts,
+		     struct local_file *ret);
+
+/* Visits the files that @deputy writes. */
+void local_files_each_stream(const struct local_files *all, pid_t deputy,
+			     void (*visit)(void *arg, const struct witness_file *f), void *arg);
+
+/* Opens a regular file for reading. Returns the descriptor or a negative errno. */
+int local_file_read(const struct local_file *f);
+
+struct sample {
+	uint64_t sum;
+	bool is_telling; /* it covers all bytes, or they are text, which nobody changes in place */
+};
+
+/* Hashes both ends of the first @bytes of @fd. Returns false if it cannot read them. */
+bool local_files_sample(int fd, uint64_t bytes, struct sample *ret);
+
+static inline int64_t stat_mtime_nsec(const struct stat *st)
+{
+	const int64_t second = 1000000000;
+
+	if (st->st_mtime < 0 || st->st_mtime >= INT64_MAX / second)
+		return INT64_MAX;
+	return st->st_mtime * second + st->st_mtim.tv_nsec;
+}
+
+#endif

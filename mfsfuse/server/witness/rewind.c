@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Cuts files and sets them aside, with the user's rights; see rewind.h. */
+#include "mfsfuse/server/witness/rewind.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "common/scope_lock.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/object.h"
+
+#define NUMBERS_MAX 100000u
+
+struct side_name {
+	char s[NAME_MAX + 1];
+};
+
+/* The dot keeps it out of the job's own patterns. */
+static struct side_name side_name(const char *name, unsigned int number)
+{
+	struct side_name side;
+
+	snprintf(side.s, sizeof(side.s), ".%.230s.later-%u", name, number);
+	return side;
+}
+
+/* Gives the first free name beside @f to the unnamed file @copy or, if that is -1, to @f itself. */
+static int put_beside(struct step *s, const struct local_file *f, int copy)
+{
+	for (unsigned int n = 1; n < NUMBERS_MAX; n++) {
+		const struct side_name side = side_name(f->name, n);
+		int r;
+
+		if (copy < 0)
+			r = renameat2(f->dir, f->name, f->dir, side.s, RENAME_NOREPLACE);
+		else
+			r = linkat(AT_FDCWD, fd_path(copy).s, f->dir, side.s, AT_SYMLINK_FOLLOW);
+		if (r == 0)
+			s->number = n;
+		if (r == 0 || errno != EEXIST)
+			return r < 0 ? -errno : 0;
+	}
+	return -EEXIST;
+}
+
+static int keep_tail(struct step *s, const struct local_file *f)
+{
+	_cleanup_fd_ int from = local_file_read(f), dir = reopen_fd(f->dir, O_RDONLY), copy = -1;
+	int r;
+
+	if (from < 0 || dir < 0)
+		return from < 0 ? from : dir;
+	copy = openat(dir, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+	if (copy < 0)
+		return -errno;
+	for (off_t at = (off_t)s->length.bytes; (uint64_t)at < s->bytes;) {
+		const ssize_t n =
+			copy_file_range(from, &at, copy, NULL, s->bytes - (uint64_t)at, 0);
+
+		if (n == 0 || (n < 0 && errno != EINTR))
+			return n < 0 ? -errno : -ESTALE;
+	}
+	r = fsync(copy) < 0 ? -errno : put_beside(s, f, copy);
+	return r == 0 && fsync(dir) < 0 ? -errno : r;
+}
+
+/* Does the part of a step that can be undone. */
+static int prepare(const struct plan *p, struct step *s)
+{
+	LOCAL_FILE(file);
+
+	if (s->verdict != VERDICT_CUT && s->verdict != VERDICT_SET_ASIDE)
+		return 0;
+	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0) {
+		s->verdict = VERDICT_SHARED;
+		return 0;
+	}
+	return s->verdict == VERDICT_CUT ? keep_tail(s, &file) : put_beside(s, &file, -1);
+}
+
+static void undo(const struct plan *p, const struct step *s)
+{
+	const struct side_name side = side_name(s->facts.name, s->number);
+	struct file_facts now = s->facts;
+	LOCAL_FILE(file);
+
+	if (s->verdict == VERDICT_SET_ASIDE)
+		memcpy(now.name, side.s, sizeof(now.name));
+	if (!s->number || local_files_find(watch_files(p->w), &now, &file) < 0)
+		return;
+	if (s->verdict == VERDICT_SET_ASIDE)
+		(void)renameat2(file.dir, side.s, file.dir, s->facts.name, RENAME_NOREPLACE);
+	else
+		(void)unlinkat(file.dir, side.s, 0);
+}
+
+static bool has_other_writer(const struct plan *p, const struct step *s)
+{
+	WITH_TRAIL(t, p->w);
+	const struct trail_file *f = trail_find(t, &s->facts.key);
+
+	return !f || f->facts.foreign >= p->epoch;
+}
+
+/* A client's mirror would outlast a change that one of our own threads has made. */
+static void recall(const struct object_key *key)
+{
+	struct object *o;
+
+	LOCK_SCOPE(&deleg.lock);
+	o = object_find(key);
+	if (o)
+		object_recall(o, NULL);
+}
+
+/* Linux cannot make a truncation depend on the size, so look just before it and again after it. */
+static enum verdict cut(const struct plan *p, const struct step *s)
+{
+	_cleanup_fd_ int fd = -1;
+	struct stat st;
+	LOCAL_FILE(file);
+
+	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0)
+		return VERDICT_SHARED;
+	fd = reopen_fd(file.fd, O_WRONLY);
+	if (fd < 0)
+		return VERDICT_DENIED;
+	if (has_other_writer(p, s) || fstat(fd, &st) < 0 || (uint64_t)st.st_size != s->bytes)
+		return VERDICT_SHARED;
+	if (ftruncate(fd, (off_t)s->length.bytes) < 0)
+		return VERDICT_CHANGED;
+	recall(&file.key);
+	return has_other_writer(p, s) ? VERDICT_RACED : VERDICT_CUT;
+}
+
+static void complete(const struct plan *p, struct step *s)
+{
+	if (s->verdict == VERDICT_CUT) {
+		s->verdict = cut(p, s);
+		if (s->verdict == VERDICT_SHARED || s->verdict == VERDICT_DENIED)
+			undo(p, s);
+	} else if (s->verdict == VERDICT_SET_ASIDE ||
+		   (s->verdict == VERDICT_INSIDE && p->rolls_back)) {
+		WITH_TRAIL(t, p->w);
+		trail_drop(t, trail_find(t, &s->facts.key));
+	}
+}
+
+static int prepare_all(struct plan *p, uint64_t job, struct err *e)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		const int r = prepare(p, &p->steps[i]);
+
+		if (r < 0)
+			return err_sys(e, r,
+				       "cannot keep what the job has written to %s since the "
+				       "checkpoint",
+				       p->steps[i].path);
+	}
+	credentials_raise();
+	if (FAIL_POINT("witness/kept") < 0 || !watch_is_alive(job))
+		return err_set(e, -ECANCELED, "the restore was given up");
+	return 0;
+}
+
+int rewind_files(struct plan *p, uint64_t job, struct err *e)
+{
+	const int r = prepare_all(p, job, e);
+	uint64_t recalls;
+
+	for (size_t i = 0; i < p->count; i++) {
+		if (r < 0)
+			undo(p, &p->steps[p->count - 1 - i]);
+		else
+			complete(p, &p->steps[i]);
+	}
+	credentials_raise();
+	recalls = deleg_barrier_begin();
+	while (recalls && !deleg_barrier_is_done(recalls))
+		usleep(1000);
+	return r;
+}

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps and packs a trail; see trail.h. */
+#include "mfsfuse/server/witness/trail.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "mfsfuse/wire/hash_table.h"
+
+#define FORMAT 1u
+#define ALL_FILES_MAX (8 * TRAIL_FILES_MAX)
+
+static atomic_uint all_files;
+
+struct trail_file *trail_find(const struct trail *t, const struct object_key *key)
+{
+	struct trail_file *f;
+
+	HASH_FIND(hh, t->files, key, sizeof(*key), f);
+	return f;
+}
+
+static void set_name(struct trail_file *f, const struct object_key *dir, const char *name)
+{
+	f->facts.dir = *dir;
+	snprintf(f->facts.name, sizeof(f->facts.name), "%s", name);
+}
+
+struct trail_file *trail_add(struct trail *t, const struct object_key *key,
+			     const struct object_key *dir, const char *name)
+{
+	/* Other trails never take the room for a job's first few files. */
+	const unsigned int max = all_files < ALL_FILES_MAX ? TRAIL_FILES_MAX : 64;
+	struct trail_file *f = trail_find(t, key);
+
+	if (f)
+		return f;
+	if (HASH_COUNT(t->files) < max)
+		HASH_ADD_NEW(t->files, facts.key, *key, f);
+	if (!f) {
+		t->gap = t->epoch;
+		return NULL;
+	}
+	all_files++;
+	set_name(f, dir, name);
+	return f;
+}
+
+void trail_drop(struct trail *t, struct trail_file *f)
+{
+	if (!f)
+		return;
+	HASH_DEL(t->files, f);
+	all_files--;
+	free(f->lengths);
+	free(f);
+}
+
+void trail_done(struct trail *t)
+{
+	while (t->files)
+		trail_drop(t, t->files);
+	*t = (struct trail){0};
+}
+
+void trail_make_room(struct trail *t)
+{
+	struct trail_file *f, *next;
+
+	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2)
+		return;
+	HASH_ITER (hh, t->files, f, next) {
+		if (f->facts.written < t->epoch && f->now.use == WITNESS_CLOSED) {
+			t->gap = MAX(t->gap, f->facts.written);
+			trail_drop(t, f);
+		}
+	}
+}
+
+/* ------------------------------------------------------------------ events */
+
+static enum trail_news note_overflow(struct trail *t)
+{
+	t->gap = t->epoch;
+	for (struct trail_file *f = t->files; f; f = f->hh.next) {
+		f->facts.foreign = t->epoch;
+		f->state = FILE_CHANGED;
+	}
+	return NEWS_URGENT;
+}
+
+enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum author author,
+			   int64_t now_nsec)
+{
+	struct trail_file *f = trail_find(t, e->self.known ? &e->self.key : &e->dir.key);
+
+	if (e->mask & FAN_Q_OVERFLOW)
+		return note_overflow(t);
+	if (e->mask & FAN_DELETE_SELF) {
+		trail_drop(t, f);
+		return NEWS_NONE;
+	}
+	/* Neither the times of a directory nor a further link change any contents. */
+	if (!e->self.known || (f && e->mask == FAN_CREATE))
+		return NEWS_NONE;
+	if (!f && author == AUTHOR_JOB && e->dir.name) {
+		f = trail_add(t, &e->self.key, &e->dir.key, e->dir.name);
+		if (f && e->mask & FAN_CREATE)
+			f->facts.created = t->epoch;
+	}
+	if (!f)
+		return NEWS_NONE;
+	f->state = FILE_CHANGED;
+	f->facts.seen_nsec = now_nsec;
+	if (e->new_dir.name)
+		set_name(f, &e->new_dir.key, e->new_dir.name);
+	if (author == AUTHOR_JOB) {
+		f->facts.written = t->epoch;
+		if (e->mask & FAN_RENAME)
+			f->facts.renamed = t->epoch;
+	}
+	if (author != AUTHOR_OTHER)
+		return NEWS_PLAIN;
+	if (f->facts.foreign == t->epoch)
+		return NEWS_NONE;
+	f->facts.foreign = t->epoch;
+	return NEWS_URGENT;
+}
+
+/* ------------------------------------------------------------------ checkpoints */
+
+static void add_length(struct trail_file *f, struct length l)
+{
+	struct length *all;
+
+	if (f->length_count == TRAIL_MARKS_MAX)
+		memmove(f->lengths, f->lengths + 1, --f->length_count * sizeof(l));
+	all = reallocarray(f->lengths, f->length_count + 1, sizeof(l));
+	if (!all)
+		return;
+	f->lengths = all;
+	f->lengths[f->length_count++] = l;
+}
+
+static void mark_file(struct trail_file *f, uint32_t epoch)
+{
+	struct length *l = f->length_count ? &f->lengths[f->length_count - 1] : NULL;
+
+	f->now.first = f->now.last = epoch;
+	if (l && l->last == epoch - 1 && l->bytes == f->now.bytes && l->sum == f->now.sum &&
+	    l->use == f->now.use)
+		l->last = epoch;
+	else
+		add_length(f, f->now);
+}
+
+void trail_mark(struct trail *t, const uint8_t *checkpoint)
+{
+	if (t->mark_count == TRAIL_MARKS_MAX)
+		memmove(t->marks, t->marks + 1, --t->mark_count * sizeof(*t->marks));
+	memcpy(t->marks[t->mark_count].checkpoint, checkpoint, CHECKPOINT_ID_SIZE);
+	t->marks[t->mark_count++].epoch = t->epoch;
+	for (struct trail_file *f = t->files; f; f = f->hh.next)
+		if (f->state == FILE_MEASURED && f->facts.written < t->epoch)
+			mark_file(f, t->epoch);
+}
+
+void trail_adopt(struct trail *t, uint32_t epoch)
+{
+	for (struct trail_file *f = t->files; f; f = f->hh.next)
+		if (f->state == FILE_MEASURED && f->now.use && !trail_length_at(f, epoch).last)
+			mark_file(f, epoch);
+}
+
+uint32_t trail_epoch_of(const struct trail *t, const uint8_t *checkpoint)
+{
+	for (size_t i = 0; i < t->mark_count; i++)
+		if (memcmp(t->marks[i].checkpoint, checkpoint, CHECKPOINT_ID_SIZE) == 0)
+			return t->marks[i].epoch;
+	return 0;
+}
+
+void trail_go_back(struct trail *t, uint32_t epoch)
+{
+	while (t->mark_count && t->marks[t->mark_count - 1].epoch > epoch)
+		t->mark_count--;
+}
+
+struct length trail_length_at(const struct trail_file *f, uint32_t epoch)
+{
+	for (size_t i = 0; i < f->length_count; i++)
+		if (f->lengths[i].first <= epoch && epoch <= f->lengths[i].last)
+			return f->lengths[i];
+	return (struct length){0};
+}
+
+/* ------------------------------------------------------------------ the stored form */
+
+static void pack_file(const struct trail_file *f, struct packer *p)
+{
+	pack_raw(p, &f->facts.key, sizeof(f->facts.key));
+	pack_raw(p, &f->facts.dir, sizeof(f->facts.dir));
+	pack_raw(p, f->facts.name, strlen(f->facts.name) + 1);
+	pack_u32(p, f->facts.created);
+	pack_u32(p, f->facts.renamed);
+	pack_u32(p, f->facts.written);
+	pack_u32(p, f->facts.foreign);
+	pack_u64(p, (uint64_t)f->facts.seen_nsec);
+	pack_u8(p, (uint8_t)f->length_count);
+	for (size_t i = 0; i < f->length_count; i++) {
+		pack_u32(p, f->lengths[i].first);
+		pack_u32(p, f->lengths[i].last);
+		pack_u64(p, f->lengths[i].bytes);
+		pack_u64(p, f->lengths[i].sum);
+		pack_u8(p, (uint8_t)f->lengths[i].use);
+	}
+}
+
+void trail_pack(const struct trail *t, struct packer *p)
+{
+	pack_u32(p, FORMAT);
+	pack_u64(p, t->job);
+	pack_u32(p, (uint32_t)t->deputy);
+	pack_u32(p, t->epoch);
+	pack_u32(p, t->gap);
+	pack_u64(p, (uint64_t)t->saved_nsec);
+	pack_u8(p, (uint8_t)t->mark_count);
+	for (size_t i = 0; i < t->mark_count; i++) {
+		pack_raw(p, t->marks[i].checkpoint, CHECKPOINT_ID_SIZE);
+		pack_u32(p, t->marks[i].epoch);
+	}
+	for (const struct trail_file *f = t->files; f; f = f->hh.next)
+		pack_file(f, p);
+}
+
+static bool unpack_file(struct trail *t, struct unpacker *u)
+{
+	struct object_key key, dir;
+	struct trail_file *f;
+	const char *name;
+
+	unpack_copy(u, &key, sizeof(key));
+	unpack_copy(u, &dir, sizeof(dir));
+	name = witness_next_line(u);
+	if (!name || strchr(name, '/') || key.len > sizeof(key.data) || dir.len > sizeof(dir.data))
+		return false;
+	f = trail_add(t, &key, &dir, name);
+	if (!f)
+		return false;
+	f->facts.created = unpack_u32(u);
+	f->facts.renamed = unpack_u32(u);
+	f->facts.written = unpack_u32(u);
+	f->facts.foreign = unpack_u32(u);
+	f->facts.seen_nsec = (int64_t)unpack_u64(u);
+	for (unsigned int left = unpack_u8(u); left; left--) {
+		struct length l;
+
+		l.first = unpack_u32(u);
+		l.last = unpack_u32(u);
+		l.bytes = unpack_u64(u);
+		l.sum = unpack_u64(u);
+		l.use = (enum witness_use)unpack_u8(u);
+		add_length(f, l);
+	}
+	return !u->failed;
+}
+
+bool trail_unpack(struct trail *t, struct unpacker u)
+{
+	bool ok = unpack_u32(&u) == FORMAT;
+
+	t->job = unpack_u64(&u);
+	t->deputy = (pid_t)unpack_u32(&u);
+	t->epoch = unpack_u32(&u);
+	t->gap = unpack_u32(&u);
+	t->saved_nsec = (int64_t)unpack_u64(&u);
+	t->mark_count = unpack_u8(&u);
+	ok = ok && t->mark_count <= TRAIL_MARKS_MAX;
+	for (size_t i = 0; ok && i < t->mark_count; i++) {
+		unpack_copy(&u, t->marks[i].checkpoint, CHECKPOINT_ID_SIZE);
+		t->marks[i].epoch = unpack_u32(&u);
+	}
+	ok = ok && !u.failed;
+	while (ok && u.len)
+		ok = unpack_file(t, &u);
+	if (!ok)
+		trail_done(t);
+	return ok;
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A trail is what the witness knows of one job and of the jobs that are restored from it: who has
+ * changed which file, and how long each file was at each checkpoint. This module does no I/O.
+ *
+ * Time goes by epochs. Each checkpoint begins one, so "since the checkpoint" means "in its epoch or
+ * a later one". Epoch 0 means never.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_WITNESS_TRAIL_H
+#define MOSIX_MFSFUSE_SERVER_WITNESS_TRAIL_H
+
+#include <limits.h>
+
+#include "common/witness/request.h"
+#include "mfsfuse/server/fanotify.h"
+
+#define TRAIL_FILES_MAX 16384u
+#define TRAIL_MARKS_MAX 64u
+
+/* A file as it was at the checkpoints of the epochs @first to @last. */
+struct length {
+	uint32_t first, last;
+	uint64_t bytes;
+	uint64_t sum; /* see local_files_sample() */
+	enum witness_use use;
+};
+
+struct file_facts {
+	struct object_key key, dir;
+	char name[NAME_MAX + 1];
+	uint32_t created, renamed, written; /* the last epoch in which the job did that */
+	uint32_t foreign;                   /* and in which somebody else may have changed it */
+	int64_t seen_nsec;                  /* a later mtime shows a change that was missed */
+};
+
+struct trail_file {
+	struct file_facts facts;
+	enum { FILE_CHANGED, FILE_BEING_MEASURED, FILE_MEASURED } state;
+	struct length now;
+	struct length *lengths;
+	size_t length_count;
+	UT_hash_handle hh;
+};
+
+struct trail {
+	uint64_t job; /* whose writes count */
+	pid_t deputy;
+	uint32_t epoch;
+	uint32_t gap;       /* the last epoch in which a file may have gone unnoticed */
+	int64_t saved_nsec; /* 0 if it was saved after the job's end */
+	struct trail_mark {
+		uint8_t checkpoint[CHECKPOINT_ID_SIZE];
+		uint32_t epoch;
+	} marks[TRAIL_MARKS_MAX];
+	size_t mark_count;
+	struct trail_file *files;
+};
+
+enum author {
+	AUTHOR_OTHER,
+	AUTHOR_JOB,
+	AUTHOR_REWIND,
+};
+
+/* How soon a change of the trail has to reach the disk. */
+enum trail_news {
+	NEWS_NONE,
+	NEWS_PLAIN,
+	NEWS_URGENT,
+};
+
+void trail_done(struct trail *t);
+struct trail_file *trail_find(const struct trail *t, const struct object_key *key);
+/* Finds or adds a file. Returns NULL if there is no room. */
+struct trail_file *trail_add(struct trail *t, const struct object_key *key,
+			     const struct object_key *dir, const char *name);
+void trail_drop(struct trail *t, struct trail_file *f);
+/* If the trail is half full, drops the files that the job has not touched in this epoch. */
+void trail_make_room(struct trail *t);
+enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum author author,
+			   int64_t now_nsec);
+
+/* Ties the present epoch, and the lengths of the measured files, to @checkpoint. */
+void trail_mark(struct trail *t, const uint8_t *checkpoint);
+/* Gives each open file that has no length in @epoch its present one. */
+void trail_adopt(struct trail *t, uint32_t epoch);
+/* Returns 0 if the checkpoint is unknown. */
+uint32_t trail_epoch_of(const struct trail *t, const uint8_t *checkpoint);
+/* Forgets the checkpoints after @epoch, because the job takes another course. */
+void trail_go_back(struct trail *t, uint32_t epoch);
+/* Returns zeroes if the length is unknown. */
+struct length trail_length_at(const struct trail_file *f, uint32_t epoch);
+
+void trail_pack(const struct trail *t, struct packer *p);
+/* Fills the zeroed @t. If the data is malformed, returns false and leaves it zeroed. */
+bool trail_unpack(struct trail *t, struct unpacker u);
+
+#endif

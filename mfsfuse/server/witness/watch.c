@@ -1,0 +1,423 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the threads of the witness; see watch.h. */
+#include "mfsfuse/server/witness/watch.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#include "common/array.h"
+#include "common/clock.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/scope_lock.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/witness/authors.h"
+#include "mfsfuse/wire/start_thread.h"
+
+#define WATCHES_MAX 1024u
+#define BATCH_USEC 20000 /* meanwhile the kernel merges a writer's events */
+#define SAVE_MS 2000
+#define PRUNE_MS 60000
+/* A trail is saved well within this time after a change, unless the node goes down first. */
+#define LAST_NSEC INT64_C(5000000000)
+
+struct watch {
+	struct trail_name name;
+	struct trail trail;
+	enum trail_news news;
+	int64_t saved_ms;
+	pid_t user; /* the thread that serves a request, or 0; it owns the next two */
+	struct local_files *files;
+	bool has_rebooted;
+	struct watch *prev, *next;
+};
+
+static int fan = -1;
+static int64_t start_nsec;
+static pthread_key_t thread_job;
+static atomic_uint count; /* of @watches */
+
+/* Protects what follows, and authors.c. Only the saver removes a watch. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+static struct watch *watches;
+static int unsynced[256];
+static size_t unsynced_count;
+static bool has_work;
+
+static void add_news(struct watch *w, enum trail_news news)
+{
+	if (news <= w->news)
+		return;
+	w->news = news;
+	has_work = true;
+	pthread_cond_broadcast(&changed);
+}
+
+/* ------------------------------------------------------------------ events */
+
+static enum author author_for(const struct watch *w, pid_t tid, uint32_t job)
+{
+	if (tid && tid == w->user)
+		return AUTHOR_REWIND;
+	if ((tid && tid == w->trail.deputy) || (job && job == jobid_seq(w->trail.job)))
+		return AUTHOR_JOB;
+	return AUTHOR_OTHER;
+}
+
+static void take_event(const struct fan_event *e, void *arg)
+{
+	const int64_t now = clock_read_nsec(CLOCK_REALTIME);
+	const uint32_t job = authors_find(e->tid);
+
+	for (struct watch *w = watches; w; w = w->next)
+		add_news(w, trail_note(&w->trail, e, author_for(w, e->tid, job), now));
+}
+
+static void read_events(void)
+{
+	static struct fan_buffer buffer;
+
+	fan_read_queued(fan, &buffer, take_event, NULL);
+}
+
+static void *reader_thread(void *arg)
+{
+	for (;;) {
+		(void)fd_poll(fan, POLLIN, count ? 250 : -1);
+		usleep(BATCH_USEC);
+		LOCK_SCOPE(&lock);
+		read_events();
+		authors_expire();
+	}
+	return arg;
+}
+
+static bool is_followed(uint32_t job)
+{
+	for (const struct watch *w = watches; w; w = w->next)
+		if (jobid_seq(w->trail.job) == job)
+			return true;
+	return false;
+}
+
+/* Its earlier events must be read first, since they name only the thread. */
+static void switch_thread(uint32_t job)
+{
+	read_events();
+	if (pthread_setspecific(thread_job, (void *)(uintptr_t)job) == 0)
+		authors_set_thread(gettid(), job);
+}
+
+static void on_thread_end(void *job)
+{
+	LOCK_SCOPE(&lock);
+	switch_thread(0);
+}
+
+void watch_work_for(uint32_t job)
+{
+	const uintptr_t former = fan < 0 ? 0 : (uintptr_t)pthread_getspecific(thread_job);
+
+	if (job == former || (!former && !count))
+		return;
+	LOCK_SCOPE(&lock);
+	if (is_followed(job))
+		switch_thread(job);
+	else if (former)
+		switch_thread(0);
+}
+
+void watch_note_arrival(uint64_t job, pid_t init)
+{
+	_cleanup_fd_ int group = init > 0 ? authors_open_group(init) : -1;
+
+	LOCK_SCOPE(&lock);
+	if (is_followed(jobid_seq(job)))
+		group = authors_swap_group(jobid_seq(job), group);
+}
+
+void watch_note_speaker(uint64_t job, pid_t pid)
+{
+	LOCK_SCOPE(&lock);
+	authors_add_speaker(pid, jobid_seq(job));
+}
+
+/* ------------------------------------------------------------------ requests */
+
+struct trail *watch_lock(struct watch *w)
+{
+	pthread_mutex_lock(&lock);
+	read_events();
+	return &w->trail;
+}
+
+void watch_unlockp(struct trail *const *t)
+{
+	pthread_mutex_unlock(&lock);
+}
+
+/* Nobody has watched since the trail was saved, so only its mtime can clear a file. */
+static void load_trail(struct watch *w)
+{
+	WITH_TRAIL(t, w);
+	int64_t watched_nsec = 0;
+
+	if (t->epoch)
+		return;
+	trail_store_read(&w->name, t);
+	t->epoch = MAX(t->epoch, 1);
+	if (t->saved_nsec)
+		t->gap = t->epoch;
+	w->has_rebooted = t->saved_nsec && !witness_is_following(t->job);
+	if (w->has_rebooted)
+		watched_nsec = MIN(t->saved_nsec, start_nsec - LAST_NSEC) + LAST_NSEC;
+	if (w->has_rebooted || !watch_is_alive(t->job))
+		t->deputy = 0;
+	if (t->job)
+		trail_store_list(t->job, &w->name);
+	for (struct trail_file *f = t->files; f; f = f->hh.next) {
+		const int64_t mtime = local_files_mtime_nsec(w->files, &f->facts.key);
+
+		if (mtime <= f->facts.seen_nsec)
+			continue;
+		if (mtime > watched_nsec || !f->facts.written)
+			f->facts.foreign = t->epoch;
+		else
+			f->facts.written = t->epoch;
+		f->facts.seen_nsec = MIN(mtime, clock_read_nsec(CLOCK_REALTIME));
+	}
+}
+
+static struct watch *find_watch(const struct trail_name *name)
+{
+	struct watch *w = watches;
+
+	while (w && strcmp(w->name.s, name->s) != 0)
+		w = w->next;
+	return w;
+}
+
+static struct watch *take_watch(const struct trail_name *name)
+{
+	struct watch *w;
+
+	LOCK_SCOPE(&lock);
+	while ((w = find_watch(name)) && w->user)
+		pthread_cond_wait(&changed, &lock);
+	if (!w) {
+		w = count < WATCHES_MAX ? calloc(1, sizeof(*w)) : NULL;
+		if (!w)
+			return NULL;
+		w->name = *name;
+		DL_APPEND(watches, w);
+		count++;
+	}
+	switch_thread(0);
+	w->user = gettid();
+	return w;
+}
+
+struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid)
+{
+	_cleanup_(watch_endp) struct watch *w = fan < 0 ? NULL : take_watch(name);
+
+	if (w)
+		w->files = local_files_new(fan, uid, gid);
+	if (!w || !w->files)
+		return NULL;
+	load_trail(w);
+	return steal_ptr(w);
+}
+
+void watch_endp(struct watch **w)
+{
+	_cleanup_(local_files_freep) struct local_files *files = NULL;
+
+	if (!*w)
+		return;
+	files = steal_ptr((*w)->files);
+	credentials_raise();
+	LOCK_SCOPE(&lock);
+	read_events();
+	(*w)->user = 0;
+	(*w)->news = NEWS_NONE; /* so that all who wait are woken */
+	add_news(*w, NEWS_URGENT);
+}
+
+const struct local_files *watch_files(const struct watch *w)
+{
+	return w->files;
+}
+
+bool watch_has_rebooted(const struct watch *w)
+{
+	return w->has_rebooted;
+}
+
+bool watch_is_alive(uint64_t job)
+{
+	char path[64];
+	struct stat st;
+
+	snprintf(path, sizeof(path), CONF_RUN "/jobs/%s", jobid_str(job).s);
+	return stat(path, &st) == 0 || errno != ENOENT;
+}
+
+/* Returns a descriptor to close without the lock. */
+static int stop_following(uint64_t job)
+{
+	trail_store_list(job, NULL);
+	return authors_swap_group(jobid_seq(job), -1);
+}
+
+void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
+{
+	_cleanup_fd_ int group = -1;
+	WITH_TRAIL(t, w);
+
+	if (t->job != job)
+		group = stop_following(t->job);
+	trail_store_list(job, &w->name);
+	t->job = job;
+	t->deputy = deputy;
+	w->has_rebooted = false;
+}
+
+void watch_sync(int fd)
+{
+	LOCK_SCOPE(&lock);
+	if (unsynced_count < ARRAY_SIZE(unsynced))
+		unsynced[unsynced_count++] = fd;
+	else
+		close(fd);
+}
+
+/* ------------------------------------------------------------------ the saver */
+
+/* The next three need the lock, and drop it while they wait. */
+
+static void save_trail(struct watch *w, bool has_ended)
+{
+	struct packer p = {0};
+	bool is_saved;
+
+	read_events();
+	w->news = NEWS_NONE;
+	w->saved_ms = clock_ms();
+	w->trail.saved_nsec = has_ended ? 0 : clock_read_nsec(CLOCK_REALTIME);
+	if (has_ended)
+		w->trail.deputy = 0;
+	if (!w->trail.job)
+		return;
+	trail_pack(&w->trail, &p);
+	pthread_mutex_unlock(&lock);
+	is_saved = trail_store_write(&w->name, &p);
+	free(p.data);
+	pthread_mutex_lock(&lock);
+	if (!is_saved)
+		w->news = MAX(w->news, NEWS_PLAIN);
+}
+
+static void remove_watch(struct watch *w)
+{
+	static int64_t prune_ms;
+	const int group = stop_following(w->trail.job);
+
+	DL_DELETE(watches, w);
+	trail_done(&w->trail);
+	free(w);
+	if (--count == 0)
+		(void)fanotify_mark(fan, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD, NULL);
+	pthread_mutex_unlock(&lock);
+	fd_close(group);
+	if (clock_ms() >= prune_ms) {
+		prune_ms = clock_ms() + PRUNE_MS;
+		trail_store_prune();
+	}
+	pthread_mutex_lock(&lock);
+}
+
+static void save_trails(void)
+{
+	struct watch *w, *next;
+
+	DL_FOREACH_SAFE (watches, w, next) {
+		bool has_ended;
+
+		if (w->news != NEWS_URGENT && clock_ms() < w->saved_ms + SAVE_MS)
+			continue;
+		has_ended = !w->user && !watch_is_alive(w->trail.job);
+		if (w->news || has_ended)
+			save_trail(w, has_ended);
+		if (has_ended && !w->user && !w->news)
+			remove_watch(w);
+	}
+}
+
+static void resume_trail(const struct trail_name *name)
+{
+	struct watch *w = watch_begin(name, 0, 0);
+
+	watch_endp(&w);
+}
+
+static void *saver_thread(void *arg)
+{
+	trail_store_each_listed(resume_trail);
+	for (;;) {
+		const struct timespec tick = clock_deadline(count ? SAVE_MS / 2 : INT_MAX);
+
+		LOCK_SCOPE(&lock);
+		if (!has_work)
+			pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &tick);
+		has_work = false;
+		save_trails();
+	}
+	return arg;
+}
+
+/* A large file would hold the saver up for too long. */
+static void *sync_thread(void *arg)
+{
+	for (;;) {
+		_cleanup_fd_ int fd = -1;
+
+		pthread_mutex_lock(&lock);
+		while (!unsynced_count)
+			pthread_cond_wait(&changed, &lock);
+		fd = unsynced[--unsynced_count];
+		pthread_mutex_unlock(&lock);
+		(void)fdatasync(fd);
+	}
+	return arg;
+}
+
+void watch_start(void)
+{
+	int r = -pthread_key_create(&thread_job, on_thread_end);
+
+	start_nsec = clock_read_nsec(CLOCK_REALTIME);
+	authors_init();
+	if (r == 0) {
+		fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_DFID_NAME_TARGET | FAN_REPORT_TID |
+					    FAN_NONBLOCK | FAN_CLOEXEC,
+				    O_RDONLY);
+		r = fan < 0 ? -errno : thread_start(reader_thread, NULL, 0);
+	}
+	if (r == 0)
+		r = thread_start(sync_thread, NULL, 0);
+	if (r == 0)
+		r = thread_start(saver_thread, NULL, 0);
+	if (r == 0)
+		return;
+	log_warn("Cannot watch what saved jobs write, so a restore will cut nothing: %s",
+		 strerror(-r));
+	fan = -1;
+}

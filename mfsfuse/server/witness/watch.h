@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps the trails of living jobs up to date. One thread feeds them the changes on this node's file
+ * systems, and another saves them. Without such a job, no file system is watched.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_WITNESS_WATCH_H
+#define MOSIX_MFSFUSE_SERVER_WITNESS_WATCH_H
+
+#include "common/cleanup.h"
+#include "mfsfuse/server/witness/local_files.h"
+#include "mfsfuse/server/witness/trail_store.h"
+
+/* A trail in memory. It serves one request at a time. */
+struct watch;
+
+/* Goes on with the trails of an earlier process. */
+void watch_start(void);
+
+/*
+ * Loads or creates a trail, and waits until it is free. Returns NULL on failure. Ending it makes
+ * the thread root again.
+ */
+struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid);
+void watch_endp(struct watch **w);
+const struct local_files *watch_files(const struct watch *w);
+
+/* Declares the trail @t, with all changes so far. Until its scope ends, no event is read. */
+#define WITH_TRAIL(t, w) _cleanup_(watch_unlockp) struct trail *const t = watch_lock(w)
+struct trail *watch_lock(struct watch *w);
+void watch_unlockp(struct trail *const *t);
+
+/* True if mosixd has a record of the job. Needs root. */
+bool watch_is_alive(uint64_t job);
+/* True if the node has gone down while the trail's job ran. */
+bool watch_has_rebooted(const struct watch *w);
+/* From now on the writes of this job and its deputy count. Needs root. */
+void watch_follow(struct watch *w, uint64_t job, pid_t deputy);
+/* Takes @fd, and soon writes its data to disk. */
+void watch_sync(int fd);
+
+/* These serve WITNESS_ARRIVE and WITNESS_SPEAK. */
+void watch_note_arrival(uint64_t job, pid_t init);
+void watch_note_speaker(uint64_t job, pid_t pid);
+/* The calling thread is about to change files for the job with this jobid_seq(), or 0. */
+void watch_work_for(uint32_t job);
+
+#endif

@@ -1,0 +1,235 @@
+#!/bin/bash
+# Checks that a restore undoes what the job alone has written since its checkpoint (doc/later-writes.md).
+# everyday: appended files and streams are cut, new files are set aside, and other writers' lines stay
+# campaign: moves, older checkpoints, a full disk, crashes of mosix-mfsd, of the job's node and of its home
+# time limit: 900 s
+# shellcheck disable=SC2016
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+lab_need 2
+unbalanced
+needs_fail_points
+
+# script [ARGUMENT...]: runs the bash script on standard input as alice, in the step's directory, and prints all its
+# output. A job stops at "gate N" until "pass N". The gates lie where the witness does not look.
+script() {
+	lab sh -u alice n1 timeout 250 bash -ec 'mkdir -p "$1"; cd "$1"; export gates=/run/lock/${1##*/}; shift
+		gate() { : >"$gates.at$1"; until [ -e "$gates.go$1" ]; do sleep 0.1; done; }
+		export -f gate
+		await() { until [ -e "$gates.at$1" ]; do sleep 0.05; done; }
+		pass() { : >"$gates.go$1"; }
+		save() { while [[ $(mosixctl ps -o state) = *starting* ]]; do :; done; mosixctl checkpoint "$@" >/dev/null; }
+		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
+		end() { { mosixctl kill -KILL "$1" >/dev/null; wait "$1" || true; } 2>/dev/null; }
+		go_beyond() { await 1; save "$1" saved; pass 1; await 2; }
+		show() { for f; do echo "$f:" $(tr "\0" 0 <"$f"); done; }
+		eval "$0"' "$(cat)" "$(directory)" "$@" 2>&1 </dev/null | sed "s,$(directory)/,,g"
+}
+directory() { echo "/home/alice/later-$$-$steps"; }
+on_exit 'lab sh n1 sh -c "rm -rf /home/alice/later-* /run/lock/later-* /run/mosix-fail/witness.*"'
+
+appended() { # FROM TO
+	assert_eq "$(script "$@" <<-'SH'
+		seq 3 >in; echo old >closed
+		mosix-run -L -n "$1" bash -c 'exec 4>>open; for g in 1 2 2; do read -r n
+			echo $n; echo $n >&2; echo $n >&3; echo $n >&4; /bin/echo $n >>closed; gate $g; done' <in >out 2>err 3>>third &
+		go_beyond $!; end $!; pass 2
+		mosix-run -n "$2" --restore saved >>out 2>>err
+		show out err third open closed .{out,closed}.later-1
+		mosix-run -n "$1" --restore saved >>out 2>>err
+		show out err closed .open.later-2
+	SH
+	)" "$(printf '%s: 1 2 3\n' out err third open)
+closed: old 1 2 3
+.out.later-1: 2
+.closed.later-1: 2
+out: 1 2 3
+err: 1 2 3
+closed: old 1 2 3
+.open.later-2: 2 3"
+}
+try "appended files and streams come out as from one run, also at a second restore" appended n1 n2
+! campaign || try "so they do if the job was saved away" appended n2 n2
+
+others() { # NODE
+	assert_eq "$(script "$@" <<-'SH'
+		mosix-run -L -n "$1" bash -c 'exec 3>>by-shell 4>>by-job 5>>own
+			for g in 1 2; do echo $g >&3; echo $g >&4; echo $g >&5; gate $g; done' &
+		go_beyond $!
+		/bin/echo other >>by-shell; mosix-run -n "$1" sh -c 'echo other >>by-job'
+		end $!; pass 2
+		mosix-run --restore saved 2>&1 | grep -o 'another program .* since'
+		show by-shell by-job own
+	SH
+	)" "another program may have written to by-shell, by-job since
+by-shell: 1 2 other 2
+by-job: 1 2 other 2
+own: 1 2"
+}
+try "the lines of other programs and jobs are never cut" others n2
+! campaign || try "nor are they at home" others n1
+
+created() { # NODE
+	assert_eq "$(script "$@" <<-'SH'
+		mosix-run -L -n "$1" bash -ec 'gate 1; mkdir step2 step2/empty; echo a >step2/tmp; mv step2/tmp step2/a
+			mkdir -p both; ln -s step2 link; [ -e x.o ] || { echo half; gate 2; echo rest; } >x.o' &
+		go_beyond $!; end $!; pass 2
+		echo mine | tee mine >both/mine
+		mosix-run --restore saved 2>&1 | grep -o 'has created .* since\|File exists' | sort -fu
+		mosix-run -n "$1" --roll-back --restore saved 2>&1 | grep -o 'written to .* since'
+		show x.o .x.o.later-1 link/a .step2.later-1/a mine both/mine
+	SH
+	)" "File exists
+has created step2, link, x.o since
+written to both since
+x.o: half rest
+.x.o.later-1: half
+link/a: a
+.step2.later-1/a: a
+mine: mine
+both/mine: mine"
+}
+try "new files are named in a warning, and set aside with --roll-back" created n1
+! campaign || try "so are new files of a job that is away" created n2
+
+busy() { # NODE OPTION
+	assert_eq "$(script "$@" <<-'SH'
+		grows() { local n; n=$(wc -l <out); until [ "$(wc -l <out)" -gt $((n + 50)) ]; do sleep 0.05; done; }
+		{
+			mosix-run -n "$1" "$2" perl -e '$| = 1; open L, ">>log"; until (-e "$ENV{gates}.go1") {
+				for (1 .. 9) { print ++$n, "\n"; syswrite L, "$n\n" } select $x, $x, $x, 0.002 }' &
+			for _ in 1 2 3; do
+				grows; save $! saved; grows; end $!
+				mosix-run -n "$1" --restore saved &
+			done
+			grows; pass 1; wait $!
+		} >out
+		seq "$(wc -l <out)" | cmp - out; cmp out log; ls -A | grep -c '^\.log\.later'
+	SH
+	)" 3
+}
+
+moved() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'for g in 1 2 3 4; do /bin/echo $g >>log; gate $g; done' &
+		go_beyond $!; move $! n2; save $! newer; pass 2; await 3; move $! n1; pass 3; await 4; end $!; pass 4
+		mosix-run --restore saved; show log .log.later-1
+	SH
+	)" $'log: 1 2 3 4\n.log.later-1: 2 3 4'
+}
+
+new_output() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'for g in 1 2; do echo $g; gate $g; done' >first &
+		go_beyond $!; end $!; pass 2; echo old >second
+		for _ in 1 2; do mosix-run --restore saved >>second; done
+		show first second
+	SH
+	)" $'first: 1 2\nsecond: old 2'
+}
+
+built() { # NODE
+	assert_eq "$(script "$@" <<-'SH'
+		printf 'all: a.o b.o c.o\n\tcat $^ >$@\n%%.o: first\n\t{ echo $*; gate 2; echo end; } >$@\nfirst:\n\tgate 1; : >$@\n' >Makefile
+		mosix-run -L -n "$1" bash -c 'make -s -j3 SHELL=bash first; make -s -j3 SHELL=bash' &
+		go_beyond $!; end $!; pass 2
+		mosix-run --roll-back --restore saved; show all
+	SH
+	)" "all: a end b end c end"
+}
+
+failed_save() {
+	assert_eq "$(script <<-'SH'
+		mkdir in
+		job=$(mosix-run -d -n n1 -o out --checkpoint-every 1 --checkpoint-file in/saved \
+			bash -c 'echo 1; gate 1; echo 2; gate 2')
+		await 1; save "$job" saved; pass 1; await 2; chmod 0 in
+		until grep -q 'cannot save' out; do sleep 0.1; done
+		mosixctl kill -KILL "$job" >/dev/null; mosixctl wait "$job" &>/dev/null || pass 2
+		mosixctl wait "$(mosix-run -d --restore saved)"; show out
+	SH
+	)" "out: 1 2"
+}
+
+left_alone() {
+	assert_eq "$(script <<-'SH'
+		echo a | tee rewritten edited >afterwards
+		mosix-run -n n1 bash -c 'echo 1; gate 1; echo 2; [ ! -e $gates.at2 ] || exit 0
+			echo longer >rewritten; sed -i s/a/b/ edited; echo 2 >>afterwards; gate 2' >out &
+		go_beyond $!
+		mosix-run --restore saved 2>&1 | grep -o 'still runs.*;'
+		end $!; show afterwards
+	SH
+	)" $'still runs, so nothing is undone in afterwards;\nafterwards: a 2'
+	wait_for 30 watches_nothing
+	assert_eq "$(script <<-'SH'
+		echo other >>afterwards
+		mosix-run --restore saved 2>&1 | grep -o 'written to .* since\|changes to .* since'
+		show out rewritten edited afterwards
+	SH
+	)" "written to afterwards since
+changes to rewritten, edited since
+out: 1 2
+rewritten: longer
+edited: b
+afterwards: a 2 other"
+}
+watches_nothing() { lab sh n1 sh -c '! grep -s "^fanotify sdev" /proc/$(pgrep -x mosix-mfsd)/fdinfo/*'; }
+
+saved_and_ended() {
+	script <<-'SH'
+		mosix-run -n n1 bash -c 'exec 3>>a 4>>b; gate 1; echo 1 >&3; seq 100000 >&4; mkdir new; gate 2' &
+		await 1; save $! "$PWD.saved"; pass 1; await 2; end $!; pass 2
+	SH
+	wait_for 30 watches_nothing
+}
+restore() { script <<<'mosix-run -n n1 --roll-back --restore "$PWD.saved" || true; echo $(LC_ALL=C ls -A; cat a b | wc -l)'; }
+fail_at() { lab sh n1 sh -c "mkdir -p /run/mosix-fail; echo $2 >/run/mosix-fail/$1"; }
+
+failed_restore() {
+	lab sh n1 mount -m -t tmpfs -o "size=800k,uid=$(lab sh n1 id -u alice)" small "$(directory)"
+	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
+	saved_and_ended
+	assert_match "$(restore)" "cannot keep what the job has written to b .*No space left.*"$'\na b new 100001$'
+	lab sh n1 mount -o remount,size=9m "$(directory)"
+	for point in destination.restored witness.kept; do
+		fail_at $point error
+		assert_match "$(restore)" $'(fail point|given up).*\na b new 100001$'
+		fail_at $point none
+	done
+	fail_at witness.kept kill
+	assert_match "$(restore)" '\.b\.later-1 .*\.new\.later-1 a b new 100001$'
+	lab sh n1 umount -l "$(directory)"
+}
+
+# has_saved_trail: true once the trail on home's disk has the job's last file
+has_saved_trail() { lab sh n1 sh -c "grep -r last-$$-$steps /var/lib/mosix/trails/*[0-9] && sync -f /var/lib/mosix"; }
+recovered() { # NODE
+	local job
+	wait_for 60 no_link_down
+	job=$(script "$1" "last-$$-$steps" <<-'SH'
+		job=$(mosix-run -d -n "$1" -o out --recover --roll-back --checkpoint-every 1h --checkpoint-file saved \
+			bash -ec 'echo 1 | tee log; gate 1; echo 2 | tee -a log; mkdir $0; gate 2; echo 3 | tee -a log' "$2")
+		go_beyond "$job"; echo "$job"
+	SH
+	)
+	wait_for 30 has_saved_trail
+	lab kill "$1"
+	lab start "$1"
+	wait_for 90 log_has n1 "Job $job is restored on"
+	assert_eq "$(script "$job" <<<'pass 1; pass 2; mosixctl wait "$1"; sed -i /^mosix/d out; show out log .out.later-1')" \
+		$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2'
+}
+
+if campaign; then
+	try "a busy writer loses and repeats nothing through its deputy" busy n2 --pipe-output
+	try "nor does a busy writer at home" busy n1 -L
+	try "moves and newer checkpoints do not break the trail" moved
+	try "a restore into another file leaves the first, and can be repeated" new_output
+	try "make -j builds a half-written file again" built n1
+	try "the report of a failed save is no foreign line" failed_save
+	try "nothing is cut while the job runs, after an unseen write, or from a rewritten file" left_alone
+	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
+	try "a recovered job repeats no output after a power cut at its node" recovered n2
+	try "nor after a power cut at home" recovered n1
+fi
