@@ -3,16 +3,18 @@
 #include "common/witness/request.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+
+#define ROOTS WITNESS_JOBS "-roots"
 
 struct unpacker witness_data(const struct witness_request *m)
 {
@@ -66,12 +68,41 @@ int witness_ask(struct witness_request *m)
 	return r;
 }
 
+struct job_path {
+	char s[64];
+};
+
+static struct job_path job_path(const char *dir, uint64_t job)
+{
+	struct job_path path;
+
+	snprintf(path.s, sizeof(path.s), "%s/%s", dir, jobid_str(job).s);
+	return path;
+}
+
 bool witness_is_following(uint64_t job)
 {
-	char path[sizeof(WITNESS_JOBS) + JOBID_TEXT_MAX];
+	struct stat st;
 
-	snprintf(path, sizeof(path), WITNESS_JOBS "/%s", jobid_str(job).s);
-	return faccessat(AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+	return lstat(job_path(WITNESS_JOBS, job).s, &st) == 0;
+}
+
+void witness_set_root(uint64_t child, uint64_t root)
+{
+	if (!root)
+		(void)unlink(job_path(ROOTS, child).s);
+	else if (mkdir(ROOTS, 0700) == 0 || errno == EEXIST)
+		(void)!symlink(jobid_str(root).s, job_path(ROOTS, child).s);
+}
+
+uint64_t witness_root_of(uint64_t job)
+{
+	char text[JOBID_TEXT_MAX] = "";
+	uint64_t root;
+
+	if (readlink(job_path(ROOTS, job).s, text, sizeof(text) - 1) < 0)
+		return job;
+	return jobid_parse(text, &root) < 0 ? job : root;
 }
 
 void witness_speak_for(uint64_t job)

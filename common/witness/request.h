@@ -75,6 +75,10 @@ const char *witness_next_line(struct unpacker *u);
 int witness_ask(struct witness_request *m);
 /* True if this node's witness follows @job. */
 bool witness_is_following(uint64_t job);
+/* Makes the writes of @child count as those of @root, until a call with @root 0. */
+void witness_set_root(uint64_t child, uint64_t root);
+/* Returns that root, or else @job. */
+uint64_t witness_root_of(uint64_t job);
 /* Lets the caller add a line to the output of @job without counting as somebody else. */
 void witness_speak_for(uint64_t job);
 /* Says what a restore would cut, set aside or warn of. Changes no file. */

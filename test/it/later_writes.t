@@ -16,6 +16,7 @@ script() {
 	lab sh -u alice n1 timeout 250 bash -ec 'mkdir -p "$1"; cd "$1"; export gates=/run/lock/${1##*/}; shift
 		gate() { : >"$gates.at$1"; until [ -e "$gates.go$1" ]; do sleep 0.1; done; }
 		export -f gate
+		trap "jobs -rp | xargs -r kill 2>/dev/null || true" EXIT
 		await() { until [ -e "$gates.at$1" ]; do sleep 0.05; done; }
 		pass() { : >"$gates.go$1"; }
 		save() { while [[ $(mosixctl ps -o state) = *starting* ]]; do :; done; mosixctl checkpoint "$@" >/dev/null; }

@@ -20,19 +20,21 @@
 
 #define GROUPS_MAX 48 /* by default, all programs of root together get 128 */
 #define THREADS_MAX 65536u
-#define CLOSER_MS 1000
+#define DEPTH_MAX 32
+#define MEMBER_MS 1000
 #define SPEAKER_MS 5000
 
 struct thread {
 	pid_t tid;
 	uint32_t job;
 	int64_t until_ms;
+	bool is_gone;
 	UT_hash_handle hh;
 };
 
 static char jobs_cgroup[512];
 static struct thread *known;
-static struct thread *closers; /* count only once they are gone */
+static struct thread *members; /* count only once they are gone */
 static struct group {
 	uint32_t job;
 	int fan;
@@ -63,11 +65,12 @@ static void remember(struct thread **table, pid_t tid, uint32_t job, int64_t unt
 		return;
 	t->job = job;
 	t->until_ms = until_ms;
+	t->is_gone = false;
 }
 
-static void note_closer(const struct fan_event *e, void *group)
+static void note_member(const struct fan_event *e, void *group)
 {
-	remember(&closers, e->tid, ((struct group *)group)->job, clock_ms() + CLOSER_MS);
+	remember(&members, e->tid, ((struct group *)group)->job, clock_ms() + MEMBER_MS);
 }
 
 static void read_groups(void)
@@ -76,26 +79,36 @@ static void read_groups(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
 		if (groups[i].job)
-			fan_read_queued(groups[i].fan, &buffer, note_closer, &groups[i]);
+			fan_read_queued(groups[i].fan, &buffer, note_member, &groups[i]);
 }
 
-static uint32_t look_up(pid_t tid)
+/* Returns false if the thread is gone. */
+static bool read_cgroup(pid_t tid, uint32_t *ret_job)
 {
 	const size_t len = strlen(jobs_cgroup);
-	const struct thread *t;
 	char name[512];
 	uint64_t job;
 	uint32_t gen;
 
-	if (cgroup_name_of(tid, name, sizeof(name)) < 0) {
-		read_groups();
-		t = find_thread(closers, tid);
-		return t ? t->job : 0;
-	}
-	if (!len || strncmp(name, jobs_cgroup, len) != 0 ||
-	    !jobid_from_group(name + len, &job, &gen))
-		return 0;
-	return jobid_home(job) == server.node ? jobid_seq(job) : 0;
+	*ret_job = 0;
+	if (cgroup_name_of(tid, name, sizeof(name)) < 0)
+		return false;
+	if (len && strncmp(name, jobs_cgroup, len) == 0 &&
+	    jobid_from_group(name + len, &job, &gen) && jobid_home(job) == server.node)
+		*ret_job = jobid_seq(witness_root_of(job));
+	return true;
+}
+
+static uint32_t look_up(pid_t tid)
+{
+	const struct thread *t;
+	uint32_t job;
+
+	if (read_cgroup(tid, &job))
+		return job;
+	read_groups();
+	t = find_thread(members, tid);
+	return t ? t->job : 0;
 }
 
 uint32_t authors_find(pid_t tid)
@@ -122,13 +135,30 @@ static void expire(struct thread **table, int64_t now_ms)
 	}
 }
 
+/* A member stays while it is in its job, and then until its last events have been read. */
+static void renew_members(int64_t now_ms)
+{
+	for (struct thread *t = members; t; t = t->hh.next) {
+		uint32_t job;
+
+		if (t->is_gone || t->until_ms >= now_ms)
+			continue;
+		t->is_gone = !read_cgroup(t->tid, &job);
+		if (t->is_gone)
+			t->until_ms = clock_ms();
+		else if (job == t->job)
+			t->until_ms = clock_ms() + MEMBER_MS;
+	}
+}
+
 void authors_expire(void)
 {
 	/* All events from before the previous call have been read, however long that took. */
 	static int64_t previous_ms = 1;
 
 	expire(&known, previous_ms);
-	expire(&closers, previous_ms);
+	renew_members(previous_ms);
+	expire(&members, previous_ms);
 	previous_ms = clock_ms();
 	read_groups();
 }
@@ -141,6 +171,26 @@ void authors_set_thread(pid_t tid, uint32_t job)
 void authors_add_speaker(pid_t pid, uint32_t job)
 {
 	remember(&known, pid, job, clock_ms() + SPEAKER_MS);
+}
+
+struct descent {
+	uint32_t job;
+	int depth;
+};
+
+static int add_descendants(void *arg, pid_t pid)
+{
+	struct descent d = *(const struct descent *)arg;
+
+	remember(&members, pid, d.job, clock_ms() + MEMBER_MS);
+	if (++d.depth < DEPTH_MAX)
+		(void)proc_each_child(pid, add_descendants, &d);
+	return 0;
+}
+
+void authors_add_members(pid_t init, uint32_t job)
+{
+	(void)add_descendants(&(struct descent){job, 0}, init);
 }
 
 int authors_open_group(pid_t init)
@@ -157,7 +207,8 @@ int authors_open_group(pid_t init)
 					    RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
 		if (top >= 0)
 			(void)fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT,
-					    FAN_MODIFY | FAN_CLOSE, AT_FDCWD, fd_path(top).s);
+					    FAN_OPEN_EXEC | FAN_MODIFY | FAN_CLOSE_WRITE, AT_FDCWD,
+					    fd_path(top).s);
 	}
 	return fan;
 }

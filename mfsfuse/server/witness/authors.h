@@ -4,8 +4,7 @@
  * The caller serialises all calls but authors_open_group().
  *
  * A living thread has its job's cgroup. But mkdir(1) is gone before anybody reads its event. So a
- * further fanotify group reports who writes or closes a file through the job's own mounts, as every
- * process does with its program when it ends.
+ * further fanotify group reports who executes or writes a file through the job's own mounts.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
@@ -23,6 +22,8 @@ void authors_set_thread(pid_t tid, uint32_t job);
 /* The same for another process, and for a few seconds. */
 void authors_add_speaker(pid_t pid, uint32_t job);
 
+/* Notes the processes that are older than their group. */
+void authors_add_members(pid_t init, uint32_t job);
 /* Returns a group for the mounts of the container of @init, or -1. */
 int authors_open_group(pid_t init);
 /* Takes @group or -1 in place of the job's former one. Returns a descriptor to close, or -1. */

@@ -17,6 +17,7 @@
 #include "common/log.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/server.h"
 #include "mfsfuse/server/witness/authors.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -127,6 +128,10 @@ void watch_work_for(uint32_t job)
 
 	if (job == former || (!former && !count))
 		return;
+	if (job)
+		job = jobid_seq(witness_root_of(jobid_make(server.node, job)));
+	if (job == former)
+		return;
 	LOCK_SCOPE(&lock);
 	if (is_followed(job))
 		switch_thread(job);
@@ -139,8 +144,11 @@ void watch_note_arrival(uint64_t job, pid_t init)
 	_cleanup_fd_ int group = init > 0 ? authors_open_group(init) : -1;
 
 	LOCK_SCOPE(&lock);
-	if (is_followed(jobid_seq(job)))
-		group = authors_swap_group(jobid_seq(job), group);
+	if (!is_followed(jobid_seq(job)))
+		return;
+	group = authors_swap_group(jobid_seq(job), group);
+	if (init > 0)
+		authors_add_members(init, jobid_seq(job));
 }
 
 void watch_note_speaker(uint64_t job, pid_t pid)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the trails of living jobs up to date. One thread feeds them the changes on this node's file
- * systems, and another saves them. Without such a job, no file system is watched.
+ * systems, and others wait for the disk. Without such a job, no file system is watched.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_WATCH_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_WATCH_H
