@@ -30,6 +30,7 @@
 #include "common/net/message.h"
 #include "common/system/saved_mounts.h"
 #include "common/version.h"
+#include "common/witness/request.h"
 
 #define REQUEST_FD 3
 #define IMAGES_BYTES (128u << 20)
@@ -188,6 +189,11 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 	return r;
 }
 
+static void report_later_write(void *arg, const char *text)
+{
+	verify_report_add(&report, "files", false, "%s", text);
+}
+
 /* These steps take the user's rights by themselves. */
 static int check_as_root(const struct member *m, const struct job_tree *tree)
 {
@@ -201,6 +207,8 @@ static int check_as_root(const struct member *m, const struct job_tree *tree)
 	r = former_init_use(m->records.images, tree);
 	if (r == 0)
 		r = taken_names_find(&names, &report.findings);
+	if (r == 0 && !original_runs)
+		witness_preview(m->file.head.fields, request->roll_back, report_later_write, NULL);
 	become_user();
 	return r;
 }

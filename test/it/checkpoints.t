@@ -29,8 +29,8 @@ restored() { # FROM TO
 	restore saved -n "$2"
 	assert_match "$(job_field "$name" command)" 'ledger.py 24'
 	job_move "$name" n3
-	ledger_ends_well 1
-	files_are "out saved"
+	ledger_ends_well 0
+	files_are ".out.later-1 out saved"
 }
 try "a job continues after a checkpoint at home, and can be restored on another node" restored n1 n2
 try "a job saved on another node can be restored at home" restored n2 n1

@@ -114,9 +114,10 @@ moved() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n1 bash -c 'for g in 1 2 3 4; do /bin/echo $g >>log; gate $g; done' &
 		go_beyond $!; move $! n2; save $! newer; pass 2; await 3; move $! n1; pass 3; await 4; end $!; pass 4
+		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -o 'appended to [^ ]*'
 		mosix-run --restore saved; show log .log.later-1
 	SH
-	)" $'log: 1 2 3 4\n.log.later-1: 2 3 4'
+	)" $'appended to log\nlog: 1 2 3 4\n.log.later-1: 2 3 4'
 }
 
 new_output() {
@@ -132,7 +133,7 @@ new_output() {
 built() { # NODE
 	assert_eq "$(script "$@" <<-'SH'
 		printf 'all: a.o b.o c.o\n\tcat $^ >$@\n%%.o: first\n\t{ echo $*; gate 2; echo end; } >$@\nfirst:\n\tgate 1; : >$@\n' >Makefile
-		mosix-run -L -n "$1" bash -c 'make -s -j3 SHELL=bash first; make -s -j3 SHELL=bash' &
+		mosix-run -L -n "$1" make -rs -j3 SHELL=bash &
 		go_beyond $!; end $!; pass 2
 		mosix-run --roll-back --restore saved; show all
 	SH
@@ -225,7 +226,7 @@ recovered() { # NODE
 if campaign; then
 	try "a busy writer loses and repeats nothing through its deputy" busy n2 --pipe-output
 	try "nor does a busy writer at home" busy n1 -L
-	try "moves and newer checkpoints do not break the trail" moved
+	try "moves and newer checkpoints do not break the trail, and --verify only tells" moved
 	try "a restore into another file leaves the first, and can be repeated" new_output
 	try "make -j builds a half-written file again" built n1
 	try "the report of a failed save is no foreign line" failed_save

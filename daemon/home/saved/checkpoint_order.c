@@ -111,6 +111,8 @@ static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointReques
 {
 	m->has_req = m->has_job = m->has_gen = true;
 	m->req = req;
+	m->has_deputy_pid = true;
+	m->deputy_pid = (uint32_t)j->deputy.pid;
 	m->job = j->id;
 	m->gen = j->copy.gen;
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);

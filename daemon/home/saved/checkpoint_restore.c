@@ -334,6 +334,8 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 		return r;
 	with_key.has_key = whole.has_signal_seq = true;
 	with_key.key = (ProtobufCBinaryData){sizeof(key), key};
+	with_key.has_deputy_pid = true;
+	with_key.deputy_pid = (uint32_t)j->deputy.pid;
 	whole.restore = &with_key;
 	whole.signal_seq = j->signal_seq - j->signal_count;
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);

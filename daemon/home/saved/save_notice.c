@@ -17,6 +17,7 @@
 #include "common/hash.h"
 #include "common/safe_text.h"
 #include "common/system/child.h"
+#include "common/witness/request.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/reaper.h"
 #include "daemon/home/deputy.h"
@@ -49,6 +50,7 @@ static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char
 	int fd;
 
 	alarm(WRITE_SECONDS);
+	witness_speak_for(s->job);
 	if (syscall(SYS_setgroups, s->n_groups, s->groups) < 0 ||
 	    syscall(SYS_setresgid, -1, s->gid, -1) < 0 ||
 	    syscall(SYS_setresuid, -1, s->uid, -1) < 0)
