@@ -67,14 +67,40 @@ A child also comes home when it opens a named semaphore. A child that is itself 
 the locks that it creates for the start method _fork_, and with up to 64 locks that its pool passes to
 it. Opening a further lock of its pool fails, with a message.
 
+# CHECKPOINTS
+
+```
+mosix-run -d --spread --checkpoint-every 10m --recover make -j40
+```
+
+A checkpoint of the root holds the whole family, and *--restore* brings it back with *--spread*. The
+children get new job numbers. With *--recover*, the loss of any member takes all of them back to the
+last checkpoint, or ends them if there is none yet.
+
+Each child is saved in full to a file _FILE_*.child-*_ID_, and the family stands still until those are
+on disk. Copy them together with _FILE_. A later checkpoint to _FILE_ removes them, unless one whose
+name begins with _FILE_ still needs them.
+
+A family cannot be saved while:
+
+- it uses a named semaphore or shared memory of its home. Python's pools need the start method _fork_,
+  so *joblib* is refused;
+- a command of MOSIX runs inside it;
+- a child has ended, and its last output waits for a reader;
+- two members share a deleted file, a named pipe or a writable mapping;
+- it has more than 512 children.
+
+System V semaphores and message queues belong to the home, and do not go back. If the root writes a file
+on its standard output itself, the restore needs *--same-output*.
+
 # LIMITS
 
 - The root never moves, not even for a drain. A child that starts many processes stays one job.
-- *--net*, *--replicas* and checkpoints are refused. The family has no GPU. Nodes older than 0.4.0
+- *--net*, *--replicas* and parking are refused. The family has no GPU. Nodes older than 0.4.0
   get no children.
-- If a node dies, its children look killed by SIGKILL. SIGKILL from a relative also kills the
-  descendants of a child, and drops its output that is still on the way. *mosix-run* says so, unless
-  the root ends first.
+- Without *--recover*, the children on a node that dies look killed by SIGKILL.
+- SIGKILL from a relative also kills the descendants of a child, and drops its output that is still on
+  the way. *mosix-run* says so, unless the root ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the root a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.

@@ -13,6 +13,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/child_files.h"
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/save_files.h"
 #include "ckpt/checkpoint/series.h"
@@ -64,7 +65,8 @@ static struct saver saver;
 
 static void remove_unfinished(void)
 {
-	unlinkat(saver.series.dir, saver.unfinished.s, 0);
+	if (unlinkat(saver.series.dir, saver.unfinished.s, 0) == 0)
+		child_files_remove(&saver.series, saver.file.head.fields);
 	unlinkat(saver.series.dir, saver.unfinished_shelf.s, 0);
 }
 
@@ -280,6 +282,8 @@ static int write_file(struct saver *s)
 		r = write_sums(s);
 	if (r == 0)
 		r = checkpoint_file_finish(&s->file, &s->store->err);
+	if (r == 0 && s->store->request->spec->spread)
+		r = child_files_await(&s->series, s->file.head.fields, &s->store->err);
 	return r == 0 && s->files ? save_files_publish(s->files) : r;
 }
 
@@ -299,12 +303,15 @@ int store_save(struct store *store)
 	if (order->keep)
 		s->unfinished_shelf = series_begin(&s->series, order->job);
 	signal(SIGTERM, cancel_save);
+	child_files_expect();
 	r = write_file(s);
 	save_files_free(steal_ptr(s->files));
 	if (r == 0)
 		r = series_publish(&s->series, s->unfinished.s, order->keep, &store->err);
 	if (r < 0)
 		remove_unfinished();
+	if (!order->parking && !order->spec->parent)
+		child_files_sweep(&s->series);
 	/* The guest kills a job that is parked as soon as the worker has this answer. */
 	if (r == 0 && order->parking)
 		(void)xfer_write_end(store->worker, NULL, -1);

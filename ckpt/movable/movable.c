@@ -22,6 +22,7 @@
 
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/shared_files.h"
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -256,7 +257,7 @@ int scan_process(struct scan *scan, const struct scan_proc *p)
 	pid_t tracer = p->tracer;
 	int r;
 
-	if (tracer) {
+	if (tracer && !family_helper_is_watcher(tracer)) {
 		proc_ns_pid(tracer, &tracer);
 		scan_add_reason(scan, p, "is traced by process %d: end the debugger or strace.",
 				(int)tracer);

@@ -24,6 +24,7 @@
 
 #include "ckpt/movable/movable_priv.h"
 #include "ckpt/movable/name_service.h"
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/unread_input.h"
@@ -362,7 +363,8 @@ static int check_socket(struct scan *scan, struct diag *d, const struct scan_end
 		return 0;
 	switch (domain) {
 	case AF_UNIX:
-		if (!name_service_is_connection(fd))
+		/* Home closes the connections of deputies before their root is saved. */
+		if (!name_service_is_connection(fd) && !family_helper_is_deputy(e->proc.pid))
 			check_unix(scan, d, e);
 		check_unix_input(scan, e, fd);
 		/*

@@ -112,17 +112,17 @@ static int note_size(ProtobufCMessage *entry, void *arg)
 	return 0;
 }
 
-int saved_output_size(int images, uint64_t *ret, struct err *e)
+int saved_output_size(int images, bool needs_file, uint64_t *ret, struct err *e)
 {
 	struct redirection all = {0};
 	int r = edit_table(images, 1, note_init, &all);
 	struct file_size size = {.id = all.of_init[INIT_FILE].id};
 
-	if (r == 0 && !had_file(&all))
+	if (r == 0 && !had_file(&all) && needs_file)
 		return err_set(e, -EINVAL,
 			       "The saved job did not write a file on its standard output itself; "
 			       "restore it without --same-output.");
-	if (r == 0)
+	if (r == 0 && had_file(&all))
 		r = image_edit(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
 			       note_size, &size);
 	*ret = size.bytes;

@@ -8,6 +8,7 @@
 #ifndef MOSIX_CKPT_STATE_SAVED_OUTPUT_H
 #define MOSIX_CKPT_STATE_SAVED_OUTPUT_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include "ckpt/worker.pb-c.h"
@@ -18,8 +19,8 @@ int saved_output_redirect(int images, Worker__Extra *extra);
 
 /* The next two are for a job that keeps its file instead. They return 0 or a negative errno. */
 
-/* Gets the file's size from the unchanged images. Fails if the job had no file. */
-int saved_output_size(int images, uint64_t *ret, struct err *e);
+/* Gets the file's size from the unchanged images. Without a file that is 0, or a failure. */
+int saved_output_size(int images, bool needs_file, uint64_t *ret, struct err *e);
 /* Fails if the restored job's file is shorter than @size: the job would leave a hole in it. */
 int saved_output_check(pid_t init, uint64_t size, struct err *e);
 

@@ -83,8 +83,10 @@ int destination_fix_images(struct destination *d)
 	r = saved_registers_check(d->images_fd, &d->err);
 	if (r == 0 && d->checkpoint)
 		r = check_names(d);
+	/* A child of a family needs its tether, and keeps whatever output it has. */
 	if (r == 0 && d->checkpoint && d->cmd->keeps_output)
-		r = saved_output_size(d->images_fd, &d->output_size, &d->err);
+		r = saved_output_size(d->images_fd, !d->cmd->needs_tether, &d->output_size,
+				      &d->err);
 	if (r < 0)
 		return r;
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);

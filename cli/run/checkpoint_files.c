@@ -58,6 +58,11 @@ static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct 
 	o->missing_mounts = saved_mounts_find_missing(c->head.fields->spec);
 	o->restore = c->restore;
 	o->restore_head = &c->head;
+	o->spread |= c->head.fields->spec->spread;
+	if (o->spread && (o->node || o->best || o->home || o->lock || o->no_tether))
+		return err_set(e, -EINVAL,
+			       "the saved job runs under --spread, which excludes --node, --best, "
+			       "--home, --lock and --no-tether");
 	c->argv[0] = c->head.fields->spec->name ? c->head.fields->spec->name : c->restore;
 	o->argv = c->argv;
 	o->argc = 1;

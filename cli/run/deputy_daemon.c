@@ -86,6 +86,9 @@ static void take_text(struct deputy *d, char **text)
 static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 {
 	d->predecessor = fd_close(d->predecessor);
+	/* A child that was restored with its family has a new number. */
+	if (d->started && m->job)
+		d->job = m->job;
 	if (d->started)
 		return;
 	if (d->opts->queue && !d->opts->detach && (m->waits || m->has_turn)) {

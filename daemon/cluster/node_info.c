@@ -61,6 +61,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->journal = instance_journal_id();
 	m->queue = TEST_NUMBER("node/queue", 1) != 0;
 	m->families = TEST_NUMBER("node/families", 1) != 0;
+	m->has_saves_families = true;
+	m->saves_families = TEST_NUMBER("node/saves-families", 1) != 0;
 	m->node = node;
 	m->cpus = cpus > 0 ? (uint32_t)cpus : 1;
 	m->memory = pages > 0 && page > 0 ? (uint64_t)pages * (uint64_t)page : 0;

@@ -54,9 +54,12 @@ int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__Checkpo
 	struct copy *c = copies_find(d, m->job, m->gen);
 	const char *obstacle = save_obstacle(c);
 
-	if (jobid_home(m->job) != from || !m->req)
+	if (jobid_home(m->job) != from || (!m->req && (m->path || !m->family_step)))
 		return -EPROTO;
-	if (!m->path) {
+	if (!m->path && m->family_step) {
+		if (c && c->checkpoint_req == m->req)
+			(void)copy_send(c, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
+	} else if (!m->path) {
 		if (c && c->checkpoint_req == m->req)
 			copy_cancel_save(c);
 	} else if (obstacle) {

@@ -48,6 +48,19 @@ int checkpoint_check_node(const struct node *n, struct err *e);
 bool checkpoint_path_is_bad(const char *path);
 /* Returns 0 if the job can be saved now, whether or not it is frozen; -EBUSY if soon. */
 int checkpoint_check_job(const struct job *j, struct err *e);
+
+struct checkpoint_task {
+	uint64_t req;
+	const char *path;
+	Mosix__Parking *parking;
+	char **children; /* see CheckpointHead */
+	size_t child_count;
+	Mosix__CheckpointHead *
+		*ret_head; /* may be NULL; the caller frees it, even after a failure */
+};
+
+/* Signs a head, and sends the order to the job's copy. Returns 0, or -errno with @e set. */
+int checkpoint_send_order(const struct job *j, const struct checkpoint_task *task, struct err *e);
 /* Sends the order to save such a job, and to park it unless @parking is NULL. */
 int checkpoint_order(struct job *j, const struct requester *who, const char *path,
 		     Mosix__Parking *parking, struct err *e);
@@ -83,6 +96,8 @@ void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
 			struct verify_report *report);
 /* Returns another living job that stems from the same start as @s, or NULL. */
 const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s);
+/* Drops the mounts of a saved child that neither its restored root nor this node has. */
+int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m);
 /* Sends @m with @order, to which it adds the key. */
@@ -93,6 +108,8 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 
 /* Handles the loss of the job's copy. Returns true if recovery_tick() will restore the job. */
 bool recovery_plan(struct job *j, const char *why);
+/* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
+bool recovery_takes_family_back(const struct job *child, const char *why);
 /* Restores a lost job once its lease has expired. Call it once a second. May free @j. */
 void recovery_tick(struct job *j);
 /* Handles the result of the restore. May free @j. */

@@ -161,15 +161,25 @@ static struct job *find_deputy_job(struct client *c, uint64_t id)
 	return j;
 }
 
+/* A restored deputy knows only the number that its child had in the checkpoint. */
+static struct job *find_restored_child(struct client *c)
+{
+	struct job *j = find_deputy_job(c, 0);
+
+	return j && j->spec->parent && j->spec->restore_file ? j : NULL;
+}
+
 /* Makes @c the deputy of an automatic child if the present one has forked it. */
-static void take_successor(struct job *j, const struct client *c)
+static void take_successor(const struct client *c)
 {
 	struct process p = PROCESS_NULL;
 	struct proc_stat st;
+	struct job *j = proc_stat(c->process.pid, &st) < 0 ? NULL : jobs_first(c->d);
 
-	if (!j || !j->spec->automatic || j->spec->uid != c->uid || j->deputy.pidfd < 0 ||
-	    proc_stat(c->process.pid, &st) < 0 || st.parent != j->deputy.pid ||
-	    process_has_ended(&j->deputy) || process_open_peer(&p, client_fd(c)) < 0)
+	while (j && (j->deputy.pid != st.parent || j->deputy.pidfd < 0))
+		j = j->hh.next;
+	if (!j || !j->spec->automatic || j->spec->uid != c->uid || process_has_ended(&j->deputy) ||
+	    process_open_peer(&p, client_fd(c)) < 0)
 		return;
 	ev_io_stop(j->d->loop, &j->deputy_died);
 	process_close(&j->deputy);
@@ -188,13 +198,16 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	if (m->succeeds)
-		take_successor(jobs_find(c->d, m->job), c);
+		take_successor(c);
 	j = find_deputy_job(c, m->job);
+	if (!j && c->inside)
+		j = find_restored_child(c);
 	if (!j) {
 		refuse_hello(c, m->job);
 		return 0;
 	}
-	log_info("Job %s: its deputy is back", jobid_str(j->id).s);
+	if (!j->spec->automatic)
+		log_info("Job %s: its deputy is back", jobid_str(j->id).s);
 	deputy_attach(j, c);
 	/* The deputy may have missed JobStartResult. */
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)

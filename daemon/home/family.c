@@ -13,6 +13,8 @@
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/family_restore.h"
+#include "daemon/home/saved/family_save.h"
 #include "job/container/job_spec.h"
 
 /* Each takes a descriptor. A node with more of them is full in any case. */
@@ -49,10 +51,11 @@ static int check_member(const Mosix__JobStart *m, struct err *e)
 		return err_set(e, -ENOTSUP,
 			       "A job under --spread cannot have its own network, because the "
 			       "processes of a family share that of their home");
-	if (s->checkpoint_every || s->restore_file)
-		return err_set(e, -ENOTSUP,
-			       "A job under --spread cannot be saved or restored, because a "
-			       "checkpoint holds only the processes of one node");
+	if (s->parent && (s->checkpoint_every || s->restore_file))
+		return err_set(
+			e, -ENOTSUP,
+			"a job inside one with --spread cannot be saved or restored by itself; "
+			"start it with --detach");
 	return 0;
 }
 
@@ -85,6 +88,13 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 	/* Like a daemon, a detached job outlives the one that has started it. */
 	s->has_parent = !s->detach;
 	s->parent = s->detach ? 0 : root->job;
+	/* A recovery of the root needs the leases of its children. */
+	if (s->parent) {
+		s->has_recover = s->recover = root->recover;
+		s->has_roll_back = s->roll_back = root->roll_back;
+		s->has_keep_files = root->has_keep_files;
+		s->keep_files = root->keep_files;
+	}
 	if (root->job_class) {
 		s->has_job_class = true;
 		s->job_class = root->job_class;
@@ -117,6 +127,24 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 	s->user_placed &= !s->automatic;
 	m->shared_network |= s->spread || s->parent;
 	return r < 0 ? r : check_member(m, e);
+}
+
+int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e)
+{
+	s->home = root->spec->home;
+	s->has_same_output = s->same_output = true;
+	s->has_former_job = root->spec->has_former_job && jobid_home(s->job) != s->home;
+	s->former_job = s->has_former_job ? s->job : 0;
+	s->n_allowed = 0;
+	return inherit(s, root->spec, e);
+}
+
+bool family_has_children(const struct job *root)
+{
+	for (const struct job *j = jobs_first(root->d); j; j = j->hh.next)
+		if (j->spec->parent == root->id && j->state != MOSIX__JOB_STATE__JOB_ENDED)
+			return true;
+	return false;
 }
 
 struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid)
@@ -204,6 +232,8 @@ void family_on_job_dropped(struct job *j)
 {
 	struct stayer *s, *next;
 
+	family_save_forget(j);
+	family_restore_forget(j);
 	DL_FOREACH_SAFE (stayers, s, next)
 		if (s->root == j->id)
 			forget_stayer(j->d->loop, s);

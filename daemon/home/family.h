@@ -13,6 +13,9 @@
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
+/* An automatic child may share memory with its family once it has come home. */
+#define PULLED_FOR_GOOD_MS (INT64_C(1000) * INT32_MAX)
+
 struct client;
 struct job;
 struct mosixd;
@@ -22,6 +25,10 @@ struct mosixd;
  * limits then bind it. Returns 0, or a negative errno with @e set.
  */
 int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e);
+/* Does the same for a saved child of the restored @root. */
+int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e);
+/* True if @root has a child that has not ended. */
+bool family_has_children(const struct job *root);
 /* Returns the member whose first process has @pid, as the job @inside sees it; or NULL. */
 struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid);
 /* True if the user has frozen @j or its root. */
@@ -36,7 +43,7 @@ void family_note_end(const struct job *j);
 void family_add_stayer(const struct client *c);
 void family_drop_stayer(struct mosixd *d, pid_t pid);
 unsigned int family_count_stayers(uint64_t root);
-/* Forgets the stayers of @j. */
+/* Forgets the stayers of @j, and its checkpoint or restore. */
 void family_on_job_dropped(struct job *j);
 
 #endif

@@ -19,6 +19,8 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/family_restore.h"
+#include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/parking.h"
 #include "job/link/link.h"
 
@@ -138,6 +140,8 @@ void jobs_node_down(struct node *n)
 		job_link_down(j);
 		checkpoint_fail(j, "The link to its node broke");
 	}
+	family_save_on_link_down(n);
+	family_restore_on_link_down(n);
 	jobs_search_node_down(n);
 	job_waiters_node_down(n);
 }

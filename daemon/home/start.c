@@ -28,6 +28,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
@@ -258,6 +259,8 @@ static void on_start_timeout(struct ev_loop *loop, struct ev_timer *w, int reven
 
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
 		 node_title(j->d, j->copy.node), START_SECONDS);
+	if (recovery_takes_family_back(j, text))
+		return;
 	job_kill(j, text);
 	job_send_start_result(j, EXIT_FAILED, text);
 	drop_args(j);
@@ -489,7 +492,7 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	    job_pids_choose(c->uid, m, e) < 0 || job_set_number(c->d, m->spec, e) < 0 ||
 	    job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
-	if (m->spec->automatic && n->self) {
+	if (m->spec->automatic && (n->self || family_save_is_closed(m->spec->parent))) {
 		family_add_stayer(c);
 		err_set(e, 0, "Home is the best node");
 		return NULL;
@@ -557,9 +560,10 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	struct err e;
 
 	if (!parent || parent->killed || family_is_frozen(parent) || parent->awaits_memory ||
-	    parent->spec->lock || d->admin.stay || jobs_check_room(d, m->spec->uid, &e) < 0 ||
-	    job_pids_choose(m->spec->uid, m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
-	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
+	    family_save_is_closed(root) || parent->spec->lock || d->admin.stay ||
+	    jobs_check_room(d, m->spec->uid, &e) < 0 || job_pids_choose(m->spec->uid, m, &e) < 0 ||
+	    job_set_number(d, m->spec, &e) < 0 || job_choose_node(d, m, &n, &dec, &e) < 0 ||
+	    n->self)
 		return;
 	j = new_job(d, NULL, m, nodes_find(d, d->config.self), &e);
 	if (!j)

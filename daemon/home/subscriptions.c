@@ -5,6 +5,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/family_restore.h"
 #include "daemon/home/user_names.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
@@ -51,5 +52,6 @@ const struct subscriptions home_subscriptions = {
 	.node_given_up = jobs_node_dead,
 	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
+	.job_ended = family_restore_on_job_ended,
 	.job_dropped = family_on_job_dropped,
 };

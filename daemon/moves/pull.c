@@ -18,6 +18,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
@@ -27,8 +28,6 @@
 #define STAY_MS INT64_C(600000)
 #define DECLINE_MS INT64_C(60000)
 #define DOUBLINGS 6
-/* An automatic child may share memory with its family from now on. */
-#define FOR_GOOD_MS (INT64_C(1000) * INT32_MAX)
 /* Searches for servers take at most these fractions of the daemon's time. */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
@@ -54,8 +53,8 @@ void pull_ended(struct job *j, bool moved, const char *why)
 			give_up(j, why);
 		return;
 	}
-	j->pull.stays_until_ms =
-		clock_ms() + (j->spec->automatic ? FOR_GOOD_MS : STAY_MS << j->pull.successes);
+	j->pull.stays_until_ms = clock_ms() + (j->spec->automatic ? PULLED_FOR_GOOD_MS
+								  : STAY_MS << j->pull.successes);
 	j->pull.successes = MIN(j->pull.successes + 1, DOUBLINGS);
 	j->pull.failures = 0;
 	log_info("Job %s has come home: %s", jobid_str(j->id).s, j->pull.why);

@@ -133,6 +133,7 @@ static void child_join(struct child *k)
 
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
+	(void)setns(k->s->joins, CLONE_NEWTIME); /* a restored root has its own */
 	r = setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) < 0 ? -errno : 0;
 	fork_sibling(k, r);
 	dprintf(last_pid, "%u", k->s->first_pid - 1);

@@ -72,6 +72,11 @@ bool job_spec_has_placeholder(const Mosix__JobSpec *spec)
 	       spec->parent_pid != spec->pid;
 }
 
+bool job_spec_is_in_family(const Mosix__JobSpec *spec)
+{
+	return spec->spread || spec->parent;
+}
+
 bool job_spec_shares_memory(const Mosix__JobSpec *spec)
 {
 	return spec->spread || spec->automatic;

@@ -56,6 +56,7 @@ uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
 #define JOB_PID_RANGES_MAX 16 /* in JobStart.pids */
 #define JOB_SEND_MAX 64       /* in JobSpec.send */
 
+bool job_spec_is_in_family(const Mosix__JobSpec *spec);
 /* True for a root and its automatic children, which share home's /dev/shm and System V IPC. */
 bool job_spec_shares_memory(const Mosix__JobSpec *spec);
 /* True if no process of the job can ever leave its home. */

@@ -16,6 +16,7 @@
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
+#include "job/guest/move/family_steps.h"
 
 static void on_order(struct guest *g, void *m)
 {
@@ -241,7 +242,7 @@ static void on_lost(void *arg)
 	GUEST_STEP(g, CANCEL, .text = "mosixd has ended");
 	streams_daemon_lost(g->streams);
 	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
-	if (!g->copy.spec)
+	if (!g->copy.spec || family_steps_is_loaded())
 		daemon_quit(g->daemon);
 }
 

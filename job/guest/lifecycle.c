@@ -268,7 +268,8 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 		return;
 	}
 	/* Another node must not name our processes. */
-	if (m->spec->split && (!job_copy_is_at_home(&g->copy) || m->gen != 1)) {
+	if (m->spec->split &&
+	    (m->restore ? m->gen <= 2 : !job_copy_is_at_home(&g->copy) || m->gen != 1)) {
 		guest_start_failed(g, EPERM, false, "only its home can split a job");
 		return;
 	}

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/child_files.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
@@ -99,6 +100,12 @@ void store_process_cancel(struct store_process *s)
 	s->stream = fd_close(s->stream);
 	if (s->pid)
 		pidfd_send_signal(s->pidfd, SIGTERM, NULL, 0);
+}
+
+void store_process_let_publish(const struct store_process *s)
+{
+	if (s->pid)
+		pidfd_send_signal(s->pidfd, CHILD_FILES_SIGNAL, NULL, 0);
 }
 
 pid_t store_process_pid(const struct store_process *s)

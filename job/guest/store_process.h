@@ -22,5 +22,7 @@ pid_t store_process_pid(const struct store_process *s);
 int store_process_take_stream(struct store_process *s);
 /* Asks mosix-store to end, if it runs, and does not wait for that. */
 void store_process_cancel(struct store_process *s);
+/* For a root; see ckpt/checkpoint/child_files.h. */
+void store_process_let_publish(const struct store_process *s);
 
 #endif

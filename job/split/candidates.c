@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
@@ -111,7 +112,7 @@ static void sample(struct search *s, pid_t pid)
 	w->is_busy = (st.state == 'R' ||
 		      own_ms + w->credit_ms >= w->facts.cpu_ms + PROGRAM_WINDOW_MS / 2) &&
 		     ticks_to_ms(st.system_ticks) < own_ms + (st.is_fork ? FORK_FAULTS_MS : 0) &&
-		     !likeness_is_deputy(pid);
+		     !family_helper_is_deputy(pid);
 	s->busy += w->is_busy;
 	w->is_busy |= credit_children(w, &st);
 	w->facts.cpu_ms = own_ms + w->credit_ms;
@@ -205,7 +206,7 @@ static bool is_sequential(const struct search *s, const struct tree *t)
 		char name[16] = "";
 
 		read_words(*pid, "comm", name, sizeof(name));
-		if (is_lent(s->question, *pid) || likeness_is_deputy(*pid) ||
+		if (is_lent(s->question, *pid) || family_helper_is_deputy(*pid) ||
 		    program_kind_of(name) == PROGRAM_OURS ||
 		    (pid == t->pids && t->count > 1 && program_kind_of(name) == PROGRAM_STARTER))
 			return false;

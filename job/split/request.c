@@ -30,6 +30,9 @@ static void make_child(Mosix__JobSpec *s)
 	s->pids = NULL;
 	s->queue = NULL;
 	s->on_end = NULL;
+	s->has_checkpoint_every = s->has_restore_id = s->has_same_output = false;
+	s->has_former_job = false;
+	s->checkpoint_file = s->restore_file = NULL;
 }
 
 static void set_descriptors(struct parts *p, struct plan *plan)

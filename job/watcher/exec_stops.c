@@ -19,6 +19,7 @@
 #include <utlist.h>
 #include <linux/openat2.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -27,7 +28,6 @@
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 #include "job/watcher/deputy_call.h"
-#include "job/watcher/likeness.h"
 
 #define SEIZE_USEC 5000
 #define FAILED_SECONDS 0.2 /* between two looks whether an execve() has failed */
@@ -152,7 +152,7 @@ static void on_open(struct exec_stops *s, pid_t pid, int fd)
 	}
 	FAIL_POINT("watcher/seized");
 	t->pid = pid;
-	t->was_deputy = likeness_is_deputy(pid);
+	t->was_deputy = family_helper_is_deputy(pid);
 	ev_timer_init(&t->failed, on_overdue, FAILED_SECONDS, FAILED_SECONDS);
 	t->failed.data = t;
 	ev_timer_start(EV_DEFAULT, &t->failed);

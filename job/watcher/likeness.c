@@ -12,17 +12,8 @@
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "job/watcher/deputy_call.h"
 
 #define JOB_FILTERS 2 /* that mosix-init gives its program: one hides calls, one is the tether */
-
-bool likeness_is_deputy(pid_t pid)
-{
-	char exe[sizeof(DEPUTY_PATH)] = "";
-
-	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
-	       !strcmp(exe, DEPUTY_PATH);
-}
 
 static bool has_same_line(const char *a, const char *b, const char *label)
 {

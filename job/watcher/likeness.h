@@ -8,7 +8,6 @@
 
 #include "proto/mosix.pb-c.h"
 
-bool likeness_is_deputy(pid_t pid);
 /* False if process @pid of the job of @init has changed its user, root directory or namespaces. */
 bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid);
 /*

@@ -9,11 +9,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "job/watcher/likeness.h"
 
 #define RUNS_MAX 1024
 #define TREE_MAX 32 /* a run with more processes counts as a parallel one */
@@ -84,7 +84,7 @@ static void sample_tree(struct run *run)
 	struct proc_stat st;
 
 	for (size_t i = 0; i < t.count; i++) {
-		if (likeness_is_deputy(t.pids[i])) {
+		if (family_helper_is_deputy(t.pids[i])) {
 			t.busy++;
 		} else if (proc_stat(t.pids[i], &st) == 0) {
 			t.busy += st.state == 'R';
@@ -122,7 +122,7 @@ static void on_sample(struct ev_loop *loop, ev_timer *w, int revents)
 		end_run(run);
 		return;
 	}
-	run->is_deputy = likeness_is_deputy(run->pid);
+	run->is_deputy = family_helper_is_deputy(run->pid);
 	run->is_busy = st.state == 'R' && !run->is_deputy;
 	if (!run->is_deputy)
 		sample_tree(run);

@@ -74,7 +74,7 @@ try "freeze and kill reach the children, also through a new daemon" steering
 
 refusals() {
 	assert_match "$(family <<<'mosix-run --spread --net true')" 'cannot have its own network, because'
-	assert_match "$(family <<<'mosix-run --spread --checkpoint-every 1h true')" 'cannot be saved or restored, because'
+	assert_match "$(family <<<'mosix-run --spread mosix-run --checkpoint-every 1h true')" 'cannot be saved or restored by itself'
 	assert_match "$(family <<<'mosix-run --spread mosix-run --net true')" 'cannot have its own network'
 	assert_match "$(lab sh n1 mosix-run --spread mosixctl drain 2>&1)" 'not inside a job'
 }

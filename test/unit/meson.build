@@ -43,6 +43,7 @@ unit_tests = {
   'policy_memory': [[], [dep_policy]],
   'policy_participants': [[], [dep_policy]],
   'policy_placement': [[], [dep_policy]],
+  'policy_cut': [[], [dep_policy]],
   'policy_programs': [[], [dep_policy]],
   'policy_line': [[], [dep_policy]],
   'policy_queue': [[], [dep_policy]],

@@ -72,7 +72,8 @@ static int unseal_key(const uint8_t *outer, uint32_t uid, const ProtobufCBinaryD
 
 int checkpoint_job_key(const struct job *j, uint8_t ret[KEY_SIZE], struct err *e)
 {
-	const Mosix__JobSpec *s = j->spec;
+	const struct job *root = jobs_find(j->d, j->spec->parent);
+	const Mosix__JobSpec *s = root ? root->spec : j->spec;
 	const int r = own_key(s->uid, ret, e);
 
 	if (r == 0 && s->has_adopted_key && unseal_key(ret, s->uid, &s->adopted_key, ret) < 0)

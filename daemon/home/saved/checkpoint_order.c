@@ -15,11 +15,14 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "common/word_list.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/checkpoint_key.h"
+#include "daemon/home/saved/family_restore.h"
+#include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/parking.h"
 
 #define FIRST_RETRY_SECONDS 2u
@@ -79,7 +82,8 @@ int checkpoint_check_node(const struct node *n, struct err *e)
 
 /* ------------------------------------------------------------------ the order */
 
-static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufCBinaryData *ret)
+static int sign_head(const struct job *j, const struct checkpoint_task *task,
+		     const uint8_t key[KEY_SIZE], ProtobufCBinaryData *ret)
 {
 	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
 	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
@@ -104,6 +108,10 @@ static int sign_head(const struct job *j, const uint8_t key[KEY_SIZE], ProtobufC
 	head.spec = j->spec;
 	head.command = (char *)j->command;
 	head.node = &node;
+	head.children = task->children;
+	head.n_children = task->child_count;
+	if (task->ret_head && !(*task->ret_head = msg_copy(&head.base)))
+		return -ENOMEM;
 	return checkpoint_head_sign(&head, key, ret);
 }
 
@@ -127,10 +135,11 @@ int checkpoint_check_job(const struct job *j, struct err *e)
 	if (j->search || j->checkpoints.awaits_recovery || j->killed ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
 		return err_set(e, -EAGAIN, "It is not running");
-	if (j->spec->spread || j->spec->parent)
-		return err_set(e, -ENOTSUP,
-			       "It runs under --spread, and a checkpoint holds only the processes "
-			       "of one node");
+	if (j->spec->parent)
+		return err_set(
+			e, -ENOTSUP,
+			"it runs under --spread, and is saved only with its family; save job %s",
+			jobid_str(j->spec->parent).s);
 	if (job_is_parked(j))
 		return err_set(e, -EAGAIN, "It is parked; try again when it runs");
 	if (j->moving || j->checkpoints.req)
@@ -155,11 +164,9 @@ static bool is_series(const struct job *j, const char *path)
 	return j->spec->checkpoint_file && strcmp(path, j->spec->checkpoint_file) == 0;
 }
 
-int checkpoint_order(struct job *j, const struct requester *who, const char *path,
-		     Mosix__Parking *parking, struct err *e)
+int checkpoint_send_order(const struct job *j, const struct checkpoint_task *task, struct err *e)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
-	const int64_t now = clock_usec();
 	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
 	int r = checkpoint_check_node(nodes_find(j->d, j->copy.node), e);
 
@@ -169,19 +176,30 @@ int checkpoint_order(struct job *j, const struct requester *who, const char *pat
 		return r;
 	m.has_key = m.has_head = m.has_keep = true;
 	m.key = (ProtobufCBinaryData){sizeof(key), key};
-	m.path = (char *)path;
-	m.parking = parking;
+	m.path = (char *)task->path;
+	m.parking = task->parking;
 	/* A parked job waits for room of the size of its image, but pooled pages may need more. */
-	m.has_may_pool = m.may_pool = !parking && can_all_restore_pools(j->d);
-	m.keep = !parking && is_series(j, path) ? j->spec->checkpoint_keep : 0;
-	r = sign_head(j, key, &m.head);
+	m.has_may_pool = m.may_pool = !m.parking && can_all_restore_pools(j->d);
+	m.keep = !m.parking && is_series(j, m.path) ? j->spec->checkpoint_keep : 0;
+	r = sign_head(j, task, key, &m.head);
 	if (r == 0)
-		r = send_order(j, (uint64_t)now, &m);
+		r = send_order(j, task->req, &m);
 	free(m.head.data);
-	if (r < 0)
-		return err_sys(e, r, "Cannot ask %s", node_title(j->d, j->copy.node));
+	return r < 0 ? err_sys(e, r, "Cannot ask %s", node_title(j->d, j->copy.node)) : 0;
+}
+
+int checkpoint_order(struct job *j, const struct requester *who, const char *path,
+		     Mosix__Parking *parking, struct err *e)
+{
 	/* The time serves as a request number that no earlier daemon has used. */
-	j->checkpoints.req = (uint64_t)now;
+	const struct checkpoint_task task = {
+		.req = (uint64_t)clock_usec(), .path = path, .parking = parking};
+	const int r = j->spec->spread ? family_save_begin(j, path, e)
+				      : checkpoint_send_order(j, &task, e);
+
+	if (r < 0)
+		return r;
+	j->checkpoints.req = task.req;
 	j->checkpoints.who = *who;
 	j->checkpoints.parks = parking != NULL;
 	j->checkpoints.gen = j->copy.gen;
@@ -282,6 +300,10 @@ bool checkpoint_cancel(struct job *j, const char *path)
 		found->is_cancelled = true;
 	else if (path)
 		return false;
+	if (j->spec->spread && c->req && !c->who.by_daemon) {
+		checkpoint_fail(j, "It was cancelled");
+		return true;
+	}
 	return c->req && !c->who.by_daemon && c->gen == j->copy.gen &&
 	       send_order(j, c->req, &m) == 0;
 }
@@ -388,6 +410,7 @@ void checkpoint_fail(struct job *j, const char *why)
 	if (!c->req)
 		return;
 	c->req = 0;
+	family_save_end(j);
 	if (c->parks) {
 		parking_refused(j, &c->who, why);
 		return;
@@ -436,6 +459,12 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 {
 	struct job *j = jobs_find(d, m->job);
 
+	if (m->family_step == MOSIX__FAMILY_STEP__FAMILY_LOAD) {
+		family_restore_on_loaded(d, from, m);
+		return 0;
+	}
+	if (family_save_take_result(from, m))
+		return 0;
 	if (!j || j->copy.node != from || !m->req || m->req != j->checkpoints.req)
 		return 0;
 	if (m->error) {

@@ -4,6 +4,9 @@
  * leases (job/guest/lease.c) that keep two copies from running at once. The journal names the new
  * copy before it starts. By then the old copy is dead or its lease has expired. If the daemon
  * restarts earlier, it detects the loss again.
+ *
+ * The loss of a child kills its root, and so all deputies and children. The lost one ends only
+ * then, because no deputy may report it as killed. The root is restored when they all have ended.
  */
 #include <stdio.h>
 #include <sys/param.h>
@@ -13,6 +16,8 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 
 #define RECOVERIES_MAX 3u /* per checkpoint: the job itself may be killing its nodes */
@@ -22,6 +27,16 @@
 /* Skip generations, because the record on disk may lack the job's last moves, which used some. */
 #define GENERATION_LEAP 1000u
 
+static uint32_t lease_seconds(const struct mosixd *d)
+{
+	return MAX(d->config.conf.grace, LEASE_MIN_SECONDS);
+}
+
+static int64_t lease_length_usec(const struct mosixd *d)
+{
+	return ((int64_t)lease_seconds(d) + STOP_SECONDS) * 1000000;
+}
+
 int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
 	struct job *j = jobs_find(d, m->job);
@@ -30,19 +45,25 @@ int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 	    j->copy.gen != m->gen)
 		return 0;
 	m->has_seconds = m->has_frozen = true;
-	m->seconds = MAX(d->config.conf.grace, LEASE_MIN_SECONDS);
+	m->seconds = lease_seconds(d);
 	m->frozen = j->frozen;
 	j->checkpoints.lease_usec =
-		MAX(j->checkpoints.lease_usec,
-		    clock_usec() + ((int64_t)m->seconds + STOP_SECONDS) * 1000000);
+		MAX(j->checkpoints.lease_usec, clock_usec() + lease_length_usec(d));
 	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
 	return 0;
 }
 
-bool recovery_plan(struct job *j, const char *why)
+/* A node with a link has itself reported that the copy is gone. */
+static void forget_lease_if_gone(struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
+	if (n && node_is_linked(n))
+		j->checkpoints.lease_usec = 0;
+}
+
+static bool plan_restore(struct job *j, const char *why)
+{
 	if (!j->spec->recover || j->killed)
 		return false;
 	if (j->checkpoints.awaits_recovery)
@@ -50,10 +71,41 @@ bool recovery_plan(struct job *j, const char *why)
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s", why ? why : "It was lost");
 	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end_reason);
 	j->checkpoints.awaits_recovery = true;
-	/* The node itself has reported that the copy is gone. */
-	if (n && node_is_linked(n))
-		j->checkpoints.lease_usec = 0;
+	forget_lease_if_gone(j);
+	/* A reboot has lost the records of the children, whose leases may last. */
+	if (j->spec->spread && j->search)
+		j->checkpoints.lease_usec = j->d->started_usec + lease_length_usec(j->d);
 	return true;
+}
+
+bool recovery_takes_family_back(const struct job *child, const char *why)
+{
+	struct job *root = jobs_find(child->d, child->spec->parent);
+	struct err e;
+
+	/* A borrowed process runs on in the root. */
+	if (!root || root->state != MOSIX__JOB_STATE__JOB_RUNNING || !child->spec->recover ||
+	    child->killed || (child->spec->split && child->copy.gen == 1))
+		return false;
+	err_set(&e, 0, "Its child %s is lost: %s", jobid_str(child->id).s,
+		why ? why : "no reason was given");
+	if (!plan_restore(root, e.text))
+		return false;
+	checkpoint_fail(root, "It has ended");
+	job_send_kill(root);
+	return true;
+}
+
+bool recovery_plan(struct job *j, const char *why)
+{
+	if (!j->spec->parent)
+		return plan_restore(j, why);
+	if (!j->checkpoints.awaits_recovery)
+		forget_lease_if_gone(j);
+	j->checkpoints.awaits_recovery =
+		recovery_takes_family_back(j, why) ||
+		(j->killed && j->spec->recover && clock_usec() < j->checkpoints.lease_usec);
+	return j->checkpoints.awaits_recovery;
 }
 
 static void recovery_failed(struct job *j, const char *why)
@@ -150,6 +202,13 @@ void recovery_tick(struct job *j)
 
 	if (!j->checkpoints.awaits_recovery || j->move ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING || clock_usec() < j->checkpoints.lease_usec)
+		return;
+	if (j->spec->parent) {
+		job_end(j, NULL, "its family goes back to its last checkpoint");
+		return;
+	}
+	if (j->spec->spread && !killed &&
+	    (copies_find(j->d, j->id, j->copy.gen) || family_has_children(j)))
 		return;
 	if (killed || j->checkpoints.recoveries == RECOVERIES_MAX) {
 		recovery_failed(j, killed ? "It was killed"

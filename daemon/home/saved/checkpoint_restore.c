@@ -10,7 +10,9 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "ckpt/checkpoint/child_files.h"
 #include "ckpt/process/verify_report.h"
 #include "ckpt/state/bound_names.h"
 #include "common/checkpoint_head.h"
@@ -18,24 +20,33 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/jobs.h"
+#include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/parking.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/job_spec.h"
 
 #define KEEP_DEFAULT 2u
+#define ONLY_CHILD                                                                             \
+	"this file holds only a child of a job with --spread; restore the checkpoint without " \
+	"'" CHILD_FILE_INFIX "' in its name"
+#define SHARED_OUTPUT                                                                           \
+	"the children of the saved job share the file on its standard output; restore it with " \
+	"--same-output"
 
 static int check_options(const Mosix__JobSpec *s, struct err *e)
 {
+	const bool recovers = s->recover && !s->parent;
+
 	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
 	    s->has_restore_id || s->has_unfiltered || s->has_adopted_key || s->has_former_job ||
 	    s->former_output || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
-	    (s->recover && !s->detach) ||
-	    (!s->checkpoint_every && (s->recover || s->checkpoint_file)))
+	    (recovers && !s->detach) || (!s->checkpoint_every && (recovers || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
 	return 0;
 }
@@ -126,12 +137,40 @@ static int take_network(Mosix__JobSpec *s, bool shared, Mosix__JobSpec *saved, s
 	return 0;
 }
 
+/* True if children may write the root's output file, which only the root could give up. */
+static bool shares_output(const Mosix__CheckpointHead *head)
+{
+	bool has_file = head->spec->same_output;
+
+	for (size_t i = 0; i < head->spec->n_descriptors; i++)
+		has_file |= head->spec->descriptors[i]->number == STDOUT_FILENO;
+	return has_file && head->n_children;
+}
+
+static int take_family(Mosix__JobSpec *s, Mosix__CheckpointHead *head, struct err *e)
+{
+	Mosix__JobSpec *saved = head->spec;
+
+	if (saved->parent)
+		return err_set(e, -EINVAL, ONLY_CHILD);
+	if (s->spread != saved->spread)
+		return err_set(e, -EINVAL, "the saved job ran %s --spread; restore it likewise",
+			       saved->spread ? "with" : "without");
+	if (shares_output(head) && !s->same_output)
+		return err_set(e, -EINVAL, SHARED_OUTPUT);
+	if (!s->n_send) {
+		SWAP(s->send, saved->send);
+		SWAP(s->n_send, saved->n_send);
+	}
+	return 0;
+}
+
 /* A job gets its system call filter when it starts, or never: a restore changes nothing. */
 static bool is_unfiltered(const Mosix__JobSpec *saved)
 {
 	if (TEST_NUMBER("restore/forgets-home", 0))
 		return false; /* as an older mosixd */
-	return saved->has_unfiltered ? saved->unfiltered : saved->home_only;
+	return saved->has_unfiltered ? saved->unfiltered : job_spec_never_moves(saved);
 }
 
 static bool has_point(const ProtobufCBinaryData *list, size_t count, ProtobufCBinaryData point)
@@ -159,6 +198,28 @@ static void drop_missing_mounts(Mosix__JobSpec *saved, const Mosix__JobSpec *now
 			saved->home_mounts[count++] = point;
 	}
 	saved->n_home_mounts = count;
+}
+
+int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *now = msg_copy(&root->spec->base);
+	const int r =
+		now ? job_spec_complete(root->d, now, e) : err_set(e, -ENOMEM, "out of memory");
+	size_t count = 0;
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < saved->n_home_mounts; i++) {
+		const ProtobufCBinaryData point = saved->home_mounts[i];
+
+		if (has_point(root->spec->home_mounts, root->spec->n_home_mounts, point) ||
+		    has_point(now->home_mounts, now->n_home_mounts, point))
+			saved->home_mounts[count++] = point;
+		else
+			free(point.data);
+	}
+	saved->n_home_mounts = count;
+	return 0;
 }
 
 /* Takes the mounts, PIDs, id, command and CPU features from @head. criu needs the saved mounts. */
@@ -312,6 +373,8 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && j->spec->restore_file)
 		r = open_head(j, m, &head, e);
 	if (r == 0 && head.fields)
+		r = take_family(j->spec, head.fields, e);
+	if (r == 0 && head.fields)
 		r = take_network(j->spec, m->shared_network, head.fields->spec, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
 		r = finalise_node(j, m, head.fields, e);
@@ -343,9 +406,13 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 
 const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s)
 {
+	const struct job *root = jobs_find(d, s->parent);
+
+	if (root)
+		s = root->spec;
 	for (const struct job *o = jobs_first(d); o; o = o->hh.next)
-		if (o->spec != s && o->state != MOSIX__JOB_STATE__JOB_ENDED && !o->killed &&
-		    o->spec->uid == s->uid && o->spec->first_start_usec &&
+		if (o->spec != s && !o->spec->parent && o->state != MOSIX__JOB_STATE__JOB_ENDED &&
+		    !o->killed && o->spec->uid == s->uid && o->spec->first_start_usec &&
 		    o->spec->first_start_usec == s->first_start_usec)
 			return o;
 	return NULL;
@@ -428,6 +495,10 @@ void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
 					  "%s; ask root to add you, and log in again", e.text);
 	examine_nodes(d, head, report);
 	examine_streams(saved, report);
+	if (saved->parent)
+		verify_report_add(report, "job", true, ONLY_CHILD);
+	if (shares_output(head))
+		verify_report_add(report, "job", false, SHARED_OUTPUT);
 	if (twin)
 		verify_report_add(report, "job", false,
 				  "job %s still does the same work; end it first",

@@ -12,6 +12,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parked_files.h"
+#include "job/container/job_spec.h"
 
 bool job_is_parking(const struct job *j)
 {
@@ -47,6 +48,8 @@ static int check_can_park(const struct job *j, struct err *e)
 	const struct node *n = nodes_find(j->d, j->copy.node);
 	const int r = checkpoint_check_job(j, e);
 
+	if (job_spec_is_in_family(j->spec))
+		return err_set(e, -ENOTSUP, "it runs under --spread, and its family needs it");
 	if (r < 0)
 		return r;
 	/* Until the old copy is gone, the arbiter takes all reports about the job. */

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/environment.h"
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -110,7 +111,7 @@ int borrowed_begin(const struct job_copy *c, struct stdio *stdio, struct err *e)
 
 static bool read_ties(const Mosix__JobSpec *spec, pid_t pid, struct ties *ret)
 {
-	return is_in_root(spec->split, pid) && !likeness_is_deputy(pid) &&
+	return is_in_root(spec->split, pid) && !family_helper_is_deputy(pid) &&
 	       likeness_is_ordinary(pid, spec->split->root_init, spec->uid) &&
 	       ties_read(pid, spec->split->tty_device, ret) && !ret->is_in_library;
 }

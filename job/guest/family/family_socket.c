@@ -20,15 +20,26 @@ struct family_socket {
 };
 
 /* Without a daemon the client finds its connection closed, as if the daemon had just ended. */
-static void on_client(struct ev_loop *loop, ev_io *w, int revents)
+static bool pass_client(const struct family_socket *f)
 {
-	const struct family_socket *f = w->data;
 	_cleanup_fd_ int fd = accept4(f->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	struct chan *daemon = daemon_chan(f->daemon);
 
 	if (fd >= 0 && daemon &&
 	    chan_send(daemon, MOSIX__MSG_TYPE__MSG_FAMILY_CLIENT, NULL, 0, fd) == 0)
 		chan_write(daemon);
+	return fd >= 0;
+}
+
+static void on_client(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)pass_client(w->data);
+}
+
+void family_socket_pass_all(const struct family_socket *f)
+{
+	for (int i = 0; i < SOMAXCONN && pass_client(f); i++)
+		;
 }
 
 /* Clients wait in the kernel while the daemon is behind. */

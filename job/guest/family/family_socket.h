@@ -15,6 +15,8 @@ struct family_socket *family_socket_new(const struct job_copy *copy,
 					struct daemon_connection *daemon);
 /* Call it when the container is built. Does nothing for other copies. Returns 0 or -errno. */
 int family_socket_listen(struct family_socket *f, struct err *e);
+/* Hands over the connections that wait, before any later message. */
+void family_socket_pass_all(const struct family_socket *f);
 void family_socket_before_wait(struct family_socket *f);
 
 #endif

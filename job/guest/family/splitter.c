@@ -114,8 +114,19 @@ static void finish(struct loan *l)
 	l->state = UNUSED;
 }
 
+bool splitter_is_busy(void)
+{
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+		if (split.loans[i].state != UNUSED)
+			return true;
+	return false;
+}
+
+/* Returns NULL, too, while the root is being saved or restored. */
 static struct loan *find_unused(void)
 {
+	if (job_copy_state(split.copy) != MOSIX__GUEST_STATE__GUEST_RUNNING)
+		return NULL;
 	for (struct loan *l = split.loans; l < split.loans + CANDIDATES_LENT_MAX; l++)
 		if (l->state == UNUSED)
 			return l;

@@ -13,6 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -35,7 +36,7 @@ static struct {
 
 static int fork_watcher(pid_t init, struct err *e)
 {
-	struct child_setup setup = {.name = "mosix-watcher",
+	struct child_setup setup = {.name = WATCHER_NAME,
 				    .unblock_signals = true,
 				    .close_fds = true,
 				    .keep = {watcher.reports}};

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "job/guest/move/family_steps.h"
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 
@@ -31,6 +32,8 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	/* An older guest ignores the last parts, and does not send them. */
 	if (r >= 0)
 		r = streams_pack_pieces(g->streams, &p);
+	if (r >= 0 && g->copy.spec->spread)
+		r = family_steps_pack(&p);
 	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
 		pack_u8(&p, g->copy.follows_name);
@@ -55,6 +58,8 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 {
 	/* A parked job has the same number and deputy as before. */
 	const bool is_move = g->copy.machine.move || g->copy.parking;
+	/* The deputy of a child is part of the same checkpoint. */
+	const bool keeps_deputy = is_move || g->copy.spec->parent;
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t magic = unpack_u32(&u), version = unpack_u32(&u), serial;
 	uint64_t job = unpack_u64(&u), signal_seq, max_rss;
@@ -70,20 +75,22 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 		return err_set(
 			e, -EPROTO,
 			"the source sent guest state in a format unknown to this version of MOSIX");
-	r = streams_unpack(g->streams, &u, !is_move, ret_inherit, ret_count, e);
+	r = streams_unpack(g->streams, &u, !keeps_deputy, ret_inherit, ret_count, e);
 	if (r >= 0)
 		r = network_unpack(g->network, &u, e);
 	if (r >= 0 && u.len)
 		r = streams_unpack_pieces(g->streams, &u, e);
+	if (r >= 0 && g->copy.spec->spread)
+		r = family_steps_unpack(&u, e);
 	if (r < 0)
 		return r;
 	g->state_serial = serial;
+	g->copy.stopped = keeps_deputy && stopped;
 	stats_note_rss(g->stats, max_rss);
 	if (is_move) {
 		g->signal_seq = signal_seq;
 		kill_orders_unpack(g->kill_orders, &u);
 		g->copy.follows_name = u.len && unpack_bool(&u);
-		g->copy.stopped = stopped;
 	} else {
 		later_writes_unpack(&u);
 	}

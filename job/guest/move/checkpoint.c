@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "job/guest/move/family_steps.h"
 #include "job/guest/move/move.h"
 
 static struct {
@@ -32,6 +33,8 @@ static void send_error(struct guest *g, uint64_t req, const char *text)
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.error = (char *)text;
+	m.has_is_ending = m.is_ending =
+		g->copy.spec && g->copy.spec->parent && guest_job_has_ended(g);
 	send_result(g, req, &m);
 }
 
@@ -43,6 +46,20 @@ void checkpoint_report_progress(struct guest *g, uint64_t bytes)
 	m.bytes = bytes;
 	if (checkpoint.req)
 		send_result(g, checkpoint.req, &m);
+}
+
+void checkpoint_report_step(struct guest *g, Mosix__FamilyStep step, Mosix__SavedFamily *family)
+{
+	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
+
+	m.more = m.has_family_step = true;
+	m.family_step = step;
+	m.family = family;
+	if (step == MOSIX__FAMILY_STEP__FAMILY_RUN && g->copy.spec->parent) {
+		m.bytes = checkpoint.bytes;
+		m.warning = *checkpoint.warning.text ? checkpoint.warning.text : NULL;
+	}
+	send_result(g, checkpoint.req, &m);
 }
 
 void checkpoint_fail(struct guest *g, const char *text)
@@ -59,6 +76,8 @@ void guest_save_order(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	if (m->path)
 		GUEST_STEP(g, SAVE, .detail = m);
+	else if (m->family_step)
+		family_steps_obey(g, m);
 	else
 		GUEST_STEP(g, CANCEL, .text = "It was cancelled");
 }
@@ -72,6 +91,7 @@ void guest_save_stored(void *g, const Mosix__CheckpointResult *result)
 	} else {
 		checkpoint.bytes = result->bytes;
 		err_set(&checkpoint.warning, 0, "%s", result->warning ? result->warning : "");
+		family_steps_note_stored(g);
 		GUEST_STEP(g, STORED);
 	}
 }

@@ -28,6 +28,7 @@
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/move/family_steps.h"
 #include "job/guest/move/filter_check.h"
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
@@ -110,7 +111,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit = destination.inherit;
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
-	restore.shares_dev = g->copy.spec->home_only;
+	restore.shares_dev = job_spec_never_moves(g->copy.spec);
 	restore.at_home = job_copy_is_at_home(&g->copy);
 	if (restore.at_home)
 		restore.home = mount_watch_home(g->mounts);
@@ -179,6 +180,8 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (r < 0)
 		return r;
 	r = network_restore(g->network, !g->copy.machine.move, e);
+	if (r >= 0 && g->copy.spec->spread)
+		r = family_steps_revive_root(g, e);
 	if (r < 0)
 		return r;
 	r = g->copy.parking ? child_call("mosix-resume", take_image, &g->copy, TAKE_MS) : 0;
@@ -189,6 +192,11 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (FAIL_POINT("destination/restored") < 0)
 		return err_set(e, -EIO, "fail point");
 	return later_writes_arrive(g, e);
+}
+
+static void finish_restore(struct guest *g)
+{
+	GUEST_STEP(g, RESTORED);
 }
 
 static void on_worker_event(struct guest *g, const struct engine_event *ev)
@@ -205,7 +213,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	if (r < 0)
 		GUEST_STEP(g, FAILED, .text = e.text);
 	else if (ev->kind == ENGINE_RESTORED)
-		GUEST_STEP(g, RESTORED);
+		family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_LOAD, finish_restore);
 }
 
 /* ----------------------------------------------------------------------- the preparation */
@@ -323,7 +331,7 @@ static void settle_job(struct guest *g, const struct guest_event *ev)
 	struct job_stdio_spec stdio;
 
 	usage_wait_resumed(g->copy.cgroup);
-	if (ev->move || parking)
+	if (ev->move || parking || g->copy.spec->parent)
 		return;
 	/* A job from a checkpoint has a new terminal. */
 	guest_set_foreground(g, !g->copy.spec->background);

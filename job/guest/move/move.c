@@ -9,6 +9,7 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
+#include "job/guest/move/family_steps.h"
 
 #define PROGRESS_SECONDS 0.2
 #define PULSE_SECONDS 5.0
@@ -240,6 +241,7 @@ void move_release(void)
 	ev_io_stop(event_loop, &move.io);
 	ev_timer_stop(event_loop, &move.pulse);
 	source_release();
+	family_steps_release();
 	move.engine = engine_free(move.engine);
 	destination_release();
 }

@@ -26,7 +26,9 @@
 #include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/family/splitter.h"
 #include "job/guest/measure/stats.h"
+#include "job/guest/move/family_steps.h"
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 #include "job/guest/obstacles.h"
@@ -279,7 +281,7 @@ static void search_first(struct guest *g, const struct guest_event *ev)
 {
 	if (socket_names_is_busy(g->socket_names) || late_memory_is_pending(g->late) ||
 	    lease_is_expired(g->lease) || explain_is_busy(g->explain) ||
-	    probes_is_tracing(g->probes) || later_writes_is_busy())
+	    probes_is_tracing(g->probes) || later_writes_is_busy() || splitter_is_busy())
 		retry_after(WALK_SECONDS);
 	else
 		start_search(g, SEARCH_BEFORE_MOVE, on_first_search);
@@ -327,7 +329,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		GUEST_STEP(g, PARKED);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
-		vote_if_safe(g);
+		family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_DUMP, vote_if_safe);
 	}
 }
 
@@ -574,6 +576,11 @@ static void pack_for_dump(struct guest *g)
 	GUEST_STEP(g, PACKED, .detail = &d);
 }
 
+static void mark_files(struct guest *g)
+{
+	later_writes_mark(g, pack_for_dump);
+}
+
 static void on_frozen_search(void *arg, void *answer)
 {
 	const struct obstacles *o = obstacles_from(answer);
@@ -606,7 +613,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.stopped_usec = (uint32_t)source_frozen_usec();
 	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
 	move_report(g, &m);
-	later_writes_mark(g, pack_for_dump);
+	family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_HOLD, mark_files);
 }
 
 static void freeze_job(struct guest *g, const struct guest_event *ev)

@@ -321,7 +321,7 @@ static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 	    tasks_namespace(call->tid, "pid") != tasks_namespace(c->init, "pid"))
 		return false;
 	/* The caller of a restored job is not the one that it remembers. */
-	if (c->spec->restore_file && pid == c->spec->parent_pid)
+	if (c->spec->restore_file && !c->spec->parent && pid == c->spec->parent_pid)
 		return false;
 	return is_placeholder(c, pid) || !is_own_pid(c, pid);
 }

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Recognises the processes of MOSIX that work in or on the root of a family (doc/families.md). */
+#ifndef MOSIX_CKPT_PROCESS_FAMILY_HELPERS_H
+#define MOSIX_CKPT_PROCESS_FAMILY_HELPERS_H
+
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/system/proc.h"
+
+#define WATCHER_NAME "mosix-watcher"
+
+/* A user can fake either answer, so neither may grant a right. */
+static inline bool family_helper_is_deputy(pid_t pid)
+{
+	char exe[PATH_MAX] = "";
+
+	/* After an upgrade and a restore, the program is a copy in another directory. */
+	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
+	       strstr(exe, "/mosix-deputy");
+}
+
+static inline bool family_helper_is_watcher(pid_t pid)
+{
+	_cleanup_free_ char *comm = NULL;
+
+	return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, WATCHER_NAME "\n") == 0;
+}
+
+#endif

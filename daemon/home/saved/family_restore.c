@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Makes a job of each child that the root's checkpoint lists; see family_restore.h. */
+#include "daemon/home/saved/family_restore.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <time.h>
+#include <utlist.h>
+
+#include "common/checkpoint_head.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/net/message.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/family.h"
+#include "daemon/home/jobs_priv.h"
+
+#define TICK_SECONDS 0.02
+#define FIRST_GEN 3 /* the two before it have their parts in a split */
+
+static struct restore {
+	struct job *root;
+	Mosix__SavedFamily *family;
+	size_t loaded;              /* children, from the first */
+	uint64_t loading;           /* the job of the next one; 0 until it has one */
+	const Mosix__NodeInfo *cpu; /* that it needs */
+	bool tries_home;            /* another node has failed to restore it */
+	bool is_released;           /* the children have been told to run */
+	struct err problem;         /* fails the restore */
+	struct ev_timer tick;
+	struct restore *next;
+} *restores;
+
+static struct restore *find_restore(uint64_t root)
+{
+	struct restore *r;
+
+	LL_SEARCH_SCALAR(restores, r, root->id, root);
+	return r;
+}
+
+/* ----------------------------------------------------------------------------- one child */
+
+static bool is_valid(const struct restore *r, const Mosix__SavedChild *c)
+{
+	const Mosix__CheckpointHead *h = c->head;
+
+	return h && h->spec && h->spec->name && h->spec->automatic && !h->spec->spread &&
+	       h->spec->uid == r->root->spec->uid && h->command && (h->node || r->cpu) &&
+	       h->id.len == CHECKPOINT_ID_SIZE && c->file && !strchr(c->file, '/') && c->deputy;
+}
+
+/* A recovery takes the job's own series if that has a checkpoint. */
+static int set_file(const struct restore *r, const Mosix__SavedChild *c, Mosix__JobSpec *s)
+{
+	const Mosix__JobSpec *root = r->root->spec;
+	const char *path =
+		r->family->root == root->job ? root->checkpoint_file : root->restore_file;
+
+	free(steal_ptr(s->restore_file));
+	free(s->restore_id.data);
+	s->has_restore_id = true;
+	s->restore_id = (ProtobufCBinaryData){CHECKPOINT_ID_SIZE, malloc(CHECKPOINT_ID_SIZE)};
+	if (!path || !s->restore_id.data ||
+	    asprintf(&s->restore_file, "%.*s%s", (int)(basename(path) - path), path, c->file) < 0)
+		return -ENOMEM;
+	memcpy(s->restore_id.data, c->head->id.data, CHECKPOINT_ID_SIZE);
+	return 0;
+}
+
+static int make_spec(const struct restore *r, const Mosix__SavedChild *c, Mosix__JobSpec **ret,
+		     struct err *e)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *s = msg_copy(&c->head->spec->base);
+	struct mosixd *d = r->root->d;
+
+	if (!s || set_file(r, c, s) < 0)
+		return err_set(e, -ENOMEM, "out of memory");
+	if (family_readmit(r->root, s, e) < 0 || checkpoint_fit_child_mounts(r->root, s, e) < 0 ||
+	    jobs_check_room(d, s->uid, e) < 0 || job_set_number(d, s, e) < 0)
+		return -EAGAIN;
+	*ret = steal_ptr(s);
+	return 0;
+}
+
+static bool can_take(const struct restore *r, const Mosix__JobSpec *s, const struct node *n)
+{
+	return node_is_reachable(n) && checkpoint_check_node(n, NULL) == 0 &&
+	       node_info(n)->saves_families && job_spec_tolerates(s, n->number) &&
+	       compatibility_check_saved(r->cpu, n, NULL, NULL) == 0;
+}
+
+/* Prefers the node that the child had, because the frozen ones before it show no load. */
+static struct node *choose_node(const struct restore *r, const Mosix__SavedChild *c,
+				Mosix__JobSpec *s)
+{
+	struct mosixd *d = r->root->d;
+	struct node *home = nodes_find(d, d->config.self), *n = nodes_find(d, c->node);
+	Mosix__JobStart m = MOSIX__JOB_START__INIT;
+	struct balance_decision decision;
+
+	if (c->pulled || r->tries_home)
+		return home;
+	if (can_take(r, s, n))
+		return n;
+	m.spec = s;
+	m.best = true;
+	return job_choose_node(d, &m, &n, &decision, NULL) == 0 && can_take(r, s, n) ? n : home;
+}
+
+static int describe_job(struct job *j, const struct restore *r, const Mosix__SavedChild *c,
+			const struct node *n)
+{
+	j->copy.gen = FIRST_GEN;
+	j->copy.node = j->start_node = n->number;
+	j->start_epoch = node_epoch(n);
+	j->start_time = (uint64_t)time(NULL);
+	j->born_usec = clock_usec();
+	if (c->pulled)
+		j->pull = (struct job_pull){.why = "it needed its home before the checkpoint",
+					    .successes = 1,
+					    .stays_until_ms = clock_ms() + PULLED_FOR_GOOD_MS};
+	snprintf(j->command, sizeof(j->command), "%s", c->head->command);
+	if (job_note_cpu(j, r->cpu) < 0 || job_note_cpu(j, node_info(n)) < 0)
+		return -ENOMEM;
+	return process_open(&j->deputy, (pid_t)c->deputy, 0);
+}
+
+static int start_child(struct restore *r, const Mosix__SavedChild *c, struct err *e)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *s = NULL;
+	const struct node *n;
+	struct job *j;
+	int error;
+
+	if (!is_valid(r, c))
+		return err_set(e, -EBADMSG, "the checkpoint does not describe it completely");
+	if (c->head->node)
+		r->cpu = c->head->node;
+	if (make_spec(r, c, &s, e) < 0)
+		return -EAGAIN;
+	n = choose_node(r, c, s);
+	if (compatibility_check_saved(r->cpu, n, NULL, e) < 0)
+		return -ENOTSUP;
+	j = job_add(n->d, s->job);
+	if (!j)
+		return err_set(e, -ENOMEM, "out of memory");
+	j->spec = steal_ptr(s);
+	error = describe_job(j, r, c, n);
+	if (error < 0) {
+		job_drop(j);
+		return err_sys(e, error, "cannot tie it to its deputy");
+	}
+	job_watch_deputy(j);
+	r->loading = j->id;
+	job_launch(j, NULL, NULL, &(struct balance_decision){.reason = BALANCE_NOTHING});
+	return 0;
+}
+
+/* ---------------------------------------------------------------------------- the family */
+
+static void note_problem(struct restore *r, const char *why)
+{
+	if (!r->problem.text[0])
+		err_set(&r->problem, 0, "cannot restore a child of the job: %s", why);
+}
+
+static void let_run(struct restore *r, const struct job *j)
+{
+	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
+
+	m.has_job = m.has_gen = m.has_family_step = true;
+	m.job = j->id;
+	m.gen = j->copy.gen;
+	m.family_step = MOSIX__FAMILY_STEP__FAMILY_RUN;
+	if (node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m.base) < 0)
+		note_problem(r, "its node cannot be reached");
+}
+
+/* The root goes last: until then a failure still ends the family, and no deputy sees a loss. */
+static void release(struct restore *r)
+{
+	bool waits = false;
+
+	FAIL_POINT("family/loaded");
+	for (const struct job *j = jobs_first(r->root->d); j; j = j->hh.next) {
+		if (j->spec->parent != r->root->id || j->state != MOSIX__JOB_STATE__JOB_STARTING)
+			continue;
+		if (!r->is_released)
+			let_run(r, j);
+		waits = true;
+	}
+	r->is_released = true;
+	if (waits)
+		return;
+	let_run(r, r->root);
+	if (!r->problem.text[0])
+		family_restore_forget(r->root);
+}
+
+/* May free @root. */
+static void fail_root(struct job *root, struct err why)
+{
+	family_restore_forget(root);
+	job_send_kill(root);
+	job_end(root, NULL, why.text);
+}
+
+static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct restore *r = w->data;
+	struct err e;
+
+	if (r->root->killed || r->root->checkpoints.awaits_recovery ||
+	    r->root->state == MOSIX__JOB_STATE__JOB_ENDED)
+		family_restore_forget(r->root);
+	else if (r->problem.text[0])
+		fail_root(r->root, r->problem);
+	else if (r->loaded == r->family->n_children)
+		release(r);
+	else if (!r->loading && start_child(r, r->family->children[r->loaded], &e) < 0)
+		note_problem(r, e.text);
+}
+
+static void begin(struct job *root, Mosix__CheckpointResult *m)
+{
+	struct restore *r = calloc(1, sizeof(*r));
+
+	if (!r) {
+		fail_root(root, (struct err){"out of memory"});
+		return;
+	}
+	family_restore_forget(root);
+	r->root = root;
+	r->family = steal_ptr(m->family);
+	timer_start(root->d->loop, &r->tick, on_tick, r, 0., TICK_SECONDS);
+	LL_PREPEND(restores, r);
+}
+
+void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
+{
+	struct job *j = jobs_find(d, m->job);
+	struct restore *r;
+
+	if (!j || j->copy.node != from || j->copy.gen != m->gen)
+		return;
+	r = find_restore(j->spec->parent);
+	if (j->spec->spread && m->family) {
+		begin(j, m);
+	} else if (r && r->loading == j->id) {
+		r->loaded++;
+		r->loading = 0;
+		r->tries_home = false;
+	}
+}
+
+void family_restore_on_job_ended(struct job *j)
+{
+	struct restore *r = find_restore(j->spec->parent);
+
+	if (!r || (r->is_released && !j->lost && !j->never_ran))
+		return;
+	if (j->id == r->loading && j->never_ran && j->copy.node != j->d->config.self) {
+		r->loading = 0;
+		r->tries_home = true;
+	} else {
+		note_problem(r, j->end_reason);
+	}
+}
+
+void family_restore_on_link_down(const struct node *n)
+{
+	for (const struct job *j = restores ? jobs_first(n->d) : NULL; j; j = j->hh.next) {
+		struct restore *r = find_restore(j->spec->parent);
+
+		if (r && j->copy.node == n->number)
+			note_problem(r, "the link to its node broke; try again");
+	}
+}
+
+void family_restore_forget(const struct job *root)
+{
+	struct restore *r = find_restore(root->id);
+
+	if (!r)
+		return;
+	ev_timer_stop(root->d->loop, &r->tick);
+	LL_DELETE(restores, r);
+	msg_free(r->family);
+	free(r);
+}
