@@ -59,8 +59,13 @@ input has other bytes now, the job uses a private copy of the saved one; so it d
 library's security fix.
 
 A file that has changed in place causes a warning, unless you give *--roll-back*. Without that option
-the restore fails if another file has the name of one that the job writes. Restore a database with
-*--roll-back*: otherwise its old journal may come back beside its newer data.
+the restore fails if another file has the name of one that the job writes. With *--recover* the
+job gets its saved file instead, and a warning says where the other one is.
+
+Restore or recover a database with *--roll-back*. Without it, the restore fails rather than put an old
+SQLite journal beside newer data; but it does not know the journals of most other databases. End the
+database's other users first. If its file was removed or replaced, SQLite may call it read-only until
+the job opens it again.
 
 A restore cuts off what the job alone has appended to a file since the checkpoint, and keeps that
 part beside the file as _.NAME.later-N_. Remove such files when you no longer need them. This covers

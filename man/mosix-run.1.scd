@@ -194,7 +194,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *--roll-back*
 	With *--restore* or *--recover*: give each file that the job has changed in place the contents
 	that it had at the checkpoint. The replaced file stays beside it as _.NAME.replaced-N_. Other
-	programs that have the file open keep the replaced one.
+	programs that have the file open keep the replaced one, unless it is an SQLite database.
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.

@@ -174,17 +174,9 @@ static int make_plan(void *arg)
 
 	if (r < 0)
 		return err_sys(&l->store->err, r, "cannot compare the job's files");
-	for (size_t i = 0; i < list->n_files; i++) {
-		const Kept__File *f = list->files[i];
-
-		if (f->action == KEPT_REFUSE)
-			return err_set(&l->store->err, -ESTALE, "%s", f->remark);
-		if (f->action == KEPT_ROLL_BACK && l->store->request->original_runs)
-			return err_set(
-				&l->store->err, -EBUSY,
-				"cannot roll back %s while the original job runs; end that first",
-				f->path);
-	}
+	for (size_t i = 0; i < list->n_files; i++)
+		if (list->files[i]->action == KEPT_REFUSE)
+			return err_set(&l->store->err, -ESTALE, "%s", list->files[i]->remark);
 	return 0;
 }
 
@@ -242,6 +234,8 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.list = list,
 		.tree = s->tree_fd,
 		.rolls_back = s->request->spec->roll_back,
+		.recovers = s->request->spec->recover,
+		.original_runs = s->request->original_runs,
 		.keeps_output = s->request->spec->same_output,
 		.only_copies = s->request->parking != NULL,
 		.pulse = pulse,

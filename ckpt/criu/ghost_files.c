@@ -273,6 +273,22 @@ static int find_shm_mount(void *arg, const char *name)
 			  note_shm_mount, p);
 }
 
+static void warn_of_copy(const struct preparation *p, const struct ghost *g, const char *name)
+{
+	struct err *warning = &p->files->warning;
+
+	if (g->goes_elsewhere && p->shm_mount >= 0)
+		err_set(warning, 0,
+			"The job's copy of the deleted file %s lies below %s and belongs to the "
+			"job's user.",
+			name, p->elsewhere);
+	else if (g->is_adopted && !*warning->text)
+		err_set(warning, 0,
+			"The job's copy of the deleted file %s belongs to the job's user and "
+			"group.",
+			name);
+}
+
 static int set_name(ProtobufCMessage *m, void *arg)
 {
 	Image__File *f = (Image__File *)m;
@@ -282,18 +298,10 @@ static int set_name(ProtobufCMessage *m, void *arg)
 
 	if (!g)
 		return 0;
-	if (g->is_adopted && g->id < SUBSTITUTE_ID && !*p->files->warning.text)
-		err_set(&p->files->warning, 0,
-			"The job's copy of the deleted file %s belongs to the job's user and "
-			"group.",
-			f->reg->name);
+	/* mosix-store tells of substitutes, and mosix-init is no file of the user. */
+	if (g->id < SUBSTITUTE_ID && !strstr(f->reg->name, "/mosix-init"))
+		warn_of_copy(p, g, f->reg->name);
 	if (g->goes_elsewhere && p->shm_mount >= 0) {
-		if (g->id < SUBSTITUTE_ID)
-			err_set(&p->files->warning, 0,
-				"The job's copy of the deleted file %s lies below %s and belongs "
-				"to the "
-				"job's user.",
-				f->reg->name, p->elsewhere);
 		if (asprintf(&name, "%s%s", p->elsewhere, f->reg->name) < 0)
 			return -ENOMEM;
 		free(f->reg->name);

@@ -13,6 +13,7 @@
 #include <xxhash.h>
 #include <linux/openat2.h>
 
+#include "ckpt/kept/wording.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -158,16 +159,21 @@ int kept_list_add(Kept__List *list, const char *path, unsigned int uses, Kept__F
 
 void kept_list_warn(Kept__List *list, const char *fmt, ...)
 {
-	char text[ERR_MAX] = "further files have changed since the checkpoint", *copy;
+	char text[ERR_MAX], *copy;
+	size_t max;
 	va_list ap;
 
-	if (list->n_warnings > WARNINGS_MAX)
-		return;
 	va_start(ap, fmt);
-	if (list->n_warnings < WARNINGS_MAX)
-		vsnprintf(text, sizeof(text), fmt, ap);
+	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	copy = strdup(text);
+	/* Harmless lines must not crowd out those about a mismatch. */
+	max = strstr(text, KEPT_MISMATCH) ? 2 * WARNINGS_MAX : WARNINGS_MAX;
+	if (list->n_warnings > max)
+		return;
+	if (list->n_warnings == max)
+		copy = strdup("further files have changed since the checkpoint");
+	else
+		copy = strdup(text);
 	if (copy && ARRAY_APPEND(list->warnings, ARRAY_NO_CAPACITY, list->n_warnings, copy) < 0)
 		free(copy);
 }

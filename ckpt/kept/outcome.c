@@ -53,10 +53,20 @@ int kept_outcome_take(int images, Kept__List **ret)
 	return r;
 }
 
-bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode)
+static bool is_approved(const Kept__File *f, uint64_t inode)
 {
-	const Kept__File *f = kept_list_find(list, path);
-
 	return f && f->new_inode == inode &&
 	       (f->action == KEPT_USE || f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK);
+}
+
+bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode)
+{
+	const Kept__List *l = list;
+
+	if (path)
+		return is_approved(kept_list_find(l, path), inode);
+	for (size_t i = 0; i < l->n_files; i++)
+		if (is_approved(l->files[i], inode))
+			return true;
+	return false;
 }

@@ -16,7 +16,10 @@
  * if the checkpoint keeps no files. Returns 0 or a negative errno.
  */
 int kept_outcome_take(int images, Kept__List **ret);
-/* True if mosix-store has approved this file under this name. @list may be NULL. */
+/*
+ * True if mosix-store has approved this file under this name. @path is NULL for a file that has
+ * lost its name, as one does that criu opens through a temporary link.
+ */
 bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode);
 
 #endif

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
@@ -18,7 +19,7 @@
 #include "common/pack.h"
 #include "common/system_trees.h"
 
-#define REPLACED "%s was replaced by another file after the checkpoint"
+#define REPLACED "%.300s was replaced by another file after the checkpoint"
 #define CHANGED "%.300s has changed since the checkpoint"
 
 static uid_t user(void)
@@ -146,6 +147,62 @@ static int find_state(const struct kept_restore *restore, int root, const Kept__
 	return kept_is_trusted_owner(f, st->st_uid) ? KEPT_SAME : KEPT_REPLACED;
 }
 
+/* ------------------------------------------------------------------ databases */
+
+const char *const kept_journal_suffixes[] = {"-journal", "-wal", "-shm", ".wal", NULL};
+
+static bool exists(const struct kept_restore *restore, const char *path)
+{
+	struct stat st;
+	_cleanup_fd_ int fd = kept_look_up(restore->tree, path, &st);
+
+	return fd >= 0 && S_ISREG(st.st_mode);
+}
+
+/* True if @f is the journal of a database that exists now. Its path goes to @ret. */
+static bool find_database(const struct kept_restore *restore, const Kept__File *f,
+			  char ret[PATH_MAX])
+{
+	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
+		const char *end = strrchr(f->path, **suffix);
+
+		if (end && strcmp(end, *suffix) == 0) {
+			snprintf(ret, PATH_MAX, "%.*s", (int)(end - f->path), f->path);
+			return exists(restore, ret);
+		}
+	}
+	return false;
+}
+
+/* True for a journal, and for a database that has one now. Neither is of use without the other. */
+static bool is_part_of_database(const struct kept_restore *restore, const Kept__File *f)
+{
+	char path[PATH_MAX];
+
+	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++)
+		if (snprintf(path, sizeof(path), "%s%s", f->path, *suffix) < PATH_MAX &&
+		    exists(restore, path))
+			return true;
+	return find_database(restore, f, path);
+}
+
+/* A database precedes its journal in the list, so it has its action already. */
+static int check_journal(const struct kept_restore *restore, const Kept__File *f, struct err *why)
+{
+	const Kept__File *database;
+	char path[PATH_MAX];
+
+	if (!find_database(restore, f, path))
+		return 0;
+	database = kept_list_find(restore->list, path);
+	if (database && (database->state == KEPT_SAME || database->action == KEPT_ROLL_BACK))
+		return 0;
+	return err_set(why, -ESTALE, "it could damage the newer database %s%s", basename(path),
+		       database && database->has_sums && !restore->rolls_back
+			       ? "; --roll-back would restore both"
+			       : "");
+}
+
 /* ------------------------------------------------------------------ actions */
 
 const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f)
@@ -176,6 +233,8 @@ static int check_creation(const struct kept_restore *restore, const Kept__File *
 		return err_set(why, -ENODATA, "the checkpoint does not hold it (see --keep-files)");
 	if (user() && f->uid != user())
 		return err_set(why, -EPERM, "it belongs to user %u", f->uid);
+	if (check_journal(restore, f, why) < 0)
+		return -ESTALE;
 	while (dir->path[1]) {
 		dir = kept_list_parent(restore->list, dir);
 		if (!dir || dir->state == KEPT_UNREACHABLE)
@@ -205,9 +264,12 @@ static bool is_of_system(const Kept__File *f)
 	       (kept_is_program(f) || system_trees_around(f->path));
 }
 
-static enum kept_action give_up(const Kept__File *f)
+static enum kept_action give_up(const Kept__File *f, struct err *remark)
 {
-	return f->uses & KEPT_HELD ? KEPT_REFUSE : KEPT_SKIP;
+	if (f->uses & KEPT_HELD)
+		return KEPT_REFUSE;
+	err_wrap(remark, 0, "a file " KEPT_MISMATCH);
+	return KEPT_SKIP;
 }
 
 static enum kept_action action_for_gone(const struct kept_restore *restore, const Kept__File *f,
@@ -220,7 +282,14 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	if (can_use_copy(f))
 		return KEPT_COPY;
 	err_wrap(remark, 0, "%s is gone and cannot be put back", f->path);
-	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f);
+	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f, remark);
+}
+
+/* A recovery also sets aside a file that would otherwise cost the job. */
+static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
+{
+	return restore->rolls_back || (restore->recovers && f->state == KEPT_REPLACED &&
+				       f->uses & KEPT_WRITES && !is_part_of_database(restore, f));
 }
 
 static enum kept_action action_for_different(const struct kept_restore *restore,
@@ -235,19 +304,24 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		err_set(remark, 0, "the name leads to a file of another kind or user");
 		can_roll_back = false;
 	}
-	if (restore->rolls_back && can_roll_back)
-		return KEPT_ROLL_BACK;
+	if (can_roll_back && wants_roll_back(restore, f)) {
+		if (!restore->original_runs)
+			return KEPT_ROLL_BACK;
+		err_set(remark, 0,
+			"cannot roll back %s while the original job runs; end that first", f->path);
+		return KEPT_REFUSE;
+	}
 	if (can_use_copy(f) && (is_replaced || kept_is_program(f) || restore->rolls_back))
 		return KEPT_COPY;
 	if (restore->rolls_back && is_written) {
 		err_wrap(remark, 0, CHANGED ", and cannot be rolled back", f->path);
-		return give_up(f);
+		return give_up(f, remark);
 	}
 	if (is_replaced) {
 		err_set(remark, 0, REPLACED "%s", f->path,
 			can_roll_back ? "; to get the saved one, move it away or use --roll-back"
 				      : "");
-		return give_up(f);
+		return give_up(f, remark);
 	}
 	*remark = (struct err){""};
 	/* Every JVM changes this file, which holds only counters for its monitoring. */
@@ -260,6 +334,16 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;
 }
 
+/* True if another user has taken a name that the job does not hold, but may use again. */
+static bool is_planted(const Kept__List *list, const Kept__File *f, const struct stat *now)
+{
+	const Kept__File *dir = kept_list_parent(list, f);
+
+	return f->state == KEPT_REPLACED && !kept_is_trusted_owner(f, now->st_uid) &&
+	       !(f->uses & KEPT_HELD) &&
+	       (f->uses & KEPT_SCRATCH || (!f->uses && dir && dir->mode & S_IWOTH));
+}
+
 static enum kept_action choose_action(const struct kept_restore *restore, const Kept__File *f,
 				      const struct stat *now, struct err *remark)
 {
@@ -267,6 +351,11 @@ static enum kept_action choose_action(const struct kept_restore *restore, const 
 		err_set(remark, 0,
 			"%.300s is no file of home and is not rolled back, so it " KEPT_MISMATCH,
 			f->path);
+	if (is_planted(restore->list, f, now)) {
+		err_set(remark, 0, "the job's %s now belongs to user %u; have it removed", f->path,
+			now->st_uid);
+		return KEPT_REFUSE;
+	}
 	if (!f->uses || f->state == KEPT_UNREACHABLE ||
 	    (f->uses & KEPT_OUTPUT && !restore->keeps_output))
 		return KEPT_SKIP;
@@ -290,8 +379,8 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 
 	if (state < 0) {
 		f->state = KEPT_UNREACHABLE;
-		f->action = give_up(f);
 		err_sys(&remark, state, "cannot compare %s with the checkpoint", f->path);
+		f->action = give_up(f, &remark);
 	} else {
 		f->state = (uint32_t)state;
 		f->action = choose_action(restore, f, &now, &remark);

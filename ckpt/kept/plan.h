@@ -11,6 +11,12 @@
 /* An attribute of a written file that a restore has made: the inode number of the original. */
 #define KEPT_ORIGIN "user.mosix.origin"
 
+/*
+ * SQLite and DuckDB find their journals by these suffixes, and apply them to whatever database has
+ * that name. The list ends with NULL.
+ */
+extern const char *const kept_journal_suffixes[];
+
 enum kept_state {
 	KEPT_SAME,     /* it has the saved bytes, under whatever inode number */
 	KEPT_GROWN,    /* further bytes follow them; without File.sums, it is just longer */
@@ -31,8 +37,10 @@ enum kept_action {
 
 struct kept_restore {
 	Kept__List *list;
-	int tree;          /* the home node's "/" */
-	bool rolls_back;   /* --roll-back */
+	int tree;        /* the home node's "/" */
+	bool rolls_back; /* --roll-back */
+	bool recovers;   /* --recover: nobody is there to answer a refusal */
+	bool original_runs;
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
 	bool only_copies;  /* for a parked job: nothing on disk changes */
 	/* Is called often during long work; may be NULL. A negative errno ends the work. */

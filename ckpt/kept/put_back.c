@@ -7,15 +7,18 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
 #include "common/pack.h"
 
+#define SQLITE_MAGIC "SQLite format 3"
 #define BESIDE_MAX 99999u
 #define STEM_MAX 230 /* leaves room for the suffix and its number */
 
@@ -26,9 +29,10 @@ struct name {
 /* The progress of one file. */
 struct work {
 	Kept__File *file;
-	int fd;              /* of the new regular file */
-	uint32_t temporary;  /* see temporary_name(); 0 while it has none */
-	unsigned int beside; /* see beside_name() */
+	int fd;                /* of the new regular file */
+	uint32_t temporary;    /* see temporary_name(); 0 while it has none */
+	unsigned int beside;   /* see beside_name() */
+	uint64_t beside_inode; /* if that file is a copy: see return_inode() */
 	bool has_name;
 	bool is_link; /* to a file that is still there */
 };
@@ -173,6 +177,17 @@ static int create_regular(struct work *w, int dir)
 	return 0;
 }
 
+/* @data is NULL for a hole. */
+static int write_piece(const Kept__File *f, int fd, size_t i, const uint8_t *data)
+{
+	const int r = data ? fd_pwrite_full(fd, data, kept_piece_bytes(f, i), i * KEPT_PIECE) : 0;
+
+	/* One flush at the end could outlast the worker's patience. */
+	if (r == 0 && (i % 32 == 31 || i + 1 == kept_piece_count(f)) && fdatasync(fd) < 0)
+		return -errno;
+	return r;
+}
+
 static int write_regular(const struct put_back *p, const struct work *w, struct err *e)
 {
 	const Kept__File *f = w->file;
@@ -183,11 +198,8 @@ static int write_regular(const struct put_back *p, const struct work *w, struct 
 		const uint8_t *data;
 
 		r = p->read(p->restore->arg, f, i, &data, e);
-		if (r == 0 && data)
-			r = fd_pwrite_full(w->fd, data, kept_piece_bytes(f, i), i * KEPT_PIECE);
-		/* One flush at the end could outlast the worker's patience. */
-		if (r == 0 && (i % 32 == 31 || i + 1 == f->n_pieces) && fdatasync(w->fd) < 0)
-			r = -errno;
+		if (r == 0)
+			r = write_piece(f, w->fd, i, data);
 		if (r == 0)
 			r = kept_pulse(p->restore);
 	}
@@ -219,6 +231,20 @@ static int link_to(int fd, int dir, const char *name)
 	return linkat(AT_FDCWD, fd_link(fd).s, dir, name, AT_SYMLINK_FOLLOW) < 0 ? -errno : 0;
 }
 
+/* An earlier roll-back may have left one, which belongs to another database. */
+static bool has_journal_beside(const struct work *w, int dir)
+{
+	char name[2 * NAME_MAX];
+	struct stat st;
+
+	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
+		snprintf(name, sizeof(name), "%s%s", beside_name(w).s, *suffix);
+		if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+			return true;
+	}
+	return false;
+}
+
 static int link_beside(struct work *w, int dir)
 {
 	struct stat st;
@@ -228,11 +254,34 @@ static int link_beside(struct work *w, int dir)
 	if (old < 0 || file_inode(st.st_ino) != w->file->new_inode)
 		return old < 0 ? old : -ESTALE;
 	while (r == -EEXIST && w->beside++ < BESIDE_MAX)
-		r = link_to(old, dir, beside_name(w).s);
+		if (!has_journal_beside(w, dir))
+			r = link_to(old, dir, beside_name(w).s);
 	return r;
 }
 
-static int roll_back(struct work *w, int dir)
+/* A journal that is newer than the checkpoint belongs to the database that is set aside. */
+static int move_journals(const struct put_back *p, const struct work *w, int dir, bool back)
+{
+	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
+		char path[PATH_MAX + NAME_MAX], beside[2 * NAME_MAX];
+		const char *from, *to;
+		struct stat st;
+
+		snprintf(path, sizeof(path), "%s%s", w->file->path, *suffix);
+		snprintf(beside, sizeof(beside), "%s%s", beside_name(w).s, *suffix);
+		from = back ? beside : basename(path);
+		to = back ? basename(path) : beside;
+		if (kept_list_find(p->restore->list, path) ||
+		    fstatat(dir, from, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode) ||
+		    st.st_uid != w->file->uid)
+			continue;
+		if (linkat(dir, from, dir, to, 0) < 0 || unlinkat(dir, from, 0) < 0)
+			return -errno;
+	}
+	return 0;
+}
+
+static int roll_back(const struct put_back *p, struct work *w, int dir)
 {
 	const struct name temporary = temporary_name(arc4random());
 	int r = link_beside(w, dir);
@@ -241,12 +290,17 @@ static int roll_back(struct work *w, int dir)
 		return r;
 	FAIL_POINT("store/set-beside");
 	r = link_to(w->fd, dir, temporary.s);
-	if (r == 0 && renameat(dir, temporary.s, dir, basename(w->file->path)) < 0) {
-		/* Through a broken link the rename may have happened, so both names stay. */
-		r = -errno;
-		unlinkat(dir, temporary.s, 0);
-	} else if (r < 0) {
+	if (r < 0) {
 		unlinkat(dir, beside_name(w).s, 0);
+		return r;
+	}
+	r = move_journals(p, w, dir, false);
+	if (r == 0 && renameat(dir, temporary.s, dir, basename(w->file->path)) < 0)
+		r = -errno;
+	/* Through a broken link the rename may have happened, so the name beside it stays. */
+	if (r < 0) {
+		unlinkat(dir, temporary.s, 0);
+		(void)move_journals(p, w, dir, true);
 	}
 	return r;
 }
@@ -262,7 +316,7 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	if (fstat(w->fd, &st) < 0)
 		return -errno;
 	if (f->action == KEPT_ROLL_BACK)
-		r = roll_back(w, dir);
+		r = roll_back(p, w, dir);
 	else
 		r = link_to(w->fd, dir, basename(f->path));
 	if (r < 0)
@@ -270,8 +324,11 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	w->has_name = true;
 	f->new_inode = file_inode(st.st_ino);
 	if (w->beside)
-		kept_list_warn(p->restore->list, "%s is rolled back; its later contents are in %s",
-			       f->path, beside_name(w).s);
+		kept_list_warn(p->restore->list,
+			       "%.300s is rolled back%s; its later contents are in %s", f->path,
+			       p->restore->rolls_back ? ""
+						      : ", because its replacement " KEPT_MISMATCH,
+			       beside_name(w).s);
 	return 0;
 }
 
@@ -290,6 +347,127 @@ static int finish(struct work *w, int dir)
 	if (fd < 0 || !S_ISDIR(st.st_mode) || file_inode(st.st_ino) != w->file->new_inode)
 		return -ESTALE;
 	return set_rights(w->file, fd, 0);
+}
+
+/* ------------------------------------------------------------------ SQLite's inode */
+
+static int open_inode(int dir, const char *name, uint64_t inode, int flags)
+{
+	struct stat st;
+	_cleanup_fd_ int fd = kept_look_up(dir, name, &st);
+
+	if (fd < 0)
+		return fd;
+	return S_ISREG(st.st_mode) && file_inode(st.st_ino) == inode ? fd_reopen(fd, flags)
+								     : -ESTALE;
+}
+
+static int flush_directory(int dir)
+{
+	_cleanup_fd_ int fd = fd_reopen(dir, O_RDONLY);
+
+	if (fd < 0)
+		return fd;
+	return fsync(fd) < 0 ? -errno : 0;
+}
+
+/* Copies contents, mode, group and time from one version of @f to another. */
+static int copy_version(const struct put_back *p, Kept__File f, int from, int to)
+{
+	_cleanup_free_ uint8_t *data = malloc(KEPT_PIECE);
+	struct stat st;
+	int r = data ? 0 : -ENOMEM;
+
+	if (fstat(from, &st) < 0 || ftruncate(to, st.st_size) < 0)
+		return -errno;
+	f.size = (uint64_t)st.st_size;
+	f.mode = st.st_mode;
+	f.gid = st.st_gid;
+	f.mtime_ns = kept_time_ns(st.st_mtim);
+	for (size_t i = 0; r == 0 && i < kept_piece_count(&f); i++) {
+		r = fd_read_full(from, data, kept_piece_bytes(&f, i));
+		if (r == 0)
+			r = write_piece(&f, to, i, data);
+		(void)kept_pulse(p->restore); /* it fails while changes are taken back */
+	}
+	return r < 0 ? r : set_rights(&f, to, 0);
+}
+
+/* Puts a copy of the file @fd in its place, and gets the copy's inode number. */
+static int replace_by_copy(const struct put_back *p, const Kept__File *f, int fd, int dir,
+			   const char *name, uint64_t *ret)
+{
+	struct work copy = {.fd = -1};
+	struct stat st = {0};
+	int r = create_regular(&copy, dir);
+
+	if (r == 0)
+		r = fstat(copy.fd, &st) < 0 ? -errno : copy_version(p, *f, fd, copy.fd);
+	if (r == 0 && !copy.temporary) {
+		copy.temporary = arc4random() | 1;
+		r = link_to(copy.fd, dir, temporary_name(copy.temporary).s);
+	}
+	if (r == 0 && renameat(dir, temporary_name(copy.temporary).s, dir, name) < 0)
+		r = -errno;
+	(void)finish(&copy, dir);
+	*ret = file_inode(st.st_ino);
+	return r;
+}
+
+/*
+ * Moves the original inode of @f from the name @from to the name @to. Both names keep their
+ * contents at every moment. *@other is the number of the other inode: before at @to, afterwards at
+ * @from.
+ */
+static int move_inode(const struct put_back *p, const Kept__File *f, int dir, const char *from,
+		      const char *to, uint64_t *other)
+{
+	const struct name temporary = temporary_name(arc4random());
+	_cleanup_fd_ int original = open_inode(dir, from, f->inode, O_RDWR);
+	_cleanup_fd_ int contents = open_inode(dir, to, *other, O_RDONLY);
+	int r;
+
+	if (original < 0 || contents < 0)
+		return MIN(original, contents);
+	r = link_to(original, dir, temporary.s);
+	if (r < 0)
+		return r;
+	r = replace_by_copy(p, f, original, dir, from, other);
+	/* The new names must reach the disk before the old bytes are overwritten. */
+	if (r == 0)
+		r = flush_directory(dir);
+	if (r == 0)
+		r = copy_version(p, *f, contents, original);
+	FAIL_POINT("store/inode-written");
+	if (r == 0 && renameat(dir, temporary.s, dir, to) < 0)
+		r = -errno;
+	if (r < 0)
+		unlinkat(dir, temporary.s, 0);
+	return r;
+}
+
+/* SQLite refuses to write once the name of its database has another inode number. */
+static int return_inode(const struct put_back *p, struct work *w, int dir, struct err *e)
+{
+	Kept__File *f = w->file;
+	uint64_t other = f->new_inode;
+	char magic[sizeof(SQLITE_MAGIC)];
+	_cleanup_fd_ int old = -1;
+	struct stat st;
+	int r;
+
+	if (w->beside && f->uses & KEPT_OVERWRITES)
+		old = open_inode(dir, beside_name(w).s, f->inode, O_RDWR);
+	if (old < 0 || fstat(old, &st) < 0 || st.st_nlink > 1 ||
+	    fd_read_full(old, magic, sizeof(magic)) < 0 ||
+	    memcmp(magic, SQLITE_MAGIC, sizeof(magic)) != 0)
+		return 0;
+	r = move_inode(p, f, dir, beside_name(w).s, basename(f->path), &other);
+	if (r < 0)
+		return r;
+	f->new_inode = f->inode;
+	w->beside_inode = other;
+	return 0;
 }
 
 /* ------------------------------------------------------------------ the interface */
@@ -320,6 +498,8 @@ int put_back_run(struct put_back *p, struct err *e)
 		FAIL_POINT("store/files-written");
 		r = for_each(p, publish, e);
 	}
+	if (r == 0)
+		r = for_each(p, return_inode, e);
 	for (size_t i = p->count; i-- > 0;) {
 		_cleanup_fd_ int dir = open_parent(p, p->work[i].file);
 		const int finished = finish(&p->work[i], dir);
@@ -334,7 +514,7 @@ int put_back_run(struct put_back *p, struct err *e)
 void put_back_undo(struct put_back *p)
 {
 	for (size_t i = p->count; i-- > 0;) {
-		const struct work *w = &p->work[i];
+		struct work *w = &p->work[i];
 		const char *name = basename(w->file->path);
 		_cleanup_fd_ int dir = w->has_name ? open_parent(p, w->file) : -1;
 		struct stat st;
@@ -345,10 +525,12 @@ void put_back_undo(struct put_back *p)
 		if (S_ISREG(st.st_mode) && !kept_looks_unchanged(w->file, &st) &&
 		    !(w->is_link && st.st_nlink > 1))
 			continue;
-		if (w->beside)
-			renameat(dir, beside_name(w).s, dir, name);
-		else
+		if (w->beside_inode)
+			(void)move_inode(p, w->file, dir, name, beside_name(w).s, &w->beside_inode);
+		if (!w->beside)
 			unlinkat(dir, name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0);
+		else if (renameat(dir, beside_name(w).s, dir, name) == 0)
+			(void)move_journals(p, w, dir, true);
 	}
 }
 

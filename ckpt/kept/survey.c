@@ -111,6 +111,20 @@ static int note_file(Kept__List *list, int root, Kept__File *f, uid_t user)
 	return S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISFIFO(st.st_mode) ? 0 : -ENODEV;
 }
 
+/* What the job writes under one name, it must read under the others. */
+static void share_writes(const Kept__List *list, Kept__File *f)
+{
+	for (size_t i = 0; f->uses & KEPT_WRITES && i < list->n_files; i++) {
+		Kept__File *other = list->files[i];
+
+		if (kept_is_same_file(f, other)) {
+			f->uses |= other->uses & (KEPT_READS | KEPT_WRITES);
+			other->uses |= f->uses & (KEPT_READS | KEPT_WRITES);
+			other->ctime_ns = 0;
+		}
+	}
+}
+
 int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool only_programs,
 		struct err *e)
 {
@@ -138,6 +152,8 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool onl
 			msg_free(f);
 	}
 	list->n_files = count;
+	for (size_t i = 0; i < count; i++)
+		share_writes(list, list->files[i]);
 	return result;
 }
 

@@ -9,11 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/proc.h"
 
 #define INIT_NAME MOSIX_LIBEXECDIR "/mosix-init"
 #define COPY_PREFIX INIT_NAME "."
@@ -56,4 +59,24 @@ int former_init_use(int images, const struct job_tree *tree)
 {
 	return image_edit(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
 			  rename_init, (void *)(uintptr_t)tree);
+}
+
+int former_init_protect(pid_t init, uid_t user, const char *shm)
+{
+	const struct proc_path exe = proc_path(init, "exe");
+	_cleanup_fd_ int fd = -1;
+	struct stat st, top;
+
+	if (stat(exe.s, &st) < 0)
+		return -errno;
+	if (!user || st.st_uid != user)
+		return 0;
+	/* Anywhere else, the user's other programs could reach the copy while it had a name. */
+	if (!shm || stat(shm, &top) < 0 || st.st_dev != top.st_dev)
+		return st.st_nlink ? 0 : -EPERM;
+	fd = open(exe.s, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 || fchown(fd, 0, 0) < 0 || fchmod(fd, 0555) < 0)
+		return -errno;
+	/* The lease fails if a process has the file open for writing. */
+	return st.st_nlink || (fcntl(fd, F_SETLEASE, F_RDLCK) < 0 && errno == EAGAIN) ? -EPERM : 0;
 }

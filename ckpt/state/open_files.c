@@ -318,6 +318,16 @@ static bool is_on_recorded_device(const struct comparison *c, const struct statx
 	return c->job->checkpoint ? !mark == !d.mark : mark == d.mark;
 }
 
+static bool is_from_checkpoint(const struct comparison *c, const char *name, const struct statx *st)
+{
+	const bool is_deleted = name[proc_name_length(name)];
+
+	/* A copy lies in the job's own tmpfs. */
+	if (is_deleted && st->stx_mnt_id && !mount_by_id(&c->mounts, st->stx_mnt_id))
+		return true;
+	return c->job->is_approved(c->job->arg, is_deleted ? NULL : name, file_inode(st->stx_ino));
+}
+
 static int compare_place(const struct comparison *c, const struct file_places *places,
 			 const Worker__OpenFiles *f, size_t i)
 {
@@ -333,10 +343,7 @@ static int compare_place(const struct comparison *c, const struct file_places *p
 	if (name.s[proc_name_length(name.s)] &&
 	    ghost_files_has(c->ghosts, f->n_devices ? f->devices[i] : 0, f->inodes[i]))
 		return 0;
-	/* It has come from the checkpoint: as a copy, or through a link that criu has removed. */
-	if (c->job->is_approved && name.s[proc_name_length(name.s)])
-		return 0;
-	if (c->job->is_approved && c->job->is_approved(c->job->arg, name.s, file_inode(st.stx_ino)))
+	if (c->job->is_approved && is_from_checkpoint(c, name.s, &st))
 		return 0;
 	if (c->job->checkpoint && is_former_init(name.s))
 		return 0;

@@ -31,7 +31,7 @@ struct open_files_job {
 	const char *root; /* the job's "/" if it has no processes yet, or NULL */
 	bool checkpoint;  /* it comes from a checkpoint */
 	struct briefing *briefing;
-	/* If the checkpoint keeps files: true if this one may stand for the recorded one. */
+	/* If the checkpoint keeps files: see kept_outcome_is_approved(). */
 	bool (*is_approved)(const void *arg, const char *name, uint64_t inode);
 	const void *arg;
 };

@@ -178,6 +178,7 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 	const struct kept_restore restore = {.list = m->kept,
 					     .tree = root,
 					     .rolls_back = request->roll_back,
+					     .original_runs = original_runs,
 					     .keeps_output = keeps_output};
 	const int r = contents ? kept_plan(&restore) : -ENOMEM;
 	struct err e;

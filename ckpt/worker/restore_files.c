@@ -175,11 +175,23 @@ int destination_add_later_mounts(struct destination *d)
 	return r < 0 ? err_sys(&d->err, r, "Cannot give the job all mounts of its home") : 0;
 }
 
+static int protect_init(const struct destination *d)
+{
+	const char *shm = worker_mount_source(d->cmd->mounts, d->cmd->n_mounts, ENGINE_SHM_KEY);
+	size_t len;
+
+	(void)ghost_files_paths(d->ghosts, &len);
+	return len ? former_init_protect(d->init, d->user.uid, shm) : 0;
+}
+
 int destination_compare_files(struct destination *d)
 {
 	const struct open_files_job job = job_of(d);
-	const int r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
+	int r = protect_init(d);
 
+	if (r < 0)
+		return err_sys(&d->err, r, "cannot protect the job's copy of mosix-init");
+	r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
 	if (r == 0 && d->output_size)
 		return saved_output_check(d->init, d->output_size, &d->err);
 	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the files that a checkpoint keeps, and what a restore does with them (doc/kept-files.md).
-# everyday: files that are gone come back; a replaced library and --roll-back work; a full disk harms nothing
+# everyday: files that are gone come back; a replaced library and --roll-back work; databases, mosix-init and a full disk
 # campaign: the same between other nodes; crashes, series, limits, parked jobs, --recover and older checkpoints
 # shellcheck disable=SC2016,SC2086
 . "${0%/*}/lib.sh"
@@ -73,8 +73,10 @@ in_the_way() {
 	kill_job
 	here rm -r tmp/mine
 	as_root install -d -o bob -m 777 tmp/mine
-	refused "tmp/mine is now a link, a file or another user's directory" saved
+	refused 'tmp/mine now belongs to user 1002' saved
 	as_root sh -c 'rmdir tmp/mine && ln -s ../other tmp/mine && chown -h bob tmp/mine'
+	refused 'tmp/mine now belongs to user 1002' saved
+	as_root chown -h alice tmp/mine
 	refused 'tmp/mine is now a link' saved
 	as_root sh -c 'rmdir other && rm tmp/mine'
 	here sh -c 'mkdir tmp/mine; echo first >tmp/mine/file; chmod 666 tmp/mine/file'
@@ -112,6 +114,36 @@ rolled_back() { # NODE
 }
 try "a file that was changed in place causes a warning, or is rolled back" rolled_back n1
 
+sql() { here python3 -c 'import sqlite3, sys; print(*sqlite3.connect("db").execute(sys.argv[1]).fetchone())' "$1"; }
+# The job is saved within a transaction, which is too large for its cache.
+start_database() { # JOURNAL-MODE NODE
+	new_directory
+	job=$(here mosix-run -d -n "$2" -J "$name" python3 -c "import os, sqlite3, time
+db = sqlite3.connect('db', isolation_level=None)
+db.executescript('pragma journal_mode=$1; pragma cache_size=1; create table t(x); begin')
+def fill(): db.executemany('insert into t values(?)', [[bytes(3000)]] * 50)
+fill()
+os.mkdir('ready')
+while not os.path.exists('go'): time.sleep(0.2)
+db.execute('commit'); db.execute('begin'); fill(); db.execute('commit'); db.close()")
+	wait_for 60 here test -e ready
+}
+database() { # JOURNAL-MODE NODE
+	local before
+	start_database "$@"
+	save
+	run_out
+	before=$(contents .)
+	refused 'could damage the newer database db; --roll-back' saved
+	assert_eq "$(contents .)" "$before"
+	before=$(here sh -c 'cksum <db')
+	restore saved --roll-back -n "$2"
+	assert_eq "$(here sh -c 'cksum <.db.replaced-1')" "$before"
+	run_out
+	assert_eq "$(sql 'pragma integrity_check') $(sql 'select count(*) from t')" "ok 100"
+}
+try "an old journal comes back only together with its database" database delete n1
+
 # The shell and its C library lie in a directory of root's.
 start_installed() { # OPTION...
 	new_directory
@@ -142,6 +174,32 @@ upgraded() { # FROM TO
 	assert_eq "$(describe usr)" "$before"
 }
 try "a job outlives an upgrade of its program and library, then moves and is saved again" upgraded n1 n2
+
+init=/usr/libexec/mosix/mosix-init
+# init_file NODE: prints the owner, mode and number of names of the program of the job's process 1
+init_file() { lab sh "$1" sh -c 'stat -Lc "%U %a %h" /proc/$(pgrep -ou alice -f "exec 3<.*mosix-init")/root/proc/1/exe'; }
+writable_init() {
+	new_directory
+	as_root sh -c "mkdir libexec && cp -a ${init%/*}/. libexec && mount --bind libexec ${init%/*}"
+	trap 'as_root umount -l ${init%/*}' EXIT
+}
+deleted_init() { # [--spread]
+	writable_init
+	start "exec 3<$init" 'chmod u+w /proc/self/fd/3 || echo refused >result' "$@"
+	as_root sh -c "cp -p $init $init-new && mv $init-new $init"
+	if [ $# = 0 ]; then
+		job_move "$name" n2
+		assert_eq "$(init_file n2)" "root 555 0" "after a move"
+	fi
+	save
+	kill_job
+	restore saved
+	said '^$'
+	assert_eq "$(init_file n1)" "root 555 0" "after a restore"
+	run_out
+	has result refused
+}
+try "the copy of a deleted mosix-init belongs to root" deleted_init
 
 full_disk() {
 	local before
@@ -174,6 +232,125 @@ campaign || exit 0
 try "files come back through /mfs" gone n1 n2
 try "a file is rolled back through /mfs" rolled_back n2
 try "a job that was saved away from home outlives an upgrade" upgraded n2 n1
+
+try "an old write-ahead log comes back only together with its database" database wal n1
+try "a database is rolled back through /mfs" database delete n2
+
+database_fails() { # NODE TMPFILE
+	local before
+	trap no_fail_points EXIT
+	start_database delete "$1"
+	save
+	run_out
+	before=$(contents .)
+	test_number store/tmpfile "$2" "$1"
+	test_number ckpt/pre-resume error "$1"
+	fails restore saved --roll-back -n "$1"
+	store_ends "$1"
+	assert_eq "$(contents .)" "$before"
+	here cp db newer
+	test_number store/inode-written kill "$1"
+	fails restore saved --roll-back -n "$1"
+	here cmp newer .db.replaced-1
+	assert_eq "$(sql 'pragma integrity_check') $(sql 'select count(*) from t')" "ok 0"
+}
+try "a roll-back that fails or crashes leaves a database whole" database_fails n1 0
+try "also a database in /mfs" database_fails n2 1
+
+newer_journal() { # NODE
+	local before
+	trap no_fail_points EXIT
+	new_directory
+	start_counter db
+	save
+	run_out
+	here sh -c 'echo newer >db-wal; echo stale >.db.replaced-1-journal'
+	before=$(contents .)
+	test_number ckpt/pre-resume error "$1"
+	fails restore saved --roll-back -n "$1"
+	store_ends "$1"
+	no_fail_points
+	assert_eq "$(contents .)" "$before"
+	restore saved --roll-back -n "$1"
+	here test ! -e db-wal
+	has .db.replaced-2-wal newer
+	run_out
+}
+try "a newer journal goes aside with its database" newer_journal n1
+try "also through /mfs" newer_journal n2
+
+other_init() {
+	writable_init
+	start "exec 3<$init" :
+	save
+	kill_job
+	as_root sh -c "mv $init $init-old && cp -p $init-old $init && echo >>$init"
+	refused mosix-init saved
+	refused mosix-init saved --roll-back -n n2
+	as_root cp $init-old $init
+	restore saved
+	assert_eq "$(init_file n1)" "root 755 1"
+	run_out
+}
+try "no kept copy stands in for mosix-init" other_init
+try "a family's copy of a deleted mosix-init belongs to root too" deleted_init --spread
+
+original_runs() {
+	local original before
+	new_directory
+	start_counter count
+	original=$job
+	save
+	here sh -c 'echo 5 1<>count'
+	before=$(contents .)
+	refused 'cannot roll back .*count while the original job runs' saved --roll-back
+	assert_match "$(here mosixctl checkpoint --verify --roll-back saved 2>&1)" 'obstacle: cannot roll back'
+	assert_eq "$(contents .)" "$before"
+	job=$original run_out
+	has count 6
+}
+try "no file is rolled back while the original job runs" original_runs
+
+two_names() {
+	new_directory
+	start 'echo 1 >one; ln one two; exec 3<>one 4<two' 'echo 2 >&3; cat <&4 >result'
+	save
+	run_out
+	here rm result
+	restore saved --roll-back
+	run_out
+	has result 2
+}
+try "a file that the job writes and reads under two names is rolled back as one" two_names
+
+closed_and_taken() {
+	new_directory
+	start 'echo 1 >closed' :
+	save
+	kill_job
+	as_root install -o bob -m 666 /dev/null closed
+	refused 'closed now belongs to user 1002' saved
+}
+try "a job is not restored if another user has the name of its closed file" closed_and_taken
+
+# Another user's file has the name only while criu opens it.
+swapped() {
+	trap no_fail_points EXIT
+	new_directory
+	start_counter count
+	save
+	kill_job
+	test_number store/files-written pause n1
+	test_number ckpt/pre-resume pause n1
+	refused 'count .deleted. was replaced by another file' saved &
+	reached store/files-written n1
+	as_root sh -c 'mv count old; install -o bob -m 666 old count; rm /run/mosix-fail/store.*'
+	reached ckpt/pre-resume n1
+	here mv old count
+	no_fail_points
+	wait $!
+}
+try "the job gets no file that has taken the name during the restore" swapped
 
 named_temporaries() {
 	trap no_fail_points EXIT
@@ -387,6 +564,58 @@ recovered() { # COUNT OUTPUT OPTION...
 }
 try "--recover puts back and rolls back too" recovered 2 '^$' --roll-back
 try "without --roll-back it warns in the job's output" recovered 3 'count has changed since the checkpoint'
+
+# recover_replaced BEFORE: after its checkpoint the job replaces the file "state", and is lost
+recover_replaced() {
+	new_directory
+	start "echo 1 >state; $1" 'echo $(($(cat state) + 1)) >new; mv new state; echo 2 1<>then; : >result
+		until [ -e end ]; do sleep 0.2; done' -n n2 --checkpoint-every 1h --checkpoint-file saved -o out --recover
+	save
+	here touch go
+	wait_for 30 here rm result
+	lose_guests n2
+	wait_for 60 here test -e result
+	here touch end
+	run_out
+}
+replaced_open() {
+	recover_replaced 'echo 1 >then; exec 3<>state 4<>then'
+	has state 2
+	has .state.replaced-1 2
+	wait_for 30 output_matches 'several files have changed.*state is rolled back.*in .state.replaced-1'
+}
+try "--recover sets aside the file by which the job has replaced an open one" replaced_open
+replaced_closed() {
+	recover_replaced :
+	has state 3
+	wait_for 30 output_matches 'state was replaced by another file'
+}
+try "it warns if the job has replaced a closed one" replaced_closed
+
+replaced_database() {
+	local file
+	new_directory
+	start 'echo 1 | tee db >db-wal; exec 3<>db 4<>db-wal' :
+	save
+	kill_job
+	for file in db db-wal; do
+		here sh -c "mv $file old; echo 2 >$file"
+		refused "$file was replaced" saved --checkpoint-every 1h --recover
+		here mv old $file
+	done
+}
+try "it does not part a database from its journal" replaced_database
+
+crowded() {
+	new_directory
+	start 'mkdir dir; for i in $(seq 20); do echo 1 >dir/$i; done; echo 1 >last' 'echo 2 | tee dir/*; rm last; mkdir last'
+	save
+	run_out
+	restore saved --roll-back
+	said "further files have changed.*last has changed since the checkpoint, and cannot be rolled back"
+	kill_job
+}
+try "many harmless remarks do not hide a warning" crowded
 
 older() {
 	trap no_fail_points EXIT

@@ -123,7 +123,7 @@ closed_directory() {
 	start_python 'os.makedirs("a/b"); libc.inotify_add_watch(libc.inotify_init(), b"a/b", 0x100)'
 	save
 	kill_job
-	lab sh n1 sh -c "chown bob $tmp/a && chmod 700 $tmp/a"
+	lab sh n1 sh -c "chown root $tmp/a && chmod 700 $tmp/a"
 	refused "${tmp#/}/a/b" restore n1
 }
 ! campaign || try "a watch is not restored where its user can no longer go" closed_directory

@@ -112,10 +112,16 @@ void save_notice_tell(struct job *j, const char *text)
 
 void save_notice_hold(struct job *j, const char *text)
 {
+	static const char several[] =
+		"several files have changed, and home's log names them; the first";
 	struct err *held = &j->checkpoints.notices.of_recovery;
 
-	if (j->checkpoints.recoveries && !*held->text && strstr(text, KEPT_MISMATCH))
+	if (!j->checkpoints.recoveries || !strstr(text, KEPT_MISMATCH))
+		return;
+	if (!*held->text)
 		err_set(held, 0, "%s", text);
+	else if (!strstr(held->text, several))
+		err_wrap(held, 0, "%s", several);
 }
 
 void save_notice_recovered(struct job *j)
