@@ -79,11 +79,11 @@ struct local_files *local_files_new(int fan, uid_t uid, gid_t gid)
 	return all;
 }
 
-void local_files_freep(struct local_files **all)
+void local_files_free(struct local_files *all)
 {
-	for (size_t i = 0; *all && i < (*all)->count; i++)
-		close((*all)->tops[i].fd);
-	free(*all);
+	for (size_t i = 0; all && i < all->count; i++)
+		close(all->tops[i].fd);
+	free(all);
 }
 
 void local_file_done(struct local_file *f)

@@ -28,7 +28,7 @@ bool local_files_is_local(const char *type);
 
 /* Also makes the group @fan report the changes on these file systems. Returns NULL on failure. */
 struct local_files *local_files_new(int fan, uid_t uid, gid_t gid);
-void local_files_freep(struct local_files **all);
+void local_files_free(struct local_files *all);
 
 /* Returns the file's mtime, or -1 if it is gone or is a directory. */
 int64_t local_files_mtime_nsec(const struct local_files *all, const struct object_key *key);

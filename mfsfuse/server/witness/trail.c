@@ -134,7 +134,7 @@ static void add_length(struct trail_file *f, struct length l)
 {
 	struct length *all;
 
-	if (f->length_count == TRAIL_MARKS_MAX)
+	if (f->lengths && f->length_count == TRAIL_MARKS_MAX)
 		memmove(f->lengths, f->lengths + 1, --f->length_count * sizeof(l));
 	all = reallocarray(f->lengths, f->length_count + 1, sizeof(l));
 	if (!all)

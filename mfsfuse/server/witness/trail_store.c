@@ -70,13 +70,14 @@ void trail_store_prune(void)
 {
 	_cleanup_free_ struct stored *all = NULL;
 	_cleanup_dir_ DIR *dir = opendir(TRAILS);
+	const int fd = dir ? dirfd(dir) : -1;
 	size_t count = 0, room = 0;
 	const struct dirent *e;
 	uint64_t bytes = 0;
 	struct stat st;
 
-	while (dir && (e = readdir(dir)) && ARRAY_RESERVE(all, room, count + 1) == 0) {
-		if (fstatat(dirfd(dir), e->d_name, &st, 0) < 0 || !S_ISREG(st.st_mode))
+	while (fd >= 0 && (e = readdir(dir)) && ARRAY_RESERVE(all, room, count + 1) == 0) {
+		if (fstatat(fd, e->d_name, &st, 0) < 0 || !S_ISREG(st.st_mode))
 			continue;
 		all[count] = (struct stored){"", st.st_mtime, (uint64_t)st.st_size + 4096};
 		snprintf(all[count++].name, sizeof(all->name), "%.63s", e->d_name);
@@ -86,7 +87,7 @@ void trail_store_prune(void)
 	for (size_t i = 0; i < count; i++) {
 		bytes += all[i].bytes;
 		if (bytes > ALL_BYTES_MAX)
-			(void)unlinkat(dirfd(dir), all[i].name, 0);
+			(void)unlinkat(fd, all[i].name, 0);
 	}
 }
 
@@ -103,12 +104,13 @@ void trail_store_list(uint64_t job, const struct trail_name *name)
 void trail_store_each_listed(void (*visit)(const struct trail_name *name))
 {
 	_cleanup_dir_ DIR *dir = opendir(WITNESS_JOBS);
+	const int fd = dir ? dirfd(dir) : -1;
 	const struct dirent *e;
 
-	while (dir && (e = readdir(dir))) {
+	while (fd >= 0 && (e = readdir(dir))) {
 		struct trail_name name = {0};
 
-		if (readlinkat(dirfd(dir), e->d_name, name.s, sizeof(name.s) - 1) > 0)
+		if (readlinkat(fd, e->d_name, name.s, sizeof(name.s) - 1) > 0)
 			visit(&name);
 	}
 }

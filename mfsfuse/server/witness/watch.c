@@ -139,16 +139,20 @@ void watch_work_for(uint32_t job)
 		switch_thread(0);
 }
 
+/* Returns a descriptor to close without the lock, since that waits for the kernel. */
+static int take_group(uint32_t job, pid_t init, int group)
+{
+	LOCK_SCOPE(&lock);
+	if (!is_followed(job))
+		return group;
+	if (init > 0)
+		authors_add_members(init, job);
+	return authors_swap_group(job, group);
+}
+
 void watch_note_arrival(uint64_t job, pid_t init)
 {
-	_cleanup_fd_ int group = init > 0 ? authors_open_group(init) : -1;
-
-	LOCK_SCOPE(&lock);
-	if (!is_followed(jobid_seq(job)))
-		return;
-	group = authors_swap_group(jobid_seq(job), group);
-	if (init > 0)
-		authors_add_members(init, jobid_seq(job));
+	fd_close(take_group(jobid_seq(job), init, init > 0 ? authors_open_group(init) : -1));
 }
 
 void watch_note_speaker(uint64_t job, pid_t pid)
@@ -246,11 +250,9 @@ struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid)
 
 void watch_endp(struct watch **w)
 {
-	_cleanup_(local_files_freep) struct local_files *files = NULL;
-
 	if (!*w)
 		return;
-	files = steal_ptr((*w)->files);
+	local_files_free(steal_ptr((*w)->files));
 	credentials_raise();
 	LOCK_SCOPE(&lock);
 	read_events();
@@ -287,8 +289,8 @@ static int stop_following(uint64_t job)
 
 void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
 {
-	_cleanup_fd_ int group = -1;
-	WITH_TRAIL(t, w);
+	struct trail *t = watch_lock(w);
+	int group = -1;
 
 	if (t->job != job)
 		group = stop_following(t->job);
@@ -296,6 +298,8 @@ void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
 	t->job = job;
 	t->deputy = deputy;
 	w->has_rebooted = false;
+	watch_unlockp(&t);
+	fd_close(group);
 }
 
 void watch_sync(int fd)
