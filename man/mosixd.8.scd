@@ -204,6 +204,10 @@ _/var/lib/mosix/profiles/_
 	The system files that users' programs have needed on other nodes, so that further nodes can
 	fetch them in advance. You may delete this directory at any time.
 
+_/var/lib/mosix/trails/_
+	Which files saved jobs have written since their checkpoints. Without it, a restore cuts
+	nothing. The oldest entries go when it exceeds 256 MiB.
+
 _/var/lib/mosix/parked/_
 	The images of this node's parked jobs. It must lie on a disk, and the nodes that run those jobs
 	must be allowed to write it (*mosix-exports*(5)). The daemon removes the images itself.

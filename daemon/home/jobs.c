@@ -18,6 +18,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/witness/request.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
@@ -137,6 +138,8 @@ void job_remove_if_over(struct job *j)
 
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || !j->deputy_done || j->move)
 		return;
+	if (j->spec->parent)
+		witness_set_root(j->id, 0);
 	r = journal_remove(JOURNAL_JOBS, jobid_str(j->id).s);
 	if (r < 0)
 		log_err("Cannot remove the record of job %s: %s", jobid_str(j->id).s, strerror(-r));
@@ -224,6 +227,8 @@ int job_write_record(struct job *j)
 	Mosix__JobSpec without = *j->spec;
 	int r;
 
+	if (j->spec->parent && witness_is_following(j->spec->parent))
+		witness_set_root(j->id, j->spec->parent);
 	job_pids_note(j);
 	fill_record(&m, j);
 	/* Leave out arguments and environment: only the start needs them, and they may be large. */

@@ -140,6 +140,35 @@ built() { # NODE
 	)" "all: a end b end c end"
 }
 
+family() {
+	assert_eq "$(script <<-'SH'
+		cat >task <<-'PL'
+			#!/usr/bin/perl
+			$| = 1; open M, "/proc/mounts"; grep m{ / fuse}, <M> or die "at home"; close M; open L, ">>log";
+			for (@ARGV) { print "$_\n"; syswrite L, "$_\n"; mkdir "$ENV{gates}.at$_";
+				select $x, $x, $x, 0.1 until -e "$ENV{gates}.go$_" }
+		PL
+		chmod +x task
+		job=$(mosix-run -d -o out --spread --on n2 --send task bash -c './task 1 2; ./task 3; echo end')
+		go_beyond "$job"; pass 2; pass 3; mosixctl wait "$job"
+		for _ in 1 2; do mosixctl wait "$(mosix-run -d --on n2 --restore saved)"; done
+		show out log .log.later-2
+	SH
+	)" $'out: 1 2 3 end\nlog: 1 2 3\n.log.later-2: 2 3'
+}
+
+rights() {
+	assert_eq "$(script <<-'SH'
+		echo 1 | tee locked swapped >target
+		mosix-run -n n1 bash -c 'gate 1; [ -e $gates.at2 ] || echo 2 | tee -a locked >>swapped; gate 2' &
+		go_beyond $!; end $!; pass 2
+		chmod a-w locked; echo 2 >>target; ln -sf target swapped
+		mosix-run --restore saved 2>&1 | grep -o 'no permission.* since'
+		show locked target
+	SH
+	)" $'no permission to undo what the job has written to locked since\nlocked: 1 2\ntarget: 1 2'
+}
+
 failed_save() {
 	assert_eq "$(script <<-'SH'
 		mkdir in
@@ -229,6 +258,8 @@ if campaign; then
 	try "moves and newer checkpoints do not break the trail, and --verify only tells" moved
 	try "a restore into another file leaves the first, and can be repeated" new_output
 	try "make -j builds a half-written file again" built n1
+	try "the writes of children count as their root's" family
+	try "a cut needs the user's right to write, and follows no link" rights
 	try "the report of a failed save is no foreign line" failed_save
 	try "nothing is cut while the job runs, after an unseen write, or from a rewritten file" left_alone
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore

@@ -16,6 +16,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/witness/request.h"
 #include "common/word_list.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -117,6 +118,8 @@ static int sign_head(const struct job *j, const struct checkpoint_task *task,
 
 static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointRequest *m)
 {
+	if (j->spec->parent)
+		witness_set_root(j->id, j->spec->parent);
 	m->has_req = m->has_job = m->has_gen = true;
 	m->req = req;
 	m->has_deputy_pid = true;

@@ -186,6 +186,34 @@ bool later_writes_is_busy(void)
 	return inspector_is_busy(&later.inspector);
 }
 
+static int flush_files(const struct job_copy *c, const void *question, void *ret)
+{
+	struct witness_request unsent = {.kind = WITNESS_MARK};
+
+	return add_files(c, &unsent);
+}
+
+static void on_flushed(void *g, void *answer)
+{
+	if (answer)
+		later.done(g);
+	else
+		GUEST_STEP(g, FAILED, .text = "the writes of a child have not reached its home");
+}
+
+void later_writes_flush(struct guest *g, void (*done)(struct guest *g))
+{
+	static const struct inspection inspection = {"mosix-witness", flush_files, 0, 0};
+
+	if (!g->copy.spec->parent || !job_copy_is_saving(&g->copy) || g->copy.parking) {
+		done(g);
+		return;
+	}
+	later.done = done;
+	later.inspector = (struct inspector){.copy = &g->copy, .arg = g};
+	inspector_ask(&later.inspector, &inspection, NULL, ANSWER_SECONDS, on_flushed);
+}
+
 /* A restored job repeats the output that the deputy had not confirmed, so there must be none. */
 static void on_flush_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {

@@ -16,6 +16,8 @@ struct guest;
 /* Begins a save. The job must not be frozen while later_writes_is_busy(). */
 void later_writes_watch(struct guest *g, const Mosix__CheckpointRequest *order);
 bool later_writes_is_busy(void);
+/* Calls @done once home has the writes of a frozen child, whose root is about to be marked. */
+void later_writes_flush(struct guest *g, void (*done)(struct guest *g));
 /* Call it when the job is frozen. Calls @done at once unless this is a checkpoint. */
 void later_writes_mark(struct guest *g, void (*done)(struct guest *g));
 /* Ends a save, at any point. */

@@ -581,6 +581,11 @@ static void mark_files(struct guest *g)
 	later_writes_mark(g, pack_for_dump);
 }
 
+static void await_family(struct guest *g)
+{
+	family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_HOLD, mark_files);
+}
+
 static void on_frozen_search(void *arg, void *answer)
 {
 	const struct obstacles *o = obstacles_from(answer);
@@ -613,7 +618,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.stopped_usec = (uint32_t)source_frozen_usec();
 	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
 	move_report(g, &m);
-	family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_HOLD, mark_files);
+	later_writes_flush(g, await_family);
 }
 
 static void freeze_job(struct guest *g, const struct guest_event *ev)
