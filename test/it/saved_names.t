@@ -146,6 +146,16 @@ not_saved() { # PATTERN CODE
 	answers 1
 	kill_job
 }
+late_event() {
+	start_python 'libc.inotify_add_watch(libc.inotify_init(), b".", 0x100)'
+	test_number ckpt/before-freeze pause n1
+	refused 'unread inotify events' here mosixctl checkpoint "$job" saved &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.before-freeze.reached
+	here touch $tmp/new
+	lab sh n1 rm -r /run/mosix-fail
+	wait $!
+	kill_job
+}
 not_parked() {
 	start_with n1 fifo
 	wait_for 10 refused 'cannot keep the named pipe' here mosixctl park "$job"
@@ -157,6 +167,9 @@ if campaign; then
 		'os.mkdir("d"); f = open("a", "w"); os.link("a", "d/b"); os.unlink("a")'
 	try "nor is a socket behind a symbolic link" not_saved 'has a symbolic link' \
 		"os.symlink('.', 'l'); s = socket.create_server('$tmp/l/s', family=socket.AF_UNIX)"
+	try "nor a watch that has only a file handle" not_saved 'watch .* no name' \
+		'n = b"/var/tmp/w"; f = open(n, "w"); libc.inotify_add_watch(libc.inotify_init(), n, 2); os.unlink(n)'
+	try "nor a job with an event that it has not read at the freeze" late_event
 	try "a job with a named pipe is not parked" not_parked
 fi
 
