@@ -5,29 +5,39 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/sysmacros.h>
 
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 #define BUFFER_SIZE 4096 /* the kernel returns no more per read() */
 
+/* A move parses each line several times in its downtime, for which sscanf() is too slow. */
+static bool take_field(const char **line, int base, char separator, uint64_t *ret)
+{
+	return number_take(line, base, ret) && *(*line)++ == separator;
+}
+
 /* Parses a line such as "7f0c8a200000-7f0c8a228000 r--p 00000000 08:01 1321    /usr/lib/…". */
 static bool parse_line(const char *line, struct proc_mapping *ret)
 {
-	unsigned int major, minor;
-	char rights[5] = "";
-	int name = 0;
+	uint64_t major, minor;
+	const char *rights;
 
-	if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64 " %x:%x %" SCNu64 " %n",
-		   &ret->start, &ret->end, rights, &ret->offset, &major, &minor, &ret->inode,
-		   &name) != 7)
+	if (!take_field(&line, 16, '-', &ret->start) || !take_field(&line, 16, ' ', &ret->end))
+		return false;
+	rights = line;
+	line += strnlen(line, strlen("rwxp "));
+	if (!take_field(&line, 16, ' ', &ret->offset) || !take_field(&line, 16, ':', &major) ||
+	    !take_field(&line, 16, ' ', &minor) || !number_take(&line, 10, &ret->inode))
 		return false;
 	ret->writable = rights[1] == 'w';
 	ret->executable = rights[2] == 'x';
 	ret->shared = rights[3] == 's';
-	ret->dev = makedev(major, minor);
-	ret->name = line + name;
+	ret->dev = makedev((unsigned int)major, (unsigned int)minor);
+	ret->name = line + strspn(line, " ");
 	return true;
 }
 
