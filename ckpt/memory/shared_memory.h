@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds a job's large shared memory for the source's worker: anonymous mappings, memfds, System V
+ * Finds a job's large shared memory for a live move: anonymous mappings, memfds, System V
  * segments and files in its /dev/shm. The first process that maps such a file for writing is its
  * carrier. Unless ckpt/worker/copy_shared.h takes the file, its pages travel as pages of that
  * process, and the destination writes them through its restored mapping.

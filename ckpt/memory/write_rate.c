@@ -11,12 +11,16 @@
 #include <unistd.h>
 
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/shared_memory.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 #define SAMPLES 512
+#define COMPARED_PER_COPY \
+	32 /* the downtime compares this many shared pages in the time of a copy */
 
 struct sample {
 	pid_t pid;
@@ -77,6 +81,48 @@ static void draw_from_process(struct survey *s, pid_t pid)
 		draw_from_range(s, pid, &pages.list[i]);
 }
 
+struct shared_search {
+	const struct shared_areas *areas;
+	struct ranges mappings;
+};
+
+static int add_shared_mapping(void *arg, const struct proc_mapping *m)
+{
+	const struct hidden_owner file = hidden_file(m->dev, m->inode, m->name);
+	struct shared_search *search = arg;
+
+	for (size_t i = 0; m->shared && i < search->areas->count; i++) {
+		const struct shared_area *a = &search->areas->list[i];
+
+		if (!a->has_code && hidden_is_same(a->file, file))
+			return ranges_add(&search->mappings, m->start, m->end);
+	}
+	return 0;
+}
+
+/* A shared page counts for each process that maps it, as it does in the size of the job. */
+static void draw_from_shared(struct survey *s, pid_t pid, const struct shared_areas *areas)
+{
+	_cleanup_(ranges_done) struct ranges pages = {0};
+	_cleanup_fd_ int pagemap = proc_open(pid, "pagemap");
+	struct shared_search search = {.areas = areas};
+
+	if (pagemap >= 0 && proc_maps_each(pid, add_shared_mapping, &search) == 0)
+		(void)memory_pages_in(pagemap, &search.mappings, &pages);
+	ranges_done(&search.mappings);
+	for (size_t i = 0; i < pages.count; i++)
+		draw_from_range(s, pid, &pages.list[i]);
+}
+
+static uint64_t resident_bytes(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (proc_read(pid, "status", &text) < 0)
+		return 0;
+	return (number_after(text, "\nRssAnon:", 10) + number_after(text, "\nRssShmem:", 10)) << 10;
+}
+
 /*
  * Returns how many samples change within a second. An unreadable page counts as changed: the job
  * has probably replaced it.
@@ -95,22 +141,27 @@ static size_t count_changed(struct survey *s)
 	return changed;
 }
 
-int write_rate_measure(const char *cgroup, struct write_rate *ret)
+int write_rate_measure(const char *cgroup, dev_t shm_dev, struct write_rate *ret)
 {
+	_cleanup_(shared_areas_done) struct shared_areas shared = {0};
 	_cleanup_free_ struct survey *s = calloc(1, sizeof(*s));
 	_cleanup_free_ pid_t *pids = NULL;
 	const int n = tasks_list(cgroup, &pids);
-	uint64_t bytes = 0;
+	uint64_t bytes = 0, private_pages;
 
 	if (n < 0 || !s)
 		return n < 0 ? n : -ENOMEM;
 	for (int i = 0; i < n; i++)
-		bytes += tasks_memory(pids[i]);
+		bytes += resident_bytes(pids[i]);
 	s->stride = bytes / PAGE_SIZE / SAMPLES + 1;
 	choose_next(s);
 	for (int i = 0; i < n; i++)
 		draw_from_process(s, pids[i]);
-	ret->copyable = s->pages * PAGE_SIZE;
+	private_pages = s->pages;
+	(void)shared_areas_find(&shared, pids, n, shm_dev);
+	for (int i = 0; shared.count && i < n; i++)
+		draw_from_shared(s, pids[i], &shared);
+	ret->copyable = (s->pages - (s->pages - private_pages) / COMPARED_PER_COPY) * PAGE_SIZE;
 	ret->written = s->count ? ret->copyable * count_changed(s) / s->count : ret->copyable;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #define MOSIX_CKPT_MEMORY_WRITE_RATE_H
 
 #include <stdint.h>
+#include <sys/types.h>
 
 struct write_rate {
 	uint64_t copyable; /* bytes that a move can copy while the job runs */
@@ -14,9 +15,9 @@ struct write_rate {
 };
 
 /*
- * Measures the job in @cgroup. Blocks for a second, or for as long as a process of the job keeps
- * its memory map locked. Returns 0 or a negative errno.
+ * Measures the job in @cgroup, whose /dev/shm is on @shm_dev. Blocks for a second, or for as long
+ * as a process of the job keeps its memory map locked. Returns 0 or a negative errno.
  */
-int write_rate_measure(const char *cgroup, struct write_rate *ret);
+int write_rate_measure(const char *cgroup, dev_t shm_dev, struct write_rate *ret);
 
 #endif

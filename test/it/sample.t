@@ -159,6 +159,19 @@ for n in itertools.count():
 	assert_match "$(lab sh n1 mosixctl explain "$(job_id writer)")" 'takes about .*, stops the job for'
 }
 
+# The same with shared memory, half of it in /dev/shm. Comparing it counts as 4 MiB that cannot be copied.
+shared_writes() {
+	start sharer python3 -c 'import itertools, mmap, tempfile, time
+file = tempfile.TemporaryFile(dir="/dev/shm")
+file.truncate(64 << 20)
+x, y = (mmap.mmap(fd, 64 << 20, mmap.MAP_SHARED | mmap.MAP_POPULATE) for fd in (file.fileno(), -1))
+for n in itertools.count():
+    x[:32 << 20:4096] = bytes([n % 256]) * 8192
+    time.sleep(0.05)'
+	wait_for 30 within 27 38 copy_fact n1 "$(job_id sharer)" written
+	wait_for 30 within 124 136 copy_fact n1 "$(job_id sharer)" copyable
+}
+
 # rate_of NODE JOB OWNER: prints the KiB/s that the job's copy on NODE reads from and writes to the files of OWNER
 rate_of() {
 	last_line "$1" "Copy $2\." | sed -n "s/.* files.* $3:\([0-9]*\).*/\1/p" | grep .
@@ -289,6 +302,7 @@ try "short-lived processes are counted, four at a time" alone short_processes
 ! campaign || try "a job that begins to compute after a while is noticed" alone wakes_up
 try "the memory of a job and of its node is measured" alone memory
 try "a node knows how much memory a job writes, and explain uses it" alone writes
+! campaign || try "shared memory counts as copied while the job runs" alone shared_writes
 try "bytes are counted for the node whose files are read" alone files
 try "small files count too, at home and away, and explain says so" alone small_files
 ! campaign || try "pipes do not count as files" alone pipes

@@ -2,10 +2,14 @@
 /* Starts the probes that are due, and keeps their results; see probes.h. */
 #include "job/guest/measure/probes.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "ckpt/memory/write_rate.h"
+#include "ckpt/worker/protocol.h"
 #include "common/clock.h"
 #include "common/system/cgroup.h"
 #include "job/container/job_spec.h"
@@ -54,7 +58,12 @@ static bool probe_is_due(const struct probes *p, const struct probe *one)
 
 static int measure_writes(const struct job_copy *c, const void *question, void *ret)
 {
-	return write_rate_measure(c->cgroup, ret);
+	char path[PATH_MAX];
+	struct stat shm = {0};
+
+	snprintf(path, sizeof(path), "%s/ext/" ENGINE_SHM_KEY, c->container.dir);
+	(void)stat(path, &shm);
+	return write_rate_measure(c->cgroup, shm.st_dev, ret);
 }
 
 static const struct inspection writes_inspection = {"mosix-writes", measure_writes, 0,
