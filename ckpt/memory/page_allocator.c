@@ -26,6 +26,8 @@ static void serve(int sk)
 	struct request q;
 	int fd;
 
+	/* The child works for a job, so it must not inherit the guest's protection. */
+	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "1000");
 	while (unix_receive_fd(sk, &q, sizeof(q), &fd, 0) == sizeof(q)) {
 		const int r =
 			TEMP_FAILURE_RETRY(fallocate(fd, 0, q.offset, q.len)) < 0 ? -errno : 0;
@@ -62,7 +64,7 @@ int page_allocator_fill(struct page_allocator *a, int fd, uint64_t offset, size_
 	const struct request q = {(off_t)offset, (off_t)len};
 	int result;
 
-	/* The kernel kills the child if the cgroup runs out of memory. */
+	/* The kernel may kill the child if the cgroup runs out of memory. */
 	if (unix_send_fd(a->sk, &q, sizeof(q), fd, 0) < 0 ||
 	    fd_read_full(a->sk, &result, sizeof(result)) < 0)
 		return -ENOSPC;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads shared memory through a mapping; see shared_view.h. The running job may cut the file at any
+ * Reads shared memory through a mapping; see shared_view.h. The running job may remove pages at any
  * time, so each access expects SIGBUS. The threads need no lock: each takes the next piece of the
  * work from an atomic counter, and writes only the results of that piece.
  */
@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -15,10 +16,13 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/userfaultfd.h>
 
 #include "common/cleanup.h"
 
@@ -48,6 +52,25 @@ static void on_bus_error(int sig)
 	raise(sig);
 }
 
+/*
+ * Makes the reading of a hole raise SIGBUS. Otherwise it would give the job a page that no limit of
+ * its user counts. With a read-only file, this works only for a private mapping.
+ */
+static int guard_holes(const struct shared_view *v)
+{
+	static int uffd = -1; /* serves all views */
+	struct uffdio_api api = {.api = UFFD_API, .features = UFFD_FEATURE_SIGBUS};
+	struct uffdio_register all = {.range = {(uintptr_t)v->data, v->bytes},
+				      .mode = UFFDIO_REGISTER_MODE_MISSING};
+
+	if (uffd < 0) {
+		uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | UFFD_USER_MODE_ONLY);
+		if (uffd < 0 || ioctl(uffd, UFFDIO_API, &api) < 0)
+			return -errno;
+	}
+	return ioctl(uffd, UFFDIO_REGISTER, &all) < 0 ? -errno : 0;
+}
+
 int shared_view_update(struct shared_view *v, int fd)
 {
 	const struct sigaction action = {.sa_handler = on_bus_error, .sa_flags = SA_NODEFER};
@@ -63,11 +86,11 @@ int shared_view_update(struct shared_view *v, int fd)
 	if (v->data)
 		data = mremap(v->data, v->bytes, pages * PAGE_SIZE, MREMAP_MAYMOVE);
 	else
-		data = mmap(NULL, pages * PAGE_SIZE, PROT_READ, MAP_SHARED, fd, 0);
+		data = mmap(NULL, pages * PAGE_SIZE, PROT_READ, MAP_PRIVATE, fd, 0);
 	if (data == MAP_FAILED)
 		return -errno;
 	*v = (struct shared_view){data, pages * PAGE_SIZE};
-	return 0;
+	return guard_holes(v);
 }
 
 void shared_view_done(struct shared_view *v)

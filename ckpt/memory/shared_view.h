@@ -29,7 +29,7 @@ int shared_view_pages(const struct shared_view *v, int fd, struct ranges *ret);
  */
 int shared_view_compare(const struct shared_view *v, const struct page_sums *sums,
 			const struct ranges *pages, bool hurry, struct ranges *ret);
-/* Copies a part of the file. Returns false if the file has become too short. */
+/* Copies a part of the file. Returns false if the file has lost one of these pages. */
 bool shared_view_read(const struct shared_view *v, uint64_t offset, void *ret, size_t len);
 
 #endif

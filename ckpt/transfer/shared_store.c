@@ -215,6 +215,14 @@ int shared_store_keep(struct shared_store *s, uint32_t slot, uint64_t start, uin
 	return r;
 }
 
+/* The file may have shrunk, and criu does not set the size of a small deleted one. */
+static int drop_rest(const struct slot *t)
+{
+	if (t->file.kind == SHARED_SYSTEM_V)
+		return make_hole_up_to(t, SHARED_FILE_BYTES_MAX);
+	return ftruncate(t->fd, (off_t)t->kept_end) < 0 ? -errno : 0;
+}
+
 int shared_store_finish(struct shared_store *s)
 {
 	int r = 0;
@@ -225,7 +233,7 @@ int shared_store_finish(struct shared_store *s)
 
 		if (!t)
 			continue;
-		r = make_hole_up_to(t, SHARED_FILE_BYTES_MAX);
+		r = drop_rest(t);
 		if (r == 0)
 			r = update_used(s, t);
 		if (r == 0 && t->used_bytes < t->kept_bytes)

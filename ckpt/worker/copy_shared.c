@@ -176,6 +176,18 @@ int shared_copy_choose(struct shared_copy *c, struct source *s)
 
 /* ------------------------------------------------------------------ sending pages */
 
+/* Hashes a copy, so that the sum is that of the bytes sent. */
+static int send_page(struct source *s, struct file *f, uint64_t offset)
+{
+	uint8_t page[PAGE_SIZE];
+	int r;
+
+	if (!shared_view_read(&f->view, offset, page, PAGE_SIZE))
+		return s->copier->last_round ? -EIO : 0;
+	r = page_sums_changed(f->sums, offset, page);
+	return r > 0 ? copy_page(s, f->owner, f->sums, offset, page) : r;
+}
+
 static int send_range(struct source *s, struct file *f, const struct range *range)
 {
 	struct copier *c = s->copier;
@@ -184,13 +196,8 @@ static int send_range(struct source *s, struct file *f, const struct range *rang
 	for (uint64_t at = range->start; r == 0 && at < range->end; at += COPY_CHUNK) {
 		const size_t len = MIN(range->end - at, COPY_CHUNK);
 
-		if (!shared_view_read(&f->view, at, c->chunk, len))
-			return c->last_round ? -EIO : 0;
-		for (size_t i = 0; r == 0 && i < len; i += PAGE_SIZE) {
-			r = page_sums_changed(f->sums, at + i, c->chunk + i);
-			if (r > 0)
-				r = copy_page(s, f->owner, f->sums, at + i, c->chunk + i);
-		}
+		for (size_t i = 0; r == 0 && i < len; i += PAGE_SIZE)
+			r = send_page(s, f, at + i);
 		c->bytes_left -= MIN(c->bytes_left, len);
 		if (c->last_round)
 			source_throttle_criu(s);

@@ -24,6 +24,9 @@
 #include "common/fd.h"
 #include "common/system/child.h"
 
+#define TOUCH_DELAY_USEC 100000 /* leaves the CPU to the rest of the downtime */
+#define TOUCH_SECONDS 60        /* a job can block the reading of its memory */
+
 /* A file that waits for criu under a name. The name vanishes when criu takes the file. */
 struct offer {
 	int dir; /* borrowed */
@@ -285,7 +288,8 @@ bool shared_setup_is_complete(const struct shared_setup *s, pid_t init)
 /* The process outlives the worker, and the guest reaps it. */
 void shared_setup_touch(const struct shared_setup *s, const char *cgroup)
 {
-	const struct child_setup setup = {.name = "mosix-touch", .close_fds = true};
+	const struct child_setup setup = {
+		.name = "mosix-touch", .unblock_signals = true, .close_fds = true};
 	struct shared_areas areas = {0};
 	struct stat shm;
 	pid_t *pids;
@@ -293,6 +297,8 @@ void shared_setup_touch(const struct shared_setup *s, const char *cgroup)
 
 	if (!s->has_files || fstat(s->shm, &shm) < 0 || child_fork(&setup, NULL) != 0)
 		return;
+	alarm(TOUCH_SECONDS);
+	usleep(TOUCH_DELAY_USEC);
 	n = tasks_list(cgroup, &pids);
 	if (n > 0 && shared_areas_find(&areas, pids, n, shm.st_dev) == 0)
 		shared_areas_touch(&areas);

@@ -56,6 +56,7 @@ in_place() {
 	wait_for 30 has_all_files
 	prepared=$(worker_files)
 	cgroup=$(lab sh n2 grep ^0:: "/proc/$(allocator)/cgroup")
+	assert_eq "$(lab sh n2 cat "/proc/$(allocator)/oom_score_adj")" 1000 "the allocator's rank for the OOM killer"
 	step n1
 	move_on before-freeze n1
 	assert_eq "$(shared_files n2 "/proc/$(job_pid n2)/map_files")" "$prepared" "files that the job maps"
@@ -78,6 +79,8 @@ changes_at() { # POINT STEP...
 	ends_well n2
 }
 try "files grow, and change their names, keys, seals and mappings just before the freeze" changes_at before-freeze grow write reshape
+try "files shrink after their pages have arrived" changes_at before-freeze cut
+try "the source fills no hole that opens while it reads" changes_at shared-file punch
 try "files shrink while the source reads them" changes_at shared-file shrink
 
 older_destination() {

@@ -87,6 +87,17 @@ def shrink():
         os.ftruncate(fd, 300 * PAGE + 7)
 
 
+def cut():
+    """criu's images lack the size of a deleted file below 12 KiB."""
+    for fd in files():
+        os.ftruncate(fd, 2 * PAGE + 7)
+
+
+def punch():
+    for m in memory.values():
+        assert libc.madvise(m.page(200), 8 * PAGE, mmap.MADV_REMOVE) == 0
+
+
 def grow():
     for fd in files():
         os.pwrite(fd, os.urandom(3 * PAGE), 2 * SIZE)

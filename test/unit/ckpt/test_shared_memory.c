@@ -3,7 +3,9 @@
  * them. */
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/userfaultfd.h>
 
 #include "ckpt/memory/shared_view.h"
 #include "ckpt/transfer/shared_store.h"
@@ -31,8 +33,11 @@ static void finds_changes_and_survives_a_cut(void **state)
 	_cleanup_(shared_view_done) struct shared_view v = {0};
 	_cleanup_fd_ int fd = memfd_create("test", MFD_CLOEXEC);
 	uint8_t page[PAGE_SIZE] = "x";
+	_cleanup_fd_ int uffd = (int)syscall(SYS_userfaultfd, O_CLOEXEC | UFFD_USER_MODE_ONLY);
 	struct page_sums *sums;
 
+	if (uffd < 0)
+		skip();
 	assert_int_equal(page_sums_new(&sums, 0), 0);
 	for (int i = 0; i <= PAGES; i += i == 511 ? 513 : 1) {
 		write_byte(fd, AT(i));
@@ -54,6 +59,15 @@ static void finds_changes_and_survives_a_cut(void **state)
 	assert_ranges(&changed, (struct range[]){{AT(1024), AT(1025)}, {AT(2000), AT(PAGES)}}, 2);
 	assert_true(shared_view_read(&v, AT(1999), page, PAGE_SIZE));
 	assert_false(shared_view_read(&v, AT(2000), page, PAGE_SIZE));
+
+	assert_int_equal(ftruncate(fd, AT(100 * PAGES)), 0); /* the mapping moves */
+	assert_int_equal(shared_view_update(&v, fd), 0);
+	assert_false(shared_view_read(&v, AT(2 * PAGES), page, PAGE_SIZE));
+	write_byte(fd, AT(2 * PAGES));
+	assert_true(shared_view_read(&v, AT(2 * PAGES), page, PAGE_SIZE));
+	write_byte(fd, AT(2 * PAGES) + 1);
+	assert_true(shared_view_read(&v, AT(2 * PAGES), page, PAGE_SIZE));
+	assert_string_equal((char *)page, "xx");
 	page_sums_free(sums);
 }
 
