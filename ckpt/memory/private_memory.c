@@ -129,9 +129,11 @@ int ranges_remove(struct ranges *r, const struct ranges *other)
 
 int ranges_merge(struct ranges *r, const struct ranges *other)
 {
+	const bool needs_sort =
+		r->count && other->count && other->list[0].start < r->list[r->count - 1].end;
 	const int result = ranges_copy(r, other);
 
-	if (other->count)
+	if (needs_sort)
 		ranges_sort(r);
 	return result;
 }
@@ -172,6 +174,7 @@ static int add_area(void *arg, const struct proc_mapping *m)
 {
 	struct areas *a = arg;
 
+	a->mapping_count++;
 	if (memory_is_aio_ring(m))
 		return 1;
 	/* [vdso] and the like belong to the kernel. */
@@ -195,6 +198,7 @@ void areas_done(struct areas *a)
 {
 	ranges_done(&a->anonymous);
 	ranges_done(&a->of_files);
+	a->mapping_count = 0;
 }
 
 /* Adds the present or swapped pages that are in none of the PAGE_IS_* categories in @without. */

@@ -50,6 +50,7 @@ bool ranges_has_all(const struct ranges *r, const struct ranges *other);
 struct areas {
 	struct ranges anonymous;
 	struct ranges of_files; /* writable ones only */
+	size_t mapping_count;   /* of all kinds and sizes */
 };
 
 /* True for the ring of io_setup(2). The kernel may write into the memory of a process that has one

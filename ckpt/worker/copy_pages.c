@@ -14,11 +14,13 @@
 #include "ckpt/worker/copy_rounds.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 
 #define PROGRESS_MS 500 /* interval of progress events to the guest */
 #define SILENCE_MS 5000 /* the destination gets a keep-alive frame after this long */
+#define MAPPINGS_MAX ((size_t)TEST_NUMBER("ckpt/mappings", 1 << 16))
 
 /* ------------------------------------------------------------------ frames */
 
@@ -234,11 +236,12 @@ static int hide_sent_pages(struct copier *c, struct copied_process *p, const str
 			   struct hidden_owner owner, uint64_t base)
 {
 	_cleanup_(ranges_done) struct ranges sent = {0};
+	const bool hides = TEST_NUMBER("ckpt/hide", 1);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < pages->count; i++)
 		r = page_sums_sent(p->sums, &pages->list[i], &sent);
-	for (size_t i = 0; r == 0 && i < sent.count; i++)
+	for (size_t i = 0; r == 0 && hides && i < sent.count; i++)
 		r = hidden_add(&c->hidden, owner, sent.list[i].start - base,
 			       sent.list[i].end - base);
 	return r < 0 ? r : ranges_copy(&p->map, &sent);
@@ -351,6 +354,15 @@ static int copy_forked(struct source *s, struct copied_process *p, int pagemap,
 	return r;
 }
 
+/*
+ * A restore cannot parse the image of too many mappings, so criu saves what such a process shares.
+ * Only the last round knows their number.
+ */
+static bool can_use_pools(const struct copier *c, const struct copied_process *p)
+{
+	return c->uses_pools && (!c->last_round || p->areas.mapping_count <= MAPPINGS_MAX);
+}
+
 static int copy_private(struct source *s, struct copied_process *p)
 {
 	_cleanup_(ranges_done) struct ranges anonymous = {0}, of_files = {0};
@@ -358,7 +370,7 @@ static int copy_private(struct source *s, struct copied_process *p)
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 	int r = find_private(p, pagemap, c->last_round, &anonymous, &of_files);
 
-	if (r == 0 && p->forked && c->uses_pools)
+	if (r == 0 && p->forked && can_use_pools(c, p))
 		r = copy_forked(s, p, pagemap, &anonymous);
 	else if (r == 0 && p->forked)
 		r = memory_keep_exclusive(pagemap, &anonymous);

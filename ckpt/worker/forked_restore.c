@@ -56,6 +56,7 @@ struct plan {
 	struct area *areas;
 	size_t area_count, area_size;
 	struct process current, parent;  /* whose image is being read or changed */
+	struct ranges saved;             /* pages of the current process that criu has saved */
 	uint64_t found_bytes;            /* pooled pages that lie in the areas */
 	struct ranges taken[XFER_POOLS]; /* pages that some area moves out of its pool */
 	struct packer file;
@@ -75,6 +76,7 @@ static void plan_done(struct plan *p)
 	for (unsigned int k = 0; k < XFER_POOLS; k++)
 		ranges_done(&p->taken[k]);
 	ranges_done(&p->rseq_pages);
+	ranges_done(&p->saved);
 	free(p->processes);
 	free(p->areas);
 	free(p->file.data);
@@ -126,6 +128,8 @@ static int add_area(struct plan *p, const Image__Mapping *m, size_t position)
 
 	if (r == 0)
 		r = ranges_remove(&a.spare, &p->rseq_pages);
+	if (r == 0)
+		r = ranges_remove(&a.spare, &p->saved);
 	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++)
 		r = ranges_split(&whole, page_store_map_of(p->store, XFER_POOL(k) | pid),
 				 &a.held[k], NULL);
@@ -162,6 +166,35 @@ static int add_areas(ProtobufCMessage *entry, void *arg)
 	return r;
 }
 
+static int add_saved_pages(ProtobufCMessage *entry, void *arg)
+{
+	const Image__SavedPages *m = (Image__SavedPages *)entry;
+	const uint64_t count = m->has_count ? m->count : m->old_count;
+
+	if (!count)
+		return 0;
+	if (m->start % PAGE_SIZE || count > (UINT64_MAX - m->start) / PAGE_SIZE)
+		return -EBADMSG;
+	return ranges_add(arg, m->start, m->start + count * PAGE_SIZE);
+}
+
+/*
+ * criu may save a page although it was sent (ckpt/preload/hide_pages.c). It restores that page
+ * before it forks, and would overwrite one that the process carries there for its children.
+ */
+static int find_saved_pages(struct plan *p)
+{
+	char name[IMAGE_NAME_MAX];
+	int r;
+
+	snprintf(name, sizeof(name), "pagemap-%u.img", p->current.pid);
+	p->saved.count = 0;
+	r = image_edit(p->images, name, IMAGE_MAGIC_PAGEMAP, &image__saved_pages__descriptor,
+		       add_saved_pages, &p->saved);
+	ranges_sort(&p->saved);
+	return r;
+}
+
 static int add_process(ProtobufCMessage *entry, void *arg)
 {
 	const Image__Process *m = (Image__Process *)entry;
@@ -182,7 +215,9 @@ static int add_process(ProtobufCMessage *entry, void *arg)
 			p->parent = p->processes[i];
 	}
 	p->current = (struct process){m->pid, p->area_count, 0};
-	r = edit_memory(p, add_areas);
+	r = find_saved_pages(p);
+	if (r == 0)
+		r = edit_memory(p, add_areas);
 	if (r < 0)
 		return r;
 	p->current.end = p->area_count;

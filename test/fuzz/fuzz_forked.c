@@ -21,7 +21,8 @@
 #include "common/fd.h"
 #include "common/pack.h"
 
-static const char *const names[] = {"pstree.img", "mm-2.img", "mm-3.img", "mm-4.img"};
+static const char *const names[] = {"pagemap-2.img", "pagemap-3.img", "pagemap-4.img", "pstree.img",
+				    "mm-2.img",      "mm-3.img",      "mm-4.img"};
 
 static void add_page(struct page_store *store, const uint8_t *numbers)
 {
