@@ -3,7 +3,7 @@
  * Gives each process of the restored job the tether that the guest has asked for, and hands the
  * listeners to the guest. A process can only install a seccomp filter itself, so the worker injects
  * that call. During the same stop, the processes get the offsets of their CPU clocks and the marks
- * of their wiped memory.
+ * of their wiped and locked memory.
  */
 #include <errno.h>
 #include <stddef.h>
@@ -19,6 +19,7 @@
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/state/cpu_clocks.h"
 #include "ckpt/state/grafted.h"
+#include "ckpt/state/locked_areas.h"
 #include "ckpt/state/wiped_areas.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
@@ -30,6 +31,8 @@ struct setup {
 	int untethered;  /* why a process goes without a tether, as a negative errno; or 0 */
 	int clock_error; /* the same for an offset */
 	bool has_cpu_limit;
+	const struct locked_areas *locked;
+	bool has_lost_lock;
 };
 
 /* The argument of seccomp(2), as it lies in the process. */
@@ -101,6 +104,14 @@ static int tether_process(struct setup *s, pid_t pid)
 				  : hand_over(s, listener);
 }
 
+static int lock_memory(struct setup *s, pid_t pid, pid_t inner)
+{
+	const int r = locked_areas_restore(s->locked, pid, inner);
+
+	s->has_lost_lock |= r > 0;
+	return r < 0 ? r : 0;
+}
+
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
@@ -112,6 +123,8 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 	if (r == -ENOTSUP)
 		r = worker_warn(d->w, "A 32-bit process and its later children may draw the same "
 				      "random numbers. criu 4.2 avoids that.");
+	if (r == 0)
+		r = lock_memory(s, pid, inner);
 	if (r == 0 && d->cmd->keeps_cpu_clocks)
 		r = cpu_clocks_restore(d->extra, pid, inner);
 	if (r < 0)
@@ -153,11 +166,15 @@ static int tether_all(void *arg)
 
 int destination_tether(struct destination *d)
 {
-	struct setup s = {.d = d};
+	_cleanup_(locked_areas_done) struct locked_areas locked = {0};
+	struct setup s = {.d = d, .locked = &locked};
 	struct err warning;
-	int r;
+	int r = locked_areas_find(d->images_fd, &locked);
 
-	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->extra->n_wiped_areas)
+	if (r < 0)
+		return r;
+	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->extra->n_wiped_areas &&
+	    !locked.count)
 		return 0;
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;
@@ -168,6 +185,9 @@ int destination_tether(struct destination *d)
 		err_sys(&warning, s.clock_error, "A CPU clock of the job starts again at zero");
 		r = worker_warn(d->w, warning.text);
 	}
+	if (r == 0 && s.has_lost_lock)
+		r = worker_warn(d->w,
+				"Memory that a process has locked (mlock) may now be swapped out.");
 	if (r == 0 && s.has_cpu_limit)
 		r = worker_warn(d->w, "Its limit of CPU time (ulimit -t) counts from zero again; "
 				      "mosix-run -L keeps a job on one node.");

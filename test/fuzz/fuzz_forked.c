@@ -14,6 +14,7 @@
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/preload/forked_plan.h"
+#include "ckpt/state/locked_areas.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/forked_restore.h"
 #include "common/array.h"
@@ -65,6 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct unpacker u = {.data = data, .len = size};
 	char path[] = "/tmp/mosix-fuzz.XXXXXX";
 	_cleanup_fd_ int dir = mkdtemp(path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	_cleanup_(locked_areas_done) struct locked_areas locked = {0};
 	struct page_store *store;
 
 	fuzz_check(dir >= 0 && page_store_new(&store, dir, UINT64_MAX) == 0);
@@ -77,6 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		add_page(store, unpack_raw(&u, 3));
 	if (forked_restore_plan(dir, store, &(struct rseq_areas){0}) == 0)
 		check_plan(dir);
+	(void)locked_areas_find(dir, &locked);
 	page_store_free(store);
 	fuzz_check(nftw(path, remove_entry, 2, FTW_DEPTH | FTW_PHYS) == 0);
 	return 0;

@@ -17,10 +17,10 @@ build() {
 	lab sh -u alice n1 gcc -O2 -D_GNU_SOURCE -o forked /tmp/forked.c
 }
 
-start() { # NAME ARGUMENTS
+start() { # NAME ARGUMENTS [VARIABLE=VALUE]
 	name=$1
 	job_dir "$name"
-	job_start "$name" -n n1 -- "$job_base/forked $2"
+	job_start "$name" -n n1 -- "env ${3:-} $job_base/forked $2"
 	wait_for 30 job_more_lines "$name" 0
 }
 
@@ -93,6 +93,45 @@ forks_meanwhile() { # FAIL-POINT
 	ends
 }
 
+# Prints each run of addresses with the same flags, because a move may join mappings.
+attributes() { # NODE
+	# shellcheck disable=SC2016
+	lab sh "$1" sh -c 'for p in $(pgrep -x forked); do cat /proc/$p/smaps; done' | awk -F '[- ]' '
+		/^[0-9a-f]+-/ { start = $1 }
+		/^VmFlags/ {
+			flags = ""
+			for (i = 2; i <= NF; i++) if ($i ~ /^(rd|wr|lo|dc|dd|wf|nh)$/) flags = flags " " $i
+			if (start ~ /^100/ && flags != last) print start flags
+			last = flags
+		}' | sort
+}
+
+alters_meanwhile() {
+	local before guard=
+	if lab sh n1 criu check --feature pagemap_scan_guard_pages; then guard=GUARD=1; fi
+	start altered "32 0" "$guard"
+	test_number ckpt/before-freeze pause n1
+	job_move altered n2 &
+	wait_for 30 lab sh n1 rm /run/mosix-fail/ckpt.before-freeze.reached
+	checks ALRM
+	before=$(attributes n1)
+	lab sh n1 rm /run/mosix-fail/ckpt.before-freeze
+	wait $!
+	assert_match "$before" wf
+	assert_eq "$(attributes n2)" "$before"
+	ends
+}
+
+criu_saves_more() { # TEST-NUMBER MIB-REGEX
+	local moved
+	start more "32 0"
+	test_number "ckpt/$1" 0 n1
+	moved=$(lab sh n1 mosixctl migrate "$(job_id more)" n2)
+	lab sh n1 rm "/run/mosix-fail/ckpt.$1"
+	ends
+	assert_match "$moved" " $2(\.[0-9])? MiB"
+}
+
 older_node() {
 	start older "32 0"
 	test_number destination/stream-version 4 n2
@@ -131,7 +170,10 @@ try_or_end "the program is built" build
 try "shared pages travel once, and stay shared over two moves" stays_shared
 try "a checkpoint holds them once" is_saved_once
 try "a child starts or ends just before the freeze" forks_meanwhile before-freeze
+try "mappings change just before the freeze" alters_meanwhile
+try "children keep their pages if criu saves their parent's too" criu_saves_more hide '[56][0-9]'
 if campaign; then
+	try "criu saves them for a process with too many mappings" criu_saves_more mappings '3[0-9][0-9]'
 	try "a child starts or ends between the rounds" forks_meanwhile copied
 	try "an older node gets them through criu" older_node
 	try "so does a checkpoint, while the cluster has such a node" older_cluster

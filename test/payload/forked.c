@@ -6,8 +6,9 @@
  *
  * Signals to the first process: at SIGUSR2 all processes check their memory. SIGHUP starts one more
  * child, or ends it. Both then print "bad N". SIGUSR1 does as SIGUSR2, and ends the program.
+ * SIGALRM does as SIGUSR2, after each process has changed the attributes of some of its memory.
  *
- * usage: forked MIB CHANGES [alone]
+ * usage: [GUARD=1] forked MIB CHANGES [alone]
  */
 #include <err.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -26,9 +28,11 @@
 #define TICK_US 20000
 #define WORKERS 8
 #define PARTS 64
+#define GUARD_INSTALL 102  /* MADV_GUARD_INSTALL of Linux 6.13 */
+#define GUARDED UINT32_MAX /* in place of a seed */
 
 static struct {
-	atomic_uint processes, request, answers, bad, seed;
+	atomic_uint processes, request, answers, bad, seed, alters;
 } *board;
 
 static uint64_t *memory;
@@ -65,11 +69,40 @@ static void drop(size_t from, size_t count)
 
 static void check(size_t from, size_t count)
 {
-	for (size_t page = from; page < from + count; page++)
+	for (size_t page = from; page < from + count; page++) {
+		if (seeds[page] == GUARDED) {
+			board->bad += madvise(&memory[page * WORDS], PAGE, MADV_POPULATE_READ) == 0;
+			continue;
+		}
 		for (size_t i = 0; i < WORDS; i++)
 			if (memory[page * WORDS + i] != word_of(page, i) && board->bad++ == 0)
 				warnx("process %d: word %zu of page %zu differs", getpid(), i,
 				      page);
+	}
+}
+
+static void *part_at(size_t number)
+{
+	return &memory[number * part * WORDS];
+}
+
+static void alter(void)
+{
+	const size_t len = 2 * part * PAGE;
+
+	if (madvise(&memory[first * WORDS], (end - first) * PAGE, MADV_DONTDUMP) < 0 ||
+	    madvise(part_at(10), len, MADV_DONTFORK) < 0 ||
+	    madvise(part_at(12), len, MADV_WIPEONFORK) < 0 ||
+	    mprotect(part_at(14), len, PROT_READ) < 0 || mlock(part_at(16), PAGE) < 0 ||
+	    madvise(part_at(18), len, MADV_FREE) < 0 ||
+	    mremap(part_at(24), len, len, MREMAP_MAYMOVE | MREMAP_FIXED | MREMAP_DONTUNMAP,
+		   part_at(28)) == MAP_FAILED)
+		err(1, "alter");
+	fill(18 * part, 2 * part);
+	memcpy(&seeds[28 * part], &seeds[24 * part], 2 * part * sizeof(*seeds));
+	memset(&seeds[24 * part], 0, 2 * part * sizeof(*seeds));
+	if (getenv("GUARD") && madvise(part_at(9), PAGE, GUARD_INSTALL) == 0)
+		seeds[9 * part] = GUARDED;
 }
 
 static void resize(size_t new_end)
@@ -132,6 +165,8 @@ static void serve(bool forks)
 		if (answered == board->request)
 			continue;
 		answered++;
+		if (board->alters)
+			alter();
 		check(first, end - first);
 		board->answers++;
 	}
@@ -232,6 +267,7 @@ int main(int argc, char **argv)
 	signal(SIGUSR1, on_signal);
 	signal(SIGUSR2, on_signal);
 	signal(SIGHUP, on_signal);
+	signal(SIGALRM, on_signal);
 	if (argc == 3)
 		start_workers();
 	check_all();
@@ -242,6 +278,9 @@ int main(int argc, char **argv)
 		caught = 0;
 		if (sig == SIGHUP)
 			toggle_child();
+		board->alters = sig == SIGALRM;
+		if (board->alters)
+			alter();
 		check_all();
 	}
 	return board->bad != 0;
