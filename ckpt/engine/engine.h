@@ -106,7 +106,7 @@ struct engine_dump {
 	uint32_t bandwidth_mbit; /* engine_copy(): Mbit/s at most; 0 = no limit */
 	uint32_t downtime_ms;    /* engine_copy(): ends when the rest takes this many ms */
 	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
-	bool may_pool;           /* whoever restores the job knows pools of forked pages */
+	bool may_stash;          /* whoever restores the job knows stashes of forked pages */
 	bool checkpoint;         /* the stream goes to the file that @address names */
 	bool parks;   /* with @checkpoint: memory is short, and all of it is copied after the freeze
 		       */

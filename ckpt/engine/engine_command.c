@@ -92,7 +92,7 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	dump_to_message(d, &m, mounts, list);
 	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
 	m.stream_version = d->stream_version;
-	m.has_may_pool = m.may_pool = d->may_pool;
+	m.has_may_stash = m.may_stash = d->may_stash;
 	m.copy = memory;
 	m.has_urgent = m.urgent = d->urgent;
 	m.bandwidth = d->bandwidth_mbit;

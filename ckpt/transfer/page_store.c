@@ -34,7 +34,7 @@
 #define PROGRESS_STEP (256u << 20)
 #define PROCESSES_MAX 65536u
 #define UNSORTED_MAX 1024u
-#define POOLED_RANGE_BYTES 128u /* about what a range in a pool takes until the restore ends */
+#define STASHED_RANGE_BYTES 128u /* about what a range in a stash takes until the restore ends */
 
 struct page_file {
 	int fd;
@@ -42,7 +42,7 @@ struct page_file {
 	size_t sorted;         /* their number after the last sort */
 };
 
-/* The pages that one process has in one pool. */
+/* The pages that one process has in one stash. */
 struct share {
 	uint64_t owner;
 	struct ranges map;
@@ -61,7 +61,7 @@ struct page_store {
 	int dir;
 	uint64_t max, bytes; /* bytes that @dir may hold; bytes of pages received */
 	struct process *processes;
-	struct page_file pools[XFER_POOLS];
+	struct page_file stashes[XFER_STASHES];
 	struct share *shares;
 	struct shared_store *shared;  /* borrowed, or NULL */
 	struct page_file shared_file; /* borrowed from it for one frame */
@@ -79,8 +79,8 @@ int page_store_new(struct page_store **ret, int dir, uint64_t max)
 		return -ENOMEM;
 	s->dir = dir;
 	s->max = max;
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		s->pools[k].fd = -1;
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		s->stashes[k].fd = -1;
 	*ret = s;
 	return 0;
 }
@@ -104,13 +104,13 @@ struct page_store *page_store_free(struct page_store *s)
 		ranges_done(&share->map);
 		free(share);
 	}
-	for (unsigned int k = 0; k < XFER_POOLS; k++) {
+	for (unsigned int k = 0; k < XFER_STASHES; k++) {
 		char name[32];
 
 		snprintf(name, sizeof(name), FORKED_PAGES, k + 1);
 		unlinkat(s->dir, name, 0);
-		fd_close(s->pools[k].fd);
-		ranges_done(&s->pools[k].arrived);
+		fd_close(s->stashes[k].fd);
+		ranges_done(&s->stashes[k].arrived);
 	}
 	ranges_done(&s->shared_file.arrived);
 	free(s->chunk);
@@ -204,8 +204,8 @@ static bool has_room(const struct page_store *s, uint64_t bytes)
 	return page_store_used(s) + bytes <= s->max;
 }
 
-/* Returns k for an owner with XFER_POOL(k), and at least XFER_POOLS for any other. */
-static uint64_t pool_of(uint64_t owner)
+/* Returns k for an owner with XFER_STASH(k), and at least XFER_STASHES for any other. */
+static uint64_t stash_of(uint64_t owner)
 {
 	return (owner >> 32) - 1;
 }
@@ -222,15 +222,15 @@ static int open_forked_pages(const struct page_store *s, unsigned int number)
 
 static int find_or_add_file(struct page_store *s, uint64_t owner, struct page_file **ret)
 {
-	const uint64_t k = pool_of(owner);
+	const uint64_t k = stash_of(owner);
 	struct process *p;
 	int r;
 
-	if (k < XFER_POOLS && owner == XFER_POOL(k)) {
-		if (s->pools[k].fd < 0)
-			s->pools[k].fd = open_forked_pages(s, (unsigned int)k + 1);
-		*ret = &s->pools[k];
-		return MIN(s->pools[k].fd, 0);
+	if (k < XFER_STASHES && owner == XFER_STASH(k)) {
+		if (s->stashes[k].fd < 0)
+			s->stashes[k].fd = open_forked_pages(s, (unsigned int)k + 1);
+		*ret = &s->stashes[k];
+		return MIN(s->stashes[k].fd, 0);
 	}
 	if (owner > UINT32_MAX)
 		return -EPROTO;
@@ -346,10 +346,10 @@ static int admit_ranges(struct page_store *s, uint64_t owner, size_t count, stru
 	struct process *p;
 	int r;
 
-	if (pool_of(owner) < XFER_POOLS && (uint32_t)owner) {
-		if (!has_room(s, count * POOLED_RANGE_BYTES))
+	if (stash_of(owner) < XFER_STASHES && (uint32_t)owner) {
+		if (!has_room(s, count * STASHED_RANGE_BYTES))
 			return -ENOSPC;
-		s->max -= count * POOLED_RANGE_BYTES;
+		s->max -= count * STASHED_RANGE_BYTES;
 		return find_or_add_share(s, owner, ret);
 	}
 	s->ranges += count;
@@ -396,9 +396,9 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 	return r;
 }
 
-/* ------------------------------------------------------------------ pools */
+/* ------------------------------------------------------------------ stashes */
 
-bool page_store_has_pools(const struct page_store *s)
+bool page_store_has_stashes(const struct page_store *s)
 {
 	return s->shares;
 }
@@ -437,10 +437,11 @@ static int copy_pages(struct page_store *s, int from_fd, int to_fd, const struct
 	return r;
 }
 
-/* Makes a pool the page file of the only process that still uses it, so its pages can come late. */
-static int adopt_pool(struct page_store *s, struct share *share)
+/* Makes a stash the page file of the only process that still uses it, so its pages can come late.
+ */
+static int adopt_stash(struct page_store *s, struct share *share)
 {
-	struct page_file *pool = &s->pools[pool_of(share->owner)], own;
+	struct page_file *stash = &s->stashes[stash_of(share->owner)], own;
 	struct process *p;
 	int r = find_or_add_process(s, (uint32_t)share->owner, &p);
 
@@ -450,31 +451,31 @@ static int adopt_pool(struct page_store *s, struct share *share)
 	ranges_sort(&p->file.arrived);
 	if (!ranges_has_all(&p->file.arrived, &p->map))
 		return -EBADMSG;
-	r = copy_pages(s, p->file.fd, pool->fd, &p->map);
+	r = copy_pages(s, p->file.fd, stash->fd, &p->map);
 	if (r < 0)
 		return r;
 	own = p->file;
-	p->file = *pool;
-	*pool = own;
+	p->file = *stash;
+	*stash = own;
 	r = ranges_merge(&p->map, &share->map);
 	ranges_done(&share->map);
 	return r < 0 ? r : ranges_merge(&p->file.arrived, &p->map);
 }
 
-int page_store_settle_pools(struct page_store *s, uint64_t *ret_bytes)
+int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes)
 {
-	unsigned int users[XFER_POOLS] = {0};
+	unsigned int users[XFER_STASHES] = {0};
 	uint64_t bytes = 0;
 
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		ranges_sort(&s->pools[k].arrived);
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		ranges_sort(&s->stashes[k].arrived);
 	for (const struct share *share = s->shares; share; share = share->hh.next) {
-		if (!ranges_has_all(&s->pools[pool_of(share->owner)].arrived, &share->map))
+		if (!ranges_has_all(&s->stashes[stash_of(share->owner)].arrived, &share->map))
 			return -EBADMSG;
-		users[pool_of(share->owner)]++;
+		users[stash_of(share->owner)]++;
 	}
 	for (struct share *share = s->shares; share; share = share->hh.next) {
-		const int r = users[pool_of(share->owner)] == 1 ? adopt_pool(s, share) : 0;
+		const int r = users[stash_of(share->owner)] == 1 ? adopt_stash(s, share) : 0;
 
 		if (r < 0)
 			return r;
@@ -484,12 +485,12 @@ int page_store_settle_pools(struct page_store *s, uint64_t *ret_bytes)
 	return 0;
 }
 
-int page_store_copy_pooled(struct page_store *s, unsigned int k, const struct ranges *pages,
-			   unsigned int number)
+int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct ranges *pages,
+			    unsigned int number)
 {
 	_cleanup_fd_ int fd = open_forked_pages(s, number);
 
-	return fd < 0 ? fd : copy_pages(s, s->pools[k].fd, fd, pages);
+	return fd < 0 ? fd : copy_pages(s, s->stashes[k].fd, fd, pages);
 }
 
 /* ------------------------------------------------------------------ filling processes */

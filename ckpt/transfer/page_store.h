@@ -48,20 +48,20 @@ struct page_progress {
 
 void page_store_report_to(struct page_store *s, const struct page_progress *progress);
 
-bool page_store_has_pools(const struct page_store *s);
+bool page_store_has_stashes(const struct page_store *s);
 /* Returns the ranges that MAP frames have listed for @owner. */
 const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner);
 /*
- * Call it after the last frame. Adds up what all processes have in pools. Returns 0, -EBADMSG if a
- * page has not arrived, or another negative errno.
+ * Call it after the last frame. Adds up what all processes have in stashes. Returns 0, -EBADMSG if
+ * a page has not arrived, or another negative errno.
  */
-int page_store_settle_pools(struct page_store *s, uint64_t *ret_bytes);
+int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes);
 /*
- * Copies @pages of pool @k, which is file k + 1 of ckpt/preload/forked_plan.h, into file @number.
+ * Copies @pages of stash @k, which is file k + 1 of ckpt/preload/forked_plan.h, into file @number.
  * Returns 0 or a negative errno such as -ENOSPC.
  */
-int page_store_copy_pooled(struct page_store *s, unsigned int k, const struct ranges *pages,
-			   unsigned int number);
+int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct ranges *pages,
+			    unsigned int number);
 
 /*
  * Gives the restored processes in @cgroup their pages; they must not be running. Skips processes

@@ -29,9 +29,9 @@
  *
  * In version 4, EXTRA may offer write locks (ckpt/state/lock_handover.h).
  *
- * Version 5 (ENGINE_STREAM_VERSION) adds pools, which hold the pages that processes share since a
- * fork. In PAGES and REPEAT, XFER_POOL(k) takes the place of the process and the zero. A MAP of
- * XFER_POOL(k) | process lists the addresses at which that process has the pages of that pool.
+ * Version 5 (ENGINE_STREAM_VERSION) adds stashes, which hold the pages that processes share since a
+ * fork. In PAGES and REPEAT, XFER_STASH(k) takes the place of the process and the zero. A MAP of
+ * XFER_STASH(k) | process lists the addresses at which that process has the pages of that stash.
  *
  * It also adds:
  *
@@ -62,8 +62,8 @@
 #define XFER_PAGES_MAX 255u       /* pages in one PAGES or REPEAT */
 #define XFER_MAP_MAX 65000u       /* ranges in one MAP */
 #define XFER_BATCH_MAX (2u << 20) /* bytes of the frames in one PACKED */
-#define XFER_POOLS 8u             /* so many different shared pages can have one address */
-#define XFER_POOL(k) (((uint64_t)(k) + 1) << 32)
+#define XFER_STASHES 8u           /* so many different shared pages can have one address */
+#define XFER_STASH(k) (((uint64_t)(k) + 1) << 32)
 
 enum xfer_kind {
 	XFER_STATE = 1,

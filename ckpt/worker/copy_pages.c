@@ -80,7 +80,7 @@ static int flush_if_full(struct source *s)
 	return page_batch_is_full(s->copier->batch) ? copy_flush(s) : 0;
 }
 
-/* Sends a page of a process or a pool, after @sums has recorded it. */
+/* Sends a page of a process or a stash, after @sums has recorded it. */
 int copy_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t address,
 	      const uint8_t *page)
 {
@@ -130,13 +130,13 @@ static int send_changed(struct source *s, struct copied_process *p, uint64_t add
 }
 
 /*
- * Finds the page in a pool, or sends it to the first that has none at this address. A pooled page
- * never changes, because other processes may rely on it. If all pools are taken, criu saves it.
+ * Finds the page in a stash, or sends it to the first that has none at this address. A stashed page
+ * never changes, because other processes may rely on it. If all stashes are taken, criu saves it.
  */
-static int pool_page(struct source *s, struct copied_process *p, uint64_t address,
-		     const uint8_t *page)
+static int stash_page(struct source *s, struct copied_process *p, uint64_t address,
+		      const uint8_t *page)
 {
-	const struct page_sums *first = s->copier->pools[0];
+	const struct page_sums *first = s->copier->stashes[0];
 
 	/* Do not send a page again for a child that has ended before its own turn. */
 	if (!s->copier->last_round && page_sums_has(p->sums, address) &&
@@ -144,29 +144,29 @@ static int pool_page(struct source *s, struct copied_process *p, uint64_t addres
 		return 0;
 	page_sums_forget(p->sums, address);
 	p->has_sent = true;
-	for (unsigned int k = 0; k < XFER_POOLS; k++) {
-		struct page_sums **pool = &s->copier->pools[k];
+	for (unsigned int k = 0; k < XFER_STASHES; k++) {
+		struct page_sums **stash = &s->copier->stashes[k];
 		int r = 0;
 
-		if (!*pool && page_sums_new(pool, tasks_memory(p->pid)) < 0)
+		if (!*stash && page_sums_new(stash, tasks_memory(p->pid)) < 0)
 			return -ENOMEM;
-		if (!page_sums_has(*pool, address))
-			r = page_sums_changed(*pool, address, page);
-		else if (!page_sums_is_unchanged(*pool, address, page))
+		if (!page_sums_has(*stash, address))
+			r = page_sums_changed(*stash, address, page);
+		else if (!page_sums_is_unchanged(*stash, address, page))
 			continue;
 		if (r > 0)
-			r = copy_page(s, XFER_POOL(k), *pool, address, page);
-		return r < 0 ? r : ranges_add(&p->pooled[k], address, address + PAGE_SIZE);
+			r = copy_page(s, XFER_STASH(k), *stash, address, page);
+		return r < 0 ? r : ranges_add(&p->stashed[k], address, address + PAGE_SIZE);
 	}
 	return 0;
 }
 
-static int send_pooled(struct source *s, struct copied_process *p, uint64_t address, size_t count)
+static int send_stashed(struct source *s, struct copied_process *p, uint64_t address, size_t count)
 {
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < count; i++)
-		r = pool_page(s, p, address + i * PAGE_SIZE, s->copier->chunk + i * PAGE_SIZE);
+		r = stash_page(s, p, address + i * PAGE_SIZE, s->copier->chunk + i * PAGE_SIZE);
 	return r;
 }
 
@@ -299,8 +299,8 @@ static int find_private(struct copied_process *p, int pagemap, bool last,
 	return r;
 }
 
-/* Keeps those pooled pages that are known to be unchanged, and removes them from @pages. */
-static int skip_pooled(struct copied_process *p, struct ranges *pages)
+/* Keeps those stashed pages that are known to be unchanged, and removes them from @pages. */
+static int skip_stashed(struct copied_process *p, struct ranges *pages)
 {
 	_cleanup_(ranges_done) struct ranges unchanged = {0};
 	int r = 0;
@@ -308,26 +308,26 @@ static int skip_pooled(struct copied_process *p, struct ranges *pages)
 	ranges_sort(&p->written);
 	if (p->scanned)
 		r = ranges_split(pages, &p->written, NULL, &unchanged);
-	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++) {
-		_cleanup_(ranges_done) struct ranges before = p->pooled[k];
+	for (unsigned int k = 0; r == 0 && k < XFER_STASHES; k++) {
+		_cleanup_(ranges_done) struct ranges before = p->stashed[k];
 
-		p->pooled[k] = (struct ranges){0};
-		r = ranges_split(&before, &unchanged, &p->pooled[k], NULL);
+		p->stashed[k] = (struct ranges){0};
+		r = ranges_split(&before, &unchanged, &p->stashed[k], NULL);
 		if (r == 0)
-			r = ranges_remove(pages, &p->pooled[k]);
+			r = ranges_remove(pages, &p->stashed[k]);
 	}
 	return r;
 }
 
-static int send_pooled_map(struct source *s, const struct copied_process *p, unsigned int k)
+static int send_stashed_map(struct source *s, const struct copied_process *p, unsigned int k)
 {
-	const struct ranges *map = &p->pooled[k];
+	const struct ranges *map = &p->stashed[k];
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < map->count; i++)
 		r = hidden_add(&s->copier->hidden, hidden_process(p->pid), map->list[i].start,
 			       map->list[i].end);
-	return r < 0 || !map->count ? r : copy_map(s, XFER_POOL(k) | p->inner_pid, map);
+	return r < 0 || !map->count ? r : copy_map(s, XFER_STASH(k) | p->inner_pid, map);
 }
 
 /* Sends those of @pages that another process has too. Leaves the process's own ones in @pages. */
@@ -335,7 +335,7 @@ static int copy_forked(struct source *s, struct copied_process *p, int pagemap,
 		       struct ranges *pages)
 {
 	_cleanup_(ranges_done) struct ranges shared = {0};
-	int r = skip_pooled(p, pages);
+	int r = skip_stashed(p, pages);
 
 	if (r == 0)
 		r = ranges_copy(&shared, pages);
@@ -344,12 +344,12 @@ static int copy_forked(struct source *s, struct copied_process *p, int pagemap,
 	if (r == 0)
 		r = ranges_remove(&shared, pages);
 	for (size_t i = 0; r == 0 && i < shared.count; i++)
-		r = copy_range(s, p, &shared.list[i], send_pooled);
-	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++) {
-		ranges_sort(&p->pooled[k]);
-		r = ranges_remove(&p->written, &p->pooled[k]);
+		r = copy_range(s, p, &shared.list[i], send_stashed);
+	for (unsigned int k = 0; r == 0 && k < XFER_STASHES; k++) {
+		ranges_sort(&p->stashed[k]);
+		r = ranges_remove(&p->written, &p->stashed[k]);
 		if (r == 0 && s->copier->last_round)
-			r = send_pooled_map(s, p, k);
+			r = send_stashed_map(s, p, k);
 	}
 	return r;
 }
@@ -358,9 +358,9 @@ static int copy_forked(struct source *s, struct copied_process *p, int pagemap,
  * A restore cannot parse the image of too many mappings, so criu saves what such a process shares.
  * Only the last round knows their number.
  */
-static bool can_use_pools(const struct copier *c, const struct copied_process *p)
+static bool can_use_stashes(const struct copier *c, const struct copied_process *p)
 {
-	return c->uses_pools && (!c->last_round || p->areas.mapping_count <= MAPPINGS_MAX);
+	return c->uses_stashes && (!c->last_round || p->areas.mapping_count <= MAPPINGS_MAX);
 }
 
 static int copy_private(struct source *s, struct copied_process *p)
@@ -370,7 +370,7 @@ static int copy_private(struct source *s, struct copied_process *p)
 	_cleanup_fd_ int pagemap = proc_open(p->pid, "pagemap");
 	int r = find_private(p, pagemap, c->last_round, &anonymous, &of_files);
 
-	if (r == 0 && p->forked && can_use_pools(c, p))
+	if (r == 0 && p->forked && can_use_stashes(c, p))
 		r = copy_forked(s, p, pagemap, &anonymous);
 	else if (r == 0 && p->forked)
 		r = memory_keep_exclusive(pagemap, &anonymous);

@@ -56,8 +56,8 @@ static void process_free(struct copier *c, struct copied_process *p)
 	ranges_done(&p->written);
 	ranges_done(&p->present);
 	ranges_done(&p->map);
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		ranges_done(&p->pooled[k]);
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		ranges_done(&p->stashed[k]);
 	quick_smaps_free(p->smaps);
 	areas_done(&p->areas);
 	fd_close(p->uffd);
@@ -72,8 +72,8 @@ struct copier *copier_free(struct copier *c)
 		return NULL;
 	HASH_ITER (hh, c->processes, p, next)
 		process_free(c, p);
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		page_sums_free(c->pools[k]);
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		page_sums_free(c->stashes[k]);
 	hidden_done(&c->hidden);
 	shared_areas_done(&c->shared);
 	shared_copy_free(c->files);
@@ -144,15 +144,15 @@ static void note_fork(struct copier *c, pid_t pid)
 		p->forked = true;
 }
 
-static bool has_pooled(const struct copied_process *p)
+static bool has_stashed(const struct copied_process *p)
 {
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		if (p->pooled[k].count)
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		if (p->stashed[k].count)
 			return true;
 	return false;
 }
 
-/* Marks the processes that share pages since a fork. One with pooled pages must keep its mark. */
+/* Marks the processes that share pages since a fork. One with stashed pages must keep its mark. */
 static void note_forks(struct copier *c, const pid_t *list, int count)
 {
 	uint64_t total = 0;
@@ -163,11 +163,11 @@ static void note_forks(struct copier *c, const pid_t *list, int count)
 	for (int i = 0; i < count; i++) {
 		struct copied_process *p = find_or_add_process(c, list[i], &st);
 
-		if (!p || has_pooled(p))
+		if (!p || has_stashed(p))
 			continue;
 		/* Asking is slow, and needless if the other processes have little to share. */
 		p->forked = tasks_memory(p->pid) / 10 * 11 < total && memory_is_fork_shared(p->pid);
-		c->uses_pools |= c->may_pool && p->forked && memory_is_large(p->pid);
+		c->uses_stashes |= c->may_stash && p->forked && memory_is_large(p->pid);
 	}
 }
 
@@ -181,8 +181,8 @@ static void note_new_forks(struct copier *c, const pid_t *list, int count)
 		    !memory_is_fork_shared(list[i]))
 			continue;
 		note_fork(c, st.parent);
-		c->uses_pools |= c->may_pool && memory_is_large(list[i]);
-		if (c->uses_pools && add_process(c, list[i], st.start))
+		c->uses_stashes |= c->may_stash && memory_is_large(list[i]);
+		if (c->uses_stashes && add_process(c, list[i], st.start))
 			note_fork(c, list[i]);
 	}
 }
@@ -196,7 +196,7 @@ static int copy_pid(struct source *s, pid_t pid)
 	if (!p)
 		return 0;
 	/* A job can have thousands of small processes, and criu saves those anyway. */
-	if (c->last_round && !p->has_sent && !s->cmd->parks && !(p->forked && c->uses_pools))
+	if (c->last_round && !p->has_sent && !s->cmd->parks && !(p->forked && c->uses_stashes))
 		return 0;
 	return copy_process(s, p);
 }
@@ -301,7 +301,7 @@ static pid_t choose_unwatched(struct copier *c, const char *cgroup)
 			memory_is_large(list[i]) ? find_or_add_process(c, list[i], &st) : NULL;
 
 		if (!p || p->uffd >= 0 || p->uffd_requested ||
-		    (!c->may_pool && memory_is_fork_shared(p->pid)))
+		    (!c->may_stash && memory_is_fork_shared(p->pid)))
 			continue;
 		p->uffd_requested = true;
 		return p->pid;
@@ -394,7 +394,7 @@ static int copy_round(struct source *s, pid_t unwatched)
 		note_forks(c, list, n);
 		c->bytes_left = estimate_round_bytes(c, list, n);
 	}
-	/* Children come first, so that their parents find the shared pages in the pools. */
+	/* Children come first, so that their parents find the shared pages in the stashes. */
 	for (int i = n - 1; r == 0 && i >= 0; i--)
 		r = copy_pid(s, list[i]);
 	if (r == 0 && c->files && !c->last_round)
@@ -436,7 +436,7 @@ int source_copy(struct source *s)
 	pid_t unwatched = 0;
 
 	c->shm_dev = shm_device(s);
-	c->may_pool = s->cmd->may_pool && !getenv(GRAFT_ENV);
+	c->may_stash = s->cmd->may_stash && !getenv(GRAFT_ENV);
 	if (s->cmd->parks)
 		return skip_rounds(s);
 	if (!s->cmd->checkpoint && s->cmd->stream_version >= 5 && shared_copy_new(&c->files) < 0)

@@ -31,21 +31,21 @@ struct copied_process {
 	struct ranges present; /* all anonymous pages, if the last round has @scanned them */
 	struct areas areas;    /* found in this round */
 	bool scanned;          /* @written is complete for @areas; else all pages are compared */
-	bool forked;       /* shares pages with its relatives; without pools, criu saves those */
+	bool forked;       /* shares pages with its relatives; without stashes, criu saves those */
 	bool has_sent;     /* at least one page was sent */
 	struct ranges map; /* last round: the pages that the destination fills in */
-	struct ranges pooled[XFER_POOLS]; /* pages that equal those of a pool; not in @sums */
-	struct quick_smaps *smaps;        /* or NULL */
+	struct ranges stashed[XFER_STASHES]; /* pages that equal those of a stash; not in @sums */
+	struct quick_smaps *smaps;           /* or NULL */
 	UT_hash_handle hh;
 };
 
 struct copier {
 	struct copied_process *processes;
-	struct shared_areas shared;          /* found in this round */
-	dev_t shm_dev;                       /* device of the job's /dev/shm; 0 if unknown */
-	struct page_sums *pools[XFER_POOLS]; /* NULL until needed */
-	bool may_pool;                       /* the receiver knows pools */
-	bool uses_pools;                     /* and a large process shares pages */
+	struct shared_areas shared;              /* found in this round */
+	dev_t shm_dev;                           /* device of the job's /dev/shm; 0 if unknown */
+	struct page_sums *stashes[XFER_STASHES]; /* NULL until needed */
+	bool may_stash;                          /* the receiver knows stashes */
+	bool uses_stashes;                       /* and a large process shares pages */
 	struct shared_copy *files; /* NULL if all shared memory travels with its carriers */
 	uint8_t *chunk;
 	struct page_batch *batch;

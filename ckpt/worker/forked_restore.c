@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Plans which process takes a pooled page from its pool, and which inherit it; see
+ * Plans which process takes a stashed page from its stash, and which inherit it; see
  * forked_restore.h.
  *
  * A parent that has changed a page still carries the old one for its children, because it gets its
@@ -35,11 +35,12 @@
 struct area {
 	struct range range;
 	uint32_t flags;
-	size_t position;                /* among the mappings in its image */
-	size_t parent;                  /* the area from which it can inherit, or NONE */
-	struct ranges held[XFER_POOLS]; /* pages of each pool that it has when its process forks */
-	struct ranges spare;            /* pages that it can still carry for its children */
-	uint64_t offset;                /* in the plan */
+	size_t position; /* among the mappings in its image */
+	size_t parent;   /* the area from which it can inherit, or NONE */
+	struct ranges
+		held[XFER_STASHES]; /* pages of each stash that it has when its process forks */
+	struct ranges spare;        /* pages that it can still carry for its children */
+	uint64_t offset;            /* in the plan */
 };
 
 struct process {
@@ -55,16 +56,16 @@ struct plan {
 	size_t process_count, process_size;
 	struct area *areas;
 	size_t area_count, area_size;
-	struct process current, parent;  /* whose image is being read or changed */
-	struct ranges saved;             /* pages of the current process that criu has saved */
-	uint64_t found_bytes;            /* pooled pages that lie in the areas */
-	struct ranges taken[XFER_POOLS]; /* pages that some area moves out of its pool */
+	struct process current, parent;    /* whose image is being read or changed */
+	struct ranges saved;               /* pages of the current process that criu has saved */
+	uint64_t found_bytes;              /* stashed pages that lie in the areas */
+	struct ranges taken[XFER_STASHES]; /* pages that some area moves out of its stash */
 	struct packer file;
 };
 
 static void area_done(struct area *a)
 {
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
 		ranges_done(&a->held[k]);
 	ranges_done(&a->spare);
 }
@@ -73,7 +74,7 @@ static void plan_done(struct plan *p)
 {
 	for (size_t i = 0; i < p->area_count; i++)
 		area_done(&p->areas[i]);
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
 		ranges_done(&p->taken[k]);
 	ranges_done(&p->rseq_pages);
 	ranges_done(&p->saved);
@@ -86,7 +87,7 @@ static uint64_t held_bytes(const struct area *a)
 {
 	uint64_t bytes = 0;
 
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
 		bytes += ranges_bytes(&a->held[k]);
 	return bytes;
 }
@@ -130,8 +131,8 @@ static int add_area(struct plan *p, const Image__Mapping *m, size_t position)
 		r = ranges_remove(&a.spare, &p->rseq_pages);
 	if (r == 0)
 		r = ranges_remove(&a.spare, &p->saved);
-	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++)
-		r = ranges_split(&whole, page_store_map_of(p->store, XFER_POOL(k) | pid),
+	for (unsigned int k = 0; r == 0 && k < XFER_STASHES; k++)
+		r = ranges_split(&whole, page_store_map_of(p->store, XFER_STASH(k) | pid),
 				 &a.held[k], NULL);
 	if (r == 0 && p->area_count == AREAS_MAX)
 		r = -E2BIG;
@@ -202,8 +203,8 @@ static int add_process(ProtobufCMessage *entry, void *arg)
 	size_t ranges = page_store_map_of(p->store, m->pid)->count;
 	int r;
 
-	for (unsigned int k = 0; k < XFER_POOLS; k++)
-		ranges += page_store_map_of(p->store, XFER_POOL(k) | m->pid)->count;
+	for (unsigned int k = 0; k < XFER_STASHES; k++)
+		ranges += page_store_map_of(p->store, XFER_STASH(k) | m->pid)->count;
 	if (!ranges)
 		return 0;
 	p->parent = (struct process){0};
@@ -228,7 +229,7 @@ static int ask_parent_to_carry(struct plan *p, const struct area *a)
 {
 	int r = 0;
 
-	for (unsigned int k = 0; r == 0 && a->parent != NONE && k < XFER_POOLS; k++) {
+	for (unsigned int k = 0; r == 0 && a->parent != NONE && k < XFER_STASHES; k++) {
 		_cleanup_(ranges_done) struct ranges carried = {0};
 		struct area *parent = &p->areas[a->parent];
 
@@ -252,18 +253,18 @@ static void add_steps(struct plan *p, const struct ranges *pages, uint64_t file)
 	}
 }
 
-/* The first area that needs a page takes it out of pool @k. The others get copies. */
+/* The first area that needs a page takes it out of stash @k. The others get copies. */
 static int add_fill_steps(struct plan *p, const struct area *a, unsigned int k,
 			  const struct ranges *inherited)
 {
 	_cleanup_(ranges_done) struct ranges lacking = {0}, first = {0}, again = {0};
-	const unsigned int copies = XFER_POOLS + 1 + (unsigned int)p->current.first;
+	const unsigned int copies = XFER_STASHES + 1 + (unsigned int)p->current.first;
 	int r = ranges_split(&a->held[k], inherited, NULL, &lacking);
 
 	if (r == 0)
 		r = ranges_split(&lacking, &p->taken[k], &again, &first);
 	if (r == 0 && again.count)
-		r = page_store_copy_pooled(p->store, k, &again, copies);
+		r = page_store_copy_stashed(p->store, k, &again, copies);
 	if (r < 0)
 		return r;
 	add_steps(p, &first, k + 1);
@@ -280,7 +281,7 @@ static int write_area(struct plan *p, struct area *a)
 
 	a->offset = p->file.len;
 	pack_raw(&p->file, &head, sizeof(head));
-	for (unsigned int k = 0; r == 0 && parent && k < XFER_POOLS; k++)
+	for (unsigned int k = 0; r == 0 && parent && k < XFER_STASHES; k++)
 		r = ranges_split(&a->held[k], &parent->held[k], &inherited, NULL);
 	ranges_sort(&inherited);
 	if (r == 0 && parent && inherited.count) {
@@ -291,7 +292,7 @@ static int write_area(struct plan *p, struct area *a)
 		r = ranges_split(&(struct ranges){&common, 1, 1}, &inherited, NULL, &foreign);
 		add_steps(p, &foreign, 0);
 	}
-	for (unsigned int k = 0; r == 0 && k < XFER_POOLS; k++)
+	for (unsigned int k = 0; r == 0 && k < XFER_STASHES; k++)
 		r = add_fill_steps(p, a, k, &inherited);
 	if (p->file.failed)
 		return -ENOMEM;
@@ -352,10 +353,10 @@ static int write_areas(ProtobufCMessage *entry, void *arg)
 int forked_restore_plan(int images, struct page_store *store, const struct rseq_areas *rseq)
 {
 	_cleanup_(plan_done) struct plan p = {.images = images, .store = store};
-	uint64_t pooled_bytes;
-	int r = page_store_settle_pools(store, &pooled_bytes);
+	uint64_t stashed_bytes;
+	int r = page_store_settle_stashes(store, &stashed_bytes);
 
-	if (r < 0 || !pooled_bytes)
+	if (r < 0 || !stashed_bytes)
 		return r;
 	for (size_t i = 0; r == 0 && i < rseq->count; i++) {
 		const uint64_t page = rseq->list[i].address / PAGE_SIZE * PAGE_SIZE;
@@ -366,7 +367,7 @@ int forked_restore_plan(int images, struct page_store *store, const struct rseq_
 	if (r == 0)
 		r = image_edit(images, "pstree.img", IMAGE_MAGIC_PROCESSES,
 			       &image__process__descriptor, add_process, &p);
-	if (r == 0 && p.found_bytes != pooled_bytes)
+	if (r == 0 && p.found_bytes != stashed_bytes)
 		return -EBADMSG;
 	for (size_t i = p.area_count; r == 0 && i > 0; i--)
 		r = ask_parent_to_carry(&p, &p.areas[i - 1]);

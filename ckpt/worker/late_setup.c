@@ -117,7 +117,7 @@ static void discard_carried(const struct late *l, const struct page_owner *o, st
 	_cleanup_(ranges_done) struct ranges awaited = {0}, carried = {0};
 	_cleanup_(areas_done) struct areas areas = {0};
 
-	if (!page_store_has_pools(l->d->pages) || memory_areas(o->pid, &areas) < 0 ||
+	if (!page_store_has_stashes(l->d->pages) || memory_areas(o->pid, &areas) < 0 ||
 	    ranges_split(o->map, &areas.anonymous, &awaited, NULL) < 0 ||
 	    ranges_remove(&awaited, &l->used) < 0 ||
 	    find_mapped_pages(o->pid, &awaited, &carried) < 0)

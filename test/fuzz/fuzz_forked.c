@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fuzzes the plan for pages that are shared since a fork. The input holds the images, each after a
- * byte with its length, and then a pool, a process and an address for each page. No step of the
+ * byte with its length, and then a stash, a process and an address for each page. No step of the
  * plan may reach beyond its mapping.
  */
 #include "test/fuzz/fuzz.h"
@@ -27,14 +27,14 @@ static const char *const names[] = {"pagemap-2.img", "pagemap-3.img", "pagemap-4
 
 static void add_page(struct page_store *store, const uint8_t *numbers)
 {
-	const uint64_t pool = (uint64_t)numbers[0] << 32,
+	const uint64_t stash = (uint64_t)numbers[0] << 32,
 		       address = (uint64_t)numbers[2] * PAGE_SIZE;
 	uint8_t body[XFER_PAGES_HEAD + PAGE_SIZE] = {0};
 
 	le_put(body, address, 8);
-	le_put(body + 8, pool ? pool : numbers[1], 8);
+	le_put(body + 8, stash ? stash : numbers[1], 8);
 	(void)page_store_put(store, body, sizeof(body));
-	le_put(body, pool | numbers[1], 8);
+	le_put(body, stash | numbers[1], 8);
 	le_put(body + 8, address, 8);
 	le_put(body + 16, address + PAGE_SIZE, 8);
 	(void)page_store_map(store, body, 24);

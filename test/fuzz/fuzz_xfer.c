@@ -90,7 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	bytes = xfer_receiver_bytes(x);
 	fuzz_check(bytes <= MAX_BYTES);
 	xfer_receiver_free(x);
-	(void)page_store_settle_pools(pages, &(uint64_t){0});
+	(void)page_store_settle_stashes(pages, &(uint64_t){0});
 	page_store_free(pages);
 	fuzz_check(take_files() == bytes || last != XFER_GOT_ALL);
 	stream_free(s);

@@ -148,8 +148,8 @@ restart_n3() {
 
 older_cluster() {
 	local file=$job_base/work/mixed/ckpt
-	test_number node/pools 0 n3
-	trap 'lab sh n3 rm /run/mosix-fail/node.pools; restart_n3' EXIT
+	test_number node/stashes 0 n3
+	trap 'lab sh n3 rm /run/mosix-fail/node.stashes; restart_n3' EXIT
 	restart_n3
 	start mixed "20 0"
 	lab sh -u alice n1 mosixctl checkpoint "$(job_id mixed)" "$file"

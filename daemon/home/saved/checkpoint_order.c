@@ -57,10 +57,10 @@ static const char *const busy_texts[] = {
 static const char *const end_texts[] = {"It has ended", "the job has just ended",
 					"The job was killed", NULL};
 
-static bool can_all_restore_pools(struct mosixd *d)
+static bool can_all_restore_stashes(struct mosixd *d)
 {
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (!node_info(n) || !node_info(n)->restores_pools)
+		if (!node_info(n) || !node_info(n)->restores_stashes)
 			return false;
 	return true;
 }
@@ -181,8 +181,8 @@ int checkpoint_send_order(const struct job *j, const struct checkpoint_task *tas
 	m.key = (ProtobufCBinaryData){sizeof(key), key};
 	m.path = (char *)task->path;
 	m.parking = task->parking;
-	/* A parked job waits for room of the size of its image, but pooled pages may need more. */
-	m.has_may_pool = m.may_pool = !m.parking && can_all_restore_pools(j->d);
+	/* A parked job waits for room of the size of its image, but stashed pages may need more. */
+	m.has_may_stash = m.may_stash = !m.parking && can_all_restore_stashes(j->d);
 	m.keep = !m.parking && is_series(j, m.path) ? j->spec->checkpoint_keep : 0;
 	r = sign_head(j, task, key, &m.head);
 	if (r == 0)

@@ -58,7 +58,7 @@ static struct {
 		bool takes_pages, urgent;     /* see MovePrepareResult and MoveBegin */
 		bool unless_listening;        /* see MoveBegin */
 		bool forwards_ports;          /* likewise */
-		bool may_pool;                /* see CheckpointRequest */
+		bool may_stash;               /* see CheckpointRequest */
 		uint32_t stream_version;      /* the destination's ENGINE_STREAM_VERSION */
 		uint32_t bandwidth, downtime; /* Mbit/s and ms; [moves] in mosixd.conf(5) */
 	} to;
@@ -116,7 +116,7 @@ static void take_move_target(const Mosix__MoveBegin *m)
 static void take_checkpoint_target(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	source.to = (struct target){.takes_pages = true, .stream_version = 1};
-	source.to.may_pool = m->may_pool;
+	source.to.may_stash = m->may_stash;
 	snprintf(source.to.address, sizeof(source.to.address), "%s", basename(m->path));
 	later_writes_watch(g, m);
 }
@@ -372,7 +372,7 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.downtime_ms = source.to.downtime;
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
-	d.may_pool = source.to.may_pool || source.to.stream_version >= 5;
+	d.may_stash = source.to.may_stash || source.to.stream_version >= 5;
 	d.store_fd = store_process_take_stream(g->store);
 	if (source.to.takes_pages && !d.parks && !awaits_memory(&g->copy))
 		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);

@@ -130,7 +130,7 @@ static void wrong_frames(void **state)
 	put(body, 0, 0x10000);
 	put(body, 8, 0);
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
-	put(body, 8, XFER_POOL(XFER_POOLS));
+	put(body, 8, XFER_STASH(XFER_STASHES));
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
 
 	put(body, 0, 2);
@@ -147,8 +147,8 @@ static void wrong_frames(void **state)
 	test_rmdir(path);
 }
 
-/* A process can have only those pages of a pool that have arrived there. */
-static void pooled_pages(void **state)
+/* A process can have only those pages of a stash that have arrived there. */
+static void stashed_pages(void **state)
 {
 	static uint8_t body[XFER_PAGES_HEAD + PAGE_SIZE];
 	char *path = test_mkdir();
@@ -157,24 +157,24 @@ static void pooled_pages(void **state)
 	uint64_t bytes;
 
 	assert_int_equal(page_store_new(&s, dir, UINT64_MAX), 0);
-	put(body, 8, XFER_POOL(0) | 2);
+	put(body, 8, XFER_STASH(0) | 2);
 	assert_int_equal(page_store_put(s, body, sizeof(body)), -EPROTO);
 	for (unsigned int k = 0; k < 2; k++) {
-		put(body, 8, XFER_POOL(k));
+		put(body, 8, XFER_STASH(k));
 		assert_int_equal(page_store_put(s, body, sizeof(body)), 0);
 	}
 	put(body, 8, 0);
 	put(body, 16, PAGE_SIZE);
 	for (unsigned int pid = 2; pid <= 4; pid++) {
-		put(body, 0, XFER_POOL(pid / 4) | pid);
+		put(body, 0, XFER_STASH(pid / 4) | pid);
 		assert_int_equal(page_store_map(s, body, 24), 0);
 	}
-	assert_int_equal(page_store_settle_pools(s, &bytes), 0);
+	assert_int_equal(page_store_settle_stashes(s, &bytes), 0);
 	assert_int_equal(bytes, 2 * PAGE_SIZE);
 	assert_int_equal(ranges_bytes(page_store_map_of(s, 4)), PAGE_SIZE); /* it was alone */
-	put(body, 0, XFER_POOL(2) | 5);
+	put(body, 0, XFER_STASH(2) | 5);
 	assert_int_equal(page_store_map(s, body, 24), 0);
-	assert_int_equal(page_store_settle_pools(s, &bytes), -EBADMSG);
+	assert_int_equal(page_store_settle_stashes(s, &bytes), -EBADMSG);
 	page_store_free(s);
 	close(dir);
 	test_rmdir(path);
@@ -259,7 +259,7 @@ int main(void)
 		cmocka_unit_test(changed_pages),
 		cmocka_unit_test(own_pages),
 		cmocka_unit_test(wrong_frames),
-		cmocka_unit_test(pooled_pages),
+		cmocka_unit_test(stashed_pages),
 		cmocka_unit_test(store_limit),
 		cmocka_unit_test(cpu_numbers),
 		cmocka_unit_test(wiped_areas),
