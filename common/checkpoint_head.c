@@ -19,6 +19,11 @@ int checkpoint_damaged(const char *name, struct err *e)
 		       name);
 }
 
+static bool is_portable(const struct checkpoint_prefix *p)
+{
+	return le32toh(p->version) == CHECKPOINT_FORMAT_PORTABLE;
+}
+
 /* Returns the size of the whole head, given its first bytes, or a negative errno. */
 static int head_size(const void *data, size_t len, const char *name, struct err *e)
 {
@@ -27,14 +32,16 @@ static int head_size(const void *data, size_t len, const char *name, struct err 
 	if (len < sizeof(p) || memcmp(data, CHECKPOINT_MAGIC, sizeof(p.magic)) != 0)
 		return err_set(e, -ENOMSG, "%s is not a checkpoint", name);
 	memcpy(&p, data, sizeof(p));
-	if (le32toh(p.version) != CHECKPOINT_VERSION)
-		return err_set(e, -ENOTSUP,
-			       "The checkpoint %s has format %u, and this MOSIX reads format %u; "
-			       "upgrade MOSIX",
-			       name, le32toh(p.version), CHECKPOINT_VERSION);
+	if (le32toh(p.version) != CHECKPOINT_FORMAT_HOME && !is_portable(&p))
+		return err_set(
+			e, -ENOTSUP,
+			"The checkpoint %s has format %u, and this MOSIX reads formats 1 and 2; "
+			"upgrade MOSIX",
+			name, le32toh(p.version));
 	if (le32toh(p.length) > CHECKPOINT_HEAD_MAX)
 		return checkpoint_damaged(name, e);
-	return (int)(sizeof(p) + le32toh(p.length) + CHECKPOINT_SIGNATURE);
+	return (int)(sizeof(p) + le32toh(p.length) + (is_portable(&p) ? CHECKPOINT_SEALED_KEY : 0) +
+		     CHECKPOINT_SIGNATURE);
 }
 
 static bool is_complete_head(const Mosix__CheckpointHead *m)
@@ -46,15 +53,17 @@ static bool is_complete_head(const Mosix__CheckpointHead *m)
 int checkpoint_head_parse(struct checkpoint_head *ret, const ProtobufCBinaryData *bytes,
 			  const char *name, struct err *e)
 {
-	const size_t prefix = sizeof(struct checkpoint_prefix);
+	struct checkpoint_prefix p;
 	const int size = head_size(bytes->data, bytes->len, name, e);
 
 	*ret = (struct checkpoint_head){0};
 	if (size < 0)
 		return size;
+	memcpy(&p, bytes->data, sizeof(p));
+	ret->is_portable = is_portable(&p);
 	if ((size_t)size == bytes->len)
-		ret->fields = msg_unpack(&mosix__checkpoint_head__descriptor, bytes->data + prefix,
-					 bytes->len - prefix - CHECKPOINT_SIGNATURE);
+		ret->fields = msg_unpack(&mosix__checkpoint_head__descriptor,
+					 bytes->data + sizeof(p), le32toh(p.length));
 	if (!is_complete_head(ret->fields))
 		return checkpoint_damaged(name, e);
 	ret->bytes = (ProtobufCBinaryData){bytes->len, malloc(bytes->len)};

@@ -5,11 +5,15 @@
  *
  *	"MOSIXCKP", u32 version, u32 length, a CheckpointHead of that length, 16 bytes of signature
  *
+ * In format 2, which a new home can restore, the key of the file's records precedes the signature.
+ * It is sealed, together with all bytes before it, under the user's key for the cluster.
+ *
  * Numbers are little-endian. ckpt/checkpoint/file.h describes the rest of the file.
  */
 #ifndef MOSIX_COMMON_CHECKPOINT_HEAD_H
 #define MOSIX_COMMON_CHECKPOINT_HEAD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -17,8 +21,11 @@
 #include "proto/mosix.pb-c.h"
 
 #define CHECKPOINT_MAGIC "MOSIXCKP"
-#define CHECKPOINT_VERSION 1u
+#define CHECKPOINT_FORMAT_HOME 1u
+#define CHECKPOINT_FORMAT_PORTABLE 2u
 #define CHECKPOINT_SIGNATURE 16u
+#define CHECKPOINT_SEALED_KEY (KEY_SIZE + CHECKPOINT_SIGNATURE)
+#define CHECKPOINT_OF_OTHER_HOME 1
 #define CHECKPOINT_ID_SIZE 16u
 #define CHECKPOINT_HEAD_MAX (512u << 10)
 #define CHECKPOINT_KEEP_MAX 1000u
@@ -31,6 +38,13 @@ struct checkpoint_prefix {
 struct checkpoint_head {
 	ProtobufCBinaryData bytes; /* as in the file */
 	Mosix__CheckpointHead *fields;
+	bool is_portable;
+};
+
+/* One user's keys of KEY_SIZE bytes. No file holds them, in any form. */
+struct checkpoint_keys {
+	const uint8_t *home;    /* derives from the secret of the job's home */
+	const uint8_t *cluster; /* derives from today's cluster key; or NULL */
 };
 
 /*
@@ -45,10 +59,21 @@ void checkpoint_head_done(struct checkpoint_head *h);
 /* Sets the message for a file that fails an integrity check. Returns -EBADMSG. */
 int checkpoint_damaged(const char *name, struct err *e);
 
-/* Sign and verify a head; in checkpoint_sign.c (library common-tls). The caller frees ret->data. */
-int checkpoint_head_sign(const Mosix__CheckpointHead *fields, const uint8_t key[KEY_SIZE],
+/* ---------------------------------------------------------------- checkpoint_sign.c (common-tls)
+ */
+
+/* Derives a key for one file, and for the short word @purpose. */
+int checkpoint_derive_key(const Mosix__CheckpointHead *fields, const uint8_t from[KEY_SIZE],
+			  const char *purpose, uint8_t ret[KEY_SIZE]);
+/* Makes a portable head if there is a key for the cluster. The caller frees ret->data. */
+int checkpoint_head_sign(const Mosix__CheckpointHead *fields, struct checkpoint_keys keys,
 			 ProtobufCBinaryData *ret);
-int checkpoint_head_verify(const struct checkpoint_head *h, const uint8_t key[KEY_SIZE],
-			   const char *name, struct err *e);
+/* Gets the key of the records, as a new home does. False if @cluster does not vouch for the head.
+ */
+bool checkpoint_head_unseal(const struct checkpoint_head *h, const uint8_t cluster[KEY_SIZE],
+			    uint8_t ret[KEY_SIZE]);
+/* Also gets the key of the records. Returns 0, CHECKPOINT_OF_OTHER_HOME or a negative errno. */
+int checkpoint_head_verify(const struct checkpoint_head *h, struct checkpoint_keys keys,
+			   const char *name, uint8_t ret[KEY_SIZE], struct err *e);
 
 #endif

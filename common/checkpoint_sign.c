@@ -5,6 +5,7 @@
  */
 #include <endian.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/checkpoint_head.h"
@@ -14,47 +15,102 @@
 _Static_assert(CHECKPOINT_SIGNATURE == SEAL_TAG, "the signature is a tag");
 _Static_assert(CHECKPOINT_ID_SIZE >= SEAL_NONCE, "the random id is the nonce");
 
-int checkpoint_head_sign(const Mosix__CheckpointHead *fields, const uint8_t key[KEY_SIZE],
+int checkpoint_derive_key(const Mosix__CheckpointHead *fields, const uint8_t from[KEY_SIZE],
+			  const char *purpose, uint8_t ret[KEY_SIZE])
+{
+	char id[2 * CHECKPOINT_ID_SIZE + 1], label[64];
+
+	for (size_t i = 0; i < CHECKPOINT_ID_SIZE; i++)
+		snprintf(id + 2 * i, 3, "%02x", fields->id.data[i]);
+	snprintf(label, sizeof(label), "%s%s", id, purpose);
+	return key_derive(from, label, ret);
+}
+
+/* Seals @len bytes at the end of @head. The seal covers all bytes before them too. */
+static int append_sealed(ProtobufCBinaryData *head, const uint8_t *id, const uint8_t key[KEY_SIZE],
+			 const void *secret, size_t len)
+{
+	struct seal *seal = NULL;
+	int r = seal_new(&seal, key);
+
+	if (r == 0)
+		r = seal_encrypt(seal, id, head->data, head->len, secret, len,
+				 head->data + head->len);
+	seal_free(seal);
+	head->len += len + SEAL_TAG;
+	return r;
+}
+
+/* Opens the @len bytes that end at the offset @end. */
+static int open_sealed(const struct checkpoint_head *h, const uint8_t key[KEY_SIZE], size_t end,
+		       size_t len, uint8_t ret[KEY_SIZE])
+{
+	struct seal *seal = NULL;
+	int r = seal_new(&seal, key);
+
+	if (r == 0)
+		r = seal_decrypt(seal, h->fields->id.data, h->bytes.data, end - len,
+				 h->bytes.data + end - len, len, ret);
+	seal_free(seal);
+	return r;
+}
+
+static int derive_portable_key(const Mosix__CheckpointHead *fields, const uint8_t home[KEY_SIZE],
+			       uint8_t ret[KEY_SIZE])
+{
+	return checkpoint_derive_key(fields, home, "portable", ret);
+}
+
+int checkpoint_head_sign(const Mosix__CheckpointHead *fields, struct checkpoint_keys keys,
 			 ProtobufCBinaryData *ret)
 {
 	const size_t len = mosix__checkpoint_head__get_packed_size(fields);
-	struct checkpoint_prefix p = {.version = htole32(CHECKPOINT_VERSION),
-				      .length = htole32((uint32_t)len)};
-	const size_t signed_len = sizeof(p) + len;
+	const uint32_t format = keys.cluster ? CHECKPOINT_FORMAT_PORTABLE : CHECKPOINT_FORMAT_HOME;
+	struct checkpoint_prefix p = {.version = htole32(format), .length = htole32((uint32_t)len)};
+	ProtobufCBinaryData head = {sizeof(p) + len, NULL};
 	_cleanup_free_ uint8_t *data = NULL;
-	struct seal *seal;
+	uint8_t key[KEY_SIZE];
 	int r;
 
 	if (len > CHECKPOINT_HEAD_MAX)
 		return -E2BIG;
-	data = malloc(signed_len + SEAL_TAG);
-	if (!data || seal_new(&seal, key) < 0)
+	head.data = data = malloc(head.len + CHECKPOINT_SEALED_KEY + SEAL_TAG);
+	if (!data)
 		return -ENOMEM;
 	memcpy(p.magic, CHECKPOINT_MAGIC, sizeof(p.magic));
 	memcpy(data, &p, sizeof(p));
 	mosix__checkpoint_head__pack(fields, data + sizeof(p));
-	r = seal_encrypt(seal, fields->id.data, data, signed_len, "", 0, data + signed_len);
-	seal_free(seal);
+	r = derive_portable_key(fields, keys.home, key);
+	if (r == 0 && keys.cluster)
+		r = append_sealed(&head, fields->id.data, keys.cluster, key, sizeof(key));
+	explicit_bzero(key, sizeof(key));
 	if (r == 0)
-		*ret = (ProtobufCBinaryData){signed_len + SEAL_TAG, steal_ptr(data)};
+		r = append_sealed(&head, fields->id.data, keys.home, "", 0);
+	if (r == 0)
+		*ret = (ProtobufCBinaryData){head.len, steal_ptr(data)};
 	return r;
 }
 
-int checkpoint_head_verify(const struct checkpoint_head *h, const uint8_t key[KEY_SIZE],
-			   const char *name, struct err *e)
+bool checkpoint_head_unseal(const struct checkpoint_head *h, const uint8_t cluster[KEY_SIZE],
+			    uint8_t ret[KEY_SIZE])
 {
-	const size_t signed_len = h->bytes.len - SEAL_TAG;
-	uint8_t nothing[SEAL_TAG];
-	struct seal *seal;
-	int r = seal_new(&seal, key);
+	return h->is_portable &&
+	       open_sealed(h, cluster, h->bytes.len - SEAL_TAG, CHECKPOINT_SEALED_KEY, ret) == 0;
+}
 
-	if (r < 0)
-		return err_sys(e, r, "Cannot check %s", name);
-	r = seal_decrypt(seal, h->fields->id.data, h->bytes.data, signed_len,
-			 h->bytes.data + signed_len, SEAL_TAG, nothing);
-	seal_free(seal);
-	if (r == 0)
-		return 0;
+int checkpoint_head_verify(const struct checkpoint_head *h, struct checkpoint_keys keys,
+			   const char *name, uint8_t ret[KEY_SIZE], struct err *e)
+{
+	int r = open_sealed(h, keys.home, h->bytes.len, SEAL_TAG, ret);
+
+	if (r == 0 && h->is_portable)
+		r = derive_portable_key(h->fields, keys.home, ret);
+	else if (r == 0)
+		memcpy(ret, keys.home, KEY_SIZE);
+	if (r != -EBADMSG)
+		return r < 0 ? err_sys(e, r, "Cannot check %s", name) : 0;
+	if (keys.cluster && checkpoint_head_unseal(h, keys.cluster, ret))
+		return CHECKPOINT_OF_OTHER_HOME;
 	return err_set(
 		e, r,
 		"The checkpoint %s is damaged, or has another user or home: only user %u can "

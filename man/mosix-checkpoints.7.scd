@@ -26,7 +26,8 @@ prevent a checkpoint. A job that runs away from its home cannot be saved to a fi
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. Until one succeeds,
 *mosixctl ps* at its home calls the job _unsaved_, and *mosixctl explain* says why. The home tries
 again after two seconds. If that fails too, it reports the reason on the job's standard error, which
-for a detached job is its *--output* file. It reports each reason once.
+for a detached job is its *--output* file, if that is your own and no symbolic link. It reports each
+reason once.
 
 # RESTORING
 
@@ -121,8 +122,11 @@ _mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old
 the job; so remove it if the restore has failed and you expect the old home back. *If the old home is
 only cut off, the job may still run there*, and both jobs then write to the same files.
 
-Another node cannot open a checkpoint from before version 0.4.0, or from before a change of the
-cluster key. Root must then give it the old home's _/var/lib/mosix/checkpoint.key_ from a backup.
+The old home's checkpoints stay. Remove them once the new home has saved the job.
+
+Another node cannot open a checkpoint from before a change of the cluster key, or one in format 1
+(see *--info*), which a home writes while some node has an older MOSIX. Root must then give it the
+old home's _/var/lib/mosix/checkpoint.key_ from a backup.
 Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
 
 # SEE ALSO

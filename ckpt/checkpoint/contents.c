@@ -38,12 +38,12 @@ static int open_holder(struct contents *c, const Kept__List *list, const Kept__F
 	*ret = c->file;
 	if (f->shelf) {
 		*ret = &c->shelf;
-		r = series_open_shelf(&(struct series){s->dir, list->series, s->key}, f->shelf,
+		r = series_open_shelf(&(struct series){s->dir, list->series, s->keys}, f->shelf,
 				      &c->shelf, e);
 	} else if (f->pieces[piece] & PIECE_IN_BASE) {
 		*ret = &c->base;
 		if (c->base.fd < 0)
-			r = checkpoint_file_open_base(&c->base, s->dir, c->file, s->key, e);
+			r = checkpoint_file_open_base(&c->base, s->dir, c->file, s->keys, e);
 		if (r < 0)
 			checkpoint_file_done(&c->base);
 	}

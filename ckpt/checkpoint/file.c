@@ -27,7 +27,7 @@ struct record_head {
 	uint32_t len;
 };
 
-#define END_SIZE (sizeof(struct record_head) + sizeof(uint64_t) + SEAL_TAG)
+#define PROOFS_SIZE ((size_t)PROOF_COUNT * SEAL_TAG)
 
 struct nonce {
 	uint8_t bytes[SEAL_NONCE];
@@ -41,24 +41,60 @@ static struct nonce nonce_at(uint64_t offset)
 	return n;
 }
 
-static int prepare_records(struct checkpoint_file *f, const uint8_t user_key[KEY_SIZE],
-			   struct err *e)
+/* Returns the size in the file of a record whose sealed body has @stored bytes. */
+static size_t record_size(const struct checkpoint_file *f, size_t stored)
 {
-	char label[2 * CHECKPOINT_ID_SIZE + 2] = "";
+	return sizeof(struct record_head) + stored + (f->head.is_portable ? PROOFS_SIZE : 0);
+}
+
+static size_t end_size(const struct checkpoint_file *f)
+{
+	return record_size(f, sizeof(uint64_t) + SEAL_TAG);
+}
+
+static bool make_seal(struct seal **ret, const struct checkpoint_file *f,
+		      const uint8_t from[KEY_SIZE], const char *purpose)
+{
 	uint8_t key[KEY_SIZE];
 
-	for (size_t i = 0; i < CHECKPOINT_ID_SIZE; i++)
-		snprintf(label + 2 * i, 3, "%02x", f->head.fields->id.data[i]);
-	/* A shelf has the head of the checkpoint that wrote it, but must not have its key. */
-	if (f->is_shelf)
-		label[sizeof(label) - 2] = 's';
+	return checkpoint_derive_key(f->head.fields, from, purpose, key) == 0 &&
+	       seal_new(ret, key) == 0;
+}
+
+/* A shelf has the head of the checkpoint that wrote it, but must not have its keys. */
+static int prepare_records(struct checkpoint_file *f, struct checkpoint_keys keys, struct err *e)
+{
+	const char *proof = f->is_shelf ? "shelf proof" : "proof";
+	uint8_t key[KEY_SIZE];
+	const int r = checkpoint_head_verify(&f->head, keys, f->name, key, e);
+
+	if (r < 0)
+		return r;
+	f->is_of_other_home = r == CHECKPOINT_OF_OTHER_HOME;
 	f->offset = f->head.bytes.len;
 	for (size_t i = 0; i < 2; i++)
-		f->buffers[i] = malloc(sizeof(struct record_head) + RECORD_MAX + SEAL_TAG);
-	if (!f->buffers[0] || !f->buffers[1] || key_derive(user_key, label, key) < 0 ||
-	    seal_new(&f->seal, key) < 0)
+		f->buffers[i] = malloc(record_size(f, RECORD_MAX + SEAL_TAG));
+	if (!f->buffers[0] || !f->buffers[1] ||
+	    !make_seal(&f->seal, f, key, f->is_shelf ? "s" : "") ||
+	    !make_seal(&f->proofs[PROOF_HOME], f, keys.home, proof) ||
+	    (keys.cluster && !make_seal(&f->proofs[PROOF_CLUSTER], f, keys.cluster, proof)))
 		return err_sys(e, -ENOMEM, "Cannot use %s", f->name);
 	return 0;
+}
+
+struct checkpoint_keys checkpoint_keys_of_order(const Mosix__CheckpointRequest *order)
+{
+	return (struct checkpoint_keys){order->key.data, order->cluster_key.len == KEY_SIZE
+								 ? order->cluster_key.data
+								 : NULL};
+}
+
+bool checkpoint_file_suits(const struct checkpoint_file *f, const Mosix__CheckpointRequest *order)
+{
+	const uint8_t *cluster = checkpoint_keys_of_order(order).cluster;
+	uint8_t key[KEY_SIZE];
+
+	return cluster ? checkpoint_head_unseal(&f->head, cluster, key) : !f->head.is_portable;
 }
 
 void checkpoint_file_done(struct checkpoint_file *f)
@@ -66,12 +102,25 @@ void checkpoint_file_done(struct checkpoint_file *f)
 	fd_close(f->fd);
 	checkpoint_head_done(&f->head);
 	seal_free(f->seal);
+	for (size_t i = 0; i < PROOF_COUNT; i++)
+		seal_free(f->proofs[i]);
 	free(f->buffers[0]);
 	free(f->buffers[1]);
 	*f = (struct checkpoint_file)CHECKPOINT_FILE_NULL;
 }
 
 /* ------------------------------------------------------------------ writing */
+
+/* Appends the proofs to the @len bytes of @record. */
+static int add_proofs(const struct checkpoint_file *f, uint8_t *record, size_t len)
+{
+	int r = f->proofs[PROOF_CLUSTER] ? 0 : -ENOKEY;
+
+	for (size_t i = 0; r == 0 && i < PROOF_COUNT; i++, len += SEAL_TAG)
+		r = seal_encrypt(f->proofs[i], nonce_at(f->offset).bytes, record, len, "", 0,
+				 record + len);
+	return r;
+}
 
 int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, const void *body,
 			  size_t len, struct err *e)
@@ -87,13 +136,15 @@ int checkpoint_file_write(struct checkpoint_file *f, enum record_kind kind, cons
 	r = seal_encrypt(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h),
 			 packed ? f->buffers[0] : body, stored - SEAL_TAG,
 			 f->buffers[1] + sizeof(h));
+	if (r == 0 && f->head.is_portable)
+		r = add_proofs(f, f->buffers[1], sizeof(h) + stored);
 	if (r == 0)
-		r = fd_write_full(f->fd, f->buffers[1], sizeof(h) + stored);
+		r = fd_write_full(f->fd, f->buffers[1], record_size(f, stored));
 	if (r < 0)
 		return err_sys(e, r, "Cannot write %s", f->name);
 	if (kind >= RECORD_SUMS && !f->sums_offset)
 		f->sums_offset = f->offset;
-	f->offset += sizeof(h) + stored;
+	f->offset += record_size(f, stored);
 	return 0;
 }
 
@@ -119,7 +170,7 @@ int checkpoint_file_create(struct checkpoint_file *f, int dir, const char *name,
 	snprintf(f->name, sizeof(f->name), "%s", basename(order->path));
 	r = checkpoint_head_parse(&f->head, &order->head, name, e);
 	if (r == 0)
-		r = prepare_records(f, order->key.data, e);
+		r = prepare_records(f, checkpoint_keys_of_order(order), e);
 	if (r < 0)
 		return r;
 	f->fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -163,9 +214,21 @@ static int read_exactly(const struct checkpoint_file *f, void *buf, size_t len, 
 	return (size_t)n == len ? 0 : checkpoint_damaged(f->name, e);
 }
 
+/* Checks the proof of whoever vouches for the head. The proofs follow the @len bytes of @record. */
+static bool has_proof(const struct checkpoint_file *f, const uint8_t *record, size_t len)
+{
+	const size_t proof = f->is_of_other_home ? PROOF_CLUSTER : PROOF_HOME;
+	uint8_t nothing[SEAL_TAG];
+
+	len += proof * SEAL_TAG;
+	return seal_decrypt(f->proofs[proof], nonce_at(f->offset).bytes, record, len, record + len,
+			    SEAL_TAG, nothing) == 0;
+}
+
 int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct err *e)
 {
 	struct record_head h;
+	uint8_t *body = f->buffers[0] + sizeof(h);
 	ssize_t expanded;
 	size_t stored;
 	int r = read_exactly(f, &h, sizeof(h), f->offset, e);
@@ -176,13 +239,15 @@ int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct e
 	stored = le32toh(h.len);
 	if (stored > RECORD_MAX + SEAL_TAG)
 		return checkpoint_damaged(f->name, e);
-	r = read_exactly(f, f->buffers[0], stored, f->offset + sizeof(h), e);
+	memcpy(f->buffers[0], &h, sizeof(h));
+	r = read_exactly(f, body, record_size(f, stored) - sizeof(h), f->offset + sizeof(h), e);
 	if (r < 0)
 		return r;
-	if (seal_decrypt(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h), f->buffers[0], stored,
+	if ((f->head.is_portable && !has_proof(f, f->buffers[0], sizeof(h) + stored)) ||
+	    seal_decrypt(f->seal, nonce_at(f->offset).bytes, &h, sizeof(h), body, stored,
 			 f->buffers[1]) < 0)
 		return checkpoint_damaged(f->name, e);
-	f->offset += sizeof(h) + stored;
+	f->offset += record_size(f, stored);
 	*ret = (struct record){le16toh(h.kind), f->buffers[1], stored - SEAL_TAG};
 	if (h.codec == CODEC_NONE)
 		return 0;
@@ -213,7 +278,7 @@ int checkpoint_file_read_list(struct checkpoint_file *f, Kept__List **ret, struc
 	*ret = NULL;
 	if (r < 0 || record.kind == RECORD_SUMS || record.kind == RECORD_END)
 		return r;
-	r = checkpoint_file_read_at(f, f->size - 2 * END_SIZE, &record, e);
+	r = checkpoint_file_read_at(f, f->size - 2 * end_size(f), &record, e);
 	if (r == 0 && record.kind == RECORD_INDEX && record.len == sizeof(f->list_offset)) {
 		f->list_offset = le_get64(record.body);
 		r = checkpoint_file_read_at(f, f->list_offset, &record, e);
@@ -230,7 +295,7 @@ static int read_end(struct checkpoint_file *f, struct err *e)
 	struct record end;
 	int r;
 
-	f->offset = f->size - END_SIZE; /* the file's head is longer than END */
+	f->offset = f->size - end_size(f); /* the file's head is longer than END */
 	r = checkpoint_file_read(f, &end, e);
 	if (r < 0)
 		return r;
@@ -259,7 +324,7 @@ static int read_base(struct checkpoint_file *f, struct err *e)
 }
 
 int checkpoint_file_open(struct checkpoint_file *f, int dir, const char *name,
-			 const uint8_t key[KEY_SIZE], struct err *e)
+			 struct checkpoint_keys keys, struct err *e)
 {
 	struct stat st;
 	int r;
@@ -271,19 +336,17 @@ int checkpoint_file_open(struct checkpoint_file *f, int dir, const char *name,
 	f->size = (uint64_t)st.st_size;
 	r = checkpoint_head_read(&f->head, f->fd, name, e);
 	if (r == 0)
-		r = checkpoint_head_verify(&f->head, key, name, e);
-	if (r == 0)
-		r = prepare_records(f, key, e);
+		r = prepare_records(f, keys, e);
 	if (r == 0)
 		r = read_end(f, e);
 	return r < 0 ? r : read_base(f, e);
 }
 
 int checkpoint_file_open_base(struct checkpoint_file *base, int dir,
-			      const struct checkpoint_file *f, const uint8_t key[KEY_SIZE],
+			      const struct checkpoint_file *f, struct checkpoint_keys keys,
 			      struct err *e)
 {
-	int r = checkpoint_file_open(base, dir, f->base_name, key, e);
+	int r = checkpoint_file_open(base, dir, f->base_name, keys, e);
 
 	if (r == 0 && memcmp(base->head.fields->id.data, f->base_id, CHECKPOINT_ID_SIZE) != 0)
 		r = err_set(e, -ESTALE, "Another checkpoint has that name now");

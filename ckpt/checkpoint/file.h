@@ -8,6 +8,10 @@
  * Each file has its own key, derived from its user's key and its id. A record's offset is its
  * nonce. So nobody can change, drop or move a record, or copy one from another file. This matters
  * because criu restores the images as root.
+ *
+ * In format 2, whoever has the cluster key of the file's time can get the file's key. So two proofs
+ * of 16 bytes follow each record, one for each of the user's keys. Each covers all of the record
+ * before it, and its offset.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_FILE_H
 #define MOSIX_CKPT_CHECKPOINT_FILE_H
@@ -36,6 +40,8 @@ enum record_kind {
 	RECORD_INDEX,    /* u64 offset of LIST */
 };
 
+enum { PROOF_CLUSTER, PROOF_HOME, PROOF_COUNT };
+
 struct record {
 	enum record_kind kind;
 	const uint8_t *body; /* valid until the next call on the file */
@@ -46,7 +52,7 @@ struct checkpoint_file {
 	int fd;
 	char name[NAME_MAX + 1];
 	struct checkpoint_head head;
-	struct seal *seal;
+	struct seal *seal, *proofs[PROOF_COUNT];
 	uint64_t offset;      /* of the next record */
 	uint64_t sums_offset; /* where the image stream ends; 0 while it is written */
 	uint64_t list_offset; /* of LIST; 0 until that is written or read */
@@ -56,15 +62,20 @@ struct checkpoint_file {
 	uint64_t size;                /* of the file, in bytes */
 	char base_name[NAME_MAX + 1]; /* name of the base; "" if the file needs none */
 	uint8_t base_id[CHECKPOINT_ID_SIZE];
+	bool is_of_other_home;
 
 	uint8_t *buffers[2]; /* work space for a record's body */
 };
 
 #define CHECKPOINT_FILE_NULL {.fd = -1}
 
+struct checkpoint_keys checkpoint_keys_of_order(const Mosix__CheckpointRequest *order);
+/* True if the checkpoint of @order may depend on @f, because the same nodes can read both. */
+bool checkpoint_file_suits(const struct checkpoint_file *f, const Mosix__CheckpointRequest *order);
+
 /*
- * All functions return 0, or a negative errno with a message in @e. Call checkpoint_file_done() in
- * either case.
+ * All other functions return 0, or a negative errno with a message in @e. Call
+ * checkpoint_file_done() in either case.
  */
 
 /* Creates the file and writes its head and BASE. @base may be NULL. */
@@ -79,10 +90,10 @@ int checkpoint_file_finish(struct checkpoint_file *f, struct err *e);
 
 /* Opens the file, verifies its head, and reads END and BASE. */
 int checkpoint_file_open(struct checkpoint_file *f, int dir, const char *name,
-			 const uint8_t key[KEY_SIZE], struct err *e);
+			 struct checkpoint_keys keys, struct err *e);
 /* Opens the file that the BASE record of @f names. */
 int checkpoint_file_open_base(struct checkpoint_file *base, int dir,
-			      const struct checkpoint_file *f, const uint8_t key[KEY_SIZE],
+			      const struct checkpoint_file *f, struct checkpoint_keys keys,
 			      struct err *e);
 int checkpoint_file_read(struct checkpoint_file *f, struct record *ret, struct err *e);
 /* The next two leave f->offset as it is. */

@@ -31,25 +31,23 @@ static void loader_done(struct loader *l)
  * True for the two kinds of heads that the home node has checked: those that it made for this job,
  * and the one from which it restored the job.
  */
-static bool is_of_job(const Mosix__CheckpointHead *head, const Mosix__JobSpec *spec)
+static bool is_of_job(const struct checkpoint_file *f, const Mosix__JobSpec *spec)
 {
-	const ProtobufCBinaryData theirs = head->spec->adopted_key, ours = spec->adopted_key;
-	/* A home that was installed anew repeats the job numbers of the one whose key it adopts. */
-	const bool is_of_home = theirs.len == ours.len &&
-				(!ours.len || memcmp(theirs.data, ours.data, ours.len) == 0);
+	const Mosix__CheckpointHead *head = f->head.fields;
 
-	return (is_of_home && head->spec->job == spec->job) ||
+	/* A home that was installed anew repeats the job numbers of the former one. */
+	return (!f->is_of_other_home && head->spec->job == spec->job) ||
 	       (spec->restore_id.len == CHECKPOINT_ID_SIZE &&
 		memcmp(head->id.data, spec->restore_id.data, CHECKPOINT_ID_SIZE) == 0);
 }
 
 static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 {
-	const uint8_t *key = s->request->key.data;
+	const struct checkpoint_keys keys = checkpoint_keys_of_order(s->request);
 	int r;
 
 	loader_done(l);
-	r = series_open(&l->series, s->tree_fd, path, key, &s->err);
+	r = series_open(&l->series, s->tree_fd, path, keys, &s->err);
 	if (r == 0)
 		r = series_open_newest(&l->series, &l->file, &s->err);
 	if (r < 0)
@@ -57,7 +55,7 @@ static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 	r = fence_pass(s, l->file.head.fields->spec);
 	if (r < 0)
 		return r;
-	if (!is_of_job(l->file.head.fields, s->request->spec))
+	if (!is_of_job(&l->file, s->request->spec))
 		return err_set(&s->err, -ENOENT, "%s is a checkpoint of another job", path);
 	r = checkpoint_file_read_list(&l->file, &l->list, &s->err);
 	if (r == 0 && !l->list && s->request->spec->roll_back && !s->request->parking)
@@ -91,7 +89,7 @@ static int send_file(struct store *s, struct loader *l, struct checkpoint_file *
 
 static int send_base(struct store *s, struct loader *l)
 {
-	int r = checkpoint_file_open_base(&l->base, l->series.dir, &l->file, l->series.key,
+	int r = checkpoint_file_open_base(&l->base, l->series.dir, &l->file, l->series.keys,
 					  &s->err);
 
 	return r < 0 ? r : send_file(s, l, &l->base);

@@ -219,7 +219,7 @@ static int create_file(struct saver *s)
 	if (key_derive(order->key.data, "page sums", s->sums_key) < 0)
 		return out_of_memory(s);
 	has_base = order->keep && series_open_base(&s->series, order->job, &base) &&
-		   read_sums(s, &base);
+		   checkpoint_file_suits(&base, order) && read_sums(s, &base);
 	if (!has_base)
 		msg_free(steal_ptr(s->base_list));
 	s->becomes_base = order->keep && !has_base;
@@ -290,11 +290,13 @@ static int write_file(struct saver *s)
 int store_save(struct store *store)
 {
 	const Mosix__CheckpointRequest *order = store->request;
+	/* A series neither builds on the files of another home nor removes them. */
+	const struct checkpoint_keys keys = {.home = order->key.data};
 	struct saver *s = &saver;
 	int r;
 
 	s->store = store;
-	r = series_open(&s->series, store->tree_fd, order->path, order->key.data, &store->err);
+	r = series_open(&s->series, store->tree_fd, order->path, keys, &store->err);
 	if (r == 0)
 		r = series_check_name(&s->series, order->keep, &store->err);
 	if (r < 0)

@@ -260,7 +260,8 @@ static void use_shelves(struct save_files *s, const Kept__List *earlier)
 		const Kept__File *old = c->fd < 0 ? NULL : kept_list_find(earlier, c->file->path);
 
 		if (!old || !old->shelf || !has_same_bytes(s, c, old) ||
-		    series_open_shelf(s->to.series, old->shelf, &shelf, NULL) < 0)
+		    series_open_shelf(s->to.series, old->shelf, &shelf, NULL) < 0 ||
+		    !checkpoint_file_suits(&shelf, s->to.store->request))
 			continue;
 		refer_to(c->file, old);
 		c->fd = fd_close(c->fd);
@@ -310,7 +311,7 @@ int save_files_begin(struct save_files **ret, const struct save_files_setup *set
 	list->has_secret = true;
 	list->secret = (ProtobufCBinaryData){KEPT_SECRET_SIZE, malloc(KEY_SIZE)};
 	if (!list->series || !list->secret.data ||
-	    key_derive(setup->series->key, "file sums", list->secret.data) < 0)
+	    key_derive(setup->series->keys.home, "file sums", list->secret.data) < 0)
 		return err_set(&setup->store->err, -ENOMEM, "out of memory");
 	r = store_as_user(setup->store, open_files, s);
 	for (size_t i = 0; r == 0 && i < s->count; i++)

@@ -38,12 +38,13 @@ struct members {
 	uint64_t last_unread; /* the user's highest file that may be a member but cannot be read */
 };
 
-int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e)
+int series_open(struct series *ret, int tree, const char *path, struct checkpoint_keys keys,
+		struct err *e)
 {
 	const char *name = basename(path);
 	char dir[PATH_MAX];
 
-	*ret = (struct series){-1, name, key};
+	*ret = (struct series){-1, name, keys};
 	if (!*name || strlen(name) > NAME_MAX - SUFFIX_MAX)
 		return err_set(e, -EINVAL, "A checkpoint needs a file name of 1 to %d bytes",
 			       NAME_MAX - SUFFIX_MAX);
@@ -110,7 +111,7 @@ static int members_add(struct members *m, const struct series *s, uint64_t numbe
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
 	const struct series_name name = member_name(s, number);
-	int r = checkpoint_file_open(&f, s->dir, name.s, s->key, NULL);
+	int r = checkpoint_file_open(&f, s->dir, name.s, s->keys, NULL);
 
 	if (r < 0) {
 		if (r != -ENOMSG && r != -EBADMSG && r != -EISDIR && r != -ELOOP && r != -ENOENT &&
@@ -160,7 +161,7 @@ int series_open_newest(const struct series *s, struct checkpoint_file *ret, stru
 	const uint64_t number = newest_number(s);
 	const struct series_name member = member_name(s, number);
 
-	return checkpoint_file_open(ret, s->dir, number ? member.s : s->name, s->key, e);
+	return checkpoint_file_open(ret, s->dir, number ? member.s : s->name, s->keys, e);
 }
 
 bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_file *ret)
@@ -171,11 +172,11 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 	    newest.head.fields->spec->job != job)
 		return false;
 	if (!*newest.base_name)
-		return checkpoint_file_open(ret, s->dir, newest.name, s->key, NULL) == 0;
+		return checkpoint_file_open(ret, s->dir, newest.name, s->keys, NULL) == 0;
 	/*
 	 * Changes accumulate. Write a complete checkpoint once they reach half of the base's size.
 	 */
-	return checkpoint_file_open_base(ret, s->dir, &newest, s->key, NULL) == 0 &&
+	return checkpoint_file_open_base(ret, s->dir, &newest, s->keys, NULL) == 0 &&
 	       newest.size < ret->size / 2;
 }
 
@@ -203,7 +204,7 @@ int series_open_shelf(const struct series *s, uint64_t id, struct checkpoint_fil
 		return 0;
 	checkpoint_file_done(shelf);
 	shelf->is_shelf = true;
-	r = checkpoint_file_open(shelf, s->dir, shelf_name(s, id).s, s->key, e);
+	r = checkpoint_file_open(shelf, s->dir, shelf_name(s, id).s, s->keys, e);
 	if (r == 0 && series_shelf_id(shelf) != id)
 		r = checkpoint_damaged(shelf->name, e);
 	if (r < 0)
@@ -238,7 +239,7 @@ static void shelves_drop_needed(struct shelves *unused, const struct series *s, 
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
 	_cleanup_(msg_freep) Kept__List *list = NULL;
-	int r = checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->key, NULL);
+	int r = checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->keys, NULL);
 
 	if (r == 0)
 		r = checkpoint_file_read_list(&f, &list, NULL);
@@ -274,7 +275,7 @@ static int check_replaceable(const struct series *s, struct err *e)
 	if (fstatat(s->dir, s->name, &st, AT_SYMLINK_NOFOLLOW) < 0 || linked_number(s))
 		return 0;
 	if (S_ISREG(st.st_mode))
-		(void)checkpoint_file_open(&old, s->dir, s->name, s->key, NULL);
+		(void)checkpoint_file_open(&old, s->dir, s->name, s->keys, NULL);
 	if (old.head.fields || (S_ISREG(st.st_mode) && !st.st_size))
 		return 0;
 	return err_set(e, -EEXIST, "%s exists and is not a checkpoint; choose another name",

@@ -19,15 +19,16 @@
 struct series {
 	int dir;
 	const char *name;
-	const uint8_t *key;
+	struct checkpoint_keys keys;
 };
 
 struct series_name {
 	char s[NAME_MAX + 1];
 };
 
-/* Finds the directory of @path in the home node's tree. @path and @key must outlive the series. */
-int series_open(struct series *ret, int tree, const char *path, const uint8_t *key, struct err *e);
+/* Finds the directory of @path in the home node's tree. @path and @keys must outlive the series. */
+int series_open(struct series *ret, int tree, const char *path, struct checkpoint_keys keys,
+		struct err *e);
 void series_done(struct series *s);
 
 /*

@@ -99,7 +99,7 @@ static void check_base(const struct series *series, const struct checkpoint_file
 	struct records records = {.images = -1};
 	struct err e;
 
-	if (checkpoint_file_open_base(&base, series->dir, file, series->key, &e) < 0)
+	if (checkpoint_file_open_base(&base, series->dir, file, series->keys, &e) < 0)
 		verify_report_add(&report, "base", true, "%s; put the base back beside it", e.text);
 	else if (records_read(&records, &base, &e) < 0)
 		add_obstacle("base", &e);
@@ -262,7 +262,7 @@ static int read_member(const struct series *series, const char *name, struct mem
 
 	if (r < 0)
 		return err_sys(e, r, "cannot make a directory for the images");
-	r = checkpoint_file_open(&m->file, series->dir, name, series->key, e);
+	r = checkpoint_file_open(&m->file, series->dir, name, series->keys, e);
 	if (r == 0 && *m->file.base_name)
 		check_base(series, &m->file);
 	if (r == 0)
@@ -310,15 +310,18 @@ static void examine_all(const struct series *series)
 
 int main(int argc, char **argv)
 {
+	struct checkpoint_keys keys;
 	struct series series;
 	struct err e;
 
 	version_exit_if_asked(argc, argv);
 	request = argc == 2 ? msg_read_file(&mosix__verify_request__descriptor, REQUEST_FD) : NULL;
-	if (!request || !request->path || !request->caller || request->key.len != KEY_SIZE) {
+	if (!request || !request->path || !request->caller || request->key.len != KEY_SIZE ||
+	    request->cluster_key.len != KEY_SIZE) {
 		fputs("mosix-verify is started by mosixd.\n", stderr);
 		return 2;
 	}
+	keys = (struct checkpoint_keys){request->key.data, request->cluster_key.data};
 	original_runs = strcmp(argv[1], "running") == 0;
 	root = open("/", O_PATH | O_CLOEXEC);
 	if (root < 0 || verify_report_init(&report) < 0)
@@ -326,7 +329,7 @@ int main(int argc, char **argv)
 	FAIL_POINT("verify/started");
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	become_user();
-	if (series_open(&series, root, request->path, request->key.data, &e) < 0)
+	if (series_open(&series, root, request->path, keys, &e) < 0)
 		add_obstacle("seal", &e);
 	else
 		examine_all(&series);

@@ -95,26 +95,27 @@ static int start_process(struct verify_run *run, const Mosix__VerifyRequest *m, 
 static int begin(struct verify_run *run, Mosix__VerifyRequest m)
 {
 	_cleanup_(checkpoint_head_done) struct checkpoint_head head = {0};
-	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
+	_cleanup_(user_keys_wipe) struct user_keys keys = {0};
 	const Mosix__JobSpec *saved;
 	struct err e;
 	int r = checkpoint_head_parse(&head, &m.head, m.path, &e);
 
 	if (r == 0)
-		r = checkpoint_key_of_head(run->d, m.caller->uid, &head, m.path, key, &e);
+		r = user_keys_for_head(&keys, run->d, m.caller->uid, &head, m.path, &e);
 	if (r < 0) {
 		verify_report_add(&run->report, "seal", true, "%s", e.text);
 		return 1;
 	}
 	saved = head.fields->spec;
 	if (!m.only_contents)
-		checkpoint_examine(run->d, m.caller, head.fields, r == KEY_OF_OTHER_HOME,
+		checkpoint_examine(run->d, m.caller, head.fields, r == CHECKPOINT_OF_OTHER_HOME,
 				   &run->report);
 	if (!m.only_contents && saved->network &&
 	    network_check_saved(run->d, saved->network, &e) < 0)
 		verify_report_add(&run->report, "network", true, "%s", e.text);
-	m.has_key = true;
-	m.key = (ProtobufCBinaryData){sizeof(key), key};
+	m.has_key = m.has_cluster_key = true;
+	m.key = (ProtobufCBinaryData){KEY_SIZE, keys.home};
+	m.cluster_key = (ProtobufCBinaryData){KEY_SIZE, keys.cluster};
 	/* The caller's unknown fields might mean something to a newer mosix-verify. */
 	m.base.n_unknown_fields = 0;
 	return start_process(run, &m, checkpoint_find_twin(run->d, saved) != NULL);

@@ -22,7 +22,7 @@ struct config {
 	uint8_t mfs_key[KEY_SIZE];
 	uint8_t relay_key[KEY_SIZE];
 	uint8_t gossip_key[KEY_SIZE];
-	uint8_t checkpoint_key[KEY_SIZE]; /* seals the keys in the heads of checkpoints */
+	uint8_t checkpoint_key[KEY_SIZE]; /* vouches for checkpoints at a new home */
 	uint32_t self;                    /* own node number */
 	bool in_map;                      /* the map lists this node */
 	bool number_fixed;                /* the map or [node] number sets the number */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fuzzes the reader of checkpoint files: without the key, no input may yield a record that was not
- * sealed. The corpus was sealed with a key of zeros, and its page records contain only "p".
+ * sealed. The corpus was sealed with the keys below, and its page records contain only "p".
  */
 #include "test/fuzz/fuzz.h"
 
@@ -15,7 +15,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
-	static const uint8_t key[KEY_SIZE];
+	static const uint8_t key[KEY_SIZE], cluster[KEY_SIZE] = {1};
 	char path[] = "/tmp/mosix-fuzz.XXXXXX";
 	_cleanup_fd_ int fd = mkstemp(path);
 	struct record record = {0};
@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	int r;
 
 	fuzz_check(fd >= 0 && fd_write_full(fd, data, size) == 0);
-	r = checkpoint_file_open(&f, AT_FDCWD, path, key, &e);
+	r = checkpoint_file_open(&f, AT_FDCWD, path, (struct checkpoint_keys){key, cluster}, &e);
 	unlink(path);
 	while (r == 0 && record.kind != RECORD_END) {
 		r = checkpoint_file_read(&f, &record, &e);

@@ -207,8 +207,8 @@ bad_files() {
 	save
 	kill_job
 	refused 'out is not a checkpoint' restore out
-	changed 8
-	refused 'has format 3, and this MOSIX reads format 1' restore bad
+	changed 9
+	refused 'has format 514, and this MOSIX reads formats 1 and 2' restore bad
 	changed 20
 	refused 'is damaged, or has another user' restore bad
 	changed 500000

@@ -10,6 +10,7 @@ install -d -o 1001 -g 1001 "$LAB_SHARE/work"
 on_exit 'lab down'
 lab_need 3
 unbalanced
+needs_fail_points
 each_node_up sh -ec "echo /run/lab-share/work $job_base/work none bind,X-mount.mkdir >>/etc/fstab; mount $job_base/work" 2>/dev/null
 lab push n1 "$test_dir/../payload/ledger.py" "$job_base/work/ledger.py"
 
@@ -53,8 +54,8 @@ try "the new home ends a copy that waits for the old one on a third node" lost_h
 # with_new_key FILE COMMAND...: runs COMMAND while n2 has another key in FILE
 with_new_key() (
 	# shellcheck disable=SC2064
-	trap "lab sh n2 sh -c 'mv $1.old $1 && systemctl restart mosixd'" EXIT
-	lab sh n2 sh -c "mv $1 $1.old && mosixctl keygen -f $1 && systemctl restart mosixd"
+	trap "lab sh n2 sh -c 'mv $1.old $1 && systemctl reload mosixd'" EXIT
+	lab sh n2 sh -c "mv $1 $1.old && mosixctl keygen -f $1 && systemctl reload mosixd"
 	"${@:2}"
 )
 on_n2() { lab sh -u alice n2 env -C /tmp "$@"; }
@@ -70,3 +71,69 @@ changed_keys() {
 	wait_for 60 no_link_down
 }
 try "a checkpoint survives the loss of its home's key or a new cluster key, but not both" changed_keys
+
+child_runs() { lab sh n1 pgrep -fx 'sleep 1002'; }
+family() {
+	wait_for 60 on_n2 mosix-run -n 1 true
+	job=$(on_n2 mosix-run -d --spread --on n1 --send sleep bash -c 'sleep 1002; true')
+	wait_for 30 child_runs
+	wait_for 30 on_n2 mosixctl checkpoint "$job" keyed
+	on_n2 sh -c "mosixctl kill -KILL $job; ! mosixctl wait $job"
+	with_new_key /var/lib/mosix/checkpoint.key on_n2 sh -ec '
+		job=$(mosix-run -d --on n1 --restore keyed)
+		mosixctl checkpoint $job keyed
+		mosixctl checkpoint --info keyed | grep ^child:
+		mosixctl kill -KILL $job; rm keyed*'
+}
+try "a family is restored and saved again without its home's key" family
+
+saves_for_new_home() {
+	on_n2 mosixctl checkpoint "$job" keyed
+	with_new_key /var/lib/mosix/checkpoint.key on_n2 mosixctl checkpoint --verify keyed
+}
+changed_in_series() {
+	job=$(on_n2 mosix-run -d -n 2 --checkpoint-every 1h --checkpoint-file keyed sleep 1000)
+	saves_for_new_home
+	with_new_key /etc/mosix/cluster.key saves_for_new_home
+	on_n2 sh -c "mosixctl kill $job; rm keyed*"
+	wait_for 60 no_link_down
+}
+try "after a change of the cluster key, a series needs no earlier base or shelf" changed_in_series
+
+# The series is in a sticky directory. The name of the fence is made from the random field 225 of the spec in the head.
+others_fence() {
+	local fence
+	new_directory
+	at n2 chmod 1777 .
+	job=$(at n2 mosix-run -d -n 2 --checkpoint-every 1h --checkpoint-file saved sleep 1000)
+	at n2 mosixctl checkpoint "$job" saved
+	fence=mosix-$job.new-home-$(at n2 perl -0777 -ne '$_ = substr $_, 0, index $_, "sleep 1000"; printf "%016x", unpack "Q<", (/saved.*\x89\x0e(.{8})/s)[0]' saved)
+	at n2 touch "$fence"
+	at n2 mosixctl park "$job"
+	refused 'restored it on another node' at n2 mosixctl migrate "$job" n2
+	lab sh n2 chown bob "$job_base/work/$name/$fence"
+	wait_for 60 at n2 mosixctl checkpoint "$job" saved
+	kill_job
+}
+try "the user's fence holds a parked job back, and another user's does not" others_fence
+
+saves_format() {
+	at n2 mosixctl checkpoint "$job" saved
+	at n2 mosixctl checkpoint --info saved | grep "format $1"
+}
+older_node() {
+	new_directory
+	job=$(at n2 mosix-run -d -n 2 --checkpoint-every 1h --checkpoint-file saved sleep 1000)
+	saves_format 2
+	at n2 mosixctl checkpoint "$job" portable
+	test_number node/keeps-files 0 n3
+	lab sh n3 systemctl restart mosixd
+	wait_for 60 at n2 mosix-run -n 3 true
+	saves_format 1
+	kill_job
+	refused 'n3 has a MOSIX that is too old' at n2 mosix-run -d -n 3 --restore portable
+	at n2 rm saved.1
+	job=$(at n2 mosix-run -d -n 3 --restore saved)
+	kill_job
+}
+try "beside an older node, a series goes on in the format that this node reads" older_node

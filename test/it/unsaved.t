@@ -104,17 +104,19 @@ gives_way() {
 }
 try "a checkpoint that gives way to a move is made afterwards" gives_way
 
-closed_output() {
+replaced_output() { # OWNER MODE COMMAND
 	local before
 	new_directory
 	job=$(here mosix-run -d -o out --checkpoint-every 1 --checkpoint-file saved sleep 1000)
 	next_checkpoint
-	lab sh n1 install -m 644 /dev/null "$job_base/work/$name/roots"
+	lab sh n1 install -o "$1" -m "$2" /dev/null "$job_base/work/$name/other"
 	before=$(failures)
-	here sh -c 'mv out old && ln -s roots out && chmod 500 .'
+	here sh -c "mv out old && $3 other out && chmod 500 ."
 	wait_for 30 has_failures $((before + 4))
 	here chmod 700 .
 	kill_job
-	assert_eq "$(here cat roots)" ""
+	assert_eq "$(here cat out)" ""
 }
-try "the notice goes to no file that the user may not write" closed_output
+try "the notice goes to no file that the user may not write" replaced_output alice 444 mv
+try "the notice goes to no file of another user" replaced_output bob 666 mv
+try "the notice follows no link in the place of the output" replaced_output alice 644 'ln -s'

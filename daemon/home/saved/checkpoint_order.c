@@ -65,6 +65,15 @@ static bool can_all_restore_stashes(struct mosixd *d)
 	return true;
 }
 
+/* Such a node reads only format 1. */
+static bool has_older_node(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (node_info(n) && !node_info(n)->keeps_files)
+			return true;
+	return false;
+}
+
 int checkpoint_check_node(const struct node *n, struct err *e)
 {
 	const Mosix__NodeInfo *info = node_info(n);
@@ -84,17 +93,12 @@ int checkpoint_check_node(const struct node *n, struct err *e)
 /* ------------------------------------------------------------------ the order */
 
 static int sign_head(const struct job *j, const struct checkpoint_task *task,
-		     const uint8_t key[KEY_SIZE], ProtobufCBinaryData *ret)
+		     struct checkpoint_keys keys, ProtobufCBinaryData *ret)
 {
 	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
 	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
-	uint8_t id[CHECKPOINT_ID_SIZE], portable[SEALED_KEY_SIZE];
-	const int r = checkpoint_key_export(j, key, portable);
+	uint8_t id[CHECKPOINT_ID_SIZE];
 
-	if (r < 0)
-		return r;
-	head.has_portable_key = true;
-	head.portable_key = (ProtobufCBinaryData){sizeof(portable), portable};
 	arc4random_buf(id, sizeof(id));
 	node.has_criu_version = node.has_xfeatures = true;
 	node.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
@@ -113,7 +117,7 @@ static int sign_head(const struct job *j, const struct checkpoint_task *task,
 	head.n_children = task->child_count;
 	if (task->ret_head && !(*task->ret_head = msg_copy(&head.base)))
 		return -ENOMEM;
-	return checkpoint_head_sign(&head, key, ret);
+	return checkpoint_head_sign(&head, keys, ret);
 }
 
 static int send_order(const struct job *j, uint64_t req, Mosix__CheckpointRequest *m)
@@ -170,21 +174,25 @@ static bool is_series(const struct job *j, const char *path)
 int checkpoint_send_order(const struct job *j, const struct checkpoint_task *task, struct err *e)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
-	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
+	_cleanup_(user_keys_wipe) struct user_keys keys = {0};
 	int r = checkpoint_check_node(nodes_find(j->d, j->copy.node), e);
 
 	if (r == 0)
-		r = checkpoint_job_key(j, key, e);
+		r = user_keys_get(&keys, j->d, j->spec->uid, e);
 	if (r < 0)
 		return r;
 	m.has_key = m.has_head = m.has_keep = true;
-	m.key = (ProtobufCBinaryData){sizeof(key), key};
+	m.key = (ProtobufCBinaryData){KEY_SIZE, keys.home};
+	m.cluster_key = (ProtobufCBinaryData){KEY_SIZE, keys.cluster};
+	m.has_cluster_key = !task->parking && !has_older_node(j->d);
 	m.path = (char *)task->path;
 	m.parking = task->parking;
 	/* A parked job waits for room of the size of its image, but stashed pages may need more. */
 	m.has_may_stash = m.may_stash = !m.parking && can_all_restore_stashes(j->d);
 	m.keep = !m.parking && is_series(j, m.path) ? j->spec->checkpoint_keep : 0;
-	r = sign_head(j, task, key, &m.head);
+	r = sign_head(j, task,
+		      (struct checkpoint_keys){keys.home, m.has_cluster_key ? keys.cluster : NULL},
+		      &m.head);
 	if (r == 0)
 		r = send_order(j, task->req, &m);
 	free(m.head.data);

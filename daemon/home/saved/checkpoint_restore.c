@@ -44,9 +44,9 @@ static int check_options(const Mosix__JobSpec *s, struct err *e)
 	const bool recovers = s->recover && !s->parent;
 
 	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
-	    s->has_restore_id || s->has_unfiltered || s->has_adopted_key || s->has_former_job ||
-	    s->former_output || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
-	    (recovers && !s->detach) || (!s->checkpoint_every && (recovers || s->checkpoint_file)))
+	    s->has_restore_id || s->has_unfiltered || s->has_former_job || s->former_output ||
+	    s->checkpoint_keep > CHECKPOINT_KEEP_MAX || (recovers && !s->detach) ||
+	    (!s->checkpoint_every && (recovers || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
 	return 0;
 }
@@ -56,7 +56,8 @@ static int complete_series(struct job *j, struct err *e)
 	Mosix__JobSpec *s = j->spec;
 	char path[PATH_MAX + 64];
 
-	s->has_checkpoint_keep = true;
+	s->has_checkpoint_keep = s->has_fence = true;
+	arc4random_buf(&s->fence, sizeof(s->fence));
 	s->checkpoint_keep = s->checkpoint_keep ? s->checkpoint_keep : KEEP_DEFAULT;
 	snprintf(path, sizeof(path), "%.*s/mosix-%s.ckpt", (int)s->cwd.len,
 		 (const char *)s->cwd.data, jobid_str(j->id).s);
@@ -283,17 +284,16 @@ static int open_head(const struct job *j, const Mosix__JobStart *m, struct check
 		     struct err *e)
 {
 	const char *name = j->spec->restore_file;
-	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
+	_cleanup_(user_keys_wipe) struct user_keys keys = {0};
 	int r = checkpoint_head_parse(ret, &m->restore_head, name, e);
 
 	if (r == 0)
-		r = checkpoint_key_of_head(j->d, j->spec->uid, ret, name, key, e);
+		r = user_keys_for_head(&keys, j->d, j->spec->uid, ret, name, e);
 	if (r < 0)
 		return r;
-	if ((r == KEY_OF_OTHER_HOME || m->new_home) && ret->fields->spec->home != j->d->config.self)
+	if ((r == CHECKPOINT_OF_OTHER_HOME || m->new_home) &&
+	    ret->fields->spec->home != j->d->config.self)
 		r = take_over(j, m, ret->fields->spec, e);
-	if (r >= 0)
-		r = checkpoint_key_adopt(j->spec, key, e);
 	return r < 0 ? r : check_caller(j->spec, ret->fields->spec, e);
 }
 
@@ -338,18 +338,18 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
  * Checks the node that placement chose, since placement ignores checkpoints, and falls back to
  * home. The result is final: the job is not placed again.
  */
-static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__CheckpointHead *head,
-			 struct err *e)
+static int finalise_node(struct job *j, const Mosix__JobStart *m,
+			 const struct checkpoint_head *head, struct err *e)
 {
 	const struct node *home = nodes_find(j->d, j->d->config.self);
 	const struct node *chosen = nodes_find(j->d, j->copy.node);
 	int r = job_spec_check_node(j->spec, chosen, e) < 0 ? -ENOTSUP
-							    : check_node(chosen, head, e);
+							    : check_node(chosen, head->fields, e);
 
-	if (r == 0 && (j->spec->has_adopted_key || m->n_missing_mounts) &&
+	if (r == 0 && (head->is_portable || j->spec->former_job || m->n_missing_mounts) &&
 	    !node_info(chosen)->keeps_files)
 		r = err_set(e, -ENOTSUP,
-			    "%s cannot restore a job whose home or mounts are gone; upgrade it",
+			    "%s has a MOSIX that is too old for this restore; upgrade it",
 			    node_title(j->d, chosen->number));
 	j->placed_by_policy = false;
 	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
@@ -358,7 +358,7 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m, const Mosix__C
 	j->start_epoch = node_epoch(home);
 	cpu_done(&j->cpu_features);
 	r = job_note_cpu(j, node_info(home));
-	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head, e);
+	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head->fields, e);
 }
 
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e)
@@ -377,7 +377,7 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && head.fields)
 		r = take_network(j->spec, m->shared_network, head.fields->spec, e);
 	if (r == 0 && (head.fields || j->spec->checkpoint_every))
-		r = finalise_node(j, m, head.fields, e);
+		r = finalise_node(j, m, &head, e);
 	if (r == 0 && head.fields)
 		drop_missing_mounts(head.fields->spec, j->spec, m);
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)
@@ -390,13 +390,14 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 {
 	Mosix__CheckpointRequest with_key = *order;
 	Mosix__GuestStart whole = *m;
-	_cleanup_(key_wipe) uint8_t key[KEY_SIZE] = {0};
-	const int r = checkpoint_job_key(j, key, NULL);
+	_cleanup_(user_keys_wipe) struct user_keys keys = {0};
+	const int r = user_keys_get(&keys, j->d, j->spec->uid, NULL);
 
 	if (r < 0)
 		return r;
-	with_key.has_key = whole.has_signal_seq = true;
-	with_key.key = (ProtobufCBinaryData){sizeof(key), key};
+	with_key.has_key = with_key.has_cluster_key = whole.has_signal_seq = true;
+	with_key.key = (ProtobufCBinaryData){KEY_SIZE, keys.home};
+	with_key.cluster_key = (ProtobufCBinaryData){KEY_SIZE, keys.cluster};
 	with_key.has_deputy_pid = true;
 	with_key.deputy_pid = (uint32_t)j->deputy.pid;
 	whole.restore = &with_key;

@@ -42,7 +42,8 @@ char *save_notice_path(const Mosix__JobSpec *s)
 
 /*
  * Runs in a child, which must not allocate or lock. Its real user stays root, so the job's user
- * cannot read the keys in its memory.
+ * cannot read the keys in its memory. Another user may have put a link or a file in the output's
+ * place since the job opened it.
  */
 static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char *line)
 {
@@ -55,9 +56,9 @@ static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char
 	    syscall(SYS_setresgid, -1, s->gid, -1) < 0 ||
 	    syscall(SYS_setresuid, -1, s->uid, -1) < 0)
 		return false;
-	fd = open_resolved(AT_FDCWD, path, O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY,
+	fd = open_resolved(AT_FDCWD, path, O_WRONLY | O_APPEND | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW,
 			   RESOLVE_NO_MAGICLINKS);
-	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	return fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_uid == s->uid &&
 	       fd_write_full(fd, line, strlen(line)) == 0;
 }
 

@@ -9,9 +9,10 @@
 
 #define JOB UINT64_C(0x100000007)
 
-static const uint8_t key[KEY_SIZE];
+static const uint8_t key[KEY_SIZE], cluster[KEY_SIZE] = {1}, other[KEY_SIZE] = {2};
+static const struct checkpoint_keys home_only = {key, NULL};
 
-static void sign_order(Mosix__CheckpointRequest *order)
+static void sign_order(Mosix__CheckpointRequest *order, struct checkpoint_keys keys)
 {
 	Mosix__CheckpointHead head = MOSIX__CHECKPOINT_HEAD__INIT;
 	Mosix__NodeInfo node = MOSIX__NODE_INFO__INIT;
@@ -28,8 +29,10 @@ static void sign_order(Mosix__CheckpointRequest *order)
 	head.spec = &spec;
 	head.node = &node;
 	head.command = (char *)"job";
-	order->key = (ProtobufCBinaryData){sizeof(key), (uint8_t *)key};
-	assert_int_equal(checkpoint_head_sign(&head, key, &order->head), 0);
+	order->key = (ProtobufCBinaryData){KEY_SIZE, (uint8_t *)keys.home};
+	order->cluster_key =
+		(ProtobufCBinaryData){keys.cluster ? KEY_SIZE : 0, (uint8_t *)keys.cluster};
+	assert_int_equal(checkpoint_head_sign(&head, keys, &order->head), 0);
 }
 
 /* Adds a checkpoint with @records records. Returns true if it has a base. */
@@ -43,7 +46,7 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 	uint8_t page[4096];
 
 	memset(page, 'p', sizeof(page));
-	sign_order(&order);
+	sign_order(&order, s->keys);
 	order.path = (char *)s->name;
 	assert_int_equal(
 		checkpoint_file_create(&f, s->dir, name.s, &order, has_base ? &base : NULL, NULL),
@@ -58,31 +61,37 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 }
 
 /* Returns the number of page records, or a negative value if the file or its base is unreadable. */
-static int count_records(int dir, const char *name)
+static int count_with(int dir, const char *name, struct checkpoint_keys keys)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
 							       base = CHECKPOINT_FILE_NULL;
-	int count = 0, r = checkpoint_file_open(&f, dir, name, key, NULL);
+	int count = 0, r = checkpoint_file_open(&f, dir, name, keys, NULL);
 	struct record record;
 
 	if (r == 0 && *f.base_name)
-		r = checkpoint_file_open_base(&base, dir, &f, key, NULL);
+		r = checkpoint_file_open_base(&base, dir, &f, keys, NULL);
 	for (; r == 0 && f.offset < f.sums_offset; count++)
 		r = checkpoint_file_read(&f, &record, NULL);
 	return r < 0 ? r : count;
 }
 
-static struct series series_in(const char *dir)
+static int count_records(int dir, const char *name)
 {
-	return (struct series){open(dir, O_RDONLY | O_CLOEXEC), "saved", key};
+	return count_with(dir, name, home_only);
 }
 
-static void any_changed_byte_is_detected(void **state)
+static struct series series_in(const char *dir)
+{
+	return (struct series){open(dir, O_RDONLY | O_CLOEXEC), "saved", {key, cluster}};
+}
+
+static void change_each_byte(struct checkpoint_keys keys)
 {
 	char *dir = test_mkdir();
 	_cleanup_(series_done) struct series s = series_in(dir);
 	int fd;
 
+	s.keys = keys;
 	save(&s, 2, 0);
 	assert_int_equal(count_records(s.dir, "saved"), 2);
 	fd = openat(s.dir, "saved", O_RDWR | O_CLOEXEC);
@@ -95,6 +104,45 @@ static void any_changed_byte_is_detected(void **state)
 		assert_int_equal(pwrite(fd, &byte, 1, at), 1);
 	}
 	close(fd);
+	test_rmdir(dir);
+}
+
+static void any_changed_byte_is_detected(void **state)
+{
+	change_each_byte(home_only);
+	change_each_byte((struct checkpoint_keys){key, cluster});
+}
+
+static void a_former_cluster_key_forges_nothing(void **state)
+{
+	const struct checkpoint_keys new_home = {other, cluster}, new_key = {key, other},
+				     both_new = {other, other};
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+	char *dir = test_mkdir();
+	_cleanup_(series_done) struct series s = series_in(dir);
+	struct record record;
+	uint8_t page[4096];
+	uint64_t first;
+
+	save(&s, 2, 0);
+	assert_int_equal(count_with(s.dir, "saved", new_key), 2);
+	assert_int_equal(count_with(s.dir, "saved", both_new), -EBADMSG);
+
+	/* Replace one record, without home's key. The head and the other records stay authentic. */
+	assert_int_equal(checkpoint_file_open(&f, s.dir, "saved", new_home, NULL), 0);
+	close(f.fd);
+	f.fd = openat(s.dir, "saved", O_RDWR | O_CLOEXEC);
+	first = (uint64_t)lseek(f.fd, (off_t)f.offset, SEEK_SET);
+	memset(page, 'q', sizeof(page));
+	assert_int_equal(checkpoint_file_write(&f, RECORD_PAGES, page, sizeof(page), NULL), 0);
+	assert_int_equal(checkpoint_file_read_at(&f, first, &record, NULL), 0);
+	assert_memory_equal(record.body, page, sizeof(page));
+	assert_int_equal(count_with(s.dir, "saved", new_home), 2);
+	assert_int_equal(count_with(s.dir, "saved", new_key), -EBADMSG);
+
+	s.keys = new_home;
+	save(&s, 2, 0);
+	assert_int_equal(count_with(s.dir, "saved", new_key), -EBADMSG);
 	test_rmdir(dir);
 }
 
@@ -160,13 +208,23 @@ static void format_1_opens(void **state)
 		2);
 }
 
+static void format_2_opens(void **state)
+{
+	const char *path = test_path(getenv("FUZZ_CORPUS"), "checkpoint/format-2");
+
+	assert_int_equal(count_records(AT_FDCWD, path), 2);
+	assert_int_equal(count_with(AT_FDCWD, path, (struct checkpoint_keys){other, cluster}), 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(any_changed_byte_is_detected),
+		cmocka_unit_test(a_former_cluster_key_forges_nothing),
 		cmocka_unit_test(newest_checkpoints_stay_usable),
 		cmocka_unit_test(other_files_do_not_stall_a_series),
 		cmocka_unit_test(format_1_opens),
+		cmocka_unit_test(format_2_opens),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
