@@ -92,6 +92,7 @@ takes a file for the job's if it is the user's, is younger than the job, and the
 memory, or that of a new directory above it. So it misses a file whose name the job computes anew,
 such as _/tmp/part$i_: keep those in a directory from *mktemp -d*. It may also take a file that the
 job only looks for, such as a stop file. It searches 256 MiB of memory, small pieces first.
+*--roll-back* rolls such a file back only if it is temporary and private, as *mktemp*(1) makes it.
 
 ## Pipes, sockets and watches
 

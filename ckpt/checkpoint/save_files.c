@@ -129,7 +129,7 @@ static int choose_files(struct save_files *s, int root)
 	if (!s->files)
 		return -ENOMEM;
 	for (size_t i = 0; i < list->n_files; i++)
-		if (S_ISREG(list->files[i]->mode))
+		if (S_ISREG(list->files[i]->mode) && list->files[i]->uses != KEPT_WATCHED)
 			s->files[s->count++] = (struct candidate){list->files[i], -1};
 	qsort(s->files, s->count, sizeof(*s->files), compare_candidates);
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
@@ -336,6 +336,8 @@ static void describe_left_out(const struct save_files *s, struct err *warning)
 		err_set(warning, 0,
 			"the job has more files than a checkpoint can hold; a restore can put back "
 			"or roll back only some of them");
+	else if (s->to.list->n_warnings)
+		err_set(warning, 0, "%s", s->to.list->warnings[0]);
 }
 
 int save_files_finish(struct save_files *s)

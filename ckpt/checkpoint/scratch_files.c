@@ -16,11 +16,13 @@
 #include "common/array.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 
+#define SEARCH_MS 10000
 #define TOPS_MAX 64
 #define OLD_DEPTH_MAX 2
 /* Entries that are looked at: in one directory, and before or after the search of the memory. */
@@ -35,16 +37,20 @@ struct candidate {
 	size_t parent;
 	unsigned int depth; /* 0 for a top */
 	mode_t mode;
-	bool has_birth; /* @is_old is certain */
-	bool is_old;    /* a directory from before the job's start */
-	bool is_listed; /* its entries are candidates */
-	bool is_known;  /* the job knows its path, or has made a directory above it */
+	bool has_birth;    /* @is_old is certain */
+	bool is_old;       /* a directory from before the job's start */
+	bool is_temporary; /* it lies below /tmp, /var/tmp or a $TMPDIR */
+	bool is_private;   /* it or a new directory above has the mode that mktemp(1) gives */
+	bool is_cut_short; /* some of its entries were not looked at */
+	bool is_listed;    /* its entries are candidates */
+	bool is_known;     /* the job knows its path, or has made a directory above it */
 };
 
 struct search {
 	const struct saved_job *job;
 	struct candidate *list;
 	size_t count, size, looks;
+	int64_t end_ms;
 	bool is_incomplete;
 };
 
@@ -63,6 +69,11 @@ static int add_candidate(struct search *s, const char *path, struct candidate c)
 	return 0;
 }
 
+static bool is_late(const struct search *s)
+{
+	return clock_ms() > s->end_ms;
+}
+
 static int as_user(struct search *s, int (*fn)(struct search *s))
 {
 	int r = file_user_become(s->job->user), back;
@@ -75,7 +86,7 @@ static int as_user(struct search *s, int (*fn)(struct search *s))
 
 /* ------------------------------------------------------------------ where to look */
 
-static int add_top(struct search *s, const char *path)
+static int add_top(struct search *s, const char *path, bool is_temporary)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (strcmp(s->list[i].path, path) == 0)
@@ -84,7 +95,10 @@ static int add_top(struct search *s, const char *path)
 	if (*path != '/' || s->count == TOPS_MAX)
 		return 0;
 	return add_candidate(s, path,
-			     (struct candidate){.mode = S_IFDIR, .is_old = true, .is_known = true});
+			     (struct candidate){.mode = S_IFDIR,
+						.is_old = true,
+						.is_temporary = is_temporary,
+						.is_known = true});
 }
 
 static int add_tops_of(struct search *s, pid_t pid)
@@ -97,12 +111,12 @@ static int add_tops_of(struct search *s, pid_t pid)
 	(void)file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &env, &len);
 	for (size_t at = 0; at < len; at += strlen(env + at) + 1) {
 		if (strncmp(env + at, "TMPDIR=", strlen("TMPDIR=")) == 0) {
-			r = add_top(s, env + at + strlen("TMPDIR="));
+			r = add_top(s, env + at + strlen("TMPDIR="), true);
 			break;
 		}
 	}
 	if (r == 0 && readlink(proc_path(pid, "cwd").s, cwd, sizeof(cwd) - 1) > 0)
-		r = add_top(s, cwd);
+		r = add_top(s, cwd, false);
 	return r;
 }
 
@@ -143,11 +157,12 @@ static bool is_checkpoint(const struct search *s, const char *path)
 /* Each name that is not in the memory prolongs the search there to its end. */
 static bool is_needless(const struct search *s, const char *path, mode_t mode)
 {
+	const Kept__File *listed = kept_list_find(s->job->list, path);
 	const char *series = s->job->dump->address;
 
 	if (!S_ISREG(mode) && !S_ISLNK(mode) && !S_ISFIFO(mode))
 		return true;
-	return kept_list_find(s->job->list, path) ||
+	return (listed && listed->uses & KEPT_HELD) ||
 	       (strstr(basename(path), series) && is_checkpoint(s, path));
 }
 
@@ -170,6 +185,7 @@ static int add_entry(struct search *s, size_t parent, int dir, const char *path)
 		c.is_old = c.has_birth && !is_recent(s, st.stx_btime);
 	}
 	c.mode = st.stx_mode;
+	c.is_temporary = above->is_temporary;
 	if (st.stx_uid != s->job->user->uid || st.stx_attributes & STATX_ATTR_MOUNT_ROOT ||
 	    (!S_ISDIR(c.mode) && (c.is_old || is_needless(s, path, c.mode))))
 		return 0;
@@ -184,14 +200,15 @@ static int list_directory(struct search *s, size_t index)
 	const struct dirent *d;
 	int r = 0;
 
-	if (saved_job_find_directory(s->job, s->list[index].path, 0, plain) == 0 &&
+	s->list[index].is_cut_short = !s->looks;
+	if (s->looks && saved_job_find_directory(s->job, s->list[index].path, 0, plain) == 0 &&
 	    saved_job_is_home_path(s->job, plain))
 		place = leftover_open_dir(s->job->root, plain);
 	if (place < 0 || fd_opendir(place, ".", &dir) < 0)
 		return 0;
 	for (size_t left = ENTRIES_MAX; r == 0 && (d = readdir(dir)); left--, s->looks--) {
-		if (!left || !s->looks) {
-			s->is_incomplete |= s->list[index].is_known;
+		if (!left || !s->looks || is_late(s)) {
+			s->list[index].is_cut_short = true;
 			return 0;
 		}
 		if (!is_excluded(d->d_name) &&
@@ -208,7 +225,7 @@ static int list_candidates(struct search *s)
 	int r = 0;
 
 	s->looks = LOOKS_MAX;
-	for (size_t i = 0; r == 0 && i < s->count && s->looks; i++) {
+	for (size_t i = 0; r == 0 && i < s->count && !is_late(s); i++) {
 		const struct candidate c = s->list[i];
 
 		if (S_ISDIR(c.mode) && c.depth <= OLD_DEPTH_MAX && (c.is_old || !c.has_birth))
@@ -218,6 +235,11 @@ static int list_candidates(struct search *s)
 }
 
 /* ------------------------------------------------------------------ which are the job's */
+
+static bool has_private_mode(const struct candidate *c)
+{
+	return !(c->mode & (S_IRWXG | S_IRWXO));
+}
 
 static bool needs_name(const struct search *s, const struct candidate *c)
 {
@@ -242,9 +264,24 @@ static int find_names(struct search *s, const pid_t *pids, size_t pid_count)
 		}
 	}
 	r = count ? name_search(pids, pid_count, names, count) : 0;
-	for (size_t i = 0; i < count; i++)
-		s->list[owners[i]].is_known = names[i].is_found;
-	return r;
+	for (size_t i = 0; i < count; i++) {
+		struct candidate *c = &s->list[owners[i]];
+
+		c->is_known = names[i].is_found;
+		s->is_incomplete |= r > 0 && !c->is_known && !c->is_old &&
+				    (c->is_temporary || has_private_mode(c));
+	}
+	return r < 0 ? r : 0;
+}
+
+/* Sibling jobs may share a new directory of results, or read one another's files. */
+static int keep(const struct search *s, const struct candidate *c)
+{
+	const bool is_own = c->is_temporary && c->is_private;
+
+	if (S_ISREG(c->mode) && is_checkpoint(s, c->path))
+		return 0;
+	return kept_list_add(s->job->list, c->path, KEPT_SCRATCH | (is_own ? KEPT_OWN : 0), NULL);
 }
 
 static int add_known(struct search *s)
@@ -252,31 +289,34 @@ static int add_known(struct search *s)
 	int r = 0;
 
 	s->looks = LOOKS_MAX;
-	for (size_t i = 0; r == 0 && i < s->count; i++) {
+	for (size_t i = 0; r == 0 && i < s->count && !is_late(s); i++) {
 		struct candidate *c = &s->list[i];
 
 		c->is_known = s->list[c->parent].is_known && (c->is_known || !needs_name(s, c));
-		if (!c->is_known || c->is_old || is_checkpoint(s, c->path))
-			continue;
-		r = kept_list_add(s->job->list, c->path, KEPT_SCRATCH, NULL);
-		if (r == 0 && S_ISDIR(c->mode) && !c->is_listed)
-			r = list_directory(s, i);
+		if (c->is_known && !c->is_old) {
+			c->is_private = s->list[c->parent].is_private || has_private_mode(c);
+			r = keep(s, c);
+			if (r == 0 && S_ISDIR(c->mode) && !c->is_listed)
+				r = list_directory(s, i); /* moves the list */
+		}
+		s->is_incomplete |= s->list[i].is_known && s->list[i].is_cut_short;
 	}
+	s->is_incomplete |= is_late(s);
 	return r == -E2BIG ? 0 : r;
 }
 
 int scratch_files_add(const struct saved_job *job)
 {
-	_cleanup_(search_done) struct search s = {.job = job};
+	_cleanup_(search_done) struct search s = {.job = job, .end_ms = clock_ms() + SEARCH_MS};
 	_cleanup_free_ pid_t *pids = NULL;
 	int n, r;
 
 	if (!job->dump->first_start_usec)
 		return 0; /* an older mosixd has started the job */
 	n = tasks_list(job->dump->cgroup, &pids);
-	r = n < 0 ? n : add_top(&s, "/tmp");
+	r = n < 0 ? n : add_top(&s, "/tmp", true);
 	if (r == 0)
-		r = add_top(&s, "/var/tmp");
+		r = add_top(&s, "/var/tmp", true);
 	for (int i = 0; r == 0 && i < n; i++)
 		r = add_tops_of(&s, pids[i]);
 	if (r == 0)
@@ -286,7 +326,9 @@ int scratch_files_add(const struct saved_job *job)
 	if (r == 0)
 		r = as_user(&s, add_known);
 	if (s.is_incomplete)
-		kept_list_warn(job->list, "the checkpoint may lack some of the job's temporary "
-					  "files, because its directories held too many");
+		kept_list_warn(
+			job->list,
+			"the checkpoint may lack some of the job's temporary "
+			"files, because its directories or its memory were too large to search");
 	return r;
 }

@@ -11,6 +11,8 @@
  * Below such a directory the names do not matter. In an older directory they do, and so does that
  * directory's own. /mfs and some other file systems report no time of birth; there the last change
  * stands in, and a directory is as old as its oldest entry.
+ *
+ * This can be wrong, so a restore rolls back only what looks like the work of mktemp(1).
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SCRATCH_FILES_H
 #define MOSIX_CKPT_CHECKPOINT_SCRATCH_FILES_H

@@ -21,11 +21,12 @@
 
 #define CANNOT_HOLD "A checkpoint cannot hold "
 #define CANNOT_PARK "A parked job cannot keep "
+#define LINKS_MAX 64       /* each costs a look at all of the job's files */
 #define ENTRIES_MAX 100000 /* that all searches for a file's other name read */
 
 struct reading {
 	const struct saved_job *job;
-	size_t entries;
+	size_t entries, links;
 	struct err *e;
 };
 
@@ -209,7 +210,12 @@ static int add_entry(struct reading *g, const uint8_t *entry, size_t len)
 		return add_watches(g, f->ify);
 	if (special_files_socket_path(f->usk, path))
 		return add_socket(g, path);
-	return is_criu_link(g->job, f->reg) ? add_link(g, f->reg->name) : 0;
+	if (!is_criu_link(g->job, f->reg))
+		return 0;
+	if (g->links++ == LINKS_MAX)
+		return err_set(g->e, -ENOTSUP,
+			       CANNOT_HOLD "so many deleted files that have another name.");
+	return add_link(g, f->reg->name);
 }
 
 int special_files_add(const struct saved_job *job, int images, struct err *e)

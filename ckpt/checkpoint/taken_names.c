@@ -64,14 +64,14 @@ static bool is_bound_at_home(const struct taken_names_job *job, const struct hol
 
 static void check_socket(const struct check *c, struct holder *h, int file, const struct stat *st)
 {
-	const uid_t user = c->job->tree.user.uid;
-
-	if (!S_ISSOCK(st->st_mode) || (user && st->st_uid != user))
+	if (!S_ISSOCK(st->st_mode) || st->st_uid != c->job->tree.user.uid)
 		report(c, h, "socket", "has been replaced by another file; remove that file");
 	else if (c->job->original_runs)
 		report(c, h, "socket", "is in use; end the original job first");
 	else if (is_bound_at_home(c->job, h) || !named_sockets_is_dead(file))
 		report(c, h, "socket", "is in use; end the program that listens there");
+	else if (c->job->home_socket_count == BOUND_NAMES_MAX)
+		report(c, h, "socket", "may be in use; restore the job at home");
 }
 
 /* Runs as the user. A name that the user cannot reach is safe from criu too. */
@@ -101,6 +101,8 @@ static int look_up(struct check *c, int top, const char *path, const char *rest,
 	}
 	if (is_socket)
 		check_socket(c, h, file, &st);
+	else if (c->job->original_runs)
+		report(c, h, "named pipe", "is in use; end the original job first");
 	c->has_pipes |= !is_socket;
 	return 0;
 }

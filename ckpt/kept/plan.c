@@ -296,7 +296,7 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 					     const Kept__File *f, const struct stat *now,
 					     struct err *remark)
 {
-	const bool is_written = S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_SCRATCH);
+	const bool is_written = S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_OWN);
 	const bool is_replaced = f->state == KEPT_REPLACED;
 	bool can_roll_back = is_written && check_creation(restore, f, remark) == 0;
 
@@ -341,7 +341,8 @@ static bool is_planted(const Kept__List *list, const Kept__File *f, const struct
 
 	return f->state == KEPT_REPLACED && !kept_is_trusted_owner(f, now->st_uid) &&
 	       !(f->uses & KEPT_HELD) &&
-	       (f->uses & KEPT_SCRATCH || (!f->uses && dir && dir->mode & S_IWOTH));
+	       (f->uses & (KEPT_SCRATCH | KEPT_WATCHED) ||
+		(!f->uses && dir && dir->mode & S_IWOTH));
 }
 
 static enum kept_action choose_action(const struct kept_restore *restore, const Kept__File *f,

@@ -2,6 +2,7 @@
 /* Looks for all names in one pass, by their first two bytes; see name_search.h. */
 #include "ckpt/memory/name_search.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdint.h>
 #include <sys/param.h>
@@ -10,6 +11,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
@@ -95,6 +97,13 @@ static void add_name(struct search *s, uint32_t index)
 	s->missing++;
 }
 
+/* "result-12" does not name "result-1". */
+static bool may_end_at(const uint8_t *text, size_t len)
+{
+	return !is_in_word(text[len]) ||
+	       (len >= LONG_NAME && !(isdigit(text[len - 1]) && isdigit(text[len])));
+}
+
 /* A NUL ends @text. */
 static void match_names(struct search *s, const uint8_t *text)
 {
@@ -105,7 +114,7 @@ static void match_names(struct search *s, const uint8_t *text)
 		while (n->name[len] && (uint8_t)n->name[len] == text[len])
 			len++;
 		s->work_left -= (int64_t)len;
-		n->is_found = !n->name[len] && (len >= LONG_NAME || !is_in_word(text[len]));
+		n->is_found = !n->name[len] && may_end_at(text, len);
 		s->missing -= n->is_found;
 		if (n->is_found)
 			*link = s->next[*link - 1];
@@ -144,12 +153,12 @@ int name_search(const pid_t *pids, size_t pid_count, struct sought_name *names, 
 	if (!s)
 		return -ENOMEM;
 	s->names = names;
-	s->work_left = NAME_SEARCH_BYTES;
+	s->work_left = (int64_t)TEST_NUMBER("scratch/memory-mib", NAME_SEARCH_MIB) << 20;
 	for (uint32_t i = 0; i < count; i++)
 		add_name(s, i);
 	r = list_pieces(pids, pid_count, &pieces);
 	for (size_t i = 0; r == 0 && i < pieces.count; i++)
 		search_piece(s, &pieces.list[i]);
 	free(pieces.list);
-	return r;
+	return r < 0 ? r : s->work_left <= 0;
 }

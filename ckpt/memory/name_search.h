@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define NAME_SEARCH_BYTES (256u << 20)
+#define NAME_SEARCH_MIB 256
 
 struct sought_name {
 	const char *name; /* not empty */
@@ -19,7 +19,7 @@ struct sought_name {
 
 /*
  * Marks the @names that begin a word in one of the processes; a short name must also end the word.
- * Reads small pieces of memory first, and NAME_SEARCH_BYTES at most. Returns 0 or -ENOMEM.
+ * Reads small pieces of memory first. Returns 0, 1 if it gave up after NAME_SEARCH_MIB, or -ENOMEM.
  */
 int name_search(const pid_t *pids, size_t pid_count, struct sought_name *names, size_t count);
 

@@ -60,7 +60,9 @@ size_t bound_names_list(uid_t uid, uint64_t ret[BOUND_NAMES_MAX])
 	const struct sock_diag_reader reader = {sizeof(struct unix_diag_msg), add_socket, &l};
 	_cleanup_fd_ int diag = sock_diag_open(0);
 
-	if (diag >= 0)
-		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+	memset(ret, 0, BOUND_NAMES_MAX * sizeof(*ret));
+	if (diag < 0 ||
+	    sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader) < 0)
+		return BOUND_NAMES_MAX;
 	return l.count;
 }

@@ -15,7 +15,10 @@
 
 /* Device numbers differ by node, so a key has the last part of @path and the file's @inode. */
 uint64_t bound_names_key(const char *path, uint64_t inode);
-/* Gets the keys of the sockets at which @uid waits for clients here, and returns their number. */
+/*
+ * Gets the keys of the sockets at which @uid waits for clients here, and returns their number.
+ * BOUND_NAMES_MAX means that the list may be incomplete.
+ */
 size_t bound_names_list(uid_t uid, uint64_t ret[BOUND_NAMES_MAX]);
 
 #endif

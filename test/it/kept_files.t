@@ -608,7 +608,9 @@ try "it does not part a database from its journal" replaced_database
 
 crowded() {
 	new_directory
-	start 'mkdir dir; for i in $(seq 20); do echo 1 >dir/$i; done; echo 1 >last' 'echo 2 | tee dir/*; rm last; mkdir last'
+	shell="env TMPDIR=$job_base/work/$name sh" \
+		start 'umask 77; mkdir dir; for i in $(seq 20); do echo 1 >dir/$i; done; echo 1 >last' \
+		'echo 2 | tee dir/*; rm last; mkdir last'
 	save
 	run_out
 	restore saved --roll-back

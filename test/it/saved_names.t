@@ -53,7 +53,7 @@ stale_or_gone() { # FROM TO
 	save
 	assert_eq "$(names $tmp)" "$before" "names after the checkpoint"
 	answers right
-	refused 'socket is in use; end the original job first' restore "$2"
+	refused 'fifo is in use; end the original job first' restore "$2"
 	answers right
 	kill_job
 	restore "$2"
@@ -111,6 +111,7 @@ while signal.sigwait([signal.SIGUSR1]): print(${2:-})"
 manager() {
 	start_python 'm = multiprocessing.Manager(); first = m.list([1])' 'first, m.list([2])'
 	save
+	refused 'socket .* is in use; end the original job first' restore n2
 	kill_job
 	here rm -r $tmp
 	restore n2
@@ -213,13 +214,40 @@ scratch() { # FROM TO
 try "closed temporary files come back, and no others" scratch n1 n2
 ! campaign || try "also if the job was saved away from home" scratch n2 n1
 
-too_many() {
-	test_number scratch/entries 5 n1
-	start_python 'for i in range(9): os.mkdir(str(i))'
+guessed() {
+	start n1 env TMPDIR=$tmp sh -c 'mkdir results; f=$(mktemp); echo old >$f; echo $f; sleep 1000'
+	here sh -c 'echo old >results/of-sibling'
 	save
+	kill_job
+	here sh -c 'echo new | tee results/of-sibling $(cat out)'
+	job=$(here mosix-run -d --roll-back --restore saved)
+	assert_eq "$(here sh -c 'cat results/of-sibling $(head -n 1 out)' | xargs)" "new old"
+	kill_job
+}
+! campaign || try "of these, --roll-back changes only the private and temporary ones" guessed
+
+only_watched() {
+	start_python 'open("krb5cc_1", "w").close(); libc.inotify_add_watch(libc.inotify_init(), b"krb5cc_1", 2)'
+	save
+	kill_job
+	here rm $tmp/krb5cc_1
+	refused 'krb5cc_1 is gone' restore n1
+	lab sh n1 install -o bob /dev/null $tmp/krb5cc_1
+	refused 'krb5cc_1 now belongs to user' restore n1
+}
+! campaign || try "a watched ticket does not come back, nor may another user replace it" only_watched
+
+cut_short() { # LIMIT
+	test_number "scratch/$1" 1 n1
+	start_python pass
+	here touch $tmp/not-of-the-job
+	wait_for 20 here sh -c 'mosixctl checkpoint $0 saved 2>&1 | grep "may lack some"' "$job"
+	lab sh n1 rm -r /run/mosix-fail
 	kill_job
 	restore n1 2>"$test_tmp/said"
 	grep "may lack some of the job's temporary files" "$test_tmp/said"
 	kill_job
 }
-! campaign || try "the restore says if the search for them was cut short" too_many
+for limit in $(in_campaign entries memory-mib); do
+	try "save and restore say if the search for temporary files was cut short ($limit)" cut_short "$limit"
+done

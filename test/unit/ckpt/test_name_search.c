@@ -14,11 +14,11 @@
 /* The literals of this program lie in read-only memory, which is not searched. */
 static void finds_words(void **state)
 {
-	static const char text[] = "/tmp/tmp.Qz81xKgarbage xx.glued9 Zq.7-ab Zq.8-abc";
+	static const char text[] = "/tmp/tmp.Qz81xKgarbage xx.glued9 Zq.7-ab Zq.8-abc result-12";
 	struct sought_name names[] = {
 		{.name = "tmp.Qz81xK"}, {.name = "Zq.7-ab"},    {.name = "Zq.7-ab"},
 		{.name = "two chunks"}, {.name = "the-end"},    {.name = "x.glued9"},
-		{.name = "Zq.8-ab"},    {.name = "tmp.Qz81xL"},
+		{.name = "Zq.8-ab"},    {.name = "tmp.Qz81xL"}, {.name = "result-1"},
 	};
 	const size_t present = 5;
 	/* The untouched pages on both sides keep the piece apart from its neighbours. */
