@@ -79,10 +79,13 @@ to _.NAME.later-N_, so that *make*(1) does not take a half-written file for fini
 
 A file stays as it is, with a warning, if another program may have written to it, or if the saved job
 still runs. The job's lines may then appear twice. The same holds at a new home, and for files on
-NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files.
+NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files. To get such a
+file as it was at the checkpoint, move it away before the restore. That works only for files that the
+job has opened itself, and that the checkpoint holds.
 
 After a power cut at home, files may lack data written before the checkpoint, unless the job had
-called *fsync*(2).
+called *fsync*(2). Home also cannot tell who wrote in its last seconds, so only *--roll-back* cuts a
+file that changed then.
 
 ## Temporary files
 

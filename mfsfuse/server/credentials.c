@@ -101,6 +101,18 @@ void credentials_raise(void)
 		me.lowered = false;
 }
 
+void credentials_call_raised(void (*call)(void))
+{
+	const bool was_lowered = me.lowered;
+
+	credentials_raise();
+	call();
+	/* The caller goes on to act for its user. */
+	if (was_lowered && set_effective(caps_full, true) < 0)
+		abort();
+	me.lowered = was_lowered;
+}
+
 /* ------------------------------------------------------------------ the user database */
 
 static void user_free(struct user *u)

@@ -30,6 +30,8 @@ int credentials_become(uid_t uid, gid_t gid);
  * thread keeps the last user's identity, which is all that counts on a network file system.
  */
 void credentials_raise(void);
+/* The same for one call, which must not switch users. */
+void credentials_call_raised(void (*call)(void));
 
 /* Drops cached users that are more than a minute old. */
 void credentials_expire(void);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fuzzes the parsers of trails and of requests to the witness. A trail must survive a round trip.
- */
+/* Fuzzes the parsers of trails and of requests to the witness. Trails must survive a round trip. */
 #include "test/fuzz/fuzz.h"
 
 #include "mfsfuse/server/witness/trail.h"

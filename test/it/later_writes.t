@@ -2,6 +2,7 @@
 # Checks that a restore undoes what the job alone has written since its checkpoint (doc/later-writes.md).
 # everyday: appended files and streams are cut, new files are set aside, and other writers' lines stay
 # campaign: moves, older checkpoints, a full disk, crashes of mosix-mfsd, of the job's node and of its home
+# threads: yes
 # time limit: 900 s
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
@@ -161,8 +162,8 @@ rights() {
 	assert_eq "$(script <<-'SH'
 		echo 1 | tee locked swapped >target
 		mosix-run -n n1 bash -c 'gate 1; [ -e $gates.at2 ] || echo 2 | tee -a locked >>swapped; gate 2' &
-		go_beyond $!; end $!; pass 2
-		chmod a-w locked; echo 2 >>target; ln -sf target swapped
+		go_beyond $!; chmod a-w locked; end $!; pass 2
+		echo 2 >>target; ln -sf target swapped
 		mosix-run --restore saved 2>&1 | grep -o 'no permission.* since'
 		show locked target
 	SH
@@ -233,6 +234,49 @@ failed_restore() {
 	lab sh n1 umount -l "$(directory)"
 }
 
+backdated() {
+	script <<-'SH'
+		job=$(mosix-run -d -n n1 -o out bash -c 'for g in 1 2; do echo $g | tee -a log; gate $g; done')
+		go_beyond "$job"; pass 2; mosixctl wait "$job"
+	SH
+	wait_for 30 watches_nothing
+	assert_eq "$(script <<-'SH'
+		echo other >>log; touch -d yesterday log
+		mosixctl wait "$(mosix-run -d --restore saved 2>/dev/null)"; sed -i /^mosix/d out; show out log
+	SH
+	)" $'out: 1 2\nlog: 1 2 other 2'
+}
+
+raced() {
+	script <<-'SH'
+		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
+		go_beyond $!; end $!; pass 2
+	SH
+	fail_at witness.cut pause
+	lab sh n1 chown alice /run/mosix-fail # the cut has her rights
+	# The cut pauses after its last look at the size, until the other writer waits or has written.
+	lab sh n1 timeout 250 bash -c 'until [ -e $0.reached ]; do sleep 0.05; done
+		echo other >>"$1/log" &
+		while [ -e /proc/$! ] && ! grep -qs notify /proc/$!/wchan; do sleep 0.05; done
+		rm $0 $0.reached; chown root ${0%/*}; wait' /run/mosix-fail/witness.cut "$(directory)" &
+	assert_eq "$(script <<<'mosix-run -n n1 --restore saved')" ""
+	wait $!
+	assert_eq "$(script <<<'sort log')" $'1\n2\nother'
+}
+
+unwatched() {
+	lab sh n1 mount -m -t ramfs -o mode=777 unwatched "$(directory)"
+	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
+		await 1; save $! "$PWD.saved"; pass 1; await 2; end $!; pass 2
+		mosix-run -n n1 --restore "$PWD.saved" 2>&1 | grep -o 'written to .* since\|move a file\|has not seen all'
+		mv log old; mosix-run -n n1 --restore "$PWD.saved" 2>/dev/null; show old log
+	SH
+	)" $'written to log since\nmove a file\nhas not seen all\nold: 1 2 2\nlog: 1 2'
+	lab sh n1 umount -l "$(directory)"
+}
+
 # has_saved_trail: true once the trail on home's disk has the job's last file
 has_saved_trail() { lab sh n1 sh -c "grep -r last-$$-$steps /var/lib/mosix/trails/*[0-9] && sync -f /var/lib/mosix"; }
 recovered() { # NODE
@@ -252,6 +296,24 @@ recovered() { # NODE
 		$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2'
 }
 
+last_moment() {
+	local job
+	job=$(script "last-$$-$steps" <<-'SH'
+		job=$(mosix-run -d -n n1 -o /dev/null bash -c 'echo 1 >log; gate 1; echo 2 >>log; : >$0; gate 2' "$1")
+		go_beyond "$job"; echo "$job"
+	SH
+	)
+	wait_for 30 has_saved_trail
+	lab sh n1 sh -c "kill -STOP \$(pgrep -x mosix-mfsd); cd $(directory); echo other >>log
+		mosixctl kill -KILL $job; mosixctl wait $job; sync -f . /var/lib/mosix"
+	lab kill n1
+	lab start n1
+	wait_for 60 no_link_down
+	# On a slow machine, the line comes too late to be the job's.
+	assert_match "$(script <<<'pass 1; pass 2; mosix-run -n n1 --restore saved; show log')" \
+		'(wrote last|may have written) to log.*log: 1 2 other 2$'
+}
+
 if campaign; then
 	try "a busy writer loses and repeats nothing through its deputy" busy n2 --pipe-output
 	try "nor does a busy writer at home" busy n1 -L
@@ -262,7 +324,11 @@ if campaign; then
 	try "a cut needs the user's right to write, and follows no link" rights
 	try "the report of a failed save is no foreign line" failed_save
 	try "nothing is cut while the job runs, after an unseen write, or from a rewritten file" left_alone
+	try "a foreign line stays although its writer has set the time back" backdated
+	try "a line that comes at the moment of the cut stays" raced
+	try "on an unwatched file system the user is told, and can get an open file back" unwatched
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
 	try "a recovered job repeats no output after a power cut at its node" recovered n2
 	try "nor after a power cut at home" recovered n1
+	try "a foreign line from just before home went down stays" last_moment
 fi

@@ -105,16 +105,15 @@ static int open_handle(const struct top *top, const struct object_key *key)
 	return open_by_handle_at(top->fd, &u.fh, O_PATH | O_CLOEXEC);
 }
 
-int64_t local_files_mtime_nsec(const struct local_files *all, const struct object_key *key)
+bool local_files_stat(const struct local_files *all, const struct object_key *key, struct stat *ret)
 {
 	for (size_t i = 0; i < all->count; i++) {
 		_cleanup_fd_ int fd = open_handle(&all->tops[i], key);
-		struct stat st;
 
-		if (fd >= 0 && fstat(fd, &st) == 0 && !S_ISDIR(st.st_mode))
-			return stat_mtime_nsec(&st);
+		if (fd >= 0)
+			return fstat(fd, ret) == 0;
 	}
-	return -1;
+	return false;
 }
 
 int local_files_open(const struct local_files *all, const char *path, struct local_file *ret)
@@ -178,8 +177,7 @@ void local_files_each_stream(const struct local_files *all, pid_t deputy,
 		char path[PATH_MAX] = "";
 		struct stat link;
 
-		/* The deputy holds a file that the job writes itself with O_PATH, so with no mode.
-		 */
+		/* A file that the job writes itself is held with O_PATH, so with no mode. */
 		if (fstatat(fds.dir, fds.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
 		    (link.st_mode & (S_IRUSR | S_IWUSR)) != S_IRUSR &&
 		    readlinkat(fds.dir, fds.name, path, sizeof(path) - 1) > 0 && path[0] == '/')

@@ -30,8 +30,9 @@ bool local_files_is_local(const char *type);
 struct local_files *local_files_new(int fan, uid_t uid, gid_t gid);
 void local_files_free(struct local_files *all);
 
-/* Returns the file's mtime, or -1 if it is gone or is a directory. */
-int64_t local_files_mtime_nsec(const struct local_files *all, const struct object_key *key);
+/* Returns false if the file is gone. */
+bool local_files_stat(const struct local_files *all, const struct object_key *key,
+		      struct stat *ret);
 
 /*
  * These follow no symbolic link, and leave the thread with the user's rights. They return 0 or a
@@ -56,13 +57,13 @@ struct sample {
 /* Hashes both ends of the first @bytes of @fd. Returns false if it cannot read them. */
 bool local_files_sample(int fd, uint64_t bytes, struct sample *ret);
 
-static inline int64_t stat_mtime_nsec(const struct stat *st)
+static inline int64_t file_time_nsec(struct timespec t)
 {
 	const int64_t second = 1000000000;
 
-	if (st->st_mtime < 0 || st->st_mtime >= INT64_MAX / second)
+	if (t.tv_sec < 0 || t.tv_sec >= INT64_MAX / second)
 		return INT64_MAX;
-	return st->st_mtime * second + st->st_mtim.tv_nsec;
+	return t.tv_sec * second + t.tv_nsec;
 }
 
 #endif

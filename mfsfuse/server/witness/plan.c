@@ -35,6 +35,7 @@ static void add_trail(struct plan *p, const uint8_t *checkpoint)
 
 	p->epoch = trail_epoch_of(t, checkpoint);
 	p->has_gap = t->gap >= p->epoch;
+	p->is_blind = !p->epoch;
 	for (const struct trail_file *f = t->files; p->epoch && f; f = f->hh.next)
 		if (f->facts.written >= p->epoch || trail_length_at(f, p->epoch).use)
 			(void)add_step(p, f);
@@ -48,10 +49,19 @@ static struct step *find_step(const struct plan *p, const struct object_key *key
 	return NULL;
 }
 
+static bool may_show(const struct plan *p, const char *path)
+{
+	return !p->peer || exports_show(p->peer, path);
+}
+
 static void decide(struct plan *p, struct step *s, const char *path, enum verdict verdict)
 {
-	if (!s || !verdict || (p->peer && !exports_show(p->peer, path)))
+	if (!s || !verdict)
 		return;
+	if (!may_show(p, path)) {
+		p->is_blind |= s->facts.written >= p->epoch;
+		return;
+	}
 	s->path = strdup(path);
 	if (s->path)
 		s->verdict = verdict;
@@ -70,7 +80,8 @@ static void note_open_file(void *arg, const struct witness_file *f)
 
 	if (r < 0 && r != -EREMOTE)
 		return;
-	p->has_gap |= r < 0 && f->use == WITNESS_WORKS_IN;
+	if (r < 0 && f->use == WITNESS_WORKS_IN && may_show(p, f->path))
+		p->is_blind |= faccessat(file.fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
 	if (s)
 		s->use = MAX(s->use, f->use);
 	else if (may_repeat && S_ISREG(file.st.st_mode) && (uint64_t)file.st.st_size > f->offset)
@@ -82,7 +93,7 @@ static void note_open_file(void *arg, const struct witness_file *f)
 static bool is_shared(const struct plan *p, const struct file_facts *facts, const struct stat *st)
 {
 	return facts->foreign >= p->epoch ||
-	       (!S_ISDIR(st->st_mode) && stat_mtime_nsec(st) > facts->seen_nsec);
+	       (!S_ISDIR(st->st_mode) && file_time_nsec(st->st_mtim) > facts->seen_nsec);
 }
 
 /* True if the job alone has made @fd and all below it. */
@@ -195,6 +206,8 @@ static void judge(struct plan *p, struct step *s)
 			verdict = VERDICT_IN_USE;
 		else if (!may_change(p, &file, verdict == VERDICT_CUT))
 			verdict = VERDICT_DENIED;
+		else if (s->facts.unseen >= p->epoch && !p->rolls_back)
+			verdict = VERDICT_UNSEEN;
 	}
 	decide(p, s, file.path, verdict);
 }
@@ -237,7 +250,11 @@ static const struct {
 	[VERDICT_SHORTER] = {"output from before the checkpoint is missing in ",
 			     "; the job will not write it again"},
 	[VERDICT_UNKNOWN] = {"cannot tell what the job has written to ",
-			     " since the checkpoint, so nothing is cut; look for repeated output"},
+			     " since the checkpoint, so nothing is cut; look for repeated output, "
+			     "or move a file that the job had open away and restore again"},
+	[VERDICT_UNSEEN] =
+		{"home went down before it had noted who wrote last to ",
+		 ", so nothing is cut; look for repeated output, or restore with --roll-back"},
 	[VERDICT_DENIED] = {"no permission to undo what the job has written to ",
 			    " since the checkpoint; look for repeated output"},
 	[VERDICT_IN_USE] = {"the saved job still runs, so nothing is undone in ",
@@ -279,6 +296,6 @@ void plan_describe(const struct plan *p, struct packer *out)
 	/* Success is silent, because standard error may be one of the files. */
 	for (enum verdict v = p->is_preview ? VERDICT_CUT : VERDICT_CREATED; v < VERDICTS; v++)
 		describe_verdict(p, v, out);
-	if (p->has_gap && (p->rolls_back || p->is_preview))
+	if (p->is_blind || (p->has_gap && (p->rolls_back || p->is_preview)))
 		pack_raw(out, gap, sizeof(gap));
 }

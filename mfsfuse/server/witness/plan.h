@@ -17,6 +17,7 @@ enum verdict {
 	VERDICT_CHANGED,
 	VERDICT_SHORTER,
 	VERDICT_UNKNOWN,
+	VERDICT_UNSEEN,
 	VERDICT_DENIED,
 	VERDICT_IN_USE,
 	VERDICT_RACED, /* it is cut, but somebody else wrote at that moment */
@@ -40,7 +41,8 @@ struct plan {
 
 	/* plan_make() sets the rest. */
 	uint32_t epoch; /* of the checkpoint; 0 if that is unknown */
-	bool has_gap;
+	bool has_gap;   /* the witness has missed a while */
+	bool is_blind;  /* it cannot tell of a place where the job works */
 	struct step *steps;
 	size_t count, room;
 };

@@ -13,6 +13,8 @@
 #include "mfsfuse/server/delegation/object.h"
 
 #define NUMBERS_MAX 100000u
+#define BATCH_MAX 64
+#define SETTLE_USEC 50000 /* for a program that has just opened a file to write its line */
 
 struct side_name {
 	char s[NAME_MAX + 1];
@@ -67,6 +69,14 @@ static int keep_tail(struct step *s, const struct local_file *f)
 	return r == 0 && fsync(dir) < 0 ? -errno : r;
 }
 
+static bool has_other_writer(const struct plan *p, const struct step *s)
+{
+	WITH_TRAIL(t, p->w);
+	const struct trail_file *f = trail_find(t, &s->facts.key);
+
+	return !f || f->facts.foreign >= p->epoch;
+}
+
 /* Does the part of a step that can be undone. */
 static int prepare(const struct plan *p, struct step *s)
 {
@@ -74,7 +84,7 @@ static int prepare(const struct plan *p, struct step *s)
 
 	if (s->verdict != VERDICT_CUT && s->verdict != VERDICT_SET_ASIDE)
 		return 0;
-	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0) {
+	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0 || has_other_writer(p, s)) {
 		s->verdict = VERDICT_SHARED;
 		return 0;
 	}
@@ -97,14 +107,6 @@ static void undo(const struct plan *p, const struct step *s)
 		(void)unlinkat(file.dir, side.s, 0);
 }
 
-static bool has_other_writer(const struct plan *p, const struct step *s)
-{
-	WITH_TRAIL(t, p->w);
-	const struct trail_file *f = trail_find(t, &s->facts.key);
-
-	return !f || f->facts.foreign >= p->epoch;
-}
-
 /* A client's mirror would outlast a change that one of our own threads has made. */
 static void recall(const struct object_key *key)
 {
@@ -117,35 +119,75 @@ static void recall(const struct object_key *key)
 }
 
 /* Linux cannot make a truncation depend on the size, so look just before it and again after it. */
-static enum verdict cut(const struct plan *p, const struct step *s)
+static enum verdict cut(const struct plan *p, const struct step *s, int fd)
 {
-	_cleanup_fd_ int fd = -1;
 	struct stat st;
-	LOCAL_FILE(file);
 
-	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0)
-		return VERDICT_SHARED;
-	fd = reopen_fd(file.fd, O_WRONLY);
 	if (fd < 0)
-		return VERDICT_DENIED;
+		return fd == -ENOENT ? VERDICT_SHARED : VERDICT_DENIED;
 	if (has_other_writer(p, s) || fstat(fd, &st) < 0 || (uint64_t)st.st_size != s->bytes)
 		return VERDICT_SHARED;
-	if (ftruncate(fd, (off_t)s->length.bytes) < 0)
+	if (FAIL_POINT("witness/cut") < 0 || ftruncate(fd, (off_t)s->length.bytes) < 0)
 		return VERDICT_CHANGED;
-	recall(&file.key);
 	return has_other_writer(p, s) ? VERDICT_RACED : VERDICT_CUT;
 }
 
-static void complete(const struct plan *p, struct step *s)
+static int open_for_cut(const struct plan *p, const struct step *s)
 {
-	if (s->verdict == VERDICT_CUT) {
-		s->verdict = cut(p, s);
-		if (s->verdict == VERDICT_SHARED || s->verdict == VERDICT_DENIED)
-			undo(p, s);
-	} else if (s->verdict == VERDICT_SET_ASIDE ||
-		   (s->verdict == VERDICT_INSIDE && p->rolls_back)) {
-		WITH_TRAIL(t, p->w);
-		trail_drop(t, trail_find(t, &s->facts.key));
+	LOCAL_FILE(file);
+	const int r = local_files_find(watch_files(p->w), &s->facts, &file);
+
+	return r < 0 ? r : reopen_fd(file.fd, O_WRONLY);
+}
+
+/*
+ * Whoever opens one of the files waits until @gate is closed, since nobody answers its events. That
+ * includes our own threads. Linux would refuse a lease, because the restored job has the files
+ * open.
+ */
+static void cut_batch(const struct plan *p, struct step *const *steps, size_t count)
+{
+	int fds[BATCH_MAX], gate;
+
+	credentials_raise();
+	gate = fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY);
+	for (size_t i = 0; i < count; i++)
+		fds[i] = open_for_cut(p, steps[i]);
+	for (size_t i = 0; gate >= 0 && i < count; i++)
+		if (fds[i] >= 0)
+			(void)fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, fds[i], NULL);
+	usleep(SETTLE_USEC);
+	for (size_t i = 0; i < count; i++)
+		steps[i]->verdict = cut(p, steps[i], fds[i]);
+	fd_close(gate);
+	for (size_t i = 0; i < count; i++) {
+		if (steps[i]->verdict == VERDICT_SHARED || steps[i]->verdict == VERDICT_DENIED)
+			undo(p, steps[i]);
+		else
+			recall(&steps[i]->facts.key);
+		fd_close(fds[i]);
+	}
+}
+
+static void complete_all(const struct plan *p)
+{
+	struct step *batch[BATCH_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < p->count; i++) {
+		struct step *s = &p->steps[i];
+
+		if (s->verdict == VERDICT_CUT) {
+			batch[count++] = s;
+		} else if (s->verdict == VERDICT_SET_ASIDE ||
+			   (s->verdict == VERDICT_INSIDE && p->rolls_back)) {
+			WITH_TRAIL(t, p->w);
+			trail_drop(t, trail_find(t, &s->facts.key));
+		}
+		if (count == BATCH_MAX || (count && i + 1 == p->count)) {
+			cut_batch(p, batch, count);
+			count = 0;
+		}
 	}
 }
 
@@ -171,12 +213,10 @@ int rewind_files(struct plan *p, uint64_t job, struct err *e)
 	const int r = prepare_all(p, job, e);
 	uint64_t recalls;
 
-	for (size_t i = 0; i < p->count; i++) {
-		if (r < 0)
-			undo(p, &p->steps[p->count - 1 - i]);
-		else
-			complete(p, &p->steps[i]);
-	}
+	if (r == 0)
+		complete_all(p);
+	for (size_t i = p->count; r < 0 && i > 0; i--)
+		undo(p, &p->steps[i - 1]);
 	credentials_raise();
 	recalls = deleg_barrier_begin();
 	while (recalls && !deleg_barrier_is_done(recalls))

@@ -206,6 +206,7 @@ static void pack_file(const struct trail_file *f, struct packer *p)
 	pack_u32(p, f->facts.renamed);
 	pack_u32(p, f->facts.written);
 	pack_u32(p, f->facts.foreign);
+	pack_u32(p, f->facts.unseen);
 	pack_u64(p, (uint64_t)f->facts.seen_nsec);
 	pack_u8(p, (uint8_t)f->length_count);
 	for (size_t i = 0; i < f->length_count; i++) {
@@ -225,6 +226,7 @@ void trail_pack(const struct trail *t, struct packer *p)
 	pack_u32(p, t->epoch);
 	pack_u32(p, t->gap);
 	pack_u64(p, (uint64_t)t->saved_nsec);
+	pack_u8(p, t->has_ended);
 	pack_u8(p, (uint8_t)t->mark_count);
 	for (size_t i = 0; i < t->mark_count; i++) {
 		pack_raw(p, t->marks[i].checkpoint, CHECKPOINT_ID_SIZE);
@@ -252,6 +254,7 @@ static bool unpack_file(struct trail *t, struct unpacker *u)
 	f->facts.renamed = unpack_u32(u);
 	f->facts.written = unpack_u32(u);
 	f->facts.foreign = unpack_u32(u);
+	f->facts.unseen = unpack_u32(u);
 	f->facts.seen_nsec = (int64_t)unpack_u64(u);
 	for (unsigned int left = unpack_u8(u); left; left--) {
 		struct length l;
@@ -275,6 +278,7 @@ bool trail_unpack(struct trail *t, struct unpacker u)
 	t->epoch = unpack_u32(&u);
 	t->gap = unpack_u32(&u);
 	t->saved_nsec = (int64_t)unpack_u64(&u);
+	t->has_ended = unpack_u8(&u);
 	t->mark_count = unpack_u8(&u);
 	ok = ok && t->mark_count <= TRAIL_MARKS_MAX;
 	for (size_t i = 0; ok && i < t->mark_count; i++) {

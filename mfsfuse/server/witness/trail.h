@@ -30,6 +30,7 @@ struct file_facts {
 	char name[NAME_MAX + 1];
 	uint32_t created, renamed, written; /* the last epoch in which the job did that */
 	uint32_t foreign;                   /* and in which somebody else may have changed it */
+	uint32_t unseen;                    /* and in which it changed just as the node went down */
 	int64_t seen_nsec;                  /* a later mtime shows a change that was missed */
 };
 
@@ -47,7 +48,8 @@ struct trail {
 	pid_t deputy;
 	uint32_t epoch;
 	uint32_t gap;       /* the last epoch in which a file may have gone unnoticed */
-	int64_t saved_nsec; /* 0 if it was saved after the job's end */
+	int64_t saved_nsec; /* it has all changes before this time */
+	bool has_ended;     /* the job had ended by then */
 	struct trail_mark {
 		uint8_t checkpoint[CHECKPOINT_ID_SIZE];
 		uint32_t epoch;

@@ -24,6 +24,7 @@
 #define WATCHES_MAX 1024u
 #define BATCH_USEC 20000 /* meanwhile the kernel merges a writer's events */
 #define SAVE_MS 2000
+#define BUSY_MS 60000 /* a request may hang in a file system, and others must not pile up */
 #define PRUNE_MS 60000
 /* A trail is saved well within this time after a change, unless the node goes down first. */
 #define LAST_NSEC INT64_C(5000000000)
@@ -81,11 +82,17 @@ static void take_event(const struct fan_event *e, void *arg)
 		add_news(w, trail_note(&w->trail, e, author_for(w, e->tid, job), now));
 }
 
-static void read_events(void)
+static void read_queue(void)
 {
 	static struct fan_buffer buffer;
 
 	fan_read_queued(fan, &buffer, take_event, NULL);
+}
+
+/* The thread may be acting for a user, who cannot find out to which job a writer belongs. */
+static void read_events(void)
+{
+	credentials_call_raised(read_queue);
 }
 
 static void *reader_thread(void *arg)
@@ -175,36 +182,51 @@ void watch_unlockp(struct trail *const *t)
 	pthread_mutex_unlock(&lock);
 }
 
-/* Nobody has watched since the trail was saved, so only its mtime can clear a file. */
-static void load_trail(struct watch *w)
+/* Nobody has watched since the trail was saved, so only its times can clear a file. */
+static void note_missed_changes(const struct watch *w, struct trail *t)
 {
-	WITH_TRAIL(t, w);
-	int64_t watched_nsec = 0;
+	const int64_t down_nsec =
+		w->has_rebooted ? MIN(t->saved_nsec, start_nsec - LAST_NSEC) + LAST_NSEC : 0;
 
-	if (t->epoch)
-		return;
-	trail_store_read(&w->name, t);
-	t->epoch = MAX(t->epoch, 1);
-	if (t->saved_nsec)
-		t->gap = t->epoch;
-	w->has_rebooted = t->saved_nsec && !witness_is_following(t->job);
-	if (w->has_rebooted)
-		watched_nsec = MIN(t->saved_nsec, start_nsec - LAST_NSEC) + LAST_NSEC;
-	if (w->has_rebooted || !watch_is_alive(t->job))
-		t->deputy = 0;
-	if (t->job)
-		trail_store_list(t->job, &w->name);
 	for (struct trail_file *f = t->files; f; f = f->hh.next) {
-		const int64_t mtime = local_files_mtime_nsec(w->files, &f->facts.key);
+		int64_t changed_nsec;
+		struct stat st;
 
-		if (mtime <= f->facts.seen_nsec)
+		if (!local_files_stat(w->files, &f->facts.key, &st) || S_ISDIR(st.st_mode))
 			continue;
-		if (mtime > watched_nsec || !f->facts.written)
+		/* A writer can set the mtime back, as cp -p does. */
+		changed_nsec = file_time_nsec(st.st_ctim);
+		if (changed_nsec <= t->saved_nsec &&
+		    file_time_nsec(st.st_mtim) <= f->facts.seen_nsec)
+			continue;
+		if (changed_nsec > down_nsec || !f->facts.written)
 			f->facts.foreign = t->epoch;
 		else
-			f->facts.written = t->epoch;
-		f->facts.seen_nsec = MIN(mtime, clock_read_nsec(CLOCK_REALTIME));
+			f->facts.written = f->facts.unseen = t->epoch;
+		f->facts.seen_nsec = changed_nsec;
 	}
+}
+
+static void load_trail(struct watch *w)
+{
+	struct trail stored = {0};
+
+	trail_store_read(&w->name, &stored);
+	stored.epoch = MAX(stored.epoch, 1);
+	if (stored.job && !stored.has_ended) {
+		stored.gap = stored.epoch;
+		w->has_rebooted = !witness_is_following(stored.job);
+	}
+	if (w->has_rebooted || !watch_is_alive(stored.job))
+		stored.deputy = 0;
+	if (stored.job)
+		trail_store_list(stored.job, &w->name);
+	/* Writes in /mfs wait for the lock, so a first pass gets the inodes from the disk. */
+	note_missed_changes(w, &stored);
+	WITH_TRAIL(t, w);
+	trail_done(t);
+	*t = stored;
+	note_missed_changes(w, t);
 }
 
 static struct watch *find_watch(const struct trail_name *name)
@@ -218,11 +240,13 @@ static struct watch *find_watch(const struct trail_name *name)
 
 static struct watch *take_watch(const struct trail_name *name)
 {
+	const struct timespec deadline = clock_deadline(BUSY_MS);
 	struct watch *w;
 
 	LOCK_SCOPE(&lock);
 	while ((w = find_watch(name)) && w->user)
-		pthread_cond_wait(&changed, &lock);
+		if (pthread_cond_clockwait(&changed, &lock, CLOCK_MONOTONIC, &deadline))
+			return NULL;
 	if (!w) {
 		w = count < WATCHES_MAX ? calloc(1, sizeof(*w)) : NULL;
 		if (!w)
@@ -244,7 +268,8 @@ struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid)
 		w->files = local_files_new(fan, uid, gid);
 	if (!w || !w->files)
 		return NULL;
-	load_trail(w);
+	if (!w->trail.epoch) /* only this thread changes it */
+		load_trail(w);
 	return steal_ptr(w);
 }
 
@@ -320,10 +345,11 @@ static void save_trail(struct watch *w, bool has_ended)
 	struct packer p = {0};
 	bool is_saved;
 
+	w->trail.saved_nsec = clock_read_nsec(CLOCK_REALTIME);
 	read_events();
 	w->news = NEWS_NONE;
 	w->saved_ms = clock_ms();
-	w->trail.saved_nsec = has_ended ? 0 : clock_read_nsec(CLOCK_REALTIME);
+	w->trail.has_ended = has_ended;
 	if (has_ended)
 		w->trail.deputy = 0;
 	if (!w->trail.job)

@@ -17,8 +17,8 @@ struct watch;
 void watch_start(void);
 
 /*
- * Loads or creates a trail, and waits until it is free. Returns NULL on failure. Ending it makes
- * the thread root again.
+ * Loads or creates a trail, and waits a while until it is free. Returns NULL on failure. Ending it
+ * gives the thread its capabilities back.
  */
 struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid);
 void watch_endp(struct watch **w);
