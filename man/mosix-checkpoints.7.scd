@@ -106,6 +106,11 @@ another job on a third node. Watches do not report what has changed between chec
 A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
 file open for writing that was deleted but has a name in another directory.
 
+# FAMILIES
+
+A job with *--spread* is saved, verified, restored and recovered together with its children. Each child
+has a file _FILE.child-ID_; copy these with the checkpoint. *mosix-spread*(7) lists the limits.
+
 # VERIFYING
 
 *mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks their seals, your

@@ -30,16 +30,32 @@ void child_files_expect(void)
 	sigprocmask(SIG_BLOCK, &awaited, NULL);
 }
 
+int child_files_check(const struct series *s, const Mosix__CheckpointHead *head, struct err *e)
+{
+	for (size_t i = 0; i < head->n_children; i++) {
+		_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+		const int r = checkpoint_file_open(&f, s->dir, head->children[i], s->keys, e);
+
+		if (r < 0)
+			return err_wrap(e, r, "the checkpoint lacks a child of the job");
+	}
+	return 0;
+}
+
 int child_files_await(const struct series *s, const Mosix__CheckpointHead *head, struct err *e)
 {
-	struct stat st;
-
 	if (TEMP_FAILURE_RETRY(sigwaitinfo(&awaited, NULL)) < 0)
 		return err_sys(e, -errno, "cannot wait for the job's children");
-	for (size_t i = 0; i < head->n_children; i++)
-		if (fstatat(s->dir, head->children[i], &st, AT_SYMLINK_NOFOLLOW) < 0)
-			return err_sys(e, -errno, "cannot find %s", head->children[i]);
-	return 0;
+	return child_files_check(s, head, e);
+}
+
+struct series_name child_files_root_name(const char *name)
+{
+	const char *infix = strrchr(name, '.');
+	struct series_name root;
+
+	snprintf(root.s, sizeof(root.s), "%.*s", infix ? (int)(infix - name) : 0, name);
+	return root;
 }
 
 void child_files_remove(const struct series *s, const Mosix__CheckpointHead *head)

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "ckpt/checkpoint/child_files.h"
 #include "ckpt/checkpoint/fence.h"
 #include "ckpt/checkpoint/load_files.h"
 #include "ckpt/checkpoint/series.h"
@@ -107,6 +108,9 @@ int store_load(struct store *s)
 	 */
 	if (r == -ENOENT && !s->request->parking && s->request->spec->restore_file)
 		r = open_checkpoint(s, s->request->spec->restore_file, &l);
+	/* The restore of a root cuts and rolls back files before those of its children begin. */
+	if (r == 0)
+		r = child_files_check(&l.series, l.file.head.fields, &s->err);
 	if (r == 0 && *l.file.base_name)
 		r = send_base(s, &l);
 	if (r == 0)

@@ -47,7 +47,9 @@ struct sums_record {
 
 struct saver {
 	struct store *store;
-	struct series series;
+	struct series series, shelves; /* the latter is the root's, for a child */
+	struct series_name root_name;
+	uint32_t keep; /* 0 unless the file itself joins a series */
 	struct series_name unfinished, unfinished_shelf;
 	Kept__List *list, *base_list; /* of kept files; an older worker sends none */
 	struct save_files *files;
@@ -218,11 +220,11 @@ static int create_file(struct saver *s)
 
 	if (key_derive(order->key.data, "page sums", s->sums_key) < 0)
 		return out_of_memory(s);
-	has_base = order->keep && series_open_base(&s->series, order->job, &base) &&
+	has_base = s->keep && series_open_base(&s->series, order->job, &base) &&
 		   checkpoint_file_suits(&base, order) && read_sums(s, &base);
 	if (!has_base)
 		msg_free(steal_ptr(s->base_list));
-	s->becomes_base = order->keep && !has_base;
+	s->becomes_base = s->keep && !has_base;
 	return checkpoint_file_create(&s->file, s->series.dir, s->unfinished.s, order,
 				      has_base ? &base : NULL, &s->store->err);
 }
@@ -250,6 +252,12 @@ static int write_frozen(struct saver *s)
 {
 	int r = create_file(s);
 
+	/* Failed attempts must not pile up. The present children are not being dumped yet. */
+	if (r == 0 && s->store->request->spec->spread) {
+		child_files_sweep(&s->series);
+		if (s->keep)
+			series_sweep_shelves(&s->series);
+	}
 	while (r >= 0 && r != XFER_DONE) {
 		r = flush_image();
 		if (r == 0)
@@ -258,7 +266,7 @@ static int write_frozen(struct saver *s)
 	if (r < 0 || !s->list)
 		return r < 0 ? r : 0;
 	return save_files_begin(&s->files,
-				&(struct save_files_setup){s->store, &s->series, &s->file, s->list,
+				&(struct save_files_setup){s->store, &s->shelves, &s->file, s->list,
 							   s->base_list, s->unfinished_shelf.s,
 							   flush_image});
 }
@@ -295,12 +303,21 @@ int store_save(struct store *store)
 	struct saver *s = &saver;
 	int r;
 
+	/* An older guest would not wait for the other members. */
+	if ((order->spec->spread || order->spec->parent) && !order->has_family_step)
+		return err_set(&store->err, -ENOTSUP, "an older MOSIX started it");
 	s->store = store;
+	s->keep = order->spec->parent ? 0 : order->keep;
 	r = series_open(&s->series, store->tree_fd, order->path, keys, &store->err);
 	if (r == 0)
-		r = series_check_name(&s->series, order->keep, &store->err);
+		r = series_check_name(&s->series, s->keep, &store->err);
 	if (r < 0)
 		return r;
+	s->shelves = s->series;
+	if (order->spec->parent) {
+		s->root_name = child_files_root_name(s->series.name);
+		s->shelves.name = s->root_name.s;
+	}
 	s->unfinished = series_begin(&s->series, order->job);
 	if (order->keep)
 		s->unfinished_shelf = series_begin(&s->series, order->job);
@@ -309,7 +326,7 @@ int store_save(struct store *store)
 	r = write_file(s);
 	save_files_free(steal_ptr(s->files));
 	if (r == 0)
-		r = series_publish(&s->series, s->unfinished.s, order->keep, &store->err);
+		r = series_publish(&s->series, s->unfinished.s, s->keep, &store->err);
 	if (r < 0)
 		remove_unfinished();
 	if (!order->parking && !order->spec->parent)

@@ -3,6 +3,7 @@
 #include "ckpt/checkpoint/save_files.h"
 
 #include <errno.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -11,14 +12,17 @@
 #include "ckpt/checkpoint/contents.h"
 #include "ckpt/kept/limits.h"
 #include "ckpt/kept/survey.h"
+#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "common/net/message.h"
 
 /* Less than the time for which the worker waits. */
 #define FROZEN_MS TEST_NUMBER("store/frozen-ms", 15000)
+#define SEARCHED_CHILDREN 64 /* each child of a family reads their lists */
 #define TOO_SLOW "it would keep the job frozen too long"
 #define HAS_CHANGED "it changed meanwhile"
 
@@ -120,6 +124,12 @@ static void refer_to(Kept__File *f, const Kept__File *old)
 		f->pieces[i] = old->pieces[i] | (old->shelf ? 0 : PIECE_IN_BASE);
 }
 
+/* This includes the second name that criu has given it. */
+static bool is_semaphore(const Kept__File *f)
+{
+	return f->size == sizeof(sem_t) && path_is_within(f->path, OWN_SHM_USUAL);
+}
+
 static int choose_files(struct save_files *s, int root)
 {
 	const Kept__List *list = s->to.list;
@@ -139,13 +149,13 @@ static int choose_files(struct save_files *s, int root)
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
 		}
-		if (c->file->size > room) {
+		if (c->file->size > room && !is_semaphore(c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
 		}
 		if (add_pieces(c->file) < 0)
 			return -ENOMEM;
-		room -= c->file->size;
+		room -= MIN(room, c->file->size);
 		if (is_unchanged(c->file, old)) {
 			refer_to(c->file, old);
 			continue;
@@ -268,15 +278,40 @@ static void use_shelves(struct save_files *s, const Kept__List *earlier)
 	}
 }
 
+static void use_shelves_of(struct save_files *s, struct checkpoint_file *earlier)
+{
+	_cleanup_(msg_freep) Kept__List *list = NULL;
+
+	if (checkpoint_file_read_list(earlier, &list, NULL) == 0)
+		use_shelves(s, list);
+}
+
+static bool has_unsaved_file(const struct save_files *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->files[i].fd >= 0 && s->files[i].file->size)
+			return true;
+	return false;
+}
+
 static void use_old_shelves(struct save_files *s)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file newest = CHECKPOINT_FILE_NULL;
-	_cleanup_(msg_freep) Kept__List *list = NULL;
+	const struct series *series = s->to.series;
+	size_t children = 0;
 
-	if (series_open_newest(s->to.series, &newest, NULL) == 0 &&
-	    checkpoint_file_read_list(&newest, &list, NULL) == 0)
-		use_shelves(s, list);
+	if (series_open_newest(series, &newest, NULL) == 0) {
+		use_shelves_of(s, &newest);
+		children = MIN(newest.head.fields->n_children, SEARCHED_CHILDREN);
+	}
 	use_shelves(s, s->to.of_base);
+	for (size_t i = 0; i < children && has_unsaved_file(s); i++) {
+		_cleanup_(checkpoint_file_done) struct checkpoint_file child = CHECKPOINT_FILE_NULL;
+
+		if (checkpoint_file_open(&child, series->dir, newest.head.fields->children[i],
+					 series->keys, NULL) == 0)
+			use_shelves_of(s, &child);
+	}
 }
 
 static int copy_to_shelf(struct save_files *s, struct candidate *c)

@@ -234,21 +234,33 @@ static void shelves_find(struct shelves *found, const struct series *s)
 	}
 }
 
-/* Drops the shelves that the member with @number needs, or all if it cannot be read. */
-static void shelves_drop_needed(struct shelves *unused, const struct series *s, uint64_t number)
+/* Opens @name as @f. Drops the shelves that it needs, or all if it cannot be read. */
+static void shelves_drop_needed(struct shelves *unused, const struct series *s, const char *name,
+				struct checkpoint_file *f)
 {
-	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
 	_cleanup_(msg_freep) Kept__List *list = NULL;
-	int r = checkpoint_file_open(&f, s->dir, member_name(s, number).s, s->keys, NULL);
+	int r = checkpoint_file_open(f, s->dir, name, s->keys, NULL);
 
 	if (r == 0)
-		r = checkpoint_file_read_list(&f, &list, NULL);
+		r = checkpoint_file_read_list(f, &list, NULL);
 	if (r < 0 && r != -ENOENT)
 		unused->count = 0;
 	for (size_t i = 0; list && i < list->n_files; i++)
 		for (size_t k = 0; k < unused->count; k++)
 			if (unused->ids[k] == list->files[i]->shelf)
 				unused->ids[k] = unused->ids[--unused->count];
+}
+
+static void shelves_drop_of_member(struct shelves *unused, const struct series *s, uint64_t number)
+{
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+
+	shelves_drop_needed(unused, s, member_name(s, number).s, &f);
+	for (size_t i = 0; unused->count && f.seal && i < f.head.fields->n_children; i++) {
+		_cleanup_(checkpoint_file_done) struct checkpoint_file child = CHECKPOINT_FILE_NULL;
+
+		shelves_drop_needed(unused, s, f.head.fields->children[i], &child);
+	}
 }
 
 static void remove_old_shelves(const struct series *s, const struct members *m)
@@ -258,10 +270,18 @@ static void remove_old_shelves(const struct series *s, const struct members *m)
 	if (!m->last_unread)
 		shelves_find(&unused, s);
 	for (size_t i = m->count; unused.count && i-- > 0;)
-		shelves_drop_needed(&unused, s, m->list[i].number);
+		shelves_drop_of_member(&unused, s, m->list[i].number);
 	for (size_t i = 0; i < unused.count; i++)
 		unlinkat(s->dir, shelf_name(s, unused.ids[i]).s, 0);
 	free(unused.ids);
+}
+
+void series_sweep_shelves(const struct series *s)
+{
+	_cleanup_(members_done) struct members m = {0};
+
+	if (members_find(&m, s) == 0)
+		remove_old_shelves(s, &m);
 }
 
 /* ------------------------------------------------------------------ a new checkpoint */

@@ -52,6 +52,8 @@ struct series_name series_begin(const struct series *s, uint64_t job);
  */
 int series_publish(const struct series *s, const char *unfinished, uint32_t keep, struct err *e);
 
+/* Removes the shelves that no member needs. series_publish() does that too. */
+void series_sweep_shelves(const struct series *s);
 /* Returns the ID of an open shelf, which is never 0. */
 uint64_t series_shelf_id(const struct checkpoint_file *shelf);
 /* Makes @shelf the one with @id. It may be open already, and is closed after a failure. */

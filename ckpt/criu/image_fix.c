@@ -6,6 +6,7 @@
 #include "ckpt/criu/image_fix.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -264,6 +265,8 @@ static int content_of(const uint8_t *entry, size_t len)
 		return len > CHAN_FRAME_MAX ? IMAGE_HAS_INOTIFY : -EBADMSG;
 	if (f->has_type && f->type == IMAGE_FILE_INOTIFY)
 		return IMAGE_HAS_INOTIFY;
+	if (f->reg && f->reg->flags & O_PATH)
+		return IMAGE_HAS_O_PATH;
 	return has_removed_name(f->usk) && !has_replaced_name(f->usk) ? IMAGE_HAS_UNLINKED_SOCKET
 								      : 0;
 }

@@ -58,6 +58,7 @@ enum image_content {
 	IMAGE_HAS_INOTIFY = 1,         /* an inotify(7) instance */
 	IMAGE_HAS_UNLINKED_SOCKET = 2, /* a unix socket whose name image_fix_files() will take */
 	IMAGE_HAS_DUMPED_CORE = 4,     /* see image_has_dumped_core() */
+	IMAGE_HAS_O_PATH = 8,          /* see held_programs.h */
 };
 
 /* Returns the flags of enum image_content for files.img, or -EBADMSG. */

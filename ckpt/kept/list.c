@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <semaphore.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,10 +15,12 @@
 #include <linux/openat2.h>
 
 #include "ckpt/kept/wording.h"
+#include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/word_list.h"
 
 /* With these limits and KEEP_FILES_MAX, a list fits into one frame and one record. */
 #define FILES_MAX 8192
@@ -182,6 +185,14 @@ bool kept_is_program(const Kept__File *f)
 {
 	return !(f->uses & KEPT_WRITES) &&
 	       (f->uses & KEPT_RUNS || (f->uses & KEPT_MAPS && !f->uid));
+}
+
+bool kept_is_own_semaphore(const Kept__File *f)
+{
+	static const char *const starts[] = {FAR_PYTHON_NAMES(FAR_FILE_PREFIX), NULL};
+
+	return f->uses & KEPT_OVERWRITES && f->size == sizeof(sem_t) &&
+	       word_list_has_prefix_of(starts, f->path);
 }
 
 bool kept_is_same_file(const Kept__File *a, const Kept__File *b)

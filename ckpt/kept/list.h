@@ -65,6 +65,8 @@ void kept_list_warn(Kept__List *list, const char *fmt, ...) __attribute__((forma
 
 /* True for a program, a library, or a mapped file of the system. */
 bool kept_is_program(const Kept__File *f);
+/* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
+bool kept_is_own_semaphore(const Kept__File *f);
 /* True for two names of one regular file. */
 bool kept_is_same_file(const Kept__File *a, const Kept__File *b);
 size_t kept_piece_count(const Kept__File *f);

@@ -288,8 +288,10 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 /* A recovery also sets aside a file that would otherwise cost the job. */
 static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
 {
-	return restore->rolls_back || (restore->recovers && f->state == KEPT_REPLACED &&
-				       f->uses & KEPT_WRITES && !is_part_of_database(restore, f));
+	if (restore->rolls_back || kept_is_own_semaphore(f))
+		return true;
+	return restore->recovers && f->state == KEPT_REPLACED && f->uses & KEPT_WRITES &&
+	       !is_part_of_database(restore, f);
 }
 
 static enum kept_action action_for_different(const struct kept_restore *restore,
@@ -355,6 +357,12 @@ static enum kept_action choose_action(const struct kept_restore *restore, const 
 	if (is_planted(restore->list, f, now)) {
 		err_set(remark, 0, "the job's %s now belongs to user %u; have it removed", f->path,
 			now->st_uid);
+		return KEPT_REFUSE;
+	}
+	if (restore->original_runs && kept_is_own_semaphore(f)) {
+		err_set(remark, 0,
+			"cannot restore its semaphores while the original job runs; end that "
+			"first");
 		return KEPT_REFUSE;
 	}
 	if (!f->uses || f->state == KEPT_UNREACHABLE ||

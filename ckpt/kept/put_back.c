@@ -305,6 +305,14 @@ static int roll_back(const struct put_back *p, struct work *w, int dir)
 	return r;
 }
 
+/* Its later value is of no use to anybody, so nothing stays beside it. */
+static int replace_semaphore(const struct work *w, int dir)
+{
+	const char *name = basename(w->file->path);
+
+	return unlinkat(dir, name, 0) < 0 ? -errno : link_to(w->fd, dir, name);
+}
+
 static int publish(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
 	Kept__File *f = w->file;
@@ -315,7 +323,9 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 		return 0;
 	if (fstat(w->fd, &st) < 0)
 		return -errno;
-	if (f->action == KEPT_ROLL_BACK)
+	if (f->action == KEPT_ROLL_BACK && kept_is_own_semaphore(f))
+		r = replace_semaphore(w, dir);
+	else if (f->action == KEPT_ROLL_BACK)
 		r = roll_back(p, w, dir);
 	else
 		r = link_to(w->fd, dir, basename(f->path));

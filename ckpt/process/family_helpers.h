@@ -19,7 +19,7 @@ static inline bool family_helper_is_deputy(pid_t pid)
 
 	/* After an upgrade and a restore, the program is a copy in another directory. */
 	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
-	       strstr(exe, "/mosix-deputy");
+	       strncmp(basename(exe), "mosix-deputy", strlen("mosix-deputy")) == 0;
 }
 
 static inline bool family_helper_is_watcher(pid_t pid)

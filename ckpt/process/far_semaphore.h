@@ -19,6 +19,8 @@
 #define FAR_LIBRARY_NAME "/mosix-far.so"
 #define FAR_LIBRARY MOSIX_LIBEXECDIR FAR_LIBRARY_NAME
 #define FAR_FILE_PREFIX "/dev/shm/sem." /* of the C library, for a name without its slash */
+/* How the random names begin that Python makes up. */
+#define FAR_PYTHON_NAMES(prefix) prefix "mp-", prefix "loky-", prefix "joblib-"
 #define FAR_SEMAPHORES_MAX 64
 #define FAR_PAGE_BYTES 4096
 #define FAR_MARK UINT64_C(0x5241465849534f4d) /* "MOSIXFAR" */

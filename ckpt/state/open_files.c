@@ -420,7 +420,7 @@ static struct recorded_file recorded_at(const Worker__OpenFiles *f, ssize_t i)
 	if (i < 0 || !f->n_details)
 		return (struct recorded_file){0};
 	d = details_unpack(f->details[i]);
-	return (struct recorded_file){f->inodes[i], d.mount, d.mark, d.access & W_OK};
+	return (struct recorded_file){f->inodes[i], d.mount, d.mark, d.access != R_OK};
 }
 
 struct recorded_file open_files_find(const Worker__Extra *extra, pid_t pid, uint32_t fd)

@@ -59,12 +59,12 @@ struct recorded_file {
 	uint64_t inode;
 	uint32_t mount;
 	uint16_t mark;
-	bool is_writable;
+	bool is_writable; /* or held with O_PATH */
 };
 
 /* Returns the file that process @pid had as its descriptor @fd, or zeroes. */
 struct recorded_file open_files_find(const Worker__Extra *extra, pid_t pid, uint32_t fd);
-/* True if the process had @file open for writing as its descriptor @fd. */
+/* True if the process had @file open for writing, or with O_PATH, as its descriptor @fd. */
 bool open_files_is_writer(const Worker__OpenFiles *f, uint32_t fd, struct recorded_file file);
 /* Keeps open_files_compare() from looking at descriptor @fd. */
 void open_files_forget(Worker__OpenFiles *f, uint64_t place);

@@ -13,6 +13,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/child_files.h"
 #include "ckpt/checkpoint/contents.h"
 #include "ckpt/checkpoint/taken_names.h"
 #include "ckpt/criu/criu_image.h"
@@ -45,7 +46,8 @@ struct member {
 	struct checkpoint_file file;
 	struct records records;
 	Kept__List *kept;
-	Worker__Restore *view; /* only the mounts */
+	const Mosix__JobSpec *root; /* only for a child */
+	Worker__Restore *view;      /* only the mounts */
 };
 
 static void member_done(struct member *m)
@@ -230,7 +232,7 @@ static int check_files(const struct series *series, struct member *m, struct nam
 	tree.mounts = m->view->mounts;
 	tree.mount_count = m->view->n_mounts;
 	files.tree = &tree;
-	files.keeps_output = m->file.head.fields->spec->parent != 0;
+	files.keeps_output = m->root && child_keeps_output(m->file.head.fields->spec, m->root);
 	if (gone_mounts_remove(files.images, &tree, &e) < 0)
 		add_obstacle("mounts", &e);
 	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
@@ -276,7 +278,6 @@ static void examine_member(const struct series *series, const char *name, struct
 	struct err e;
 	int r;
 
-	*m = (struct member){.file = CHECKPOINT_FILE_NULL};
 	if (read_member(series, name, m, &e) < 0) {
 		add_obstacle("seal", &e);
 		return;
@@ -289,13 +290,16 @@ static void examine_member(const struct series *series, const char *name, struct
 
 static void examine_all(const struct series *series)
 {
-	struct member first, child;
+	struct member first = {.file = CHECKPOINT_FILE_NULL};
 
 	examine_member(series, series->name, &first);
 	if (*first.file.base_name)
 		report.result->base_name = strdup(first.file.base_name);
 	/* A file has a seal only if its head is authentic. */
 	for (size_t i = 0; first.file.seal && i < first.file.head.fields->n_children; i++) {
+		struct member child = {.file = CHECKPOINT_FILE_NULL,
+				       .root = first.file.head.fields->spec};
+
 		examine_member(series, first.file.head.fields->children[i], &child);
 		member_done(&child);
 	}

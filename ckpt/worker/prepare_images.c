@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "ckpt/checkpoint/taken_names.h"
+#include "ckpt/criu/held_programs.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/state/extra_state.h"
@@ -83,7 +84,7 @@ int destination_fix_images(struct destination *d)
 	r = saved_registers_check(d->images_fd, &d->err);
 	if (r == 0 && d->checkpoint)
 		r = check_names(d);
-	/* A child of a family needs its tether, and keeps whatever output it has. */
+	/* A child of a family needs its tether, and may have had no file. */
 	if (r == 0 && d->checkpoint && d->cmd->keeps_output)
 		r = saved_output_size(d->images_fd, !d->cmd->needs_tether, &d->output_size,
 				      &d->err);
@@ -92,6 +93,8 @@ int destination_fix_images(struct destination *d)
 	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
 	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
 	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
+	if (r == 0 && d->content & IMAGE_HAS_O_PATH)
+		r = held_programs_separate(d->images_fd);
 	if (r == 0 && d->cmd->graft)
 		r = grafted_edit_images(d->images_fd, d->cmd->graft, d->extra);
 	if (r == 0 && d->checkpoint && !d->cmd->keeps_output && !d->cmd->was_parked)

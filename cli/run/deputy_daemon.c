@@ -87,8 +87,10 @@ static void on_started(struct deputy *d, Mosix__JobStartResult *m)
 {
 	d->predecessor = fd_close(d->predecessor);
 	/* A child that was restored with its family has a new number. */
-	if (d->started && m->job)
+	if (d->started && m->job && m->job != d->job) {
 		d->job = m->job;
+		term_renew(&d->io.term);
+	}
 	if (d->started)
 		return;
 	if (d->opts->queue && !d->opts->detach && (m->waits || m->has_turn)) {

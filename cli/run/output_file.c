@@ -113,6 +113,18 @@ struct output_file *output_file_lend(void)
 	return steal_ptr(f);
 }
 
+/* The restore of a family gives a deputy and its child pipes in place of the root's output file. */
+static void follow_restore(struct output_file *f)
+{
+	if (f->is_relayed || fcntl(f->fd, F_GETPIPE_SZ) < 0)
+		return;
+	if (f->state == OUTPUT_CLOSED)
+		(void)dup2(f->fd, STDOUT_FILENO);
+	f->state = OUTPUT_IDLE;
+	f->is_relayed = true;
+	stop_witness(f);
+}
+
 /* Even an idle file may be open in a process that we may not look at. */
 static bool has_other_writer(const struct output_file *f)
 {
@@ -124,6 +136,8 @@ void output_file_let_go(struct output_file *f)
 {
 	_cleanup_fd_ int place = -1, null = -1;
 
+	if (f)
+		follow_restore(f);
 	if (!f || f->state != OUTPUT_IDLE || f->is_relayed || has_other_writer(f))
 		return;
 	place = fd_reopen(f->fd, O_PATH);
@@ -139,6 +153,8 @@ int output_file_prepare_write(struct output_file *f)
 {
 	_cleanup_fd_ int fd = -1;
 
+	if (f)
+		follow_restore(f);
 	if (!f || f->is_relayed)
 		return 0;
 	f->is_relayed = true;
@@ -163,6 +179,7 @@ bool output_file_give_back(struct output_file *f)
 
 	if (!f)
 		return true;
+	follow_restore(f);
 	is_alone = !has_other_writer(f);
 	is_whole = is_alone || f->end == f->start;
 	if (f->state == OUTPUT_SHARED) {

@@ -16,19 +16,23 @@ void term_init(struct term *t)
 	*t = (struct term){.fd = -1};
 }
 
+static int open_terminal(const char *path, unsigned int dev)
+{
+	_cleanup_fd_ int tty = open(path, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	unsigned int n;
+
+	return tty >= 0 && ioctl(tty, TIOCGDEV, &n) >= 0 && n == dev ? steal_fd(&tty) : -1;
+}
+
 /*
- * Reopens the terminal. /dev/tty works even if another user owns the terminal (su); /proc works for
- * a terminal that is not our controlling one.
+ * /dev/tty works even if another user owns the terminal (su). It comes second, because a root
+ * cannot be saved while one of its deputies has it open.
  */
 static int reopen_terminal(int fd, unsigned int dev)
 {
-	_cleanup_fd_ int tty = -1;
-	unsigned int n;
+	const int tty = open_terminal(fd_link(fd).s, dev);
 
-	tty = open("/dev/tty", O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	if (tty >= 0 && ioctl(tty, TIOCGDEV, &n) >= 0 && n == dev)
-		return steal_fd(&tty);
-	return open(fd_link(fd).s, O_RDWR | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	return tty >= 0 ? tty : open_terminal("/dev/tty", dev);
 }
 
 void term_take(struct term *t, int fd, unsigned int dev)
@@ -41,6 +45,14 @@ void term_take(struct term *t, int fd, unsigned int dev)
 		t->fd = fcntl(fd, F_DUPFD_CLOEXEC, 3);
 		t->shared = true;
 	}
+}
+
+void term_renew(const struct term *t)
+{
+	_cleanup_fd_ int fd = term_exists(t) ? reopen_terminal(t->fd, t->dev) : -1;
+
+	if (fd >= 0)
+		(void)dup3(fd, t->fd, O_CLOEXEC);
 }
 
 void term_done(struct term *t)

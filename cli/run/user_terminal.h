@@ -24,6 +24,8 @@ struct term {
 void term_init(struct term *t);
 /* Adopts the terminal behind @fd, unless @t already has one. */
 void term_take(struct term *t, int fd, unsigned int dev);
+/* Makes the descriptor private again after a restore, which merges all those of a terminal. */
+void term_renew(const struct term *t);
 void term_done(struct term *t);
 
 static inline bool term_exists(const struct term *t)

@@ -53,10 +53,11 @@ struct checkpoint_task {
 	uint64_t req;
 	const char *path;
 	Mosix__Parking *parking;
-	char **children; /* see CheckpointHead */
+	const char *root_path; /* only for a child */
+	char **children;       /* see CheckpointHead */
 	size_t child_count;
-	Mosix__CheckpointHead *
-		*ret_head; /* may be NULL; the caller frees it, even after a failure */
+	/* May be NULL. The caller frees the head, even after a failure. */
+	Mosix__CheckpointHead **ret_head;
 };
 
 /* Signs a head, and sends the order to the job's copy. Returns 0, or -errno with @e set. */
@@ -96,6 +97,9 @@ void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
 			struct verify_report *report);
 /* Returns another living job that stems from the same start as @s, or NULL. */
 const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s);
+/* Returns 0 if @caller is in all groups of @saved, or else -EPERM with @e set. */
+int checkpoint_check_groups(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved,
+			    struct err *e);
 /* Drops the mounts of a saved child that neither its restored root nor this node has. */
 int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */

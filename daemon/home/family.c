@@ -132,7 +132,8 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e)
 {
 	s->home = root->spec->home;
-	s->has_same_output = s->same_output = true;
+	s->has_same_output = true;
+	s->same_output |= root->spec->same_output;
 	s->has_former_job = root->spec->has_former_job && jobid_home(s->job) != s->home;
 	s->former_job = s->has_former_job ? s->job : 0;
 	s->n_allowed = 0;

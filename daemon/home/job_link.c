@@ -41,7 +41,7 @@ static void join_here(struct job *j)
 	Mosix__LinkUp m;
 	int pair[2];
 
-	if (!c || !c->conn)
+	if (!c || !c->conn || family_save_is_held(j))
 		return;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0) {
 		log_err("Job %s: cannot create a socket pair for its link to mosix-run (out of "

@@ -169,6 +169,7 @@ static void on_bulk(struct guest *g, void *m)
 static void on_link_up(struct guest *g, void *m)
 {
 	streams_link_up(g->streams, m, chan_take_fd(daemon_chan(g->daemon)));
+	family_steps_note_link(g);
 }
 
 static void on_link_down(struct guest *g, void *m)

@@ -168,7 +168,7 @@ static bool create_modules(struct guest *g)
 	g->tether = tether_new(c, g->daemon, g->streams);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
-	g->store = store_process_new(c, guest_save_stored, g);
+	g->store = store_process_new(c, mount_watch_home(g->mounts).ns, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
 	g->family_socket = family_socket_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&

@@ -342,17 +342,6 @@ static bool can_park(const struct job_copy *c, struct obstacles *ret)
 	return false;
 }
 
-/* Returns false, with the reason in @ret, if its family keeps the job from being saved now. */
-static bool can_save_member(const struct job_copy *c, bool is_frozen, struct obstacles *ret)
-{
-	if (save_check_member(c, is_frozen, &ret->moment.why) == 0)
-		return true;
-	ret->moment.kind = MOMENT_BAD;
-	snprintf(ret->reasons[0], ERR_MAX, "%s", ret->moment.why.text);
-	ret->count = !is_frozen;
-	return false;
-}
-
 static void find_moment_to_park(const struct job_copy *c, struct obstacles *ret)
 {
 	ret->signals = park_check_signals(c);
@@ -375,9 +364,11 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		(void)listening_find(c->cgroup, &ret->listening);
 	if (c->parking && q->search != SEARCH_TO_EXPLAIN && !can_park(c, ret))
 		return 0;
-	if (job_copy_is_saving(c) && job_spec_is_in_family(c->spec) &&
-	    !can_save_member(c, q->search == SEARCH_FROZEN, ret))
+	if (q->search == SEARCH_FROZEN && job_copy_is_saving(c) && job_spec_is_in_family(c->spec) &&
+	    save_check_member(c, &ret->moment.why) < 0) {
+		ret->moment.kind = MOMENT_BAD;
 		return 0;
+	}
 	if (q->search == SEARCH_FROZEN) {
 		find_moment(c, q, &ret->moment);
 		if (c->parking)

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -16,6 +17,7 @@
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/child.h"
@@ -23,6 +25,7 @@
 
 struct store_process {
 	const struct job_copy *copy;
+	int node_ns;
 	store_ended_fn *on_ended;
 	void *arg;
 	pid_t pid; /* 0 = none */
@@ -44,10 +47,14 @@ static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
 	s->on_ended(s->arg, result);
 }
 
-static void store_exec(const char *verb, const char *tree, int order, int stream)
+static void store_exec(const struct store_process *s, const char *verb, int order, int stream)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], buf[JOB_TREE_MAX];
+	const char *tree = job_copy_find_tree(s->copy, buf);
 
+	/* Our own namespace gets only those later mounts that home shares. */
+	if (job_copy_is_at_home(s->copy) && setns(s->node_ns, CLONE_NEWNS) < 0)
+		_exit(CHILD_FAILED);
 	snprintf(path, sizeof(path), "%s/" STORE_PROGRAM, libexec_dir());
 	signal(SIGTERM, SIG_DFL);
 	if (dup2(order, STORE_REQUEST_FD) >= 0 && dup2(stream, STORE_STREAM_FD) >= 0)
@@ -65,6 +72,7 @@ static int write_order(const struct store_process *s, const Mosix__CheckpointReq
 
 	spec.n_argv = spec.n_envp = 0;
 	whole.spec = &spec;
+	whole.has_family_step = TEST_NUMBER("guest/saves-families", 1) != 0;
 	whole.parking = s->copy->parking;
 	r = fd < 0 ? -errno : msg_write_file(fd, &whole.base);
 	return r < 0 ? r : steal_fd(&fd);
@@ -74,7 +82,6 @@ int store_process_start(struct store_process *s, const char *verb,
 			const Mosix__CheckpointRequest *order, struct err *e)
 {
 	_cleanup_fd_ int file = write_order(s, order);
-	char tree[JOB_TREE_MAX];
 	int ends[2];
 	pid_t pid;
 
@@ -82,7 +89,7 @@ int store_process_start(struct store_process *s, const char *verb,
 		return err_sys(e, file < 0 ? file : -errno, "Cannot start " STORE_PROGRAM);
 	pid = child_fork(&(struct child_setup){0}, &s->pidfd);
 	if (pid == 0)
-		store_exec(verb, job_copy_find_tree(s->copy, tree), file, ends[1]);
+		store_exec(s, verb, file, ends[1]);
 	close(ends[1]);
 	if (pid < 0) {
 		close(ends[0]);
@@ -118,14 +125,15 @@ int store_process_take_stream(struct store_process *s)
 	return steal_fd(&s->stream);
 }
 
-struct store_process *store_process_new(const struct job_copy *copy, store_ended_fn *on_ended,
-					void *arg)
+struct store_process *store_process_new(const struct job_copy *copy, int node_ns,
+					store_ended_fn *on_ended, void *arg)
 {
 	struct store_process *s = malloc(sizeof(*s));
 
 	if (!s)
 		return NULL;
-	*s = (struct store_process){.copy = copy, .on_ended = on_ended, .arg = arg};
+	*s = (struct store_process){
+		.copy = copy, .node_ns = node_ns, .on_ended = on_ended, .arg = arg};
 	s->pidfd = s->request_fd = s->stream = -1;
 	ev_io_init(&s->io, store_ended, -1, 0);
 	s->io.data = s;

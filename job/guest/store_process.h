@@ -11,8 +11,9 @@ struct store_process;
 /* Called when mosix-store has ended, even if it was cancelled. @result is NULL if it was killed. */
 typedef void store_ended_fn(void *arg, const Mosix__CheckpointResult *result);
 
-struct store_process *store_process_new(const struct job_copy *copy, store_ended_fn *on_ended,
-					void *arg);
+/* Borrows @node_ns, the mount namespace of mosixd. */
+struct store_process *store_process_new(const struct job_copy *copy, int node_ns,
+					store_ended_fn *on_ended, void *arg);
 /* Starts mosix-store, which must not run yet. ckpt/checkpoint/store.h lists the verbs. */
 int store_process_start(struct store_process *s, const char *verb,
 			const Mosix__CheckpointRequest *order, struct err *e);

@@ -243,10 +243,9 @@ static sem_t *get_stand_in(uintptr_t key)
 	return earlier;
 }
 
-/* True for the random names that Python makes up. */
 static bool is_of_python(const char *name)
 {
-	static const char *const starts[] = {"/mp-", "/loky-", "/joblib-", NULL};
+	static const char *const starts[] = {FAR_PYTHON_NAMES("/"), NULL};
 
 	return word_list_has_prefix_of(starts, name) && strlen(name) <= FAR_NAME_BYTES;
 }

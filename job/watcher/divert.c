@@ -174,8 +174,7 @@ bool divert_to_deputy(pid_t pid, const struct diversion *d)
 		return false;
 	FAIL_POINT("watcher/prepared");
 	regs.rdi = base + offsetof(struct frame, exe);
-	/* criu cannot restore a process whose program an earlier one holds with O_PATH. */
-	regs.rsi = access(proc_path(pid, "exe").s, R_OK) == 0 ? O_RDONLY : O_PATH;
+	regs.rsi = O_PATH;
 	regs.r12 = base + offsetof(struct frame, deputy);
 	regs.r13 = base + offsetof(struct frame, envp);
 	regs.r14 = regs.rip;

@@ -51,6 +51,31 @@ lost_home() { # NODE
 try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
 try "the new home ends a copy that waits for the old one on a third node" lost_home n1
 
+lost_family() {
+	new_directory
+	at n3 sh -c 'cat >task; chmod +x task' <<-'PL'
+		#!/usr/bin/perl
+		mkdir "ready"; select undef, undef, undef, 0.2 until -e "go"; print "ends\n"; exit 3;
+	PL
+	job=$(at n3 mosix-run -d -o out --spread --on n1 --send task sh -c './task; echo $?')
+	wait_for 60 at n3 test -e ready
+	lab sh n1 pgrep -x task
+	at n3 mosixctl checkpoint "$job" saved
+	lab kill n3
+	wait_for 60 is_dead
+	assert_match "$(at n2 mosixctl checkpoint --verify saved)" 'would restore now.*--new-home'
+	job=$(at n2 mosix-run -d --on n2 --restore saved --new-home)
+	wait_for 60 fails lab sh n1 pgrep -x task
+	at n2 mosixctl checkpoint "$job" again
+	kill_job
+	at n2 touch go
+	at n2 mosixctl wait "$(at n2 mosix-run -d --restore again)"
+	assert_eq "$(at n2 xargs -a out)" "ends 3"
+	lab start n3
+	wait_for 60 no_link_down
+}
+try "a family goes on at a new home, which ends its old child" lost_family
+
 # with_new_key FILE COMMAND...: runs COMMAND while n2 has another key in FILE
 with_new_key() (
 	# shellcheck disable=SC2064

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a job with --spread is saved, restored and recovered as a whole (doc/families.md).
 # everyday: xargs and a Python pool are restored; a failed save harms nothing; a lost child takes the family back
-# campaign: make; pipes in full flow; a child at home; refusals; crashes at each step; a full disk; power cuts
+# campaign: make; pipes in full flow; a child at home; refusals; output; semaphores; a terminal; crashes at each step; a full disk; power cuts
 # time limit: 900 s
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
@@ -207,29 +207,201 @@ working_pool() {
 }
 try "nor does a pool whose workers fetch tasks and wait for locks" working_pool
 
+find_root() { # COUNT
+	wait_for 60 has_files "$1" 'ready.*'
+	job=$(lab sh n1 ls -v /run/mosix/jobs | sed -n 1p)
+}
+
 attached() {
 	begin
 	on_exit "lab sh n1 umount -l $dir/gone 2>/dev/null"
 	lab sh n1 mount -m -t tmpfs tmpfs "$dir/gone"
 	here sh -c 'mosix-run --spread --on n2 --send task sh -c "./task 1; echo \$?; exit 7" >>result 2>/dev/null </dev/null' &
-	wait_for 60 has_files 1 'ready.*'
-	job=$(lab sh n1 ls -v /run/mosix/jobs | sed -n 1p)
+	find_root 1
 	save
 	kill_family
 	lab sh n1 sh -c "umount -l $dir/gone; rmdir $dir/gone"
 	here touch go
-	assert_match "$(here mosix-run --restore saved 2>&1)" "restore it with --same-output"
 	assert_status 7 here mosix-run --restore saved --same-output
 	assert_eq "$(here xargs -a result)" "1 away 1 ends 1"
 }
 try "a family with a mosix-run keeps its output file, and does without a mount that is gone" attached
 
+# new_output REDIRECTION: task 1 writes the root's output file, and task 2 its own
+new_output() {
+	begin
+	program both <<<'./task 2 >own & ./task 1; echo $?; wait'
+	here sh -c "exec mosix-run --spread --on n2 --send task ./both $1 out 2>errors </dev/null" &
+	find_root 2
+	save
+	here touch go
+	wait $!
+	wait_for 30 no_jobs
+	here sh -c 'mosix-run --restore saved >>out'
+	assert_eq "$(here cat out own errors | xargs)" "1 away 1 ends 1 2 away 2 ends"
+	wait_for 30 no_jobs
+	here rm out
+	[[ $(here mosixctl checkpoint --verify saved) != *'/out is gone'* ]]
+	assert_eq "$(here mosix-run --restore saved | xargs)" "1 ends 1"
+	has_files 0 out
+	wait_for 30 no_jobs
+}
+try "the children write to the new standard output" new_output '>'
+try "so they do if the old standard output was open for appending" new_output '>>'
+
+with_terminal() {
+	begin
+	here mkfifo keys
+	program task <<<'mkdir ready.1; until [ -e go ]; do sleep 0.2; done; read -r word; [ -t 1 ] && echo "got $word"; exit 3'
+	program both <<-'SH'
+		./task; echo status $?
+		perl -MFcntl -e 'print "blocking\n" unless fcntl(STDIN, F_GETFL, 0) & O_NONBLOCK'
+	SH
+	here sh -c 'script -qec "mosix-run --spread --on n2 --send task ./both" /dev/null <>keys >/dev/null' &
+	find_root 1
+	save
+	has_files 1 'saved.child-*'
+	kill_family
+	here touch go
+	assert_match "$(here sh -c '{ echo keys >&0; timeout 100 script -qec "mosix-run --restore saved" /dev/null; } <>keys')" \
+		'got keys.*status 3.*blocking'
+	wait_for 30 no_jobs
+}
+try "a restored child reads and writes the new terminal" with_terminal
+
+split_tree() {
+	begin
+	program tree /usr/bin/perl <<-'PL'
+		sub is_away { open my $m, "/proc/mounts"; grep m{ / fuse}, <$m> }
+		pipe R, W;
+		unless (fork) {
+			$leaf = fork or sleep 1000, exit;
+			syswrite W, "$leaf\n";
+			until (is_away) { $x++ for 1 .. 1000000 }
+			mkdir "ready.1"; wait; exit $?;
+		}
+		$leaf = <R>;
+		select undef, undef, undef, 0.2 until -e "go";
+		kill "TERM", $leaf + 0; wait; open F, ">result"; print F $? >> 8, "\n";
+	PL
+	start 1 ./tree
+	save
+	kill_family
+	restore
+	ends_with 15
+}
+try "a restored proxy passes a signal on to a descendant of a split process" split_tree
+
+semaphore_files() { lab sh n1 ls -A /dev/shm | xargs; }
+
+# named_semaphores METHOD: restores the pool when its semaphores have changed, and when they are gone
+named_semaphores() {
+	local before
+	before=$(semaphore_files)
+	begin
+	program pool /usr/bin/python3 <<-'PY'
+		import multiprocessing, os, sys, time
+		def square(n):
+		    while " / fuse" not in open("/proc/mounts").read(): sum(range(3000000))
+		    os.makedirs(f"ready.{n}", exist_ok=True)
+		    while not os.path.exists("go"): time.sleep(0.2)
+		    return n * n
+		if __name__ == "__main__":
+		    context = multiprocessing.get_context(sys.argv[1])
+		    counter = context.Semaphore(7)
+		    with context.Pool(2) as pool:
+		        squares = pool.map_async(square, range(5), 1)
+		        while not os.path.exists("count"): time.sleep(0.2)
+		        counter.release()
+		        os.makedirs("counted", exist_ok=True)
+		        print(*squares.get(), counter.get_value(), file=open("result", "w"))
+	PY
+	start 2 "./pool $1" "${@:2}"
+	save
+	assert_match "$(restore 2>&1)" "while the original job runs"
+	here touch count
+	wait_for 30 has_files 1 counted
+	kill_family
+	for _ in changed gone; do
+		here rm -f result
+		here mosixctl checkpoint --verify saved
+		restore
+		ends_with "0 1 4 9 16 8"
+		assert_eq "$(semaphore_files)" "$before"
+	done
+}
+try "Python's named semaphores go back with a pool of the method spawn" named_semaphores spawn
+try "so do the semaphores of forkserver, whatever the limit" named_semaphores forkserver --keep-files 1K
+
+with_joblib() {
+	begin
+	lab push n1 "$("$test_dir/../lab/mkparallel" joblib)/usr/lib/python3/dist-packages" "$dir/modules"
+	program pool /usr/bin/python3 <<-'PY'
+		import joblib, os, time
+		def square(n):
+		    while " / fuse" not in open("/proc/mounts").read(): sum(range(3000000))
+		    os.makedirs(f"ready.{n}", exist_ok=True)
+		    while not os.path.exists("go"): time.sleep(0.2)
+		    return n * n
+		print(*joblib.Parallel(2)(map(joblib.delayed(square), range(5))), file=open("result", "w"))
+	PY
+	start 2 'PYTHONPATH=modules ./pool'
+	save
+	ends_with "0 1 4 9 16"
+	here rm result
+	restore
+	ends_with "0 1 4 9 16"
+}
+try "so do the semaphores of joblib" with_joblib
+
+shelves() { here find . -name 'saved.files-*' | sort; }
+stored_once() {
+	local first
+	begin
+	here cp /usr/bin/perl own-perl
+	here sed -i "1c#!$dir/own-perl" task
+	start 5 'all=$(for i in 1 2 3 4 5; do (./task $i; echo $?) | tail -n 1 & done | sort); echo $all >result' \
+		--checkpoint-every 1h --checkpoint-file saved --keep 1
+	save
+	first=$(shelves)
+	save
+	assert_eq "$(comm -13 <(echo "$first") <(shelves))" "" "new shelves"
+	assert_eq "$(here find . -name 'saved.child-*' -size +1024k)" "" "files with a program"
+	kill_family
+	here rm own-perl
+	restore
+	ends_with "1 2 3 4 5"
+}
+try "a series stores the programs of five children only in its first checkpoint" stored_once
+
+held_program() {
+	begin
+	here cp /bin/sleep nap
+	program hold /usr/bin/python3 <<-'PY'
+		import os, subprocess, time
+		programs = "/bin/sleep", "./nap"
+		held = [os.open(p, os.O_PATH) for p in programs]
+		sleepers = [subprocess.Popen([p, "1000"]) for p in programs]
+		os.unlink("nap"); os.mkdir("ready.1")
+		while not os.path.exists("go"): time.sleep(0.2)
+		print(*(s.kill() or s.wait() for s in sleepers), file=open("result", "w"))
+	PY
+	job=$(here mosix-run -d -n n1 -o errors ./hold)
+	wait_for 60 has_files 1 ready.1
+	save
+	kill_family
+	restore -n n2
+	here mosixctl migrate "$job" n3
+	ends_with "-9 -9"
+}
+try "any job is restored and moved if one process holds another's program with O_PATH, as deputies do" held_program
+
 children() { lab sh n1 ls /run/mosix/jobs | grep -vxF "$job"; }
 child_at_home() {
 	nodes=n2 start_xargs
 	here mosixctl migrate "$(children | sed -n 1p)" home
-	save
-	save
+	# Each save meets deputies that are still dialling after the last.
+	here sh -ec 'for i in $(seq 20); do mosixctl checkpoint $0 saved; done' "$job"
 	has_files 2 'saved.child-*'
 	kill_family
 	lab sh n2 mosixctl block
@@ -239,22 +411,33 @@ child_at_home() {
 }
 try "children at home are saved too, and home takes one that its node refuses" child_at_home
 
+cancelled_at_home() {
+	nodes=n2 start_xargs
+	here mosixctl migrate "$(children | sed -n 1p)" home
+	assert_match "$(save task 2>&1)" "is not a checkpoint"
+	wait_for 30 has_files 0 'task.*'
+	xargs_ends_well
+}
+try "the children get their links back if the root fails to stop" cancelled_at_home
+
 refusals() {
-	local file
+	local file node
 	start_xargs
 	assert_match "$(here mosixctl checkpoint "$(children | sed -n 1p)" child 2>&1)" "save job $job"
 	assert_match "$(here mosixctl park "$job" 2>&1)" "under --spread"
+	on_exit 'each_node_up rm -f /run/mosix-fail/guest.saves-families'
+	for node in n2 n3; do test_number guest/saves-families 0 "$node"; done
+	assert_match "$(save 2>&1)" "an older MOSIX started it"
+	each_node_up rm -f /run/mosix-fail/guest.saves-families
+	has_files 0 'saved*'
 	save
 	kill_family
 	file=$(here find . -name 'saved.child-*' -printf %f -quit)
 	assert_match "$(here mosix-run --restore "$file" 2>&1)" "holds only a child"
 	here rm "$file"
-	assert_match "$(restore 2>&1)" "cannot restore a child of the job: .*$file"
+	assert_match "$(fails here mosixctl checkpoint --verify saved 2>&1)" "$file"
+	assert_match "$(restore 2>&1)" "lacks a child of the job: .*$file"
 	wait_for 30 no_jobs
-	begin
-	start 1 'python3 -c "import multiprocessing as m, os; l = m.get_context(\"spawn\").Lock(); os.system(\"./task 1 >result\")"'
-	assert_match "$(save 2>&1)" "named semaphore"
-	ends_with "1 away 1 ends"
 }
 try "what cannot be saved or restored is refused with the reason" refusals
 
@@ -265,7 +448,8 @@ crashes() {
 		fails_to_save "family/$step" kill n1
 	done
 	fails_to_save store/received kill n2
-	fails_to_save store/received kill n1
+	for _ in 1 2 3; do fails_to_save store/received kill n1; done
+	[ "$(count_files 'saved.child-????????????????')" -le 4 ]
 	test_number family/loaded kill n1
 	lose_guests n2
 	wait_for 60 log_has n1 "Job $job is restored on" 1
@@ -276,8 +460,8 @@ try "a crash at any step of a save or recovery leaves nobody frozen, and the che
 
 full_disk() {
 	on_exit "lab sh n1 sh -c 'umount -l /srv/small; rmdir /srv/small'"
-	lab sh n1 mount -m -t tmpfs -o size=64m tmpfs /srv/small
 	start_xargs
+	lab sh n1 mount -m -t tmpfs -o size=64m tmpfs /srv/small
 	here ln -s /srv/small small
 	save small/saved
 	fails here cp /dev/zero small/rest
@@ -289,7 +473,7 @@ full_disk() {
 	restore --restore small/saved
 	xargs_ends_well
 }
-try "so does a full disk" full_disk
+try "so does a full disk, which was mounted after the start" full_disk
 
 # recovered FAILURE REPAIR
 recovered() {

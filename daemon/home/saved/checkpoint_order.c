@@ -173,6 +173,7 @@ static bool is_series(const struct job *j, const char *path)
 
 int checkpoint_send_order(const struct job *j, const struct checkpoint_task *task, struct err *e)
 {
+	const struct job *root = task->root_path ? jobs_find(j->d, j->spec->parent) : j;
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	_cleanup_(user_keys_wipe) struct user_keys keys = {0};
 	int r = checkpoint_check_node(nodes_find(j->d, j->copy.node), e);
@@ -189,7 +190,8 @@ int checkpoint_send_order(const struct job *j, const struct checkpoint_task *tas
 	m.parking = task->parking;
 	/* A parked job waits for room of the size of its image, but stashed pages may need more. */
 	m.has_may_stash = m.may_stash = !m.parking && can_all_restore_stashes(j->d);
-	m.keep = !m.parking && is_series(j, m.path) ? j->spec->checkpoint_keep : 0;
+	if (!m.parking && is_series(root, task->root_path ? task->root_path : m.path))
+		m.keep = root->spec->checkpoint_keep;
 	r = sign_head(j, task,
 		      (struct checkpoint_keys){keys.home, m.has_cluster_key ? keys.cluster : NULL},
 		      &m.head);
@@ -474,7 +476,7 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 		family_restore_on_loaded(d, from, m);
 		return 0;
 	}
-	if (family_save_take_result(from, m))
+	if (family_save_take_result(d, from, m))
 		return 0;
 	if (!j || j->copy.node != from || !m->req || m->req != j->checkpoints.req)
 		return 0;

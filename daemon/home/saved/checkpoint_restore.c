@@ -10,7 +10,6 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "ckpt/checkpoint/child_files.h"
 #include "ckpt/process/verify_report.h"
@@ -35,9 +34,7 @@
 #define ONLY_CHILD                                                                             \
 	"this file holds only a child of a job with --spread; restore the checkpoint without " \
 	"'" CHILD_FILE_INFIX "' in its name"
-#define SHARED_OUTPUT                                                                           \
-	"the children of the saved job share the file on its standard output; restore it with " \
-	"--same-output"
+#define SHARED_OUTPUT "the saved family ran with --same-output; restore it likewise"
 
 static int check_options(const Mosix__JobSpec *s, struct err *e)
 {
@@ -87,16 +84,24 @@ static int check_group(const Mosix__JobSpec *caller, uint32_t gid, struct err *e
 	return found ? 0 : err_set(e, -EPERM, "The saved job is in group %u, and you are not", gid);
 }
 
+int checkpoint_check_groups(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved,
+			    struct err *e)
+{
+	int r = check_group(caller, saved->gid, e);
+
+	for (size_t i = 0; r == 0 && i < saved->n_groups; i++)
+		r = check_group(caller, saved->groups[i], e);
+	return r;
+}
+
 /*
  * Checks that the caller is in all groups of the saved job, because the restored processes get them
  * back, and that the standard streams match.
  */
 static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved, struct err *e)
 {
-	int r = check_group(caller, saved->gid, e);
+	int r = checkpoint_check_groups(caller, saved, e);
 
-	for (size_t i = 0; r == 0 && i < saved->n_groups; i++)
-		r = check_group(caller, saved->groups[i], e);
 	if (r == 0 && (memcmp(caller->stdio, saved->stdio, 3 * sizeof(*saved->stdio)) != 0 ||
 		       caller->err_to_out != saved->err_to_out ||
 		       descriptor_spec_streams(caller) != descriptor_spec_streams(saved)))
@@ -138,14 +143,10 @@ static int take_network(Mosix__JobSpec *s, bool shared, Mosix__JobSpec *saved, s
 	return 0;
 }
 
-/* True if children may write the root's output file, which only the root could give up. */
+/* Such a root does not know its output file, and so not the children that write it. */
 static bool shares_output(const Mosix__CheckpointHead *head)
 {
-	bool has_file = head->spec->same_output;
-
-	for (size_t i = 0; i < head->spec->n_descriptors; i++)
-		has_file |= head->spec->descriptors[i]->number == STDOUT_FILENO;
-	return has_file && head->n_children;
+	return head->spec->same_output && head->n_children;
 }
 
 static int take_family(Mosix__JobSpec *s, Mosix__CheckpointHead *head, struct err *e)
@@ -220,6 +221,9 @@ int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, s
 			free(point.data);
 	}
 	saved->n_home_mounts = count;
+	/* These follow today's settings, as for any restored job. */
+	saved->has_change_log = saved->change_log = now->change_log;
+	saved->has_home_names = saved->home_names = now->home_names;
 	return 0;
 }
 

@@ -56,8 +56,9 @@ static bool is_valid(const struct restore *r, const Mosix__SavedChild *c)
 static int set_file(const struct restore *r, const Mosix__SavedChild *c, Mosix__JobSpec *s)
 {
 	const Mosix__JobSpec *root = r->root->spec;
-	const char *path =
-		r->family->root == root->job ? root->checkpoint_file : root->restore_file;
+	const bool recovers = r->root->state == MOSIX__JOB_STATE__JOB_RUNNING;
+	const char *path = recovers && r->family->root == root->job ? root->checkpoint_file
+								    : root->restore_file;
 
 	free(steal_ptr(s->restore_file));
 	free(s->restore_id.data);

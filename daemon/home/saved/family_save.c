@@ -143,7 +143,7 @@ static void hold_children(struct save *s)
 			continue;
 		snprintf(path, sizeof(path), "%s" CHILD_FILE_INFIX "%08x%08x", s->path,
 			 arc4random(), arc4random());
-		hold(s, m, (struct checkpoint_task){.path = path});
+		hold(s, m, (struct checkpoint_task){.path = path, .root_path = s->path});
 	}
 }
 
@@ -191,6 +191,8 @@ static void describe_child(struct save *s, struct member *m)
 	m->saved.node = m->node;
 	m->saved.deputy = (uint32_t)deputy;
 	m->saved.pulled = j->pull.stays_until_ms > clock_ms();
+	m->saved.head->spec->has_same_output = true;
+	m->saved.head->spec->same_output = child_keeps_output(j->spec, s->job->spec);
 }
 
 static void dump_all(struct save *s)
@@ -224,24 +226,11 @@ static void run_all(struct save *s)
 	send_step(s, &s->root, STEP(RUN), NULL);
 }
 
-/* The guest of a child has dropped the path to its deputy. */
-static void relink(const struct save *s, const struct member *m)
-{
-	struct job *j = jobs_find(s->job->d, m->job);
-
-	if (!j || j == s->job)
-		return;
-	job_link_down(j);
-	job_link_update(j);
-}
-
 static void cancel(struct save *s, struct member *m)
 {
 	m->failures = 0;
-	if (!m->req)
-		return;
-	send_step(s, m, STEP(NONE), NULL);
-	relink(s, m);
+	if (m->req)
+		send_step(s, m, STEP(NONE), NULL);
 }
 
 static void cancel_all(struct save *s)
@@ -255,13 +244,17 @@ static void cancel_all(struct save *s)
 /* --------------------------------------------------------------------------------- facts */
 
 /* Returns why the child @j cannot be saved at all, or NULL. */
-static const char *find_obstacle(const struct job *j)
+static const char *find_obstacle(const struct job *root, const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
 	if (!j->spec->automatic)
 		return "a command has started it under --spread, and a checkpoint holds only the "
 		       "processes that have left by themselves";
+	/* A restore checks only the IDs in the root's head. */
+	if (j->spec->uid != root->spec->uid ||
+	    checkpoint_check_groups(root->spec, j->spec, NULL) < 0)
+		return "it has another user or other groups than its root";
 	if (j->frozen)
 		return "it is frozen (mosixctl continue lets it run)";
 	if (n && node_info(n) && !node_info(n)->saves_families)
@@ -296,8 +289,8 @@ static int update_children(struct save *s, struct err *e)
 	for (const struct job *j = jobs_first(s->job->d); j; j = j->hh.next) {
 		if (j->spec->parent != s->root.job || find_member(s, j->id))
 			continue;
-		if (find_obstacle(j)) {
-			blame(s, j->id, find_obstacle(j), e);
+		if (find_obstacle(s->job, j)) {
+			blame(s, j->id, find_obstacle(s->job, j), e);
 			return -ENOTSUP;
 		}
 		if (s->count == CHILDREN_MAX)
@@ -389,11 +382,8 @@ static void note_step(struct save *s, struct member *m)
 static void note_order_ended(struct save *s, struct member *m, const char *why)
 {
 	m->req = 0;
-	if (!m->step)
-		return;
-	if (!m->is_ending || cut_is_fixed(&s->cut))
+	if (m->step && (!m->is_ending || cut_is_fixed(&s->cut)))
 		note_failure(s, m, why);
-	relink(s, m);
 }
 
 static void speak_for_family(struct save *s, Mosix__CheckpointResult *result)
@@ -406,7 +396,7 @@ static void speak_for_family(struct save *s, Mosix__CheckpointResult *result)
 		result->bytes += m->bytes;
 }
 
-bool family_save_take_result(uint32_t from, Mosix__CheckpointResult *result)
+static bool take_result(uint32_t from, Mosix__CheckpointResult *result)
 {
 	struct member *m = NULL;
 	struct save *s = saves;
@@ -439,6 +429,19 @@ bool family_save_take_result(uint32_t from, Mosix__CheckpointResult *result)
 		family_save_end(s->job);
 	}
 	return false;
+}
+
+bool family_save_take_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
+{
+	const bool is_taken = take_result(from, m);
+	struct job *j = jobs_find(d, m->job);
+
+	/* Until this last word, the guest of a child may drop the path to its deputy. */
+	if (m->error && j && j->spec->parent && j->copy.node == from) {
+		job_link_down(j);
+		job_link_update(j);
+	}
+	return is_taken;
 }
 
 void family_save_on_link_down(const struct node *n)
@@ -501,4 +504,12 @@ bool family_save_is_closed(uint64_t root)
 	const struct save *s = find_save(root);
 
 	return s && cut_is_closed(&s->cut);
+}
+
+bool family_save_is_held(const struct job *child)
+{
+	struct save *s = find_save(child->spec->parent);
+	const struct member *m = s ? find_member(s, child->id) : NULL;
+
+	return m && m->req && (m->step == STEP(DUMP) || (m->step == STEP(HOLD) && m->is_done));
 }

@@ -17,8 +17,10 @@ void family_save_end(const struct job *root);
 void family_save_forget(const struct job *root);
 /* True while no process may leave @root. */
 bool family_save_is_closed(uint64_t root);
+/* True while @child stands still. A new socket to its deputy would fail the dump of the root. */
+bool family_save_is_held(const struct job *child);
 /* Returns false if the caller is to handle @m, which may have become the family's result. */
-bool family_save_take_result(uint32_t from, Mosix__CheckpointResult *m);
+bool family_save_take_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m);
 void family_save_on_link_down(const struct node *n);
 
 #endif

@@ -61,6 +61,12 @@ void family_steps_note_stored(struct guest *g)
 		report(g, STEP(DUMP));
 }
 
+void family_steps_note_link(struct guest *g)
+{
+	if (steps.reached == STEP(HOLD) && job_copy_is_at_home(&g->copy))
+		let_go_of_deputies(g);
+}
+
 void family_steps_obey(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	if (m->family_step == STEP(PUBLISH))

@@ -20,6 +20,8 @@ void family_steps_reach(struct guest *g, Mosix__FamilyStep step, family_step_fn 
 void family_steps_obey(struct guest *g, const Mosix__CheckpointRequest *m);
 /* Call it when mosix-store has succeeded. */
 void family_steps_note_stored(struct guest *g);
+/* Call it after a LinkUp, which may have crossed the report that a child stands still. */
+void family_steps_note_link(struct guest *g);
 /* True if the copy is restored and waits. A new mosixd would never let it run. */
 bool family_steps_is_loaded(void);
 void family_steps_release(void);

@@ -3,6 +3,8 @@
 #include "job/guest/tether/awaited_input.h"
 
 #include <poll.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/select.h>
@@ -11,16 +13,27 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
+#include "common/config/settings.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
+
+/* After a move or a restore, the job has the terminal under the name that it has for the guest. */
+#define MOVED_PTS CONF_JOB_DIR "/copy/ext/pts/"
 
 static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
 {
 	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty", NULL};
+	char name[sizeof(MOVED_PTS) + sizeof(entry.name)] = "";
 
-	if (a->count < AWAITED_MAX &&
-	    readlink(proc_path(tid, "fd/%u", entry.fd).s, entry.name, sizeof(entry.name) - 1) > 0 &&
-	    word_list_has_prefix_of(inputs, entry.name))
+	if (a->count >= AWAITED_MAX ||
+	    readlink(proc_path(tid, "fd/%u", entry.fd).s, name, sizeof(name) - 1) < 0)
+		return;
+	if (strncmp(name, MOVED_PTS, strlen(MOVED_PTS)) == 0)
+		snprintf(entry.name, sizeof(entry.name), "/dev/pts/%.10s",
+			 name + strlen(MOVED_PTS));
+	else
+		memcpy(entry.name, name, sizeof(entry.name) - 1);
+	if (word_list_has_prefix_of(inputs, entry.name))
 		a->list[a->count++] = entry;
 }
 
