@@ -100,6 +100,8 @@ const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s
 /* Returns 0 if @caller is in all groups of @saved, or else -EPERM with @e set. */
 int checkpoint_check_groups(const Mosix__JobSpec *caller, const Mosix__JobSpec *saved,
 			    struct err *e);
+/* Drops the mounts of @j that this node no longer has. Returns true if there were any. */
+bool checkpoint_drop_gone_mounts(struct job *j);
 /* Drops the mounts of a saved child that neither its restored root nor this node has. */
 int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e);
 /* Adds the order to restore the job to @m, if it needs one, and sends @m. */

@@ -150,3 +150,10 @@ dies_while_moving() {
 try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
 try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
+
+unmount_and_lose() { lab sh n1 sh -c 'umount -l /srv/stick && rmdir /srv/stick' && lose_guests n2; }
+gone_mount() {
+	lab sh n1 mount -m -t tmpfs stick /srv/stick
+	recovered unmount_and_lose true
+}
+try "a job is recovered although a mount that it does not use has gone" gone_mount

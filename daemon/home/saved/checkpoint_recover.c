@@ -132,7 +132,12 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
-		recovery_failed(j, m->text);
+		/* A first try keeps all mounts: a former mount point may still hold the job's
+		 * files. */
+		if (checkpoint_drop_gone_mounts(j) && plan_restore(j, m->text))
+			job_send_kill(j);
+		else
+			recovery_failed(j, m->text);
 	} else {
 		j->end_reason[0] = '\0';
 		save_notice_recovered(j);

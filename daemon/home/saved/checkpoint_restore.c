@@ -202,25 +202,43 @@ static void drop_missing_mounts(Mosix__JobSpec *saved, const Mosix__JobSpec *now
 	saved->n_home_mounts = count;
 }
 
-int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e)
+/* Drops the mounts of @saved that neither @a nor @b has. */
+static void keep_mounts_of(Mosix__JobSpec *saved, const Mosix__JobSpec *a, const Mosix__JobSpec *b)
 {
-	_cleanup_(msg_freep) Mosix__JobSpec *now = msg_copy(&root->spec->base);
-	const int r =
-		now ? job_spec_complete(root->d, now, e) : err_set(e, -ENOMEM, "out of memory");
 	size_t count = 0;
 
-	if (r < 0)
-		return r;
 	for (size_t i = 0; i < saved->n_home_mounts; i++) {
 		const ProtobufCBinaryData point = saved->home_mounts[i];
 
-		if (has_point(root->spec->home_mounts, root->spec->n_home_mounts, point) ||
-		    has_point(now->home_mounts, now->n_home_mounts, point))
+		if (has_point(a->home_mounts, a->n_home_mounts, point) ||
+		    has_point(b->home_mounts, b->n_home_mounts, point))
 			saved->home_mounts[count++] = point;
 		else
 			free(point.data);
 	}
 	saved->n_home_mounts = count;
+}
+
+bool checkpoint_drop_gone_mounts(struct job *j)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *now = msg_copy(&j->spec->base);
+	const size_t before = j->spec->n_home_mounts;
+	struct err ignored;
+
+	if (now && job_spec_complete(j->d, now, &ignored) == 0)
+		keep_mounts_of(j->spec, now, now);
+	return j->spec->n_home_mounts < before;
+}
+
+int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, struct err *e)
+{
+	_cleanup_(msg_freep) Mosix__JobSpec *now = msg_copy(&root->spec->base);
+	const int r =
+		now ? job_spec_complete(root->d, now, e) : err_set(e, -ENOMEM, "out of memory");
+
+	if (r < 0)
+		return r;
+	keep_mounts_of(saved, root->spec, now);
 	/* These follow today's settings, as for any restored job. */
 	saved->has_change_log = saved->change_log = now->change_log;
 	saved->has_home_names = saved->home_names = now->home_names;
