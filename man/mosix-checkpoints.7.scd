@@ -20,14 +20,15 @@ and encrypted, except for its header, which names the command, its directory and
 gets its name only when it is complete. Most files in a series hold only the changes since an
 earlier file, so copy all of them together. Checkpoints remain after the job ends.
 
-A job that cannot move (see *mosix*(7)) cannot be saved either, except that file locks do not
-prevent a checkpoint. A job that runs away from its home cannot be saved to a file below _/mfs_.
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks. A job that
+runs away from its home cannot be saved to a file below _/mfs_.
+
+The checkpoint of a job with *--spread* covers its whole family; see *mosix-spread*(7).
 
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. Until one succeeds,
 *mosixctl ps* at its home calls the job _unsaved_, and *mosixctl explain* says why. The home tries
-again after two seconds. If that fails too, it reports the reason on the job's standard error, which
-for a detached job is its *--output* file, if that is your own and no symbolic link. It reports each
-reason once.
+again after two seconds. If that fails too, it reports each reason once on the job's standard error.
+For a detached job it uses the *--output* file, which must be your own and no symbolic link.
 
 # RESTORING
 
@@ -35,12 +36,13 @@ A restore rolls back the job's processes and memory, its _/dev/shm_, the deleted
 open, and its position in each open file.
 
 Only the job's user can restore it. The user must still be in the job's groups, and have permission
-to open its files. End the original job first; otherwise both jobs write to the same files.
+to open its files. End the original job first; otherwise both jobs write to the same files. The home
+may lack the mounts that the job does not use.
 
 A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
-beginning; the part that the job has already read is skipped. The job writes to the new standard
-output through a pipe, even if it had a file there. A program that seeks in its output, as *zip*(1)
-does, needs *--same-output*.
+beginning; the restore skips what the job has already read. A file on standard input goes on where it
+was. The job writes to the new standard output through a pipe, even if it had a file there. A program
+that seeks in its output, as *zip*(1) does, needs *--same-output*.
 
 With *--recover*, the home does not wait for a node that stays unreachable. If the job has no
 checkpoint yet, it is lost. If the job ended on that node but could not report this to its home, it
@@ -55,30 +57,31 @@ A checkpoint holds the files that the job has open or mapped, and its programs a
 *--keep-files*. A warning names what it leaves out. A series keeps programs and large inputs once, in
 _FILE.files-ID_; copy these with it.
 
-A restore puts back the user's files that are gone, with their directories. If a program, library or
-input has other bytes now, the job uses a private copy of the saved one; so it does not get a
-library's security fix.
+A restore puts back the user's files that are gone, with their directories. If a program or library
+has changed, or another file has replaced an input, the job uses a private copy of the saved one. So
+it does not get a library's security fix.
 
-A file that has changed in place causes a warning, unless you give *--roll-back*. Without that option
-the restore fails if another file has the name of one that the job writes. With *--recover* the
-job gets its saved file instead, and a warning says where the other one is.
+Any other file that has changed in place causes a warning; *--roll-back* gives the job the saved
+contents. If another file has replaced one that the job writes, the restore needs *--roll-back*.
+A recovery does not, and a warning says where it has put the other file.
 
 Restore or recover a database with *--roll-back*. Without it, the restore fails rather than put an old
 SQLite journal beside newer data; but it does not know the journals of most other databases. End the
 database's other users first. If its file was removed or replaced, SQLite may call it read-only until
 the job opens it again.
 
+## Later writes
+
 A restore cuts off what the job alone has appended to a file since the checkpoint, and keeps that
 part beside the file as _.NAME.later-N_. Remove such files when you no longer need them. This covers
 the *--output* file, and closed files such as that of *echo >>log*. It covers standard output and
-error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*. A standard
-input that was a file goes on where it was.
+error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 
 A warning names the files and directories that the job has created since. *--roll-back* renames them
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished.
 
-A file stays as it is, with a warning, if another program may have written to it, or if the saved job
-still runs. The job's lines may then appear twice. The same holds at a new home, and for files on
+The restore warns and does not cut a file if another program may have written to it, or if the saved
+job still runs. The job's lines may then appear twice. The same holds at a new home, and for files on
 NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files. To get such a
 file as it was at the checkpoint, move it away before the restore. That works only for files that the
 job has opened itself, and that the checkpoint holds.
@@ -90,12 +93,13 @@ file that changed then.
 ## Temporary files
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
-_/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. It
-takes a file for the job's if it is the user's, is younger than the job, and the job has its name in
-memory, or that of a new directory above it. So it misses a file whose name the job computes anew,
-such as _/tmp/part$i_: keep those in a directory from *mktemp -d*. It may also take a file that the
-job only looks for, such as a stop file. It searches 256 MiB of memory, small pieces first.
-*--roll-back* rolls such a file back only if it is temporary and private, as *mktemp*(1) makes it.
+_/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. With
+*--roll-back* it resets only those that are temporary and private, as *mktemp*(1) makes them.
+
+A file of the user counts if it is younger than the job, and the job's memory holds its name or that
+of a new directory above it. The search covers 256 MiB, small pieces first. It misses a name that the
+job computes anew, such as _/tmp/part$i_: keep those files in a directory from *mktemp -d*. It may
+also take a file that the job only looks for, such as a stop file.
 
 ## Pipes, sockets and watches
 
@@ -105,11 +109,6 @@ another job on a third node. Watches do not report what has changed between chec
 
 A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
 file open for writing that was deleted but has a name in another directory.
-
-# FAMILIES
-
-A job with *--spread* is saved, verified, restored and recovered together with its children. Each child
-has a file _FILE.child-ID_; copy these with the checkpoint. *mosix-spread*(7) lists the limits.
 
 # VERIFYING
 
@@ -122,9 +121,8 @@ the checkpoint does not hold, if another of the same size was written over it.
 
 Restore a job on its home while that node is up. If it is gone for good, use *mosix-run --restore*
 _FILE_ *--new-home* on another node of the cluster. That node must see the job's files under the same
-names, for example through NFS. It may lack the mounts that the job does not use. A home that was
-installed anew under its old number needs no option. A job with *--net* needs its address, so the new
-home must have the same _pool_ (*mosixd.conf*(5)).
+names, for example through NFS. A job with *--net* needs its address, so the new home must have the
+same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old number needs no option.
 
 The restore ends the saved job on all nodes that it can reach. It also creates the empty file
 _mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old home cannot recover

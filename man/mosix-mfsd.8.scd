@@ -43,6 +43,8 @@ On file systems without file handles (overlayfs, FAT and most network file syste
 needs one file descriptor for each file that clients know. When it runs out of descriptors, further
 lookups fail with "Too many open files in system".
 
+The server also records which files a job writes after a checkpoint (*mosix-checkpoints*(7)).
+
 # OPTIONS
 
 *-s*, *--socket* _PATH_

@@ -164,8 +164,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	*--detach* and the checkpoint options.
 
 *--checkpoint-every* _TIME_
-	Save the job at this interval (see CHECKPOINTS). _TIME_ is in seconds unless it has the
-	suffix *s*, *m*, *h* or *d*.
+	Save the job at this interval (see *mosix-checkpoints*(7)). _TIME_ is in seconds unless it
+	has the suffix *s*, *m*, *h* or *d*.
 
 *--checkpoint-file* _FILE_
 	Name the checkpoints _FILE_.1, _FILE_.2, and so on. _FILE_ itself is a link to the newest
@@ -183,8 +183,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. The new job does not inherit the options of the
 	saved job, such as *--checkpoint-every*. It does keep the saved job's kind of network, its
-	address, which must be free, and its published ports, unless *-p* gives others. A job that was
-	started with *--home* stays at home after a restore too.
+	address, which must be free, and its published ports, unless *-p* gives others. It also keeps
+	*--home* and *--spread*.
 
 *--keep-files* _SIZE_
 	Let each checkpoint of the job hold up to _SIZE_ of its files, programs and libraries (default
@@ -195,6 +195,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	With *--restore* or *--recover*: give each file that the job has changed in place the contents
 	that it had at the checkpoint. The replaced file stays beside it as _.NAME.replaced-N_. Other
 	programs that have the file open keep the replaced one, unless it is an SQLite database.
+	Files that the job has created since become _.NAME.later-N_.
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.
@@ -410,11 +411,6 @@ replicas. If a replica dies of a forwarded SIGHUP, the service ends in the same 
 Until one replica has run for 5 seconds, *mosix-run* gives up if a replica cannot start, or ends
 five times in a row. It then ends the others, and exits with the status of that replica, or with 125
 if that status was 0 or a signal killed it.
-
-# CHECKPOINTS
-
-*--checkpoint-every* and *mosixctl checkpoint* save a job while it runs. *mosix-checkpoints*(7) says
-what a checkpoint holds, what a restore does to files, and what can be in its way.
 
 # ENVIRONMENT
 

@@ -77,13 +77,14 @@ A checkpoint of the root holds the whole family, and *--restore* brings it back 
 children get new job numbers. With *--recover*, the loss of any member takes all of them back to the
 last checkpoint, or ends them if there is none yet.
 
-Each child's whole memory is saved to a file _FILE_*.child-*_ID_, and the family stands still until those
+Each child's whole memory goes to a file _FILE_*.child-*_ID_, and the family stands still until those
 are on disk. Copy them together with _FILE_. A later checkpoint to _FILE_ removes them, unless one whose
 name begins with _FILE_ still needs them.
 
 A family cannot be saved while:
 
 - a command of MOSIX runs inside it;
+- a child is frozen, or has another user than the root or a further group;
 - a child has ended, and its last output waits for a reader;
 - two members share a deleted file, a named pipe or a writable mapping;
 - it has more than 512 children.
@@ -92,8 +93,8 @@ Python's semaphores go back with the family, so end the original job before you 
 semaphores and shared memory are files of the home, and go back with *--roll-back*. System V semaphores and
 message queues do not go back.
 
-Children follow the root to its new standard output, unless they have the old file only under another
-descriptor than 1. A family that was restored with *--same-output* needs that option from then on.
+A child follows the root to its new standard output, unless it has the old file open but not as
+descriptor 1. A family that was restored with *--same-output* needs that option from then on.
 
 # LIMITS
 

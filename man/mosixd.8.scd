@@ -213,16 +213,16 @@ _/var/lib/mosix/parked/_
 	must be allowed to write it (*mosix-exports*(5)). The daemon removes the images itself.
 
 _/var/lib/mosix/checkpoint.key_
-	The key for checkpoints. *Back up this file*: without it, a checkpoint of this node's jobs
-	can be restored only while the cluster key stays the same (*mosix-checkpoints*(7)).
+	The key for checkpoints. *Back up this file*: without it, you can restore only checkpoints
+	in format 2, while the cluster key stays the same (*mosix-checkpoints*(7)).
 
 # DIAGNOSTICS
 
 The daemon logs to the systemd journal (*journalctl -u mosixd*). Each move has a number, such as
 3:17, which all participating nodes use in their logs.
 
-*mosix_checkpoints_total* counts the checkpoints of this home's jobs by their _result_, and
-*mosix_unsaved_jobs* the jobs whose last periodic checkpoint has failed.
+*mosix_checkpoints_total* counts the checkpoints of this home's jobs by _result_ (done or failed),
+and *mosix_unsaved_jobs* the jobs whose last periodic checkpoint has failed.
 
 These metrics show the queue:
 
