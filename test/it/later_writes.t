@@ -53,6 +53,19 @@ closed: old 1 2 3
 try "appended files and streams come out as from one run, also at a second restore" appended n1 n2
 ! campaign || try "so they do if the job was saved away" appended n2 n2
 
+not_own() {
+	lab sh -u alice n1 mkdir "$(directory)"
+	lab sh n1 install -o bob -m 666 /dev/null "$(directory)/bobs"
+	assert_match "$(script <<-'SH'
+		mosix-run -L -n n1 bash -c 'exec 3>>bobs; for g in 1 2; do echo $g >&3; gate $g; done' &
+		go_beyond $!; end $!; pass 2
+		mosix-run -n n1 --restore saved
+		show bobs
+	SH
+	)" 'bobs.*bobs: 1 2 2$'
+}
+! campaign || try "another user's file is not cut, and the user is told" not_own
+
 others() { # NODE
 	assert_eq "$(script "$@" <<-'SH'
 		mosix-run -L -n "$1" bash -c 'exec 3>>by-shell 4>>by-job 5>>own

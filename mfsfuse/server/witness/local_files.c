@@ -79,6 +79,11 @@ struct local_files *local_files_new(int fan, uid_t uid, gid_t gid)
 	return all;
 }
 
+uid_t local_files_user(const struct local_files *all)
+{
+	return all->uid;
+}
+
 void local_files_free(struct local_files *all)
 {
 	for (size_t i = 0; all && i < all->count; i++)

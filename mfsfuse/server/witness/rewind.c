@@ -140,6 +140,15 @@ static int open_for_cut(const struct plan *p, const struct step *s)
 	return r < 0 ? r : reopen_fd(file.fd, O_WRONLY);
 }
 
+/* The gate delays everybody, which only the file's owner may cause. */
+static bool guard_file(const struct plan *p, int gate, int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && st.st_uid == local_files_user(watch_files(p->w)) &&
+	       fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) == 0;
+}
+
 /*
  * Whoever opens one of the files waits until @gate is closed, since nobody answers its events. That
  * includes our own threads. Linux would refuse a lease, because the restored job has the files
@@ -153,9 +162,12 @@ static void cut_batch(const struct plan *p, struct step *const *steps, size_t co
 	gate = fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY);
 	for (size_t i = 0; i < count; i++)
 		fds[i] = open_for_cut(p, steps[i]);
-	for (size_t i = 0; gate >= 0 && i < count; i++)
-		if (fds[i] >= 0)
-			(void)fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, fds[i], NULL);
+	for (size_t i = 0; i < count; i++) {
+		if (fds[i] >= 0 && !guard_file(p, gate, fds[i])) {
+			close(fds[i]);
+			fds[i] = -ENOENT;
+		}
+	}
 	usleep(SETTLE_USEC);
 	for (size_t i = 0; i < count; i++)
 		steps[i]->verdict = cut(p, steps[i], fds[i]);
