@@ -229,6 +229,9 @@ These metrics show the queue:
 *mosix_waiting_jobs*, *mosix_parked_jobs*
 	The waiting and the parked jobs of this home.
 
+*mosix_parkings_total*, *mosix_resumes_total*
+	The tries to park and to resume them, by _result_ (done or failed).
+
 *mosix_queue_wait_seconds*
 	A histogram of the time from the submission of this home's jobs to their start.
 

@@ -171,6 +171,15 @@ static void write_queue(struct mosixd *d, struct metrics_write *w)
 		      "Jobs of this home that reached their time limit.");
 }
 
+static void write_results(struct metrics_write *w, const char *name, const uint64_t counts[2],
+			  const char *help)
+{
+	metrics_family(w, name, "counter", NULL, help);
+	for (int done = 0; done < 2; done++)
+		metrics_sample(w, (double)counts[done], "_total", "result",
+			       done ? "done" : "failed");
+}
+
 static void write_checkpoints(struct mosixd *d, struct metrics_write *w)
 {
 	unsigned int unsaved = 0;
@@ -179,10 +188,12 @@ static void write_checkpoints(struct mosixd *d, struct metrics_write *w)
 		unsaved += j->state != MOSIX__JOB_STATE__JOB_ENDED && j->checkpoints.problem;
 	write_gauge(w, "mosix_unsaved_jobs", NULL, unsaved,
 		    "Jobs of this home whose last periodic checkpoint has failed.");
-	metrics_family(w, "mosix_checkpoints", "counter", NULL, "Checkpoints of this home's jobs.");
-	for (int done = 0; done < 2; done++)
-		metrics_sample(w, (double)d->counters.checkpoints[done], "_total", "result",
-			       done ? "done" : "failed");
+	write_results(w, "mosix_checkpoints", d->counters.checkpoints,
+		      "Checkpoints of this home's jobs.");
+	write_results(w, "mosix_parkings", d->counters.parkings,
+		      "Tries to park a job of this home.");
+	write_results(w, "mosix_resumes", d->counters.resumes,
+		      "Tries to resume a parked job of this home.");
 }
 
 static void write_moves(const struct counters *m, struct metrics_write *w)
@@ -222,10 +233,7 @@ static void write_ends(const struct counters *c, struct metrics_write *w)
 	metrics_family(w, "mosix_usage_memory_byte_seconds", "counter", "seconds",
 		       "Resident memory of the ended jobs of this home, times its duration.");
 	metrics_sample(w, c->ended_byte_seconds, "_total");
-	metrics_family(w, "mosix_end_commands", "counter", NULL, "Commands of mosix-run --on-end.");
-	for (int done = 0; done < 2; done++)
-		metrics_sample(w, (double)c->end_commands[done], "_total", "result",
-			       done ? "done" : "failed");
+	write_results(w, "mosix_end_commands", c->end_commands, "Commands of mosix-run --on-end.");
 }
 
 static void write_members(struct mosixd *d, struct metrics_write *w)

@@ -187,6 +187,7 @@ failed_resume() {
 	here mv aside file
 	here touch stop
 	ends_with 0
+	assert_match "$(here mosixctl metrics)" 'mosix_resumes_total.result="failed". [1-9]'
 }
 try "after a failed resume the job stays parked, its user is told, and home tries again" failed_resume
 
