@@ -204,7 +204,7 @@ fail, except for *wait*. The same options filter the list of *ps*.
 
 	The root of a family never moves; *explain* counts its children. For a child, it names the
 	root. It advises *--spread* if several processes of another job wait for a CPU while other
-	nodes have one free, unless the job has its own network or checkpoints, or must stay on its
+	nodes have one free, unless the job has its own network, was restored, or must stay on its
 	node.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...

@@ -108,7 +108,7 @@ static const struct argp_option options[] = {
 	{"keep-files", OPT_KEEP_FILES, "SIZE", 0,
 	 "let a checkpoint hold this much of the job's files (default: 512M)", 2},
 	{"roll-back", OPT_ROLL_BACK, NULL, 0,
-	 "with --restore or --recover: roll back the files that the job changes in place", 2},
+	 "with --restore or --recover: roll back the job's files, and set its new ones aside", 2},
 	{"recover", OPT_RECOVER, NULL, 0,
 	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,

@@ -126,8 +126,7 @@ static bool advise_spread(const struct job *j, struct err *e)
 	const Mosix__JobSpec *s = j->spec;
 	unsigned int idle = 0;
 
-	if (s->network || s->checkpoint_every || s->restore_file || s->home_only || s->lock ||
-	    !has_waiting_processes(j))
+	if (s->network || s->restore_file || s->home_only || s->lock || !has_waiting_processes(j))
 		return false;
 	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
 		idle += has_cpu_for_child(n, j);

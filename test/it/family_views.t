@@ -116,4 +116,4 @@ try "explain advises --spread if processes wait beside idle nodes" advice 'wait_
 try "but not for threads" advice fails "${crowd[@]}" threads
 try "nor if the job may use no idle node" advice fails --on n1 "${crowd[@]}" processes
 try "nor with --net" advice fails --net "${crowd[@]}" processes
-try "nor with checkpoints" advice fails --checkpoint-every 1h "${crowd[@]}" processes
+try "checkpoints do not prevent that advice" advice 'wait_for 10' --checkpoint-every 1h "${crowd[@]}" processes
