@@ -13,6 +13,7 @@
 #include "ckpt/memory/quick_smaps.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 
+#define MAPS_MAX (16u << 20)
 #define BOOKMARKS_MAX 4 /* each costs a walk through the page tables before it */
 #define READ_BYTES 256  /* less than half a record, so the kernel is at most one record ahead */
 
@@ -163,7 +165,7 @@ static FILE *copy_record(struct quick_smaps *q, FILE *from, const char *heading,
 int quick_smaps_read(struct quick_smaps *q, int uffd, char **ret)
 {
 	_cleanup_free_ char *maps = NULL, *text = NULL;
-	const int r = proc_read(q->pid, "maps", &maps);
+	const int r = file_read_at(AT_FDCWD, proc_path(q->pid, "maps").s, MAPS_MAX, &maps, NULL);
 	char *heading, *rest = maps;
 	FILE *out, *from;
 	size_t len;

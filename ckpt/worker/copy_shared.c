@@ -131,7 +131,7 @@ static int keep_or_discard(struct shared_copy *c, struct source *s, uint32_t slo
 		return take_file(s, slot, f);
 	}
 	c->slots[slot] = file_free(f);
-	return announce(s, slot, &(struct shared_file){SHARED_NONE});
+	return announce(s, slot, &(struct shared_file){.kind = SHARED_NONE});
 }
 
 /* A file that gets no slot travels with its carrier. */

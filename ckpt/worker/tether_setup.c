@@ -169,12 +169,11 @@ int destination_tether(struct destination *d)
 	_cleanup_(locked_areas_done) struct locked_areas locked = {0};
 	struct setup s = {.d = d, .locked = &locked};
 	struct err warning;
-	int r = locked_areas_find(d->images_fd, &locked);
+	int r;
 
-	if (r < 0)
-		return r;
+	s.has_lost_lock = locked_areas_find(d->images_fd, &locked) < 0;
 	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->extra->n_wiped_areas &&
-	    !locked.count)
+	    !locked.count && !s.has_lost_lock)
 		return 0;
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;

@@ -166,6 +166,16 @@ storm() { # JOBS MOVES
 	done
 }
 
+many_threads() {
+	job_dir threads
+	job_start threads -n n1 -- "python3 -uc 'import threading as t; e = t.Event()
+for _ in range(1030): t.Thread(target=e.wait).start()
+print(1); e.wait()'"
+	wait_for 60 job_more_lines threads 0
+	assert_eq "$(lab sh n1 mosixctl migrate -q "$(job_id threads)" n2 2>&1)" ""
+	lab sh n1 mosixctl kill -KILL "$(job_id threads)"
+}
+
 try_or_end "the program is built" build
 try "shared pages travel once, and stay shared over two moves" stays_shared
 try "a checkpoint holds them once" is_saved_once
@@ -175,6 +185,7 @@ try "children keep their pages if criu saves their parent's too" criu_saves_more
 if campaign; then
 	try "criu saves them for a process with too many mappings" criu_saves_more mappings '3[0-9][0-9]'
 	try "a child starts or ends between the rounds" forks_meanwhile copied
+	try "the tree of processes is readable with 1,030 threads" many_threads
 	try "an older node gets them through criu" older_node
 	try "so does a checkpoint, while the cluster has such a node" older_cluster
 	try "100 moves while the memory changes" storm 5 20

@@ -11,6 +11,7 @@
 #include "ckpt/memory/quick_smaps.h"
 #include "ckpt/memory/written_pages.h"
 #include "ckpt/process/tasks.h"
+#include "common/fd.h"
 #include "common/system/proc.h"
 #include "test/unit/harness.h"
 
@@ -158,7 +159,8 @@ static void check_quick_smaps(int uffd, pid_t pid)
 	assert_non_null(q);
 	command('f');
 	assert_int_equal(quick_smaps_read(q, uffd, &quick), 0);
-	assert_int_equal(proc_read(pid, "smaps", &real), 0);
+	assert_int_equal(file_read_at(AT_FDCWD, proc_path(pid, "smaps").s, 16u << 20, &real, NULL),
+			 0);
 	assert_string_not_equal(quick, real);
 	remove_counts(quick);
 	remove_counts(real);
