@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <linux/openat2.h>
 
@@ -23,6 +24,7 @@
 #include "common/word_list.h"
 
 #define SEARCH_MS 10000
+#define ADD_MS 2000 /* remain for keeping what the search has found */
 #define TOPS_MAX 64
 #define OLD_DEPTH_MAX 2
 /* Entries that are looked at: in one directory, and before or after the search of the memory. */
@@ -88,9 +90,12 @@ static int as_user(struct search *s, int (*fn)(struct search *s))
 
 static int add_top(struct search *s, const char *path, bool is_temporary)
 {
-	for (size_t i = 0; i < s->count; i++)
-		if (strcmp(s->list[i].path, path) == 0)
+	for (size_t i = 0; i < s->count; i++) {
+		if (strcmp(s->list[i].path, path) == 0) {
+			s->list[i].is_temporary |= is_temporary;
 			return 0;
+		}
+	}
 	s->is_incomplete |= s->count == TOPS_MAX;
 	if (*path != '/' || s->count == TOPS_MAX)
 		return 0;
@@ -231,6 +236,7 @@ static int list_candidates(struct search *s)
 		if (S_ISDIR(c.mode) && c.depth <= OLD_DEPTH_MAX && (c.is_old || !c.has_birth))
 			r = list_directory(s, i);
 	}
+	s->is_incomplete |= is_late(s);
 	return r;
 }
 
@@ -288,6 +294,7 @@ static int add_known(struct search *s)
 {
 	int r = 0;
 
+	s->end_ms = MAX(s->end_ms, clock_ms() + ADD_MS);
 	s->looks = LOOKS_MAX;
 	for (size_t i = 0; r == 0 && i < s->count && !is_late(s); i++) {
 		struct candidate *c = &s->list[i];

@@ -35,7 +35,8 @@ struct member {
 struct members {
 	struct member *list; /* by rising number */
 	size_t count, capacity;
-	uint64_t last_unread; /* the user's highest file that may be a member but cannot be read */
+	uint64_t last_unread;  /* the user's highest file that may be a member but cannot be read */
+	uint64_t last_foreign; /* the same for a checkpoint with the seal of another home */
 };
 
 int series_open(struct series *ret, int tree, const char *path, struct checkpoint_keys keys,
@@ -117,6 +118,8 @@ static int members_add(struct members *m, const struct series *s, uint64_t numbe
 		if (r != -ENOMSG && r != -EBADMSG && r != -EISDIR && r != -ELOOP && r != -ENOENT &&
 		    !is_of_other_user(s, name.s))
 			m->last_unread = MAX(m->last_unread, number);
+		else if (f.head.fields && !is_of_other_user(s, name.s))
+			m->last_foreign = MAX(m->last_foreign, number);
 		return 0;
 	}
 	return ARRAY_APPEND(m->list, m->capacity, m->count,
@@ -133,12 +136,19 @@ static int compare_members(const void *a, const void *b)
 static int members_find(struct members *m, const struct series *s)
 {
 	_cleanup_dir_ DIR *d = NULL;
-	const struct dirent *entry;
 	int r = fd_opendir(s->dir, ".", &d);
 
-	while (r == 0 && (entry = readdir(d))) {
-		const uint64_t number = member_number(s, entry->d_name);
+	while (r == 0) {
+		const struct dirent *entry;
+		uint64_t number;
 
+		errno = 0;
+		entry = readdir(d);
+		if (!entry) {
+			r = -errno;
+			break;
+		}
+		number = member_number(s, entry->d_name);
 		r = number ? members_add(m, s, number) : 0;
 	}
 	if (m->count)
@@ -415,6 +425,8 @@ static int add_member(const struct series *s, const char *unfinished, uint32_t k
 	int r = members_find(&m, s);
 	uint64_t number = MAX(members_newest(&m), m.last_unread);
 
+	/* A restore accepts the members of a former home too, and may take the highest. */
+	number = MAX(number, m.last_foreign);
 	if (r == 0)
 		r = take_number(s, unfinished, &number);
 	if (r < 0)

@@ -159,16 +159,15 @@ static bool exists(const struct kept_restore *restore, const char *path)
 	return fd >= 0 && S_ISREG(st.st_mode);
 }
 
-/* True if @f is the journal of a database that exists now. Its path goes to @ret. */
-static bool find_database(const struct kept_restore *restore, const Kept__File *f,
-			  char ret[PATH_MAX])
+/* True if @f has the name of a journal. The path of its database goes to @ret. */
+static bool find_database(const Kept__File *f, char ret[PATH_MAX])
 {
 	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
 		const char *end = strrchr(f->path, **suffix);
 
 		if (end && strcmp(end, *suffix) == 0) {
 			snprintf(ret, PATH_MAX, "%.*s", (int)(end - f->path), f->path);
-			return exists(restore, ret);
+			return true;
 		}
 	}
 	return false;
@@ -183,7 +182,7 @@ static bool is_part_of_database(const struct kept_restore *restore, const Kept__
 		if (snprintf(path, sizeof(path), "%s%s", f->path, *suffix) < PATH_MAX &&
 		    exists(restore, path))
 			return true;
-	return find_database(restore, f, path);
+	return find_database(f, path) && exists(restore, path);
 }
 
 /* A database precedes its journal in the list, so it has its action already. */
@@ -192,7 +191,7 @@ static int check_journal(const struct kept_restore *restore, const Kept__File *f
 	const Kept__File *database;
 	char path[PATH_MAX];
 
-	if (!find_database(restore, f, path))
+	if (!find_database(f, path) || !exists(restore, path))
 		return 0;
 	database = kept_list_find(restore->list, path);
 	if (database && (database->state == KEPT_SAME || database->action == KEPT_ROLL_BACK))
@@ -201,6 +200,44 @@ static int check_journal(const struct kept_restore *restore, const Kept__File *f
 		       database && database->has_sums && !restore->rolls_back
 			       ? "; --roll-back would restore both"
 			       : "");
+}
+
+/* Fails if a newer journal would stay beside @f, which is gone. */
+static int check_database(const struct kept_restore *restore, const Kept__File *f, struct err *why)
+{
+	if (!S_ISREG(f->mode) || (restore->rolls_back && !restore->original_runs))
+		return 0;
+	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
+		char path[PATH_MAX + NAME_MAX];
+		const Kept__File *saved;
+		_cleanup_fd_ int fd = -1;
+		struct stat st;
+
+		snprintf(path, sizeof(path), "%s%s", f->path, *suffix);
+		saved = kept_list_find(restore->list, path);
+		fd = kept_look_up(restore->tree, path, &st);
+		if (fd >= 0 && S_ISREG(st.st_mode) && st.st_uid == f->uid &&
+		    (!saved || state_of_regular(restore, saved, fd, &st) != KEPT_SAME))
+			return err_set(
+				why, -ESTALE, "the journal %s could damage it; move that away%s",
+				basename(path), restore->rolls_back ? "" : " or use --roll-back");
+	}
+	return 0;
+}
+
+/* A closed journal that has changed goes aside when its database comes back, and is then gone. */
+static bool goes_aside(const struct kept_restore *restore, const Kept__File *f,
+		       const struct stat *now)
+{
+	const Kept__File *database;
+	char path[PATH_MAX];
+
+	if (f->state == KEPT_SAME || f->uses & KEPT_HELD || !S_ISREG(f->mode) ||
+	    !S_ISREG(now->st_mode) || !find_database(f, path))
+		return false;
+	database = kept_list_find(restore->list, path);
+	return database && S_ISREG(database->mode) && database->uid == now->st_uid &&
+	       (database->action == KEPT_ROLL_BACK || database->action == KEPT_PUT_BACK);
 }
 
 /* ------------------------------------------------------------------ actions */
@@ -277,7 +314,7 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 {
 	if (can_use_copy(f) && is_of_system(f))
 		return KEPT_COPY;
-	if (check_creation(restore, f, remark) == 0)
+	if (check_creation(restore, f, remark) == 0 && check_database(restore, f, remark) == 0)
 		return KEPT_PUT_BACK;
 	if (can_use_copy(f))
 		return KEPT_COPY;
@@ -392,6 +429,8 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 		f->action = give_up(f, &remark);
 	} else {
 		f->state = (uint32_t)state;
+		if (goes_aside(restore, f, &now))
+			f->state = KEPT_GONE;
 		f->action = choose_action(restore, f, &now, &remark);
 	}
 	f->new_inode = file_inode(now.st_ino);

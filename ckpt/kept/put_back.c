@@ -264,6 +264,7 @@ static int move_journals(const struct put_back *p, const struct work *w, int dir
 {
 	for (const char *const *suffix = kept_journal_suffixes; *suffix; suffix++) {
 		char path[PATH_MAX + NAME_MAX], beside[2 * NAME_MAX];
+		const Kept__File *saved;
 		const char *from, *to;
 		struct stat st;
 
@@ -271,7 +272,8 @@ static int move_journals(const struct put_back *p, const struct work *w, int dir
 		snprintf(beside, sizeof(beside), "%s%s", beside_name(w).s, *suffix);
 		from = back ? beside : basename(path);
 		to = back ? basename(path) : beside;
-		if (kept_list_find(p->restore->list, path) ||
+		saved = kept_list_find(p->restore->list, path);
+		if ((saved && saved->state != KEPT_GONE) ||
 		    fstatat(dir, from, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode) ||
 		    st.st_uid != w->file->uid)
 			continue;
@@ -305,6 +307,28 @@ static int roll_back(const struct put_back *p, struct work *w, int dir)
 	return r;
 }
 
+/* A database that is gone may have left newer journals. */
+static int link_without_journals(const struct put_back *p, struct work *w, int dir)
+{
+	struct stat st;
+	int r;
+
+	do {
+		if (w->beside++ == BESIDE_MAX)
+			return -EEXIST;
+	} while (has_journal_beside(w, dir) ||
+		 fstatat(dir, beside_name(w).s, &st, AT_SYMLINK_NOFOLLOW) == 0);
+	r = move_journals(p, w, dir, false);
+	if (r == 0)
+		r = link_to(w->fd, dir, basename(w->file->path));
+	if (r < 0)
+		(void)move_journals(p, w, dir, true);
+	else if (has_journal_beside(w, dir))
+		kept_list_warn(p->restore->list, "%.300s is put back; its later journal is in %s*",
+			       w->file->path, beside_name(w).s);
+	return r;
+}
+
 /* Its later value is of no use to anybody, so nothing stays beside it. */
 static int replace_semaphore(const struct work *w, int dir)
 {
@@ -327,13 +351,15 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 		r = replace_semaphore(w, dir);
 	else if (f->action == KEPT_ROLL_BACK)
 		r = roll_back(p, w, dir);
+	else if (p->restore->rolls_back)
+		r = link_without_journals(p, w, dir);
 	else
 		r = link_to(w->fd, dir, basename(f->path));
 	if (r < 0)
 		return r;
 	w->has_name = true;
 	f->new_inode = file_inode(st.st_ino);
-	if (w->beside)
+	if (w->beside && f->action == KEPT_ROLL_BACK)
 		kept_list_warn(p->restore->list,
 			       "%.300s is rolled back%s; its later contents are in %s", f->path,
 			       p->restore->rolls_back ? ""
@@ -351,6 +377,7 @@ static int finish(struct work *w, int dir)
 	w->fd = fd_close(w->fd);
 	if (w->temporary)
 		unlinkat(dir, temporary_name(w->temporary).s, 0);
+	w->temporary = 0;
 	if (!w->has_name || !S_ISDIR(w->file->mode))
 		return 0;
 	fd = kept_look_up(dir, basename(w->file->path), &st);
@@ -425,42 +452,32 @@ static int replace_by_copy(const struct put_back *p, const Kept__File *f, int fd
 }
 
 /*
- * Moves the original inode of @f from the name @from to the name @to. Both names keep their
- * contents at every moment. *@other is the number of the other inode: before at @to, afterwards at
- * @from.
+ * Gives the original inode of @f, which has the name @temporary, the contents and then the place of
+ * the inode @other.
  */
-static int move_inode(const struct put_back *p, const Kept__File *f, int dir, const char *from,
-		      const char *to, uint64_t *other)
+static int replace_by_original(const struct put_back *p, const Kept__File *f, int dir,
+			       const char *temporary, uint64_t other)
 {
-	const struct name temporary = temporary_name(arc4random());
-	_cleanup_fd_ int original = open_inode(dir, from, f->inode, O_RDWR);
-	_cleanup_fd_ int contents = open_inode(dir, to, *other, O_RDONLY);
+	_cleanup_fd_ int original = open_inode(dir, temporary, f->inode, O_RDWR);
+	_cleanup_fd_ int contents = open_inode(dir, basename(f->path), other, O_RDONLY);
 	int r;
 
 	if (original < 0 || contents < 0)
 		return MIN(original, contents);
-	r = link_to(original, dir, temporary.s);
-	if (r < 0)
-		return r;
-	r = replace_by_copy(p, f, original, dir, from, other);
 	/* The new names must reach the disk before the old bytes are overwritten. */
-	if (r == 0)
-		r = flush_directory(dir);
+	r = flush_directory(dir);
 	if (r == 0)
 		r = copy_version(p, *f, contents, original);
 	FAIL_POINT("store/inode-written");
-	if (r == 0 && renameat(dir, temporary.s, dir, to) < 0)
-		r = -errno;
-	if (r < 0)
-		unlinkat(dir, temporary.s, 0);
-	return r;
+	return r == 0 && renameat(dir, temporary, dir, basename(f->path)) < 0 ? -errno : r;
 }
 
 /* SQLite refuses to write once the name of its database has another inode number. */
 static int return_inode(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
 	Kept__File *f = w->file;
-	uint64_t other = f->new_inode;
+	const struct name temporary = temporary_name(arc4random());
+	uint64_t copy;
 	char magic[sizeof(SQLITE_MAGIC)];
 	_cleanup_fd_ int old = -1;
 	struct stat st;
@@ -472,11 +489,18 @@ static int return_inode(const struct put_back *p, struct work *w, int dir, struc
 	    fd_read_full(old, magic, sizeof(magic)) < 0 ||
 	    memcmp(magic, SQLITE_MAGIC, sizeof(magic)) != 0)
 		return 0;
-	r = move_inode(p, f, dir, beside_name(w).s, basename(f->path), &other);
+	r = lseek(old, 0, SEEK_SET) < 0 ? -errno : link_to(old, dir, temporary.s);
 	if (r < 0)
 		return r;
+	r = replace_by_copy(p, f, old, dir, beside_name(w).s, &copy);
+	if (r == 0)
+		r = replace_by_original(p, f, dir, temporary.s, f->new_inode);
+	if (r < 0) {
+		unlinkat(dir, temporary.s, 0);
+		return r;
+	}
 	f->new_inode = f->inode;
-	w->beside_inode = other;
+	w->beside_inode = copy;
 	return 0;
 }
 
@@ -521,13 +545,14 @@ int put_back_run(struct put_back *p, struct err *e)
 	return r;
 }
 
-void put_back_undo(struct put_back *p)
+static void undo_names(struct put_back *p)
 {
 	for (size_t i = p->count; i-- > 0;) {
 		struct work *w = &p->work[i];
 		const char *name = basename(w->file->path);
 		_cleanup_fd_ int dir = w->has_name ? open_parent(p, w->file) : -1;
 		struct stat st;
+		int r;
 
 		if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 		    file_inode(st.st_ino) != w->file->new_inode)
@@ -535,12 +560,31 @@ void put_back_undo(struct put_back *p)
 		if (S_ISREG(st.st_mode) && !kept_looks_unchanged(w->file, &st) &&
 		    !(w->is_link && st.st_nlink > 1))
 			continue;
-		if (w->beside_inode)
-			(void)move_inode(p, w->file, dir, name, beside_name(w).s, &w->beside_inode);
-		if (!w->beside)
-			unlinkat(dir, name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0);
-		else if (renameat(dir, beside_name(w).s, dir, name) == 0)
+		if (w->beside_inode) {
+			w->temporary = arc4random() | 1;
+			if (linkat(dir, name, dir, temporary_name(w->temporary).s, 0) < 0)
+				w->temporary = 0;
+		}
+		if (w->beside && w->file->action == KEPT_ROLL_BACK)
+			r = renameat(dir, beside_name(w).s, dir, name);
+		else
+			r = unlinkat(dir, name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0);
+		if (r == 0 && w->beside)
 			(void)move_journals(p, w, dir, true);
+	}
+}
+
+/* Time may run out during a copy, so each database first joins its journals again. */
+void put_back_undo(struct put_back *p)
+{
+	undo_names(p);
+	for (const struct work *w = p->work; w < p->work + p->count; w++) {
+		_cleanup_fd_ int dir = w->temporary ? open_parent(p, w->file) : -1;
+		const struct name temporary = temporary_name(w->temporary);
+
+		if (dir >= 0 &&
+		    replace_by_original(p, w->file, dir, temporary.s, w->beside_inode) < 0)
+			unlinkat(dir, temporary.s, 0);
 	}
 }
 

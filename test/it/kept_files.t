@@ -279,6 +279,81 @@ newer_journal() { # NODE
 try "a newer journal goes aside with its database" newer_journal n1
 try "also through /mfs" newer_journal n2
 
+closed_journal() { # SAVED-CONTENTS NODE
+	local before
+	trap no_fail_points EXIT
+	new_directory
+	start "echo 1 >db; exec 3<>db; printf '$1' >db-journal" 'echo 2 >&3'
+	save
+	run_out
+	here sh -c 'echo hot >db-journal'
+	before=$(contents .)
+	test_number ckpt/pre-resume error "$2"
+	fails restore saved --roll-back -n "$2"
+	store_ends "$2"
+	no_fail_points
+	assert_eq "$(contents .)" "$before"
+	restore saved --roll-back -n "$2"
+	here test -e db-journal
+	has db-journal "$1"
+	has .db.replaced-1-journal hot
+	run_out
+}
+try "a closed journal is rolled back with its database" closed_journal cold n1
+try "also a journal that was empty" closed_journal '' n2
+
+left_journal() {
+	local before
+	trap no_fail_points EXIT
+	new_directory
+	start_counter db
+	save
+	kill_job
+	here sh -c 'rm db; echo newer >db-wal'
+	before=$(contents .)
+	refused 'the journal db-wal could damage it' saved
+	test_number ckpt/pre-resume error n1
+	fails restore saved --roll-back -n n1
+	store_ends n1
+	no_fail_points
+	assert_eq "$(contents .)" "$before"
+	restore saved --roll-back
+	said 'its later journal is in .db.replaced-1'
+	here test ! -e db-wal
+	has .db.replaced-1-wal newer
+	run_out
+	has db 2
+}
+try "a database that is gone does not come back beside a newer journal" left_journal
+
+former_numbers() {
+	key=/var/lib/mosix/checkpoint.key
+	new_directory
+	start : : --checkpoint-every 1h --checkpoint-file saved
+	save
+	kill_job
+	here mv saved.1 saved.42
+	trap 'as_root sh -c "mv $key.old $key && systemctl reload mosixd"' EXIT
+	as_root sh -c "mv $key $key.old && mosixctl keygen -f $key && systemctl reload mosixd"
+	restore saved.42 --checkpoint-every 1h --checkpoint-file saved
+	save
+	assert_eq "$(here readlink saved)" saved.43
+	run_out
+}
+try "the numbers of a series follow those of a former home" former_numbers
+
+child_tmpdir() {
+	new_directory
+	start 'umask 077; echo 1 >private; TMPDIR=$PWD sh -c ": >runs; exec sleep 1000" & :' 'echo 2 >private; kill $!'
+	wait_for 60 here test -e runs
+	save
+	run_out
+	restore saved --roll-back
+	has private 1
+	run_out
+}
+try "a child's TMPDIR is temporary although its parent works there" child_tmpdir
+
 other_init() {
 	writable_init
 	start "exec 3<$init" :

@@ -40,6 +40,7 @@ lost_home() { # NODE
 	wait_for 60 no_link_down
 	refused 'restored it on another node' at n3 mosixctl wait "$old"
 	job_goes_on "$name"
+	wait_for 60 at n2 test -e "mosix-$job.ckpt"
 	lose_guests n2
 	wait_for 30 log_has n2 "Job $job is restored on"
 	at n2 mosixctl checkpoint "$job" again

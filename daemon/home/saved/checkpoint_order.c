@@ -383,6 +383,9 @@ void checkpoint_tick(struct job *j)
 	if (c->gen != j->copy.gen)
 		checkpoint_fail(j, HAS_LEFT);
 	order_request(j);
+	/* The checkpoint of a former home is valid only until the cluster key changes. */
+	if (!c->due_usec && j->spec->former_job && j->spec->recover)
+		c->due_usec = now;
 	/* Count from the job's start, so that a restart of mosixd delays no checkpoint. */
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;

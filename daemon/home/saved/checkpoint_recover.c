@@ -156,17 +156,41 @@ static bool can_restore_on(const struct node *n, const struct job *j)
 					 &j->cpu_features, NULL) == 0;
 }
 
-/* Returns the best node that can restore the job, else any, else NULL. */
+/* Begins behind the job's last node, which may have refused it. */
+static const struct node *find_node_that_keeps_files(const struct job *j)
+{
+	const struct node *first = NULL;
+	bool is_behind = false;
+
+	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next) {
+		if (can_restore_on(n, j) && node_info(n)->keeps_files) {
+			if (is_behind)
+				return n;
+			first = first ? first : n;
+		}
+		is_behind |= n->number == j->copy.node;
+	}
+	return first;
+}
+
+/*
+ * Returns the best node that can restore the job, else any, else NULL. A node that cannot read
+ * format 2 comes last.
+ */
 static const struct node *choose_node(struct job *j)
 {
 	Mosix__JobStart m = MOSIX__JOB_START__INIT;
 	struct balance_decision decision;
+	const struct node *newer = find_node_that_keeps_files(j);
 	struct node *n = NULL;
 
 	m.spec = j->spec;
 	m.best = true;
-	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j))
+	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j) &&
+	    (!newer || node_info(n)->keeps_files))
 		return n;
+	if (newer)
+		return newer;
 	for (n = nodes_first(j->d); n && !can_restore_on(n, j);)
 		n = n->hh.next;
 	return n;
