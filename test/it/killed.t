@@ -76,14 +76,17 @@ sigkill_at() { # NODE POINT VERB
 	nothing_is_left
 }
 
+is_displaced() { [ "$(job_field "$name" state)" = moving ] && fails lab sh n2 pgrep -x mosix-store; }
 displaced_at() { # POINT
 	local move
 	pause_at n2 "$1" checkpoint
 	here mosixctl migrate "$job" n3 &
 	move=$!
-	wait_for 5 has_ended "$command"
+	wait_for 5 is_displaced
 	go_on n2
 	wait "$move"
+	wait "$command"
+	here test -s saved
 	job_goes_on "$name"
 	wait_for 2 lab sh n2 sh -c '! pgrep -l "mosix-(guest|init)"'
 	kill_job
@@ -112,7 +115,7 @@ done
 
 # shellcheck disable=SC2086
 for point in ckpt.pid-probe $(in_campaign ${before_vote/ckpt.pid-probe/} ckpt.abort); do
-	try "a move displaces a checkpoint at $point" displaced_at "$point"
+	try "a move displaces a checkpoint at $point, which follows it" displaced_at "$point"
 done
 
 try "SIGKILL ends a job whose checkpoint hangs" sigkill_at n2 ckpt.seized checkpoint
