@@ -204,7 +204,7 @@ int shared_area_pages(const struct shared_area *a, struct shared_extent *known, 
 static bool touch_range(pid_t pid, const struct range *range)
 {
 	struct iovec theirs[UIO_MAXIOV];
-	uint8_t bytes[UIO_MAXIOV];
+	uint8_t bytes[UIO_MAXIOV] = {0};
 
 	for (uint64_t at = range->start; at < range->end;) {
 		size_t n = 0;

@@ -66,10 +66,12 @@ int system_v_key(pid_t init, int id, uint32_t *ret)
 /* Returns an exit code: 0 or an errno. */
 static int send_new_namespace(int sk)
 {
-	if (unshare(CLONE_NEWUSER | CLONE_NEWIPC) < 0 ||
-	    unix_send_fd(sk, "", 1, open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC), 0) < 0)
+	_cleanup_fd_ int ns = -1;
+
+	if (unshare(CLONE_NEWUSER | CLONE_NEWIPC) < 0)
 		return errno;
-	return 0;
+	ns = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC);
+	return ns < 0 || unix_send_fd(sk, "", 1, ns, 0) < 0 ? errno : 0;
 }
 
 int system_v_new_namespace(void)

@@ -22,9 +22,10 @@ static uint8_t *list_used(struct mosixd *d, const struct job *new, struct pool p
 	uint8_t *used = calloc(pool_size(pool) / 8, 1);
 
 	for (const struct job *j = jobs_first(d); used && j; j = j->hh.next) {
-		const uint32_t address = job_has_network(j) ? j->spec->network->address : 0;
+		const uint32_t address =
+			j != new && job_has_network(j) ? j->spec->network->address : 0;
 
-		if (j != new && pool_has_job(pool, address))
+		if (pool_has_job(pool, address))
 			used[(address - pool.base) / 8] |=
 				(uint8_t)(1u << (address - pool.base) % 8);
 	}

@@ -289,8 +289,9 @@ static int run_call(void *arg)
 static int call_witness(const struct job_copy *c, enum witness_kind kind, int timeout_ms,
 			struct witness_request *ret)
 {
-	struct call call = {c, mmap(NULL, sizeof(*ret), PROT_READ | PROT_WRITE,
-				    MAP_SHARED | MAP_ANONYMOUS, -1, 0)};
+	const int flags = MAP_SHARED | MAP_ANONYMOUS;
+	/* cppcheck-suppress invalidFunctionArg */
+	struct call call = {c, mmap(NULL, sizeof(*ret), PROT_READ | PROT_WRITE, flags, -1, 0)};
 	int r;
 
 	if (call.reply == MAP_FAILED)
