@@ -124,7 +124,9 @@ static int spare_listed(struct sweep *w, const char *name)
 	if (is_of_child(w->series, name) || begins_with(name + strlen(w->series->name), ".files-"))
 		return 0;
 	fd = openat(w->series->dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	r = fd < 0 ? -errno : checkpoint_head_read(&head, fd, name, NULL);
+	if (fd < 0)
+		return -errno;
+	r = checkpoint_head_read(&head, fd, name, NULL);
 	if (r < 0)
 		return r == -ENOMSG || r == -EBADMSG ? 0 : r;
 	for (size_t i = 0; i < head.fields->n_children; i++)

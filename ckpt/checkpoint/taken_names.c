@@ -86,6 +86,7 @@ static int look_up(struct check *c, int top, const char *path, const char *rest,
 	if (file < 0 || fstat(file, &st) < 0)
 		return 0;
 	key = (struct file_key){st.st_dev, st.st_ino};
+	/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): all bytes are set */
 	HASH_FIND(hh, c->holders, &key, sizeof(key), h);
 	if (h)
 		return 0;
@@ -168,6 +169,7 @@ static int check_open_file(void *arg, const struct proc_file *file)
 	const struct check *c = arg;
 	struct holder *h;
 
+	/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): all bytes are set */
 	HASH_FIND(hh, c->holders, &key, sizeof(key), h);
 	if (h && file->is_pipe)
 		report(c, h, "named pipe", "is in use; end the program that has it open");

@@ -221,7 +221,7 @@ static int prepare(const struct put_back *p, struct work *w, int dir, struct err
 	if (w->fd != -ENOENT || !w->file->has_sums)
 		return w->fd < 0 ? w->fd : 0;
 	r = create_regular(w, dir);
-	return r < 0 ? r : write_regular(p, w, e);
+	return r != 0 ? r : write_regular(p, w, e);
 }
 
 /* ------------------------------------------------------------------ their names */

@@ -58,8 +58,10 @@ static bool reader_open(struct reader *r, pid_t pid)
 
 static bool parse_heading(const char *line, struct range *ret)
 {
-	return number_take(&line, 16, &ret->start) && *line++ == '-' &&
-	       number_take(&line, 16, &ret->end);
+	if (!number_take(&line, 16, &ret->start) || *line != '-')
+		return false;
+	line++;
+	return number_take(&line, 16, &ret->end);
 }
 
 /* Reads up to the first heading at or above @start. Returns its range, which is 0 at the end. */

@@ -64,7 +64,8 @@ static bool describe(int fd, const struct shared_places *job, struct shared_file
 	struct stat st, top;
 
 	if (fstat(fd, &st) < 0 || readlink(fd_link(fd).s, path, sizeof(path) - 1) < 0 ||
-	    (uint64_t)st.st_size > SHARED_FILE_BYTES_MAX || (job->shm && fstat(shm, &top) < 0))
+	    (uint64_t)st.st_size > SHARED_FILE_BYTES_MAX ||
+	    (job->shm && (shm < 0 || fstat(shm, &top) < 0)))
 		return false;
 	f->device = st.st_dev;
 	f->inode = st.st_ino;

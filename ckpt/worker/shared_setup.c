@@ -226,6 +226,8 @@ static int place_files(struct shared_setup *s, struct shared_store *store,
 			r = offer_memfd(s, &fd, &f);
 		else if (f.kind == SHARED_SYSTEM_V)
 			r = offer_namespace(s, shared_store_namespace(store));
+		else if (s->shm < 0)
+			r = -ENOENT;
 		else if (*f.name)
 			r = replace_unpacked(s->shm, fd, f.name, user);
 		else

@@ -45,6 +45,8 @@ static bool send_empty_namespace(pid_t pid, int sk)
 	_cleanup_fd_ int user = open(proc_path(pid, "ns/user").s, O_RDONLY | O_CLOEXEC);
 	_cleanup_fd_ int own = open("/proc/self/ns", O_PATH | O_CLOEXEC), empty = -1;
 
+	if (user < 0 || own < 0)
+		return false;
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
 	    umount2("/", MNT_DETACH) < 0 || setns(user, CLONE_NEWUSER) < 0 ||
 	    unshare(CLONE_NEWNS) < 0)
