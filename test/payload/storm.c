@@ -100,7 +100,8 @@ static void change(struct area *a, uint64_t *x, bool writes)
 	for (size_t n = a->pages / 4 + 1; n; n--) {
 		size_t i = next_random(x) % a->pages;
 		const bool by_call = a->backing >= MEMFD && i % 4 == 0;
-		uint64_t buf[PAGE / sizeof(uint64_t)], *to = by_call ? buf : page_of(a, i);
+		static _Thread_local uint64_t buf[PAGE / sizeof(uint64_t)];
+		uint64_t *to = by_call ? buf : page_of(a, i);
 
 		a->version[i]++;
 		for (size_t k = 0; writes && k < PAGE / sizeof(uint64_t); k++)

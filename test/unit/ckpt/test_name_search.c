@@ -23,6 +23,7 @@ static void finds_words(void **state)
 	const size_t present = 5;
 	/* The untouched pages on both sides keep the piece apart from its neighbours. */
 	char *all = mmap(NULL, 3 * BYTES, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	/* cppcheck-suppress nullPointerArithmeticOutOfMemory */
 	char *piece = all + BYTES;
 	pid_t child;
 

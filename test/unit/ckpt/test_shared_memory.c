@@ -74,8 +74,9 @@ static void finds_changes_and_survives_a_cut(void **state)
 static int announce(struct shared_store *s, uint32_t slot, struct shared_file f)
 {
 	uint8_t body[SHARED_FILE_HEAD + NAME_MAX];
+	const size_t len = shared_file_pack(&f, body);
 
-	return shared_store_announce(s, slot, body, shared_file_pack(&f, body));
+	return shared_store_announce(s, slot, body, len);
 }
 
 static void refuses_invalid_frames(void **state)
