@@ -115,7 +115,8 @@ file open for writing that was deleted but has a name in another directory.
 *mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks their seals, your
 groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files. It starts no process of the
 job, so it misses a port or a file lock that another program has taken. It also misses a program that
-the checkpoint does not hold, if another of the same size was written over it.
+the checkpoint does not hold, if another of the same size was written over it. Nor does it foresee
+that *criu*(8) crashes when it restores a program that has forked under AddressSanitizer.
 
 # A NEW HOME
 
