@@ -8,6 +8,7 @@
 . "${0%/*}/ledger.sh"
 lab_need 2
 unbalanced
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/kept_files.t*"'
 needs_fail_points
 on_exit 'each_node_up rm -rf /run/mosix-fail'
 try_or_end "the programs are built" payload_install
