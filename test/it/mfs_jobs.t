@@ -122,6 +122,7 @@ created sub"
 	lab sh -u alice n1 sh -c "echo later >$dir/dir/later"
 	wait_for 20 watcher_says "written later"
 	lab sh n1 mosixctl kill "$(job_id watcher)"
+	wait_for 20 job_ended watcher
 }
 watcher_says() { lab sh n1 grep -qx "$1" "$job_base/work/watcher/out"; }
 watcher_reports_write() { # FILE
@@ -153,6 +154,7 @@ events_during_move_away() { # SECONDS: how long the pause lasts after the change
 	wait_for 20 watcher_reports_write "$dir/log"
 	fails lab sh n1 grep debian_version "$dir/out"
 	lab sh n1 mosixctl kill "$(job_id watcher)"
+	wait_for 20 job_ended watcher
 }
 try "a watcher that moves away hears of the file that has changed, and of no other" events_during_move_away 0
 ! campaign || try "... also after a long pause" events_during_move_away 10
@@ -170,6 +172,7 @@ second_watcher() {
 	during_move n2 "echo line >>log"
 	wait_for 20 watcher_says "modified log"
 	lab sh n1 mosixctl kill "$(job_id watcher)"
+	wait_for 20 job_ended watcher
 	lab sh n1 mosixctl kill "$(job_id first)"
 }
 try "... also if another job there watches that file" second_watcher
@@ -193,6 +196,7 @@ two_roots() {
 	wait_for 20 lab sh n1 grep -x "created later" "$job_base/work/watcher/root"
 	fails lab sh n1 grep new "$job_base/work/watcher/root"
 	lab sh n1 mosixctl kill "$(job_id watcher)"
+	wait_for 20 job_ended watcher
 	lab sh n1 sh -c 'rm /later; umount -l /srv/second'
 }
 try "... and no events of another file system" two_roots
