@@ -258,20 +258,24 @@ database_fails() { # NODE TMPFILE
 try "a roll-back that fails or crashes leaves a database whole" database_fails n1 0
 try "also a database in /mfs" database_fails n2 1
 
-newer_journal() { # NODE
+failed_roll_back_changes_nothing() { # NODE
 	local before
 	trap no_fail_points EXIT
-	new_directory
-	start_counter db
-	save
-	run_out
-	here sh -c 'echo newer >db-wal; echo stale >.db.replaced-1-journal'
 	before=$(contents .)
 	test_number ckpt/pre-resume error "$1"
 	fails restore saved --roll-back -n "$1"
 	store_ends "$1"
 	no_fail_points
 	assert_eq "$(contents .)" "$before"
+}
+
+newer_journal() { # NODE
+	new_directory
+	start_counter db
+	save
+	run_out
+	here sh -c 'echo newer >db-wal; echo stale >.db.replaced-1-journal'
+	failed_roll_back_changes_nothing "$1"
 	restore saved --roll-back -n "$1"
 	here test ! -e db-wal
 	has .db.replaced-2-wal newer
@@ -281,19 +285,12 @@ try "a newer journal goes aside with its database" newer_journal n1
 try "also through /mfs" newer_journal n2
 
 closed_journal() { # SAVED-CONTENTS NODE
-	local before
-	trap no_fail_points EXIT
 	new_directory
 	start "echo 1 >db; exec 3<>db; printf '$1' >db-journal" 'echo 2 >&3'
 	save
 	run_out
 	here sh -c 'echo hot >db-journal'
-	before=$(contents .)
-	test_number ckpt/pre-resume error "$2"
-	fails restore saved --roll-back -n "$2"
-	store_ends "$2"
-	no_fail_points
-	assert_eq "$(contents .)" "$before"
+	failed_roll_back_changes_nothing "$2"
 	restore saved --roll-back -n "$2"
 	here test -e db-journal
 	has db-journal "$1"
