@@ -111,7 +111,7 @@ static int note_file(Kept__List *list, int root, Kept__File *f, uid_t user)
 	return S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISFIFO(st.st_mode) ? 0 : -ENODEV;
 }
 
-/* What the job writes under one name, it must read under the others. */
+/* The job must see its writes to a file under each name of that file. */
 static void share_writes(const Kept__List *list, Kept__File *f)
 {
 	for (size_t i = 0; f->uses & KEPT_WRITES && i < list->n_files; i++) {

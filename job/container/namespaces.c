@@ -78,8 +78,7 @@ int namespaces_admit(const struct container *c, pid_t pid, int sk)
 	_cleanup_fd_ int empty = -1;
 	struct sysinfo machine;
 
-	/* Only pivot_root() locks "/". Home's mosix-init could unmount any other, and look below.
-	 */
+	/* Only pivot_root() keeps home's mosix-init from unmounting "/" and looking below it. */
 	if (!c->is_restricted && sysinfo(&machine) == 0 && machine.procs >= MANY_THREADS)
 		empty = make_empty_namespace(pid);
 	if (empty >= 0 && unix_send_fd(sk, "", 1, empty, 0) == 1)

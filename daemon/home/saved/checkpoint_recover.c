@@ -132,8 +132,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
-		/* A first try keeps all mounts: a former mount point may still hold the job's
-		 * files. */
+		/* A first try keeps all mounts: a former mount point may hold the job's files. */
 		if (checkpoint_drop_gone_mounts(j) && plan_restore(j, m->text))
 			job_send_kill(j);
 		else

@@ -150,9 +150,8 @@ static bool guard_file(const struct plan *p, int gate, int fd)
 }
 
 /*
- * Whoever opens one of the files waits until @gate is closed, since nobody answers its events. That
- * includes our own threads. Linux would refuse a lease, because the restored job has the files
- * open.
+ * The gate blocks each open of these files, even by our own threads, because we answer none of its
+ * events. Linux would refuse a lease, because the restored job has the files open.
  */
 static void cut_batch(const struct plan *p, struct step *const *steps, size_t count)
 {
