@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks mosixctl metrics and the HTTP listener: Prometheus and its tools can read the text, the counters follow events,
-# and the example files use only metrics that exist.
+# the example files use only metrics that exist, and the manual lists them all.
 # everyday: Prometheus and its tools can read the metrics, and the counters follow starts and moves
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -110,3 +110,21 @@ examples() {
 	PY
 }
 try "the example files use only metrics that exist" examples
+
+# Prints each metric as NAME{LABEL,...}, and a histogram as its name alone.
+printed() { metrics | sed -E '/^#/d; s/="[^"]*"//g; s/ .*//; s/_(bucket\{le\}|sum|count)$//' | sort -u; }
+
+# shellcheck disable=SC2016 # the backquotes are Markdown
+listed() { grep '^|' "$test_dir/../../doc/manual/metrics.md" | cut -d '|' -f 2 | grep -o '`[^`]*`' | tr -d '`' | sort; }
+
+is_printed() { [[ $(printed) == *"$1"* ]]; }
+
+manual() {
+	# The metrics of /mfs appear only when n1 has been both client and server.
+	wait_for 30 lab sh n1 test -d /run/mosix/mfs/2/etc
+	wait_for 30 lab sh n2 test -d /run/mosix/mfs/1/etc
+	wait_for 30 is_printed mosix_mfs_round_trips_total
+	wait_for 30 is_printed mosix_mfs_requests_total
+	diff -u --label manual --label mosixd <(listed) <(printed)
+}
+try "the manual lists exactly the metrics and labels that mosixd prints" manual
