@@ -29,8 +29,8 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 	Run _N_ jobs at a time. The default is two for each processor of the reachable nodes.
 
 *-r*, *--nodes* _NODES_
-	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is a list of
-	numbers, names, addresses and ranges, such as *n1,3-5*, or *all*.
+	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is as for
+	*mosix-run --on*.
 
 *-k*, *--keep-order*
 	Print the output of the jobs in the order of the input lines.

@@ -10,17 +10,10 @@ For each move, *mosix-guest*(8) starts one *mosix-ckpt* on the source node and o
 destination node. Do not run it by hand. Each of the two controls one *criu*(8) process, and they
 talk over an encrypted connection.
 
-In a live move, the source sends the job's memory while the job runs, and then resends in rounds
-what the job has changed. A stopped move omits this step. Once the job is frozen, the source sends
-the remaining memory and the images that *criu* makes of the job's other state.
+*mosix*(7) describes a move. For a checkpoint or a restore, *mosix-store*(8) takes the place of the
+other node.
 
-The destination restores the job in a new container, where it stays frozen until the home node
-decides which copy runs. A large process may resume before all of the received memory is in place;
-*mosix-guest*(8) then supplies the rest. For a checkpoint or a restore, *mosix-store*(8) takes the
-place of the other node.
-
-Killing *mosix-ckpt* or *criu* does not harm the job. It continues on the source or, if both nodes
-have already reported that they are ready, on the node that its home chooses.
+Killing *mosix-ckpt* or *criu* does not harm the job. It continues on one of the two nodes.
 
 *mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_. It
 preloads libraries into *criu* and *tar*(1), which make them use the job's files with the rights of

@@ -8,7 +8,8 @@ mosix-consistency - when programs on different nodes see each other's changes to
 
 Each file is stored on one node, its _server_. The other nodes are its _clients_. Programs on a
 client reach the file through _/mfs_ or, if they are jobs, through the "/" of their home. This page
-describes the guarantees that these programs can rely on.
+describes the guarantees that these programs can rely on. Some depend on the kernel;
+_doc/manual/versions.md_ has the versions.
 
 # WHEN A CHANGE IS SEEN
 
@@ -25,8 +26,8 @@ arrived by the time *close*(2) or *fsync*(2) returns.
 *Names and attributes changed on the server.* Clients see the change shortly afterwards, usually
 within a millisecond. A job sees the changes at its home before it starts, before it continues after
 a move, and before it receives any later input from *mosix-run* or any later signal. Clients do
-not cache names and attributes that changed in the last two seconds (ten seconds before Linux 6.13),
-so they see further changes at once. A client does cache a file that it has just created, and sees
+not cache names and attributes that changed in the last two seconds (ten on older kernels), so they
+see further changes at once. A client does cache a file that it has just created, and sees
 *chmod*(2) or *truncate*(2) of that file by name shortly afterwards.
 
 *Times.* Access times may be out of date. The modification time may also be out of date if a process
@@ -121,13 +122,13 @@ happens at the next *msync*(2) on most file systems, and never on tmpfs.
 
 Programs on several nodes can share memory through a file if they protect it with locks on that
 file. A process that takes a lock sees everything that other processes had stored in their mappings
-when they released their locks. SQLite works this way in WAL mode. Changes that no lock protects
-reach other nodes late, and two nodes that store into the same four bytes overwrite each other's
-data. Mutexes inside a mapping, which LMDB uses, do not work between nodes.
+when they released their locks. Changes that no lock protects reach other nodes late, and two nodes
+that store into the same four bytes overwrite each other's data. Mutexes inside a mapping, which
+LMDB uses, do not work between nodes.
 
-If no client locks a file, only one of the nodes that write to it can map it. An LMDB database, for
-example, opens on one node at a time. If a program opens such a file for reading and writing,
-*mmap*(2) fails with "No such device" (ENODEV) in either of these cases:
+If no client locks a file, only one of the nodes that write to it can map it. If a program opens
+such a file for reading and writing, *mmap*(2) fails with "No such device" (ENODEV) in either of
+these cases:
 
 - Another node has the file open for writing.
 - A process on the server has the file open for writing and holds no *fcntl*(2) lock.

@@ -14,9 +14,8 @@ of the caller of *mosix-run*(1).
 
 While the program runs, *mosix-init* reaps orphaned processes and forwards the signals that
 *mosix-guest*(8) sends. It records each change of the program's state (stopped, continued or ended)
-in the container's _/run/mosix.state_. When the program ends, *mosix-init* waits a second for the
-remaining processes, or with *mosix-run --wait-all* until they end. Then it exits, and the kernel
-kills what is left.
+in the container's _/run/mosix.state_. When *mosix-init* exits, the kernel kills what is left (see
+PROCESSES in *mosix-run*(1)).
 
 *mosix-init* moves with the job. In a container that has no job yet, it waits under the name
 *mosix-ready*.

@@ -16,14 +16,13 @@ subdirectory _3_ is the "/" of node 3, and a symbolic link with the node's name 
 
 *mosixd*(8) starts *mosix-mfs*, tells it which nodes exist, and restarts it if it dies. Files stay
 open across the restart, and operations wait for the new process. That needs one of the kernels that
-*mosix*(7) lists under "Files away from home"; on others the open files are lost. The daemon also
-replaces a *mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds
-although some are waiting. *mosix-mfs* keeps running when *mosixd* exits. After an upgrade, *mosixd*
-has it execute the new program; files stay open across that on all kernels.
+_doc/manual/versions.md_ lists; on others the open files are lost. The daemon also replaces a
+*mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds although some
+are waiting. *mosix-mfs* keeps running when *mosixd* exits. Files stay open across an upgrade on all
+kernels.
 
-The node that stores a file checks the permissions for each operation. It treats the caller like its
-local user with the same user ID, with that user's local groups and without privileges. The
-superuser of one node is the superuser on all nodes.
+The node that stores a file checks the permissions for each operation; *mosix-mfsd*(8) says how, and
+which directories it leaves out. The superuser of one node is the superuser on all.
 
 Nodes cache the names, attributes and contents of each other's files until they change.
 *mosix-consistency*(7) describes when a change becomes visible, and covers mappings, locks,
@@ -39,12 +38,8 @@ which serves the jobs of that home. The job therefore shares those files with th
 this node as if it ran on a different node.
 
 FIFOs and sockets connect only processes on the same node. A user who lacks read or write permission
-on one gets a separate FIFO or socket under that name, which does not connect to the permitted
-users.
-
-The directories _/proc_, _/sys_, _/dev_ and _/run_ of other nodes appear empty, and so do other
-mounts of those file system types. Only _/run/lock_, _/run/user_ and _/dev/shm_ can be reached there,
-by their names. Another node's mount of the cluster file system cannot be entered.
+on one can still open it, but gets a separate FIFO or socket under that name, which does not connect
+to the permitted users.
 
 # DIFFERENCES
 
@@ -53,8 +48,6 @@ System calls behave the same on files of other nodes as on local files, except a
 
 - The node that stores the files looks up a user's groups in its own user database. It ignores
   groups that a process has added or dropped with *setgroups*(2).
-- A user who lacks read or write permission on a FIFO can still open it, but does not reach the
-  permitted users through it.
 - If several errors apply, a call may report a different one than it would locally. A user who may
   not search a directory can also learn the size and times of a file in it, if the user knows the
   file's name and somebody on the same node has used or listed the file.

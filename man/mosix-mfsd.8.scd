@@ -13,8 +13,7 @@ mosix-mfsd - serve the files of this node to the cluster
 *mosix-mfsd* gives the other nodes of the cluster access to the files of this node. *mosixd*(8)
 starts it and passes it the connections from *mosix-mfs*(8) on other nodes. These clients
 authenticate with the cluster key, and all traffic is encrypted. Connections survive a restart of
-*mosixd*. After an upgrade, *mosixd* has *mosix-mfsd* execute the new program, which keeps the open
-files and locks of all clients.
+*mosixd*.
 
 *mosix-mfsd* performs each request as the requesting user. It uses that user's ID and the groups
 that this node's user database lists for the ID, which it caches for a minute. It uses no
@@ -24,15 +23,14 @@ sends.
 *mosix-mfsd* serves all file systems mounted below "/", except mounts of the cluster file system
 itself and _/proc_, _/sys_, _/dev_ and _/run_. These four directories, and other mounts of their
 file system types, appear empty to clients. It serves _/run/lock_, _/run/user_ and _/dev/shm_ all the
-same, because jobs need them. It never opens device files, pipes or sockets for a client.
-*mosix-exports*(5) sets further limits.
+same, by their names, because jobs need them. It never opens device files, pipes or sockets for a
+client. *mosix-exports*(5) sets further limits.
 
 The server delegates names and files to clients for caching (see *mosix-consistency*(7)) if
 *fanotify*(7) and file leases report local changes to them. That is the case on ext4, xfs, btrfs,
-f2fs and tmpfs. A local process that opens a delegated file for writing waits until the clients have
-returned the delegation. This usually takes well under a millisecond, or two seconds if a client is
-dead. The server recalls all delegations when changes occur faster than it can report them. It uses
-an eighth of its file descriptors for delegated files, and these do not prevent unmounting.
+f2fs and tmpfs; it also polls overlayfs, ZFS and NFS. A local process that opens a delegated file
+for writing usually waits well under a millisecond. The server uses an eighth of its file
+descriptors for delegated files, and these do not prevent unmounting.
 
 A served file system can be unmounted when no other node has a file open on it or has used it in the
 last few seconds.

@@ -15,8 +15,8 @@ hand. File descriptor 3 is the listening socket _/run/mosix/relay.sock_.
 
 The relay passes packets between the jobs on this node that have their own network (see SERVERS in
 *mosix-run*(1)), the device _mosix0_ (see *mosix-gateway*(8)), and the relays of other nodes. Relays
-connect through the cluster's TCP port, and encrypt all traffic with a key derived from the cluster
-key. While a job moves, the relay holds its input.
+connect through the cluster's TCP port, with encryption. While a job moves, the relay holds its
+input.
 
 For the jobs whose home is this node, the relay also passes name lookups on to the node's own name
 server. It listens for them at TCP and UDP port 725 of _mosix0_.

@@ -21,9 +21,6 @@ The job inherits the arguments, environment, open descriptors, current directory
 limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was
 started. If _PROGRAM_ contains no slash, *mosix-run* searches *$PATH* for it.
 
-Use *mosixctl*(1) to move a job. It accepts the process ID of *mosix-run* in place of the job
-number.
-
 # OPTIONS
 
 Options end at _PROGRAM_. All later arguments are passed to the program.
@@ -267,16 +264,14 @@ mosixctl wait "$b"
 With *--queue* and *--detach*, *mosix-run* prints the job's number as soon as the job is on its
 home's disk. The waiting job outlives a logout, a restart of *mosixd* and a reboot. Without
 *--output*, it writes to mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run*
-waits with the job. *mosix-batch*(1) queues many jobs at once. A user can have 200,000 waiting jobs
-on one home.
+waits with the job. *mosix-batch*(1) queues many jobs at once. *mosix*(7) lists the limits.
 
 Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
 with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a
 negative priority also yields to other users. A positive priority goes before other users only if
 root has set it.
 
-A signal that would end a process ends a waiting job. *mosixctl freeze* holds a waiting job back,
-*mosixctl continue* releases it, and *mosixctl priority* changes its priority.
+*mosixctl*(1) can *kill*, *freeze* and *continue* a waiting job, and change its *priority*.
 
 # DESCRIPTORS
 
@@ -429,8 +424,6 @@ mosixctl migrate $! home
 producer | mosix-run filter | consumer
 id=$(mosix-run --detach --output log ./batch)
 mosixctl wait "$id" || echo "it has failed"
-mosix-run -d -o log --checkpoint-every 10m --recover ./simulate
-mosix-run -d --restore mosix-1.17.ckpt
 ```
 
 # SEE ALSO

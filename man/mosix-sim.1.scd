@@ -164,15 +164,11 @@ range or a single value. Each node gets a random value from the range.
 *--hysteresis* _H_
 	A move must save more than (1 + _H_) times the job's cost on the destination.
 
-*--residency* _SECONDS_
-	The minimum time that a job stays on a node after it arrives.
+*--residency* _SECONDS_, *--home-threshold* _LOAD_
+	As in *mosixd.conf*(5).
 
 *--near-load* _LOAD_
 	Nodes whose load is within _LOAD_ of the best node count as equally good.
-
-*--home-threshold* _LOAD_
-	New jobs stay at home while the load there is below _LOAD_. 100 is one job on one standard
-	CPU.
 
 ## The run
 
@@ -280,13 +276,10 @@ The jobs on a node share its CPUs evenly, and no job uses more than one CPU. A j
 the rate _speed_ · min(1, _CPUs_ / _jobs_), divided by *--paging* while the node's memory is
 exceeded. Jobs compute all the time; the simulator does not model files, pipes or terminals.
 
-Nodes sample their load and make decisions once a second, and gossip twice a second. They are not
-synchronised, and they know about other nodes only what gossip has told them. Only one job leaves a
-node at a time.
+Nodes know about each other only what gossip has told them. Only one job leaves a node at a time.
 
 The other policies use the same gossip information, and remember which jobs they sent to a node
-until its reported load includes them. *two-choices* asks both nodes for their current load, as in
-the original paper. *mosix* includes memory ushering.
+until its reported load includes them. _doc/simulation.md_ has the details, and results.
 
 # EXIT STATUS
 

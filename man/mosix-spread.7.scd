@@ -38,7 +38,8 @@ A program can start on another node if one of the following holds:
   reads no pipe while two runs of it are busy.
 
 A compiler that is only asked for its version or settings stays, and that run does not count. Each
-user's history of runs lasts until the home boots. All this needs Linux 6.8 on the home.
+user's history of runs lasts until the home boots. All this depends on the home's kernel
+(_doc/manual/versions.md_).
 
 A running process can leave when it has computed for a moment. That covers
 subshells, R's *mclapply*, and Python's *multiprocessing*, *concurrent.futures* and *joblib*. It takes
@@ -99,8 +100,7 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
 # LIMITS
 
 - The root never moves, not even for a drain. A child that starts many processes stays one job.
-- *--net*, *--replicas* and parking are refused. The family has no GPU. Nodes older than 0.4.0
-  get no children.
+- *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - SIGKILL from a relative also kills the descendants of a child, and drops its output that is still on
   the way. *mosix-run* says so, unless the root ends first.

@@ -65,24 +65,20 @@ Each job runs in its own container.
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes. Automounters work. Any other
   file system that the home mounts later appears in the job a moment afterwards; see LIMITS.
-- _/proc_ shows only the processes of the job, and a move does not change their IDs. The program has
-  the ID of its *mosix-run*. Its parent is _mosix-parent_, a placeholder with the caller's ID. The
-  IDs of the other processes start at a random number, and mean something only to jobs.
+- _/proc_ shows only the processes of the job, and a move does not change their IDs. The program and
+  its parent have IDs of the home (PROCESSES in *mosix-run*(1)). The IDs of the other processes
+  start at a random number, and mean something only to jobs.
 - *kill*(2) reaches the processes of the home, with the rights of the job's user, and those of the
   user's other jobs. So a PID file keeps a second job from starting the same server. The call fails
   with EPERM for a process of another user's job, and if a detached job signals a process of the
-  home. It does so too if the other job's node is dead, is older than 0.4.0, or does not answer for
-  a minute.
+  home. It does so too if the other job's node is dead, or does not answer for a minute.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
   _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/run_ is the job's own, so the job cannot talk to the daemons of the host. _/run/lock_ and
-  _/run/user/UID_ are those of the home. A job that can move lacks these two if it starts while the
-  cluster has a node older than 0.4.0.
-- The home answers lookups of users and groups, from whichever source it uses, such as LDAP. Unless
-  it uses only files, a lookup waits while *mosixd*(8) is stopped there or on the job's node. A list
-  of all users or groups (*getent passwd*, *getpwent*(3)) may lack those that are not in _/etc_.
-  As with *nscd*(8), *id* _USER_ may print the primary group last.
+  _/run/user/UID_ are those of the home.
+- The home answers lookups of users and groups, from whichever source it uses, such as LDAP.
+  _doc/manual/nfs-and-ldap.md_ has the limits.
 - _/sys_ belongs to the node where the job runs. The host name is that of the home node.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
@@ -99,7 +95,6 @@ Each job runs in its own container.
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
   TCP. Programs that have a fallback use it. A job that is bound to its home (*mosix-run -h*) can
   use all of them.
-- The job ends when its first process ends, unless it was started with *--wait-all*.
 
 # LIMITS
 
@@ -224,14 +219,13 @@ refused move does not affect the job.
   has adopted, or whose process group was left by its leader.
 
 Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the move. Away from
-home they can be lost like all locks in _/mfs_, if the link is cut for a minute or *mosix-mfsd* dies
-(*mosix-consistency*(7)). An exclusive lock or a write lock prevents a move in these cases:
+home they can be lost like all locks in _/mfs_ (*mosix-consistency*(7)). An exclusive lock or a
+write lock prevents a move in these cases:
 
 - it is a POSIX lock (F_SETLK, *lockf*(3)) at home, and several of the job's processes have such
   write locks on the file;
 - the job has the file open twice, or holds several kinds of lock on it;
-- the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_;
-- the source, the destination or the file's node runs a version before 0.4.0.
+- the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_.
 
 Such a lock comes home, and a POSIX lock leaves home, only if the file is the user's own, and lies
 on a local disk or a tmpfs.
@@ -279,7 +273,7 @@ beyond 1800. The following lack the time before the last move; *mosixctl ps* sho
 - a program that the process executes after the move, and calls by *syscall*(2);
 - *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, or is in Go;
 - the clocks of threads in a program that uses neither glibc nor musl;
-- all clocks with *mosix-run --no-tether*, or if a version before 0.4.0 saves or restores the job.
+- all clocks with *mosix-run --no-tether*.
 
 A child that has dumped core just before a move reports its signal, but not the dump (WCOREDUMP).
 The move warns of that.
@@ -390,8 +384,7 @@ receive the events for changes made during a move as soon as they resume. These 
 - Other nodes receive no events for files that are not on ext4, xfs, btrfs, f2fs or tmpfs at home.
 
 A job reaches the files of other nodes through *mosix-mfs*(8). If that process crashes or hangs,
-open files survive only on Linux 6.12.96 or a later 6.12, 6.18.39 or a later 6.18, and 7.1.4 or
-newer. On other kernels they fail with ENOTCONN.
+open files fail with ENOTCONN on some kernels (see REQUIREMENTS).
 
 ## Later mounts
 
@@ -412,14 +405,14 @@ saved while it uses such a device.
 
 ## Trust
 
-All nodes that have the cluster key trust each other: root on one node is root on all of them. A
-cluster is a single trust domain with a single key, and each user must have the same user ID on
-every node.
+All nodes that have the cluster key trust each other: root on one node is root on all of them. Each
+user must have the same user ID on every node.
 
 # REQUIREMENTS
 
-MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer. Linux 6.16
-and newer need criu 4.2 or newer. All nodes need CPUs of the same family. The daemon runs as root.
+MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer.
+_doc/manual/versions.md_ says which criu each kernel needs, what newer versions add, and what jobs
+lack on nodes with an older MOSIX.
 
 The nodes reach each other only over IPv4. Jobs can use IPv6 too.
 
@@ -427,11 +420,9 @@ Jobs with their own network need TUN devices, and on their home nftables with NA
 
 # FILES
 
-_/etc/mosix/mosix.map_, _/etc/mosix/mosixd.conf_, _/etc/mosix/cluster.key_
-	The optional list of nodes, the configuration and the cluster key.
-
-_/run/mosix_
-	Sockets, the journal and the runtime files of jobs.
+_/usr/share/doc/mosix/doc/manual_
+	The manual, with a tutorial, recipes and troubleshooting. Paths that begin with _doc/_ lie
+	in _/usr/share/doc/mosix_, or in the sources.
 
 # SEE ALSO
 

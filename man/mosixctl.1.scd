@@ -238,9 +238,7 @@ fail, except for *wait*. The same options filter the list of *ps*.
 
 *metrics* [*--openmetrics*]
 	Print this node's metrics in the Prometheus text format, as read by *promtool* and the
-	textfile collector. They cover load, memory, jobs, moves and their durations, decisions by
-	reason, cluster members by state, the age of the information about them, the traffic of
-	jobs, and the resources that *mosixd* itself uses. Set *[metrics] listen* in
+	textfile collector. _doc/manual/metrics.md_ lists them. Set *[metrics] listen* in
 	*mosixd.conf*(5) to let Prometheus fetch them.
 
 	The last line is *# EOF*.

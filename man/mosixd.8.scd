@@ -18,18 +18,9 @@ they run. It also answers *mosixctl*(1) and supervises *mosix-relay*(8) and the 
 cluster file system.
 
 *mosixctl init* on the first machine and *mosixctl join* on the others configure the daemon, start
-it, and enable it at boot. To set up a node by hand, give it the cluster key and either seeds or a
-map, and run:
-
-	systemctl enable --now mosixd
-
-Nodes find each other through seeds (see _seeds_ in *mosixd.conf*(5)), which *init* and *join* set,
-or through a map that you write (see *mosix.map*(5)).
-
-Nodes authenticate each other with a shared key, _/etc/mosix/cluster.key_. *init* creates it and
-*join* fetches it. You can also create it with *mosixctl keygen* and copy it over a secure channel.
-Keep it readable only by root: anyone who has it controls the whole cluster. All links are encrypted
-with TLS 1.3, using keys derived from the cluster key.
+it, and enable it at boot. A node needs the cluster key, and either _seeds_ (*mosixd.conf*(5)) or a
+map (*mosix.map*(5)); _doc/manual/setup.md_ shows how to set one up by hand. The key authenticates
+and encrypts all links, and anyone who has it controls the whole cluster.
 
 When it starts, *mosixd* raises the kernel settings _fs.inotify.max_user_instances_ and
 _fs.fanotify.max_user_groups_ to 32768, unless they are higher. Each job needs an inotify instance,
@@ -64,13 +55,10 @@ When a node reboots or loses power, its jobs end if they have a terminal or a wa
 Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
 need the node's files, and continue with their files still open when it returns. Running *mosixctl
 drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end.
-The daemon keeps a record of each detached job in _/var/lib/mosix/jobs_ until a week after the job
-ends.
 
-If a home loses power, its files may lack the data that a job wrote in the last half minute, even
-though the job continues. Data that *fsync*(2) had confirmed is safe. To warn the job of the loss,
-its next *fsync*(2) on each file or directory that it had changed fails with EIO, unless the job has
-moved in the meantime.
+If a home loses power, those jobs continue but may have lost their last writes
+(*mosix-consistency*(7)). A job's next *fsync*(2) on each file or directory that it had changed then
+fails with EIO, unless the job has moved in the meantime.
 
 *systemctl stop mosixd* does not remove guests from a node. Move them away first.
 
@@ -101,15 +89,12 @@ The daemon drops a link that is silent for 5 seconds, and redials until the link
 meantime, jobs on both sides keep running, and their output and signals are queued. A job is lost
 only if its home or the node where it runs is lost.
 
-When a node does not answer, other nodes probe it too. If that fails, it becomes suspect, and within
-10 seconds all nodes consider it dead unless it refutes the suspicion. *mosixctl nodes* shows these
+A node that answers nobody becomes suspect, and within 10 seconds dead. *mosixctl nodes* shows these
 states. _grace_ in *mosixd.conf*(5) sets how long jobs outlive a dead node; detached jobs wait for a
 week. A node that comes back counts as alive at once.
 
-The job's home decides the outcome of a move, and records the decision before it tells the other
-nodes. If the source or the destination loses contact with the home before it has reported that it
-is ready, the job stays on the source. If it loses contact later, its copy stays frozen until it
-learns the decision. Two copies therefore never run at the same time.
+If a node loses contact with a job's home late in a move, its copy stays frozen until it learns the
+home's decision.
 
 # SIGNALS
 
@@ -127,13 +112,8 @@ learns the decision. Two copies therefore never run at the same time.
 
 # REQUIREMENTS
 
-*mosixd* must run as root on Linux 6.7 or newer, with control groups v2 mounted at _/sys/fs/cgroup_.
-Moving jobs needs a usable *criu*(8), which must be 4.2 or newer on Linux 6.16 and newer. Without
-it, jobs can start on any node but cannot move. *mosixctl nodes* shows which nodes are affected, and
-why.
-
-Nodes must be able to reach each other over IPv4 on one port, with both TCP and UDP. The default
-port is 7250.
+*mosixd* must run as root with control groups v2 mounted at _/sys/fs/cgroup_; *mosix*(7) has the
+other requirements. Nodes must reach each other on one port, by default 7250, with both TCP and UDP.
 
 # FILES
 
@@ -174,6 +154,9 @@ _/run/mosix/mfs_
 _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 	The next job number and the next move number. If one of these files is lost, write a number
 	that has not been used yet to it.
+
+_/var/lib/mosix/jobs_
+	A record of each detached job, until a week after its end.
 
 _/var/lib/mosix/queue_
 	The jobs that wait in the queue of this home, with their environments.
@@ -221,40 +204,7 @@ _/var/lib/mosix/checkpoint.key_
 The daemon logs to the systemd journal (*journalctl -u mosixd*). Each move has a number, such as
 3:17, which all participating nodes use in their logs.
 
-*mosix_checkpoints_total* counts the checkpoints of this home's jobs by _result_ (done or failed),
-and *mosix_unsaved_jobs* the jobs whose last periodic checkpoint has failed.
-
-These metrics show the queue:
-
-*mosix_waiting_jobs*, *mosix_parked_jobs*
-	The waiting and the parked jobs of this home.
-
-*mosix_parkings_total*, *mosix_resumes_total*
-	The tries to park and to resume them, by _result_ (done or failed).
-
-*mosix_queue_wait_seconds*
-	A histogram of the time from the submission of this home's jobs to their start.
-
-*mosix_job_retries_total*, *mosix_job_timeouts_total*
-	Its jobs that went back into the queue after a failure; those that reached their time limit.
-
-*mosix_grants_total*
-	How often this node has offered room to a home.
-
-These counters of *mosixctl metrics* show the work of *mosix-relay*(8):
-
-*mosix_relay_bytes_total*
-	Bytes exchanged with other nodes, by _direction_ (received or sent).
-
-*mosix_relay_detour_packets_total*
-	Packets between jobs on two other nodes that passed through their home here.
-
-*mosix_relay_dropped_packets_total*
-	Dropped packets, by _reason_: no_way if there was no link or no room, and forbidden if a job
-	used a false sender or a receiver that it may not reach.
-
-*mosix_mfs_round_trips_total* counts the round trips for which programs on this node have waited, by the node
-number of the file _server_. It leaves out what *mosix-mfs* sends while the program runs on.
+_doc/manual/troubleshooting.md_ explains common messages, and _doc/manual/metrics.md_ all metrics.
 
 # SEE ALSO
 

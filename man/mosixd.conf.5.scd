@@ -69,8 +69,7 @@ config check* to find errors beforehand.
 	a separate mounted file system. A directory is ignored if it does not exist or if its path
 	contains a symbolic link; the log and *mosixctl config check* then say so. Default: none.
 
-	On a node whose *mosix-exports*(5) restrict any part of such a directory for this node, jobs
-	use their home's directory instead.
+	*mosix-exports*(5) says what happens if the other node restricts such a directory.
 
 *grace* = _SECONDS_
 	How long jobs outlive a lost node. If a job's home is lost, the job is frozen after this
@@ -162,12 +161,11 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 # [FILES]
 
 *guard_opens* = *yes* | *no*
-	Two programs corrupt a file if they map it on different nodes without locks. On ext4, xfs
-	and btrfs, Linux 6.14 can refuse such a mapping to this node's programs. This setting
-	protects other kernels and file systems: with *yes*, opening a file for reading and writing
-	fails with EPERM while another node has it mapped. This also affects programs that would not
-	map the file. The setting applies to files that other nodes open after it takes effect; see
-	*mosix-consistency*(7). Default: *no*.
+	Two programs corrupt a file if they map it on different nodes without locks. This setting is
+	for kernels and file systems that cannot refuse such a mapping to this node's programs: with
+	*yes*, opening a file for reading and writing fails with EPERM while another node has it
+	mapped. This also affects programs that would not map the file. The setting applies to files
+	that other nodes open after it takes effect; see *mosix-consistency*(7). Default: *no*.
 
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
@@ -245,8 +243,7 @@ backend web
 *listen* = _ADDRESS_:_PORT_ | *off*
 	Serve the output of *mosixctl metrics* to Prometheus over HTTP, at _/metrics_ on this IPv4
 	address and port, for example _127.0.0.1:9251_. Anyone who can reach the port can read the
-	metrics. The directory doc/metrics in the source tree has an example Prometheus
-	configuration and a Grafana dashboard. Default: *off*.
+	metrics. _doc/manual/metrics.md_ lists them. Default: *off*.
 
 # [LOG]
 
