@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that unconfigured machines form a cluster with mosixctl init and join, and leave it with mosixctl leave.
 # everyday: init, join over ssh and by a token, /mfs after a reboot, leave; each command a second time
-# campaign: a dead node is removed from the cluster
+# campaign: join waits for a late link; a dead node is removed from the cluster
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"
 lab_need 4
@@ -124,6 +124,18 @@ cluster_works() {
 	assert_eq "$(lab sh n1 cat /mfs/n3/etc/hostname)" n3
 }
 try "a job moves, and nodes see each other's files" cluster_works
+
+late_link() {
+	lab sh n2 nft 'table ip late { chain in { type filter hook input priority 0; ip saddr 10.77.0.3 ip protocol tcp drop; }; }'
+	wait_for 20 lab sh n3 sh -c 'mosixctl nodes | grep "n2.*unlinked"'
+	lab sh n3 mosixctl join -q n1 >"$test_tmp/join" 2>&1 &
+	# shellcheck disable=SC2016
+	wait_for 3 lab sh n3 sh -c 'grep "^230 " "/proc/$(pgrep -x mosixctl)/syscall"' || true # clock_nanosleep
+	lab sh n2 nft delete table ip late
+	wait $!
+	assert_eq "$(<"$test_tmp/join")" "" "problems"
+}
+! campaign || try "join does not blame a node whose link comes late" late_link
 
 repeated_commands() {
 	unchanged n1 mosixctl init

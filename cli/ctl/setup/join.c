@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl join adds this machine to an existing cluster. It fetches the letter of invite.c by ssh
- * or with a token, adopts the cluster's shared settings, runs the steps of steps.c and waits for a
- * link to another node. It refuses if the administrator has set a value here that differs from the
- * cluster's.
+ * or with a token, adopts the cluster's shared settings, runs the steps of steps.c and waits for
+ * links to the other nodes. It refuses if the administrator has set a value here that differs from
+ * the cluster's.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/ctl/node_fields.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -212,7 +213,10 @@ static int seeds_with_address(const struct setup *s, const struct letter *l, cha
 	return r;
 }
 
-/* Waits until this node has a link to another node. */
+/*
+ * Waits for links to all living nodes, or the final check would blame those that have yet to dial.
+ * When the time is up, one link is enough.
+ */
 static int wait_for_others(struct setup *s, const struct letter *l)
 {
 	time_t end = time(NULL) + JOIN_SECONDS;
@@ -220,13 +224,20 @@ static int wait_for_others(struct setup *s, const struct letter *l)
 	for (;;) {
 		_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 		int r = ctl_ask_op(s->ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
+		const bool is_late = time(NULL) >= end;
+		bool has_link = false, lacks_link = false;
 
 		if (r)
 			return r;
-		for (size_t i = 0; i < nodes->n_nodes; i++)
-			if (nodes->nodes[i]->up && !nodes->nodes[i]->self)
-				return 0;
-		if (time(NULL) >= end)
+		for (size_t i = 0; i < nodes->n_nodes; i++) {
+			const Mosix__NodeRow *row = nodes->nodes[i];
+
+			has_link |= row->up && !row->self;
+			lacks_link |= !strcmp(node_state_text(row), "unlinked");
+		}
+		if (has_link && (!lacks_link || is_late))
+			return 0;
+		if (is_late)
 			break;
 		usleep(200 * 1000);
 	}
