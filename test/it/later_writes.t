@@ -84,6 +84,26 @@ own: 1 2"
 try "the lines of other programs and jobs are never cut" others n2
 ! campaign || try "nor are they at home" others n1
 
+held() {
+	assert_eq "$(script <<-'SH'
+		: >read; sleep 1000 <read >>held 2>&1 &
+		{
+			sleep 1000 2>&1 &
+			mosix-run -L -n n1 bash -c 'for g in 1 2; do echo $g | tee -a held read; gate $g; done' &
+			go_beyond $!; end $!; pass 2
+			mosix-run -n n1 --restore saved 2>$gates.said
+		} >out
+		grep -o 'another program has .* open' $gates.said
+		show held read out; echo .*.later-*
+	SH
+	)" "another program has held open
+held: 1 2 2
+read: 1 2
+out: 1 2
+.out.later-1 .read.later-1"
+}
+try "a file that another program has open for writing is not cut, but the shell's own output is" held
+
 created() { # NODE
 	assert_eq "$(script "$@" <<-'SH'
 		mosix-run -L -n "$1" bash -ec 'gate 1; mkdir step2 step2/empty; echo a >step2/tmp; mv step2/tmp step2/a
@@ -132,6 +152,17 @@ moved() {
 		mosix-run --restore saved; show log .log.later-1
 	SH
 	)" $'appended to log\nlog: 1 2 3 4\n.log.later-1: 2 3 4'
+}
+
+warned() {
+	assert_eq "$(script <<-'SH'
+		echo old >in
+		mosix-run -n n1 bash -c 'exec 3<in; for g in 1 2; do echo $g; gate $g; done' >out 2>&1 &
+		go_beyond $!; end $!; pass 2; echo new >in
+		mosix-run -n n1 --restore saved >>out 2>&1
+		grep -c 'in has changed' out; sed -i /^mosix/d out; show out
+	SH
+	)" $'1\nout: 1 2'
 }
 
 new_output() {
@@ -277,6 +308,29 @@ raced() {
 	assert_eq "$(script <<<'sort log')" $'1\n2\nother'
 }
 
+raced_from_afar() {
+	local other
+	other=$(script <<-'SH'
+		mosix-run -d -L -n n2 -o /dev/null bash -c 'exec 3>>log; gate 3; echo other >&3'; await 3
+		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
+		go_beyond $!; end $!; pass 2
+	SH
+	)
+	fail_at witness.cut pause
+	lab sh n1 chown alice /run/mosix-fail
+	# Nothing shows that the line waits, so it gets three seconds in which to arrive too early.
+	script <<-'SH' &
+		until [ -e /run/mosix-fail/witness.cut.reached ]; do sleep 0.05; done
+		pass 3
+		timeout 3 sh -c 'while [ $(stat -c %s log) = 4 ]; do sleep 0.1; done' || true
+		rm -f /run/mosix-fail/witness.cut*
+	SH
+	assert_eq "$(script <<<'mosix-run -n n1 --restore saved')" ""
+	wait $!
+	lab sh n1 chown root /run/mosix-fail
+	assert_eq "$(script "$other" <<<'mosixctl wait "$1"; sort log')" $'1\n2\nother'
+}
+
 unwatched() {
 	lab sh n1 mount -m -t ramfs -o mode=777 unwatched "$(directory)"
 	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
@@ -336,9 +390,11 @@ if campaign; then
 	try "the writes of children count as their root's" family
 	try "a cut needs the user's right to write, and follows no link" rights
 	try "the report of a failed save is no foreign line" failed_save
+	try "nor is a warning of the restore" warned
 	try "nothing is cut while the job runs, after an unseen write, or from a rewritten file" left_alone
 	try "a foreign line stays although its writer has set the time back" backdated
 	try "a line that comes at the moment of the cut stays" raced
+	try "so does that of a job on another node, which has the file open" raced_from_afar
 	try "on an unwatched file system the user is told, and can get an open file back" unwatched
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
 	try "a recovered job repeats no output after a power cut at its node" recovered n2

@@ -210,6 +210,8 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		r = set_up_network(g, ev->pid, &e);
 	else if (ev->kind == ENGINE_RESTORED)
 		r = complete_restore(g, ev->pid, &e);
+	if (ev->kind == ENGINE_RESTORED)
+		later_writes_release(g);
 	if (r < 0)
 		GUEST_STEP(g, FAILED, .text = e.text);
 	else if (ev->kind == ENGINE_RESTORED)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -42,6 +43,12 @@ static struct {
 	ev_tstamp flush_until;
 	void (*done)(struct guest *g);
 } later;
+
+static struct {
+	bool is_on;
+	struct err *list;
+	size_t count;
+} held_warnings;
 
 /* ------------------------------------------------------------------ in a child */
 
@@ -262,6 +269,27 @@ void later_writes_note_restore(const Mosix__CheckpointRequest *order)
 		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
 		.deputy = (pid_t)order->deputy_pid,
 	};
+	held_warnings.is_on = true;
+}
+
+void later_writes_warn(struct guest *g, const char *text)
+{
+	struct err line;
+
+	err_set(&line, 0, "%s", text);
+	if (!held_warnings.is_on ||
+	    ARRAY_APPEND(held_warnings.list, ARRAY_NO_CAPACITY, held_warnings.count, line) < 0)
+		move_warn_of_harm(g, text);
+}
+
+void later_writes_release(struct guest *g)
+{
+	const size_t count = held_warnings.count;
+	_cleanup_free_ struct err *list = held_warnings.list;
+
+	memset(&held_warnings, 0, sizeof(held_warnings));
+	for (size_t i = 0; i < count; i++)
+		move_warn_of_harm(g, list[i].text);
 }
 
 void later_writes_unpack(struct unpacker *u)
@@ -313,6 +341,7 @@ static int rewind_job(struct guest *g, struct err *e)
 	if (g->copy.spec->roll_back)
 		later.question.flags |= WITNESS_ROLL_BACK;
 	r = call_witness(&g->copy, WITNESS_REWIND, REWIND_MS, &m);
+	later_writes_release(g);
 	if (r == -ENOTTY || (r == 0 && m.error && !m.len)) {
 		move_warn_of_harm(g, "home cannot tell what the job has written since the "
 				     "checkpoint, so nothing is cut; look for repeated output");

@@ -28,6 +28,12 @@ void later_writes_pack(struct packer *p);
 void later_writes_unpack(struct unpacker *u);
 
 void later_writes_note_restore(const Mosix__CheckpointRequest *order);
+/*
+ * Passes a worker's warning on, but during a restore not before later_writes_release(). An earlier
+ * line on standard error would keep that file from being cut.
+ */
+void later_writes_warn(struct guest *g, const char *text);
+void later_writes_release(struct guest *g);
 /* The last step before a moved or restored copy may run. Returns 0 or a negative errno. */
 int later_writes_arrive(struct guest *g, struct err *e);
 

@@ -10,6 +10,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "job/guest/move/family_steps.h"
+#include "job/guest/move/later_writes.h"
 
 #define PROGRESS_SECONDS 0.2
 #define PULSE_SECONDS 5.0
@@ -180,7 +181,7 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 	if (ev->kind == ENGINE_COPIED)
 		ev_timer_stop(event_loop, &move.pulse);
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
-		move_warn_of_harm(g, ev->text);
+		later_writes_warn(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS)
 		report_progress(g, ev);
 	else if (ev->kind == ENGINE_READY)

@@ -16,6 +16,7 @@
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/ops/records.h"
+#include "mfsfuse/server/witness/holders.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)
@@ -157,7 +158,10 @@ int op_write(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	FAIL_POINT("mfs/write");
-	r = pwrite_full(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
+	{
+		WRITE_SCOPE(&file.f->node);
+		r = pwrite_full(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
+	}
 	if (r < 0)
 		return r;
 	rp->h.a = done;
@@ -276,6 +280,7 @@ int op_copy(struct request *rq, struct reply *rp)
 		return r;
 	off = (off_t)rq->h.a;
 	off_to = (off_t)rq->h.c;
+	WRITE_SCOPE(&to.f->node);
 	n = copy_file_range(from.f->fd, &off, to.f->fd, &off_to,
 			    rq->h.b < COPY_MAX ? rq->h.b : COPY_MAX, 0);
 	if (n < 0)

@@ -32,7 +32,7 @@ struct thread {
 	UT_hash_handle hh;
 };
 
-static char jobs_cgroup[512];
+static char own_cgroup[512], jobs_cgroup[512];
 static struct thread *known;
 static struct thread *members; /* count only once they are gone */
 static struct group {
@@ -42,8 +42,10 @@ static struct group {
 
 void authors_init(void)
 {
-	if (cgroup_name_of(getpid(), jobs_cgroup, sizeof(jobs_cgroup)) < 0 ||
-	    job_groups_from_own(jobs_cgroup, sizeof(jobs_cgroup)) < 0)
+	if (cgroup_name_of(getpid(), own_cgroup, sizeof(own_cgroup)) < 0)
+		return;
+	memcpy(jobs_cgroup, own_cgroup, sizeof(jobs_cgroup));
+	if (job_groups_from_own(jobs_cgroup, sizeof(jobs_cgroup)) < 0)
 		jobs_cgroup[0] = '\0';
 }
 
@@ -97,6 +99,15 @@ static bool read_cgroup(pid_t tid, uint32_t *ret_job)
 	    jobid_from_group(name + len, &job, &gen) && jobid_home(job) == server.node)
 		*ret_job = jobid_seq(witness_root_of(job));
 	return true;
+}
+
+bool authors_is_part_of(pid_t pid, uint32_t job)
+{
+	char name[sizeof(own_cgroup)];
+	uint32_t found;
+
+	return (read_cgroup(pid, &found) && found == job) ||
+	       (cgroup_name_of(pid, name, sizeof(name)) == 0 && strcmp(name, own_cgroup) == 0);
 }
 
 static uint32_t look_up(pid_t tid)

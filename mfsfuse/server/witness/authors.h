@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Finds the job for which a thread has changed a file. Jobs go by jobid_seq() here, and 0 is none.
- * The caller serialises all calls but authors_open_group().
+ * The caller serialises all calls but authors_open_group() and authors_is_part_of().
  *
  * A living thread has its job's cgroup. But mkdir(1) is gone before anybody reads its event. So a
  * further fanotify group reports who executes or writes a file through the job's own mounts.
@@ -9,11 +9,14 @@
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_AUTHORS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 void authors_init(void);
 uint32_t authors_find(pid_t tid);
+/* True for a living process of @job, and for guests and their helpers. */
+bool authors_is_part_of(pid_t pid, uint32_t job);
 /* Call this whenever all events have been read: thread IDs get reused. */
 void authors_expire(void);
 

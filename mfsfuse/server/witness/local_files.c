@@ -84,6 +84,11 @@ uid_t local_files_user(const struct local_files *all)
 	return all->uid;
 }
 
+int local_files_become_user(const struct local_files *all)
+{
+	return credentials_become(all->uid, all->gid);
+}
+
 void local_files_free(struct local_files *all)
 {
 	for (size_t i = 0; all && i < all->count; i++)
@@ -124,7 +129,7 @@ bool local_files_stat(const struct local_files *all, const struct object_key *ke
 int local_files_open(const struct local_files *all, const char *path, struct local_file *ret)
 {
 	const size_t len = strlen(path), dir_len = (size_t)(strrchr(path, '/') - path) + 1;
-	const int r = credentials_become(all->uid, all->gid);
+	const int r = local_files_become_user(all);
 
 	local_file_done(ret);
 	if (r < 0 || len >= sizeof(ret->path))
@@ -165,7 +170,7 @@ int local_files_find(const struct local_files *all, const struct file_facts *fac
 		    memcmp(&ret->key, &facts->key, sizeof(ret->key)) == 0)
 			return 0;
 	}
-	return credentials_become(all->uid, all->gid) < 0 ? -EPERM : -ENOENT;
+	return local_files_become_user(all) < 0 ? -EPERM : -ENOENT;
 }
 
 void local_files_each_stream(const struct local_files *all, pid_t deputy,

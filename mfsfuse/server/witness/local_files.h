@@ -30,6 +30,8 @@ bool local_files_is_local(const char *type);
 struct local_files *local_files_new(int fan, uid_t uid, gid_t gid);
 void local_files_free(struct local_files *all);
 uid_t local_files_user(const struct local_files *all);
+/* Gives the thread the user's rights. Returns 0 or a negative errno. */
+int local_files_become_user(const struct local_files *all);
 
 /* Returns false if the file is gone. */
 bool local_files_stat(const struct local_files *all, const struct object_key *key,

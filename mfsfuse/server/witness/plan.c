@@ -245,6 +245,9 @@ static const struct {
 	[VERDICT_SHARED] = {"another program may have written to ",
 			    " since the checkpoint, so nothing is undone there; look for repeated "
 			    "output"},
+	[VERDICT_HELD] = {"another program has ",
+			  " open for writing, so nothing is cut; look for repeated output, or end "
+			  "that program and restore again"},
 	[VERDICT_CHANGED] = {"cannot undo the changes to ",
 			     " since the checkpoint; check the job's results"},
 	[VERDICT_SHORTER] = {"output from before the checkpoint is missing in ",

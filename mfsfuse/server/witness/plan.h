@@ -14,6 +14,7 @@ enum verdict {
 	/* The file stays as it is, with a warning. */
 	VERDICT_CREATED,
 	VERDICT_SHARED,
+	VERDICT_HELD,
 	VERDICT_CHANGED,
 	VERDICT_SHORTER,
 	VERDICT_UNKNOWN,

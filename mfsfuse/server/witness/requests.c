@@ -79,7 +79,7 @@ static int serve_restore(struct watch *w, const struct request *peer,
 
 	plan_make(&plan, m);
 	if (!is_preview && !plan.original_runs && plan.epoch) {
-		const int r = rewind_files(&plan, m->job, &e);
+		const int r = rewind_files(&plan, m, &e);
 
 		if (r < 0) {
 			pack_raw(out, e.text, strlen(e.text) + 1);

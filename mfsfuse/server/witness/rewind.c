@@ -11,6 +11,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/witness/holders.h"
 
 #define NUMBERS_MAX 100000u
 #define BATCH_MAX 64
@@ -121,11 +122,14 @@ static void recall(const struct object_key *key)
 /* Linux cannot make a truncation depend on the size, so look just before it and again after it. */
 static enum verdict cut(const struct plan *p, const struct step *s, int fd)
 {
+	_cleanup_(holders_unlockp) pthread_rwlock_t *lock = NULL;
 	struct stat st;
 
-	if (fd < 0)
+	if (fd < 0 || local_files_become_user(watch_files(p->w)) < 0)
 		return fd == -ENOENT ? VERDICT_SHARED : VERDICT_DENIED;
-	if (has_other_writer(p, s) || fstat(fd, &st) < 0 || (uint64_t)st.st_size != s->bytes)
+	lock = holders_stop_writes(&s->facts.key);
+	if (!lock || has_other_writer(p, s) || fstat(fd, &st) < 0 ||
+	    (uint64_t)st.st_size != s->bytes)
 		return VERDICT_SHARED;
 	if (FAIL_POINT("witness/cut") < 0 || ftruncate(fd, (off_t)s->length.bytes) < 0)
 		return VERDICT_CHANGED;
@@ -153,7 +157,8 @@ static bool guard_file(const struct plan *p, int gate, int fd)
  * The gate blocks each open of these files, even by our own threads, because we answer none of its
  * events. Linux would refuse a lease, because the restored job has the files open.
  */
-static void cut_batch(const struct plan *p, struct step *const *steps, size_t count)
+static void cut_batch(const struct plan *p, const struct witness_request *m,
+		      struct step *const *steps, size_t count)
 {
 	int fds[BATCH_MAX], gate;
 
@@ -168,11 +173,15 @@ static void cut_batch(const struct plan *p, struct step *const *steps, size_t co
 		}
 	}
 	usleep(SETTLE_USEC);
+	credentials_raise();
+	holders_find(m, steps, fds, count);
 	for (size_t i = 0; i < count; i++)
-		steps[i]->verdict = cut(p, steps[i], fds[i]);
+		if (steps[i]->verdict == VERDICT_CUT)
+			steps[i]->verdict = cut(p, steps[i], fds[i]);
 	fd_close(gate);
 	for (size_t i = 0; i < count; i++) {
-		if (steps[i]->verdict == VERDICT_SHARED || steps[i]->verdict == VERDICT_DENIED)
+		if (steps[i]->verdict == VERDICT_SHARED || steps[i]->verdict == VERDICT_DENIED ||
+		    steps[i]->verdict == VERDICT_HELD)
 			undo(p, steps[i]);
 		else
 			recall(&steps[i]->facts.key);
@@ -180,7 +189,7 @@ static void cut_batch(const struct plan *p, struct step *const *steps, size_t co
 	}
 }
 
-static void complete_all(const struct plan *p)
+static void complete_all(const struct plan *p, const struct witness_request *m)
 {
 	struct step *batch[BATCH_MAX];
 	size_t count = 0;
@@ -196,7 +205,7 @@ static void complete_all(const struct plan *p)
 			trail_drop(t, trail_find(t, &s->facts.key));
 		}
 		if (count == BATCH_MAX || (count && i + 1 == p->count)) {
-			cut_batch(p, batch, count);
+			cut_batch(p, m, batch, count);
 			count = 0;
 		}
 	}
@@ -219,13 +228,13 @@ static int prepare_all(struct plan *p, uint64_t job, struct err *e)
 	return 0;
 }
 
-int rewind_files(struct plan *p, uint64_t job, struct err *e)
+int rewind_files(struct plan *p, const struct witness_request *m, struct err *e)
 {
-	const int r = prepare_all(p, job, e);
+	const int r = prepare_all(p, m->job, e);
 	uint64_t recalls;
 
 	if (r == 0)
-		complete_all(p);
+		complete_all(p, m);
 	for (size_t i = p->count; r < 0 && i > 0; i--)
 		undo(p, &p->steps[i - 1]);
 	credentials_raise();

@@ -11,8 +11,8 @@
 
 /*
  * Returns a negative errno if it has left all files as they were. A step that turns out to be
- * unsafe gets another verdict. @job is the restored one.
+ * unsafe gets another verdict.
  */
-int rewind_files(struct plan *p, uint64_t job, struct err *e);
+int rewind_files(struct plan *p, const struct witness_request *m, struct err *e);
 
 #endif
