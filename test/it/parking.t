@@ -368,6 +368,29 @@ lost_unheard() {
 }
 try "but it does not run again if that copy has run" lost_unheard
 
+# The job has no checkpoint, so only its image could make it run again.
+lost_unrecorded() {
+	ledger_start 1 -n n2 --recover --checkpoint-every 1h
+	park
+	test_number daemon.parked.remove error n1
+	hold_at n1 daemon/resume/reported migrate "$job" n3
+	lab sh n1 mount -o bind,ro /run/mosix/jobs /run/mosix/jobs
+	trap 'lab sh n1 sh -c "! mountpoint -q /run/mosix/jobs || umount -l /run/mosix/jobs"' EXIT
+	test_number daemon.recovery.restore pause n1
+	lab sh n1 rm /run/mosix-fail/daemon.resume.reported
+	job_goes_on "$name"
+	lose_guests n3
+	wait_for 30 lab sh n1 test -e /run/mosix-fail/daemon.recovery.restore.reached
+	wait_for 30 fails lab sh n3 sh -c 'ls /run/mosix/guests/*'
+	lab sh n1 umount -l /run/mosix/jobs
+	kill_one n1 mosixd
+	go_on n1
+	wait_for 60 log_has n1 "Job $job is restored on"
+	wait_for 60 refused 'recovery failed' wait "$job"
+	wait_for 70 no_images
+}
+try "nor does a job with --recover, whose home could record neither its resume nor its loss" lost_unrecorded
+
 # small_disk DIRECTORY: mounts a new file system of 16 MiB there on n1, until the step ends
 small_disk() {
 	local loop disk=$test_tmp/disk$steps

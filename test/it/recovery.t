@@ -157,3 +157,22 @@ gone_mount() {
 	recovered unmount_and_lose true
 }
 try "a job is recovered although a mount that it does not use has gone" gone_mount
+
+has_begun() { [ "$(lab sh n1 sh -c "ls /run/lock/$name.* | wc -l")" = "$1" ]; } # TIMES
+three_tries() {
+	local run
+	lab sh n1 mount -m -t tmpfs stick /srv/stick
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved \
+		sh -c "until [ -e /run/lock/$name ]; do sleep 0.2; done; mktemp /run/lock/$name.XXXXXX; exec sleep 1000")
+	on_exit "lab sh n1 sh -c 'rm -f /run/lock/$name*'"
+	wait_for 30 here mosixctl checkpoint "$job" saved
+	lab sh n1 sh -c "umount -l /srv/stick && rmdir /srv/stick && : >/run/lock/$name"
+	for run in 1 2 3 4; do
+		wait_for 60 has_begun $run
+		lose_guests n2
+	done
+	assert_match "$(here mosixctl wait "$job" 2>&1)" "Three tries"
+}
+try "the try with that mount is none of the job's three" three_tries

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
@@ -133,10 +134,12 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
 		/* A first try keeps all mounts: a former mount point may hold the job's files. */
-		if (checkpoint_drop_gone_mounts(j) && plan_restore(j, m->text))
+		if (checkpoint_drop_gone_mounts(j) && plan_restore(j, m->text)) {
+			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
-		else
+		} else {
 			recovery_failed(j, m->text);
+		}
 	} else {
 		j->end_reason[0] = '\0';
 		save_notice_recovered(j);
@@ -201,6 +204,7 @@ static void restore_on(struct job *j, const struct node *n)
 	struct err e;
 	int r;
 
+	FAIL_POINT("daemon/recovery/restore");
 	job_send_kill(j); /* its node may have come back meanwhile */
 	job_search_end(j);
 	j->copy = (struct handover_job){

@@ -11,6 +11,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/number.h"
@@ -91,7 +92,7 @@ static void carry_out(struct entry *e)
 {
 	_cleanup_fd_ int dir = -1;
 
-	if (e->verdict == PARKED_REMOVE)
+	if (e->verdict == PARKED_REMOVE && FAIL_POINT("daemon/parked/remove") == 0)
 		(void)unlink(e->path.s); /* a later pass tries again */
 	if (e->verdict != PARKED_TAKE_BACK)
 		return;
@@ -172,6 +173,12 @@ uint64_t parked_files_request_pass(void)
 		timer_restart(files.d->loop, &files.timer, 0.0, 0.0);
 	files.wanted = files.begun + 1;
 	return files.wanted;
+}
+
+/* A pass removes it later, which takes much longer. */
+void parked_files_discard(struct parked_image image)
+{
+	(void)rename(parked_path(image, PARKED_TAKEN).s, parked_path(image, ".used").s);
 }
 
 int parked_files_check(struct err *e)

@@ -32,6 +32,8 @@ void parked_files_stop(void);
 int parked_files_check(struct err *e);
 /* Asks for a pass that begins after this call, and returns its number. */
 uint64_t parked_files_request_pass(void);
+/* Makes a taken image unusable at once. It may wait for the disk, so it is a last resort. */
+void parked_files_discard(struct parked_image image);
 
 /* A pass calls these, in this order. They are defined in parking.c. */
 enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_file *f);

@@ -212,8 +212,34 @@ static void parking_free(struct job *j)
 	free(p);
 }
 
+/* Home acknowledges the end of a lost copy only after this; see parking_on_copy_missing(). */
+static void forget_journal(struct job *j)
+{
+	struct parking *p = j->checkpoints.parking;
+	const uint64_t journal = p->journal;
+
+	p->journal = 0;
+	if (job_write_record(j) < 0)
+		p->journal = journal;
+}
+
+/*
+ * The end of a copy that is recovered gets no record, so home acknowledges it even if /run is full.
+ * The next daemon would then take the image for one that has not run.
+ */
+static void rule_out_second_resume(struct job *j)
+{
+	const struct parking *p = j->checkpoints.parking;
+
+	forget_journal(j);
+	if (p->journal)
+		parked_files_discard((struct parked_image){j->id, p->facts->gen, j->copy.gen});
+}
+
 static void leave_parking(struct job *j, const char *failure)
 {
+	if (j->spec->recover && j->checkpoints.parking->journal)
+		rule_out_second_resume(j);
 	if (is_in_state(j, PARKING_RECORDING))
 		release_saved_copy(j);
 	answer(j, failure);
@@ -352,17 +378,6 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	parking_review(j);
 	enter(j, PARKING_RECORDING);
 	return true;
-}
-
-/* Home acknowledges the end of a lost copy only after this; see parking_on_copy_missing(). */
-static void forget_journal(struct job *j)
-{
-	struct parking *p = j->checkpoints.parking;
-	const uint64_t journal = p->journal;
-
-	p->journal = 0;
-	if (job_write_record(j) < 0)
-		p->journal = journal;
 }
 
 bool parking_on_copy_end(struct job *j, const Mosix__GuestExited *m, const char *text)
