@@ -32,6 +32,7 @@
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
@@ -407,7 +408,7 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
 	} else if (m->request->op == MOSIX__REQUEST_OP__OP_ABANDON) {
-		copies_abandon(d, m->request->job, m->uid);
+		former_job_on_abandon(d, m->request, m->uid);
 	} else {
 		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
 	}

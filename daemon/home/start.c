@@ -159,13 +159,13 @@ void job_started(struct job *j)
 		log_info("Job %s (%s) of user %u runs on %s", jobid_str(j->id).s, j->spec->name,
 			 j->spec->uid, node_title(j->d, j->copy.node));
 	j->d->counters.started[j->copy.node != j->d->config.self]++;
+	former_job_abandon(j);
 	/* Confirm the start of a detached job only when its record is on disk. */
 	if (j->pending_writes)
 		j->start_unconfirmed = true;
 	else
 		job_send_start_result(j, 0, NULL);
 	job_send_settings(j);
-	former_job_abandon(j);
 	job_link_update(j);
 }
 

@@ -6,6 +6,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/family_restore.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/user_names.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
@@ -46,6 +47,7 @@ static const struct message_handler messages[] = {
 
 const struct subscriptions home_subscriptions = {
 	.messages = messages,
+	.link_ready = former_job_on_link_ready,
 	.link_down = jobs_node_down,
 	.link_failed = jobs_link_failed,
 	.mark_links = jobs_mark_links,

@@ -36,21 +36,42 @@ lost_home() { # NODE
 	at n2 rm /tmp/saved
 	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home --recover --checkpoint-every 1h)
 	wait_for 60 fails lab sh n1 pgrep -f 'ledger[.]py'
-	lab start n3
-	wait_for 60 no_link_down
-	refused 'restored it on another node' at n3 mosixctl wait "$old"
 	job_goes_on "$name"
 	wait_for 60 at n2 test -e "mosix-$job.ckpt"
 	lose_guests n2
 	wait_for 30 log_has n2 "Job $job is restored on"
 	at n2 mosixctl checkpoint "$job" again
 	kill_job
+	lab start n3
+	wait_for 60 no_link_down
+	refused 'restored it on another node' at n3 mosixctl wait "$old"
 	refused 'the home of the saved job is up' at n3 mosix-run -d --restore again
 	job=$(at n2 mosix-run -d --restore again)
 	ledger_ends_well 3
 }
 try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
 try "the new home ends a copy that waits for the old one on a third node" lost_home n1
+
+cut_off() {
+	local old other
+	new_directory
+	old=$(at n3 mosix-run -d -n 3 sleep 1000)
+	other=$(at n3 mosix-run -d -n 3 sleep 1000)
+	at n3 mosixctl checkpoint "$old" saved
+	lab net n3 cut
+	wait_for 60 is_dead
+	wait_for 60 at n2 mosixctl checkpoint --verify saved
+	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home 2>"$test_tmp/said")
+	lab sh n2 systemctl restart mosixd
+	lab net n3 heal
+	assert_match "$(<"$test_tmp/said")" "if n3 is only cut off, job $old may still run"
+	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
+	refused "was killed" at n3 mosixctl wait "$old"
+	wait_for 60 no_link_down
+	kill_job
+	job=$other kill_job
+}
+try "the user is warned of a home that is only cut off, which ends its job when it returns" cut_off
 
 lost_family() {
 	new_directory

@@ -3,12 +3,20 @@
 #ifndef MOSIX_DAEMON_HOME_SAVED_FORMER_JOB_H
 #define MOSIX_DAEMON_HOME_SAVED_FORMER_JOB_H
 
+#include "proto/mosix.pb-c.h"
+
 struct job;
+struct mosixd;
+struct node;
 
 /*
- * Asks all nodes to kill the copies that wait for the former home of @j, if it has one. Call it
- * when @j runs, so that a failed restore destroys nothing.
+ * Asks all nodes to kill the copies that wait for the former home of @j, if it has one, and
+ * warns the user. Call it when @j runs, so that a failed restore destroys nothing.
  */
-void former_job_abandon(const struct job *j);
+void former_job_abandon(struct job *j);
+/* Asks a home that is back to kill the jobs which have their new home here. */
+void former_job_on_link_ready(struct node *n);
+/* Serves OP_ABANDON, at the former home and on any other node. */
+void former_job_on_abandon(struct mosixd *d, const Mosix__Request *m, uint32_t uid);
 
 #endif
