@@ -10,6 +10,7 @@ dep_nl = dependency('libnl-3.0').as_system()
 lib_common = static_library('common',
   'system/cgroup.c',
   'system/child.c',
+  'system/child_open.c',
   'net/channel.c',
   'checkpoint_head.c',
   'clock.c',

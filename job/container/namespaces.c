@@ -23,7 +23,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/system/child.h"
+#include "common/system/child_open.h"
 #include "common/system/proc.h"
 #include "job/init/entry.h"
 
@@ -39,38 +39,24 @@ int namespaces_map_users(pid_t pid, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot map the job's users") : 0;
 }
 
-/* Runs in a child. The user namespace of process @pid owns the mount namespace that it sends. */
-static bool send_empty_namespace(pid_t pid, int sk)
+/*
+ * Runs in a child. The user namespace of process @pid owns the new mount namespace. Fails on a node
+ * whose own "/" is locked.
+ */
+static int open_empty_namespace(void *pid)
 {
-	_cleanup_fd_ int user = open(proc_path(pid, "ns/user").s, O_RDONLY | O_CLOEXEC);
-	_cleanup_fd_ int own = open("/proc/self/ns", O_PATH | O_CLOEXEC), empty = -1;
+	_cleanup_fd_ int user = open(proc_path(*(pid_t *)pid, "ns/user").s, O_RDONLY | O_CLOEXEC);
+	_cleanup_fd_ int own = open("/proc/self/ns", O_PATH | O_CLOEXEC);
+	int empty;
 
 	if (user < 0 || own < 0)
-		return false;
+		return -errno;
 	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
 	    umount2("/", MNT_DETACH) < 0 || setns(user, CLONE_NEWUSER) < 0 ||
 	    unshare(CLONE_NEWNS) < 0)
-		return false;
+		return -errno;
 	empty = openat(own, "mnt", O_RDONLY | O_CLOEXEC);
-	return unix_send_fd(sk, "", 1, empty, 0) == 1;
-}
-
-/* Returns a descriptor, or -1, as on a node whose own "/" is locked. */
-static int make_empty_namespace(pid_t pid)
-{
-	int sk[2], empty = -1;
-	pid_t child;
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
-		return -1;
-	child = child_fork(&(struct child_setup){0}, NULL);
-	if (child == 0)
-		_exit(send_empty_namespace(pid, sk[1]) ? EXIT_SUCCESS : EXIT_FAILURE);
-	if (child > 0 && child_wait(child) == 0)
-		(void)unix_receive_fd(sk[0], &(char){0}, 1, &empty, MSG_DONTWAIT);
-	close(sk[0]);
-	close(sk[1]);
-	return empty;
+	return empty < 0 ? -errno : empty;
 }
 
 int namespaces_admit(const struct container *c, pid_t pid, int sk)
@@ -80,7 +66,7 @@ int namespaces_admit(const struct container *c, pid_t pid, int sk)
 
 	/* Only pivot_root() keeps home's mosix-init from unmounting "/" and looking below it. */
 	if (!c->is_restricted && sysinfo(&machine) == 0 && machine.procs >= MANY_THREADS)
-		empty = make_empty_namespace(pid);
+		empty = child_open(open_empty_namespace, &pid);
 	if (empty >= 0 && unix_send_fd(sk, "", 1, empty, 0) == 1)
 		return 0;
 	if (FAIL_POINT("container/pivot") < 0)

@@ -7,6 +7,7 @@
 
 #include "common/fd.h"
 #include "common/system/child.h"
+#include "common/system/child_open.h"
 #include "test/unit/harness.h"
 
 static bool is_open(int fd)
@@ -139,6 +140,23 @@ static void test_a_call_reports_how_it_ended(void **state)
 	assert_int_equal(child_call("call", end_as, (char[]){"hang"}, 10), -ETIMEDOUT);
 }
 
+static int open_text(void *text)
+{
+	return memfd_from("text", text, 1);
+}
+
+static void test_a_child_returns_a_descriptor(void **state)
+{
+	const int fd = child_open(open_text, (char[]){"a"});
+	char byte = 0;
+
+	assert_int_equal(pread(fd, &byte, 1, 0), 1);
+	assert_int_equal(byte, 'a');
+	close(fd);
+	assert_int_equal(child_open(end_as, (char[]){"fail"}), -ENOSPC);
+	assert_int_equal(child_open(end_as, (char[]){"crash"}), -ECHILD);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -147,6 +165,7 @@ int main(void)
 		cmocka_unit_test(test_a_pidfd_names_the_child),
 		cmocka_unit_test(test_a_program_gets_its_descriptors),
 		cmocka_unit_test(test_a_call_reports_how_it_ended),
+		cmocka_unit_test(test_a_child_returns_a_descriptor),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
