@@ -7,10 +7,11 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "ckpt/kept/new_file.h"
+#include "ckpt/kept/sqlite_inode.h"
 #include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -18,21 +19,16 @@
 #include "common/file_identity.h"
 #include "common/pack.h"
 
-#define SQLITE_MAGIC "SQLite format 3"
 #define BESIDE_MAX 99999u
 #define STEM_MAX 230 /* leaves room for the suffix and its number */
-
-struct name {
-	char s[NAME_MAX + 1];
-};
 
 /* The progress of one file. */
 struct work {
 	Kept__File *file;
 	int fd;                /* of the new regular file */
-	uint32_t temporary;    /* see temporary_name(); 0 while it has none */
+	uint32_t temporary;    /* see new_file_temporary_name(); 0 while it has none */
 	unsigned int beside;   /* see beside_name() */
-	uint64_t beside_inode; /* if that file is a copy: see return_inode() */
+	uint64_t beside_inode; /* if that file is a copy: see sqlite_inode.h */
 	bool has_name;
 	bool is_link; /* to a file that is still there */
 };
@@ -44,18 +40,10 @@ struct put_back {
 	struct work work[]; /* in the order of the list */
 };
 
-static struct name temporary_name(uint32_t number)
-{
-	struct name name;
-
-	snprintf(name.s, sizeof(name.s), ".mosix-restore-%08x", number);
-	return name;
-}
-
 /* It is hidden, so that the job does not take it for one of its files. */
-static struct name beside_name(const struct work *w)
+static struct kept_name beside_name(const struct work *w)
 {
-	struct name name;
+	struct kept_name name;
 
 	snprintf(name.s, sizeof(name.s), ".%.*s.replaced-%u", STEM_MAX, basename(w->file->path),
 		 w->beside);
@@ -84,33 +72,6 @@ static int open_parent(const struct put_back *p, const Kept__File *f)
 	return steal_fd(&dir);
 }
 
-static int set_time(const Kept__File *f, int dir, const char *name, int flags)
-{
-	struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
-				    {f->mtime_ns / KEPT_SECOND_NS, f->mtime_ns % KEPT_SECOND_NS}};
-
-	if (times[1].tv_nsec < 0) {
-		times[1].tv_sec--;
-		times[1].tv_nsec += KEPT_SECOND_NS;
-	}
-	return utimensat(dir, name, times, flags) < 0 ? -errno : 0;
-}
-
-/* If the group or the ACL cannot be set, only the owner gets access. */
-static int set_rights(const Kept__File *f, int fd, mode_t more)
-{
-	const struct fd_link link = fd_link(fd);
-	mode_t mode = (f->mode & ALLPERMS) | more;
-
-	(void)removexattr(link.s, KEPT_ACL); /* from the directory's default */
-	if (chown(link.s, f->uid, f->gid) < 0 ||
-	    (f->has_acl && setxattr(link.s, KEPT_ACL, f->acl.data, f->acl.len, 0) < 0))
-		mode &= S_IRWXU;
-	if (!S_ISDIR(f->mode))
-		mode &= ACCESSPERMS;
-	return chmod(link.s, mode) < 0 ? -errno : set_time(f, AT_FDCWD, link.s, 0);
-}
-
 /* ------------------------------------------------------------------ new files */
 
 /* Makes a directory, a FIFO or a symbolic link. */
@@ -137,8 +98,8 @@ static int make_special(struct work *w, int dir)
 	f->new_inode = file_inode(st.st_ino);
 	w->has_name = r == 0;
 	if (S_ISLNK(f->mode))
-		return set_time(f, dir, name, AT_SYMLINK_NOFOLLOW);
-	return w->has_name ? set_rights(f, fd, S_ISDIR(f->mode) ? S_IRWXU : 0) : 0;
+		return new_file_set_time(f, dir, name, AT_SYMLINK_NOFOLLOW);
+	return w->has_name ? new_file_set_rights(f, fd, S_ISDIR(f->mode) ? S_IRWXU : 0) : 0;
 }
 
 /* Returns a descriptor if the file had another name, under which the job gets it too. */
@@ -160,34 +121,6 @@ static int open_hard_link(const struct put_back *p, struct work *w)
 	return -ENOENT;
 }
 
-/* NFS has no files without a name. */
-static int create_regular(struct work *w, int dir)
-{
-	const uint32_t number = arc4random() | 1;
-
-	if (TEST_NUMBER("store/tmpfile", 1))
-		w->fd = openat(dir, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-	if (w->fd >= 0)
-		return 0;
-	w->fd = openat(dir, temporary_name(number).s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-		       0600);
-	if (w->fd < 0)
-		return -errno;
-	w->temporary = number;
-	return 0;
-}
-
-/* @data is NULL for a hole. */
-static int write_piece(const Kept__File *f, int fd, size_t i, const uint8_t *data)
-{
-	const int r = data ? fd_pwrite_full(fd, data, kept_piece_bytes(f, i), i * KEPT_PIECE) : 0;
-
-	/* One flush at the end could outlast the worker's patience. */
-	if (r == 0 && (i % 32 == 31 || i + 1 == kept_piece_count(f)) && fdatasync(fd) < 0)
-		return -errno;
-	return r;
-}
-
 static int write_regular(const struct put_back *p, const struct work *w, struct err *e)
 {
 	const Kept__File *f = w->file;
@@ -199,7 +132,7 @@ static int write_regular(const struct put_back *p, const struct work *w, struct 
 
 		r = p->read(p->restore->arg, f, i, &data, e);
 		if (r == 0)
-			r = write_piece(f, w->fd, i, data);
+			r = new_file_write_piece(f, w->fd, i, data);
 		if (r == 0)
 			r = kept_pulse(p->restore);
 	}
@@ -208,28 +141,21 @@ static int write_regular(const struct put_back *p, const struct work *w, struct 
 	le_put(origin, f->inode, sizeof(origin));
 	if (f->uses & KEPT_WRITES)
 		(void)fsetxattr(w->fd, KEPT_ORIGIN, origin, sizeof(origin), 0);
-	return set_rights(f, w->fd, 0);
+	return new_file_set_rights(f, w->fd, 0);
 }
 
 static int prepare(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
-	int r;
-
 	if (!S_ISREG(w->file->mode))
 		return make_special(w, dir);
 	w->fd = open_hard_link(p, w);
 	if (w->fd != -ENOENT || !w->file->has_sums)
 		return w->fd < 0 ? w->fd : 0;
-	r = create_regular(w, dir);
-	return r != 0 ? r : write_regular(p, w, e);
+	w->fd = new_file_create(dir, &w->temporary);
+	return w->fd < 0 ? w->fd : write_regular(p, w, e);
 }
 
 /* ------------------------------------------------------------------ their names */
-
-static int link_to(int fd, int dir, const char *name)
-{
-	return linkat(AT_FDCWD, fd_link(fd).s, dir, name, AT_SYMLINK_FOLLOW) < 0 ? -errno : 0;
-}
 
 /* An earlier roll-back may have left one, which belongs to another database. */
 static bool has_journal_beside(const struct work *w, int dir)
@@ -255,7 +181,7 @@ static int link_beside(struct work *w, int dir)
 		return old < 0 ? old : -ESTALE;
 	while (r == -EEXIST && w->beside++ < BESIDE_MAX)
 		if (!has_journal_beside(w, dir))
-			r = link_to(old, dir, beside_name(w).s);
+			r = new_file_link(old, dir, beside_name(w).s);
 	return r;
 }
 
@@ -285,13 +211,13 @@ static int move_journals(const struct put_back *p, const struct work *w, int dir
 
 static int roll_back(const struct put_back *p, struct work *w, int dir)
 {
-	const struct name temporary = temporary_name(arc4random());
+	const struct kept_name temporary = new_file_temporary_name(arc4random());
 	int r = link_beside(w, dir);
 
 	if (r < 0)
 		return r;
 	FAIL_POINT("store/set-beside");
-	r = link_to(w->fd, dir, temporary.s);
+	r = new_file_link(w->fd, dir, temporary.s);
 	if (r < 0) {
 		unlinkat(dir, beside_name(w).s, 0);
 		return r;
@@ -320,7 +246,7 @@ static int link_without_journals(const struct put_back *p, struct work *w, int d
 		 fstatat(dir, beside_name(w).s, &st, AT_SYMLINK_NOFOLLOW) == 0);
 	r = move_journals(p, w, dir, false);
 	if (r == 0)
-		r = link_to(w->fd, dir, basename(w->file->path));
+		r = new_file_link(w->fd, dir, basename(w->file->path));
 	if (r < 0)
 		(void)move_journals(p, w, dir, true);
 	else if (has_journal_beside(w, dir))
@@ -334,7 +260,7 @@ static int replace_semaphore(const struct work *w, int dir)
 {
 	const char *name = basename(w->file->path);
 
-	return unlinkat(dir, name, 0) < 0 ? -errno : link_to(w->fd, dir, name);
+	return unlinkat(dir, name, 0) < 0 ? -errno : new_file_link(w->fd, dir, name);
 }
 
 static int publish(const struct put_back *p, struct work *w, int dir, struct err *e)
@@ -354,7 +280,7 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	else if (p->restore->rolls_back)
 		r = link_without_journals(p, w, dir);
 	else
-		r = link_to(w->fd, dir, basename(f->path));
+		r = new_file_link(w->fd, dir, basename(f->path));
 	if (r < 0)
 		return r;
 	w->has_name = true;
@@ -376,132 +302,21 @@ static int finish(struct work *w, int dir)
 
 	w->fd = fd_close(w->fd);
 	if (w->temporary)
-		unlinkat(dir, temporary_name(w->temporary).s, 0);
+		unlinkat(dir, new_file_temporary_name(w->temporary).s, 0);
 	w->temporary = 0;
 	if (!w->has_name || !S_ISDIR(w->file->mode))
 		return 0;
 	fd = kept_look_up(dir, basename(w->file->path), &st);
 	if (fd < 0 || !S_ISDIR(st.st_mode) || file_inode(st.st_ino) != w->file->new_inode)
 		return -ESTALE;
-	return set_rights(w->file, fd, 0);
+	return new_file_set_rights(w->file, fd, 0);
 }
 
-/* ------------------------------------------------------------------ SQLite's inode */
-
-static int open_inode(int dir, const char *name, uint64_t inode, int flags)
-{
-	struct stat st;
-	_cleanup_fd_ int fd = kept_look_up(dir, name, &st);
-
-	if (fd < 0)
-		return fd;
-	return S_ISREG(st.st_mode) && file_inode(st.st_ino) == inode ? fd_reopen(fd, flags)
-								     : -ESTALE;
-}
-
-static int flush_directory(int dir)
-{
-	_cleanup_fd_ int fd = fd_reopen(dir, O_RDONLY);
-
-	if (fd < 0)
-		return fd;
-	return fsync(fd) < 0 ? -errno : 0;
-}
-
-/* Copies contents, mode, group and time from one version of @f to another. */
-static int copy_version(const struct put_back *p, Kept__File f, int from, int to)
-{
-	_cleanup_free_ uint8_t *data = malloc(KEPT_PIECE);
-	struct stat st;
-	int r = data ? 0 : -ENOMEM;
-
-	if (fstat(from, &st) < 0 || ftruncate(to, st.st_size) < 0)
-		return -errno;
-	f.size = (uint64_t)st.st_size;
-	f.mode = st.st_mode;
-	f.gid = st.st_gid;
-	f.mtime_ns = kept_time_ns(st.st_mtim);
-	for (size_t i = 0; r == 0 && i < kept_piece_count(&f); i++) {
-		r = fd_read_full(from, data, kept_piece_bytes(&f, i));
-		if (r == 0)
-			r = write_piece(&f, to, i, data);
-		(void)kept_pulse(p->restore); /* it fails while changes are taken back */
-	}
-	return r < 0 ? r : set_rights(&f, to, 0);
-}
-
-/* Puts a copy of the file @fd in its place, and gets the copy's inode number. */
-static int replace_by_copy(const struct put_back *p, const Kept__File *f, int fd, int dir,
-			   const char *name, uint64_t *ret)
-{
-	struct work copy = {.fd = -1};
-	struct stat st = {0};
-	int r = create_regular(&copy, dir);
-
-	if (r == 0)
-		r = fstat(copy.fd, &st) < 0 ? -errno : copy_version(p, *f, fd, copy.fd);
-	if (r == 0 && !copy.temporary) {
-		copy.temporary = arc4random() | 1;
-		r = link_to(copy.fd, dir, temporary_name(copy.temporary).s);
-	}
-	if (r == 0 && renameat(dir, temporary_name(copy.temporary).s, dir, name) < 0)
-		r = -errno;
-	(void)finish(&copy, dir);
-	*ret = file_inode(st.st_ino);
-	return r;
-}
-
-/*
- * Gives the original inode of @f, which has the name @temporary, the contents and then the place of
- * the inode @other.
- */
-static int replace_by_original(const struct put_back *p, const Kept__File *f, int dir,
-			       const char *temporary, uint64_t other)
-{
-	_cleanup_fd_ int original = open_inode(dir, temporary, f->inode, O_RDWR);
-	_cleanup_fd_ int contents = open_inode(dir, basename(f->path), other, O_RDONLY);
-	int r;
-
-	if (original < 0 || contents < 0)
-		return MIN(original, contents);
-	/* The new names must reach the disk before the old bytes are overwritten. */
-	r = flush_directory(dir);
-	if (r == 0)
-		r = copy_version(p, *f, contents, original);
-	FAIL_POINT("store/inode-written");
-	return r == 0 && renameat(dir, temporary, dir, basename(f->path)) < 0 ? -errno : r;
-}
-
-/* SQLite refuses to write once the name of its database has another inode number. */
 static int return_inode(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
-	Kept__File *f = w->file;
-	const struct name temporary = temporary_name(arc4random());
-	uint64_t copy;
-	char magic[sizeof(SQLITE_MAGIC)];
-	_cleanup_fd_ int old = -1;
-	struct stat st;
-	int r;
-
-	if (w->beside && f->uses & KEPT_OVERWRITES)
-		old = open_inode(dir, beside_name(w).s, f->inode, O_RDWR);
-	if (old < 0 || fstat(old, &st) < 0 || st.st_nlink > 1 ||
-	    fd_read_full(old, magic, sizeof(magic)) < 0 ||
-	    memcmp(magic, SQLITE_MAGIC, sizeof(magic)) != 0)
+	if (!w->beside || !(w->file->uses & KEPT_OVERWRITES))
 		return 0;
-	r = lseek(old, 0, SEEK_SET) < 0 ? -errno : link_to(old, dir, temporary.s);
-	if (r < 0)
-		return r;
-	r = replace_by_copy(p, f, old, dir, beside_name(w).s, &copy);
-	if (r == 0)
-		r = replace_by_original(p, f, dir, temporary.s, f->new_inode);
-	if (r < 0) {
-		unlinkat(dir, temporary.s, 0);
-		return r;
-	}
-	f->new_inode = f->inode;
-	w->beside_inode = copy;
-	return 0;
+	return sqlite_inode_return(p->restore, w->file, dir, beside_name(w).s, &w->beside_inode);
 }
 
 /* ------------------------------------------------------------------ the interface */
@@ -562,7 +377,7 @@ static void undo_names(struct put_back *p)
 			continue;
 		if (w->beside_inode) {
 			w->temporary = arc4random() | 1;
-			if (linkat(dir, name, dir, temporary_name(w->temporary).s, 0) < 0)
+			if (linkat(dir, name, dir, new_file_temporary_name(w->temporary).s, 0) < 0)
 				w->temporary = 0;
 		}
 		if (w->beside && w->file->action == KEPT_ROLL_BACK)
@@ -580,10 +395,10 @@ void put_back_undo(struct put_back *p)
 	undo_names(p);
 	for (const struct work *w = p->work; w < p->work + p->count; w++) {
 		_cleanup_fd_ int dir = w->temporary ? open_parent(p, w->file) : -1;
-		const struct name temporary = temporary_name(w->temporary);
+		const struct kept_name temporary = new_file_temporary_name(w->temporary);
 
-		if (dir >= 0 &&
-		    replace_by_original(p, w->file, dir, temporary.s, w->beside_inode) < 0)
+		if (dir >= 0 && sqlite_inode_replace(p->restore, w->file, dir, temporary.s,
+						     w->beside_inode) < 0)
 			unlinkat(dir, temporary.s, 0);
 	}
 }
