@@ -46,6 +46,7 @@ struct candidate {
 	bool is_cut_short; /* some of its entries were not looked at */
 	bool is_listed;    /* its entries are candidates */
 	bool is_known;     /* the job knows its path, or has made a directory above it */
+	bool is_guessed;   /* it knows only the pattern of the name */
 };
 
 struct search {
@@ -273,7 +274,9 @@ static int find_names(struct search *s, const pid_t *pids, size_t pid_count)
 	for (size_t i = 0; i < count; i++) {
 		struct candidate *c = &s->list[owners[i]];
 
-		c->is_known = names[i].is_found;
+		c->is_guessed = !names[i].is_found && names[i].has_pattern && c->is_temporary &&
+				S_ISREG(c->mode);
+		c->is_known = names[i].is_found || c->is_guessed;
 		s->is_incomplete |= r > 0 && !c->is_known && !c->is_old &&
 				    (c->is_temporary || has_private_mode(c));
 	}
@@ -283,7 +286,7 @@ static int find_names(struct search *s, const pid_t *pids, size_t pid_count)
 /* Sibling jobs may share a new directory of results, or read one another's files. */
 static int keep(const struct search *s, const struct candidate *c)
 {
-	const bool is_own = c->is_temporary && c->is_private;
+	const bool is_own = c->is_temporary && c->is_private && !c->is_guessed;
 
 	if (S_ISREG(c->mode) && is_checkpoint(s, c->path))
 		return 0;

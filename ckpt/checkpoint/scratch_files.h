@@ -6,7 +6,8 @@
  *
  * - it lies in /tmp, /var/tmp, or the $TMPDIR or working directory of one of the job's processes,
  * - it belongs to the job's user and was born after the job's first start, and
- * - its name is in the job's memory (ckpt/memory/name_search.h).
+ * - its name is in the job's memory (ckpt/memory/name_search.h). For a numbered regular file in a
+ *   temporary directory, a pattern such as "part$i" will do.
  *
  * Below such a directory the names do not matter. In an older directory they do, and so does that
  * directory's own. /mfs and some other file systems report no time of birth; there the last change

@@ -3,6 +3,7 @@
 #include "ckpt/checkpoint/taken_names.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <linux/openat2.h>
 
@@ -62,6 +63,24 @@ static bool is_bound_at_home(const struct taken_names_job *job, const struct hol
 	return false;
 }
 
+/* Nobody asks a third node. But the saved job's socket was no newer than its directory. */
+static void warn_if_newer(const struct check *c, const struct holder *h, const struct stat *st)
+{
+	const Kept__File *dir;
+	char path[PATH_MAX];
+	struct err e;
+
+	snprintf(path, sizeof(path), "%.*s", (int)(basename(h->path) - h->path) - 1, h->path);
+	dir = kept_list_find(c->job->kept, path);
+	if (!dir || kept_time_ns(st->st_mtim) <= dir->mtime_ns)
+		return;
+	err_set(&e, 0,
+		"the restore replaces the socket %s, which is newer than the checkpoint; if "
+		"another job listens there, start that job again",
+		h->path);
+	c->findings->add(c->findings, false, e.text);
+}
+
 static void check_socket(const struct check *c, struct holder *h, int file, const struct stat *st)
 {
 	if (!S_ISSOCK(st->st_mode) || st->st_uid != c->job->tree.user.uid)
@@ -72,6 +91,8 @@ static void check_socket(const struct check *c, struct holder *h, int file, cons
 		report(c, h, "socket", "is in use; end the program that listens there");
 	else if (c->job->home_socket_count == BOUND_NAMES_MAX)
 		report(c, h, "socket", "may be in use; restore the job at home");
+	else
+		warn_if_newer(c, h, st);
 }
 
 /* Runs as the user. A name that the user cannot reach is safe from criu too. */
@@ -200,15 +221,16 @@ int taken_names_find(const struct taken_names_job *job, struct findings *finding
 
 struct first_finding {
 	struct findings findings;
-	struct err e;
+	struct err obstacle, warning;
 };
 
 static void keep_first(struct findings *findings, bool is_obstacle, const char *text)
 {
 	struct first_finding *first = (struct first_finding *)findings;
+	struct err *e = is_obstacle ? &first->obstacle : &first->warning;
 
-	if (!*first->e.text)
-		err_set(&first->e, 0, "%s", text);
+	if (!*e->text)
+		err_set(e, 0, "%s", text);
 }
 
 int taken_names_check(const struct taken_names_job *job, struct err *e)
@@ -218,5 +240,8 @@ int taken_names_check(const struct taken_names_job *job, struct err *e)
 
 	if (r < 0)
 		return err_sys(e, r, "cannot check the names of the job's sockets and pipes");
-	return *first.e.text ? err_set(e, -EADDRINUSE, "%s", first.e.text) : 0;
+	if (*first.obstacle.text)
+		return err_set(e, -EADDRINUSE, "%s", first.obstacle.text);
+	*e = first.warning;
+	return *e->text != '\0';
 }

@@ -26,9 +26,9 @@ static int drop_checks(ProtobufCMessage *entry, void *list)
 	return 1;
 }
 
-int kept_outcome_take(int images, Kept__List **ret)
+int kept_outcome_read(int images, Kept__List **ret)
 {
-	_cleanup_(msg_freep) Kept__List *list = NULL;
+	Kept__List *list;
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t len;
 	int r = images_read(images, KEPT_LIST_IMAGE, CHAN_FRAME_MAX, &data, &len);
@@ -38,6 +38,17 @@ int kept_outcome_take(int images, Kept__List **ret)
 	list = kept_list_unpack(data, len);
 	if (!list)
 		return -EBADMSG;
+	*ret = list;
+	return 0;
+}
+
+int kept_outcome_take(int images, Kept__List **ret)
+{
+	_cleanup_(msg_freep) Kept__List *list = NULL;
+	int r = kept_outcome_read(images, &list);
+
+	if (!list)
+		return r;
 	r = image_edit(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
 		       drop_checks, list);
 	for (size_t i = 0; r == 0 && i < list->n_files; i++) {

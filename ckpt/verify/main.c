@@ -201,6 +201,7 @@ static void report_later_write(void *arg, const char *text)
 static int check_as_root(const struct member *m, const struct job_tree *tree)
 {
 	const struct taken_names_job names = {.images = m->records.images,
+					      .kept = m->kept,
 					      .tree = *tree,
 					      .home_root = "/",
 					      .original_runs = original_runs};

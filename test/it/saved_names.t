@@ -99,6 +99,22 @@ in_use() {
 }
 try "a restore leaves the sockets and pipes of other programs alone" in_use
 
+third_node() {
+	start_with n1 unix_socket
+	save
+	kill_job
+	here mosixctl checkpoint --verify saved >"$test_tmp/said"
+	fails grep newer "$test_tmp/said"
+	here rm $tmp/{,second-}socket
+	job=$(here mosix-run -d -o other -n n3 env -C $tmp python3 $every_file unix_socket)
+	wait_for 20 here test -s other
+	here mosixctl checkpoint --verify saved | grep 'replaces the socket'
+	(restore n2 2>"$test_tmp/said" && kill_job)
+	grep "replaces the socket $tmp/.*socket, which is newer" "$test_tmp/said"
+	kill_job
+}
+! campaign || try "the user is told of a socket that a job on a third node may have" third_node
+
 start_python() { # CODE [EXPRESSION]: starts a job in $tmp that runs CODE, and answers with EXPRESSION
 	start n1 env -C $tmp TMPDIR=$tmp python3 -uc "import ctypes, multiprocessing, os, signal, socket
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
@@ -213,6 +229,18 @@ scratch() { # FROM TO
 }
 try "closed temporary files come back, and no others" scratch n1 n2
 ! campaign || try "also if the job was saved away from home" scratch n2 n1
+
+numbered() {
+	start n1 env TMPDIR=$tmp sh -c 'umask 77; (for i in 1 2 30; do echo $i >$TMPDIR/part$i; done); echo; sleep 1000; :'
+	here touch $tmp/{party1,part1x,unrelated1}
+	save
+	kill_job
+	here sh -c "rm $tmp/*; echo newer >$tmp/part2"
+	job=$(here mosix-run -d --roll-back --restore saved)
+	assert_eq "$(here sh -c "cd $tmp; ls -A; cat *" | xargs)" "part1 part2 part30 1 newer 30"
+	kill_job
+}
+try "so do numbered files whose names the job computes, but none is rolled back" numbered
 
 guessed() {
 	start n1 env TMPDIR=$tmp sh -c 'mkdir results; f=$(mktemp); echo old >$f; echo $f; sleep 1000'
