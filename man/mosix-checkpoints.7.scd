@@ -59,7 +59,7 @@ _FILE.files-ID_; copy these with it.
 
 A restore puts back the user's files that are gone, with their directories. If a program or library
 has changed, or another file has replaced an input, the job uses a private copy of the saved one. So
-it does not get a library's security fix.
+it does not get a library's security fix. Putting a file back needs hard links, which FAT and exFAT lack.
 
 Any other file that has changed in place causes a warning; *--roll-back* gives the job the saved
 contents. If another file has replaced one that the job writes, the restore needs *--roll-back*.
@@ -80,11 +80,15 @@ error if you give the restore the same files: *mosix-run --restore saved >>out 2
 A warning names the files and directories that the job has created since. *--roll-back* renames them
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished.
 
-The restore warns and does not cut a file if another program may have written to it, or if the saved
-job still runs. The job's lines may then appear twice. The same holds at a new home, and for files on
+The restore warns and does not cut a file if another program may have written to it or has it open
+for writing, or if the saved job still runs. The job's lines may then appear twice.
+The same holds at a new home, and for files on
 NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files. To get such a
 file as it was at the checkpoint, move it away before the restore. That works only for files that the
 job has opened itself, and that the checkpoint holds.
+
+The shell that starts the restore may have the file open, and so may its other commands. If one of
+them writes at the very moment of the cut, that line can be lost, and the restore says so.
 
 After a power cut at home, files may lack data written before the checkpoint, unless the job had
 called *fsync*(2). Home also cannot tell who wrote in its last seconds, so only *--roll-back* cuts a
@@ -97,15 +101,18 @@ _/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those
 *--roll-back* it resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 A file of the user counts if it is younger than the job, and the job's memory holds its name or that
-of a new directory above it. The search covers 256 MiB, small pieces first. It misses a name that the
-job computes anew, such as _/tmp/part$i_: keep those files in a directory from *mktemp -d*. It may
-also take a file that the job only looks for, such as a stop file.
+of a new directory above it. The search covers 256 MiB, small pieces first. For a numbered file in a
+temporary directory a pattern will do, such as _/tmp/part$i_ or _part%d.txt_, if three characters
+precede the number. The search misses other names that the job computes anew, without a warning: keep
+those files in a directory from *mktemp -d*. It may also take a file that the job only looks for, such
+as a stop file.
 
 ## Pipes, sockets and watches
 
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The
 restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
-another job on a third node. Watches do not report what has changed between checkpoint and restore.
+another job on a third node, so it warns if it replaces a socket that is newer than the checkpoint.
+Watches do not report what has changed between checkpoint and restore.
 
 A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
 file open for writing that was deleted but has a name in another directory.
@@ -115,8 +122,7 @@ file open for writing that was deleted but has a name in another directory.
 *mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks their seals, your
 groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files. It starts no process of the
 job, so it misses a port or a file lock that another program has taken. It also misses a program that
-the checkpoint does not hold, if another of the same size was written over it. Nor does it foresee
-that *criu*(8) crashes when it restores a program that has forked under AddressSanitizer.
+the checkpoint does not hold, if another of the same size was written over it.
 
 # A NEW HOME
 
@@ -128,7 +134,8 @@ same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old num
 The restore ends the saved job on all nodes that it can reach. It also creates the empty file
 _mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old home cannot recover
 the job; so remove it if the restore has failed and you expect the old home back. *If the old home is
-only cut off, the job may still run there*, and both jobs then write to the same files.
+only cut off, the job may still run there*, and both jobs then write to the same files. That home
+kills the saved job if it returns while the restored one runs. If it returns later, end the job yourself.
 
 The old home's checkpoints stay. Remove them once the new home has saved the job.
 

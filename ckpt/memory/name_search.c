@@ -20,6 +20,7 @@
 #define PIECES_MAX (1u << 20)
 /* In Java, Go and Rust anything may follow a string. A name this long is no chance match. */
 #define LONG_NAME 8
+#define STEM_MIN 3
 
 /* Adjacent pages that have contents. */
 struct piece {
@@ -104,6 +105,20 @@ static bool may_end_at(const uint8_t *text, size_t len)
 	       (len >= LONG_NAME && !(isdigit(text[len - 1]) && isdigit(text[len])));
 }
 
+/* True if @name goes on with a number after @len bytes, where @text has a place for one. */
+static bool is_pattern(const uint8_t *text, const uint8_t *name, size_t len)
+{
+	const uint8_t next = text[len];
+
+	if (len < STEM_MIN || !isdigit(name[len]) || isdigit(name[len - 1]))
+		return false;
+	if (next != '$' && next != '%' && next != '{' && (next || text[-1] != '/'))
+		return false;
+	while (isdigit(name[len]))
+		len++;
+	return !is_in_word(name[len]);
+}
+
 /* A NUL ends @text. */
 static void match_names(struct search *s, const uint8_t *text)
 {
@@ -115,6 +130,7 @@ static void match_names(struct search *s, const uint8_t *text)
 			len++;
 		s->work_left -= (int64_t)len;
 		n->is_found = !n->name[len] && may_end_at(text, len);
+		n->has_pattern |= is_pattern(text, (const uint8_t *)n->name, len);
 		s->missing -= n->is_found;
 		if (n->is_found)
 			*link = s->next[*link - 1];

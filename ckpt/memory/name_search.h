@@ -15,6 +15,7 @@
 struct sought_name {
 	const char *name; /* not empty */
 	bool is_found;
+	bool has_pattern; /* for "part7.txt": "part$i", "part%d", "part{}" or "/part" is there */
 };
 
 /*

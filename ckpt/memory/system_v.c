@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include <sys/shm.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "ckpt/memory/private_memory.h"
@@ -16,7 +15,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/system/child.h"
+#include "common/system/child_open.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
@@ -63,36 +62,19 @@ int system_v_key(pid_t init, int id, uint32_t *ret)
 	return r;
 }
 
-/* Returns an exit code: 0 or an errno. */
-static int send_new_namespace(int sk)
+static int open_new_namespace(void *unused)
 {
-	_cleanup_fd_ int ns = -1;
+	int ns;
 
 	if (unshare(CLONE_NEWUSER | CLONE_NEWIPC) < 0)
-		return errno;
+		return -errno;
 	ns = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC);
-	return ns < 0 || unix_send_fd(sk, "", 1, ns, 0) < 0 ? errno : 0;
+	return ns < 0 ? -errno : ns;
 }
 
 int system_v_new_namespace(void)
 {
-	_cleanup_fd_ int mine = -1;
-	int sk[2], ns = -1, status;
-	pid_t pid;
-	char byte;
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
-		return -errno;
-	mine = sk[0];
-	pid = child_fork(&(struct child_setup){0}, NULL);
-	if (pid == 0)
-		_exit(send_new_namespace(sk[1]));
-	close(sk[1]);
-	status = pid < 0 ? pid : child_wait(pid);
-	if (status)
-		return status < 0 ? status : -child_exit_code(status);
-	(void)unix_receive_fd(mine, &byte, 1, &ns, 0);
-	return ns < 0 ? -EIO : ns;
+	return child_open(open_new_namespace, NULL);
 }
 
 /* Only a mapping leads to the file of a segment. */

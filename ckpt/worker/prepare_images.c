@@ -11,6 +11,8 @@
 #include "ckpt/criu/held_programs.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/criu/vast_mappings.h"
+#include "ckpt/kept/outcome.h"
 #include "ckpt/state/extra_state.h"
 #include "ckpt/state/grafted.h"
 #include "ckpt/state/lock_handover.h"
@@ -63,16 +65,25 @@ static int check_names(struct destination *d)
 {
 	const Worker__Restore *c = d->cmd;
 	const struct proc_path guest_root = proc_path(getppid(), "root");
+	_cleanup_(msg_freep) Kept__List *kept = NULL;
+	int r = kept_outcome_read(d->images_fd, &kept);
 	const struct taken_names_job job = {
 		.images = d->images_fd,
+		.kept = kept,
 		.tree = {c->root, c->mounts, c->n_mounts, d->user, NULL},
 		.home_root = c->at_home ? guest_root.s : NULL,
 		.home_sockets = c->home_sockets,
 		.home_socket_count = c->n_home_sockets,
 		.original_runs = c->original_runs,
 	};
+	struct err e;
 
-	return taken_names_check(&job, &d->err);
+	if (r < 0)
+		return err_sys(&d->err, r, "cannot read the list of the checkpoint's files");
+	r = taken_names_check(&job, &e);
+	if (r > 0)
+		(void)worker_warn(d->w, e.text);
+	return r < 0 ? err_set(&d->err, r, "%s", e.text) : 0;
 }
 
 int destination_fix_images(struct destination *d)
@@ -106,6 +117,8 @@ int destination_fix_images(struct destination *d)
 		return -ENOLCK;
 	if (r == 0)
 		r = lock_handover_edit_image(d->images_fd, d->extra);
+	if (r == 0 && d->checkpoint)
+		r = vast_mappings_divide(d->images_fd);
 	if (r == 0)
 		r = forked_restore_plan(d->images_fd, d->pages, &d->rseq);
 	if (r == -ENOSPC)

@@ -692,6 +692,38 @@ crowded() {
 }
 try "many harmless remarks do not hide a warning" crowded
 
+forked_under_asan() {
+	new_directory
+	here gcc -fsanitize=address -o program -x c - <<-'C'
+		#include <stdlib.h>
+		#include <sys/stat.h>
+		#include <sys/wait.h>
+		#include <unistd.h>
+		int main(void)
+		{
+			char *bytes = malloc(5);
+			int status;
+
+			if (fork())
+				_exit(wait(&status) < 0 || WEXITSTATUS(status) != 1);
+			for (mkdir("ready", 0700); access("go", F_OK);)
+				usleep(200000);
+			bytes[4] = 0;
+			return bytes[5];
+		}
+	C
+	job=$(here mosix-run -d -n n1 -o out ./program)
+	wait_for 60 here test -e ready
+	save
+	kill_job
+	restore saved -n n2
+	wait_for 60 here mosixctl park "$job"
+	here mosixctl continue "$job"
+	run_out
+	here grep 'READ of size 1' out
+}
+try "a program that has forked under AddressSanitizer is restored and parked, and still finds its fault" forked_under_asan
+
 older() {
 	trap no_fail_points EXIT
 	new_directory
