@@ -181,8 +181,11 @@ uint64_t engine_used_usec(const struct engine *en);
  * job's memory. Uses the fields of @d that describe the job and the connection.
  */
 int engine_copy(struct engine *en, const struct engine_dump *d, bool memory);
-/* Source, before engine_copy(): gives the worker @uffd to track which pages process @pid writes. */
-int engine_watch(struct engine *en, pid_t pid, int uffd);
+/*
+ * Source, before engine_copy(): gives the worker @uffd to track which private or @shared pages
+ * process @pid writes.
+ */
+int engine_watch(struct engine *en, pid_t pid, int uffd, bool shared);
 /* Source: answers ENGINE_PAUSE. @ok says whether the job is paused. */
 int engine_paused(struct engine *en, bool ok);
 /* Answers ENGINE_NETWORK. */

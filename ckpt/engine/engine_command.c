@@ -101,12 +101,13 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	return engine_command(en, WORKER_COPY, &m.base, d->checkpoint ? d->store_fd : -1);
 }
 
-int engine_watch(struct engine *en, pid_t pid, int uffd)
+int engine_watch(struct engine *en, pid_t pid, int uffd, bool shared)
 {
 	Worker__Watch m = WORKER__WATCH__INIT;
 
 	m.has_pid = true;
 	m.pid = pid;
+	m.has_shared = m.shared = shared;
 	return engine_command(en, WORKER_WATCH, &m.base, uffd);
 }
 

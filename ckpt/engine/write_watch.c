@@ -14,11 +14,13 @@
 
 #include "ckpt/engine/engine.h"
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/shared_memory.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 
@@ -26,12 +28,14 @@
  * A job that has not frozen within this time is waiting for a disk or another node, and is left
  * alone.
  */
-#define PAUSE_MS 100
+#define PAUSE_MS ((int)TEST_NUMBER("ckpt/pause-ms", 100))
 #define PROCESSES_MAX 64u
+#define SHARERS_MAX 32   /* each may open two userfaultfds, and a channel queues 64 */
 #define THREADS_MAX 500u /* per process; stopping each takes about 50 us */
 
 struct paused_process {
 	pid_t pid;
+	bool for_private, for_shared; /* the userfaultfds that it must open */
 	struct thread_stops threads;
 };
 
@@ -42,17 +46,34 @@ struct watch {
 
 /* ------------------------------------------------------------------ choosing processes */
 
-/* Chooses the process @only, or all large processes if @only is 0. */
+/* Chooses the process @only. If that is 0, chooses all that are large or may share much memory. */
 static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 {
 	_cleanup_free_ pid_t *list = NULL;
 	int n = tasks_list(cgroup, &list);
+	const bool shares = !only && n <= SHARERS_MAX && shared_memory_is_large(list, n);
 
 	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
-		if (only ? list[i] == only : memory_is_large(list[i]))
-			w->list[w->count++].pid = list[i];
+		const bool is_large = only ? list[i] == only : memory_is_large(list[i]);
+
+		if (is_large || shares)
+			w->list[w->count++] = (struct paused_process){
+				.pid = list[i], .for_private = is_large, .for_shared = shares};
 	}
 	return n < 0 ? n : 0;
+}
+
+/* Ask only about a frozen process: a running one can keep the reader of its mappings waiting. */
+static bool has_watchable_area(pid_t pid)
+{
+	_cleanup_(shared_areas_done) struct shared_areas areas = {0};
+
+	if (shared_areas_find(&areas, &pid, 1, 0) < 0)
+		return false;
+	for (size_t i = 0; i < areas.count; i++)
+		if (shared_area_is_watchable(&areas.list[i]))
+			return true;
+	return false;
 }
 
 /* ------------------------------------------------------------------ opening userfaultfds */
@@ -66,10 +87,13 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 
 static void hold_process(struct paused_process *h)
 {
+	h->for_shared = h->for_shared && has_watchable_area(h->pid);
+	if (!h->for_private && !h->for_shared)
+		return;
 	if (tasks_each_thread_of(h->pid, hold_thread, &h->threads) == 0)
 		return;
 	(void)thread_stops_release(&h->threads);
-	h->pid = 0;
+	h->for_private = h->for_shared = false;
 }
 
 /* Makes the process open a userfaultfd, takes a copy and makes it close its own. */
@@ -86,12 +110,12 @@ static int inject_userfaultfd(pid_t pid)
 	return fd;
 }
 
-static void pass_userfaultfd(struct engine *en, const struct paused_process *h)
+static void pass_userfaultfd(struct engine *en, pid_t pid, bool shared)
 {
-	_cleanup_fd_ int fd = h->pid ? inject_userfaultfd(h->pid) : -1;
+	_cleanup_fd_ int fd = inject_userfaultfd(pid);
 
 	if (fd >= 0)
-		(void)engine_watch(en, h->pid, fd);
+		(void)engine_watch(en, pid, fd, shared);
 }
 
 static void watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
@@ -111,7 +135,10 @@ static void watch_processes(struct engine *en, const char *cgroup, struct call_w
 	(void)cgroup_thaw(cgroup);
 	waits->thawed_ms = clock_ms();
 	for (size_t i = 0; i < w.count; i++) {
-		pass_userfaultfd(en, &w.list[i]);
+		if (w.list[i].for_private)
+			pass_userfaultfd(en, w.list[i].pid, false);
+		if (w.list[i].for_shared)
+			pass_userfaultfd(en, w.list[i].pid, true);
 		(void)thread_stops_release(&w.list[i].threads);
 	}
 }

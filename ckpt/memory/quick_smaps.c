@@ -38,7 +38,7 @@ struct reader {
 struct bookmark {
 	struct reader reader;
 	uint64_t start; /* of the huge mapping */
-	bool is_split;
+	bool is_shared, is_split;
 };
 
 struct quick_smaps {
@@ -85,7 +85,17 @@ static bool is_huge(int pagemap, const struct range *area, uint64_t min_bytes)
 	       ranges_bytes(&pages) >= min_bytes;
 }
 
-struct quick_smaps *quick_smaps_new(pid_t pid, uint64_t min_bytes)
+static bool add_bookmark(struct quick_smaps *q, uint64_t start, bool is_shared)
+{
+	struct bookmark *b = &q->bookmarks[q->count++];
+
+	b->start = start;
+	b->is_shared = is_shared;
+	return reader_open(&b->reader, q->pid) &&
+	       seek_heading(q, b->reader.file, start).start == start;
+}
+
+struct quick_smaps *quick_smaps_new(pid_t pid, uint64_t min_bytes, const struct ranges *shared)
 {
 	_cleanup_(areas_done) struct areas areas = {0};
 	_cleanup_fd_ int pagemap = proc_open(pid, "pagemap");
@@ -94,17 +104,13 @@ struct quick_smaps *quick_smaps_new(pid_t pid, uint64_t min_bytes)
 	if (!q || memory_areas(pid, &areas) < 0)
 		return quick_smaps_free(q);
 	q->pid = pid;
-	for (size_t i = 0; i < areas.anonymous.count && q->count < BOOKMARKS_MAX; i++) {
-		struct bookmark *b = &q->bookmarks[q->count];
-
-		if (!is_huge(pagemap, &areas.anonymous.list[i], min_bytes))
-			continue;
-		q->count++;
-		b->start = areas.anonymous.list[i].start;
-		if (!reader_open(&b->reader, pid) ||
-		    seek_heading(q, b->reader.file, b->start).start != b->start)
+	for (size_t i = 0; i < areas.anonymous.count && q->count < BOOKMARKS_MAX; i++)
+		if (is_huge(pagemap, &areas.anonymous.list[i], min_bytes) &&
+		    !add_bookmark(q, areas.anonymous.list[i].start, false))
 			return quick_smaps_free(q);
-	}
+	for (size_t i = 0; i < shared->count && q->count < BOOKMARKS_MAX; i++)
+		if (!add_bookmark(q, shared->list[i].start, true))
+			return quick_smaps_free(q);
 	return q->count ? q : quick_smaps_free(q);
 }
 
@@ -164,7 +170,7 @@ static FILE *copy_record(struct quick_smaps *q, FILE *from, const char *heading,
 	return NULL;
 }
 
-int quick_smaps_read(struct quick_smaps *q, int uffd, char **ret)
+int quick_smaps_read(struct quick_smaps *q, int uffd, int shared_uffd, char **ret)
 {
 	_cleanup_free_ char *maps = NULL, *text = NULL;
 	const int r = file_read_at(AT_FDCWD, proc_path(q->pid, "maps").s, MAPS_MAX, &maps, NULL);
@@ -180,12 +186,12 @@ int quick_smaps_read(struct quick_smaps *q, int uffd, char **ret)
 	if (!out)
 		return -ENOMEM;
 	for (size_t i = 0; i < q->count; i++)
-		split_mapping(&q->bookmarks[i], uffd);
+		split_mapping(&q->bookmarks[i], q->bookmarks[i].is_shared ? shared_uffd : uffd);
 	from = q->top.file;
 	while (from && (heading = strtok_r(rest, "\n", &rest)))
 		from = copy_record(q, from, heading, out);
 	for (size_t i = 0; i < q->count; i++)
-		join_mapping(&q->bookmarks[i], uffd);
+		join_mapping(&q->bookmarks[i], q->bookmarks[i].is_shared ? shared_uffd : uffd);
 	if (fclose(out) != 0 || !from)
 		return -ESTALE;
 	*ret = steal_ptr(text);

@@ -10,18 +10,19 @@
 #include <sys/types.h>
 
 struct quick_smaps;
+struct ranges;
 
 /*
- * Prepares while the process runs. A mapping with @min_bytes of pages is huge. Returns NULL if
- * there is none, or after an error.
+ * Prepares while the process runs. A private mapping with @min_bytes of pages is huge, and so is
+ * each of @shared. Returns NULL if there is none, or after an error.
  */
-struct quick_smaps *quick_smaps_new(pid_t pid, uint64_t min_bytes);
+struct quick_smaps *quick_smaps_new(pid_t pid, uint64_t min_bytes, const struct ranges *shared);
 struct quick_smaps *quick_smaps_free(struct quick_smaps *q);
 /*
  * Gets the present text of smaps, in which only the counts of pages are wrong. Works once. @uffd
- * tracks the process's writes (written_pages.h). Returns 0, or a negative errno if the caller must
- * use the real file.
+ * and @shared_uffd track the process's writes (written_pages.h, shared_watch.h), or are -1. Returns
+ * 0, or a negative errno if the caller must use the real file.
  */
-int quick_smaps_read(struct quick_smaps *q, int uffd, char **ret);
+int quick_smaps_read(struct quick_smaps *q, int uffd, int shared_uffd, char **ret);
 
 #endif

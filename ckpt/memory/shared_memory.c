@@ -17,10 +17,16 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
+
+/* Less memory is hashed while criu saves the processes, and so adds nothing to the downtime. */
+#define WATCHED_BYTES ((uint64_t)TEST_NUMBER("ckpt/watched-kib", 64 << 10) << 10)
 
 struct file {
 	struct hidden_owner id;
@@ -69,11 +75,18 @@ static struct file *find_or_add_file(struct search *s, struct hidden_owner id)
 	return NULL;
 }
 
+static bool is_anonymous(const struct proc_mapping *m)
+{
+	return strcmp(m->name, "/dev/zero (deleted)") == 0 ||
+	       strcmp(m->name, SHARED_RESTORED_NAME) == 0;
+}
+
 static int add_area(struct shared_areas *areas, const struct proc_mapping *m, struct file *f)
 {
 	if (ARRAY_RESERVE(areas->list, areas->size, areas->count + 1) < 0)
 		return -ENOMEM;
-	areas->list[areas->count] = (struct shared_area){.mapping = *m, .file = f->id};
+	areas->list[areas->count] =
+		(struct shared_area){.mapping = *m, .file = f->id, .is_anonymous = is_anonymous(m)};
 	areas->list[areas->count++].mapping.name = NULL;
 	f->carrier = m->pid;
 	f->covered = m->offset + (m->end - m->start);
@@ -144,6 +157,24 @@ void shared_areas_done(struct shared_areas *areas)
 {
 	free(areas->list);
 	*areas = (struct shared_areas){0};
+}
+
+bool shared_memory_is_large(const pid_t *pids, int count)
+{
+	uint64_t bytes = 0;
+
+	for (int i = 0; i < count; i++) {
+		_cleanup_free_ char *text = NULL;
+
+		if (proc_read(pids[i], "status", &text) >= 0)
+			bytes += number_after(text, "\nRssShmem:", 10) << 10;
+	}
+	return bytes > WATCHED_BYTES;
+}
+
+bool shared_area_is_watchable(const struct shared_area *a)
+{
+	return a->is_anonymous && !a->has_code && a->mapping.end - a->mapping.start > WATCHED_BYTES;
 }
 
 /* The running job may have mapped something else there, and root must not open just any file. */

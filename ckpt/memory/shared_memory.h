@@ -12,9 +12,13 @@
 #include "ckpt/preload/hidden_file.h"
 #include "common/system/proc_maps.h"
 
+/* A restore turns anonymous memory into a memfd of the same name, and closes the descriptor. */
+#define SHARED_RESTORED_NAME "/memfd:/dev/zero (deleted)"
+
 struct shared_area {
 	struct proc_mapping mapping; /* the carrier's mapping; its name is NULL */
 	struct hidden_owner file;
+	bool is_anonymous;
 	bool has_code; /* some process maps the file as executable */
 	bool is_taken; /* the file travels without its carrier */
 };
@@ -37,6 +41,11 @@ struct shared_areas {
  */
 int shared_areas_find(struct shared_areas *areas, const pid_t *pids, int count, dev_t shm_dev);
 void shared_areas_done(struct shared_areas *areas);
+
+/* True if the processes use enough shared memory for shared_watch.h. Never waits for them. */
+bool shared_memory_is_large(const pid_t *pids, int count);
+/* True if the area is large enough for it, and of the right kind. */
+bool shared_area_is_watchable(const struct shared_area *a);
 
 /* These open the area's file, with O_PATH or for reading. The result is negative if it is gone. */
 int shared_area_find(const struct shared_area *a);

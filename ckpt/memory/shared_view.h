@@ -5,6 +5,7 @@
  *
  * Write protection, as in written_pages.h, would miss changes here. It marks the page tables of one
  * process, which vanish with an exit or an munmap(), and write(2) does not use them at all.
+ * shared_watch.h covers the case in which neither can happen unnoticed.
  */
 #ifndef MOSIX_CKPT_MEMORY_SHARED_VIEW_H
 #define MOSIX_CKPT_MEMORY_SHARED_VIEW_H

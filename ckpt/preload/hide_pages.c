@@ -27,7 +27,6 @@
 #include "common/number.h"
 
 #define NAME_SIZE 256
-#define GUARD_PAGES (1u << 8) /* PAGE_IS_GUARD of Linux 6.15 */
 
 static pid_t init; /* the first process that criu has written to */
 static bool loaded;
@@ -160,7 +159,7 @@ int ioctl(int fd, unsigned long request, ...)
 	if (request != PAGEMAP_SCAN ||
 	    !(arg->category_anyof_mask & PAGE_IS_PRESENT || arg->category_mask == GUARD_PAGES))
 		return (int)syscall(SYS_ioctl, fd, request, arg);
-	/* A page that was sent is no guard page. criu would wait for the list next anyway. */
+	/* A hidden page is no guard page. criu would wait for the list next anyway. */
 	if (init && arg->category_mask == GUARD_PAGES)
 		load_list(true);
 	return find_process(fd, &process) ? scan_unhidden(fd, arg, process) : pagemap_scan(fd, arg);

@@ -12,6 +12,8 @@
 #include <unistd.h>
 #include <linux/fs.h>
 
+#define GUARD_PAGES (1u << 8) /* PAGE_IS_GUARD of Linux 6.15 */
+
 /*
  * Returns the number of regions, or -1 with errno set. Avoids libc's ioctl(), which
  * ckpt/preload/hide_pages.c replaces.

@@ -43,7 +43,8 @@ int copier_new(struct copier **ret)
 	c->chunk = malloc(COPY_CHUNK);
 	c->batch = calloc(1, sizeof(*c->batch));
 	*ret = c;
-	if (hidden_init(&c->hidden) == 0 && c->chunk && c->batch)
+	if (hidden_init(&c->hidden) == 0 && shared_watch_new(&c->watch) == 0 && c->chunk &&
+	    c->batch)
 		return 0;
 	*ret = copier_free(c);
 	return -ENOMEM;
@@ -76,6 +77,7 @@ struct copier *copier_free(struct copier *c)
 		page_sums_free(c->stashes[k]);
 	hidden_done(&c->hidden);
 	shared_areas_done(&c->shared);
+	shared_watch_free(c->watch);
 	shared_copy_free(c->files);
 	free(c->chunk);
 	free(c->batch);
@@ -205,10 +207,14 @@ static int copy_pid(struct source *s, pid_t pid)
 
 static void prepare_smaps(struct copier *c)
 {
-	for (struct copied_process *p = c->processes; p; p = p->hh.next)
-		if (p->uffd >= 0)
-			p->smaps =
-				quick_smaps_new(p->pid, MAX(HUGE_BYTES, tasks_memory(p->pid) / 8));
+	for (struct copied_process *p = c->processes; p; p = p->hh.next) {
+		_cleanup_(ranges_done) struct ranges shared = {0};
+
+		(void)shared_watch_mappings(c->watch, p->pid, &shared);
+		if (p->uffd >= 0 || shared.count)
+			p->smaps = quick_smaps_new(
+				p->pid, MAX(HUGE_BYTES, tasks_memory(p->pid) / 8), &shared);
+	}
 }
 
 void copier_save_smaps(struct copier *c, int images)
@@ -217,7 +223,8 @@ void copier_save_smaps(struct copier *c, int images)
 		_cleanup_free_ char *text = NULL;
 		char name[IMAGE_NAME_MAX];
 
-		if (!p->smaps || quick_smaps_read(p->smaps, p->uffd, &text) < 0)
+		if (!p->smaps || quick_smaps_read(p->smaps, p->uffd,
+						  shared_watch_uffd(c->watch, p->pid), &text) < 0)
 			continue;
 		snprintf(name, sizeof(name), SMAPS_COPY, (int)p->pid);
 		if (images_write(images, name, (uint8_t *)text, strlen(text)) < 0)
@@ -237,6 +244,10 @@ int source_watch(struct source *s, const struct chan_frame *f)
 
 	if (!m || fd < 0)
 		return -EPROTO;
+	if (m->shared) {
+		shared_watch_add(s->copier->watch, m->pid, steal_fd(&fd));
+		return 0;
+	}
 	p = find_or_add_process(s->copier, m->pid, &st);
 	if (p && p->uffd < 0 && written_pages_begin(fd) == 0)
 		p->uffd = steal_fd(&fd);
@@ -346,6 +357,19 @@ static uint64_t estimate_round_bytes(const struct copier *c, const pid_t *list, 
 	return left;
 }
 
+static void scan_shared(struct source *s)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	const int n = tasks_list(s->cmd->cgroup, &list);
+
+	shared_watch_scan(s->copier->watch, list, n);
+}
+
+void copier_note_frozen(struct copier *c)
+{
+	shared_watch_hold(c->watch);
+}
+
 /*
  * Finds the written pages before a round. Pauses the job for the scan unless it is already frozen.
  */
@@ -353,15 +377,20 @@ static int scan_before_round(struct source *s, pid_t unwatched)
 {
 	struct copier *c = s->copier;
 	const bool any = find_all_written(c, c->last_round);
+	const bool shares = c->files && shared_watch_is_on(c->watch);
 	int r;
 
-	if (c->last_round || (!any && !unwatched))
+	if (c->last_round)
+		shared_watch_scan_last(c->watch, &c->hidden);
+	if (c->last_round || (!any && !shares && !unwatched))
 		return 0;
 	r = wait_paused(s, unwatched);
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/paused");
 	(void)find_all_written(c, r);
+	if (r > 0 && shares)
+		scan_shared(s);
 	return worker_tell(s->w, ENGINE_GO_ON, c->bytes_sent, 0);
 }
 
@@ -496,7 +525,8 @@ int source_copy_last_shared(struct source *s)
 	if (!s->copier->files || !s->copier->shared.count)
 		return 0;
 	r = shared_copy_send(s->copier->files, s);
-	steps_add(&s->w->steps, "copied shared memory");
+	steps_add(&s->w->steps, shared_watch_is_on(s->copier->watch) ? "copied shared writes"
+								     : "copied shared memory");
 	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "cannot copy the job's shared memory")
 				      : r;
 }

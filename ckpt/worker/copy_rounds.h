@@ -11,6 +11,7 @@
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/memory/quick_smaps.h"
 #include "ckpt/memory/shared_memory.h"
+#include "ckpt/memory/shared_watch.h"
 #include "ckpt/transfer/page_batch.h"
 #include "ckpt/worker/source.h"
 
@@ -47,6 +48,7 @@ struct copier {
 	bool may_stash;                          /* the receiver knows stashes */
 	bool uses_stashes;                       /* and a large process shares pages */
 	struct shared_copy *files; /* NULL if all shared memory travels with its carriers */
+	struct shared_watch *watch;
 	uint8_t *chunk;
 	struct page_batch *batch;
 	uint64_t bytes_sent;     /* bytes of memory, not bytes on the wire */

@@ -26,7 +26,8 @@ struct file {
 	int fd;
 	struct shared_file announced;
 	struct shared_view view;
-	struct ranges pages; /* that it held at the start of this round */
+	struct ranges pages;   /* that it held at the start of this round */
+	struct ranges updated; /* pages that the latest round has brought up to date */
 	struct page_sums *sums;
 	uint32_t owner; /* in page frames */
 };
@@ -48,6 +49,7 @@ static struct file *file_free(struct file *f)
 	shared_view_done(&f->view);
 	fd_close(f->fd);
 	ranges_done(&f->pages);
+	ranges_done(&f->updated);
 	page_sums_free(f->sums);
 	free(f);
 	return NULL;
@@ -182,8 +184,10 @@ static int send_page(struct source *s, struct file *f, uint64_t offset)
 	uint8_t page[PAGE_SIZE];
 	int r;
 
-	if (!shared_view_read(&f->view, offset, page, PAGE_SIZE))
+	if (!shared_view_read(&f->view, offset, page, PAGE_SIZE)) {
+		f->updated.count = 0;
 		return s->copier->last_round ? -EIO : 0;
+	}
 	r = page_sums_changed(f->sums, offset, page);
 	return r > 0 ? copy_page(s, f->owner, f->sums, offset, page) : r;
 }
@@ -222,22 +226,38 @@ static int send_slice(struct source *s, struct file *f, const struct ranges *sli
 	return r < 0 ? r : copy_flush(s);
 }
 
+/* Finds the pages to compare. Reading a hole creates a page, but leaves it protected. */
+static int find_doubtful(struct copier *c, struct file *f, struct ranges *ret)
+{
+	_cleanup_(ranges_done) struct ranges unchanged =
+		shared_watch_take_unchanged(c->watch, f->id);
+	_cleanup_(ranges_done) struct ranges settled = {0};
+	int r = ranges_split(&unchanged, &f->updated, &settled, NULL);
+
+	c->bytes_left -= MIN(c->bytes_left, ranges_bytes(&settled));
+	f->updated.count = 0;
+	if (r == 0)
+		r = ranges_copy(&f->updated, &f->pages);
+	return r < 0 ? r : ranges_split(&f->pages, &settled, NULL, ret);
+}
+
 static int send_file(struct source *s, struct file *f)
 {
+	_cleanup_(ranges_done) struct ranges pages = {0};
 	const uint64_t slice_bytes = SLICE_BYTES;
 	uint64_t at = 0;
-	int r = 0;
+	int r = find_doubtful(s->copier, f, &pages);
 
 	FAIL_POINT("ckpt/shared-file");
-	for (size_t i = 0; r == 0 && i < f->pages.count;) {
+	for (size_t i = 0; r == 0 && i < pages.count;) {
 		_cleanup_(ranges_done) struct ranges slice = {0};
 
-		for (uint64_t room = slice_bytes; r == 0 && room && i < f->pages.count;) {
-			const uint64_t start = MAX(at, f->pages.list[i].start);
+		for (uint64_t room = slice_bytes; r == 0 && room && i < pages.count;) {
+			const uint64_t start = MAX(at, pages.list[i].start);
 
-			at = MIN(f->pages.list[i].end, start + room);
+			at = MIN(pages.list[i].end, start + room);
 			room -= at - start;
-			i += at == f->pages.list[i].end;
+			i += at == pages.list[i].end;
 			r = ranges_add(&slice, start, at);
 		}
 		if (r == 0)

@@ -3,8 +3,9 @@
  * Sends a job's shared memory file by file, to a destination that receives the pages straight into
  * the files that the job will map. The source's worker calls this in each round (copy_rounds.c).
  *
- * The last round compares every page of the frozen job with what was sent. So it does not matter
- * who has changed a page, how or when. All functions that return int return 0 or a negative errno.
+ * The last round compares every page of the frozen job with what was sent, unless
+ * ckpt/memory/shared_watch.h proves it unchanged. So it does not matter who has changed a page, how
+ * or when. All functions that return int return 0 or a negative errno.
  */
 #ifndef MOSIX_CKPT_WORKER_COPY_SHARED_H
 #define MOSIX_CKPT_WORKER_COPY_SHARED_H

@@ -486,6 +486,7 @@ static int run_dump(struct source *s)
 {
 	int r;
 
+	copier_note_frozen(s->copier);
 	r = start_dump(s);
 	if (r < 0)
 		return source_fail(s, r == -ENOTSUP);

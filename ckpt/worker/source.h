@@ -120,6 +120,8 @@ struct copier *copier_free(struct copier *c);
  * source_copy_last() fills it.
  */
 int copier_hidden_fd(const struct copier *c);
+/* Call it when the job is frozen for the dump. The worker then has only one thread again. */
+void copier_note_frozen(struct copier *c);
 /* Spares criu the slow smaps of huge processes. No mapping may change after this call. */
 void copier_save_smaps(struct copier *c, int images);
 /* Makes a criu that waits for that file give up. */

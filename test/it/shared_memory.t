@@ -28,9 +28,9 @@ step() { # NODE
 }
 ends_well() { step "$1" && job_wait "$name" 30; } # NODE
 
-move_until() { # POINT FROM TO
+move_until() { # POINT FROM TO [OPTION]
 	test_number "ckpt/$1" pause "$2"
-	lab sh n1 mosixctl migrate "$id" "$3" &
+	lab sh n1 mosixctl migrate "${@:4}" "$id" "$3" &
 	wait_for 30 lab sh "$2" test -e "/run/mosix-fail/ckpt.$1.reached"
 }
 move_on() { # POINT FROM
@@ -83,6 +83,44 @@ try "files shrink after their pages have arrived" changes_at before-freeze cut
 try "the source fills no hole that opens while it reads" changes_at shared-file punch
 try "files shrink while the source reads them" changes_at shared-file shrink
 
+# watched_move FROM TO STEPS: takes STEPS before the freeze, and prints how the last round has found their changes
+watched_move() {
+	local i
+	{
+		move_until before-freeze "$1" "$2" --trace
+		for ((i = 0; i < $3; i++)); do step "$1"; done
+		move_on before-freeze "$1"
+	} 2>&1 | grep -o 'copied shared.*'
+}
+
+watched() {
+	start watched store check store check write check
+	test_number ckpt/watched-kib 1024 n1 n2
+	test_number ckpt/pause-ms 20000 n1 n2
+	assert_eq "$(watched_move n1 n2 1)" "copied shared writes" "first move"
+	step n2
+	assert_eq "$(watched_move n2 n1 1)" "copied shared writes" "move of restored memory"
+	step n1
+	assert_eq "$(watched_move n1 n2 1)" "copied shared memory" "move with a fork"
+	ends_well n2
+}
+try "only the written pages of anonymous memory are compared, unless the job forks" watched
+
+refilled_holes() {
+	start holes punch_and_spawn read_holes read_holes
+	test_number ckpt/watched-kib 1024 n1
+	test_number ckpt/pause-ms 20000 n1
+	test_number ckpt/before-freeze pause n1
+	move_until copied n1 n2
+	step n1
+	lab sh n1 rm /run/mosix-fail/ckpt.copied
+	wait_for 30 lab sh n1 test -e /run/mosix-fail/ckpt.before-freeze.reached
+	step n1
+	move_on before-freeze n1
+	ends_well n2
+}
+try "a page that was sent, removed and then only read arrives as zeros" refilled_holes
+
 older_destination() {
 	start older write check check
 	test_number destination/stream-version 4 n2
@@ -114,7 +152,17 @@ worker_dies() {
 	ends_well n1
 }
 
+watcher_dies() {
+	start unwatched write check
+	test_number ckpt/watched-kib 1024 n1
+	test_number ckpt/last-round kill n1
+	if lab sh n1 mosixctl migrate "$id" n2; then return 1; fi
+	step n1
+	ends_well n1
+}
+
 if campaign; then
+	try "the job can fork after the worker that watched its memory is killed" watcher_dies
 	try "an older destination gets the pages with a process" older_destination
 	try "the job stays whole if its cgroup cannot pay for a page" allocator_dies
 	try "the job stays whole if the destination's worker is killed" worker_dies

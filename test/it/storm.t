@@ -2,7 +2,7 @@
 # Moves payload/storm, which verifies each of its pages, hundreds of times. All of its processes count as large: the
 # kernel tracks their writes, and they receive their memory late. it/forked does the same for memory that is shared
 # since a fork.
-# campaign: no wrong byte in 500 moves of memory that changes in every way, and in 400 of all kinds of shared memory
+# campaign: no wrong byte in 500 moves of memory that changes in every way, and in 500 of all kinds of shared memory
 # time limit: 2700 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -14,7 +14,7 @@ test_number ckpt/watched-kib 0 n1 n2 n3
 test_number ckpt/late-kib 0 n1 n2 n3
 try_or_end "the programs are built" payload_install
 
-survives() { # THREADS MOVES [shared]
+survives() { # THREADS MOVES [shared|steady]
 	local name=storm$1${3:-} id i
 	job_dir "$name"
 	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800 ${3:-}"
@@ -50,3 +50,4 @@ try "16 threads, 10 moves" survives 16 10
 try "64 threads, 5 moves" survives 64 5
 try "shared memory, 1 thread, 360 moves" survives 1 360 shared
 try "shared memory, 4 threads, 40 moves" survives 4 40 shared
+try "shared memory whose mappings rarely change, 100 moves" survives 2 100 steady

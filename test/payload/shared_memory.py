@@ -10,6 +10,7 @@ import fcntl
 import mmap
 import os
 import signal
+import subprocess
 import sys
 import zlib
 
@@ -82,6 +83,26 @@ def write():
         os.pwrite(fd, os.urandom(8), 4 * PAGE)
 
 
+def store():
+    for m in memory.values():
+        for number in 1, 101, 300, 511, 512:
+            scribble(m.page(number))
+
+
+def punch_and_spawn():
+    """The new process makes the source add a round."""
+    global child
+    assert libc.madvise(ctypes.c_void_p(sparse), PAGE, mmap.MADV_REMOVE) == 0
+    child = subprocess.Popen([sys.executable, "-uc", "import os; print(); os.read(0, 1)"], stdin=subprocess.PIPE,
+                             stdout=subprocess.PIPE)
+    child.stdout.readline()
+
+
+def read_holes():
+    for number in 0, 500:
+        assert ctypes.string_at(sparse + number * PAGE, PAGE) == bytes(PAGE)
+
+
 def shrink():
     for fd in files():
         os.ftruncate(fd, 300 * PAGE + 7)
@@ -147,6 +168,9 @@ memory["private segment"] = Memory(key=0)
 libc.shmget(0, PAGE, 0o600)  # criu creates this one between the two others
 memory |= {"keyed": Memory(key=41), "anonymous": Memory(), "memfd": Memory(os.memfd_create("twin")),
            "sealable": Memory(os.memfd_create("twin", os.MFD_ALLOW_SEALING))}
+sparse = libc.mmap(None, 2 * SIZE, mmap.PROT_READ | mmap.PROT_WRITE, mmap.MAP_SHARED | mmap.MAP_ANONYMOUS, -1,
+                   ctypes.c_long(0))
+scribble(sparse, 400 * PAGE)
 done = "ready"
 for step in sys.argv[1:]:
     before, times_before = state(), times()

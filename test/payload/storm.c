@@ -5,9 +5,11 @@
  * determines its expected contents. Some areas are shared with the children, locked, backed by huge
  * pages, or mapped from a file.
  *
- * usage: storm THREADS SECONDS [shared]
+ * usage: storm THREADS SECONDS [shared|steady]
  *
  * With "shared", all areas are shared memory of some kind, and some changes use a descriptor.
+ * With "steady", they are anonymous shared memory. Few pages change at a time and the mappings
+ * rarely do, so ckpt/memory/shared_watch.h lasts through many moves.
  *
  * Prints "bad N" and exits with status 0 if N is 0. SIGUSR1 ends it early.
  */
@@ -46,7 +48,7 @@ struct area {
 };
 
 static int zeros; /* memfd that backs the OF_FILE areas */
-static bool all_shared;
+static bool all_shared, steady;
 static atomic_uint bad;
 static _Atomic time_t end;
 
@@ -97,7 +99,7 @@ static void check_area(const struct area *a)
 /* Changes random pages. Without @writes, only records the changes that a child has made. */
 static void change(struct area *a, uint64_t *x, bool writes)
 {
-	for (size_t n = a->pages / 4 + 1; n; n--) {
+	for (size_t n = steady ? 2 : a->pages / 4 + 1; n; n--) {
 		size_t i = next_random(x) % a->pages;
 		const bool by_call = a->backing >= MEMFD && i % 4 == 0;
 		static _Thread_local uint64_t buf[PAGE / sizeof(uint64_t)];
@@ -204,7 +206,7 @@ static void renew(struct area *a, uint64_t *x)
 	a->kind = next_random(x) % 4 ? PLAIN : (enum kind)(next_random(x) % PLAIN);
 	if (all_shared) {
 		a->kind = SHARED;
-		a->backing = (enum backing)(next_random(x) % BACKINGS);
+		a->backing = steady ? ANONYMOUS : (enum backing)(next_random(x) % BACKINGS);
 	}
 	a->mem = map_area(a);
 	if (a->mem == MAP_FAILED)
@@ -220,6 +222,8 @@ static void random_operation(struct area *a, uint64_t *x)
 {
 	unsigned int what = a->mem ? next_random(x) % 64 : 63;
 
+	if (steady && a->mem && what >= 52 && next_random(x) % 128)
+		return;
 	/* An earlier turn may have left the area protected, with its contents intact. */
 	if (a->mem && a->prot != (PROT_READ | PROT_WRITE))
 		protect(a, PROT_READ | PROT_WRITE);
@@ -265,6 +269,7 @@ int main(int argc, char **argv)
 	if (threads < 1 || threads > 64)
 		return 2;
 	all_shared = argc > 3;
+	steady = all_shared && strcmp(argv[3], "steady") == 0;
 	zeros = memfd_create("zeros", 0);
 	if (ftruncate(zeros, PAGES_MAX * PAGE) < 0)
 		return 2;

@@ -78,6 +78,7 @@ unit_tests = {
   'ckpt_criu_progress': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],
   'ckpt_shared_memory': [[], [dep_ckpt_worker]],
+  'ckpt_shared_watch': [[], [dep_ckpt_worker]],
   'ckpt_written_pages': [[], [dep_ckpt_worker]],
   'ckpt_transfer': [[], [dep_ckpt_worker]],
   'cli_find_program': [[], [dep_deputy]],

@@ -153,12 +153,12 @@ static void remove_counts(char *smaps)
 /* The area at @other counts as huge. */
 static void check_quick_smaps(int uffd, pid_t pid)
 {
-	struct quick_smaps *q = quick_smaps_new(pid, LEFT * PAGE_SIZE);
+	struct quick_smaps *q = quick_smaps_new(pid, LEFT * PAGE_SIZE, &(struct ranges){0});
 	char *quick, *real;
 
 	assert_non_null(q);
 	command('f');
-	assert_int_equal(quick_smaps_read(q, uffd, &quick), 0);
+	assert_int_equal(quick_smaps_read(q, uffd, -1, &quick), 0);
 	assert_int_equal(file_read_at(AT_FDCWD, proc_path(pid, "smaps").s, 16u << 20, &real, NULL),
 			 0);
 	assert_string_not_equal(quick, real);
