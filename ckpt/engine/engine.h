@@ -44,7 +44,7 @@
 struct late_pages;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 5         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 6         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 

@@ -306,6 +306,8 @@ static int take_body(struct xfer_receiver *x)
 	case XFER_SHARED:
 		return x->pages ? page_store_announce(x->pages, x->h.id, x->buf, x->buf_len)
 				: -EPROTO;
+	case XFER_SYNC:
+		return x->blobs[XFER_STATE].data ? -EPROTO : XFER_GOT_SYNC;
 	case XFER_FAIL:
 		return -ECANCELED;
 	case XFER_OK:

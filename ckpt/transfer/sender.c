@@ -21,9 +21,9 @@
 #include "common/fd.h"
 #include "common/pack.h"
 
-#define OUT_SIZE (256u << 10) /* a multiple of a TLS record */
-#define SMALL_MAX 4096        /* the buffer is sent when it has less room than this */
-#define PUNCH_STEP (4u << 20)
+#define OUT_SIZE (256u << 10)   /* a multiple of a TLS record */
+#define SMALL_MAX 4096          /* the buffer is sent when it has less room than this */
+#define PUNCH_STEP (512u << 10) /* less than the page image of most processes */
 #define PAGE_IMAGE "pages-%u.img"
 #define NO_FILE UINT32_MAX
 
@@ -420,4 +420,10 @@ int xfer_ask_mapped(struct stream *s, const void *list, size_t len, int timeout_
 
 	return ask_receiver(s, &h, list, timeout_ms,
 			    "Cannot ask the other node to fetch the job's programs", e);
+}
+
+int xfer_ask_sync(struct stream *s, int timeout_ms, struct err *e)
+{
+	return ask_receiver(s, &(struct xfer_head){.kind = XFER_SYNC}, "", timeout_ms,
+			    "the other node has not confirmed the job's memory", e);
 }

@@ -31,6 +31,7 @@ static const struct {
 	[XFER_PACKED] = {1, XFER_BATCH_MAX},
 	[XFER_MAPPED] = {0, XFER_EXTRA_MAX},
 	[XFER_SHARED] = {SHARED_FILE_HEAD, SHARED_FILE_HEAD + NAME_MAX},
+	[XFER_SYNC] = {0, 0},
 };
 
 void xfer_head_pack(const struct xfer_head *h, uint8_t ret[XFER_HEADER])

@@ -29,7 +29,7 @@
  *
  * In version 4, EXTRA may offer write locks (ckpt/state/lock_handover.h).
  *
- * Version 5 (ENGINE_STREAM_VERSION) adds stashes, which hold the pages that processes share since a
+ * Version 5 adds stashes, which hold the pages that processes share since a
  * fork. In PAGES and REPEAT, XFER_STASH(k) takes the place of the process and the zero. A MAP of
  * XFER_STASH(k) | process lists the addresses at which that process has the pages of that stash.
  *
@@ -37,6 +37,10 @@
  *
  *	SHARED body = ckpt/memory/shared_file.h: the file of shared memory in slot @id from now on.
  *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
+ *
+ * Version 6 (ENGINE_STREAM_VERSION) adds:
+ *
+ *	SYNC   the receiver answers OK, having stored all earlier pages; only before STATE
  *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.
@@ -81,6 +85,7 @@ enum xfer_kind {
 	XFER_PACKED,
 	XFER_MAPPED,
 	XFER_SHARED,
+	XFER_SYNC,
 	_XFER_KIND_MAX,
 };
 
@@ -111,6 +116,8 @@ struct xfer_sender;
 int xfer_ask_memory(struct stream *s, uint64_t bytes, int timeout_ms, struct err *e);
 /* Sends MAPPED with the packed @list and waits for the reply. Returns as xfer_ask_memory() does. */
 int xfer_ask_mapped(struct stream *s, const void *list, size_t len, int timeout_ms, struct err *e);
+/* The same for SYNC. */
+int xfer_ask_sync(struct stream *s, int timeout_ms, struct err *e);
 /* Creates a sender for the images in @dir. Borrows @s and @dir. */
 int xfer_sender_new(struct xfer_sender **ret, struct stream *s, int dir);
 struct xfer_sender *xfer_sender_free(struct xfer_sender *x);
@@ -146,6 +153,7 @@ enum {
 	XFER_GOT_NEED,     /* see xfer_receiver_need(); the source waits for an answer */
 	XFER_GOT_MAPPED,   /* see xfer_receiver_blob(); the source waits for an answer */
 	XFER_GOT_PROGRESS, /* many pages have arrived: report progress */
+	XFER_GOT_SYNC,     /* the source waits for an answer */
 };
 
 struct page_store;

@@ -23,6 +23,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/worker/copy_shared.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
@@ -32,6 +33,7 @@
 #define NEWCOMERS_MAX 2 /* new processes that get an extra round; a build keeps starting more */
 #define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
 #define DOWNTIME_MS 30         /* default if an older mosixd sends none */
+#define SYNC_BYTES (16u << 20) /* a smaller round is not worth a round trip */
 #define HUGE_BYTES ((uint64_t)TEST_NUMBER("ckpt/huge-kib", 256 << 10) << 10)
 
 int copier_new(struct copier **ret)
@@ -433,6 +435,19 @@ static int copy_round(struct source *s, pid_t unwatched)
 	return r < 0 && !*s->err.text ? err_sys(&s->err, r, "Cannot copy the job's memory") : r;
 }
 
+/*
+ * Packed pages in the sockets' buffers can stand for hundreds of MiB. The destination must not be
+ * left to store them in the downtime.
+ */
+static int await_destination(struct source *s)
+{
+	const int64_t begin = clock_usec();
+	const int r = xfer_ask_sync(s->net, WORKER_STALL_MS, &s->err);
+
+	s->copier->sending_usec += clock_usec() - begin;
+	return r;
+}
+
 static dev_t shm_device(const struct source *s)
 {
 	const char *path = source_shm_path(s);
@@ -477,6 +492,9 @@ int source_copy(struct source *s)
 
 		c->sending_usec = 0;
 		r = copy_round(s, unwatched);
+		if (r == 0 && !s->cmd->checkpoint && s->cmd->stream_version >= 6 &&
+		    c->bytes_sent - sent >= SYNC_BYTES)
+			r = await_destination(s);
 		if (r < 0)
 			return r;
 		if (c->round == 1)

@@ -74,6 +74,12 @@ static int fetch_programs(struct destination *d)
 	return answer_ok(d);
 }
 
+static int confirm_pages(struct destination *d)
+{
+	FAIL_POINT("ckpt/caught-up");
+	return answer_ok(d);
+}
+
 static int pass_state_on(struct destination *d)
 {
 	size_t len;
@@ -102,6 +108,8 @@ static int receive_stream(struct destination *d)
 			r = fetch_programs(d);
 		else if (r == XFER_GOT_PROGRESS)
 			r = tell_received_bytes(d);
+		else if (r == XFER_GOT_SYNC)
+			r = confirm_pages(d);
 		else if (r == XFER_GOT_STATE)
 			r = pass_state_on(d);
 	} while (r >= 0);

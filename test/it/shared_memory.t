@@ -121,6 +121,17 @@ refilled_holes() {
 }
 try "a page that was sent, removed and then only read arrives as zeros" refilled_holes
 
+slow_destination() {
+	start slow store check
+	test_number ckpt/caught-up pause n2
+	lab sh n1 mosixctl migrate "$id" n2 &
+	wait_for 30 lab sh n2 test -e /run/mosix-fail/ckpt.caught-up.reached
+	step n1
+	move_on caught-up n2
+	ends_well n2
+}
+try "the job runs until the destination has stored a large round" slow_destination
+
 older_destination() {
 	start older write check check
 	test_number destination/stream-version 4 n2
