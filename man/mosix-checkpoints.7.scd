@@ -81,7 +81,7 @@ A warning names the files and directories that the job has created since. *--rol
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished.
 
 The restore warns and does not cut a file if another program may have written to it or has it open
-for writing, or if the saved job still runs. The job's lines may then appear twice.
+for writing at home, or if the saved job still runs. The job's lines may then appear twice.
 The same holds at a new home, and for files on
 NFS, ZFS, overlayfs or a subvolume of btrfs; there the warning names only open files. To get such a
 file as it was at the checkpoint, move it away before the restore. That works only for files that the

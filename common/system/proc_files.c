@@ -136,6 +136,16 @@ static pid_t find_live_thread(pid_t pid)
 	return pid;
 }
 
+static int walk_live_thread(pid_t pid, proc_file_fn *fn, void *arg)
+{
+	return proc_files_of(find_live_thread(pid), fn, arg);
+}
+
+int proc_files_of_live_threads(proc_file_fn *fn, void *arg)
+{
+	return walk_others(walk_live_thread, fn, arg);
+}
+
 /* A loader maps a file and then closes it, so the descriptors come first. */
 static int walk_device(pid_t pid, proc_file_fn *fn, void *arg)
 {

@@ -34,6 +34,8 @@ typedef int proc_file_fn(void *arg, const struct proc_file *file);
 int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg);
 /* Walks the files of all processes but the caller. */
 int proc_files_of_others(proc_file_fn *fn, void *arg);
+/* Also finds those of a process whose main thread has exited; `pid` is then another thread's. */
+int proc_files_of_live_threads(proc_file_fn *fn, void *arg);
 /*
  * Calls @fn with the inode number of each file on @dev that another process has open or mapped,
  * also privately. A number may come more than once.

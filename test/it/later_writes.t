@@ -87,17 +87,21 @@ try "the lines of other programs and jobs are never cut" others n2
 held() {
 	assert_eq "$(script <<-'SH'
 		: >read; sleep 1000 <read >>held 2>&1 &
+		python3 -c 'import ctypes, threading, time
+		threading.Thread(target=time.sleep, args=[1000]).start(); ctypes.CDLL(None).pthread_exit(0)' >>by-thread 2>&1 &
+		until grep -q zombie /proc/$!/status; do sleep 0.05; done
 		{
 			sleep 1000 2>&1 &
-			mosix-run -L -n n1 bash -c 'for g in 1 2; do echo $g | tee -a held read; gate $g; done' &
+			mosix-run -L -n n1 bash -c 'for g in 1 2; do echo $g | tee -a held by-thread read; gate $g; done' &
 			go_beyond $!; end $!; pass 2
 			mosix-run -n n1 --restore saved 2>$gates.said
 		} >out
-		grep -o 'another program has .* open' $gates.said
-		show held read out; echo .*.later-*
+		grep -o 'another program has .* open' $gates.said | grep -o held
+		show held by-thread read out; echo .*.later-*
 	SH
-	)" "another program has held open
+	)" "held
 held: 1 2 2
+by-thread: 1 2 2
 read: 1 2
 out: 1 2
 .out.later-1 .read.later-1"
@@ -331,6 +335,18 @@ raced_from_afar() {
 	assert_eq "$(script "$other" <<<'mosixctl wait "$1"; sort log')" $'1\n2\nother'
 }
 
+long_search() {
+	fail_at witness.search-ms 0
+	trap 'lab sh n1 rm /run/mosix-fail/witness.search-ms' EXIT
+	assert_match "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
+		go_beyond $!; end $!; pass 2
+		mosix-run -n n1 --restore saved
+		show log
+	SH
+	)" 'nothing is undone.*log: 1 2 2$'
+}
+
 unwatched() {
 	lab sh n1 mount -m -t ramfs -o mode=777 unwatched "$(directory)"
 	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
@@ -395,6 +411,7 @@ if campaign; then
 	try "a foreign line stays although its writer has set the time back" backdated
 	try "a line that comes at the moment of the cut stays" raced
 	try "so does that of a job on another node, which has the file open" raced_from_afar
+	try "nothing is cut if the search for other writers takes too long" long_search
 	try "on an unwatched file system the user is told, and can get an open file back" unwatched
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
 	try "a recovered job repeats no output after a power cut at its node" recovered n2

@@ -2,11 +2,14 @@
 /* Walks /proc for the writers of a file, and locks those of /mfs out; see holders.h. */
 #include "mfsfuse/server/witness/holders.h"
 
+#include <errno.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/hash.h"
 #include "common/job_id.h"
 #include "common/number.h"
@@ -16,12 +19,15 @@
 
 #define LOCKS 256
 #define WAIT_SECONDS 10
+/* During the search nobody can open the files. */
+#define SEARCH_MS TEST_NUMBER("witness/search-ms", 60000)
 
 struct search {
 	const struct witness_request *request;
 	struct step *const *steps;
 	struct stat *files;
 	size_t count;
+	int64_t end_ms;
 };
 
 /* A cut takes one of them before the lock of watch.c. */
@@ -59,19 +65,19 @@ static int check_file(void *arg, const struct proc_file *file)
 		if (s->files[i].st_ino == file->ino && s->files[i].st_dev == file->dev &&
 		    s->steps[i]->verdict != VERDICT_HELD && is_foreign(s->request, *file))
 			s->steps[i]->verdict = VERDICT_HELD;
-	return 0;
+	return clock_ms() < s->end_ms ? 0 : -ETIME;
 }
 
 void holders_find(const struct witness_request *m, struct step *const *steps, const int *fds,
 		  size_t count)
 {
 	_cleanup_free_ struct stat *files = calloc(count, sizeof(*files));
+	struct search s = {m, steps, files, count, clock_ms() + SEARCH_MS};
 
 	for (size_t i = 0; files && i < count; i++)
 		if (fds[i] >= 0)
 			(void)fstat(fds[i], &files[i]);
-	if (files &&
-	    proc_files_of_others(check_file, &(struct search){m, steps, files, count}) == 0)
+	if (files && proc_files_of_live_threads(check_file, &s) == 0)
 		return;
 	for (size_t i = 0; i < count; i++)
 		steps[i]->verdict = VERDICT_SHARED;

@@ -12,7 +12,8 @@
 /*
  * Gives VERDICT_HELD to each of the @steps whose file in @fds another program can write. That
  * leaves out the restored job, and whoever shares an open file with its deputy or the deputy's
- * parent, as in `{ mosix-run … & make; } >out`. Needs root.
+ * parent, as in `{ mosix-run … & make; } >out`. If the search fails or takes too long, all
+ * steps get VERDICT_SHARED. Needs root.
  */
 void holders_find(const struct witness_request *m, struct step *const *steps, const int *fds,
 		  size_t count);
