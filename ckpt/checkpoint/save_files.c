@@ -71,7 +71,7 @@ static void leave_out(struct save_files *s, Kept__File *f, const char *why)
 
 static int rank_of(const Kept__File *f)
 {
-	return !kept_is_program(f) + !(f->uses & KEPT_HELD);
+	return !kept_is_program(f) + !(f->uses & KEPT_HELD) + !!(f->uses & KEPT_GUESSED);
 }
 
 static int compare_candidates(const void *a, const void *b)

@@ -286,11 +286,15 @@ static int find_names(struct search *s, const pid_t *pids, size_t pid_count)
 /* Sibling jobs may share a new directory of results, or read one another's files. */
 static int keep(const struct search *s, const struct candidate *c)
 {
-	const bool is_own = c->is_temporary && c->is_private && !c->is_guessed;
+	unsigned int uses = KEPT_SCRATCH;
 
 	if (S_ISREG(c->mode) && is_checkpoint(s, c->path))
 		return 0;
-	return kept_list_add(s->job->list, c->path, KEPT_SCRATCH | (is_own ? KEPT_OWN : 0), NULL);
+	if (c->is_guessed)
+		uses |= KEPT_GUESSED;
+	else if (c->is_temporary && c->is_private)
+		uses |= KEPT_OWN;
+	return kept_list_add(s->job->list, c->path, uses, NULL);
 }
 
 static int add_known(struct search *s)

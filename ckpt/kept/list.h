@@ -39,6 +39,7 @@ enum kept_use {
 	KEPT_OF_NODE = 1 << 8,  /* it is no file of home */
 	KEPT_SCRATCH = 1 << 9,  /* the job has made it, and may use it again by name */
 	KEPT_FOREIGN = 1 << 10, /* a restore cannot reach it through the tree of home */
+	KEPT_GUESSED = 1 << 11, /* with KEPT_SCRATCH: the job has only a pattern of its name */
 	KEPT_OWN = 1 << 14,     /* with KEPT_SCRATCH: it is temporary and private */
 	KEPT_WATCHED = 1 << 15, /* by inotify; any file of that name will do */
 };

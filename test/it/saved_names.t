@@ -115,6 +115,17 @@ third_node() {
 }
 ! campaign || try "the user is told of a socket that a job on a third node may have" third_node
 
+failed_late() {
+	start_with n1 unix_socket
+	save
+	kill_job
+	here touch $tmp/socket
+	test_number ckpt.pre-resume error n1
+	trap 'lab sh n1 rm -f /run/mosix-fail/ckpt.pre-resume' EXIT
+	refused 'replaces the socket' restore n1
+}
+! campaign || try "a restore that fails gives that warning too" failed_late
+
 start_python() { # CODE [EXPRESSION]: starts a job in $tmp that runs CODE, and answers with EXPRESSION
 	start n1 env -C $tmp TMPDIR=$tmp python3 -uc "import ctypes, multiprocessing, os, signal, socket
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
@@ -241,6 +252,18 @@ numbered() {
 	kill_job
 }
 try "so do numbered files whose names the job computes, but none is rolled back" numbered
+
+displaced() {
+	start n1 --keep-files 40M env TMPDIR=$tmp sh -c 'f=$(mktemp); truncate -s 22M $f; echo part$i; sleep 1000; :'
+	here truncate -s 21M $tmp/part1
+	save
+	kill_job
+	here sh -c "rm $tmp/*"
+	restore n1
+	assert_match "$(here ls $tmp)" '^tmp[.][[:alnum:]]*$'
+	kill_job
+}
+! campaign || try "such a file does not take the room of one whose name the job has" displaced
 
 guessed() {
 	start n1 env TMPDIR=$tmp sh -c 'mkdir results; f=$(mktemp); echo old >$f; echo $f; sleep 1000'

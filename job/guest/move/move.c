@@ -180,6 +180,8 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 		steps_add_at(&move.steps, ev->steps.list[i].name, ev->steps.list[i].usec);
 	if (ev->kind == ENGINE_COPIED)
 		ev_timer_stop(event_loop, &move.pulse);
+	if (ev->kind == ENGINE_DIED || ev->kind == ENGINE_FAILED)
+		later_writes_release(g);
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
 		later_writes_warn(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS)
