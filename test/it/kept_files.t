@@ -724,6 +724,27 @@ forked_under_asan() {
 }
 try "a program that has forked under AddressSanitizer is restored and parked, and still finds its fault" forked_under_asan
 
+# The restore divides the mapping at 8191 GiB. 0x4000 is MAP_NORESERVE.
+divided() {
+	new_directory
+	job=$(here mosix-run -d -n n1 -o out python3 -c 'import mmap, os, time
+m, data = mmap.mmap(-1, 9 << 40, mmap.MAP_PRIVATE | 0x4000), os.urandom(8 << 20)
+across = slice((8191 << 30) - (4 << 20), (8191 << 30) + (4 << 20))
+m[across] = data
+child = os.fork()
+child or os.mkdir("ready")
+while not os.path.exists("go"): time.sleep(0.2)
+child and os.wait()
+print(m[across] == data)')
+	wait_for 60 here test -e ready
+	save
+	kill_job
+	restore saved -n n2
+	run_out
+	assert_eq "$(here cat out)" $'True\nTrue'
+}
+! campaign || try "a mapping of 9 TiB keeps its bytes in parent and child" divided
+
 older() {
 	trap no_fail_points EXIT
 	new_directory
