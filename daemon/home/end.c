@@ -22,6 +22,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 
 void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
@@ -280,5 +281,6 @@ void job_catch_up(struct job *j)
 	}
 	job_send_settings(j);
 	job_send_signals(j);
+	former_job_catch_up(j);
 	job_link_update(j);
 }

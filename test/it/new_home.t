@@ -73,6 +73,28 @@ cut_off() {
 }
 try "the user is warned of a home that is only cut off, which ends its job when it returns" cut_off
 
+back_during_search() {
+	local old
+	new_directory
+	old=$(at n3 mosix-run -d -n 3 sleep 1000)
+	at n3 mosixctl checkpoint "$old" saved
+	lab net n3 cut
+	wait_for 60 is_dead
+	wait_for 60 at n2 mosixctl checkpoint --verify saved
+	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home)
+	lab kill n2
+	lab net n1 cut
+	lab net n3 heal
+	lab start n2
+	wait_for 60 at n2 mosix-run -n 3 true
+	fails log_has n3 "Job $old is killed"
+	lab net n1 heal
+	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
+	wait_for 60 no_link_down
+	kill_job
+}
+try "a new home that has rebooted has the old job ended once it has found its own" back_during_search
+
 lost_family() {
 	new_directory
 	at n3 sh -c 'cat >task; chmod +x task' <<-'PL'

@@ -48,12 +48,21 @@ void former_job_abandon(struct job *j)
 	deputy_send_notice(j, e.text);
 }
 
+void former_job_catch_up(const struct job *j)
+{
+	const struct node *home = nodes_find(j->d, jobid_home(j->spec->former_job));
+
+	/* While @j is missing, the former job may be all that is left. */
+	if (node_is_linked(home) && j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed &&
+	    !j->search && !j->checkpoints.awaits_recovery)
+		send_abandon(j, home);
+}
+
 void former_job_on_link_ready(struct node *n)
 {
 	for (const struct job *j = jobs_first(n->d); j; j = j->hh.next)
-		if (jobid_home(j->spec->former_job) == n->number &&
-		    j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed && !j->search)
-			send_abandon(j, n);
+		if (jobid_home(j->spec->former_job) == n->number)
+			former_job_catch_up(j);
 }
 
 void former_job_on_abandon(struct mosixd *d, const Mosix__Request *m, uint32_t uid)

@@ -16,6 +16,8 @@ struct node;
 void former_job_abandon(struct job *j);
 /* Asks a home that is back to kill the jobs which have their new home here. */
 void former_job_on_link_ready(struct node *n);
+/* The same for one job, which may have been missing when its former home came back. */
+void former_job_catch_up(const struct job *j);
 /* Serves OP_ABANDON, at the former home and on any other node. */
 void former_job_on_abandon(struct mosixd *d, const Mosix__Request *m, uint32_t uid);
 
