@@ -55,6 +55,7 @@ unit_tests = {
   'job_init': [[], [dep_job]],
   'job_pid_range': [[], [dep_job]],
   'job_pieces': [[], [dep_job]],
+  'job_receiver': [['../../job/guest/tether/receiver.c'], [dep_job, dependency('threads')]],
   'job_mounts': [[], [dep_job, dep_ckpt]],
   'job_split': [['../../job/split/plan.c', '../../job/split/ties.c', '../../job/split/tree.c'],
     [dep_job, dep_ckpt, declare_dependency(compile_args: job_args)]],

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 struct receiver {
 	int epoll;
 	int queue[2];
+	sem_t runs;
 	struct received taken; /* the last entry, which the kernel writes here */
 };
 
@@ -29,6 +31,7 @@ static void *receive(void *arg)
 	struct received *entry = &r->taken;
 	struct epoll_event event;
 
+	sem_post(&r->runs);
 	for (;;) {
 		if (epoll_wait(r->epoll, &event, 1, -1) != 1)
 			continue;
@@ -55,6 +58,7 @@ static bool start_thread(struct receiver *r)
 	pthread_t thread;
 	int error;
 
+	sem_init(&r->runs, 0, 0);
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	error = pthread_create(&thread, NULL, receive, r);
@@ -65,6 +69,8 @@ static bool start_thread(struct receiver *r)
 		log_warn("This node allows no real-time thread, so signals will interrupt more of "
 			 "a job's calls (see mosix(7))");
 	pthread_detach(thread);
+	/* In a child of clone3(), glibc's setuid() waits for ever for a thread that had not run. */
+	(void)TEMP_FAILURE_RETRY(sem_wait(&r->runs));
 	return true;
 }
 
