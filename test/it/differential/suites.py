@@ -37,6 +37,10 @@ def coreutils_tests(top):
 def bash_tests(top):
     script = """TMPDIR=$(mktemp -d); export TMPDIR THIS_SH=/bin/bash BUILD_DIR=.. PATH=.:$PATH BASH_TSTOUT=$TMPDIR.out
         sh "$0"; status=$?; rm -rf "$TMPDIR" "$BASH_TSTOUT"; exit $status"""
+    # posixpipe expects `time echo` to print 0.00 seconds, which depends on the machine's load.
+    (top / "tests/run-posixpipe").write_text(
+        r"$THIS_SH ./posixpipe.tests 2>&1 | sed -E 's/^(real|user|sys) [0-9]+\.[0-9]{2}$/\1 0.00/'"
+        " | diff - posixpipe.right")
     for path in top.glob("tests/run-*"):
         if path.name not in ("run-all", "run-minimal"):
             yield f"bash/{path.name.removeprefix('run-')}", (path.parent, ["sh", "-c", script, path.name])
