@@ -17,6 +17,7 @@
 #include "common/system/launch.h"
 #include "daemon/accounts/accounts.h"
 #include "daemon/api/control_socket.h"
+#include "daemon/api/load_history.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/requests.h"
 #include "daemon/balance/admin_commands.h"
@@ -39,6 +40,7 @@
 #include "daemon/copies/guest_pool.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/ways.h"
 #include "daemon/memory/guard.h"
 #include "daemon/memory/subscriptions.h"
 #include "daemon/mfs/mfs.h"
@@ -186,6 +188,7 @@ void mosixd_free(struct mosixd *d)
 	tunnels_free(d);
 	accounts_free(d);
 	jobs_free(d);
+	ways_free();
 	queue_free();
 	copies_free(d);
 	memory_guard_free(d);
@@ -197,6 +200,7 @@ void mosixd_free(struct mosixd *d)
 	loopback_free(d);
 	sample_free(d);
 	metrics_free(d);
+	load_history_free();
 	criu_watch_stop(d);
 	msg_free(d->own_info);
 	config_done(&d->config);

@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
+#include "daemon/api/load_history.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
@@ -123,7 +124,7 @@ static int compare_node_numbers(struct node *a, struct node *b)
 	return a->number < b->number ? -1 : a->number > b->number;
 }
 
-void report_nodes(struct mosixd *d, const struct requester *who)
+void report_nodes(struct mosixd *d, const struct requester *who, bool with_history)
 {
 	unsigned int count = nodes_count(d), used = 0;
 	_cleanup_free_ struct node_row *rows = calloc(count, sizeof(*rows));
@@ -140,6 +141,8 @@ void report_nodes(struct mosixd *d, const struct requester *who)
 		if (!node_is_listed(n))
 			continue;
 		fill_node(&rows[used], n);
+		if (with_history)
+			rows[used].row.history = load_history_of(n->number);
 		list[used] = &rows[used].row;
 		used++;
 	}

@@ -21,7 +21,7 @@ enum gossip_state report_state(const struct node *n);
 bool report_age(const struct node *n, uint32_t *ret);
 
 void report_status(struct mosixd *d, const struct requester *who);
-void report_nodes(struct mosixd *d, const struct requester *who);
+void report_nodes(struct mosixd *d, const struct requester *who, bool with_history);
 /*
  * Lists this home's jobs and other homes' copies here: the requester's own, or those of @all users.
  * A root's row sums its children, unless @tree is set or the requester is inside that family.

@@ -34,6 +34,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/ways.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
 #include "daemon/queue/commands.h"
@@ -294,13 +295,13 @@ static bool is_about_node(Mosix__RequestOp op)
 {
 	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
 	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS ||
-	       op == MOSIX__REQUEST_OP__OP_USAGE;
+	       op == MOSIX__REQUEST_OP__OP_USAGE || op == MOSIX__REQUEST_OP__OP_MOVES;
 }
 
 static bool needs_root(Mosix__RequestOp op)
 {
 	return op != MOSIX__REQUEST_OP__OP_BRING && op != MOSIX__REQUEST_OP__OP_PS &&
-	       op != MOSIX__REQUEST_OP__OP_USAGE;
+	       op != MOSIX__REQUEST_OP__OP_USAGE && op != MOSIX__REQUEST_OP__OP_MOVES;
 }
 
 /* Handles a request about this node. */
@@ -315,6 +316,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		answer_ps(d, who, m);
 	else if (m->op == MOSIX__REQUEST_OP__OP_USAGE)
 		accounts_report(d, who, m->usage);
+	else if (m->op == MOSIX__REQUEST_OP__OP_MOVES)
+		ways_report(d, who, m);
 	else
 		admin_request(d, who, m);
 }
@@ -374,7 +377,7 @@ void request_from_client(struct client *c, Mosix__Request *m)
 		report_status(d, &who);
 		break;
 	case MOSIX__REQUEST_OP__OP_NODES:
-		report_nodes(d, &who);
+		report_nodes(d, &who, m->history);
 		break;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		metrics_answer(d, &who, m->openmetrics ? METRICS_OPEN : METRICS_PROMETHEUS);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the messages and events to which users' requests react (daemon/base/events.h). */
 #include "daemon/api/control_socket.h"
+#include "daemon/api/load_history.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/events.h"
 #include "daemon/cluster/dispatch.h"
@@ -18,5 +19,6 @@ static const struct message_handler messages[] = {
 
 const struct subscriptions api_subscriptions = {
 	.messages = messages,
+	.sampled = load_history_sampled,
 	.client_inside = control_socket_adopt,
 };

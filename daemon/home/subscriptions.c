@@ -8,6 +8,7 @@
 #include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/user_names.h"
+#include "daemon/home/ways.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
 {
@@ -45,6 +46,12 @@ static const struct message_handler messages[] = {
 	{0},
 };
 
+static void on_job_dropped(struct job *j)
+{
+	ways_job_dropped(j);
+	family_on_job_dropped(j);
+}
+
 const struct subscriptions home_subscriptions = {
 	.messages = messages,
 	.link_ready = former_job_on_link_ready,
@@ -55,5 +62,7 @@ const struct subscriptions home_subscriptions = {
 	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
 	.job_ended = family_restore_on_job_ended,
-	.job_dropped = family_on_job_dropped,
+	.describe_job = ways_describe_job,
+	.job_loaded = ways_job_loaded,
+	.job_dropped = on_job_dropped,
 };

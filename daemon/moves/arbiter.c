@@ -19,6 +19,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/ways.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "job/container/descriptor_spec.h"
@@ -264,6 +265,37 @@ static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
 	histogram_add(&c->move_downtime, (double)m->downtime_usec / 1e6);
 }
 
+static enum way_cause cause_of(const struct move *mv)
+{
+	if (mv->who.client_serial || mv->who.node)
+		return WAY_REQUEST;
+	if (!mv->who.by_daemon)
+		return WAY_UNKNOWN;
+	if (mv->who.pulls)
+		return WAY_PULL;
+	if (mv->who.brings_home)
+		return WAY_BRING;
+	return mv->job->move_request ? WAY_BALANCE : WAY_SPLIT;
+}
+
+static void add_to_way(const struct move *mv, int64_t now)
+{
+	struct way_move move = {
+		.cause = cause_of(mv),
+		.from = mv->machine.source,
+		.to = mv->machine.destination,
+	};
+
+	if (move.cause == WAY_BALANCE)
+		move.balance_reason = mv->job->move_request->decision.reason;
+	if (move.cause != WAY_UNKNOWN) {
+		move.downtime_usec = downtime_usec_of(mv, now);
+		move.total_usec = (uint64_t)(now - mv->started_usec);
+		move.bytes = mv->bytes;
+	}
+	ways_add(mv->job, move);
+}
+
 void arbiter_report_result(struct move *mv, const struct handover_action *a)
 {
 	bool by_user = mv->who.client_serial || mv->who.node;
@@ -271,6 +303,8 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 	struct move_steps_reply steps;
 	int64_t now = clock_usec();
 
+	if (a->ok && mv->job)
+		add_to_way(mv, now);
 	if (mv->who.by_daemon)
 		automatic_move_ended(mv, a->ok, a->text ? a->text : "The move failed",
 				     (uint64_t)(now - mv->started_usec));

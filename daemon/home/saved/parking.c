@@ -24,6 +24,7 @@
 #include "daemon/copies/own_nfs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/parked_files.h"
+#include "daemon/home/ways.h"
 
 #define RECORD_RETRY_SECONDS 1.0
 #define MODEST_AFTER_MS TEST_NUMBER("park/modest-ms", 600000)
@@ -374,6 +375,7 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	j->earlier_net_bytes += j->net_bytes;
 	forget_copy(j, facts.gen + 1);
 	j->d->counters.parkings[true]++;
+	ways_add(j, (struct way_move){.cause = WAY_PARK, .from = facts.node});
 	announce(j, "is parked:", facts.why);
 	parking_review(j);
 	enter(j, PARKING_RECORDING);
@@ -469,6 +471,7 @@ void parking_on_resumed(struct job *j)
 	FAIL_POINT("daemon/resume/reported");
 	(void)job_note_cpu(j, node_info(nodes_find(j->d, j->copy.node)));
 	j->d->counters.resumes[true]++;
+	ways_add(j, (struct way_move){.cause = WAY_RESUME, .to = j->copy.node});
 	announce(j, "has resumed on", node_title(j->d, j->copy.node));
 	leave_parking(j, NULL);
 	if (job_write_record(j) < 0)
