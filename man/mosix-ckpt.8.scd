@@ -14,6 +14,7 @@ talk over an encrypted connection.
 other node.
 
 Killing *mosix-ckpt* or *criu* does not harm the job. It continues on one of the two nodes.
+The exception is a process in which *criu* is running code at the source; it may die.
 
 *mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_. It
 preloads libraries into *criu* and *tar*(1), which make them use the job's files with the rights of
