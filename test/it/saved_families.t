@@ -7,7 +7,6 @@
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 lab_need 3
-[ -z "$sanitizers" ] || skip "criu crashes when it restores a deputy's shadow memory"
 needs_fail_points
 unbalanced
 on_exit 'lab start n2 2>/dev/null; lab sh n1 sh -c ": >/etc/mosix/mosixd.conf; systemctl reload mosixd; rm -rf /home/alice/saved.*"'
