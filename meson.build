@@ -74,6 +74,7 @@ lax = cc.get_supported_arguments('-Wno-conversion', '-Wno-sign-conversion', '-Wn
 
 root_inc = include_directories('.')
 libexecdir = get_option('prefix') / get_option('libexecdir') / 'mosix'
+webdir = get_option('prefix') / get_option('datadir') / 'mosix' / 'web'
 sbindir = get_option('prefix') / get_option('sbindir')
 
 dep_ev = declare_dependency(dependencies: cc.find_library('ev'))

@@ -94,8 +94,9 @@ lib_ctl = static_library('ctl',
   'ctl/cluster_jobs.c',
   'ctl/ended_jobs.c',
   'ctl/show.c',
-  'ctl/usage/past_time.c',
-  'ctl/usage/usage.c',
+  'ctl/past/moves.c',
+  'ctl/past/past_time.c',
+  'ctl/past/usage.c',
   'ctl/wait.c',
   'screen/top_command.c',
   'ctl/requests.c',
@@ -123,17 +124,20 @@ lib_ctl = static_library('ctl',
   'ctl/setup/run_program.c',
   'ctl/setup/steps.c',
   'ctl/setup/join_by_token.c',
+  'web/access.c',
   include_directories: root_inc,
   dependencies: [dep_cli, dep_tls, dep_jansson, dep_curses, dep_policy, dep_ckpt],
 )
 dep_ctl = declare_dependency(link_with: lib_ctl, include_directories: root_inc,
   dependencies: [dep_cli, dep_tls, dep_jansson, dep_curses, dep_policy, dep_ckpt])
 
-mosixctl = executable('mosixctl', 'ctl/main.c',
+mosixctl = executable('mosixctl', 'ctl/main.c', 'web/commands.c', 'web/server.c', 'web/web_command.c',
+  c_args: ['-DMOSIX_WEBDIR="@0@"'.format(webdir)],
   include_directories: root_inc,
-  dependencies: dep_ctl,
+  dependencies: [dep_ctl, dependency('libmicrohttpd', version: '>= 1.0').as_system()],
   install: true,
 )
+install_subdir('web/page', install_dir: webdir, strip_directory: true)
 
 # Loaded into make, which has no sanitizer's runtime.
 shared_module('mosix-make', 'make/preload.c', 'make/environment.c', 'make/recipe_line.c',

@@ -9,6 +9,7 @@ man_pages = [
   'mosix-checkpoints.7',
   'mosix-consistency.7',
   'mosix-spread.7',
+  'mosix-web.7',
   'mosix-exports.5',
   'mosixctl.1',
   'mosix-ckpt.8',
@@ -41,4 +42,17 @@ if scdoc.found()
   endforeach
   install_symlink('mount.fuse.mfs.8', pointing_to: 'mount.mfs.8',
     install_dir: get_option('prefix') / get_option('mandir') / 'man8')
+endif
+
+# mosixctl web serves these, and a browser can also open them as files.
+if scdoc.found() and find_program('mandoc', required: false).found()
+  html = find_program('./html')
+  as_html = {'capture': true, 'install': true, 'install_dir': webdir / 'man'}
+  page_sources = []
+  foreach page : man_pages
+    page_sources += page + '.scd'
+    custom_target(input: page + '.scd', output: page + '.html', command: [html, '@INPUT@'], kwargs: as_html)
+  endforeach
+  custom_target(input: page_sources, output: 'index.html', command: [html, '--index', '@INPUT@'], kwargs: as_html)
+  install_data('man.css', install_dir: webdir / 'man')
 endif

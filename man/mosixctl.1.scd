@@ -26,7 +26,7 @@ fail, except for *wait*. The same options filter the list of *ps*.
 *status* [*-j*]
 	Show the state of this node: its daemon, kernel, load, memory and number of jobs.
 
-*nodes* [*-jlA*] [*-w* [_SECONDS_]]
+*nodes* [*-jlA*] [*--history*] [*-w* [_SECONDS_]]
 	List the nodes of the cluster. An asterisk marks this node.
 
 	STATE is alive, suspect (the node does not answer), dead, left (it left in an orderly way),
@@ -76,8 +76,8 @@ fail, except for *wait*. The same options filter the list of *ps*.
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_]
 	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
 	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
-	with status 1. With *-e* (*--ended*), list this node's detached jobs that ended within the
-	last week, and how they ended; only *-a*, *-l*, *-j*, *--name* and *--user* can be combined
+	with status 1. With *-e* (*--ended*), list the detached jobs that ended within the last
+	week, and how they ended; only *-a*, *-c*, *-l*, *-j*, *--name* and *--user* can be combined
 	with it. *-a* includes the jobs of all users (root only), and *-l* shows more columns. *-o*
 	selects columns from this table, separated by commas:
 
@@ -155,6 +155,15 @@ fail, except for *wait*. The same options filter the list of *ps*.
 	continues it, and *K* kills it. *o* changes the sort order. Children stand below their root.
 
 	*h* shows help and *q* quits. In a UTF-8 locale, the bars are drawn with block characters.
+
+*web* [*-jq*] [*-p* _PORT_]
+	Print a secret address, and serve a live page of the cluster there (see *mosix-web*(7)).
+
+*moves* [*-ja*] [*--last* _N_] [_JOB_]
+	List the latest moves of your jobs in the whole cluster, or those of _JOB_. REASON is load,
+	memory, owner, drain, files or room for a move by balancing. Otherwise it is request, bring,
+	pull (the job needs its home), spread, park, resume, recover or unknown. A home keeps the
+	last 64 moves of each job. It keeps those of 2,000 ended jobs, until *mosixd* restarts.
 
 *migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _PID_|_JOB_ _NODE_|*home*
 	Move a job to _NODE_, which is a number, a name or an address. Print how long the job was
@@ -348,8 +357,8 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	speed.
 
 *balance* [*-jq*] *on*|*off* [_NODE_]
-	Set whether jobs leave the node because of load. With *off*, they still leave when memory
-	runs out.
+	Set whether jobs leave the node, or come to it, because of load. With *off*, they still
+	leave when memory runs out.
 
 # OPTIONS
 
@@ -357,7 +366,7 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	Print results and errors as JSON (see JSON below).
 
 *-a*, *--all*
-	*ps*, *top*, *bring*: include the jobs of all users.
+	*ps*, *top*, *moves*, *bring*: include the jobs of all users.
 
 *-c*, *--cluster*
 	*ps*: list the jobs of all nodes.
@@ -372,6 +381,9 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 *--waiting*
 	Choose the jobs that wait in the queue for their start.
 
+*--max-waiting* _N_
+	*ps*: consider only the oldest _N_ waiting jobs of each home.
+
 *--name* _PATTERN_
 	Choose the jobs whose name matches this shell pattern. '\*' matches all.
 
@@ -380,6 +392,15 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 *-w*, *--watch*
 	*nodes*: refresh the list until you press *q*.
+
+*--history*
+	*nodes --json*: add the last ten minutes of up to 1024 nodes, since this *mosixd* started.
+
+*--last* _N_
+	*moves*: list up to _N_ moves instead of 64, and at most 1000.
+
+*-p*, *--port* _PORT_
+	*web*: listen on this port instead of a free one.
 
 *-d*, *--delay* _SECONDS_
 	*top*, *mon*: set the time between updates. It may have a unit, as in _500ms_ or _2m_.
@@ -408,7 +429,7 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 *-q*, *--quiet*
 	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
 	*init* and *join* still print problems of the cluster. *wait*: do not report why a job has
-	failed or that *mosixd* is down. *invite*: print only the token.
+	failed or that *mosixd* is down. *invite*, *web*: print only the token or the address.
 
 *--verify*, *--info*
 	*checkpoint*: examine a file instead of saving a job.
@@ -505,6 +526,15 @@ either null or a node object as printed by *nodes*.
 :  such jobs whose home is the node; 0 without a link to it
 |  *kernel*, *criu*, *version*
 :  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
+|  *history*
+:  with *--history*: the arrays _runnable_ and _memory_used_mib_, with a sample or null for each
+   _step_ms_, the oldest first
+
+*web* prints _url_ and _port_.
+
+*moves* prints _missing_ as *ps --cluster* does, and an array _moves_, the oldest first. Its objects
+have _job_, _name_, _uid_, _user_, _at_ms_ (since 1970), _from_ and _to_ (0 for a job on disk),
+_reason_ and _text_. _downtime_usec_, _total_usec_ and _bytes_ are as for *migrate*, or null.
 
 *usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_ and
 _memory_byte_seconds_. The rows also have the keys of *--by*: _period_ (null for *earlier*), _uid_
@@ -559,7 +589,7 @@ _missing_ is as for *ps --cluster*.
 :  number of processes; current directory; memory of the node where the job runs
 
 With *--cluster*, an additional array _missing_ lists the nodes that did not answer. Its objects
-have _node_, _name_ and _text_ (the reason).
+have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ counts all waiting jobs.
 
 *ps --ended* and *wait* print an array _jobs_ of objects:
 
@@ -591,7 +621,8 @@ If the result of a job is unknown, _ok_ is false and _text_ gives the
 reason. The only other fields are then _job_ (as given on the command line) and _exit_status_.
 
 *migrate* prints _job_, _from_ and _to_ (node numbers, or null if unknown), _downtime_usec_,
-_total_usec_ and _bytes_. *--trace* adds an array _steps_ of objects with _node_, _step_ (the
+_total_usec_, _bytes_, and an array _warnings_ if there are any.
+*--trace* adds an array _steps_ of objects with _node_, _step_ (the
 action), _at_usec_ (the time since the move was requested, by the clock of the job's home) and
 _took_usec_ (the time since the previous step on the same node).
 
@@ -691,4 +722,4 @@ mosixctl ps --json | jq -r '.jobs[] | select(.node != .home) | .job'
 
 # SEE ALSO
 
-*mosix*(7), *mosix-run*(1), *mosixd*(8), *mosixd.conf*(5), *mosix.map*(5)
+*mosix*(7), *mosix-web*(7), *mosix-run*(1), *mosixd*(8), *mosixd.conf*(5), *mosix.map*(5)

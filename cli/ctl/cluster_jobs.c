@@ -94,7 +94,7 @@ static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 
 	snprintf(number, sizeof(number), "%u", n->node);
 	one.node = number;
-	r = waiting_jobs_ask_all(x->ctl->chan, &one, &m, e);
+	r = waiting_jobs_ask(x->ctl->chan, &one, (size_t)ctl_max_waiting(x->ctl), &m, e);
 	if (r == -ECONNRESET)
 		return r;
 	if (r < 0) {
@@ -102,6 +102,7 @@ static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 		return 0;
 	}
 	x->answered[x->answered_count++] = n->node;
+	x->jobs.waiting_jobs += m->waiting_jobs;
 	r = take_rows(x, &x->jobs, m, is_at_home, n->node);
 	if (r == 0)
 		r = take_rows(x, &x->guests, m, is_any, n->node);

@@ -54,8 +54,13 @@ struct ctl {
 	const char *by;      /* usage */
 	const char *since;   /* usage */
 	const char *until;   /* usage */
+	const char *last;    /* moves */
+	const char *port;    /* web */
+	bool history;        /* nodes */
+	const char *queued;  /* ps --max-waiting */
 	int argc;            /* the arguments left after subcommand and options */
 	char **argv;
+	json_t *warnings;  /* set by ctl_ask_cancellable() */
 	struct chan *chan; /* set by ctl_connect() */
 };
 
@@ -130,7 +135,9 @@ int ctl_ask(struct ctl *ctl, const Mosix__Request *q, client_progress_fn *progre
 	    Mosix__Reply **ret);
 /* Like ctl_ask(), for a request that consists only of its operation. */
 int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret);
-/* Like ctl_ask(), for OP_PS. All waiting jobs follow the others. */
+/* Returns how many waiting jobs of each home to list; negative if the option is invalid. */
+int64_t ctl_max_waiting(const struct ctl *ctl);
+/* Like ctl_ask(), for OP_PS. The waiting jobs follow the others. */
 int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 /* Like ctl_ask(), for a request about a job. Shows progress; ^C cancels (progress.c). */
 int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
@@ -167,6 +174,7 @@ struct progress {
 	const char *name;     /* prefix of the line, or NULL */
 	bool enabled;         /* standard error is a terminal; no --quiet or --json */
 	bool warns;           /* print warnings, even without a terminal */
+	json_t *warnings;     /* also collect them here, unless NULL */
 	bool line_drawn;      /* a line was printed and must be erased */
 	bool first_only;      /* stop waiting after the first progress reply */
 	int64_t since_ms;     /* time of the first reply with a byte count */
@@ -215,8 +223,10 @@ int ctl_balance(struct ctl *ctl);
 /* More subcommands, again in the file of their own name unless another is named. */
 int ctl_explain(struct ctl *ctl);
 int ctl_metrics(struct ctl *ctl); /* show.c */
+int ctl_moves(struct ctl *ctl);   /* past/moves.c */
+int ctl_web(struct ctl *ctl);     /* cli/web/web_command.c */
 int ctl_nproc(struct ctl *ctl);
-int ctl_show_usage(struct ctl *ctl); /* usage/usage.c */
+int ctl_show_usage(struct ctl *ctl); /* past/usage.c */
 int ctl_mfs(struct ctl *ctl);
 int ctl_keygen(struct ctl *ctl); /* config.c */
 int ctl_config(struct ctl *ctl);

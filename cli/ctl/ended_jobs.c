@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/job_choice.h"
 #include "cli/ctl/job_fields.h"
 #include "cli/human.h"
@@ -127,20 +128,29 @@ static int compare_ends(const void *a, const void *b)
 	return jobid_compare(&x->job, &y->job);
 }
 
+static int print_json(const Mosix__Reply *m, json_t *missing)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < m->n_jobs; i++)
+		json_array_append_new(rows, ended_json(m->jobs[i]));
+	return ctl_json_print(json_pack("{s:o, s:O*}", "jobs", rows, "missing", missing));
+}
+
 int ctl_ps_ended(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	json_auto_t *missing = ctl->cluster ? json_array() : NULL;
 	Mosix__Request q = job_choice_request(ctl);
-	json_t *o, *rows;
 	int r;
 
-	if (ctl->cluster || ctl->tree || ctl->fields || ctl->sort || ctl->waiting)
+	if (ctl->tree || ctl->fields || ctl->sort || ctl->waiting)
 		return ctl_usage(
-			"ps --ended lists the jobs of this node with fixed columns; it "
-			"can be combined only with --all, --name, --user, --long and --json");
+			"ps --ended has fixed columns; it can be combined only with --all, "
+			"--cluster, --name, --user, --long and --json");
 	q.has_ended = q.ended = true;
-	r = ctl_ask_jobs(ctl, &q, &m);
+	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask_jobs(ctl, &q, &m);
 	if (!r)
 		r = job_choice_filter(ctl, m);
 	if (!r && !ctl->json)
@@ -149,12 +159,6 @@ int ctl_ps_ended(struct ctl *ctl)
 		return r;
 	if (m->n_jobs)
 		qsort(m->jobs, m->n_jobs, sizeof(Mosix__JobRow *), compare_ends);
-	if (!ctl->json)
-		return print_ended_jobs(m, nodes, ctl->wide);
-	o = json_object();
-	rows = json_array();
-	for (size_t i = 0; i < m->n_jobs; i++)
-		json_array_append_new(rows, ended_json(m->jobs[i]));
-	json_object_set_new(o, "jobs", rows);
-	return ctl_json_print(o);
+	r = ctl->json ? print_json(m, missing) : print_ended_jobs(m, nodes, ctl->wide);
+	return r || !json_array_size(missing) ? r : CTL_FAILED;
 }

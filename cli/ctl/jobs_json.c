@@ -169,7 +169,7 @@ static bool put_job(const Mosix__JobRow *row)
 	       put_string(KEY("name"), row->name) && put_string(KEY("command"), row->command);
 }
 
-int jobs_json_print(const Mosix__Reply *ps, json_t *missing)
+int jobs_json_print(const Mosix__Reply *ps, json_t *missing, bool counts_waiting)
 {
 	static char buffer[64 << 10];
 	bool ok = true;
@@ -182,6 +182,8 @@ int jobs_json_print(const Mosix__Reply *ps, json_t *missing)
 		fputs(i + 1 < ps->n_jobs ? "\n    }," : "\n    }\n  ", stdout);
 	}
 	putchar(']');
+	if (counts_waiting)
+		put_int(",\n  \"waiting\": ", ps->waiting_jobs);
 	if (!ok || (missing && !put_json(",\n  \"missing\": ", json_incref(missing), "  "))) {
 		ctl_warn("out of memory");
 		return CTL_FAILED;

@@ -6,6 +6,6 @@
 #include "cli/ctl/ctl.h"
 
 /* @missing lists the nodes that did not answer, or is NULL. Returns the exit status. */
-int jobs_json_print(const Mosix__Reply *ps, json_t *missing);
+int jobs_json_print(const Mosix__Reply *ps, json_t *missing, bool counts_waiting);
 
 #endif

@@ -16,7 +16,7 @@ const struct subcommand ctl_subcommands[] = {
 	GROUP("Show the cluster"),
 	{"status", ctl_status, "j", "", "show this node's daemon, load and jobs",
 	 "Shows this node's daemon, load, memory and number of jobs.", NULL},
-	{"nodes", ctl_nodes, "jlwA", "[SECONDS]", "list the nodes of the cluster",
+	{"nodes", ctl_nodes, "jlwA%", "[SECONDS]", "list the nodes of the cluster",
 	 "Lists the nodes of the cluster; an asterisk marks this node. A load of 1.00\n"
 	 "means one busy process on each CPU of a standard machine.\n"
 	 "With --watch, SECONDS is the time between updates.",
@@ -25,7 +25,7 @@ const struct subcommand ctl_subcommands[] = {
 	 "Prints how many tasks at a time keep the cluster busy: two for each CPU of the\n"
 	 "nodes that accept jobs from this node now.",
 	 "mosix-run --spread make -j$(mosixctl nproc)"},
-	{"ps", ctl_ps, "jaectlos" CTL_CHOICE, "", "list jobs and where they run",
+	{"ps", ctl_ps, "jaectlos>" CTL_CHOICE, "", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
 	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"
 	 "A job with --spread has one row, which sums its children; --tree lists them.",
@@ -39,6 +39,15 @@ const struct subcommand ctl_subcommands[] = {
 	 "Shows a full-screen bar chart of the nodes. Tab switches to the list of jobs,\n"
 	 "where you can move, lock, freeze and kill them. h lists the keys and q quits.",
 	 NULL},
+	{"web", ctl_web, "jqp", "", "show the cluster in a browser",
+	 "Prints a secret address on 127.0.0.1, and serves a live page there until Ctrl-C.\n"
+	 "The page shows nodes, jobs and moves, and can do only what you can do with\n"
+	 "mosixctl. 'ssh -L' brings it to another computer.",
+	 "mosixctl web"},
+	{"moves", ctl_moves, "ja#", "[JOB]", "list the latest moves and their reasons",
+	 "Lists the latest moves of your jobs in the whole cluster, or those of JOB, with\n"
+	 "their reasons and downtimes.",
+	 "mosixctl moves\nmosixctl moves 1.17"},
 	{"explain", ctl_explain, "j", "PID|JOB", "say why a job is where it is",
 	 "Says whether the job can move now and, if not, what prevents it. Also shows what\n"
 	 "load balancing would do with the job, and the numbers behind that decision.\n"
@@ -204,6 +213,7 @@ static int run_subcommand(int argc, char **argv)
 	if (!status)
 		status = sub->run(&ctl);
 	chan_free(ctl.chan);
+	json_decref(ctl.warnings);
 	return status;
 }
 

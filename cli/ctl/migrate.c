@@ -108,6 +108,8 @@ static int moved_json(const struct ctl *ctl, const struct moved *m)
 	ctl_json_put_uint(o, "downtime_usec", m->reply->downtime_usec);
 	ctl_json_put_uint(o, "total_usec", m->reply->total_usec);
 	ctl_json_put_uint(o, "bytes", m->reply->bytes);
+	if (json_array_size(ctl->warnings))
+		json_object_set(o, "warnings", ctl->warnings);
 	if (ctl->trace)
 		json_object_set_new(o, "steps", steps_json(m->reply));
 	return ctl_json_print(o);

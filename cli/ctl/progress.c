@@ -137,7 +137,10 @@ static void show_progress(const Mosix__Reply *m, struct progress *progress)
 {
 	if (!m->warning) {
 		progress_show(m, progress);
-	} else if (progress->warns) {
+		return;
+	}
+	json_array_append_new(progress->warnings, ctl_json_str(m->warning));
+	if (progress->warns) {
 		progress_wipe(progress);
 		ctl_warn("%s", m->warning);
 	}
@@ -180,6 +183,8 @@ int ctl_ask_cancellable(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply *
 	a.chan = ctl->chan;
 	progress_init(&progress, ctl, NULL);
 	progress.warns = !ctl->quiet && !ctl->json;
+	json_decref(ctl->warnings);
+	progress.warnings = ctl->warnings = json_array();
 	catch_interrupts(&in);
 	r = async_client_send(&a, q, &e);
 	if (r == 0)

@@ -63,6 +63,11 @@ int ctl_ask_op(struct ctl *ctl, Mosix__RequestOp op, Mosix__Reply **ret)
 	return ctl_ask(ctl, &q, NULL, NULL, ret);
 }
 
+int64_t ctl_max_waiting(const struct ctl *ctl)
+{
+	return ctl->queued ? number_parse(ctl->queued, 0, INT64_MAX) : INT64_MAX;
+}
+
 int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
 {
 	const int r = ctl_connect(ctl);
@@ -70,7 +75,9 @@ int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
 
 	if (r)
 		return r;
-	return waiting_jobs_ask_all(ctl->chan, q, ret, &e) < 0 ? ctl_fail(CTL_FAILED, &e) : 0;
+	if (waiting_jobs_ask(ctl->chan, q, (size_t)ctl_max_waiting(ctl), ret, &e) < 0)
+		return ctl_fail(CTL_FAILED, &e);
+	return 0;
 }
 
 int ctl_parse_job(const char *text, Mosix__Request *q)

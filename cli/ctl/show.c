@@ -49,6 +49,26 @@ static json_t *flags_json(uint32_t flags)
 	return list;
 }
 
+static json_t *samples_json(const int32_t *samples, size_t count)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < count; i++)
+		json_array_append_new(list,
+				      samples[i] < 0 ? json_null() : json_integer(samples[i]));
+	return list;
+}
+
+static json_t *history_json(const Mosix__LoadHistory *h)
+{
+	json_t *o = json_object();
+
+	ctl_json_put_uint(o, "step_ms", h->step_ms);
+	put(o, "runnable", samples_json(h->runnable, h->n_runnable));
+	put(o, "memory_used_mib", samples_json(h->memory_used_mib, h->n_memory_used_mib));
+	return o;
+}
+
 static json_t *node_json(const Mosix__NodeRow *row)
 {
 	const Mosix__NodeInfo *info = node_info_of(row);
@@ -81,6 +101,8 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	put(o, "kernel", ctl_json_str(info->kernel));
 	put(o, "criu", ctl_json_str(criu_text(info->criu_version, criu, sizeof(criu))));
 	put(o, "version", ctl_json_str(node_version_of(row)));
+	if (row->history)
+		put(o, "history", history_json(row->history));
 	return o;
 }
 
@@ -109,9 +131,11 @@ static int print_nodes(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	_cleanup_(table_freep) struct table *t = NULL;
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_NODES);
 	int r;
 
-	r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &m);
+	q.has_history = q.history = ctl->history;
+	r = ctl_ask(ctl, &q, NULL, NULL, &m);
 	if (r)
 		return r;
 	if (ctl->json)
@@ -123,6 +147,8 @@ static int print_nodes(struct ctl *ctl)
 
 int ctl_nodes(struct ctl *ctl)
 {
+	if (ctl->history && !ctl->json)
+		return ctl_usage("--history needs --json; mosixctl web draws it");
 	if (ctl->watch)
 		return ctl_watch_nodes(ctl, print_nodes);
 	if (ctl->argc)
@@ -262,7 +288,7 @@ static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missin
 	if (ctl->sort)
 		job_rows_sort(m->jobs, m->n_jobs, ctl->sort, &e);
 	job_tree_arrange(m->jobs, m->n_jobs);
-	r = ctl->json ? jobs_json_print(m, missing) : print_jobs(ctl, f, m);
+	r = ctl->json ? jobs_json_print(m, missing, ctl->queued) : print_jobs(ctl, f, m);
 	return r || !json_array_size(missing) ? r : CTL_FAILED;
 }
 
@@ -275,6 +301,8 @@ int ctl_ps(struct ctl *ctl)
 
 	if (ctl->argc)
 		return ctl_usage("ps takes no argument");
+	if (ctl_max_waiting(ctl) < 0)
+		return ctl_usage("--max-waiting needs a number, not '%s'", ctl->queued);
 	if (ctl->ended)
 		return ctl_ps_ended(ctl);
 	if (job_fields_parse(ctl->fields ? ctl->fields

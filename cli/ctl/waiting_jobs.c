@@ -46,12 +46,13 @@ int waiting_jobs_merge(Mosix__Reply *to, Mosix__Reply *from, size_t max)
 	return 0;
 }
 
-/* Appends the further pages to @pages, which is the reply to @q. */
-static int add_pages(struct chan *c, Mosix__Request q, Mosix__Reply *pages, struct err *e)
+/* Appends further pages to @pages, which is the reply to @q, until it has @max jobs. */
+static int add_pages(struct chan *c, Mosix__Request q, size_t max, Mosix__Reply *pages,
+		     struct err *e)
 {
 	size_t capacity = pages->n_jobs;
 
-	while (pages->waiting_from > q.waiting_from) {
+	while (pages->waiting_from > q.waiting_from && pages->n_jobs < max) {
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 		int r;
 
@@ -89,7 +90,8 @@ static int ask_started(struct chan *c, Mosix__Request q, Mosix__Reply **all, str
 	return r;
 }
 
-int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply **ret, struct err *e)
+int waiting_jobs_ask(struct chan *c, const Mosix__Request *q, size_t max, Mosix__Reply **ret,
+		     struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *before = NULL, *pages = NULL, *after = NULL;
 	Mosix__Request page = *q;
@@ -105,14 +107,14 @@ int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply *
 	page.waiting_from = before->waiting_from;
 	r = client_ask(c, &page, NULL, NULL, &pages, e);
 	if (r >= 0)
-		r = add_pages(c, page, pages, e);
+		r = add_pages(c, page, max, pages, e);
 	/* Only @after has a job that has just started; only @before, one that now waits again. */
 	if (r >= 0)
 		r = ask_started(c, *q, &after, e);
 	if (r < 0)
 		return r;
 	if (waiting_jobs_merge(after, before, SIZE_MAX) < 0 ||
-	    waiting_jobs_merge(after, pages, SIZE_MAX) < 0)
+	    waiting_jobs_merge(after, pages, max) < 0)
 		return err_sys(e, -ENOMEM, "cannot list the waiting jobs");
 	*ret = steal_ptr(after);
 	return 0;

@@ -8,9 +8,9 @@
 bool job_is_waiting(const Mosix__JobRow *row);
 bool job_is_parked(const Mosix__JobRow *row);
 
-/* Like client_ask() for the OP_PS @q, but all waiting jobs follow the others. */
-int waiting_jobs_ask_all(struct chan *c, const Mosix__Request *q, Mosix__Reply **ret,
-			 struct err *e);
+/* Like client_ask() for the OP_PS @q, but up to @max waiting jobs follow the others. */
+int waiting_jobs_ask(struct chan *c, const Mosix__Request *q, size_t max, Mosix__Reply **ret,
+		     struct err *e);
 
 /* Of the first @max jobs of @from, moves those to @to that it lacks. Returns 0 or -ENOMEM. */
 int waiting_jobs_merge(Mosix__Reply *to, Mosix__Reply *from, size_t max);

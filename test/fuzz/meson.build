@@ -41,6 +41,7 @@ fuzz_targets = {
   'trail': [[], [dep_mfs_srv]],
   'unread_input': [[], [dep_ckpt]],
   'walkers': [[], [dep_common]],
+  'web_access': [[], [dep_ctl]],
   'xfer': [[], [dep_ckpt_worker]],
 }
 

@@ -26,6 +26,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -196,7 +197,21 @@ static void fail(struct chan *c, int error, const char *text)
 	answer(c, &m);
 }
 
-static void answer_nodes(struct chan *c)
+static Mosix__LoadHistory *history(void)
+{
+	static Mosix__LoadHistory h = MOSIX__LOAD_HISTORY__INIT;
+	static int32_t samples[120];
+
+	for (size_t i = 0; i < ARRAY_SIZE(samples); i++)
+		samples[i] = (int32_t)(((size_t)time(NULL) / 5 + i) % 40) * 100;
+	h.has_step_ms = true;
+	h.step_ms = 5000;
+	h.runnable = h.memory_used_mib = samples;
+	h.n_runnable = h.n_memory_used_mib = ARRAY_SIZE(samples);
+	return &h;
+}
+
+static void answer_nodes(struct chan *c, bool with_history)
 {
 	static Mosix__NodeRow *list[NODES_MAX];
 	static struct row rows[NODES_MAX];
@@ -204,6 +219,7 @@ static void answer_nodes(struct chan *c)
 
 	for (uint32_t i = 0; i < cluster->node_count; i++) {
 		fill_node(&rows[i], i);
+		rows[i].row.history = with_history ? history() : NULL;
 		list[i] = &rows[i].row;
 	}
 	m.n_nodes = cluster->node_count;
@@ -211,14 +227,14 @@ static void answer_nodes(struct chan *c)
 	answer(c, &m);
 }
 
-static void answer_jobs(struct chan *c)
+static void answer_jobs(struct chan *c, uint32_t node)
 {
 	static Mosix__JobRow rows[JOBS_MAX], *list[JOBS_MAX];
 	static char names[JOBS_MAX][16];
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 
 	for (uint32_t i = 0; i < cluster->job_count; i++) {
-		if (cluster->jobs[i].gone)
+		if (cluster->jobs[i].gone || (node != 1 && cluster->jobs[i].node != node))
 			continue;
 		snprintf(names[i], sizeof(names[i]), "job%u", i + 1);
 		fill_job(&rows[i], i, names[i]);
@@ -394,13 +410,13 @@ static void on_request(struct chan *c, const Mosix__Request *q)
 		answer(c, &m);
 		return;
 	case MOSIX__REQUEST_OP__OP_NODES:
-		answer_nodes(c);
+		answer_nodes(c, q->history);
 		return;
 	case MOSIX__REQUEST_OP__OP_PS:
 		if (prefix && node_of(q->node) == 2)
 			fail(c, EIO, "No\033[2J answer");
 		else
-			answer_jobs(c);
+			answer_jobs(c, node_of(q->node));
 		return;
 	case MOSIX__REQUEST_OP__OP_METRICS:
 		answer_metrics(c);

@@ -239,7 +239,7 @@ def wait_errors():
 def options_of_ended_jobs():
     """ps --ended refuses the options that it would ignore."""
     with Cluster(FAKE, 2, 4) as c:
-        for options in "-ec", "-e -o job", "-e -s frob":
+        for options in "-e -o job", "-e -s frob":
             assert "ps --ended" in c.run(CTL, "ps", *options.split(), check=2).stderr
 
 

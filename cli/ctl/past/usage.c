@@ -5,7 +5,7 @@
 
 #include "cli/ctl/cluster_jobs.h"
 #include "cli/ctl/job_fields.h"
-#include "cli/ctl/usage/past_time.h"
+#include "cli/ctl/past/past_time.h"
 #include "cli/human.h"
 #include "cli/table.h"
 #include "common/array.h"

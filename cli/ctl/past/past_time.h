@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Parses points in time as people type them after --since and --until. */
-#ifndef MOSIX_CLI_CTL_USAGE_PAST_TIME_H
-#define MOSIX_CLI_CTL_USAGE_PAST_TIME_H
+#ifndef MOSIX_CLI_CTL_PAST_PAST_TIME_H
+#define MOSIX_CLI_CTL_PAST_PAST_TIME_H
 
 #include <stdbool.h>
 #include <time.h>

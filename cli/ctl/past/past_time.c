@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Parses dates, and times before now; see past_time.h. */
-#include "cli/ctl/usage/past_time.h"
+#include "cli/ctl/past/past_time.h"
 
 #include <ctype.h>
 #include <stdio.h>
