@@ -11,6 +11,8 @@
 . "${0%/*}/ledger.sh"
 # shellcheck source=test/it/upgrade.sh
 . "${0%/*}/upgrade.sh"
+# shellcheck source=test/web/browser.sh
+. "${0%/*}/../web/browser.sh"
 [[ ! ${LAB_MESON_ARGS:-} =~ sanitize ]] || skip "packages have no sanitizers"
 fstab='mosix /mfs mfs _netdev,nofail,x-systemd.after=mosixd.service,x-systemd.wants=mosixd.service 0 0'
 
@@ -82,6 +84,15 @@ started() {
 	lab sh n1 mount /mfs
 	wait_for 20 lab sh n1 test -d /mfs/n2/etc
 	wait_for 20 lab sh n1 mosix-run -n n2 true
+}
+
+page_works() {
+	browser_start "$test_tmp"
+	page open "$(web_start alice)"
+	page sees '[aria-label=n2] .pill' alive
+	page click 'nav a:text("Manual")'
+	page sees dt 'mosix-run(1)'
+	web_stop
 }
 
 booted() {
@@ -245,6 +256,7 @@ purged() {
 
 needed "installation prints the next steps and keeps the files in /etc/mosix" installed
 needed "mosixd starts by hand, and /mfs can be mounted" started
+try "the web page and its manual work from the package" page_works
 needed "a job is saved" series_saved
 needed "an upgrade replaces the helpers, and disturbs neither jobs nor mounts" with_users upgraded
 try "a checkpoint from before the upgrade is restored, and the job moves" series_restored
