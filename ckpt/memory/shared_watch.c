@@ -9,6 +9,7 @@
 #include "ckpt/memory/shared_watch.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -169,6 +170,32 @@ static bool start_thread(struct shared_watch *w)
 	return w->stop_fd >= 0;
 }
 
+static int find_mapped_file(const struct proc_mapping *m)
+{
+	return shared_area_find(&(struct shared_area){.mapping = *m});
+}
+
+/*
+ * A mapping can grow in place, and remap_file_pages() can turn the new part into a further mapping.
+ * Neither raises an event, but the latter sets the file's access time, which the job cannot see.
+ */
+static bool clear_access_time(const struct file *f)
+{
+	_cleanup_fd_ int fd = find_mapped_file(&f->mappings[0]);
+	const struct timespec times[] = {{0}, {.tv_nsec = UTIME_OMIT}};
+
+	return fd >= 0 && utimensat(AT_FDCWD, fd_link(fd).s, times, 0) == 0;
+}
+
+static bool may_have_new_mapping(const struct file *f)
+{
+	_cleanup_fd_ int fd = find_mapped_file(&f->mappings[0]);
+	struct stat st;
+
+	return fd < 0 || fstat(fd, &st) < 0 || st.st_atime;
+}
+
+/* The last scan would be too late for the access times, because criu maps the files too. */
 void shared_watch_hold(struct shared_watch *w)
 {
 	if (w->stop_fd < 0)
@@ -176,6 +203,9 @@ void shared_watch_hold(struct shared_watch *w)
 	(void)eventfd_write(w->stop_fd, 1);
 	pthread_join(w->thread, NULL);
 	w->stop_fd = fd_close(w->stop_fd);
+	for (size_t i = 0; i < w->file_count; i++)
+		if (may_have_new_mapping(&w->files[i]))
+			w->is_intact = false;
 }
 
 /* ------------------------------------------------------------------ beginning */
@@ -274,10 +304,13 @@ static bool begin_watch(struct shared_watch *w, const struct shared_areas *areas
 		    may_have_descriptor(pids[i]))
 			return false;
 	}
-	for (size_t i = 0; i < w->file_count; i++)
+	for (size_t i = 0; i < w->file_count; i++) {
+		if (!clear_access_time(&w->files[i]))
+			return false;
 		for (size_t k = 0; k < w->files[i].count; k++)
 			if (!register_mapping(w, &w->files[i].mappings[k]))
 				return false;
+	}
 	return w->file_count;
 }
 
@@ -322,12 +355,12 @@ static bool find_protected(const struct proc_mapping *m, struct ranges *ret, boo
 	return true;
 }
 
-/* An exit, an execve() and remap_file_pages() raise no event, but fail the checks here. */
+/* An exit and an execve() raise no event, but fail the checks here. */
 static bool scan_mapping(const struct shared_watch *w, struct file *f, const struct proc_mapping *m,
 			 struct hidden_list *hidden)
 {
 	_cleanup_(ranges_done) struct ranges kept = {0}, written = {0};
-	_cleanup_fd_ int same = shared_area_find(&(struct shared_area){.mapping = *m});
+	_cleanup_fd_ int same = find_mapped_file(m);
 	const int uffd = shared_watch_uffd(w, m->pid);
 	bool has_guards = false;
 

@@ -32,7 +32,10 @@ bool shared_watch_is_on(const struct shared_watch *w);
  * all processes of the job, and none of them may run. Leaves a thread running.
  */
 void shared_watch_scan(struct shared_watch *w, const pid_t *pids, int count);
-/* Ends that thread. Until the next scan or shared_watch_free(), the job would hang in fork(). */
+/*
+ * Ends that thread. The job must not run from now until the next scan or shared_watch_free(): it
+ * would hang in fork().
+ */
 void shared_watch_hold(struct shared_watch *w);
 /* Scans without protecting. Adds the mappings that have no guard pages to @hidden. */
 void shared_watch_scan_last(struct shared_watch *w, struct hidden_list *hidden);

@@ -94,17 +94,19 @@ watched_move() {
 }
 
 watched() {
-	start watched store check store check write check
+	start watched store check store check store_in_mirror check_mirror write check
 	test_number ckpt/watched-kib 1024 n1 n2
 	test_number ckpt/pause-ms 20000 n1 n2
 	assert_eq "$(watched_move n1 n2 1)" "copied shared writes" "first move"
 	step n2
 	assert_eq "$(watched_move n2 n1 1)" "copied shared writes" "move of restored memory"
 	step n1
-	assert_eq "$(watched_move n1 n2 1)" "copied shared memory" "move with a fork"
-	ends_well n2
+	assert_eq "$(watched_move n1 n2 1)" "copied shared memory" "move with a second mapping"
+	step n2
+	assert_eq "$(watched_move n2 n1 1)" "copied shared memory" "move with a fork"
+	ends_well n1
 }
-try "only the written pages of anonymous memory are compared, unless the job forks" watched
+try "only the written pages of anonymous memory are compared, unless the job maps it again" watched
 
 refilled_holes() {
 	start holes punch_and_spawn read_holes read_holes

@@ -15,6 +15,8 @@ import sys
 import zlib
 
 PAGE = 4096
+MAP_FIXED = 0x10
+RING = 300 * PAGE
 SIZE = 512 * PAGE + 100  # the last page is incomplete
 IPC_CREAT, IPC_RMID, IPC_STAT, MREMAP_MAYMOVE, F_SEAL_FUTURE_WRITE = 0o1000, 0, 2, 1, 16
 libc = ctypes.CDLL(None)
@@ -87,6 +89,20 @@ def store():
     for m in memory.values():
         for number in 1, 101, 300, 511, 512:
             scribble(m.page(number))
+
+
+def store_in_mirror():
+    """Maps a page a second time, as for a ring buffer. No userfaultfd hears of that."""
+    mirror = ctypes.c_void_p(ring + RING)
+    assert libc.munmap(mirror, PAGE) == 0
+    assert libc.mremap(ctypes.c_void_p(ring), RING, RING + PAGE, 0) != -1
+    assert libc.remap_file_pages(mirror, PAGE, 0, 7, 0) == 0
+    ctypes.memmove(mirror, b"mirrored", 8)
+    assert libc.munmap(mirror, PAGE) == 0
+
+
+def check_mirror():
+    assert ctypes.string_at(ring + 7 * PAGE, 8) == b"mirrored"
 
 
 def punch_and_spawn():
@@ -171,6 +187,10 @@ memory |= {"keyed": Memory(key=41), "anonymous": Memory(), "memfd": Memory(os.me
 sparse = libc.mmap(None, 2 * SIZE, mmap.PROT_READ | mmap.PROT_WRITE, mmap.MAP_SHARED | mmap.MAP_ANONYMOUS, -1,
                    ctypes.c_long(0))
 scribble(sparse, 400 * PAGE)
+ring = libc.mmap(None, RING + PAGE, 0, mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, ctypes.c_long(0))
+libc.mmap(ctypes.c_void_p(ring), RING, mmap.PROT_READ | mmap.PROT_WRITE,
+          mmap.MAP_SHARED | mmap.MAP_ANONYMOUS | MAP_FIXED, -1, ctypes.c_long(0))
+scribble(ring, RING)
 done = "ready"
 for step in sys.argv[1:]:
     before, times_before = state(), times()
