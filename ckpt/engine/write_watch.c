@@ -42,6 +42,7 @@ struct paused_process {
 struct watch {
 	struct paused_process list[PROCESSES_MAX];
 	size_t count;
+	bool shares; /* the shared memory is to be watched, and @list has the whole job */
 };
 
 /* ------------------------------------------------------------------ choosing processes */
@@ -51,14 +52,15 @@ static int choose_processes(struct watch *w, const char *cgroup, pid_t only)
 {
 	_cleanup_free_ pid_t *list = NULL;
 	int n = tasks_list(cgroup, &list);
-	const bool shares = !only && n <= SHARERS_MAX && shared_memory_is_large(list, n);
 
+	w->count = 0;
+	w->shares = w->shares && n <= SHARERS_MAX && shared_memory_is_large(list, n);
 	for (int i = 0; i < n && w->count < PROCESSES_MAX; i++) {
 		const bool is_large = only ? list[i] == only : memory_is_large(list[i]);
 
-		if (is_large || shares)
-			w->list[w->count++] = (struct paused_process){
-				.pid = list[i], .for_private = is_large, .for_shared = shares};
+		if (is_large || w->shares)
+			w->list[w->count++] =
+				(struct paused_process){.pid = list[i], .for_private = is_large};
 	}
 	return n < 0 ? n : 0;
 }
@@ -85,15 +87,28 @@ static int hold_thread(void *arg, pid_t pid, pid_t tid)
 	return s->count < THREADS_MAX ? thread_stops_add(s, tid) : -E2BIG;
 }
 
-static void hold_process(struct paused_process *h)
+/*
+ * The worker makes a userfaultfd for shared memory report forks, which only root may do. So the
+ * whole job must stand still while it has that descriptor, or another process could keep a copy.
+ */
+static void hold_processes(struct watch *w)
 {
-	h->for_shared = h->for_shared && has_watchable_area(h->pid);
-	if (!h->for_private && !h->for_shared)
-		return;
-	if (tasks_each_thread_of(h->pid, hold_thread, &h->threads) == 0)
-		return;
-	(void)thread_stops_release(&h->threads);
-	h->for_private = h->for_shared = false;
+	bool has_area = false;
+
+	for (size_t i = 0; w->shares && i < w->count; i++) {
+		w->list[i].for_shared = has_watchable_area(w->list[i].pid);
+		has_area |= w->list[i].for_shared;
+	}
+	w->shares = has_area;
+	for (size_t i = 0; i < w->count; i++) {
+		struct paused_process *h = &w->list[i];
+
+		if ((!h->for_private && !w->shares) ||
+		    tasks_each_thread_of(h->pid, hold_thread, &h->threads) == 0)
+			continue;
+		(void)thread_stops_release(&h->threads);
+		h->for_private = w->shares = false;
+	}
 }
 
 /* Makes the process open a userfaultfd, takes a copy and makes it close its own. */
@@ -119,33 +134,35 @@ static void pass_userfaultfd(struct engine *en, pid_t pid, bool shared)
 }
 
 static void watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
-			    pid_t only)
+			    pid_t only, bool shared)
 {
-	struct watch w = {0};
+	struct watch w = {.shares = shared};
 
 	if (choose_processes(&w, cgroup, only) < 0 || !w.count)
 		return;
-	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0) {
+	/* The job may have forked since the first choice. */
+	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0 ||
+	    (w.shares && choose_processes(&w, cgroup, only) < 0)) {
 		(void)calls_thaw(cgroup, waits);
 		return;
 	}
 	(void)calls_repair(cgroup, waits);
-	for (size_t i = 0; i < w.count; i++)
-		hold_process(&w.list[i]);
+	hold_processes(&w);
 	(void)cgroup_thaw(cgroup);
 	waits->thawed_ms = clock_ms();
+	for (size_t i = 0; w.shares && i < w.count; i++)
+		if (w.list[i].for_shared)
+			pass_userfaultfd(en, w.list[i].pid, true);
 	for (size_t i = 0; i < w.count; i++) {
 		if (w.list[i].for_private)
 			pass_userfaultfd(en, w.list[i].pid, false);
-		if (w.list[i].for_shared)
-			pass_userfaultfd(en, w.list[i].pid, true);
 		(void)thread_stops_release(&w.list[i].threads);
 	}
 }
 
-void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits)
+void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits, bool shared)
 {
-	watch_processes(en, cgroup, waits, 0);
+	watch_processes(en, cgroup, waits, 0, shared);
 }
 
 /* ------------------------------------------------------------------ pauses */
@@ -154,7 +171,7 @@ void write_watch_pause(struct engine *en, const char *cgroup, struct call_waits 
 		       pid_t unwatched)
 {
 	if (unwatched)
-		watch_processes(en, cgroup, waits, unwatched);
+		watch_processes(en, cgroup, waits, unwatched, false);
 	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
 }
 

@@ -14,11 +14,12 @@
 struct engine;
 
 /*
- * Gives the worker a userfaultfd of each large process, and one of each process with much anonymous
- * shared memory; call it before engine_copy(). For other processes, and wherever this fails, the
- * worker compares page hashes.
+ * Gives the worker a userfaultfd of each large process, and with @shared one of each process with
+ * much anonymous shared memory; call it before engine_copy(). For other processes, and wherever
+ * this fails, the worker compares page hashes.
  */
-void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits);
+void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits,
+		       bool shared);
 
 /*
  * Answers ENGINE_PAUSE by freezing the job. The caller calls write_watch_resume() after

@@ -32,6 +32,7 @@
 #define MAPPINGS_MAX 16u /* of one file; scanning more would take as long as hashing it */
 #define EVENTS_MAX 8u    /* in one round; each fork() copies the protected page tables */
 #define REGIONS 1024
+#define UFFD_NAME "anon_inode:[userfaultfd]"
 
 struct file {
 	struct hidden_owner id;
@@ -89,6 +90,14 @@ struct shared_watch *shared_watch_free(struct shared_watch *w)
 	return NULL;
 }
 
+/* The descriptor comes from the job, and an event names a descriptor that root then closes. */
+static bool is_userfaultfd(int fd)
+{
+	char name[sizeof(UFFD_NAME) + 1] = "";
+
+	return readlink(fd_link(fd).s, name, sizeof(name) - 1) > 0 && strcmp(name, UFFD_NAME) == 0;
+}
+
 void shared_watch_add(struct shared_watch *w, pid_t pid, int uffd)
 {
 	struct uffdio_api api = {.api = UFFD_API,
@@ -97,7 +106,7 @@ void shared_watch_add(struct shared_watch *w, pid_t pid, int uffd)
 					     UFFD_FEATURE_EVENT_FORK | UFFD_FEATURE_EVENT_REMAP |
 					     UFFD_FEATURE_EVENT_REMOVE | UFFD_FEATURE_EVENT_UNMAP};
 
-	if (w->stop_fd >= 0 || w->process_count == PROCESSES_MAX ||
+	if (w->stop_fd >= 0 || w->process_count == PROCESSES_MAX || !is_userfaultfd(uffd) ||
 	    ioctl(uffd, UFFDIO_API, &api) < 0) {
 		fd_close(uffd);
 		return;

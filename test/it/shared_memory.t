@@ -174,7 +174,40 @@ watcher_dies() {
 	ends_well n1
 }
 
+watcher_dies_in_fork() {
+	local pid worker lines
+	start forking write check
+	test_number ckpt/watched-kib 1024 n1
+	test_number ckpt/pause-ms 20000 n1
+	test_number ckpt/before-freeze stop n1
+	pid=$(job_pid n1) lines=$(job_lines "$name")
+	lab sh n1 mosixctl migrate "$id" n2 &
+	wait_for 30 lab sh n1 pgrep -r T -x mosix-ckpt
+	worker=$(lab sh n1 pgrep -r T -x mosix-ckpt)
+	lab sh n1 kill -USR1 "$pid"
+	wait_for 30 lab sh n1 grep -q '^State:.D' "/proc/$pid/status"
+	lab sh n1 kill -KILL "$worker"
+	if wait $!; then return 1; fi
+	wait_for 30 job_more_lines "$name" "$lines"
+	ends_well n1
+}
+
+holds_whole_job() {
+	local cgroup state
+	start held check
+	cgroup=$(lab sh n1 sed -n s/^0:://p "/proc/$(job_pid n1)/cgroup")
+	test_number ckpt/watched-kib 1024 n1
+	test_number ckpt/pause-ms 20000 n1
+	move_until injected n1 n2
+	state=$(lab sh n1 ps -o state= -p "$(lab sh n1 pgrep -d, --cgroup "$cgroup")" | sort -u)
+	move_on injected n1
+	assert_eq "$state" t "state of the processes"
+	ends_well n2
+}
+
 if campaign; then
+	try "no process runs while another has the userfaultfd for shared memory" holds_whole_job
+	try "a fork that waits for the worker goes on when the worker is killed" watcher_dies_in_fork
 	try "the job can fork after the worker that watched its memory is killed" watcher_dies
 	try "an older destination gets the pages with a process" older_destination
 	try "the job stays whole if its cgroup cannot pay for a page" allocator_dies

@@ -375,7 +375,8 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.may_stash = source.to.may_stash || source.to.stream_version >= 5;
 	d.store_fd = store_process_take_stream(g->store);
 	if (source.to.takes_pages && !d.parks && !awaits_memory(&g->copy))
-		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits);
+		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits,
+				  d.stream_version >= 5);
 	move_follow_copy(g);
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
 	fd_close(d.store_fd);

@@ -343,7 +343,7 @@ static void copy_memory(struct move *m, const struct engine_dump *d)
 {
 	double deadline = now_ms() + MOVE_MS;
 
-	write_watch_begin(m->src.en, m->from->cgroup, &waits);
+	write_watch_begin(m->src.en, m->from->cgroup, &waits, true);
 	if (engine_copy(m->src.en, d, true) < 0)
 		fail_check("engine_copy");
 	while (!m->copied && !m->src.over && !m->dst.over) {
