@@ -21,6 +21,7 @@
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
 #include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/system/proc_maps.h"
 
 #define RED_ZONE 128
@@ -86,8 +87,8 @@ static int set_signal_mask(pid_t tid, uint64_t mask)
 }
 
 /*
- * Saves the thread's current restartable sequence (rseq(2)). During the injection the kernel finds
- * the thread outside the sequence and clears rseq_cs, so the sequence would never be restarted.
+ * Saves the thread's current restartable sequence (rseq(2)). The injection clears it, because the
+ * job could otherwise have its handler run in place of our call.
  */
 static void save_rseq(struct injection *in)
 {
@@ -103,6 +104,15 @@ static void save_rseq(struct injection *in)
 		in->rseq_cs_address = 0;
 }
 
+/* Such a thread would skip our call, and seem to have got the call's number as its result. */
+static bool dispatches_calls(pid_t tid)
+{
+	uint64_t config[4] = {0}; /* struct ptrace_sud_config, which begins with the mode */
+
+	(void)ptrace(PTRACE_GET_SYSCALL_USER_DISPATCH_CONFIG, tid, sizeof(config), config);
+	return config[0] != 0;
+}
+
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
 {
 	struct user_regs_struct regs;
@@ -110,7 +120,7 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 
 	_Static_assert(sizeof(regs) == sizeof(in->saved_regs), "all registers");
 	*in = (struct injection){.tid = tid, .syscall_address = find_syscall_insn(pid)};
-	if (!in->syscall_address)
+	if (!in->syscall_address || dispatches_calls(tid))
 		return -ENOTSUP;
 	r = thread_get_regs(tid, &regs);
 	memcpy(in->saved_regs, &regs, sizeof(regs));
@@ -161,12 +171,18 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	r.r10 = (unsigned long long)d;
 	r.r8 = r.r9 = 0;
 	e = thread_set_regs(in->tid, &r);
+	if (in->rseq_cs_address && in->saved_rseq_cs)
+		(void)ptrace(PTRACE_POKEDATA, in->tid, in->rseq_cs_address, 0L);
 	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
 		e = single_step(in);
 		if (e == 0)
 			e = thread_get_regs(in->tid, &r);
-		if (e == 0 && r.rip == in->syscall_address + SYSCALL_INSN_LEN)
-			return (long)r.rax;
+		if (e < 0 || r.rip == in->syscall_address)
+			continue;
+		/* The job must not run its own code here: its seccomp filter is off. */
+		if (r.rip != in->syscall_address + SYSCALL_INSN_LEN || (long)r.orig_rax != nr)
+			return -EFAULT;
+		return (long)r.rax;
 	}
 	return e < 0 ? e : -ETIMEDOUT;
 }
@@ -178,8 +194,10 @@ int inject_take_fd(struct injection *in, pid_t pid, long number)
 	if (number < 0)
 		return (int)number;
 	fd = tasks_copy_fd(pid, (int)number);
-	(void)inject_call(in, SYS_close, number, 0, 0, 0);
-	return fd;
+	if (inject_call(in, SYS_close, number, 0, 0, 0) == 0)
+		return fd;
+	fd_close(fd);
+	return -EBUSY;
 }
 
 int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len)

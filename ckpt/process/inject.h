@@ -31,7 +31,7 @@ struct injection {
 /*
  * Saves the state of thread @tid of process @pid. The caller must have stopped the thread as its
  * tracer, with the ptrace(2) @options. Returns 0 or a negative errno: -ENOTSUP if it is not a
- * 64-bit thread.
+ * 64-bit thread, or uses syscall user dispatch.
  */
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options);
 /* Makes the thread run system call @nr; further arguments are 0. Returns its value or -errno. */

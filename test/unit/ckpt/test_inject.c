@@ -5,7 +5,9 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/ptrace.h>
+#include <sys/rseq.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -72,6 +74,57 @@ static void stopped_stays_stopped(void **state)
 	while (!WIFCONTINUED(status));
 	assert_int_equal(waitpid(pid, &status, WUNTRACED | WNOHANG), 0);
 	end(pid);
+}
+
+static void dispatched_calls_are_refused(void **state)
+{
+	static char selector = SYSCALL_DISPATCH_FILTER_ALLOW;
+	const pid_t pid = fork();
+	struct thread_stop t;
+	struct injection in;
+
+	if (pid == 0)
+		_exit(prctl(PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_ON, 0, 0, &selector) ||
+		      raise(SIGSTOP));
+	assert_int_equal(waitpid(pid, NULL, WUNTRACED), pid);
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), -ENOTSUP);
+	end(pid);
+}
+
+/* The child has a restartable sequence around the injected call, and its handler returns 42. */
+static void rseq_cannot_divert_a_call(void **state)
+{
+	static const uint8_t code[] = {0xb8, 42,   0,   0,
+				       0,    0xff, 0xe7}; /* mov $42, %eax; jmp *%rdi */
+	const struct rseq *area = (void *)((char *)__builtin_thread_pointer() + __rseq_offset);
+	struct {
+		struct rseq_cs sequence;
+		uint32_t signature;
+		uint8_t handler[sizeof(code)];
+	} *page = mmap(NULL, 4096, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_SHARED | MAP_ANONYMOUS,
+		       -1, 0);
+	const pid_t pid = fork();
+	struct thread_stop t;
+	struct injection in;
+
+	if (pid == 0)
+		for (;;)
+			__atomic_store_n(&page->signature, RSEQ_SIG, __ATOMIC_RELAXED);
+	while (!__atomic_load_n(&page->signature, __ATOMIC_RELAXED))
+		sched_yield();
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(ptrace(PTRACE_POKEDATA, pid, &area->rseq_cs, page), 0);
+	assert_int_equal(inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), 0);
+	memcpy(page->handler, code, sizeof(code));
+	page->sequence = (struct rseq_cs){.start_ip = in.syscall_address,
+					  .post_commit_offset = 1,
+					  .abort_ip = (uintptr_t)page->handler};
+	assert_int_equal(inject_call(&in, SYS_getpid, (long)in.syscall_address + 2, 0, 0, 0), pid);
+	assert_int_equal(inject_end(&in), 0);
+	assert_int_equal(ptrace(PTRACE_PEEKDATA, pid, &area->rseq_cs, NULL), (long)page);
+	end(pid);
+	munmap(page, 4096);
 }
 
 /* The first and the last area belong to other processes. */
@@ -236,6 +289,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sigstop_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
+		cmocka_unit_test(dispatched_calls_are_refused),
+		cmocka_unit_test(rseq_cannot_divert_a_call),
 		cmocka_unit_test(wiped_areas_are_marked),
 		cmocka_unit_test(signal_during_stop_is_delivered),
 		cmocka_unit_test(vfork_parent_is_refused),
