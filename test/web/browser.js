@@ -10,7 +10,7 @@ const browser = await chromium.launch({
 	executablePath: execFileSync('which', ['chromium-headless-shell'], {encoding: 'utf8'}).trim(),
 	args: ['--disable-gpu', '--disable-lcd-text', '--font-render-hinting=none'],
 });
-const page = await browser.newPage({viewport: {width: 1280, height: 800}});
+const page = await browser.newPage({viewport: {width: 1280, height: 830}});
 const faults = [];
 
 page.setDefaultTimeout(90000);
