@@ -160,7 +160,7 @@ static bool guard_file(const struct plan *p, int gate, int fd)
 static void cut_batch(const struct plan *p, const struct witness_request *m,
 		      struct step *const *steps, size_t count)
 {
-	int fds[BATCH_MAX], gate;
+	int fds[BATCH_MAX] = {0}, gate;
 
 	credentials_raise();
 	gate = fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY);

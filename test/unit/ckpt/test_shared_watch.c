@@ -316,8 +316,9 @@ static void store_while_split(void)
 static void store_and_map_over(void)
 {
 	store();
-	(void)mmap(area, AT(PAGES), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED,
-		   -1, 0);
+	if (mmap(area, AT(PAGES), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED,
+		 -1, 0) == MAP_FAILED)
+		abort();
 }
 
 /* As for a ring buffer. No step raises an event, and the first mapping ends up as it was. */
