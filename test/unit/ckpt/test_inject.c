@@ -122,7 +122,7 @@ static void rseq_cannot_divert_a_call(void **state)
 					  .abort_ip = (uintptr_t)page->handler};
 	assert_int_equal(inject_call(&in, SYS_getpid, (long)in.syscall_address + 2, 0, 0, 0), pid);
 	assert_int_equal(inject_end(&in), 0);
-	assert_int_equal(ptrace(PTRACE_PEEKDATA, pid, &area->rseq_cs, NULL), (long)page);
+	assert_int_equal(ptrace(PTRACE_PEEKDATA, pid, &area->rseq_cs, 0L), (long)page);
 	end(pid);
 	munmap(page, 4096);
 }

@@ -326,7 +326,7 @@ static void store_in_mirror(void)
 {
 	uint8_t *mirror = area + AT(PAGES);
 
-	munmap(mirror, PAGE_SIZE);
+	munmap(area + AT(PAGES), PAGE_SIZE);
 	(void)mremap(area, AT(PAGES), AT(PAGES + 1), 0);
 	remap_file_pages(mirror, PAGE_SIZE, 0, 7, 0);
 	++*mirror;
