@@ -6,6 +6,7 @@
 #include <langinfo.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/ctl/ctl.h"
 #include "cli/human.h"
@@ -185,6 +186,7 @@ int ctl_migrate(struct ctl *ctl)
 	if (ctl->argc != 2)
 		return ctl_usage("migrate needs a job (or process number) and a node or 'home'");
 	ps.has_tree = ps.tree = true; /* the job may be a child */
+	ps.has_all = ps.all = geteuid() == 0;
 	r = set_mode(ctl, &q);
 	if (!r)
 		r = ctl_parse_job(ctl->argv[0], &q);

@@ -19,8 +19,9 @@ way='request:1-2 bring:2-1 park:1-0 resume:0-3'
 
 reasons() {
 	way_is '' "$job"
-	wait_for 10 alice sh -c "mosixctl migrate --json $job n2 >moved"
-	downtime=$(alice grep -oP 'downtime_usec": \K\d+' moved)
+	wait_for 10 lab sh n1 sh -c "mosixctl migrate --json $job n2 >moved"
+	lab sh n1 grep '"from": 1' moved
+	downtime=$(lab sh n1 grep -oP 'downtime_usec": \K\d+' moved)
 	alice mosixctl bring
 	wait_for 10 alice mosixctl park "$job"
 	alice mosixctl migrate "$job" n3
