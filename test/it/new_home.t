@@ -125,6 +125,22 @@ back_during_recovery() {
 }
 try "it is also spared while the new one is being recovered" back_during_recovery
 
+back_during_resume() {
+	replace_cut_off
+	at n2 mosixctl park "$job"
+	test_number ckpt/post-restore pause n1
+	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
+	wait_for 60 at n2 mosixctl migrate "$job" n1 &
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/ckpt.post-restore.reached
+	lab net n3 heal
+	spared_until end_pause $!
+}
+end_pause() { # PID of the command that waits
+	lab sh n1 rm -r /run/mosix-fail
+	wait "$1"
+}
+try "... and while the new one resumes after parking" back_during_resume
+
 lost_family() {
 	new_directory
 	at n3 sh -c 'cat >task; chmod +x task' <<-'PL'

@@ -147,7 +147,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
 		save_notice_recovered(j);
-		if (m->pid) /* otherwise the guest has had to kill the copy */
+		if (m->pid) /* otherwise an older guest has had to kill the copy */
 			former_job_note_running(j);
 		job_catch_up(j);
 	}

@@ -51,14 +51,15 @@ void former_job_abandon(struct job *j)
 	deputy_send_notice(j, e.text);
 }
 
-/* While @j is missing or being recovered, the former job may be all that is left. */
+/* While @j is missing, being recovered or resuming, the former job may be all that is left. */
 static bool is_alive(const struct job *j)
 {
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->search ||
 	    j->checkpoints.awaits_recovery)
 		return false;
-	return job_is_parked(j) ||
-	       (j->checkpoints.is_seen_running && node_is_linked(nodes_find(j->d, j->copy.node)));
+	if (job_is_parked(j))
+		return !j->copy.node;
+	return j->checkpoints.is_seen_running && node_is_linked(nodes_find(j->d, j->copy.node));
 }
 
 void former_job_catch_up(const struct job *j)

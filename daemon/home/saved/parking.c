@@ -23,6 +23,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/own_nfs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parked_files.h"
 #include "daemon/home/ways.h"
 
@@ -560,6 +561,8 @@ void parking_on_taken_back(struct mosixd *d, struct parked_image renamed)
 	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	forget_copy(j, renamed.next_gen);
 	(void)job_write_record(j); /* the next daemon reads the generation off the image */
+	if (!fatal_signal(j))
+		former_job_catch_up(j);
 	parking_review(j);
 	enter(j, has_failed ? PARKING_BACKING_OFF : PARKING_WAITING);
 }
