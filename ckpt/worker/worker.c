@@ -31,7 +31,6 @@
 
 #define CRIU_LOG_ERRORS 1
 #define LOG_MAX (8u << 20)
-#define HURRY_NICE (-10)
 #define TELL_MS 10000
 
 static int send_event(struct worker *w, const Worker__Event *ev, int fd)
@@ -188,7 +187,7 @@ int worker_tell_criu(struct worker *w, struct criu *c)
 void worker_hurry(bool on)
 {
 	(void)setpriority(PRIO_PROCESS, 0,
-			  on ? HURRY_NICE : getpriority(PRIO_PROCESS, (id_t)getppid()));
+			  on ? ENGINE_HURRY_NICE : getpriority(PRIO_PROCESS, (id_t)getppid()));
 }
 
 void worker_criu_opts(CriuOpts *o, int images, bool own_network)

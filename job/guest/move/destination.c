@@ -35,7 +35,6 @@
 #include "job/guest/move/move.h"
 
 #define TAKE_MS 60000
-#define HURRY_NICE (-10)
 
 static struct {
 	uint8_t token[PREAMBLE_TOKEN];
@@ -312,7 +311,7 @@ static int thaw_in_a_hurry(struct guest *g, bool has_moved)
 	const int usual_nice = getpriority(PRIO_PROCESS, 0);
 	int r;
 
-	(void)setpriority(PRIO_PROCESS, 0, MIN(usual_nice, HURRY_NICE));
+	(void)setpriority(PRIO_PROCESS, 0, MIN(usual_nice, ENGINE_HURRY_NICE));
 	if (has_moved && g->copy.init)
 		socket_names_arrive(g->socket_names);
 	r = lease_is_expired(g->lease) ? 0 : cgroup_thaw(g->copy.cgroup);
