@@ -98,8 +98,8 @@ void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
 int guest_build_container(struct guest *g, struct err *e);
 /* Makes the child @init the first process of the copy. Returns 0 or -errno. */
 int guest_job_adopt(struct guest *g, pid_t init, struct err *e);
-/* Watches init and its state file, after a start or a restore. Returns 0 or -errno. */
-int guest_job_watch(struct guest *g, struct err *e);
+/* Watches init and its state file, after a start or a restore. */
+void guest_job_watch(struct guest *g);
 /* Gives up the priority with which the guest has started an automatic child. */
 void guest_job_end_boost(const struct guest *g);
 /* Reads the state file now and handles any change. */

@@ -93,8 +93,9 @@ static void send_started(struct guest *g, const struct guest_event *ev)
 static void on_program_started(struct guest *g)
 {
 	struct err e = {0};
-	int r = guest_job_watch(g, &e);
+	int r = tether_check(g->tether, &e);
 
+	guest_job_watch(g);
 	life.has_begun = true;
 	if (r >= 0 && job_copy_is_borrowed(&g->copy))
 		r = borrowed_begin(&g->copy, streams_stdio(g->streams), &e);
@@ -148,6 +149,23 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	job_spec_init_done(&life.init_spec);
 }
 
+/* Comes before the job does: after a move's commit, a failure would lose the job. */
+static int open_state_watch(const struct guest *g, struct err *e)
+{
+	_cleanup_fd_ int fd = container_open_state(&g->copy.container, O_RDONLY);
+	int r = FAIL_POINT("guest/watch") < 0 ? -ENOSPC : 0;
+
+	if (fd < 0)
+		return err_sys(e, fd, "cannot open the job's state");
+	life.watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	if (life.watch_fd < 0 || inotify_add_watch(life.watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
+		r = -errno;
+	if (r == -ENOSPC || r == -EMFILE)
+		return err_set(e, r, "cannot watch the job's state; raise the node's fs.inotify.%s",
+			       r == -ENOSPC ? "max_user_watches" : "max_user_instances");
+	return r < 0 ? err_sys(e, r, "cannot watch the job's state") : 0;
+}
+
 int guest_build_container(struct guest *g, struct err *e)
 {
 	int r;
@@ -165,6 +183,8 @@ int guest_build_container(struct guest *g, struct err *e)
 	r = network_prepare(g->network, e);
 	if (r >= 0)
 		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
+	if (r >= 0)
+		r = open_state_watch(g, e);
 	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
@@ -387,7 +407,7 @@ void guest_job_end_boost(const struct guest *g)
 		(void)setpriority(PRIO_PROCESS, 0, 0);
 }
 
-int guest_job_watch(struct guest *g, struct err *e)
+void guest_job_watch(struct guest *g)
 {
 	int r;
 
@@ -398,23 +418,11 @@ int guest_job_watch(struct guest *g, struct err *e)
 	if (r < 0)
 		log_warn("Job %s will miss later mounts of its home: %s", jobid_str(g->copy.job).s,
 			 strerror(-r));
-	life.watch_fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
-	if (life.watch_fd >= 0) {
-		int fd = container_open_state(&g->copy.container, O_RDONLY);
-
-		if (inotify_add_watch(life.watch_fd, fd_link(fd).s, IN_MODIFY) < 0)
-			life.watch_fd = fd_close(life.watch_fd);
-		fd_close(fd);
-	}
-	if (life.watch_fd < 0)
-		return err_sys(e, -errno, "cannot watch the job's state");
 	watch_io(&life.init_io, life.init_fd, EV_READ);
 	watch_io(&life.watch_io, life.watch_fd, EV_READ);
 	if (!job_copy_is_borrowed(&g->copy))
 		stats_start(g->stats);
-	/* The file holds any change from before the watch began. */
 	guest_job_read_state(g);
-	return 0;
 }
 
 /* ------------------------------------------------------------------------------- signals */

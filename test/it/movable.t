@@ -225,6 +225,20 @@ failure_reason() {
 }
 try "a failed move reports its cause, not the broken connection" failure_reason
 
+exhausted() { # FAIL-POINT REASON
+	job_dir "$1"
+	job_start "$1" -n n1 -- "sleep 1000"
+	test_number "guest/$1" error n2
+	assert_match "$(fails lab sh n1 mosixctl migrate "$(job_id "$1")" n2 2>&1)" "$2"
+	assert_match "$(fails lab sh -u "$job_user" n1 mosix-run -n n2 sleep 10 2>&1)" "$2"
+	lab sh n2 rm -r /run/mosix-fail
+	job_move "$1" n2
+	lab sh n1 mosixctl kill "$(job_id "$1")"
+	wait_for 10 job_ended "$1"
+}
+try "a job survives a move to a node that has no inotify watch left" exhausted watch 'raise .*max_user_watches'
+try "... or that cannot serve its tether" exhausted listener 'out of memory or threads'
+
 restart_n2() {
 	lab sh n2 systemctl restart mosixd
 	wait_for 20 lab sh n1 sh -c 'mosixctl nodes --json | python3 -c "

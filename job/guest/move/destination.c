@@ -178,6 +178,8 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (!cgroup_is_frozen(cgroup) && cgroup_freeze(cgroup, FREEZE_MS) < 0)
 		return err_set(e, -EIO, "the restored job cannot be frozen");
 	r = job_copy_is_at_home(&g->copy) ? 0 : filter_check(cgroup, init, e);
+	if (r >= 0)
+		r = tether_check(g->tether, e);
 	if (r < 0)
 		return r;
 	r = network_restore(g->network, !g->copy.machine.move, e);
@@ -321,18 +323,12 @@ static int thaw_in_a_hurry(struct guest *g, bool has_moved)
 
 static void run_job(struct guest *g, const struct guest_event *ev)
 {
-	struct err e = {0};
 	int r;
 
 	lock_outcome_keep(&destination.loans);
 	network_run(g->network);
 	streams_thaw(g->streams);
-	/* An unwatched job would never be seen to end: kill it and report it as lost. */
-	if (guest_job_watch(g, &e) < 0) {
-		log_err("Job %s: %s", jobid_str(g->copy.job).s, e.text);
-		cgroup_kill(g->copy.cgroup, FREEZE_MS);
-		g->copy.init = 0;
-	}
+	guest_job_watch(g);
 	lease_start(g->lease, true);
 	r = thaw_in_a_hurry(g, ev->move);
 	if (r < 0)

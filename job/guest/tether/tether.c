@@ -20,8 +20,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/change_log/file.h"
-#include "common/job_id.h"
-#include "common/log.h"
+#include "common/fail_point.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/deputy_calls.h"
@@ -74,6 +73,7 @@ struct tether {
 	struct sock_fprog filter;
 
 	struct receiver *receiver; /* NULL until the first listener */
+	bool has_lost_listener;
 	ev_io received;
 	struct call *calls; /* oldest first */
 	size_t call_count;
@@ -613,10 +613,18 @@ void tether_listen(void *tether, int fd)
 		t->received.data = t;
 		ev_io_start(event_loop, &t->received);
 	}
-	if (t->receiver && receiver_add(t->receiver, fd) == 0)
+	if (t->receiver && FAIL_POINT("guest/listener") == 0 && receiver_add(t->receiver, fd) == 0)
 		return;
-	log_err("Job %s: out of memory or threads, its tether fails", jobid_str(t->copy->job).s);
+	t->has_lost_listener = true;
 	close(fd);
+}
+
+int tether_check(const struct tether *t, struct err *e)
+{
+	if (!t->has_lost_listener)
+		return 0;
+	return err_set(e, -ENOMEM,
+		       "cannot serve the job's system calls: the node is out of memory or threads");
 }
 
 void tether_open_log(struct tether *t)

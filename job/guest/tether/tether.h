@@ -24,6 +24,8 @@ void tether_set_relayed(struct tether *t, bool is_relayed);
 const struct sock_fprog *tether_filter(struct tether *t);
 /* Takes the listener of such a filter. @tether is a struct tether. */
 void tether_listen(void *tether, int fd);
+/* Fails if a listener could not be taken. The job must not run then: its held calls would fail. */
+int tether_check(const struct tether *t, struct err *e);
 /* Opens the log of changes of a job that has started with a listener, until it uses a socket. */
 void tether_open_log(struct tether *t);
 
