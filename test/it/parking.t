@@ -149,9 +149,9 @@ try "if the job handles ^C, a second one kills it" handles_interrupt
 
 # ---------------------------------------------------------------- refusals
 
-stays() { # PATTERN NODE PYTHON-CODE
+stays() { # PATTERN NODE PYTHON-CODE [OPTION...]
 	new_directory
-	job=$(here mosix-run -d -J "$name" -n "$2" python3 -c "import fcntl, os, socket, time
+	job=$(here mosix-run -d -J "$name" -n "$2" "${@:4}" python3 -c "import fcntl, os, socket, time
 $3
 os.mkdir('ready'); time.sleep(1000)")
 	wait_for 10 here test -e ready
@@ -497,9 +497,10 @@ exit(zlib.crc32(memory) != before)")
 }
 try "a job of 300 MiB is parked and resumed on a home of 512 MiB" fills_its_node n1
 try "the same on another node of 512 MiB" fills_its_node n2
+# Without -L these jobs may leave for lack of memory.
 try "a job is not parked if its forks make its image too large for 512 MiB" \
-	stays 'since a fork' n2 'memory = os.urandom(250 << 20); os.fork() or time.sleep(1000)'
-try "nor if it is larger than its node can grant" stays 'it would need .* can grant' n2 'memory = os.urandom(385 << 20)'
+	stays 'since a fork' n2 'memory = os.urandom(250 << 20); os.fork() or time.sleep(1000)' -L
+try "nor if it is larger than its node can grant" stays 'it would need .* can grant' n2 'memory = os.urandom(385 << 20)' -L
 
 declares_all() {
 	new_directory
