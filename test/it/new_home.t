@@ -52,6 +52,12 @@ lost_home() { # NODE
 try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
 try "the new home ends a copy that waits for the old one on a third node" lost_home n1
 
+# A link may still time out just after a cut has healed, so this forwards no request.
+kill_at_home() { # JOB
+	at "n${1%.*}" mosixctl kill -KILL "$1"
+	assert_status 137 at "n${1%.*}" mosixctl wait "$1"
+}
+
 cut_off() {
 	local old other
 	new_directory
@@ -68,8 +74,8 @@ cut_off() {
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	refused "was killed" at n3 mosixctl wait "$old"
 	wait_for 60 no_link_down
-	kill_job
-	job=$other kill_job
+	kill_at_home "$job"
+	kill_at_home "$other"
 }
 try "the user is warned of a home that is only cut off, which ends its job when it returns" cut_off
 
@@ -91,7 +97,7 @@ spared_until() {
 	"$@"
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	wait_for 60 no_link_down
-	kill_job
+	kill_at_home "$job"
 }
 
 back_during_search() {
