@@ -154,9 +154,9 @@ stays() { # PATTERN NODE PYTHON-CODE [OPTION...]
 	job=$(here mosix-run -d -J "$name" -n "$2" "${@:4}" python3 -c "import fcntl, os, socket, time
 $3
 os.mkdir('ready'); time.sleep(1000)")
-	wait_for 10 here test -e ready
+	wait_for 30 here test -e ready
 	wait_for 10 refused "$1" park "$job"
-	is running "${2#n}"
+	wait_for 10 is running "${2#n}" # a large job is briefly frozen as it grows
 	kill_job
 }
 for node in n2 $(in_campaign n1); do
@@ -481,9 +481,10 @@ try "another job's kill() reaches the main process of a parked job" signalled_by
 lab_need 2 --mem 512M
 unbalanced
 
+# Without -L the large jobs may leave for lack of memory.
 fills_its_node() { # NODE
 	new_directory
-	job=$(here mosix-run -d -J "$name" -n "$1" python3 -c "import os, time, zlib
+	job=$(here mosix-run -d -J "$name" -n "$1" -L python3 -c "import os, time, zlib
 memory = os.urandom(300 << 20); before = zlib.crc32(memory)
 os.mkdir('ready')
 while not os.path.exists('stop'): time.sleep(0.05)
@@ -497,7 +498,6 @@ exit(zlib.crc32(memory) != before)")
 }
 try "a job of 300 MiB is parked and resumed on a home of 512 MiB" fills_its_node n1
 try "the same on another node of 512 MiB" fills_its_node n2
-# Without -L these jobs may leave for lack of memory.
 try "a job is not parked if its forks make its image too large for 512 MiB" \
 	stays 'since a fork' n2 'memory = os.urandom(250 << 20); os.fork() or time.sleep(1000)' -L
 try "nor if it is larger than its node can grant" stays 'it would need .* can grant' n2 'memory = os.urandom(385 << 20)' -L
