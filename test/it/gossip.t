@@ -208,9 +208,15 @@ at() { [ "$(job_field "$1" node)" = "$(number_of "$2")" ]; }
 # guests_frozen NODE: succeeds if a copy on NODE is frozen
 guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/*/cgroup.freeze'; }
 no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/system.slice/mosixd.service/jobs/*.*/'; }
+# await_link HOME NODE: the old link may still time out just after NODE has come back
+await_link() {
+	wait_for 20 lab sh -u alice "$1" mosix-run -n "$2" true
+	wait_for 10 no_guests "$2"
+}
 
 killed() {
 	shorten dead-nodes/margin-ms 0
+	await_link n3 n2
 	job_dir lost
 	job_start lost -n n3 -- "sleep 1000"
 	lab sh -u alice n1 mosix-run -d -n n3 sleep 1000 >"$test_tmp/detached"
@@ -249,6 +255,7 @@ heal() { lab net n3 heal; }
 on_exit heal
 # count_start: starts a job on n3 that writes a number ten times a second
 count_start() {
+	await_link n1 n3
 	job_dir alone
 	job_start alone -n n3 -- "bash -c 'for ((i = 1; i < 100000; i++)); do echo \$i; sleep 0.1; done'"
 	wait_for 10 at alone n3

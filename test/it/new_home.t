@@ -149,6 +149,7 @@ try "... and while the new one resumes after parking" back_during_resume
 
 lost_family() {
 	new_directory
+	wait_for 60 at n3 mosix-run -n 1 true
 	at n3 sh -c 'cat >task; chmod +x task' <<-'PL'
 		#!/usr/bin/perl
 		mkdir "ready"; select undef, undef, undef, 0.2 until -e "go"; print "ends\n"; exit 3;
