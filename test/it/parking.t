@@ -149,14 +149,15 @@ try "if the job handles ^C, a second one kills it" handles_interrupt
 
 # ---------------------------------------------------------------- refusals
 
-stays() { # PATTERN NODE PYTHON-CODE [OPTION...]
+stays() { # PATTERN NODE PYTHON-CODE [-L]
 	new_directory
 	job=$(here mosix-run -d -J "$name" -n "$2" "${@:4}" python3 -c "import fcntl, os, socket, time
 $3
 os.mkdir('ready'); time.sleep(1000)")
-	wait_for 30 here test -e ready
+	wait_for 10 here test -e ready
 	wait_for 10 refused "$1" park "$job"
-	wait_for 10 is running "${2#n}" # a large job is briefly frozen as it grows
+	[ -z "${4:-}" ] || wait_for 10 is running "${2#n}" # a small node briefly freezes a locked job that grows
+	is running "${2#n}"
 	kill_job
 }
 for node in n2 $(in_campaign n1); do
