@@ -10,7 +10,7 @@
 #define ENGINE_KEY_SIZE 32
 #define ENGINE_INHERIT_MAX 36
 #define ENGINE_MOUNTS_MAX 1024
-#define ENGINE_HURRY_NICE (-10) /* of worker and guest while a job waits for them */
+#define ENGINE_HURRY_NICE (-10) /* worker and guest take it while a job waits for them */
 /*
  * Key of the mount whose contents move with the job: its /dev/shm. Each guest has its own tmpfs for
  * it, which is empty before a restore.

@@ -149,7 +149,7 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	job_spec_init_done(&life.init_spec);
 }
 
-/* Comes before the job does: after a move's commit, a failure would lose the job. */
+/* The guest makes this watch early, because a failure after a move's commit would lose the job. */
 static int open_state_watch(const struct guest *g, struct err *e)
 {
 	_cleanup_fd_ int fd = container_open_state(&g->copy.container, O_RDONLY);

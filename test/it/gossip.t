@@ -208,7 +208,7 @@ at() { [ "$(job_field "$1" node)" = "$(number_of "$2")" ]; }
 # guests_frozen NODE: succeeds if a copy on NODE is frozen
 guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/*/cgroup.freeze'; }
 no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/system.slice/mosixd.service/jobs/*.*/'; }
-# await_link HOME NODE: the old link may still time out just after NODE has come back
+# await_link HOME NODE: waits until a job gets through, since an old link may time out just after NODE is back
 await_link() {
 	wait_for 20 lab sh -u alice "$1" mosix-run -n "$2" true
 	wait_for 10 no_guests "$2"
