@@ -122,7 +122,7 @@ try "the old job is spared while the node of the new one is dead" back_while_nod
 back_during_recovery() {
 	replace_cut_off --recover --checkpoint-every 1h
 	wait_for 60 at n2 test -e "mosix-$job.ckpt"
-	test_number ckpt/post-restore pause n1 n2
+	test_number ckpt/post-restore pause
 	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
 	lose_guests n1
 	wait_for 60 log_has n2 "Job $job is restored on"
