@@ -135,8 +135,11 @@ The restore ends the saved job on all nodes that it can reach. It also creates t
 _mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old home cannot recover
 the job; so remove it if the restore has failed and you expect the old home back. *If the old home is
 only cut off, the job may still run there*, and both jobs then write to the same files. That home
-kills the saved job if it returns while the restored one runs and its new home can reach it.
-If it returns later, end the job yourself.
+kills the saved job once it is back and the new home hears from the restored one, usually within a
+second. If the restored job has ended by then, end the saved one yourself.
+
+If the saved job was itself restored with *--new-home*, the jobs that it had replaced are killed too.
+So first check whether one of them has survived and come further.
 
 The old home's checkpoints stay. Remove them once the new home has saved the job.
 

@@ -411,7 +411,7 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
 	} else if (m->request->op == MOSIX__REQUEST_OP__OP_ABANDON) {
-		former_job_on_abandon(d, m->request, m->uid);
+		former_job_on_abandon(d, from, m->request, m->uid);
 	} else {
 		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
 	}

@@ -81,5 +81,7 @@ int copies_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 	copy_home_is_back(c);
 	if (c->settings.frozen || frozen)
 		copy_apply_freezer(c);
+	if (m->wants_stats)
+		(void)copy_send_ref(c, MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST);
 	return 0;
 }

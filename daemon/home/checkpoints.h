@@ -35,7 +35,7 @@ struct job_checkpoints {
 	struct save_request *requests; /* of users, oldest first */
 	struct save_notices notices;
 
-	bool is_seen_running;    /* since its latest restore, and since mosixd has started */
+	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
 	bool awaits_recovery;    /* the job waits for its recovery */
 	unsigned int recoveries; /* since the last checkpoint */
 	int64_t lease_usec;      /* when its copy will have stopped without a new lease */

@@ -184,8 +184,7 @@ void jobs_mark_links(struct mosixd *d)
 		return;
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
 		links_mark(d, j->copy.node);
-		if (j->spec->former_job)
-			links_mark(d, jobid_home(j->spec->former_job));
+		former_job_mark_links(j);
 		if (j->move)
 			links_mark(d, j->move_destination);
 	}

@@ -42,6 +42,7 @@ static void send_settings(const struct job *j, bool frozen)
 	m.job_class = s->job_class;
 	m.has_pulled_seconds = j->pull.stays_until_ms > clock_ms() && j->copy.node == home;
 	m.pulled_seconds = (uint32_t)((j->pull.stays_until_ms - clock_ms()) / 1000);
+	m.has_wants_stats = m.wants_stats = s->former_job && !j->checkpoints.is_seen_running;
 	m.has_age_ms = true;
 	m.age_ms = (uint64_t)(clock_usec() - j->born_usec) / 1000;
 	/* If the link is down, home sends the settings again when it comes up. */

@@ -26,7 +26,7 @@ static void make_child(Mosix__JobSpec *s)
 	s->parent = s->parent ? s->parent : s->job;
 	s->spread = s->home_only = s->detach = s->wait_all = s->user_placed = false;
 	s->has_output = s->has_program = s->has_time_limit = false;
-	s->n_send = s->n_envp = 0;
+	s->n_send = s->n_envp = s->n_earlier_jobs = 0;
 	s->pids = NULL;
 	s->queue = NULL;
 	s->on_end = NULL;

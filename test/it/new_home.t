@@ -119,6 +119,16 @@ back_while_node_is_dead() {
 }
 try "the old job is spared while the node of the new one is dead" back_while_node_is_dead
 
+signal_guests() { lab sh n1 pkill "-$1" -x mosix-guest; }
+back_while_job_is_silent() {
+	replace_cut_off
+	trap 'signal_guests CONT || true' EXIT
+	signal_guests STOP
+	lab net n3 heal
+	spared_until signal_guests CONT
+}
+try "... and until the new one reports, although its node still has a link" back_while_job_is_silent
+
 back_during_recovery() {
 	replace_cut_off --recover --checkpoint-every 1h
 	wait_for 60 at n2 test -e "mosix-$job.ckpt"
@@ -146,6 +156,24 @@ end_pause() { # PID of the command that waits
 	wait "$1"
 }
 try "... and while the new one resumes after parking" back_during_resume
+
+second_new_home() {
+	local second
+	replace_cut_off
+	second=$job
+	at n2 mosixctl checkpoint "$second" again
+	lab net n2 cut
+	wait_for 60 at n1 mosixctl checkpoint --verify again
+	job=$(at n1 mosix-run -d -n 1 --restore again --new-home 2>"$test_tmp/said")
+	lab net n3 heal
+	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
+	lab net n2 heal
+	assert_match "$(<"$test_tmp/said")" "also replaces job $old"
+	fails at n2 mosixctl wait "$second"
+	wait_for 60 no_link_down
+	kill_at_home "$job"
+}
+try "after a second change of home, the first home still ends its job" second_new_home
 
 lost_family() {
 	new_directory

@@ -26,6 +26,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/checkpoint_key.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
@@ -42,8 +43,8 @@ static int check_options(const Mosix__JobSpec *s, struct err *e)
 
 	if (checkpoint_path_is_bad(s->checkpoint_file) || checkpoint_path_is_bad(s->restore_file) ||
 	    s->has_restore_id || s->has_unfiltered || s->has_former_job || s->former_output ||
-	    s->checkpoint_keep > CHECKPOINT_KEEP_MAX || (recovers && !s->detach) ||
-	    (!s->checkpoint_every && (recovers || s->checkpoint_file)))
+	    s->n_earlier_jobs || s->checkpoint_keep > CHECKPOINT_KEEP_MAX ||
+	    (recovers && !s->detach) || (!s->checkpoint_every && (recovers || s->checkpoint_file)))
 		return err_set(e, -EINVAL, "The job's checkpoint options are not valid");
 	return 0;
 }
@@ -297,8 +298,8 @@ static int take_over(const struct job *j, const Mosix__JobStart *m, const Mosix_
 {
 	const int r = check_former_home(j->d, saved, e);
 
-	j->spec->has_former_job = true;
-	j->spec->former_job = saved->job;
+	if (former_job_set(j->spec, saved) < 0)
+		return err_set(e, -ENOMEM, "out of memory");
 	return r < 0 || m->new_home ? r : ask_for_consent(j->d, saved, e);
 }
 

@@ -2,13 +2,49 @@
 /* Sends and serves OP_ABANDON, which has no answer; see former_job.h. */
 #include "daemon/home/saved/former_job.h"
 
+#include <errno.h>
+#include <stdlib.h>
+
 #include "common/job_id.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+
+static size_t count_replaced(const Mosix__JobSpec *spec)
+{
+	return spec->former_job ? spec->n_earlier_jobs + 1 : 0;
+}
+
+static uint64_t replaced_job(const Mosix__JobSpec *spec, size_t index)
+{
+	return index < spec->n_earlier_jobs ? spec->earlier_jobs[index] : spec->former_job;
+}
+
+int former_job_set(Mosix__JobSpec *spec, const Mosix__JobSpec *saved)
+{
+	const size_t count = count_replaced(saved);
+
+	spec->has_former_job = true;
+	spec->former_job = saved->job;
+	if (!count)
+		return 0;
+	spec->earlier_jobs = calloc(count, sizeof(*spec->earlier_jobs));
+	if (!spec->earlier_jobs)
+		return -ENOMEM;
+	spec->n_earlier_jobs = count;
+	for (size_t i = 0; i < count; i++)
+		spec->earlier_jobs[i] = replaced_job(saved, i);
+	return 0;
+}
+
+void former_job_mark_links(const struct job *j)
+{
+	for (size_t i = 0; i < count_replaced(j->spec); i++)
+		links_mark(j->d, jobid_home(replaced_job(j->spec, i)));
+}
 
 /* A home that was installed anew repeats the job numbers of the former one. */
 static uint32_t start_stamp(const struct job *j)
@@ -16,14 +52,14 @@ static uint32_t start_stamp(const struct job *j)
 	return (uint32_t)j->spec->first_start_usec;
 }
 
-static void send_abandon(const struct job *j, const struct node *n)
+static void send_abandon(const struct job *j, uint64_t replaced, const struct node *n)
 {
 	Mosix__Request request = MOSIX__REQUEST__INIT;
 	Mosix__Forward m = MOSIX__FORWARD__INIT;
 
 	request.has_op = request.has_job = m.has_uid = true;
 	request.op = MOSIX__REQUEST_OP__OP_ABANDON;
-	request.job = j->spec->former_job;
+	request.job = replaced;
 	request.has_value = !j->spec->parent; /* a child ends with its root */
 	request.value = start_stamp(j);
 	m.uid = j->spec->uid;
@@ -40,7 +76,7 @@ void former_job_abandon(struct job *j)
 	j->checkpoints.is_seen_running = true;
 	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
 		if (node_is_reachable(n))
-			send_abandon(j, n);
+			send_abandon(j, j->spec->former_job, n);
 	if (j->spec->parent)
 		return;
 	err_set(&e, 0,
@@ -49,6 +85,12 @@ void former_job_abandon(struct job *j)
 		node_title(j->d, jobid_home(j->spec->former_job)),
 		jobid_str(j->spec->former_job).s);
 	deputy_send_notice(j, e.text);
+	for (size_t i = 0; i < j->spec->n_earlier_jobs; i++) {
+		err_set(&e, 0, "this job also replaces job %s, which is killed if it still runs",
+			jobid_str(j->spec->earlier_jobs[i]).s);
+		deputy_send_notice(j, e.text);
+	}
+	former_job_catch_up(j);
 }
 
 /* While @j is missing, being recovered or resuming, the former job may be all that is left. */
@@ -64,10 +106,13 @@ static bool is_alive(const struct job *j)
 
 void former_job_catch_up(const struct job *j)
 {
-	const struct node *home = nodes_find(j->d, jobid_home(j->spec->former_job));
+	for (size_t i = 0; i < count_replaced(j->spec); i++) {
+		const uint64_t replaced = replaced_job(j->spec, i);
+		const struct node *home = nodes_find(j->d, jobid_home(replaced));
 
-	if (node_is_linked(home) && is_alive(j))
-		send_abandon(j, home);
+		if (node_is_linked(home) && is_alive(j))
+			send_abandon(j, replaced, home);
+	}
 }
 
 void former_job_note_running(struct job *j)
@@ -78,26 +123,40 @@ void former_job_note_running(struct job *j)
 	former_job_catch_up(j);
 }
 
-/* The link to a node may last a few seconds beyond its death. */
-static bool is_on_dead_node(const struct job *j)
+static bool comes_from(const Mosix__JobSpec *spec, uint32_t home)
 {
-	const struct node *n = nodes_find(j->d, j->copy.node);
-
-	return n && gossip_io_state(n, NULL) == GOSSIP_DEAD;
+	for (size_t i = 0; i < count_replaced(spec); i++)
+		if (jobid_home(replaced_job(spec, i)) == home)
+			return true;
+	return false;
 }
 
 void former_job_on_link_ready(struct node *n)
 {
 	for (struct job *j = jobs_first(n->d); j; j = j->hh.next) {
-		if (jobid_home(j->spec->former_job) != n->number)
+		if (!comes_from(j->spec, n->number))
 			continue;
-		if (is_on_dead_node(j))
-			j->checkpoints.is_seen_running = false;
+		/* The job's node may have died unnoticed, so only a new report counts. */
+		j->checkpoints.is_seen_running = false;
+		if (!j->search && !job_is_parked(j))
+			job_send_settings(j);
 		former_job_catch_up(j);
 	}
 }
 
-void former_job_on_abandon(struct mosixd *d, const Mosix__Request *m, uint32_t uid)
+/*
+ * At a home that was installed anew, a job can get the number of one that it replaces. Its earlier
+ * homes then mean that one.
+ */
+static bool is_namesake_meant(const struct job *j, uint32_t from)
+{
+	for (size_t i = 0; i < count_replaced(j->spec); i++)
+		if (replaced_job(j->spec, i) == j->id)
+			return comes_from(j->spec, from);
+	return false;
+}
+
+void former_job_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request *m, uint32_t uid)
 {
 	static const char why[] = "its user has restored it on another node, with --new-home";
 	struct job *j;
@@ -105,7 +164,8 @@ void former_job_on_abandon(struct mosixd *d, const Mosix__Request *m, uint32_t u
 
 	copies_abandon(d, m->job, uid);
 	j = jobs_find(d, m->job);
-	if (!j || j->killed || j->spec->uid != uid || !m->has_value || m->value != start_stamp(j))
+	if (!j || j->killed || j->spec->uid != uid || !m->has_value || m->value != start_stamp(j) ||
+	    is_namesake_meant(j, from))
 		return;
 	err_set(&e, 0, "job %s is killed: %s", jobid_str(j->id).s, why);
 	deputy_send_notice(j, e.text);
