@@ -3,8 +3,8 @@
 #include "daemon/home/saved/former_job.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
+#include "common/array.h"
 #include "common/job_id.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
@@ -25,18 +25,12 @@ static uint64_t replaced_job(const Mosix__JobSpec *spec, size_t index)
 
 int former_job_set(Mosix__JobSpec *spec, const Mosix__JobSpec *saved)
 {
-	const size_t count = count_replaced(saved);
-
 	spec->has_former_job = true;
 	spec->former_job = saved->job;
-	if (!count)
-		return 0;
-	spec->earlier_jobs = calloc(count, sizeof(*spec->earlier_jobs));
-	if (!spec->earlier_jobs)
-		return -ENOMEM;
-	spec->n_earlier_jobs = count;
-	for (size_t i = 0; i < count; i++)
-		spec->earlier_jobs[i] = replaced_job(saved, i);
+	for (size_t i = 0; i < count_replaced(saved); i++)
+		if (ARRAY_APPEND(spec->earlier_jobs, ARRAY_NO_CAPACITY, spec->n_earlier_jobs,
+				 replaced_job(saved, i)) < 0)
+			return -ENOMEM;
 	return 0;
 }
 
@@ -145,8 +139,8 @@ void former_job_on_link_ready(struct node *n)
 }
 
 /*
- * At a home that was installed anew, a job can get the number of one that it replaces. Its earlier
- * homes then mean that one.
+ * At a home that was installed anew, a job can get the number of one that it replaces. An order
+ * from one of its earlier homes is then meant for the replaced job.
  */
 static bool is_namesake_meant(const struct job *j, uint32_t from)
 {
