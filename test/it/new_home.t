@@ -169,7 +169,7 @@ second_new_home() {
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	lab net n2 heal
 	assert_match "$(<"$test_tmp/said")" "also replaces job $old"
-	fails at n2 mosixctl wait "$second"
+	refused 'was killed|no longer on n1' at n2 mosixctl wait "$second"
 	wait_for 60 no_link_down
 	kill_at_home "$job"
 }
