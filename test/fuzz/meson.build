@@ -54,6 +54,7 @@ foreach name, what : fuzz_targets
     include_directories: root_inc,
     dependencies: what[1],
     link_args: fuzz_args,
+    build_by_default: fuzzing,
   )
   # With libFuzzer or with replay.c, a target runs the files that it gets as arguments.
   test('fuzz_' + name, find_program('run-corpus'),

@@ -13,6 +13,7 @@ handover_check = executable('handover_check',
   include_directories: root_inc,
   link_args: ['-Wl,--wrap=handover_table,--wrap=guest_table'],
   dependencies: dep_policy,
+  build_by_default: false,
 )
 test('handover_check', handover_check, args: ['--states=20000', '--walks=500'], protocol: 'tap',
   suite: ['sim', 'policy', 'search'], timeout: 180)
@@ -33,6 +34,6 @@ test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
   suite: ['sim', 'policy', 'campaign', 'long'], timeout: 180)
 
 handover_doc = executable('handover_doc', 'handover_doc.c', include_directories: root_inc,
-  dependencies: dep_policy)
+  dependencies: dep_policy, build_by_default: false)
 test('handover_doc', handover_doc, suite: ['sim', 'policy'],
   args: ['--check', meson.project_source_root() / 'doc/handover.md'])

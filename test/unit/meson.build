@@ -145,6 +145,7 @@ if dep_cmocka.found()
         c_args: lax,
         include_directories: root_inc,
         dependencies: what[1] + [dep_cmocka],
+        build_by_default: false,
       ),
       protocol: 'tap',
       env: test_env,
@@ -167,12 +168,12 @@ if find_program('python3', required: false).found()
   )
 endif
 
-# The deputy against a daemon that runs jobs as plain children. Built by default: "meson test
-# --no-rebuild" does not make what only tests need.
+# The deputy against a daemon that runs jobs as plain children.
 fake_mosixd = executable('fake_mosixd', 'cli/fake_mosixd.c',
   c_args: lax,
   include_directories: root_inc,
   dependencies: [dep_common, dep_link, cc.find_library('util', required: false)],
+  build_by_default: false,
 )
 if find_program('python3', required: false).found() and find_program('less', required: false).found()
   foreach modes : [[], ['cut'], ['relay', 'cut'], ['restart']]
