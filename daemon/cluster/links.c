@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Opens and drops links as they are needed, queues messages until a link is up, and detects
- * firewalls that block only TCP or only UDP (links.h).
+ * Opens and drops links as they are needed, queues messages until a link is up, lets callers
+ * wait for a link that works, and detects firewalls that block only TCP or only UDP (links.h).
  */
 #include "daemon/cluster/links.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <utlist.h>
 
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -24,6 +25,7 @@
 #define KEEP_MS TEST_NUMBER("links/keep-ms", 60000)
 #define FAILED_MS 5000 /* a node counts as unreachable this long after a failure */
 #define HALF_MS 8000   /* TCP or UDP may lag this long before a firewall is blamed */
+#define WAIT_MS 5000   /* gossip may hear a node this long before its link is up */
 #define QUEUE_MAX 256
 #define QUEUE_BYTES_MAX (8u << 20)
 
@@ -39,7 +41,7 @@ bool link_is_wanted(const struct node *n)
 	/* Do not dial dead nodes: gossip reports when they come back. */
 	if (n->self || !node_is_known(n) || !may_be_alive(n))
 		return false;
-	return n->d->full_mesh || n->link.queue || n->link.marked ||
+	return n->d->full_mesh || n->link.queue || n->link.waits || n->link.marked ||
 	       (n->link.used_ms && clock_ms() - n->link.used_ms < KEEP_MS);
 }
 
@@ -52,6 +54,71 @@ bool link_can_be_made(const struct node *n)
 void link_mark_used(struct node *n)
 {
 	n->link.used_ms = clock_ms();
+}
+
+/* ------------------------------------------------------------------ waiting for a link */
+
+struct link_wait {
+	link_wait_fn *fn;
+	uint64_t a, b;
+	int64_t since_ms; /* when the wait began, or when it last saw a stalled link */
+	struct link_wait *prev, *next;
+};
+
+bool link_is_awaited(const struct node *n)
+{
+	if (n->peer)
+		return peer_is_stalled(n->peer);
+	return !n->self && node_is_known(n) && gossip_io_is_alive(n) && !link_can_be_made(n);
+}
+
+bool link_wait(struct node *n, link_wait_fn *fn, uint64_t a, uint64_t b)
+{
+	struct link_wait *w = n && link_is_awaited(n) ? malloc(sizeof(*w)) : NULL;
+
+	if (!w)
+		return false;
+	*w = (struct link_wait){.fn = fn, .a = a, .b = b, .since_ms = clock_ms()};
+	DL_APPEND(n->link.waits, w);
+	return true;
+}
+
+static void end_first_wait(struct node *n)
+{
+	struct link_wait *w = n->link.waits;
+
+	DL_DELETE(n->link.waits, w);
+	w->fn(n->d, w->a, w->b);
+	free(w);
+}
+
+void link_end_waits(struct node *n)
+{
+	while (n->link.waits && !link_is_awaited(n))
+		end_first_wait(n);
+}
+
+void link_free_waits(struct node *n)
+{
+	struct link_wait *w, *next;
+
+	DL_FOREACH_SAFE (n->link.waits, w, next)
+		free(w);
+	n->link.waits = NULL;
+}
+
+/* A stalled link recovers or ends within seconds. Only then does the time for a new one count. */
+static void expire_waits(struct node *n)
+{
+	const int64_t now_ms = clock_ms();
+	struct link_wait *w;
+
+	if (n->peer)
+		DL_FOREACH (n->link.waits, w)
+			w->since_ms = now_ms;
+	link_end_waits(n);
+	while (n->link.waits && now_ms - n->link.waits->since_ms >= WAIT_MS)
+		end_first_wait(n);
 }
 
 /* ------------------------------------------------------------------ queued messages */
@@ -106,7 +173,7 @@ void link_went_up(struct node *n)
 	n->lost_since_ms = 0;
 	PUBLISH(n->d, link_up, n);
 	link_flush(n);
-	pending_requests_node_up(n);
+	link_end_waits(n);
 	PUBLISH(n->d, link_ready, n);
 }
 
@@ -226,6 +293,7 @@ void links_tick(struct mosixd *d)
 	for (n = nodes_first(d); n; n = tmp) {
 		tmp = n->hh.next;
 		open_or_drop_link(n);
+		expire_waits(n);
 		detect_firewall(n);
 	}
 }

@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct link_wait;
 struct mosixd;
 struct node;
 struct queued_message;
@@ -21,6 +22,7 @@ struct node_link {
 	struct queued_message *queue; /* messages that wait for the link */
 	unsigned int queued;
 	size_t queued_bytes;
+	struct link_wait *waits; /* see link_wait() */
 	int64_t used_ms;         /* last message in either direction, except Ping; 0 = none */
 	int64_t failed_ms;       /* last failure to connect; 0 = none since the last link */
 	bool marked;             /* the nodes share a job, or an answer is awaited */
@@ -41,6 +43,25 @@ void links_mark(struct mosixd *d, uint32_t node);
 void link_make(struct node *n);
 /* Queues a message until the link is up. Returns 0, -ENOTCONN if the queue is full, or -ENOMEM. */
 int link_queue(struct node *n, uint16_t type, const void *body, size_t len);
+
+/* Ends a wait for a link. @a and @b identify the caller's object, which may be gone by then. */
+typedef void link_wait_fn(struct mosixd *d, uint64_t a, uint64_t b);
+/*
+ * Returns true if a message should wait, because @n may soon have a better link than now: the link
+ * has stalled, or gossip hears a node that has none. After a cut has healed, TCP may pause for so
+ * long that the old link still times out, and nobody would know whether the message has arrived.
+ */
+bool link_is_awaited(const struct node *n);
+/*
+ * If link_is_awaited(), returns true and calls @fn later: when a link works, or when there is none
+ * and none is likely to come. Otherwise returns false, and the caller goes on at once.
+ */
+bool link_wait(struct node *n, link_wait_fn *fn, uint64_t a, uint64_t b);
+/* Ends all waits, because the link works. */
+void link_end_waits(struct node *n);
+/* Forgets all waits without a call. */
+void link_free_waits(struct node *n);
+
 /* Tell the other parts that the link is up, or down. The first also sends the queued messages. */
 void link_went_up(struct node *n);
 void link_went_down(struct node *n);

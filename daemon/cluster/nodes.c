@@ -42,6 +42,7 @@ void nodes_free(struct mosixd *d)
 
 	HASH_ITER (hh, d->nodes, n, tmp) {
 		node_unlink(n, "mosixd ends");
+		link_free_waits(n);
 		HASH_DEL(d->nodes, n);
 		msg_free(n->info);
 		free(n);

@@ -34,6 +34,7 @@
 #define PEER_VERSION_MAX 1
 #define PEER_IDENTITY "peer"
 #define HELLO_SECONDS 5.0
+#define STALLED_SECONDS 2
 #define SILENT_SECONDS 5
 #define QUEUE_MAX (64u << 20)
 #define SILENT "silent for 5 s"
@@ -49,6 +50,7 @@ struct peer {
 	unsigned int silent_seconds; /* seconds since the last frame */
 	bool dialled;
 	bool up;
+	bool stalled;
 	bool end_logged;          /* the reason for its end is already logged */
 	struct peer *prev, *next; /* in waiting_peers until up */
 };
@@ -123,6 +125,11 @@ struct conn *peer_conn(struct peer *p)
 	return p->conn;
 }
 
+bool peer_is_stalled(const struct peer *p)
+{
+	return p->stalled;
+}
+
 unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned int *ret_all)
 {
 	unsigned int n = 0, all = 0;
@@ -173,7 +180,22 @@ static void peer_on_tick(struct ev_loop *loop, struct ev_periodic *w, int revent
 		peer_drop(p, SILENT);
 		return;
 	}
+	if (p->silent_seconds >= STALLED_SECONDS)
+		p->stalled = true;
 	peer_send_ping(p);
+}
+
+/* A frame proves one direction. The other works unless TCP still waits to repeat a segment. */
+static void peer_check_recovery(struct peer *p)
+{
+	struct tcp_info tcp = {0};
+	socklen_t len = sizeof(tcp);
+
+	(void)getsockopt(chan_fd(p->conn->chan), IPPROTO_TCP, TCP_INFO, &tcp, &len);
+	if (tcp.tcpi_retransmits || tcp.tcpi_probes)
+		return;
+	p->stalled = false;
+	link_end_waits(p->node);
 }
 
 static bool is_dialled_by_lower(const struct peer *p, const struct node *n)
@@ -282,6 +304,8 @@ static int peer_on_frame(struct conn *c, struct chan_frame *f)
 	p->silent_seconds = 0;
 	if (!p->up)
 		return peer_on_hello(p, f);
+	if (p->stalled)
+		peer_check_recovery(p);
 	if (f->type == MOSIX__MSG_TYPE__MSG_PING)
 		return peer_on_ping(p, f);
 	link_mark_used(p->node);

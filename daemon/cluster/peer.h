@@ -7,6 +7,7 @@
 #define MOSIX_DAEMON_CLUSTER_PEER_H
 
 #include <netinet/in.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct conn;
@@ -25,6 +26,8 @@ void peer_drop(struct peer *p, const char *why);
 /* The @why for dropping a link that has no fault. */
 #define NOT_WANTED "no longer wanted"
 struct conn *peer_conn(struct peer *p);
+/* Returns true from a missed Ping until both directions work again. */
+bool peer_is_stalled(const struct peer *p);
 /* Returns how many links with @addr are not up yet, and their total in *@ret_all. */
 unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned int *ret_all);
 

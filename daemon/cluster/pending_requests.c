@@ -8,14 +8,11 @@
 
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 
 #define PENDING_MAX 4096
 #define PENDING_PER_USER 1024 /* root is never refused */
-/* Timeout for the link: gossip may report a returning node as alive before its link is up. */
-#define LINK_SECONDS 5.0
 
 struct pending_request {
 	struct mosixd *d;
@@ -23,7 +20,7 @@ struct pending_request {
 	uint64_t number;
 	uint32_t node;
 	double seconds;
-	struct ev_timer timer; /* timeout for the link, then for the answer */
+	struct ev_timer timer; /* timeout for the answer */
 	uint16_t type;         /* of the message */
 	uint8_t *body;         /* the packed message, while it waits for the link */
 	size_t len;
@@ -76,20 +73,9 @@ static void pending_request_on_timeout(struct ev_loop *loop, struct ev_timer *w,
 {
 	struct pending_request *p = w->data;
 
-	if (p->body)
-		fail_unreachable(p);
-	else
-		request_fail(p->d, &p->who, ETIMEDOUT, "%s does not answer; try again",
-			     node_title(p->d, p->node));
+	request_fail(p->d, &p->who, ETIMEDOUT, "%s does not answer; try again",
+		     node_title(p->d, p->node));
 	pending_request_free(p);
-}
-
-static void set_timeout(struct pending_request *p, double seconds)
-{
-	ev_timer_stop(p->d->loop, &p->timer);
-	ev_timer_set(&p->timer, seconds, 0.0);
-	if (seconds > 0)
-		ev_timer_start(p->d->loop, &p->timer);
 }
 
 static bool is_over_limit(const struct pending_requests *ps, uid_t uid)
@@ -148,41 +134,36 @@ struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, ui
 
 /* ------------------------------------------------------------------ sending */
 
-static bool is_alive(const struct node *n)
+static void send_now(struct pending_request *p)
 {
-	return n && gossip_io_is_alive(n);
-}
-
-void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m)
-{
-	int r = node_send(p->d, p->node, type, m);
-
-	p->type = type;
-	if (r == -ENOTCONN && is_alive(nodes_find(p->d, p->node)))
-		r = msg_pack(m, &p->body, &p->len);
-	if (r < 0) {
+	if (node_send_raw(p->d, p->node, p->type, p->body, p->len) < 0) {
 		fail_unreachable(p);
 		pending_request_free(p);
 		return;
 	}
-	set_timeout(p, p->body ? LINK_SECONDS : p->seconds);
+	free(p->body);
+	p->body = NULL;
+	if (p->seconds > 0)
+		timer_restart(p->d->loop, &p->timer, p->seconds, 0.0);
 }
 
-void pending_requests_node_up(struct node *n)
+static void on_link_awaited(struct mosixd *d, uint64_t number, uint64_t unused)
 {
-	struct pending_request *p, *tmp;
+	struct pending_request *p;
 
-	DL_FOREACH_SAFE (n->d->pending_requests->list, p, tmp) {
-		if (p->node != n->number || !p->body)
-			continue;
-		if (node_send_raw(n->d, n->number, p->type, p->body, p->len) < 0) {
-			fail_unreachable(p);
-			pending_request_free(p);
-			continue;
-		}
-		free(p->body);
-		p->body = NULL;
-		set_timeout(p, p->seconds);
+	DL_SEARCH_SCALAR(d->pending_requests->list, p, number, number);
+	if (p)
+		send_now(p);
+}
+
+void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m)
+{
+	p->type = type;
+	if (msg_pack(m, &p->body, &p->len) < 0) {
+		fail_unreachable(p);
+		pending_request_free(p);
+	} else if (!link_wait(nodes_find(p->d, p->node), on_link_awaited, p->number, 0)) {
+		send_now(p);
 	}
 }
 

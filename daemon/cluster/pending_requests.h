@@ -28,7 +28,7 @@ struct pending_request *pending_request_new(struct mosixd *d, const struct reque
 /* Returns the request's number, unique on this node. The message and its answer carry it. */
 uint64_t pending_request_number(const struct pending_request *p);
 const struct requester *pending_request_requester(const struct pending_request *p);
-/* Sends the message, or waits for the link if the node is alive. Frees @p on failure. */
+/* Sends the message, after link_wait() if need be. Frees @p on failure. */
 void pending_request_send(struct pending_request *p, uint16_t type, const ProtobufCMessage *m);
 /* Returns the request @number that was sent to @node as a message of @type, or NULL. */
 struct pending_request *pending_request_find(struct mosixd *d, uint32_t node, uint64_t number,
@@ -37,7 +37,6 @@ void pending_request_free(struct pending_request *p);
 
 /* Calls links_mark() for each node that owes an answer. */
 void pending_requests_mark_nodes(struct mosixd *d);
-void pending_requests_node_up(struct node *n);
 void pending_requests_node_down(struct node *n);
 /* Forgets the requests of a client that has disconnected. */
 void pending_requests_client_gone(struct mosixd *d, uint64_t client);

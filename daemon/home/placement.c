@@ -34,7 +34,7 @@ static int find_named_node(struct mosixd *d, const Mosix__JobStart *m, struct no
 	if (!job_spec_tolerates(m->spec, n->number))
 		return err_set(e, -EINVAL, "%s is not among the nodes that the job may run on",
 			       node_title(d, n->number));
-	if (!node_is_reachable(n) && !m->spec->queue)
+	if (!node_is_reachable(n) && !link_is_awaited(n) && !m->spec->queue)
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached%s%s",
 			       node_title(d, n->number), n->link_problem[0] ? ": " : "",
 			       n->link_problem);

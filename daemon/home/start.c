@@ -266,13 +266,18 @@ static void on_start_timeout(struct ev_loop *loop, struct ev_timer *w, int reven
 	drop_args(j);
 }
 
+static void describe_unreachable(const struct node *n, char text[ERR_MAX])
+{
+	snprintf(text, ERR_MAX, "%s cannot be reached%s%.300s (see mosixctl nodes)",
+		 node_title(n->d, n->number), n->link_problem[0] ? ": " : "", n->link_problem);
+}
+
 void jobs_link_failed(struct node *n)
 {
 	char text[ERR_MAX];
 	struct job *j, *tmp;
 
-	snprintf(text, sizeof(text), "%s cannot be reached%s%.300s (see mosixctl nodes)",
-		 node_title(n->d, n->number), n->link_problem[0] ? ": " : "", n->link_problem);
+	describe_unreachable(n, text);
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
 		/* A GuestStart that went over an earlier link may have arrived. */
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
@@ -391,16 +396,20 @@ static int send_start(struct job *j)
 
 static void on_send_failed(struct job *j, int r)
 {
+	const struct node *n = nodes_find(j->d, j->copy.node);
 	struct err e;
 
 	if (job_start_elsewhere(j, "the link to it is down"))
 		return;
-	err_sys(&e, r, "Cannot start the job on %s", node_title(j->d, j->copy.node));
+	if (n && r == -ENOTCONN)
+		describe_unreachable(n, e.text);
+	else
+		err_sys(&e, r, "Cannot start the job on %s", node_title(j->d, j->copy.node));
 	j->never_ran = true;
 	job_end(j, NULL, e.text);
 }
 
-static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
+static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 {
 	struct job *j = jobs_find(d, job);
 	int r;
@@ -410,6 +419,14 @@ static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 	r = send_start(j);
 	if (r < 0)
 		on_send_failed(j, r);
+}
+
+static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
+{
+	const struct job *j = jobs_find(d, job);
+
+	if (j && !link_wait(nodes_find(d, j->copy.node), on_start_is_due, job, gen))
+		on_start_is_due(d, job, gen);
 }
 
 /* After a move the job would use home's mount, which may miss its new files for a minute. */
@@ -430,6 +447,8 @@ int job_send_start(struct job *j)
 		return r;
 	if (j->copy.node != j->d->config.self &&
 	    mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen))
+		return 0;
+	if (link_wait(nodes_find(j->d, j->copy.node), on_start_is_due, j->id, j->copy.gen))
 		return 0;
 	return send_start(j);
 }

@@ -208,15 +208,9 @@ at() { [ "$(job_field "$1" node)" = "$(number_of "$2")" ]; }
 # guests_frozen NODE: succeeds if a copy on NODE is frozen
 guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/*/cgroup.freeze'; }
 no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/system.slice/mosixd.service/jobs/*.*/'; }
-# await_link HOME NODE: waits until a job gets through, since an old link may time out just after NODE is back
-await_link() {
-	wait_for 20 lab sh -u alice "$1" mosix-run -n "$2" true
-	wait_for 10 no_guests "$2"
-}
 
 killed() {
 	shorten dead-nodes/margin-ms 0
-	await_link n3 n2
 	job_dir lost
 	job_start lost -n n3 -- "sleep 1000"
 	lab sh -u alice n1 mosix-run -d -n n3 sleep 1000 >"$test_tmp/detached"
@@ -255,7 +249,6 @@ heal() { lab net n3 heal; }
 on_exit heal
 # count_start: starts a job on n3 that writes a number ten times a second
 count_start() {
-	await_link n1 n3
 	job_dir alone
 	job_start alone -n n3 -- "bash -c 'for ((i = 1; i < 100000; i++)); do echo \$i; sleep 0.1; done'"
 	wait_for 10 at alone n3
@@ -286,6 +279,27 @@ partition() {
 	counted_on
 }
 try "a partition is seen on both sides; a guest is frozen until its home is back" partition
+
+# backs_off: succeeds if n1's link to n3 has ended, or if TCP will not try again before the link times out
+backs_off() {
+	! no_link_down || [[ $(lab sh n1 sh -c 'ss -Htnip dst 10.77.0.3 | grep -A 1 \"mosixd\"') =~ backoff:[4-9] ]]
+}
+
+short_cut() {
+	local job killer
+	job=$(lab sh -u alice n3 mosix-run -d -n n3 sleep 1000)
+	on_exit "lab sh n3 nft delete table inet short_cut 2>/dev/null"
+	lab sh n3 nft 'add table inet short_cut; add chain inet short_cut in { type filter hook input priority 0; }
+		add rule inet short_cut in ip saddr 10.77.0.1 ip protocol tcp drop'
+	wait_for 10 backs_off
+	lab sh n3 nft delete table inet short_cut
+	lab sh -u alice n1 mosixctl kill "$job" &
+	killer=$!
+	assert_eq "$(lab sh -u alice n1 mosix-run -n n3 echo once)" once
+	wait $killer
+	assert_status 143 lab sh -u alice n3 mosixctl wait "$job"
+}
+try "a start and a request succeed just after a cut, although the old link then times out" short_cut
 
 # The new daemon cannot ask home whether the copy is still wanted, so it keeps the copy until home is back.
 restarted_meanwhile() {

@@ -52,12 +52,6 @@ lost_home() { # NODE
 try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
 try "the new home ends a copy that waits for the old one on a third node" lost_home n1
 
-# A link may still time out just after a cut has healed, so this forwards no request.
-kill_at_home() { # JOB
-	at "n${1%.*}" mosixctl kill -KILL "$1"
-	assert_status 137 at "n${1%.*}" mosixctl wait "$1"
-}
-
 cut_off() {
 	local old other
 	new_directory
@@ -74,8 +68,8 @@ cut_off() {
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	refused "was killed" at n3 mosixctl wait "$old"
 	wait_for 60 no_link_down
-	kill_at_home "$job"
-	kill_at_home "$other"
+	kill_job
+	job=$other kill_job
 }
 try "the user is warned of a home that is only cut off, which ends its job when it returns" cut_off
 
@@ -97,7 +91,7 @@ spared_until() {
 	"$@"
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	wait_for 60 no_link_down
-	kill_at_home "$job"
+	kill_job
 }
 
 back_during_search() {
@@ -171,13 +165,12 @@ second_new_home() {
 	assert_match "$(<"$test_tmp/said")" "also replaces job $old"
 	refused 'was killed|no longer on n1' at n2 mosixctl wait "$second"
 	wait_for 60 no_link_down
-	kill_at_home "$job"
+	kill_job
 }
 try "after a second change of home, the first home still ends its job" second_new_home
 
 lost_family() {
 	new_directory
-	wait_for 60 at n3 mosix-run -n 1 true
 	at n3 sh -c 'cat >task; chmod +x task' <<-'PL'
 		#!/usr/bin/perl
 		mkdir "ready"; select undef, undef, undef, 0.2 until -e "go"; print "ends\n"; exit 3;
