@@ -15,6 +15,9 @@
 # shows all output of a failed step, and the lines that begin with "# " of a passed one. A file exits with 0 if all
 # steps passed, 1 if some failed, and 77 if it was skipped as a whole. Register clean-up with on_exit; a file needs no
 # final call.
+#
+# Bash ignores set -e in $(...), and in a function that is called before || or && or as a condition. So a failed assert_*,
+# wait_for or fails also fails its step wherever it stands. Use is_true to ask a question with them.
 set -uo pipefail
 
 # Use the system's own tools: another python3 in PATH may take ten times as long to start.
@@ -29,7 +32,11 @@ steps=0
 steps_failed=0
 step_name= # name of the running step
 step_start=
+failed_checks=/dev/null # the file that collects the failed checks of the running step
 sanitizers= # "yes" once a lab is up whose programs were built with sanitizers
+
+# test/run watches this link, because a step that prints is making progress.
+[ -z "${TEST_STEP_LINK:-}" ] || ln -sf "$test_tmp/step" "$TEST_STEP_LINK"
 
 lab() { "$lab_command" "$@"; }
 
@@ -73,7 +80,7 @@ skip() {
 requires() {
 	local reason=$1
 	shift
-	"$@" >/dev/null 2>&1 || skip "$reason"
+	is_true "$@" >/dev/null 2>&1 || skip "$reason"
 }
 
 # campaign: succeeds in the long run (test/run --all), fails in the everyday run
@@ -191,7 +198,7 @@ no_reports() {
 
 # try NAME FUNCTION [ARG...]: runs one step and prints its line of the report
 try() {
-	local name=$1 status
+	local name=$1 status failed_checks=$test_tmp/failed.$steps
 	shift
 	steps=$((steps + 1))
 	step_name=$name
@@ -203,6 +210,10 @@ try() {
 	) >"$test_tmp/step" 2>&1 </dev/null
 	status=$?
 	step_name=
+	if [ "$status" = 0 ] && [ -s "$failed_checks" ]; then
+		{ echo "the step went on after this:" && cat "$failed_checks"; } >>"$test_tmp/step"
+		status=1
+	fi
 	case $status in
 	0)
 		echo "ok $steps - $name ($(awk "BEGIN { printf \"%.1f\", ($(now_ms) - $step_start) / 1000 }") s)"
@@ -263,17 +274,30 @@ lose_guests() { lab sh "$1" sh -c 'pkill -STOP -x mosix-guest && pkill -STOP -x 
 exec {nap_fd}<> <(:)
 nap() { read -r -t "$1" -u "$nap_fd" _ || true; }
 
+# check_failed TEXT: prints TEXT, and fails both the caller and the step
+check_failed() {
+	printf '%s\n' "$1" >>"$failed_checks"
+	printf '%s\n' "$1"
+	return 1
+}
+
+# is_true COMMAND...: succeeds if COMMAND and all checks in it succeed. Their failure does not fail the step.
+is_true() {
+	local failed_checks=$test_tmp/asked.$BASHPID.${#FUNCNAME[@]}
+	: >"$failed_checks"
+	"$@" && [ ! -s "$failed_checks" ]
+}
+
 # wait_for SECONDS COMMAND...: polls until COMMAND succeeds; on timeout prints its last output. SECONDS is the most that
 # an idle machine needs. The real limit is five times that, so that a busy machine fails no test. The interval grows,
 # because each poll also costs the nodes time.
 wait_for() {
 	local begin=${EPOCHREALTIME/[.,]/} limit=$(($1 * 5000000)) pause=20000 spent
 	shift
-	until "$@" >"$test_tmp/wait.$BASHPID" 2>&1; do
+	until is_true "$@" >"$test_tmp/wait.$BASHPID" 2>&1; do
 		spent=$((${EPOCHREALTIME/[.,]/} - begin))
 		if [ "$spent" -ge "$limit" ]; then
-			echo "timed out after $((spent / 1000000)) s waiting for: $*"
-			tail -n 20 "$test_tmp/wait.$BASHPID"
+			check_failed "timed out after $((spent / 1000000)) s waiting for: $*" || tail -n 20 "$test_tmp/wait.$BASHPID"
 			return 1
 		fi
 		nap "$(printf 0.%06d "$pause")"
@@ -283,10 +307,7 @@ wait_for() {
 
 # fails COMMAND...: succeeds if COMMAND fails; ! would hide a failure from set -e
 fails() {
-	if "$@"; then
-		echo "should have failed: $*"
-		return 1
-	fi
+	if failed_checks=/dev/null "$@"; then check_failed "should have failed: $*"; fi
 }
 
 # assert_status STATUS COMMAND...: checks that COMMAND exits with STATUS
@@ -294,32 +315,20 @@ assert_status() {
 	local want=$1 status=0
 	shift
 	"$@" || status=$?
-	[ "$status" = "$want" ] || {
-		echo "exit status $status instead of $want: $*"
-		return 1
-	}
+	[ "$status" = "$want" ] || check_failed "exit status $status instead of $want: $*"
 }
 
 assert_eq() { # GOT WANT [WHAT]
-	[ "$1" = "$2" ] || {
-		printf '%s: got\n%s\ninstead of\n%s\n' "${3:-wrong value}" "$1" "$2"
-		return 1
-	}
+	[ "$1" = "$2" ] || check_failed "${3:-wrong value}: got"$'\n'"$1"$'\ninstead of\n'"$2"
 }
 
 assert_match() { # GOT EXTENDED-REGEX [WHAT]
-	[[ $1 =~ $2 ]] || {
-		printf '%s: got\n%s\nwhich does not match %s\n' "${3:-wrong value}" "$1" "$2"
-		return 1
-	}
+	[[ $1 =~ $2 ]] || check_failed "${3:-wrong value}: got"$'\n'"$1"$'\n'"which does not match $2"
 }
 
 # assert_between GOT LOW HIGH [WHAT]: checks that the integer GOT is within LOW..HIGH
 assert_between() {
-	if ! { [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; }; then
-		echo "${4:-wrong value}: $1 is not within $2..$3"
-		return 1
-	fi
+	{ [ "$1" -ge "$2" ] && [ "$1" -le "$3" ]; } || check_failed "${4:-wrong value}: $1 is not within $2..$3"
 }
 
 # oom_kills NODE...: prints the number of OOM kills on these nodes

@@ -34,11 +34,9 @@ options() {
 	local o options=("" -n "-B --trace -Otarget")
 	! campaign || options+=(-s -t -q -B --trace -Otarget -k -i -r -w "-j1 -Oline" --no-print-directory)
 	for o in "${options[@]}"; do
+		echo "with option '$o'"
 		# shellcheck disable=SC2086
-		same $o all || {
-			echo "with option '$o'"
-			return 1
-		}
+		same $o all
 	done
 }
 try "output, status and files match those of make with various options" options

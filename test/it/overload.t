@@ -62,7 +62,7 @@ reserved() {
 }
 step "declared memory stays reserved, and a job without room gets a warning" 0 reserved
 
-has_or_is_frozen() { has "$@" || is "$1" frozen; }
+has_or_is_frozen() { is_true has "$@" || is "$1" frozen; }
 # stuck [HOLDER-OPTION...]: leaves the job "holder" on n2, and beside it the job "grower", frozen
 stuck() {
 	local mib=200
@@ -71,7 +71,7 @@ stuck() {
 	wait_for 60 has holder 500
 	grow grower $mib -n 2 -L
 	# Small steps, so that the result does not depend on how soon mosixd gets a CPU.
-	while wait_for 60 has_or_is_frozen grower $mib && ! is grower frozen; do
+	while wait_for 60 has_or_is_frozen grower $mib && ! is_true is grower frozen; do
 		mib=$((mib + 30))
 		resize grower $mib
 	done

@@ -130,7 +130,7 @@ late_link() {
 	wait_for 20 lab sh n3 sh -c 'mosixctl nodes | grep "n2.*unlinked"'
 	lab sh n3 mosixctl join -q n1 >"$test_tmp/join" 2>&1 &
 	# shellcheck disable=SC2016
-	wait_for 3 lab sh n3 sh -c 'grep "^230 " "/proc/$(pgrep -x mosixctl)/syscall"' || true # clock_nanosleep
+	is_true wait_for 3 lab sh n3 sh -c 'grep "^230 " "/proc/$(pgrep -x mosixctl)/syscall"' || true # clock_nanosleep
 	lab sh n2 nft delete table ip late
 	wait $!
 	assert_eq "$(<"$test_tmp/join")" "" "problems"

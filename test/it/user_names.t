@@ -95,7 +95,7 @@ lookups_start() { # OPTION...
 	job_goes_on "$name"
 }
 lookups_end_well() {
-	job_goes_on "$name" || here tail out
+	job_goes_on "$name" || { here tail out && false; }
 	here touch stop
 	here mosixctl wait "$job"
 	here rm stop
