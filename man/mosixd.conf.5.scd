@@ -18,7 +18,7 @@ errors, so that typing mistakes do not go unnoticed. Every setting has a default
 optional. The maximum file size is 1 MiB.
 
 Sizes, times and rates may have a unit: _512M_, _16G_ or _1.5 GiB_ (all powers of 1024); _500ms_,
-_90s_, _2m_, _1h_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
+_90s_, _2m_, _1h30m_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
 given below, and each value must come to a whole number of that unit.
 
 After changing the file, run *systemctl reload mosixd*. If the file contains an error, the reload

@@ -5,9 +5,14 @@
  */
 #include "sim/dist.h"
 
+#include <ctype.h>
+#include <float.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/config/quantity.h"
 
 static const struct {
 	const char *name;
@@ -25,36 +30,18 @@ static const struct {
 
 /* ------------------------------------------------------------------ parsing */
 
-static double unit_of(char c)
-{
-	switch (c) {
-	case 'K':
-		return 1.0 / 1024;
-	case 'M':
-		return 1;
-	case 'G':
-		return 1024;
-	case 'T':
-		return 1024 * 1024;
-	default:
-		return 0;
-	}
-}
-
 bool size_parse(double *ret, const char *text, const char **ret_end)
 {
-	char *end;
-	double v = strtod(text, &end);
+	char word[64], *end;
 
-	if (end == text || !isfinite(v) || v < 0)
+	(void)strtod(text, &end);
+	while (isalpha((unsigned char)*end))
+		end++;
+	if (snprintf(word, sizeof(word), "%.*s", (int)(end - text), text) >= (int)sizeof(word) ||
+	    (!ret_end && *end) || !quantity_parse(word, QUANTITY_MIB, 0, DBL_MAX, ret))
 		return false;
-	if (unit_of(*end) > 0)
-		v *= unit_of(*end++);
 	if (ret_end)
 		*ret_end = end;
-	else if (*end)
-		return false;
-	*ret = v;
 	return true;
 }
 

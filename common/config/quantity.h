@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Parses amounts as people type them in settings and options: "16G", "1.5 GiB", "2m", "500 ms",
+ * Parses amounts as people type them in settings and options: "16G", "0.5Gi", "500 ms", "1h30m",
  * "1 Gbit/s", "50%". Sizes are powers of 1024 however they are spelt, and rates powers of 1000.
  */
 #ifndef MOSIX_COMMON_CONFIG_QUANTITY_H

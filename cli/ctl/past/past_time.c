@@ -21,7 +21,7 @@ static bool cut_suffix(char *text, const char *suffix)
 
 static time_t parse_ago(const char *text, time_t now)
 {
-	double unit_seconds = 1, count;
+	double seconds;
 	char copy[64];
 
 	/* A bare number might be a year or a count of days. */
@@ -30,11 +30,9 @@ static time_t parse_ago(const char *text, time_t now)
 		return -1;
 	snprintf(copy, sizeof(copy), "%s", text);
 	cut_suffix(copy, " ago");
-	if (cut_suffix(copy, "w") || cut_suffix(copy, "week") || cut_suffix(copy, "weeks"))
-		unit_seconds = 7 * 86400;
-	if (!quantity_parse(copy, QUANTITY_SECONDS, 0, (double)now / unit_seconds, &count))
+	if (!quantity_parse(copy, QUANTITY_SECONDS, 0, (double)now, &seconds))
 		return -1;
-	return now - (time_t)(count * unit_seconds);
+	return now - (time_t)seconds;
 }
 
 static bool is_real_date(struct tm tm)

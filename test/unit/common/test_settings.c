@@ -100,6 +100,10 @@ static void test_conf_units_and_words(void **state)
 	assert_int_equal(c.move_downtime, 1000);
 	assert_int_equal(c.guest_classes, 0x4f);
 	assert_int_equal(c.log_level, 4);
+	assert_int_equal(
+		load_conf("[balance]\nresidency = 2m30s\nmemory_reserve = 0.5Gi\n", &c, &e), 0);
+	assert_int_equal(c.residency, 150);
+	assert_int_equal(c.memory_reserve, 512);
 	assert_int_equal(load_conf("[guests]\nclasses = All\n", &c, &e), 0);
 	assert_int_equal(c.guest_classes, 0xff);
 	assert_int_equal(load_conf("[guests]\nclasses = none\n", &c, &e), 0);
