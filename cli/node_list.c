@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cli/typed_list.h"
 #include "common/cleanup.h"
-#include "common/config/text_file.h"
 #include "common/number.h"
 
 #define NUMBER_MAX 65535u
@@ -113,13 +113,12 @@ int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret,
 	_cleanup_free_ uint32_t *numbers = calloc(NODE_LIST_MAX, sizeof(*numbers));
 	_cleanup_free_ char *copy = strdup(text);
 	struct list l = {.nodes = numbers};
-	char *next = copy, *element;
+	char *next = copy, *name;
 	bool all = false;
 
 	if (!numbers || !copy)
 		return err_sys(e, -ENOMEM, "cannot read the list of nodes");
-	while ((element = strsep(&next, ","))) {
-		const char *name = text_trim(element);
+	while ((name = typed_list_next(&next))) {
 		int r = 0;
 
 		if (strcasecmp(name, "all") == 0)

@@ -2,13 +2,15 @@
 /* Parses the options for the queue; see queue_options.h. */
 #include "cli/queue_options.h"
 
+#include <errno.h>
+
+#include "cli/typed_list.h"
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/job_id.h"
 #include "common/number.h"
 #include "policy/queue/wish.h"
-
-#define JOB_SEPARATORS ", \n"
 
 enum { OPT_CPUS = 512, OPT_PRIORITY, OPT_AFTER, OPT_TIME_LIMIT, OPT_ON_END };
 
@@ -88,6 +90,12 @@ static uint32_t parse_time_limit(struct argp_state *state, const char *text)
 			state,
 			"'%s' is not a time of a second or more: write it like 90s, 2h or 1:30:00",
 			text);
+	if (number_parse_lax(text, 1, UINT32_MAX) > 0)
+		argp_failure(
+			state, 0, 0,
+			"the time limit %.0f means seconds, not minutes as in Slurm; write %.0fs "
+			"or %.0fm",
+			seconds, seconds, seconds);
 	return (uint32_t)seconds;
 }
 
@@ -104,18 +112,20 @@ static uint32_t parse_cpus(struct argp_state *state, const char *text)
 /* An empty list is an error: it comes from a script that has failed to start the earlier job. */
 static void parse_after(struct argp_state *state, Mosix__QueueOptions *m, const char *list)
 {
-	list += strspn(list, JOB_SEPARATORS);
-	do {
-		const size_t len = strcspn(list, JOB_SEPARATORS);
-		char word[JOBID_TEXT_MAX];
+	_cleanup_free_ char *copy = strdup(list);
+	const size_t before = m->n_after;
+	char *rest = copy;
 
-		snprintf(word, sizeof(word), "%.*s", (int)len, list);
+	if (!copy)
+		argp_failure(state, argp_err_exit_status, ENOMEM, "--after");
+	for (const char *word; (word = typed_list_next(&rest));) {
+		if (!*word && (rest || m->n_after > before))
+			continue;
 		if (m->n_after == QUEUE_OPTIONS_AFTER_MAX)
 			argp_error(state, "--after takes %d jobs at most", QUEUE_OPTIONS_AFTER_MAX);
-		else if (len >= sizeof(word) || jobid_parse(word, &m->after[m->n_after++]) < 0)
-			argp_error(state, "--after needs job numbers like 1.17, not '%s'", word);
-		list += len + strspn(list + len, JOB_SEPARATORS);
-	} while (*list);
+		else if (jobid_parse(word, &m->after[m->n_after++]) < 0)
+			argp_error(state, "--after needs job numbers like 1.17, not '%.64s'", word);
+	}
 }
 
 static error_t parse_option(int key, char *arg, struct argp_state *state)

@@ -13,6 +13,7 @@
 
 #include "ckpt/kept/limits.h"
 #include "cli/queue_options.h"
+#include "cli/typed_list.h"
 #include "common/array.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
@@ -194,7 +195,7 @@ static void parse_home_ports(struct argp_state *state, Mosix__JobNetwork *to, co
 	if (!copy)
 		argp_failure(state, RUN_EXIT_FAILED, ENOMEM, "--home-port");
 	to->home_ports = ports;
-	while ((word = strsep(&text, ","))) {
+	while ((word = typed_list_next(&text))) {
 		if (to->n_home_ports == HOME_PORTS_MAX)
 			argp_error(state, "--home-port takes %d ports at most", HOME_PORTS_MAX);
 		else
@@ -227,17 +228,24 @@ static error_t parse_network_option(int key, const char *arg, struct argp_state 
 static void parse_programs(struct argp_state *state, struct run_opts *o, const char *list)
 {
 	static char names[JOB_SEND_MAX][NAME_MAX + 1], *patterns[JOB_SEND_MAX];
+	_cleanup_free_ char *copy = strdup(list);
+	char *rest = copy;
 
+	if (!copy)
+		argp_failure(state, RUN_EXIT_FAILED, ENOMEM, "--send");
 	o->send = patterns;
-	for (size_t len; *(list += strspn(list, ", ")); list += len) {
-		len = strcspn(list, ", ");
-		if (len > NAME_MAX || memchr(list, '/', len) || o->send_count == JOB_SEND_MAX) {
+	for (const char *word; (word = typed_list_next(&rest));) {
+		const size_t len = strlen(word);
+
+		if (!len)
+			continue;
+		if (len > NAME_MAX || strchr(word, '/') || o->send_count == JOB_SEND_MAX) {
 			argp_error(state,
 				   "--send takes up to %d names of programs, without directories",
 				   JOB_SEND_MAX);
 			return;
 		}
-		patterns[o->send_count] = memcpy(names[o->send_count], list, len);
+		patterns[o->send_count] = memcpy(names[o->send_count], word, len);
 		o->send_count++;
 	}
 }
@@ -399,6 +407,14 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	}
 }
 
+/* For qsub, -V exports the environment. */
+static void print_version(FILE *out, struct argp_state *state)
+{
+	fprintf(out, "%s\n", argp_program_version);
+	if (state->next < state->argc)
+		argp_failure(state, 0, 0, "nothing runs, because -V means --version here");
+}
+
 void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -412,6 +428,7 @@ void run_opts_parse(struct run_opts *ret, int argc, char **argv)
 	struct run_opts o = {0};
 
 	argp_err_exit_status = RUN_EXIT_FAILED;
+	argp_program_version_hook = print_version;
 	argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &o);
 	o.inherits = !o.detach && !o.replicas;
 	o.reports_usage = o.verbose;

@@ -64,6 +64,7 @@ static void test_lists(void **state)
 	assert_string_equal(parse("7-7"), "7");
 	assert_string_equal(parse("0-3"), "1 2 3");
 	assert_string_equal(parse("n1, 3-4 "), "1 3 4");
+	assert_string_equal(parse("n1\t3 5 ,\t7\r\n"), "1 3 5 7");
 	assert_string_equal(parse("all"), "every node");
 	assert_string_equal(parse("1,ALL"), "every node");
 }
