@@ -19,7 +19,8 @@ processes.
 
 Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
 your jobs of this home that match all these options when the command begins. If none matches, they
-fail, except for *wait*. The same options filter the list of *ps*.
+fail, except for *wait*, which warns if no ended job has that name either. The same options
+filter the list of *ps*.
 
 # COMMANDS
 

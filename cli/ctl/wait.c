@@ -9,6 +9,7 @@
 
 #include "cli/ctl/ended_jobs.h"
 #include "cli/ctl/job_choice.h"
+#include "cli/ctl/waiting_jobs.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
@@ -126,6 +127,21 @@ static int connect_first(struct ctl *ctl)
 	return ctl_fail(r == -ENOENT || r == -ECONNREFUSED ? CTL_NO_DAEMON : EXIT_UNKNOWN, &e);
 }
 
+/* The jobs may just have ended. If none has, the name is wrong, and status 0 would mislead. */
+static void warn_of_unknown_name(struct ctl *ctl)
+{
+	_cleanup_(msg_freep) Mosix__Reply *ended = NULL;
+	Mosix__Request q = job_choice_request(ctl);
+	struct err e;
+
+	q.has_ended = q.ended = true;
+	if (waiting_jobs_ask(ctl->chan, &q, 0, &ended, &e) == 0 && !job_choice_filter(ctl, ended) &&
+	    !ended->n_jobs)
+		ctl_warn("no job of this node matches the name '%s', so there is nothing to wait "
+			 "for",
+			 ctl->name);
+}
+
 int ctl_wait(struct ctl *ctl)
 {
 	_cleanup_(job_choice_done) struct job_choice jobs = {0};
@@ -136,6 +152,8 @@ int ctl_wait(struct ctl *ctl)
 		status = connect_first(ctl);
 	if (status)
 		return status;
+	if (!jobs.count && ctl->name && !ctl->waiting && !ctl->quiet)
+		warn_of_unknown_name(ctl);
 	rows = ctl->json ? json_array() : NULL;
 	for (size_t i = 0; i < jobs.count && !(jobs.matches && status); i++)
 		status = wait_for_job(ctl, job_choice_at(&jobs, i), jobs.matches, rows);
