@@ -14,6 +14,8 @@ dep_cli = declare_dependency(link_with: lib_cli, include_directories: root_inc,
   dependencies: dep_common)
 
 lib_deputy = static_library('deputy',
+  'run/advice/pitfalls.c',
+  'run/advice/warnings.c',
   'run/caller.c',
   'run/deputy.c',
   'run/deputy_daemon.c',
@@ -172,7 +174,8 @@ mosix_make = executable('mosix-make', 'make/main.c',
 
 mosix_batch = executable('mosix-batch',
   'batch/main.c', 'batch/input.c', 'batch/output.c', 'batch/runner.c', 'batch/state_file.c',
-  'batch/submit.c',
+  'batch/submit.c', 'batch/output_dir.c', 'batch/review.c', 'batch/shell_line.c',
+  'ctl/waiting_jobs.c',
   include_directories: root_inc,
   dependencies: [dep_deputy, dep_jansson, dependency('libxxhash').as_system()],
   install: true,

@@ -19,6 +19,17 @@ Jobs start in the current directory, with _/dev/null_ as standard input. When a 
 *mosix-batch* copies the job's standard output and standard error in one piece to its own. On a
 terminal it also shows a progress line. Otherwise it reports only the lines that fail.
 
+The lines must not depend on each other. To run a script as one job, as *sbatch* does, use
+*mosix-run -q -d bash* _FILE_. *mosix-batch* runs nothing if its input is plainly a script:
+
+- A line only prepares the shell for later ones, as *cd*, *export*, *source*, *set*, *module load*,
+  an assignment or the definition of a function do. *cd a && ./run* and *X=1 ./run* are fine.
+- A line goes on in the next one: a loop, an *if*, a quotation, a here-document, or a final *\\*.
+- A line begins with *wait*, or asks for the *$?* of the line before.
+- A comment holds options for another batch system, as *#SBATCH* and *#PBS* do.
+
+*mosix-batch* also warns if the first command of a line lacks its program or cannot write its output.
+
 After *^C*, *mosix-batch* starts no more lines and waits for the running jobs. A second *^C*, or a
 SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds later. Jobs outlive
 *mosix-batch* only with *--detach*.
@@ -37,7 +48,10 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 
 *-o*, *--output* _DIR_
 	Write each job's output to _DIR_/_NUMBER_*.out* and _DIR_/_NUMBER_*.err* instead of printing
-	it. _NUMBER_ is the line number.
+	it. _NUMBER_ is the line number. Older files of these names move to _DIR_/*.replaced-*_K_/,
+	which you may remove. But a name stays with a line that *--state* skips, and with a detached
+	job that has not ended; _DIR_/*.mosix-batch* lists such jobs. The new line then writes to
+	_NUMBER_*.2.out*, _NUMBER_*.3.out* and so on. *mosix-batch* reports both cases.
 
 *-s*, *--state* _FILE_
 	Record each successful line in _FILE_, and skip the lines that an earlier run recorded
@@ -57,6 +71,9 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 *-d*, *--dry-run*
 	Print the number and text of each line that would run, but run nothing. The file of
 	*--state* is only read.
+
+*--independent*
+	Run each line by itself, even if the input looks like a script.
 
 *-J*, *--json*
 	Write a JSON summary to standard output at the end. It has the fields *lines*, *succeeded*,
@@ -122,8 +139,8 @@ These may be queued although *--state* has not recorded them; look for them with
 |  *1*
 :  some lines failed; their number is printed on standard error
 |  *125*
-:  *mosix-batch* itself failed: the options are invalid, no daemon runs, or a file cannot be read or
-   written
+:  *mosix-batch* itself failed: the options are invalid, the input is a script, no daemon runs, or a
+   file cannot be read or written
 
 If a signal interrupted the run, *mosix-batch* kills itself with the same signal.
 

@@ -59,8 +59,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *-m*, *--memory* _SIZE_
 	Declare how much memory the job will need, so that it starts on a node with that much free.
-	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024), as in _512M_
-	or _1.5GiB_. The job is refused if no node has that much memory. Its node reserves the
+	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024), as in _512M_,
+	_0.5Gi_ or _1.5GiB_. The job is refused if no node has that much memory. Its node reserves the
 	memory. If no node has it free, the job waits with *--queue*, and otherwise starts with a
 	warning.
 
@@ -81,11 +81,12 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	Print the job number as soon as the job runs, then exit. The job continues on its own, with
 	_/dev/null_ as its standard descriptors. It survives a reboot of this node if it runs on
 	another node at the time (see *mosixd*(8)). *mosixctl wait* waits for the job to end, and
-	*mosixctl ps --ended* lists it for a week afterwards.
+	*mosixctl ps --ended* lists it for a week afterwards. *mosix-run* warns if it is given input
+	that the job will not get.
 
 *-o*, *--output* _FILE_
 	With *--detach*: truncate _FILE_, and write the job's standard output and standard error to
-	it.
+	it. _FILE_ has no placeholders such as Slurm's *%j*.
 
 *-q*, *--queue*
 	Wait until a node has the job's CPUs and memory free, and run there (see THE QUEUE). Excludes
@@ -110,8 +111,9 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 *--time-limit* _TIME_
 	Send the job SIGTERM when it has run this long, and SIGKILL 10 seconds later. Its status is
 	then 124. The time in which it waits, is frozen or is parked does not count. _TIME_ has the
-	suffix *s*, *m*, *h* or *d*, or one of Slurm's forms _M_:_S_, _H_:_M_:_S_ and
-	_D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm.
+	suffix *s*, *m*, *h*, *d* or *w*, several as in _1h30m_, or one of Slurm's forms _M_:_S_,
+	_H_:_M_:_S_ and _D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm,
+	and draws a warning.
 
 *--on-end* _COMMAND_
 	Run _COMMAND_ with *sh -c* when the job has ended, is lost, or is killed while it waits;
@@ -162,7 +164,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *--checkpoint-every* _TIME_
 	Save the job at this interval (see *mosix-checkpoints*(7)). _TIME_ is in seconds unless it
-	has the suffix *s*, *m*, *h* or *d*.
+	has units, as in _10m_ or _1h30m_.
 
 *--checkpoint-file* _FILE_
 	Name the checkpoints _FILE_.1, _FILE_.2, and so on. _FILE_ itself is a link to the newest
@@ -265,6 +267,10 @@ With *--queue* and *--detach*, *mosix-run* prints the job's number as soon as th
 home's disk. The waiting job outlives a logout, a restart of *mosixd* and a reboot. Without
 *--output*, it writes to mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run*
 waits with the job. *mosix-batch*(1) queues many jobs at once. *mosix*(7) lists the limits.
+
+*mosix-run* warns at once if the program is missing or the output cannot be written. It queues the
+job all the same, because an earlier job may create them. It also warns of *#SBATCH* lines and the
+like in a script, which it ignores, and of variables such as *$SLURM_JOB_ID*, which it does not set.
 
 Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
 with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a

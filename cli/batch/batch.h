@@ -5,10 +5,12 @@
  *
  *	main.c        the command line, the number of jobs at a time, --dry-run
  *	input.c       reads the lines
+ *	review.c      refuses a script, and warns of mistakes; shell_line.c reads a line for it
  *	state_file.c  records finished lines, so that a later run skips them (--state)
  *	runner.c      starts and ends jobs
  *	submit.c      hands the lines to the queue instead, without deputies (--detach)
  *	output.c      prints the jobs' output, the progress line and the summary
+ *	output_dir.c  keeps the output of earlier runs (--output)
  */
 #ifndef MOSIX_CLI_BATCH_BATCH_H
 #define MOSIX_CLI_BATCH_BATCH_H
@@ -39,6 +41,7 @@ struct batch_opts {
 	unsigned int retry; /* most restarts of a line that is lost with its node */
 	struct queue_options job;
 	bool detach;
+	bool independent; /* run the lines even if they look like a script */
 	bool keep_order;
 	bool fail_fast;
 	bool dry_run;
@@ -64,6 +67,8 @@ struct batch_line {
 	unsigned char state;
 	bool lost; /* the job was lost with its node, or could not be started */
 	unsigned int tries;
+	uint32_t variant;         /* of its output's name: 0 for N.out, 1 for N.2.out, … */
+	uint32_t recorded_number; /* if skipped: its number in the run that finished it */
 };
 
 /* A deputy's report on its job, in memory shared with the parent. */
@@ -81,6 +86,11 @@ struct batch_slot {
 struct batch {
 	struct batch_opts opts;
 	struct job_nodes nodes; /* from --nodes; count 0: any node */
+	uint32_t home;          /* the number of this node */
+
+	bool has_interpreter;    /* the input begins with "#!" and another program than this */
+	const char *directive;   /* the first one in the input, like "#SBATCH", or NULL, … */
+	size_t directive_number; /* … and its line */
 
 	struct batch_line *lines;
 	size_t count;
@@ -92,6 +102,7 @@ struct batch {
 	unsigned int at_once, running; /* jobs: the limit, and the number now */
 
 	size_t skipped, succeeded, failed; /* numbers of lines */
+	struct output_dir *output_dir;     /* NULL without --output */
 	int state_fd;
 	char dir[PATH_MAX - 64];    /* collects the jobs' output files */
 	bool own_dir;               /* @dir is temporary: remove it at the end */
@@ -104,6 +115,8 @@ struct batch {
 
 /* input.c */
 
+/* Returns the name of the file with the lines, or NULL for standard input. */
+const char *batch_input_file(const struct batch *b);
 /*
  * Reads all lines of @f except empty ones and those that begin with "#". Returns 0, or -errno with
  * a message in @e.

@@ -10,6 +10,7 @@
 #include <xxhash.h>
 
 #include "cli/batch/batch.h"
+#include "cli/run/advice/pitfalls.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
@@ -67,6 +68,17 @@ static bool is_blank_or_comment(const char *text)
 	return !*text || *text == '#';
 }
 
+/* Notes the comments that mark a script. */
+static void note_comment(struct batch *b, const char *text, size_t number)
+{
+	if (number == 1 && !strncmp(text, "#!", 2) && !strstr(text, "mosix-batch"))
+		b->has_interpreter = true;
+	if (!b->directive) {
+		b->directive = pitfall_directive(text + strspn(text, " \t"));
+		b->directive_number = number;
+	}
+}
+
 static int add_line(struct batch *b, size_t *room, const char *text, size_t number)
 {
 	if (ARRAY_RESERVE(b->lines, *room, b->count + 1) < 0)
@@ -75,13 +87,12 @@ static int add_line(struct batch *b, size_t *room, const char *text, size_t numb
 	return b->lines[b->count].text ? (int)(b->count++, 0) : -ENOMEM;
 }
 
-/* Removes the line end, and the file's byte-order mark from its first line. The shell interprets
- * the rest. */
-static char *trim_line(char *text, size_t len, bool first)
+/* Removes the line end, and a byte-order mark: cat leaves one wherever a file has begun. */
+static char *trim_line(char *text, size_t len)
 {
 	while (len && (text[len - 1] == '\n' || text[len - 1] == '\r'))
 		text[--len] = '\0';
-	return text + (first ? text_bom_len(text, len) : 0);
+	return text + text_bom_len(text, len);
 }
 
 static int not_text_error(const char *text, size_t len, size_t number, struct err *e)
@@ -121,10 +132,17 @@ static int add_lines(struct batch *b, size_t *room, char *text, size_t *number, 
 			*next++ = '\0';
 		if (++*number > BATCH_LINES_MAX)
 			return err_set(e, -E2BIG, "there are more than %u lines", BATCH_LINES_MAX);
-		if (!is_blank_or_comment(text) && add_line(b, room, text, *number) < 0)
+		if (is_blank_or_comment(text))
+			note_comment(b, text, *number);
+		else if (add_line(b, room, text, *number) < 0)
 			return err_sys(e, -ENOMEM, "cannot read the lines");
 	}
 	return 0;
+}
+
+const char *batch_input_file(const struct batch *b)
+{
+	return b->opts.file && strcmp(b->opts.file, "-") != 0 ? b->opts.file : NULL;
 }
 
 int batch_read(struct batch *b, FILE *f, struct err *e)
@@ -137,7 +155,7 @@ int batch_read(struct batch *b, FILE *f, struct err *e)
 	while ((n = getline(&text, &size, f)) >= 0) {
 		if (memchr(text, '\0', (size_t)n) || (!number && text_is_utf16(text, (size_t)n)))
 			return not_text_error(text, (size_t)n, number + 1, e);
-		r = add_lines(b, &room, trim_line(text, (size_t)n, !number), &number, e);
+		r = add_lines(b, &room, trim_line(text, (size_t)n), &number, e);
 		if (r < 0)
 			return r;
 	}

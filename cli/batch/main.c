@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/batch/batch.h"
+#include "cli/batch/review.h"
 #include "cli/batch/submit.h"
 #include "cli/capacity.h"
 #include "cli/daemon_client.h"
@@ -27,7 +28,7 @@
 
 const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
-enum { OPT_DETACH = 256, OPT_NAME };
+enum { OPT_DETACH = 256, OPT_NAME, OPT_INDEPENDENT };
 
 /* An abbreviation of the option before it, which a later option would make ambiguous. */
 #define KEPT(name) {name, 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0}
@@ -48,6 +49,8 @@ static const struct argp_option options[] = {
 	{"fail-fast", 'f', NULL, 0, "end all jobs when a line fails", 0},
 	{"dry-run", 'd', NULL, 0, "print the lines instead of running them", 0},
 	KEPT("d"),
+	{"independent", OPT_INDEPENDENT, NULL, 0,
+	 "run each line by itself, even if the input looks like a script", 0},
 	{"json", 'J', NULL, 0, "print a summary in JSON at the end", 0},
 	{"verbose", 'v', NULL, 0, "say where each job runs", 0},
 	{"name", OPT_NAME, "NAME", 0, "name of the jobs, for mosixctl", 0},
@@ -75,6 +78,8 @@ static bool *option_flag(struct batch_opts *o, int key)
 		return &o->fail_fast;
 	case 'd':
 		return &o->dry_run;
+	case OPT_INDEPENDENT:
+		return &o->independent;
 	case 'J':
 		return &o->json;
 	case 'v':
@@ -137,7 +142,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case ARGP_KEY_ARG:
 		if (o->file)
-			argp_error(state, "give only one file");
+			argp_error(state, "give only one file%s",
+				   o->json ? "; -J means --json here, and --name names the jobs"
+					   : "");
 		o->file = arg;
 		return 0;
 	default:
@@ -147,10 +154,10 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 
 static int read_lines(struct batch *b, struct err *e)
 {
-	const char *path = b->opts.file;
+	const char *path = batch_input_file(b);
 	_cleanup_file_ FILE *f = NULL;
 
-	if (!path || !strcmp(path, "-"))
+	if (!path)
 		return batch_read(b, stdin, e);
 	f = fopen(path, "re");
 	if (!f)
@@ -180,12 +187,15 @@ static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *
 static int plan_concurrency(struct batch *b, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+	const Mosix__NodeRow *self;
 	int r = client_ask_nodes(&nodes, e);
 
 	if (r == 0 && b->opts.nodes)
 		r = node_list_parse(b->opts.nodes, nodes, &b->nodes.nodes, &b->nodes.count, e);
 	if (r < 0)
 		return r;
+	self = node_find_self(nodes);
+	b->home = self ? self->node : 0;
 	b->at_once = b->opts.jobs ? b->opts.jobs : cluster_capacity(b, nodes);
 	if (b->at_once > b->count)
 		b->at_once = b->count ? (unsigned int)b->count : 1;
@@ -224,16 +234,19 @@ static int run_batch(struct batch *b, struct err *e)
 
 	r = read_lines(b, e);
 	if (r == 0)
+		r = batch_refuse_script(b, e);
+	if (r == 0)
 		r = batch_state_open(b, &gone, e);
 	if (r < 0)
 		return r;
-	if (!b->count && b->opts.file && strcmp(b->opts.file, "-") != 0)
+	if (!b->count && batch_input_file(b))
 		batch_say(b, "%s has no line to run", b->opts.file);
 	if (gone)
 		batch_say(b,
 			  "the state file lists %zu finished %s no longer in the input; "
 			  "changed lines run again",
 			  gone, gone == 1 ? "line that is" : "lines that are");
+	batch_warn(b);
 	if (!b->opts.dry_run)
 		return run_lines(b, e);
 	show_plan(b);

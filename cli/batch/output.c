@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/batch/batch.h"
+#include "cli/batch/output_dir.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -79,13 +80,16 @@ int batch_output_init(struct batch *b, struct err *e)
 		return err_sys(e, -errno, "cannot make the directory %s", dir);
 	if (snprintf(b->dir, room, "%s", dir) >= (int)room)
 		return err_set(e, -ENAMETOOLONG, "the name of the directory %s is too long", dir);
-	return 0;
+	return output_dir_open(b, e);
 }
 
 void batch_output_path(const struct batch *b, const struct batch_line *l, const char *kind,
 		       char ret[PATH_MAX])
 {
-	snprintf(ret, PATH_MAX, "%s/%zu.%s", b->dir, l->number, kind);
+	if (l->variant)
+		snprintf(ret, PATH_MAX, "%s/%zu.%u.%s", b->dir, l->number, l->variant + 1, kind);
+	else
+		snprintf(ret, PATH_MAX, "%s/%zu.%s", b->dir, l->number, kind);
 }
 
 static int copy_file_to(const char *path, int to)
@@ -187,6 +191,7 @@ static void remove_outputs(const struct batch *b, const struct batch_line *l)
 void batch_output_done(struct batch *b)
 {
 	clear_progress(b);
+	output_dir_close(b);
 	if (!b->own_dir)
 		return;
 	/* Files are left in the directory only after an error. */

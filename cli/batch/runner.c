@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/batch/batch.h"
+#include "cli/batch/output_dir.h"
 #include "cli/run/deputy.h"
 #include "common/array.h"
 #include "common/clock.h"
@@ -182,6 +183,9 @@ static int fill_slots(struct batch *b, struct err *e)
 		l = next_line(b);
 		if (!l)
 			break;
+		r = l->tries ? 0 : output_dir_prepare(b, l, e);
+		if (r < 0)
+			return r;
 		r = start_line(b, &b->slots[i], l);
 		/* Out of processes: try again when a running job has ended. */
 		if (r == -EAGAIN && b->running)

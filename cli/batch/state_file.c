@@ -17,12 +17,14 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/number.h"
 
 #define HEADER "mosix-batch state 1\n"
 #define STATE_MAX (1u << 30)
 
 struct done {
 	uint64_t hash;
+	uint32_t number;
 	bool found;
 	UT_hash_handle hh;
 };
@@ -41,6 +43,7 @@ static int add_done(struct done **table, const char *line)
 	if (!d)
 		return -ENOMEM;
 	d->hash = hash;
+	d->number = (uint32_t)number_after(line, " ", 10);
 	HASH_ADD(hh, *table, hash, sizeof(d->hash), d);
 	return 0;
 }
@@ -76,6 +79,7 @@ static size_t skip_done_lines(struct batch *b, struct done *table)
 			continue;
 		d->found = true;
 		l->state = LINE_SKIPPED;
+		l->recorded_number = d->number;
 		b->skipped++;
 	}
 	HASH_ITER (hh, table, d, tmp) {

@@ -11,6 +11,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "cli/batch/output_dir.h"
 #include "cli/daemon_client.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -54,6 +55,10 @@ static void send_line(struct submission *s, struct batch_line *l)
 	struct err e;
 
 	opts.serial = (uint64_t)(l - s->b->lines);
+	if (output_dir_prepare(s->b, l, &e) < 0) {
+		note_refusal(s, l, e.text);
+		return;
+	}
 	if (s->b->opts.output) {
 		batch_output_path(s->b, l, "out", output);
 		opts.output = output;
@@ -110,6 +115,7 @@ static int take_result(struct submission *s, const struct chan_frame *f)
 	l->job = m->job;
 	s->queued++;
 	note_error(s, batch_state_add(s->b, l, &e), &e);
+	note_error(s, output_dir_claim(s->b, l, &e), &e);
 	return 0;
 }
 
@@ -230,9 +236,12 @@ int batch_submit(struct batch *b, struct err *e)
 
 	if (r == 0)
 		r = client_connect(&s.daemon, e);
-	if (r < 0)
+	if (r < 0) {
+		output_dir_close(b);
 		return r;
+	}
 	r = submit_lines(&s);
+	output_dir_close(b);
 	chan_free(s.daemon);
 	/* ^C may have ended the reader too. The jobs would have inherited this setting earlier. */
 	signal(SIGPIPE, SIG_IGN);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/run/advice/warnings.h"
 #include "cli/run/checkpoint_files.h"
 #include "cli/run/deputy.h"
 #include "cli/run/home_shm.h"
@@ -30,6 +31,7 @@ static int run_job(struct deputy *d)
 		return status;
 	}
 	if (d->opts->detach) {
+		warn_of_lost_input(d->opts);
 		if (!d->opts->output && !d->opts->restore && !d->opts->queue &&
 		    isatty(STDERR_FILENO))
 			deputy_say(d,
@@ -71,6 +73,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return RUN_EXIT_FAILED;
 	}
+	warn_of_command(&opts, argv);
 	if (!opts.spread && home_shm_is_named(opts.argv))
 		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
 		      "command names there; put them into /tmp\n",

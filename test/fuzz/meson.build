@@ -37,6 +37,7 @@ fuzz_targets = {
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
   'shared_file': [[], [dep_ckpt_worker]],
+  'shell_line': [['../../cli/batch/shell_line.c'], [dep_common]],
   'swf': [[], [dep_sim]],
   'trail': [[], [dep_mfs_srv]],
   'unread_input': [[], [dep_ckpt]],

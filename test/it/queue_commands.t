@@ -37,6 +37,15 @@ detached_batch() {
 }
 try "mosix-batch --detach runs each line once, retries, and later queues only new lines" detached_batch
 
+two_batches() {
+	alice 'first=$(mosix-run -d -h sh -c "until [ -e both ]; do sleep 0.05; done")
+		for word in one two; do echo "echo $word" | mosix-batch --detach --after $first -o same; done >numbers
+		touch both; mosixctl wait $(<numbers)
+		mosixctl wait $(echo "echo three" | mosix-batch --detach -o same)'
+	assert_eq "$(alice 'cat same/{.replaced-1/1,1.2,1}.out | xargs')" "one two three"
+}
+try "batches that share a directory overwrite no output, even if their jobs wait" two_batches
+
 attached_batch() {
 	assert_eq "$(alice 'seq -f "echo %g" 5 | mosix-batch -q -k -j 5 -r n2 | xargs')" "1 2 3 4 5"
 	assert_match "$(alice 'echo sleep 1000 | mosix-batch -q --time-limit 1 --json || true')" '"status": 124'

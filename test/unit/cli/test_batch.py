@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""test_batch.py FAKE_MOSIXD MOSIX_BATCH - tests the output and the state file of mosix-batch, with a fake daemon
+"""test_batch.py FAKE_MOSIXD MOSIX_BATCH - tests the input, output and state file of mosix-batch, with a fake daemon
 that runs jobs as plain children (fake_mosixd.c)."""
+import glob
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -157,5 +159,101 @@ def long_tmpdir():
         assert "TMPDIR is too long" in d.batch("lines", check=125).stderr
 
 
+def script_runs_nothing():
+    with Daemon() as d:
+        os.mkdir(d.path("tmp"))
+        d.write("precious", "")
+        d.write("tidy up", "#!/bin/sh\n\ncd tmp\nrm -f precious\n")
+        for options in (), ("--detach",), ("--dry-run",):
+            said = d.batch(*options, "-s", "state", "-o", "logs", "tidy up", check=125).stderr
+            assert "line 3 " in said and said.endswith(" mosix-run -q -d bash 'tidy up'\n"), said
+        assert [os.path.exists(d.path(name)) for name in ("precious", "state", "logs")] == [True, False, False]
+        os.chmod(d.path("tidy up"), 0o755)
+        assert d.batch("tidy up", check=125).stderr.endswith(" -d ./'tidy up'\n")
+        assert d.batch("--independent", "tidy up").stderr == ""
+        assert not os.path.exists(d.path("precious"))
+
+
+def dependent_lines():
+    """Each of these makes a script if other lines surround it."""
+    lines = r"""cd a ¦ cd "$(dirname "$0")" # here ¦ cd a || exit 1 ¦ cd a || { echo no; exit 1; } ¦ mkdir a && cd a
+        pushd a >/dev/null ¦ [ -d a ] && cd a ¦ cd a; ¦ A=1 ¦ A='x y' B=$(date) ¦ A=`date` ¦ A=(1 2) ¦ A+=x
+        export A=1 ¦ unset A ¦ . ./env ¦ source env ¦ cd a && . ./env ¦ if [ -f e ]; then . ./e; fi ¦ set -eu
+        module load gcc ¦ module purge; module load a ¦ conda activate a ¦ eval "$(conda shell.bash hook)"
+        umask 077 ¦ ulimit -s unlimited ¦ trap 'rm t' EXIT ¦ exec >log 2>&1 ¦ read -r a <f ¦ f() { ./run; }
+        function f { ./run; } ¦ f() ¦ for a in 1 2 ¦ for a in 1 2; do ¦ while true; do ./run ¦ if true; then
+        case $a in ¦ case $a in a) ./run;; ¦ { ¦ (./run ¦ echo $(date ¦ echo ${a ¦ echo 'a ¦ echo "a ¦ echo `a
+        cat <<END ¦ python3 - <<-'END' >log ¦ ./run \ ¦ ./run | ¦ ./run && ¦ ./run || # else ¦ wait ¦ echo $?
+        #SBATCH --mem=1G ¦ #PBS -l ncpus=2 ¦ #$ -cwd ¦ #BSUB -n 2"""
+    with Daemon() as d:
+        for line in re.split(r" ¦ |\n +", lines):
+            d.write("lines", "true\n%s\ntrue\n" % line)
+            assert "mosix-batch: line 2 " in d.batch("-d", "lines", check=125).stderr, line
+
+
+def independent_lines():
+    lines = r"""cd a && ./run ¦ cd a; ./run; cd .. ¦ cd a || exit; ./run ¦ (cd a && ./run) ¦ X=1 ./run ¦ X=1; echo $X
+        export X=1; ./run; unset X ¦ . ./env && ./run ¦ module load a; ./run; module unload a ¦ module list
+        ./run; status=$? ¦ ./run || { e=1; echo $e; } ¦ ./run; echo $? ¦ ./a & ./b & wait ¦ exec ./run ¦ umask
+        ulimit -n ¦ set | sort ¦ f() { ./run; }; f ¦ for a in do if; do echo done; done ¦ for a do ./run; done
+        if a; then b; elif c; then d; else e; fi ¦ while read a; do ./run $a; done <f ¦ { ./a; ./b; } >log
+        case $a in (if|a) ./a;; for) ./b;; esac ¦ echo $(case a in a) echo ')';; esac) ¦ echo $((1 << 2)) $# ${#a}
+        echo "it's" 'a "b' \' a#'b' # it's \ ¦ echo "${a:-it's}" "$(echo ")")" ¦ echo \\ ¦ echo '<<' \| ¦ cat <<<a
+        until ./run $n; do n=$((n + 1)); done
+        find . -exec rm {} \; ¦ echo cd if { ¦ ./cd a ¦ dd if=a of=b ¦ diff <(a) <(b) ¦ >marker ¦ eval ./run
+        echo `echo \`date\`` ¦ awk '{ print $1 }' a | sort ¦ # cd a ¦ ##SBATCH -c 2 ¦ #$HOME is full ¦ echo $$?"""
+    with Daemon() as d:
+        for text in ("true\n%s\ntrue\n" % re.sub(r" ¦ |\n +", "\n", lines), ". ./job1\ncd a && . ./job2\n",
+                     "true\ncd a\n", "echo %s\ntrue\n" % ("$(" * 100000)):
+            d.write("lines", text)
+            d.batch("-d", "lines")
+
+
+def joined_files():
+    with Daemon() as d:
+        d.write("lines", "\ufeffecho 1\r\n\ufeff# second file\r\necho 2\r\n")
+        assert d.batch("-d", "lines").stdout == "1\techo 1\n3\techo 2\n"
+        d.write("lines", "\ufeffcd a\r\necho 1\r\n")
+        assert "line 1 only prepares" in d.batch("lines", check=125).stderr
+
+
+def warnings():
+    with Daemon() as d:
+        d.write("lines", "echo a >log\ncd a && ./gone >gone/log\n$GONE\nPATH=/x gone\n~/gone\necho '&>\u00a0'\n")
+        assert d.batch("-d", "lines").stderr == ""
+        assert "--detach queues" in d.batch("-q", "-d", "lines").stderr
+        assert "replace %j" in d.batch("-d", "-o", "logs.%j", "lines").stderr
+        assert "--name" in d.batch("-J", "night", "lines", check=125).stderr
+        for line, text in {"A=1 ./gone": "line 1: as things are now, the job cannot run ./gone", "'gone' a": "in PATH",
+                           "true >>gone/log": "gone/log: No such", "echo $SLURM_PROCID": "not set $SLURM_PROCID",
+                           "rm a\u00a0b": "no-break space", "ls \u2013l": "dash", "ls \u201ca b\u201d": "quote",
+                           "true &>log": "'>FILE 2>&1'", "#!/bin/sh\ntrue\ntrue": "side by side"}.items():
+            d.write("lines", line + "\n")
+            assert text in d.batch("-d", "lines").stderr, line
+        d.write("lines", "".join("./gone%d\n" % n for n in range(100)))
+        assert len(d.batch("-d", "lines").stderr.splitlines()) == 6
+
+
+def earlier_output_stays():
+    def run(words, *options):
+        d.write("lines", "".join("echo %s\n" % word for word in words))
+        return d.batch("-o", "logs", *options, "lines").stderr
+
+    def outputs(pattern):
+        return {os.path.basename(path): d.read(path).strip() for path in glob.glob(d.path(pattern))}
+
+    with Daemon() as d:
+        assert run("bc", "-s", "state") == ""
+        assert "line 1 writes to logs/1.2.out" in run("abc", "-s", "state")
+        run("zabc", "-s", "state")
+        assert outputs("logs/*.out") == {"1.out": "b", "2.out": "c", "1.2.out": "a", "1.3.out": "z"}
+        # An edited line takes the place of its older form.
+        assert "logs/.replaced-1/" in run("zCab", "-s", "state")
+        assert (d.read("logs/2.out"), outputs("logs/.replaced-1/*")) == ("C\n", {"2.out": "c", "2.err": ""})
+        assert "logs/.replaced-2/" in run("x")
+        assert (d.read("logs/1.out"), outputs("logs/.replaced-2/*.out")) == ("x\n", {"1.out": "b"})
+
+
 run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
-           removed_lines_are_counted, long_tmpdir])
+           removed_lines_are_counted, long_tmpdir, script_runs_nothing, dependent_lines, independent_lines,
+           joined_files, warnings, earlier_output_stays])

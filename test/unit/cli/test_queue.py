@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """test_queue.py MOSIXCTL MOSIX_RUN MOSIX_BATCH - tests the commands for the queue. Each test plays the daemon step
 by step, for orders of events that a real one produces only by chance."""
+import itertools
 import json
 import os
 import re
+import shlex
 import signal
 import socket
 import struct
@@ -63,7 +65,7 @@ def unpack(message, data):
 class Command:
     """Runs a command, and is its daemon."""
 
-    def __init__(self, *argv):
+    def __init__(self, *argv, stdin=subprocess.DEVNULL):
         self.listener = socket.socket(socket.AF_UNIX)
         self.dir = tempfile.TemporaryDirectory()
         self.listener.bind(self.dir.name + "/socket")
@@ -71,7 +73,7 @@ class Command:
         self.stream = None
         self.process = subprocess.Popen(
             argv, env=dict(os.environ, MOSIX_CONTROL=self.dir.name + "/socket", TZ="UTC"), encoding="utf-8",
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+            stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
 
     def receive(self, message):
@@ -120,18 +122,22 @@ def options():
 
     assert not {"queue", "time_limit", "on_end"} & spec().keys()
     assert spec("-q")["queue"] == {} and spec("--on-end", "mail me")["on_end"] == "mail me"
-    queue = spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\n1.4\n")["queue"]
+    queue = spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\t1.4\r\n")["queue"]
     assert queue == dict(cpus=3, priority=-100, retries=2, after=[HOME + n for n in (1, 2, 3, 4)])
     for text, seconds in {"90": 90, "1.5h": 5400, "30:05": 1805, "1:30:09": 5409, "2-1": 176400, "1-0:30": 88200,
-                          "1-01:01:01": 90061}.items():
+                          "1-01:01:01": 90061, "1h30m": 5400, "2 h 5 min": 7500, "1w1d1h1m1s\n": 694861}.items():
         assert spec("--time-limit", text)["time_limit"] == seconds, text
+    for text, size in {"0.5Gi": 1 << 29, "3\tmi": 3 << 20, "4gb": 1 << 32}.items():
+        assert spec("-m", text)["memory_hint"] == size, text
+    assert spec("--spread", "--send", "a,\tb\nc,")["send"] == ["a", "b", "c"]
 
 
 def wrong_options():
-    times = "0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m".split()
+    times = "0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m".split()
     shared = [("--cpus 2", "need --queue"), ("--priority 0", "need --queue"), ("--after 1.1", "need --queue"),
               ("-q --cpus 0", "from 1 to"), ("-q --priority -101", "-100 to 100"), ("-q --after=", "like 1.17"),
               ("-q --after 1.1,7", "not '7'"), ("-q --after " + "1.1," * 1001, "1000 jobs"), ("--on-end=", "a command"),
+              ("-m 1G512M", "not a memory size"), ("-q --after ,", "like 1.17"),
               ("-q --detach --retry 101", "100")] + [("--time-limit " + t, "not a time") for t in times]
     for program, cases in ((RUN, [("-d --retry 1", "needs --queue"), ("-q --retry 1", "needs --detach"),
                                   ("-qd --retry 1 --recover --checkpoint-every 9", "--retry excludes"),
@@ -192,6 +198,111 @@ def batch_loses_daemon():
     c.stream.close()
     assert json.loads(c.ends(125)[0]) == dict(lines=4, queued=2, skipped=0, unconfirmed=[2, 4],
                                               jobs=[dict(line=1, job="1.1"), dict(line=3, job="1.3")])
+
+
+def write(name, text, mode=0o644):
+    with open(name, "w") as f:
+        f.write(text)
+    os.chmod(name, mode)
+
+
+def batch_leaves_names_to_live_jobs():
+    """The jobs of an earlier batch have no files while they wait, and must keep theirs while they run."""
+    def submit(listed):
+        write("lines", "true\n" * 3)
+        c = Command(BATCH, "--detach", "-o", "shared", "lines")
+        c.answer_nodes()
+        if listed is not None:
+            c.answer("OP_PS", jobs=listed)
+        names = []
+        for _ in range(3):
+            start = c.receive("JobStart")
+            names.append(os.path.basename(start["spec"]["output"]))
+            c.send("MSG_JOB_START_RESULT", pack("JobStartResult", dict(job=next(jobs), serial=start["serial"])))
+        return " ".join(names), c.ends(0)[1]
+
+    jobs = itertools.count(HOME + 1)
+    assert submit(None) == ("1.out 2.out 3.out", "")
+    write("shared/1.out", "ended")
+    write("shared/2.out", "runs")
+    names, said = submit([row(2, "running"), row(3)])
+    assert names == "1.out 2.2.out 3.2.out" and "line 3 writes to shared/3.2.out" in said, (names, said)
+    assert os.listdir("shared/.replaced-1") == ["1.out"] and os.path.exists("shared/2.out")
+    assert submit([row(3), row(6)])[0] == "1.out 2.out 3.3.out"
+    assert submit([])[0] == "1.out 2.out 3.out"
+    with open("shared/.mosix-batch") as f:
+        assert len(f.readlines()) == 3, "the records of ended jobs pile up"
+
+
+def submitted(line, **more):
+    """Accepts the job of mosix-run, and returns the warnings."""
+    c = Command(RUN, *shlex.split(line), **more)
+    c.receive("JobStart")
+    c.send("MSG_JOB_START_RESULT", pack("JobStartResult", dict(job=HOME + 1, waits=1)))
+    out, err = c.ends(0)
+    assert out == "1.1\n", out
+    return err
+
+
+def warnings_at_submission():
+    write("good", "#!/bin/sh\n# SBATCH -c 2\necho ${SLURM_NTASKS:-1}\n", 0o755)
+    write("text", "true\n")
+    write("dos", "#!/bin/sh\r\n", 0o755)
+    write("marked", "\ufeff#!/bin/sh\n", 0o755)
+    write("orphan", "#! /no/shell -e\n", 0o755)
+    write("slurm", "#!/bin/sh\n#SBATCH --mem=2G\n", 0o755)
+    write("pbs", "cd $PBS_O_WORKDIR\n")
+    for line in ("./good", "-c sh text", "sh -c nothing", "-o 50%noise.log true", "-o /dev/null true", "-q true 2",
+                 "--time-limit 60s --time 1:00 true", "--wait-all true --wait", "date +%j", "cat /dev/fd/77"):
+        assert submitted("-q -d " + line) == "", line
+    for line, text in {
+            "./gone": "run ./gone: No such", "./text": "denied", "/": "Is a directory", "gone": "not found in PATH",
+            "good": "write ./good", "bash gone.sh": "read gone.sh: No such", "./dos": "end in CR",
+            "./marked": "byte-order mark", "./orphan": "/no/shell", "./slurm": "ignores the #SBATCH",
+            "sh pbs": "not set $PBS_O_WORKDIR", "-o gone/log true": "gone/log: No such", "-o . true": "Is a directory",
+            "-o text/log true": "Not a directory", "-o log.%j true": "replace %j", "-o a_%3a.txt true": "replace %3a",
+            "-o ${PBS_JOBID}.out true": "replace ${PBS_JOBID} in", "--time 60 true": "60 means seconds",
+            "-c 2 true": "--cpus N", "--cpu 2 true": "--cpus N", "-d afterok:7 true": "--after JOBS",
+            "-q long ./good": "only one queue", "-v N=1 true": "NAME=VALUE", "-i text true": "--io-bound",
+            "--checkpoint-every 1h --checkpoint-file %x true": "replace %x", "--wait true": "mosixctl wait"}.items():
+        assert text in submitted("-q -d " + line), line
+    assert "nothing runs" in Command(RUN, "-V", "-q", "true").ends(0)[1]
+    assert Command(RUN, "-V").ends(0)[1] == ""
+
+
+def lost_input():
+    def is_named(stdin):
+        return "does not get this standard input" in submitted("-q -d true", stdin=stdin)
+
+    write("data", "1\n2\n")
+    with open("data", "rb", buffering=0) as f:
+        assert is_named(f) and f.read(2) == b"1\n"
+        assert not is_named(f), "the input of a loop"
+    reader, writer = os.pipe()
+    assert is_named(reader), "a slow writer"
+    os.write(writer, b"x")
+    os.close(writer)
+    assert is_named(reader) and os.read(reader, 9) == b"x"
+    assert not is_named(reader), "an empty pipe"
+    master, terminal = os.openpty()
+    os.write(master, b"typed ahead\n")
+    assert not is_named(terminal)
+    # As under ssh, the shell has an idle pipe.
+    for script, text in ('"$0" -q -d true; exit', None), ('"$0" -q -d cat <(:); exit', "/dev/fd/"):
+        reader, writer = os.pipe()
+        c = Command("bash", "-c", script, RUN, stdin=reader)
+        c.accept(c.receive("JobStart"))
+        said = c.ends(0)[1]
+        assert text in said if text else not said, said
+
+
+def wait_for_unknown_name():
+    for name, warns in ("typo", True), ("a", False):
+        c = Command(CTL, "wait", "--name", name)
+        c.answer_nodes()
+        c.answer("OP_PS")
+        assert c.answer("OP_PS", jobs=[row(1, "done")])["ended"]
+        assert ("no job of this node matches" in c.ends(0)[1]) == warns, name
 
 
 def answer_pages(c):
@@ -255,4 +366,5 @@ socket.setdefaulttimeout(60)
 with tempfile.TemporaryDirectory() as directory:
     os.chdir(directory)
     run_tests([options, wrong_options, batch_keeps_order, batch_refused, batch_interrupted, batch_loses_daemon, pages,
-               chosen_jobs, fields, top_takes_one_page])
+               chosen_jobs, fields, top_takes_one_page, batch_leaves_names_to_live_jobs, warnings_at_submission,
+               lost_input, wait_for_unknown_name])
