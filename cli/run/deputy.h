@@ -189,6 +189,8 @@ bool deputy_daemon_is_lost(const struct deputy *d);
 void deputy_daemon_send_ack(struct deputy *d);
 /* Sends a signal through the daemon instead of the job link. Returns false without a daemon. */
 bool deputy_daemon_signal(struct deputy *d, int sig);
+/* Likewise sends SIGTERM to all processes of the job. */
+bool deputy_daemon_terminate_all(struct deputy *d);
 
 /* deputy_descriptors.c */
 

@@ -7,6 +7,7 @@
 #include "cli/run/deputy.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -322,7 +323,7 @@ void deputy_daemon_send_ack(struct deputy *d)
 	msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &ref.base, -1);
 }
 
-bool deputy_daemon_signal(struct deputy *d, int sig)
+static bool send_signal(struct deputy *d, int sig, bool to_all)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 
@@ -331,5 +332,16 @@ bool deputy_daemon_signal(struct deputy *d, int sig)
 	m.has_job = m.has_signal = true;
 	m.job = d->job;
 	m.signal = (uint32_t)sig;
+	m.has_all = m.all = to_all;
 	return msg_send(d->daemon, MOSIX__MSG_TYPE__MSG_JOB_SIGNAL, &m.base, -1) >= 0;
+}
+
+bool deputy_daemon_signal(struct deputy *d, int sig)
+{
+	return send_signal(d, sig, false);
+}
+
+bool deputy_daemon_terminate_all(struct deputy *d)
+{
+	return send_signal(d, SIGTERM, true);
 }

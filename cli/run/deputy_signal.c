@@ -14,6 +14,7 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/job_id.h"
+#include "job/init/init.h"
 
 /* How long a signal waits for the news that the job has started. */
 #define HOLD_MS 1000
@@ -354,6 +355,13 @@ static void restore_terminal_and_die(struct deputy *d, int sig)
 	sigprocmask(SIG_UNBLOCK, &one, NULL);
 }
 
+/* True if we run inside a job whose mosix-init ends it. Our job is a part of that one. */
+static bool is_end_of_outer_job(const struct signalfd_siginfo *info)
+{
+	return info->ssi_signo == SIGTERM && info->ssi_pid == 1 &&
+	       access(INIT_STATE_FILE, F_OK) == 0;
+}
+
 static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 {
 	int sig = (int)info->ssi_signo;
@@ -385,7 +393,9 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 		return;
 	}
 	group = group_witness_saw(&d->witness, sig) || typed;
-	if (!typed || d->leaves_keys || !send_as_key(d, sig))
+	if (is_end_of_outer_job(info) && deputy_daemon_terminate_all(d))
+		d->forwarded_signals |= 1ull << (sig - 1);
+	else if (!typed || d->leaves_keys || !send_as_key(d, sig))
 		forward_signal(d, sig, group);
 	note_signal(d, sig);
 	if (sig == SIGTSTP && !ignored)

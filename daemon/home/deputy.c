@@ -6,6 +6,7 @@
 #include "daemon/home/deputy.h"
 
 #include <errno.h>
+#include <signal.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -238,11 +239,16 @@ static int on_signal(struct client *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
 	struct err e;
+	int r;
 
 	m = msg_unpack(&mosix__guest_signal__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	if (job_signal(c->job, m->signal, &e) < 0)
+	if (m->all && m->signal == SIGTERM)
+		r = job_terminate_all(c->job, &e);
+	else
+		r = job_signal(c->job, m->signal, &e);
+	if (r < 0)
 		log_warn("Dropped a signal from a deputy: %s", e.text);
 	return 0;
 }

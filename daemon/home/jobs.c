@@ -211,6 +211,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->signal_seq = j->signal_seq;
 	m->signals.data = (uint8_t *)j->signals;
 	m->signals.len = j->signal_count;
+	m->has_signals_to_all = j->signals_to_all != 0;
+	m->signals_to_all = j->signals_to_all;
 	m->has_frozen = true;
 	m->frozen = j->frozen;
 	m->has_returns = m->returns = j->returns;
@@ -304,6 +306,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 		return;
 	j->signal_seq = m->signal_seq;
 	j->signal_count = (unsigned int)m->signals.len;
+	j->signals_to_all = m->signals_to_all;
 	if (j->signal_count)
 		memcpy(j->signals, m->signals.data, j->signal_count);
 }

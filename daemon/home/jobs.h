@@ -102,6 +102,7 @@ struct job {
 	unsigned int signal_count;   /* signals that the copy has not acknowledged */
 	unsigned int signals_held;   /* the newest of those, which wait for a barrier of /mfs */
 	uint8_t signals[JOB_SIGNALS_MAX]; /* the unacknowledged signals */
+	uint64_t signals_to_all;          /* bit i: signals[i] is for all processes */
 
 	struct move *move;                 /* the move that home arbitrates now, or NULL */
 	uint64_t move_number;              /* of that move; 0 = none */
@@ -242,6 +243,8 @@ bool job_spec_tolerates(const Mosix__JobSpec *s, uint32_t node);
  * dead, and may free @j. Returns 0, or a negative errno with @e set.
  */
 int job_signal(struct job *j, uint32_t signal, struct err *e);
+/* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */
+int job_terminate_all(struct job *j, struct err *e);
 
 /* Resends the signals that the copy has not acknowledged. */
 void job_send_signals(struct job *j);

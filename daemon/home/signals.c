@@ -34,6 +34,7 @@ static void send_pending_signal(struct job *j, unsigned int i)
 	Mosix__GuestSignal m;
 
 	fill_signal(&m, j, j->signals[i]);
+	m.has_all = m.all = m.has_group = m.group = j->signals_to_all >> i & 1;
 	m.has_seq = true;
 	m.seq = j->signal_seq - j->signal_count + 1 + i;
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
@@ -70,6 +71,7 @@ static void send_new_signal(struct job *j, uint32_t signal)
 static void drop_signals(struct job *j, unsigned int count)
 {
 	j->signal_count -= count;
+	j->signals_to_all = count < JOB_SIGNALS_MAX ? j->signals_to_all >> count : 0;
 	memmove(j->signals, j->signals + count, j->signal_count);
 }
 
@@ -99,7 +101,7 @@ static bool abandon_on_dead_node(struct job *j)
 }
 
 /* Adds @signal to the pending ones, and writes the record. */
-static int queue_signal(struct job *j, uint32_t signal, struct err *e)
+static int queue_signal(struct job *j, uint32_t signal, bool to_all, struct err *e)
 {
 	struct jobid_text id = jobid_str(j->id);
 	int r;
@@ -107,6 +109,8 @@ static int queue_signal(struct job *j, uint32_t signal, struct err *e)
 	if (j->signal_count == JOB_SIGNALS_MAX)
 		return err_set(e, -EAGAIN, "%u signals are already pending for job %s",
 			       JOB_SIGNALS_MAX, id.s);
+	j->signals_to_all &= ~(UINT64_C(1) << j->signal_count);
+	j->signals_to_all |= (uint64_t)to_all << j->signal_count;
 	j->signals[j->signal_count++] = (uint8_t)signal;
 	j->signal_seq++;
 	r = job_write_record(j);
@@ -118,7 +122,7 @@ static int queue_signal(struct job *j, uint32_t signal, struct err *e)
 	return 0;
 }
 
-int job_signal(struct job *j, uint32_t signal, struct err *e)
+static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e)
 {
 	int r;
 
@@ -139,7 +143,7 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 		job_kill(j, "it got SIGKILL while its family was frozen");
 		return 0;
 	}
-	r = queue_signal(j, signal, e);
+	r = queue_signal(j, signal, to_all, e);
 	/* Every job can be ended, even if its queue of signals or the journal is full. */
 	if (r < 0 && signal == SIGKILL) {
 		job_kill(j, "it got SIGKILL and takes no signals");
@@ -152,6 +156,16 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 	if (signal == SIGKILL && j->moving)
 		PUBLISH(j->d, moving_job_killed, j, "The job was killed"); /* may free @j */
 	return 0;
+}
+
+int job_signal(struct job *j, uint32_t signal, struct err *e)
+{
+	return signal_job(j, signal, false, e);
+}
+
+int job_terminate_all(struct job *j, struct err *e)
+{
+	return signal_job(j, SIGTERM, true, e);
 }
 
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)

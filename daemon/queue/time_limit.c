@@ -41,7 +41,7 @@ static void count_time(struct job *j, int64_t now)
 		j->timed_out = true;
 		j->queued.ran_ms = limit_ms;
 		j->d->counters.time_limits++;
-		(void)job_signal(j, SIGTERM, NULL);
+		(void)job_terminate_all(j, NULL);
 	} else if (before < limit_ms + KILL_AFTER_MS &&
 		   j->queued.ran_ms >= limit_ms + KILL_AFTER_MS) {
 		(void)job_signal(j, SIGKILL, NULL);

@@ -447,7 +447,8 @@ static void thaw_to_end(const struct guest *g, int sig)
 		(void)calls_thaw(g->copy.cgroup, &none);
 }
 
-bool guest_signal(struct guest *g, int sig, bool group)
+/* @reach is 0 or has the flags INIT_TO_*. */
+static bool pass_signal(struct guest *g, int sig, int reach)
 {
 	/* A signal sent now would not be part of the state that a move carries. */
 	if (job_copy_is_frozen(&g->copy) || job_copy_is_borrowed(&g->copy) ||
@@ -455,7 +456,7 @@ bool guest_signal(struct guest *g, int sig, bool group)
 		return false;
 	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
-	if (tell_init(sig | (group ? INIT_TO_GROUP : 0))) {
+	if (tell_init(sig | reach)) {
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
 		thaw_to_end(g, sig);
@@ -468,6 +469,11 @@ bool guest_signal(struct guest *g, int sig, bool group)
 	log_warn("Job %s: cannot pass signal %d on: %s", jobid_str(g->copy.job).s, sig,
 		 strerror(errno));
 	return false;
+}
+
+bool guest_signal(struct guest *g, int sig, bool group)
+{
+	return pass_signal(g, sig, group ? INIT_TO_GROUP : 0);
 }
 
 /*
@@ -519,6 +525,8 @@ static void ack_signals(struct guest *g)
  */
 void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
+	const int reach = (m->group ? INIT_TO_GROUP : 0) | (m->all ? INIT_TO_ALL : 0);
+
 	if (m->signal == SIGKILL)
 		GUEST_STEP(g, SIGKILL, .text = "The job was killed");
 	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->copy.init &&
@@ -527,8 +535,8 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 		(void)cgroup_kill(g->copy.cgroup, 0);
 	}
 	if (!m->seq)
-		(void)guest_signal(g, (int)m->signal, m->group);
-	else if (m->seq == g->signal_seq + 1 && guest_signal(g, (int)m->signal, m->group))
+		(void)pass_signal(g, (int)m->signal, reach);
+	else if (m->seq == g->signal_seq + 1 && pass_signal(g, (int)m->signal, reach))
 		g->signal_seq++;
 	if (m->seq && m->seq <= g->signal_seq && !job_copy_is_frozen(&g->copy) &&
 	    !(life.killed && g->copy.init))

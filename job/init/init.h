@@ -12,10 +12,11 @@
  * before its job gets the same descriptors later (waiting.h).
  *
  * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
- * main process, plus INIT_TO_GROUP to signal its process group. The values INIT_FOREGROUND and
- * INIT_BACKGROUND instead give the session's terminal to the group of the main process or to that
- * of init, as a shell would. INIT_END_PARENT ends the placeholder. mosix-init ignores all other
- * signals, and any from inside the container.
+ * main process, plus INIT_TO_GROUP to signal its process group. INIT_TO_ALL widens that to all
+ * processes, and continues the stopped ones; an older mosix-init ignores it. The values
+ * INIT_FOREGROUND and INIT_BACKGROUND instead give the session's terminal to the group of the main
+ * process or to that of init, as a shell would. INIT_END_PARENT ends the placeholder. mosix-init
+ * ignores all other signals, and any from inside the container.
  *
  * State: mosix-init writes each state change of the main process to INIT_STATE_FILE. The guest
  * creates that file at its full size beforehand, so that it looks the same on every node of a move.
@@ -40,6 +41,7 @@
 #define INIT_FOREGROUND 0x200
 #define INIT_BACKGROUND 0x400
 #define INIT_END_PARENT 0x800
+#define INIT_TO_ALL 0x1000
 #define INIT_SIGNAL SIGRTMAX
 
 /* The path inside the container. Only root may read or write the file. */

@@ -12,6 +12,9 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
 #include "common/version.h"
 #include "job/init/init_priv.h"
 #include "job/init/waiting.h"
@@ -20,6 +23,8 @@
 #define STATE_RETRY_USEC 100000
 /* How long the program's last children may take to end, such as the gzip of ">(gzip)". */
 #define GRACE_SECONDS 1
+/* How much longer they may take after SIGTERM, as to write a restart file. */
+#define TERM_GRACE_SECONDS 10
 
 static struct started job;
 static struct init_report report;
@@ -29,6 +34,9 @@ static bool stopped;
 static bool ended;
 static int end_status;
 static bool has_lost_placeholder;
+/* Who has got SIGTERM from us. */
+static enum reach { TO_NOBODY, TO_PROGRAM, TO_GROUP, TO_ALL } terminated;
+static bool is_in_last_grace;
 
 /* Waits while the node lacks memory or open files: the job's exit status would be lost. */
 static int open_state(void)
@@ -58,7 +66,7 @@ static void write_state(int status, size_t size)
 
 static _Noreturn void end_job(bool has_others)
 {
-	report.end.killed_others = has_others;
+	report.end.killed_others |= has_others;
 	report.end.other_pid = job.other_pid;
 	descriptors_report(&report.end);
 	write_state(end_status, sizeof(report));
@@ -149,9 +157,17 @@ static void signal_former_group(int sig)
 		(void)kill(-job.parent, sig);
 }
 
+static enum reach reach_of(int value)
+{
+	if (value & INIT_TO_ALL || (ended && !(job.automatic && value & INIT_TO_GROUP)))
+		return TO_ALL;
+	return value & INIT_TO_GROUP ? TO_GROUP : TO_PROGRAM;
+}
+
 static void forward_signal(int value)
 {
 	const int sig = value & 0xff;
+	const enum reach reach = reach_of(value);
 	const pid_t found = job.automatic ? getpgid(job.program) : 0;
 	const pid_t group = found > 1 ? found : job.program;
 
@@ -163,12 +179,48 @@ static void forward_signal(int value)
 		return;
 	if (sig == SIGCONT)
 		stopped = false;
-	if (ended && job.automatic && value & INIT_TO_GROUP)
-		signal_former_group(sig);
-	else if (ended)
+	if (reach == TO_ALL)
 		(void)kill(-1, sig);
+	else if (ended)
+		signal_former_group(sig);
 	else
-		(void)kill(value & INIT_TO_GROUP ? -group : job.program, sig);
+		(void)kill(reach == TO_GROUP ? -group : job.program, sig);
+	if (value & INIT_TO_ALL) {
+		stopped = false;
+		(void)kill(-1, SIGCONT);
+	}
+	if (sig == SIGTERM && reach > terminated)
+		terminated = reach;
+}
+
+/* Sends SIGTERM to the processes that have not got it. Returns false if there are none. */
+static bool terminate_the_rest(void)
+{
+	_cleanup_dir_ DIR *dir = NULL;
+	const struct dirent *entry;
+	bool has_found = false;
+
+	if (terminated == TO_PROGRAM)
+		return kill(-1, SIGTERM) == 0;
+	if (terminated == TO_ALL || fd_opendir(AT_FDCWD, "/proc", &dir) < 0)
+		return false;
+	while ((entry = readdir(dir))) {
+		const pid_t pid = (pid_t)number_parse(entry->d_name, 2, INT32_MAX);
+
+		if (pid > 1 && getpgid(pid) != job.program)
+			has_found |= kill(pid, SIGTERM) == 0;
+	}
+	return has_found;
+}
+
+/* A script dies of SIGTERM at once, but the programs below it may have work to save. */
+static void on_grace_over(void)
+{
+	if (terminated == TO_NOBODY || is_in_last_grace)
+		end_job(true);
+	is_in_last_grace = true;
+	report.end.killed_others = terminate_the_rest();
+	alarm(TERM_GRACE_SECONDS);
 }
 
 static void on_signal(const siginfo_t *si)
@@ -184,8 +236,10 @@ static void on_signal(const siginfo_t *si)
 		const bool has_others = reap_children();
 		sigset_t pending;
 
-		if (ended && (!has_others || (si->si_signo == SIGALRM && !job.wait_all)))
-			end_job(has_others);
+		if (ended && !has_others)
+			end_job(false);
+		if (ended && si->si_signo == SIGALRM && !job.wait_all)
+			on_grace_over();
 		if (ended && job.automatic)
 			report_orphans();
 		/* Somebody has killed the placeholder just as it learnt the status. */

@@ -78,6 +78,7 @@ void proxy_run(pid_t deputy)
 {
 	struct timespec pause = {.tv_nsec = FIRST_NSEC};
 	sigset_t others;
+	siginfo_t info;
 	int sig = 0;
 
 	proxies.deputy = deputy;
@@ -89,7 +90,10 @@ void proxy_run(pid_t deputy)
 	sigfillset(&others);
 	sigdelset(&others, SIGCHLD);
 	while (pass_on(getpid(), MAX(sig, 0))) {
-		sig = sigtimedwait(&others, NULL, &pause);
+		sig = sigtimedwait(&others, &info, &pause);
+		/* The deputy has got mosix-init's SIGTERM too, and sends it to all of its job. */
+		if (sig == SIGTERM && info.si_pid == 1)
+			sig = 0;
 		pause.tv_nsec =
 			sig < 0 && errno == EAGAIN ? MIN(2 * pause.tv_nsec, LAST_NSEC) : FIRST_NSEC;
 	}
