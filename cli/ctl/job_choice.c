@@ -12,6 +12,8 @@
 #include "common/net/message.h"
 #include "common/number.h"
 
+#define TARGETS_MAX 8000 /* in one request */
+
 Mosix__Request job_choice_request(const struct ctl *ctl)
 {
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PS);
@@ -101,9 +103,69 @@ int job_choice_init(struct job_choice *c, struct ctl *ctl, const char *name)
 void job_choice_done(struct job_choice *c)
 {
 	free(c->matches);
+	free(c->signalled);
 }
 
 const char *job_choice_at(const struct job_choice *c, size_t index)
 {
 	return c->arguments ? c->arguments[index] : c->matches[index].s;
+}
+
+/* Returns the job's number or a PID, as in Request.targets. */
+static uint64_t target_at(const struct job_choice *c, size_t index)
+{
+	Mosix__Request q = MOSIX__REQUEST__INIT;
+
+	(void)ctl_parse_job(job_choice_at(c, index), &q);
+	return q.has_job ? q.job : (uint64_t)q.pid;
+}
+
+static void signal_at_home(struct job_choice *c, struct ctl *ctl, Mosix__Request q)
+{
+	const uint32_t home = jobid_home(q.targets[0]);
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	char number[16];
+	struct err e;
+
+	snprintf(number, sizeof(number), "%u", home);
+	q.node = home ? number : NULL;
+	/* The requests for the single jobs report any failure. */
+	if (client_ask(ctl->chan, &q, NULL, NULL, &m, &e) < 0)
+		return;
+	for (size_t i = 0; i < m->n_targets && i < q.n_targets; i++)
+		c->signalled[c->signalled_count++] = m->targets[i];
+}
+
+void job_choice_signal_waiting(struct job_choice *c, struct ctl *ctl, uint32_t signal)
+{
+	_cleanup_free_ uint64_t *targets = calloc(c->count, sizeof(*targets));
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_SIGNAL_WAITING);
+
+	c->signalled = calloc(c->count, sizeof(*c->signalled));
+	if (!targets || !c->signalled)
+		return;
+	for (size_t i = 0; i < c->count; i++)
+		targets[i] = target_at(c, i);
+	qsort(targets, c->count, sizeof(*targets), jobid_compare);
+	q.has_signal = true;
+	q.signal = signal;
+	/* The latest jobs come first, because they are the ones that may move up. */
+	for (size_t end = c->count, first; end; end = first) {
+		first = end - 1;
+		while (first && end - first < TARGETS_MAX &&
+		       jobid_home(targets[first - 1]) == jobid_home(targets[first]))
+			first--;
+		q.targets = targets + first;
+		q.n_targets = end - first;
+		signal_at_home(c, ctl, q);
+	}
+	qsort(c->signalled, c->signalled_count, sizeof(*c->signalled), jobid_compare);
+}
+
+bool job_choice_was_signalled(const struct job_choice *c, size_t index)
+{
+	const uint64_t target = target_at(c, index);
+
+	return c->signalled_count &&
+	       bsearch(&target, c->signalled, c->signalled_count, sizeof(target), jobid_compare);
 }

@@ -331,10 +331,11 @@ static int control_job(struct ctl *ctl, Mosix__Request q, const struct job_choic
 	const char *text = job_choice_at(jobs, index);
 	struct err e = {0};
 	json_t *row;
-	int r;
+	int r = 0;
 
 	(void)ctl_parse_job(text, &q);
-	r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
+	if (!job_choice_was_signalled(jobs, index))
+		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
 	if (r == -ESRCH && jobs->matches)
 		return 0; /* it has ended since it was listed */
 	if (r < 0 && !ctl->json)
@@ -344,7 +345,7 @@ static int control_job(struct ctl *ctl, Mosix__Request q, const struct job_choic
 	row = json_object();
 	json_object_set_new(row, "job", ctl_json_str(text));
 	json_object_set_new(row, "ok", json_boolean(r == 0));
-	json_object_set_new(row, "text", ctl_json_str(r ? e.text : m->text));
+	json_object_set_new(row, "text", ctl_json_str(m && !r ? m->text : e.text));
 	json_array_append_new(rows, row);
 	return r;
 }
@@ -365,6 +366,8 @@ int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name)
 		return status;
 	if (!jobs.count)
 		return ctl_error("no job of this node matches");
+	if (stops && jobs.arguments && jobs.count > 1)
+		job_choice_signal_waiting(&jobs, ctl, q.has_signal ? q.signal : SIGSTOP);
 	rows = ctl->json ? json_array() : NULL;
 	for (size_t i = 0; i < jobs.count; i++) {
 		const size_t index = stops && jobs.matches ? jobs.count - 1 - i : i;

@@ -295,13 +295,15 @@ static bool is_about_node(Mosix__RequestOp op)
 {
 	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
 	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS ||
-	       op == MOSIX__REQUEST_OP__OP_USAGE || op == MOSIX__REQUEST_OP__OP_MOVES;
+	       op == MOSIX__REQUEST_OP__OP_USAGE || op == MOSIX__REQUEST_OP__OP_MOVES ||
+	       op == MOSIX__REQUEST_OP__OP_SIGNAL_WAITING;
 }
 
 static bool needs_root(Mosix__RequestOp op)
 {
 	return op != MOSIX__REQUEST_OP__OP_BRING && op != MOSIX__REQUEST_OP__OP_PS &&
-	       op != MOSIX__REQUEST_OP__OP_USAGE && op != MOSIX__REQUEST_OP__OP_MOVES;
+	       op != MOSIX__REQUEST_OP__OP_USAGE && op != MOSIX__REQUEST_OP__OP_MOVES &&
+	       op != MOSIX__REQUEST_OP__OP_SIGNAL_WAITING;
 }
 
 /* Handles a request about this node. */
@@ -318,6 +320,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		accounts_report(d, who, m->usage);
 	else if (m->op == MOSIX__REQUEST_OP__OP_MOVES)
 		ways_report(d, who, m);
+	else if (m->op == MOSIX__REQUEST_OP__OP_SIGNAL_WAITING)
+		queue_signal_waiting(d, who, m);
 	else
 		admin_request(d, who, m);
 }

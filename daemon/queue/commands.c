@@ -160,6 +160,28 @@ static int control_waiting(struct mosixd *d, struct waiting_job *w, const Mosix_
 		       jobid_str(w->record->job).s);
 }
 
+void queue_signal_waiting(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
+{
+	_cleanup_free_ uint64_t *done = calloc(m->n_targets + 1, sizeof(*done));
+	const struct client *asker = clients_find(d, who->client_serial);
+	Mosix__Reply reply = MOSIX__REPLY__INIT;
+
+	for (size_t i = 0; done && i < m->n_targets; i++) {
+		uint64_t job = m->targets[i];
+		struct waiting_job *w;
+
+		/* Other nodes and families have their own PIDs. */
+		if (job <= INT32_MAX && asker && !asker->inside)
+			job = queue_job_of_pid(who, (pid_t)job);
+		w = waiting_find(job);
+		if (w && turns_is_waiting(d, w) && may_control(who, w->record->uid) &&
+		    send_signal(d, w, m->signal, NULL) == 0)
+			done[reply.n_targets++] = m->targets[i];
+	}
+	reply.targets = done;
+	request_answer(d, who, &reply);
+}
+
 static bool asks_to_end(const Mosix__Request *m)
 {
 	return m->op == MOSIX__REQUEST_OP__OP_KILL &&
