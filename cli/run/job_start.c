@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "cli/run/find_program.h"
+#include "cli/run/script/script_list.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -31,6 +32,7 @@ struct parts {
 	uint32_t ignored[NSIG];
 	uint32_t file_fds[STDIO_PIPES_MAX];
 	struct termios termios;
+	struct script_list scripts;
 	char cwd[PATH_MAX];
 	char program[PATH_MAX];
 };
@@ -217,6 +219,10 @@ static void set_queue(struct parts *p, const struct run_opts *o)
 	p->start.has_serial = p->start.has_waiting_job = o->queue != NULL;
 	p->start.serial = o->serial;
 	p->start.waiting_job = o->waiting_job;
+	if (o->queue && !o->restore)
+		script_list_fill(&p->scripts, o->argv);
+	p->start.scripts = p->scripts.list;
+	p->start.n_scripts = p->scripts.count;
 }
 
 /* Sets what ties the job to the caller's other processes: descriptors and process IDs. */

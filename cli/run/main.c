@@ -12,6 +12,7 @@
 #include "cli/run/home_shm.h"
 #include "cli/run/mount_edges.h"
 #include "cli/run/replicas.h"
+#include "cli/run/script/script_copy.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
 #include "common/system/kernel_version.h"
@@ -69,7 +70,8 @@ int main(int argc, char **argv)
 	int status;
 
 	run_opts_parse(&opts, argc, argv);
-	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0) {
+	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0 ||
+	    (opts.copy_script && script_copy(&opts, &e) < 0)) {
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return RUN_EXIT_FAILED;
 	}

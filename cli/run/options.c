@@ -44,6 +44,7 @@ enum {
 	OPT_CLOSE_FDS,
 	OPT_NO_TETHER,
 	OPT_WAIT_ALL,
+	OPT_COPY_SCRIPT,
 	OPT_SPREAD,
 	OPT_SEND,
 	OPT_RETRY
@@ -82,6 +83,8 @@ static const struct argp_option options[] = {
 	 "do not lead the job to the servers and processes of this node", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
+	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,
+	 "run a copy of the script as it is now", QUEUE_OPTIONS_GROUP},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
 	 0},
 	{"retry", OPT_RETRY, "N", 0,
@@ -383,6 +386,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case 'J':
 		o->name = arg;
+		return 0;
+	case OPT_COPY_SCRIPT:
+		o->copy_script = arg ? arg : "";
 		return 0;
 	case OPT_SEND:
 		parse_programs(state, o, arg);

@@ -74,6 +74,7 @@ struct run_opts {
 	Mosix__QueueOptions *queue;            /* NULL: the job starts at once */
 	uint32_t time_limit;                   /* seconds; 0: none */
 	const char *on_end;                    /* a shell command, or NULL */
+	const char *copy_script;               /* a word of argv; "": the script; NULL: none */
 	uint64_t serial, waiting_job;          /* as in JobStart */
 	bool verbose;
 	bool reports_usage; /* at the job's end */

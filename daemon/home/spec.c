@@ -355,11 +355,30 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	return s->queue && s->detach ? 0 : job_spec_complete(c->d, s, e);
 }
 
+static int take_scripts(Mosix__JobStart *m, struct err *e)
+{
+	Mosix__JobSpec *s = m->spec;
+	bool is_valid = !s->n_scripts && m->n_scripts <= SCRIPTS_MAX;
+
+	for (size_t i = 0; is_valid && i < m->n_scripts; i++)
+		is_valid = m->scripts[i]->path && strlen(m->scripts[i]->path) < PATH_MAX &&
+			   !m->scripts[i]->base.n_unknown_fields;
+	if (!is_valid)
+		return err_set(e, -EINVAL, "the list of the job's scripts is not valid");
+	free(s->scripts);
+	s->scripts = steal_ptr(m->scripts);
+	s->n_scripts = m->n_scripts;
+	m->n_scripts = 0;
+	return 0;
+}
+
 /* The job has these process IDs only in its own namespace, so a false one gives it no right. */
 int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 {
 	Mosix__JobSpec *s = m->spec;
 
+	if (take_scripts(m, e) < 0)
+		return -EINVAL;
 	descriptor_spec_drop(s);
 	s->descriptors = steal_ptr(m->descriptors);
 	s->n_descriptors = m->n_descriptors;

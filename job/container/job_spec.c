@@ -151,6 +151,9 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	s->follows_group = spec->follows_group;
 	s->closed_input = spec->closed_input;
 	s->program_inode = spec->program_inode;
+	for (size_t i = 0; i < spec->n_scripts && i < SCRIPTS_MAX && spec->scripts[i]->path; i++)
+		s->scripts[s->script_count++] =
+			(struct init_script){spec->scripts[i]->path, spec->scripts[i]->digest};
 	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }
 

@@ -25,7 +25,8 @@ int job_spec_mounts(const ProtobufCBinaryData *list, size_t count, char ***ret, 
 /*
  * Builds the parameters for mosix-init. The list of groups is borrowed from @spec. Fails if uid,
  * gid, cwd or argv is missing, if there are too many groups or limits, or if a string contains a
- * NUL. Silently drops ignored signals outside 1 to 64 and umask bits outside 0777.
+ * NUL. Silently drops ignored signals outside 1 to 64 and umask bits outside 0777. The result
+ * borrows the paths of the scripts from @spec.
  */
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e);
 void job_spec_init_done(struct init_spec *s);

@@ -120,6 +120,21 @@ static bool is_own_fault(const struct init_error *ie)
 	return false;
 }
 
+static void tell_of_script(struct guest *g, const struct init_error *ie)
+{
+	const struct init_spec *s = &life.init_spec;
+	const char *path = ie->detail < s->script_count ? s->scripts[ie->detail].path : "a script";
+
+	if (!ie->error)
+		daemon_tell_user(g->daemon,
+				 "%s has changed since the job was submitted, and the job gets its "
+				 "new form; mosix-run --copy-script would run a copy",
+				 path);
+	else if (strcmp(path, s->program) != 0 || ie->error != ENOENT) /* the start says that */
+		daemon_tell_user(g->daemon, "%s has changed since the job was submitted: %s", path,
+				 strerror((int)ie->error));
+}
+
 static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
@@ -132,6 +147,10 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 		tether_open_log(g->tether);
 		tether_listen(g->tether, listener);
 		life.init_spec.tether_size = 0;
+		return;
+	}
+	if (n == sizeof(ie) && ie.stage == INIT_STAGE_SCRIPT) {
+		tell_of_script(g, &ie);
 		return;
 	}
 	if (!n && life.init_spec.tether_size)

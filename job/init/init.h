@@ -4,8 +4,9 @@
  *
  * Start: the guest executes mosix-init inside the finished container, with the job's standard
  * descriptors as 0, 1 and 2, the specification on INIT_SPEC_FD (a memfd, see init_spec_pack()) and
- * a socket on INIT_ERROR_FD. The socket may first bring one byte with the listener of the tether.
- * If it then closes, the program is running; otherwise it brings one struct init_error. The pipe of
+ * a socket on INIT_ERROR_FD. The socket may first bring one byte with the listener of the tether,
+ * and a struct init_error with INIT_STAGE_SCRIPT for each script that has changed. If it then
+ * closes, the program is running; otherwise it brings one other struct init_error. The pipe of
  * each extra stream of the job link has the stream's number as its descriptor. If some descriptors
  * are real, INIT_BUNDLE_FD is a *bundle*: a socket in which they wait in rising order, one per
  * message. The deputy fills it, and nobody but mosix-init opens it. A mosix-init that is started
@@ -31,6 +32,7 @@
 #include <sys/types.h>
 
 #include "common/pack.h"
+#include "job/init/script_digest.h"
 #include "job/link/link.h"
 
 #define INIT_PATH MOSIX_LIBEXECDIR "/mosix-init"
@@ -82,6 +84,7 @@ enum init_stage {
 	INIT_STAGE_EXEC,
 	INIT_STAGE_OUTPUT,
 	INIT_STAGE_DESCRIPTOR, /* detail: its number */
+	INIT_STAGE_SCRIPT,     /* only a warning; detail: its index; error: 0 if it is readable */
 	_INIT_STAGE_MAX,
 };
 
@@ -103,6 +106,11 @@ struct init_descriptor {
 	uint32_t number, kind, source, flags;
 	const char *path; /* or NULL */
 	uint64_t inode, offset;
+};
+
+struct init_script {
+	const char *path;
+	uint64_t digest;
 };
 
 #define INIT_PLACEHOLDER_NAME "mosix-parent"
@@ -135,6 +143,8 @@ struct init_spec {
 	size_t descriptor_count;
 	const void *tether; /* a seccomp filter for the program (doc/tether.md) */
 	size_t tether_size; /* in bytes; 0: none */
+	struct init_script scripts[SCRIPTS_MAX];
+	size_t script_count;
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	bool keeps_output;   /* that file is not emptied first */

@@ -16,6 +16,7 @@
 #define SPEC_VERSION_INHERITS 4u
 #define SPEC_VERSION_AUTOMATIC 5u
 #define SPEC_VERSION_CLOSED_INPUT 6u
+#define SPEC_HAS_SCRIPTS 0x100u /* added to any version */
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -55,6 +56,15 @@ static void pack_inherited(struct packer *p, const struct init_spec *s)
 	}
 }
 
+static void pack_scripts(struct packer *p, const struct init_spec *s)
+{
+	pack_u8(p, (uint8_t)s->script_count);
+	for (size_t i = 0; i < s->script_count; i++) {
+		pack_string(p, s->scripts[i].path);
+		pack_u64(p, s->scripts[i].digest);
+	}
+}
+
 static uint32_t lowest_version(const struct init_spec *s)
 {
 	if (s->automatic)
@@ -68,7 +78,7 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 {
 	const uint32_t version = lowest_version(s);
 
-	pack_u32(p, version);
+	pack_u32(p, version | (s->script_count ? SPEC_HAS_SCRIPTS : 0));
 	pack_u32(p, s->uid);
 	pack_u32(p, s->gid);
 	pack_u32(p, (uint32_t)s->group_count);
@@ -95,6 +105,8 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	}
 	if (version >= SPEC_VERSION_CLOSED_INPUT)
 		pack_u8(p, s->closed_input);
+	if (s->script_count)
+		pack_scripts(p, s);
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -174,9 +186,22 @@ static void unpack_inherited(struct unpacker *u, struct init_spec *s)
 	}
 }
 
+static void unpack_scripts(struct unpacker *u, struct init_spec *s)
+{
+	const uint8_t count = unpack_u8(u);
+
+	u->failed |= count > SCRIPTS_MAX;
+	while (!u->failed && s->script_count < count) {
+		struct init_script *script = &s->scripts[s->script_count++];
+
+		script->path = unpack_string(u);
+		script->digest = unpack_u64(u);
+	}
+}
+
 static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
-	const uint32_t version = unpack_u32(u);
+	const uint32_t head = unpack_u32(u), version = head & ~SPEC_HAS_SCRIPTS;
 
 	if (version < SPEC_VERSION || version > SPEC_VERSION_CLOSED_INPUT)
 		return -EPROTO;
@@ -205,6 +230,8 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 		s->program_inode = unpack_u64(u);
 	}
 	s->closed_input = version >= SPEC_VERSION_CLOSED_INPUT && unpack_bool(u);
+	if (head & SPEC_HAS_SCRIPTS)
+		unpack_scripts(u, s);
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

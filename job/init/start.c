@@ -168,6 +168,19 @@ static void open_output(const char *path, int flags)
 		init_fail(INIT_STAGE_OUTPUT, 0, errno);
 }
 
+static void report_changed_scripts(const struct init_spec *s)
+{
+	for (uint32_t i = 0; i < s->script_count; i++) {
+		uint64_t digest = 0;
+		const int r = script_digest(s->scripts[i].path, &digest);
+		const struct init_error change = {INIT_STAGE_SCRIPT, i, (uint32_t)-r};
+
+		if ((r < 0 || digest != s->scripts[i].digest) &&
+		    write(init_error_fd, &change, sizeof(change)) != sizeof(change))
+			_exit(125);
+	}
+}
+
 static int terminal_fd(void)
 {
 	for (int fd = 0; fd < 3; fd++)
@@ -206,6 +219,7 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 	init_become_user(s);
 	if (chdir(s->cwd) < 0)
 		init_fail(INIT_STAGE_CWD, 0, errno);
+	report_changed_scripts(s);
 	if (s->output)
 		open_output(s->output, s->keeps_output ? 0 : O_TRUNC);
 	if ((s->program_inode && !is_same_program(s)) || (s->automatic && lacks_far_library(s)))

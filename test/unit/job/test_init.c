@@ -84,6 +84,28 @@ static void test_inherited(void **state)
 	free(p.data);
 }
 
+static void test_scripts(void **state)
+{
+	struct packer p = {0};
+	struct init_spec s;
+
+	fill(&s);
+	while (s.script_count < SCRIPTS_MAX)
+		s.scripts[s.script_count++] = (struct init_script){"job.sh", UINT64_MAX};
+	init_spec_pack(&p, &s);
+	for (size_t cut = 0; cut < p.len; cut++)
+		assert_true(init_spec_unpack(&s, p.data, cut) < 0);
+	assert_int_equal(init_spec_unpack(&s, p.data, p.len), 0);
+	assert_true(s.script_count == SCRIPTS_MAX && !s.automatic);
+	assert_string_equal(s.scripts[SCRIPTS_MAX - 1].path, "job.sh");
+	assert_true(s.scripts[SCRIPTS_MAX - 1].digest == UINT64_MAX);
+	init_spec_done(&s);
+	/* The count precedes the length of the first path. */
+	((uint8_t *)memmem(p.data, p.len, "job.sh", 6))[-5]++;
+	assert_int_equal(init_spec_unpack(&s, p.data, p.len), -EPROTO);
+	free(p.data);
+}
+
 /* The mosix-init of the job's home reads the spec, and may be of another version. */
 static void test_versions(void **state)
 {
@@ -251,7 +273,7 @@ int main(void)
 		cmocka_unit_test(test_inherited),    cmocka_unit_test(test_versions),
 		cmocka_unit_test(test_spec_strings), cmocka_unit_test(test_spec_mounts),
 		cmocka_unit_test(test_spec_init),    cmocka_unit_test(test_automatic),
-		cmocka_unit_test(test_stream_of),
+		cmocka_unit_test(test_stream_of),    cmocka_unit_test(test_scripts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
