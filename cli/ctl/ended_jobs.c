@@ -34,6 +34,25 @@ bool ended_has_problem(const Mosix__JobRow *row)
 	return row->lost || (row->status && row->problem && *row->problem);
 }
 
+/* The last words of a job that has succeeded are only a warning. */
+const char *ended_notice_at(const Mosix__JobRow *row, size_t index)
+{
+	if (index < row->n_notices)
+		return row->notices[index];
+	if (index > row->n_notices || ended_has_problem(row))
+		return NULL;
+	return row->problem && *row->problem ? row->problem : NULL;
+}
+
+json_t *ended_notices_json(const Mosix__JobRow *row)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; ended_notice_at(row, i); i++)
+		json_array_append_new(list, ctl_json_str(ended_notice_at(row, i)));
+	return list;
+}
+
 json_t *ended_json(const Mosix__JobRow *row)
 {
 	json_t *o = json_object();
@@ -52,6 +71,7 @@ json_t *ended_json(const Mosix__JobRow *row)
 	json_object_set_new(o, "problem",
 			    ended_has_problem(row) ? ctl_json_str(row->problem) : json_null());
 	json_object_set_new(o, "timed_out", json_boolean(row->timed_out));
+	json_object_set_new(o, "notices", ended_notices_json(row));
 	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
 	if (row->has_max_rss)
 		ctl_json_put_uint(o, "max_rss_bytes", row->max_rss);
@@ -80,15 +100,21 @@ static void add_status(struct table *t, const Mosix__JobRow *row)
 		table_add(t, "%d", ended_exit_status(row));
 }
 
-/* Adds the reason for a failure too, unless the status names it. */
+/* Adds the notices too, and the reason for a failure unless the status names it. */
 static void add_command(struct table *t, const Mosix__JobRow *row)
 {
-	const char *command = row->command ? row->command : "";
+	const bool was_killed_waiting = WIFSIGNALED((int)row->status) && !row->node;
+	_cleanup_free_ char *comments = NULL;
+	size_t len;
+	FILE *f = open_memstream(&comments, &len);
 
-	if (ended_has_problem(row) && !row->lost && !row->timed_out && WIFEXITED((int)row->status))
-		table_add(t, "%s  # %s", command, row->problem);
-	else
-		table_add(t, "%s", command);
+	if (f && ended_has_problem(row) && !row->lost && !row->timed_out && !was_killed_waiting)
+		fprintf(f, "  # %s", row->problem);
+	for (size_t i = 0; f && ended_notice_at(row, i); i++)
+		fprintf(f, "  # %s", ended_notice_at(row, i));
+	if (f)
+		(void)fclose(f);
+	table_add(t, "%s%s", row->command ? row->command : "", comments ? comments : "");
 }
 
 static int print_ended_jobs(const Mosix__Reply *m, const Mosix__Reply *nodes, bool wide)

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl explain: prints whether a job can move, and the balancer's decisions about it with their
- * costs and loads. For a waiting or parked job, it prints what the job waits for.
+ * costs and loads. For a waiting or parked job, it prints what the job waits for, and for an ended
+ * one how it has ended. The notices of a detached job follow.
  */
 #include <time.h>
 
 #include "cli/ctl/ctl.h"
+#include "cli/ctl/ended_jobs.h"
 #include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
@@ -66,6 +68,15 @@ static json_t *waiting_json(const Mosix__Waiting *w)
 	return o;
 }
 
+static json_t *notices_json(const Mosix__Reply *m)
+{
+	json_t *list = m->n_jobs ? ended_notices_json(m->jobs[0]) : json_array();
+
+	for (size_t i = 0; i < m->n_notices; i++)
+		json_array_append_new(list, ctl_json_str(m->notices[i]));
+	return list;
+}
+
 static int explain_json(const Mosix__Reply *m)
 {
 	json_t *o = json_object(), *reasons = json_array(), *decisions = json_array();
@@ -80,6 +91,9 @@ static int explain_json(const Mosix__Reply *m)
 		json_object_set_new(o, "checkpoint", ctl_json_str(m->checkpoint));
 	if (m->family)
 		json_object_set_new(o, "family", ctl_json_str(m->family));
+	if (m->n_jobs)
+		json_object_set_new(o, "ended", ended_json(m->jobs[0]));
+	json_object_set_new(o, "notices", notices_json(m));
 	json_object_set_new(o, "movable", json_boolean(m->movable));
 	json_object_set_new(o, "reasons", reasons);
 	json_object_set_new(o, "decisions", decisions);
@@ -177,6 +191,30 @@ static void print_waiting(const char *job, const Mosix__Waiting *w)
 	}
 }
 
+static void print_notice(size_t index, const char *notice)
+{
+	_cleanup_free_ char *text = human_safe(notice);
+
+	printf("%s  %s\n", index ? "" : "Notices:\n", text ? text : "");
+}
+
+static void print_ended(const char *job, const Mosix__JobRow *row)
+{
+	_cleanup_free_ char *problem =
+		ended_has_problem(row) && row->problem ? human_safe(row->problem) : NULL;
+
+	if (row->lost)
+		printf("%s is lost", job);
+	else
+		printf("%s has ended with status %d", job, ended_exit_status(row));
+	if (problem)
+		printf(":\n  %s\n", problem);
+	else
+		printf(".\n");
+	for (size_t i = 0; ended_notice_at(row, i); i++)
+		print_notice(i, ended_notice_at(row, i));
+}
+
 static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mosix__Reply *nodes)
 {
 	size_t before = 0;
@@ -199,6 +237,8 @@ static void explain_print(const struct ctl *ctl, const Mosix__Reply *m, const Mo
 		printf("Before:\n");
 	for (; before < m->n_decisions; before++)
 		print_past_decision(m->decisions[before], nodes);
+	for (size_t i = 0; i < m->n_notices; i++)
+		print_notice(i, m->notices[i]);
 }
 
 int ctl_explain(struct ctl *ctl)
@@ -218,7 +258,9 @@ int ctl_explain(struct ctl *ctl)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 	if (r)
 		return r;
-	if (!ctl->json)
+	if (!ctl->json && reply->n_jobs)
+		print_ended(ctl->argv[0], reply->jobs[0]);
+	else if (!ctl->json)
 		explain_print(ctl, reply, nodes);
 	else if (explain_json(reply))
 		return CTL_FAILED;

@@ -64,6 +64,8 @@ static void print_problem(const Mosix__JobRow *row)
 {
 	const char *text = row->problem ? row->problem : "";
 
+	for (size_t i = 0; ended_notice_at(row, i); i++)
+		ctl_warn("job %s: %s", jobid_str(row->job).s, ended_notice_at(row, i));
 	if (row->lost)
 		ctl_warn("job %s is lost: %s", jobid_str(row->job).s, text);
 	else if (row->timed_out)

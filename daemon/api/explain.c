@@ -16,6 +16,7 @@
 #include "daemon/cluster/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 
@@ -187,6 +188,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		a.checkpoint = checkpoint.text;
 	if (j && describe_family(j, &family))
 		a.family = family.text;
+	a.n_notices = notices_of(m->job, &a.notices);
 	a.has_movable = true;
 	a.movable = m->movable && !is_root && !stranded && !(j && j->spec->lock);
 	a.n_decisions = is_root ? 0 : add_decisions(j, m, decisions);

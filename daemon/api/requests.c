@@ -183,6 +183,8 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 	}
 	if (queue_answer(d, who, id, m))
 		return;
+	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && ended_jobs_explain(d, who, id))
+		return;
 	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
 	    (who->uid != 0 && who->uid != j->spec->uid)) {
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);

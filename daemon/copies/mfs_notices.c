@@ -13,8 +13,7 @@
 #include "common/mfs_notices.h"
 #include "daemon/cluster/nodes.h"
 
-/* Returns false if the notice must wait. */
-static bool send_notice(struct mosixd *d, const Mosix__JobNotice *m)
+bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m)
 {
 	const struct node *home = nodes_find(d, jobid_home(m->job));
 
@@ -45,7 +44,8 @@ void mfs_notices_send(struct mosixd *d)
 		m.has_job = true;
 		m.text = text;
 		if (jobid_parse(id, &m.job) == 0 &&
-		    readlinkat(fd, e->d_name, text, sizeof(text) - 1) > 0 && send_notice(d, &m))
+		    readlinkat(fd, e->d_name, text, sizeof(text) - 1) > 0 &&
+		    notice_send_home(d, &m))
 			(void)unlinkat(fd, e->d_name, 0);
 	}
 }

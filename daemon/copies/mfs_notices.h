@@ -3,8 +3,14 @@
 #ifndef MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 #define MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 
+#include <stdbool.h>
+
+#include "proto/mosix.pb-c.h"
+
 struct mosixd;
 
+/* Sends any notice to the home of its job. Returns false if it must wait for a link. */
+bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m);
 /* Call this once a second, and before home learns that a job has ended. */
 void mfs_notices_send(struct mosixd *d);
 

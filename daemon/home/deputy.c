@@ -18,6 +18,8 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/ended/notices.h"
+#include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "job/link/link.h"
 
@@ -93,6 +95,8 @@ void deputy_send_notice(struct job *j, const char *text)
 {
 	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
 
+	if (!ended_jobs_add_notice(j->d, j->id, text))
+		notices_keep(j, text);
 	m.text = (char *)text;
 	if (j->client)
 		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
@@ -112,6 +116,8 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 	if (j) {
 		save_notice_hold(j, m->text);
 		deputy_send_notice(j, m->text);
+	} else {
+		(void)ended_jobs_add_notice(d, m->job, m->text);
 	}
 	return 0;
 }

@@ -17,7 +17,7 @@ void deputy_attach(struct job *j, struct client *c);
 /* Notes that the connection has closed. The deputy itself may live on and reconnect. */
 void deputy_detach(struct job *j, struct client *c);
 void deputy_send_moved(struct job *j);
-/* Has the deputy, if one is connected, print @text. */
+/* Has the deputy, if one is connected, print @text. A detached job keeps it (ended/notices.h). */
 void deputy_send_notice(struct job *j, const char *text);
 /* Passes on a notice from a node on which the job runs or has run. */
 int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m);

@@ -18,6 +18,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_store.h"
@@ -66,6 +67,17 @@ static void log_end(const struct job *j)
 	else if (!j->spec->automatic)
 		log_info("Job %s has ended: it %s", jobid_str(j->id).s,
 			 wait_status_text((int)j->status).s);
+}
+
+/* A child's deputy prints this inside the root, whose output may go nowhere. */
+static void keep_end_for_root(const struct job *j)
+{
+	struct err e;
+
+	if (!j->spec->parent || j->killed || (j->spec->split && j->copy.gen == 1))
+		return;
+	err_set(&e, 0, "job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
+	notices_keep(j, j->lost ? e.text : j->end_reason);
 }
 
 void job_archive_end(struct job *j)
@@ -123,6 +135,8 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
+	for (size_t i = 0; m && i < m->n_notices; i++)
+		notices_keep(j, m->notices[i]);
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED || parking_on_copy_end(j, m, text))
 		return;
 	/* A job with an exit status has run, even if GuestStartResult never arrived. */
@@ -157,6 +171,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	if (!j->end_saved)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	family_note_end(j);
+	keep_end_for_root(j);
 	log_end(j);
 	job_send_ended(j);
 	if (!j->returns)

@@ -18,6 +18,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/requester.h"
 #include "daemon/home/ended/exit_statuses.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
 
@@ -221,6 +222,7 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 	m->lost = j->lost;
 	m->has_timed_out = m->timed_out = j->timed_out;
 	m->text = (char *)j->end_reason;
+	m->n_notices = notices_of(j->id, &m->notices);
 	m->started = j->start_time;
 	m->start_node = j->start_node;
 	m->moves = j->move_count;
@@ -242,6 +244,17 @@ bool ended_jobs_add(const struct job *j)
 	fill_end_record(&m, j);
 	ended_jobs_take(j->d, &m);
 	return job_store_write(j->d, j->id, &m.base) == 0;
+}
+
+bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text)
+{
+	const struct ended_job *x = ended_job_find(d, job);
+	struct job *j = jobs_find(d, job);
+
+	if (x && notices_append(&x->record->notices, &x->record->n_notices, text) &&
+	    job_store_write(d, job, &x->record->base) == 0 && j)
+		j->pending_writes++;
+	return x;
 }
 
 /* ------------------------------------------------------------------ replies */
@@ -270,6 +283,8 @@ static void fill_row(Mosix__JobRow *row, const Mosix__JobRecord *m)
 	row->lost = m->lost;
 	row->has_timed_out = row->timed_out = m->timed_out;
 	row->problem = m->text;
+	row->notices = m->notices;
+	row->n_notices = m->n_notices;
 }
 
 void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from)
@@ -296,6 +311,23 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, 
 	}
 	m.jobs = list;
 	request_answer_jobs(d, who, &m, from);
+}
+
+bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job)
+{
+	const struct ended_job *x = ended_job_find(d, job);
+	char *reason = (char *)"It has ended."; /* all that an older mosixctl shows */
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	Mosix__JobRow row, *list = &row;
+
+	if (!x || (who->uid && who->uid != x->record->uid))
+		return false;
+	fill_row(&row, x->record);
+	m.n_jobs = m.n_reasons = 1;
+	m.jobs = &list;
+	m.reasons = &reason;
+	request_answer(d, who, &m);
+	return true;
 }
 
 /* ------------------------------------------------------------------ waiting */
@@ -397,6 +429,7 @@ void ended_jobs_free(struct mosixd *d)
 	struct ended_jobs *t = steal_ptr(d->jobs->ended);
 
 	job_waiters_free();
+	notices_free();
 	if (!t)
 		return;
 	ledger_free(t->ledger);

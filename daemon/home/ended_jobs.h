@@ -26,10 +26,14 @@ bool ended_jobs_has(const struct mosixd *d, uint64_t job);
 int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
 /* Records how a detached job ended. Returns true if job_stored() will report the write. */
 bool ended_jobs_add(const struct job *j);
+/* Adds a notice that has come after the end. Returns false if @job has no such record. */
+bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text);
 void ended_jobs_free(struct mosixd *d);
 
 /* Replies with the ended jobs of the requesting user, or of @all users. */
 void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
+/* Answers OP_EXPLAIN. Returns false, without an answer, if the requester has no such ended job. */
+bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job);
 
 /* Replies when the job ends, or at once if it has ended already. */
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job);

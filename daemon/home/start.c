@@ -25,6 +25,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
@@ -58,8 +59,6 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 {
 	Mosix__JobStartResult m = MOSIX__JOB_START_RESULT__INIT;
 
-	if (!j->client)
-		return;
 	m.has_job = m.has_error = m.has_node = true;
 	m.job = j->id;
 	m.error = status;
@@ -72,7 +71,9 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	if (j->lacked_memory)
 		m.warning = (char *)"the job starts although the memory that it declares is not "
 				    "free, so it may be frozen or parked; with -q it would wait";
-	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
+	notices_keep(j, m.warning);
+	if (j->client)
+		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &m.base, -1);
 }
 
 static void free_list(ProtobufCBinaryData **list, size_t *count)

@@ -3,6 +3,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/deputy.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/family_restore.h"
@@ -46,9 +47,22 @@ static const struct message_handler messages[] = {
 	{0},
 };
 
+static void describe_job(const struct job *j, Mosix__JobRecord *record)
+{
+	ways_describe_job(j, record);
+	record->n_notices = notices_of(j->id, &record->notices);
+}
+
+static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
+{
+	ways_job_loaded(j, record);
+	notices_job_loaded(j, record);
+}
+
 static void on_job_dropped(struct job *j)
 {
 	ways_job_dropped(j);
+	notices_job_dropped(j);
 	family_on_job_dropped(j);
 }
 
@@ -62,7 +76,7 @@ const struct subscriptions home_subscriptions = {
 	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
 	.job_ended = family_restore_on_job_ended,
-	.describe_job = ways_describe_job,
-	.job_loaded = ways_job_loaded,
+	.describe_job = describe_job,
+	.job_loaded = on_job_loaded,
 	.job_dropped = on_job_dropped,
 };

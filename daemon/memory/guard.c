@@ -25,6 +25,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/copy_memory.h"
+#include "daemon/copies/mfs_notices.h"
 #include "daemon/memory/park_request.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
@@ -44,6 +45,7 @@ struct watched {
 	int64_t saving_ms;  /* the time that its checkpoints have taken in this shortage */
 	uint32_t peak_mib;  /* while it was unbounded; 0: it never was */
 	uint64_t oom_kills; /* by the kernel, before that */
+	bool has_told_of_kill;
 	UT_hash_handle hh;
 };
 
@@ -183,6 +185,35 @@ static uint64_t read_oom_kills(void)
 	return kernel_file_number(text, "oom_kill");
 }
 
+/* The kernel counts its kills only for the whole node. */
+static bool may_have_lost_process(const struct watched *w)
+{
+	return w->peak_mib && read_oom_kills() != w->oom_kills;
+}
+
+static void describe_lost_process(const struct watched *w, struct err *e)
+{
+	err_set(e, 0,
+		"%s ran out of memory when the job had %u MiB, and the kernel killed a process, "
+		"probably one of the job's; its results may be incomplete",
+		node_title(w->copy->d, w->copy->d->config.self), w->peak_mib);
+}
+
+/* A script or a pipeline goes on without the killed process, and may even end with status 0. */
+static void tell_of_lost_process(struct watched *w)
+{
+	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
+	struct err e;
+
+	if (w->has_told_of_kill || w->tenant.size_mib >= w->peak_mib || !may_have_lost_process(w))
+		return;
+	describe_lost_process(w, &e);
+	m.has_job = true;
+	m.job = w->copy->key.job;
+	m.text = e.text;
+	w->has_told_of_kill = notice_send_home(w->copy->d, &m);
+}
+
 /* ------------------------------------------------------------------ acting */
 
 static void freeze(const struct watched *w, const struct shortage_view *v)
@@ -249,6 +280,7 @@ static void decide(struct mosixd *d, struct shortage_view *v)
 			continue;
 		}
 		measure(w, now - g->decided_ms);
+		tell_of_lost_process(w);
 		g->tenants[v->count++] = &w->tenant;
 	}
 	g->rests_until_ms =
@@ -356,17 +388,24 @@ void memory_guard_on_start(struct mosixd *d)
 void memory_guard_describe_end(struct copy *c, Mosix__GuestExited *report)
 {
 	const struct watched *w = find_watched(c);
-	struct err e;
+	struct err e, both;
 
-	if (!w || w->peak_mib == 0 || !report->status || report->lost || report->text ||
-	    read_oom_kills() == w->oom_kills)
+	if (!w || report->lost || !may_have_lost_process(w) ||
+	    (!report->status && w->has_told_of_kill))
 		return;
-	err_set(&e, 0,
-		"the job fits on no node: the kernel killed it at %u MiB on %s, and no room could "
-		"be made for it there or elsewhere; give it a larger node, or swap",
-		w->peak_mib, node_title(c->d, c->d->config.self));
+	if (report->status)
+		err_set(&e, 0,
+			"the job fits on no node: the kernel killed it at %u MiB on %s, and no "
+			"room could be made for it there or elsewhere; give it a larger node, or "
+			"swap",
+			w->peak_mib, node_title(c->d, c->d->config.self));
+	else
+		describe_lost_process(w, &e);
 	log_warn("Job %s: %s", jobid_str(c->key.job).s, e.text);
-	report->text = strdup(e.text);
+	err_set(&both, 0, "%s%s%s", e.text, report->text ? "; also, " : "",
+		report->text ? report->text : "");
+	free(report->text);
+	report->text = strdup(both.text);
 }
 
 int memory_guard_new(struct mosixd *d, struct err *e)

@@ -7,6 +7,7 @@
 
 #include "common/job_id.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/queue/parked.h"
@@ -107,12 +108,14 @@ static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)
 	a->m.n_jobs = m->n_after;
 }
 
-static void send_answer(struct mosixd *d, const struct requester *who, struct answer *a)
+static void send_answer(struct mosixd *d, const struct requester *who, uint64_t job,
+			struct answer *a)
 {
 	Mosix__Reply reply = MOSIX__REPLY__INIT;
 
 	a->m.sentences = a->list;
 	reply.waiting = &a->m;
+	reply.n_notices = notices_of(job, &reply.notices);
 	request_answer(d, who, &reply);
 }
 
@@ -136,7 +139,7 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say(&a, NULL, "Its last start has failed: %s", w->problem);
 	if (w->record->tries)
 		say(&a, NULL, "This is try %u of %u", w->record->tries + 1, w->record->retries + 1);
-	send_answer(d, who, &a);
+	send_answer(d, who, w->record->job, &a);
 }
 
 void explain_parked(const struct job *j, const struct requester *who)
@@ -153,5 +156,5 @@ void explain_parked(const struct job *j, const struct requester *who)
 		say(&a, "nodes", "It waits for a node that can restore it (see mosixctl nodes)");
 	else
 		say(&a, "turn", "It will try to go on soon");
-	send_answer(j->d, who, &a);
+	send_answer(j->d, who, j->id, &a);
 }

@@ -11,6 +11,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
@@ -65,6 +66,8 @@ void time_limit_on_job_ending(struct job *j)
 {
 	if (!j->timed_out || j->lost)
 		return;
+	if (*j->end_reason)
+		deputy_send_notice(j, j->end_reason);
 	j->status = EXIT_TIMED_OUT << 8;
 	snprintf(j->end_reason, sizeof(j->end_reason), "job %s has reached its time limit of %u s",
 		 jobid_str(j->id).s, j->spec->time_limit);

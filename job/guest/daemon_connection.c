@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -17,6 +18,7 @@
 
 #define REDIAL_SECONDS 0.2
 #define QUEUE_MAX (16u << 20)
+#define KEPT_NOTICES 4
 
 struct daemon_connection {
 	const struct job_copy *copy;
@@ -29,6 +31,8 @@ struct daemon_connection {
 	uint8_t *farewell_body;
 	size_t farewell_len;
 	bool farewell_sent, quit;
+	char notices[KEPT_NOTICES][ERR_MAX], *notice_list[KEPT_NOTICES]; /* a ring */
+	size_t notice_count;
 };
 
 static int open_chan(struct daemon_connection *d, int fd)
@@ -51,6 +55,20 @@ void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMess
 			 jobid_str(d->copy->job).s, type);
 }
 
+void daemon_keep_notice(struct daemon_connection *d, const char *text)
+{
+	const size_t i = d->notice_count++ % KEPT_NOTICES;
+
+	snprintf(d->notices[i], ERR_MAX, "%s", text);
+	d->notice_list[i] = d->notices[i];
+}
+
+size_t daemon_kept_notices(struct daemon_connection *d, char ***ret_texts)
+{
+	*ret_texts = d->notice_list;
+	return MIN(d->notice_count, KEPT_NOTICES);
+}
+
 void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 {
 	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
@@ -63,6 +81,7 @@ void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 	m.has_job = true;
 	m.job = d->copy->job;
 	m.text = text;
+	daemon_keep_notice(d, text);
 	daemon_send(d, MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, &m.base);
 	if (d->chan)
 		chan_write(d->chan); /* the guest may be about to end */

@@ -31,6 +31,9 @@ void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMess
 /* Has mosix-run print a line, and home log it. Only the guests of a family may call this. */
 void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+/* The guest remembers its last such lines, because one is lost if a daemon or link is down. */
+void daemon_keep_notice(struct daemon_connection *d, const char *text);
+size_t daemon_kept_notices(struct daemon_connection *d, char ***ret_texts);
 /* Sends queued messages now, not when the loop next waits. on_frame() must not call it. */
 void daemon_flush(struct daemon_connection *d);
 /* Sends @m as the last message, again to a restarted daemon, and quits once it is taken. */

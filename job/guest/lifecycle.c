@@ -601,6 +601,16 @@ static char *list_warnings(const struct guest *g)
 	return len ? text : NULL;
 }
 
+/* Home would take the `text` of a detached job for the reason of its failure. */
+static void add_notices(const struct guest *g, Mosix__GuestExited *m)
+{
+	const char *warnings = m->lost ? NULL : list_warnings(g);
+
+	if (warnings)
+		daemon_keep_notice(g->daemon, warnings);
+	m->n_notices = daemon_kept_notices(g->daemon, &m->notices);
+}
+
 static Mosix__GuestExited *describe_end(const struct guest *g)
 {
 	Mosix__GuestExited *m = &life.exited;
@@ -619,6 +629,8 @@ static Mosix__GuestExited *describe_end(const struct guest *g)
 		m->text = (char *)"the job's first process was killed, and all others with it";
 	else if (!g->copy.spec->detach)
 		m->text = list_warnings(g);
+	if (g->copy.spec->detach)
+		add_notices(g, m);
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);

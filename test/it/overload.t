@@ -257,6 +257,14 @@ too_large() {
 }
 step "a job that fits on no node ends with a message" 1 too_large
 
+too_large_in_pipeline() {
+	local job
+	resize piped 1500
+	job=$(as_user sh -c 'cd work; mosix-run -d -n 2 -L sh -c "$0 piped.size | cat"' "$job_base/grow")
+	assert_match "$(as_user mosixctl wait "$job" 2>&1 && echo succeeded)" 'kernel killed a process.*succeeded'
+}
+step "the user of a pipeline that ends with status 0 learns of the kill" 1 too_large_in_pipeline
+
 crowd() { # SECONDS OPTION...: the jobs take their memory after SECONDS
 	# shellcheck disable=SC2016
 	as_user bash -ec 'cd work; rm -f done*

@@ -103,6 +103,7 @@ unit_tests = {
   'daemon_metrics': [[], [dep_daemon]],
   'daemon_hang_detector': [[], [dep_daemon]],
   'daemon_move_steps': [[], [dep_daemon]],
+  'daemon_notices': [[], [dep_daemon]],
   'daemon_own_nfs': [[], [dep_daemon]],
   'daemon_sample': [['../../daemon/sample/speed_benchmark.c'], [dep_daemon]],
   'daemon_samples': [[], [dep_daemon]],

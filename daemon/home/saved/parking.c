@@ -22,6 +22,7 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/own_nfs.h"
+#include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parked_files.h"
@@ -268,6 +269,7 @@ static void announce(const struct job *j, const char *does, const char *detail)
 	log_info("Job %s %s %s", jobid_str(j->id).s, does, detail);
 	err_set(&e, 0, "job %s %s %s", jobid_str(j->id).s, does, detail);
 	parking_tell_deputy(j, e.text);
+	notices_keep(j, e.text);
 }
 
 /* ------------------------------------------------------------------ while it is parked */

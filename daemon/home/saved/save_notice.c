@@ -107,8 +107,7 @@ void save_notice_tell(struct job *j, const char *text)
 	err_set(&notice, 0, "%s", text);
 	if (j->spec->detach)
 		append_to_output(j, text_make_safe(notice.text));
-	else
-		deputy_send_notice(j, notice.text);
+	deputy_send_notice(j, notice.text);
 }
 
 void save_notice_hold(struct job *j, const char *text)
