@@ -108,8 +108,17 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	(at most 100). It keeps its number and appends to its output. A job that its user has killed
 	does not start again. Excludes *--recover* and *--restore*.
 
+*--copy-script*[=_FILE_]
+	Run a copy of the script as it is now, so that you can change or remove the script while the
+	job waits. The script is the word _FILE_ of the command, or else its first word that names a
+	text file, as in *./job.sh* or *python3 job.py*. The copy lies below
+	_~/.local/state/mosix/scripts_ (or $XDG_STATE_HOME), so the script cannot find files or
+	Python modules beside itself. Equal scripts share a copy. Remove that directory when none of
+	your jobs needs it.
+
 *--time-limit* _TIME_
-	Send the job SIGTERM when it has run this long, and SIGKILL 10 seconds later. Its status is
+	Send SIGTERM to all processes of the job and of its family when it has run this long, and
+	SIGKILL 10 seconds later. They get that time even if the program dies at once. The status is
 	then 124. The time in which it waits, is frozen or is parked does not count. _TIME_ has the
 	suffix *s*, *m*, *h*, *d* or *w*, several as in _1h30m_, or one of Slurm's forms _M_:_S_,
 	_H_:_M_:_S_ and _D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm,
@@ -272,6 +281,11 @@ waits with the job. *mosix-batch*(1) queues many jobs at once. *mosix*(7) lists 
 job all the same, because an earlier job may create them. It also warns of *#SBATCH* lines and the
 like in a script, which it ignores, and of variables such as *$SLURM_JOB_ID*, which it does not set.
 
+A job reads its files when it runs. If a program that the command names, or the first text file
+among its arguments, has changed between submission and start, the job runs and you get a warning.
+This leaves out the system's binaries, and an argument above 1 MiB that is not executable. Of a
+program above 16 MiB, only size and time are compared.
+
 Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
 with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a
 negative priority also yields to other users. A positive priority goes before other users only if
@@ -325,7 +339,8 @@ The program has the process ID of its *mosix-run*, and its parent has that of th
 $(cat pidfile)* works at home. This does not hold for a detached or restored job.
 
 The job ends with the program. Processes that the program leaves running get one more second. Then
-*mosix-run* has them killed and says so, unless *--wait-all* is given.
+*mosix-run* has them killed and says so, unless *--wait-all* is given. If the job has got SIGTERM,
+they get it too instead, and ten more seconds.
 
 # TERMINAL AND JOB CONTROL
 

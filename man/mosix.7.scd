@@ -87,9 +87,9 @@ Each job runs in its own container.
   loopback or at one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
   The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
-  where the job is; for a detached job only *mosixctl explain* and the log say so. A job that its
-  user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, and prefers that node's
-  servers. Any job comes home when it has waited for a few seconds to open a named pipe.
+  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
+  there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
+  open a named pipe.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath

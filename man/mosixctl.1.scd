@@ -197,10 +197,19 @@ filter the list of *ps*.
 	The status is 124 if the job has reached its time limit. If options choose the jobs, it is 0
 	however they end; *ps --ended* shows their results.
 
+	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would
+	have printed had it stayed, for the job or for its children. *explain* lists them too, and
+	*ps --ended* adds them to the command, after a *#*. They do not change the status. A job
+	keeps its first eight and its last eight.
+
 *kill* [*-*_SIGNAL_] _PID_|_JOB_...
 	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
 	TERM. KILL ends all processes of the job. A replica may finish its requests first (see
-	SERVERS in *mosix-run*(1)). A signal that would end a process ends a waiting job.
+	SERVERS in *mosix-run*(1)). A signal that would end a process ends a waiting job. Of
+	several jobs, the waiting ones get the signal first, so they do not start in the others' room.
+
+	If the first process ends after TERM, the others get TERM a second later. They then have ten
+	seconds to end, as to write a restart file.
 
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it. Then show what load
@@ -211,6 +220,8 @@ filter the list of *ps*.
 	status is 1 if the job cannot move.
 
 	For a waiting or parked job, report what it waits for and who is ahead of it.
+	For a detached job that has ended, report how; the exit status is 1. The notices of a
+	detached job come last (see *wait*).
 
 	The root of a family never moves; *explain* counts its children. For a child, it names the
 	root. It advises *--spread* if several processes of another job wait for a CPU while other
@@ -429,8 +440,9 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 *-q*, *--quiet*
 	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
-	*init* and *join* still print problems of the cluster. *wait*: do not report why a job has
-	failed or that *mosixd* is down. *invite*, *web*: print only the token or the address.
+	*init* and *join* still print problems of the cluster. *wait*: do not report a job's notices,
+	why it has failed, or that *mosixd* is down. *invite*, *web*: print only the token or the
+	address.
 
 *--verify*, *--info*
 	*checkpoint*: examine a file instead of saving a job.
@@ -607,6 +619,8 @@ have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ cou
    ended by MOSIX, or null
 |  *timed_out*
 :  true if its time limit has ended the job
+|  *notices*
+:  an array of messages (see *wait*)
 |  *cpu_usec*, *moves*
 :  as above
 |  *max_rss_bytes*
@@ -661,6 +675,9 @@ one that would be made now, and the others are past decisions:
 |  *files_node*, *files_time*
 :  the node whose files the job uses most or to which it talks most, or 0; the time that the job
    loses away from that node, as a share of its CPU work
+
+*explain* also prints the array _notices_. For a job that has ended, it adds the object _ended_, as
+printed by *ps --ended*.
 
 For a waiting or parked job, *explain* adds an object _waiting_. It has _reason_ (after, cpus,
 memory, turn, nodes or user), an array _messages_, _ahead_ (the number of jobs of the same user and

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks mosix-run -q: room, order, options, and what mosixctl does with waiting jobs.
-# everyday: room, order, fair turns, --after, --retry, --time-limit, waiting deputies, parking for an urgent job
+# everyday: room, order, fair turns, --after, --retry, --time-limit, notices, changed scripts, waiting deputies,
+#   parking for an urgent job
 # campaign: a stopped deputy, a move and a drain with a full queue, a large job among small ones
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -126,12 +127,121 @@ step "--retry starts a failed job again under its number, but not a killed one" 
 time_limits() {
 	local job
 	shorten queue/kill-after-ms 2000 n1
-	job=$(submit --time-limit 3s -o out sh -c 'trap "echo term" TERM; while :; do sleep 0.1; done')
+	job=$(submit --time-limit 3s -o out sh -c 'trap "echo term" TERM; while :; do sleep 0.1; done 2>/dev/null')
 	assert_match "$(assert_status 124 here mosix-run --time-limit 1s sleep 1000 2>&1 && echo right)" "time limit of 1 s.right"
 	ends_with 124 "$job"
 	assert_eq "$(here cat out)" term
 }
 step "--time-limit sends SIGTERM, then SIGKILL, and gives status 124" time_limits
+
+field_of() { here mosixctl ps --waiting --name "$1" -o "$2" | awk 'NR == 2 { print $1 } END { exit NR != 2 }'; }
+has_written() { assert_eq "$(here xargs -a "$1")" "$2"; }
+
+# Writes ./saver NAME, which logs each SIGTERM in the file NAME, and needs more than a second to save its work.
+write_saver() {
+	here tee saver >/dev/null <<-'EOF'
+		#!/usr/bin/perl
+		open LOG, ">", $ARGV[0]; LOG->autoflush;
+		$SIG{TERM} = sub { print LOG "term\n"; $terms++ };
+		print LOG "ready\n";
+		sleep 1 until $terms;
+		select undef, undef, undef, 0.1 for 1 .. 15;
+		print LOG "saved\n";
+	EOF
+	here chmod +x saver
+}
+
+time_to_save() {
+	local jobs=() cancelled name
+	lab sh n1 rm -f /run/mosix-fail/queue.kill-after-ms
+	write_saver
+	jobs+=("$(here mosix-run -d --time-limit 4s -n n2 sh -c 'setsid ./saver apart & ./saver below; true')")
+	jobs+=("$(here mosix-run -d --time-limit 4s sh -c 'trap : TERM; ./saver trapped')")
+	jobs+=("$(here mosix-run -d --time-limit 4s --spread mosix-run -n n2 sh -c 'setsid ./saver child & wait')")
+	cancelled=$(here mosix-run -d sh -c './saver cancelled; true')
+	wait_for 10 has_written cancelled ready
+	here mosixctl kill "$cancelled"
+	ends_with 143 "$cancelled"
+	for name in "${jobs[@]}"; do ends_with 124 "$name"; done
+	for name in apart below trapped child cancelled; do has_written $name "ready term saved"; done
+}
+step "the programs below a script get one SIGTERM, and time to save their work" time_to_save
+
+# tells JOB PATTERN: checks each command that reports on an ended job
+tells() {
+	assert_match "$(here mosixctl wait "$1" 2>&1 || true)" "$2" wait
+	assert_match "$(here mosixctl wait --json "$1" 2>/dev/null || true)" "$2" "wait --json"
+	assert_match "$(here mosixctl ps --ended | grep "^${1/./\\.} ")" "$2" "ps --ended"
+	assert_match "$(home=n2 here mosixctl explain "$1" || true)" "$2" explain
+}
+is_silent() { assert_eq "$(here mosixctl wait "$@" 2>&1)" ""; }
+
+notices() {
+	local leaver parent lost
+	leaver=$(submit -n n2 sh -c 'sleep 1000 &')
+	parent=$(here mosix-run -d --spread mosix-run -n n2 sh -c 'sleep 1000 &')
+	lost=$(submit -o missing/out true)
+	ends_with 0 "$leaver" "$parent"
+	crash n1
+	wait_for 20 no_link_down
+	tells "$leaver" "left processes running"
+	tells "$parent" "left processes running"
+	tells "$lost" "output to missing/out"
+	assert_match "$(here mosixctl wait --json "$leaver")" '"problem": null'
+	assert_match "$(user=bob fails here mosixctl explain "$leaver" 2>&1)" "There is no job"
+	is_silent "$(submit true)"
+}
+step "wait, ps --ended and explain tell what mosix-run would have printed" notices
+
+# rewrite FILE TEXT: changes FILE in place, and keeps its size and time if TEXT is as long
+rewrite() { here sh -c 'touch -r "$0" time; printf "#!/bin/sh\n%s\n" "$1" >"$0"; touch -r time "$0"' "$@"; }
+
+changed_scripts() {
+	local gate direct read_by_sh line same copied odd=$'odd\ename' attached
+	gate=$(here mosix-run -d sh -c 'until [ -e go ]; do sleep 0.1; done')
+	here sh -c 'touch job same "$0"; chmod +x job' "$odd"
+	rewrite job 'echo old; until [ -e end ]; do sleep 0.1; done'
+	rewrite same 'cat "$1"'
+	here sh -c 'echo "echo old" | tee data >"$0"' "$odd"
+	direct=$(submit --after "$gate" -n n2 ./job)
+	read_by_sh=$(submit --after "$gate" sh -e "$odd")
+	line=$(here sh -c 'echo "./job >/dev/null" | mosix-batch --detach --after "$0"' "$gate")
+	same=$(submit --after "$gate" -n n2 sh same data)
+	copied=$(submit --after "$gate" -n n2 -o copied --copy-script ./job)
+	here mosix-run -q -J attached --after "$gate" sh job >"$test_tmp/attached" 2>&1 &
+	attached=$!
+	wait_for 10 field_of attached job
+	rewrite job 'echo new; until [ -e end ]; do sleep 0.1; done'
+	rewrite "$odd" 'echo new'
+	here sh -c 'echo more >>data; cp same new; mv new same; touch go'
+	wait_for 20 explains "$direct" "Notices:.*job has changed"
+	# The copy that knows of the change ends without a word.
+	here mosixctl migrate "$direct" n3
+	crash n1
+	here touch end
+	wait "$attached"
+	assert_match "$(<"$test_tmp/attached")" "mosix-run: job has changed since the job was submitted"
+	wait_for 20 no_link_down
+	tells "$direct" "\./job has changed"
+	tells "$line" "\./job has changed"
+	tells "$read_by_sh" "odd\?name has changed"
+	is_silent "$same" "$copied"
+	has_written copied old
+	assert_match "$(fails submit --copy-script true 2>&1)" "names no script"
+}
+step "a script that has changed while its job waited is named, and --copy-script runs the old one" changed_scripts
+
+kill_many() {
+	local jobs
+	jobs=("$(occupy n2)")
+	readarray -t -O 1 jobs < <(here sh -c 'yes "echo started" | head -n 200 | mosix-batch --detach --nodes n2')
+	user=bob fails here mosixctl kill "${jobs[@]}" 2>/dev/null
+	state_is "${jobs[1]}" waiting
+	home=n2 here mosixctl kill "${jobs[@]}"
+	assert_eq "$(here mosixctl wait "${jobs[@]}" 2>&1 | grep -c 'killed while it waited')" 200
+	assert_eq "$(here ls)" "mosix-${jobs[0]}.out"
+}
+step "killing a running job together with those behind it starts none of them" kill_many
 
 # deputy NAME COMMAND: runs the shell command as a waiting job with a deputy; prints its number
 deputy() {
@@ -139,8 +249,6 @@ deputy() {
 	wait_for 10 field_of "$1" job >&2
 	field_of "$1" job
 }
-field_of() { here mosixctl ps --waiting --name "$1" -o "$2" | awk 'NR == 2 { print $1 } END { exit NR != 2 }'; }
-has_written() { assert_eq "$(here xargs -a "$1")" "$2"; }
 
 deputies() {
 	local blocker kept signalled follower
@@ -224,7 +332,7 @@ makes_room() {
 step "a running job moves to make room for a large one" makes_room
 
 not_starved() {
-	here sh -c 'for i in $(seq $((600 * $0))); do echo sleep 0.$((i % 9 + 1)); done | mosix-batch --detach --on n2 >small' "$cpus"
+	here sh -c 'for i in $(seq $((600 * $0))); do echo sleep 0.$((i % 9 + 1)); done | mosix-batch --detach --nodes n2 >small' "$cpus"
 	user=bob ends_with 0 "$(user=bob home=n2 submit --on n2 --cpus "$cpus" true)"
 	state_is "$(here tail -n 1 small)" waiting
 }
