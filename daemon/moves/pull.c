@@ -22,8 +22,10 @@
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
+#include "policy/handover/wording.h"
 
 #define MOVE_TRIES 3
+#define EARLY_TRIES 40 /* if the last one only came too soon, which would hide the real reason */
 /* Both times double with each repetition, this many times at most. */
 #define STAY_MS INT64_C(600000)
 #define DECLINE_MS INT64_C(60000)
@@ -49,7 +51,9 @@ static void give_up(struct job *j, const char *why)
 void pull_ended(struct job *j, bool moved, const char *why)
 {
 	if (!moved) {
-		if (++j->pull.failures >= MOVE_TRIES)
+		const bool was_early = why && strstr(why, HANDOVER_TOO_SOON);
+
+		if (++j->pull.failures >= (was_early ? EARLY_TRIES : MOVE_TRIES))
 			give_up(j, why);
 		return;
 	}

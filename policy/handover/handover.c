@@ -8,6 +8,7 @@
 #include <assert.h>
 
 #include "policy/handover/table.h"
+#include "policy/handover/wording.h"
 
 void handover_arbiter_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			   const struct handover_job *job, uint32_t source, uint32_t destination)
@@ -95,8 +96,7 @@ static const char *failure_text(const struct handover_event *ev, enum handover_t
 		[TRIGGER_DEAD_D] = "the destination has died",
 		[TRIGGER_GONE_S] = "the job ended before it could move",
 		[TRIGGER_GIVE_UP] = "the move was given up",
-		[TRIGGER_PREPARE] =
-			"an earlier attempt to move the job here is still being cleaned up",
+		[TRIGGER_PREPARE] = HANDOVER_TOO_SOON,
 		[TRIGGER_BEGIN] =
 			"the job is not on the source, or cannot be moved in its present state",
 		[TRIGGER_COMMIT] = "the copy is gone",
