@@ -20,8 +20,8 @@ and encrypted, except for its header, which names the command, its directory and
 gets its name only when it is complete. Most files in a series hold only the changes since an
 earlier file, so copy all of them together. Checkpoints remain after the job ends.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks. A job that
-runs away from its home cannot be saved to a file below _/mfs_.
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and
+SQLite databases. A job that runs away from its home cannot be saved to a file below _/mfs_.
 
 The checkpoint of a job with *--spread* covers its whole family; see *mosix-spread*(7).
 
@@ -67,8 +67,13 @@ A recovery does not, and a warning says where it has put the other file.
 
 Restore or recover a database with *--roll-back*. Without it, the restore fails rather than put an old
 SQLite journal beside newer data; but it does not know the journals of most other databases. End the
-database's other users first. If its file was removed or replaced, SQLite may call it read-only until
-the job opens it again.
+database's other users first.
+
+If the job had an SQLite database open, a restore or recovery fails unless that file still has its
+device and inode numbers. So it must run on the node that saved the job, and the file must not have
+been removed or replaced. The checkpoint warns of that. A reboot may change the device number, and a
+job that was saved away from home cannot be recovered without that node; so run such a job at home.
+A database in _/dev/shm_ prevents a checkpoint.
 
 ## Later writes
 

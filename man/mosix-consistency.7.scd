@@ -162,6 +162,12 @@ SQLite works from several nodes at once, both with a rollback journal and in WAL
 one node at a time. A database server such as PostgreSQL runs as one job and moves with all of its
 processes.
 
+SQLite knows a database by its device and inode numbers, which differ by node, and would lose
+committed rows if they changed. So a job neither moves nor is parked while it has a database open,
+not even for a drain or to reach a server at home; *mosixctl explain* names the file. Start such a
+job where it is to run, or close the database during long computations. MOSIX does not recognise an
+encrypted database with a rollback journal between its transactions; start that job with *--lock*.
+
 # CRASHES AND POWER LOSS
 
 Data that *fsync*(2) has confirmed survives all of the following failures. Other writes are affected

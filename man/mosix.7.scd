@@ -208,6 +208,8 @@ for AMX and syscall user dispatch, which only a move finds. A refused move does 
 - a deleted file that a process outside the job also has open, if either of them can write to it;
 - a shared mapping of a file, if a process outside the job maps the file on the same node, either of
   them has opened it for writing, and no process holds an *fcntl*(2) lock on it;
+- an open SQLite database, or an empty file that SQLite may have opened as one (see
+  *mosix-consistency*(7));
 - a file descriptor for io_uring, userfaultfd, perf events or a similar kernel object;
 - secret memory, hugetlb pages, or AMX state in the CPU;
 - a thread that handles its own system calls (syscall user dispatch), as in Wine;
@@ -236,6 +238,11 @@ the file during the move wait until it has ended; further ones get EPERM.
 
 A job does not move while a 32-bit process of it has a POSIX lock of any kind on a file that it has
 mapped. *mosixctl explain* does not know this either. A restore ends such a lock, with a warning.
+
+Away from home, *epoll*(7) accepts a regular file, which it refuses on a local disk. A job that
+watches one can neither come home nor be parked, unless the watch has EPOLLET and lacks EPOLLONESHOT,
+as in Go. The move then drops the watch with a warning. Its one event is lost if the job has not
+collected it, and a later *epoll_ctl*(2) for that file fails with EPERM.
 
 A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
 two seconds for such an obstacle to end. A job with its own network also cannot move while a
@@ -344,7 +351,10 @@ A file's device and inode numbers are not the same at home and on other nodes. A
 program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
 compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
 input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning. A
-move can also defeat the check by which *split*(1) refuses to overwrite its own input.
+move can also defeat the check by which *split*(1) refuses to overwrite its own input. After a move, a
+gfortran program no longer finds an open unit by its file's name: INQUIRE says that the file is not
+open, and a second OPEN of it starts again at its beginning, so that later writes replace the earlier
+ones. Start such a program with *--lock*.
 
 Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
 may not search. And if a job takes away the right to search a directory, the names that its node has

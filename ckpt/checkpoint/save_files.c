@@ -372,8 +372,12 @@ static void describe_left_out(const struct save_files *s, struct err *warning)
 		err_set(warning, 0,
 			"the job has more files than a checkpoint can hold; a restore can put back "
 			"or roll back only some of them");
-	else if (s->to.list->n_warnings)
-		err_set(warning, 0, "%s", s->to.list->warnings[0]);
+	if (s->to.list->n_warnings) {
+		const struct err of_files = *warning;
+
+		err_set(warning, 0, "%s%s%s", s->to.list->warnings[0], *of_files.text ? "; " : "",
+			of_files.text);
+	}
 }
 
 int save_files_finish(struct save_files *s)

@@ -156,10 +156,20 @@ int briefing_check(const struct briefing *b, unsigned int reports, struct err *e
 	return 0;
 }
 
+bool briefing_has(const struct briefing *b, enum briefing_report report)
+{
+	return atomic_load(&b->file->reports) & report;
+}
+
 void briefing_explain(const struct briefing *b, struct err *e)
 {
 	const char *path = b->file->denied;
 
+	if (briefing_has(b, BRIEFING_NEEDS_WATCH))
+		err_set(e, 0,
+			"the job waits for a file with epoll, which Linux does not allow on a "
+			"local "
+			"disk or for a deleted file; choose a node that does not store the file");
 	if (!*path || !strstr(e->text, strerror(EACCES)))
 		return;
 	err_set(e, 0, "The job has %s%.*s open, which its user may no longer open.",

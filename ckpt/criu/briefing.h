@@ -43,7 +43,8 @@ void briefing_add_held(struct briefing *b, const struct held_file *file);
 int briefing_on_notify(struct briefing *b, struct err *e);
 /* Returns 0 if all @reports have come, or else -ENOTSUP with a message in @e. */
 int briefing_check(const struct briefing *b, unsigned int reports, struct err *e);
-/* Replaces criu's message in @e if criu has failed because the user cannot open a file. */
+bool briefing_has(const struct briefing *b, enum briefing_report report);
+/* Replaces criu's message in @e if the library knows better why criu has failed. */
 void briefing_explain(const struct briefing *b, struct err *e);
 
 #endif

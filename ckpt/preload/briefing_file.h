@@ -29,6 +29,8 @@ enum briefing_report {
 	BRIEFING_ACTS_AS_USER = 2, /* criu's calls on paths pass through the library */
 	BRIEFING_TRACES = 4,       /* so do its calls of ptrace() in a restore */
 	BRIEFING_TAR = 8,          /* tar runs with the user's rights */
+	BRIEFING_DROPS_WATCH = 16, /* a restore has left out a watch: see file_watches.c */
+	BRIEFING_NEEDS_WATCH = 32, /* it has failed at one that the job waits for */
 };
 
 enum briefing_task {

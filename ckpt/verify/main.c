@@ -23,6 +23,7 @@
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/plan.h"
 #include "ckpt/state/former_init.h"
+#include "ckpt/verify/databases.h"
 #include "ckpt/verify/named_files.h"
 #include "ckpt/verify/records.h"
 #include "common/cleanup.h"
@@ -239,6 +240,7 @@ static int check_files(const struct series *series, struct member *m, struct nam
 	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
 	if (r == 0)
 		r = check_as_root(m, &tree);
+	databases_report(&files);
 	return r < 0 ? r : named_files_check(&files);
 }
 

@@ -358,6 +358,8 @@ static int complete_restore(struct destination *d)
 				    : err_sys(&d->err, r, "cannot stop the restored job's threads");
 	r = destination_compare_files(d);
 	if (r == 0)
+		r = destination_compare_databases(d);
+	if (r == 0)
 		r = lock_handover_join(d->w->cgroup, d->extra, &d->err);
 	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)
 		r = tell_missed_events(d);
@@ -378,6 +380,11 @@ static int warn_of_changes(struct destination *d)
 			: NULL,
 		d->content & IMAGE_HAS_UNLINKED_SOCKET
 			? "A unix socket whose name was removed no longer reports that name."
+			: NULL,
+		briefing_has(d->w->briefing, BRIEFING_DROPS_WATCH)
+			? "the job's epoll instances no longer watch files on a local disk, "
+			  "because "
+			  "Linux does not allow that"
 			: NULL,
 	};
 	int r = 0;

@@ -74,6 +74,14 @@ int destination_on_net(struct destination *d);
  */
 int destination_retake_locks(struct destination *d);
 
+/* database_numbers.c */
+
+/*
+ * Checks that the restored job's SQLite databases have their former numbers. Returns 0, or a
+ * negative errno with a message in d->err.
+ */
+int destination_compare_databases(struct destination *d);
+
 /* tether_setup.c */
 
 /*

@@ -27,6 +27,8 @@ int source_send_files(struct source *s)
 
 	if (root < 0)
 		r = root;
+	if (r == 0)
+		source_warn_of_databases(s, list);
 	if (r == 0 && special_files_add(&saved, s->images_fd, &s->err) < 0)
 		return -ENOTSUP;
 	if (r == 0 && !s->cmd->parks)

@@ -183,7 +183,7 @@ int source_queue_extra(struct source *s)
 	s->lock_offers.guest = getppid();
 	s->lock_offers.uid = s->user.uid;
 	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers,
-		       criu_probed_version(s->criu), &extra);
+		       s->databases, criu_probed_version(s->criu), &extra);
 	free(input.data);
 	if (r < 0 && s->lock_offers.refusal.text[0])
 		return err_set(&s->err, -ENOTSUP, "%s", s->lock_offers.refusal.text);

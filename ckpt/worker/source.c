@@ -474,6 +474,8 @@ static int start_dump(struct source *s)
 	if (s->images_fd < 0)
 		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");
 	r = brief_criu(s);
+	if (r == 0)
+		r = source_find_databases(s);
 	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
 	if (r == 0 && !s->net)
 		r = source_connect(s);
@@ -515,6 +517,7 @@ static void source_done(struct source *s)
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	free(s->groups);
+	msg_free(s->databases);
 	msg_free(s->cmd);
 }
 

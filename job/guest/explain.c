@@ -59,7 +59,7 @@ static void on_found(void *arg, void *answer)
 {
 	struct explain *x = arg;
 	struct obstacles *o = obstacles_from(answer);
-	char *reasons[MOVABLE_REASONS_MAX + 1];
+	char *reasons[MOVABLE_REASONS_MAX + 2];
 	struct err note;
 	size_t count;
 	bool movable;
@@ -81,6 +81,8 @@ static void on_found(void *arg, void *answer)
 	} else if (movable && o->moment.follows_name && job_copy_is_at_home(x->inspector.copy)) {
 		reasons[count++] = (char *)OBSTACLES_TAIL;
 	}
+	if (o->stays_away.text[0])
+		reasons[count++] = o->stays_away.text;
 	for (size_t i = 0; i < x->served; i++)
 		send_result(x, x->requests[i], reasons, count, movable);
 	x->count -= x->served;

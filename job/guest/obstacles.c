@@ -13,7 +13,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "ckpt/movable/databases.h"
 #include "ckpt/movable/name_service.h"
+#include "ckpt/movable/polled_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
@@ -314,6 +316,22 @@ static void find_moment(const struct job_copy *c, const struct question *q, stru
 	free(m.walked_dir);
 }
 
+/* A checkpoint notes the numbers of a database, but a parked job may resume on any node. */
+static int add_database(const struct job_copy *c, struct obstacles *ret)
+{
+	struct err e;
+	int r;
+
+	if ((job_copy_is_saving(c) && !c->parking) || ret->count == MOVABLE_REASONS_MAX ||
+	    !TEST_NUMBER("node/finds-databases", 1))
+		return 0;
+	r = databases_check(c->cgroup, &e);
+	if (r != -EBUSY)
+		return r;
+	snprintf(ret->reasons[ret->count++], ERR_MAX, "%s", text_make_safe(e.text));
+	return 0;
+}
+
 static int find_lasting(const struct job_copy *c, const struct question *q, struct obstacles *ret)
 {
 	struct movable m = {0};
@@ -324,7 +342,7 @@ static int find_lasting(const struct job_copy *c, const struct question *q, stru
 	for (ret->count = 0; ret->count < m.count; ret->count++)
 		snprintf(ret->reasons[ret->count], ERR_MAX, "%s", m.reasons[ret->count]);
 	movable_done(&m);
-	return r;
+	return r < 0 ? r : add_database(c, ret);
 }
 
 /* Returns false, with the reason in @ret, if the job must not be parked. */
@@ -387,6 +405,8 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	r = find_lasting(c, q, ret);
 	if (r < 0)
 		return r;
+	if (!job_copy_is_at_home(c) && polled_files_find(c->cgroup, &ret->stays_away))
+		text_make_safe(ret->stays_away.text);
 	if (q->search == SEARCH_TO_EXPLAIN && !ret->count)
 		find_moment(c, q, &ret->moment);
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
@@ -414,6 +434,7 @@ struct obstacles *obstacles_from(void *answer)
 	if (!o || o->count > MOVABLE_REASONS_MAX)
 		return NULL;
 	o->moment.why.text[ERR_MAX - 1] = '\0';
+	o->stays_away.text[ERR_MAX - 1] = '\0';
 	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';

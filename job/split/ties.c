@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <linux/major.h>
 
+#include "ckpt/movable/databases.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
 #include "common/array.h"
@@ -148,6 +149,8 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
 	if (!tree_list(pid, &ret->tree))
 		ret->obstacle = "has too many descendants";
+	else if (databases_is_any_open(pid))
+		ret->obstacle = "has an SQLite database open";
 	else if (!read_descriptors(pid, terminal, ret))
 		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
 	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||

@@ -45,8 +45,8 @@ struct ties {
 };
 
 /*
- * Returns false if the process is gone or cannot leave: it has a socket, a device, a
- * named pipe, a lock or shared memory. @terminal is the device of its job's terminal, or 0.
+ * Returns false if the process is gone or cannot leave: it has a socket, a device, a named pipe,
+ * a lock, shared memory or an SQLite database. @terminal is the device of its job's terminal, or 0.
  */
 bool ties_read(pid_t pid, dev_t terminal, struct ties *ret);
 /* Returns a hash of the link @name in the directory @dir of /proc, or 0. */

@@ -49,7 +49,7 @@ try_or_end "payload programs are built" payload
 lines() { echo "perl -e 'srand 7; print join(\" \", map { int rand 100000 } 1..12), \"\\n\" for 1..$1' >input"; }
 
 try "a shell script with children and pipes" round_trip tree : '/home/alice/payload/tree.sh 10'
-try "sqlite3 writes a database" round_trip database : '/home/alice/payload/database.sh 20 test.db'
+try "a script that calls sqlite3 for each transaction" round_trip database : '/home/alice/payload/database.sh 20 test.db'
 try "xz" round_trip xz "$(lines 40000)" 'xz -1 -k -f -T1 input' input.xz
 try "sort of a file larger than its buffer" round_trip sort "$(lines 60000)" 'sort -S 1M -T . -o sorted input input' sorted
 try "make -j2 with gcc" round_trip make '/home/alice/payload/mkproject . 4 20' 'make -s -B -j2 | sort && ./prog' prog

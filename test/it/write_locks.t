@@ -335,31 +335,35 @@ flock_command() {
 job=script
 try "flock(1) moves with its script, and the next one waits until it ends" flock_command
 
-# SQLite locks a file that it also maps, and mixes read and write locks in it.
+# Databases lock a file that they also map, and mix read and write locks in it.
 transaction() {
 	job_dir "$job"
 	lab push n1 - "$job_base/work/$job/job.py" <<-'PY'
-		import os, sqlite3, time
-		db = sqlite3.connect("db", isolation_level=None)
-		for statement in "PRAGMA journal_mode=WAL", "CREATE TABLE t(x)", "BEGIN IMMEDIATE", "INSERT INTO t VALUES(1)":
-		    db.execute(statement)
+		import fcntl, mmap, os, time
+		index = open("index", "w+b")
+		index.truncate(4096)
+		memory = mmap.mmap(index.fileno(), 4096, trackfd=False)
+		fcntl.lockf(index, fcntl.LOCK_SH, 1, 8)
+		fcntl.lockf(index, fcntl.LOCK_EX, 1, 0)
 		print("writing", flush=True)
 		while not os.path.exists("stop"):
 		    time.sleep(0.05)
-		db.execute("COMMIT")
+		memory[:4] = b"kept"
 	PY
 	job_start "$job" -n n1 -- 'python3 job.py'
 	wait_for 30 job_more_lines "$job" 0
 	moved n2
 	moved n3
-	assert_match "$(sql 'INSERT INTO t VALUES(2)' 2>&1 || true)" 'database is locked'
+	fails lock_byte SH 0
+	fails lock_byte EX 8
+	lock_byte SH 8
 	here 'touch stop'
 	job_wait "$job" 20
-	assert_eq "$(sql 'SELECT x FROM t')" '[(1,)]'
+	assert_eq "$(here 'head -c 4 index')" kept
 }
-sql() { here "python3 -c 'import sqlite3; print(sqlite3.connect(\"db\", timeout=0).execute(\"$1\").fetchall())'"; }
-job=sqlite
-try "SQLite moves within a transaction, and keeps other writers out" transaction
+lock_byte() { here "python3 -c 'from fcntl import *; lockf(open(\"index\", \"r+\"), LOCK_$1 | LOCK_NB, 1, $2)'"; }
+job=mixed
+try "a job moves with read and write locks in a mapped file, and keeps others out" transaction
 
 is_told() { wait_for 20 here "grep -q \"^mosix-run: the job's lock on $1 \" err"; }
 pledge_not_taken() {

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "ckpt/movable/databases.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -123,6 +124,16 @@ static void recovery_failed(struct job *j, const char *why)
 	job_end(j, NULL, e.text);
 }
 
+/* A job does not move with an SQLite database, so the node that has lost it has saved it too. */
+static bool plan_way_back(struct job *j, const char *why)
+{
+	struct job_checkpoints *c = &j->checkpoints;
+
+	c->goes_back = !c->goes_back && why && strstr(why, DATABASE_MISMATCH) &&
+		       j->copy.node != c->lost_on;
+	return c->goes_back;
+}
+
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->refused) {
@@ -136,7 +147,8 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
 		/* A first try keeps all mounts: a former mount point may hold the job's files. */
-		if (checkpoint_drop_gone_mounts(j) && plan_restore(j, m->text)) {
+		if ((plan_way_back(j, m->text) || checkpoint_drop_gone_mounts(j)) &&
+		    plan_restore(j, m->text)) {
 			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
 		} else {
@@ -144,6 +156,8 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		}
 	} else {
 		j->end_reason[0] = '\0';
+		j->checkpoints.lost_on = 0;
+		j->checkpoints.goes_back = false;
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
 		save_notice_recovered(j);
@@ -190,8 +204,12 @@ static const struct node *choose_node(struct job *j)
 	Mosix__JobStart m = MOSIX__JOB_START__INIT;
 	struct balance_decision decision;
 	const struct node *newer = find_node_that_keeps_files(j);
-	struct node *n = NULL;
+	struct node *n = nodes_find(j->d, j->checkpoints.goes_back
+						  ? j->checkpoints.lost_on
+						  : (uint32_t)TEST_NUMBER("recovery/node", 0));
 
+	if (can_restore_on(n, j))
+		return n;
 	m.spec = j->spec;
 	m.best = true;
 	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j) &&
@@ -212,6 +230,8 @@ static void restore_on(struct job *j, const struct node *n)
 
 	FAIL_POINT("daemon/recovery/restore");
 	job_send_kill(j); /* its node may have come back meanwhile */
+	if (!j->checkpoints.lost_on)
+		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
 	job_search_end(j);
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};

@@ -35,12 +35,13 @@
 
 #define GIVE_UP_SECONDS 2.0
 #define CROWD_SECONDS 8.0 /* more after doubts; see retry_or_give_up() */
-#define LOOK_SECONDS 0.5  /* how long a check that the job can move stays valid */
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
 #define DOUBT_SECONDS 0.01
 #define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
 #define LOCK_HOME_SECONDS 1.0
+/* How long a check that the job can move stays valid. */
+#define LOOK_SECONDS (TEST_NUMBER("source/look-ms", 500) / 1000.0)
 #define TIDY_MS 10000
 #define DOUBTS_MAX 5 /* in a row */
 #define WALKER_DOUBTS_MAX 20
@@ -213,6 +214,9 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 		text = "the job is still skipping the input that it read before its checkpoint";
 	else if (!o)
 		text = OBSTACLES_UNKNOWN;
+	else if (o->stays_away.text[0] &&
+		 (g->copy.parking || source.to.node == jobid_home(g->copy.job)))
+		text = o->stays_away.text;
 	else
 		for (size_t i = 0; i < o->count && len < sizeof(reasons) - 1; i++)
 			len += (size_t)snprintf(reasons + len, sizeof(reasons) - len, "%s%s",

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/movable/databases.h"
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
@@ -69,6 +70,9 @@ bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX])
 {
 	struct proc_file file = file_of(call);
 
+	/* The process could not come home, and SQLite would fail without its mapping. */
+	if (databases_is_shared_file(call->tid, (int)call->args[4]))
+		return false;
 	/* The judge cannot check other objects, such as an io_uring, so they need home. */
 	if (!proc_file_describe(&file))
 		file.writable = true;

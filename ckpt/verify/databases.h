@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tells whether, and where, a job with SQLite databases can be restored. */
+#ifndef MOSIX_CKPT_VERIFY_DATABASES_H
+#define MOSIX_CKPT_VERIFY_DATABASES_H
+
+#include "ckpt/verify/named_files.h"
+
+/* Call it at home, with the user's rights. A checkpoint before release 0.5.0 names none. */
+void databases_report(const struct named_files *job);
+
+#endif

@@ -1,0 +1,184 @@
+#!/bin/bash
+# Checks that a process with an open SQLite database never runs under other device or inode numbers of that file.
+# everyday: moves, splits, pulls, parking and restores keep SQLite's rows; explain says why a job stays
+# campaign: databases without a header or a name; older sources and checkpoints; recovery
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+. "${0%/*}/family.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+. "${0%/*}/stages.sh"
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/databases.t*"'
+on_exit 'each_node_up rm -rf /run/mosix-fail'
+no_fail_points() { each_node_up rm -rf /run/mosix-fail; }
+
+connect='import sqlite3; db = sqlite3.connect("results", isolation_level=None)'
+create='db.executescript("pragma journal_mode=wal; create table t(x); insert into t values(1)")'
+# Under other numbers, the second connection would remove the log from under the first one.
+finish='
+for _ in range(3):
+    other = sqlite3.connect("results", isolation_level=None); other.execute("insert into t values(2)"); other.close()
+    db.execute("insert into t values(3)")
+db.close()
+db = sqlite3.connect("results"); print(*db.execute("select count(*) from t").fetchone()); db.close()'
+reason='Process [0-9]+ has the SQLite database /.*/results open: SQLite would lose data'
+has_lock() { fails here python3 -c 'import fcntl; fcntl.lockf(open("results", "r+"), fcntl.LOCK_EX | fcntl.LOCK_NB)'; }
+
+stays() { # FROM TO
+	start "-n $1" "$connect; $create" "$finish" 'print("end")'
+	explains "cannot move now.*$reason"
+	refused "$reason" mosixctl migrate "$job" "$2"
+	has_lock
+	go_on 1
+	job_move "$name" "$2"
+	ends_with 2 $'7\nend'
+}
+try "a job stays at home with its locks until it has closed its database" stays n1 n2
+
+still_empty() {
+	start '-n n1' 'import sqlite3; lock = open("lock", "w+")' "$connect" "$create; $finish"
+	job_move "$name" n2
+	go_on 1
+	refused 'may have the empty file /.*/results open as an SQLite database' mosixctl migrate "$job" n1
+	refused 'the empty file' mosixctl park "$job"
+	ends_with 2 7
+}
+try "a database that is still empty counts, but another empty file does not" still_empty
+
+opened_late() {
+	local mover
+	trap no_fail_points EXIT
+	start '-n n1' pass 'import sqlite3; db = sqlite3.connect("results"); db.execute("create table t(x)")' \
+		'db.execute("insert into t values(1)"); db.commit(); print("written")'
+	test_number source/look-ms 600000 n1
+	test_number ckpt/before-freeze pause n1
+	refused "$reason" mosixctl migrate "$job" n2 &
+	mover=$!
+	wait_for 30 lab sh n1 test -e /run/mosix-fail/ckpt.before-freeze.reached
+	go_on 1
+	lab sh n1 rm /run/mosix-fail/ckpt.before-freeze
+	wait "$mover"
+	ends_with 2 written
+}
+try "a database that is opened after the last look at the running job counts" opened_late
+
+pulled() {
+	local server
+	start '-n n2' "$connect; $create" \
+		'import socket; print(socket.socket().connect_ex(("127.0.0.1", int(open("port").read()))) != 0)' "$finish"
+	here python3 -c 'import os, socket, time
+s = socket.create_server(("127.0.0.1", 0)); open("new", "w").write(str(s.getsockname()[1])); os.rename("new", "port")
+while not os.path.exists("done2"): time.sleep(0.1)' &
+	server=$!
+	wait_for 30 here test -e port
+	go_on 1
+	wait "$server"
+	ends_with 2 $'True\n7'
+	assert_match "$(<"$test_tmp/err")" "does so on n2.* and not at home, because it cannot move there: .*$reason"
+}
+try "a call that needs home goes on where the job is, and the user is told" pulled
+
+spread() {
+	assert_eq "$(family <<-SH
+		cat >p.py <<-'PY'
+		import os
+		if os.fork(): exit(os.waitstatus_to_exitcode(os.wait()[1]))
+		$connect; db.execute("create table t(x)")
+		while not os.path.exists("end"): sum(range(3000000))
+		db.execute("insert into t values(1)")
+		PY
+		mosix-run --spread --on n2 python3 p.py &
+		until mosixctl explain \$! 2>&1 | grep -o 'has an SQLite database open'; do sleep 0.1; done; : >end; wait \$!
+		rm results
+		program far /usr/bin/python3 <<-'PY'
+		$connect; db.execute("pragma mmap_size=1000000"); $create; $finish
+		import os, sys; sys.stdout.flush(); os.system("where")
+		PY
+		mosix-run --spread --on n2 --send far sh -c 'far; exit'
+	SH
+	)" $'has an SQLite database open\n7\naway'
+}
+try "a process with a database is not split off; a child that is away may open and map one" spread
+
+save_and_kill() {
+	wait_for 60 here sh -c "mosixctl checkpoint $job saved 2>told"
+	kill_stages
+	here touch go1
+}
+restored() { # SAVED-ON OTHER
+	start "-n $1" "$connect; $create" "$finish"
+	save_and_kill
+	assert_match "$(here cat told)" "SQLite database /.*/results open, so a restore .* must run on $1"
+	assert_match "$(here mosixctl checkpoint --verify saved)" "restore it on $1"
+	refused "had another device on $1.*restore the job there" mosix-run -n "$2" --restore saved
+	here sh -c 'mkdir aside; mv results aside; cp -p aside/results .'
+	refused 'results was removed or replaced' mosixctl checkpoint --verify saved
+	refused 'results was removed or replaced' mosix-run -n "$1" --restore saved
+	here mv aside/results .
+	assert_eq "$(here mosix-run -n "$1" --restore saved 2>&1)" 7
+}
+try "a checkpoint is restored only where the database has its numbers" restored n1 n2
+
+campaign || exit 0
+
+try "a job with a database does not move between two other nodes" stays n2 n3
+try "a checkpoint that was taken away from home is restored only there" restored n2 n3
+
+special() { # CODE COMMAND PATTERN ARGUMENT
+	start '-n n1' "$1" pass
+	refused "$3" mosixctl "$2" "$job" "$4"
+	kill_stages
+}
+try "a first transaction that has not written the header counts" special \
+	"$connect; db.executescript('pragma cache_size=1; begin; create table t(x); insert into t values(zeroblob(99999) || 1)')
+assert os.path.getsize('results')" migrate "$reason" n2
+try "a deleted database counts" special "$connect; $create; os.remove('results')" migrate 'SQLite database' n2
+try "a database that is only read counts" special \
+	"$connect; $create; db.close(); db = sqlite3.connect('file:results?mode=ro', uri=True)" migrate "$reason" n2
+try "a checkpoint that could never be restored is refused" special \
+	"$connect; db = sqlite3.connect('/dev/shm/results'); $create" checkpoint 'keep the database on a disk' saved
+
+empty_after_restore() {
+	new_directory
+	job=$(here mosix-run -d -n n1 python3 ../stages/run.py "$connect" pass)
+	wait_for 60 here test -e done1
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	kill_job
+	refused 'had another device' mosix-run -d -n n2 --restore saved
+	job=$(here mosix-run -d -n n1 --restore saved)
+	refused 'the empty file' mosixctl migrate "$job" n2
+	kill_job
+}
+try "an empty database counts in a checkpoint, and after its restore" empty_after_restore
+
+older() {
+	trap no_fail_points EXIT
+	test_number node/finds-databases 0 n1
+	start '-n n1' "$connect; db.executescript('create table t(x); insert into t values(1)')" "$finish"
+	refused 'process [0-9]+ has the database /.*/results open' mosixctl migrate "$job" n2
+	save_and_kill
+	refused 'restore the job on the node where it was saved' mosix-run -n n2 --restore saved
+	assert_eq "$(here mosix-run -n n1 --restore saved 2>&1)" 7
+}
+try "the destination looks for databases if an older source has not" older
+
+is_recovered() { log_has n1 "Job $job is restored on n1"; }
+recovered() {
+	new_directory
+	job=$(here mosix-run -d -n n1 -o out --recover --checkpoint-every 1 --checkpoint-file saved \
+		python3 ../stages/run.py "$connect; $create" "$finish")
+	wait_for 60 here test -e done1
+	next_checkpoint
+	trap no_fail_points EXIT
+	test_number recovery/node 2 n1
+	lose_guests n1
+	wait_for 60 is_recovered
+	log_has n1 "Job $job is restored on n2"
+	here touch go1
+	here mosixctl wait "$job"
+	assert_eq "$(here tail -n 1 out)" 7
+}
+try "a recovery that another node refuses goes on where the job was" recovered
