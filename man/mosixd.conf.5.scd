@@ -155,8 +155,18 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *downtime* = _MILLISECONDS_
 	The live copy ends when the remaining changed memory can be sent in this time, or when it
-	stops shrinking. The job is then frozen until that memory has been sent and its processes
-	have been saved and restored. Default: 30.
+	stops shrinking. The job is then frozen until that memory has been sent, its processes have
+	been saved and restored, and they have got their memory. Default: 30.
+
+*late_pages* = *yes* | *no*
+	With *no*, a job that moves to this node, or is restored here, stands still until its
+	processes have all their memory. That takes about a second per GiB. With *yes*, a process
+	above 16 MiB runs at once, and gets its pages afterwards.
+
+	*With yes, a program can read zeros or old contents in place of its data, and nobody is
+	told.* That can happen in the first seconds after a move, if one thread calls *mremap*(2),
+	*munmap*(2) or *fork*(2) while another does; *realloc*(3) and *free*(3) make such calls. The
+	setting applies to the jobs of all users and homes. Default: *no*.
 
 # [FILES]
 

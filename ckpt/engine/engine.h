@@ -140,7 +140,7 @@ struct engine_restore {
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
 	struct engine_home home; /* if zeroed, the job gets no later mounts */
-	bool shares_dev; /* /dev is the node's, where the device for late pages must not appear */
+	bool late_pages;         /* large processes run before they have all their memory */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;

@@ -24,7 +24,7 @@
 #include "common/number.h"
 
 #define FILE_SIZE_MAX (1 << 20)
-#define KEYS_MAX 32
+#define KEYS_MAX 48
 
 struct reader {
 	const char *path;
@@ -336,6 +336,7 @@ static const struct key keys[] = {
 	{"balance", "memory_reserve", U32(memory_reserve), 0, 16777216, QUANTITY_MIB},
 	{"balance", "memory_guard", set_bool, offsetof(struct conf, memory_guard), 0, 0, 0},
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
+	{"moves", "late_pages", set_bool, offsetof(struct conf, late_pages), 0, 0, 0},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
 	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},

@@ -53,6 +53,7 @@ struct balance_config {
 	uint32_t home_threshold; /* load index below which new jobs stay at home; 0 = never */
 	uint32_t memory_reserve; /* MiB to keep free on a node; 0 = 5 %, at least 64 */
 	uint32_t near_load;      /* nodes within this many load units of the best are equal */
+	double fill_ms_per_mib;  /* for which a job stands still to get memory that has arrived */
 };
 
 void balance_config_init(struct balance_config *c, uint32_t self);

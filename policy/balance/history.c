@@ -305,7 +305,7 @@ uint32_t history_move_ms(const struct balance *b, const struct job_facts *j)
 /*
  * Each round of a live move leaves the share `ratio` of its pages to the next. If that is more than
  * half, the job is stopped after two rounds. Pages that change within a second may change all the
- * time, so they count as left in any case.
+ * time, so they count as left in any case. The others still have to be put in place.
  */
 uint32_t history_downtime_ms(const struct balance *b, const struct job_facts *j)
 {
@@ -313,6 +313,8 @@ uint32_t history_downtime_ms(const struct balance *b, const struct job_facts *j)
 	const double written = (double)j->written + j->growth;
 	const double ratio = written * b->move_cost.per_mib_ms / 1000;
 	const double left = fmax(written, ratio > 0.5 ? copyable * ratio * ratio : 0);
+	const double early = copyable - fmin(left, copyable);
+	const double fill_ms = fmin(b->config.fill_ms_per_mib, b->move_cost.per_mib_ms) * early;
 
-	return copy_time_ms(b, j->memory - copyable + fmin(left, copyable));
+	return copy_time_ms(b, j->memory - early) + (uint32_t)fmin(fill_ms, INT32_MAX / 4);
 }

@@ -83,6 +83,7 @@ try "a bound job is restored after its user has logged out" saved_and_restored "
 no_device_for_late_pages() {
 	local before
 	test_number ckpt/late-kib 0 n1
+	late_pages n1
 	before=$(lab sh n1 stat -c %z /dev)
 	saved_and_restored true
 	assert_eq "$(lab sh n1 stat -c %z /dev)" "$before" "the last change of /dev"

@@ -182,6 +182,7 @@ try "no record was written twice" records_are_right
 # The job scans its memory again and again, starting at the first page.
 missing_memory() {
 	local i
+	late_pages n2
 	for i in 1 2 3; do
 		job_dir missing
 		job_start missing -n n1 -- "python3 -uc '

@@ -112,7 +112,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit = destination.inherit;
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
-	restore.shares_dev = job_spec_never_moves(g->copy.spec);
+	/* Late pages need a device in /dev, and a job that never moves has the node's /dev. */
+	restore.late_pages = g->assignment->late_pages && !job_spec_never_moves(g->copy.spec);
 	restore.at_home = job_copy_is_at_home(&g->copy);
 	if (restore.at_home)
 		restore.home = mount_watch_home(g->mounts);

@@ -173,7 +173,8 @@ static void restore(struct move *m, const struct engine_event *ev)
 				   .mounts = m->to->mounts,
 				   .mount_count = m->to->mount_count,
 				   .inherit = &in,
-				   .inherit_count = 1};
+				   .inherit_count = 1,
+				   .late_pages = true};
 
 	if (ev->data_len != strlen(STATE_TEXT) || memcmp(ev->data, STATE_TEXT, ev->data_len) != 0)
 		fail_check("the guest's state changed in transit");

@@ -64,6 +64,10 @@ static void test_writes_decide(void **state)
 	assert_int_equal(w.decision.job, w.jobs[1].job);
 	assert_int_equal(w.decision.move_ms, 150 + 2 * 1024);
 	assert_int_equal(w.decision.downtime_ms, 150 + 2 * 10);
+	w.config.fill_ms_per_mib = 1;
+	balance_configure(w.balance, &w.config);
+	balance_explain(w.balance, &w.view, &w.jobs[1], &w.decision);
+	assert_int_equal(w.decision.downtime_ms, 150 + 2 * 10 + 1014);
 	world_done(&w);
 }
 
