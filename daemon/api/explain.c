@@ -118,7 +118,7 @@ static bool has_cpu_for_child(const struct node *n, const struct job *j)
 static bool has_waiting_processes(const struct job *j)
 {
 	/* One of the processes is mosix-init. */
-	return j->processes > 2 && !j->frozen && j->demand >= MAX(j->used, TASK) + HALF_TASK;
+	return j->processes > 2 && job_is_active(j) && j->demand >= MAX(j->used, TASK) + HALF_TASK;
 }
 
 /* Returns true if @j could have been started with --spread, and might gain by it. */

@@ -26,6 +26,7 @@
 #include "daemon/home/decision.h"
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
+#include "daemon/home/family.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/parked_files.h"
@@ -67,6 +68,12 @@ unsigned int jobs_count_user(struct mosixd *d, uint32_t uid)
 	for (struct job *j = d->jobs->table; j; j = j->hh.next)
 		n += j->spec && j->spec->uid == uid;
 	return n;
+}
+
+bool job_is_active(const struct job *j)
+{
+	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->search && !family_is_frozen(j) &&
+	       !j->awaits_memory && !job_is_parked(j) && !j->checkpoints.awaits_recovery;
 }
 
 int jobs_next_move(struct mosixd *d, uint64_t *ret)

@@ -178,6 +178,11 @@ struct job *jobs_find(struct mosixd *d, uint64_t id);
 struct job *jobs_first(struct mosixd *d);
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid);
 unsigned int jobs_count(struct mosixd *d);
+/*
+ * True if the job has a copy that MOSIX lets run: it is not frozen for its user or for memory,
+ * parked, missing or awaiting its recovery. A move or a stop signal does not count.
+ */
+bool job_is_active(const struct job *j);
 /* Allocates the number of a new move. Returns 0 or a negative errno. */
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
 /* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides what share of the new connections each replica gets (mosix-run --replicas). A replica
- * gets none until it listens, and none from the moment that it is told to end. The signal that ends
- * it waits until its clients are done.
+ * gets none until it listens, while it stands still, and from the moment that it is told to end.
+ * The signal that ends it waits until its clients are done.
  */
 #include <signal.h>
 
@@ -29,7 +29,7 @@ static bool is_same_service(const struct job *a, const struct job *b)
 
 static bool takes_connections(const struct job *j)
 {
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->frozen || j->stopped)
+	if (!job_is_active(j) || j->killed || j->stopped)
 		return false;
 	return !is_replica(j) || (j->network.listens && !j->network.retired_ms);
 }

@@ -160,6 +160,26 @@ loaded_node() {
 }
 step "the replica on a loaded node has a smaller weight and gets fewer requests" loaded_node
 
+# Does to the copy what its node does when memory runs out.
+short_of_memory() { # JOB NODE 1|0
+	lab sh "n$2" python3 -c 'import glob, os, sys
+group, = glob.glob(f"/sys/fs/cgroup/**/jobs/{sys.argv[1]}.*/", recursive=True)
+if sys.argv[2] == "1": os.setxattr(group, "user.mosix.awaits_memory", b"1")
+else: os.removexattr(group, "user.mosix.awaits_memory")
+open(group + "cgroup.freeze", "w").write(sys.argv[2])' "$1" "$3"
+}
+
+frozen_for_memory() {
+	local job node
+	job=$(replica 2 1) node=$(replica 2 2)
+	prints "1 2 3" answering # a job that has just worked reports soon
+	short_of_memory "$job" "$node" 1
+	after_step "short_of_memory $job $node 0; wait_for 20 serving 3"
+	wait_for 20 serving 2
+	wait_for 10 prints "1 3" answering
+}
+step "a replica that is frozen for lack of memory gets no connections" frozen_for_memory
+
 outweighs() { [ "$(agent_weight "$1")" -gt "$(agent_weight "$2")" ]; }
 
 agent_answers() {
