@@ -28,6 +28,7 @@ dep_ckpt_gen = declare_dependency(
 )
 
 lib_ckpt = static_library('ckpt',
+  'process/amx_permission.c',
   'process/cpu_features.c',
   'process/file_reader.c',
   'process/file_user.c',

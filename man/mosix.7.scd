@@ -211,7 +211,7 @@ for AMX and syscall user dispatch, which only a move finds. A refused move does 
 - an open SQLite database, or an empty file that SQLite may have opened as one (see
   *mosix-consistency*(7));
 - a file descriptor for io_uring, userfaultfd, perf events or a similar kernel object;
-- secret memory, hugetlb pages, or AMX state in the CPU;
+- secret memory, hugetlb pages, or AMX registers that are in use;
 - a thread that handles its own system calls (syscall user dispatch), as in Wine;
 - a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
   of its own;

@@ -34,6 +34,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/amx_permission.h"
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/transfer/transfer.h"
@@ -44,7 +45,7 @@
 struct late_pages;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 6         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 7         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
@@ -115,6 +116,7 @@ struct engine_dump {
 	const void *state; /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
+	struct amx_holders amx;         /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 };
 

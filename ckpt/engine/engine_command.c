@@ -143,6 +143,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.gid = d->user.gid;
 	m.groups = (uint32_t *)(uintptr_t)d->user.groups;
 	m.n_groups = d->user.group_count;
+	m.amx_holders = d->amx.pids;
+	m.n_amx_holders = d->amx.count;
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->waits)

@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/amx_permission.h"
 #include "ckpt/state/job_clocks.h"
 #include "ckpt/state/lock_handover.h"
 #include "ckpt/state/open_files.h"
@@ -29,7 +30,8 @@ struct extra_time {
  */
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	       const ProtobufCBinaryData *unread_input, struct lock_offers *lock_offers,
-	       Worker__Databases *databases, uint32_t criu_version, ProtobufCBinaryData *ret);
+	       Worker__Databases *databases, uint32_t criu_version, const struct amx_holders *amx,
+	       ProtobufCBinaryData *ret);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
 int extra_add_locks(int images, const Worker__Extra *extra);
 /* Restores the last pid and the attributes of threads (see attributes_restore()). */

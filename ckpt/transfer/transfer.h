@@ -38,7 +38,9 @@
  *	SHARED body = ckpt/memory/shared_file.h: the file of shared memory in slot @id from now on.
  *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
  *
- * Version 6 (ENGINE_STREAM_VERSION) adds:
+ * Version 7 (ENGINE_STREAM_VERSION) has no new frames; its receiver restores Extra.amx_holders.
+ *
+ * Version 6 adds:
  *
  *	SYNC   the receiver answers OK, having stored all earlier pages; only before STATE
  *

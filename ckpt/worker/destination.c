@@ -21,6 +21,7 @@
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/process/amx_permission.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/sockets/unread_input.h"
@@ -318,6 +319,22 @@ static int register_rseq_areas(struct destination *d)
 			   "A process without a vDSO has lost its restartable sequences (rseq).");
 }
 
+static int permit_amx(struct destination *d)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = d->extra->n_amx_holders ? tasks_list(d->w->cgroup, &pids) : 0;
+	int r = count < 0 ? count : 0;
+	pid_t inner;
+
+	for (int i = 0; r == 0 && i < count; i++) {
+		r = proc_ns_pid(pids[i], &inner);
+		for (size_t k = 0; r == 0 && k < d->extra->n_amx_holders; k++)
+			if (d->extra->amx_holders[k] == inner)
+				r = amx_permission_request(pids[i]);
+	}
+	return r;
+}
+
 /* The rseq areas come last, because the job could use them to divert the other injected calls. */
 static int complete_threads(void *arg)
 {
@@ -326,6 +343,9 @@ static int complete_threads(void *arg)
 
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot tie the job to its home");
+	r = permit_amx(d);
+	if (r < 0)
+		return err_sys(&d->err, r, "this node does not permit the job to use AMX");
 	r = destination_hand_over_pages(d);
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot restore the memory of the job");

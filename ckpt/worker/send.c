@@ -171,6 +171,7 @@ int source_queue_extra(struct source *s)
 		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
 		.clocks = s->cmd->checkpoint ? NULL : &s->clocks,
 	};
+	const struct amx_holders amx = {s->cmd->amx_holders, s->cmd->n_amx_holders};
 	ProtobufCBinaryData input, extra = {0};
 	int r;
 
@@ -183,7 +184,7 @@ int source_queue_extra(struct source *s)
 	s->lock_offers.guest = getppid();
 	s->lock_offers.uid = s->user.uid;
 	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers,
-		       s->databases, criu_probed_version(s->criu), &extra);
+		       s->databases, criu_probed_version(s->criu), &amx, &extra);
 	free(input.data);
 	if (r < 0 && s->lock_offers.refusal.text[0])
 		return err_set(&s->err, -ENOTSUP, "%s", s->lock_offers.refusal.text);

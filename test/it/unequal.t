@@ -70,6 +70,37 @@ as_alice() { lab sh -u alice n1 sh -c 'cd work/cpus && exec "$@"' sh "$@"; }
 more=$((0xe0))
 ! grep -qw avx512f /proc/cpuinfo || more=$((1 << 30))
 
+# Few CPUs have AMX. In its place stand the registers of SSE, which every process may use, and on n2 some that no
+# process can get.
+amx_permission() {
+	job_dir amx
+	job_start amx -n n1 -- "python3 -uc 'import time
+while True: print(); time.sleep(0.05)'"
+	job_goes_on amx
+	test_number ckpt/amx-registers 1 n1 n3
+	job_move amx n3
+	job_goes_on amx
+	test_number ckpt/amx-registers 40 n2
+	refused 'does not permit the job to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
+	test_number destination/stream-version 6 n2
+	refused 'would lose its permission to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
+	each_node_up rm -f /run/mosix-fail/{ckpt.amx-registers,destination.stream-version}
+	job_goes_on amx
+	lab sh n1 mosixctl kill "$(job_id amx)"
+	wait_for 10 job_ended amx
+	grep -qw amx_tile /proc/cpuinfo || return 0
+	job_start amx -n n1 -- "python3 -uc 'import ctypes, os, time
+call, permitted = ctypes.CDLL(None).syscall, ctypes.c_uint64()
+assert call(158, 0x1023, 18) == 0
+while not os.path.exists(\"moved\"): print(); time.sleep(0.05)
+assert call(158, 0x1022, ctypes.byref(permitted)) == 0 and permitted.value >> 18 & 1'"
+	job_goes_on amx
+	job_move amx n2
+	lab sh -u alice n1 touch work/amx/moved
+	job_wait amx 20
+}
+try "a job keeps its permission to use AMX, or does not move" amx_permission
+
 prepared() {
 	job_dir cpus
 	job_start cpus -n n1 --on n1,n2 -- "sleep 1000"
