@@ -45,7 +45,9 @@ These options must come before the arguments for make. *--* marks their end.
 
 *--nodes* _NODES_
 	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is a list of
-	numbers, names, addresses and ranges, such as *n1,3-5*.
+	numbers, names, addresses and ranges, such as *n1,3-5*, or *all*. Without this option,
+	jobs run only on CPUs with the same instructions as this node's, so that *-march=native*
+	builds for this node.
 
 *-v*, *--verbose*
 	Report on standard error where each job runs, and why a line could not run as a job.

@@ -46,6 +46,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	*mosixctl migrate*. _NODES_ is a list of numbers, ranges of numbers, names and addresses,
 	such as _n1,3-5,192.168.1.9_; *home* means this node, and *all* every node. A range may
 	include nodes that do not exist yet, and the job can use them once they join.
+	Without this option or *-n*, the job starts only on a CPU that has the instructions of this
+	node; see "Where a job starts" in *mosix*(7).
 
 *-F*, *--or-home*
 	With *-r*: start the job at home if none of the listed nodes is available. Without this

@@ -173,6 +173,17 @@ moves. Clients that use another address or machine, UDP or a unix socket do not;
 a port for other machines. Clients are refused while the job moves back home, and a restart of
 *mosixd*(8) resets their connections.
 
+## Where a job starts
+
+A program may have been built for the CPU of its home, as by *gcc -march=native*. So a job starts
+only on nodes whose CPUs have all instructions of home's. The lines of *mosix-make* and the
+processes that leave a job with *--spread* may be compilers that build for their own CPU, so their
+nodes must have no further instructions either.
+
+This does not apply if the user names nodes, even as *--on all* or *--nodes all*, or if home has
+*any_cpu* in *mosixd.conf*(5). If a job then dies of SIGILL or exits with 132 on a node that lacks
+instructions, its user is told which.
+
 ## What prevents a move
 
 A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, except

@@ -141,6 +141,11 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	They go on when there is room; if none comes free, the node has jobs parked. With *no*, jobs
 	still move away, but otherwise the kernel's OOM killer ends one. Default: *yes*.
 
+*any_cpu* = *yes* | *no*
+	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
+	*--on all*. Use it if all programs are built for the least CPU of the cluster. See "Where a
+	job starts" in *mosix*(7). Default: *no*.
+
 # [MOVES]
 
 *live* = *yes* | *no*

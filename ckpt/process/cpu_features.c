@@ -191,8 +191,9 @@ int cpu_read(struct cpu *ret)
 
 /* ------------------------------------------------------------------ comparing */
 
-static size_t list_missing(const struct cpu *from, const struct cpu *to, char *list, size_t size)
+size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[CPU_LIST_MAX])
 {
+	const size_t size = CPU_LIST_MAX;
 	size_t missing = 0, len = 0;
 
 	*list = '\0';
@@ -219,8 +220,8 @@ bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b)
 bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
 {
 	const uint64_t features = from->xfeatures & ~to->xfeatures;
-	char list[NAMED_MAX * 40];
-	const size_t missing = list_missing(from, to, list, sizeof(list));
+	char list[CPU_LIST_MAX];
+	const size_t missing = cpu_list_missing(from, to, list);
 
 	if (missing > NAMED_MAX)
 		err_set(e, -ENOTSUP,

@@ -17,6 +17,7 @@
 #include "common/err.h"
 
 #define CPU_FLAGS_MAX 1024
+#define CPU_LIST_MAX 320
 
 struct cpu {
 	uint64_t xfeatures;  /* XCR0; 0 = no XSAVE, or not x86 */
@@ -36,6 +37,11 @@ uint64_t cpu_xcr0(void);
  */
 int cpu_parse(struct cpu *ret, const char *cpuinfo);
 
+/*
+ * Returns how many kinds of instructions @from has and @to lacks, and names the first few in @list.
+ * Flags must be sorted.
+ */
+size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[CPU_LIST_MAX]);
 /* True if both CPUs save the same registers in the same way, as far as that is known. */
 bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b);
 /*

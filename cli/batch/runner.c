@@ -39,6 +39,7 @@ struct run_opts batch_line_options(const struct batch *b, const struct batch_lin
 		.name = b->opts.name,
 		.best = !job->queue,
 		.or_home = !job->queue,
+		.any_cpu = b->opts.nodes,
 		.detach = b->opts.detach,
 		.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL,
 		.memory = job->memory,

@@ -121,6 +121,8 @@ static int run_line_as_job(const struct line *l)
 		.argv = l->argv,
 		.best = true,
 		.or_home = true,
+		.any_cpu = getenv(MAKE_ENV_NODES),
+		.same_cpu = true, /* a compiler may build for the CPU on which it runs */
 		.no_terminal = true,
 		.verbose = getenv(MAKE_ENV_VERBOSE),
 	};

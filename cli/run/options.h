@@ -37,6 +37,7 @@ struct run_opts {
 	const char *on;             /* list of nodes, see cli/node_list.h; NULL: any */
 	bool best;                  /* choose the best node, even if home is idle */
 	bool or_home;               /* run at home if no allowed node is available */
+	bool any_cpu, same_cpu;     /* as in JobStart; @on implies the first */
 	bool cpu_bound;             /* hint for balancing */
 	bool io_bound;              /* hint for balancing */
 	uint64_t memory;            /* bytes; 0: not known */

@@ -335,6 +335,7 @@ static const struct key keys[] = {
 	{"balance", "hysteresis", U32(hysteresis), 0, 10000, QUANTITY_PERCENT},
 	{"balance", "memory_reserve", U32(memory_reserve), 0, 16777216, QUANTITY_MIB},
 	{"balance", "memory_guard", set_bool, offsetof(struct conf, memory_guard), 0, 0, 0},
+	{"balance", "any_cpu", set_bool, offsetof(struct conf, any_cpu), 0, 0, 0},
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
 	{"moves", "late_pages", set_bool, offsetof(struct conf, late_pages), 0, 0, 0},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},

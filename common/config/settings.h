@@ -62,6 +62,7 @@ struct conf {
 	uint32_t hysteresis;     /* percent */
 	uint32_t memory_reserve; /* MiB */
 	bool memory_guard;       /* freeze and park jobs before memory runs out */
+	bool any_cpu;            /* jobs may start on nodes without this node's instructions */
 	bool guard_opens;        /* [files] guard_opens: see mfsfuse/server/local_mappings.h */
 	bool sealed_trees;       /* [files] sealed_trees: see common/system_trees.h */
 	bool own_nfs;            /* [files] own_nfs: see daemon/copies/own_nfs.h */

@@ -78,9 +78,23 @@ static bool describe_pull(const struct job *j, struct err *e)
 	return true;
 }
 
+/* Returns a node that the children of @root leave out because of its CPU, or 0. */
+static uint32_t find_other_cpu(const struct job *root)
+{
+	if (job_spec_cpu_need(root->spec) == CPU_NEED_NOTHING)
+		return 0;
+	for (struct node *n = nodes_first(root->d); n; n = n->hh.next)
+		if (node_is_reachable(n) && node_info(n) &&
+		    !compatibility_can_start(n, CPU_NEED_SAME))
+			return n->number;
+	return 0;
+}
+
 static void describe_root(const struct job *root, struct err *e)
 {
+	const uint32_t other = find_other_cpu(root);
 	unsigned int count = 0, away = 0;
+	struct err cpu = {0};
 
 	for (const struct job *j = jobs_first(root->d); j; j = j->hh.next) {
 		if (j->spec->parent != root->id || j->state == MOSIX__JOB_STATE__JOB_ENDED)
@@ -88,11 +102,14 @@ static void describe_root(const struct job *root, struct err *e)
 		count++;
 		away += j->copy.node != j->d->config.self;
 	}
+	if (other)
+		err_set(&cpu, 0, " Its processes avoid %s, because " JOB_OTHER_CPU ".",
+			node_title(root->d, other));
 	if (count)
-		err_set(e, 0, "It has %u %s, %u away from home; see mosixctl ps --tree.", count,
-			count == 1 ? "child" : "children", away);
+		err_set(e, 0, "It has %u %s, %u away from home; see mosixctl ps --tree.%s", count,
+			count == 1 ? "child" : "children", away, cpu.text);
 	else
-		err_set(e, 0, "It has no children now: all its processes run at home.");
+		err_set(e, 0, "It has no children now: all its processes run at home.%s", cpu.text);
 }
 
 static void describe_child(const struct job *j, struct err *e)

@@ -48,10 +48,11 @@ static void fill_request(const struct mosixd *d, const Mosix__JobStart *m, struc
 /* Checks the policy's choice against this node's own knowledge, because gossip may be stale. */
 static bool can_start_on(struct mosixd *d, const Mosix__JobStart *m, uint32_t node)
 {
-	const struct node *n = nodes_find(d, node);
+	struct node *n = nodes_find(d, node);
 
 	if (!node_is_reachable(n) || !job_spec_allows(m->spec, node) ||
-	    job_spec_check_node(m->spec, n, NULL) < 0)
+	    job_spec_check_node(m->spec, n, NULL) < 0 ||
+	    !compatibility_can_start(n, job_spec_cpu_need(m->spec)))
 		return false;
 	return node != d->config.self || !d->admin.drain;
 }
@@ -78,6 +79,12 @@ static int fall_back(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 	*ret = ret_decision->to = at_home ? d->config.self : find_newcomer(d, m);
 	if (*ret)
 		return 0;
+	for (struct node *n = d->admin.drain ? nodes_first(d) : NULL; n; n = n->hh.next)
+		if (node_is_reachable(n) && job_spec_avoids_cpu(m->spec, n))
+			return err_set(e, -EAGAIN,
+				       "%s is drained, and no other node can take the job now. %s "
+				       "is left out, because " JOB_OTHER_CPU,
+				       node_title(d, d->config.self), node_title(d, n->number));
 	if (d->admin.drain)
 		return err_set(e, -EAGAIN,
 			       "%s is drained, and no other node can take the job now (see "
@@ -202,6 +209,17 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 	v->own_work = m->spec->split ? work_for_splits(d, root, v->now_ms) : 0;
 }
 
+static void leave_out_other_cpus(struct mosixd *d, enum cpu_need need, struct balance_view *v)
+{
+	struct node_facts *nodes = d->balancer->nodes;
+	size_t count = 0;
+
+	for (size_t i = 0; i < v->node_count; i++)
+		if (compatibility_can_start(nodes_find(d, nodes[i].node), need))
+			nodes[count++] = nodes[i];
+	v->node_count = count;
+}
+
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 		       struct balance_decision *ret_decision, struct err *e)
 {
@@ -222,7 +240,8 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		return fall_back(d, m, ret, ret_decision, e);
 	if (m->spec->parent)
 		view_for_child(d, m, &v);
-	v.fits = NULL; /* a new job relies on no CPU features yet */
+	leave_out_other_cpus(d, job_spec_cpu_need(m->spec), &v);
+	v.fits = NULL; /* it is about moves */
 	fill_request(d, m, &rq);
 	if (!place_apart(d, m->spec, &v, rq, &dec))
 		balance_place(d->balancer->policy, &v, &rq, &dec);

@@ -3,7 +3,13 @@
 #include "daemon/cluster/compatibility.h"
 
 #include <errno.h>
+#include <string.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 
 /* From this criu version on, images store the page count in a field that older versions ignore. */
@@ -69,4 +75,53 @@ int compatibility_check(const struct node *from, const struct node *to, const st
 	if (r == 0)
 		r = check_criu(from, e);
 	return r < 0 ? r : compatibility_check_saved(node_info(from), to, cpu, e);
+}
+
+static size_t list_missing(const Mosix__NodeInfo *from, const Mosix__NodeInfo *to,
+			   char list[CPU_LIST_MAX])
+{
+	const struct cpu a = cpu_of(from), b = cpu_of(to);
+
+	return cpu_list_missing(&a, &b, list);
+}
+
+bool compatibility_lacks_instructions(const struct node *n, char list[CPU_LIST_MAX])
+{
+	return n && node_info(n) && list_missing(n->d->own_info, node_info(n), list) > 0;
+}
+
+uint32_t compatibility_own_class(const struct mosixd *d)
+{
+	const Mosix__NodeInfo *info = d->own_info;
+	static XXH32_hash_t h; /* mosixd reads the CPU only once */
+
+	if (h)
+		return h;
+	h = XXH32(&info->xfeatures, sizeof(info->xfeatures), 0);
+	for (size_t i = 0; i < info->n_cpu_flags; i++)
+		h = XXH32(info->cpu_flags[i], strlen(info->cpu_flags[i]) + 1, h);
+	h += !h;
+	return h;
+}
+
+bool compatibility_can_start(struct node *n, enum cpu_need need)
+{
+	struct node_facts facts;
+	char list[CPU_LIST_MAX];
+
+	if (!n)
+		return false;
+	if (need == CPU_NEED_NOTHING || n->self || n->d->config.conf.any_cpu)
+		return true;
+	if (!node_is_linked(n) && gossip_io_facts(n, &facts) &&
+	    facts.cpu_class == compatibility_own_class(n->d))
+		return true;
+	/* The class also counts flags of firmware and kernel. A link brings the details. */
+	if (!node_info(n)) {
+		if (link_can_be_made(n))
+			link_make(n);
+		return false;
+	}
+	return !list_missing(n->d->own_info, node_info(n), list) &&
+	       (need != CPU_NEED_SAME || !list_missing(node_info(n), n->d->own_info, list));
 }

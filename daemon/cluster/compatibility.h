@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides whether a job can move between two nodes, given their criu versions and CPUs. Moves,
- * balancing, explain and the restore of checkpoints all use this one check.
+ * balancing, explain and the restore of checkpoints all use this one check. Also decides whether
+ * a new job can start on a node, given that its program may be built for the CPU of its home.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_COMPATIBILITY_H
 #define MOSIX_DAEMON_CLUSTER_COMPATIBILITY_H
@@ -10,6 +11,7 @@
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
+struct mosixd;
 struct node;
 
 /*
@@ -22,5 +24,16 @@ int compatibility_check(const struct node *from, const struct node *to, const st
 /* Does the same for images that node @from has saved. node_info(@to) must not be NULL. */
 int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to,
 			      const struct cpu *cpu, struct err *e);
+
+/* Returns the hash of this node's CPU features, which is never 0 (unknown). */
+uint32_t compatibility_own_class(const struct mosixd *d);
+
+/* What a new job needs of its node's instructions, compared with those of this node. */
+enum cpu_need { CPU_NEED_NOTHING, CPU_NEED_AT_LEAST, CPU_NEED_SAME };
+
+/* True if @n is known to meet @need. If only a link can tell, dials @n and returns false. */
+bool compatibility_can_start(struct node *n, enum cpu_need need);
+/* True if @n is known to lack instructions of this node. @list then names some. */
+bool compatibility_lacks_instructions(const struct node *n, char list[CPU_LIST_MAX]);
 
 #endif

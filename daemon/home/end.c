@@ -133,6 +133,32 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	return true;
 }
 
+static void add_warning(struct job *j, const char *text)
+{
+	const size_t len = strlen(j->end_reason);
+
+	snprintf(j->end_reason + len, sizeof(j->end_reason) - len, "%s%s", len ? "; also, " : "",
+		 text);
+}
+
+/* A shell reports the SIGILL of its last command by its exit status. */
+static void explain_sigill(struct job *j)
+{
+	const int status = (int)j->status;
+	const bool is_sigill = WIFSIGNALED(status) ? WTERMSIG(status) == SIGILL
+						   : WEXITSTATUS(status) == 128 + SIGILL;
+	char list[CPU_LIST_MAX];
+	struct err e;
+
+	if (!is_sigill || !compatibility_lacks_instructions(nodes_find(j->d, j->copy.node), list))
+		return;
+	err_set(&e, 0,
+		"the program has met an illegal instruction, perhaps because the CPU of %s lacks "
+		"some that home has, such as %s; choose another node, or build it for that CPU",
+		node_title(j->d, j->copy.node), list);
+	add_warning(j, e.text);
+}
+
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	for (size_t i = 0; m && i < m->n_notices; i++)
@@ -166,6 +192,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		 m && m->text      ? m->text
 		 : j->lost && text ? text
 				   : "");
+	explain_sigill(j);
 	PUBLISH(j->d, job_ending, j);
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)

@@ -95,6 +95,7 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 		s->has_keep_files = root->has_keep_files;
 		s->keep_files = root->keep_files;
 	}
+	s->has_any_cpu = s->any_cpu = s->any_cpu || root->any_cpu;
 	if (root->job_class) {
 		s->has_job_class = true;
 		s->job_class = root->job_class;

@@ -17,6 +17,7 @@
 #include "common/time_budget.h"
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
+#include "daemon/cluster/compatibility.h"
 #include "daemon/home/checkpoints.h"
 #include "daemon/home/input_relay.h"
 #include "daemon/home/job_pids.h"
@@ -236,6 +237,13 @@ int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, 
 /* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
 
+enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s);
+/* True if the job will not start on @n, because of what is known of its CPU. */
+bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n);
+/* Ends a message about such a node. */
+#define JOB_OTHER_CPU                                                                             \
+	"its CPU has other instructions than home's; if the job can do with those, add --on all " \
+	"or --nodes all"
 /* Returns true if the job may run on @node (mosix-run --on). */
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
 /* The same, but a root and its automatic children may always be at home. */

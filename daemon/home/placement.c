@@ -73,7 +73,7 @@ static const char *size_text(uint32_t mem, char buf[24])
 static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct node *only,
 			struct err *e)
 {
-	uint32_t need = mib(m->spec->memory_hint), most = 0, largest = 0;
+	uint32_t need = mib(m->spec->memory_hint), most = 0, largest = 0, lesser = 0;
 	char asked[24], there[24];
 
 	for (struct node *n = need ? nodes_first(d) : NULL; n; n = n->hh.next) {
@@ -85,6 +85,10 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct
 		if (!node_is_listed(n) || (only && n != only) ||
 		    !(job_spec_allows(m->spec, n->number) || (n->self && m->or_home)))
 			continue;
+		if (memory >= need && job_spec_avoids_cpu(m->spec, n)) {
+			lesser = n->number;
+			continue;
+		}
 		if (!memory || memory >= need)
 			return 0;
 		if (memory > most) {
@@ -92,6 +96,9 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct
 			largest = n->number;
 		}
 	}
+	if (lesser)
+		return err_set(e, -EINVAL, "%s has %s of memory, but " JOB_OTHER_CPU,
+			       node_title(d, lesser), size_text(need, asked));
 	if (!most)
 		return 0;
 	return err_set(

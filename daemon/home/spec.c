@@ -390,6 +390,8 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->has_tethered = s->has_user_placed = true;
 	s->tethered = !m->untethered;
 	s->user_placed = (m->node && *m->node) || s->n_allowed;
+	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
+	s->has_same_cpu = s->same_cpu = m->same_cpu;
 	if (descriptor_spec_first_real(s) >= 0 &&
 	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
 		return err_set(e, -EINVAL, "The job's descriptors have not arrived");
@@ -433,6 +435,19 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
 			      node_title(n->d, n->number), lack)
 		    : 0;
+}
+
+/* A restore has the CPU of its checkpoint to go by. */
+enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s)
+{
+	if (s->any_cpu || s->n_allowed || s->restore_file)
+		return CPU_NEED_NOTHING;
+	return s->same_cpu || s->automatic ? CPU_NEED_SAME : CPU_NEED_AT_LEAST;
+}
+
+bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n)
+{
+	return node_info(n) && !compatibility_can_start(n, job_spec_cpu_need(s));
 }
 
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)

@@ -105,7 +105,7 @@ static bool grants_room(const struct node *n)
 			    : strcmp(node_version(n), n->d->own_info->version) == 0;
 }
 
-static void update_node(const struct node *n)
+static void update_node(struct node *n)
 {
 	struct asked_node *a = find_asked(n->number);
 	struct node_facts facts;
@@ -121,13 +121,15 @@ static void update_node(const struct node *n)
 		a->number = n->number;
 		HASH_ADD(hh, asked, number, sizeof(a->number), a);
 	}
+	if (!compatibility_can_start(n, CPU_NEED_AT_LEAST))
+		facts.flags |= NODE_LESSER_CPU;
 	if (clock_ms() >= a->paused_until_ms)
 		(void)line_set_node(line, &facts);
 }
 
 static void update_nodes(struct mosixd *d)
 {
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
 		update_node(n);
 }
 

@@ -108,6 +108,17 @@ static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)
 	a->m.n_jobs = m->n_after;
 }
 
+static void say_lesser_cpu(struct mosixd *d, struct answer *a, const Mosix__WaitingJob *m)
+{
+	for (struct node *n = nodes_first(d); n && !m->any_cpu && !m->n_allowed; n = n->hh.next) {
+		if (!node_is_reachable(n) || !node_info(n) ||
+		    compatibility_can_start(n, CPU_NEED_AT_LEAST))
+			continue;
+		say(a, NULL, "It avoids %s, because " JOB_OTHER_CPU, node_title(d, n->number));
+		return;
+	}
+}
+
 static void send_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 			struct answer *a)
 {
@@ -135,6 +146,7 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say_blocks(&a, w->record);
 	else
 		say(&a, "turn", "It will try to start soon");
+	say_lesser_cpu(d, &a, w->record);
 	if (w->problem)
 		say(&a, NULL, "Its last start has failed: %s", w->problem);
 	if (w->record->tries)

@@ -87,16 +87,23 @@ static uint32_t count_cpus(const struct node *n)
 /* Refuses a job that would wait for ever. A node that is down counts, since it may come back. */
 static int check_cpus(struct mosixd *d, const Mosix__JobSpec *s, uint32_t only, struct err *e)
 {
-	uint32_t most = 0;
+	uint32_t most = 0, lesser = 0;
 
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
+	for (struct node *n = nodes_first(d); n; n = n->hh.next) {
 		if (!node_is_listed(n) || (node_info(n) && !node_info(n)->queue) ||
 		    !(only ? n->number == only : job_spec_allows(s, n->number)))
 			continue;
+		if (count_cpus(n) >= s->queue->cpus && job_spec_avoids_cpu(s, n)) {
+			lesser = n->number;
+			continue;
+		}
 		if (!count_cpus(n) || count_cpus(n) >= s->queue->cpus)
 			return 0;
 		most = MAX(most, count_cpus(n));
 	}
+	if (lesser)
+		return err_set(e, -EINVAL, "%s has %u CPUs, but " JOB_OTHER_CPU,
+			       node_title(d, lesser), s->queue->cpus);
 	if (!most)
 		return err_set(e, -ENOTSUP,
 			       "no node that the job may run on has a queue; upgrade MOSIX there");

@@ -87,6 +87,7 @@ static void line_up(struct mosixd *d, struct waiting_job *w)
 	const struct line_request rq = {.job = m->job,
 					.need = waiting_need(w),
 					.since_ms = asking_time_ms(m->submitted_ms),
+					.needs_home_cpu = !m->any_cpu && !m->n_allowed,
 					.allowed = m->n_allowed ? m->allowed : NULL,
 					.allowed_count = (uint32_t)m->n_allowed};
 

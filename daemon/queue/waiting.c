@@ -14,6 +14,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/need.h"
+#include "daemon/home/jobs.h"
 #include "daemon/queue/samples.h"
 
 #define HOME_JOBS_MAX 1000000u
@@ -326,6 +327,7 @@ static Mosix__WaitingJob *make_record(const Mosix__JobSpec *s, uint32_t node)
 	m.cwd = s->cwd;
 	m.n_after = s->queue->n_after;
 	m.after = s->queue->after;
+	m.has_any_cpu = m.any_cpu = job_spec_cpu_need(s) == CPU_NEED_NOTHING;
 	m.n_allowed = node ? 1 : s->n_allowed;
 	m.allowed = node ? &node : s->allowed;
 	return msg_copy(&m.base);

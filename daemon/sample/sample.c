@@ -5,34 +5,23 @@
  */
 #include "daemon/sample/sample.h"
 
-#define XXH_INLINE_ALL
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <xxhash.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
+#include "daemon/cluster/compatibility.h"
 #include "daemon/sample/sample_priv.h"
 
 /* Polling interval. It shares no rhythm with the second or the kernel's tick, to avoid aliasing. */
 #define QUICK_SECONDS 0.107
 #define SHORTEST_NS 500000000
-
-/* Hashes the CPU features, so equal features give equal classes. Never returns 0 (unknown). */
-static uint32_t cpu_class(const Mosix__NodeInfo *info)
-{
-	XXH32_hash_t h = XXH32(&info->xfeatures, sizeof(info->xfeatures), 0);
-
-	for (size_t i = 0; i < info->n_cpu_flags; i++)
-		h = XXH32(info->cpu_flags[i], strlen(info->cpu_flags[i]) + 1, h);
-	return h ? h : 1;
-}
 
 static bool is_of_job(void *arg, pid_t pid)
 {
@@ -147,7 +136,7 @@ int sample_new(struct mosixd *d, struct err *e)
 	sample_speed_init(d);
 	s->facts.node = d->config.self;
 	s->facts.classes = UINT8_MAX;
-	s->facts.cpu_class = cpu_class(d->own_info);
+	s->facts.cpu_class = compatibility_own_class(d);
 	r = open_node(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot find out what this node may use (/proc)");

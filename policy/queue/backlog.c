@@ -99,6 +99,8 @@ static int groups_by_need(const struct tree *x, const struct tree *y)
 		return order;
 	if (a->resumes != b->resumes)
 		return a->resumes - b->resumes;
+	if (a->needs_home_cpu != b->needs_home_cpu)
+		return a->needs_home_cpu - b->needs_home_cpu;
 	if (!a->allowed || !b->allowed)
 		return !a->allowed - !b->allowed;
 	if (a->allowed_count != b->allowed_count)

@@ -107,6 +107,8 @@ static bool is_promising(const struct line *l, const struct node *n, const struc
 		return false;
 	if (rq->resumes && (n->facts.flags & NODE_NO_MOVES))
 		return false;
+	if (rq->needs_home_cpu && (n->facts.flags & NODE_LESSER_CPU))
+		return false;
 	return !rq->allowed || bsearch(&n->facts.node, rq->allowed, rq->allowed_count,
 				       sizeof(*rq->allowed), compare_numbers);
 }

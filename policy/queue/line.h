@@ -22,6 +22,7 @@ struct line_request {
 	struct need need;
 	int64_t since_ms;        /* of its submission, which may be negative */
 	bool resumes;            /* it is parked, and so goes before its user's like jobs */
+	bool needs_home_cpu;     /* it avoids nodes with NODE_LESSER_CPU */
 	const uint32_t *allowed; /* sorted nodes, which the line copies; NULL: any */
 	uint32_t allowed_count;
 };
