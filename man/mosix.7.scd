@@ -142,9 +142,14 @@ Signals reach the home only by *kill*(2) with the ID of one process, not by a pr
 pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
 not find those of the home or of other jobs. Of a job's processes, a program that is no job finds
 only the first; so do not start a server as a job (*pg_ctl start*) and then again without
-*mosix-run*. Jobs miss the processes that another job starts after its first 100,000 (with the usual
-_kernel.pid_max_). If a home has more than about ten jobs, or a user restores one checkpoint twice, the
-jobs' PIDs may overlap; a call may then miss its process, or reach another one of that user.
+*mosix-run*. Jobs miss the processes that another job starts after its first 130,000.
+
+The jobs of one home have separate blocks of PIDs. With the usual _kernel.pid_max_ of 4194304, a
+block lasts for 114,000 processes and threads if home has no other job, for 3,000 beside 100 jobs,
+and for 300 beside 1,000. Two jobs can have the same PID if one outgrows its block, if one is
+restored from a checkpoint, or if home itself starts a million processes while they run. A call may
+then miss its process, or reach another one of that user. Jobs of different homes can always have
+the same PIDs; use *mktemp*(1) to name files in a directory that they share.
 
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
 handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),

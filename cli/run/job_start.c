@@ -243,7 +243,7 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.pid = (uint32_t)getpid();
 	p->start.parent_pid = (uint32_t)getppid();
 	p->start.has_untethered = p->start.untethered = o->no_tether;
-	/* mosixd proposes them when such a job has its turn. */
+	/* mosixd needs no proposal for such a job, which may wait for long. */
 	if (!o->queue || !o->detach)
 		p->start.n_pids = pid_ranges_propose(p->pids);
 	p->start.pids = p->pid_list;

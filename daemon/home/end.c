@@ -193,6 +193,10 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		 : j->lost && text ? text
 				   : "");
 	explain_sigill(j);
+	if (job_pids_spend(j, m ? m->last_pid : 0) && !j->lost)
+		add_warning(j,
+			    "the job has outgrown its block of PIDs, so some of its processes have "
+			    "had the same PIDs as those of your other jobs");
 	PUBLISH(j->d, job_ending, j);
 	j->end_saved = job_write_record(j) >= 0;
 	if (!j->end_saved)

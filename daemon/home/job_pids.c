@@ -1,17 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chooses ranges of PIDs and routes signals between jobs; see job_pids.h. Home asks one job after
- * the other, and each reply says where the search stands. So home may forget all in a restart.
+ * Keeps the blocks of PIDs and routes signals between jobs; see job_pids.h. Home asks one job after
+ * the other, and each reply says where the search stands. So home may forget it in a restart.
  */
 #include "daemon/home/job_pids.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
@@ -20,15 +28,18 @@
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
 #include "job/container/job_spec.h"
+#include "job/container/pid_range.h"
+#include "policy/pid_blocks.h"
 
-#define RANGE_MAX (1u << 17) /* what mosix-run proposes with the highest pid_max */
+#define HISTORY_FILE CONF_RUN "/pids"
+#define RANGE_MAX (PID_LIMIT / 32) /* the largest block; a search looks that far for any job */
 #define PATIENCE_MS 60000
 #define POLL_MS 250 /* a proxy will ask again, and its root's other calls wait meanwhile */
-/* Other users choose their jobs' ranges and nodes, so those jobs may delay a call only a little. */
+/* Other users choose their jobs' PIDs and nodes, so those jobs may delay a call only a little. */
 #define STRANGERS_MAX 4
 #define STRANGERS_MS 3000
 
-/* -------------------------------------------------------------------------------- ranges */
+/* -------------------------------------------------------------------------------- blocks */
 
 static bool is_valid_range(const Mosix__PidRange *r)
 {
@@ -36,97 +47,151 @@ static bool is_valid_range(const Mosix__PidRange *r)
 	       r->count <= RANGE_MAX;
 }
 
-/* The ranges in use, side by side: a walk over the jobs themselves takes twenty times as long. */
-static struct used_range {
-	uint32_t job; /* the lower half of its number */
-	uint32_t uid, first, count;
-} *used;
-static size_t used_count, used_max;
+/*
+ * The blocks of the jobs, side by side and sorted: a walk over the jobs themselves takes twenty
+ * times as long. holders[] has the lower halves of their numbers.
+ */
+static struct pid_block *held;
+static uint32_t *holders;
+static size_t held_count, held_max, holder_max;
+
+static struct pid_block block_of(const struct job *j)
+{
+	return (struct pid_block){j->spec->pids->first, j->spec->pids->count};
+}
 
 void job_pids_forget(struct job *j)
 {
-	size_t i = used_count;
+	size_t i = held_count;
 
-	while (i && used[i - 1].job != (uint32_t)j->id)
+	while (i && holders[i - 1] != (uint32_t)j->id)
 		i--;
-	if (i)
-		used[i - 1] = used[--used_count];
+	if (!i)
+		return;
+	memmove(held + i - 1, held + i, (held_count - i) * sizeof(*held));
+	memmove(holders + i - 1, holders + i, (held_count - i) * sizeof(*holders));
+	held_count--;
 }
 
-/* Without memory the range stays unknown, and another job may get an overlapping one. */
+/* Without memory the block stays unknown, and another job may get an overlapping one. */
 void job_pids_note(struct job *j)
 {
-	const Mosix__PidRange *r = j->spec->pids;
+	size_t i;
 
 	job_pids_forget(j);
-	if (r && j->state != MOSIX__JOB_STATE__JOB_ENDED &&
-	    ARRAY_RESERVE(used, used_max, used_count + 1) == 0)
-		used[used_count++] =
-			(struct used_range){(uint32_t)j->id, j->spec->uid, r->first, r->count};
-}
-
-struct room {
-	uint32_t below; /* down to where the next job's PIDs begin, or all that a job needs */
-	uint32_t above; /* likewise */
-	bool is_shared; /* with another user's job, which counts only between equal rooms */
-};
-
-static struct room find_room(uint32_t uid, const Mosix__PidRange *r)
-{
-	struct room room = {r->count, r->count, false};
-
-	for (size_t i = 0; i < used_count; i++) {
-		const struct used_range *other = &used[i];
-
-		if (other->uid != uid)
-			room.is_shared |= other->first - r->first < r->count ||
-					  r->first - other->first < other->count;
-		else if (other->first > r->first)
-			room.above = MIN(room.above, other->first - r->first);
-		else if (r->first - other->first < other->count)
-			room.below = MIN(room.below, r->first - other->first);
+	if (!j->spec->pids || !is_valid_range(j->spec->pids) ||
+	    j->state == MOSIX__JOB_STATE__JOB_ENDED ||
+	    ARRAY_RESERVE(held, held_max, held_count + 1) < 0 ||
+	    ARRAY_RESERVE(holders, holder_max, held_count + 1) < 0)
+		return;
+	for (i = held_count++; i && held[i - 1].first > j->spec->pids->first; i--) {
+		held[i] = held[i - 1];
+		holders[i] = holders[i - 1];
 	}
-	return room;
+	held[i] = block_of(j);
+	holders[i] = (uint32_t)j->id;
 }
 
-static uint64_t score_of(struct room room)
+/* A file in /run outlasts mosixd as long as the machine's own count of PIDs does. */
+static struct pid_history *get_history(void)
 {
-	return 2 * (uint64_t)MIN(room.below, room.above) + !room.is_shared;
+	static struct pid_history *history, in_memory;
+	_cleanup_fd_ int fd = -1;
+	void *file = MAP_FAILED;
+
+	if (history)
+		return history;
+	fd = open(HISTORY_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	/* A write to a hole would kill us if /run is full. */
+	if (fd >= 0 && fallocate(fd, 0, 0, sizeof(*history)) == 0)
+		file = mmap(NULL, sizeof(*history), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (file == MAP_FAILED)
+		log_warn("Cannot use " HISTORY_FILE ": %s; jobs may repeat PIDs after a restart",
+			 strerror(errno));
+	history = file == MAP_FAILED ? &in_memory : file;
+	return history;
 }
 
-static bool is_free(struct room room, const Mosix__PidRange *r)
+static uint32_t last_process(void *proc, struct pid_block b)
 {
-	return MIN(room.below, room.above) == r->count && !room.is_shared;
+	return pid_range_last_process(*(const int *)proc, b.first, b.count);
+}
+
+static struct pid_block choose_block(struct pid_view *v)
+{
+	static bool was_crowded;
+	_cleanup_fd_ int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct pid_history *h = get_history();
+	struct pid_block b;
+	bool is_crowded;
+
+	/* Other homes, and this one before its reboot, should not give out the same PIDs. */
+	if (!h->cursor)
+		h->cursor = (v->home_last + v->max / 4 + arc4random_uniform(v->max / 4)) % v->max;
+	v->last_process = last_process;
+	v->arg = &proc;
+	is_crowded = !pid_blocks_choose(h, v, &b);
+	if (is_crowded && !was_crowded)
+		log_warn("There are too few PIDs for %zu jobs, so new jobs share theirs with "
+			 "others; raise kernel.pid_max",
+			 held_count);
+	was_crowded = is_crowded;
+	return b;
 }
 
 /*
- * If no proposal is free, takes the one with the most room, and ends it where the next job begins.
- * The new job then sees the early processes of older ones, as the check of a PID file needs it.
+ * A mosix-run that proposes no PIDs is too old for a block. But none proposes any for a detached
+ * job of the queue.
  */
-int job_pids_choose(uint32_t uid, Mosix__JobStart *m, struct err *e)
+int job_pids_choose(Mosix__JobStart *m, struct err *e)
 {
-	struct room best;
-	size_t chosen = 0;
+	struct pid_view v = {.min = INIT_PIDS_MIN,
+			     .caller = m->spec->pid,
+			     .held = held,
+			     .held_count = held_count};
+	Mosix__PidRange range = MOSIX__PID_RANGE__INIT;
+	struct pid_block b;
 
 	msg_free(steal_ptr(m->spec->pids));
 	for (size_t i = 0; i < m->n_pids; i++)
 		if (i == JOB_PID_RANGES_MAX || !is_valid_range(m->pids[i]))
 			return err_set(e, -EINVAL, "The job's range of process IDs is not valid");
-	if (!m->n_pids)
+	if ((!m->n_pids && !(m->spec->queue && m->spec->detach)) ||
+	    !pid_range_read_limits(&v.max, &v.home_last))
 		return 0;
-	best = find_room(uid, m->pids[0]);
-	for (size_t i = 1; i < m->n_pids && !is_free(best, m->pids[chosen]); i++) {
-		const struct room room = find_room(uid, m->pids[i]);
+	b = choose_block(&v);
+	range.has_first = range.has_count = true;
+	range.first = b.first;
+	range.count = b.count;
+	m->spec->pids = msg_copy(&range.base);
+	return m->spec->pids ? 0 : err_sys(e, -ENOMEM, "Cannot start the job");
+}
 
-		if (score_of(room) > score_of(best)) {
-			best = room;
-			chosen = i;
-		}
+bool job_pids_spend(const struct job *j, uint32_t last)
+{
+	struct pid_block b;
+
+	if (!j->spec->pids || !is_valid_range(j->spec->pids))
+		return false;
+	b = block_of(j);
+	pid_blocks_spend(get_history(), b, last);
+	for (size_t i = 0; last >= b.first + b.count && i < held_count; i++) {
+		const uint32_t start = pid_block_start(held[i]);
+		const struct job *other;
+
+		if (start < b.first + b.count || start > last)
+			continue;
+		other = jobs_find(j->d, jobid_make(jobid_home(j->id), holders[i]));
+		if (other && other->spec->uid == j->spec->uid)
+			return true;
 	}
-	m->spec->pids = m->pids[chosen];
-	m->spec->pids->count = best.above;
-	m->pids[chosen] = m->pids[--m->n_pids];
-	return 0;
+	return false;
+}
+
+void job_pids_keep(const struct job *j)
+{
+	if (j->spec->pids)
+		(void)job_pids_spend(j, j->spec->pids->first + j->spec->pids->count - 1);
 }
 
 /* ------------------------------------------------------------------------------- signals */
@@ -167,10 +232,21 @@ static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t p
 		return NO_RANK;
 	if (asker->kill.tree)
 		return is_tree_from(j, asker) ? (uint32_t)j->id : NO_RANK;
-	distance = pid == s->pid ? 0 : pid - s->pids->first;
-	if (distance >= s->pids->count)
+	distance = pid == s->pid ? 0 : pid - job_spec_first_pid(s);
+	if (distance >= RANGE_MAX)
 		return NO_RANK;
 	return (uint64_t)is_stranger(j, asker) << 63 | (uint64_t)distance << 32 | (uint32_t)j->id;
+}
+
+/* A job has a PID beyond its block only if it has outgrown that, so it must not delay the call. */
+static bool is_worth_asking(const struct job *j, const struct job *asker, uint32_t pid)
+{
+	const Mosix__JobSpec *s = j->spec;
+
+	if (!asker->kill.tree && pid != s->pid && pid - s->pids->first >= s->pids->count)
+		return can_answer(j) && !j->search && !j->checkpoints.awaits_recovery &&
+		       node_is_reachable(nodes_find(j->d, j->copy.node));
+	return !is_stranger(j, asker) || can_answer(j);
 }
 
 /* Returns the job to ask after @last, which may be NULL; or NULL if none is left. */
@@ -183,7 +259,7 @@ static struct job *next_candidate(const struct job *asker, const struct job *las
 	for (struct job *j = jobs_first(asker->d); j; j = j->hh.next) {
 		const uint64_t rank = rank_of(j, asker, pid);
 
-		if (rank > after && rank < best && (!is_stranger(j, asker) || can_answer(j))) {
+		if (rank > after && rank < best && is_worth_asking(j, asker, pid)) {
 			best = rank;
 			found = j;
 		}

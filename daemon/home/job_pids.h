@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lets the jobs of this home find each other's processes by their PIDs (doc/tether.md). Home keeps
- * the ranges of its jobs apart, and passes a kill() on to the jobs whose range holds its PID.
+ * Lets the jobs of this home find each other's processes by their PIDs (doc/tether.md). Home gives
+ * each job a block of PIDs, and passes a kill() on to the jobs that may have its PID.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
 #define MOSIX_DAEMON_HOME_JOB_PIDS_H
@@ -25,8 +25,15 @@ struct job_kill {
 	bool is_delivered;      /* to a parked job; the guest may repeat its question */
 };
 
-/* Sets m->spec->pids to one of m->pids, for a job of @uid. Returns 0, or -EINVAL with @e set. */
-int job_pids_choose(uint32_t uid, Mosix__JobStart *m, struct err *e);
+/* Sets m->spec->pids if @m asks for a block. Returns 0, or a negative errno with @e set. */
+int job_pids_choose(Mosix__JobStart *m, struct err *e);
+/*
+ * Keeps later jobs off the PIDs that @j has used, up to @last; 0 if that is not known. Returns true
+ * if they have reached those of another job of its user.
+ */
+bool job_pids_spend(const struct job *j, uint32_t last);
+/* Keeps later jobs off the whole block of @j, which a restore will need again. */
+void job_pids_keep(const struct job *j);
 /* Call the first when a job is recorded or loaded, and the second when it is dropped. */
 void job_pids_note(struct job *j);
 void job_pids_forget(struct job *j);

@@ -15,19 +15,6 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/parking.h"
-#include "job/container/pid_range.h"
-
-/* The PIDs and mounts of this node have changed since the submission. */
-static int complete_detached(struct mosixd *d, Mosix__JobStart *m, struct err *e)
-{
-	Mosix__PidRange ranges[JOB_PID_RANGES_MAX];
-	const size_t count = m->n_pids ? 0 : pid_ranges_propose(ranges);
-
-	for (size_t i = 0; i < count; i++)
-		if (!MSG_APPEND(m, pids, &ranges[i]))
-			return err_sys(e, -ENOMEM, "Cannot start the job");
-	return job_spec_complete(d, m->spec, e);
-}
 
 static uint64_t journal_of(const struct job *j)
 {
@@ -43,9 +30,10 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 	struct job *j = NULL;
 	int r;
 
-	r = c ? 0 : complete_detached(d, m, e);
+	/* The mounts of this node may have changed since the submission. */
+	r = c ? 0 : job_spec_complete(d, m->spec, e);
 	if (r == 0)
-		r = job_pids_choose(m->spec->uid, m, e);
+		r = job_pids_choose(m, e);
 	if (r == 0)
 		r = job_create(d, c, m, nodes_find(d, turn->node), &none, &j, e);
 	if (r != 0)

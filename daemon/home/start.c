@@ -508,9 +508,8 @@ static struct job *accept_job(struct client *c, Mosix__JobStart *m, int bundle,
 	struct job *j = NULL;
 
 	if (jobs_check_room(c->d, c->uid, e) < 0 || job_check_request(c, m, bundle, e) < 0 ||
-	    (!m->spec->detach && client_check_stay(c, e) < 0) ||
-	    job_pids_choose(c->uid, m, e) < 0 || job_set_number(c->d, m->spec, e) < 0 ||
-	    job_choose_node(c->d, m, &n, dec, e) < 0)
+	    (!m->spec->detach && client_check_stay(c, e) < 0) || job_pids_choose(m, e) < 0 ||
+	    job_set_number(c->d, m->spec, e) < 0 || job_choose_node(c->d, m, &n, dec, e) < 0)
 		return NULL;
 	if (m->spec->automatic && (n->self || family_save_is_closed(m->spec->parent))) {
 		family_add_stayer(c);
@@ -581,7 +580,7 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 
 	if (!parent || parent->killed || family_is_frozen(parent) || parent->awaits_memory ||
 	    family_save_is_closed(root) || parent->spec->lock || d->admin.stay ||
-	    jobs_check_room(d, m->spec->uid, &e) < 0 || job_pids_choose(m->spec->uid, m, &e) < 0 ||
+	    jobs_check_room(d, m->spec->uid, &e) < 0 || job_pids_choose(m, &e) < 0 ||
 	    job_set_number(d, m->spec, &e) < 0 || job_choose_node(d, m, &n, &dec, &e) < 0 ||
 	    n->self)
 		return;

@@ -14,6 +14,7 @@
 #include "common/mount_point.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
+#include "policy/pid_blocks.h"
 
 static char *string_from(const ProtobufCBinaryData *b)
 {
@@ -231,5 +232,7 @@ struct file_user job_spec_user(const Mosix__JobSpec *spec)
 
 uint32_t job_spec_first_pid(const Mosix__JobSpec *spec)
 {
-	return spec->pids ? spec->pids->first + spec->pids->count / 8 : 0;
+	const Mosix__PidRange *r = spec->pids;
+
+	return r ? pid_block_start((struct pid_block){r->first, r->count}) : 0;
 }

@@ -634,6 +634,8 @@ static Mosix__GuestExited *describe_end(const struct guest *g)
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)
 		m->cpu_usec = 0;
 	m->max_rss = stats_max_rss(g->stats);
+	m->has_last_pid = true;
+	m->last_pid = (uint32_t)life.end.last_pid;
 	return m;
 }
 

@@ -68,6 +68,7 @@ struct init_end {
 		uint64_t stream, offset;
 	} files[INIT_FILES_MAX]; /* the files that the job had in place of input or standard output
 				  */
+	uint64_t last_pid;       /* that the job has used; 0 if not known */
 };
 
 struct init_report {

@@ -29,6 +29,8 @@ struct started {
 
 /* Starts the program, and lets go of all that was needed for that. Exits if it fails. */
 struct started init_start(void);
+/* Returns the PID that the job has used last, or 0. */
+uint64_t init_last_pid(void);
 
 /* descriptors.c */
 

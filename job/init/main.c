@@ -68,6 +68,7 @@ static _Noreturn void end_job(bool has_others)
 {
 	report.end.killed_others |= has_others;
 	report.end.other_pid = job.other_pid;
+	report.end.last_pid = init_last_pid();
 	descriptors_report(&report.end);
 	write_state(end_status, sizeof(report));
 	_exit(0); /* the kernel kills the rest of the container */

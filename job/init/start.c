@@ -247,6 +247,11 @@ static uint64_t read_number(const char *path)
 	return value;
 }
 
+uint64_t init_last_pid(void)
+{
+	return read_number(LAST_PID);
+}
+
 /*
  * Makes the pids of the job's other processes start at a random number, unless the guest has set
  * one. Programs name files in /tmp after their pid, and jobs share /tmp, so the names would collide
@@ -257,7 +262,7 @@ static void randomise_first_pid(void)
 	unsigned int random;
 	char text[16];
 
-	if (read_number(LAST_PID) >= INIT_PIDS_MIN - 1 ||
+	if (init_last_pid() >= INIT_PIDS_MIN - 1 ||
 	    getrandom(&random, sizeof(random), GRND_NONBLOCK) != sizeof(random))
 		return;
 	/* pid_max may be as low as 32768. */

@@ -358,7 +358,6 @@ signals_job_once() {
 }
 try "a signal for another job arrives once, although that job moves" signals_job_once
 
-# Far more jobs than there are ranges of PIDs.
 many_pid_files() {
 	assert_eq "$(script <<-'SH'
 		for i in $(seq 30); do

@@ -46,6 +46,7 @@ unit_tests = {
   'policy_cut': [[], [dep_policy]],
   'policy_programs': [[], [dep_policy]],
   'policy_line': [[], [dep_policy]],
+  'policy_pid_blocks': [[], [dep_policy]],
   'policy_queue': [[], [dep_policy]],
   'policy_room': [[], [dep_policy]],
   'policy_reconcile': [[], [dep_policy]],

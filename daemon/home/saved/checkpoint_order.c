@@ -182,6 +182,8 @@ int checkpoint_send_order(const struct job *j, const struct checkpoint_task *tas
 		r = user_keys_get(&keys, j->d, j->spec->uid, e);
 	if (r < 0)
 		return r;
+	if (!task->parking)
+		job_pids_keep(j);
 	m.has_key = m.has_head = m.has_keep = true;
 	m.key = (ProtobufCBinaryData){KEY_SIZE, keys.home};
 	m.cluster_key = (ProtobufCBinaryData){KEY_SIZE, keys.cluster};

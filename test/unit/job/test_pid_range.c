@@ -29,14 +29,15 @@ static void test_counts_few_processes(void **state)
 		if (!zombies[i])
 			_exit(0);
 	}
-	assert_int_equal(count_taken(proc, 1, INT32_MAX), TAKEN_MAX);
+	assert_int_equal(count_taken(proc, 1, INT32_MAX, TAKEN_MAX), TAKEN_MAX);
 	assert_in_range(listed_bytes, 1, 32 * TAKEN_MAX);
 	for (size_t i = 0; i < 4 * TAKEN_MAX; i++) {
 		listed_bytes = 0;
-		assert_int_equal(count_taken(proc, (uint32_t)zombies[i], 1), 1);
+		assert_int_equal(count_taken(proc, (uint32_t)zombies[i], 1, TAKEN_MAX), 1);
 		assert_in_range(listed_bytes, 1, 2 * 32);
+		assert_int_equal(pid_range_last_process(proc, 1, (uint32_t)zombies[i]), zombies[i]);
 		assert_int_equal(waitpid(zombies[i], NULL, 0), zombies[i]);
-		assert_int_equal(count_taken(proc, (uint32_t)zombies[i], 1), 0);
+		assert_int_equal(count_taken(proc, (uint32_t)zombies[i], 1, TAKEN_MAX), 0);
 	}
 }
 
