@@ -45,6 +45,7 @@
 struct conn {
 	struct stream *stream;
 	struct session *s; /* a counted reference; set by the reader of HELLO */
+	uint64_t number;   /* in that session; set with it */
 	atomic_uint refs;
 	atomic_uint threads, idle;
 	atomic_bool dead;
@@ -205,13 +206,14 @@ static void send_callbacks(struct conn *c)
 	}
 }
 
-/* Sends a reply on the session's connection, if there is one. */
-static void conn_reply(struct session *s, struct reply *rp)
+/* Sends a reply, unless its connection has ended; the client then resends the request. */
+static void conn_reply(const struct request *rq, struct reply *rp)
 {
+	struct session *s = rq->s;
 	struct conn *c;
 
 	pthread_mutex_lock(&s->lock);
-	c = s->conn;
+	c = rq->conn_number == s->conn_number ? s->conn : NULL;
 	if (c)
 		conn_get(c);
 	pthread_mutex_unlock(&s->lock);
@@ -302,6 +304,7 @@ static int read_request(struct conn *c, struct request **ret)
 		return r;
 	}
 	rq->s = c->s;
+	rq->conn_number = c->number;
 	*ret = rq;
 	return 0;
 }
@@ -345,14 +348,15 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	mine.epoch = server.epoch;
 	mine.era = server.era;
 	mine.node = server.node;
-	mine.features = h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-				      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS);
+	mine.features =
+		h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
+			      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_CONFIRMS);
 	memcpy(mine.session, h.session, sizeof(mine.session));
 	mfs_put_hello(&rp->out, &mine);
 	conn_send(c, rp);
 	if (rp->h.err)
 		return -EPROTO;
-	session_attach(c->s, c);
+	c->number = session_attach(c->s, c);
 	/* lock_owners_lose() could not shut this connection until now. */
 	if (!mine.must_retake && lock_owners_has_lost(c->s))
 		return -EAGAIN;
@@ -395,7 +399,7 @@ static int serve_request(struct conn *c, struct request *rq, bool has_sequel)
 	}
 	/* request_begin() clears the flags if another thread will send the reply. */
 	if (rp.h.flags)
-		conn_reply(c->s, &rp);
+		conn_reply(rq, &rp);
 	if (rp.file)
 		served_file_put(c->s, rp.file);
 	return 0;
@@ -504,9 +508,6 @@ static int read_batch(struct conn *c, struct request *batch[BATCH_MAX], size_t *
 			return r;
 		last = batch[(*count)++] = steal_ptr(c->read_ahead);
 		order_enter(last);
-		/* The client may have resent this write, and later ones, on a new connection. */
-		if (last->h.flags & MFS_FLAG_BEHIND && atomic_load(&c->dead))
-			return -ECONNRESET;
 	} while (*count < BATCH_MAX && order_may_extend_batch(last) && stream_pending(c->stream));
 	return 0;
 }

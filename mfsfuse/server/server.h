@@ -53,6 +53,7 @@ extern struct server server;
 
 /* ------------------------------------------------------------------ sessions */
 
+struct cached_reply;
 struct conn;
 struct served_file;
 struct lock_owner;
@@ -61,16 +62,6 @@ struct hold;
 struct recall;
 struct events;
 struct writer;
-
-#define REPLY_CACHE_SLOTS 128
-#define EVICTED_SLOTS 512
-
-/* An entry of the reply cache: the reply to a recent request that must not run twice. */
-struct cached_reply {
-	uint64_t xid;
-	struct mfs_hdr hdr; /* hdr.flags is 0 while the slot is unused */
-	uint8_t body[MFS_ATTR_SIZE];
-};
 
 struct session {
 	uint8_t id[MFS_SESSION_SIZE];
@@ -95,6 +86,7 @@ struct session {
 
 	pthread_mutex_t lock;      /* protects the rest */
 	struct conn *conn;         /* the current one, or NULL; a counted reference */
+	uint64_t conn_number;      /* of the latest one; they count from 1 */
 	uint64_t disconnected_ms;  /* when conn became NULL */
 	struct request *in_flight; /* running requests, by xid */
 	struct request *ordered;   /* see request_order.h */
@@ -104,12 +96,8 @@ struct session {
 	unsigned int lock_waiters;      /* requests that wait for a lock */
 	struct pin *pins, *pins_by_use; /* see pins/pins.h */
 	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
-	struct cached_reply reply_cache[REPLY_CACHE_SLOTS];
-	unsigned int reply_cache_next;   /* modulo REPLY_CACHE_SLOTS: the slot to overwrite next */
-	uint64_t evicted[EVICTED_SLOTS]; /* the xids that have left the reply cache last */
-	unsigned int evicted_next;       /* modulo EVICTED_SLOTS */
-	bool repeats_records;            /* resent ones do not use the reply cache any more */
-	uint32_t failed_jobs[64];        /* see ops/records.h */
+	struct cached_reply *cached_replies; /* see cached_replies.h */
+	uint32_t failed_jobs[64];            /* see ops/records.h */
 	unsigned int failed_jobs_next;
 };
 
@@ -121,8 +109,8 @@ struct session {
  */
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed);
 void session_put(struct session *s);
-/* Makes @c the connection that replies go to, and shuts down the previous one. */
-void session_attach(struct session *s, struct conn *c);
+/* Makes @c the session's connection, shuts down the previous one, and returns the number of @c. */
+uint64_t session_attach(struct session *s, struct conn *c);
 void session_detach(struct session *s, struct conn *c);
 /* Frees the sessions whose grace period is over. Call this every few seconds. */
 void sessions_expire(void);
@@ -143,6 +131,8 @@ struct request {
 	pthread_t thread;
 
 	/* Protected by the session's lock. */
+	uint64_t
+		conn_number; /* of the connection on which it came last, and which gets the reply */
 	bool cancelled;
 	bool waiting;    /* blocked on a file lock: a signal may wake its thread */
 	bool is_ordered; /* this and the next three lines belong to request_order.c */
@@ -164,8 +154,9 @@ struct reply {
 
 /*
  * Registers the request as in flight. Returns 1 if the caller must run it, -EPROTO if its xid is in
- * use, or -ENOMEM. Returns 0 for a resent request that has run (@rp then holds the cached reply) or
- * is still running (rp->h.flags is then 0: send no reply).
+ * use, -ECONNRESET if a newer connection has replaced its own, or -ENOMEM. Returns 0 for a resent
+ * request that has run (@rp then holds the cached reply) or is still running (rp->h.flags is then
+ * 0: send no reply).
  */
 int request_begin(struct session *s, struct request *rq, struct reply *rp);
 /* Ends a request that has run, and caches its reply if it must not run twice. */

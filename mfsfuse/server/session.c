@@ -1,15 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps the server's table of sessions and each session's requests in flight, reply cache and open
- * files. server.h says what a session is. Sessions that stay disconnected expire here. The reply
- * cache keeps a resent request from running twice.
+ * Keeps the server's table of sessions and each session's requests in flight and open files.
+ * server.h says what a session is. Sessions that stay disconnected expire here.
+ *
+ * After a broken connection the client resends its requests, and the server may hold two copies of
+ * one, each in a thread that can be slow. Three rules let a change take effect exactly once:
+ *
+ *  - No request begins once a newer connection has replaced its own. So the resent copy finds the
+ *    first one running or finished, or else that one never runs.
+ *  - A reply goes only to a connection on which its request has come. So the client cannot go on,
+ *    and for example release a lock, while a copy has yet to begin.
+ *  - A finished request that must not run twice leaves its reply (cached_replies.h).
  */
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/param.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -19,6 +26,7 @@
 #include "common/fd.h"
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/cached_replies.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
@@ -72,21 +80,24 @@ void session_put(struct session *s)
 	s->refs--;
 }
 
-void session_attach(struct session *s, struct conn *c)
+uint64_t session_attach(struct session *s, struct conn *c)
 {
 	struct conn *old;
+	uint64_t number;
 
 	conn_get(c);
 	pthread_mutex_lock(&s->lock);
 	old = s->conn;
 	assert(old != c);
 	s->conn = c;
+	number = ++s->conn_number;
 	pthread_mutex_unlock(&s->lock);
 	deleg_pause(s);
 	if (old) {
 		conn_shut(old);
 		conn_put(old);
 	}
+	return number;
 }
 
 void session_detach(struct session *s, struct conn *c)
@@ -132,6 +143,7 @@ static void session_free(struct session *s)
 	lock_owners_free(s);
 	served_files_free(s);
 	pins_free(s);
+	cached_replies_free(s);
 	pthread_mutex_destroy(&s->lock);
 	free(s);
 }
@@ -174,74 +186,26 @@ void sessions_expire(void)
 
 /* ------------------------------------------------------------------ requests in flight */
 
-/*
- * Returns the cached reply to request @xid, or NULL. Every reply has MFS_FLAG_REPLY, so a slot
- * without flags has never been filled and must not match xid 0.
- */
-static const struct cached_reply *reply_cache_find(const struct session *s, uint64_t xid)
-{
-	for (size_t i = 0; i < REPLY_CACHE_SLOTS; i++) {
-		if (s->reply_cache[i].xid == xid && s->reply_cache[i].hdr.flags)
-			return &s->reply_cache[i];
-	}
-	return NULL;
-}
-
-static bool was_evicted(const struct session *s, const struct mfs_hdr *h)
-{
-	for (size_t i = 0; i < EVICTED_SLOTS; i++) {
-		if (s->evicted[i] == h->xid)
-			return true;
-	}
-	return false;
-}
-
-/* Returns the cached reply to a resent request, or NULL if it must run. */
-static const struct cached_reply *check_resent(struct session *s, struct request *rq)
-{
-	const struct cached_reply *old = reply_cache_find(s, rq->h.xid);
-	const bool has_run = old || was_evicted(s, &rq->h);
-	const bool is_record = rq->h.flags & MFS_FLAG_RECORD;
-
-	/* A record that runs again may undo later ones, so those must run again too. */
-	s->repeats_records |= is_record && has_run && !old;
-	if (is_record && s->repeats_records)
-		old = NULL;
-	rq->may_have_run = !old && (has_run || !(rq->h.flags & MFS_FLAG_SAME_SESSION));
-	return old;
-}
-
 int request_begin(struct session *s, struct request *rq, struct reply *rp)
 {
-	const struct cached_reply *old = NULL;
+	const bool is_resent = rq->h.flags & MFS_FLAG_RESENT;
 	struct request *running = NULL;
 
 	rq->thread = pthread_self();
 	LOCK_SCOPE(&s->lock);
+	if (rq->conn_number != s->conn_number)
+		return -ECONNRESET;
 	HASH_FIND(hh, s->in_flight, &rq->h.xid, sizeof(rq->h.xid), running);
+	if (running && !is_resent)
+		return -EPROTO;
 	if (running) {
-		/*
-		 * The running request will reply on whichever connection is current then. Clearing
-		 * MFS_FLAG_REPLY tells the caller to send nothing now.
-		 */
+		running->conn_number = rq->conn_number;
 		rp->h.flags = 0;
-		return rq->h.flags & MFS_FLAG_RESENT ? 0 : -EPROTO;
-	}
-	if (rq->h.flags & MFS_FLAG_RESENT)
-		old = check_resent(s, rq);
-	if (old) {
-		rp->h = old->hdr;
-		pack_raw(&rp->out, old->body, old->hdr.len);
-		/*
-		 * The broken connection has ended all grants, so strip them from the reply: b holds
-		 * the grants (enum mfs_grant), c their age, and a of a RENAME the new name's
-		 * grants.
-		 */
-		rp->h.b = rp->h.c = 0;
-		if (rp->h.op == MFS_OP_RENAME)
-			rp->h.a = 0;
 		return 0;
 	}
+	if (is_resent && cached_replies_get(s, rq->h.xid, rp))
+		return 0;
+	rq->may_have_run = is_resent && !(rq->h.flags & MFS_FLAG_SAME_SESSION);
 	HASH_ADD(hh, s->in_flight, h.xid, sizeof(rq->h.xid), rq);
 	return rq->hh.tbl ? 1 : -ENOMEM;
 }
@@ -250,18 +214,8 @@ void request_end(struct session *s, struct request *rq, struct reply *rp)
 {
 	LOCK_SCOPE(&s->lock);
 	HASH_DEL(s->in_flight, rq);
-	if (op_must_run_once(rq->h.op)) {
-		struct cached_reply *slot =
-			&s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS];
-
-		if (slot->hdr.flags)
-			s->evicted[s->evicted_next++ % EVICTED_SLOTS] = slot->xid;
-		slot->xid = rq->h.xid;
-		slot->hdr = rp->h;
-		/* This cuts off only MFS_FLAG_FIRST_BYTES data, which is optional. */
-		slot->hdr.len = (uint32_t)MIN(rp->out.len, sizeof(slot->body));
-		memcpy(slot->body, rp->out.data, slot->hdr.len);
-	}
+	if (op_must_run_once(rq->h.op))
+		cached_replies_add(s, &rp->h, rp->out.data, rp->out.len);
 }
 
 /* ------------------------------------------------------------------ open files */

@@ -56,7 +56,7 @@
 enum mfs_op {
 	MFS_OP_NONE = 0,
 	MFS_OP_HELLO = 1,
-	MFS_OP_PING = 2,
+	MFS_OP_PING = 2,   /* body: u64 xid…, see MFS_FEATURE_CONFIRMS */
 	MFS_OP_CANCEL = 3, /* a: xid of a waiting lock request; no reply of its own */
 	MFS_OP_FORGET = 4, /* body: fh… */
 
@@ -197,6 +197,8 @@ enum mfs_feature {
 	MFS_FEATURE_LOG = 512,
 	/* MFS_GRANT_UNLEASED. Each REOPEN names the user who has opened the file. */
 	MFS_FEATURE_UNLEASED = 2048,
+	/* The client lists in a PING the requests that it has a reply to and will never resend. */
+	MFS_FEATURE_CONFIRMS = 4096,
 };
 
 enum mfs_holder {

@@ -13,6 +13,7 @@
 #include <utlist.h>
 #include <linux/sockios.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -48,11 +49,19 @@
 /* With so many records under way, further ones leave in batches, or when a reply comes. */
 #define GATHER_FROM_RECORDS 4
 #define GATHERED_MAX 12
+#define CONFIRMED_AT_ONCE 256u
+
+/* The calls whose replies the server still keeps (MFS_FEATURE_CONFIRMS), oldest first. */
+struct answered_calls {
+	uint64_t xids[2 * CONFIRMED_AT_ONCE];
+	unsigned int count;
+};
 
 /* The state of a connection's receiving side. */
 struct receiver {
 	uint8_t head[MFS_HDR_SIZE];
 	uint8_t *body;
+	struct answered_calls *answered; /* they outlast the connection */
 	struct mfs_hdr h;
 	size_t have;                     /* bytes received of header and body together */
 	uint64_t received_ms, pinged_ms; /* when bytes last arrived; when we last sent PING */
@@ -176,7 +185,41 @@ static void flush_queue(struct peer *p)
 	}
 }
 
+/* Sends a call for which nobody expects a reply. Needs the peer's lock. */
+static void send_notice(struct peer *p, struct call *c)
+{
+	c->no_reply = true;
+	c->h.len = (uint32_t)c->out.len;
+	c->len = MFS_HDR_SIZE + c->out.len;
+	mfs_hdr_pack(&c->h, c->msg);
+	peer_send(p, c);
+}
+
 /* ------------------------------------------------------------------ receiving */
+
+/*
+ * Confirms only the older half. Another thread may still be answering the kernel for a recent call,
+ * which the kernel would resend if we died now.
+ */
+static void confirm_reply(struct peer *p, struct answered_calls *a, uint64_t xid)
+{
+	const size_t half = sizeof(a->xids) / 2;
+	struct call *c;
+
+	if (!(p->features & MFS_FEATURE_CONFIRMS))
+		return;
+	a->xids[a->count++] = xid;
+	if (a->count < ARRAY_SIZE(a->xids))
+		return;
+	c = call_new_internal(p, MFS_OP_PING, &(struct mfs_fh){0}, half);
+	for (unsigned int i = 0; c && i < CONFIRMED_AT_ONCE; i++)
+		pack_u64(&c->out, a->xids[i]);
+	memcpy(a->xids, a->xids + CONFIRMED_AT_ONCE, half);
+	a->count = CONFIRMED_AT_ONCE;
+	LOCK_SCOPE(&p->lock);
+	if (c)
+		send_notice(p, c);
+}
 
 static void deliver_reply(struct peer *p, struct receiver *rx)
 {
@@ -193,8 +236,10 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 		call_remove(c);
 	pthread_mutex_unlock(&p->lock);
 	/* Ignore a reply to a call that was given up, or that was sent and answered twice. */
-	if (c)
-		call_finish(c, (int)rx->h.err, &rx->h, rx->body, rx->h.len);
+	if (!c)
+		return;
+	call_finish(c, (int)rx->h.err, &rx->h, rx->body, rx->h.len);
+	confirm_reply(p, rx->answered, rx->h.xid);
 }
 
 /* Returns 1 if a whole frame has arrived, 0 if not yet, or a negative errno. */
@@ -255,10 +300,7 @@ void peer_notify_locked(struct peer *p, const struct mfs_hdr *h)
 		return;
 	c->h.a = h->a;
 	c->h.b = h->b;
-	c->no_reply = true;
-	c->len = MFS_HDR_SIZE;
-	mfs_hdr_pack(&c->h, c->msg);
-	peer_send(p, c);
+	send_notice(p, c);
 }
 
 void peer_notify(struct peer *p, const struct mfs_hdr *h)
@@ -353,10 +395,12 @@ static bool is_idle(struct peer *p, struct receiver *rx)
 	return now - rx->used_ms > TEST_NUMBER("mfs/idle-ms", IDLE_MS);
 }
 
-static int serve_connection(struct peer *p, uint8_t *body)
+static int serve_connection(struct peer *p, uint8_t *body, struct answered_calls *answered)
 {
-	struct receiver rx = {
-		.body = body, .received_ms = (uint64_t)clock_ms(), .used_ms = (uint64_t)clock_ms()};
+	struct receiver rx = {.body = body,
+			      .answered = answered,
+			      .received_ms = (uint64_t)clock_ms(),
+			      .used_ms = (uint64_t)clock_ms()};
 	int r;
 
 	do {
@@ -498,6 +542,7 @@ static void *peer_thread(void *arg)
 {
 	struct peer *p = arg;
 	_cleanup_free_ uint8_t *body = NULL;
+	struct answered_calls answered = {.count = 0};
 	int r;
 
 	for (;;) {
@@ -517,7 +562,7 @@ static void *peer_thread(void *arg)
 		deleg_connected(p, p->features);
 		subscriptions_renew(p);
 		denied_recheck(p);
-		r = serve_connection(p, body);
+		r = serve_connection(p, body, &answered);
 		if (r < 0)
 			log_info("connection to node %u lost: %s", p->number, strerror(-r));
 		connection_down(p);

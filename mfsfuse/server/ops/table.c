@@ -5,6 +5,8 @@
  */
 #include <errno.h>
 
+#include "common/scope_lock.h"
+#include "mfsfuse/server/cached_replies.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/exports.h"
@@ -24,6 +26,11 @@ enum {
 
 static int op_ping(struct request *rq, struct reply *rp)
 {
+	struct unpacker in = {.data = rq->body, .len = rq->h.len};
+
+	LOCK_SCOPE(&rq->s->lock);
+	while (in.len >= sizeof(uint64_t))
+		cached_replies_remove(rq->s, unpack_u64(&in));
 	return 0;
 }
 
@@ -53,7 +60,6 @@ static const struct {
 	[MFS_OP_OPEN] = {"open", op_open, ONCE},
 	[MFS_OP_CREATE] = {"create", op_create, ONCE},
 	[MFS_OP_TMPFILE] = {"tmpfile", op_tmpfile, ONCE},
-	/* A new mosix-mfs sends so many that they would push its records out of the reply cache. */
 	[MFS_OP_REOPEN] = {"reopen", op_reopen, 0},
 	[MFS_OP_OPENDIR] = {"opendir", op_opendir, ONCE},
 	[MFS_OP_RELEASE] = {"release", op_release, NO_USER},
@@ -83,8 +89,8 @@ static const struct {
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
 	[MFS_OP_SETLK] = {"setlk", op_setlk, 0},
 	[MFS_OP_FLOCK] = {"flock", op_flock, 0},
-	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, 0},
-	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, 0},
+	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, ONCE},
+	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, ONCE},
 	[MFS_OP_WITNESS] = {"witness", op_witness, 0},
 };
 

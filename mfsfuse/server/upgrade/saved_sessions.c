@@ -16,6 +16,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/cached_replies.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/pins/pins.h"
@@ -32,7 +33,7 @@ enum record_kind {
 	RECORD_LOCK_OWNER = 4,
 	RECORD_PIN = 5,
 	RECORD_REPLY = 6,
-	RECORD_EVICTED = 7,
+	RECORD_EVICTED = 7, /* only 0.4.0 writes it */
 	RECORD_LINK_PATH = 8,
 	RECORD_NFS_PIN = 9,
 };
@@ -104,13 +105,14 @@ static void save_pin(void *saver, const struct pin_target *t)
 	end_record(v, t->handle ? RECORD_NFS_PIN : RECORD_PIN);
 }
 
-static void save_reply(struct saver *v, const struct cached_reply *c)
+static void save_reply(void *saver, const struct mfs_hdr *h, const uint8_t *body)
 {
+	struct saver *v = saver;
 	uint8_t head[MFS_HDR_SIZE];
 
-	mfs_hdr_pack(&c->hdr, head);
+	mfs_hdr_pack(h, head);
 	mfs_put_string(&v->out, (const char *)head, sizeof(head));
-	mfs_put_string(&v->out, (const char *)c->body, c->hdr.len);
+	mfs_put_string(&v->out, (const char *)body, h->len);
 	end_record(v, RECORD_REPLY);
 }
 
@@ -135,21 +137,7 @@ static void save_session(struct saver *v, struct session *s)
 		save_file(v, f);
 	lock_owners_each(s, save_lock_owner, v);
 	pins_each(s, save_pin, v);
-	for (unsigned int i = 0; i < REPLY_CACHE_SLOTS; i++) {
-		const struct cached_reply *c =
-			&s->reply_cache[(s->reply_cache_next + i) % REPLY_CACHE_SLOTS];
-
-		if (c->hdr.flags)
-			save_reply(v, c);
-	}
-	for (unsigned int i = 0; i < EVICTED_SLOTS; i++) {
-		const uint64_t xid = s->evicted[(s->evicted_next + i) % EVICTED_SLOTS];
-
-		if (!xid)
-			continue;
-		pack_u64(&v->out, xid);
-		end_record(v, RECORD_EVICTED);
-	}
+	cached_replies_each(s, save_reply, v);
 }
 
 static void save_all(const struct session_list *l, FILE *file, uint64_t age)
@@ -290,16 +278,15 @@ static int restore_pin(struct session *s, struct unpacker *in, bool is_nfs)
 
 static int restore_reply(struct session *s, struct unpacker *in)
 {
-	struct cached_reply c = {0};
+	struct mfs_hdr h;
 	size_t head_len, len;
 	const char *head = mfs_get_string(in, &head_len), *body = mfs_get_string(in, &len);
 
-	if (in->failed || head_len != MFS_HDR_SIZE || len > sizeof(c.body) ||
-	    mfs_hdr_unpack((const uint8_t *)head, &c.hdr) < 0 || c.hdr.len != len)
+	if (in->failed || head_len != MFS_HDR_SIZE || len > MFS_ATTR_SIZE ||
+	    mfs_hdr_unpack((const uint8_t *)head, &h) < 0 || h.len != len)
 		return -EINVAL;
-	c.xid = c.hdr.xid;
-	memcpy(c.body, body, len);
-	s->reply_cache[s->reply_cache_next++ % REPLY_CACHE_SLOTS] = c;
+	LOCK_SCOPE(&s->lock);
+	cached_replies_add(s, &h, (const uint8_t *)body, len);
 	return 0;
 }
 
@@ -343,7 +330,6 @@ static int restore_record(uint32_t kind, struct unpacker *in, struct session **s
 	case RECORD_REPLY:
 		return restore_reply(*s, in);
 	case RECORD_EVICTED:
-		(*s)->evicted[(*s)->evicted_next++ % EVICTED_SLOTS] = unpack_u64(in);
 		return 0;
 	default:
 		return -EINVAL;

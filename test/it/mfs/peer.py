@@ -6,7 +6,8 @@ import struct
 
 HDR = struct.Struct("<IHHQIIIIQQQQ")
 ROOT = bytes(40)
-REPLY, REPLAY = 1, 2
+REPLY, REPLAY, SAME_SESSION = 1, 2, 32
+CONFIRMS = 4096
 HELLO, PING = 1, 2
 LOOKUP, PARENT, GETATTR, SETATTR, READLINK, ACCESS = 10, 11, 12, 13, 14, 15
 MKDIR, SYMLINK, LINK, UNLINK, RENAME = 21, 22, 23, 24, 26
@@ -24,14 +25,15 @@ class Reply:
 
 
 class Peer:
-    def __init__(self, path, hello=True):
+    def __init__(self, path, hello=True, session=None, features=0):
         self.s = socket.socket(socket.AF_UNIX)
         self.s.settimeout(10)
         self.s.connect(path)
         self.xid = 0
         self.came = []  # messages that were received but not yet consumed
+        self.session = session or os.urandom(16)
         if hello:
-            body = struct.pack("<IIQQ16sII", 1, 1, 0, 0, os.urandom(16), 9, 0)
+            body = struct.pack("<IIQQ16sII", 1, 1, features, 0, self.session, 9, 0)
             assert self.call(HELLO, body)[0] == 0
 
     def send(self, op, body=b"", node=ROOT, file=0, a=0, b=0, c=0, uid=0, gid=0, length=None, flags=0):

@@ -15,8 +15,8 @@ import subprocess
 import sys
 import time
 
-from peer import (ACCESS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, OPEN, PING, RECALL, RECALLED, RELEASE,
-                  RENAME, REPLAY, SETATTR, SETLK, WRITE, Peer, string)
+from peer import (ACCESS, CONFIRMS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, MKDIR, OPEN, PING, RECALL, RECALLED,
+                  RELEASE, RENAME, REPLAY, SAME_SESSION, SETATTR, SETLK, WRITE, Peer, string)
 
 PROGRAM, TREE, STEP = sys.argv[1:]
 SOCK = TREE + ".sock"
@@ -82,6 +82,10 @@ class Pause:
     def wait(self):
         wait_for(f"no thread reaches {self.path}", lambda: os.path.exists(self.path + ".reached"))
 
+    def let_others_pass(self):
+        """Only the threads that are there already go on waiting."""
+        write(self.path, "pass")
+
     def end(self):
         os.unlink(self.path)
 
@@ -123,6 +127,39 @@ def as_user(p, uid):
             assert p.answer(xid).err == 0
 
 
+def reconnect(p, features=0):
+    """Returns a new connection of the same session, which the server has made the current one."""
+    q = Peer(SOCK, session=p.session, features=features)
+    q.xid = p.xid + 1000
+    assert q.call(PING)[0] == 0
+    return q
+
+
+def resend(p, xid, op, body, **kw):
+    """Sends request @xid again, as a client does after a broken connection."""
+    last, p.xid = p.xid, xid - 1
+    p.send(op, body, flags=REPLAY | SAME_SESSION, **kw)
+    p.xid = last
+    return xid
+
+
+def count_sockets(server):
+    count = 0
+    for fd in os.listdir(f"/proc/{server.pid}/fd"):
+        try:
+            count += os.readlink(f"/proc/{server.pid}/fd/{fd}").startswith("socket:")
+        except OSError:
+            continue  # the server has closed it
+    return count
+
+
+def is_awaited(path):
+    """Returns true if somebody waits for a lock on the file."""
+    inode = f":{os.stat(path).st_ino} "
+    with open("/proc/locks") as locks:
+        return any("->" in line and inode in line for line in locks)
+
+
 def get_delegation(p, f, name=None):
     """Gets the client a delegation of the file @f and, if @name is given, of that name in /srv."""
     parent = p.find("srv")
@@ -155,13 +192,7 @@ def closed_while_waiting(server):
         assert q.call(OPEN, node=f, file=1, a=os.O_RDWR)[0] == 0
     assert other.call(SETLK, lock(fcntl.F_WRLCK), node=f, file=1, a=5)[0] == 0
     xid = p.send(SETLK, lock(fcntl.F_WRLCK), node=f, file=1, a=7, b=1)
-
-    def waits():
-        inode = f":{os.stat(path).st_ino} "
-        with open("/proc/locks") as locks:
-            return any("->" in line and inode in line for line in locks)
-
-    wait_for("the lock request does not block", waits)
+    wait_for("the lock request does not block", lambda: is_awaited(path))
     assert p.call(FLUSH, node=f, a=7)[0] == 0
     assert other.call(SETLK, lock(fcntl.F_UNLCK), node=f, file=1, a=5)[0] == 0
     assert p.answer(xid).err == 0
@@ -203,6 +234,58 @@ def replayed_rename(_):
     p.xid -= 1
     again = p.answer(p.send(RENAME, body, node=parent, flags=REPLAY))
     assert (again.err, again.a, again.b) == (0, 0, 0)
+
+
+def overtaken_by_its_copy(server):
+    """A thread is slow to begin a request. Meanwhile the client resends it, and removes the new directory again."""
+    path = TREE + "/srv/d"
+    p = Peer(SOCK)
+    parent = p.find("srv")
+    sockets = count_sockets(server)
+    pause = Pause("mfs.received")
+    xid = p.send(MKDIR, b"d", node=parent, a=0o700)
+    pause.wait()
+    q = reconnect(p)
+    pause.let_others_pass()
+    assert q.answer(resend(q, xid, MKDIR, b"d", node=parent, a=0o700)).err == 0
+    os.rmdir(path)
+    pause.end()
+    wait_for("the first connection stays", lambda: count_sockets(server) <= sockets)
+    assert not os.path.exists(path), "the first copy of the request has run too"
+
+
+def lost_under_load(_):
+    """The server answers thousands of requests between a reply that is lost and the resent request."""
+    p = Peer(SOCK, features=CONFIRMS)
+    parent = p.find("srv")
+    assert p.call(CREATE, b"log", node=parent, file=1, a=os.O_WRONLY | os.O_APPEND, b=0o600)[0] == 0
+    made, appended = p.send(MKDIR, b"d", node=parent, a=0o700), p.send(WRITE, b"once", file=1)
+    assert p.answer(made).err == p.answer(appended).err == 0
+    for _ in range(100):
+        for xid in [p.send(MKDIR, b"f", node=parent) for _ in range(50)]:
+            assert p.answer(xid).err == errno.EEXIST
+    q = reconnect(p, CONFIRMS)
+    assert q.answer(resend(q, made, MKDIR, b"d", node=parent, a=0o700)).err == 0
+    assert q.answer(resend(q, appended, WRITE, b"once", file=1)).err == 0
+    assert os.path.getsize(TREE + "/srv/log") == len("once")
+    # A confirmed reply takes no more memory.
+    assert q.call(PING, struct.pack("<QB", made, 0))[0] == 0
+    assert q.answer(resend(q, made, MKDIR, b"d", node=parent, a=0o700)).err == errno.EEXIST
+
+
+def locked_before_its_copy(_):
+    """A lock is granted while its request is being resent. An earlier reply would let the unlock overtake that copy."""
+    path = TREE + "/srv/f"
+    p = Peer(SOCK)
+    kw = {"node": p.find("srv/f"), "file": 1}
+    assert p.call(OPEN, a=os.O_RDWR, **kw)[0] == 0
+    with open(path, "r+") as holder:
+        fcntl.lockf(holder, fcntl.LOCK_EX)
+        xid = p.send(SETLK, lock(fcntl.F_WRLCK), a=7, b=1, **kw)
+        wait_for("the lock request does not block", lambda: is_awaited(path))
+        q = reconnect(p)
+    assert not q.has_come(0.3), "the reply has come on a connection that did not ask for it"
+    assert q.answer(resend(q, xid, SETLK, lock(fcntl.F_WRLCK), a=7, b=1, **kw)).err == 0
 
 
 def replaced_twice(_):
@@ -385,6 +468,9 @@ STEPS = {
         closed_while_waiting,
         served_by_anybody,
         replayed_rename,
+        overtaken_by_its_copy,
+        lost_under_load,
+        locked_before_its_copy,
         replaced_twice,
         lost_client,
         recalled_twice,
