@@ -50,8 +50,8 @@ A write on the server to a file that was unchanged for a minute is seen
 shortly afterwards, like a change of its attributes. Mount NFS with *lookupcache=positive* or *noac*
 to keep clients from caching it. They never cache other network file systems.
 
-*ZFS and overlayfs.* Clients see a rollback of ZFS some seconds late. The same holds on overlayfs
-for stores to a mapping whose file is closed.
+*ZFS and overlayfs.* Clients see a rollback of ZFS some seconds late. On overlayfs they may miss
+root's stores to a mapping whose file is closed, if only root may write that file.
 
 # NEW FILES OF JOBS
 
@@ -116,9 +116,10 @@ _/proc/PID/fdinfo_ on a client do not show these locks; on the server they appea
 
 # MAPPINGS
 
-A mapping shows the data that others wrote before the file was opened. When a process on the server
-stores data through a mapping, clients see the data once the file's modification time changes. That
-happens at the next *msync*(2) on most file systems, and never on tmpfs.
+A program that opens a file sees the data that others have written before, and all that processes
+on the server have stored through mappings. A program that keeps the file open sees later stores
+once the file's modification time changes. That happens at the next *msync*(2) on most file systems,
+and never on tmpfs.
 
 Programs on several nodes can share memory through a file if they protect it with locks on that
 file. A process that takes a lock sees everything that other processes had stored in their mappings

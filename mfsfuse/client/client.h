@@ -256,12 +256,13 @@ struct inode {
 	struct mfs_fh fh;
 	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
-	atomic_bool was_locked;    /* a program here has ever locked it */
-	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
-	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
-	atomic_bool has_loose_acl; /* see opening_limit_seconds() */
-	atomic_bool is_twin;       /* see inode_give_handle() */
-	struct unsynced unsynced;  /* our changes that a power cut may lose */
+	atomic_bool was_locked;      /* a program here has ever locked it */
+	atomic_bool has_pages;       /* the kernel may have cached pages since the last lock */
+	atomic_bool kernel_caches;   /* the kernel may cache something of this inode */
+	atomic_bool has_loose_acl;   /* see opening_limit_seconds() */
+	atomic_bool is_twin;         /* see inode_give_handle() */
+	struct unsynced unsynced;    /* our changes that a power cut may lose */
+	_Atomic uint64_t page_doubt; /* see cache/kept_pages.h; 0: none */
 
 	/* Protected by the lock of inodes.c. */
 	uint64_t nlookup;       /* the kernel's references */
@@ -475,6 +476,7 @@ struct file {
 	struct job_log *log;        /* a counted reference, or NULL */
 	atomic_uint pins;           /* threads and calls that use a file with a role */
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
+	uint64_t page_doubt;        /* the inode's, when the kernel got this file */
 	struct file_rec *rec;       /* its record in the saved state */
 	atomic_int err;             /* the server could not reopen it, or its locks are lost */
 	/* A directory's fetched entries (ops/readdir.c). The kernel sends one request at a time. */

@@ -165,6 +165,7 @@ static struct mount_info describe_mount(const struct mountinfo_line *l)
 		.is_polled = is_shared || is_overlay || strcmp(l->fstype, "zfs") == 0,
 		.is_shared = is_shared,
 		.splits_links = is_overlay,
+		.hides_mappers = is_overlay,
 		.device = l->device,
 	};
 }

@@ -34,10 +34,11 @@ struct mount_info {
 	bool has_handles; /* gives persistent handles */
 	bool remote;      /* attributes may be stale unless statx() synchronises */
 	bool is_nfs;
-	bool is_polled;    /* it reports only some changes (delegation/polling.h) */
-	bool is_shared;    /* it is polled, has no leases, and other machines change it */
-	bool splits_links; /* a write silently parts a name from the file's other hard links */
-	uint32_t device;   /* tells its file system from all others that are mounted */
+	bool is_polled;     /* it reports only some changes (delegation/polling.h) */
+	bool is_shared;     /* it is polled, has no leases, and other machines change it */
+	bool splits_links;  /* a write silently parts a name from the file's other hard links */
+	bool hides_mappers; /* a lease does not notice a mapping whose file is closed */
+	uint32_t device;    /* tells its file system from all others that are mounted */
 };
 
 /*

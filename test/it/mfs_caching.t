@@ -101,6 +101,15 @@ read_after_write() {
 }
 try "a file that was written just before it is opened is read completely" read_after_write
 
+# Each store follows a load from its page. On tmpfs it then sets no time; on a disk only the first does.
+mapped_at_home() { # DIRECTORY
+	fresh
+	lab push n1 "$test_dir/mfs/silent_stores.py" /srv/silent_stores.py
+	at_home "python3 /srv/silent_stores.py $1 mosix-run -L -n n2"
+}
+try "a job that opens a file sees what a program at home has stored in its mapping on tmpfs" mapped_at_home /tmp
+try "... and on a disk" mapped_at_home .
+
 # Prints the mode of "file" for each line of input and each SIGUSR1. The recall is held up, so the job would see the old
 # mode if it did not wait for the recall.
 told_of_change() { # HOW

@@ -27,8 +27,9 @@ done
 at_home() { lab sh -u alice n1 env -C $home bash -ec "$1"; }
 in_job() { lab sh -u alice n1 env -C $home mosix-run -L -n n2 bash -ec "$1" </dev/null; }
 away() { lab sh -u alice "${2:-n2}" env -C /mfs/1$home bash -ec "$1"; } # passes no barrier
-unreported() { lab sh -u alice n1 env -C $layers/upper bash -ec "$1"; }
+unreported() { lab sh n1 env -C $layers/upper bash -ec "$1"; }
 agrees() { assert_eq "$("$1" "$2" 2>&1)" "$(at_home "$2" 2>&1)" "'$2'"; } # WHERE SCRIPT
+give_to_root() { lab sh n1 env -C $home sh -c "chown -h root $1"; } # on an overlay, only root's files are cached
 fresh() { # SCRIPT: mounts a new overlay, whose lower layer SCRIPT fills
 	test_number mfs/poll-ms 600000 n1
 	lab sh n1 sh -ec "umount -l $home || mkdir -p $home; rm -rf $layers
@@ -40,8 +41,9 @@ fresh() { # SCRIPT: mounts a new overlay, whose lower layer SCRIPT fills
 survey='cat d/* 2>&1 || true; stat -c "%n %s %a" d/*; readlink d/link*; ls -d d/new 2>&1 || true'
 files='mkdir d; seq 30 | split -l 1 - d/x; for n in {1..20}; do ln -s xaa d/link$n; done'
 
-few_requests() { # WHERE
+few_requests() { # WHERE [COMMAND...]
 	fresh "$files"
+	"${@:2}"
 	"$1" "$survey; $survey" >/dev/null
 	in_job true # polls
 	assert_between "$(round_trips_of n2 agrees "$1" "$survey")" 0 15 "round trips"
@@ -73,17 +75,24 @@ deleted_while_open() {
 	assert_eq "$(away 'exec 3<own 4<other; rm own; echo 3 >new; mv new other; cat <&3; cat - other <&4' | xargs)" "1 2 3"
 }
 
-cached_file() { # WHERE
+cached_file() { # WHERE [COMMAND...]
 	fresh true
 	at_home 'echo old >file'
+	"${@:2}"
 	"$1" 'cat file file'
 	unreported 'echo newer >file'
 }
 polled() {
-	cached_file away
+	cached_file away give_to_root file
 	assert_eq "$(away 'cat file')" old
 	test_number mfs/poll-ms 100 n1
 	wait_for 20 agrees away 'cat file'
+}
+
+mapped_at_home() {
+	fresh true
+	lab push n1 "$test_dir/mfs/silent_stores.py" /srv/silent_stores.py
+	at_home 'python3 /srv/silent_stores.py . mosix-run -L -n n2'
 }
 
 model() {
@@ -96,11 +105,12 @@ model() {
 	python3 -B "$test_dir/mfs/model.py" "$lab_command" 1 1000
 }
 
-try "a second reading of an overlay needs few requests" few_requests away
+try "a second reading of an overlay needs few requests" few_requests away give_to_root 'd/x*'
 try "changes are seen, also those that copy a file up" changes_seen
 try "... and that part two hard links" hard_links
 try "an open file outlives its name" deleted_while_open
 try "polling finds a change that raises no event" polled
+try "jobs see the stores to a mapping whose file is closed" mapped_at_home
 ! campaign || try "readers and writers on three nodes agree with a model" model
 
 # ---------------------------------------------------------------- as on NFS

@@ -77,8 +77,8 @@ static bool is_being_written(struct inode *i)
 
 /*
  * The pages of a directory or a link are always dropped. A file's pages are dropped only on
- * the server's recall, so that a job whose home is unreachable can go on using its mappings. They
- * are validated at the next read or open, as for files that are not delegated.
+ * the server's recall, so that a job whose home is unreachable can go on using its mappings. As for
+ * files that are not delegated, the next read validates them, and the next open drops them.
  */
 static bool drops_pages(const struct invalidation *inv)
 {

@@ -9,6 +9,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/delegations.h"
 
 /*
  * The contents expire because a mapping reads pages without checking the attributes, and must not
@@ -27,10 +28,11 @@ static atomic_size_t total_bytes;
 
 void first_bytes_ask(struct call *c)
 {
+	const bool keeps_pages = c->inode->has_pages && deleg_holds(c->inode);
+
 	if (c->peer->features & MFS_FEATURE_STAT &&
-	    (c->fi.flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY &&
-	    !atomic_load(&c->inode->has_pages) && !mirror_exists(c->inode) &&
-	    total_bytes < TOTAL_MAX)
+	    (c->fi.flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY && !keeps_pages &&
+	    !mirror_exists(c->inode) && total_bytes < TOTAL_MAX)
 		c->h.flags |= MFS_FLAG_FIRST_BYTES;
 }
 

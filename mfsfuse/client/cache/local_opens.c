@@ -9,6 +9,7 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/job_usage.h"
 
@@ -79,7 +80,7 @@ static bool answer_locally(fuse_req_t req, struct inode *i, struct fuse_file_inf
 	if (is_unleased(i))
 		local_open_at_server(i, false);
 	fi->fh = file_handle(f);
-	fi->keep_cache = !dir;
+	fi->keep_cache = !dir && kept_pages_open(f);
 	if (dir)
 		deleg_keep_entries(i, fi);
 	err = dir ? 0 : maps_open(f, fi, false);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
@@ -45,6 +46,7 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 
 	if (!c)
 		return;
+	kept_pages_opened(c->file);
 	c->size = size < MFS_DATA_MAX ? size : MFS_DATA_MAX;
 	c->h.a = (uint64_t)off;
 	c->h.b = c->size;

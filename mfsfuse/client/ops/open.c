@@ -13,6 +13,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
@@ -263,7 +264,7 @@ static bool bypasses_page_cache(const struct file *f)
 }
 
 /*
- * Fills in c->fi. @keep says that the kernel's pages are valid. Returns false and sets r->err if
+ * Fills in c->fi. @keep says that the file's times are unchanged. Returns false and sets r->err if
  * the file cannot be opened.
  */
 static bool fill_file_info(struct call *c, struct result *r, bool keep)
@@ -272,7 +273,7 @@ static bool fill_file_info(struct call *c, struct result *r, bool keep)
 
 	fi->fh = file_handle(c->file);
 	fi->direct_io = fi->parallel_direct_writes = bypasses_page_cache(c->file);
-	fi->keep_cache = keep && !fi->direct_io;
+	fi->keep_cache = kept_pages_open(c->file) && keep && !fi->direct_io;
 	/* The server has not checked a file that was refused, but its other opens may be gone now.
 	 */
 	r->err = maps_open(c->file, fi, (r->h && r->h->a) || c->h.c == MFS_MAP_REFUSED);
@@ -312,6 +313,8 @@ static void done_open(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	if (!deleg_holds(c->inode))
+		kept_pages_doubt(c->file);
 	deleg_take_file(c, r, &a);
 	first_bytes_take(c->file, &a, &r->in);
 	if (!fill_file_info(c, r, inode_update(c->inode, &a, true))) {
@@ -549,10 +552,12 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
 
-	if (!f)
-		maps_close_plain(ino, fi);
-	else
+	if (f) {
+		kept_pages_opened(f);
 		release_file(f);
+	} else {
+		maps_close_plain(ino, fi);
+	}
 	fuse_reply_err(req, 0);
 }
 

@@ -287,6 +287,13 @@ static void grant_unleased(const struct request *rq, int fd, bool is_nfs, struct
 		rp->h.b |= grants | MFS_GRANT_UNLEASED;
 }
 
+static bool may_users_write(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) < 0 || st.st_uid != 0 || st.st_mode & (S_IWGRP | S_IWOTH);
+}
+
 void grant_file(const struct request *rq, int fd, struct reply *rp)
 {
 	struct mount_info mount = {0};
@@ -297,7 +304,7 @@ void grant_file(const struct request *rq, int fd, struct reply *rp)
 		return;
 	if (mount.is_shared)
 		grant_unleased(rq, fd, mount.is_nfs, rp);
-	else
+	else if (!mount.hides_mappers || !may_users_write(fd))
 		grant_leased(rq, fd, rp);
 }
 
