@@ -86,10 +86,11 @@ fail once with "Resource temporarily unavailable".
 # WRITE ERRORS
 
 When writes follow each other within 5 ms, the client acknowledges up to 8 MiB of them before they
-reach the server. Such a write can still fail, for example because of a quota or a broken disk. The
-next *write*(2), *fsync*(2) or *close*(2) then reports the error, and a job does not move until it
-has received that error. If less than 256 MiB is free, or the file is open with O_SYNC, O_DSYNC or
-O_DIRECT, each write waits for the server and reports its own error.
+reach the server. Such a write can still fail, for example on a broken disk. The next *write*(2),
+*fsync*(2) or *close*(2) then reports the error, and a job does not move until it has received that
+error. Its user gets a warning too, because a program may ignore the error. If less than 256 MiB is
+left on the disk or under a quota, or the file is open with O_SYNC, O_DSYNC or O_DIRECT, each write
+waits for the server and reports its own error. The server does not see the quotas of btrfs.
 
 # LOCKS
 

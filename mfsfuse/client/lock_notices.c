@@ -56,6 +56,18 @@ void lock_notices_lost(uint64_t job, struct inode *i)
 	post(job, "", text);
 }
 
+void lock_notices_failed_write(uint64_t job, struct inode *i, int err)
+{
+	const struct file_name name = name_of(i);
+	char text[MFS_NOTICE_MAX];
+
+	snprintf(text, sizeof(text),
+		 "node %u could not store data that the job had written to %.255s: %s; that file "
+		 "is incomplete, even if the job reports no error",
+		 i->peer->number, name.s, strerror(err));
+	post(job, "", text);
+}
+
 void lock_notices_unsealed(uint64_t job, struct inode *i)
 {
 	static _Atomic uint64_t told[TOLD_JOBS];

@@ -405,9 +405,22 @@ late_error_of_output() {
 	wait_for 20 grep third "$test_tmp/output"
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
 	wait $!
-	assert_match "$(<"$test_tmp/output")" 'cannot write to standard output: Input/output error.125$'
+	assert_match "$(<"$test_tmp/output")" 'cannot write to standard output: Input/output error.*[^0-9]125$'
 }
 try "so does mosix-run for the job's standard output" late_error_of_output
+
+late_error_ignored() {
+	fresh
+	wait_for 20 delegating
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfsfuse.server.written; resume_writes' EXIT
+	test_number mfs/write pause n1
+	at_home "mosix-run -n n2 perl -e 'open F, q(>result); syswrite F, 1; warn qq(written\n)'" >"$test_tmp/output" 2>&1 &
+	wait_for 20 grep written "$test_tmp/output"
+	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
+	wait $!
+	assert_match "$(<"$test_tmp/output")" 'could not store data that the job had written to result: Input/output error'
+}
+try "... and it warns of any other file, whose close the job may not check" late_error_ignored
 
 full_disk() {
 	fresh 'mkdir small'

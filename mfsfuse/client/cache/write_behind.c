@@ -19,6 +19,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/job_usage.h"
+#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/log/new_files.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */
@@ -231,6 +232,7 @@ void behind_written(struct call *c, struct result *r)
 {
 	const int err = r->err ? r->err : r->h->a < c->size ? ENOSPC : 0;
 	struct peer *p = c->peer;
+	uint64_t job_to_warn = 0;
 	struct file *f;
 
 	if (c->rec && err)
@@ -243,9 +245,15 @@ void behind_written(struct call *c, struct result *r)
 	if (f && (c->req || c->h.flags & MFS_FLAG_RECORD))
 		f->wrote_ms = (uint64_t)clock_ms();
 	adapt_window(&p->write_window, c);
-	if (c->rec && !(c->h.flags & MFS_FLAG_RECORD))
+	if (c->rec && !(c->h.flags & MFS_FLAG_RECORD)) {
+		if (err && f && !f->rec->write_error)
+			job_to_warn = f->rec->job;
 		leave_window(c, f, err);
+	}
 	pthread_mutex_unlock(&p->lock);
+	/* Many programs ignore the result of close(2), or end without that call. */
+	if (job_to_warn)
+		lock_notices_failed_write(job_to_warn, c->inode, err);
 	if (c->parked_xid)
 		call_unpark(p, c->parked_xid, EALREADY);
 }

@@ -9,21 +9,20 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/fanotify.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/delegation/disk_room.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/gate.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/signals.h"
 
-/* On a fuller disk each write waits for the server, and so reports its own ENOSPC. */
-#define FREE_MIN (UINT64_C(256) << 20)
 /* An idle grant is recalled, so that a client that fails later blocks no reader. */
 #define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)
 #define RETRY_GRANT_MS 1000u /* before retrying a refused grant */
@@ -153,15 +152,19 @@ bool behind_flush_others(const struct request *rq, int fd)
 
 /* ------------------------------------------------------------------ grants */
 
-/* A grant looks at the file under deleg.lock, where a network file system must not be touched. */
+/*
+ * A grant looks at the file under deleg.lock, where a network file system must not be touched.
+ * Without room, each write waits for the server, and so reports its own ENOSPC or EDQUOT.
+ */
 static bool can_grant_writes(const struct request *rq, int fd)
 {
 	struct mount_info mount;
-	struct statvfs v;
 
-	return rq->h.flags & MFS_FLAG_WANTS_WRITES && mounts_find_fd(fd, &mount) == 0 &&
-	       !mount.remote && !mount.is_polled && fstatvfs(fd, &v) == 0 &&
-	       (uint64_t)v.f_bavail * v.f_frsize >= FREE_MIN;
+	if (!(rq->h.flags & MFS_FLAG_WANTS_WRITES) || mounts_find_fd(fd, &mount) < 0 ||
+	    mount.remote || mount.is_polled)
+		return false;
+	credentials_raise();
+	return disk_has_room(fd, 0);
 }
 
 /* True if nobody holds the file, or only @own with its mirror. */

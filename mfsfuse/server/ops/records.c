@@ -4,45 +4,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/quota.h>
 #include <sys/statvfs.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/delegation/disk_room.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 
-#define FREE_KIB_MIN (256u << 10)
 #define FREE_INODES_MIN 4096u
 
-static bool is_far_below(uint64_t used, uint64_t margin, uint64_t soft, uint64_t hard)
-{
-	return (!soft || used + margin <= soft) && (!hard || used + margin <= hard);
-}
-
-static bool has_quota_room(int fd, int type, uint32_t id)
-{
-	struct dqblk q;
-
-	if (syscall(SYS_quotactl_fd, fd, QCMD((unsigned int)Q_GETQUOTA, (unsigned int)type), id,
-		    &q) < 0)
-		return true; /* there is no such quota */
-	return is_far_below(q.dqb_curspace >> 10, FREE_KIB_MIN, q.dqb_bsoftlimit,
-			    q.dqb_bhardlimit) &&
-	       is_far_below(q.dqb_curinodes, FREE_INODES_MIN, q.dqb_isoftlimit, q.dqb_ihardlimit);
-}
-
-/* statvfs() covers the quota of a project. */
-static bool has_room(const struct request *rq, int fd, struct statvfs *v)
+static bool has_room(const struct request *rq, int fd)
 {
 	struct stat st;
 
-	return fstatvfs(fd, v) == 0 && (uint64_t)v->f_bavail * v->f_frsize >> 10 >= FREE_KIB_MIN &&
-	       (!v->f_files || v->f_favail >= FREE_INODES_MIN) && fstat(fd, &st) == 0 &&
-	       st.st_uid == rq->h.uid && st.st_size <= MFS_MIRROR_BYTES &&
-	       has_quota_room(fd, USRQUOTA, st.st_uid) && has_quota_room(fd, GRPQUOTA, st.st_gid);
+	return fstat(fd, &st) == 0 && st.st_uid == rq->h.uid && st.st_size <= MFS_MIRROR_BYTES &&
+	       disk_has_room(fd, FREE_INODES_MIN);
 }
 
 static bool may_be_append_only(int dir)
@@ -58,13 +35,13 @@ void records_grant(const struct request *rq, int dir, int fd, const struct mfs_f
 	struct statvfs v;
 
 	if (rq->h.op != MFS_OP_CREATE || !(rq->h.flags & MFS_FLAG_HAS_LOG) ||
-	    !(rp->h.b & MFS_GRANT_WRITES) || fh->kind != MFS_FH_HANDLE || !has_room(rq, fd, &v))
+	    !(rp->h.b & MFS_GRANT_WRITES) || fh->kind != MFS_FH_HANDLE || !has_room(rq, fd))
 		return;
 	rp->h.b |= MFS_GRANT_RECORDS;
 	if (!(rp->h.b & MFS_GRANT_MIRROR))
 		return;
 	mirror_grant_sole(rq, fh, rp);
-	if (!(v.f_flag & ST_NOEXEC))
+	if (fstatvfs(fd, &v) == 0 && !(v.f_flag & ST_NOEXEC))
 		rp->h.b |= MFS_GRANT_EXEC;
 	/* With a granted name, the directory was watched before the creation proved the right. */
 	if (rp->h.b & (MFS_GRANT_NAME | MFS_GRANT_OWN) && !may_be_append_only(dir))
@@ -74,9 +51,7 @@ void records_grant(const struct request *rq, int dir, int fd, const struct mfs_f
 
 void records_check_room(const struct request *rq, int fd, struct reply *rp)
 {
-	struct statvfs v;
-
-	if (!(rp->h.b & MFS_GRANT_SOLE) || has_room(rq, fd, &v))
+	if (!(rp->h.b & MFS_GRANT_SOLE) || has_room(rq, fd))
 		return;
 	rp->h.b &= ~(uint64_t)MFS_GRANT_SOLE;
 	mirror_end_sole(rq);
