@@ -13,7 +13,7 @@ _doc/manual/versions.md_ has the versions.
 
 # WHEN A CHANGE IS SEEN
 
-These rules have one exception, under NEW FILES OF JOBS.
+The setting *change_log* makes one exception to these rules; see NEW FILES OF JOBS.
 
 *Contents.* A program that opens a file, on any node, sees all earlier writes. A program that
 already has the file open sees another program's *write*(2) as soon as that call has returned.
@@ -55,7 +55,11 @@ root's stores to a mapping whose file is closed, if only root may write that fil
 
 # NEW FILES OF JOBS
 
-A job that has started away from home may create, write, reopen and remove its small new files
+By default a job waits for its home when it creates, closes or removes a file, and gets home's
+answer. The rest of this section applies only if home has *change_log = yes* in *mosixd.conf*(5).
+Use that setting only if no job shares the names of its new files with other programs.
+
+A job that has started away from home may then create, write, reopen and remove its small new files
 before its home knows. These changes arrive in order, usually within milliseconds, and before any of these takes effect:
 the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
 its exit status. So whoever hears from the job finds its files.
@@ -65,12 +69,11 @@ through a socket of a 32-bit program, or through a FIFO to another job on its no
 first in such a program.
 
 If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes
-effect, and *mosix-run* names the file and the error. A full disk rarely causes this, because the
-job waits for home when less than 256 MiB is free.
+effect, and *mosix-run* names the file and the error. That happens if another program creates the
+same name at that moment, or renames a file that the job removes. A full disk rarely causes it,
+because the job waits for home when less than 256 MiB is free.
 
 The job's node also caches the directories that only it has changed in the last two seconds.
-
-*change_log = no* in *mosixd.conf*(5) makes all jobs wait for home.
 
 # WHAT THIS COSTS LOCAL PROGRAMS
 
@@ -189,8 +192,8 @@ The link is cut, or the client is frozen
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were
-	closed are complete, except for a job's last new files: of those, up to 48 changes and 1 MiB
-	may be lost, if nobody has heard from the job since.
+	closed are complete. With *change_log*, up to 48 changes and 1 MiB of a job's last new files
+	may be lost too, if nobody has heard from the job since.
 
 The server crashes or loses power
 	Data that its kernel had not written to disk is lost, as it would be for a local program.

@@ -189,8 +189,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *change_log* = *yes* | *no*
 	With *yes*, this node's new jobs on other nodes go on before their new files have arrived
-	here. With *no*, they wait for this node when they create or close a file. See NEW FILES OF
-	JOBS in *mosix-consistency*(7). Default: *yes*.
+	here. That is faster, but such a job is killed if another program creates the same name, or
+	renames the file, at that moment. With *no*, jobs wait for this node when they create, close
+	or remove a file. See NEW FILES OF JOBS in *mosix-consistency*(7). Default: *no*.
 
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of

@@ -503,7 +503,6 @@ void conf_init(struct conf *c)
 		.grace = 120,
 		.memory_guard = true,
 		.live_moves = true,
-		.change_log = true,
 		.sealed_trees = true,
 		.move_downtime = 30,
 		.pool = {10u << 24 | 213u << 16, 16},

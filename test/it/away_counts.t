@@ -1,13 +1,14 @@
 #!/bin/bash
 # Counts how often short programs in a new job on a warm node wait for home ("trips"), and for mosix-mfs at all ("waits").
-# everyday: gcc, Python, a script and tar
-# campaign: numpy, git clone and configure
+# everyday: gcc, Python and a script; gcc and tar with a log of changes
+# campaign: numpy and tar; git clone and configure with a log
 # time limit: 1200 s
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/project.sh"
 . "${0%/*}/away_work.sh"
 . "${0%/*}/round_trips.sh"
+. "${0%/*}/change_log.sh"
 lab_need 2
 unbalanced
 needs_fail_points
@@ -50,17 +51,24 @@ counts() { # TITLE TRIPS WAITS
 	comes_down_to trips 0 "$2" round_trips_of n2 away "$(work_script "$1")"
 	comes_down_to waits 1 "$3" waits_of "$(work_script "$1")"
 }
-row() { try "$1: at most $2 trips and $3 waits" counts "$@"; }
+row() { try "$1${4:+ $4}: at most $2 trips and $3 waits" counts "$@"; }
 
 # Each absolute path through the private home costs a wait: 26 of Python's, 41 of numpy's and 514 of its own copy's.
 row python 0 75
 row '55 commands' 0 105
-row 'gcc -c' 5 60
-row 'tar x' 70 7000
+row 'gcc -c' 30 120
 if campaign; then
 	work_download
 	row numpy 0 180
 	row 'own numpy' 0 860
-	row 'git clone' 1300 8200
-	row configure 1700 19000 # a creation counts twice if it has to wait for the log
+	row 'tar x' 3200 7000
+fi
+
+on_exit set_change_log
+set_change_log yes
+row 'gcc -c' 5 60 'with a log'
+row 'tar x' 70 7000 'with a log'
+if campaign; then
+	row 'git clone' 1300 8200 'with a log'
+	row configure 1700 19000 'with a log' # a creation counts twice if it has to wait for the log
 fi

@@ -1,17 +1,18 @@
 #!/bin/bash
 # Checks the log of changes, with which a job away from home goes on before its new files have arrived there.
-# everyday: nobody hears from the job before home has its files; own files; refused records; crashes and a cut link
+# everyday: jobs have none by default; nobody hears from the job before home has its files; own files; refused records; crashes and a cut link
 # time limit: 600 s
 # threads: yes
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+. "${0%/*}/change_log.sh"
 lab_need 3
 unbalanced
 needs_fail_points
 work=$job_base/work/j
 on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail /tmp/sign{,.ckpt}; lab sh n1 umount /srv/again /mfs 2>/dev/null'
-on_exit "lab sh n1 sh -c 'sed -i /^change_log/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
+on_exit set_change_log
 lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 test_number mfs/busy-ms 60000 n2
 test_number mfs/streak-ms 60000 n2
@@ -60,7 +61,28 @@ run_ahead() {
 }
 assert_files() { assert_eq "$(at_home 'cat new/*; stat -c "%Y %a" new/*' | xargs)" "$(echo {10..34} {10..34}\ 444)"; }
 
+# ---------------------------------------------------------------- the default
+
+# The server's watch thread stands still, so the job's node does not hear of the changes at home in time.
+shares_names() {
+	begin 'open("mine", "w").close()
+def attempt(call, name):
+    try: call(name)
+    except OSError as e: print(name, e.strerror)
+create = make; make = lambda n: attempt(create, n)' 'attempt(os.unlink, "mine")'
+	trap 'lab sh n1 rm -f /run/mosix-fail/mfs.watch{,.reached}' EXIT
+	test_number mfs/watch pause n1
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.watch.reached
+	at_home 'echo theirs >new/31; mv mine taken'
+	go
+	job_wait j 20
+	assert_eq "$(at_home 'cat out new/31')" $'31 File exists\nmine No such file or directory\ntheirs'
+}
+try "by default a job survives if home takes a name first, or renames the job's new file" shares_names
+
 # ---------------------------------------------------------------- the promise
+
+set_change_log yes
 
 held() { # BEFORE AFTER SIGN...: the command SIGN succeeds once somebody has heard from the job
 	begin "$1" "$2"
@@ -150,9 +172,9 @@ without_log() { # BEFORE [OPTION...]
 	assert_files
 }
 switched_off() {
-	lab sh n1 sh -c 'printf "\n[files]\nchange_log = no\n" >>/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	trap 'set_change_log yes' EXIT
+	set_change_log no
 	without_log ''
-	lab sh n1 sh -c 'sed -i /^change_log/d /etc/mosix/mosixd.conf; systemctl reload mosixd'
 }
 try "a job has no log after it has used a socket" without_log 'socket.socket().connect_ex(("10.77.0.1", 9))'
 try "... without the tether" without_log '' --no-tether

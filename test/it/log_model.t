@@ -8,11 +8,14 @@
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+. "${0%/*}/change_log.sh"
 lab_need 2
 unbalanced
 needs_fail_points
 work=$job_base/work/j
 on_exit 'lab net n2 heal >/dev/null 2>&1; each_node_up rm -rf /run/mosix-fail /srv/log_model'
+on_exit set_change_log
+set_change_log yes
 lab push n1 "$test_dir/log_model" /srv/log_model
 
 # ---------------------------------------------------------------- the checker
