@@ -256,13 +256,14 @@ struct inode {
 	struct mfs_fh fh;
 	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
-	atomic_bool was_locked;      /* a program here has ever locked it */
-	atomic_bool has_pages;       /* the kernel may have cached pages since the last lock */
-	atomic_bool kernel_caches;   /* the kernel may cache something of this inode */
-	atomic_bool has_loose_acl;   /* see opening_limit_seconds() */
-	atomic_bool is_twin;         /* see inode_give_handle() */
-	struct unsynced unsynced;    /* our changes that a power cut may lose */
-	_Atomic uint64_t page_doubt; /* see cache/kept_pages.h; 0: none */
+	atomic_bool was_locked;    /* a program here has ever locked it */
+	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
+	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
+	atomic_bool has_loose_acl; /* see opening_limit_seconds() */
+	atomic_bool is_twin;       /* see inode_give_handle() */
+	struct unsynced unsynced;  /* our changes that a power cut may lose */
+
+	_Atomic uint64_t page_doubt, ended_page_doubt; /* see cache/kept_pages.c */
 
 	/* Protected by the lock of inodes.c. */
 	uint64_t nlookup;       /* the kernel's references */

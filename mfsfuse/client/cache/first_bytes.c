@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/kept_pages.h"
 
 /*
  * The contents expire because a mapping reads pages without checking the attributes, and must not
@@ -55,15 +56,16 @@ static void free_contents(struct first_bytes *b)
 	free(b);
 }
 
-static bool is_still_valid(const struct first_bytes *b, struct inode *i)
+static bool is_still_valid(const struct first_bytes *b, const struct file *f)
 {
+	struct inode *i = f->inode;
 	bool recalled;
 
 	pthread_mutex_lock(&i->peer->grants_lock);
 	recalled = i->last_recall != b->last_recall;
 	pthread_mutex_unlock(&i->peer->grants_lock);
 	return !recalled && (uint64_t)clock_ms() <= b->taken_ms + FRESH_MS &&
-	       inode_is_unchanged(i, &b->attr);
+	       inode_is_unchanged(i, &b->attr) && kept_pages_is_current(f);
 }
 
 static struct first_bytes *swap_first(struct file *f, struct first_bytes *b)
@@ -82,7 +84,7 @@ bool first_bytes_read(const struct call *c,
 {
 	struct first_bytes *b = swap_first(c->file, NULL);
 	const size_t len = b && c->h.a < b->attr.size ? MIN(b->attr.size - c->h.a, c->size) : 0;
-	_cleanup_free_ uint8_t *copy = len && is_still_valid(b, c->inode) ? malloc(len) : NULL;
+	_cleanup_free_ uint8_t *copy = len && is_still_valid(b, c->file) ? malloc(len) : NULL;
 
 	if (copy)
 		memcpy(copy, b->data + c->h.a, len);

@@ -13,13 +13,16 @@ void kept_pages_doubt(const struct file *f)
 bool kept_pages_open(struct file *f)
 {
 	f->page_doubt = f->inode->page_doubt;
-	return !f->page_doubt;
+	return f->page_doubt == f->inode->ended_page_doubt;
 }
 
 void kept_pages_opened(const struct file *f)
 {
-	uint64_t doubt = f->page_doubt;
+	if (kept_pages_is_current(f))
+		f->inode->ended_page_doubt = f->page_doubt;
+}
 
-	if (doubt)
-		atomic_compare_exchange_strong(&f->inode->page_doubt, &doubt, 0);
+bool kept_pages_is_current(const struct file *f)
+{
+	return f->page_doubt == f->inode->page_doubt;
 }

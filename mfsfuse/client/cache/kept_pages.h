@@ -19,5 +19,7 @@ void kept_pages_doubt(const struct file *f);
 bool kept_pages_open(struct file *f);
 /* Notes that the kernel has finished opening @f. */
 void kept_pages_opened(const struct file *f);
+/* False once a later open has distrusted the pages, which must not get what came with @f then. */
+bool kept_pages_is_current(const struct file *f);
 
 #endif
