@@ -56,7 +56,7 @@ row() { try "$1${4:+ $4}: at most $2 trips and $3 waits" counts "$@"; }
 # Each absolute path through the private home costs a wait: 26 of Python's, 41 of numpy's and 514 of its own copy's.
 row python 0 75
 row '55 commands' 0 105
-row 'gcc -c' 30 120
+row 'gcc -c' 12 60
 if campaign; then
 	work_download
 	row numpy 0 180
