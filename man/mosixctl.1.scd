@@ -238,7 +238,8 @@ filter the list of *ps*.
 
 *park* [*-j*] _PID_|_JOB_...
 	Save the jobs to disk and free their memory. They stay parked until *continue* lets them go
-	on where there is room, or until *migrate* resumes them on a given node.
+	on where there is room, or until *migrate* resumes them on a given node. Like a stopped process,
+	a parked job keeps its open files when they are renamed, replaced or removed.
 
 *priority* [*-j*] _N_ _PID_|_JOB_...
 	Set the priority of jobs that were started with *--queue* to _N_, from -100 to 100 (see THE

@@ -12,9 +12,11 @@
 #include <xxhash.h>
 
 #include "ckpt/checkpoint/contents.h"
+#include "ckpt/checkpoint/holder.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/put_back.h"
+#include "ckpt/kept/renamed.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -164,6 +166,49 @@ static int send_list(struct loading *l)
 	return 0;
 }
 
+/* ------------------------------------------------------------------ a parked job */
+
+/* Decides between the file that the holder has, and the @kept program of that name or NULL. */
+static int choose_source(Kept__File *held, Kept__File *kept, struct err *e)
+{
+	const bool is_kept = kept && (kept->action == KEPT_USE || kept->action == KEPT_COPY);
+
+	if (held->remark && !is_kept)
+		return err_set(e, -ESTALE, "%s", held->remark);
+	/* Home's file in same_trees need not be the one that the job had on its node. */
+	if (is_kept && held->uses & KEPT_OF_NODE)
+		held->state = KEPT_UNREACHABLE;
+	if (kept && renamed_has_new_name(held)) {
+		kept->action = KEPT_SKIP;
+		free(steal_ptr(kept->remark));
+	}
+	return 0;
+}
+
+static int send_new_names(struct loading *l, const struct series *series)
+{
+	_cleanup_(msg_freep) Kept__List *held = holder_ask(series, l->restore.list->holder);
+	_cleanup_free_ uint8_t *data = NULL;
+	struct image image;
+	size_t len;
+
+	/* The files may still have their old names. */
+	if (!held)
+		return 0;
+	for (size_t i = 0; i < held->n_files; i++) {
+		Kept__File *f = held->files[i];
+
+		if (choose_source(f, kept_list_find(l->restore.list, f->path), &l->store->err) < 0)
+			return -ESTALE;
+	}
+	if (msg_pack(&held->base, &data, &len) < 0)
+		return err_set(&l->store->err, -ENOMEM, "out of memory");
+	begin_image(l, &image, RENAMED_IMAGE);
+	send_data(l, &image, data, len);
+	end_image(l, &image);
+	return 0;
+}
+
 /* ------------------------------------------------------------------ the restore */
 
 static int make_plan(void *arg)
@@ -243,6 +288,8 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 	};
 	begin_image(&l, &l.list_image, KEPT_LIST_IMAGE);
 	r = store_as_user(s, make_plan, &l);
+	if (r == 0 && s->request->parking && list->holder)
+		r = send_new_names(&l, series);
 	for (size_t i = 0; r == 0 && i < list->n_files; i++)
 		if (list->files[i]->action == KEPT_COPY)
 			r = send_copy(&l, i);

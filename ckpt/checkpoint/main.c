@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/holder.h"
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/process/file_user.h"
@@ -80,6 +81,15 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 	return parks || strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
 }
 
+static int hold_files(struct store *s, const char *tree)
+{
+	if (!s->request || !s->request->spec || !s->request->path ||
+	    !is_parked_image(s->request->path))
+		return -EPROTO;
+	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return s->tree_fd < 0 ? -errno : holder_run(s);
+}
+
 static int report_result(struct store *s, int result)
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
@@ -95,10 +105,12 @@ int main(int argc, char **argv)
 {
 	struct store s = {0};
 	struct rlimit files;
+	bool holds;
 	int r;
 
 	version_exit_if_asked(argc, argv);
-	if (argc != 3 || stream_new_plain(&s.worker, STORE_STREAM_FD) < 0) {
+	holds = argc == 3 && strcmp(argv[1], "hold") == 0;
+	if (argc != 3 || (!holds && stream_new_plain(&s.worker, STORE_STREAM_FD) < 0)) {
 		fputs(STORE_PROGRAM " is started by mosix-guest.\n", stderr);
 		return 2;
 	}
@@ -106,6 +118,8 @@ int main(int argc, char **argv)
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0)
 		setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 	s.request = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_REQUEST_FD);
+	if (holds)
+		_exit(hold_files(&s, argv[2]) < 0);
 	r = run_order(&s, argv[1], argv[2]);
 	if (r < 0)
 		xfer_write_end(s.worker, &s.err, SEND_ERROR_MS);

@@ -19,6 +19,10 @@
 
 #define PARKED_DIR CONF_STATE "/parked"
 #define PARKED_TAKEN ".taken"
+/* See holder.h. The other two follow PARKED_HOLDER. */
+#define PARKED_HOLDER ".holder"
+#define PARKED_QUESTION "-question"
+#define PARKED_ANSWER "-answer"
 
 struct parked_image {
 	uint64_t job;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "ckpt/checkpoint/child_files.h"
+#include "ckpt/checkpoint/holder.h"
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/save_files.h"
 #include "ckpt/checkpoint/series.h"
@@ -50,7 +51,7 @@ struct saver {
 	struct series series, shelves; /* the latter is the root's, for a child */
 	struct series_name root_name;
 	uint32_t keep; /* 0 unless the file itself joins a series */
-	struct series_name unfinished, unfinished_shelf;
+	struct series_name unfinished, unfinished_shelf, holder;
 	Kept__List *list, *base_list; /* of kept files; an older worker sends none */
 	struct save_files *files;
 	struct checkpoint_file file;
@@ -67,8 +68,10 @@ static struct saver saver;
 
 static void remove_unfinished(void)
 {
-	if (unlinkat(saver.series.dir, saver.unfinished.s, 0) == 0)
+	if (unlinkat(saver.series.dir, saver.unfinished.s, 0) == 0) {
 		child_files_remove(&saver.series, saver.file.head.fields);
+		unlinkat(saver.series.dir, saver.holder.s, 0);
+	}
 	unlinkat(saver.series.dir, saver.unfinished_shelf.s, 0);
 }
 
@@ -250,6 +253,7 @@ static int flush_image(void)
 /* Writes all that must be read before the job resumes. */
 static int write_frozen(struct saver *s)
 {
+	const Mosix__Parking *parking = s->store->request->parking;
 	int r = create_file(s);
 
 	/* Failed attempts must not pile up. The present children are not being dumped yet. */
@@ -263,6 +267,9 @@ static int write_frozen(struct saver *s)
 		if (r == 0)
 			r = save_frame(s);
 	}
+	/* The job's processes must hold its files until the holder does. */
+	if (r >= 0 && s->list && parking && parking->holds_files)
+		r = holder_begin(&s->series, s->list, &s->holder, &s->store->err);
 	if (r < 0 || !s->list)
 		return r < 0 ? r : 0;
 	return save_files_begin(&s->files,

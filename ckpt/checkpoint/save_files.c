@@ -130,6 +130,14 @@ static bool is_semaphore(const Kept__File *f)
 	return f->size == sizeof(sem_t) && path_is_within(f->path, OWN_SHM_USUAL);
 }
 
+/* Linux lets nobody write to a program that runs, but that of a parked job does not run. */
+static bool may_be_overwritten(const struct save_files *s, const Kept__File *f)
+{
+	const Mosix__CheckpointRequest *order = s->to.store->request;
+
+	return order->parking && f->uses & KEPT_EXECUTES && f->uid == order->spec->uid;
+}
+
 static int choose_files(struct save_files *s, int root)
 {
 	const Kept__List *list = s->to.list;
@@ -149,7 +157,8 @@ static int choose_files(struct save_files *s, int root)
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
 		}
-		if (c->file->size > room && !is_semaphore(c->file)) {
+		if (c->file->size > room && !is_semaphore(c->file) &&
+		    !may_be_overwritten(s, c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
 		}

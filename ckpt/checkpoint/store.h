@@ -6,6 +6,7 @@
  *
  * mosix-guest starts it as "mosix-store save|load TREE" with the descriptors below. TREE is the
  * home node's "/". The verbs park and resume do the same as root, for the image of a parked job.
+ * mosixd starts "mosix-store hold /" (holder.h).
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_STORE_H
 #define MOSIX_CKPT_CHECKPOINT_STORE_H

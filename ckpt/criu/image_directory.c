@@ -71,6 +71,7 @@ static const char *const image_names[] = {
 	"pstree",
 	"reg-files",
 	"remap-fpath",
+	"renamed", /* ours: ckpt/kept/renamed.h */
 	"rlimit",
 	"seccomp",
 	"sigacts",

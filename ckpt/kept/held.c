@@ -33,6 +33,8 @@ static unsigned int uses_of(const struct walk *w, uint64_t place)
 	const int access = file_places_access(w->places, place);
 	unsigned int uses = access & R_OK ? KEPT_READS : 0;
 
+	if (file_places_is_executable(place))
+		uses |= KEPT_EXECUTES;
 	if (mapping == PLACE_MAPS_PRIVATELY)
 		return uses | KEPT_MAPS | KEPT_RUNS | (w->is_init ? KEPT_INIT : 0);
 	if (mapping == PLACE_MAPS_SHARED)

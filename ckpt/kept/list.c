@@ -54,6 +54,8 @@ static bool is_valid(const Kept__List *list, const Kept__File *f)
 {
 	if (!is_plain_path(f->path) || f->size > INT64_MAX || (S_ISLNK(f->mode) && !f->target))
 		return false;
+	if (f->new_path && !is_plain_path(f->new_path))
+		return false;
 	if (!f->has_sums)
 		return !f->n_pieces;
 	return list->secret.len == KEPT_SECRET_SIZE && f->n_pieces == kept_piece_count(f) &&

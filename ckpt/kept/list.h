@@ -33,15 +33,16 @@ enum kept_use {
 	KEPT_APPENDS = 1 << 2,    /* through a descriptor with O_APPEND */
 	KEPT_OVERWRITES = 1 << 3, /* through any other descriptor, or a shared mapping */
 	KEPT_MAPS = 1 << 4,
-	KEPT_RUNS = 1 << 5,     /* it is the executable, or mapped privately, like a library */
-	KEPT_INIT = 1 << 6,     /* mosix-init maps it */
-	KEPT_OUTPUT = 1 << 7,   /* the job's standard output (ckpt/state/saved_output.h) */
-	KEPT_OF_NODE = 1 << 8,  /* it is no file of home */
-	KEPT_SCRATCH = 1 << 9,  /* the job has made it, and may use it again by name */
-	KEPT_FOREIGN = 1 << 10, /* a restore cannot reach it through the tree of home */
-	KEPT_GUESSED = 1 << 11, /* with KEPT_SCRATCH: the job has only a pattern of its name */
-	KEPT_OWN = 1 << 14,     /* with KEPT_SCRATCH: it is temporary and private */
-	KEPT_WATCHED = 1 << 15, /* by inotify; any file of that name will do */
+	KEPT_RUNS = 1 << 5,      /* it is the executable, or mapped privately, like a library */
+	KEPT_INIT = 1 << 6,      /* mosix-init maps it */
+	KEPT_OUTPUT = 1 << 7,    /* the job's standard output (ckpt/state/saved_output.h) */
+	KEPT_OF_NODE = 1 << 8,   /* it is no file of home */
+	KEPT_SCRATCH = 1 << 9,   /* the job has made it, and may use it again by name */
+	KEPT_FOREIGN = 1 << 10,  /* a restore cannot reach it through the tree of home */
+	KEPT_GUESSED = 1 << 11,  /* with KEPT_SCRATCH: the job has only a pattern of its name */
+	KEPT_OWN = 1 << 14,      /* with KEPT_SCRATCH: it is temporary and private */
+	KEPT_WATCHED = 1 << 15,  /* by inotify; any file of that name will do */
+	KEPT_EXECUTES = 1 << 16, /* with KEPT_RUNS: it is the executable of a process */
 };
 
 #define KEPT_WRITES (KEPT_APPENDS | KEPT_OVERWRITES)

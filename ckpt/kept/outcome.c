@@ -26,12 +26,12 @@ static int drop_checks(ProtobufCMessage *entry, void *list)
 	return 1;
 }
 
-int kept_outcome_read(int images, Kept__List **ret)
+int kept_outcome_read(int images, const char *name, Kept__List **ret)
 {
 	Kept__List *list;
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t len;
-	int r = images_read(images, KEPT_LIST_IMAGE, CHAN_FRAME_MAX, &data, &len);
+	int r = images_read(images, name, CHAN_FRAME_MAX, &data, &len);
 
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
@@ -45,7 +45,7 @@ int kept_outcome_read(int images, Kept__List **ret)
 int kept_outcome_take(int images, Kept__List **ret)
 {
 	_cleanup_(msg_freep) Kept__List *list = NULL;
-	int r = kept_outcome_read(images, &list);
+	int r = kept_outcome_read(images, KEPT_LIST_IMAGE, &list);
 
 	if (!list)
 		return r;

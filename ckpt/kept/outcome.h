@@ -11,8 +11,8 @@
 #define KEPT_LIST_IMAGE "kept.img"
 #define KEPT_COPY_IMAGE "kept-%zx.img" /* with the file's index in the list */
 
-/* Only reads the list; otherwise like the next. */
-int kept_outcome_read(int images, Kept__List **ret);
+/* Only reads the list in the image @name; otherwise like the next. */
+int kept_outcome_read(int images, const char *name, Kept__List **ret);
 /*
  * Reads the list and adapts criu's images to it, before ghost_files_prepare(). Leaves *@ret alone
  * if the checkpoint keeps no files. Returns 0 or a negative errno.

@@ -53,6 +53,11 @@ static bool is_in_any(const ProtobufCBinaryData *trees, size_t count, const char
 	return false;
 }
 
+bool kept_is_in_same_trees(const Mosix__JobSpec *spec, const Kept__File *f)
+{
+	return is_in_any(spec->same_trees, spec->n_same_trees, f->path);
+}
+
 static int note_target(Kept__List *list, Kept__File *f, int fd)
 {
 	char target[PATH_MAX];
@@ -136,8 +141,7 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool onl
 		int r = -ENOENT;
 
 		if (result == 0 && (!only_programs || f->uses & KEPT_MAPS) &&
-		    (!(f->uses & KEPT_OF_NODE) ||
-		     is_in_any(spec->same_trees, spec->n_same_trees, f->path)))
+		    (!(f->uses & KEPT_OF_NODE) || kept_is_in_same_trees(spec, f)))
 			r = note_file(list, root, f, spec->uid);
 		if (r == -ENOMEM || r == -EIO)
 			result = err_sys(e, r, "cannot look at %s", f->path);

@@ -17,5 +17,6 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool onl
 		struct err *e);
 /* Opens a regular file of the list for reading. Returns the descriptor or a negative errno. */
 int kept_open_file(int root, const Kept__File *f);
+bool kept_is_in_same_trees(const Mosix__JobSpec *spec, const Kept__File *f);
 
 #endif

@@ -200,6 +200,11 @@ enum place_mapping file_places_mapping(const struct file_places *p, uint64_t pla
 	return m || place == PLACE_EXECUTABLE ? PLACE_MAPS_PRIVATELY : PLACE_MAPS_NOTHING;
 }
 
+bool file_places_is_executable(uint64_t place)
+{
+	return place == PLACE_EXECUTABLE;
+}
+
 bool file_places_is_appending(const struct file_places *p, uint64_t place)
 {
 	char path[32], text[128] = "";

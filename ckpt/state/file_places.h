@@ -39,6 +39,7 @@ int file_places_stat_at(int dir, const char *path, struct statx *ret);
 int file_places_access(const struct file_places *p, uint64_t place);
 /* The executable counts as a private mapping. */
 enum place_mapping file_places_mapping(const struct file_places *p, uint64_t place);
+bool file_places_is_executable(uint64_t place);
 /* True if the descriptor @place has O_APPEND. */
 bool file_places_is_appending(const struct file_places *p, uint64_t place);
 /* True if @error means that the process has exited or has already released its files. */

@@ -700,6 +700,7 @@ static void destination_done(struct destination *d)
 	criu_free(d->criu, 0);
 	ghost_files_free(d->ghosts);
 	msg_free(d->kept);
+	msg_free(d->renamed);
 	msg_free(d->view);
 	msg_free(d->cmd);
 	msg_free(d->extra);

@@ -50,6 +50,7 @@ struct destination {
 	struct criu *criu;
 	struct ghost_files *ghosts;
 	Kept__List *kept;       /* the files that a checkpoint keeps, or NULL */
+	Kept__List *renamed;    /* those of a parked job, with today's names; or NULL */
 	int loans;              /* see lock_handover_borrow() */
 	bool restore_requested; /* criu was asked to restore the job */
 	pid_t init;

@@ -6,6 +6,7 @@
 #include "ckpt/checkpoint/special_files.h"
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/kept/held.h"
+#include "ckpt/kept/renamed.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -23,14 +24,18 @@ int source_send_files(struct source *s)
 	_cleanup_fd_ int root = leftover_open_root(s->cmd->init);
 	const struct saved_job saved = {s->cmd, &s->user, root, list};
 	size_t len = 0;
-	int r = list ? kept_add_held(list, &job) : -ENOMEM;
+	int r;
 
+	FAIL_POINT("ckpt/list-files");
+	r = list ? kept_add_held(list, &job) : -ENOMEM;
 	if (root < 0)
 		r = root;
 	if (r == 0)
 		source_warn_of_databases(s, list);
 	if (r == 0 && special_files_add(&saved, s->images_fd, &s->err) < 0)
 		return -ENOTSUP;
+	if (r == 0 && s->cmd->parks && renamed_check_list(s->images_fd, list, &job, &s->err) < 0)
+		return -ESTALE;
 	if (r == 0 && !s->cmd->parks)
 		r = scratch_files_add(&saved);
 	if (r == 0)

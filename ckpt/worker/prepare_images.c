@@ -65,7 +65,7 @@ static int check_names(struct destination *d)
 	const Worker__Restore *c = d->cmd;
 	const struct proc_path guest_root = proc_path(getppid(), "root");
 	_cleanup_(msg_freep) Kept__List *kept = NULL;
-	int r = kept_outcome_read(d->images_fd, &kept);
+	int r = kept_outcome_read(d->images_fd, KEPT_LIST_IMAGE, &kept);
 	const struct taken_names_job job = {
 		.images = d->images_fd,
 		.kept = kept,

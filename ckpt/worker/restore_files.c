@@ -16,6 +16,7 @@
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/outcome.h"
+#include "ckpt/kept/renamed.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
 #include "ckpt/state/former_init.h"
@@ -33,6 +34,14 @@ static struct job_tree tree_of(const struct destination *d)
 	return (struct job_tree){d->cmd->root, d->cmd->mounts, d->cmd->n_mounts, d->user, NULL};
 }
 
+static bool is_approved(const void *arg, const char *path, uint64_t inode)
+{
+	const struct destination *d = arg;
+
+	return renamed_is_approved(d->renamed, path, inode) ||
+	       kept_outcome_is_approved(d->kept, path, inode);
+}
+
 static struct open_files_job job_of(const struct destination *d)
 {
 	return (struct open_files_job){
@@ -43,8 +52,8 @@ static struct open_files_job job_of(const struct destination *d)
 		.root = d->init ? NULL : d->cmd->root,
 		.checkpoint = d->checkpoint,
 		.briefing = d->w->briefing,
-		.is_approved = d->kept ? kept_outcome_is_approved : NULL,
-		.arg = d->kept,
+		.is_approved = d->kept ? is_approved : NULL,
+		.arg = d,
 	};
 }
 
@@ -143,8 +152,10 @@ static int use_former_init(struct destination *d)
 
 static int take_kept_files(struct destination *d)
 {
-	const int r = kept_outcome_take(d->images_fd, &d->kept);
+	int r = kept_outcome_take(d->images_fd, &d->kept);
 
+	if (r == 0 && d->cmd->was_parked)
+		r = renamed_take(d->images_fd, &d->renamed);
 	return r < 0 ? err_sys(&d->err, r, "cannot give the job the files of its checkpoint") : 0;
 }
 
@@ -188,11 +199,14 @@ static int protect_init(const struct destination *d)
 int destination_compare_files(struct destination *d)
 {
 	const struct open_files_job job = job_of(d);
+	const struct job_tree tree = tree_of(d);
 	int r = protect_init(d);
 
 	if (r < 0)
 		return err_sys(&d->err, r, "cannot protect the job's copy of mosix-init");
 	r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
+	if (r == 0)
+		renamed_remove_stand_ins(d->renamed, &tree);
 	if (r == 0 && d->output_size)
 		return saved_output_check(d->init, d->output_size, &d->err);
 	return r < 0 && r != -ESTALE ? err_sys(&d->err, r, "Cannot compare the job's files") : r;

@@ -17,6 +17,8 @@
 #include "common/number.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/thread.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/saved/holders.h"
 
 #define RETRY_SECONDS 2.0
 #define TIDY_SECONDS 60.0 /* between passes, while there are files */
@@ -25,6 +27,7 @@ struct entry {
 	struct parked_file file;
 	struct parked_path path;
 	enum parked_verdict verdict;
+	bool lacks_holder;
 };
 
 static struct {
@@ -62,7 +65,31 @@ static bool parse_name(const char *name, struct parked_file *ret)
 	ret->kind = *name ? PARKED_FILE_UNFINISHED : PARKED_FILE_READY;
 	if (strcmp(name, PARKED_TAKEN) == 0)
 		ret->kind = PARKED_FILE_TAKEN;
+	if (strncmp(name, PARKED_HOLDER, strlen(PARKED_HOLDER)) == 0)
+		ret->kind = PARKED_FILE_OF_HOLDER;
 	return true;
+}
+
+static bool has_image(struct parked_image of)
+{
+	for (const struct entry *e = files.entries; e < files.entries + files.count; e++)
+		if (e->file.kind != PARKED_FILE_OF_HOLDER && e->file.image.job == of.job &&
+		    e->file.image.saved_gen == of.saved_gen)
+			return true;
+	return false;
+}
+
+static void look_at_holders(void)
+{
+	for (size_t i = 0; i < files.count; i++) {
+		struct entry *e = &files.entries[i];
+
+		if (e->file.kind != PARKED_FILE_OF_HOLDER)
+			continue;
+		e->file.has_image = has_image(e->file.image);
+		e->lacks_holder = !strcmp(e->path.s, parked_path(e->file.image, PARKED_HOLDER).s) &&
+				  holder_is_missing(e->path.s);
+	}
 }
 
 static void list_files(void)
@@ -106,11 +133,13 @@ static void carry_out(struct entry *e)
 
 static void *run_phase(void *unused)
 {
-	if (files.phase == PASS_LISTING)
+	if (files.phase == PASS_LISTING) {
 		list_files();
-	else
+		look_at_holders();
+	} else {
 		for (size_t i = 0; i < files.count; i++)
 			carry_out(&files.entries[i]);
+	}
 	ev_async_send(files.d->loop, &files.thread_ended);
 	return NULL;
 }
@@ -143,13 +172,19 @@ static void start_phase(void)
 		end_pass(r);
 }
 
+static void judge(struct entry *e)
+{
+	e->verdict = parking_judge_file(files.d, &e->file);
+	if (e->lacks_holder && e->verdict == PARKED_KEEP)
+		holder_start(jobs_find(files.d, e->file.image.job), e->path.s);
+}
+
 static void on_thread_ended(struct ev_loop *loop, struct ev_async *w, int revents)
 {
 	pthread_join(files.thread, NULL);
 	if (files.phase == PASS_LISTING && files.error == 0 && files.count) {
 		for (size_t i = 0; i < files.count; i++)
-			files.entries[i].verdict =
-				parking_judge_file(files.d, &files.entries[i].file);
+			judge(&files.entries[i]);
 		files.phase = PASS_ACTING;
 		start_phase();
 		return;
@@ -181,10 +216,18 @@ void parked_files_discard(struct parked_image image)
 	(void)rename(parked_path(image, PARKED_TAKEN).s, parked_path(image, ".used").s);
 }
 
+static void on_holder_wanted(void)
+{
+	parked_files_request_pass();
+}
+
 int parked_files_check(struct err *e)
 {
+	const int r = holders_watch(files.d->loop, on_holder_wanted);
 	struct statfs fs;
 
+	if (r < 0)
+		return err_sys(e, r, "its home cannot watch " PARKED_DIR);
 	if (statfs(PARKED_DIR, &fs) < 0)
 		return err_sys(e, -errno, "its home cannot use " PARKED_DIR);
 	if (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC)
@@ -195,7 +238,8 @@ int parked_files_check(struct err *e)
 
 void parked_files_start(struct mosixd *d)
 {
-	(void)mkdir_p(PARKED_DIR, 0700); /* parked_files_check() reports a failure */
+	(void)mkdir_p(PARKED_DIR, 0700);                /* parked_files_check() reports a failure */
+	(void)holders_watch(d->loop, on_holder_wanted); /* likewise */
 	files.d = d;
 	ev_async_init(&files.thread_ended, on_thread_ended);
 	ev_async_start(d->loop, &files.thread_ended);
@@ -208,6 +252,7 @@ void parked_files_stop(void)
 		return;
 	if (files.phase != PASS_NONE)
 		pthread_join(files.thread, NULL);
+	holders_unwatch(files.d->loop);
 	ev_async_stop(files.d->loop, &files.thread_ended);
 	ev_timer_stop(files.d->loop, &files.timer);
 	free(files.entries);

@@ -2,7 +2,8 @@
 /*
  * Looks after the directory with the images of parked jobs (ckpt/checkpoint/parked_image.h). It
  * works in passes: a thread lists the files, the loop judges each, and a thread removes or renames
- * them. So the loop never waits for the disk, and a pass also clears up after any crash.
+ * them. So the loop never waits for the disk, and a pass also clears up after any crash. It starts
+ * the holders that are missing.
  */
 #ifndef MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
 #define MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
@@ -16,7 +17,13 @@ struct mosixd;
 
 struct parked_file {
 	struct parked_image image;
-	enum { PARKED_FILE_UNFINISHED, PARKED_FILE_READY, PARKED_FILE_TAKEN } kind;
+	enum {
+		PARKED_FILE_UNFINISHED,
+		PARKED_FILE_READY,
+		PARKED_FILE_TAKEN,
+		PARKED_FILE_OF_HOLDER
+	} kind;
+	bool has_image; /* for a holder's file: there is one of the same copy, whole or not */
 };
 
 enum parked_verdict {

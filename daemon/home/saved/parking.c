@@ -276,9 +276,12 @@ static void announce(const struct job *j, const char *does, const char *detail)
 
 static void end_by_signal(struct job *j, uint32_t signal)
 {
-	const Mosix__GuestExited end = {.status = signal,
-					.max_rss = j->checkpoints.parking->facts->max_rss};
+	const Mosix__Parking *facts = j->checkpoints.parking->facts;
+	Mosix__GuestExited end = {.status = signal, .max_rss = facts->max_rss};
 
+	if (facts->left_in_shm)
+		end.text = (char *)"the job was killed while it was parked, so the files in its "
+				   "own /dev/shm are lost";
 	leave_parking(j, "it was killed");
 	job_end(j, &end, NULL);
 }
@@ -535,9 +538,13 @@ enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_fil
 		return PARKED_REMOVE;
 	if (f->kind == PARKED_FILE_UNFINISHED)
 		return job_is_parking(j) ? PARKED_KEEP : PARKED_REMOVE;
+	if (f->kind == PARKED_FILE_OF_HOLDER && !p && !f->has_image && !job_is_parking(j))
+		return PARKED_REMOVE;
 	/* The report of a complete image may be under way for as long as its copy counts. */
 	if (!p || f->image.saved_gen != p->facts->gen)
 		return f->image.saved_gen >= j->copy.gen ? PARKED_KEEP : PARKED_REMOVE;
+	if (f->kind == PARKED_FILE_OF_HOLDER)
+		return PARKED_KEEP;
 	if (f->kind == PARKED_FILE_TAKEN ? p->state == PARKING_FAILED : p->state > PARKING_RESUMING)
 		return PARKED_TAKE_BACK;
 	return PARKED_KEEP;

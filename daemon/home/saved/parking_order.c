@@ -7,6 +7,7 @@
 
 #include <errno.h>
 
+#include "common/fail_point.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -73,6 +74,7 @@ static void order_parking(struct job *j, const struct requester *who, const char
 
 	if (r == 0) {
 		m.has_memory = m.has_by_user = m.has_criu_version = true;
+		m.has_holds_files = m.holds_files = TEST_NUMBER("park/holds-files", 1) != 0;
 		m.why = (char *)why;
 		m.memory = memory_bytes;
 		m.by_user = !who->by_daemon;
