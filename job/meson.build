@@ -54,6 +54,7 @@ executable('mosix-names', 'names/main.c',
 )
 
 executable('mosix-guest',
+  'container/shm_delivery.c',
   'guest/children.c',
   'guest/copy_container.c',
   'guest/daemon_connection.c',

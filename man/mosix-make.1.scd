@@ -77,9 +77,9 @@ come from the home's clock. Programs read the clock of the node where they run, 
 synchronised.
 
 Unless *TMPDIR* is set, compilers keep their temporary files in _/dev/shm_. That directory is part
-of the job's memory and moves with it, so writing these files causes no network traffic. It
-disappears when the job ends, including any files that a crashed compiler saved for a bug report.
-Set *TMPDIR* to _/tmp_ to keep such files, or if memory is too small for a large link step.
+of the job's memory and moves with it, so writing these files causes no network traffic. Files
+that remain, such as those that a crashed compiler saved for a bug report, go to the _/dev/shm_ of
+the home. Set *TMPDIR* to _/tmp_ if memory is too small for a large link step.
 
 *mosix-make* loads a small library into make with *LD_PRELOAD*. A statically linked make therefore
 runs everything at home.

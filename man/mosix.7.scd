@@ -73,7 +73,12 @@ Each job runs in its own container.
   with EPERM for a process of another user's job, and if a detached job signals a process of the
   home. It does so too if the other job's node is dead, or does not answer for a minute.
 - _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
-  _/dev/shm_ of the home, and if a job that is not detached exits and leaves files in its own.
+  _/dev/shm_ of the home. When the job ends or is killed, the files, directories and symbolic links
+  in its own go to that of the home, without set-ID bits; hard links become copies, and semaphores
+  are dropped. Directories of the same user are merged, and any other name that is taken becomes
+  _NAME.job-JOB_. What the home's _/dev/shm_ cannot take goes to _dev-shm.job-JOB_ in the directory
+  where the job was started. The user is told of either. A job that is killed while it is parked
+  loses these files.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/run_ is the job's own, so the job cannot talk to the daemons of the host. _/run/lock_ and
   _/run/user/UID_ are those of the home.

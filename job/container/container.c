@@ -614,21 +614,3 @@ int container_open_state(const struct container *c, int flags)
 	fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW);
 	return fd < 0 ? -errno : fd;
 }
-
-bool container_has_shm_files(const struct container *c)
-{
-	/* A move keeps deleted files below a hidden name, and criu makes links for semaphores. */
-	static const char *const ignored[] = {".", "sem.", "link_remap.", NULL};
-	_cleanup_free_ char *path = NULL;
-	const struct dirent *entry;
-	bool found = false;
-	DIR *dir;
-
-	if (path_join(&path, c->dir, "/ext/" ENGINE_SHM_KEY) < 0 ||
-	    fd_opendir(AT_FDCWD, path, &dir) < 0)
-		return false;
-	while (!found && (entry = readdir(dir)))
-		found = !word_list_has_prefix_of(ignored, entry->d_name);
-	closedir(dir);
-	return found;
-}

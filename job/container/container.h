@@ -139,7 +139,5 @@ void container_explain(const struct container *c, const struct init_spec *spec,
  * descriptor or a negative errno.
  */
 int container_open_state(const struct container *c, int flags);
-/* True if the job's /dev/shm holds files, apart from hidden ones and semaphores. */
-bool container_has_shm_files(const struct container *c);
 
 #endif

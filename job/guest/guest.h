@@ -121,6 +121,8 @@ void guest_job_before_wait(struct guest *g);
  * mosixd. Returns false if some may run again.
  */
 bool guest_kill_all(struct guest *g);
+/* Kills the job when the guest ends, and waits until the files in its /dev/shm are delivered. */
+void guest_job_quit(struct guest *g);
 
 /* move/source.c */
 void guest_source_init(struct guest *g);

@@ -32,6 +32,7 @@
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
+#include "job/container/shm_delivery.h"
 #include "job/guest/children.h"
 #include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
@@ -58,6 +59,8 @@ static struct {
 	bool main_ended;  /* @status is final */
 	bool init_exited; /* init is gone; only remaining output is relayed */
 	struct init_end end;
+	ev_io delivery_io;   /* is active while the files in /dev/shm are being delivered */
+	struct err delivery; /* what the user must know about them */
 	Mosix__GuestExited exited;
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
@@ -581,20 +584,17 @@ static char *list_warnings(const struct guest *g)
 		bool applies;
 		const char *text;
 	} warnings[] = {
+		{*life.delivery.text, life.delivery.text},
 		{life.end.killed_others,
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},
-		{WIFEXITED(life.status) && !job_spec_shares_memory(g->copy.spec) &&
-			 container_has_shm_files(&g->copy.container),
-		 "the job has left files in its own /dev/shm, which are lost; write results to "
-		 "another directory"},
 		{life.end.other_pid, "the program did not have the PID of mosix-run, because "
 				     "kernel.pid_max is too low where it started"},
 	};
 	static char text[ERR_MAX];
 	size_t len = 0;
 
-	for (size_t i = 0; i < ARRAY_SIZE(warnings); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(warnings) && len < sizeof(text); i++)
 		if (warnings[i].applies)
 			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s",
 						len ? "; also, " : "", warnings[i].text);
@@ -650,11 +650,59 @@ static void end_parked(struct guest *g, const struct guest_event *ev)
 	Mosix__GuestExited *m = describe_end(g);
 
 	m->parking = g->copy.parking;
+	m->parking->has_left_in_shm = true;
+	m->parking->left_in_shm = shm_delivery_is_due(&g->copy.container, g->copy.spec);
 	m->text = (char *)"its home could not record that it was parked";
 	streams_link_down(g->streams);
 	(void)guest_kill_all(g);
 	network_end(g->network);
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_EXITED, &m->base);
+}
+
+static void finish_delivery(struct guest *g, int started)
+{
+	ev_io_stop(event_loop, &life.delivery_io);
+	shm_delivery_finish(started, &life.delivery);
+	if (*life.delivery.text)
+		log_warn("Job %s: %s", jobid_str(g->copy.job).s, life.delivery.text);
+}
+
+static void on_delivered(struct ev_loop *loop, ev_io *w, int revents)
+{
+	finish_delivery(w->data, w->fd);
+}
+
+static void start_delivery(struct guest *g)
+{
+	const struct job_copy *c = &g->copy;
+	char tree[JOB_TREE_MAX];
+	int started;
+
+	/* A recovery gives the job these files from its checkpoint, and it delivers them later. */
+	if ((!life.main_ended && c->spec->recover) || !shm_delivery_is_due(&c->container, c->spec))
+		return;
+	started = shm_delivery_start(&c->container, c->spec, job_copy_find_tree(c, tree));
+	if (started < 0)
+		finish_delivery(g, started);
+	else
+		watch_io(&life.delivery_io, started, EV_READ);
+}
+
+void guest_job_quit(struct guest *g)
+{
+	const Mosix__GuestState state = job_copy_state(&g->copy);
+
+	(void)guest_kill_all(g);
+	/* In the other states, the job has not run here or may go on elsewhere. */
+	if (state != MOSIX__GUEST_STATE__GUEST_RUNNING &&
+	    state != MOSIX__GUEST_STATE__GUEST_DUMPING)
+		return;
+	if (!life.init_exited)
+		start_delivery(g);
+	if (ev_is_active(&life.delivery_io))
+		finish_delivery(g, life.delivery_io.fd);
+	if (*life.delivery.text)
+		daemon_tell_user(g->daemon, "%s", life.delivery.text);
 }
 
 void guest_job_before_wait(struct guest *g)
@@ -672,9 +720,10 @@ void guest_job_before_wait(struct guest *g)
 			streams_return_keys(g->streams);
 		streams_end(g->streams);
 		network_end(g->network);
+		start_delivery(g);
 		life.init_exited = true;
 	}
-	if (streams_is_finished(g->streams))
+	if (streams_is_finished(g->streams) && !ev_is_active(&life.delivery_io))
 		GUEST_STEP(g, EXITED);
 }
 
@@ -737,5 +786,7 @@ void guest_job_init(struct guest *g)
 	ev_io_init(&life.error_io, on_init_error, -1, 0);
 	ev_io_init(&life.init_io, on_init_exit, -1, 0);
 	ev_io_init(&life.watch_io, on_state_file, -1, 0);
+	ev_io_init(&life.delivery_io, on_delivered, -1, 0);
+	life.delivery_io.data = g;
 	life.error_io.data = life.init_io.data = life.watch_io.data = g;
 }

@@ -228,7 +228,7 @@ int main(int argc, char **argv)
 
 	store_process_cancel(g.store);
 	if (g.copy.job)
-		guest_kill_all(&g);
+		guest_job_quit(&g);
 	network_end(g.network);
 	lease_end(g.lease);
 	if (g.is_successor)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a parked job gives up its memory and later goes on as it was, exactly once (doc/parking.md).
-# everyday: parked jobs keep their streams and signals, and can be killed; refusals; a failed resume
+# everyday: parked jobs keep their streams and signals, and can be killed; renamed and removed files; refusals; a failed resume
 # campaign: killed processes, cut links and power cuts while a job is saved, parked or resumed; small nodes
 # time limit: 900 s
 # shellcheck disable=SC2016
@@ -103,6 +103,43 @@ files_and_signals() {
 }
 try "signals with handlers wait for the resume, and open files may grow meanwhile" files_and_signals
 
+# ---------------------------------------------------------------- its files change
+
+# changes FROM TO PREPARATION CHANGE REPORT EXPECTED [FAULT...]: a script in a/b, run by a copy of bash, holds a log, an
+# input and a directory. It is parked on FROM. After the shell command CHANGE it resumes on TO, and runs REPORT.
+changes() {
+	new_directory
+	here sh -ec 'mkdir -p a/b/dir; cd a/b; cp /bin/bash shell; seq 3 >input; echo inner >dir/file; eval "$0"
+		printf "%s\n" "exec 3<input 4<dir 5>>log; echo before >&5; : >\$top/ready" \
+			"until [ -e \$top/stop ]; do sleep 0.05; done" "exec >\$top/report" "$1" >script' "$3" "$5"
+	job=$(here sh -c 'export top=$PWD; cd a/b; mosix-run -d -J "$0" -n "$1" -o out ./shell script' "$name" "$1")
+	wait_for 10 here test -e ready
+	park
+	here sh -ec "$4"
+	[ $# -lt 7 ] || "${@:7}"
+	resume "$2"
+	assert_eq "$(here find . /var/tmp -name '.mosix-parked.*' 2>/dev/null)" "" "stand-ins"
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(here cat report | xargs)" "$6"
+	wait_for 10 no_images
+	wait_for 10 fails lab sh n1 pgrep -x mosix-holder
+}
+renamed() { # FROM TO [FAULT...]
+	changes "$1" "$2" : 'mv a/b/log a/b/log.1; echo new >a/b/log; mv a/b/input a/x; mv a/b/script a/b/input; mv a c; echo 4 >>c/x' \
+		'echo after >&5; cat log.1 log - /dev/fd/4/file <&3; basename "$(dirname "$(pwd -P)")"' 'before after new 1 2 3 4 inner c' "${@:3}"
+}
+replaced() {
+	changes "$1" "$2" : 'cd a/b; sed -i s/cat/false/ script; sed -i s/1/9/ input; ln log ../log; rm log out; cp /bin/false x; mv x shell' \
+		'echo after >&5; cat - input ../log <&3' '1 2 3 9 2 3 before after' "${@:3}"
+}
+removed() {
+	changes "$1" "$2" : 'rm -r a' 'echo after >&5; cat /dev/fd/5 - <&3; touch new 2>/dev/null || echo gone' 'before after 1 2 3 gone' "${@:3}"
+}
+try "a parked job keeps files and directories that are renamed" renamed n2 n1
+try "it keeps files that are replaced, and writes to one that has another name" replaced n1 n2
+try "it goes on when its whole directory is removed" removed n2 n2
+
 # ---------------------------------------------------------------- the job is killed
 
 killed() { # STATUS COMMAND...
@@ -116,6 +153,15 @@ by_mosixctl() { here mosixctl kill -KILL "$job"; }
 try "SIGTERM ends a parked job" killed 143 signal_deputy TERM
 try "mosixctl kill ends it" killed 137 by_mosixctl
 try "the death of its deputy ends it" killed 137 signal_deputy KILL
+
+killed_with_files() {
+	attached '$run -n n2 sh -c "echo 1 >/dev/shm/result; : >ready; exec sleep 1000" 2>err'
+	park
+	by_mosixctl
+	ends_with 137
+	has err 'files in its own /dev/shm are lost'
+}
+try "its user is told if files in its /dev/shm end with it" killed_with_files
 
 # in_terminal SHELL-COMMAND: runs it as a job in a terminal, whose keys come from type_keys
 in_terminal() { attached "mkfifo keys; echo ${1@Q} >job.sh"'; script -qefc "exec $run -n n2 sh job.sh" /dev/null <>keys >out'; }
@@ -178,7 +224,10 @@ full_disk() {
 }
 try "a job runs on if home's disk is full" full_disk
 
+# The job is parked as by release 0.4.0, without a holder.
 failed_resume() {
+	test_number park/holds-files 0 n1
+	trap 'lab sh n1 rm /run/mosix-fail/park.holds-files' EXIT
 	attached '$run -n n2 sh -c "exec 3>file; : >ready; until [ -e stop ]; do sleep 0.05; done" 2>err'
 	park
 	here mv file aside
@@ -274,6 +323,80 @@ n3 ckpt/restored power_cut n1
 n3 destination/restored kill_one n1 mosixd
 n1 daemon/resume/reported kill_one n1 mosixd
 END
+
+try "a parked job keeps renamed files on the way from home" renamed n1 n2
+try "and replaced ones on the way home" replaced n2 n1
+try "and removed ones at home" removed n1 n1
+try "it keeps its files when home's mosixd is killed" removed n2 n3 kill_one n1 mosixd
+
+changed_while_saved() { # FAIL-POINT
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n1 sh -c 'exec 3>log; : >ready; until [ -e stop ]; do sleep 0.05; done; echo end >&3')
+	wait_for 10 here test -e ready
+	hold_at n1 "$1" park "$job"
+	here mv log log.1
+	go_on n1
+	fails wait $!
+	wait_for 10 no_images
+	here touch stop
+	here mosixctl wait "$job"
+	has log.1 end
+}
+try "a job runs on if a file is renamed after criu has saved its name" changed_while_saved ckpt/list-files
+try "or just before its holder opens it" changed_while_saved store/hold
+
+has_noted() { lab sh n1 sh -c 'grep -qa "$0" /var/lib/mosix/parked/*-answer' "$1"; }
+cut_when_noted() {
+	wait_for 10 has_noted /c/x
+	lab sh n1 sync
+	power_cut n1
+	wait_for 30 no_link_down
+}
+try "it finds renamed files after a power cut at home" renamed n2 n3 cut_when_noted
+
+# A shutdown ends with SIGTERM for all processes.
+shut_down() {
+	signal_process n1 TERM mosix-holder
+	wait_for 10 has_noted .mosix-parked
+	lab sh n1 sync
+	power_cut n1
+	wait_for 30 no_link_down
+}
+try "and removed ones after a reboot" removed n2 n3 shut_down
+
+# The file system gives the new file the inode number of the old one.
+replaced_unheld() {
+	new_directory
+	here sh -c 'echo old >input'
+	job=$(here mosix-run -d -J "$name" -n n2 sh -c 'exec <input; : >ready; exec sleep 1000')
+	wait_for 10 here test -e ready
+	park
+	lab sh n1 systemctl stop mosixd
+	signal_process n1 KILL mosix-holder
+	wait_for 10 fails lab sh n1 pgrep -x mosix-holder
+	here sh -c 'rm input; echo new >input'
+	lab sh n1 systemctl start mosixd
+	wait_for 30 refused 'input was replaced' migrate "$job" n1
+	kill_job
+}
+try "it does not resume with another file, if that was replaced while nothing held it" replaced_unheld
+
+try "it survives when a large program of its user is overwritten, and when files shrink" \
+	changes n1 n2 'truncate -s 40M shell' 'cp /bin/false a/b/shell; : >a/b/log; echo 7 >a/b/input' 'echo after >&5; cat log - <&3' 'after 7'
+
+system_program() {
+	new_directory
+	lab sh n1 sh -c 'cp /bin/dash /opt/large; truncate -s 40M /opt/large'
+	job=$(here mosix-run -d -J "$name" -n n2 /opt/large -c ': >ready; until [ -e stop ]; do sleep 0.05; done')
+	wait_for 10 here test -e ready
+	park
+	lab sh n1 rm /opt/large
+	resume n3
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(lab sh n1 find /var/tmp -name '.mosix-parked.*')" ""
+}
+try "and when a large program of root is removed" system_program
 
 # The job has no deleted file, which would not survive.
 found_again() {
