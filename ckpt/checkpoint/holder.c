@@ -302,7 +302,7 @@ static bool is_needed(const struct holder *h)
 {
 	struct stat st;
 
-	return fstat(h->lock, &st) < 0 || st.st_nlink;
+	return h->lock >= 0 && (fstat(h->lock, &st) < 0 || st.st_nlink);
 }
 
 int holder_run(struct store *s)

@@ -51,7 +51,7 @@ static bool has_prefix(const char *name, const char *prefix)
 /* Python leaves its semaphores to a helper process, which ends with the job. */
 static bool is_wanted(int dir, const char *name, bool is_at_top, struct stat *ret)
 {
-	if (!strcmp(name, ".") || !strcmp(name, "..") ||
+	if (dir < 0 || !strcmp(name, ".") || !strcmp(name, "..") ||
 	    fstatat(dir, name, ret, AT_SYMLINK_NOFOLLOW) < 0)
 		return false;
 	if (S_ISDIR(ret->st_mode))

@@ -75,7 +75,7 @@ static int spawn_holder(struct ev_loop *loop, const Mosix__CheckpointRequest *or
 	struct process child = PROCESS_NULL;
 	char program[PATH_MAX];
 
-	if (r < 0)
+	if (file < 0 || r < 0)
 		return r;
 	snprintf(program, sizeof(program), "%s/" STORE_PROGRAM, libexec_dir());
 	child.pid = child_fork(&setup, &child.pidfd);
