@@ -61,7 +61,7 @@ if campaign; then
 	work_download
 	row numpy 0 180
 	row 'own numpy' 0 860
-	row 'tar x' 3200 7000
+	row 'tar x' 2200 7000
 fi
 
 on_exit set_change_log
