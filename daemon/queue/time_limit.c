@@ -20,12 +20,6 @@
 #define KILL_AFTER_MS TEST_NUMBER("queue/kill-after-ms", 10000)
 #define RECORD_MS 60000 /* the most that a reboot of home makes it forget */
 
-static bool is_running(const struct job *j)
-{
-	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->search && !family_is_frozen(j) &&
-	       !j->awaits_memory && !job_is_parked(j) && !j->checkpoints.awaits_recovery;
-}
-
 /* May free @j. */
 static void count_time(struct job *j, int64_t now)
 {
@@ -34,7 +28,7 @@ static void count_time(struct job *j, int64_t now)
 	const int64_t since = j->queued.counted_ms ? j->queued.counted_ms : j->born_usec / 1000;
 
 	j->queued.counted_ms = now;
-	if (!is_running(j) || !n || node_is_lost(n))
+	if (!job_is_active(j) || !n || node_is_lost(n))
 		return;
 	j->queued.ran_ms += (uint64_t)(now - since);
 	if (!j->timed_out && j->queued.ran_ms >= limit_ms) {

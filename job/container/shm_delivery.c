@@ -140,8 +140,8 @@ static int copy_regular(int from, const char *name, const struct stat *st, int t
 	_cleanup_fd_ int in = -1, out = -1;
 	int r;
 
-	if (!(st->st_mode & S_IRUSR))
-		(void)fchmodat(from, name, st->st_mode | S_IRUSR, 0);
+	if (!(st->st_mode & S_IRUSR) && fchmodat(from, name, st->st_mode | S_IRUSR, 0) < 0)
+		return -errno;
 	in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	if (in >= 0)
 		out = openat(to, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -189,11 +189,12 @@ static int move_directory(struct delivery *d, int from, const char *name, const 
 
 	if (d->depth == DEPTH_MAX)
 		return -ENAMETOOLONG;
+	if ((st->st_mode & S_IRWXU) != S_IRWXU && fchmodat(from, name, st->st_mode | S_IRWXU, 0) < 0)
+		return -errno;
 	dir = find_directory(d, to, name, &chosen, &is_new);
 	if (dir < 0)
 		return dir;
 	note_name(d, name, chosen.s);
-	(void)fchmodat(from, name, st->st_mode | S_IRWXU, 0);
 	snprintf(d->path + len, sizeof(d->path) - len, "/%s", chosen.s);
 	d->depth++;
 	r = move_entries(d, from, name, dir);

@@ -45,7 +45,7 @@ static int interrupt_threads(pid_t pid, int *ret_count)
 int retire_freeze(pid_t pid, struct err *e)
 {
 	const int64_t end = clock_ms() + FREEZE_MS;
-	int traced = 0, stopped = 0, count, status;
+	int traced = 0, stopped = 0, count = 0, status;
 
 	/* Only a list that is read after all known threads have stopped is complete. */
 	while (clock_ms() < end) {
