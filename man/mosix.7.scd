@@ -191,7 +191,8 @@ processes that leave a job with *--spread* may be compilers that build for their
 nodes must have no further instructions either.
 
 This does not apply if the user names nodes, even as *--on all* or *--nodes all*, or if home has
-*any_cpu* in *mosixd.conf*(5). If a job then dies of SIGILL or exits with 132 on a node that lacks
+*any_cpu* in *mosixd.conf*(5). A job also takes a lesser CPU if no other node has its memory or
+CPUs, or if home is drained and no other node can take it. If a job then dies of SIGILL or exits with 132 on a node that lacks
 instructions, its user is told which.
 
 ## What prevents a move

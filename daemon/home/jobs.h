@@ -240,6 +240,11 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s);
 /* True if the job will not start on @n, because of what is known of its CPU. */
 bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n);
+/*
+ * Lets a job that no other node can take start on such a node. Returns false if the job could
+ * already, or if it may run compilers, which would build for the wrong CPU without an error.
+ */
+bool job_spec_accept_lesser_cpu(Mosix__JobSpec *s);
 /* Ends a message about such a node. */
 #define JOB_OTHER_CPU                                                                             \
 	"its CPU has other instructions than home's; if the job can do with those, add --on all " \

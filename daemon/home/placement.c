@@ -96,6 +96,8 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct
 			largest = n->number;
 		}
 	}
+	if (lesser && job_spec_accept_lesser_cpu(m->spec))
+		return 0;
 	if (lesser)
 		return err_set(e, -EINVAL, "%s has %s of memory, but " JOB_OTHER_CPU,
 			       node_title(d, lesser), size_text(need, asked));
@@ -109,6 +111,15 @@ static int check_memory(struct mosixd *d, const Mosix__JobStart *m, const struct
 		size_text(need, asked), node_title(d, largest), size_text(most, there));
 }
 
+/* A login node may be drained for good, and its waiting jobs would then never start. */
+static bool has_only_lesser_nodes(struct mosixd *d, const Mosix__JobSpec *s)
+{
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (node_is_listed(n) && !(n->self ? d->admin.drain : job_spec_avoids_cpu(s, n)))
+			return false;
+	return true;
+}
+
 int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
 			struct err *e)
 {
@@ -117,6 +128,8 @@ int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *re
 
 	if (m->spec->home_only || (m->node && m->node[0]))
 		r = find_named_node(d, m, &n, e);
+	if (has_only_lesser_nodes(d, m->spec))
+		(void)job_spec_accept_lesser_cpu(m->spec);
 	*ret_node = n ? n->number : 0;
 	return r < 0 ? r : check_memory(d, m, m->spec->queue && !m->spec->spread ? n : NULL, e);
 }
@@ -130,6 +143,8 @@ int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **re
 	*dec = (struct balance_decision){.reason = BALANCE_NOTHING};
 	r = job_check_placement(d, m, &number, e);
 	if (r == 0 && !number)
+		r = ASK(d, place_job, d, m, &number, dec, e);
+	if (r == -EAGAIN && d->admin.drain && job_spec_accept_lesser_cpu(m->spec))
 		r = ASK(d, place_job, d, m, &number, dec, e);
 	if (r == 0)
 		*ret = nodes_find(d, number);

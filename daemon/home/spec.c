@@ -450,6 +450,14 @@ bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n)
 	return node_info(n) && !compatibility_can_start(n, job_spec_cpu_need(s));
 }
 
+bool job_spec_accept_lesser_cpu(Mosix__JobSpec *s)
+{
+	if (job_spec_cpu_need(s) != CPU_NEED_AT_LEAST || s->spread)
+		return false;
+	s->has_any_cpu = s->any_cpu = true;
+	return true;
+}
+
 bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)
 {
 	for (size_t i = 0; i < s->n_allowed; i++)

@@ -85,7 +85,7 @@ static uint32_t count_cpus(const struct node *n)
 }
 
 /* Refuses a job that would wait for ever. A node that is down counts, since it may come back. */
-static int check_cpus(struct mosixd *d, const Mosix__JobSpec *s, uint32_t only, struct err *e)
+static int check_cpus(struct mosixd *d, Mosix__JobSpec *s, uint32_t only, struct err *e)
 {
 	uint32_t most = 0, lesser = 0;
 
@@ -101,6 +101,8 @@ static int check_cpus(struct mosixd *d, const Mosix__JobSpec *s, uint32_t only, 
 			return 0;
 		most = MAX(most, count_cpus(n));
 	}
+	if (lesser && job_spec_accept_lesser_cpu(s))
+		return 0;
 	if (lesser)
 		return err_set(e, -EINVAL, "%s has %u CPUs, but " JOB_OTHER_CPU,
 			       node_title(d, lesser), s->queue->cpus);

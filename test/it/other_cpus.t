@@ -78,12 +78,13 @@ try "a job of the queue waits for home's instructions, and explain says so" queu
 
 drained() {
 	lab sh n1 mosixctl drain
-	assert_match "$(alice mosix-run true 2>&1)" 'n2 is left out, because its CPU .* --on all'
+	assert_match "$(alice mosix-run -v true 2>&1; echo "status $?")" 'n2.*status 0'
+	lab sh n1 mosixctl undrain
 	lab sh n1 sh -c 'printf "[balance]\nany_cpu = yes\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
-	wait_for 10 alice mosix-run true
-	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd; mosixctl undrain'
+	wait_for 10 leaves by_run
+	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
 }
-try "a drained home names the remedy, and any_cpu lifts the rule" drained
+try "a drained home takes the lesser CPU if there is no other, and any_cpu lifts the rule" drained
 
 sigill() {
 	local dies='ulimit -c 0; kill -ILL $$' explained='illegal instruction.* n2 lacks .* popcnt'
