@@ -20,6 +20,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
+#include "common/fd.h"
 #include "common/net/message.h"
 #include "common/pack.h"
 
@@ -36,6 +37,7 @@ struct loading {
 	struct image list_image;
 	struct store *store;
 	struct kept_restore restore;
+	Kept__List *held; /* the answer of a parked job's holder, while it is being judged */
 	struct contents *contents;
 	uint64_t image_count, image_bytes; /* of the whole stream */
 	int64_t pulse_at_ms;
@@ -168,21 +170,48 @@ static int send_list(struct loading *l)
 
 /* ------------------------------------------------------------------ a parked job */
 
-/* Decides between the file that the holder has, and the @kept program of that name or NULL. */
-static int choose_source(Kept__File *held, Kept__File *kept, struct err *e)
+/* The plan has looked only at the old name of an executable, and not at its mode. */
+static bool is_spoilt(const struct loading *l, const Kept__File *held, const Kept__File *kept)
 {
+	struct stat st;
+	_cleanup_fd_ int found =
+		kept_look_up(l->restore.tree, held->new_path ? held->new_path : held->path, &st);
+
+	return found >= 0 &&
+	       (!(st.st_mode & S_IXUSR) || (held->new_path && !kept_looks_unchanged(kept, &st)));
+}
+
+/* Decides between the file that the holder has, and the kept program of that name, if any. */
+static int choose_source(struct loading *l, Kept__File *held)
+{
+	Kept__File *kept = kept_list_find(l->restore.list, held->path);
 	const bool is_kept = kept && (kept->action == KEPT_USE || kept->action == KEPT_COPY);
 
 	if (held->remark && !is_kept)
-		return err_set(e, -ESTALE, "%s", held->remark);
+		return err_set(&l->store->err, -ESTALE, "%s", held->remark);
 	/* Home's file in same_trees need not be the one that the job had on its node. */
 	if (is_kept && held->uses & KEPT_OF_NODE)
 		held->state = KEPT_UNREACHABLE;
+	if (is_kept && kept->has_sums && held->uses & KEPT_EXECUTES && held->state == KEPT_SAME &&
+	    is_spoilt(l, held, kept)) {
+		held->state = KEPT_UNREACHABLE;
+		kept->action = KEPT_COPY;
+	}
 	if (kept && renamed_has_new_name(held)) {
 		kept->action = KEPT_SKIP;
 		free(steal_ptr(kept->remark));
 	}
 	return 0;
+}
+
+static int choose_sources(void *arg)
+{
+	struct loading *l = arg;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < l->held->n_files; i++)
+		r = choose_source(l, l->held->files[i]);
+	return r;
 }
 
 static int send_new_names(struct loading *l, const struct series *series)
@@ -191,16 +220,16 @@ static int send_new_names(struct loading *l, const struct series *series)
 	_cleanup_free_ uint8_t *data = NULL;
 	struct image image;
 	size_t len;
+	int r;
 
 	/* The files may still have their old names. */
 	if (!held)
 		return 0;
-	for (size_t i = 0; i < held->n_files; i++) {
-		Kept__File *f = held->files[i];
-
-		if (choose_source(f, kept_list_find(l->restore.list, f->path), &l->store->err) < 0)
-			return -ESTALE;
-	}
+	l->held = held;
+	r = store_as_user(l->store, choose_sources, l);
+	l->held = NULL;
+	if (r < 0)
+		return r;
 	if (msg_pack(&held->base, &data, &len) < 0)
 		return err_set(&l->store->err, -ENOMEM, "out of memory");
 	begin_image(l, &image, RENAMED_IMAGE);

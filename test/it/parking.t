@@ -383,6 +383,8 @@ try "it does not resume with another file, if that was replaced while nothing he
 
 try "it survives when a large program of its user is overwritten, and when files shrink" \
 	changes n1 n2 'truncate -s 40M shell' 'cp /bin/false a/b/shell; : >a/b/log; echo 7 >a/b/input' 'echo after >&5; cat log - <&3' 'after 7'
+try "and when that program is renamed first" changes n2 n1 : 'mv a/b/shell old; cp /bin/false old' 'cat <&3' '1 2 3'
+try "or may no longer be executed" changes n2 n1 : 'chmod -x a/b/shell' 'cat <&3' '1 2 3'
 
 system_program() {
 	new_directory
