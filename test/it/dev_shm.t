@@ -127,7 +127,7 @@ withheld() {
 	begin
 	trap 'lab sh n1 sh -c "rm /etc/mosix/exports; systemctl reload mosixd"' EXIT
 	lab sh n1 sh -c 'echo "/dev/shm n2 none" >/etc/mosix/exports; systemctl reload mosixd'
-	wait_for 10 fails lab sh n2 ls /mfs/1/dev/shm
+	wait_for 10 fails lab sh n2 ls /run/mosix/mfs/1/dev/shm
 	assert_match "$(leaves n2 'echo 42 >result')" 'the rest is in'
 	assert_eq "$(here sh -c 'cat dev-shm.job-*/result; ls -A /dev/shm')" 42
 }
