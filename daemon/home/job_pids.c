@@ -18,7 +18,6 @@
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
@@ -49,10 +48,14 @@ static bool is_valid_range(const Mosix__PidRange *r)
 
 /*
  * The blocks of the jobs, side by side and sorted: a walk over the jobs themselves takes twenty
- * times as long. holders[] has the lower halves of their numbers.
+ * times as long.
  */
 static struct pid_block *held;
-static uint32_t *holders;
+static struct holder {
+	uint32_t job; /* the lower half of its number */
+	uint32_t uid;
+	uint32_t clash; /* the lowest PID above its block that an ended job of that user has used */
+} *holders;
 static size_t held_count, held_max, holder_max;
 
 static struct pid_block block_of(const struct job *j)
@@ -60,12 +63,27 @@ static struct pid_block block_of(const struct job *j)
 	return (struct pid_block){j->spec->pids->first, j->spec->pids->count};
 }
 
-void job_pids_forget(struct job *j)
+/* Returns 1 + the index of the job's block, or 0. */
+static size_t find_holder(const struct job *j)
 {
 	size_t i = held_count;
 
-	while (i && holders[i - 1] != (uint32_t)j->id)
+	while (i && holders[i - 1].job != (uint32_t)j->id)
 		i--;
+	return i;
+}
+
+static uint32_t clash_of(const struct job *j)
+{
+	const size_t i = find_holder(j);
+
+	return i ? holders[i - 1].clash : UINT32_MAX;
+}
+
+void job_pids_forget(struct job *j)
+{
+	const size_t i = find_holder(j);
+
 	if (!i)
 		return;
 	memmove(held + i - 1, held + i, (held_count - i) * sizeof(*held));
@@ -76,6 +94,7 @@ void job_pids_forget(struct job *j)
 /* Without memory the block stays unknown, and another job may get an overlapping one. */
 void job_pids_note(struct job *j)
 {
+	const uint32_t clash = clash_of(j);
 	size_t i;
 
 	job_pids_forget(j);
@@ -89,7 +108,7 @@ void job_pids_note(struct job *j)
 		holders[i] = holders[i - 1];
 	}
 	held[i] = block_of(j);
-	holders[i] = (uint32_t)j->id;
+	holders[i] = (struct holder){(uint32_t)j->id, j->spec->uid, clash};
 }
 
 /* A file in /run outlasts mosixd as long as the machine's own count of PIDs does. */
@@ -169,23 +188,23 @@ int job_pids_choose(Mosix__JobStart *m, struct err *e)
 
 bool job_pids_spend(const struct job *j, uint32_t last)
 {
+	bool has_clashed = last >= clash_of(j);
 	struct pid_block b;
 
 	if (!j->spec->pids || !is_valid_range(j->spec->pids))
 		return false;
 	b = block_of(j);
 	pid_blocks_spend(get_history(), b, last);
-	for (size_t i = 0; last >= b.first + b.count && i < held_count; i++) {
+	for (size_t i = 0; last >= pid_block_start(b) && i < held_count; i++) {
 		const uint32_t start = pid_block_start(held[i]);
-		const struct job *other;
 
-		if (start < b.first + b.count || start > last)
+		if (holders[i].uid != j->spec->uid)
 			continue;
-		other = jobs_find(j->d, jobid_make(jobid_home(j->id), holders[i]));
-		if (other && other->spec->uid == j->spec->uid)
-			return true;
+		if (held[i].first + held[i].count <= b.first)
+			holders[i].clash = MIN(holders[i].clash, pid_block_start(b));
+		has_clashed |= start >= b.first + b.count && start <= last;
 	}
-	return false;
+	return has_clashed;
 }
 
 void job_pids_keep(const struct job *j)

@@ -29,7 +29,7 @@ struct job_kill {
 int job_pids_choose(Mosix__JobStart *m, struct err *e);
 /*
  * Keeps later jobs off the PIDs that @j has used, up to @last; 0 if that is not known. Returns true
- * if they have reached those of another job of its user.
+ * if they have reached those of another job of its user that runs, or has ended meanwhile.
  */
 bool job_pids_spend(const struct job *j, uint32_t last);
 /* Keeps later jobs off the whole block of @j, which a restore will need again. */

@@ -57,6 +57,20 @@ outgrown() {
 }
 try "a job that has outgrown its block is still found, and its user is told" outgrown
 
+outgrown_later() {
+	local large ended
+	lab sh -u alice n1 rm -f grow
+	sleeper large n2 'echo 1 >large.pid; until [ -e grow ]; do sleep 0.05; done; exit'
+	large=$!
+	pid_of large
+	ended=$(first_child -n n1)
+	lab sh n2 sh -c 'nsenter -t "$(pgrep -of "^sh -c echo 1 >large")" -p sh -c "echo $0 >/proc/sys/kernel/ns_last_pid"' "$ended"
+	lab sh -u alice n1 touch grow
+	wait $large
+	assert_match "$(<"$test_tmp/large")" 'has outgrown its block of PIDs'
+}
+try "its user is also told if it repeats the PIDs of a job that has ended meanwhile" outgrown_later
+
 batch() { # LINES
 	assert_eq "$(family <<-SH
 		yes 'for i in 1 2 3 4 5; do : & echo \$!; done; wait' | head -n $1 | mosix-batch -j 4 | sort -u | wc -l
