@@ -28,7 +28,7 @@
 
 const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
-enum { OPT_DETACH = 256, OPT_NAME, OPT_INDEPENDENT };
+enum { OPT_DETACH = 256, OPT_NAME, OPT_INDEPENDENT, OPT_ON };
 
 /* An abbreviation of the option before it, which a later option would make ambiguous. */
 #define KEPT(name) {name, 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0}
@@ -38,6 +38,7 @@ static const struct argp_option options[] = {
 	 0},
 	{"nodes", 'r', "NODES", 0, "use these nodes only, like n1,3-5", 0},
 	KEPT("n"),
+	{"on", OPT_ON, "COMMAND", OPTION_HIDDEN, NULL, 0},
 	{"keep-order", 'k', NULL, 0, "show outputs in the order of the lines", 0},
 	{"output", 'o', "DIR", 0, "write outputs to DIR/LINE.out and DIR/LINE.err", 0},
 	KEPT("o"),
@@ -120,6 +121,12 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case 'r':
 		o->nodes = arg;
+		return 0;
+	case OPT_ON: /* in mosix-run it names nodes */
+		if (!*arg)
+			argp_error(state, "--on-end needs a command");
+		argp_failure(state, 0, 0, "--on is short for --on-end here; --nodes chooses nodes");
+		o->job.on_end = arg;
 		return 0;
 	case 'o':
 		o->output = arg;

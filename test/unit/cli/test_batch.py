@@ -222,6 +222,7 @@ def warnings():
         d.write("lines", "echo a >log\ncd a && ./gone >gone/log\n$GONE\nPATH=/x gone\n~/gone\necho '&>\u00a0'\n")
         assert d.batch("-d", "lines").stderr == ""
         assert "--detach queues" in d.batch("-q", "-d", "lines").stderr
+        assert "--nodes chooses" in d.batch("-d", "--on", "n2", "lines").stderr
         assert "replace %j" in d.batch("-d", "-o", "logs.%j", "lines").stderr
         assert "--name" in d.batch("-J", "night", "lines", check=125).stderr
         for line, text in {"A=1 ./gone": "line 1: as things are now, the job cannot run ./gone", "'gone' a": "in PATH",
