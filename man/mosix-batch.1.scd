@@ -25,6 +25,10 @@ The lines must not depend on each other. To run a script as one job, as *sbatch*
 - A line only prepares the shell for later ones, as *cd*, *export*, *source*, *set*, *module load*,
   an assignment or the definition of a function do. *cd a && ./run* and *X=1 ./run* are fine.
 - A line goes on in the next one: a loop, an *if*, a quotation, a here-document, or a final *\\*.
+- A line needs a variable that only an earlier line sets.
+- A line without its own *cd* follows one that has changed the directory, and it begins with *rm*
+  or *mv*, or the input with *#!*.
+- The input begins with *#!*, and a line that begins with *rm* or *mv* follows other work.
 - A line begins with *wait*, or asks for the *$?* of the line before.
 - A comment holds options for another batch system, as *#SBATCH* and *#PBS* do.
 

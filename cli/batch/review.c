@@ -29,10 +29,38 @@ static bool is_list_of_sources(const struct batch *b)
 	return true;
 }
 
+/* What the lines so far would have left behind in a script. */
+struct earlier_lines {
+	bool keep_cd, do_other_work; /* than to remove files */
+	char variables[SHELL_WORD_MAX];
+};
+
+static bool removes_files(const struct shell_line *line)
+{
+	return word_list_has((const char *const[]){"rm", "mv", NULL}, basename(line->program));
+}
+
+/*
+ * "cd a && ./run" may well precede "./other" in a batch. So a directory ties lines only if the
+ * input calls itself a script, or if the mistake would destroy files.
+ */
+static const char *find_heritage(const struct batch *b, const struct earlier_lines *earlier,
+				 const struct shell_line *line, const char *text)
+{
+	if (shell_line_needs(line, text, earlier->variables))
+		return "needs a variable that an earlier line sets";
+	if (earlier->keep_cd && !line->has_cd && (b->has_interpreter || removes_files(line)))
+		return "would not run in the directory that an earlier line enters";
+	if (b->has_interpreter && earlier->do_other_work && removes_files(line))
+		return "would remove files while earlier lines still run";
+	return NULL;
+}
+
 /* Returns the first line that is tied to its neighbours, and how in *@ret_why, or NULL. */
 static const struct batch_line *find_tie(const struct batch *b, const char **ret_why)
 {
 	const bool sources_work = is_list_of_sources(b);
+	struct earlier_lines earlier = {0};
 	struct shell_line line;
 
 	for (size_t i = 0; i < b->count; i++) {
@@ -46,8 +74,12 @@ static const struct batch_line *find_tie(const struct batch *b, const char **ret
 		else if (i && line.looks_back)
 			*ret_why = "refers to the command of an earlier line";
 		else
-			continue;
-		return &b->lines[i];
+			*ret_why = find_heritage(b, &earlier, &line, b->lines[i].text);
+		if (*ret_why)
+			return &b->lines[i];
+		earlier.keep_cd |= line.keeps_cd;
+		earlier.do_other_work |= !removes_files(&line);
+		shell_line_add_sets(&line, earlier.variables);
 	}
 	return NULL;
 }

@@ -6,6 +6,8 @@
 #include "cli/batch/shell_line.h"
 
 #include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/word_list.h"
@@ -13,6 +15,7 @@
 #define NESTING_MAX 32
 #define BLANKS " \t"
 #define WORD_ENDS BLANKS ";&|()<>"
+#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 #define OPEN_QUOTE "has a quote that it does not close"
@@ -48,12 +51,65 @@ struct word {
 struct command {
 	struct word name, operand; /* the first argument that is no option */
 	size_t assignments, arguments;
+	char sets[SHELL_WORD_MAX];
 	bool is_first, sets_path, saves_status;
 };
 
 enum effect { RUNS, PREPARES, SOURCES };
 
 static const char open_case[] = "begins a 'case' that it does not end";
+static const char open_subshell[] = OPEN_BRACKET;
+
+/* ------------------------------------------------------------------ lists of variables */
+
+/* True if @text has @name as a word, and not after "$" or "${". */
+static bool has_name(const char *text, const char *name, size_t len)
+{
+	const char *end = text + strlen(text);
+
+	for (const char *p = text; (p = memmem(p, (size_t)(end - p), name, len)); p++)
+		if ((p == text || !strchr(NAME_CHARS "${", p[-1])) && strspn(p, NAME_CHARS) == len)
+			return true;
+	return false;
+}
+
+/* Adds the name that begins @text. In a list, a space follows each name. */
+static void add_name(char names[SHELL_WORD_MAX], const char *text)
+{
+	const size_t len = strspn(text, NAME_CHARS), used = strlen(names);
+
+	if (len && used + len + 1 < SHELL_WORD_MAX && !has_name(names, text, len)) {
+		memcpy(names + used, text, len);
+		memcpy(names + used + len, " ", sizeof(" "));
+	}
+}
+
+static void add_names(char names[SHELL_WORD_MAX], const char *more)
+{
+	for (; *more; more = strchr(more, ' ') + 1)
+		add_name(names, more);
+}
+
+void shell_line_add_sets(const struct shell_line *line, char names[SHELL_WORD_MAX])
+{
+	add_names(names, line->sets);
+}
+
+bool shell_line_needs(const struct shell_line *line, const char *text, const char *names)
+{
+	char name[SHELL_WORD_MAX];
+
+	for (const char *p = line->uses; *p; p = strchr(p, ' ') + 1) {
+		const size_t len = strcspn(p, " ");
+
+		snprintf(name, sizeof(name), "%.*s", (int)len, p);
+		if (has_name(names, name, len) && !has_name(text, name, len) && !getenv(name))
+			return true;
+	}
+	return false;
+}
+
+/* ------------------------------------------------------------------ the scan */
 
 /* Substitutions hold commands, so these functions recurse, to a depth of NESTING_MAX. */
 /* NOLINTBEGIN(misc-no-recursion) */
@@ -156,9 +212,21 @@ static void read_substitution(struct scan *s, struct word *w, const char *end, b
 	s->nesting--;
 }
 
+/* ${NAME:-default} and the like are prepared for its absence. */
+static void note_use(struct scan *s)
+{
+	const bool has_braces = s->at[1] == '{';
+	const char *name = s->at + 1 + has_braces, *rest = name + strspn(name, NAME_CHARS);
+
+	if (!has_braces || !strchr("-=+", rest[*rest == ':']))
+		add_name(s->line->uses, name);
+}
+
 static void read_expansion(struct scan *s, struct word *w, bool in_quotes)
 {
 	w->is_unknown = true;
+	if (*s->at == '$')
+		note_use(s);
 	if (take(s, "`"))
 		skip_backquotes(s);
 	else if (take(s, "$(("))
@@ -271,6 +339,8 @@ static bool take_redirection(struct scan *s, const struct command *c)
 
 static void add_word(struct command *c, const struct word *w)
 {
+	if (is_assignment(w))
+		add_name(c->sets, w->raw);
 	if (c->name.raw) {
 		c->arguments++;
 		if (!c->operand.raw && w->text[0] != '-')
@@ -335,6 +405,22 @@ static void note_effect(struct scan *s, const struct list *l, enum effect effect
 		s->has_prepared = true;
 }
 
+/* Notes what a later line of a script would inherit from @c. */
+static void note_legacy(struct scan *s, const struct list *l, const struct command *c)
+{
+	const bool is_cd = word_list_has(WORDS("cd", "pushd"), c->name.text);
+
+	s->line->has_cd |= is_cd;
+	for (size_t i = 0; i < l->depth; i++)
+		if (l->open[i] == open_subshell)
+			return;
+	if (s->nesting || l->is_piped)
+		return;
+	s->line->keeps_cd |= is_cd;
+	if (!c->name.raw || word_list_has(WORDS("export", "readonly", "declare"), c->name.text))
+		add_names(s->line->sets, c->sets);
+}
+
 static void begin_aside(struct list *l)
 {
 	if (!l->aside)
@@ -377,6 +463,7 @@ static void read_command(struct scan *s, struct list *l)
 		memcpy(s->line->program, c.name.text, sizeof(c.name.text));
 	s->line->looks_back |= c.is_first && !strcmp(c.name.text, "wait");
 	note_effect(s, l, effect_of(&c));
+	note_legacy(s, l, &c);
 }
 
 /* ------------------------------------------------------------------ lists of commands */
@@ -489,7 +576,7 @@ static void read_list(struct scan *s)
 			skip_arithmetic(s);
 			note_effect(s, &l, RUNS);
 		} else if (take(s, "(")) {
-			begin_compound(s, &l, OPEN_BRACKET);
+			begin_compound(s, &l, open_subshell);
 		} else if (!take_separator(s, &l) && !take_reserved_word(s, &l)) {
 			read_command(s, &l);
 		}

@@ -17,5 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fuzz_check(strnlen(line.program, SHELL_WORD_MAX) < SHELL_WORD_MAX);
 	fuzz_check(strnlen(line.output, SHELL_WORD_MAX) < SHELL_WORD_MAX);
 	fuzz_check(strlen(line.program) + strlen(line.output) <= strlen(text));
+	fuzz_check(strnlen(line.sets, SHELL_WORD_MAX) < SHELL_WORD_MAX);
+	(void)shell_line_needs(&line, text, line.sets);
 	return 0;
 }

@@ -209,6 +209,30 @@ def independent_lines():
             d.batch("-d", "lines")
 
 
+def inherited_state():
+    """A line may do work of its own, and yet leave something behind for the next."""
+    scripts = r"""cd a; ls ¦ rm -f *.dat
+        if ! cd a; then exit 1; fi ¦ echo in ¦ for f in *; do /bin/rm $f; done
+        #!/bin/sh ¦ mkdir a && cd a && pwd ¦ find . -delete
+        #!/bin/sh ¦ cp a b ¦ rm a
+        TOP=a; mkdir $TOP ¦ rm -rf "$TOP"/*
+        export A=1 TOP=a && echo ¦ true ¦ echo $A_ ${TOP%a}"""
+    batches = r"""cd a && ./run ¦ ./other; rm t
+        (cd a && ./run) ¦ echo $(cd a; pwd) ¦ rm t
+        #!/bin/sh ¦ cd a && ./run ¦ cd b && ./run ¦ (cd c && ./run)
+        #!/bin/sh ¦ rm -f 1; ./run 1 ¦ rm -f 2; ./run 2
+        n=1; ./run $n ¦ n=2; ./run $n ¦ for n in 3; do ./run $n; done ¦ ./run ${n:-4} '$n' \$n $nn $$
+        n=1 ./run ¦ (n=1; ./run) ¦ dd n=1 ¦ ./run $n
+        PATH=/a:$PATH; ./run ¦ echo $PATH"""
+    with Daemon() as d:
+        for texts, status in (scripts, 125), (batches, 0):
+            for text in re.split(r"\n +", texts):
+                lines = text.split(" ¦ ")
+                d.write("lines", "\n".join(lines))
+                said = d.batch("-d", "lines", check=status).stderr
+                assert not status or said.startswith("mosix-batch: line %d " % len(lines)), said
+
+
 def joined_files():
     with Daemon() as d:
         d.write("lines", "\ufeffecho 1\r\n\ufeff# second file\r\necho 2\r\n")
@@ -257,4 +281,4 @@ def earlier_output_stays():
 
 run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
            removed_lines_are_counted, long_tmpdir, script_runs_nothing, dependent_lines, independent_lines,
-           joined_files, warnings, earlier_output_stays])
+           inherited_state, joined_files, warnings, earlier_output_stays])
