@@ -415,8 +415,14 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 	struct job *j = jobs_find(d, job);
 	int r;
 
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->killed)
+	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen)
 		return;
+	/* Without a link the kill went nowhere, and no node reports a copy that it never got. */
+	if (j->killed) {
+		if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+			job_end(j, NULL, "The job was killed before it started");
+		return;
+	}
 	r = send_start(j);
 	if (r < 0)
 		on_send_failed(j, r);

@@ -301,6 +301,22 @@ short_cut() {
 }
 try "a start and a request succeed just after a cut, although the old link then times out" short_cut
 
+killed_without_link() {
+	local deputy
+	lab sh n3 nft 'add table inet short_cut; add chain inet short_cut in { type filter hook input priority 0; }
+		add rule inet short_cut in ip saddr 10.77.0.1 ip protocol tcp drop'
+	wait_for 10 is_unlinked
+	job_dir unsent
+	job_start unsent -n n3 -- true
+	deputy=$(job_field unsent pid)
+	lab sh n1 kill -KILL "$deputy"
+	lab sh n3 nft delete table inet short_cut
+	wait_for 20 no_link_down
+	wait_for 10 fails job_id unsent
+}
+is_unlinked() { lab sh n1 mosixctl nodes | grep -q unlinked; }
+! campaign || try "a job that is killed while its start waits for a link does not stay listed" killed_without_link
+
 # The new daemon cannot ask home whether the copy is still wanted, so it keeps the copy until home is back.
 restarted_meanwhile() {
 	count_start
