@@ -355,7 +355,10 @@ static void restore_terminal_and_die(struct deputy *d, int sig)
 	sigprocmask(SIG_UNBLOCK, &one, NULL);
 }
 
-/* True if we run inside a job whose mosix-init ends it. Our job is a part of that one. */
+/*
+ * True if we run inside a job whose mosix-init ends it. Our job is a part of that one. If we are
+ * its program, a SIGTERM may also be for us alone; the witness then has none.
+ */
 static bool is_end_of_outer_job(const struct signalfd_siginfo *info)
 {
 	return info->ssi_signo == SIGTERM && info->ssi_pid == 1 &&
@@ -393,7 +396,7 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 		return;
 	}
 	group = group_witness_saw(&d->witness, sig) || typed;
-	if (is_end_of_outer_job(info) && deputy_daemon_terminate_all(d))
+	if (group && is_end_of_outer_job(info) && deputy_daemon_terminate_all(d))
 		d->forwarded_signals |= 1ull << (sig - 1);
 	else if (!typed || d->leaves_keys || !send_as_key(d, sig))
 		forward_signal(d, sig, group);

@@ -167,6 +167,16 @@ time_to_save() {
 }
 step "the programs below a script get one SIGTERM, and time to save their work" time_to_save
 
+first_process_only() {
+	local job
+	job=$(here mosix-run -d --spread mosix-run -n n2 perl -e 'pipe R, W; fork or do { close W; <R>; exit 0 };
+		$SIG{TERM} = sub { close W; wait; exit($? ? 1 : 7) }; mkdir "listens"; sleep')
+	wait_for 10 here test -e listens
+	here mosixctl kill "$job"
+	ends_with 7 "$job"
+}
+step "mosixctl kill spares the workers of a program that runs as a child job" first_process_only
+
 # tells JOB PATTERN: checks each command that reports on an ended job
 tells() {
 	assert_match "$(here mosixctl wait "$1" 2>&1 || true)" "$2" wait
