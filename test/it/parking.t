@@ -154,6 +154,17 @@ try "SIGTERM ends a parked job" killed 143 signal_deputy TERM
 try "mosixctl kill ends it" killed 137 by_mosixctl
 try "the death of its deputy ends it" killed 137 signal_deputy KILL
 
+handled_below() {
+	local solver='$SIG{TERM} = sub { mkdir "saved"; exit }; mkdir "ready"; sleep'
+	attached "echo ${solver@Q} >solver"'; $run -n n2 sh -c "perl solver; true" 2>err'
+	park
+	here mosixctl kill "$job"
+	resume n1
+	ends_with 143
+	here test -e saved
+}
+try "SIGTERM waits for the resume if a program below the script handles it" handled_below
+
 killed_with_files() {
 	attached '$run -n n2 sh -c "echo 1 >/dev/shm/result; : >ready; exec sleep 1000" 2>err'
 	park

@@ -150,7 +150,7 @@ struct park_signals park_check_signals(const struct job_copy *c)
 	const int count = tasks_list(c->cgroup, &pids);
 	struct park_signals of_main = {0};
 	bool init_has_order = false;
-	uint64_t lowest = UINT64_MAX;
+	uint64_t lowest = UINT64_MAX, caught = 0;
 
 	for (int i = 0; i < count; i++) {
 		_cleanup_free_ char *status = NULL;
@@ -162,6 +162,8 @@ struct park_signals park_check_signals(const struct job_copy *c)
 		/* The main process has its deputy's PID if it could get that, and else the lowest.
 		 */
 		rank = (uint32_t)inner == c->spec->pid ? 0 : (uint64_t)inner;
+		if (pids[i] != c->init && (uint32_t)inner != c->spec->parent_pid)
+			caught |= number_after(status, "\nSigCgt:", 16);
 		if (pids[i] == c->init) {
 			init_has_order = number_after(status, "\nShdPnd:", 16) & BIT(INIT_SIGNAL);
 		} else if ((uint32_t)inner != c->spec->parent_pid && rank < lowest) {
@@ -172,6 +174,8 @@ struct park_signals park_check_signals(const struct job_copy *c)
 	}
 	if (c->spec->wait_all && count > 2 + job_copy_has_placeholder(c))
 		of_main.fatal = 0;
+	/* When a script dies of SIGTERM, mosix-init lets the programs below it save their work. */
+	of_main.fatal &= ~(caught & BIT(SIGTERM));
 	of_main.is_pending = init_has_order || (of_main.is_pending && !c->stopped);
 	return of_main;
 }
