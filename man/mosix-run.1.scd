@@ -286,7 +286,8 @@ like in a script, which it ignores, and of variables such as *$SLURM_JOB_ID*, wh
 A job reads its files when it runs. If a program that the command names, or the first text file
 among its arguments, has changed between submission and start, the job runs and you get a warning.
 This leaves out the system's binaries, and an argument above 1 MiB that is not executable. Of a
-program above 16 MiB, only size and time are compared.
+program above 16 MiB, only size and time are compared. In *sh -c* and *mosix-batch*(1), arguments
+count only for the first command other than *cd*.
 
 Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
 with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a

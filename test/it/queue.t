@@ -207,7 +207,7 @@ step "wait, ps --ended and explain tell what mosix-run would have printed" notic
 rewrite() { here sh -c 'touch -r "$0" time; printf "#!/bin/sh\n%s\n" "$1" >"$0"; touch -r time "$0"' "$@"; }
 
 changed_scripts() {
-	local gate direct read_by_sh line same copied odd=$'odd\ename' attached
+	local gate direct read_by_sh line below same copied odd=$'odd\ename' attached
 	gate=$(here mosix-run -d sh -c 'until [ -e go ]; do sleep 0.1; done')
 	here sh -c 'touch job same "$0"; chmod +x job' "$odd"
 	rewrite job 'echo old; until [ -e end ]; do sleep 0.1; done'
@@ -216,6 +216,8 @@ changed_scripts() {
 	direct=$(submit --after "$gate" -n n2 ./job)
 	read_by_sh=$(submit --after "$gate" sh -e "$odd")
 	line=$(here sh -c 'echo "./job >/dev/null" | mosix-batch --detach --after "$0"' "$gate")
+	here mkdir -p below
+	below=$(submit --after "$gate" sh -c 'cd below && true && cd .. && ./job | tee -a data')
 	same=$(submit --after "$gate" -n n2 sh same data)
 	copied=$(submit --after "$gate" -n n2 -o copied --copy-script ./job)
 	here mosix-run -q -J attached --after "$gate" sh job >"$test_tmp/attached" 2>&1 &
@@ -234,6 +236,7 @@ changed_scripts() {
 	wait_for 20 no_link_down
 	tells "$direct" "\./job has changed"
 	tells "$line" "\./job has changed"
+	tells "$below" "/job has changed"
 	tells "$read_by_sh" "odd\?name has changed"
 	is_silent "$same" "$copied"
 	has_written copied old

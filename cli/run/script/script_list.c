@@ -3,6 +3,7 @@
 #include "cli/run/script/script_list.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -112,17 +113,48 @@ static void take_word(struct search *s, const char *text, bool is_command)
 	m->digest = w->digest;
 }
 
-static void take_shell_command(struct search *s, const char *line)
+static const char *next_word(char **rest)
 {
-	_cleanup_free_ char *copy = strndup(line, strcspn(line, "\n;&|<>()#"));
-	bool is_command = true;
 	const char *word;
 
-	for (char *rest = copy; (word = strsep(&rest, " \t\"'"));) {
-		if (!*word)
+	while ((word = strsep(rest, " \t\"'")) && !*word)
+		;
+	return word;
+}
+
+/* Returns false if the result does not fit. */
+static bool join_path(const char *directory, const char *name, char ret[PATH_MAX])
+{
+	return snprintf(ret, PATH_MAX, "%s%s%s", *name == '/' ? "" : directory,
+			*name == '/' || !*directory ? "" : "/", name) < PATH_MAX;
+}
+
+/* The arguments of later commands are often files that other jobs write too, as in "tee -a log". */
+static void take_shell_command(struct search *s, const char *line)
+{
+	_cleanup_free_ char *copy = strndup(line, strcspn(line, "#"));
+	char directory[PATH_MAX] = "", path[PATH_MAX], *command;
+	bool is_first = true;
+
+	for (char *rest = copy; s->words < WORDS_MAX && (command = strsep(&rest, "\n;&|()"));) {
+		const char *word;
+
+		command[strcspn(command, "<>")] = '\0';
+		word = next_word(&command);
+		if (!word)
 			continue;
-		take_word(s, word, is_command);
-		is_command = false;
+		if (!strcmp(word, "cd")) {
+			word = next_word(&command);
+			if (!word || !join_path(directory, word, path))
+				return;
+			memcpy(directory, path, sizeof(path));
+			continue;
+		}
+		if (join_path(strchr(word, '/') ? directory : "", word, path))
+			take_word(s, path, true);
+		while (is_first && (word = next_word(&command)) && join_path(directory, word, path))
+			take_word(s, path, false);
+		is_first = false;
 	}
 }
 

@@ -3,7 +3,8 @@
  * Finds the files that make up the command of a waiting job, so that its user can be warned if they
  * change (job/init/script_digest.h). These are the programs that it names, except the system's
  * binaries, and the first text file, which is the script of whatever interpreter comes before it.
- * After "-c" the words of the first simple command count.
+ * After "-c" the words of the first simple command count, and the programs of the others. A "cd"
+ * among them is followed.
  */
 #ifndef MOSIX_CLI_RUN_SCRIPT_SCRIPT_LIST_H
 #define MOSIX_CLI_RUN_SCRIPT_SCRIPT_LIST_H
