@@ -50,7 +50,8 @@ def unpack(message, data):
     fields, rest = {}, iter(data)
     names = {field[0]: name for name, field in MESSAGES[message].items()}
     for first in rest:
-        key, v = number(first), number(next(rest))
+        key = number(first)
+        v = 8 if key & 7 == 1 else number(next(rest))  # the length of a fixed64
         name = names[key >> 3]
         _, kind, repeated = MESSAGES[message][name]
         if key & 7:
