@@ -73,7 +73,8 @@ If the job had an SQLite database open, a restore or recovery fails unless that 
 device and inode numbers. So it must run on the node that saved the job, and the file must not have
 been removed or replaced. The checkpoint warns of that. A reboot may change the device number, and a
 job that was saved away from home cannot be recovered without that node; so run such a job at home.
-A database in _/dev/shm_ prevents a checkpoint.
+A database in _/dev/shm_ prevents a checkpoint. *mosix-run --renumber-files* lifts these rules, at the
+start or with *--restore*; see *mosix-consistency*(7) for the risk.
 
 ## Later writes
 

@@ -173,6 +173,18 @@ not even for a drain or to reach a server at home; *mosixctl explain* names the 
 job where it is to run, or close the database during long computations. MOSIX does not recognise an
 encrypted database with a rollback journal between its transactions; start that job with *--lock*.
 
+gfortran's runtime knows an open file by the same numbers. Under others, INQUIRE says that the file is
+not open, and a second OPEN starts again at its beginning, so that later records replace the earlier
+ones. So while a process that uses INQUIRE has a file open for writing, other than its standard
+streams, balancing and *--spread* leave it where it is. A drain, a shortage of memory, parking, a need
+for its home, *mosixctl migrate* and a restore still move it, with a warning. MOSIX finds INQUIRE by
+its symbol, in 64-bit programs and libraries that the user may read. Start any other such program with
+*--lock*, such as one that is linked statically and stripped.
+
+*mosix-run --renumber-files* lifts both rules, and leaves only the warnings. It is safe if the job
+only reads its database, or opens it anew before it writes; or if it never asks for an open file by
+name.
+
 # CRASHES AND POWER LOSS
 
 Data that *fsync*(2) has confirmed survives all of the following failures. Other writes are affected

@@ -194,7 +194,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	Start a new job from the checkpoint _FILE_. The new job does not inherit the options of the
 	saved job, such as *--checkpoint-every*. It does keep the saved job's kind of network, its
 	address, which must be free, and its published ports, unless *-p* gives others. It also keeps
-	*--home* and *--spread*.
+	*--home*, *--spread* and *--renumber-files*.
 
 *--keep-files* _SIZE_
 	Let each checkpoint of the job hold up to _SIZE_ of its files, programs and libraries (default
@@ -234,6 +234,13 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	its own processes (see *mosix*(7)). A program that installs a *seccomp*(2) listener needs
 	this option, as some container tools do; it gets EBUSY otherwise. A move then also leaves the
 	program's code as it is, so its CPU clocks start again at zero.
+
+*--renumber-files*
+	Let the job be moved, split, parked, restored and recovered although its open files then get
+	other device or inode numbers. SQLite may then refuse to write or lose rows, and a Fortran
+	program may overwrite its records (see *mosix-consistency*(7)); a warning names the file each
+	time. Give this option at the start or with *--restore*. Checkpoints keep it, and the jobs of
+	a family inherit it.
 
 *--wait-all*
 	End the job with its last process, not with the program. The exit status is still that of

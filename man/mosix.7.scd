@@ -373,10 +373,8 @@ A file's device and inode numbers are not the same at home and on other nodes. A
 program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
 compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
 input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning. A
-move can also defeat the check by which *split*(1) refuses to overwrite its own input. After a move, a
-gfortran program no longer finds an open unit by its file's name: INQUIRE says that the file is not
-open, and a second OPEN of it starts again at its beginning, so that later writes replace the earlier
-ones. Start such a program with *--lock*.
+move can also defeat the check by which *split*(1) refuses to overwrite its own input. For SQLite and
+Fortran, see *mosix-consistency*(7).
 
 Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
 may not search. And if a job takes away the right to search a directory, the names that its node has

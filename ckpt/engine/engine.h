@@ -118,6 +118,11 @@ struct engine_dump {
 	const struct call_waits *waits; /* measured before the freeze */
 	struct amx_holders amx;         /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
+
+	/* For engine_dump(); see doc/file-numbers.md. */
+	bool renumber_files;   /* as in the job's spec */
+	bool lacks_fortran;    /* the caller has looked at the frozen job, so the worker need not */
+	bool warns_of_numbers; /* because the destination is too old for that */
 };
 
 /* The caller's descriptors of mosixd's mount namespace (ckpt/state/later_mounts.h). */
@@ -149,6 +154,7 @@ struct engine_restore {
 	bool needs_tether;           /* the restore fails if a process cannot get it */
 	bool keeps_cpu_clocks;       /* see ckpt/state/cpu_clocks.h */
 	bool keeps_output;           /* see ckpt/state/saved_output.h */
+	bool renumber_files;         /* as in the job's spec */
 	struct Worker__Graft *graft; /* NULL unless the job is just leaving its family */
 	/* The engine passes each listener of that filter to this function, which then owns it. */
 	void (*take_listener)(void *arg, int fd);

@@ -145,6 +145,9 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.n_groups = d->user.group_count;
 	m.amx_holders = d->amx.pids;
 	m.n_amx_holders = d->amx.count;
+	m.has_renumber_files = m.renumber_files = d->renumber_files;
+	m.has_lacks_fortran = m.lacks_fortran = d->lacks_fortran;
+	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->waits)
@@ -250,6 +253,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->home_mountinfo = r->home.mountinfo;
 	m->has_keeps_cpu_clocks = m->keeps_cpu_clocks = r->keeps_cpu_clocks;
 	m->has_keeps_output = m->keeps_output = r->keeps_output;
+	m->has_renumber_files = m->renumber_files = r->renumber_files;
 	m->has_tether = r->tether != NULL;
 	m->graft = r->graft;
 	m->has_needs_tether = m->needs_tether = r->needs_tether;

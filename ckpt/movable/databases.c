@@ -61,7 +61,7 @@ static bool is_regular(int dir, const char *name)
  * Returns a copy of the descriptor and fills in the name, or returns -ENOENT unless it leads to an
  * ordinary file. A running process may reuse the number at any time, so only the copy counts.
  */
-static int copy_ordinary_file(struct database *db)
+static int copy_ordinary_file(struct numbered_file *db)
 {
 	_cleanup_fd_ int fd = -1;
 	ssize_t len;
@@ -79,7 +79,7 @@ static int copy_ordinary_file(struct database *db)
 }
 
 /* Returns 1 if @fd is a database, 0 if not, or a negative errno. */
-static int recognise(struct database *db, int fd)
+static int recognise(struct numbered_file *db, int fd)
 {
 	const int flags = fcntl(fd, F_GETFL);
 	const bool writes = (flags & O_ACCMODE) == O_RDWR;
@@ -95,8 +95,9 @@ static int recognise(struct database *db, int fd)
 	len = pread(fd, first, sizeof(first), 0);
 	if (len < 0)
 		return errno == ESPIPE || errno == EINVAL || errno == EBADF ? 0 : -errno;
+	/* A program such as gzip reads a database like any other file. */
 	if (len == sizeof(first) && memcmp(first, HEADER, sizeof(first)) == 0)
-		return 1;
+		return writes || sqlite_code_may_have_opened(db->pid, flags);
 	if (!writes)
 		return 0;
 	if (len)
@@ -107,7 +108,7 @@ static int recognise(struct database *db, int fd)
 }
 
 /* Takes pid and fd in @db. Returns 1 if that is a database, 0 if not, or a negative errno. */
-static int describe(struct database *db)
+static int describe(struct numbered_file *db)
 {
 	_cleanup_fd_ int fd = copy_ordinary_file(db);
 	const int r = fd < 0 ? fd : recognise(db, fd);
@@ -124,13 +125,13 @@ static int describe(struct database *db)
 	return 1;
 }
 
-static int each_of_process(pid_t pid, database_fn *fn, void *arg)
+static int each_of_process(pid_t pid, numbered_file_fn *fn, void *arg)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	int r = proc_fds_open(&f, pid);
 
 	while (r == 0 && proc_fds_next(&f)) {
-		struct database db = {.pid = pid, .fd = f.number};
+		struct numbered_file db = {.pid = pid, .fd = f.number};
 
 		r = describe(&db);
 		if (r > 0)
@@ -139,7 +140,7 @@ static int each_of_process(pid_t pid, database_fn *fn, void *arg)
 	return r == -ESRCH ? 0 : r;
 }
 
-int databases_each(const char *cgroup, database_fn *fn, void *arg)
+int databases_each(const char *cgroup, numbered_file_fn *fn, void *arg)
 {
 	_cleanup_free_ pid_t *pids = NULL;
 	const int count = tasks_list(cgroup, &pids);
@@ -150,15 +151,15 @@ int databases_each(const char *cgroup, database_fn *fn, void *arg)
 	return r;
 }
 
-static int take_first(void *ret, const struct database *db)
+static int take_first(void *ret, const struct numbered_file *db)
 {
-	*(struct database *)ret = *db;
+	*(struct numbered_file *)ret = *db;
 	return 1;
 }
 
 int databases_check(const char *cgroup, struct err *e)
 {
-	struct database db;
+	struct numbered_file db;
 	const int r = databases_each(cgroup, take_first, &db);
 
 	if (r <= 0)
@@ -167,22 +168,22 @@ int databases_check(const char *cgroup, struct err *e)
 		e, -EBUSY,
 		db.is_empty
 			? "Process %d may have the empty file %.200s open as an SQLite database: "
-			  "%s, so the job stays until it has closed the file."
+			  "%s, so the job stays until it has closed the file; %s."
 			: "Process %d has the SQLite database %.200s open: %s, so the job stays "
-			  "until it has closed the database.",
-		(int)db.inner_pid, db.name, DATABASE_MISMATCH);
+			  "until it has closed the database; %s.",
+		(int)db.inner_pid, db.name, DATABASE_MISMATCH, RENUMBER_ADVICE);
 }
 
 bool databases_is_any_open(pid_t pid)
 {
-	return each_of_process(pid, take_first, &(struct database){0}) != 0;
+	return each_of_process(pid, take_first, &(struct numbered_file){0}) != 0;
 }
 
 bool databases_is_shared_file(pid_t tid, int fd)
 {
 	_cleanup_free_ char *status = NULL;
 	_cleanup_fd_ int copy = -1;
-	struct database db = {.fd = fd};
+	struct numbered_file db = {.fd = fd};
 
 	if (proc_read(tid, "status", &status) < 0)
 		return false;

@@ -12,31 +12,17 @@
 #ifndef MOSIX_CKPT_MOVABLE_DATABASES_H
 #define MOSIX_CKPT_MOVABLE_DATABASES_H
 
-#include <limits.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/movable/numbered_file.h"
 #include "common/err.h"
 
 /* Home knows by these words that a restore may succeed on another node. */
 #define DATABASE_MISMATCH "SQLite would lose data under other device or inode numbers"
 
-struct database {
-	pid_t pid, inner_pid; /* as this node and as the job see the process */
-	int fd;
-	dev_t dev;
-	uint64_t inode;
-	bool is_deleted;
-	bool is_empty; /* so it is not certain that SQLite has opened it */
-	char name[PATH_MAX];
-};
-
-/* A result other than 0 ends the walk, which returns it. */
-typedef int database_fn(void *arg, const struct database *db);
-
 /* Calls @fn for each descriptor of a database in @cgroup. May also return a negative errno. */
-int databases_each(const char *cgroup, database_fn *fn, void *arg);
+int databases_each(const char *cgroup, numbered_file_fn *fn, void *arg);
 /* Returns 0; -EBUSY with a sentence that names the first database; or another negative errno. */
 int databases_check(const char *cgroup, struct err *e);
 /* True if the process has a database open, or if one of its files cannot be read. */

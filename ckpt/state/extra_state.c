@@ -64,7 +64,7 @@ int extra_add_locks(int images, const Worker__Extra *extra)
 
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	       const ProtobufCBinaryData *unread_input, struct lock_offers *lock_offers,
-	       Worker__Databases *databases, uint32_t criu_version, const struct amx_holders *amx,
+	       Worker__FileNumbers *numbers, uint32_t criu_version, const struct amx_holders *amx,
 	       ProtobufCBinaryData *ret)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
@@ -101,14 +101,14 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	extra->frozen = time->frozen_ms;
 	extra->has_unread_input = unread_input->len > 0;
 	extra->unread_input = *unread_input;
-	extra->databases = databases;
+	extra->numbers = numbers;
 	extra->amx_holders = amx->pids;
 	extra->n_amx_holders = amx->count;
 	r = msg_pack(&extra->base, &ret->data, &ret->len);
 	extra->unread_input.data = NULL; /* borrowed too */
 	extra->amx_holders = NULL;
 	extra->n_amx_holders = 0;
-	extra->databases = NULL;
+	extra->numbers = NULL;
 	extra->waits = NULL;
 	extra->n_waits = 0;
 	return r;

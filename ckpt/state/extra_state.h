@@ -30,7 +30,7 @@ struct extra_time {
  */
 int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	       const ProtobufCBinaryData *unread_input, struct lock_offers *lock_offers,
-	       Worker__Databases *databases, uint32_t criu_version, const struct amx_holders *amx,
+	       Worker__FileNumbers *numbers, uint32_t criu_version, const struct amx_holders *amx,
 	       ProtobufCBinaryData *ret);
 /* Adds the locks to the images, so that criu restores them. Returns 0 or a negative errno. */
 int extra_add_locks(int images, const Worker__Extra *extra);

@@ -5,7 +5,10 @@
 
 #include "ckpt/verify/named_files.h"
 
-/* Call it at home, with the user's rights. A checkpoint before release 0.5.0 names none. */
-void databases_report(const struct named_files *job);
+/*
+ * Call it at home, with the user's rights. A checkpoint before release 0.5.0 names none. With
+ * @may_renumber no finding is an obstacle.
+ */
+void databases_report(const struct named_files *job, bool may_renumber);
 
 #endif

@@ -378,7 +378,7 @@ static int complete_restore(struct destination *d)
 				    : err_sys(&d->err, r, "cannot stop the restored job's threads");
 	r = destination_compare_files(d);
 	if (r == 0)
-		r = destination_compare_databases(d);
+		r = destination_compare_numbers(d);
 	if (r == 0)
 		r = lock_handover_join(d->w->cgroup, d->extra, &d->err);
 	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)

@@ -75,13 +75,13 @@ int destination_on_net(struct destination *d);
  */
 int destination_retake_locks(struct destination *d);
 
-/* database_numbers.c */
+/* file_numbers.c */
 
 /*
- * Checks that the restored job's SQLite databases have their former numbers. Returns 0, or a
- * negative errno with a message in d->err.
+ * Refuses or warns if a file whose numbers the restored job remembers has other ones. Returns 0, or
+ * a negative errno with a message in d->err.
  */
-int destination_compare_databases(struct destination *d);
+int destination_compare_numbers(struct destination *d);
 
 /* tether_setup.c */
 

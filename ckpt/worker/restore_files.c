@@ -214,14 +214,14 @@ int destination_compare_files(struct destination *d)
 
 void destination_answer_store(struct destination *d, bool is_restored)
 {
-	const bool has_databases = d->extra && d->extra->databases && d->extra->databases->n_list;
+	const bool has_warned = d->extra && d->extra->numbers && d->extra->numbers->has_warned;
 
 	if (!d->checkpoint || !d->images_complete)
 		return;
 	if (xfer_write_end(d->net, is_restored ? NULL : &d->err, STORE_END_MS) == 0)
 		(void)fd_wait(stream_fd(d->net), POLLIN, STORE_END_MS);
 	/* The restore has heeded the first warning: see source_warn_of_databases(). */
-	for (size_t i = has_databases; is_restored && d->kept && i < d->kept->n_warnings; i++)
+	for (size_t i = has_warned; is_restored && d->kept && i < d->kept->n_warnings; i++)
 		(void)worker_warn(d->w, d->kept->warnings[i]);
 }
 

@@ -183,8 +183,8 @@ int source_queue_extra(struct source *s)
 		return r;
 	s->lock_offers.guest = getppid();
 	s->lock_offers.uid = s->user.uid;
-	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers,
-		       s->databases, criu_probed_version(s->criu), &amx, &extra);
+	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers, s->numbers,
+		       criu_probed_version(s->criu), &amx, &extra);
 	free(input.data);
 	if (r < 0 && s->lock_offers.refusal.text[0])
 		return err_set(&s->err, -ENOTSUP, "%s", s->lock_offers.refusal.text);

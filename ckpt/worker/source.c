@@ -475,7 +475,7 @@ static int start_dump(struct source *s)
 		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");
 	r = brief_criu(s);
 	if (r == 0)
-		r = source_find_databases(s);
+		r = source_note_numbers(s);
 	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
 	if (r == 0 && !s->net)
 		r = source_connect(s);
@@ -517,7 +517,7 @@ static void source_done(struct source *s)
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	free(s->groups);
-	msg_free(s->databases);
+	msg_free(s->numbers);
 	msg_free(s->cmd);
 }
 

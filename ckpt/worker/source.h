@@ -35,7 +35,7 @@ struct source {
 	bool dumped;                 /* criu has reached post-dump, and the job is frozen again */
 	struct saved_rights *rights; /* set once criu holds the job */
 	struct lock_offers lock_offers;
-	Worker__Databases *databases; /* set before criu starts */
+	Worker__FileNumbers *numbers; /* set before criu starts */
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */
 	pid_t tar_pid;          /* packs /dev/shm */
@@ -92,10 +92,10 @@ void source_throttle_criu(struct source *s);
 /* Sends the image data that criu has written since the last call, and pauses or resumes criu. */
 int source_poll_images(struct source *s);
 
-/* database_numbers.c */
+/* file_numbers.c */
 
 /* Looks at the frozen job. Returns -ENOTSUP if it must stay because of an SQLite database. */
-int source_find_databases(struct source *s);
+int source_note_numbers(struct source *s);
 /* Tells the user where the checkpoint can be restored, in the first warning of @list. */
 void source_warn_of_databases(const struct source *s, Kept__List *list);
 

@@ -43,6 +43,7 @@ enum {
 	OPT_PIPE_OUTPUT,
 	OPT_CLOSE_FDS,
 	OPT_NO_TETHER,
+	OPT_RENUMBER_FILES,
 	OPT_WAIT_ALL,
 	OPT_COPY_SCRIPT,
 	OPT_SPREAD,
@@ -81,6 +82,8 @@ static const struct argp_option options[] = {
 	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},
 	{"no-tether", OPT_NO_TETHER, NULL, 0,
 	 "do not lead the job to the servers and processes of this node", 0},
+	{"renumber-files", OPT_RENUMBER_FILES, NULL, 0,
+	 "move and restore the job even if SQLite or Fortran may then lose its data", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
 	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,
@@ -333,6 +336,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->close_fds;
 	case OPT_NO_TETHER:
 		return &o->no_tether;
+	case OPT_RENUMBER_FILES:
+		return &o->renumber_files;
 	case OPT_WAIT_ALL:
 		return &o->wait_all;
 	case OPT_SPREAD:

@@ -60,6 +60,7 @@ struct run_opts {
 	bool pipe_output;           /* relay standard output even if it is a file */
 	bool new_home;
 	bool roll_back;
+	bool renumber_files;
 	bool has_keep_files;
 	uint64_t keep_files_bytes;
 	size_t missing_mounts; /* the first so many mounts in @restore_head */

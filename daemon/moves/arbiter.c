@@ -208,13 +208,17 @@ void arbiter_forget(struct move *mv)
 
 static void tell_harm(const struct move *mv)
 {
+	struct job *told = mv->job;
 	struct err e;
 
 	if (!mv->harm[0])
 		return;
 	err_set(&e, 0, "the job has moved to %s.%s", node_title(mv->d, mv->job->copy.node),
 		mv->harm);
-	deputy_send_notice(mv->job, e.text);
+	/* A split process has no deputy yet. Only with this option can a split risk its data. */
+	if (!told->client && told->spec->split && told->spec->renumber_files)
+		told = jobs_find(mv->d, told->spec->parent);
+	deputy_send_notice(told ? told : mv->job, e.text);
 }
 
 void arbiter_apply_fate(struct move *mv, const struct handover_action *a)

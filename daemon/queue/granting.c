@@ -18,8 +18,9 @@
 #include "daemon/memory/park_request.h"
 #include "policy/queue/room.h"
 
-#define JOB_CANNOT_MOVE \
-	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED)
+#define JOB_CANNOT_MOVE                                                                   \
+	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED | \
+	 JOB_INQUIRES)
 
 struct wishing_home {
 	uint32_t number;

@@ -78,6 +78,8 @@ static void on_found(void *arg, void *answer)
 		err_set(&note, 0, "%s, so balancing leaves the job where its clients find it.",
 			o->listening.text);
 		reasons[count++] = note.text;
+	} else if (movable && o->fortran.text[0] && !x->copy->spec->renumber_files) {
+		reasons[count++] = o->fortran.text;
 	} else if (movable && o->moment.follows_name && job_copy_is_at_home(x->inspector.copy)) {
 		reasons[count++] = (char *)OBSTACLES_TAIL;
 	}

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "ckpt/movable/databases.h"
+#include "ckpt/movable/fortran_files.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/movable/polled_files.h"
 #include "ckpt/process/file_reader.h"
@@ -323,7 +324,7 @@ static int add_database(const struct job_copy *c, struct obstacles *ret)
 	int r;
 
 	if ((job_copy_is_saving(c) && !c->parking) || ret->count == MOVABLE_REASONS_MAX ||
-	    !TEST_NUMBER("node/finds-databases", 1))
+	    c->spec->renumber_files || !TEST_NUMBER("node/finds-databases", 1))
 		return 0;
 	r = databases_check(c->cgroup, &e);
 	if (r != -EBUSY)
@@ -380,6 +381,9 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		return r;
 	if (!c->spec->network)
 		(void)listening_find(c->cgroup, &ret->listening);
+	/* Each search looks, so that the programs are read before the job is frozen. */
+	if (fortran_files_find(c->cgroup, &ret->fortran))
+		text_make_safe(ret->fortran.text);
 	if (c->parking && q->search != SEARCH_TO_EXPLAIN && !can_park(c, ret))
 		return 0;
 	if (q->search == SEARCH_FROZEN && job_copy_is_saving(c) && job_spec_is_in_family(c->spec) &&
@@ -435,6 +439,7 @@ struct obstacles *obstacles_from(void *answer)
 		return NULL;
 	o->moment.why.text[ERR_MAX - 1] = '\0';
 	o->stays_away.text[ERR_MAX - 1] = '\0';
+	o->fortran.text[ERR_MAX - 1] = '\0';
 	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';

@@ -50,6 +50,7 @@ struct obstacles {
 	struct moment moment;
 	struct listening listening;  /* of a job without its own network; no obstacle by itself */
 	struct err stays_away;       /* why a running job cannot come home, or empty */
+	struct err fortran;          /* why it should not move without need, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */

@@ -221,7 +221,7 @@ static bool has_tied_descendant(const struct search *s, const struct ties *t, de
 	struct ties d;
 
 	for (size_t i = 1; i < t->tree.count; i++)
-		if (ties_read(t->tree.pids[i], terminal, &d)
+		if (ties_read(t->tree.pids[i], terminal, s->copy->spec->renumber_files, &d)
 			    ? !plan_admits(t, &d, s->family, s->count)
 			    : d.obstacle != NULL)
 			return true;
@@ -236,7 +236,7 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 
 	t->obstacle = NULL;
 	if (!likeness_may_leave(w->pid, c->init, c->spec) || !tree_list(w->pid, &t->tree) ||
-	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, t))
+	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, c->spec->renumber_files, t))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;

@@ -13,6 +13,7 @@
 #include <linux/major.h>
 
 #include "ckpt/movable/databases.h"
+#include "ckpt/movable/fortran_files.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
 #include "common/array.h"
@@ -139,7 +140,7 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 	return false;
 }
 
-bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
+bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret)
 {
 	struct proc_stat st;
 
@@ -149,8 +150,11 @@ bool ties_read(pid_t pid, dev_t terminal, struct ties *ret)
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
 	if (!tree_list(pid, &ret->tree))
 		ret->obstacle = "has too many descendants";
-	else if (databases_is_any_open(pid))
-		ret->obstacle = "has an SQLite database open";
+	else if (!may_renumber && databases_is_any_open(pid))
+		ret->obstacle = "has an SQLite database open (see " RENUMBER_OPTION ")";
+	else if (!may_renumber && fortran_files_is_any_open(pid))
+		ret->obstacle =
+			"writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")";
 	else if (!read_descriptors(pid, terminal, ret))
 		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
 	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||

@@ -46,9 +46,10 @@ struct ties {
 
 /*
  * Returns false if the process is gone or cannot leave: it has a socket, a device, a named pipe,
- * a lock, shared memory or an SQLite database. @terminal is the device of its job's terminal, or 0.
+ * a lock or shared memory; or, without @may_renumber, a file whose numbers it remembers. @terminal
+ * is the device of its job's terminal, or 0.
  */
-bool ties_read(pid_t pid, dev_t terminal, struct ties *ret);
+bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret);
 /* Returns a hash of the link @name in the directory @dir of /proc, or 0. */
 uint64_t ties_name(int dir, const char *name);
 /*

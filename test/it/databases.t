@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a process with an open SQLite database never runs under other device or inode numbers of that file.
-# everyday: moves, splits, pulls, parking and restores keep SQLite's rows; explain says why a job stays
+# everyday: moves, splits, pulls, parking and restores keep SQLite's rows; explain says why a job stays; --renumber-files
 # campaign: databases without a header or a name; older sources and checkpoints; recovery
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -24,7 +24,8 @@ for _ in range(3):
     db.execute("insert into t values(3)")
 db.close()
 db = sqlite3.connect("results"); print(*db.execute("select count(*) from t").fetchone()); db.close()'
-reason='Process [0-9]+ has the SQLite database /.*/results open: SQLite would lose data'
+reason='Process [0-9]+ has the SQLite database /.*/results open: SQLite would lose data.*--renumber-files'
+warning='SQLite database /.*/results may have other device or inode numbers'
 has_lock() { fails here python3 -c 'import fcntl; fcntl.lockf(open("results", "r+"), fcntl.LOCK_EX | fcntl.LOCK_NB)'; }
 
 stays() { # FROM TO
@@ -113,16 +114,71 @@ restored() { # SAVED-ON OTHER
 	save_and_kill
 	assert_match "$(here cat told)" "SQLite database /.*/results open, so a restore .* must run on $1"
 	assert_match "$(here mosixctl checkpoint --verify saved)" "restore it on $1"
-	refused "had another device on $1.*restore the job there" mosix-run -n "$2" --restore saved
+	refused "had another device on $1.*restore the job there.*--renumber-files" mosix-run -n "$2" --restore saved
 	here sh -c 'mkdir aside; mv results aside; cp -p aside/results .'
-	refused 'results was removed or replaced' mosixctl checkpoint --verify saved
-	refused 'results was removed or replaced' mosix-run -n "$1" --restore saved
+	refused 'results was removed or replaced.*--renumber-files' mosixctl checkpoint --verify saved
+	refused 'results was removed or replaced.*--renumber-files' mosix-run -n "$1" --restore saved
 	here mv aside/results .
 	assert_eq "$(here mosix-run -n "$1" --restore saved 2>&1)" 7
 }
 try "a checkpoint is restored only where the database has its numbers" restored n1 n2
 
+plain="$connect; db.executescript('create table t(x); insert into t values(1)')"
+count='print(*db.execute("select count(*) from t").fetchone())'
+restored_anyway() { # NODE [OPTION]
+	assert_eq "$(here mosix-run -n "$@" --restore saved 2>"$test_tmp/said")" 1
+	assert_match "$(<"$test_tmp/said")" "$warning"
+}
+renumbered() {
+	start '-n n1 --renumber-files' "$plain" "$count"
+	wait_for 60 here sh -c "mosixctl migrate $job n2 2>told"
+	assert_match "$(here cat told)" "$warning"
+	wait_for 60 here mosixctl park "$job"
+	here mosixctl migrate "$job" n3
+	save_and_kill
+	assert_eq "$(here cat told | grep -c 'must run on')" 0
+	here rm results
+	here mosixctl checkpoint --verify saved
+	restored_anyway n1
+}
+try "a job with --renumber-files moves, is parked, and is restored without its file" renumbered
+
+older_checkpoint() { # NOTES
+	trap no_fail_points EXIT
+	test_number node/finds-databases "$1" n1
+	start '-n n1' "$plain; gone = sqlite3.connect('gone'); gone.execute('create table t(x)'); os.remove('gone')" "$count"
+	save_and_kill
+	refused 'where (it|the job) was saved.*--renumber-files' mosix-run -n n2 --restore saved
+	restored_anyway n2 --renumber-files
+	assert_eq "$(here mosix-run -n n1 --restore saved 2>"$test_tmp/said")" 1
+	fails grep "$warning" "$test_tmp/said"
+}
+try "--renumber-files restores a checkpoint of release 0.4.0 elsewhere; its own node needs no option" older_checkpoint 0
+
+no_connection() {
+	start '-n n1' "$plain; db.close()" \
+		'import ctypes; ctypes.CDLL("./query.so"); copied = open("results"); empty = open("new", "w+")' pass
+	here sh -c 'echo "char query[] = \"select * from sqlite_master\";" | gcc -shared -x c -o query.so -'
+	go_on 1
+	job_move "$name" n2
+	ends_with 2 ''
+}
+try "a job moves that reads a database as a plain file, or whose library only has a query" no_connection
+
 campaign || exit 0
+
+try "--renumber-files restores a checkpoint that notes its database elsewhere" older_checkpoint 1
+
+parked_by_older() {
+	trap no_fail_points EXIT
+	test_number node/finds-databases 0 n1
+	start '-n n1' "$plain" "$count"
+	wait_for 60 here mosixctl park "$job"
+	here mosixctl migrate "$job" n2
+	ends_with 1 1
+	assert_match "$(<"$test_tmp/err")" "$warning"
+}
+try "a job that an older release has parked with a database resumes on another node" parked_by_older
 
 try "a job with a database does not move between two other nodes" stays n2 n3
 try "a checkpoint that was taken away from home is restored only there" restored n2 n3
@@ -182,3 +238,19 @@ recovered() {
 	assert_eq "$(here tail -n 1 out)" 7
 }
 try "a recovery that another node refuses goes on where the job was" recovered
+
+recovered_anyway() {
+	new_directory
+	job=$(here mosix-run -d -n n1 -o out --renumber-files --recover --checkpoint-every 1 --checkpoint-file saved \
+		python3 ../stages/run.py "$plain" "$count")
+	wait_for 60 here test -e done1
+	next_checkpoint
+	trap no_fail_points EXIT
+	test_number recovery/node 2 n1
+	lose_guests n1
+	wait_for 60 log_has n1 "Job $job is restored on n2"
+	here touch go1
+	assert_match "$(here mosixctl wait "$job" 2>&1)" "$warning"
+	assert_eq "$(here tail -n 1 out)" 1
+}
+try "a job with --renumber-files is recovered on another node" recovered_anyway

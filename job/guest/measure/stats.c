@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "ckpt/movable/fortran_files.h"
+#include "ckpt/process/file_reader.h"
 #include "ckpt/sockets/listening.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -28,13 +30,14 @@
 #define SUSPECT_MS 10000
 #define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
 #define CHILD_SEARCH_SHARE 20
-#define STALL_USEC 500000 /* a longer search has waited for the link */
+#define YOUNG_USEC 2000000 /* short jobs are spared the reading of their programs */
+#define STALL_USEC 500000  /* a longer search has waited for the link */
 
 struct sample {
 	struct usage_numbers numbers;
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
-	bool listens;
+	bool listens, inquires;
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
 	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
@@ -51,7 +54,7 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
-	bool listens, has_told_of_mapping, has_told_of_memory;
+	bool listens, inquires, has_told_of_mapping, has_told_of_memory;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
@@ -78,6 +81,25 @@ static bool is_listening(const struct job_copy *c)
 	listens = listening_find(c->cgroup, &found);
 	next_usec = next_search_usec(cpu_nsec);
 	return listens;
+}
+
+/* Runs in the inspector, and repeats its last answer likewise. */
+static bool is_inquiring(const struct job_copy *c)
+{
+	static int64_t next_usec;
+	static bool inquires;
+	const struct file_user user = job_spec_user(c->spec);
+	int64_t cpu_nsec;
+
+	if (!next_usec)
+		next_usec = clock_usec() + YOUNG_USEC;
+	if (c->spec->renumber_files || clock_usec() < next_usec)
+		return inquires;
+	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	inquires = file_reader_become(&user) == 0 && fortran_files_find(c->cgroup, NULL);
+	file_user_become_root();
+	next_usec = next_search_usec(cpu_nsec);
+	return inquires;
 }
 
 /* Runs in the inspector. One search alone may catch a wait for a process of the job itself. */
@@ -126,6 +148,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
 	ret->numbers.processes -= ret->numbers.processes > 2 && job_copy_has_placeholder(c);
 	ret->listens = !ret->is_first && is_listening(c);
+	ret->inquires = is_inquiring(c);
 	find_lasting_waiter(c, &ret->waiter);
 	find_written_mapping(c, ret->mapping);
 	if (c->spec->automatic)
@@ -157,7 +180,7 @@ static bool has_changed(const struct stats *s, const Mosix__GuestStats *m)
 	return m->demand >= IDLE_DEMAND || s->reported.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
 	       m->net_rate != s->reported.net_rate || m->stopped != s->reported.stopped ||
 	       m->processes != s->reported.processes || m->listens != s->reported.listens ||
-	       m->awaits_memory != s->reported.awaits_memory;
+	       m->inquires != s->reported.inquires || m->awaits_memory != s->reported.awaits_memory;
 }
 
 static void tell_of_memory(struct stats *s)
@@ -187,6 +210,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
 	m.has_listens = m.listens = s->listens;
+	m.has_inquires = m.inquires = s->inquires;
 	m.has_awaits_memory = m.awaits_memory = freeze_mark_is_set(s->copy->cgroup, MARK_MEMORY) &&
 						cgroup_is_freeze_requested(s->copy->cgroup);
 	if (m.awaits_memory && s->reported.awaits_memory)
@@ -255,6 +279,7 @@ static void on_sample(void *arg, void *answer)
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
+		s->inquires = sample->inquires;
 		send_stats(s, &sample->numbers);
 		if (!s->reported.awaits_memory)
 			probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);

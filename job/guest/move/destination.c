@@ -123,6 +123,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
 	restore.keeps_output = g->copy.spec->same_output && !g->copy.parking;
 	restore.needs_tether = g->copy.spec->automatic;
+	restore.renumber_files = g->copy.spec->renumber_files;
 	restore.graft = borrowed_graft(&g->copy);
 	restore.take_listener = tether_listen;
 	restore.arg = g->tether;

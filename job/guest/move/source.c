@@ -79,6 +79,7 @@ static struct {
 	int64_t frozen_at_usec;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
+	bool lacks_fortran;      /* see struct engine_dump */
 	int pledges;             /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
 
@@ -163,20 +164,21 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 
 /*
  * Fails the move and returns true if balancing would take the job away from its clients, or its
- * tail -F away from its file.
+ * tail -F or Fortran program away from its file.
  */
 static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 {
 	const bool tail_leaves = o->moment.follows_name && job_copy_is_at_home(&g->copy);
+	const bool inquires = o->fortran.text[0] && !g->copy.spec->renumber_files;
 	struct err e;
 
-	if (!source.to.unless_listening || (!o->listening.text[0] && !tail_leaves))
+	if (!source.to.unless_listening || (!o->listening.text[0] && !tail_leaves && !inquires))
 		return false;
 	if (o->listening.text[0])
 		err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
 			o->listening.text);
 	else
-		err_set(&e, 0, "%s", OBSTACLES_TAIL);
+		err_set(&e, 0, "%s", inquires ? o->fortran.text : OBSTACLES_TAIL);
 	GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 	return true;
 }
@@ -611,6 +613,7 @@ static void on_frozen_search(void *arg, void *answer)
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
+	source.lacks_fortran = !o->fortran.text[0];
 	g->copy.follows_name = o->moment.follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
 	    (!g->copy.spec->tethered || source.to.stream_version < 4))
@@ -678,6 +681,9 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.waits = &source.waits;
 	d.user = job_spec_user(g->copy.spec);
 	d.own_network = g->copy.spec->network != NULL;
+	d.renumber_files = g->copy.spec->renumber_files;
+	d.lacks_fortran = source.lacks_fortran;
+	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 7;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
