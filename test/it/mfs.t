@@ -596,7 +596,7 @@ client_restart() {
 	wait_for 5 grep -q ready "$test_tmp/survivor"
 	kill_client
 	kill_server
-	(exec {fuse}>&- && start_server)
+	(exec {fuse}>&- {writer}>&- && start_server)
 	start_kept_client
 	touch "$test_tmp/go2"
 	wait "$pid" || fails cat "$test_tmp/survivor"

@@ -30,7 +30,7 @@ begin() {
 	job_dir s
 	lab sh n1 install /dev/stdin "$job_base/work/s/pause" <<<'cd ~/work/s; : >paused; while [ -e paused ]; do sleep 0.02; done'
 	lab push n1 - "$job_base/work/s/script" <<<"PATH=\$PATH:\$PWD; cd /opt/s; $2"
-	job_start s -n "$1" -- 'bash -e script'
+	job_start s -n "$1" "${@:3}" -- 'bash -e script'
 	wait_for 20 is_paused
 }
 is_paused() { lab sh n1 test -e "$job_base/work/s/paused" -o -e "$job_base/work/s/rc"; }
@@ -203,7 +203,8 @@ try "forty processes take turns at one lock" crowd
 
 database() {
 	fresh 'sqlite3 db "create table t (n); insert into t values (1)"'
-	begin n2 'sqlite3 db "begin; select sum(n) from t" ".shell pause" commit ".shell pause" "select sum(n) from t"'
+	begin n2 'sqlite3 db "begin; select sum(n) from t" ".shell pause" commit ".shell pause" "select sum(n) from t"' \
+		--renumber-files
 	needs_moves
 	job_move s n3
 	assert_match "$(as_root 'sqlite3 db "insert into t values (2)"' 2>&1)" 'database is locked'
