@@ -189,7 +189,8 @@ static int move_directory(struct delivery *d, int from, const char *name, const 
 
 	if (d->depth == DEPTH_MAX)
 		return -ENAMETOOLONG;
-	if ((st->st_mode & S_IRWXU) != S_IRWXU && fchmodat(from, name, st->st_mode | S_IRWXU, 0) < 0)
+	if ((st->st_mode & S_IRWXU) != S_IRWXU &&
+	    fchmodat(from, name, st->st_mode | S_IRWXU, 0) < 0)
 		return -errno;
 	dir = find_directory(d, to, name, &chosen, &is_new);
 	if (dir < 0)
