@@ -21,8 +21,8 @@ unequal() {
 	pretend n2 's/ popcnt / /'
 	pretend n3 's/$/ avx_future/'
 }
-on_exit 'end_jobs_of alice; each_node_up mosixctl unblock >/dev/null; lab sh n1 mosixctl undrain >/dev/null'
 try_or_end "the nodes differ" unequal
+on_exit 'end_jobs_of alice; each_node_up mosixctl unblock >/dev/null; lab sh n1 mosixctl undrain >/dev/null'
 
 alice() { lab sh -u alice n1 "$@"; }
 is_blocked() { lab sh n1 mosixctl nodes | grep -E "\b$1\b.*no guests"; }

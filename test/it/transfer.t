@@ -105,10 +105,16 @@ reads_file_there() { # NAME LINES: lets the move go on, and has the job read its
 	ends_well "$1"
 }
 
+# is_calm FILE: home lets another node keep the pages only of a file that has not just changed
+is_calm() { lab sh n1 sh -c '[ $(($(date +%s) - $(stat -c %Z "$0"))) -gt "$1" ]' "$1" "$calm_seconds"; }
+calm_seconds=2
+printf '%s\n' 6.13 "$(uname -r)" | sort --check=quiet --version-sort || calm_seconds=10
+
 fetches_file() { # NAME MODE BEFORE AFTER: how many times the file crosses the link before and after the freeze
 	local data before frozen
 	maps_file "$1"
 	lab sh n1 chmod "$2" "$data"
+	wait_for 11 is_calm "$data"
 	before=$(received_mib n2)
 	move_until_freeze "$1"
 	frozen=$(received_mib n2)
