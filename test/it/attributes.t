@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that process attributes (priorities, limits, scores, capabilities, …) are the same after a move or a remote
 # start, even if the other node's mosixd runs with different attributes.
-# everyday: priorities, limits, scores and capabilities of processes survive a move
+# wide: priorities, limits, scores and capabilities of processes survive a move
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Counts how often short programs in a new job on a warm node wait for home ("trips"), and for mosix-mfs at all ("waits").
-# everyday: gcc, Python and a script; gcc and tar with a log of changes
+# wide: gcc, Python and a script; gcc and tar with a log of changes
 # campaign: numpy and tar; git clone and configure with a log
 # time limit: 1200 s
 # shellcheck disable=SC2016

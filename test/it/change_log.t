@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the log of changes, with which a job away from home goes on before its new files have arrived there.
-# everyday: jobs have none by default; nobody hears from the job before home has its files; own files; refused records; crashes and a cut link
+# wide: jobs have none by default; nobody hears from the job before home has its files; own files; refused records; crashes and a cut link
 # time limit: 600 s
 # threads: yes
 # shellcheck disable=SC2016

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the migration engine without mosixd: ckpt-drive plays the guests and the arbiter, and moves real programs back
 # and forth on one node, through criu and TLS.
-# everyday: the migration engine without daemons: programs move, and survive one fault of each kind
+# wide: the migration engine without daemons: programs move, and survive one fault of each kind
 # campaign: more moves, every fault point
 # time limit: 600 s
 . "${0%/*}/lib.sh"

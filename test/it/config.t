@@ -1,7 +1,7 @@
 #!/bin/bash
 # config.t - checks that mosixd accepts mosixd.conf, mosix.map and cluster.key as people write them. After an error in
 # one of them, a start fails and names the file and line; a reload fails and keeps the old configuration.
-# everyday: errors in each configuration file are refused with file and line
+# wide: errors in each configuration file are refused with file and line
 # campaign: every kind of error in these files
 # build: sanitizers
 # time limit: 600 s

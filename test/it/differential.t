@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs shell idioms and programs without MOSIX and as jobs, and compares output, exit status and files. The cases are in
 # differential/cases.txt. CASES='loop|timeout' picks some by a regular expression.
-# everyday: shell idioms and programs give the same results plainly, at home, on another node, moved and spread
+# wide: shell idioms and programs give the same results plainly, at home, on another node, moved and spread
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"

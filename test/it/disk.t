@@ -1,7 +1,7 @@
 #!/bin/bash
 # disk.t - checks full file systems: the journal (/run/mosix), the sequence numbers (/var/lib/mosix) and a job's own
 # files. An operation that cannot be recorded does not start, running jobs continue, and the error gives the reason.
-# everyday: full disks: an operation that cannot be recorded does not start, and nothing is lost
+# wide: full disks: an operation that cannot be recorded does not start, and nothing is lost
 # campaign: a full disk on each node, before and during a move
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh

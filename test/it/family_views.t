@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what mosixctl shows of a job with --spread.
-# everyday: ps, top, mon and explain with a family; nproc; the advice to use --spread
+# wide: ps, top, mon and explain with a family; nproc; the advice to use --spread
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Follows doc/manual/first-hour.md word by word, on machines on which MOSIX was never set up.
-# everyday: each command of the page prints what the page shows
+# wide: each command of the page prints what the page shows
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 page=first-hour.md

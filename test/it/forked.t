@@ -1,6 +1,6 @@
 #!/bin/bash
 # Moves and saves payload/forked, whose processes share memory since their forks and verify each page.
-# everyday: memory that is shared since a fork travels once, and stays shared
+# wide: memory that is shared since a fork travels once, and stays shared
 # campaign: also older nodes, and no wrong byte in 100 moves while processes write, drop pages and fork
 # time limit: 900 s
 . "${0%/*}/lib.sh"

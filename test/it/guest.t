@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks guest processes without their daemon: the job's environment, streams and terminal, and moves between two guests
 # of one node. The tests themselves are in guest/run.py and guest/move.py.
-# everyday: guest processes without a daemon: streams, terminal, moves
+# wide: guest processes without a daemon: streams, terminal, moves
 # campaign: more moves of each job
 # time limit: 300 s
 . "${0%/*}/lib.sh"

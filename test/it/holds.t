@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the resources that a job holds when it moves. Its locks move with it, and none is ever lost.
 # Pipes may be full, directories may be open, and home may have many mounts.
-# everyday: locks, full pipes, open directories and mounts survive moves
+# wide: locks, full pipes, open directories and mounts survive moves
 # campaign: hundreds of mounts, many more moves
 # time limit: 400 s
 . "${0%/*}/lib.sh"

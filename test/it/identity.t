@@ -1,7 +1,7 @@
 #!/bin/bash
 # While a job moves, the names of its open files pass to other files: its user links them to files of root, or they are
 # replaced as in log rotation. Checks that the job continues with its own files or stays where it was.
-# everyday: a job that moves keeps its own files, whatever happens to their names
+# wide: a job that moves keeps its own files, whatever happens to their names
 # campaign: every kind of file, every change, in both directions
 # time limit: 400 s
 . "${0%/*}/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks what a job inherits from its caller where it cannot be the same as without MOSIX, and across moves and
 # checkpoints. it/differential covers the rest.
-# everyday: descriptors that cannot travel; further pipes in moves and checkpoints; processes that a program leaves
+# wide: descriptors that cannot travel; further pipes in moves and checkpoints; processes that a program leaves
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 lab_need 2

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Kills and hangs the processes that look at a job (job/guest/inspector.h). The job runs on n2, and its home is n1.
-# everyday: a crash or hang of the processes that inspect a job never harms the job
+# wide: a crash or hang of the processes that inspect a job never harms the job
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 relayed_output

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Saves and kills real programs at random moments, empties /tmp, reinstalls libc, and restores them. Their output and
 # files must equal those of a run without MOSIX. SEED and MOMENTS search further.
-# everyday: make -j, sort and a script are each interrupted once
+# wide: make -j, sort and a script are each interrupted once
 # campaign: these, a JVM, numpy and R are each interrupted 20 times
 # time limit: 3000 s
 . "${0%/*}/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Lets TLS change its keys every few records instead of every eight million, and checks the data.
-# everyday: pipes, files and a move's memory stay intact while their connections change keys
+# wide: pipes, files and a move's memory stay intact while their connections change keys
 # threads: yes
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Kills a job, or displaces its checkpoint, while its move from n2 to n3 or its checkpoint is paused at a fail point.
 # Checks that the job ends or goes on, that ps and wait say so, and that nothing is left. The home of all jobs is n1.
-# everyday: a job can be ended in every state: during a move or checkpoint, frozen, or with a guest that hangs
+# wide: a job can be ended in every state: during a move or checkpoint, frozen, or with a guest that hangs
 # campaign: every fault point
 # time limit: 1200 s
 . "${0%/*}/lib.sh"

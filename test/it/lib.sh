@@ -83,7 +83,7 @@ requires() {
 	is_true "$@" >/dev/null 2>&1 || skip "$reason"
 }
 
-# campaign: succeeds in the long run (test/run --all), fails in the everyday run
+# campaign: succeeds in the long run (test/run --all), fails in the shorter ones
 campaign() { [ -n "${TEST_CAMPAIGN:-}" ]; }
 # in_campaign WORD...: prints the words in a campaign, and nothing in the everyday run. Extends a list:
 #	for step in first $(in_campaign second third); do ...

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks a job with a log of changes against a model: random calls on its new files, and home's disk at each line of
 # its output (log_model/checker.py). To run some seeds without faults: SEEDS='1 2 3' BURSTS=200 test/it/log_model.t
-# everyday: one seed each without faults, with crashes, and with the death of the job's node
+# wide: one seed each without faults, with crashes, and with the death of the job's node
 # campaign: more seeds and bursts; frozen processes, cut links, and crashes at fail points
 # time limit: 1500 s
 # threads: yes

@@ -2,7 +2,7 @@
 # mfs_caching.t - checks that /mfs answers from its caches where it can, and that those answers are correct
 #
 # n1 has the files; n2 and n3 use them.
-# everyday: listings, attributes and small files need few requests; write-behind survives failures
+# wide: listings, attributes and small files need few requests; write-behind survives failures
 # campaign: longer random runs against a model of the files
 # time limit: 900 s
 # threads: yes

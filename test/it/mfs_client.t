@@ -2,7 +2,7 @@
 # mfs_client.t - checks that client and server agree on names, open files and locks after signals, crashes and outages
 #
 # n1 has the files, apart from one on n3; n2 uses them.
-# everyday: names, open files and locks of /mfs after interrupted calls and broken connections
+# wide: names, open files and locks of /mfs after interrupted calls and broken connections
 # threads: yes
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"

@@ -2,7 +2,7 @@
 # mfs_delegation.t - checks that nodes never use stale names, attributes or contents of another node's files
 #
 # n1 has the files; n2 and n3 use them. The steps are in mfs/delegation.py.
-# everyday: cached names, attributes and contents of another node's files are never stale
+# wide: cached names, attributes and contents of another node's files are never stale
 # campaign: longer random runs, every kind of failure
 # time limit: 600 s
 # threads: yes

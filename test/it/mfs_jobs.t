@@ -1,6 +1,6 @@
 #!/bin/bash
 # mfs_jobs.t - checks that jobs keep using their home's files across moves and crashes of mosix-mfs and mosix-mfsd
-# everyday: jobs keep running when the processes of /mfs are killed
+# wide: jobs keep running when the processes of /mfs are killed
 # campaign: more kills and more moves
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh

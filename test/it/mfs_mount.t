@@ -1,6 +1,6 @@
 #!/bin/bash
 # mfs_mount.t - checks mounting /mfs (options, fstab, errors), and that the mount survives restarts and outages
-# everyday: mounting /mfs; open files survive restarts and outages
+# wide: mounting /mfs; open files survive restarts and outages
 # time limit: 300 s
 # shellcheck source=test/it/lib.sh
 . "$(dirname "$(realpath "$0")")/lib.sh"

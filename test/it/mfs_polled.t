@@ -3,7 +3,7 @@
 #
 # n1 has an overlay. The lab has no NFS, so the server then treats an overlay like NFS, and writes to the upper layer
 # stand for other machines. it/machines.t has a real server.
-# everyday: jobs need few requests on overlayfs, and see all changes; the same by the rules for NFS
+# wide: jobs need few requests on overlayfs, and see all changes; the same by the rules for NFS
 # campaign: random runs against a model of the files
 # threads: yes
 . "${0%/*}/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks programs with unusual resources: those that can move do, and explain predicts which cannot.
-# everyday: semaphores, worker pools, thread timers, unread datagrams, thread files, shared logs, criu's configuration
+# wide: semaphores, worker pools, thread timers, unread datagrams, thread files, shared logs, criu's configuration
 # time limit: 300 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Moves one job repeatedly through three nodes, and checks that no move fails and nothing leaks. Also checks migrate
 # --trace, cancelling a move, and the bandwidth limit.
-# everyday: a job moves 21 times, and nothing leaks
+# wide: a job moves 21 times, and nothing leaks
 # campaign: the job moves 201 times
 # time limit: 900 s
 . "${0%/*}/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that jobs with their own network, their nodes and other machines are kept apart. Each step also shows that its
 # probe succeeds where it is allowed to.
-# everyday: a job cannot forge addresses, reach a node's private services or see others' traffic; home is no router
+# wide: a job cannot forge addresses, reach a node's private services or see others' traffic; home is no router
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh

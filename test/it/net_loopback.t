@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks published ports whose clients or servers use loopback addresses.
-# everyday: home reaches servers on 127.0.0.1 and ::1 in a job, through moves; other machines and ports stay out
+# wide: home reaches servers on 127.0.0.1 and ::1 in a job, through moves; other machines and ports stay out
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh

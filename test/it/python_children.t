@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks Python programs that leave a family at their start, and the semaphores that they open afterwards.
-# everyday: joblib's workers start on another node; a child's own locks and pools do not pull it home
+# wide: joblib's workers start on another node; a child's own locks and pools do not pull it home
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh

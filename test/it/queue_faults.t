@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that each waiting job runs exactly once, or is reported as lost with its node, whatever fails.
-# everyday: 1,000 waiting jobs through kill -9, a partition, and power cuts of a node and of home; a full disk
+# wide: 1,000 waiting jobs through kill -9, a partition, and power cuts of a node and of home; a full disk
 # campaign: 1,000 jobs for each fault; --retry with a dead node; a damaged file
 # time limit: 1200 s
 # shellcheck disable=SC2016

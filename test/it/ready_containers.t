@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the containers that a node builds in advance for the children of a family, and for other jobs.
-# everyday: a job in a ready container is like any other; changes at home; other users; faults; moves; the end of a stock
+# wide: a job in a ready container is like any other; changes at home; other users; faults; moves; the end of a stock
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"

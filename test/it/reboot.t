@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that detached jobs survive a reboot and a power cut of their home, with their files and exit statuses.
-# everyday: detached jobs survive a reboot and a power cut of their home; their exit statuses are kept
+# wide: detached jobs survive a reboot and a power cut of their home; their exit statuses are kept
 # campaign: each of four homes in turn, ten jobs each; a power cut at every step of a move
 # time limit: 900 s
 . "${0%/*}/lib.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that moves and checkpoints use a job's paths with the rights of its user. squash-fs (it/squash/) traces every
 # system call on these paths, and gives root no rights there, as NFS does.
-# everyday: root makes no call on a user's path in a move or a restore, and gives a job no file that is not its own
+# wide: root makes no call on a user's path in a move or a restore, and gives a job no file that is not its own
 # time limit: 400 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"

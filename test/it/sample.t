@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what nodes with a quarter of a CPU and 512 MiB measure about themselves and their jobs.
-# everyday: nodes measure their own load and the CPU, memory, file and network use of their jobs
+# wide: nodes measure their own load and the CPU, memory, file and network use of their jobs
 # campaign: one busy job, a job that begins to compute late, pipes, a restart
 # time limit: 400 s
 # shellcheck source=test/it/lib.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job with --spread is saved, restored and recovered as a whole (doc/families.md).
-# everyday: xargs and a Python pool are restored; a failed save harms nothing; a lost child takes the family back
+# wide: xargs and a Python pool are restored; a failed save harms nothing; a lost child takes the family back
 # campaign: make; pipes in full flow; a child at home; refusals; output; semaphores; a terminal; crashes at each step; a full disk; power cuts
 # time limit: 900 s
 # shellcheck disable=SC2016

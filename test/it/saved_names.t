@@ -1,6 +1,6 @@
 #!/bin/bash
 # Saves jobs that need names in the file system: named pipes, unix sockets, watched files, and closed temporary files.
-# everyday: these names are stale, gone or in use at the restore; the files of other programs stay out
+# wide: these names are stale, gone or in use at the restore; the files of other programs stay out
 # campaign: the same from and to other nodes; Python's Manager; what a checkpoint or a parking refuses
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"

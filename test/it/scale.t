@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what many jobs need: moves that overlap, and limits that refuse a job at once and say why.
-# everyday: drain, expel and bring move several jobs at a time; ps in pages; the limits of copies, deputies and descriptors
+# wide: drain, expel and bring move several jobs at a time; ps in pages; the limits of copies, deputies and descriptors
 # campaign: the same with 60 jobs
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the sealed mount, through which jobs read their home's /usr, /etc and /opt. The tests use /opt/s of n1.
-# everyday: who gets the mount; permissions, replaced files, locks, inotify and moves on it
+# wide: who gets the mount; permissions, replaced files, locks, inotify and moves on it
 # time limit: 600 s
 # threads: yes
 # shellcheck disable=SC2016

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A job and a process outside it use the same file. Checks that the job stays if a move would split their shared data.
-# everyday: a job stays while it shares a deleted file, or mapped memory without locks, with another process
+# wide: a job stays while it shares a deleted file, or mapped memory without locks, with another process
 # campaign: more combinations of nodes for the job and the other process
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that mosix-standby replaces a guest that is killed (doc/jobs.md).
-# everyday: streams, signals, held calls and moves go on; a guest that dies at work loses its job
+# wide: streams, signals, held calls and moves go on; a guest that dies at work loses its job
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh

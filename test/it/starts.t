@@ -1,6 +1,6 @@
 #!/bin/bash
 # Loses the reply to a start, or the home daemon with it. Checks that the job runs once, whichever command started it.
-# everyday: a job runs exactly once even if the reply to its start is lost
+# wide: a job runs exactly once even if the reply to its start is lost
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks how a job's memory crosses the link, by counting the bytes that the destination's network card receives.
-# everyday: equal pages are sent once, slow links compress, memory is reserved, all mappings are sent before the freeze
+# wide: equal pages are sent once, slow links compress, memory is reserved, all mappings are sent before the freeze
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 if [[ ${LAB_MESON_ARGS:-} =~ sanitize ]]; then lab_need 4; else lab_need 4 --mem 512M; fi

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the input at sockets that criu alone would lose or falsify (ckpt/sockets/unread_input.h).
-# everyday: ended and inner TCP connections and unix datagrams keep data, errors and senders in moves and checkpoints
+# wide: ended and inner TCP connections and unix datagrams keep data, errors and senders in moves and checkpoints
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2

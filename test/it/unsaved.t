@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a user learns of failed checkpoints, and that a checkpoint waits for a busy job.
-# everyday: failed checkpoints show on standard error, in ps and in the metrics; a checkpoint waits for a move
+# wide: failed checkpoints show on standard error, in ps and in the metrics; a checkpoint waits for a move
 # campaign: a checkpoint waits for a start, and gives way to a move
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that write locks move with a job and are never free in between. Rivals at home and on another node wait and poll
 # for the locks all the time.
-# everyday: each kind of lock in moves that succeed, fail or are refused
+# wide: each kind of lock in moves that succeed, fail or are refused
 # campaign: processes are killed at each step while a POSIX lock leaves home
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
