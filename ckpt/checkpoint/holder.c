@@ -175,10 +175,11 @@ static int replace_file(struct holder *h, size_t i)
 	const uint64_t inode = f->inode;
 	char path[PATH_MAX];
 	struct stat st;
-	int r = fstat(h->fds[i], &st) < 0 ? -errno : 0;
+	int r;
 
-	if (r == 0)
-		r = stand_in_make(h->root, f, h->fds[i], name_of(f), path);
+	if (fstat(h->fds[i], &st) < 0)
+		return -errno;
+	r = stand_in_make(h->root, f, h->fds[i], name_of(f), path);
 	for (size_t k = i + 1; r == 0 && !st.st_nlink && k < h->list->n_files; k++)
 		if (h->list->files[k]->inode == inode && is_same_file(h->fds[k], &st))
 			r = hold_stand_in(h, k, path);

@@ -136,7 +136,7 @@ static uint32_t last_process(void *proc, struct pid_block b)
 	return pid_range_last_process(*(const int *)proc, b.first, b.count);
 }
 
-static struct pid_block choose_block(struct pid_view *v)
+static struct pid_block choose_block(struct pid_view v)
 {
 	static bool was_crowded;
 	_cleanup_fd_ int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -146,10 +146,10 @@ static struct pid_block choose_block(struct pid_view *v)
 
 	/* Other homes, and this one before its reboot, should not give out the same PIDs. */
 	if (!h->cursor)
-		h->cursor = (v->home_last + v->max / 4 + arc4random_uniform(v->max / 4)) % v->max;
-	v->last_process = last_process;
-	v->arg = &proc;
-	is_crowded = !pid_blocks_choose(h, v, &b);
+		h->cursor = (v.home_last + v.max / 4 + arc4random_uniform(v.max / 4)) % v.max;
+	v.last_process = last_process;
+	v.arg = &proc;
+	is_crowded = !pid_blocks_choose(h, &v, &b);
 	if (is_crowded && !was_crowded)
 		log_warn("There are too few PIDs for %zu jobs, so new jobs share theirs with "
 			 "others; raise kernel.pid_max",
@@ -178,7 +178,7 @@ int job_pids_choose(Mosix__JobStart *m, struct err *e)
 	if ((!m->n_pids && !(m->spec->queue && m->spec->detach)) ||
 	    !pid_range_read_limits(&v.max, &v.home_last))
 		return 0;
-	b = choose_block(&v);
+	b = choose_block(v);
 	range.has_first = range.has_count = true;
 	range.first = b.first;
 	range.count = b.count;
