@@ -280,7 +280,9 @@ static int set_up(struct holder *h, const char *name, sigset_t *signals)
 	sigaddset(signals, SIGTERM);
 	sigprocmask(SIG_SETMASK, signals, NULL);
 	h->dir = open(PARKED_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	h->lock = h->dir < 0 ? -1 : openat(h->dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
+	if (h->dir < 0)
+		return errno > 0 ? -errno : -EIO;
+	h->lock = openat(h->dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 	if (h->lock < 0 || fcntl(h->lock, F_OFD_SETLK, &whole) < 0 ||
 	    setgroups(h->spec->n_groups, h->spec->groups) < 0 || setegid(h->spec->gid) < 0)
 		return -errno;
