@@ -76,7 +76,7 @@ Each job runs in its own container.
   _/dev/shm_ of the home. When the job ends or is killed, the files, directories and symbolic links
   in its own go to that of the home, without set-ID bits; hard links become copies, and semaphores
   are dropped. Directories of the same user are merged, and any other name that is taken becomes
-  _NAME.job-JOB_. What the home's _/dev/shm_ cannot take goes to _dev-shm.job-JOB_ in the directory
+  _NAME.job-JOB_. Files that the home's _/dev/shm_ cannot take go to _dev-shm.job-JOB_ in the directory
   where the job was started. The user is told of either. A job that is killed while it is parked
   loses these files.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.

@@ -29,7 +29,7 @@ static bool is_list_of_sources(const struct batch *b)
 	return true;
 }
 
-/* What the lines so far would have left behind in a script. */
+/* The state that the lines so far would have left behind in a script. */
 struct earlier_lines {
 	bool keep_cd, do_other_work; /* than to remove files */
 	char variables[SHELL_WORD_MAX];

@@ -28,7 +28,7 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 /* Returns the hash of this node's CPU features, which is never 0 (unknown). */
 uint32_t compatibility_own_class(const struct mosixd *d);
 
-/* What a new job needs of its node's instructions, compared with those of this node. */
+/* The instructions that a new job needs on its node, compared with those of this node. */
 enum cpu_need { CPU_NEED_NOTHING, CPU_NEED_AT_LEAST, CPU_NEED_SAME };
 
 /* True if @n is known to meet @need. If only a link can tell, dials @n and returns false. */

@@ -34,7 +34,7 @@ static bool stopped;
 static bool ended;
 static int end_status;
 static bool has_lost_placeholder;
-/* Who has got SIGTERM from us. */
+/* The processes that have got SIGTERM from us. */
 static enum reach { TO_NOBODY, TO_PROGRAM, TO_GROUP, TO_ALL } terminated;
 static bool is_in_last_grace;
 
