@@ -48,6 +48,19 @@ static bool has_prefix(const char *name, const char *prefix)
 	return strncmp(name, prefix, strlen(prefix)) == 0;
 }
 
+/* The C library uses only the first three words of a semaphore's file. */
+static bool is_semaphore(int dir, const char *name, const struct stat *st)
+{
+	static const uint8_t unused[sizeof(sem_t) - 3 * sizeof(uint32_t)];
+	uint8_t end[sizeof(unused)];
+	_cleanup_fd_ int fd = -1;
+
+	if (has_prefix(name, "sem.") && st->st_size == sizeof(sem_t))
+		fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	return fd >= 0 && pread(fd, end, sizeof(end), sizeof(sem_t) - sizeof(end)) == sizeof(end) &&
+	       !memcmp(end, unused, sizeof(end));
+}
+
 /* Python leaves its semaphores to a helper process, which ends with the job. */
 static bool is_wanted(int dir, const char *name, bool is_at_top, struct stat *ret)
 {
@@ -58,8 +71,7 @@ static bool is_wanted(int dir, const char *name, bool is_at_top, struct stat *re
 		return !is_at_top || strcmp(name, basename(GHOST_FILES_ELSEWHERE)) != 0;
 	if (!S_ISREG(ret->st_mode))
 		return S_ISLNK(ret->st_mode);
-	return !has_prefix(name, LEFTOVER_LINK) &&
-	       !(is_at_top && has_prefix(name, "sem.") && ret->st_size == sizeof(sem_t));
+	return !has_prefix(name, LEFTOVER_LINK) && !(is_at_top && is_semaphore(dir, name, ret));
 }
 
 /* ------------------------------------------------------------------ names */

@@ -2,8 +2,8 @@
 /*
  * A job's own /dev/shm ends with its last copy. So a child of the guest moves what the job has left
  * there to the /dev/shm of its home, as the job's user. It overwrites nothing: a file whose name is
- * taken gets another, and a directory joins one of the same user. What home's /dev/shm cannot take
- * goes to a new directory in the one where the job was started.
+ * taken gets another, and a directory joins one of the same user. Files that do not fit there go
+ * to a new directory in the one where the job was started.
  *
  * Regular files, directories and symbolic links are delivered, without set-ID bits. Semaphores and
  * the files that a move leaves there are not.

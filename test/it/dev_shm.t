@@ -34,7 +34,8 @@ kinds() { # NODE
 	begin
 	assert_eq "$(leaves "$1" 'mkdir -p d/closed; echo 1 >d/closed/f; echo 2 >.hidden; cp /bin/true tool; touch -d @1000 tool
 		chmod 6755 tool; chmod 0 d/closed/f d/closed; chmod 750 d; ln -s /etc/shadow link; mkfifo pipe d/pipe
-		truncate -s 1T sparse; echo 3 >>sparse; truncate -s 2T sparse; truncate -s 32 sem.mp-abc; echo 4 >sem.txt')" ''
+		truncate -s 1T sparse; echo 3 >>sparse; truncate -s 2T sparse; printf %032d 4 >sem.txt
+		python3 -c "import ctypes; assert ctypes.CDLL(None).sem_open(b\"/mp-abc\", 0o100, 0o600, 1)"')" ''
 	assert_eq "$(at_home 'LC_ALL=C ls -A . d')" '.: .hidden d link sem.txt sparse tool d: closed'
 	assert_eq "$(at_home 'stat -c %U:%a d d/closed tool; stat -c %Y tool; readlink link')" 'alice:750 alice:0 alice:755 1000 /etc/shadow'
 	assert_eq "$(at_home 'chmod -R u+rwx d; cmp tool /bin/true; cat d/closed/f .hidden; dd if=sparse bs=1 skip=1T count=2 status=none')" '1 2 3'
