@@ -60,7 +60,7 @@ static void set_name(struct holder *h, Kept__File *f, const char *name)
 	h->is_changed = true;
 }
 
-/* @error is 0 if the job can get the file. That of another node in same_trees may do as well. */
+/* @error is 0 if the job can get the file. In same_trees, another node's copy may serve too. */
 static void set_state(Kept__File *f, int error)
 {
 	struct err e;

@@ -5,7 +5,7 @@
  * uses INQUIRE (fortran_code.h) counts, with its named regular files that it writes above
  * descriptor 2.
  *
- * What cannot be read does not count. These functions may wait for a file server. Call them after
+ * These functions skip unreadable files, and may wait for a file server. Call them after
  * file_reader_become(), in a process whose time is limited.
  */
 #ifndef MOSIX_CKPT_MOVABLE_FORTRAN_FILES_H

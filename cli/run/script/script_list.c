@@ -15,7 +15,7 @@
 #define WORDS_MAX 32
 #define PLAIN_BYTES_MAX (1 << 20) /* a larger file that is not executable is data */
 
-/* What a word named when this process first met it. mosix-batch meets the same words often. */
+/* Remembers the file that each word named at first, because mosix-batch repeats its words. */
 static struct word {
 	char *text;
 	bool is_command; /* it was looked up in PATH */
