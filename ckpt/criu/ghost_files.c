@@ -9,6 +9,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -289,6 +290,24 @@ static void warn_of_copy(const struct preparation *p, const struct ghost *g, con
 			name);
 }
 
+/*
+ * On FUSE, a file from O_TMPFILE is called "DIRECTORY//", and criu fails if it has to make that
+ * directory. So the file gets the name that it would have on a local disk.
+ */
+static int name_temporary_file(const struct ghost *g, Image__RegFile *reg)
+{
+	const int len = (int)strlen(reg->name) - 1;
+	char *name;
+
+	if (reg->name[len] != '/')
+		return 0;
+	if (asprintf(&name, "%.*s#%" PRIu64, len, reg->name, file_inode(g->original.inode)) < 0)
+		return -ENOMEM;
+	free(reg->name);
+	reg->name = name;
+	return 0;
+}
+
 static int set_name(ProtobufCMessage *m, void *arg)
 {
 	Image__File *f = (Image__File *)m;
@@ -298,6 +317,8 @@ static int set_name(ProtobufCMessage *m, void *arg)
 
 	if (!g)
 		return 0;
+	if (name_temporary_file(g, f->reg) < 0)
+		return -ENOMEM;
 	/* mosix-store tells of substitutes, and mosix-init is no file of the user. */
 	if (g->id < SUBSTITUTE_ID && !strstr(f->reg->name, "/mosix-init"))
 		warn_of_copy(p, g, f->reg->name);

@@ -140,6 +140,23 @@ try "a parked job keeps files and directories that are renamed" renamed n2 n1
 try "it keeps files that are replaced, and writes to one that has another name" replaced n1 n2
 try "it goes on when its whole directory is removed" removed n2 n2
 
+temporary_file() {
+	new_directory
+	here mkdir -p a/b
+	job=$(here mosix-run -d -J "$name" -n n2 python3 -c 'import os, time
+f = os.open("a/b", os.O_TMPFILE | os.O_RDWR); os.write(f, b"kept"); os.mkdir("ready")
+while not os.path.exists("stop"): time.sleep(0.05)
+assert os.pread(f, 9, 0) == b"kept"')
+	wait_for 30 here test -e ready
+	park
+	here mv a c
+	resume n1
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(here find . -mindepth 1 | sort | xargs)" './c ./c/b ./ready ./stop'
+}
+try "it keeps a file without a name that it has made away from home, when that directory is renamed" temporary_file
+
 # ---------------------------------------------------------------- the job is killed
 
 killed() { # STATUS COMMAND...
