@@ -209,8 +209,9 @@ filter the list of *ps*.
 	several jobs, the waiting ones get the signal first, so they do not start in the others' room.
 
 	If the first process ends after TERM, the others get TERM a second later. They then have ten
-	seconds to end, as to write a restart file. If any process of a parked job handles TERM, the
-	signal waits until the job resumes.
+	seconds to end, as to write a restart file. With *mosix-run --wait-all* they run on instead,
+	and get the next signal. If any process of a parked job handles TERM, the signal waits until
+	the job resumes.
 
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it. Then show what load
