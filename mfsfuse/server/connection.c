@@ -338,6 +338,7 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 		r = session_get(h.session, &c->s, &resumed);
 		if (r < 0)
 			return r;
+		c->number = session_number_conn(c->s);
 		c->s->node = h.node;
 		c->s->home = (uint32_t)h.home;
 		c->s->features = h.features;
@@ -356,7 +357,9 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	conn_send(c, rp);
 	if (rp->h.err)
 		return -EPROTO;
-	c->number = session_attach(c->s, c);
+	FAIL_POINT("mfs/greeted");
+	if (!session_attach(c->s, c, c->number))
+		return -ECONNRESET;
 	/* lock_owners_lose() could not shut this connection until now. */
 	if (!mine.must_retake && lock_owners_has_lost(c->s))
 		return -EAGAIN;

@@ -109,8 +109,10 @@ struct session {
  */
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed);
 void session_put(struct session *s);
-/* Makes @c the session's connection, shuts down the previous one, and returns the number of @c. */
-uint64_t session_attach(struct session *s, struct conn *c);
+/* Numbers a new connection. Call it before the client can send requests on that one. */
+uint64_t session_number_conn(struct session *s);
+/* Makes @c the session's connection and shuts down the previous one, unless a newer one exists. */
+bool session_attach(struct session *s, struct conn *c, uint64_t number);
 void session_detach(struct session *s, struct conn *c);
 /* Frees the sessions whose grace period is over. Call this every few seconds. */
 void sessions_expire(void);
@@ -131,8 +133,7 @@ struct request {
 	pthread_t thread;
 
 	/* Protected by the session's lock. */
-	uint64_t
-		conn_number; /* of the connection on which it came last, and which gets the reply */
+	uint64_t conn_number; /* the connection on which it came last gets the reply */
 	bool cancelled;
 	bool waiting;    /* blocked on a file lock: a signal may wake its thread */
 	bool is_ordered; /* this and the next three lines belong to request_order.c */

@@ -80,24 +80,32 @@ void session_put(struct session *s)
 	s->refs--;
 }
 
-uint64_t session_attach(struct session *s, struct conn *c)
+uint64_t session_number_conn(struct session *s)
+{
+	LOCK_SCOPE(&s->lock);
+	return ++s->conn_number;
+}
+
+bool session_attach(struct session *s, struct conn *c, uint64_t number)
 {
 	struct conn *old;
-	uint64_t number;
 
-	conn_get(c);
 	pthread_mutex_lock(&s->lock);
+	if (number != s->conn_number) {
+		pthread_mutex_unlock(&s->lock);
+		return false;
+	}
+	conn_get(c);
 	old = s->conn;
 	assert(old != c);
 	s->conn = c;
-	number = ++s->conn_number;
 	pthread_mutex_unlock(&s->lock);
 	deleg_pause(s);
 	if (old) {
 		conn_shut(old);
 		conn_put(old);
 	}
-	return number;
+	return true;
 }
 
 void session_detach(struct session *s, struct conn *c)

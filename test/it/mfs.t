@@ -829,6 +829,7 @@ requests_all() {
 	step "a server that is paused while it waits for a writer still forbids mapping" requests paused_while_waiting
 	step "a replayed RENAME grants no names" requests replayed_rename
 	step "a request that its resent copy has overtaken does not run" requests overtaken_by_its_copy
+	step "nor does one whose connection a newer one has overtaken" requests overtaken_after_hello
 	step "a lost reply outlasts thousands of later requests" requests lost_under_load
 	step "a lock is not answered before its resent request has come" requests locked_before_its_copy
 	step "the second attempt to open a file that is replaced again succeeds" requests replaced_twice

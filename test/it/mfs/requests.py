@@ -236,22 +236,35 @@ def replayed_rename(_):
     assert (again.err, again.a, again.b) == (0, 0, 0)
 
 
-def overtaken_by_its_copy(server):
-    """A thread is slow to begin a request. Meanwhile the client resends it, and removes the new directory again."""
+def overtake(server, p, parent, pause):
+    """The client resends a request that waits at @pause, and removes the new directory again."""
     path = TREE + "/srv/d"
-    p = Peer(SOCK)
-    parent = p.find("srv")
-    sockets = count_sockets(server)
-    pause = Pause("mfs.received")
     xid = p.send(MKDIR, b"d", node=parent, a=0o700)
     pause.wait()
-    q = reconnect(p)
+    sockets = count_sockets(server)
     pause.let_others_pass()
+    q = reconnect(p)
     assert q.answer(resend(q, xid, MKDIR, b"d", node=parent, a=0o700)).err == 0
+    assert q.call(PING, struct.pack("<Q", xid))[0] == 0
     os.rmdir(path)
     pause.end()
     wait_for("the first connection stays", lambda: count_sockets(server) <= sockets)
     assert not os.path.exists(path), "the first copy of the request has run too"
+    assert q.call(PING)[0] == 0
+
+
+def overtaken_by_its_copy(server):
+    """A thread is slow to begin a request."""
+    p = Peer(SOCK)
+    overtake(server, p, p.find("srv"), Pause("mfs.received"))
+
+
+def overtaken_after_hello(server):
+    """A thread is slow to go on after it has answered HELLO."""
+    other = Peer(SOCK)
+    parent = other.find("srv")
+    pause = Pause("mfs.greeted")
+    overtake(server, Peer(SOCK), parent, pause)
 
 
 def lost_under_load(_):
@@ -469,6 +482,7 @@ STEPS = {
         served_by_anybody,
         replayed_rename,
         overtaken_by_its_copy,
+        overtaken_after_hello,
         lost_under_load,
         locked_before_its_copy,
         replaced_twice,
