@@ -54,8 +54,9 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 	Write each job's output to _DIR_/_NUMBER_*.out* and _DIR_/_NUMBER_*.err* instead of printing
 	it. _NUMBER_ is the line number. Older files of these names move to _DIR_/*.replaced-*_K_/,
 	which you may remove. But a name stays with a line that *--state* skips, and with a detached
-	job that has not ended; _DIR_/*.mosix-batch* lists such jobs. The new line then writes to
-	_NUMBER_*.2.out*, _NUMBER_*.3.out* and so on. *mosix-batch* reports both cases.
+	job that has not ended; _DIR_/*.mosix-batch* lists such jobs. Another *mosix-batch* that
+	still runs on this node keeps its names too, for all line numbers. The new line then writes
+	to _NUMBER_*.2.out*, _NUMBER_*.3.out* and so on. *mosix-batch* reports both cases.
 
 *-s*, *--state* _FILE_
 	Record each successful line in _FILE_, and skip the lines that an earlier run recorded

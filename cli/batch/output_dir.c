@@ -2,6 +2,7 @@
 /*
  * Gives each line a name for its output; see output_dir.h. A waiting job has no file yet, so
  * detached batches list their jobs in the directory: one record "JOB NUMBER VARIANT" for each.
+ * An attached batch instead locks byte VARIANT of the directory, which stands for all line numbers.
  */
 #include "cli/batch/output_dir.h"
 
@@ -29,6 +30,9 @@
 struct output_dir {
 	uint64_t *owned; /* results of name_key(), sorted */
 	size_t count, capacity;
+	bool *is_locked; /* by another batch, for each variant that has come up */
+	size_t variants, variants_capacity;
+	int dir_fd;           /* -1 if the directory cannot be read */
 	int claims_fd;        /* -1 unless this batch records its jobs */
 	char aside[PATH_MAX]; /* the directory for replaced files; empty until there is one */
 	size_t notices;
@@ -107,7 +111,29 @@ static int add_claims(struct batch *b, char *records, struct err *e)
 	return r;
 }
 
-static int read_claims(struct batch *b, struct err *e)
+/* A directory takes only read locks, so a batch sets its own first, and then looks for others. */
+static int add_variant(struct batch *b, struct err *e)
+{
+	struct output_dir *d = b->output_dir;
+	struct flock own = {.l_type = F_RDLCK, .l_start = (off_t)d->variants, .l_len = 1};
+	struct flock other = own;
+	bool is_locked;
+
+	if (!b->opts.detach)
+		(void)fcntl(d->dir_fd, F_SETLK, &own); /* some file systems have no locks */
+	other.l_type = F_WRLCK;
+	is_locked = fcntl(d->dir_fd, F_GETLK, &other) == 0 && other.l_type != F_UNLCK &&
+		    other.l_len != 0; /* no batch locks all bytes, and the search must end */
+	own.l_type = F_UNLCK;
+	if (is_locked)
+		(void)fcntl(d->dir_fd, F_SETLK, &own);
+	if (ARRAY_APPEND(d->is_locked, d->variants_capacity, d->variants, is_locked) < 0)
+		return err_sys(e, -ENOMEM, "cannot use %s", b->dir);
+	return 0;
+}
+
+/* Returns the locked file in *@ret_fd, if there is one. */
+static int read_claims(struct batch *b, int *ret_fd, struct err *e)
 {
 	const bool writes = b->opts.detach;
 	struct output_dir *d = b->output_dir;
@@ -135,20 +161,53 @@ static int read_claims(struct batch *b, struct err *e)
 		return err_sys(e, r, "cannot read %s", path);
 	is_cut = len && records[len - 1] != '\n'; /* by a full disk */
 	r = add_claims(b, records, e);
-	if (r < 0 || !writes)
+	if (r < 0)
 		return r;
-	if (len && !d->count)
+	if (writes && len && !d->count)
 		r = ftruncate(fd, 0) < 0 ? -errno : 0;
-	else if (is_cut)
+	else if (writes && is_cut)
 		r = fd_write_full(fd, "\n", 1);
 	if (r < 0)
 		return err_sys(e, r, "cannot write %s", path);
-	d->claims_fd = steal_fd(&fd);
+	*ret_fd = steal_fd(&fd);
 	return 0;
+}
+
+/* A FIFO or a link to /dev/null holds nothing that could be lost. */
+static bool has_file(const struct batch *b, const struct batch_line *l, const char *kind,
+		     char ret_path[PATH_MAX])
+{
+	struct stat st;
+
+	batch_output_path(b, l, kind, ret_path);
+	return stat(ret_path, &st) == 0 && S_ISREG(st.st_mode);
+}
+
+static bool has_owner(const struct batch *b, const struct batch_line *l)
+{
+	const struct output_dir *d = b->output_dir;
+	char path[PATH_MAX];
+
+	return contains(d->owned, d->count, name_key(l->number, l->variant)) ||
+	       (contains(d->owned, d->count, name_key(l->number, ALL_FILES)) &&
+		(has_file(b, l, "out", path) || has_file(b, l, "err", path)));
+}
+
+static int choose_name(struct batch *b, struct batch_line *l, struct err *e)
+{
+	const struct output_dir *d = b->output_dir;
+
+	for (l->variant = 0;; l->variant++) {
+		if (l->variant == d->variants && add_variant(b, e) < 0)
+			return -ENOMEM;
+		if (!d->is_locked[l->variant] && !has_owner(b, l))
+			return 0;
+	}
 }
 
 int output_dir_open(struct batch *b, struct err *e)
 {
+	_cleanup_fd_ int claims = -1;
 	struct output_dir *d;
 	int r;
 
@@ -158,7 +217,11 @@ int output_dir_open(struct batch *b, struct err *e)
 	if (!d)
 		return err_sys(e, -ENOMEM, "cannot use %s", b->dir);
 	d->claims_fd = -1;
-	r = read_claims(b, e);
+	d->dir_fd = open(b->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	/* A detached batch that begins now either sees this lock or has made the file of claims. */
+	r = b->opts.detach ? 0 : add_variant(b, e);
+	if (r == 0)
+		r = read_claims(b, &claims, e);
 	for (size_t i = 0; i < b->count && r == 0; i++) {
 		const uint64_t key = name_key(b->lines[i].recorded_number, ALL_FILES);
 
@@ -168,6 +231,11 @@ int output_dir_open(struct batch *b, struct err *e)
 	}
 	if (d->count)
 		qsort(d->owned, d->count, sizeof(*d->owned), jobid_compare);
+	for (size_t i = 0; i < b->count && r == 0; i++)
+		if (b->lines[i].state == LINE_WAITING)
+			r = choose_name(b, &b->lines[i], e);
+	if (b->opts.detach)
+		d->claims_fd = steal_fd(&claims);
 	return r;
 }
 
@@ -190,31 +258,13 @@ void output_dir_close(struct batch *b)
 	if (d->claims_fd >= 0)
 		(void)fdatasync(d->claims_fd); /* the jobs outlive a reboot too */
 	fd_close(d->claims_fd);
+	fd_close(d->dir_fd);
+	free(d->is_locked);
 	free(d->owned);
 	free(d);
 }
 
 /* ------------------------------------------------------------------ names */
-
-/* A FIFO or a link to /dev/null holds nothing that could be lost. */
-static bool has_file(const struct batch *b, const struct batch_line *l, const char *kind,
-		     char ret_path[PATH_MAX])
-{
-	struct stat st;
-
-	batch_output_path(b, l, kind, ret_path);
-	return stat(ret_path, &st) == 0 && S_ISREG(st.st_mode);
-}
-
-static bool has_owner(const struct batch *b, const struct batch_line *l)
-{
-	const struct output_dir *d = b->output_dir;
-	char path[PATH_MAX];
-
-	return contains(d->owned, d->count, name_key(l->number, l->variant)) ||
-	       (contains(d->owned, d->count, name_key(l->number, ALL_FILES)) &&
-		(has_file(b, l, "out", path) || has_file(b, l, "err", path)));
-}
 
 static int make_aside(struct batch *b)
 {
@@ -265,9 +315,6 @@ int output_dir_prepare(struct batch *b, struct batch_line *l, struct err *e)
 
 	if (!b->output_dir)
 		return 0;
-	l->variant = 0;
-	while (has_owner(b, l))
-		l->variant++;
 	if (l->variant)
 		tell_name(b, l);
 	r = set_aside(b, l, "out", e);

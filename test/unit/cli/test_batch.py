@@ -279,6 +279,24 @@ def earlier_output_stays():
         assert (d.read("logs/1.out"), outputs("logs/.replaced-2/*.out")) == ("x\n", {"1.out": "b"})
 
 
+def running_batch_keeps_names():
+    """It keeps those of the lines that it has not started too, and none once it has ended."""
+    with Daemon() as d:
+        d.write("first", "touch runs; while [ ! -e go ]; do sleep 0.05; done; echo a\necho b\n")
+        d.write("second", "echo x\necho y\n")
+        p = subprocess.Popen([BATCH, "-j", "1", "-o", "logs", "first"], env=d.env, cwd=d.dir)
+        try:
+            wait_until(lambda: os.path.exists(d.path("runs")), "the first line runs")
+            assert "line 2 writes to logs/2.2.out" in d.batch("-o", "logs", "second").stderr
+        finally:
+            d.write("go", "")
+            assert p.wait() == 0
+        assert [d.read("logs/%s.out" % name) for name in ("1", "2", "1.2", "2.2")] == ["a\n", "b\n", "x\n", "y\n"]
+        assert not glob.glob(d.path("logs/.*"))
+        d.batch("-o", "logs", "second")
+        assert d.read("logs/1.out") == "x\n"
+
+
 run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
            removed_lines_are_counted, long_tmpdir, script_runs_nothing, dependent_lines, independent_lines,
-           inherited_state, joined_files, warnings, earlier_output_stays])
+           inherited_state, joined_files, warnings, earlier_output_stays, running_batch_keeps_names])

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """test_queue.py MOSIXCTL MOSIX_RUN MOSIX_BATCH - tests the commands for the queue. Each test plays the daemon step
 by step, for orders of events that a real one produces only by chance."""
+import fcntl
 import itertools
 import json
 import os
@@ -233,6 +234,10 @@ def batch_leaves_names_to_live_jobs():
     assert submit([])[0] == "1.out 2.out 3.out"
     with open("shared/.mosix-batch") as f:
         assert len(f.readlines()) == 3, "the records of ended jobs pile up"
+    attached = os.open("shared", os.O_RDONLY)
+    fcntl.lockf(attached, fcntl.LOCK_SH, 1)  # as a batch does while it runs
+    assert submit([])[0] == "1.2.out 2.2.out 3.2.out"
+    os.close(attached)
 
 
 def submitted(line, **more):
