@@ -10,6 +10,7 @@
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/parked.h"
 #include "daemon/queue/turns.h"
 
@@ -108,9 +109,9 @@ static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)
 	a->m.n_jobs = m->n_after;
 }
 
-static void say_lesser_cpu(struct mosixd *d, struct answer *a, const Mosix__WaitingJob *m)
+static void say_lesser_cpu(struct mosixd *d, struct answer *a)
 {
-	for (struct node *n = nodes_first(d); n && !m->any_cpu && !m->n_allowed; n = n->hh.next) {
+	for (struct node *n = nodes_first(d); n; n = n->hh.next) {
 		if (!node_is_reachable(n) || !node_info(n) ||
 		    compatibility_can_start(n, CPU_NEED_AT_LEAST))
 			continue;
@@ -146,7 +147,8 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say_blocks(&a, w->record);
 	else
 		say(&a, "turn", "It will try to start soon");
-	say_lesser_cpu(d, &a, w->record);
+	if (cpu_choice_avoids_lesser(w->record))
+		say_lesser_cpu(d, &a);
 	if (w->problem)
 		say(&a, NULL, "Its last start has failed: %s", w->problem);
 	if (w->record->tries)

@@ -63,6 +63,7 @@ static void on_sampled(struct mosixd *d)
 {
 	time_limit_tick(d);
 	parked_tick();
+	turns_tick(d);
 	asking_tick(d);
 	granting_tick(d);
 }

@@ -18,6 +18,7 @@
 #include "daemon/home/deputy.h"
 #include "daemon/home/ended_jobs.h"
 #include "daemon/home/jobs.h"
+#include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/dependencies.h"
 #include "daemon/queue/deputies.h"
 #include "job/container/job_spec.h"
@@ -87,7 +88,7 @@ static void line_up(struct mosixd *d, struct waiting_job *w)
 	const struct line_request rq = {.job = m->job,
 					.need = waiting_need(w),
 					.since_ms = asking_time_ms(m->submitted_ms),
-					.needs_home_cpu = !m->any_cpu && !m->n_allowed,
+					.needs_home_cpu = cpu_choice_avoids_lesser(m),
 					.allowed = m->n_allowed ? m->allowed : NULL,
 					.allowed_count = (uint32_t)m->n_allowed};
 
@@ -100,6 +101,7 @@ static void line_up(struct mosixd *d, struct waiting_job *w)
 		return;
 	}
 	set_state(d, w, WAITING_IN_LINE);
+	w->needs_home_cpu = rq.needs_home_cpu;
 	w->in_line = asking_add(d, &rq);
 	if (!w->in_line)
 		set_state_for(d, w, WAITING_RESTING, FIRST_REST_SECONDS);
@@ -110,6 +112,16 @@ void turns_update(struct mosixd *d, struct waiting_job *w)
 	waiting_save(w);
 	if (w->state == WAITING_BLOCKED || w->state == WAITING_IN_LINE)
 		line_up(d, w);
+}
+
+void turns_tick(struct mosixd *d)
+{
+	if (!cpu_choice_update(d))
+		return;
+	for (struct waiting_job *w = waiting_first(); w; w = w->hh.next)
+		if (w->state == WAITING_IN_LINE &&
+		    w->needs_home_cpu != cpu_choice_avoids_lesser(w->record))
+			line_up(d, w);
 }
 
 void turns_forget(struct mosixd *d, struct waiting_job *w)

@@ -43,6 +43,7 @@ void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref 
 void turns_on_deputy(struct waiting_job *w, struct client *c, Mosix__JobStart *m, int *bundle);
 
 /* For the subscriptions. */
+void turns_tick(struct mosixd *d);
 void turns_on_job_recorded(struct job *j);
 void turns_on_job_ending(struct job *j);
 void turns_on_job_ended(struct job *j);

@@ -37,6 +37,7 @@ struct waiting_job {
 	uint32_t failed_starts;
 	char *problem;                   /* why the last start has failed, or NULL */
 	struct line_job *in_line;        /* in WAITING_IN_LINE */
+	bool needs_home_cpu;             /* as the line was told */
 	struct grant_ref grant;          /* until the job runs */
 	struct dependency *after;        /* see dependencies.h */
 	struct ev_timer timer;           /* ends WAITING_CALLED and WAITING_RESTING */

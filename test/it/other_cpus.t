@@ -76,6 +76,18 @@ queue_waits() {
 }
 try "a job of the queue waits for home's instructions, and explain says so" queue_waits
 
+# The job's --after stands for any long wait, such as one across an upgrade.
+drained_later() {
+	local first job
+	first=$(alice mosix-run -q -d -o /dev/null -n n2 sh -c 'until rm ~/closed; do sleep 0.2; done')
+	job=$(alice mosix-run -q -d -o /dev/null --after "$first" true)
+	lab sh n1 mosixctl drain
+	alice sh -c ': >~/closed'
+	assert_match "$(alice timeout 100 mosixctl wait --json "$job")" '"node": 2'
+	lab sh n1 mosixctl undrain
+}
+try "… but not if the nodes that have them are closed meanwhile" drained_later
+
 drained() {
 	lab sh n1 mosixctl drain
 	assert_match "$(alice mosix-run -v true 2>&1; echo "status $?")" 'n2.*status 0'
