@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads the lines "tfd: 5 events: 19 data: …" of epoll instances; see polled_files.h. */
+/* Reads the lines "tfd: 5 events: 19 … ino:61af sdev:7" of epoll instances; see polled_files.h. */
 #include "ckpt/movable/polled_files.h"
 
 #include <fcntl.h>
@@ -16,16 +16,26 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 
+#define KERNEL_MINOR_BITS 20
+
+/* A watch outlasts its descriptor's number, which a forked child may use for another file. */
+static bool is_watched_file(const struct statx *st, const char *watch)
+{
+	return number_after(watch, "ino:", 16) == st->stx_ino &&
+	       number_after(watch, "sdev:", 16) ==
+		       ((uint64_t)st->stx_dev_major << KERNEL_MINOR_BITS | st->stx_dev_minor);
+}
+
 /* The files of other nodes lie on FUSE at home too. */
-static bool is_file_of_home(pid_t pid, int fd)
+static bool watches_file_of_home(pid_t pid, int fd, const char *watch)
 {
 	const struct proc_path link = proc_path(pid, "fd/%d", fd);
 	struct statfs fs;
 	struct statx st;
 
-	return statx(AT_FDCWD, link.s, AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
-	       S_ISREG(st.stx_mode) && statfs(link.s, &fs) == 0 && fs.f_type == FUSE_SUPER_MAGIC &&
-	       !path_is_within(descriptor_name(pid, fd).s, "/mfs");
+	return statx(AT_FDCWD, link.s, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &st) == 0 &&
+	       S_ISREG(st.stx_mode) && is_watched_file(&st, watch) && statfs(link.s, &fs) == 0 &&
+	       fs.f_type == FUSE_SUPER_MAGIC && !path_is_within(descriptor_name(pid, fd).s, "/mfs");
 }
 
 /* Returns the descriptor of such a file, or -1. */
@@ -35,7 +45,7 @@ static int find_in_instance(pid_t pid, const char *info)
 		const int fd = (int)number_after(info, "tfd:", 10);
 
 		if (!file_watch_reports_once((uint32_t)number_after(info, "events:", 16)) &&
-		    is_file_of_home(pid, fd))
+		    watches_file_of_home(pid, fd, info))
 			return fd;
 	}
 	return -1;

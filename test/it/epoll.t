@@ -40,3 +40,15 @@ levels() {
 	ends_with 2 True
 }
 try "a job that waits for a file moves only between other nodes until it has closed the file" levels
+
+# Redis saves its data in such a child.
+reused_number() {
+	start '-n n2' "import select; r, w = os.pipe(); watched = select.epoll(); watched.register(r, select.EPOLLIN)
+ready, done = os.pipe(), os.pipe()
+if not os.fork():
+    os.dup2(os.open('file', os.O_RDWR | os.O_CREAT), r); os.write(ready[1], b'x'); os.read(done[0], 1); os._exit(0)
+os.read(ready[0], 1)" 'os.write(w, b"x"); os.write(done[1], b"x"); print(watched.poll() == [(r, select.EPOLLIN)], os.wait()[1])'
+	job_move "$name" n1
+	ends_with 1 'True 0'
+}
+try "a child's file under the number of its parent's watched pipe keeps no job away" reused_number
