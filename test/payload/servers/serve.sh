@@ -15,9 +15,10 @@ apache)
 	export APACHE_RUN_DIR=$PWD APACHE_LOCK_DIR=$PWD APACHE_LOG_DIR=$PWD
 	# After a move all requests that have waited arrive at once. A process whose threads are all busy closes its idle
 	# keep-alive connections, and so does a spare process that ends. So each gets more threads than there are clients.
-	# Threads would also pile up at the access log, where each write waits for home.
+	# Threads would also pile up at the access log, where each write waits for home. On a busy machine a move may
+	# outlast the usual five seconds for which Apache keeps an idle connection.
 	exec /usr/sbin/apache2 -DFOREGROUND -c "ThreadsPerChild 64" -c "MaxRequestWorkers 128" -c "MaxSpareThreads 128" \
-		-C "BufferedLogs On"
+		-c "KeepAliveTimeout 300" -C "BufferedLogs On"
 	;;
 tomcat)
 	mkdir conf logs temp webapps
