@@ -62,7 +62,8 @@ print(*(r["name"] for r in json.load(open(sys.argv[1]))["jobs"] if r["node"] == 
 	# shellcheck disable=SC2086
 	wait_for $((2 * grace + 40)) lost_are_reported $lost
 	for name in $lost; do
-		assert_match "$(lab sh n1 cat "$job_base/work/$name.err")" "n4.* is dead"
+		# The second text is that for a job which has just begun to leave.
+		assert_match "$(lab sh n1 cat "$job_base/work/$name.err")" "n4.* is dead|the node where the job ran has died"
 	done
 	wait_for 60 spread $left 1 4 1 2 3 5 6 7 8
 	echo $left >"$test_tmp/left"
