@@ -290,9 +290,10 @@ backdated() {
 	wait_for 30 watches_nothing
 	assert_eq "$(script <<-'SH'
 		echo other >>log; touch -d yesterday log
-		mosixctl wait "$(mosix-run -d --restore saved 2>/dev/null)"; sed -i /^mosix/d out; show out log
+		mosixctl wait "$(mosix-run -d --restore saved 2>/dev/null)" 2>$gates.said; grep -o 'written to .* since' $gates.said
+		sed -i /^mosix/d out; show out log
 	SH
-	)" $'out: 1 2\nlog: 1 2 other 2'
+	)" $'written to log since\nout: 1 2\nlog: 1 2 other 2'
 }
 
 raced() {
@@ -363,7 +364,8 @@ unwatched() {
 # has_saved_trail: true once the trail on home's disk has the job's last file
 has_saved_trail() { lab sh n1 sh -c "grep -r last-$$-$steps /var/lib/mosix/trails/*[0-9] && sync -f /var/lib/mosix"; }
 recovered() { # NODE
-	local job
+	local job told=
+	[ "$1" != n1 ] || told='mosixctl: job [0-9.]+: home has not seen all [^:]*'
 	wait_for 60 no_link_down
 	job=$(script "$1" "last-$$-$steps" <<-'SH'
 		job=$(mosix-run -d -n "$1" -o out --recover --roll-back --checkpoint-every 1h --checkpoint-file saved \
@@ -375,8 +377,8 @@ recovered() { # NODE
 	lab kill "$1"
 	lab start "$1"
 	wait_for 90 log_has n1 "Job $job is restored on"
-	assert_eq "$(script "$job" <<<'pass 1; pass 2; mosixctl wait "$1"; sed -i /^mosix/d out; show out log .out.later-1')" \
-		$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2'
+	assert_match "$(script "$job" <<<'pass 1; pass 2; mosixctl wait "$1"; sed -i /^mosix/d out; show out log .out.later-1')" \
+		"^$told"$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2$'
 }
 
 last_moment() {
