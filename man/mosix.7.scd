@@ -193,8 +193,10 @@ nodes must have no further instructions either.
 This does not apply if the user names nodes, even as *--on all* or *--nodes all*, or if home has
 *any_cpu* in *mosixd.conf*(5). A job also takes a lesser CPU if no other node has its memory or
 CPUs, or if home is drained and no other node can take it. A job of the queue waits for a node that
-is busy or down, but not for one that is drained or blocked. If a job dies of SIGILL or exits with
-132 on a node that lacks instructions, its user is told which.
+is busy or down, but not for one that is drained or blocked. A node's whole memory counts here,
+including what the system and other programs use. So a job that declares nearly all of it may wait
+for ever, and *mosixctl explain* then names the node that it avoids. If a job dies of SIGILL or
+exits with 132 on a node that lacks instructions, its user is told which.
 
 ## What prevents a move
 
