@@ -45,7 +45,7 @@ away() { { echo 'program far <<<"where; sleep 1"'; echo "$1"; } | family | tee "
 	/^away$/ { away++ } !/^(away|home)$/ { bad = 1; print } END { if (NR == 6 && !bad) print away + 0 }'; }
 by_run() { away "for i in 1 2 3 4 5 6; do mosix-run -b $* far & done; wait"; }
 by_batch() { away "yes far | head -n 6 | mosix-batch -j 6 $*"; }
-by_make() { away "printf 'all: 1 2 3 4 5 6\n1 2 3 4 5 6:; @far\n' >Makefile; mosix-make -j 6 $*"; }
+by_make() { away "printf 'all: 1 2 3 4 5 6\n1 2 3 4 5 6:; @far\n' >Makefile; mosix-make $* -j 6"; }
 by_spread() { away "mosix-run --spread --send far $* sh -c 'seq 6 | xargs -P 6 -n 1 far'"; }
 leaves() { assert_between "$("$@")" 1 6 "programs away by $*"; }
 stays() { assert_eq "$("$@")" 0 "programs away by $*"; }
