@@ -158,7 +158,9 @@ slow() { # HOW-MANY
 	local most=0 now
 	# Meanwhile mosixd answers users, and keeps its links.
 	while kill -0 $! 2>/dev/null; do
-		now=$(lab sh n1 sh -c 'ls /proc/$(pidof mosixd)/fd /proc/$(pidof mosix-mfsd)/fd | wc -l')
+		# A connection counts once, even if mosixd passes it on between the two listings.
+		now=$(lab sh n1 sh -c 'readlink /proc/$(pidof mosixd)/fd/* /proc/$(pidof mosix-mfsd)/fd/* |
+			awk "!/^socket:/ || !seen[\$0]++" | wc -l')
 		[ "$now" -le "$most" ] || most=$now
 		timeout 60 "$lab_command" sh n1 mosixctl status >/dev/null
 		wait_for 20 links_up
