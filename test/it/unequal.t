@@ -60,8 +60,12 @@ try "further moves lose no more time, and the clocks never run backwards" errors
 
 # ---------------------------------------------------------------- registers
 
+is_answered() { # COMMAND...: a request right after a failed move may come too soon
+	(fails "$@") >"$test_tmp/said" 2>&1
+	! grep -q 'still being cleaned up\|being moved already' "$test_tmp/said"
+}
 refused() { # PATTERN COMMAND...
-	(fails "${@:2}") >"$test_tmp/said" 2>&1
+	wait_for 20 is_answered "${@:2}"
 	assert_match "$(<"$test_tmp/said")" "$1"
 }
 as_alice() { lab sh -u alice n1 sh -c 'cd work/cpus && exec "$@"' sh "$@"; }
@@ -83,7 +87,9 @@ while True: print(); time.sleep(0.05)'"
 	test_number ckpt/amx-registers 40 n2
 	refused 'does not permit the job to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
 	test_number destination/stream-version 6 n2
-	refused 'would lose its permission to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
+	for _ in {1..10}; do # source and destination both report the failure, in either order
+		refused 'would lose its permission to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
+	done
 	each_node_up rm -f /run/mosix-fail/{ckpt.amx-registers,destination.stream-version}
 	job_goes_on amx
 	lab sh n1 mosixctl kill "$(job_id amx)"

@@ -569,16 +569,33 @@ static void note_signals(struct guest *g, const struct park_signals *signals)
 		m->interrupt_key = modes.c_cc[VINTR];
 }
 
+static int find_amx_holders(const struct job_copy *c, struct amx_holders *h, struct err *e)
+{
+	const int r = amx_holders_find(h, c->cgroup, FREEZE_MS);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot tell whether the job has the permission to use AMX");
+	if (h->count && !job_copy_is_saving(c) && source.to.stream_version < 7)
+		return err_set(e, -ENOTSUP,
+			       "the job would lose its permission to use AMX; upgrade MOSIX on the "
+			       "destination");
+	return 0;
+}
+
+/* Refusals belong here: once the dump has begun, the destination no longer learns their reason. */
 static void pack_for_dump(struct guest *g)
 {
+	_cleanup_(amx_holders_done) struct amx_holders amx = {0};
 	_cleanup_free_ uint8_t *state = NULL;
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
 
-	if (pack_state(g, &state, &d.state_len, &e) < 0) {
+	if (find_amx_holders(&g->copy, &amx, &e) < 0 ||
+	    pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;
 	}
+	d.amx = amx;
 	d.state = state;
 	GUEST_STEP(g, PACKED, .detail = &d);
 }
@@ -649,33 +666,14 @@ static void freeze_job(struct guest *g, const struct guest_event *ev)
 		start_search(g, SEARCH_FROZEN, on_frozen_search);
 }
 
-static int find_amx_holders(const struct job_copy *c, struct amx_holders *h, struct err *e)
-{
-	const int r = amx_holders_find(h, c->cgroup, FREEZE_MS);
-
-	if (r < 0)
-		return err_sys(e, r, "cannot tell whether the job has the permission to use AMX");
-	if (h->count && !job_copy_is_saving(c) && source.to.stream_version < 7)
-		return err_set(e, -ENOTSUP,
-			       "the job would lose its permission to use AMX; upgrade MOSIX on the "
-			       "destination");
-	return 0;
-}
-
 static void start_dump(struct guest *g, const struct guest_event *ev)
 {
 	struct engine_dump d = *(const struct engine_dump *)ev->detail;
 	const struct stdio *stdio = streams_stdio(g->streams);
 	const char *ttys[1] = {stdio->tty_key};
-	_cleanup_(amx_holders_done) struct amx_holders amx = {0};
 	struct err e = {0};
 	int r;
 
-	if (find_amx_holders(&g->copy, &amx, &e) < 0) {
-		GUEST_STEP(g, FAILED, .text = e.text);
-		return;
-	}
-	d.amx = amx;
 	d.external_ttys = ttys;
 	d.external_tty_count = stdio_has_tty(stdio);
 	d.waits = &source.waits;
