@@ -299,7 +299,7 @@ static int name_temporary_file(const struct ghost *g, Image__RegFile *reg)
 	const int len = (int)strlen(reg->name) - 1;
 	char *name;
 
-	if (reg->name[len] != '/')
+	if (len == 0 || reg->name[len] != '/')
 		return 0;
 	if (asprintf(&name, "%.*s#%" PRIu64, len, reg->name, file_inode(g->original.inode)) < 0)
 		return -ENOMEM;
