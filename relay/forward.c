@@ -10,6 +10,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "relay/half_closed.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
 
@@ -52,6 +53,7 @@ static void leave_cluster(struct relay *r, const struct packet *p)
 	/* Without an answer the client repeats its SYN, and by then reaches another replica. */
 	if (sender->replica && is_refusal(&p->ip))
 		return;
+	half_closed_note(r, &p->ip, true);
 	if (!packet_write(r->gateway.fd, p))
 		usage_add(r, &r->usage.dropped, 1);
 }
@@ -117,6 +119,7 @@ static void forward_at_home(struct relay *r, struct route *to, struct packet *p)
 
 static void close_gateway(struct relay *r)
 {
+	half_closed_clear(r);
 	ev_io_stop(r->loop, &r->gateway);
 	ev_io_set(&r->gateway, fd_close(r->gateway.fd), EV_READ);
 }
@@ -130,8 +133,10 @@ static void on_gateway(struct ev_loop *loop, struct ev_io *io, int revents)
 	for (; count < READ_BATCH && packet_read(io->fd, &p); count++) {
 		p.h.home = p.h.origin = (uint16_t)r->self;
 		p.h.to = job_in(r->pool, &p.ip.flow.local);
-		if (p.h.to)
-			forward_packet(r, &p);
+		if (!p.h.to)
+			continue;
+		half_closed_note(r, &p.ip, false);
+		forward_packet(r, &p);
 	}
 	/* Someone has removed the device. The daemon has it made again, and tells us. */
 	if (!count && errno == EBADFD)

@@ -15,6 +15,7 @@
  * 	local.c          the connections of the daemon and the guests
  * 	links.c          the connections to other relays
  * 	forward.c        chooses the next hop of each packet
+ * 	half_closed.c    keeps half-closed connections in home's connection tracking
  * 	routes.c         where jobs run
  * 	copies.c         the devices of copies, and their part in a move
  * 	usage.c          counts traffic for the daemon
@@ -127,6 +128,8 @@ struct relay {
 	struct pool pool;     /* of this node's own jobs */
 	struct ev_io gateway; /* their gateway device; its fd is -1 while there is none */
 	struct name_service *names;
+	struct half_closed *half_closed;
+	struct ev_timer reminder_timer;
 
 	Mosix__RelayUsage usage; /* counts since the last report */
 	struct ev_timer usage_timer;

@@ -181,11 +181,16 @@ static void write_own_name(FILE *f, const Mosix__GatewayConfig *m)
 	      f);
 }
 
-/* An invalid packet would keep the job's address, and its receiver would reset the connection. */
+/*
+ * An invalid packet would keep the job's address, and its receiver would reset the connection. The
+ * relay's reminders (relay/half_closed.h) are meant only for connection tracking.
+ */
 static void write_filters(FILE *f)
 {
 	fputs("chain loopback { type filter hook prerouting priority raw;\n" FROM_JOBS
 	      "ip daddr 127.0.0.0/8 drop\n" FROM_JOBS "ip saddr 127.0.0.0/8 drop\n}\n"
+	      "chain reminders { type filter hook prerouting priority mangle;\n" FROM_JOBS
+	      "tcp flags == ack | urg tcp urgptr 0 drop\n}\n"
 	      "chain input { type filter hook input priority filter;\n" FROM_JOBS
 	      "ct state invalid drop\n}\n"
 	      "chain forward { type filter hook forward priority filter;\n" FROM_JOBS

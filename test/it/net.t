@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks jobs with their own network as users see them. net_moves.t checks the connections during moves.
 # everyday: mosix-run --net and -p: addresses, ports, outgoing connections, names, refusals, ps, metrics, checkpoints
-# campaign: balancing brings a job to the job that it talks to
+# campaign: a repeated FIN; balancing brings a job to the job that it talks to
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -227,6 +227,27 @@ late_answer_for_all() {
 }
 step "a client that has closed its half of a connection gets a late answer; other timeouts stay" late_answer_for_jobs
 ! campaign || step "it gets the answer on a kernel without timeouts per rule, too" late_answer_for_all
+
+# Connection tracking takes a repeated FIN for the server's. The job's own timeouts would not follow the setting.
+time_wait=net.netfilter.nf_conntrack_tcp_timeout_time_wait
+seems_closed() { lab sh n1 grep -q "^$1 .* TIME_WAIT .* dport=8081 " /proc/net/nf_conntrack; }
+repeated_fin() {
+	after_step "lab sh n1 sysctl $close_wait=60 $time_wait=120"
+	step_number gateway/timeouts error n1
+	lab sh n1 sysctl -q $time_wait=15
+	server late -n n2 -p 8080-8081:80-81
+	lab sh n4 nft 'table inet deaf { chain input { type filter hook input priority 0; tcp sport 8081 tcp flags == ack drop; }; }'
+	after_step "lab sh n4 nft destroy table inet deaf"
+	client_start n4 unaccepted $home4 8081
+	client_start n4 unaccepted $home6 8081
+	wait_for 10 seems_closed ipv4
+	wait_for 10 seems_closed ipv6
+	lab sh n4 nft delete table inet deaf
+	nap 22 # the silence
+	ask n4 release $home4 8080
+	clients_end_well
+}
+! campaign || step "a client that had to repeat its FIN gets a late answer" repeated_fin
 
 killed_server() {
 	server victim -n n2 -p 8080:80

@@ -13,6 +13,7 @@
 
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "relay/half_closed.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
 #include "test/unit/harness.h"
@@ -375,6 +376,7 @@ static inline void relay_done(struct relay *r)
 		HASH_DEL(r->routes, to);
 		free(to);
 	}
+	half_closed_clear(r);
 	close(r->gateway.fd);
 }
 

@@ -25,6 +25,45 @@ static void test_between_job_and_outside(void **state)
 	assert_devices_empty();
 }
 
+static void send_flags(int device, const char *from, const char *to, uint32_t seq, uint8_t flags)
+{
+	struct ip_packet p = segment(from, to, 80, seq);
+
+	p.flags |= flags;
+	send_packet(device, p);
+}
+
+/* Lets the timer of home's reminders fire, and returns their sequence numbers. */
+static const char *reminders(const struct guest *g)
+{
+	(void)received(g->device);
+	(void)received(world.gateway[1]);
+	fire_timer(&world.relay[1].reminder_timer);
+	return received(world.gateway[1]);
+}
+
+static void test_reminders_after_repeated_fin(void **state)
+{
+	struct guest *g = start_job(1, JOB_A, 2);
+
+	send_flags(world.gateway[1], CLIENT, JOB_A, 1, TH_FIN);
+	send_segment(g->device, JOB_A, CLIENT, 7);
+	assert_string_equal(reminders(g), "");
+	send_flags(world.gateway[1], CLIENT, JOB_A, 1, TH_FIN);
+	assert_string_equal(reminders(g), "7");
+	send_segment(g->device, JOB_A, CLIENT, 8);
+	assert_string_equal(reminders(g), "8");
+	send_flags(g->device, JOB_A, CLIENT, 8, TH_FIN);
+	assert_string_equal(reminders(g), "");
+
+	send_flags(g->device, JOB_A6, CLIENT6, 20, TH_FIN);
+	send_flags(g->device, JOB_A6, CLIENT6, 20, TH_FIN);
+	assert_string_equal(reminders(g), "21");
+	send_flags(world.gateway[1], CLIENT6, JOB_A6, 1, TH_RST);
+	assert_string_equal(reminders(g), "");
+	assert_false(ev_is_active(&world.relay[1].reminder_timer));
+}
+
 static void test_equal_addresses_at_two_homes(void **state)
 {
 	struct guest *a1 = start_job(1, JOB_A, 3), *a2 = start_job(2, JOB_A, 3);
@@ -303,6 +342,7 @@ int main(void)
 	static uint32_t home = 1, other = 4;
 	const struct CMUnitTest tests[] = {
 		world_test(test_between_job_and_outside),
+		world_test(test_reminders_after_repeated_fin),
 		world_test(test_equal_addresses_at_two_homes),
 		world_test(test_neighbours_need_no_link),
 		world_test(test_refused_packets),
