@@ -373,7 +373,7 @@ jobs near their files. *mosix-consistency*(7) describes when nodes see each othe
 *mosix-mfs*(8) lists the system calls that behave differently.
 
 A file's device and inode numbers are not the same at home and on other nodes. A move waits while a
-program walks a directory tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
+program walks or copies a tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
 compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
 input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning. A
 move can also defeat the check by which *split*(1) refuses to overwrite its own input. For SQLite and

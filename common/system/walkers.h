@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define WALKER_COMMAND_MAX (6u << 20) /* the kernel's limit */
+
 struct walker;
 
 /* A command line as /proc has it: a zero ends each word, and another follows the @len bytes. */

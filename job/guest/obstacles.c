@@ -60,6 +60,7 @@ struct findings {
 	bool has_events;   /* they wait in an inotify instance, and only a move repeats them */
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
+	bool copies_tree;  /* a process is a recursive cp */
 	enum walk_begun begun; /* known only if frozen; never set with another reason */
 	uint64_t faults;       /* how often the processes have waited for a page */
 };
@@ -94,6 +95,9 @@ static const char *describe_obstacle(const struct findings *m, struct err *e)
 		err_set(e, 0,
 			"it is reading the directory %.200s, whose device differs on another node",
 			m->walked_dir);
+	} else if (m->copies_tree) {
+		err_set(e, 0, "it is copying a directory, whose device differs on another node");
+		return "when that is done";
 	} else if (m->begun == WALK_AT_FILE) {
 		err_set(e, 0, "it is about to open a file that it has looked at");
 	} else {
@@ -190,18 +194,25 @@ static bool has_unread_events(pid_t pid, const struct proc_fds *f)
 	return fd >= 0 && fd_poll(fd, POLLIN, 0);
 }
 
+static bool is_walking(const struct findings *m)
+{
+	return m->walked_dir || m->copies_tree;
+}
+
 static bool has_obstacle(const struct findings *m)
 {
-	return m->unknown || m->vfork || m->walked_dir || m->write_lock || m->dev_tty_open ||
+	return m->unknown || m->vfork || is_walking(m) || m->write_lock || m->dev_tty_open ||
 	       m->waiting || m->fd_in_flight || m->name_lookup || m->has_events;
 }
 
-static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_search *search,
-			      struct findings *m)
+static void check_process(const struct job_copy *c, pid_t pid, struct lock_search *search,
+			  struct findings *m)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	char path[PATH_MAX];
 
+	m->pid = pid;
+	m->copies_tree = walk_is_recursive_copy(pid);
 	(void)proc_fds_open(&f, pid);
 	while (proc_fds_next(&f) && !has_obstacle(m)) {
 		_cleanup_free_ char *info = descriptor_info(&f);
@@ -209,7 +220,6 @@ static void check_descriptors(const struct job_copy *c, pid_t pid, struct lock_s
 
 		if (!info)
 			continue;
-		m->pid = pid;
 		m->fd = f.number;
 		if (!job_copy_is_saving(c) &&
 		    descriptor_locks_get(&search->remote, pid, f.number, info, &locks)) {
@@ -273,10 +283,10 @@ static bool check_moment(const struct job_copy *c, const struct question *q, str
 			vforked = pids[i];
 	}
 	for (int i = 0; i < n && !has_obstacle(ret); i++)
-		check_descriptors(c, pids[i], &search, ret);
+		check_process(c, pids[i], &search, ret);
 	open_twice_done(&search.twice);
 	/* A busy shell is often in vfork(), which must not hide a reason that lasts. */
-	if (vforked && !ret->write_lock && !ret->walked_dir) {
+	if (vforked && !ret->write_lock && !is_walking(ret)) {
 		ret->vfork = true;
 		ret->pid = vforked;
 	}
@@ -303,13 +313,13 @@ static void find_moment(const struct job_copy *c, const struct question *q, stru
 		ret->kind = MOMENT_DOUBT;
 	else if (m.begun == WALK_AT_FILE)
 		ret->kind = MOMENT_FILE;
-	else if (m.walked_dir)
+	else if (is_walking(&m))
 		ret->kind = MOMENT_WALK;
 	else
 		ret->kind = m.vfork ? MOMENT_VFORK : MOMENT_BAD;
 	if (ret->kind >= MOMENT_WALK)
 		explain_moment(&m, &ret->why);
-	ret->walks = m.walked_dir || m.begun == WALK_BEGUN;
+	ret->walks = is_walking(&m) || m.begun == WALK_BEGUN;
 	ret->faults = m.faults;
 	ret->follows_name = m.follows_name;
 	ret->offers_lock = m.offers_lock;

@@ -10,7 +10,8 @@
  * it; programs that open one as a base for paths do not.
  *
  * cp, mv and install compare in the same way for a single file: they stat() its name, open it, and
- * skip it if fstat() gives another device.
+ * skip it if fstat() gives another device. A recursive cp remembers the numbers of the directories
+ * that it has made, so as not to copy them again. Its walk lasts until it ends.
  *
  * The kernel reports a thread's last system call only if the thread was stopped as that call ended.
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
@@ -36,6 +37,7 @@
 #include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "common/system/walkers.h"
 #include "common/word_list.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
@@ -64,6 +66,33 @@ bool walk_is_open(int fds, const char *name, const char *info, char *path)
 	path[n] = '\0';
 	return !path_is_of_node(path) || path_is_within(path, "/run/lock") ||
 	       path_is_within(path, "/run/user");
+}
+
+static bool is_recursive_option(const char *word)
+{
+	const size_t len = strlen(word);
+
+	if (word[0] != '-')
+		return false;
+	if (word[1] != '-')
+		return strpbrk(word, "arR");
+	/* getopt_long() takes abbreviations. */
+	return word[2] && (!strncmp(word, "--recursive", len) || !strncmp(word, "--archive", len));
+}
+
+bool walk_is_recursive_copy(pid_t pid)
+{
+	_cleanup_free_ char *name = NULL, *words = NULL;
+	size_t len;
+
+	if (proc_read(pid, "comm", &name) < 0 || strcmp(name, "cp\n") != 0 ||
+	    file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s, WALKER_COMMAND_MAX, &words, &len) <
+		    0)
+		return false;
+	for (const char *word = words; word < words + len; word += strlen(word) + 1)
+		if (is_recursive_option(word))
+			return true;
+	return false;
 }
 
 /* ------------------------------------------------------------------ the last system call */

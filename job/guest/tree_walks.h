@@ -12,6 +12,9 @@
  */
 bool walk_is_open(int fds, const char *name, const char *info, char *path);
 
+/* Returns true if the process is cp(1) with an option that makes it copy directories. */
+bool walk_is_recursive_copy(pid_t pid);
+
 enum walk_begun { WALK_NOT_BEGUN, WALK_PERHAPS_BEGUN, WALK_AT_FILE, WALK_BEGUN };
 
 /*

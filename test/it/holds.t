@@ -400,6 +400,21 @@ os.makedirs(path); walk = os.scandir(path); open("ready", "w").close(); time.sle
 }
 try "... and does not move while it reads a directory with a long path" deep_walk
 
+# cp knows the directory that it has made by its numbers. Here it waits at a FIFO, with no directory open.
+copy_into_itself() { # OPTION
+	job_dir itself
+	lab sh -u "$job_user" n1 sh -c 'cd work/itself && rm -rf dir && mkdir dir && mkfifo dir/fifo'
+	job_start itself -- "sh -c '! cp --copy-contents $1 dir dir'"
+	wait_for 20 lab sh n1 test -d $job_base/work/itself/dir/dir
+	fails lab sh n1 mosixctl migrate "$(job_id itself)" n2 >"$test_tmp/out" 2>&1
+	lab sh -u "$job_user" n1 sh -c ': >work/itself/dir/fifo'
+	job_wait itself 30
+	assert_match "$(<"$test_tmp/out")" 'is copying a directory'
+	assert_match "$(lab sh n1 cat $job_base/work/itself/err)" 'into itself'
+}
+try "cp -r does not move, and so notices that it copies a directory into itself" copy_into_itself -vR
+! campaign || try "... nor does cp --archive" copy_into_itself --arch
+
 # cp skips a file whose device number changes between stat() and open().
 copies() { # COMMAND
 	local i

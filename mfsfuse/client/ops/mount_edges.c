@@ -24,7 +24,6 @@
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/wire/start_thread.h"
 
-#define COMMAND_MAX (6u << 20) /* the kernel's limit */
 #define USER_THREADS_MAX 128u
 #define STACK_BYTES (256u << 10)
 #define SLEEP_TRIES 2000
@@ -122,8 +121,8 @@ static int judge(const struct edge_request *q)
 	const uint64_t job = usage_job_of(caller->pid);
 	struct walker_command command = {.walker = q->walker};
 	_cleanup_free_ char *words = NULL;
-	const int r = file_read_at(AT_FDCWD, proc_path(caller->pid, "cmdline").s, COMMAND_MAX,
-				   &words, &command.len);
+	const int r = file_read_at(AT_FDCWD, proc_path(caller->pid, "cmdline").s,
+				   WALKER_COMMAND_MAX, &words, &command.len);
 
 	if (r < 0)
 		return r;
