@@ -94,7 +94,7 @@ Each job runs in its own container.
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
   where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
   there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
-  open a named pipe.
+  open a named pipe, and to lock a directory.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
@@ -158,7 +158,7 @@ the same PIDs; use *mktemp*(1) to name files in a directory that they share.
 
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
 handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),
-*listen*(2), *sendto*(2) with an address, and *fstatfs*(2) in a job that has moved with *tail -F*.
+*listen*(2), *sendto*(2) with an address, *flock*(2), and *fstatfs*(2) in a job that has moved with *tail -F*.
 If the node allows no real-time threads, the signal may also arrive milliseconds later,
 and the node's log warns. *mosix-run --no-tether* avoids such errors.
 

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -152,6 +153,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const uint32_t first = spec->pids ? spec->pids->first : 0;
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
 	const bool holds_sockets = !job_copy_is_at_home(c) && !spec->network;
+	const bool holds_locks = !job_copy_is_at_home(c);
 	const bool holds_statfs = !job_copy_is_at_home(c) && c->follows_name;
 	const bool holds_sharing = !job_copy_is_at_home(c) && spec->automatic;
 	const struct sock_filter head[] = {TETHER_MARK, LOAD(arch)};
@@ -168,6 +170,13 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		HOLD,
 		ALLOW,
 	};
+	const struct sock_filter locks[] = {
+		SKIP(BPF_JEQ, SYS_flock, 0, 4),
+		LOAD(args[1]),
+		SKIP(BPF_JSET, LOCK_UN, 1, 0),
+		HOLD,
+		LOAD(nr),
+	};
 	const struct sock_filter statfs[] = {SKIP(BPF_JEQ, SYS_fstatfs, 0, 1), HOLD};
 	const struct sock_filter signals[] = {
 		SKIP(BPF_JEQ, SYS_kill, 0, 7),
@@ -182,7 +191,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!holds_sockets && !holds_statfs && !spec->pids && !spec->automatic))
+	if (!spec->tethered || (!holds_locks && !spec->pids && !spec->automatic))
 		return 0;
 	APPEND(ret, count, head);
 	if (holds_sharing)
@@ -190,6 +199,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	APPEND(ret, count, native);
 	if (holds_sharing)
 		APPEND(ret, count, sharing);
+	if (holds_locks)
+		APPEND(ret, count, locks);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
 		count = append_input(spec, ret, count);

@@ -34,6 +34,7 @@
 #include "common/system/proc.h"
 #include "common/time_budget.h"
 #include "job/container/job_spec.h"
+#include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/tail.h"
 
@@ -398,6 +399,9 @@ static int judge_call(const struct job_copy *c, const struct held_call *call, st
 			t.verdict->kind = VERDICT_SIGNAL;
 	} else if (awaited_input_is_call(call->number)) {
 		awaited_input_add(&ret->input, call);
+	} else if (call->number == SYS_flock) {
+		if (directory_lock_needs_home(call, t.verdict->text))
+			t.verdict->kind = VERDICT_PULL;
 	} else if (tether_is_ipc_call(call->number)) {
 		pull(&t, "uses System V IPC");
 	} else {

@@ -24,6 +24,7 @@
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/deputy_calls.h"
+#include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
@@ -442,6 +443,22 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 			     0);
 }
 
+/* Leaves only the lock of a directory to the judge. */
+static void judge_lock(struct tether *t, struct call *c)
+{
+	const Mosix__JobSpec *spec = t->copy->spec;
+
+	if (directory_lock_is(&c->what))
+		return;
+	for (size_t i = 0; spec->automatic && i < spec->n_file_fds; i++) {
+		if (spec->file_fds[i] == (uint32_t)c->what.args[0]) {
+			judge_for_deputy(t, c);
+			return;
+		}
+	}
+	let_go_on(t, c);
+}
+
 bool tether_lets_go(struct tether *t, struct err *why)
 {
 	if (close_log(t)) {
@@ -569,6 +586,8 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 		judge_read(t, c);
 	else if (c->what.number == SYS_mmap && mapping_is_harmless(&c->what))
 		let_go_on(t, c);
+	else if (c->what.number == SYS_flock)
+		judge_lock(t, c);
 	else if (deputy_call_is_known(c->what.number))
 		judge_for_deputy(t, c);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Interprets the tether's filter, to test which calls it holds. */
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <linux/audit.h>
@@ -113,6 +114,8 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 		return t & AWAY && !(t & NETWORK);
 	case SYS_listen:
 		return t & AWAY && !(t & (NETWORK | PLACED));
+	case SYS_flock:
+		return t & AWAY;
 	case SYS_fstatfs:
 		return t & AWAY && t & TAIL;
 	case SYS_shmget:
@@ -181,6 +184,7 @@ static void test_arguments(void **state)
 		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED), shares);
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_PRIVATE));
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
+		assert_false(IS_HELD(SYS_flock, 0, LOCK_UN));
 		assert_int_equal(IS_HELD(SYS_open, 0, O_RDWR), shares);
 		assert_int_equal(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK), shares);
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_WRONLY));
