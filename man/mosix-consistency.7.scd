@@ -34,8 +34,20 @@ see further changes at once. A client does cache a file that it has just created
 on the server changes the file through a mapping. This lasts until that process unmaps the file, and
 at most ten minutes.
 
-*copy_file_range*(2) stops at the file size that was last queried. A program that copies a file
-while others extend it must call *fstat*(2) first.
+*Calls that do not ask.* *sendfile*(2), *splice*(2) and *copy_file_range*(2) may show a file as it was
+at its last *open*(2), *read*(2) or *fstat*(2). A program that keeps a file open while others write
+it must call *fstat*(2) first. If it has opened the file for writing, *read*(2) may not be enough.
+
+*Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
+1 MiB. If *fcntl*(2) has set that flag on a file that was opened with O_RDWR, another node's
+write can come between the pages of one.
+
+*Programs.* Nobody can open a program for writing while a job runs it: "Text file busy", or on the
+server before Linux 6.14 "Operation not permitted". This does not hold for programs that root owns,
+nor for the server's own processes on a network file system.
+
+*Working directories.* When a directory is renamed on another node, a job that works in it or below
+it keeps its files, but *getcwd*(3) and ".." may show the old place.
 
 *Deleted files.* An open file stays usable after it is deleted. The server does not know about open
 fifos, sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes
@@ -78,7 +90,9 @@ The job's node also caches the directories that only it has changed in the last 
 # WHAT THIS COSTS LOCAL PROGRAMS
 
 A process that opens a file waits until the clients have given up any cached state that conflicts
-with the open. A client that does not answer delays others only once, for at most two seconds. A
+with the open. It also waits for a client that has the file mapped, until that has written its
+pages back. A client that does not answer delays others only once, for at most two seconds; but it
+delays each open for writing of a program that it uses. A
 client drops its whole cache when it has not heard from the server for one second.
 
 While clients read, write or cache a file, *open*(2) on the server may wait for *mosix-mfsd*. Files
@@ -88,16 +102,25 @@ fail once with "Resource temporarily unavailable".
 
 # WRITE ERRORS
 
-When writes follow each other within 5 ms, the client acknowledges up to 8 MiB of them before they
-reach the server. Such a write can still fail, for example on a broken disk. The next *write*(2),
-*fsync*(2) or *close*(2) then reports the error, and a job does not move until it has received that
-error. Its user gets a warning too, because a program may ignore the error. If less than 256 MiB is
-left on the disk or under a quota, or the file is open with O_SYNC, O_DSYNC or O_DIRECT, each write
-waits for the server and reports its own error. The server does not see the quotas of btrfs.
+Three kinds of write can fail after they have returned:
+
+- When writes follow each other within 5 ms, the client acknowledges up to 8 MiB of them before they
+  reach the server. The next *write*(2), *fsync*(2) or *close*(2) reports their error. Each write
+  waits for the server if less than 256 MiB is left on the disk or under a quota, on btrfs with
+  quotas, and with O_SYNC, O_DSYNC or O_DIRECT.
+- A network file system of the server may find a full disk only at *close*(2), which reports that.
+- Stores to a mapping fail when their pages are written back. *msync*(2) reports that.
+
+The job's user gets a warning that names the file. The job does not move, and *mosix-run* ends with
+125 instead of 0, until a *write*(2) or *fsync*(2) has reported the error, or the job's own
+*close*(2) on a network file system. After failed stores that lasts for good, because at home the
+job would have got SIGBUS.
 
 # LOCKS
 
-Both *flock*(2) and *fcntl*(2) locks exclude processes on all nodes. A client keeps its locks for
+Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A job that calls
+*flock*(2) on a directory comes home, and stays there while it has the lock. For a job that cannot
+come, which gets a warning, and for other programs, such a lock holds only on their node. A client keeps its locks for
 one minute after its connection breaks. After that, or if *mosix-mfsd* dies, the locks are free until
 the client has connected and taken them again. If another process holds a lock then, all further
 operations on that open file fail with "Input/output error". They also fail if the server cannot
@@ -127,8 +150,10 @@ and never on tmpfs.
 
 Programs on several nodes can share memory through a file if they protect it with locks on that
 file. A process that takes a lock sees everything that other processes had stored in their mappings
-when they released their locks. Changes that no lock protects reach other nodes late, and two nodes
-that store into the same four bytes overwrite each other's data. Mutexes inside a mapping, which
+when they released their locks. Changes that no lock protects reach other nodes late. A client
+writes back only the bytes that it has changed, so all that others write to the rest of the file
+stays. With locks it writes back groups of four bytes, and beyond 16 MiB of a file whole pages. On
+a network file system, it may overwrite a process of the server that opens the file later. Mutexes inside a mapping, which
 LMDB uses, do not work between nodes.
 
 If no client locks a file, only one of the nodes that write to it can map it. If a program opens

@@ -266,7 +266,8 @@ describes the status with *--replicas*. *mosix-run* reports its own failures as 
 :< the job has reached its *--time-limit*
 |  *125*
 :  *mosix-run* or MOSIX failed: the options are invalid, the job could not be set up, its output
-   could not be written, it read input that another process had read, or it was lost with its node
+   or a file could not be written (*mosix-consistency*(7)), it read input that another process had
+   read, or it was lost with its node
 |  *126*
 :  no daemon runs on this node, or _PROGRAM_ cannot be executed
 |  *127*

@@ -63,12 +63,12 @@ struct conf {
 	uint32_t memory_reserve; /* MiB */
 	bool memory_guard;       /* freeze and park jobs before memory runs out */
 	bool any_cpu;            /* jobs may start on nodes without this node's instructions */
-	bool guard_opens;        /* [files] guard_opens: see mfsfuse/server/local_mappings.h */
-	bool sealed_trees;       /* [files] sealed_trees: see common/system_trees.h */
-	bool own_nfs;            /* [files] own_nfs: see daemon/copies/own_nfs.h */
-	bool change_log;         /* [files] change_log: see doc/change-log.md */
-	bool live_moves;         /* [moves] live: copy memory while a job runs */
-	bool late_pages;         /* a job that arrives runs before it has all its memory */
+	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */
+	bool sealed_trees; /* [files] sealed_trees: see common/system_trees.h */
+	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
+	bool change_log;   /* [files] change_log: see doc/change-log.md */
+	bool live_moves;   /* [moves] live: copy memory while a job runs */
+	bool late_pages;   /* a job that arrives runs before it has all its memory */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
 	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */
 	uint32_t mesh;           /* [cluster] mesh: up to this many nodes are fully linked */

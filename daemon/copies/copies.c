@@ -22,6 +22,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_writes.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
@@ -182,6 +183,7 @@ struct copy *copy_free(struct copy *c)
 	if (journal_remove(JOURNAL_GUESTS, copy_title(c)) < 0)
 		log_warn("Cannot remove the record of copy %s", copy_title(c));
 	change_log_remove(c->log, c->key.job);
+	lost_writes_forget(c->key.job);
 	copy_drop(c);
 	copies_check_all_known(d);
 	return NULL;

@@ -26,6 +26,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_writes.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
@@ -61,6 +62,7 @@ static struct {
 	struct init_end end;
 	ev_io delivery_io;   /* is active while the files in /dev/shm are being delivered */
 	struct err delivery; /* what the user must know about them */
+	struct err loss;     /* see check_lost_writes() */
 	Mosix__GuestExited exited;
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
@@ -584,6 +586,7 @@ static char *list_warnings(const struct guest *g)
 		bool applies;
 		const char *text;
 	} warnings[] = {
+		{*life.loss.text, life.loss.text},
 		{*life.delivery.text, life.delivery.text},
 		{life.end.killed_others,
 		 "the program has left processes running, which were killed; "
@@ -611,10 +614,23 @@ static void add_notices(const struct guest *g, Mosix__GuestExited *m)
 	m->n_notices = daemon_kept_notices(g->daemon, &m->notices);
 }
 
+/* The job's processes have closed their files, so home has answered all of their writes. */
+static void check_lost_writes(const struct guest *g)
+{
+	struct err e;
+
+	if (life.status || !life.main_ended || !lost_writes_find(g->copy.job, &e))
+		return;
+	life.status = W_EXITCODE(LOST_WRITES_STATUS, 0);
+	err_set(&life.loss, 0, "%s; the job has not noticed that, so its status is %d instead of 0",
+		e.text, LOST_WRITES_STATUS);
+}
+
 static Mosix__GuestExited *describe_end(const struct guest *g)
 {
 	Mosix__GuestExited *m = &life.exited;
 
+	check_lost_writes(g);
 	mosix__guest_exited__init(m);
 	m->has_job = m->has_gen = m->has_status = m->has_lost = true;
 	m->has_cpu_usec = m->has_max_rss = true;

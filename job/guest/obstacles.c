@@ -24,6 +24,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/mfs/lost_writes.h"
 #include "common/mount_point.h"
 #include "common/safe_text.h"
 #include "common/system/proc.h"
@@ -58,6 +59,7 @@ struct findings {
 	bool follows_name; /* no reason by itself: see struct moment */
 	bool name_lookup;  /* a process waits for the name service */
 	bool has_events;   /* they wait in an inotify instance, and only a move repeats them */
+	bool locks_dir;    /* at home: another node cannot keep that lock */
 	bool dev_tty_open; /* /dev/tty is open and refers to the job's own terminal */
 	char *walked_dir;  /* a directory that is being read; the caller frees the path */
 	bool copies_tree;  /* a process is a recursive cp */
@@ -75,6 +77,10 @@ static const char *describe_obstacle(const struct findings *m, struct err *e)
 	} else if (m->write_lock) {
 		err_set(e, 0, "it holds a file locked for writing, %s, %s",
 			descriptor_name(m->pid, m->fd).s, m->write_lock);
+		return "when it does not";
+	} else if (m->locks_dir) {
+		err_set(e, 0, "it holds a lock on the directory %s",
+			descriptor_name(m->pid, m->fd).s);
 		return "when it does not";
 	} else if (m->waiting == MOVABLE_CONNECTION) {
 		err_set(e, 0, "it has not accepted a connection to one of its unix sockets yet");
@@ -186,6 +192,15 @@ static bool is_our_tty(int fds, const char *name, pid_t pid, pid_t init)
 	       st.st_rdev == makedev(5, 0) && getsid(pid) == init;
 }
 
+static bool locks_directory(const struct job_copy *c, pid_t pid, int fd, const char *info)
+{
+	struct stat st;
+
+	return !job_copy_is_saving(c) && strstr(info, " FLOCK ") &&
+	       stat(proc_path(pid, "fd/%d", fd).s, &st) == 0 && S_ISDIR(st.st_mode) &&
+	       is_served_here(c, descriptor_name(pid, fd).s);
+}
+
 static bool has_unread_events(pid_t pid, const struct proc_fds *f)
 {
 	_cleanup_fd_ int fd =
@@ -201,8 +216,8 @@ static bool is_walking(const struct findings *m)
 
 static bool has_obstacle(const struct findings *m)
 {
-	return m->unknown || m->vfork || is_walking(m) || m->write_lock || m->dev_tty_open ||
-	       m->waiting || m->fd_in_flight || m->name_lookup || m->has_events;
+	return m->unknown || m->vfork || is_walking(m) || m->write_lock || m->locks_dir ||
+	       m->dev_tty_open || m->waiting || m->fd_in_flight || m->name_lookup || m->has_events;
 }
 
 static void check_process(const struct job_copy *c, pid_t pid, struct lock_search *search,
@@ -227,6 +242,7 @@ static void check_process(const struct job_copy *c, pid_t pid, struct lock_searc
 			m->offers_lock = true;
 			m->pledges_lock |= descriptor_locks_need_pledge(&locks);
 		}
+		m->locks_dir = locks_directory(c, pid, f.number, info);
 		m->follows_name |= !job_copy_is_saving(c) && tail_follows_name(pid, info);
 		m->has_events = job_copy_is_saving(c) && has_unread_events(pid, &f);
 		m->dev_tty_open = is_our_tty(f.dir, f.name, pid, c->init);
@@ -286,7 +302,7 @@ static bool check_moment(const struct job_copy *c, const struct question *q, str
 		check_process(c, pids[i], &search, ret);
 	open_twice_done(&search.twice);
 	/* A busy shell is often in vfork(), which must not hide a reason that lasts. */
-	if (vforked && !ret->write_lock && !is_walking(ret)) {
+	if (vforked && !ret->write_lock && !ret->locks_dir && !is_walking(ret)) {
 		ret->vfork = true;
 		ret->pid = vforked;
 	}
@@ -343,6 +359,16 @@ static int add_database(const struct job_copy *c, struct obstacles *ret)
 	return 0;
 }
 
+bool obstacles_has_lost_writes(const struct job_copy *c, struct err *ret)
+{
+	struct err e;
+
+	if (!lost_writes_find(c->job, &e))
+		return false;
+	err_set(ret, 0, "The job has not learnt yet that %s.", e.text);
+	return true;
+}
+
 static int find_lasting(const struct job_copy *c, const struct question *q, struct obstacles *ret)
 {
 	struct movable m = {0};
@@ -385,8 +411,14 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	const struct file_user user = job_spec_user(c->spec);
 	const struct question *q = question;
 	struct obstacles *ret = answer;
-	int r = file_reader_become(&user);
+	struct err loss;
+	int r;
 
+	if (q->search != SEARCH_FROZEN && obstacles_has_lost_writes(c, &loss)) {
+		snprintf(ret->reasons[ret->count++], ERR_MAX, "%s", loss.text);
+		return 0;
+	}
+	r = file_reader_become(&user);
 	if (r < 0)
 		return r;
 	if (!c->spec->network)

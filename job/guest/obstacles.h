@@ -62,6 +62,8 @@ struct obstacles {
  */
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
 		      bool takes_locks, inspector_done_fn *done);
+/* True if the job must stay, because a move would drop a write error. @ret then says so. */
+bool obstacles_has_lost_writes(const struct job_copy *c, struct err *ret);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */
 struct obstacles *obstacles_from(void *answer);
 

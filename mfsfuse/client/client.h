@@ -80,7 +80,7 @@ enum task_kind {
 	TASK_PAGES,       /* makes the kernel drop a file's pages, for a lock */
 	TASK_FIRST_PAGES, /* sends the first page, which TASK_PAGES waits for */
 	TASK_RECOVER,     /* looks up inodes that the server has lost */
-	TASK_MAPPED,      /* looks for mappings of a file */
+	TASK_QUESTIONS,   /* see questions.h */
 	TASK_LOCKS,       /* see sealed/locks.h */
 	TASK_DUPLICATES,  /* see first_run/duplicates.h */
 	TASK_KINDS,
@@ -263,6 +263,10 @@ struct inode {
 	atomic_bool is_twin;       /* see inode_give_handle() */
 	struct unsynced unsynced;  /* our changes that a power cut may lose */
 
+	_Atomic uint64_t kernel_size; /* see cache/kernel_size.h */
+	atomic_bool writes_alone;     /* see cache/shared_pages.h */
+	uint64_t shared_ms;           /* when the server last ended that; peer's thread only */
+
 	_Atomic uint64_t page_doubt, ended_page_doubt; /* see cache/kept_pages.c */
 
 	/* Protected by the lock of inodes.c. */
@@ -272,6 +276,7 @@ struct inode {
 	struct mfs_attr attr;   /* as last seen */
 	bool attr_known;
 	bool racy;            /* cached pages may date from an MFS_ATTR_RECENT moment */
+	bool has_new_ctime;   /* see inode_take_new_ctime() */
 	uint8_t mtime_shifts; /* see inode_shift_time() */
 	bool stamp_known;     /* the kernel's pages match `stamp` */
 	struct stamp {
@@ -319,10 +324,10 @@ struct inode {
 	bool first_page_waits; /* the first page must be sent after the others */
 
 	/* Protected by the lock of cache/refused_mappings.c. */
-	unsigned int unmappable;  /* open files that must not be mapped */
-	unsigned int mappable;    /* open files that may be mapped */
-	unsigned int mappable_rw; /* mappable files that are open for writing */
-	uint64_t job_arrived_ms;  /* ms when a job that has it open moved here; 0: never */
+	unsigned int unmappable; /* open files that must not be mapped */
+	unsigned int mappable;   /* open files that may be mapped */
+	atomic_uint mappable_rw; /* mappable files that are open for writing */
+	uint64_t job_arrived_ms; /* ms when a job that has it open moved here; 0: never */
 
 	/* Protected by the lock of inotify/subscriptions.c. */
 	atomic_uint watchers;         /* users who watch it with inotify */
@@ -396,6 +401,8 @@ struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1]);
 bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened);
 /* Stores attributes that the kernel does not get. */
 void inode_note(struct inode *i, const struct mfs_attr *a);
+/* Returns true, once, if only the ctime has changed: a writer may have set the mtime back. */
+bool inode_take_new_ctime(struct inode *i);
 /* True if the next inode_update() will make its caller drop the pages. */
 bool inode_is_racy(const struct inode *i);
 /*

@@ -234,15 +234,16 @@ void inode_forget(fuse_ino_t id, uint64_t count)
 /* ------------------------------------------------------------------ names and attributes */
 
 /*
- * The kernel drops its pages by itself when it sees another size or mtime. When a file is opened,
- * this also compares the ctime, which cannot be set back. @dropped says that the caller makes the
+ * The kernel drops its pages by itself when it sees another size or mtime. This also compares the
+ * ctime, which cannot be set back. @dropped says that the caller makes the
  * kernel drop its pages if this returns false.
  */
 static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool opened, bool dropped)
 {
-	const struct stamp s = stamp_of(a);
+	const struct stamp s = stamp_of(a), before = stamp_of(&i->attr);
 	bool keep = !i->racy;
 
+	i->has_new_ctime |= stamp_is_same_data(before, s) && !stamp_is_same_version(before, s);
 	if (peer_is_sealed(i->peer))
 		opening_compare(i, &i->attr, a);
 	if (opened && keep)
@@ -269,6 +270,16 @@ void inode_note(struct inode *i, const struct mfs_attr *a)
 {
 	LOCK_SCOPE(&lock);
 	update_attr_locked(i, a, false, false);
+}
+
+bool inode_take_new_ctime(struct inode *i)
+{
+	bool has;
+
+	LOCK_SCOPE(&lock);
+	has = i->has_new_ctime;
+	i->has_new_ctime = false;
+	return has && i->has_pages;
 }
 
 bool inode_is_racy(const struct inode *i)
@@ -611,6 +622,7 @@ static int restore_inode(void *data)
 	i->has_pages = true;
 	i->racy = true;
 	i->attr = (struct mfs_attr){.ino = rec->ino, .mode = rec->mode, .nlink = 1};
+	i->attr.flags = MFS_ATTR_LATE_ERRORS;
 	i->attr_known = rec->mode != 0;
 	i->kernel_caches = rec->kernel_caches;
 	if (!i->peer || !table_add(i)) {

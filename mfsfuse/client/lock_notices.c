@@ -56,15 +56,12 @@ void lock_notices_lost(uint64_t job, struct inode *i)
 	post(job, "", text);
 }
 
-void lock_notices_failed_write(uint64_t job, struct inode *i, int err)
+void lock_notices_failed_write(uint64_t job, const char *what)
 {
-	const struct file_name name = name_of(i);
 	char text[MFS_NOTICE_MAX];
 
 	snprintf(text, sizeof(text),
-		 "node %u could not store data that the job had written to %.255s: %s; that file "
-		 "is incomplete, even if the job reports no error",
-		 i->peer->number, name.s, strerror(err));
+		 "%.400s; that file is incomplete, even if the job reports no error", what);
 	post(job, "", text);
 }
 

@@ -12,8 +12,8 @@
 
 /* Reports that the server has not held a lock of @job on @i all the time. */
 void lock_notices_lost(uint64_t job, struct inode *i);
-/* Reports that a write of @job to @i has failed with the errno @err after it had returned. */
-void lock_notices_failed_write(uint64_t job, struct inode *i, int err);
+/* Reports that a write of @job has failed after it had returned. */
+void lock_notices_failed_write(uint64_t job, const char *what);
 /* Reports that @job writes @i through the sealed mount, which does not follow close(). */
 void lock_notices_unsealed(uint64_t job, struct inode *i);
 /* Reports that a walk of @job does not end where it would at home (ops/mount_edges.h). */

@@ -58,7 +58,7 @@ void saved_copies_read(int fd)
 			continue;
 		/* The kernel may write the page back before the server has named its features. */
 		i->peer->features |= MFS_FEATURE_PATCH;
-		page_copies_take(i, c.uid, c.off, c.data, PAGE, PAGE);
+		(void)page_copies_take(i, c.uid, c.off, c.data, PAGE, PAGE);
 	}
 	fd_close(fd);
 }

@@ -116,21 +116,6 @@ static int wait_writable(int fd)
 	return n < 0 ? -errno : n == 0 ? -ETIMEDOUT : 0;
 }
 
-/* Pads a reply to the length in its header, for a file that has shrunk meanwhile. */
-static int send_zeros(struct conn *c, size_t len)
-{
-	static const uint8_t zeros[65536];
-	int r = 0;
-
-	while (len && r == 0) {
-		size_t n = len < sizeof(zeros) ? len : sizeof(zeros);
-
-		r = stream_write_full(c->stream, zeros, n, SEND_MS);
-		len -= n;
-	}
-	return r;
-}
-
 static int send_file(struct conn *c, struct reply *rp)
 {
 	int fd = stream_fd(c->stream);
@@ -147,16 +132,15 @@ static int send_file(struct conn *c, struct reply *rp)
 				return r;
 			continue;
 		}
-		if (n < 0) {
+		if (n <= 0) {
 			/*
-			 * The header is sent, so it is too late for an error reply. The client will
-			 * reconnect and retry; the retry reads the file into a buffer.
+			 * The header is sent, so it is too late for an error or a shorter reply.
+			 * The client will reconnect and retry; the retry reads the file into a
+			 * buffer.
 			 */
 			atomic_store(&rp->file->no_sendfile, true);
 			return -EIO;
 		}
-		if (n == 0)
-			return send_zeros(c, rp->len);
 		rp->len -= (size_t)n;
 	}
 	return 0;
@@ -349,9 +333,9 @@ static int serve_hello(struct conn *c, struct request *rq, struct reply *rp)
 	mine.epoch = server.epoch;
 	mine.era = server.era;
 	mine.node = server.node;
-	mine.features =
-		h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-			      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_CONFIRMS);
+	mine.features = h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
+				      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS |
+				      MFS_FEATURE_CONFIRMS | MFS_FEATURE_QUESTIONS);
 	memcpy(mine.session, h.session, sizeof(mine.session));
 	mfs_put_hello(&rp->out, &mine);
 	conn_send(c, rp);

@@ -376,7 +376,7 @@ int exports_check(const struct request *rq)
 	case MFS_OP_PING:
 	case MFS_OP_CANCEL:
 	case MFS_OP_FORGET:
-	case MFS_OP_MAPPED:
+	case MFS_OP_ANSWER:
 	case MFS_OP_DELEGATE:
 	case MFS_OP_RECALLED:
 	case MFS_OP_RETURN:
@@ -387,7 +387,7 @@ int exports_check(const struct request *rq)
 	case MFS_OP_END:
 	case MFS_OP_RECALL:
 	case MFS_OP_EVENT:
-	case MFS_OP_ASK_MAPPED:
+	case MFS_OP_ASK:
 		break;
 	}
 	return -EACCES;

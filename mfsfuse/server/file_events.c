@@ -22,6 +22,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/event_record.h"
 #include "mfsfuse/server/fanotify.h"
+#include "mfsfuse/server/subvolume_groups.h"
 
 #define WATCHED_MAX 100000u /* per session */
 #define THREAD_SLOTS 4096u
@@ -53,7 +54,8 @@ struct events {
 	int fan, stop; /* the fanotify group; an eventfd that ends the thread */
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the rest */
-	uint64_t last_move;   /* last number that paired the halves of a rename */
+	struct subvolume_groups *subvolumes;
+	uint64_t last_move; /* last number that paired the halves of a rename */
 	struct watched_object *watched;
 	struct watched_handle *handles;
 	struct fan_buffer buffer;
@@ -247,14 +249,16 @@ static void *event_thread(void *arg)
 	struct pollfd fds[] = {
 		{.fd = ev->fan, .events = POLLIN},
 		{.fd = ev->stop, .events = POLLIN},
+		{.fd = subvolume_groups_fd(ev->subvolumes), .events = POLLIN},
 	};
 
 	while (!fds[1].revents) {
-		if (poll(fds, 2, -1) <= 0 || !fds[0].revents)
+		if (poll(fds, 3, -1) <= 0 || fds[1].revents)
 			continue;
 		usleep(GATHER_MS * 1000);
 		pthread_mutex_lock(&ev->lock);
 		fan_read(ev->fan, &ev->buffer, handle_watch_event, ev);
+		subvolume_groups_read(ev->subvolumes, &ev->buffer, handle_watch_event, ev);
 		pthread_mutex_unlock(&ev->lock);
 	}
 	return NULL;
@@ -279,6 +283,7 @@ static void events_free(struct events *ev)
 {
 	while (ev->handles)
 		handle_free(ev, ev->handles);
+	subvolume_groups_free(ev->subvolumes);
 	fd_close(ev->fan);
 	fd_close(ev->stop);
 	pthread_mutex_destroy(&ev->lock);
@@ -306,7 +311,8 @@ static int events_new(struct session *s, struct events **ret)
 	pthread_mutex_init(&ev->lock, NULL);
 	ev->stop = eventfd(0, EFD_CLOEXEC);
 	ev->fan = fan_open();
-	r = ev->stop < 0 || ev->fan < 0 ? -errno : 0;
+	ev->subvolumes = subvolume_groups_new();
+	r = ev->stop < 0 || ev->fan < 0 || !ev->subvolumes ? -errno : 0;
 	if (r == 0)
 		r = -pthread_create(&ev->thread, NULL, event_thread, ev);
 	if (r < 0)
@@ -331,6 +337,7 @@ static int events_get(struct session *s, struct events **ret)
 
 static int update_mark(const struct events *ev, unsigned int how, int fd, uint64_t mask)
 {
+	const int fan = subvolume_groups_choose(ev->subvolumes, ev->fan, fd);
 	struct stat st;
 
 	if (fstat(fd, &st) < 0)
@@ -343,7 +350,7 @@ static int update_mark(const struct events *ev, unsigned int how, int fd, uint64
 		mask &= FILE_EVENTS | SELF_EVENTS;
 	}
 	mask &= ~(uint64_t)RENAME_EVENTS;
-	return fanotify_mark(ev->fan, how, mask, AT_FDCWD, fd_path(fd).s) < 0 ? -errno : 0;
+	return fanotify_mark(fan, how, mask, AT_FDCWD, fd_path(fd).s) < 0 ? -errno : 0;
 }
 
 static struct watched_handle *find_handle(const struct events *ev, const struct mfs_fh *fh)

@@ -103,15 +103,15 @@ void inode_fd_done(struct inode_fd *n)
 /* ------------------------------------------------------------------ inode to handle */
 
 /*
- * File timestamps are as coarse as the clock tick before Linux 6.13, and whole seconds (FAT: two)
- * on some file systems.
+ * File timestamps are as coarse as the clock tick on most file systems, and whole seconds (FAT:
+ * two) on some.
  */
 #define TICK_NS 20000000
 #define COARSE_NS 2100000000
 
-static bool has_recent_mtime(const struct statx *x)
+static bool has_recent_mtime(const struct statx *x, const struct mount_info *m)
 {
-	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : server.fine_times ? 0 : TICK_NS;
+	int64_t limit = x->stx_mtime.tv_nsec == 0 ? COARSE_NS : m->has_fine_times ? 0 : TICK_NS;
 	int64_t now;
 
 	if (!limit)
@@ -124,7 +124,7 @@ static bool has_recent_mtime(const struct statx *x)
 	return now - x->stx_mtime.tv_sec * 1000000000 - x->stx_mtime.tv_nsec < limit;
 }
 
-static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
+static void attr_from_statx(const struct statx *x, const struct mount_info *m, struct mfs_attr *a)
 {
 	*a = (struct mfs_attr){
 		.ino = x->stx_ino,
@@ -141,7 +141,8 @@ static void attr_from_statx(const struct statx *x, struct mfs_attr *a)
 		.uid = x->stx_uid,
 		.gid = x->stx_gid,
 		.rdev = (uint32_t)makedev(x->stx_rdev_major, x->stx_rdev_minor),
-		.flags = (has_recent_mtime(x) ? MFS_ATTR_RECENT : 0) |
+		.flags = (has_recent_mtime(x, m) ? MFS_ATTR_RECENT : 0) |
+			 (m->remote ? MFS_ATTR_LATE_ERRORS : 0) |
 			 file_device(x) << MFS_ATTR_DEVICE_SHIFT,
 	};
 }
@@ -162,11 +163,14 @@ static int read_attributes(int fd, unsigned int mask, struct statx *ret)
 int inode_stat(int fd, struct mfs_attr *ret)
 {
 	struct statx x;
-	const int r = read_attributes(fd, STATX_BASIC_STATS, &x);
+	struct mount_info m;
+	const int r = read_attributes(fd, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x);
 
-	if (r == 0)
-		attr_from_statx(&x, ret);
-	return r;
+	if (r < 0)
+		return r;
+	m = mounts_peek(&x);
+	attr_from_statx(&x, &m, ret);
+	return 0;
 }
 
 void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret)
@@ -274,7 +278,7 @@ int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_a
 	r = m.remote ? read_attributes(fd, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) : 0;
 	if (r < 0)
 		return r;
-	attr_from_statx(&x, &a);
+	attr_from_statx(&x, &m, &a);
 	if (is_root(&x)) {
 		*ret = a;
 		return 0;

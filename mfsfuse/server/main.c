@@ -34,10 +34,12 @@
 #include "mfsfuse/server/event_record.h"
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
-#include "mfsfuse/server/local_mappings.h"
 #include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/local_requests.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/sharing/local_mappings.h"
+#include "mfsfuse/server/sharing/lone_mappers.h"
+#include "mfsfuse/server/sharing/running_programs.h"
 #include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
@@ -263,6 +265,8 @@ static int server_init(struct err *e)
 		return err_sys(e, r, "cannot start a thread");
 	deleg_start();
 	local_maps_start();
+	lone_mappers_start();
+	running_programs_start();
 	r = opt.sessions_fd < 0 ? 0 : sessions_restore(opt.sessions_fd);
 	return r < 0 ? err_sys(e, r, "cannot take over the sessions of the previous program") : 0;
 }

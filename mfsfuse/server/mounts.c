@@ -78,6 +78,13 @@ static bool has_handles(const char *fstype)
 	return word_list_has(good, fstype);
 }
 
+static bool has_fine_times(const char *fstype)
+{
+	static const char *const fine[] = {"ext4", "xfs", "btrfs", "tmpfs", NULL};
+
+	return server.fine_times && word_list_has(fine, fstype);
+}
+
 static bool is_remote(const char *fstype)
 {
 	static const char *const remote[] = {
@@ -162,6 +169,7 @@ static struct mount_info describe_mount(const struct mountinfo_line *l)
 		.has_handles = has_handles(l->fstype),
 		.remote = is_remote(l->fstype),
 		.is_nfs = is_nfs,
+		.has_fine_times = has_fine_times(l->fstype),
 		.is_polled = is_shared || is_overlay || strcmp(l->fstype, "zfs") == 0,
 		.is_shared = is_shared,
 		.splits_links = is_overlay,
@@ -288,11 +296,24 @@ static struct mnt *assign_unique_id(int fd, uint64_t unique)
 	return NULL;
 }
 
+/* Old kernels have only the mount id that is reused after an unmount. */
+static uint64_t unique_id_of(const struct statx *x)
+{
+	return x->stx_mnt_id | (x->stx_mask & STATX_MNT_ID_UNIQUE ? 0 : 1ull << 63);
+}
+
+struct mount_info mounts_peek(const struct statx *x)
+{
+	const struct mnt *m;
+
+	LOCK_SCOPE(&lock);
+	LL_SEARCH_SCALAR(mounts, m, unique_id, unique_id_of(x));
+	return m ? m->info : (struct mount_info){0};
+}
+
 int mounts_find(int fd, const struct statx *x, struct mount_info *ret)
 {
-	/* Old kernels have only the mount id that is reused after an unmount. */
-	const uint64_t unique =
-		x->stx_mnt_id | (x->stx_mask & STATX_MNT_ID_UNIQUE ? 0 : 1ull << 63);
+	const uint64_t unique = unique_id_of(x);
 	const struct mnt *m;
 
 	LOCK_SCOPE(&lock);

@@ -34,11 +34,12 @@ struct mount_info {
 	bool has_handles; /* gives persistent handles */
 	bool remote;      /* attributes may be stale unless statx() synchronises */
 	bool is_nfs;
-	bool is_polled;     /* it reports only some changes (delegation/polling.h) */
-	bool is_shared;     /* it is polled, has no leases, and other machines change it */
-	bool splits_links;  /* a write silently parts a name from the file's other hard links */
-	bool hides_mappers; /* a lease does not notice a mapping whose file is closed */
-	uint32_t device;    /* tells its file system from all others that are mounted */
+	bool has_fine_times; /* a change gets a new time if the last one has been read */
+	bool is_polled;      /* it reports only some changes (delegation/polling.h) */
+	bool is_shared;      /* it is polled, has no leases, and other machines change it */
+	bool splits_links;   /* a write silently parts a name from the file's other hard links */
+	bool hides_mappers;  /* a lease does not notice a mapping whose file is closed */
+	uint32_t device;     /* tells its file system from all others that are mounted */
 };
 
 /*
@@ -49,6 +50,8 @@ int mounts_find(int fd, const struct statx *x, struct mount_info *ret);
 
 /* The same for any descriptor. It never waits for the file system. */
 int mounts_find_fd(int fd, struct mount_info *ret);
+/* Like mounts_find(), but returns zeros for a mount that is not known yet or is a detached copy. */
+struct mount_info mounts_peek(const struct statx *x);
 
 /*
  * Opens a file handle in a mount. Returns an O_PATH descriptor or a negative errno (-ESTALE). Needs

@@ -45,7 +45,7 @@ struct server {
 	uint64_t epoch;   /* random per process: tells clients that a restart lost their files */
 	uint64_t era;     /* tells clients that a power cut lost changes (era.h); 0 = unknown */
 	atomic_bool shutting_down; /* the node is shutting down and serves no other node */
-	bool fine_times;           /* every change of a file gives it a new mtime */
+	bool fine_times;           /* the kernel has them for some file systems (mounts.h) */
 	unsigned int pins_max;
 	atomic_uint pins;
 };
@@ -58,6 +58,7 @@ struct conn;
 struct served_file;
 struct lock_owner;
 struct pin;
+struct program_use;
 struct hold;
 struct recall;
 struct events;
@@ -257,17 +258,20 @@ struct served_file {
 	int fd;
 	int flags;
 	bool dir;
-	unsigned int refs; /* protected by the session's lock */
+	bool is_remote;      /* on a network file system */
+	atomic_bool appends; /* `fd` has O_APPEND */
+	unsigned int refs;   /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
 	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */
-	atomic_bool flock_shared;   /* another copy of the job may hold that description too */
-	atomic_bool was_offered;    /* @fd may have become a description that a user shares */
-	bool has_open_grant;        /* has MFS_GRANT_WHILE_OPEN */
-	atomic_bool has_write_gate; /* see delegation/write_behind.c */
-	uint64_t write_refused_ms;  /* last refusal of MFS_GRANT_WRITES; deleg.lock */
-	struct writer *writer;      /* NULL if the file is read-only */
-	pthread_mutex_t lock;       /* protects `pos`, the position in a directory */
+	atomic_bool flock_shared;    /* another copy of the job may hold that description too */
+	atomic_bool was_offered;     /* @fd may have become a description that a user shares */
+	bool has_open_grant;         /* has MFS_GRANT_WHILE_OPEN */
+	atomic_bool has_write_gate;  /* see delegation/write_behind.c */
+	uint64_t write_refused_ms;   /* last refusal of MFS_GRANT_WRITES; deleg.lock */
+	struct writer *writer;       /* NULL if the file is read-only */
+	struct program_use *program; /* see running_programs.h; or NULL */
+	pthread_mutex_t lock;        /* protects `pos`, the position in a directory */
 	uint64_t pos;
 	UT_hash_handle hh;               /* protected by the session's lock */
 	struct served_file *prev, *next; /* in the session's `closing` */
@@ -346,7 +350,7 @@ int op_fsync(struct request *rq, struct reply *rp);
 int op_fallocate(struct request *rq, struct reply *rp);
 int op_lseek(struct request *rq, struct reply *rp);
 int op_copy(struct request *rq, struct reply *rp);
-int op_mapped(struct request *rq, struct reply *rp); /* mappers.c */
+int op_answer(struct request *rq, struct reply *rp); /* questions.c */
 int op_uses(struct request *rq, struct reply *rp);   /* ops/uses.c */
 
 /* ops/xattr.c */
@@ -400,6 +404,13 @@ bool request_has_feature(const struct request *rq, uint64_t feature);
  * otherwise.
  */
 int request_file(struct request *rq, bool dir, struct file_ref *ret); /* ops/data.c */
+/*
+ * Waits for the writes to a local file that are under way. Linux sets the times at their start, so
+ * no time would ever show a client that the bytes read meanwhile are old.
+ */
+void file_await_writes(int fd); /* ops/data.c */
+/* Returns the error that close(2) would report now, as NFS does for a full disk. */
+int served_file_flush(const struct served_file *f); /* ops/data.c */
 /*
  * Returns a descriptor for the request's inode. It prefers that of the open file, which works even
  * after the last unlink. @empty is the error for a directory that is shown empty.

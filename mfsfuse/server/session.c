@@ -31,9 +31,11 @@
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/file_events.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/pins/pins.h"
 #include "mfsfuse/server/server.h"
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/sharing/running_programs.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 #define GRACE_MS 60000
 #define SESSIONS_MAX 16384
@@ -239,6 +241,7 @@ static void served_file_free(struct session *s, struct served_file *f)
 		lock_offer_withdraw(f->flock_fd);
 		fd_close(f->flock_fd);
 	}
+	program_use_free(f->program, f->fd);
 	writer_close(f->writer, f->fd);
 	pthread_mutex_lock(&s->lock);
 	if (f->prev)
@@ -252,7 +255,7 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 		    const struct new_file *n)
 {
 	struct served_file *f = calloc(1, sizeof(*f)), *other = NULL;
-	struct stat st;
+	struct statx st = {0};
 	bool added;
 
 	if (!f) {
@@ -267,7 +270,13 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	f->flock_fd = n->fd;
 	f->flags = n->flags;
 	f->writer = n->writer;
-	f->dir = fstat(n->fd, &st) == 0 && S_ISDIR(st.st_mode);
+	(void)statx(n->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_MNT_ID_UNIQUE,
+		    &st);
+	f->dir = S_ISDIR(st.stx_mode);
+	f->is_remote = st.stx_mask && mounts_peek(&st).remote;
+	f->appends = (n->flags & O_ACCMODE) != O_RDONLY && fcntl(n->fd, F_GETFL) & O_APPEND;
+	if (!n->writer)
+		f->program = program_use_new(s, node, n->fd, f->is_remote);
 	f->has_open_grant = n->grants & MFS_GRANT_WHILE_OPEN;
 	f->has_write_gate = n->grants & MFS_GRANT_WRITES;
 	f->refs = 1;

@@ -83,9 +83,10 @@ enum mfs_op {
 
 	/*
 	 * With MFS_FEATURE_MAPS, OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file
-	 * must not be mapped.
+	 * must not be mapped. If the file has at least b bytes, and b is not 0, the client may
+	 * repeat its lookup and OPEN.
 	 */
-	MFS_OP_OPEN = 30,      /* file: new number, a: flags -> attr */
+	MFS_OP_OPEN = 30,      /* file: new number, a: flags, b: see above -> attr */
 	MFS_OP_CREATE = 31,    /* file, a: flags, b: mode; name -> attr */
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
 	MFS_OP_REOPEN = 33,    /* like OPEN, for a file that the client already has open */
@@ -113,7 +114,7 @@ enum mfs_op {
 	 * file open (enum mfs_use). Older servers return ENOSYS.
 	 */
 	MFS_OP_USES = 45,
-	MFS_OP_MAPPED = 46, /* answers ASK_MAPPED. a: its number, b: 1 = yes; no reply */
+	MFS_OP_ANSWER = 46, /* answers ASK. a: its number, b: 1 = yes; no reply */
 	/*
 	 * Needs MFS_FEATURE_STAT. Like READDIR, with attributes (struct mfs_listed). b, at most
 	 * MFS_LIST_MAX, limits the size of the entries without their attributes.
@@ -167,11 +168,7 @@ enum mfs_op {
 	 * that pairs the two events of a rename.
 	 */
 	MFS_OP_EVENT = 0x8001,
-	/*
-	 * Needs MFS_FEATURE_MAPPERS. node, a: number. Asks whether a program on the client shares
-	 * memory through a mapping of the file.
-	 */
-	MFS_OP_ASK_MAPPED = 0x8002,
+	MFS_OP_ASK = 0x8002, /* node, a: number, b: enum mfs_question */
 };
 
 /* True if the operation may create, rename or write a file. It then names its job in `err`. */
@@ -199,6 +196,16 @@ enum mfs_feature {
 	MFS_FEATURE_UNLEASED = 2048,
 	/* The client lists in a PING the requests that it has a reply to and will never resend. */
 	MFS_FEATURE_CONFIRMS = 4096,
+	MFS_FEATURE_QUESTIONS = 8192, /* see enum mfs_question */
+};
+
+enum mfs_question {
+	/* Needs MFS_FEATURE_MAPPERS. Does a program share memory through a mapping of the file? */
+	MFS_ASK_MAPPED = 0,
+	/* The others need MFS_FEATURE_QUESTIONS. */
+	MFS_ASK_RUNNING = 1, /* Does a process execute the file? */
+	/* Ends what MFS_FLAG_WANTS_ALONE has begun. The client first writes its pages back. */
+	MFS_ASK_SHARE = 2,
 };
 
 enum mfs_holder {
@@ -295,6 +302,12 @@ enum mfs_flag {
 	MFS_FLAG_RECORD = 256,
 	/* LOOKUP, CREATE, REMOVE: the caller has a log, and asks for the grants that need one. */
 	MFS_FLAG_HAS_LOG = 512,
+	/* WRITE: whether the file has O_APPEND now, which F_SETFL changes. Older clients set
+	   neither. */
+	MFS_FLAG_APPENDS = 1024,
+	MFS_FLAG_POSITIONED = 2048,
+	/* READ: a is 1 in the reply if nobody else will write the file before an MFS_ASK_SHARE. */
+	MFS_FLAG_WANTS_ALONE = 4096,
 };
 
 enum mfs_fh_kind {
@@ -338,6 +351,7 @@ enum mfs_attr_flag {
 	MFS_ATTR_NO_XATTRS = 8, /* with MFS_GRANT_STAT: it has no extended attributes */
 	MFS_ATTR_PROGRAM =
 		16, /* with MFS_GRANT_STAT: it has an x bit, and its mount lacks noexec */
+	MFS_ATTR_LATE_ERRORS = 32, /* close(2) may report a failed write, and so does FLUSH */
 	/*
 	 * The bits above the lowest eight identify the server's device that holds the inode,
 	 * because inode numbers are unique only per device. Older servers send 0.

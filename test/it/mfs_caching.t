@@ -417,10 +417,10 @@ late_error_ignored() {
 	at_home "mosix-run -n n2 perl -e 'open F, q(>result); syswrite F, 1; warn qq(written\n)'" >"$test_tmp/output" 2>&1 &
 	wait_for 20 grep written "$test_tmp/output"
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/mfsfuse.server.written && rm /run/mosix-fail/mfs.write'
-	wait $!
+	assert_status 125 wait $!
 	assert_match "$(<"$test_tmp/output")" 'could not store data that the job had written to result: Input/output error'
 }
-try "... and it warns of any other file, whose close the job may not check" late_error_ignored
+try "... and for any other file, whose close the job may not check" late_error_ignored
 
 full_disk() {
 	fresh 'mkdir small'

@@ -316,7 +316,12 @@ static void vote_if_safe(struct guest *g)
 
 static void on_worker_event(struct guest *g, const struct engine_event *ev)
 {
-	if (ev->kind == ENGINE_PAUSE) {
+	struct err e;
+
+	/* The dump has written the job's mapped pages back, and has flushed its files. */
+	if (ev->kind == ENGINE_DUMPED && obstacles_has_lost_writes(&g->copy, &e)) {
+		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+	} else if (ev->kind == ENGINE_PAUSE) {
 		GUEST_STEP(g, PAUSE, .detail = ev);
 	} else if (ev->kind == ENGINE_GO_ON) {
 		GUEST_STEP(g, GO_ON);

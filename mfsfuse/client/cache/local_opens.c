@@ -10,6 +10,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kept_pages.h"
+#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/job_usage.h"
 
@@ -35,6 +36,7 @@ static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 		return false;
 	LOCK_SCOPE(&i->peer->lock);
 	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
+	       (S_ISDIR(i->grant_attr.mode) || !kernel_size_lags(i, i->grant_attr.size)) &&
 	       !(needs_reopen && i->peer->reopening_unleased >= REOPENS_AHEAD_MAX);
 }
 

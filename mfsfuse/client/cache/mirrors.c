@@ -189,7 +189,7 @@ void mirror_call_begins(struct call *c)
 	}
 	c->h.flags |= MFS_FLAG_MIRRORED;
 	if (effect == CHANGES) {
-		c->is_append = c->h.op == MFS_OP_WRITE && c->file && c->file->flags & O_APPEND;
+		c->is_append = c->h.flags & MFS_FLAG_APPENDS;
 		count_change(m, c, 1);
 		m->unordered = c;
 		apply_change(m, c);

@@ -8,13 +8,15 @@
 #include "common/scope_lock.h"
 #include "common/user_count.h"
 
-/* Two nodes may change neighbouring words at the same time, but not bytes of the same word. */
+/* Programs that lock may read a word without the lock, as SQLite does, so it must not be torn. */
 #define WORD 4u
 /* Limits the copies of one user. Pages without a copy are written whole. */
-#define USER_PAGES_MAX 4096u
+#define USER_PAGES_MAX 32768u
+/* Beyond this, the pages of a file without locks are dropped, and those with locks get no copy. */
+#define FILE_PAGES_MAX 4096u
 
-/* A patch is largest when every second word has changed. */
-static_assert(PAGE / (2 * WORD) * (WORD + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "a page's patch fits");
+/* A patch is largest when every second byte has changed. */
+static_assert(PAGE / 2 * (1 + MFS_RUN_HEAD) <= COPIES_PATCH_MAX, "a page's patch fits");
 
 struct page_copy {
 	uint64_t off; /* offset in the file, in bytes */
@@ -48,7 +50,8 @@ static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
 {
 	struct page_copy *p;
 
-	if (!user_count_add(&users, uid, USER_PAGES_MAX))
+	if ((i->locks && HASH_COUNT(i->page_copies) >= FILE_PAGES_MAX) ||
+	    !user_count_add(&users, uid, USER_PAGES_MAX))
 		return NULL;
 	p = malloc(sizeof(*p));
 	if (p) {
@@ -74,11 +77,17 @@ void page_copies_free(struct inode *i, uint64_t age)
 	}
 }
 
-void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
+bool page_copies_is_shared(const struct inode *i)
+{
+	return i->mappable_rw && !i->writes_alone && i->peer->features & MFS_FEATURE_QUESTIONS;
+}
+
+bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		      size_t size)
 {
-	if (!i->locks || off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
-		return;
+	if ((!i->locks && !page_copies_is_shared(i)) || off % PAGE ||
+	    !(i->peer->features & MFS_FEATURE_PATCH))
+		return false;
 	LOCK_SCOPE(&lock);
 	for (size_t at = 0; at < size; at += PAGE) {
 		const size_t there = at >= len ? 0 : len - at < PAGE ? len - at : PAGE;
@@ -92,6 +101,13 @@ void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 		memcpy(p->data, data + at, there);
 		memset(p->data + there, 0, PAGE - there);
 	}
+	return !i->locks && HASH_COUNT(i->page_copies) > FILE_PAGES_MAX;
+}
+
+size_t page_copies_count(struct inode *i)
+{
+	LOCK_SCOPE(&lock);
+	return HASH_COUNT(i->page_copies);
 }
 
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)
@@ -124,13 +140,14 @@ uint64_t page_copies_age(void)
 /* ------------------------------------------------------------------ patches */
 
 /*
- * Returns the start of the run of words before @end that all differ from @old, or that all match it
+ * Returns the start of the run of units before @end that all differ from @old, or that all match it
  * if !@differ.
  */
-static size_t run_begin(const uint8_t *old, const uint8_t *new, size_t end, bool differ)
+static size_t run_begin(const uint8_t *old, const uint8_t *new, size_t unit, size_t end,
+			bool differ)
 {
 	while (end > 0) {
-		const size_t at = (end - 1) / WORD * WORD;
+		const size_t at = (end - 1) / unit * unit;
 
 		if ((memcmp(old + at, new + at, end - at) != 0) != differ)
 			break;
@@ -147,12 +164,12 @@ static void put_run(struct packer *o, size_t off, const uint8_t *data, size_t le
 }
 
 /* Appends the changed runs of the page at @off to the patch, and updates the copy. */
-static void put_page(struct packer *o, struct page_copy *p, size_t off, const uint8_t *data,
-		     size_t len)
+static void put_page(struct packer *o, struct page_copy *p, size_t unit, size_t off,
+		     const uint8_t *data, size_t len)
 {
-	for (size_t end = run_begin(p->data, data, len, false), begin; end > 0;
-	     end = run_begin(p->data, data, begin, false)) {
-		begin = run_begin(p->data, data, end, true);
+	for (size_t end = run_begin(p->data, data, unit, len, false), begin; end > 0;
+	     end = run_begin(p->data, data, unit, begin, false)) {
+		begin = run_begin(p->data, data, unit, end, true);
 		put_run(o, off + begin, data + begin, end - begin);
 	}
 	memcpy(p->data, data, len);
@@ -168,7 +185,7 @@ void page_copies_patch(struct packer *o, struct inode *i, uint64_t off, const ui
 		begin = (end - 1) / PAGE * PAGE;
 		p = copy_find(i, off + begin);
 		if (p) {
-			put_page(o, p, begin, data + begin, end - begin);
+			put_page(o, p, i->locks ? WORD : 1, begin, data + begin, end - begin);
 			continue;
 		}
 		while (begin > 0 && !copy_find(i, off + begin - PAGE))

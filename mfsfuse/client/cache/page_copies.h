@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-mfs keeps copies of pages as the kernel received them. They show which words programs have
+ * mosix-mfs keeps copies of pages as the kernel received them. They show which bytes programs have
  * changed through a mapping since then (see shared_pages.h).
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
@@ -10,14 +10,18 @@
 
 #define PAGE 4096u
 /* The most bytes that page_copies_patch() needs for one page. */
-#define COPIES_PATCH_MAX 6144u
+#define COPIES_PATCH_MAX 18432u
 
+/* True while a program may map the file for writing, and the server may know other writers. */
+bool page_copies_is_shared(const struct inode *i);
 /*
- * Copies the @len bytes of @i that the kernel is about to get, if the file uses locks. The kernel
- * asked for @size; bytes past the end of the file are zero. Charges the memory to @uid.
+ * Copies the @len bytes of @i that the kernel is about to get, if others may write the file. The
+ * kernel asked for @size; bytes past the end of the file are zero. Charges the memory to @uid.
+ * Returns true if the caller must make room with pages_drop().
  */
-void page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
+bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		      size_t size);
+size_t page_copies_count(struct inode *i);
 /* Updates the copies after a write(2), which reaches the server anyway. */
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len);
 /* Calls @fn for each copy of @i. */
@@ -30,7 +34,7 @@ void page_copies_free(struct inode *i, uint64_t age);
 
 /*
  * Writes the body of an MFS_OP_PATCH for the pages from @off on, and updates the copies. The patch
- * has the words that differ from the copies, and whole pages where there is no copy. The last page
+ * has the bytes that differ from the copies, and whole pages where there is no copy. The last page
  * comes first: see struct first_page in shared_pages.c.
  */
 void page_copies_patch(struct packer *o, struct inode *i, uint64_t off, const uint8_t *data,

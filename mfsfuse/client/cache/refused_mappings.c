@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -26,7 +25,6 @@
 #define NO_FILE_HANDLE (1ull << 32)
 /* For this long, a job that has moved here may still have its files open at the source. */
 #define MOVED_MS 10000
-#define QUERIES_MAX 4096 /* unanswered queries; further ones are dropped */
 
 static pthread_mutex_t lock =
 	PTHREAD_MUTEX_INITIALIZER; /* protects the counts and the backing id */
@@ -177,6 +175,8 @@ void maps_close(struct file *f)
 		f->inode->unmappable--;
 	else
 		count_mappable(f, -1);
+	if (!f->inode->mappable_rw)
+		f->inode->writes_alone = false;
 	f->maps_counted = false;
 }
 
@@ -220,14 +220,6 @@ void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
 
 /* ------------------------------------------------------------------ the server's question */
 
-struct mapping_query {
-	struct task task;
-	struct peer *peer;
-	struct mfs_hdr h;
-};
-
-static atomic_uint question_count;
-
 /* Our inode numbers include the node's number, so they tell files of different mounts apart. */
 static int match_mapping(void *arg, const struct proc_file *file)
 {
@@ -236,35 +228,9 @@ static int match_mapping(void *arg, const struct proc_file *file)
 	return file->mapped && file->writable && major(file->dev) == 0 && file->ino == attr->ino;
 }
 
-static bool is_mapped_here(struct inode *i)
+bool maps_is_mapped(struct inode *i)
 {
 	struct mfs_attr attr = inode_attr(i);
-	bool possible;
 
-	pthread_mutex_lock(&lock);
-	possible = i->mappable_rw;
-	pthread_mutex_unlock(&lock);
-	return possible && proc_files_of_others(match_mapping, &attr) != 0;
-}
-
-static void answer_question(struct task *task)
-{
-	_cleanup_free_ struct mapping_query *q = (struct mapping_query *)task;
-	_cleanup_inode_ struct inode *i = inode_find(q->peer, &q->h.node);
-
-	q->h.op = MFS_OP_MAPPED;
-	q->h.b = i && is_mapped_here(i);
-	peer_notify(q->peer, &q->h);
-	question_count--;
-}
-
-void maps_take_question(struct peer *p, const struct mfs_hdr *h)
-{
-	struct mapping_query *q = question_count < QUERIES_MAX ? malloc(sizeof(*q)) : NULL;
-
-	if (!q)
-		return;
-	question_count++;
-	*q = (struct mapping_query){.task.run = answer_question, .peer = p, .h = *h};
-	peer_work(p, TASK_MAPPED, &q->task);
+	return i->mappable_rw && proc_files_of_others(match_mapping, &attr) != 0;
 }

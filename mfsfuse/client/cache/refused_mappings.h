@@ -16,8 +16,8 @@
 
 #include "mfsfuse/client/client.h"
 
-/* Queues an MFS_OP_ASK_MAPPED, which another thread answers. */
-void maps_take_question(struct peer *p, const struct mfs_hdr *h);
+/* True if a program shares memory through a mapping of the file. Searches /proc. */
+bool maps_is_mapped(struct inode *i);
 
 /* Asks the server, in the open call @c, whether the file may be mapped. */
 void maps_ask(struct call *c);

@@ -7,6 +7,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <utlist.h>
@@ -15,8 +16,10 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/write_errors.h"
 
-#define PATCH_PAGES 64u
+#define PATCH_PAGES 56u
+#define ALONE_PAGES 64u /* the copies of fewer cost less than the server's search for writers */
 
 static_assert(PATCH_PAGES * COPIES_PATCH_MAX <= MFS_DATA_MAX, "a patch fits into a request");
 
@@ -26,6 +29,53 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 void pages_expect(struct inode *i)
 {
 	atomic_store(&i->has_pages, true);
+}
+
+bool pages_ask_alone(struct call *c)
+{
+	if ((c->file->flags & O_ACCMODE) != O_RDWR || c->inode->locks ||
+	    !page_copies_is_shared(c->inode) ||
+	    page_copies_count(c->inode) + c->size / PAGE < ALONE_PAGES)
+		return false;
+	c->h.flags |= MFS_FLAG_WANTS_ALONE;
+	return true;
+}
+
+/* The server's question may have overtaken the reply. */
+void pages_take_alone(const struct call *c, const struct result *r)
+{
+	if (c->h.flags & MFS_FLAG_WANTS_ALONE && !r->err && r->h->a && c->req &&
+	    c->start > c->inode->shared_ms)
+		c->inode->writes_alone = true;
+}
+
+static void do_nothing(void *arg)
+{
+}
+
+static bool is_dropping(const struct inode *i)
+{
+	LOCK_SCOPE(&lock);
+	return i->page_drops;
+}
+
+void pages_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
+		size_t size)
+{
+	pages_expect(i);
+	if (page_copies_take(i, uid, off, data, len, size) && !is_dropping(i))
+		pages_drop(i, do_nothing, NULL);
+}
+
+void pages_take_written(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data,
+			size_t len)
+{
+	const size_t head = (PAGE - off % PAGE) % PAGE;
+	const size_t whole = len > head ? (len - head) / PAGE * PAGE : 0;
+
+	pages_expect(i);
+	if (whole)
+		pages_take(i, uid, off + head, data + head, whole, whole);
 }
 
 /* ------------------------------------------------------------------ writing back */
@@ -55,6 +105,8 @@ static void write_back_end(struct write_back *w, int err)
 static void done_patch(struct call *c, struct result *r)
 {
 	inode_changed(c->inode);
+	if (r->err)
+		write_error_of_pages(c, r->err);
 	write_back_end((struct write_back *)(uintptr_t)c->off, r->err);
 }
 

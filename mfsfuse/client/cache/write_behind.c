@@ -19,8 +19,8 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/log/new_files.h"
+#include "mfsfuse/client/write_errors.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */
 #define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
@@ -67,30 +67,11 @@ void behind_take(struct file *f, const struct result *r)
 	f->wrote_ms = (uint64_t)clock_ms();
 }
 
-/* ------------------------------------------------------------------ errors */
-
-int behind_error(struct file *f)
-{
-	LOCK_SCOPE(&f->peer->lock);
-	return f->rec->write_error;
-}
-
-int behind_take_error(struct file *f)
-{
-	int err;
-
-	LOCK_SCOPE(&f->peer->lock);
-	err = f->rec->write_error;
-	f->rec->write_error = 0;
-	if (err)
-		f->inode->write_grant.failed = false;
-	return err;
-}
-
 void behind_close(struct file *f)
 {
-	if (f->rec)
-		behind_take_error(f);
+	LOCK_SCOPE(&f->peer->lock);
+	if (f->rec && f->rec->write_error)
+		f->inode->write_grant.failed = false;
 }
 
 /* ------------------------------------------------------------------ writes */
@@ -106,7 +87,7 @@ bool behind_has_request(struct peer *p)
 bool behind_intercept(fuse_req_t req, struct file *f, size_t size)
 {
 	const bool known = behind_has_request(f->peer);
-	const int err = known ? 0 : behind_take_error(f);
+	const int err = known ? 0 : write_error_take(f);
 
 	if (known)
 		fuse_reply_write(req, size);
@@ -212,14 +193,10 @@ static void adapt_window(struct write_window *w, const struct call *c)
 }
 
 /* Needs the peer's lock. @f is NULL if the file is closed. */
-static void leave_window(struct call *c, struct file *f, int err)
+static void leave_window(struct call *c, struct file *f)
 {
 	struct write_window *w = &c->peer->write_window;
 
-	if (err && f && !f->rec->write_error) {
-		f->rec->write_error = (uint16_t)err;
-		f->inode->write_grant.failed = true;
-	}
 	if (f && f->last_early_write == c->h.xid)
 		f->last_early_write = 0;
 	assert(w->count && w->bytes >= c->size);
@@ -232,12 +209,11 @@ void behind_written(struct call *c, struct result *r)
 {
 	const int err = r->err ? r->err : r->h->a < c->size ? ENOSPC : 0;
 	struct peer *p = c->peer;
-	uint64_t job_to_warn = 0;
+	const bool was_early = c->rec && !(c->h.flags & MFS_FLAG_RECORD);
 	struct file *f;
 
-	if (c->rec && err)
-		log_warn("Node %u failed a write of user %u that was already reported as done: %s",
-			 p->number, c->h.uid, strerror(err));
+	if (was_early && err)
+		write_error_keep(c, err);
 	pthread_mutex_lock(&p->lock);
 	f = file_find(p, c->h.file);
 	if (f)
@@ -245,15 +221,9 @@ void behind_written(struct call *c, struct result *r)
 	if (f && (c->req || c->h.flags & MFS_FLAG_RECORD))
 		f->wrote_ms = (uint64_t)clock_ms();
 	adapt_window(&p->write_window, c);
-	if (c->rec && !(c->h.flags & MFS_FLAG_RECORD)) {
-		if (err && f && !f->rec->write_error)
-			job_to_warn = f->rec->job;
-		leave_window(c, f, err);
-	}
+	if (was_early)
+		leave_window(c, f);
 	pthread_mutex_unlock(&p->lock);
-	/* Many programs ignore the result of close(2), or end without that call. */
-	if (job_to_warn)
-		lock_notices_failed_write(job_to_warn, c->inode, err);
 	if (c->parked_xid)
 		call_unpark(p, c->parked_xid, EALREADY);
 }
@@ -263,7 +233,7 @@ void behind_written(struct call *c, struct result *r)
 static void done_flush(struct call *c, struct result *r)
 {
 	if (c->req && (!r->err || r->err == EALREADY))
-		r->err = behind_error(c->file);
+		r->err = write_error_peek(c->file);
 	done_err(c, r);
 }
 
@@ -282,7 +252,7 @@ void behind_flush(fuse_req_t req, struct file *f)
 	last = f->last_early_write;
 	pthread_mutex_unlock(&p->lock);
 	if (!last) {
-		fuse_reply_err(req, behind_error(f));
+		fuse_reply_err(req, write_error_peek(f));
 		return;
 	}
 	c = call_new(req, MFS_OP_FLUSH, f->inode, 0);

@@ -58,12 +58,6 @@ void behind_written(struct call *c, struct result *r);
 
 /* Answers a FLUSH once the server has the file's writes. */
 void behind_flush(struct fuse_req *req, struct file *f);
-/*
- * Return the error of a write that was answered early, or 0. Any process may close a copy of the
- * descriptor, so only write(2) and fsync(2) clear the error, with behind_take_error().
- */
-int behind_error(struct file *f);
-int behind_take_error(struct file *f);
 void behind_close(struct file *f);
 
 /* Resends the calls that an earlier process answered early. Call it after restoring the files. */

@@ -4,10 +4,12 @@
  * and copy_file_range.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
+#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/shared_pages.h"
@@ -15,6 +17,7 @@
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/write_errors.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)
@@ -25,8 +28,10 @@ static bool uses_page_cache(const struct fuse_file_info *fi)
 static void answer_read(const struct call *c, const uint8_t *data, size_t len)
 {
 	usage_count(c->pid, c->peer, len, 0);
+	if (uses_page_cache(&c->fi) && len < c->size)
+		kernel_size_lower(c->inode, c->h.a + len);
 	if (uses_page_cache(&c->fi))
-		page_copies_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
+		pages_take(c->inode, c->h.uid, c->h.a, data, len, c->size);
 	fuse_reply_buf(c->req, (const char *)data, len);
 }
 
@@ -34,6 +39,7 @@ void done_read(struct call *c, struct result *r)
 {
 	if (r->err == 0 && r->in.len > c->size)
 		r->err = EIO;
+	pages_take_alone(c, r);
 	if (r->err || !c->req)
 		done_err(c, r);
 	else
@@ -53,8 +59,10 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 	c->fi = *fi;
 	if (uses_page_cache(fi))
 		pages_expect(c->inode);
-	if (mirror_read(c, answer_read) ||
-	    (uses_page_cache(fi) && first_bytes_read(c, answer_read)))
+	if (uses_page_cache(fi) && pages_ask_alone(c))
+		local_call(c, done_read);
+	else if (mirror_read(c, answer_read) ||
+		 (uses_page_cache(fi) && first_bytes_read(c, answer_read)))
 		call_free(c);
 	else if (!local_reads_take(c))
 		local_call(c, done_read);
@@ -67,6 +75,9 @@ static void done_write(struct call *c, struct result *r)
 		r->err = EIO;
 	if (c->h.op == MFS_OP_WRITE)
 		behind_written(c, r);
+	/* Only the kernel's own write-back has no caller. */
+	if (r->err && c->req && !c->pid)
+		write_error_of_pages(c, r->err);
 	if (r->err || !c->req) {
 		done_err(c, r);
 		return;
@@ -74,6 +85,8 @@ static void done_write(struct call *c, struct result *r)
 	/* A copy within a node transfers no data, so it is not counted. */
 	if (c->h.op == MFS_OP_WRITE)
 		usage_count(c->pid, c->peer, 0, r->h->a);
+	else if (r->h->a)
+		kernel_size_raise(c->inode, c->h.c + r->h->a);
 	fuse_reply_write(c->req, r->h->a);
 }
 
@@ -92,9 +105,12 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	if (!c)
 		return;
 	if (uses_page_cache(fi) && !fi->writepage)
-		pages_expect(c->inode);
+		pages_take_written(c->inode, c->h.uid, (uint64_t)off, (const uint8_t *)buf, size);
 	if (!fi->writepage)
 		page_copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
+	if (!fi->writepage)
+		c->h.flags |= fi->flags & O_APPEND ? MFS_FLAG_APPENDS : MFS_FLAG_POSITIONED;
+	kernel_size_raise(c->inode, (uint64_t)off + size);
 	c->size = size;
 	c->h.a = (uint64_t)off;
 	pack_raw(&c->out, buf, size);
@@ -113,7 +129,7 @@ static void done_changed(struct call *c, struct result *r)
 static void done_fsync(struct call *c, struct result *r)
 {
 	if (!r->err && c->req)
-		r->err = behind_take_error(c->file);
+		r->err = write_error_take(c->file);
 	if (!r->err && c->req && !unsynced_confirm(c->file, c->off))
 		r->err = EIO;
 	done_err(c, r);

@@ -14,6 +14,7 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
@@ -39,6 +40,7 @@ struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, doub
 	};
 
 	attr_to_stat(a, &e.attr);
+	kernel_size_set(i, a->size);
 	/* The kernel reads a cached link for anybody, so only its lookup can refuse a user. */
 	if (S_ISLNK(a->mode) && !deleg_may_reach(i))
 		e.entry_timeout = 0.0;
@@ -165,9 +167,15 @@ void done_attr(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	valid = inode_update(c->inode, &a, false);
+	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
+	valid = inode_update(c->inode, &a, false) &&
+		!(c->h.op == MFS_OP_SETATTR && c->inode->has_pages);
 	if (!c->req)
 		return;
+	/* Only a read names its file, so no stat(2) sees this shifted mtime. */
+	if (c->h.op == MFS_OP_GETATTR && c->h.file && inode_take_new_ctime(c->inode))
+		valid = false;
+	kernel_size_set(c->inode, a.size);
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
 	else if (!valid && S_ISREG(a.mode))
@@ -374,6 +382,7 @@ static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 
 	if (seconds <= 0)
 		return false;
+	kernel_size_set(i, a.size);
 	reply_attr(req, &a, opening_limit_seconds(i, seconds));
 	return true;
 }

@@ -15,6 +15,7 @@
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/write_errors.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {
@@ -334,8 +335,10 @@ static void done_flush(struct call *c, struct result *r)
 	pthread_mutex_unlock(&p->lock);
 	if (over)
 		inode_locks_over(c->inode, (unsigned int)c->off);
+	if (r->err && r->h)
+		write_error_at_close(c, r->err);
 	if (!r->err && c->req)
-		r->err = behind_error(c->file);
+		r->err = write_error_peek(c->file);
 	done_err(c, r);
 }
 
@@ -357,6 +360,12 @@ static bool may_have_locks(const struct inode *i, uint64_t owner)
 	return may || lock_table_type(i, owner, 0, &end) != F_UNLCK || end != UINT64_MAX;
 }
 
+static bool may_fail_at_close(const struct file *f)
+{
+	return (f->flags & O_ACCMODE) != O_RDONLY &&
+	       inode_attr(f->inode).flags & MFS_ATTR_LATE_ERRORS;
+}
+
 void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
@@ -369,8 +378,8 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	pthread_mutex_lock(&f->peer->lock);
 	f->flushed = true;
 	pthread_mutex_unlock(&f->peer->lock);
-	/* A close must reach the server only if it may release record locks. */
-	if (!f->inode->locks) {
+	/* A close must reach the server only if it may release record locks, or fail there. */
+	if (!f->inode->locks && !may_fail_at_close(f)) {
 		behind_flush(req, f);
 		return;
 	}

@@ -14,8 +14,10 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
+#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
@@ -195,9 +197,13 @@ static void send_release(struct peer *p, struct file_rec *rec, const struct file
 
 void file_free(struct file *f, bool at_server)
 {
+	const uint64_t age = page_copies_age();
+
 	maps_close(f);
 	first_bytes_free(f);
 	listing_free(f);
+	if (f->inode && !f->inode->mappable_rw && !f->inode->locks)
+		page_copies_free(f->inode, age);
 	if (f->inode) {
 		attr_cache_close(f);
 		behind_close(f);
@@ -308,7 +314,9 @@ static void done_open(struct call *c, struct result *r)
 	const bool opened = may_be_open(c, r);
 	struct mfs_attr a;
 
-	if (!result_attr(c, r, &a) || !note_opened(c, c->inode, r)) {
+	if (result_attr(c, r, &a) && kernel_size_needs_retry(c, a.size))
+		r->err = ESTALE;
+	if (r->err || !note_opened(c, c->inode, r)) {
 		drop_file(c, opened);
 		done_err(c, r);
 		return;
@@ -397,6 +405,7 @@ static void done_create(struct call *c, struct result *r)
 		known_dir_count(c);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
+	kernel_size_set(i, a.size);
 	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
 	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)
 		undo_create(c, i);
@@ -482,9 +491,12 @@ void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	c = open_call(req, MFS_OP_OPEN, ino, NULL, fi);
 	if (!c)
 		return;
-	if (fi->flags & O_TRUNC)
+	if (fi->flags & O_TRUNC) {
 		inode_changed(c->inode);
+		kernel_size_set(c->inode, 0);
+	}
 	first_bytes_ask(c);
+	kernel_size_announce(c);
 	call_send(c, done_open);
 }
 

@@ -146,7 +146,8 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		.features = MFS_FEATURE_DELEGATIONS | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
 			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_STAT |
 			    MFS_FEATURE_BEHIND | MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR |
-			    MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED | MFS_FEATURE_CONFIRMS,
+			    MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED | MFS_FEATURE_CONFIRMS |
+			    MFS_FEATURE_QUESTIONS,
 		.epoch = p->epoch,
 		.node = client.self,
 		.home = p->view,

@@ -22,12 +22,12 @@
 #include "common/net/tls_record.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/client.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/log/records.h"
 #include "mfsfuse/client/peer/connect.h"
+#include "mfsfuse/client/questions.h"
 #include "mfsfuse/wire/sockets.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -267,7 +267,7 @@ static int receive_frame(struct peer *p, struct receiver *rx)
 			continue;
 		if (mfs_hdr_unpack(rx->head, &rx->h) < 0 ||
 		    (!(rx->h.flags & MFS_FLAG_REPLY) && rx->h.op != MFS_OP_RECALL &&
-		     rx->h.op != MFS_OP_EVENT && rx->h.op != MFS_OP_ASK_MAPPED))
+		     rx->h.op != MFS_OP_EVENT && rx->h.op != MFS_OP_ASK))
 			return -EPROTO;
 	}
 }
@@ -282,8 +282,8 @@ static int receive_all(struct peer *p, struct receiver *rx)
 			deliver_reply(p, rx);
 		else if (rx->h.op == MFS_OP_EVENT)
 			r = subscriptions_take_event(p, &rx->h, rx->body);
-		else if (rx->h.op == MFS_OP_ASK_MAPPED)
-			maps_take_question(p, &rx->h);
+		else if (rx->h.op == MFS_OP_ASK)
+			questions_take(p, &rx->h);
 		else
 			r = deleg_recall(p, &rx->h, rx->body);
 		if (r < 0)
@@ -560,6 +560,7 @@ static void *peer_thread(void *arg)
 		}
 		connection_up(p, s);
 		deleg_connected(p, p->features);
+		questions_catch_up(p);
 		subscriptions_renew(p);
 		denied_recheck(p);
 		r = serve_connection(p, body, &answered);

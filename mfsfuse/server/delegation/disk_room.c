@@ -3,11 +3,16 @@
 #include "mfsfuse/server/delegation/disk_room.h"
 
 #include <stdint.h>
+#include <sys/ioctl.h>
 #include <sys/quota.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
+#include <linux/btrfs.h>
+#include <linux/btrfs_tree.h>
+#include <linux/magic.h>
 
 #define FREE_KIB_MIN (256u << 10)
 
@@ -28,6 +33,19 @@ static bool has_quota_room(int fd, int type, uint32_t id, unsigned int files)
 	       is_far_below(q.dqb_curinodes, files, q.dqb_isoftlimit, q.dqb_ihardlimit);
 }
 
+/* Their numbers lag behind the writes, so any of them counts as near its limit. */
+static bool has_quota_groups(int fd)
+{
+	struct btrfs_ioctl_search_args search;
+	struct statfs f;
+
+	if (fstatfs(fd, &f) < 0 || f.f_type != BTRFS_SUPER_MAGIC)
+		return false;
+	search.key = (struct btrfs_ioctl_search_key){.tree_id = BTRFS_QUOTA_TREE_OBJECTID,
+						     .nr_items = 1};
+	return ioctl(fd, BTRFS_IOC_TREE_SEARCH, &search) == 0;
+}
+
 /* statvfs() covers the quota of a project. */
 bool disk_has_room(int fd, unsigned int files)
 {
@@ -37,5 +55,5 @@ bool disk_has_room(int fd, unsigned int files)
 	return fstatvfs(fd, &v) == 0 && (uint64_t)v.f_bavail * v.f_frsize >> 10 >= FREE_KIB_MIN &&
 	       (!v.f_files || v.f_favail >= files) && fstat(fd, &st) == 0 &&
 	       has_quota_room(fd, USRQUOTA, st.st_uid, files) &&
-	       has_quota_room(fd, GRPQUOTA, st.st_gid, files);
+	       has_quota_room(fd, GRPQUOTA, st.st_gid, files) && !has_quota_groups(fd);
 }

@@ -168,7 +168,7 @@ static struct hold *complete_polled(struct hold *h, const struct candidate *c)
 static struct hold *hold_make(struct session *s, const struct mfs_fh *fh, const struct candidate *c)
 {
 	const bool room = c->dir ? check_room_for_dir(s) : has_room_for_files(s, SESSION_FILES_MAX);
-	struct hold *h = room ? hold_new(s, fh, &c->key, c->dir) : NULL;
+	struct hold *h = room ? hold_new(s, fh, &c->key, c->mount.device, c->dir) : NULL;
 
 	if (!h)
 		return NULL;

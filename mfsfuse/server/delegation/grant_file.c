@@ -15,7 +15,8 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/mounts.h"
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/sharing/running_programs.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 #define OPEN_COUNT_SLOTS 16384u
 #define FREQUENT_OPENS 3u
@@ -227,6 +228,8 @@ static struct hold *hold_leased(const struct request *rq, int fd)
 static void grant_contents(struct hold *h, uint64_t grants, struct reply *rp)
 {
 	h->contents = true;
+	if (!h->program)
+		h->program = program_use_new(h->s, &h->fh, h->o->fd, false);
 	rp->h.b |= grants;
 }
 

@@ -27,10 +27,12 @@
 #include "mfsfuse/server/fanotify.h"
 #include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/signals.h"
+#include "mfsfuse/server/subvolume_groups.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define NAME_EVENTS (FAN_CREATE | FAN_DELETE | FAN_MOVED_FROM | FAN_MOVED_TO)
-#define SELF_EVENTS (FAN_ATTRIB | FAN_DELETE_SELF | FAN_MOVE_SELF)
+/* Setting only the mtime counts as FAN_MODIFY, even for a directory. */
+#define SELF_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_DELETE_SELF | FAN_MOVE_SELF)
 #define DIR_EVENTS (NAME_EVENTS | SELF_EVENTS | FAN_ONDIR)
 /* A store to a mapping causes no event, but the end of the mapping does. */
 #define FILE_EVENTS (FAN_ATTRIB | FAN_MODIFY | FAN_CLOSE_WRITE | FAN_MOVE_SELF)
@@ -44,7 +46,9 @@
 #define TICK_MS 250
 
 static int mountinfo = -1, signals = -1, polled_events = -1;
-static unsigned int marks; /* protected by deleg.lock */
+/* Both are protected by deleg.lock. */
+static unsigned int marks;
+static struct subvolume_groups *subvolumes;
 
 static void marks_flush(void)
 {
@@ -52,6 +56,7 @@ static void marks_flush(void)
 
 	objects_recall(true);
 	fanotify_mark(deleg.fan, FAN_MARK_FLUSH, 0, AT_FDCWD, NULL);
+	subvolume_groups_clear(subvolumes);
 	marks = 0;
 	HASH_ITER (hh, deleg.objects, o, next) {
 		if (!o->marked)
@@ -74,7 +79,8 @@ bool local_changes_watch(struct object *o, int fd)
 	o->mount = o->dir ? 0 : mounts_detached_id(o->fh.mount);
 	if (!o->dir && !o->mount)
 		return false;
-	o->marked = local_changes_mark(deleg.fan, fd, o->dir);
+	o->marked =
+		local_changes_mark(subvolume_groups_choose(subvolumes, deleg.fan, fd), fd, o->dir);
 	return o->marked;
 }
 
@@ -84,7 +90,8 @@ void local_changes_unwatch(struct object *o)
 	const int fd = found < 0 ? o->fd : found;
 
 	if (fd >= 0)
-		fanotify_mark(deleg.fan, FAN_MARK_REMOVE, FILE_EVENTS, AT_FDCWD, fd_path(fd).s);
+		fanotify_mark(subvolume_groups_choose(subvolumes, deleg.fan, fd), FAN_MARK_REMOVE,
+			      FILE_EVENTS, AT_FDCWD, fd_path(fd).s);
 	o->marked = false;
 }
 
@@ -136,6 +143,7 @@ void local_changes_drain(void)
 	static struct fan_buffer buffer;
 
 	fan_read(deleg.fan, &buffer, handle_change_event, NULL);
+	subvolume_groups_read(subvolumes, &buffer, handle_change_event, NULL);
 	polled_events_read(&buffer, handle_change_event);
 }
 
@@ -174,6 +182,7 @@ static void *watch_thread(void *arg)
 		{.fd = signals, .events = POLLIN},
 		{.fd = mountinfo, .events = POLLPRI},
 		{.fd = polled_events, .events = POLLIN},
+		{.fd = subvolume_groups_fd(subvolumes), .events = POLLIN},
 	};
 	uint64_t ticked = 0;
 	int ms = TICK_MS;
@@ -225,7 +234,8 @@ static int open_event_sources(void)
 	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	mountinfo = openat(server.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
 	deleg.fan = fan_open();
-	if (signals < 0 || mountinfo < 0 || deleg.fan < 0)
+	subvolumes = subvolume_groups_new();
+	if (signals < 0 || mountinfo < 0 || deleg.fan < 0 || !subvolumes)
 		return -errno;
 	polled_events = polled_events_start();
 	if (polled_events < 0)

@@ -23,6 +23,7 @@
 #include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/delegation/polling.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/sharing/running_programs.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
 #define STAT_MS (TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * 1100u)
@@ -248,15 +249,18 @@ static struct hold **hold_table(const struct hold *h)
 }
 
 struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct object_key *key,
-		      bool dir)
+		      uint32_t device, bool dir)
 {
 	struct object *o = object_find(key);
 	struct hold *h, **table;
 
+	if (o && o->device != device)
+		return NULL;
 	if (!o)
 		o = object_new(key, fh, dir);
 	if (!o)
 		return NULL;
+	o->device = device;
 	h = malloc(sizeof(*h));
 	if (h) {
 		*h = (struct hold){.o = o, .s = s, .fh = *fh};
@@ -303,6 +307,7 @@ void hold_free(struct hold *h)
 	hold_end_stat(h);
 	hold_end_writes(h);
 	mirror_end(h);
+	program_use_free(h->program, o->fd);
 	HASH_DEL(*table, h);
 	DL_DELETE(o->holds, h);
 	nameset_clear(&h->names);

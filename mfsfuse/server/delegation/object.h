@@ -15,6 +15,7 @@
 
 struct object {
 	struct object_key key;
+	uint32_t device; /* a snapshot of a block device has the same keys */
 	bool dir;
 	bool marked;
 	bool leased;          /* files: `fd` has a read lease */
@@ -66,6 +67,7 @@ struct hold {
 	bool renew_on_release; /* renew MFS_GRANT_STAT when that file is released */
 	bool writes;           /* that file has MFS_GRANT_WRITES */
 	bool has_local_waiter; /* a local process waits for that grant or the mirror to end */
+	struct program_use *program; /* with `contents`: see running_programs.h; or NULL */
 	bool is_sole;
 	int sole_fd;                /* with is_sole: keeps the file (MFS_GRANT_SOLE) */
 	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
@@ -115,9 +117,12 @@ bool object_keep_file(struct object *o, int *fd);
 void object_release_unused(struct object *o);
 
 struct hold *hold_find(struct session *s, const struct mfs_fh *fh);
-/* Creates a hold, and its object if needed. Returns NULL without memory. */
+/*
+ * Creates a hold, and its object if needed. @device is that of struct mount_info. Returns NULL
+ * without memory, or if the key stands for a file of another device.
+ */
 struct hold *hold_new(struct session *s, const struct mfs_fh *fh, const struct object_key *key,
-		      bool dir);
+		      uint32_t device, bool dir);
 void hold_free(struct hold *h);
 /* Frees a file's hold if it grants nothing, and releases a lease that no hold needs. */
 void hold_release_unused(struct hold *h);

@@ -183,15 +183,17 @@ static bool is_free_for_writes(const struct object_key *key, const struct hold *
 static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *fh, int fd)
 {
 	struct hold *h = hold_find(rq->s, fh);
+	struct mount_info mount;
 	struct object_key key;
 
-	if (object_key(fd, &key) < 0 || !is_free_for_writes(&key, h) ||
+	if (mounts_find_fd(fd, &mount) < 0 || object_key(fd, &key) < 0 ||
+	    !is_free_for_writes(&key, h) ||
 	    fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) < 0)
 		return NULL;
 	if (!lease_is_alone(fd))
 		h = NULL;
 	else if (!h)
-		h = hold_new(rq->s, fh, &key, false);
+		h = hold_new(rq->s, fh, &key, mount.device, false);
 	if (!h) {
 		behind_ungate_locked(fd);
 		return NULL;

@@ -16,6 +16,7 @@
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/ops/records.h"
+#include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/witness/holders.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
@@ -50,6 +51,8 @@ static int clamp_to_file_size(int fd, uint64_t off, uint64_t size, size_t *ret)
 	return 0;
 }
 
+/* The client's kernel takes a short read for the end of the file, so an error must not cause one.
+ */
 static int pread_full(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
 {
 	size_t done = 0;
@@ -59,14 +62,20 @@ static int pread_full(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
 
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0 && done == 0)
+		if (n < 0)
 			return -errno;
-		if (n <= 0)
+		if (n == 0)
 			break;
 		done += (size_t)n;
 	}
 	*ret = done;
 	return 0;
+}
+
+/* Seeking data beyond the end takes the inode's lock, and leaves the position as it is. */
+void file_await_writes(int fd)
+{
+	(void)lseek(fd, INT64_MAX, SEEK_DATA);
 }
 
 int op_read(struct request *rq, struct reply *rp)
@@ -82,6 +91,10 @@ int op_read(struct request *rq, struct reply *rp)
 		return r;
 	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
 		return -EBADF;
+	if (rq->h.flags & MFS_FLAG_WANTS_ALONE)
+		rp->h.a = lone_mapper_begin(file.f);
+	if (!file.f->is_remote)
+		file_await_writes(file.f->fd);
 	r = clamp_to_file_size(file.f->fd, rq->h.a, rq->h.b, &len);
 	/* A network file system may refuse fstat() to a reader who did not open the file. */
 	if (r == -EACCES)
@@ -140,6 +153,19 @@ static bool was_appended(const struct request *rq, int fd)
 	       memcmp(there, rq->body, rq->h.len) == 0;
 }
 
+static int follow_append_flag(const struct request *rq, struct served_file *f)
+{
+	int flags;
+
+	if (!(rq->h.flags & (f->appends ? MFS_FLAG_POSITIONED : MFS_FLAG_APPENDS)))
+		return 0;
+	flags = fcntl(f->fd, F_GETFL) & ~O_APPEND;
+	if (fcntl(f->fd, F_SETFL, rq->h.flags & MFS_FLAG_APPENDS ? flags | O_APPEND : flags) < 0)
+		return -errno;
+	f->appends = rq->h.flags & MFS_FLAG_APPENDS;
+	return 0;
+}
+
 int op_write(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
@@ -149,6 +175,8 @@ int op_write(struct request *rq, struct reply *rp)
 	if (rq->h.a > INT64_MAX - MFS_BODY_MAX)
 		return -EFBIG;
 	r = request_file(rq, false, &file);
+	if (r == 0)
+		r = follow_append_flag(rq, file.f);
 	if (r == 0 && was_appended(rq, file.f->fd)) {
 		rp->h.a = rq->h.len;
 		return 0;
@@ -170,6 +198,16 @@ int op_write(struct request *rq, struct reply *rp)
 		(void)request_put_attr(rq, file.f->fd, rp);
 	records_check_room(rq, file.f->fd, rp);
 	return FAIL_POINT("mfsfuse/server/written");
+}
+
+int served_file_flush(const struct served_file *f)
+{
+	int copy;
+
+	if (!f->is_remote || (f->flags & O_ACCMODE) == O_RDONLY)
+		return 0;
+	copy = fcntl(f->fd, F_DUPFD_CLOEXEC, 0);
+	return (copy < 0 ? fdatasync(f->fd) : close(copy)) < 0 ? -errno : 0;
 }
 
 static int write_patch_runs(int fd, const struct request *rq)
@@ -211,7 +249,10 @@ int op_patch(struct request *rq, struct reply *rp)
 		r = not_appending = reopen_fd(file.f->fd, O_WRONLY);
 	if (r >= 0)
 		r = request_become(rq);
-	return r < 0 ? r : write_patch_runs(not_appending < 0 ? file.f->fd : not_appending, rq);
+	if (r >= 0)
+		r = write_patch_runs(not_appending < 0 ? file.f->fd : not_appending, rq);
+	/* A mapping may outlast the last FLUSH. */
+	return r < 0 ? r : served_file_flush(file.f);
 }
 
 int op_fsync(struct request *rq, struct reply *rp)

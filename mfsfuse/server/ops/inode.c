@@ -20,6 +20,7 @@
 #include "mfsfuse/server/exports.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/pins/pins.h"
+#include "mfsfuse/server/sharing/running_programs.h"
 
 /* ------------------------------------------------------------------ finding */
 
@@ -280,6 +281,8 @@ int op_setattr(struct request *rq, struct reply *rp)
 	fd = request_inode(rq, -EROFS, &file, &node);
 	if (fd < 0)
 		return fd;
+	if (s.valid & MFS_SET_SIZE && program_is_running(rq->s, fd))
+		return -ETXTBSY;
 	behind_flush_others(rq, fd);
 	m.is_mirrored = mirror_renew(rq, rp);
 	r = request_become(rq);

@@ -28,8 +28,8 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/sharing/writers.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
-#include "mfsfuse/server/writers.h"
 
 #define WAITING_MAX 400u /* well below the thread limit of a connection */
 /*
@@ -601,10 +601,13 @@ int op_setlk(struct request *rq, struct reply *rp)
 int op_flush(struct request *rq, struct reply *rp)
 {
 	const struct lock_owner_key key = request_lock_owner_key(rq);
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	const int r =
+		served_file_get(rq->s, rq->h.file, &file.f) < 0 ? 0 : served_file_flush(file.f);
 
 	lock_owner_end(rq->s, &key);
 	lock_owners_note_close(rq->s, rq->h.file, rq->h.b);
-	return 0;
+	return r;
 }
 
 /* ------------------------------------------------------------------ flock */

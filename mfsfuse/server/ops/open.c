@@ -17,9 +17,12 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
-#include "mfsfuse/server/mappers.h"
+#include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/sharing/lone_mappers.h"
+#include "mfsfuse/server/sharing/mappers.h"
+#include "mfsfuse/server/sharing/running_programs.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 /* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
 #define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
@@ -69,6 +72,11 @@ static int open_to_execute(int fd)
 	return reopen_fd(fd, O_RDONLY | O_NOCTTY);
 }
 
+static int check_not_running(const struct request *rq, int fd, int flags)
+{
+	return flags & (O_ACCMODE | O_TRUNC) && program_is_running(rq->s, fd) ? -ETXTBSY : 0;
+}
+
 /* ------------------------------------------------------------------ mapping checks */
 
 /*
@@ -107,6 +115,8 @@ static struct writer *begin_writing(const struct request *rq, int fd, int flags,
 {
 	struct writer *w = writer_new(rq->s, fd, flags);
 
+	if (w)
+		lone_mapper_end(rq->s, fd);
 	if (w && needs_map_check(rq, flags))
 		rp->h.a = others || writer_check_conflict(w, is_lock_likely(flags));
 	return w;
@@ -139,10 +149,23 @@ static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 {
 	struct stat st;
 
-	if (rq->h.flags & MFS_FLAG_FIRST_BYTES && fstat(fd, &st) == 0 && st.st_size > 0 &&
-	    st.st_size <= MFS_FIRST_BYTES_MAX &&
-	    pread(fd, rp->out.data + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
+	if (!(rq->h.flags & MFS_FLAG_FIRST_BYTES) || fstat(fd, &st) < 0 || st.st_size <= 0 ||
+	    st.st_size > MFS_FIRST_BYTES_MAX)
+		return;
+	if (rq->h.node.kind == MFS_FH_HANDLE)
+		file_await_writes(fd);
+	if (pread(fd, rp->out.data + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
 		rp->out.len += (size_t)st.st_size;
+}
+
+/* The client's kernel repeats an open only once, so the file must then not vanish under it. */
+static void note_repetition(const struct request *rq, int fd)
+{
+	struct statx st;
+
+	if (rq->h.b && statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &st) == 0 &&
+	    st.stx_size >= rq->h.b)
+		fleeting_note_stale(rq->s);
 }
 
 /* Recalls the grants of other clients that conflict with this open. */
@@ -169,6 +192,8 @@ int op_open(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	r = check_regular_file(node.fd);
+	if (r == 0)
+		r = check_not_running(rq, node.fd, flags);
 	if (r < 0)
 		return r;
 	behind_flush_others(rq, node.fd);
@@ -191,6 +216,7 @@ int op_open(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	put_first_bytes(rq, fd, rp);
+	note_repetition(rq, fd);
 	return served_file_add(rq->s, rq->h.file, &rq->h.node,
 			       &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
 						  may_map(rq, rp), rp->h.b});
@@ -200,6 +226,8 @@ static int add_open_file(struct request *rq, int fd, int flags)
 {
 	struct writer *writer = writer_new(rq->s, fd, flags);
 
+	if (writer)
+		lone_mapper_end(rq->s, fd);
 	recall_for_open(rq, fd, writer);
 	return served_file_add(
 		rq->s, rq->h.file, &rq->h.node,
@@ -257,6 +285,9 @@ static int open_existing(struct creation *c, int dir, const char *name)
 		return -errno;
 	if (check_regular_file(fd) < 0)
 		return -ESTALE;
+	r = check_not_running(c->rq, fd, c->flags);
+	if (r < 0)
+		return r;
 	/* No name changes, so other mutations need not wait while this open blocks. */
 	if (!(c->flags & O_TRUNC))
 		mutation_end(&c->m);

@@ -3,6 +3,8 @@
  * The server's operation USES, which tells a client whether other clients or processes of this node
  * have one of its files open.
  */
+#include "mfsfuse/server/ops/uses.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -88,11 +90,41 @@ static int add_local_writers(struct use_search *search)
 	return r;
 }
 
+/* Does not ask a network file system, which may refuse root. */
+static int identify(struct use_search *search, int fd)
+{
+	struct statx st;
+
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &st) < 0)
+		return -errno;
+	search->dev = makedev(st.stx_dev_major, st.stx_dev_minor);
+	search->ino = st.stx_ino;
+	return 0;
+}
+
+static unsigned int find_local_writers(int fd)
+{
+	struct use_search search = {0};
+
+	if (identify(&search, fd) < 0 || add_local_writers(&search) < 0)
+		return MFS_USE_WRITE | MFS_USE_GUESSED;
+	return search.uses;
+}
+
+bool uses_has_local_writer(int fd)
+{
+	return (find_local_writers(fd) & (MFS_USE_WRITE | MFS_USE_GUESSED)) == MFS_USE_WRITE;
+}
+
+bool uses_may_have_local_writer(int fd)
+{
+	return find_local_writers(fd) & MFS_USE_WRITE;
+}
+
 int op_uses(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	struct use_search search = {.asker = rq->s};
-	struct statx st;
 	int r;
 
 	if (rq->h.uid != 0)
@@ -100,11 +132,9 @@ int op_uses(struct request *rq, struct reply *rp)
 	r = served_file_get(rq->s, rq->h.file, &file.f);
 	if (r < 0 || (rq->h.a && !may_have_writer(file.f->fd)))
 		return r;
-	/* Do not ask a network file system, which may refuse root. */
-	if (statx(file.f->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_INO, &st) < 0)
-		return -errno;
-	search.dev = makedev(st.stx_dev_major, st.stx_dev_minor);
-	search.ino = st.stx_ino;
+	r = identify(&search, file.f->fd);
+	if (r < 0)
+		return r;
 	search.node = &file.f->node;
 	sessions_each(add_session_uses, &search);
 	if (rq->h.a)

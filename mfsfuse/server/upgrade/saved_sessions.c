@@ -20,7 +20,7 @@
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/link_paths.h"
 #include "mfsfuse/server/pins/pins.h"
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 #define RECORD_MAX (512 + PATH_MAX)
 /* Recalls go on until execve(), and clients ignore grants that are older than their last recall. */

@@ -31,7 +31,7 @@ static bool near; /* protected by deleg.lock */
 /* True for the operations that a running request may be waiting for. */
 static bool is_awaited(uint16_t op)
 {
-	return op == MFS_OP_RELEASE || op == MFS_OP_RECALLED || op == MFS_OP_MAPPED ||
+	return op == MFS_OP_RELEASE || op == MFS_OP_RECALLED || op == MFS_OP_ANSWER ||
 	       op == MFS_OP_CANCEL;
 }
 

@@ -12,7 +12,7 @@
 #define OURS 'w'   /* what programs on this node store */
 #define THEIRS 't' /* what the server has by now */
 
-static struct peer peer = {.features = MFS_FEATURE_PATCH};
+static struct peer peer = {.features = MFS_FEATURE_PATCH | MFS_FEATURE_QUESTIONS};
 static struct inode inode = {.peer = &peer};
 static uint8_t mapped[SIZE], served[SIZE];
 
@@ -20,7 +20,8 @@ static int set_up(void **state)
 {
 	memset(mapped, OLD, SIZE);
 	memset(served, THEIRS, SIZE);
-	inode.locks = 1;
+	inode.locks = inode.mappable_rw = 1;
+	inode.writes_alone = false;
 	return 0;
 }
 
@@ -77,9 +78,20 @@ static void test_page_without_copy_is_written_whole(void **state)
 	assert_memory_equal(served + SIZE - PAGE - 1, "to", 2);
 }
 
-static void test_file_without_locks_gets_no_copies(void **state)
+static void test_without_locks_only_changed_bytes_are_written(void **state)
 {
 	inode.locks = 0;
+	read_pages(0, 3);
+	for (size_t at = 0; at < SIZE; at += 2)
+		mapped[at] = OURS;
+	assert_int_equal(write_back(), SIZE / 2);
+	assert_memory_equal(served, "wtwt", 4);
+}
+
+static void test_lone_writer_gets_no_copies(void **state)
+{
+	inode.locks = 0;
+	inode.writes_alone = true;
 	read_pages(0, 3);
 	assert_int_equal(write_back(), SIZE);
 }
@@ -118,7 +130,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_only_changed_words_are_written_once),
 		TEST(test_page_without_copy_is_written_whole),
-		TEST(test_file_without_locks_gets_no_copies),
+		TEST(test_without_locks_only_changed_bytes_are_written),
+		TEST(test_lone_writer_gets_no_copies),
 		TEST(test_write_is_not_repeated_by_a_patch),
 		TEST(test_drop_keeps_newer_copies),
 		TEST(test_largest_patch_fits),

@@ -58,7 +58,7 @@ static int tear_down(void **state)
 
 static struct hold *hold_name(struct session *s, const char *name)
 {
-	struct hold *h = hold_new(s, &dir_fh, &dir_key, true);
+	struct hold *h = hold_new(s, &dir_fh, &dir_key, 0, true);
 
 	assert_non_null(h);
 	nameset_add(&h->names, name);
@@ -68,7 +68,7 @@ static struct hold *hold_name(struct session *s, const char *name)
 /* Gives @s the file's attributes, and its contents if @contents. */
 static struct hold *hold_file(struct session *s, bool contents)
 {
-	struct hold *h = hold_new(s, &file_fh, &file_key, false);
+	struct hold *h = hold_new(s, &file_fh, &file_key, 0, false);
 
 	assert_non_null(h);
 	h->contents = contents;

@@ -2,7 +2,7 @@
 /*
  * Implements writers.h with a table of inodes. Each inode has a list of its writers, oldest first.
  */
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -17,7 +17,9 @@
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/local_mappings.h"
+#include "mfsfuse/server/ops/uses.h"
+#include "mfsfuse/server/sharing/local_mappings.h"
+#include "mfsfuse/server/sharing/lone_mappers.h"
 
 /* The time from close(2) on a busy client to the end of the open file here. */
 #define CLOSE_MS 100u
@@ -30,6 +32,8 @@
 #define SKIP_LOCAL_WAIT_MS 60000u
 #define LOCKLESS_SLOTS 256u
 #define WAITING_MAX 64u
+/* A local writer that has just passed its gate is not in /proc yet, and the search is dear. */
+#define LONE_AGAIN_MS 1000
 
 struct file_key {
 	uint64_t dev, ino;
@@ -41,6 +45,10 @@ struct written_file {
 	bool locked;          /* a client has taken a lock since this entry was made */
 	unsigned int mappers; /* writers that may map the file */
 	struct mfs_fh node;   /* set while there are such writers */
+	struct lone_mapper lone;
+	bool is_lone_confirmed;
+	unsigned int lone_enders; /* writers that wait for it */
+	int64_t lone_ended_ms;
 	UT_hash_handle hh;
 };
 
@@ -169,8 +177,12 @@ void writer_close(struct writer *w, int fd)
 	if (w) {
 		pthread_mutex_lock(&lock);
 		w->closing = true;
-		if (w->may_map && --w->file->mappers == 0)
+		if (w->may_map && --w->file->mappers == 0) {
 			local_maps_release(fd);
+			lone_mappers_release(fd);
+			w->file->lone.s = NULL;
+			w->file->is_lone_confirmed = false;
+		}
 		pthread_cond_broadcast(&changed);
 		pthread_mutex_unlock(&lock);
 		FAIL_POINT("mfs/writer-closes");
@@ -204,6 +216,74 @@ bool writer_has_seen_lock(const struct writer *w)
 {
 	LOCK_SCOPE(&lock);
 	return w && w->file->locked;
+}
+
+/* ------------------------------------------------------------------ lone mappers */
+
+static void clear_lone(struct written_file *f)
+{
+	f->lone.s = NULL;
+	f->is_lone_confirmed = false;
+	f->lone_ended_ms = clock_ms();
+}
+
+enum lone_claim writer_claim_lone(struct writer *w, const struct mfs_fh *node)
+{
+	struct written_file *f = w && w->may_map ? w->file : NULL;
+
+	LOCK_SCOPE(&lock);
+	if (!f || f->lone_enders || clock_ms() < f->lone_ended_ms + LONE_AGAIN_MS)
+		return LONE_REFUSED;
+	for (const struct writer *o = f->writers; o; o = o->next)
+		if (o->s != w->s)
+			return LONE_REFUSED;
+	if (f->lone.s)
+		return f->is_lone_confirmed ? LONE_HELD : LONE_REFUSED;
+	f->lone = (struct lone_mapper){w->s, *node};
+	return LONE_CLAIMED;
+}
+
+bool writer_confirm_lone(struct writer *w, bool is_alone)
+{
+	struct written_file *f = w->file;
+
+	LOCK_SCOPE(&lock);
+	if (!is_alone || f->lone_enders || f->lone.s != w->s)
+		clear_lone(f);
+	else
+		f->is_lone_confirmed = true;
+	return f->is_lone_confirmed;
+}
+
+struct lone_mapper writers_begin_sharing(const struct session *s, int fd)
+{
+	struct written_file *f;
+	struct file_key key;
+
+	if (!get_file_key(fd, &key))
+		return (struct lone_mapper){0};
+	LOCK_SCOPE(&lock);
+	f = find_written_file(&key);
+	if (!f || !f->lone.s || f->lone.s == s)
+		return (struct lone_mapper){0};
+	f->lone_enders++;
+	return f->lone;
+}
+
+/* The entry may have been made anew meanwhile. */
+void writers_end_sharing(int fd)
+{
+	struct written_file *f;
+	struct file_key key;
+
+	if (!get_file_key(fd, &key))
+		return;
+	LOCK_SCOPE(&lock);
+	f = find_written_file(&key);
+	if (f && f->lone_enders) {
+		f->lone_enders--;
+		clear_lone(f);
+	}
 }
 
 /* ------------------------------------------------------------------ other nodes */
@@ -276,11 +356,8 @@ static struct writer *find_closing_writer(const struct written_file *f, const st
 	return own;
 }
 
-/*
- * Waits briefly for the files that @s is closing. Returns true if a client still has the file open
- * for writing. The caller holds the lock.
- */
-static bool wait_for_closing_writers(const struct file_key *key, const struct session *s)
+/* Waits briefly for the files that @s is closing. The caller holds the lock. */
+static void wait_for_closing_writers(const struct file_key *key, const struct session *s)
 {
 	const uint64_t end = (uint64_t)clock_ms() + CLOSE_MS;
 	struct written_file *f;
@@ -293,7 +370,6 @@ static bool wait_for_closing_writers(const struct file_key *key, const struct se
 		else
 			wait_for_change(end);
 	}
-	return f;
 }
 
 static bool has_record_lock(int fd)
@@ -316,24 +392,36 @@ bool writers_exist(int fd)
 	return get_file_key(fd, &key) && has_client_writer(&key);
 }
 
+/* A lease cannot tell a local writer from the server, but programs that lock need no search. */
+static bool has_hidden_local_writer(int fd, const struct file_key *key)
+{
+	const struct written_file *f;
+	bool is_locked;
+
+	pthread_mutex_lock(&lock);
+	f = find_written_file(key);
+	is_locked = f && f->locked;
+	pthread_mutex_unlock(&lock);
+	return !is_locked && uses_has_local_writer(fd);
+}
+
 bool writers_are_local(const struct session *s, int fd, bool patient)
 {
 	_cleanup_fd_ int file = -1;
 	struct file_key key;
 	uint64_t end;
-	bool known;
 
 	if (!get_file_key(fd, &key))
 		return false;
 	pthread_mutex_lock(&lock);
-	known = wait_for_closing_writers(&key, s);
+	wait_for_closing_writers(&key, s);
 	patient = patient && !is_lockless(&key);
 	pthread_mutex_unlock(&lock);
-	file = known ? -1 : reopen_fd(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+	file = reopen_fd(fd, O_RDONLY | O_NONBLOCK | O_NOCTTY);
 	end = (uint64_t)clock_ms() + LOCAL_MS;
 	while (file >= 0 && lease_has_writer(file)) {
-		/* Another request may have opened the file meanwhile. */
-		if (has_record_lock(file) || has_client_writer(&key))
+		if (has_record_lock(file) ||
+		    (has_client_writer(&key) && !has_hidden_local_writer(file, &key)))
 			return false;
 		if (!patient || (uint64_t)clock_ms() >= end) {
 			pthread_mutex_lock(&lock);
@@ -341,7 +429,7 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 			pthread_mutex_unlock(&lock);
 			return true;
 		}
-		usleep(1000);
+		usleep(has_client_writer(&key) ? LOCAL_MS * 1000 / 4 : 1000);
 	}
 	return false;
 }

@@ -3,8 +3,8 @@
  * Lets mosix-mfsd find out whether any program really has a file mapped. Only the program's own
  * node can see that.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_MAPPERS_H
-#define MOSIX_MFSFUSE_SERVER_MAPPERS_H
+#ifndef MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
+#define MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 
 #include "mfsfuse/server/server.h"
 

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Implements the gates of local_mappings.h. A fanotify event does not name its system call, so the
- * gates read that from /proc.
- */
-#include "mfsfuse/server/local_mappings.h"
+/* Implements the gates of local_mappings.h. */
+#include "mfsfuse/server/sharing/local_mappings.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,53 +10,19 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/gate.h"
-#include "mfsfuse/server/mappers.h"
-#include "mfsfuse/server/writers.h"
+#include "mfsfuse/server/gate_call.h"
+#include "mfsfuse/server/sharing/mappers.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 #ifndef FAN_PRE_ACCESS
 #define FAN_PRE_ACCESS 0x00100000
 #endif
 #define GUARD_EVENTS (FAN_OPEN_PERM | FAN_PRE_ACCESS)
 #define SYS_MMAP2_I386 192
-/* A thread reports its event before it sleeps, but /proc shows the call only once it sleeps. */
-#define SLEEP_TRIES 5000
-#define SLEEP_PAUSE_US 20
 
-struct system_call {
-	long number; /* -1: unknown */
-	unsigned long args[5];
-};
-
-/* Returns the text of a file in /proc/TID, or NULL. */
-static char *read_thread_file(pid_t tid, const char *name)
-{
-	char path[48], *text = NULL;
-
-	snprintf(path, sizeof(path), "../%d/%s", (int)tid, name);
-	return file_read_at(server.proc, path, 256, &text, NULL) < 0 ? NULL : text;
-}
-
-static struct system_call read_system_call(pid_t tid)
-{
-	for (int i = 0; i < SLEEP_TRIES; i++) {
-		_cleanup_free_ char *text = read_thread_file(tid, "syscall");
-		struct system_call c;
-
-		if (text && sscanf(text, "%ld %lx %lx %lx %lx %lx", &c.number, &c.args[0],
-				   &c.args[1], &c.args[2], &c.args[3], &c.args[4]) == 6)
-			return c;
-		if (!text || strcmp(text, "running\n") != 0)
-			break;
-		usleep(SLEEP_PAUSE_US);
-	}
-	return (struct system_call){.number = -1};
-}
-
-static bool may_open_to_map(const struct system_call *c)
+static bool may_open_to_map(const struct gate_call *c)
 {
 	return c->number != SYS_openat || (c->args[2] & O_ACCMODE) == O_RDWR;
 }
@@ -68,7 +31,7 @@ static bool may_open_to_map(const struct system_call *c)
  * As on clients, the descriptor's mode decides, not the mapping's: LMDB reads its mapping and
  * writes with pwrite().
  */
-static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
+static bool is_shared_writable_mapping(pid_t tid, const struct gate_call *c)
 {
 	struct stat link;
 	char path[48];
@@ -80,27 +43,14 @@ static bool is_shared_writable_mapping(pid_t tid, const struct system_call *c)
 	       link.st_mode & S_IWUSR;
 }
 
-/*
- * True for criu, which maps the files of a job whose frozen copy at the source still has them open.
- */
-static bool is_restoring_job(pid_t tid)
-{
-	_cleanup_free_ char *name = read_thread_file(tid, "comm");
-	struct stat owner;
-	char path[32];
-
-	snprintf(path, sizeof(path), "../%d", (int)tid);
-	return name && strcmp(name, "criu\n") == 0 && fstatat(server.proc, path, &owner, 0) == 0 &&
-	       owner.st_uid == 0;
-}
-
 static bool local_maps_needs_decision(const struct gate_event *event)
 {
-	const struct system_call c = read_system_call(event->tid);
+	const struct gate_call c = gate_call_read(event->tid);
 
 	if (!(event->mask & FAN_OPEN_PERM))
-		return is_shared_writable_mapping(event->tid, &c) && !is_restoring_job(event->tid);
-	if (may_open_to_map(&c) && !is_restoring_job(event->tid))
+		return is_shared_writable_mapping(event->tid, &c) &&
+		       !gate_call_is_restore(event->tid);
+	if (may_open_to_map(&c) && !gate_call_is_restore(event->tid))
 		fanotify_mark(event->gate->fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK,
 			      FAN_PRE_ACCESS, event->fd, NULL);
 	return false;
@@ -125,12 +75,12 @@ static struct gate gate = {
 /* A program that truncates the file or appends to it is unlikely to share memory through it. */
 static bool local_open_needs_decision(const struct gate_event *event)
 {
-	const struct system_call c = read_system_call(event->tid);
+	const struct gate_call c = gate_call_read(event->tid);
 	const unsigned long flags = c.args[c.number == SYS_open ? 1 : 2];
 
 	return (c.number == SYS_open || c.number == SYS_openat) &&
 	       (flags & (O_ACCMODE | O_TRUNC | O_APPEND)) == O_RDWR &&
-	       !is_restoring_job(event->tid);
+	       !gate_call_is_restore(event->tid);
 }
 
 static bool local_open_decide(const struct gate_event *event)

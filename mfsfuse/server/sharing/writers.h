@@ -5,8 +5,8 @@
  * server forbids mappings to a client that opens a file for reading and writing while another node
  * has it open for writing and no program uses locks.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_WRITERS_H
-#define MOSIX_MFSFUSE_SERVER_WRITERS_H
+#ifndef MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
+#define MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
 
 #include "mfsfuse/server/server.h"
 
@@ -43,11 +43,33 @@ bool writer_has_seen_lock(const struct writer *w);
 bool writer_check_conflict(struct writer *w, bool patient);
 
 /*
- * True if a process of this node has the file open for writing and holds no record lock. The server
- * cannot tell while a client has the file open for writing too, and returns false then. @s is about
- * to open the file. Needs the server's capabilities; waits for a lock if @patient.
+ * True if a process of this node has the file open for writing and holds no record lock. @s is
+ * about to open the file. Needs the server's capabilities; waits for a lock if @patient.
  */
 bool writers_are_local(const struct session *s, int fd, bool patient);
+
+/* The only session that writes a file (lone_mappers.h). */
+struct lone_mapper {
+	const struct session *s; /* NULL: there is none */
+	struct mfs_fh node;
+};
+
+enum lone_claim {
+	LONE_REFUSED, /* another session writes the file, or another writer has just come */
+	LONE_CLAIMED, /* the caller must search for local writers, and confirm the claim */
+	LONE_HELD,
+};
+
+/* Tries to make the session of @w, which may be NULL, the lone mapper. */
+enum lone_claim writer_claim_lone(struct writer *w, const struct mfs_fh *node);
+/* Returns false, and gives the claim up, unless @is_alone and no writer has come since. */
+bool writer_confirm_lone(struct writer *w, bool is_alone);
+/*
+ * Returns the lone mapper, unless that is @s. If there is one, nobody becomes it until the caller
+ * has asked it to share and has called writers_end_sharing().
+ */
+struct lone_mapper writers_begin_sharing(const struct session *s, int fd);
+void writers_end_sharing(int fd);
 
 /* True if a client has the file open for writing. */
 bool writers_exist(int fd);

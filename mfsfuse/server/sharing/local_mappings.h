@@ -9,8 +9,8 @@
  * The kernel sends the same event for each read and write. So the gate ignores all three calls
  * until a local process opens the file for reading and writing.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_LOCAL_MAPPINGS_H
-#define MOSIX_MFSFUSE_SERVER_LOCAL_MAPPINGS_H
+#ifndef MOSIX_MFSFUSE_SERVER_SHARING_LOCAL_MAPPINGS_H
+#define MOSIX_MFSFUSE_SERVER_SHARING_LOCAL_MAPPINGS_H
 
 #include <stdbool.h>
 

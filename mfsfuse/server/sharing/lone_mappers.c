@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stops local writers at a gate, and asks the lone mapper to share; see lone_mappers.h. */
+#include "mfsfuse/server/sharing/lone_mappers.h"
+
+#include <sys/fanotify.h>
+
+#include "mfsfuse/server/gate.h"
+#include "mfsfuse/server/gate_call.h"
+#include "mfsfuse/server/ops/uses.h"
+#include "mfsfuse/server/sharing/questions.h"
+#include "mfsfuse/server/sharing/writers.h"
+
+static bool is_lone_mapper(struct session *s, const void *arg, struct mfs_fh *ret)
+{
+	const struct lone_mapper *lone = arg;
+
+	*ret = lone->node;
+	return s == lone->s;
+}
+
+void lone_mapper_end(const struct session *s, int fd)
+{
+	const struct lone_mapper lone = writers_begin_sharing(s, fd);
+
+	if (!lone.s)
+		return;
+	(void)questions_ask(MFS_ASK_SHARE, is_lone_mapper, &lone);
+	writers_end_sharing(fd);
+}
+
+static bool needs_decision(const struct gate_event *event)
+{
+	return gate_call_access(event->tid, event->fd) != GATE_READS;
+}
+
+static bool decide(const struct gate_event *event)
+{
+	lone_mapper_end(NULL, event->fd);
+	return true;
+}
+
+static struct gate gate = {
+	.needs_decision = needs_decision,
+	.decide = decide,
+	.waits_for_leases = true, /* for the brief lease of lease_is_alone() */
+	.fan = -1,
+};
+
+void lone_mappers_start(void)
+{
+	gate_start(&gate);
+}
+
+void lone_mappers_release(int fd)
+{
+	(void)fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+}
+
+/* The search comes last: it finds the writers that have passed before the gate was there. */
+bool lone_mapper_begin(const struct served_file *f)
+{
+	const enum lone_claim claim = writer_claim_lone(f->writer, &f->node);
+	bool is_gated;
+
+	if (claim != LONE_CLAIMED)
+		return claim == LONE_HELD;
+	is_gated = f->is_remote || fanotify_mark(gate.fan, FAN_MARK_ADD | FAN_MARK_EVICTABLE,
+						 FAN_OPEN_PERM, f->fd, NULL) == 0;
+	return writer_confirm_lone(f->writer, is_gated && !uses_may_have_local_writer(f->fd));
+}
