@@ -3,18 +3,27 @@
  * no_root DIRECTORY MOUNT-POINT: shows a directory the way that NFS with root_squash does. Each
  * call runs with the caller's user and group, without capabilities, and root counts as nobody.
  * Nothing is cached, so every use of a path is checked.
+ *
+ * Some names fail. As on NFS beyond a quota, writes to *.late succeed but store nothing, and the
+ * next close() says so. In *.badN, the block of 4 KiB with the number N cannot be read.
  */
 #define FUSE_USE_VERSION 31
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fuse3/fuse.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/fsuid.h>
 #include <unistd.h>
 
 #define NOBODY 65534
+#define BLOCK 4096
+#define FILES_MAX 65536
+
+static atomic_int late_errors[FILES_MAX]; /* by descriptor */
 
 /* Becomes the caller, and returns @path relative to the working directory. */
 static const char *enter(const char *path)
@@ -65,6 +74,16 @@ static int on_open(const char *path, struct fuse_file_info *file)
 	return on_create(path, 0, file);
 }
 
+static int on_flush(const char *path, struct fuse_file_info *file)
+{
+	return atomic_exchange(&late_errors[file->fh % FILES_MAX], 0);
+}
+
+static int on_truncate(const char *path, off_t size, struct fuse_file_info *file)
+{
+	return result(file ? ftruncate((int)file->fh, size) : truncate(enter(path), size));
+}
+
 static int on_release(const char *path, struct fuse_file_info *file)
 {
 	return result(close((int)file->fh));
@@ -84,12 +103,21 @@ static int on_readdir(const char *path, void *list, fuse_fill_dir_t add, off_t a
 
 static int on_read(const char *path, char *data, size_t size, off_t at, struct fuse_file_info *file)
 {
+	const char *bad = path ? strstr(path, ".bad") : NULL;
+	const off_t block = bad ? strtol(bad + strlen(".bad"), NULL, 10) * BLOCK : -BLOCK;
+
+	if (at < block + BLOCK && at + (off_t)size > block)
+		return -EIO;
 	return result(pread((int)file->fh, data, size, at));
 }
 
 static int on_write(const char *path, const char *data, size_t size, off_t at,
 		    struct fuse_file_info *file)
 {
+	if (path && strstr(path, ".late")) {
+		late_errors[file->fh % FILES_MAX] = -EDQUOT;
+		return (int)size;
+	}
 	return result(pwrite((int)file->fh, data, size, at));
 }
 
@@ -121,6 +149,8 @@ int main(int argc, char **argv)
 		.access = on_access,
 		.create = on_create,
 		.open = on_open,
+		.flush = on_flush,
+		.truncate = on_truncate,
 		.release = on_release,
 		.readdir = on_readdir,
 		.read = on_read,
