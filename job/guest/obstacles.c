@@ -102,7 +102,7 @@ static const char *describe_obstacle(const struct findings *m, struct err *e)
 			"it is reading the directory %.200s, whose device differs on another node",
 			m->walked_dir);
 	} else if (m->copies_tree) {
-		err_set(e, 0, "it is copying a directory, whose device differs on another node");
+		err_set(e, 0, "it runs a recursive cp, and device numbers differ on another node");
 		return "when that is done";
 	} else if (m->begun == WALK_AT_FILE) {
 		err_set(e, 0, "it is about to open a file that it has looked at");

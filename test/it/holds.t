@@ -409,7 +409,7 @@ copy_into_itself() { # OPTION
 	fails lab sh n1 mosixctl migrate "$(job_id itself)" n2 >"$test_tmp/out" 2>&1
 	lab sh -u "$job_user" n1 sh -c ': >work/itself/dir/fifo'
 	job_wait itself 30
-	assert_match "$(<"$test_tmp/out")" 'is copying a directory'
+	assert_match "$(<"$test_tmp/out")" 'runs a recursive cp'
 	assert_match "$(lab sh n1 cat $job_base/work/itself/err)" 'into itself'
 }
 try "cp -r does not move, and so notices that it copies a directory into itself" copy_into_itself -vR
