@@ -170,11 +170,11 @@ static bool describe_family(const struct job *j, struct err *e)
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
 		    const Mosix__GuestCheckResult *m)
 {
-	_cleanup_free_ char **reasons = calloc(m->n_reasons + 6, sizeof(*reasons));
+	_cleanup_free_ char **reasons = calloc(m->n_reasons + 7, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 	const bool is_root = j && j->spec->spread;
-	struct err e, problem, checkpoint, pull, family;
+	struct err e, problem, checkpoint, pull, family, mount;
 	bool stranded;
 
 	if (!reasons) {
@@ -184,6 +184,11 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 	a.reasons = reasons;
 	if (j && j->spec->lock)
 		reasons[a.n_reasons++] = (char *)LOCKED;
+	if (j && j->spec->private_mount) {
+		err_set(&mount, 0, "It was bound to its home at its start: %s.",
+			j->spec->private_mount);
+		reasons[a.n_reasons++] = mount.text;
+	}
 	if (j && j->frozen)
 		reasons[a.n_reasons++] = (char *)FROZEN;
 	if (is_root)
@@ -207,7 +212,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		a.family = family.text;
 	a.n_notices = notices_of(m->job, &a.notices);
 	a.has_movable = true;
-	a.movable = m->movable && !is_root && !stranded && !(j && j->spec->lock);
+	a.movable = m->movable && !is_root && !stranded &&
+		    !(j && (j->spec->lock || j->spec->private_mount));
 	a.n_decisions = is_root ? 0 : add_decisions(j, m, decisions);
 	a.decisions = decisions;
 	request_answer(d, who, &a);

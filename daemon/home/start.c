@@ -13,6 +13,7 @@
 #include <time.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
@@ -35,10 +36,13 @@
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/job_spec.h"
+#include "job/container/private_mounts.h"
 #include "policy/family/split.h"
 
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096
+#define PRIVATE_MOUNT_NOTICE_MS 10000
 #define START_SECONDS TEST_NUMBER("job/start-seconds", 30)
 /* Overhead of each argument: its entry in the list and the header of malloc(). */
 #define STRING_BYTES 48
@@ -468,13 +472,29 @@ void job_arm_start_timeout(struct job *j)
 	timer_start(j->d->loop, &j->start_timer, on_start_timeout, j, START_SECONDS, 0.0);
 }
 
+/* The root of a family stays at home in any case, but its user should know why its children do. */
+static int bind_to_private_mounts(const struct mosixd *d, Mosix__JobSpec *s, struct err *e)
+{
+	struct err why;
+
+	free(steal_ptr(s->private_mount));
+	if (job_spec_never_moves(s) || s->restore_file || !private_mounts_find(s, &why))
+		return 0;
+	if (!job_spec_allows(s, d->config.self))
+		return err_set(e, -EINVAL, "The job may not run at home, but %s", why.text);
+	s->private_mount = strdup(why.text);
+	s->has_home_only = s->home_only = true;
+	return 0;
+}
+
 int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e)
 {
 	if (!m->spec)
 		return err_set(e, -EINVAL, "This request is not valid");
 	if (job_spec_inherit(m, bundle, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
 	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
-	    job_spec_default_network(c->d, m, e) < 0)
+	    job_spec_default_network(c->d, m, e) < 0 ||
+	    bind_to_private_mounts(c->d, m->spec, e) < 0)
 		return -EINVAL;
 	return checkpoint_bind_to_home(c->d, m, e);
 }
@@ -538,6 +558,31 @@ void job_begin(struct job *j)
 		on_send_failed(j, r);
 }
 
+/*
+ * Away from a terminal, a job that names the mount is not told: it could run nowhere else. Nor is
+ * each line of a batch.
+ */
+static void tell_of_private_mount(struct job *j)
+{
+	static struct {
+		uint32_t uid;
+		int64_t until_ms;
+	} told;
+	const Mosix__JobSpec *s = j->spec;
+	struct err e;
+
+	if (!s->private_mount || s->parent)
+		return;
+	if (s->stdio[STDERR_FILENO] != MOSIX__STDIO_KIND__STDIO_TTY &&
+	    ((told.uid == s->uid && clock_ms() < told.until_ms) ||
+	     private_mounts_find(s, &e) == PRIVATE_MOUNT_NAMED))
+		return;
+	told.uid = s->uid;
+	told.until_ms = clock_ms() + PRIVATE_MOUNT_NOTICE_MS;
+	err_set(&e, 0, "the job stays at home, because %s", s->private_mount);
+	deputy_send_notice(j, e.text);
+}
+
 void job_launch(struct job *j, struct client *c, int *bundle, const struct balance_decision *dec)
 {
 	struct err e;
@@ -555,6 +600,7 @@ void job_launch(struct job *j, struct client *c, int *bundle, const struct balan
 		return;
 	}
 	job_note_placement(j, dec);
+	tell_of_private_mount(j);
 	job_arm_start_timeout(j);
 	if (j->spec->network)
 		PUBLISH(j->d, network_wanted, j);
@@ -586,9 +632,9 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 
 	if (!parent || parent->killed || family_is_frozen(parent) || parent->awaits_memory ||
 	    family_save_is_closed(root) || parent->spec->lock || d->admin.stay ||
-	    jobs_check_room(d, m->spec->uid, &e) < 0 || job_pids_choose(m, &e) < 0 ||
-	    job_set_number(d, m->spec, &e) < 0 || job_choose_node(d, m, &n, &dec, &e) < 0 ||
-	    n->self)
+	    private_mounts_find(parent->spec, &e) || jobs_check_room(d, m->spec->uid, &e) < 0 ||
+	    job_pids_choose(m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
+	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
 		return;
 	j = new_job(d, NULL, m, nodes_find(d, d->config.self), &e);
 	if (!j)

@@ -23,6 +23,7 @@
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/private_mounts.h"
 
 /* ------------------------------------------------------------------ state machines */
 
@@ -356,6 +357,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 		     struct err *e)
 {
 	struct jobid_text id = jobid_str(j->id);
+	struct err why;
 
 	if (j->search)
 		return job_search_error(j, e);
@@ -380,6 +382,13 @@ static int check_job(const struct job *j, const struct node *target, const struc
 			"Job %s stays at home, because it has inherited descriptor %d, which "
 			"cannot travel (see mosix-run --close-fds)",
 			id.s, descriptor_spec_first_real(j->spec));
+	if (j->spec->private_mount && target->number != j->d->config.self)
+		return err_set(e, -EPERM, "Job %s was bound to its home at its start: %s", id.s,
+			       j->spec->private_mount);
+	/* The user may have made such a mount since the job's start. */
+	if (who->by_daemon && j->copy.node == j->d->config.self &&
+	    private_mounts_find(j->spec, &why))
+		return err_set(e, -EPERM, "Job %s stays at home, because %s", id.s, why.text);
 	if (j->spec->home_only && target->number != j->d->config.self)
 		return err_set(e, -EPERM, "Job %s was started to stay at home", id.s);
 	if (!job_spec_tolerates(j->spec, target->number))

@@ -32,7 +32,7 @@ static void make_child(Mosix__JobSpec *s)
 	s->on_end = NULL;
 	s->has_checkpoint_every = s->has_restore_id = s->has_same_output = false;
 	s->has_former_job = false;
-	s->checkpoint_file = s->restore_file = NULL;
+	s->checkpoint_file = s->restore_file = s->private_mount = NULL;
 }
 
 static void set_descriptors(struct parts *p, struct plan *plan)
