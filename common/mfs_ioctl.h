@@ -116,6 +116,25 @@ enum mfs_use {
 /* Costs far less, but may leave out readers, and may guess. */
 #define MFS_IOC_WRITERS _IOR('m', 0x57, uint32_t)
 
+enum mfs_gathering {
+	MFS_GATHER_NEEDLESS, /* the job may map the file where it is */
+	MFS_GATHER_WAIT,     /* other jobs are on their way home; ask again */
+	MFS_GATHER_DONE,     /* the job may map the file at home */
+	MFS_GATHER_REFUSED,  /* a program that may map it stays on another node */
+};
+
+struct mfs_gather {
+	uint64_t job;
+	uint32_t shuns_neighbours; /* other jobs on this node count too */
+	uint32_t state;            /* enum mfs_gathering: the last result, and then the new one */
+};
+
+/* If the job and others would map the file on different nodes, calls those others home. */
+#define MFS_IOC_GATHER _IOWR('m', 0x47, struct mfs_gather)
+#define MFS_GATHER_SECONDS 40 /* after which nobody waits for them any more */
+#define MFS_GATHER_PAUSE_US 100000
+#define MFS_GATHER_TEXT "it writes " /* begins the reason for the pull of such a job */
+
 #define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
 
 struct mfs_start {

@@ -9,11 +9,14 @@ mosix-consistency - when programs on different nodes see each other's changes to
 Each file is stored on one node, its _server_. The other nodes are its _clients_. Programs on a
 client reach the file through _/mfs_ or, if they are jobs, through the "/" of their home. This page
 describes the guarantees that these programs can rely on. Some depend on the kernel;
-_doc/manual/versions.md_ has the versions.
+_doc/manual/versions.md_ has the versions. *mosix-mfs*(8) lists further differences.
+
+The tests check these rules with a server on ext4, XFS, btrfs, tmpfs, ext4 with times in whole
+seconds, NFS 4, and a FUSE file system that fails. They have not run on ZFS, Ceph or Lustre.
 
 # WHEN A CHANGE IS SEEN
 
-The setting *change_log* makes one exception to these rules; see NEW FILES OF JOBS.
+The setting *change_log* makes one exception to these rules; see *mosixd.conf*(5).
 
 *Contents.* A program that opens a file, on any node, sees all earlier writes. A program that
 already has the file open sees another program's *write*(2) as soon as that call has returned.
@@ -40,20 +43,19 @@ it must call *fstat*(2) first. If it has opened the file for writing, *read*(2) 
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
 1 MiB. If *fcntl*(2) has set that flag on a file that was opened with O_RDWR, another node's
-write can come between the pages of one.
+write can come between the pages of one. A reader may get zeros for bytes that another process on its
+client appends at that moment. For *read*(2) that is ruled out if the writer had the file open at the reader's
+*open*(2), or had appended within the minute before.
 
 *Programs.* Nobody can open a program for writing while a job runs it: "Text file busy", or on the
 server before Linux 6.14 "Operation not permitted". This does not hold for programs that root owns,
 nor for the server's own processes on a network file system.
 
-*Working directories.* When a directory is renamed on another node, a job that works in it or below
-it keeps its files, but *getcwd*(3) and ".." may show the old place.
+*Working directories.* A job's working directories keep their file systems mounted. *getcwd*(3) and
+".." follow a rename on another node within a second, or later on a node with hundreds of processes
+in jobs.
 
-*Deleted files.* An open file stays usable after it is deleted. The server does not know about open
-fifos, sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes
-that the client saw last, and calls that would change or reopen the file fail with "Stale file
-handle". So does *fstat*(2) if another node has deleted a regular file or a directory that is held
-only with O_PATH.
+*Deleted files.* An open file stays usable after it is deleted.
 
 *NFS.* If the server has a file on NFS and another machine changes it, a job sees that when it
 starts or moves, and when it locks or opens the file. But in its first five seconds on a node, an
@@ -64,41 +66,6 @@ to keep clients from caching it. They never cache other network file systems.
 
 *ZFS and overlayfs.* Clients see a rollback of ZFS some seconds late. On overlayfs they may miss
 root's stores to a mapping whose file is closed, if only root may write that file.
-
-# NEW FILES OF JOBS
-
-By default a job waits for its home when it creates, closes or removes a file, and gets home's
-answer. The rest of this section applies only if home has *change_log = yes* in *mosixd.conf*(5).
-Use that setting only if no job shares the names of its new files with other programs.
-
-A job that has started away from home may then create, write, reopen and remove its small new files
-before its home knows. These changes arrive in order, usually within milliseconds, and before any of these takes effect:
-the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
-its exit status. So whoever hears from the job finds its files.
-
-A message can overtake the files if the job sends it with *sendmsg*(2) on an unconnected socket,
-through a socket of a 32-bit program, or through a FIFO to another job on its node. Call *fsync*(2)
-first in such a program.
-
-If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes
-effect, and *mosix-run* names the file and the error. That happens if another program creates the
-same name at that moment, or renames a file that the job removes. A full disk rarely causes it,
-because the job waits for home when less than 256 MiB is free.
-
-The job's node also caches the directories that only it has changed in the last two seconds.
-
-# WHAT THIS COSTS LOCAL PROGRAMS
-
-A process that opens a file waits until the clients have given up any cached state that conflicts
-with the open. It also waits for a client that has the file mapped, until that has written its
-pages back. A client that does not answer delays others only once, for at most two seconds; but it
-delays each open for writing of a program that it uses. A
-client drops its whole cache when it has not heard from the server for one second.
-
-While clients read, write or cache a file, *open*(2) on the server may wait for *mosix-mfsd*. Files
-of root below _/usr_, _/etc_, _/opt_, _/var/lib_ and _/nix_ are exempt, so that the machine does not
-depend on that process. Opening such a file for writing with O_NONBLOCK, as *truncate*(1) does, can
-fail once with "Resource temporarily unavailable".
 
 # WRITE ERRORS
 
@@ -130,16 +97,13 @@ A program gets no error if the other process has released the lock already. So *
 whenever the server has lost a lock that its job still holds, and the job runs on. For a detached
 job the warning is in the log of its home, and for other programs in that of the client.
 
-A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. Other
-nodes see that shortly after the call has returned. On a file that only root may write, another
-user's *fcntl*(2) lock may also last until that last close, unless the program unlocks it; a job
-that holds it for two seconds gets a warning. On such a file, *flock*(2) with LOCK_NB may take a
-second to fail.
+A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. The
+server knows that before the job's later changes of files, locks, output, signals and exit status take
+effect. The same holds for the close of a program that the job has written. A message through a
+socket can overtake the close, and so can anything after two seconds without an answer.
 
-F_GETLK gives the PID of a holder on the caller's node, and 0 for one on another node. For an open
-file description lock it gives the process that took it, not -1. _/proc/locks_ and
-_/proc/PID/fdinfo_ on a client do not show these locks; on the server they appear as locks of
-*mosix-mfsd*.
+On a file that only root may write, another user's *fcntl*(2) lock may also last until that last
+close, unless the program unlocks it; a job that holds it for two seconds gets a warning.
 
 # MAPPINGS
 
@@ -153,38 +117,19 @@ file. A process that takes a lock sees everything that other processes had store
 when they released their locks. Changes that no lock protects reach other nodes late. A client
 writes back only the bytes that it has changed, so all that others write to the rest of the file
 stays. With locks it writes back groups of four bytes, and beyond 16 MiB of a file whole pages. On
-a network file system, it may overwrite a process of the server that opens the file later. Mutexes inside a mapping, which
-LMDB uses, do not work between nodes.
+a network file system, it may overwrite a process of the server that opens the file later. Mutexes
+inside a mapping, which LMDB uses, do not work between nodes.
 
-If no client locks a file, only one of the nodes that write to it can map it. If a program opens
-such a file for reading and writing, *mmap*(2) fails with "No such device" (ENODEV) in either of
-these cases:
+Only the processes of one node share a file's pages. So if a job maps a file while it and
+another node have it open for writing, and nobody locks it, all those jobs come home first. They also
+do when a program at home maps the file, if home has Linux 6.14 and ext4, XFS or btrfs. If one cannot
+come, *mmap*(2) fails with "No such device", or at home with "Device or resource busy", and
+*mosix-run* says why. Two jobs that already share the file on another node cannot. MAPPINGS in *mosix-mfs*(8) covers other homes, programs that are no jobs,
+32-bit programs, and jobs with *--no-tether*.
 
-- Another node has the file open for writing.
-- A process on the server has the file open for writing and holds no *fcntl*(2) lock.
-
-The program can still do everything except map the file. The kernel (Linux 6.9 or later) applies the
-refusal to all programs on the node. Until the last of them has closed the file, none of them can
-map it (even read-only), use it with O_DIRECT ("Invalid argument") or execute it ("Text file busy").
-
-On the server, *mmap*(2) fails with "Device or resource busy" (EBUSY) if a program on another node
-opened the file for reading and writing first. This check needs Linux 6.14 and ext4, xfs or btrfs on
-the server. *Other kernels and file systems allow the mapping, and the two programs do not see each
-other's changes.* Start such programs with *mosix-run -h*, or set *guard_opens* in *mosixd.conf*(5).
-That setting does not catch files opened with O_APPEND, with *openat2*(2), through io_uring or by
-32-bit programs.
-
-The kernel also cannot refuse a mapping on a node where a program has the file open for reading, or
-when the file is opened with O_DIRECT. In these cases, opening the file for reading and writing
-fails with EBUSY instead, as long as a program on another node has it mapped.
-
-An open is never refused if it uses O_TRUNC, or if it comes before the other program has mapped the
-file.
-
-The node that opened the file first keeps its mappings, and a node that only reads the file can map
-it. In both cases, the mapping does not immediately show data that other nodes write with
-*write*(2). *mosix-run* warns if a job maps a file for reading while another node has it open for
-writing, and nobody locks it. It looks once a second, and less often in an idle or large job.
+A mapping does not at once show what other nodes write with *write*(2). *mosix-run* warns if a job
+maps a file for reading while another node has it open for writing, and nobody locks it. It looks
+once a second, and less often in an idle or large job.
 
 # DATABASES
 
@@ -212,8 +157,9 @@ name.
 
 # CRASHES AND POWER LOSS
 
-Data that *fsync*(2) has confirmed survives all of the following failures. Other writes are affected
-as follows:
+Data that *fsync*(2) has confirmed survives all of the following failures, with one exception. A job
+that alone has written a large mapping may overwrite whole pages that others write while it has no
+connection to the server; *mosix-run* warns of that. Other writes are affected as follows:
 
 *mosix-mfs*, *mosix-mfsd* or *mosixd* is killed
 	No data is lost, unless the kernel cannot resend FUSE requests (see *mosix-mfs*(8)). On such

@@ -64,6 +64,48 @@ System calls behave the same on files of other nodes as on local files, except a
 - All files have one device number. So *find -xdev*, *rm --one-file-system* and the like cannot skip
   another file system, and fail there with "Invalid cross-device link" (see *mosix*(7)).
 
+A server does not know about open fifos,
+sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes
+that the client saw last, and calls that would change or reopen the file fail with "Stale file
+handle". So does *fstat*(2) if another node has deleted a regular file or a directory that is held
+only with O_PATH.
+
+F_GETLK gives the PID of a holder on the caller's node, and 0 for one on another node. For an open
+file description lock it gives the process that took it, not -1. _/proc/locks_ and
+_/proc/PID/fdinfo_ on a client do not show these locks; on the server they appear as locks of
+*mosix-mfsd*. On a file that only root may write, *flock*(2) with LOCK_NB may take a second to fail.
+
+# MAPPINGS
+
+This section applies to programs that are no jobs, to 32-bit programs, to jobs with *--no-tether*,
+and to a job's files on other nodes than its home. *mosix-consistency*(7) describes the rest.
+
+If no client locks a file, only one of the nodes that write to it can map it. If a program opens
+such a file for reading and writing, *mmap*(2) fails with "No such device" (ENODEV) in either of
+these cases:
+
+- Another node has the file open for writing.
+- A process on the server has the file open for writing and holds no *fcntl*(2) lock.
+
+The program can still do everything except map the file. The kernel (Linux 6.9 or later) applies the
+refusal to all programs on the node. Until the last of them has closed the file, none of them can
+map it (even read-only), use it with O_DIRECT ("Invalid argument") or execute it ("Text file busy").
+
+On the server, *mmap*(2) fails with "Device or resource busy" (EBUSY) if a program on another node
+opened the file for reading and writing first, and is no job that can come home. This check needs
+Linux 6.14 and ext4, xfs or btrfs on the server. *Other kernels and file systems allow the mapping,
+and the two programs do not see each other's changes.*
+Start such programs with *mosix-run -h*, or set *guard_opens* in *mosixd.conf*(5).
+That setting does not catch files opened with O_APPEND, with *openat2*(2), through io_uring or by
+32-bit programs.
+
+The kernel also cannot refuse a mapping on a node where a program has the file open for reading, or
+when the file is opened with O_DIRECT. In these cases, opening the file for reading and writing
+fails with EBUSY instead, as long as a program on another node has it mapped.
+
+An open is never refused if it uses O_TRUNC, or if it comes before the other program has mapped the
+file.
+
 # UNREACHABLE NODES
 
 If a node does not answer, an operation that needs it fails after ten seconds with "No route to

@@ -43,6 +43,19 @@ lookups fail with "Too many open files in system".
 
 The server also records which files a job writes after a checkpoint (*mosix-checkpoints*(7)).
 
+# WHAT THIS COSTS LOCAL PROGRAMS
+
+A process that opens a file waits until the clients have given up any cached state that conflicts
+with the open. It also waits for a client that has the file mapped, until that has written its
+pages back. A client that does not answer delays others only once, for at most two seconds; but it
+delays each open for writing of a program that it uses. A
+client drops its whole cache when it has not heard from the server for one second.
+
+While clients read, write or cache a file, *open*(2) on the server may wait for *mosix-mfsd*. Files
+of root below _/usr_, _/etc_, _/opt_, _/var/lib_ and _/nix_ are exempt, so that the machine does not
+depend on that process. Opening such a file for writing with O_NONBLOCK, as *truncate*(1) does, can
+fail once with "Resource temporarily unavailable".
+
 # OPTIONS
 
 *-s*, *--socket* _PATH_

@@ -65,6 +65,11 @@ Each job runs in its own container.
 - "/" is the root directory of the home node, with all file systems that are mounted there. The job
   accesses it directly at home, and over the network on other nodes. Automounters work. Any other
   file system that the home mounts later appears in the job a moment afterwards; see LIMITS.
+- Other nodes cannot use a FUSE mount that admits only its owner, as *sshfs*(1) and rclone make by
+  default; mount it with *-o allow_root*. Until then that user's jobs stay at home, as *explain* says. A
+  job for which the user names nodes (*-n*, *--on*) still leaves, unless its directory, its output or
+  a word of its command lies in the mount. The same holds for the mounts of desktops and AppImages. A
+  job that is away, or was queued before the mount, gets "Permission denied" there.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program and
   its parent have IDs of the home (PROCESSES in *mosix-run*(1)). The IDs of the other processes
   start at a random number, and mean something only to jobs.
@@ -94,7 +99,7 @@ Each job runs in its own container.
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
   where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
   there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
-  open a named pipe, and to lock a directory.
+  open a named pipe, to lock a directory, and to map a file that another node writes.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
@@ -158,7 +163,8 @@ the same PIDs; use *mktemp*(1) to name files in a directory that they share.
 
 A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
 handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),
-*listen*(2), *sendto*(2) with an address, *flock*(2), and *fstatfs*(2) in a job that has moved with *tail -F*.
+*listen*(2), *sendto*(2) with an address, *flock*(2), a shared *mmap*(2) of a file,
+and *fstatfs*(2) in a job that has moved with *tail -F*.
 If the node allows no real-time threads, the signal may also arrive milliseconds later,
 and the node's log warns. *mosix-run --no-tether* avoids such errors.
 

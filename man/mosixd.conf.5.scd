@@ -179,8 +179,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	Two programs corrupt a file if they map it on different nodes without locks. This setting is
 	for kernels and file systems that cannot refuse such a mapping to this node's programs: with
 	*yes*, opening a file for reading and writing fails with EPERM while another node has it
-	mapped. This also affects programs that would not map the file. The setting applies to files
-	that other nodes open after it takes effect; see *mosix-consistency*(7). Default: *no*.
+	mapped, unless that is a job which can come home.
+	This also affects programs that would not map the file. The setting applies to files
+	that other nodes open after it takes effect; see MAPPINGS in *mosix-mfs*(8). Default: *no*.
 
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
@@ -191,7 +192,7 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	With *yes*, this node's new jobs on other nodes go on before their new files have arrived
 	here. That is faster, but such a job is killed if another program creates the same name, or
 	renames the file, at that moment. With *no*, jobs wait for this node when they create, close
-	or remove a file. See NEW FILES OF JOBS in *mosix-consistency*(7). Default: *no*.
+	or remove a file. See NEW FILES OF JOBS. Default: *no*.
 
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of
@@ -265,6 +266,26 @@ backend web
 
 *level* = *error* | *warning* | *info* | *debug*
 	The least severe level that is logged. *err* and *warn* are accepted too. Default: *info*.
+
+# NEW FILES OF JOBS
+
+With *change_log = yes*, a job that has started away from home may create, write, reopen and remove
+its small new files before its home knows. Use that only if no job shares the names of its new files
+with other programs. The changes arrive in order, usually within milliseconds, and before any of
+these takes effect:
+the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
+its exit status. So whoever hears from the job finds its files.
+
+A message can overtake the files if the job sends it with *sendmsg*(2) on an unconnected socket,
+through a socket of a 32-bit program, or through a FIFO to another job on its node. Call *fsync*(2)
+first in such a program.
+
+If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes
+effect, and *mosix-run* names the file and the error. That happens if another program creates the
+same name at that moment, or renames a file that the job removes. A full disk rarely causes it,
+because the job waits for home when less than 256 MiB is free.
+
+The job's node also caches the directories that only it has changed in the last two seconds.
 
 # EXAMPLE
 

@@ -227,17 +227,23 @@ static int check_local_user(void *arg, const struct proc_file *file)
 	return file->mapped && !has_record_lock(&c->use) ? report_shared(s, c) : 0;
 }
 
-/* Returns bits of enum mfs_use. Other file systems and older servers cannot tell. */
-static uint32_t ask_server(const struct proc_file *file, unsigned long request)
+int shared_files_ask(const struct proc_file *file, unsigned long request, void *arg)
 {
 	_cleanup_fd_ int fd = -1;
 	struct statfs fs;
-	uint32_t uses;
 
 	if (statfs(file->link, &fs) < 0 || fs.f_type != FUSE_SUPER_MAGIC)
-		return 0;
+		return -ENOTTY;
 	fd = open_used_file(file);
-	return fd < 0 || file_reader_ioctl(fd, request, &uses) < 0 ? 0 : uses;
+	return fd < 0 || file_reader_ioctl(fd, request, arg) < 0 ? -ENOTTY : 0;
+}
+
+/* Returns bits of enum mfs_use. Other file systems and older servers cannot tell. */
+static uint32_t ask_server(const struct proc_file *file, unsigned long request)
+{
+	uint32_t uses;
+
+	return shared_files_ask(file, request, &uses) < 0 ? 0 : uses;
 }
 
 bool shared_files_has_remote_writer(const struct proc_file *file)

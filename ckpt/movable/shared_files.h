@@ -31,6 +31,8 @@ enum shared_kind {
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
+/* Makes an ioctl of common/mfs_ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */
+int shared_files_ask(const struct proc_file *file, unsigned long request, void *arg);
 /* True if another node may have @file open for writing. Call it after file_reader_become(). */
 bool shared_files_has_remote_writer(const struct proc_file *file);
 /* The same, but only if that is certain, and no lock on the file keeps mappings up to date. */

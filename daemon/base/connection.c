@@ -94,6 +94,12 @@ static void conn_on_rested(struct ev_loop *loop, struct ev_timer *w, int revents
 	conn_kick(w->data);
 }
 
+void conn_ask_again(struct conn *c)
+{
+	if (c->waits)
+		conn_kick_next_turn(c);
+}
+
 static bool conn_check_wait(struct conn *c)
 {
 	c->waits = c->ops->must_wait && c->ops->must_wait(c, !c->waits)

@@ -72,6 +72,8 @@ struct conn *conn_free(struct conn *c);
 /* Returns 0, or a negative errno after which closed() follows; -ENOTCONN if @c is NULL. */
 int conn_send(struct conn *c, uint16_t type, const ProtobufCMessage *m, int fd);
 int conn_send_raw(struct conn *c, uint16_t type, const void *body, size_t len);
+/* Makes the loop ask must_wait() again without a pause, if frames wait. */
+void conn_ask_again(struct conn *c);
 /* Marks @c as broken. The loop then calls closed() with @error. */
 void conn_fail(struct conn *c, int error);
 /* Stops reading @from while the send queue of @to is too long. */

@@ -89,6 +89,8 @@ struct subscriptions {
 	/* ---- published by copies/ */
 
 	void (*copy_added)(struct copy *c);
+	/* Asks for the barrier of daemon/copies/closes.h. The subscriber sets c->awaits_closes. */
+	void (*await_closes)(struct copy *c);
 	/* Asks for the bundle (job/init/init.h) of a job that starts. The asker closes it. */
 	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
 	/* A process of @job has connected to the daemon. The subscriber steals @fd. */

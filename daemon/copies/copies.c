@@ -22,6 +22,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/job_marks.h"
 #include "common/mfs/lost_writes.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
@@ -176,15 +177,26 @@ struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
 	return c;
 }
 
+static bool has_copy_of(const struct mosixd *d, uint64_t job)
+{
+	for (const struct copy *c = d->copies->table; c; c = c->hh.next)
+		if (c->key.job == job)
+			return true;
+	return false;
+}
+
 struct copy *copy_free(struct copy *c)
 {
+	const uint64_t job = c->key.job;
 	struct mosixd *d = c->d;
 
 	if (journal_remove(JOURNAL_GUESTS, copy_title(c)) < 0)
 		log_warn("Cannot remove the record of copy %s", copy_title(c));
-	change_log_remove(c->log, c->key.job);
-	lost_writes_forget(c->key.job);
+	change_log_remove(c->log, job);
+	lost_writes_forget(job);
 	copy_drop(c);
+	if (!has_copy_of(d, job))
+		job_marks_forget(job);
 	copies_check_all_known(d);
 	return NULL;
 }

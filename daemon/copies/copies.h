@@ -83,6 +83,7 @@ struct copy {
 	struct change_log *log;          /* see change_logs.h; or NULL */
 	uint64_t log_mark;               /* for the frames that have been read from the guest */
 	bool log_is_behind; /* it had not reached that mark when they were let through */
+	bool awaits_closes; /* see closes.h */
 	bool detached;      /* no deputy waits for it */
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */

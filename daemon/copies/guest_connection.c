@@ -23,6 +23,7 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/change_logs.h"
+#include "daemon/copies/closes.h"
 #include "daemon/copies/copies_priv.h"
 #include "job/link/link.h"
 #include "proto/messages.h"
@@ -269,7 +270,9 @@ static void on_guest_closed(struct conn *conn, int error)
 
 static bool guest_must_wait(struct conn *conn, bool has_read)
 {
-	return copy_log_must_wait(conn->owner, has_read);
+	const bool awaits_closes = copy_closes_must_wait(conn->owner, has_read);
+
+	return copy_log_must_wait(conn->owner, has_read) || awaits_closes;
 }
 
 static const struct conn_ops guest_ops = {

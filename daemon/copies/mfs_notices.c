@@ -10,8 +10,11 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/mfs/job_marks.h"
 #include "common/mfs_notices.h"
+#include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
 
 bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m)
 {
@@ -47,5 +50,23 @@ void mfs_notices_send(struct mosixd *d)
 		    readlinkat(fd, e->d_name, text, sizeof(text) - 1) > 0 &&
 		    notice_send_home(d, &m))
 			(void)unlinkat(fd, e->d_name, 0);
+	}
+}
+
+void mfs_notices_pull(struct mosixd *d)
+{
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next) {
+		Mosix__Pull m = MOSIX__PULL__INIT;
+		struct err why;
+
+		if (jobid_home(c->key.job) == d->config.self ||
+		    c->state != MOSIX__GUEST_STATE__GUEST_RUNNING ||
+		    !job_mark_take(c->key.job, JOB_MARK_WANTED_HOME, &why))
+			continue;
+		m.has_job = m.has_gen = true;
+		m.job = c->key.job;
+		m.gen = (uint32_t)c->key.gen;
+		m.text = why.text;
+		(void)node_send(d, jobid_home(m.job), MOSIX__MSG_TYPE__MSG_PULL_REQUEST, &m.base);
 	}
 }

@@ -13,5 +13,7 @@ struct mosixd;
 bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m);
 /* Call this once a second, and before home learns that a job has ended. */
 void mfs_notices_send(struct mosixd *d);
+/* Asks the homes to fetch the jobs that mosix-mfs has marked with JOB_MARK_WANTED_HOME. */
+void mfs_notices_pull(struct mosixd *d);
 
 #endif

@@ -25,6 +25,7 @@ static void on_sampled(struct mosixd *d)
 {
 	stray_datagrams_report(d);
 	mfs_notices_send(d);
+	mfs_notices_pull(d);
 	copies_check_logs(d);
 	copies_log_usage(d);
 }

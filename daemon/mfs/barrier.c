@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends barrier requests (MfsBarrier) to mosix-mfsd and runs their callbacks (barrier.h). */
+/* Sends MfsBarrier to the programs of /mfs, and runs their callbacks (barrier.h). */
 #include "daemon/mfs/barrier.h"
 
 #include <stdlib.h>
@@ -13,8 +13,11 @@
 
 #define WAIT_SECONDS 2.0
 
+enum kind { FOR_CHANGES, FOR_POLLED_CHANGES, FOR_CLOSES };
+
 struct pending_barrier {
 	struct mosixd *d;
+	enum kind kind;
 	uint64_t number;
 	mfs_barrier_fn *fn;
 	uint64_t a, b;
@@ -41,25 +44,36 @@ static void barrier_complete(struct pending_barrier *s)
 
 static void barrier_on_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	log_warn("mosix-mfsd did not confirm its cache recalls in time; other nodes may see stale "
-		 "files");
-	barrier_complete(w->data);
+	struct pending_barrier *s = w->data;
+
+	if (s->kind == FOR_CLOSES)
+		log_warn(
+			"mosix-mfs did not confirm a job's closes in time; its locks may end late");
+	else
+		log_warn(
+			"mosix-mfsd did not confirm its cache recalls in time; other nodes may see "
+			"stale files");
+	barrier_complete(s);
 }
 
-static bool barrier_begin(struct mosixd *d, bool polls, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+static bool barrier_begin(struct mosixd *d, enum kind kind, mfs_barrier_fn *fn, uint64_t a,
+			  uint64_t b)
 {
 	Mosix__MfsBarrier m = MOSIX__MFS_BARRIER__INIT;
-	struct conn *c = mfs_server_conn(d);
+	struct conn *c = kind == FOR_CLOSES ? mfs_client_conn(d) : mfs_server_conn(d);
 	struct pending_barrier *s = c ? calloc(1, sizeof(*s)) : NULL;
 
 	if (!s)
 		return false;
 	s->d = d;
+	s->kind = kind;
 	s->number = ++last_number;
 	s->fn = fn;
 	s->a = a;
 	s->b = b;
-	m.has_polls = m.polls = polls;
+	m.has_polls = m.polls = kind == FOR_POLLED_CHANGES;
+	m.has_job = kind == FOR_CLOSES;
+	m.job = a;
 	m.has_number = true;
 	m.number = s->number;
 	if (conn_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER, &m.base, -1) < 0) {
@@ -73,19 +87,23 @@ static bool barrier_begin(struct mosixd *d, bool polls, mfs_barrier_fn *fn, uint
 
 bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 {
-	return barrier_begin(d, false, fn, a, b);
+	return barrier_begin(d, FOR_CHANGES, fn, a, b);
 }
 
 bool mfs_barrier_polling(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
 {
-	return barrier_begin(d, true, fn, a, b);
+	return barrier_begin(d, FOR_POLLED_CHANGES, fn, a, b);
+}
+
+bool mfs_barrier_for_closes(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b)
+{
+	return barrier_begin(d, FOR_CLOSES, fn, a, b);
 }
 
 void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m)
 {
 	struct pending_barrier *s;
 
-	sealed_trees_take_survey(d, m->survey);
 	DL_SEARCH_SCALAR(d->barriers, s, number, m->number);
 	if (s)
 		barrier_complete(s);

@@ -25,8 +25,10 @@ typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
 bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 /* The same, and also for the changes that other machines have made on NFS. That takes longer. */
 bool mfs_barrier_polling(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
+/* The opposite way: mosix-mfs replies when the servers know of the closes of job @a. */
+bool mfs_barrier_for_closes(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
-/* For mfs.c: handles a reply from mosix-mfsd. */
+/* For mfs.c: handles a reply. */
 void mfs_barrier_on_reply(struct mosixd *d, const Mosix__MfsBarrier *m);
 /* Runs the callbacks of all pending barriers, because no reply will come. */
 void mfs_barrier_complete_all(struct mosixd *d);

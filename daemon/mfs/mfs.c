@@ -243,6 +243,8 @@ static int slot_on_frame(struct conn *c, struct chan_frame *f)
 		slot_on_usage(s, steal_ptr(m));
 		return 0;
 	case MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK:
+		if (s == &s->d->mfs->slots[SERVER])
+			sealed_trees_take_survey(s->d, ((Mosix__MfsBarrier *)m)->survey);
 		mfs_barrier_on_reply(s->d, m);
 		return 0;
 	case MOSIX__MSG_TYPE__MSG_MFS_SERVER_STATS:
@@ -385,6 +387,11 @@ static void stranger_accept(struct mosixd *d, int fd)
 struct conn *mfs_server_conn(struct mosixd *d)
 {
 	return d->mfs ? d->mfs->slots[SERVER].conn : NULL;
+}
+
+struct conn *mfs_client_conn(struct mosixd *d)
+{
+	return d->mfs ? d->mfs->slots[CLIENT].conn : NULL;
 }
 
 void mfs_take_connection(struct mosixd *d, int fd)

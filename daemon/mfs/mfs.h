@@ -25,6 +25,8 @@ void mfs_reload(struct mosixd *d);
 void mfs_leave(struct mosixd *d);
 /* Returns the connection to mosix-mfsd, or NULL if there is none. */
 struct conn *mfs_server_conn(struct mosixd *d);
+/* The same for mosix-mfs. */
+struct conn *mfs_client_conn(struct mosixd *d);
 /* Hands mosix-mfsd an accepted connection whose preamble has been read. Takes @fd. */
 void mfs_take_connection(struct mosixd *d, int fd);
 

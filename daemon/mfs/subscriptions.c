@@ -3,6 +3,8 @@
 #include "common/cleanup.h"
 #include "common/net/preamble.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/copies/closes.h"
+#include "daemon/mfs/barrier.h"
 #include "daemon/mfs/mfs.h"
 
 static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
@@ -11,7 +13,14 @@ static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 		mfs_take_connection(d, steal_fd(fd));
 }
 
+static void await_closes(struct copy *c)
+{
+	c->awaits_closes =
+		mfs_barrier_for_closes(c->d, copy_closes_arrived, c->key.job, c->key.gen);
+}
+
 const struct subscriptions mfs_subscriptions = {
 	.nodes_changed = mfs_reload,
+	.await_closes = await_closes,
 	.connection = on_connection,
 };

@@ -17,6 +17,7 @@
  *  5. the lock of inodes.c
  *  6. every other lock, except:
  *  7. the locks of saved_state.c and open_requests.c
+ *  8. the lock of closes.c
  *
  * Each shared field names its lock. One that names none is atomic, or is set before other threads
  * can reach it. The kernel orders some accesses: it sends no request about an inode or open file
@@ -83,6 +84,7 @@ enum task_kind {
 	TASK_QUESTIONS,   /* see questions.h */
 	TASK_LOCKS,       /* see sealed/locks.h */
 	TASK_DUPLICATES,  /* see first_run/duplicates.h */
+	TASK_SIZES,       /* see cache/kernel_size.h */
 	TASK_KINDS,
 };
 
@@ -264,6 +266,7 @@ struct inode {
 	struct unsynced unsynced;  /* our changes that a power cut may lose */
 
 	_Atomic uint64_t kernel_size; /* see cache/kernel_size.h */
+	_Atomic int64_t appended_ms;  /* when a program here last did so; 0: never */
 	atomic_bool writes_alone;     /* see cache/shared_pages.h */
 	uint64_t shared_ms;           /* when the server last ended that; peer's thread only */
 
@@ -327,6 +330,7 @@ struct inode {
 	unsigned int unmappable; /* open files that must not be mapped */
 	unsigned int mappable;   /* open files that may be mapped */
 	atomic_uint mappable_rw; /* mappable files that are open for writing */
+	unsigned int rivalled;   /* those of them that only the tether keeps from being mapped */
 	uint64_t job_arrived_ms; /* ms when a job that has it open moved here; 0: never */
 
 	/* Protected by the lock of inotify/subscriptions.c. */
@@ -484,9 +488,11 @@ struct file {
 	struct job_log *log;        /* a counted reference, or NULL */
 	atomic_uint pins;           /* threads and calls that use a file with a role */
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
-	uint64_t page_doubt;        /* the inode's, when the kernel got this file */
-	struct file_rec *rec;       /* its record in the saved state */
-	atomic_int err;             /* the server could not reopen it, or its locks are lost */
+	bool has_held_maps;
+	atomic_bool is_rivalled;
+	uint64_t page_doubt;  /* the inode's, when the kernel got this file */
+	struct file_rec *rec; /* its record in the saved state */
+	atomic_int err;       /* the server could not reopen it, or its locks are lost */
 	/* A directory's fetched entries (ops/readdir.c). The kernel sends one request at a time. */
 	struct listing *listing;
 	unsigned int

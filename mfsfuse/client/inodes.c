@@ -292,7 +292,8 @@ void inode_shift_time(struct inode *i, struct stat *st)
 {
 	LOCK_SCOPE(&lock);
 	/* Cycle through three values, which differ from each other and from the true time. */
-	st->st_mtim.tv_nsec ^= 1 + i->mtime_shifts++ % 3;
+	i->mtime_shifts = i->mtime_shifts % 3 + 1;
+	st->st_mtim.tv_nsec ^= i->mtime_shifts;
 }
 
 bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
@@ -333,6 +334,8 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 	i->refs++;
 	if (ret_known)
 		*ret_known = i->nlookup > 0;
+	if (!i->nlookup)
+		i->kernel_size = a->size;
 	count_lookups(i, 1);
 	i->referenced_ms = (uint64_t)clock_ms();
 	update_attr_locked(i, a, false, false);

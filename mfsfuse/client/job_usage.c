@@ -174,6 +174,12 @@ uint64_t usage_job_of(pid_t pid)
 	return c ? c->job : 0;
 }
 
+void usage_each_job(bool (*take)(const char *cgroup, uint64_t job, void *unused))
+{
+	if (usage.jobs[0])
+		(void)job_groups_each(usage.path, take, NULL);
+}
+
 static bool is_home_of(const char *path, uint64_t job, void *node)
 {
 	return jobid_home(job) == *(const uint32_t *)node;

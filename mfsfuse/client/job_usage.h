@@ -25,6 +25,8 @@ void usage_count(pid_t pid, struct peer *p, uint64_t bytes_read, uint64_t bytes_
 void usage_count_request(pid_t pid, struct peer *p);
 /* Returns the job of the process, or 0. */
 uint64_t usage_job_of(pid_t pid);
+/* Calls @take for the cgroup of each copy on this node, until it returns true. */
+void usage_each_job(bool (*take)(const char *cgroup, uint64_t job, void *unused));
 /* True if the job of @pid has started on this node, or moved here, within the last @seconds. */
 bool usage_job_is_new(pid_t pid, int seconds);
 /*

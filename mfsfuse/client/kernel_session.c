@@ -391,6 +391,11 @@ int session_start(const char *mountpoint, int copies, struct err *e)
 	return r;
 }
 
+const char *session_mountpoint(void)
+{
+	return ordinary.path;
+}
+
 static int serve(const struct connection *c)
 {
 	struct fuse_loop_config *config = fuse_loop_cfg_create();

@@ -28,6 +28,7 @@ bool session_is_resumed(void);
  * Takes @copies, which is the file of saved_copies.h or -1.
  */
 int session_start(const char *mountpoint, int copies, struct err *e);
+const char *session_mountpoint(void);
 /* Serves requests until the file system is unmounted. Returns 0 or a negative errno. */
 int session_run(void);
 /* Executes the installed program, which resumes the mount. See upgrade_fn in wire/upgrade.h. */

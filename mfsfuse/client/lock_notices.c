@@ -65,6 +65,17 @@ void lock_notices_failed_write(uint64_t job, const char *what)
 	post(job, "", text);
 }
 
+void lock_notices_whole_pages(uint64_t job, struct inode *i)
+{
+	char text[MFS_NOTICE_MAX];
+
+	snprintf(text, sizeof(text),
+		 "the job had %.255s mapped while node %u could not be reached; if another program "
+		 "began to write that file then, the job may have overwritten its data",
+		 name_of(i).s, i->peer->number);
+	post(job, MFS_NOTICE_HINT, text);
+}
+
 void lock_notices_unsealed(uint64_t job, struct inode *i)
 {
 	static _Atomic uint64_t told[TOLD_JOBS];

@@ -27,5 +27,7 @@ void lock_notices_mount_edge(uint64_t job);
  */
 void lock_notices_watch(struct file *f);
 bool lock_notices_check(struct peer *p);
+/* The job's node has lost its connection while it was the only writer of a mapped file. */
+void lock_notices_whole_pages(uint64_t job, struct inode *i);
 
 #endif

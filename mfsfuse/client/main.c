@@ -23,6 +23,7 @@
 #include "common/system/child.h"
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/closes.h"
 #include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/first_run/pieces.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
@@ -33,6 +34,7 @@
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/retire.h"
+#include "mfsfuse/client/working_directories.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
@@ -258,14 +260,19 @@ static void *serve_kernel(void *arg)
 
 static int tick(struct chan *c)
 {
+	const int r = closes_tick(c);
+
 	learning_report();
 	pieces_expire();
-	return usage_report(c);
+	return r < 0 ? r : usage_report(c);
 }
 
 static int start_client(struct err *e)
 {
-	static const struct dlink_ops ops = {.config = take_config, .tick = tick};
+	static struct dlink_ops ops = {.config = take_config,
+				       .tick = tick,
+				       .barrier = closes_begin_barrier,
+				       .woken = closes_answer_barriers};
 	uint8_t key[KEY_SIZE];
 	bool resumed;
 	int r = watchdog_start();
@@ -286,6 +293,7 @@ static int start_client(struct err *e)
 		return r;
 	if (!opt.standalone) {
 		usage_init();
+		ops.wake_fd = closes_open_wake_fd();
 		r = dlink_start(&ops);
 		if (r < 0)
 			return err_sys(e, r, "cannot start a thread");
@@ -302,6 +310,8 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return r;
 	r = thread_start(serve_kernel, NULL, 0);
+	if (r == 0 && !opt.standalone)
+		r = working_dirs_start();
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 

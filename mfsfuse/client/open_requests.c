@@ -3,6 +3,7 @@
 #include "mfsfuse/client/open_requests.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -10,7 +11,9 @@
 #include <linux/fuse.h>
 
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/closes.h"
 #include "mfsfuse/client/saved_state.h"
 
 #define READERS_MAX 64 /* more than libfuse starts */
@@ -19,11 +22,18 @@
  * pages. So a pause is short.
  */
 #define PAUSE_MS 200
+#define NAP_US 20
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all state of this file */
 static pthread_cond_t resumed = PTHREAD_COND_INITIALIZER;
 static bool paused;                /* no thread may begin to read */
 static pid_t readers[READERS_MAX]; /* the threads in read(2); 0: a free slot */
+static pthread_cond_t turn_ended = PTHREAD_COND_INITIALIZER;
+static atomic_bool keeps_order;       /* cleared without the lock */
+static unsigned int ordinary_readers; /* the threads in read(2) at the ordinary mount */
+static pid_t turn_reader;             /* the one of them that has its turn, or 0 */
+static uint64_t turn_count;
+static atomic_int ordinary_fd = -1;
 /* Requests and notifications. execve() would wait for ever for a notification that is blocked. */
 static unsigned int open_count;
 /* The open requests that the successor can start again. */
@@ -76,7 +86,7 @@ void open_requests_inherit(uint64_t tag, const void *request, size_t len)
 }
 
 /* libfuse cancels its threads at the end, which must not happen while one holds the lock. */
-static pid_t *begin_reading(void)
+static pid_t *begin_reading(bool is_ordinary)
 {
 	static _Thread_local pid_t tid;
 	pid_t *slot = readers;
@@ -86,8 +96,13 @@ static pid_t *begin_reading(void)
 		tid = gettid();
 	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel);
 	pthread_mutex_lock(&lock);
-	while (paused)
-		pthread_cond_wait(&resumed, &lock);
+	while (paused || (is_ordinary && keeps_order && ordinary_readers))
+		pthread_cond_wait(paused ? &resumed : &turn_ended, &lock);
+	ordinary_readers += is_ordinary;
+	if (is_ordinary && keeps_order)
+		turn_reader = tid;
+	else if (is_ordinary) /* those that wait for a turn need none any more */
+		pthread_cond_broadcast(&turn_ended);
 	while (*slot)
 		slot++;
 	*slot = tid;
@@ -98,15 +113,35 @@ static pid_t *begin_reading(void)
 
 ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len)
 {
-	pid_t *slot = begin_reading();
-	const ssize_t n = read(fd, buf, len);
-	const int error = errno;
+	const bool is_ordinary = !tag;
+	uint64_t mark = 0;
+	pid_t *slot;
+	ssize_t n;
+	int error;
 
+	if (is_ordinary)
+		ordinary_fd = fd;
+	slot = begin_reading(is_ordinary);
+	n = read(fd, buf, len);
+	error = errno;
 	pthread_mutex_lock(&lock);
-	*slot = 0;
-	if (n >= (ssize_t)sizeof(struct fuse_in_header))
+	if (n >= (ssize_t)sizeof(struct fuse_in_header)) {
 		count_request(tag, buf, (size_t)n);
+		if (*slot == turn_reader)
+			mark = closes_note_request(buf, (size_t)n);
+	}
+	if (*slot == turn_reader) {
+		turn_reader = 0;
+		turn_count++;
+	}
+	*slot = 0;
+	if (is_ordinary && --ordinary_readers == 0)
+		pthread_cond_signal(&turn_ended);
 	pthread_mutex_unlock(&lock);
+	if (mark && closes_put_aside(buf, (size_t)n, mark)) {
+		errno = EINTR; /* libfuse then reads the next one */
+		return -1;
+	}
 	errno = error;
 	return n;
 }
@@ -133,13 +168,22 @@ ssize_t open_requests_write(int fd, uint64_t tag, const struct iovec *v, int cou
 	return n;
 }
 
-/* ------------------------------------------------------------------ freezing */
+/* ------------------------------------------------------------------ waking */
 
 static void on_wake_signal(int sig)
 {
 }
 
-/* Interrupts the threads in read(2), which libfuse then repeats. Returns their number. */
+/* Interrupts a thread in read(2), which libfuse then repeats. */
+static void wake_reader(pid_t tid)
+{
+	const struct sigaction wake = {.sa_handler = on_wake_signal};
+
+	sigaction(SIGUSR1, &wake, NULL);
+	(void)tgkill(getpid(), tid, SIGUSR1);
+}
+
+/* Returns their number. */
 static unsigned int wake_readers(void)
 {
 	unsigned int count = 0;
@@ -147,11 +191,53 @@ static unsigned int wake_readers(void)
 	for (unsigned int i = 0; i < READERS_MAX; i++) {
 		if (!readers[i])
 			continue;
-		(void)tgkill(getpid(), readers[i], SIGUSR1);
+		wake_reader(readers[i]);
 		count++;
 	}
 	return count;
 }
+
+/* Lets other threads have the lock for a moment. */
+static void nap(useconds_t usec)
+{
+	pthread_mutex_unlock(&lock);
+	usleep(usec);
+	pthread_mutex_lock(&lock);
+}
+
+/* ------------------------------------------------------------------ taking turns */
+
+void open_requests_keep_order(void)
+{
+	LOCK_SCOPE(&lock);
+	keeps_order = true;
+	while (keeps_order && ordinary_readers > (turn_reader != 0)) {
+		(void)wake_readers();
+		nap(NAP_US);
+	}
+}
+
+void open_requests_forget_order(void)
+{
+	keeps_order = false;
+}
+
+void open_requests_catch_up(int timeout_ms)
+{
+	const int64_t end_ms = clock_ms() + timeout_ms;
+	uint64_t count;
+
+	if (!keeps_order)
+		return;
+	while (fd_poll(ordinary_fd, POLLIN, 0) == POLLIN && clock_ms() < end_ms)
+		usleep(NAP_US);
+	/* The reader may have taken the last request, but not have returned yet. */
+	LOCK_SCOPE(&lock);
+	for (count = turn_count; turn_reader && count == turn_count; nap(NAP_US))
+		wake_reader(turn_reader);
+}
+
+/* ------------------------------------------------------------------ freezing */
 
 void open_requests_thaw(void)
 {
@@ -173,18 +259,13 @@ static bool drain(void)
 			open_requests_thaw();
 			return false;
 		}
-		pthread_mutex_unlock(&lock);
-		usleep(1000);
-		pthread_mutex_lock(&lock);
+		nap(1000);
 	}
 	return true;
 }
 
 bool open_requests_pause(void)
 {
-	const struct sigaction wake = {.sa_handler = on_wake_signal};
-
-	sigaction(SIGUSR1, &wake, NULL);
 	if (!drain())
 		return false;
 	pthread_mutex_unlock(&lock);

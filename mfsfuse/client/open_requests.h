@@ -6,6 +6,9 @@
  *
  * A wait for a file lock may never end. The successor finds those requests in the saved state, and
  * starts them again.
+ *
+ * Threads that read at the same time cannot tell whose request came first. While that matters
+ * (closes.h), they take turns at the ordinary mount.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_OPEN_REQUESTS_H
 #define MOSIX_MFSFUSE_CLIENT_OPEN_REQUESTS_H
@@ -23,6 +26,12 @@ ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len);
 ssize_t open_requests_write(int fd, uint64_t tag, const struct iovec *v, int count);
 /* Counts a request that the previous program has read. */
 void open_requests_inherit(uint64_t tag, const void *request, size_t len);
+
+/* Makes the threads take turns, and waits until they do. */
+void open_requests_keep_order(void);
+void open_requests_forget_order(void);
+/* While they do, waits up to @timeout_ms until all requests so far have been read and noted. */
+void open_requests_catch_up(int timeout_ms);
 
 /*
  * Stops reading requests, and waits a moment until only waits for locks are open. If it returns

@@ -12,6 +12,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/shared_pages.h"
+#include "mfsfuse/client/lock_notices.h"
 
 #define QUESTIONS_MAX 4096 /* unanswered ones; further ones are dropped */
 
@@ -67,6 +68,8 @@ static void find_answer(struct task *task)
 		answer(q, false);
 	else if (q->h.b == MFS_ASK_SHARE)
 		pages_drop(q->inode, answer_dropped, q);
+	else if (q->h.b == MFS_ASK_HOME)
+		answer(q, maps_send_jobs_home(q->inode, q->h.c));
 	else
 		answer(q,
 		       q->h.b == MFS_ASK_RUNNING ? is_running(q->inode) : maps_is_mapped(q->inode));
@@ -91,6 +94,9 @@ void questions_take(struct peer *p, const struct mfs_hdr *h)
 void questions_catch_up(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);
+	for (const struct file *f = p->files; f; f = f->hh.next)
+		if (f->inode->writes_alone && (f->flags & O_ACCMODE) == O_RDWR)
+			lock_notices_whole_pages(f->rec->job, f->inode);
 	for (const struct file *f = p->files; f; f = f->hh.next)
 		if (f->inode->writes_alone)
 			questions_take(p, &(struct mfs_hdr){.node = inode_handle(f->inode),

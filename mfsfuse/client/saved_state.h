@@ -45,6 +45,9 @@ struct name_rec {
 	char name[STATE_NAME_MAX + 1];
 };
 
+/* Says who keeps a file from being mapped (cache/refused_mappings.h). */
+enum refuser { REFUSER_KERNEL = 1, REFUSER_TETHER };
+
 struct file_rec {
 	uint64_t id;
 	struct file *file; /* valid in this process only */
@@ -55,7 +58,7 @@ struct file_rec {
 	bool dir;
 	bool released;          /* the kernel has released it, but the server may not know */
 	bool local;             /* the server does not know it */
-	bool no_maps;           /* it must not be mapped */
+	uint8_t no_maps;        /* 0, or an enum refuser */
 	uint16_t write_error;   /* unreported error of an early-answered write */
 	bool needs_lock_notice; /* it gets no FLUSH; see lock_notices.h */
 	uint8_t role;           /* as in struct file */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/log.h"
 #include "common/mfs/lost_writes.h"
 #include "common/scope_lock.h"
@@ -28,7 +29,8 @@ static struct err describe(const struct call *c, int err)
 /* @file is as for lost_writes_add(). Needs the peer's lock, so that no report overtakes this. */
 static void record(const struct file *f, uint64_t file, const struct err *e)
 {
-	const int r = f->rec->job ? lost_writes_add(f->rec->job, file, e->text) : 0;
+	const uint64_t job = TEST_NUMBER("mfs/lost-writes", 1) ? f->rec->job : 0;
+	const int r = job ? lost_writes_add(job, file, e->text) : 0;
 
 	if (r < 0)
 		log_err("Cannot record that %s (%s)", e->text, strerror(-r));

@@ -66,9 +66,9 @@ static bool end_round(const struct pending_barrier *s)
 	return polling_end_round(s->round, clock_ms() - s->begun_ms >= ROUND_MS);
 }
 
-int daemon_barrier_begin(struct chan *c, uint64_t number, bool polls)
+int daemon_barrier_begin(struct chan *c, const Mosix__MfsBarrier *m)
 {
-	const uint64_t round = polls ? begin_round() : 0;
+	const uint64_t number = m->number, round = m->polls ? begin_round() : 0;
 	const uint64_t mark = deleg_barrier_begin();
 	struct pending_barrier *s;
 

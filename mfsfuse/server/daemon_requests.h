@@ -9,11 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "proto/mosix.pb-c.h"
+
 struct chan;
 
 /* Returns the eventfd for struct dlink_ops, or a negative errno. */
 int daemon_barrier_init(void);
-int daemon_barrier_begin(struct chan *c, uint64_t number, bool polls);
+int daemon_barrier_begin(struct chan *c, const Mosix__MfsBarrier *m);
 int daemon_barrier_poll(struct chan *c);
 /* Sends the counters of requests and the rows of the sessions, if they have changed. */
 int daemon_send_statistics(struct chan *c);

@@ -361,6 +361,7 @@ int exports_check(const struct request *rq)
 	case MFS_OP_LSEEK:
 	case MFS_OP_COPY:
 	case MFS_OP_USES:
+	case MFS_OP_GATHER:
 	case MFS_OP_FLUSH:
 	case MFS_OP_GETLK:
 	case MFS_OP_SETLK:
@@ -370,8 +371,9 @@ int exports_check(const struct request *rq)
 	/* A node gets only those entries of a profile that exports_show() allows. */
 	case MFS_OP_GET_PROFILE:
 	case MFS_OP_ADD_PROFILE:
-	/* The witness checks each path that it names or changes. */
+	/* These check each path that they name or change. */
 	case MFS_OP_WITNESS:
+	case MFS_OP_WORK_IN:
 	/* These concern only the session. */
 	case MFS_OP_PING:
 	case MFS_OP_CANCEL:

@@ -116,7 +116,8 @@ static bool has_recent_mtime(const struct statx *x, const struct mount_info *m)
 
 	if (!limit)
 		return false;
-	now = clock_read_nsec(CLOCK_REALTIME);
+	/* Linux stamps files by this clock, which lags far behind on a busy virtual machine. */
+	now = clock_read_nsec(CLOCK_REALTIME_COARSE);
 	/* Compare the seconds first: a distant mtime would overflow in nanoseconds. */
 	if (x->stx_mtime.tv_sec > now / 1000000000 + 5 ||
 	    x->stx_mtime.tv_sec < now / 1000000000 - 5)

@@ -59,6 +59,7 @@ struct served_file;
 struct lock_owner;
 struct pin;
 struct program_use;
+struct held_dirs;
 struct hold;
 struct recall;
 struct events;
@@ -98,6 +99,7 @@ struct session {
 	struct pin *pins, *pins_by_use; /* see pins/pins.h */
 	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply *cached_replies; /* see cached_replies.h */
+	struct held_dirs *held_dirs;         /* see ops/working_directories.h; or NULL */
 	uint32_t failed_jobs[64];            /* see ops/records.h */
 	unsigned int failed_jobs_next;
 };

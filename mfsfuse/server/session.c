@@ -32,6 +32,7 @@
 #include "mfsfuse/server/file_events.h"
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/ops/working_directories.h"
 #include "mfsfuse/server/pins/pins.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/sharing/running_programs.h"
@@ -152,6 +153,7 @@ static void session_free(struct session *s)
 	events_end(s);
 	lock_owners_free(s);
 	served_files_free(s);
+	held_dirs_free(s->held_dirs);
 	pins_free(s);
 	cached_replies_free(s);
 	pthread_mutex_destroy(&s->lock);

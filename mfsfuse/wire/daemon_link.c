@@ -82,7 +82,7 @@ static int take_config(const struct dlink_ops *ops, struct chan *c, const struct
 static int take_barrier(const struct dlink_ops *ops, struct chan *c, const struct chan_frame *f)
 {
 	Mosix__MfsBarrier *m = msg_unpack(&mosix__mfs_barrier__descriptor, f->body, f->len);
-	int r = m ? ops->barrier(c, m->number, m->polls) : -EPROTO;
+	int r = m ? ops->barrier(c, m) : -EPROTO;
 
 	msg_free(m);
 	return r;

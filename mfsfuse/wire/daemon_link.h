@@ -24,10 +24,10 @@ struct dlink_ops {
 	 */
 	int (*tick)(struct chan *c);
 	/*
-	 * Starts a barrier: the daemon wants a reply once all clients know of all earlier changes.
-	 * @polls is that of MfsBarrier. NULL in the client.
+	 * Starts a barrier. The server replies once all clients know of all earlier changes, and
+	 * the client once the servers know of all earlier closes.
 	 */
-	int (*barrier)(struct chan *c, uint64_t number, bool polls);
+	int (*barrier)(struct chan *c, const Mosix__MfsBarrier *m);
 	/* Runs after a write to wake_fd, which is an eventfd or -1. */
 	int (*woken)(struct chan *c);
 	int wake_fd;

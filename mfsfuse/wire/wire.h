@@ -46,6 +46,7 @@
 #define MFS_HASH_SPAN (4u << 20)
 #define MFS_LIST_MAX (MFS_DATA_MAX / 16)
 #define MFS_FIRST_BYTES_MAX (128u << 10)
+#define MFS_WORKING_DIRS_MAX 1024u
 #define MFS_STAT_SECONDS 600
 #define MFS_MIRROR_MS 2000
 #define MFS_MIRROR_BYTES (1u << 20)
@@ -83,10 +84,9 @@ enum mfs_op {
 
 	/*
 	 * With MFS_FEATURE_MAPS, OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file
-	 * must not be mapped. If the file has at least b bytes, and b is not 0, the client may
-	 * repeat its lookup and OPEN.
+	 * must not be mapped.
 	 */
-	MFS_OP_OPEN = 30,      /* file: new number, a: flags, b: see above -> attr */
+	MFS_OP_OPEN = 30,      /* file: new number, a: flags -> attr */
 	MFS_OP_CREATE = 31,    /* file, a: flags, b: mode; name -> attr */
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
 	MFS_OP_REOPEN = 33,    /* like OPEN, for a file that the client already has open */
@@ -160,6 +160,18 @@ enum mfs_op {
 	/* Only root may send it; older servers return ENOSYS. struct witness_request -> the same */
 	MFS_OP_WITNESS = 77,
 
+	/* These two need MFS_FEATURE_QUESTIONS. */
+	/*
+	 * Only root may send it. file, a: the asking job, b: 1 = another job on its node may map
+	 * the file -> a: enum mfs_gathering
+	 */
+	MFS_OP_GATHER = 78,
+	/*
+	 * The working directories of the client's jobs, which the server holds until the next such
+	 * request. body: fh… -> the path of each as a string, which may be empty
+	 */
+	MFS_OP_WORK_IN = 79,
+
 	MFS_OP_END,
 	MFS_OP_CALLBACK = 0x8000, /* server to client, from here on; they have no reply */
 	MFS_OP_RECALL = 0x8000,   /* node, a: number, b: enum mfs_recall; name */
@@ -168,7 +180,7 @@ enum mfs_op {
 	 * that pairs the two events of a rename.
 	 */
 	MFS_OP_EVENT = 0x8001,
-	MFS_OP_ASK = 0x8002, /* node, a: number, b: enum mfs_question */
+	MFS_OP_ASK = 0x8002, /* node, a: number, b: enum mfs_question, c: see there */
 };
 
 /* True if the operation may create, rename or write a file. It then names its job in `err`. */
@@ -206,6 +218,8 @@ enum mfs_question {
 	MFS_ASK_RUNNING = 1, /* Does a process execute the file? */
 	/* Ends what MFS_FLAG_WANTS_ALONE has begun. The client first writes its pages back. */
 	MFS_ASK_SHARE = 2,
+	/* Sends home each job but c that may map the file. Is one of them on its way? */
+	MFS_ASK_HOME = 3,
 };
 
 enum mfs_holder {

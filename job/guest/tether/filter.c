@@ -49,22 +49,18 @@ static const struct sock_filter foreign_i386_ipc[] = {
 	LOAD(arch),
 };
 
-/* This part holds the calls for shared memory, IPC and named pipes, which work only at home. */
+/* A read-only mapping counts too: LMDB reads its file so, and writes it with pwrite(). */
+static const struct sock_filter mappings[] = {
+	SKIP(BPF_JEQ, SYS_mmap, 0, 5),    LOAD(args[3]), SKIP(BPF_JSET, MAP_ANONYMOUS, 2, 0),
+	SKIP(BPF_JSET, MAP_SHARED, 0, 1), HOLD,          ALLOW,
+};
+
+/* This part holds the calls for IPC and named pipes, which work only at home. */
 static const struct sock_filter sharing[] = {
-	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0),
-	SKIP(BPF_JGE, SYS_shmget, 0, 4),
-	SKIP(BPF_JGT, SYS_shmctl, 0, 2),
-	SKIP(BPF_JGE, SYS_semget, 0, 2),
-	SKIP(BPF_JGT, SYS_msgctl, 1, 0),
-	HOLD,
-	SKIP(BPF_JEQ, SYS_mmap, 0, 5),
-	LOAD(args[3]),
-	SKIP(BPF_JSET, MAP_ANONYMOUS, 2, 0),
-	SKIP(BPF_JSET, MAP_SHARED, 0, 1),
-	HOLD,
-	ALLOW,
-	HOLD_HASTY_OPEN(SYS_open, args[1]),
-	HOLD_HASTY_OPEN(SYS_openat, args[2]),
+	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0), SKIP(BPF_JGE, SYS_shmget, 0, 4),
+	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
+	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
+	HOLD_HASTY_OPEN(SYS_open, args[1]),  HOLD_HASTY_OPEN(SYS_openat, args[2]),
 };
 
 /* The first process of an automatic child is in one process group with its deputy. */
@@ -152,10 +148,10 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const Mosix__JobSpec *spec = c->spec;
 	const uint32_t first = spec->pids ? spec->pids->first : 0;
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
-	const bool holds_sockets = !job_copy_is_at_home(c) && !spec->network;
-	const bool holds_locks = !job_copy_is_at_home(c);
-	const bool holds_statfs = !job_copy_is_at_home(c) && c->follows_name;
-	const bool holds_sharing = !job_copy_is_at_home(c) && spec->automatic;
+	const bool is_away = !job_copy_is_at_home(c);
+	const bool holds_sockets = is_away && !spec->network;
+	const bool holds_statfs = is_away && c->follows_name;
+	const bool holds_sharing = is_away && spec->automatic;
 	const struct sock_filter head[] = {TETHER_MARK, LOAD(arch)};
 	const struct sock_filter native[] = {SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), ALLOW,
 					     LOAD(nr)};
@@ -191,7 +187,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!holds_locks && !spec->pids && !spec->automatic))
+	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic))
 		return 0;
 	APPEND(ret, count, head);
 	if (holds_sharing)
@@ -199,8 +195,10 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	APPEND(ret, count, native);
 	if (holds_sharing)
 		APPEND(ret, count, sharing);
-	if (holds_locks)
+	if (is_away) {
+		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
+	}
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
 		count = append_input(spec, ret, count);

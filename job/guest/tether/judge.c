@@ -378,8 +378,7 @@ static int judge_as_user(struct trial *t)
 	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
 		judge_open(t);
 	else if (r == 0 && t->call->number == SYS_mmap)
-		t->verdict->kind = mapping_needs_home(t->call, t->verdict->text) ? VERDICT_PULL
-										 : VERDICT_GO_ON;
+		mapping_judge(t->copy, t->call, t->verdict);
 	/* A process with a network namespace of its own has its own "this machine". */
 	else if (r == 0 && tasks_namespace(t->call->tid, "net") == tasks_namespace(getpid(), "net"))
 		judge_socket_call(t);

@@ -19,13 +19,14 @@
 struct verdict {
 	enum {
 		VERDICT_GO_ON,
-		VERDICT_PULL,   /* if home has @service, or if that is SERVICE_NONE */
-		VERDICT_SIGNAL, /* a kill() for a process of home, or of its other jobs */
-		VERDICT_DONE,   /* the judge has carried the call out */
-		VERDICT_GROUP,  /* a kill() for the group that the job shares with its deputy */
-		VERDICT_LEADS,  /* the first process leaves that group, and so must the deputy */
-		VERDICT_CALL,   /* one of deputy_calls.h, which needs no judge */
-		VERDICT_LOG,    /* it goes on when home has applied the job's log of changes */
+		VERDICT_PULL,    /* if home has @service, or if that is SERVICE_NONE */
+		VERDICT_SIGNAL,  /* a kill() for a process of home, or of its other jobs */
+		VERDICT_DONE,    /* the judge has carried the call out */
+		VERDICT_GROUP,   /* a kill() for the group that the job shares with its deputy */
+		VERDICT_LEADS,   /* the first process leaves that group, and so must the deputy */
+		VERDICT_CALL,    /* one of deputy_calls.h, which needs no judge */
+		VERDICT_REFUSED, /* an mmap() that would fail at home too */
+		VERDICT_LOG,     /* it goes on when home has applied the job's log of changes */
 	} kind;
 	bool is_datagram;    /* a sendto() with an IP or unix address */
 	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */

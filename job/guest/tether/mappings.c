@@ -3,6 +3,7 @@
 #include "job/guest/tether/mappings.h"
 
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,6 +12,9 @@
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/mfs/job_marks.h"
+#include "common/mfs_ioctl.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 #include "job/container/job_spec.h"
@@ -37,16 +41,21 @@ static bool is_harmless(const struct proc_file *file, char ret[NAME_SHOWN])
 	       (!(link.st_mode & S_IWUSR) && !shared_files_may_change(ret));
 }
 
-static bool needs_home(const struct proc_file *file, writer_fn *has_writer, char ret[PULL_TEXT_MAX])
+static void describe(const struct proc_file *file, char ret[PULL_TEXT_MAX])
 {
 	char name[NAME_SHOWN] = "";
 	pid_t inner = 0;
 
-	if (is_harmless(file, name) || (!file->writable && !has_writer(file)))
-		return false;
+	(void)!readlink(file->link, name, sizeof(name) - 1);
 	(void)proc_ns_pid(file->pid, &inner);
 	snprintf(ret, PULL_TEXT_MAX, "process %d maps %s as shared memory", (int)inner, name);
-	return true;
+}
+
+static bool needs_home(const struct proc_file *file, writer_fn *has_writer)
+{
+	char name[NAME_SHOWN] = "";
+
+	return !is_harmless(file, name) && (file->writable || has_writer(file));
 }
 
 static struct proc_file file_of(const struct held_call *call)
@@ -58,25 +67,71 @@ static struct proc_file file_of(const struct held_call *call)
 	return file;
 }
 
-bool mapping_is_harmless(const struct held_call *call)
+bool mapping_is_harmless(const struct job_copy *c, const struct held_call *call)
 {
 	const struct proc_file file = file_of(call);
 	char name[NAME_SHOWN] = "";
 
-	return is_harmless(&file, name);
+	return (!c->spec->automatic && !job_mark_is_set(c->job, JOB_MARK_RIVALS)) ||
+	       is_harmless(&file, name);
 }
 
-bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX])
+bool mapping_may_write(const struct held_call *call)
+{
+	struct stat link;
+
+	return call->args[2] & PROT_WRITE ||
+	       (lstat(file_of(call).link, &link) == 0 && link.st_mode & S_IWUSR);
+}
+
+/*
+ * Jobs that their user has put on one node may be meant to share memory there. And a job that
+ * cannot move must not send its neighbours away.
+ */
+static bool shuns_neighbours(const struct job_copy *c)
+{
+	struct err e;
+
+	return !c->spec->user_placed && !c->spec->lock && databases_check(c->cgroup, &e) == 0;
+}
+
+static enum mfs_gathering gather(const struct job_copy *c, const struct proc_file *file)
+{
+	const int64_t end_ms = clock_ms() + MFS_GATHER_SECONDS * 1000;
+	const bool shuns = shuns_neighbours(c);
+	struct mfs_gather g = {.state = MFS_GATHER_NEEDLESS};
+
+	do {
+		if (g.state == MFS_GATHER_WAIT)
+			usleep(MFS_GATHER_PAUSE_US);
+		g.job = c->job;
+		g.shuns_neighbours = shuns;
+		if (shared_files_ask(file, MFS_IOC_GATHER, &g) < 0)
+			break;
+	} while (g.state == MFS_GATHER_WAIT && clock_ms() < end_ms);
+	return g.state < MFS_GATHER_REFUSED && g.state != MFS_GATHER_WAIT ? g.state
+									  : MFS_GATHER_REFUSED;
+}
+
+void mapping_judge(const struct job_copy *c, const struct held_call *call, struct verdict *ret)
 {
 	struct proc_file file = file_of(call);
+	enum mfs_gathering state = MFS_GATHER_NEEDLESS;
 
-	/* The process could not come home, and SQLite would fail without its mapping. */
-	if (databases_is_shared_file(call->tid, (int)call->args[4]))
-		return false;
-	/* The judge cannot check other objects, such as an io_uring, so they need home. */
+	/* The judge cannot check other objects, such as an io_uring, so a child needs home. */
 	if (!proc_file_describe(&file))
 		file.writable = true;
-	return needs_home(&file, shared_files_has_remote_writer, ret);
+	else if (file.writable && job_mark_is_set(c->job, JOB_MARK_RIVALS))
+		state = gather(c, &file);
+	if (state == MFS_GATHER_REFUSED)
+		ret->kind = VERDICT_REFUSED;
+	/* A child with SQLite's file could not come home, and SQLite would fail without it. */
+	else if (state == MFS_GATHER_DONE ||
+		 (c->spec->automatic && !databases_is_shared_file(call->tid, (int)call->args[4]) &&
+		  needs_home(&file, shared_files_has_remote_writer)))
+		ret->kind = VERDICT_PULL;
+	if (ret->kind != VERDICT_GO_ON)
+		describe(&file, ret->text);
 }
 
 static int check_mapping(void *arg, const struct proc_mapping *m)
@@ -87,8 +142,10 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 	if (!m->shared || !shared_files_may_change(m->name))
 		return false;
 	proc_maps_link(m, file.link);
-	return proc_file_describe(&file) && !file.writable &&
-	       needs_home(&file, s->has_writer, s->text);
+	if (!proc_file_describe(&file) || file.writable || !needs_home(&file, s->has_writer))
+		return false;
+	describe(&file, s->text);
+	return true;
 }
 
 void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX])

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides which shared mappings of an automatic child need home. Only the processes of one node
- * share a file's pages, so neither the child nor anybody elsewhere may be able to write the file.
- * For other jobs /mfs guards writable mappings, and a search finds the read-only ones that lag.
+ * Decides which shared mappings need home. Only the processes of one node share a file's pages.
+ * So neither an automatic child nor anybody elsewhere may be able to write a file that the child
+ * maps. Another job comes home if it maps a file that it and others write without locks, and
+ * so do those others. A search finds the read-only mappings that lag.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_MAPPINGS_H
 #define MOSIX_JOB_GUEST_TETHER_MAPPINGS_H
@@ -11,10 +12,12 @@
 #include "job/guest/tether/judge.h"
 
 /* True for an mmap() that needs no judge. Never blocks. */
-bool mapping_is_harmless(const struct held_call *call);
-/* If this mmap() needs a pull, writes why to @ret. Call it after file_reader_become(). */
-bool mapping_needs_home(const struct held_call *call, char ret[PULL_TEXT_MAX]);
-/* The same for the mappings that the job has, because a writer may come later. Call it as root. */
+bool mapping_is_harmless(const struct job_copy *c, const struct held_call *call);
+/* True if the caller can write the file, by the mapping or its descriptor. Never blocks. */
+bool mapping_may_write(const struct held_call *call);
+/* Judges an mmap(), and may wait for other jobs. Call it after file_reader_become(). */
+void mapping_judge(const struct job_copy *c, const struct held_call *call, struct verdict *ret);
+/* If a mapping that the job has lags behind a writer, writes that to @ret. Call it as root. */
 void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX]);
 
 #endif

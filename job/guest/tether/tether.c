@@ -21,6 +21,9 @@
 #include "ckpt/process/far_semaphore.h"
 #include "common/change_log/file.h"
 #include "common/fail_point.h"
+#include "common/mfs/job_marks.h"
+#include "common/mfs_ioctl.h"
+#include "common/safe_text.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/deputy_calls.h"
@@ -74,7 +77,7 @@ struct tether {
 	struct sock_fprog filter;
 
 	struct receiver *receiver; /* NULL until the first listener */
-	bool has_lost_listener;
+	bool has_lost_listener, has_refused_mapping;
 	ev_io received;
 	struct call *calls; /* oldest first */
 	size_t call_count;
@@ -173,13 +176,25 @@ static void let_go_on(struct tether *t, struct call *c)
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
+static void refuse_mapping(struct tether *t, struct call *c)
+{
+	if (*c->verdict.text && !t->has_refused_mapping)
+		daemon_tell_user(
+			t->daemon,
+			"%s, but that fails, because the programs that write the file cannot all "
+			"come home; run them with mosix-run -h",
+			text_make_safe(c->verdict.text));
+	t->has_refused_mapping = true;
+	(void)answer(t, c, -ENODEV, 0);
+}
+
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
 	if (tether_is_ipc_call(c->what.number))
 		(void)answer(t, c, -ENOSYS, 0);
-	else if (c->what.number == SYS_mmap && c->what.args[2] & PROT_WRITE)
-		(void)answer(t, c, -ENODEV, 0);
+	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
+		refuse_mapping(t, c);
 	else
 		let_go_on(t, c);
 }
@@ -211,6 +226,8 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 		let_go_on(t, c);
 	else if (c->verdict.kind == VERDICT_DONE)
 		(void)answer(t, c, 0, 0);
+	else if (c->verdict.kind == VERDICT_REFUSED)
+		refuse_mapping(t, c);
 }
 
 static void on_verdict(void *arg, void *judgement)
@@ -280,6 +297,8 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	struct call *c, *next;
 
 	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
+	if (m->text && !strncmp(m->text, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
+		job_mark_set(t->copy->job, JOB_MARK_STAYS, NULL);
 	DL_FOREACH_SAFE (t->calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
 			decline(t, c);
@@ -584,7 +603,7 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 		limit_datagrams(t, c);
 	else if (c->what.number == SYS_read)
 		judge_read(t, c);
-	else if (c->what.number == SYS_mmap && mapping_is_harmless(&c->what))
+	else if (c->what.number == SYS_mmap && mapping_is_harmless(t->copy, &c->what))
 		let_go_on(t, c);
 	else if (c->what.number == SYS_flock)
 		judge_lock(t, c);
@@ -684,7 +703,11 @@ void tether_set_relayed(struct tether *t, bool is_relayed)
 const struct sock_fprog *tether_filter(struct tether *t)
 {
 	t->filter = (struct sock_fprog){tether_filter_build(t->copy, t->program), t->program};
-	return t->is_relayed && t->filter.len ? &t->filter : NULL;
+	if (!t->is_relayed || !t->filter.len)
+		return NULL;
+	if (!job_copy_is_at_home(t->copy) && TEST_NUMBER("tether/holds-maps", 1))
+		job_mark_set(t->copy->job, JOB_MARK_HELD_MAPS, NULL);
+	return &t->filter;
 }
 
 struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,

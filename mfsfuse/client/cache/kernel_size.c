@@ -1,81 +1,101 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Follows the kernel's sizes, and the threads that repeat an open; see kernel_size.h. */
+/* Follows the kernel's sizes, and refreshes them through the mount; see kernel_size.h. */
 #include "mfsfuse/client/cache/kernel_size.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/scope_lock.h"
-#include "mfsfuse/client/cache/cached_names.h"
+#include "common/fail_point.h"
+#include "common/fd.h"
+#include "mfsfuse/client/kernel_session.h"
 
-#define SLOTS 4096u
-#define REPETITION_MS 60000
+#define REFRESH_MS 2000
+#define FUSE_HANDLE_TYPE 0x81 /* two halves of the node's number, and its generation */
 
-/* Threads share slots. For a slot with several, no open counts as a first one for a while. */
-static struct repeater {
-	pid_t thread; /* -1: several */
-	int64_t until_ms;
-} repeaters[SLOTS];
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects them */
-
-void kernel_size_set(struct inode *i, uint64_t size)
-{
-	i->kernel_size = size;
-}
+struct delayed_open {
+	struct task task;
+	fuse_req_t req;
+	struct fuse_file_info fi;
+	struct file *file;
+	uint64_t size;
+};
 
 void kernel_size_raise(struct inode *i, uint64_t end)
 {
-	if (end > i->kernel_size)
-		i->kernel_size = end;
+	uint64_t known = i->kernel_size;
+
+	while (end > known && !atomic_compare_exchange_weak(&i->kernel_size, &known, end))
+		;
 }
 
-void kernel_size_lower(struct inode *i, uint64_t end)
+void kernel_size_lower(struct inode *i, uint64_t size)
 {
-	if (end < i->kernel_size)
-		i->kernel_size = end;
+	uint64_t known = i->kernel_size;
+
+	while (size < known && !atomic_compare_exchange_weak(&i->kernel_size, &known, size))
+		;
 }
 
 bool kernel_size_lags(const struct inode *i, uint64_t size)
 {
-	return size > i->kernel_size;
+	return size > i->kernel_size && TEST_NUMBER("mfs/size-at-open", 1);
 }
 
-void kernel_size_note_stale(pid_t thread)
+static int open_inode(const struct inode *i)
 {
-	struct repeater *r = &repeaters[(unsigned int)thread % SLOTS];
+	_cleanup_fd_ int top = open(session_mountpoint(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const uint32_t words[] = {(uint32_t)(i->id >> 32), (uint32_t)i->id, 1};
+	_cleanup_free_ struct file_handle *h = malloc(sizeof(*h) + sizeof(words));
 
-	LOCK_SCOPE(&lock);
-	r->thread = clock_ms() < r->until_ms && r->thread != thread ? -1 : thread;
-	r->until_ms = clock_ms() + REPETITION_MS;
+	if (top < 0 || !h)
+		return -1;
+	h->handle_bytes = sizeof(words);
+	h->handle_type = FUSE_HANDLE_TYPE;
+	memcpy(h->f_handle, words, sizeof(words));
+	return open_by_handle_at(top, h, O_PATH | O_CLOEXEC);
 }
 
-/* Returns true if this open of @thread may be a repetition. Its next one is then none. */
-static bool take_repetition(pid_t thread)
+static void refresh(struct inode *i, uint64_t size)
 {
-	struct repeater *r = &repeaters[(unsigned int)thread % SLOTS];
+	const int64_t end_ms = clock_ms() + REFRESH_MS;
+	_cleanup_fd_ int fd = open_inode(i);
+	struct statx st;
 
-	LOCK_SCOPE(&lock);
-	if (clock_ms() >= r->until_ms)
+	while (fd >= 0 && statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &st) == 0) {
+		if (st.stx_size >= size) {
+			kernel_size_raise(i, size);
+			return;
+		}
+		if (clock_ms() >= end_ms ||
+		    statx(fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_SIZE, &st) < 0)
+			return;
+		size = MIN(size, st.stx_size);
+	}
+}
+
+static void finish_open(struct task *task)
+{
+	struct delayed_open *o = (struct delayed_open *)task;
+
+	refresh(o->file->inode, o->size);
+	if (fuse_reply_open(o->req, &o->fi) == -ENOENT)
+		file_free(o->file, true);
+	free(o);
+}
+
+bool kernel_size_delays_open(struct call *c, uint64_t size)
+{
+	struct delayed_open *o;
+
+	if (!c->req || (c->fi.flags & O_ACCMODE) == O_WRONLY || c->fi.flags & O_TRUNC ||
+	    !kernel_size_lags(c->inode, size) || !(o = malloc(sizeof(*o))))
 		return false;
-	if (r->thread != thread)
-		return r->thread < 0;
-	r->until_ms = 0;
-	return true;
-}
-
-void kernel_size_announce(struct call *c)
-{
-	if ((c->fi.flags & O_ACCMODE) != O_WRONLY)
-		c->h.b = c->inode->kernel_size + 1;
-}
-
-/* An earlier mosix-mfs may have answered the first try of a resent request. */
-bool kernel_size_needs_retry(const struct call *c, uint64_t size)
-{
-	if (take_repetition(c->pid) || c->h.flags & MFS_FLAG_RESENT ||
-	    (c->fi.flags & O_ACCMODE) == O_WRONLY || !kernel_size_lags(c->inode, size))
-		return false;
-	kernel_size_note_stale(c->pid);
-	name_cache_doubt(c->inode);
+	*o = (struct delayed_open){
+		{.run = finish_open}, steal_ptr(c->req), c->fi, steal_ptr(c->file), size};
+	peer_work(c->peer, TASK_SIZES, &o->task);
 	return true;
 }

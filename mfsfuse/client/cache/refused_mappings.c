@@ -17,14 +17,20 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fd.h"
+#include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/job_marks.h"
+#include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
+#include "common/system/proc.h"
 #include "common/system/proc_files.h"
 
 /* A value of fi->fh that no struct file has: its lower half is 0. */
 #define NO_FILE_HANDLE (1ull << 32)
 /* For this long, a job that has moved here may still have its files open at the source. */
 #define MOVED_MS 10000
+#define MAPPERS_MAX 64 /* that are sent home at a time */
 
 static pthread_mutex_t lock =
 	PTHREAD_MUTEX_INITIALIZER; /* protects the counts and the backing id */
@@ -83,11 +89,30 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 
 	if (i->unmappable)
 		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
-	if (i->mappable_rw || (i->job_arrived_ms && now <= i->job_arrived_ms + MOVED_MS))
+	if (i->rivalled && c->file->has_held_maps)
+		return MFS_MAP_REFUSED;
+	if (i->mappable_rw > i->rivalled ||
+	    (i->job_arrived_ms && now <= i->job_arrived_ms + MOVED_MS))
 		return MFS_MAP_UNCHECKED;
-	if (!i->mappable && !(c->fi.flags & O_DIRECT) && get_backing_id())
+	if (c->file->has_held_maps ||
+	    (!i->mappable && !(c->fi.flags & O_DIRECT) && get_backing_id()))
 		return MFS_MAP_REFUSABLE;
 	return extended ? MFS_MAP_UNREFUSABLE : MFS_MAP_UNCHECKED;
+}
+
+static bool has_held_maps(const struct peer *p, uint64_t job)
+{
+	return !p->view && jobid_home(job) == p->number && p->features & MFS_FEATURE_QUESTIONS &&
+	       job_mark_is_set(job, JOB_MARK_HELD_MAPS);
+}
+
+/* The tether holds no calls of other programs, whose auxiliary vector has shorter words. */
+static bool is_64_bit(pid_t pid)
+{
+	_cleanup_fd_ int fd = proc_open(pid, "auxv");
+	uint64_t type;
+
+	return fd >= 0 && read(fd, &type, sizeof(type)) == sizeof(type) && type <= UINT32_MAX;
 }
 
 void maps_ask(struct call *c)
@@ -98,6 +123,7 @@ void maps_ask(struct call *c)
 
 	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)
 		return;
+	c->file->has_held_maps = has_held_maps(c->peer, c->file->job) && is_64_bit(c->pid);
 	if (c->h.op == MFS_OP_CREATE) {
 		c->h.c = MFS_MAP_REFUSABLE;
 		return;
@@ -121,6 +147,8 @@ static void count_mappable(const struct file *f, int change)
 		f->inode->mappable += (unsigned int)change;
 	if (mode == O_RDWR)
 		f->inode->mappable_rw += (unsigned int)change;
+	if (f->is_rivalled)
+		f->inode->rivalled += (unsigned int)change;
 }
 
 static void refuse_maps(struct fuse_file_info *fi)
@@ -137,14 +165,16 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 
 	LOCK_SCOPE(&lock);
 	/* A file that refuses mappings cannot use O_DIRECT either. */
-	if (refuse && !i->mappable && !(fi->flags & O_DIRECT) && get_backing_id())
+	f->is_rivalled = refuse && f->has_held_maps && !i->unmappable;
+	if (refuse && !f->is_rivalled && !i->mappable && !(fi->flags & O_DIRECT) &&
+	    get_backing_id())
 		f->no_maps = true;
 	if (i->unmappable) {
 		f->no_maps = true;
 		err = fi->flags & FMODE_EXEC ? ETXTBSY : fi->flags & O_DIRECT ? EINVAL : 0;
 	}
 	f->maps_counted = true;
-	f->rec->no_maps = f->no_maps;
+	f->rec->no_maps = f->is_rivalled ? REFUSER_TETHER : f->no_maps;
 	if (f->no_maps) {
 		i->unmappable++;
 		refuse_maps(fi);
@@ -152,6 +182,22 @@ int maps_open(struct file *f, struct fuse_file_info *fi, bool refuse)
 		count_mappable(f, 1);
 	}
 	return err;
+}
+
+void maps_mark_rivals(const struct file *f)
+{
+	if (!f->has_held_maps)
+		return;
+	if (f->is_rivalled)
+		job_mark_set(f->job, JOB_MARK_RIVALS, NULL);
+	LOCK_SCOPE(&f->peer->lock);
+	for (const struct file *o = f->inode->was_locked ? NULL : f->inode->files; o; o = o->next) {
+		if ((o->flags & O_ACCMODE) == O_RDWR && o->rec->job && o->rec->job != f->job) {
+			job_mark_set(f->job, JOB_MARK_RIVALS, NULL);
+			job_mark_set(o->rec->job, JOB_MARK_RIVALS, NULL);
+			return; /* an earlier open has marked the others */
+		}
+	}
 }
 
 void maps_open_again(const struct file *f, struct fuse_file_info *fi)
@@ -163,7 +209,7 @@ void maps_open_again(const struct file *f, struct fuse_file_info *fi)
 bool maps_are_refused(const struct inode *i)
 {
 	LOCK_SCOPE(&lock);
-	return i->unmappable;
+	return i->unmappable || (i->rivalled && i->rivalled == i->mappable_rw);
 }
 
 void maps_close(struct file *f)
@@ -182,7 +228,8 @@ void maps_close(struct file *f)
 
 void maps_restore(struct file *f)
 {
-	f->no_maps = f->rec->no_maps;
+	f->no_maps = f->rec->no_maps == REFUSER_KERNEL;
+	f->is_rivalled = f->rec->no_maps == REFUSER_TETHER;
 	f->maps_counted = true;
 	if (f->no_maps)
 		f->inode->unmappable++;
@@ -216,6 +263,63 @@ void maps_close_plain(fuse_ino_t ino, const struct fuse_file_info *fi)
 		return;
 	LOCK_SCOPE(&lock);
 	i->unmappable--;
+}
+
+/* ------------------------------------------------------------------ jobs that come home */
+
+/* Needs the peer's lock. */
+static bool may_be_mapped(const struct file *f)
+{
+	return (f->flags & O_ACCMODE) == O_RDWR && !f->no_maps && !f->is_rivalled;
+}
+
+bool maps_are_rivalled(const struct inode *i)
+{
+	LOCK_SCOPE(&lock);
+	return i->rivalled;
+}
+
+bool maps_have_neighbour(struct inode *i, uint64_t job)
+{
+	if (i->was_locked || !has_held_maps(i->peer, job))
+		return false;
+	LOCK_SCOPE(&i->peer->lock);
+	for (const struct file *f = i->files; f; f = f->next)
+		if (may_be_mapped(f) && f->rec->job && f->rec->job != job)
+			return true;
+	return false;
+}
+
+/* Lists the jobs that may map the file, perhaps twice. Returns their number. */
+static size_t list_mappers(struct inode *i, uint64_t ret[MAPPERS_MAX])
+{
+	size_t count = 0;
+
+	LOCK_SCOPE(&i->peer->lock);
+	for (const struct file *f = i->files; f && count < MAPPERS_MAX; f = f->next)
+		if (may_be_mapped(f) && (!count || ret[count - 1] != f->rec->job))
+			ret[count++] = f->rec->job;
+	return count;
+}
+
+bool maps_send_jobs_home(struct inode *i, uint64_t asking_job)
+{
+	char name[MFS_NAME_MAX + 1] = "a file", why[ERR_MAX];
+	uint64_t jobs[MAPPERS_MAX];
+	const size_t count = list_mappers(i, jobs);
+	bool has_sent = false;
+
+	inode_put(inode_place(i, name));
+	snprintf(why, sizeof(why), MFS_GATHER_TEXT "%.100s, which another program maps", name);
+	for (size_t n = 0; n < count; n++) {
+		if (jobs[n] == asking_job || !has_held_maps(i->peer, jobs[n]))
+			continue;
+		if (job_mark_take(jobs[n], JOB_MARK_STAYS, NULL))
+			return false;
+		job_mark_set(jobs[n], JOB_MARK_WANTED_HOME, why);
+		has_sent = true;
+	}
+	return has_sent;
 }
 
 /* ------------------------------------------------------------------ the server's question */

@@ -9,6 +9,7 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/job_usage.h"
@@ -187,6 +188,7 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 	    (sets_mode && s->mode & (S_ISUID | S_ISGID)) ||
 	    (!is_own(c->inode, l, &a.size) && !new_file_prepare(c, l, &a.size)))
 		return false;
+	kernel_size_lower(c->inode, a.size);
 	/* If the kernel resends the request, it becomes a second call. */
 	c->h.xid = call_next_xid();
 	req = record_send(c, l, done_logged_attr);

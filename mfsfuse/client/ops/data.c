@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
@@ -110,6 +111,8 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		page_copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
 	if (!fi->writepage)
 		c->h.flags |= fi->flags & O_APPEND ? MFS_FLAG_APPENDS : MFS_FLAG_POSITIONED;
+	if (c->h.flags & MFS_FLAG_APPENDS)
+		c->inode->appended_ms = clock_ms();
 	kernel_size_raise(c->inode, (uint64_t)off + size);
 	c->size = size;
 	c->h.a = (uint64_t)off;
@@ -183,6 +186,11 @@ void client_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence, struct 
 	local_call(c, done_lseek);
 }
 
+static bool is_mappable_by_others(const struct file *f)
+{
+	return f->inode->mappable_rw > ((f->flags & O_ACCMODE) == O_RDWR);
+}
+
 void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_file_info *fi_in,
 		 fuse_ino_t ino_out, off_t off_out, struct fuse_file_info *fi_out, size_t len,
 		 int flags)
@@ -197,8 +205,13 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	c = call_new_file(req, MFS_OP_COPY, fi_in, 8);
 	if (!c)
 		return;
-	/* The kernel then reads and writes, which takes no round trip between two mirrors. */
-	if (to->peer != c->peer || file_is_local(to) || (file_is_own(to) && file_is_own(c->file))) {
+	/*
+	 * The kernel then reads and writes, which takes no round trip between two mirrors. After a
+	 * copy here, it would discard what a mapping has meanwhile stored in the first or last
+	 * page.
+	 */
+	if (to->peer != c->peer || file_is_local(to) || is_mappable_by_others(to) ||
+	    (file_is_own(to) && file_is_own(c->file))) {
 		call_refuse(c, EXDEV);
 		return;
 	}

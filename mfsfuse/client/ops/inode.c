@@ -40,7 +40,7 @@ struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, doub
 	};
 
 	attr_to_stat(a, &e.attr);
-	kernel_size_set(i, a->size);
+	kernel_size_lower(i, a->size);
 	/* The kernel reads a cached link for anybody, so only its lookup can refuse a user. */
 	if (S_ISLNK(a->mode) && !deleg_may_reach(i))
 		e.entry_timeout = 0.0;
@@ -175,7 +175,7 @@ void done_attr(struct call *c, struct result *r)
 	/* Only a read names its file, so no stat(2) sees this shifted mtime. */
 	if (c->h.op == MFS_OP_GETATTR && c->h.file && inode_take_new_ctime(c->inode))
 		valid = false;
-	kernel_size_set(c->inode, a.size);
+	kernel_size_lower(c->inode, a.size);
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
 	else if (!valid && S_ISREG(a.mode))
@@ -382,7 +382,7 @@ static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 
 	if (seconds <= 0)
 		return false;
-	kernel_size_set(i, a.size);
+	kernel_size_lower(i, a.size);
 	reply_attr(req, &a, opening_limit_seconds(i, seconds));
 	return true;
 }

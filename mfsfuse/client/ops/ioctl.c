@@ -12,6 +12,7 @@
 #include "common/scope_lock.h"
 #include "common/witness/request.h"
 #include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/shared_pages.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -98,6 +99,43 @@ static void ask_uses(fuse_req_t req, struct file *f, bool only_writers)
 	call_set_file(c, f);
 	c->h.a = only_writers;
 	local_call(c, done_uses);
+}
+
+static void answer_gather(fuse_req_t req, uint64_t state)
+{
+	const struct mfs_gather g = {.state = (uint32_t)state};
+
+	fuse_reply_ioctl(req, 0, &g, sizeof(g));
+}
+
+/* The verdict about neighbours is void if they have left meanwhile. */
+static void done_gather(struct call *c, struct result *r)
+{
+	if (r->err || !c->req)
+		done_err(c, r);
+	else if (c->h.b && !maps_have_neighbour(c->inode, c->h.a))
+		answer_gather(c->req, MFS_GATHER_WAIT);
+	else
+		answer_gather(c->req, r->h->a);
+}
+
+static void gather(fuse_req_t req, struct file *f, const struct mfs_gather *g)
+{
+	const bool has_neighbour = maps_have_neighbour(f->inode, g->job);
+	struct call *c;
+
+	if (!maps_are_rivalled(f->inode) && !(has_neighbour && g->shuns_neighbours) &&
+	    g->state != MFS_GATHER_WAIT) {
+		answer_gather(req, MFS_GATHER_NEEDLESS);
+		return;
+	}
+	c = call_new(req, MFS_OP_GATHER, f->inode, 0);
+	if (!c)
+		return;
+	call_set_file(c, f);
+	c->h.a = g->job;
+	c->h.b = has_neighbour;
+	local_call(c, done_gather);
 }
 
 /* ------------------------------------------------------------------ handing over locks */
@@ -245,7 +283,8 @@ static void ask_witness(fuse_req_t req, const struct file *f, const void *m)
 static bool is_valid_request(unsigned int cmd, size_t in_len, size_t out_len)
 {
 	return (cmd == MFS_IOC_LOCKS || cmd == MFS_IOC_USES || cmd == MFS_IOC_WRITERS ||
-		cmd == MFS_IOC_OFFER || cmd == MFS_IOC_JOIN || cmd == WITNESS_IOC) &&
+		cmd == MFS_IOC_OFFER || cmd == MFS_IOC_JOIN || cmd == MFS_IOC_GATHER ||
+		cmd == WITNESS_IOC) &&
 	       (!(_IOC_DIR(cmd) & _IOC_READ) || out_len >= _IOC_SIZE(cmd)) &&
 	       (!(_IOC_DIR(cmd) & _IOC_WRITE) || in_len >= _IOC_SIZE(cmd));
 }
@@ -268,6 +307,8 @@ void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		offer_locks(req, fi, in);
 	else if (cmd == MFS_IOC_JOIN)
 		join_locks(req, fi, in);
+	else if (cmd == MFS_IOC_GATHER)
+		gather(req, f, in);
 	else
 		ask_uses(req, f, cmd == MFS_IOC_WRITERS);
 }

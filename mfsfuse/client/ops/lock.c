@@ -13,6 +13,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/shared_pages.h"
+#include "mfsfuse/client/closes.h"
 #include "mfsfuse/client/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/write_errors.h"
@@ -299,6 +300,7 @@ void client_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 
 	if (!c)
 		return;
+	closes_expect(c->file);
 	c->h.a = (uint64_t)(op & ~LOCK_NB);
 	c->h.b = c->waits_for_lock = !(op & LOCK_NB) && op != LOCK_UN;
 	c->h.c = op & LOCK_NB && is_being_closed(c->file);
@@ -366,10 +368,16 @@ static bool may_fail_at_close(const struct file *f)
 	       inode_attr(f->inode).flags & MFS_ATTR_LATE_ERRORS;
 }
 
+static bool is_written_program(const struct file *f)
+{
+	return (f->flags & O_ACCMODE) != O_RDONLY && inode_attr(f->inode).mode & 0111;
+}
+
 void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct file *f = file_of(fi);
 	struct call *c;
+	bool keeps_locks;
 
 	if (!f) {
 		fuse_reply_err(req, 0);
@@ -377,7 +385,10 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	}
 	pthread_mutex_lock(&f->peer->lock);
 	f->flushed = true;
+	keeps_locks = f->rec->flock;
 	pthread_mutex_unlock(&f->peer->lock);
+	if (keeps_locks || is_written_program(f))
+		closes_expect(f);
 	/* A close must reach the server only if it may release record locks, or fail there. */
 	if (!f->inode->locks && !may_fail_at_close(f)) {
 		behind_flush(req, f);
@@ -394,6 +405,9 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	c->must_arrive = may_have_locks(f->inode, fi->lock_owner);
 	lock_table_drop_owner(f, fi->lock_owner);
 	c->h.b = lock_table_file_owner(f, c->pid);
+	keeps_locks = f->locks;
 	pthread_mutex_unlock(&f->peer->lock);
+	if (keeps_locks)
+		closes_expect(f);
 	call_send(c, done_flush);
 }

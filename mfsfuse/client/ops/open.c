@@ -10,6 +10,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
@@ -20,6 +21,7 @@
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
+#include "mfsfuse/client/closes.h"
 #include "mfsfuse/client/denied_names.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/lock_table.h"
@@ -28,6 +30,8 @@
 #include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
+
+#define APPENDER_RETURNS_MS 60000 /* as ">>log" in a loop does */
 
 /* ------------------------------------------------------------------ files */
 
@@ -120,9 +124,14 @@ bool file_add(struct file *f, struct inode *i)
  * The handle has the record's index and part of the file's number, so that a later file in the same
  * record is not mistaken for this one.
  */
+static uint64_t handle_of(uint64_t id, const struct file_rec *rec)
+{
+	return (id >> 1) << 32 | (uint32_t)(state_number(STATE_FILES, rec) + 1);
+}
+
 uint64_t file_handle(const struct file *f)
 {
-	return (f->id >> 1) << 32 | (uint32_t)(state_number(STATE_FILES, f->rec) + 1);
+	return handle_of(f->id, f->rec);
 }
 
 static struct file *file_by_handle(uint64_t handle)
@@ -160,6 +169,13 @@ void file_release_number(struct peer *p, uint64_t id)
 		call_send(c, done_err);
 }
 
+static void put_record(struct file_rec *rec)
+{
+	if (rec)
+		closes_end(handle_of(rec->id, rec));
+	state_put(STATE_FILES, rec);
+}
+
 /* Frees the record: the server has received the release, or never will. */
 static void done_release(struct call *c, struct result *r)
 {
@@ -173,7 +189,7 @@ static void done_release(struct call *c, struct result *r)
 			i->flocks_closing--;
 		pthread_mutex_unlock(&c->peer->lock);
 	}
-	state_put(STATE_FILES, rec);
+	put_record(rec);
 }
 
 /* @f is NULL if an earlier process has released the file. */
@@ -183,7 +199,7 @@ static void send_release(struct peer *p, struct file_rec *rec, const struct file
 	struct call *c = release_call(p, rec->id);
 
 	if (!c) {
-		state_put(STATE_FILES, rec);
+		put_record(rec);
 		return;
 	}
 	c->job = may_unlock ? rec->job : 0;
@@ -225,7 +241,7 @@ void file_free(struct file *f, bool at_server)
 		f->rec->released = true;
 		send_release(f->peer, f->rec, f);
 	} else {
-		state_put(STATE_FILES, f->rec);
+		put_record(f->rec);
 	}
 	job_log_putp(&f->log);
 	inode_put(f->inode);
@@ -270,6 +286,26 @@ static bool bypasses_page_cache(const struct file *f)
 }
 
 /*
+ * True if @f only reads a file that grows on this node. It must bypass the page cache too: the
+ * kernel could pair the old last page with the size after a write, and so show zeros.
+ */
+static bool follows_writer(const struct file *f)
+{
+	const int64_t appended_ms = f->inode->appended_ms;
+
+	if ((f->flags & O_ACCMODE) != O_RDONLY || f->flags & FMODE_EXEC)
+		return false;
+	if (appended_ms && clock_ms() < appended_ms + APPENDER_RETURNS_MS)
+		return true;
+	LOCK_SCOPE(&f->peer->lock);
+	for (const struct file *o = f->inode->files; o; o = o->next)
+		if ((o->flags & O_ACCMODE) != O_RDONLY && bypasses_page_cache(o) && !o->released &&
+		    o->role != FILE_LOGGED)
+			return true;
+	return false;
+}
+
+/*
  * Fills in c->fi. @keep says that the file's times are unchanged. Returns false and sets r->err if
  * the file cannot be opened.
  */
@@ -278,11 +314,13 @@ static bool fill_file_info(struct call *c, struct result *r, bool keep)
 	struct fuse_file_info *fi = &c->fi;
 
 	fi->fh = file_handle(c->file);
-	fi->direct_io = fi->parallel_direct_writes = bypasses_page_cache(c->file);
+	fi->direct_io = fi->parallel_direct_writes =
+		bypasses_page_cache(c->file) || follows_writer(c->file);
 	fi->keep_cache = kept_pages_open(c->file) && keep && !fi->direct_io;
 	/* The server has not checked a file that was refused, but its other opens may be gone now.
 	 */
 	r->err = maps_open(c->file, fi, (r->h && r->h->a) || c->h.c == MFS_MAP_REFUSED);
+	maps_mark_rivals(c->file);
 	return r->err == 0;
 }
 
@@ -314,9 +352,7 @@ static void done_open(struct call *c, struct result *r)
 	const bool opened = may_be_open(c, r);
 	struct mfs_attr a;
 
-	if (result_attr(c, r, &a) && kernel_size_needs_retry(c, a.size))
-		r->err = ESTALE;
-	if (r->err || !note_opened(c, c->inode, r)) {
+	if (!result_attr(c, r, &a) || !note_opened(c, c->inode, r)) {
 		drop_file(c, opened);
 		done_err(c, r);
 		return;
@@ -330,6 +366,8 @@ static void done_open(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	if (kernel_size_delays_open(c, a.size))
+		return;
 	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
 		drop_file(c, true);
 }
@@ -405,7 +443,7 @@ static void done_create(struct call *c, struct result *r)
 		known_dir_count(c);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
-	kernel_size_set(i, a.size);
+	kernel_size_lower(i, a.size);
 	e.entry_timeout = c->name ? deleg_take_name(c, r, i->id, false) : 0.0;
 	if (fuse_reply_create(c->req, &e, &c->fi) == -ENOENT)
 		undo_create(c, i);
@@ -493,10 +531,9 @@ void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	if (fi->flags & O_TRUNC) {
 		inode_changed(c->inode);
-		kernel_size_set(c->inode, 0);
+		kernel_size_lower(c->inode, 0);
 	}
 	first_bytes_ask(c);
-	kernel_size_announce(c);
 	call_send(c, done_open);
 }
 
@@ -613,6 +650,8 @@ static int restore_file(void *data)
 		i->write_grant.failed = true;
 	if (!f->dir)
 		maps_restore(f);
+	if (rec->flock)
+		closes_expect(f);
 	return file_list(f) ? 0 : -ENOMEM;
 }
 

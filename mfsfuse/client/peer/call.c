@@ -14,7 +14,6 @@
 #include "common/system/proc.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/records.h"
@@ -361,8 +360,6 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 
 	if (err == ESTALE && recover_take(c))
 		return;
-	if (err == ESTALE && c->req)
-		kernel_size_note_stale(c->pid);
 	if (err == ESTALE && c->inode)
 		name_cache_doubt(c->inode);
 	if (h && c->req) {

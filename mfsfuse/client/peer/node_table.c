@@ -103,7 +103,7 @@ struct peer *peer_next(const struct peer *p)
  */
 static const unsigned int threads_max[TASK_KINDS] = {
 	[TASK_DELEG] = 12,    [TASK_PAGES] = 8,  [TASK_FIRST_PAGES] = 8, [TASK_RECOVER] = 1,
-	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_DUPLICATES] = 8,
+	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_DUPLICATES] = 8,  [TASK_SIZES] = 8,
 };
 
 /* Waits for a task. Returns NULL after IDLE_SECONDS without one. */

@@ -17,7 +17,6 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
-#include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/sharing/mappers.h"
@@ -158,16 +157,6 @@ static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 		rp->out.len += (size_t)st.st_size;
 }
 
-/* The client's kernel repeats an open only once, so the file must then not vanish under it. */
-static void note_repetition(const struct request *rq, int fd)
-{
-	struct statx st;
-
-	if (rq->h.b && statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_SIZE, &st) == 0 &&
-	    st.stx_size >= rq->h.b)
-		fleeting_note_stale(rq->s);
-}
-
 /* Recalls the grants of other clients that conflict with this open. */
 static void recall_for_open(const struct request *rq, int fd, const struct writer *writer)
 {
@@ -216,7 +205,6 @@ int op_open(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	put_first_bytes(rq, fd, rp);
-	note_repetition(rq, fd);
 	return served_file_add(rq->s, rq->h.file, &rq->h.node,
 			       &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
 						  may_map(rq, rp), rp->h.b});

@@ -14,7 +14,9 @@
 #include "mfsfuse/server/first_run/profiles.h"
 #include "mfsfuse/server/fleeting_files.h"
 #include "mfsfuse/server/ops/records.h"
+#include "mfsfuse/server/ops/working_directories.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/server/sharing/mappers.h"
 #include "mfsfuse/server/witness/requests.h"
 #include "mfsfuse/server/witness/watch.h"
 
@@ -92,6 +94,8 @@ static const struct {
 	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, ONCE},
 	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, ONCE},
 	[MFS_OP_WITNESS] = {"witness", op_witness, 0},
+	[MFS_OP_GATHER] = {"gather", op_gather, NO_USER},
+	[MFS_OP_WORK_IN] = {"work_in", op_work_in, NO_USER},
 };
 
 static atomic_uint_fast64_t counts[MFS_OP_END];
@@ -153,7 +157,7 @@ int request_run(struct request *rq, struct reply *rp)
 		count_bytes(rq, rp);
 	if (r == -ESTALE)
 		fleeting_note_stale(rq->s);
-	rq->s->requests += rq->h.op != MFS_OP_PING;
+	rq->s->requests += rq->h.op != MFS_OP_PING && rq->h.op != MFS_OP_WORK_IN;
 	return r;
 }
 

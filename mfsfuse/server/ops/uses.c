@@ -102,7 +102,7 @@ static int identify(struct use_search *search, int fd)
 	return 0;
 }
 
-static unsigned int find_local_writers(int fd)
+unsigned int uses_find_local_writers(int fd)
 {
 	struct use_search search = {0};
 
@@ -113,12 +113,12 @@ static unsigned int find_local_writers(int fd)
 
 bool uses_has_local_writer(int fd)
 {
-	return (find_local_writers(fd) & (MFS_USE_WRITE | MFS_USE_GUESSED)) == MFS_USE_WRITE;
+	return (uses_find_local_writers(fd) & (MFS_USE_WRITE | MFS_USE_GUESSED)) == MFS_USE_WRITE;
 }
 
 bool uses_may_have_local_writer(int fd)
 {
-	return find_local_writers(fd) & MFS_USE_WRITE;
+	return uses_find_local_writers(fd) & MFS_USE_WRITE;
 }
 
 int op_uses(struct request *rq, struct reply *rp)

@@ -8,5 +8,7 @@
 /* Both need the server's capabilities. They differ if the server is too busy to look. */
 bool uses_has_local_writer(int fd);
 bool uses_may_have_local_writer(int fd);
+/* The same, as bits of enum mfs_use. */
+unsigned int uses_find_local_writers(int fd);
 
 #endif

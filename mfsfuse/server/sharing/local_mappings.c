@@ -50,7 +50,7 @@ static bool local_maps_needs_decision(const struct gate_event *event)
 	if (!(event->mask & FAN_OPEN_PERM))
 		return is_shared_writable_mapping(event->tid, &c) &&
 		       !gate_call_is_restore(event->tid);
-	if (may_open_to_map(&c) && !gate_call_is_restore(event->tid))
+	if (may_open_to_map(&c))
 		fanotify_mark(event->gate->fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK,
 			      FAN_PRE_ACCESS, event->fd, NULL);
 	return false;
@@ -58,7 +58,7 @@ static bool local_maps_needs_decision(const struct gate_event *event)
 
 static bool local_maps_decide(const struct gate_event *event)
 {
-	if (writers_wait_until_mappable(event->fd))
+	if (writers_wait_until_mappable(event->fd, NULL) || mappers_call_home(event->fd))
 		return true;
 	log_info("Kept process %d from mapping a file that another node writes without locks.",
 		 (int)event->tid);

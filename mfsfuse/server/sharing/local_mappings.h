@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes mosix-mfsd refuse shared mappings to this node's own processes while a client may have the
- * file mapped and no program uses locks: mmap(2) fails with EBUSY. Only Linux 6.14 and later send a
- * permission event for mmap(2), and only on ext4, xfs and btrfs. Elsewhere the administrator can
- * make opens for reading and writing fail with EPERM instead, while a client really has the file
- * mapped.
+ * file mapped and no program uses locks. mmap(2) waits for jobs to come home, or fails with EBUSY.
+ * Only Linux 6.14 and later send a permission event for mmap(2), and only on ext4, xfs and btrfs.
+ * Elsewhere the administrator can make opens for reading and writing fail with EPERM instead, while
+ * a client really has the file mapped.
  *
  * The kernel sends the same event for each read and write. So the gate ignores all three calls
  * until a local process opens the file for reading and writing.

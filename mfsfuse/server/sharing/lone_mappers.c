@@ -24,7 +24,7 @@ void lone_mapper_end(const struct session *s, int fd)
 
 	if (!lone.s)
 		return;
-	(void)questions_ask(MFS_ASK_SHARE, is_lone_mapper, &lone);
+	(void)questions_ask(MFS_ASK_SHARE, 0, is_lone_mapper, &lone);
 	writers_end_sharing(fd);
 }
 

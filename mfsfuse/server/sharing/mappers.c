@@ -2,9 +2,15 @@
 /* Searches /proc, and asks each client that has the file open for writing. See mappers.h. */
 #include "mfsfuse/server/sharing/mappers.h"
 
+#include <errno.h>
+#include <unistd.h>
+
+#include "common/clock.h"
 #include "common/mfs_ioctl.h"
 #include "common/system/proc_files.h"
+#include "mfsfuse/server/ops/uses.h"
 #include "mfsfuse/server/sharing/questions.h"
+#include "mfsfuse/server/sharing/writers.h"
 
 struct search {
 	const struct session *asker;
@@ -32,5 +38,52 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
 
 	if (fd >= 0 && fstat(fd, &st) == 0 && proc_files_of_others(match_local_mapping, &st) != 0)
 		return true;
-	return questions_ask(MFS_ASK_MAPPED, is_other_writer, &(struct search){asker, node});
+	return questions_ask(MFS_ASK_MAPPED, 0, is_other_writer, &(struct search){asker, node});
+}
+
+static bool has_jobs_on_their_way(const struct mfs_fh *node, uint64_t asking_job)
+{
+	return questions_ask(MFS_ASK_HOME, asking_job, is_other_writer,
+			     &(struct search){NULL, node});
+}
+
+bool mappers_call_home(int fd)
+{
+	const int64_t end_ms = clock_ms() + MFS_GATHER_SECONDS * 1000;
+	bool has_called = false;
+	struct mfs_fh node;
+
+	while (writers_find_mappable(fd, &node)) {
+		if (clock_ms() >= end_ms || !has_jobs_on_their_way(&node, 0))
+			return has_called && writers_wait_until_mappable(fd, NULL);
+		has_called = true;
+		usleep(MFS_GATHER_PAUSE_US);
+	}
+	return true;
+}
+
+/* A job can stay with the jobs on its node that cannot come, unless another one has come here. */
+static enum mfs_gathering judge_neighbours(int fd)
+{
+	const unsigned int uses = uses_find_local_writers(fd);
+
+	if (uses & MFS_USE_GUESSED)
+		return MFS_GATHER_WAIT;
+	return uses & MFS_USE_WRITE ? MFS_GATHER_REFUSED : MFS_GATHER_NEEDLESS;
+}
+
+int op_gather(struct request *rq, struct reply *rp)
+{
+	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
+	const int r = rq->h.uid ? -EPERM : served_file_get(rq->s, rq->h.file, &file.f);
+
+	if (r < 0)
+		return r;
+	if (has_jobs_on_their_way(&file.f->node, rq->h.a))
+		rp->h.a = MFS_GATHER_WAIT;
+	else if (!writers_wait_until_mappable(file.f->fd, rq->s))
+		rp->h.a = MFS_GATHER_REFUSED;
+	else
+		rp->h.a = rq->h.b ? judge_neighbours(file.f->fd) : MFS_GATHER_DONE;
+	return 0;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Lets mosix-mfsd find out whether any program really has a file mapped. Only the program's own
- * node can see that.
+ * node can see that. Only the processes of one node share a file's pages, so jobs that may map a
+ * file are called home when somebody else wants to.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
@@ -14,5 +15,11 @@
  * answer counts as having no mapping.
  */
 bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int fd);
+/*
+ * Calls home the jobs that may map the file @fd, and waits for them. Returns true if a process of
+ * this node may map it then. A gate may call this.
+ */
+bool mappers_call_home(int fd);
+int op_gather(struct request *rq, struct reply *rp);
 
 #endif

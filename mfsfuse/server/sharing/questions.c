@@ -67,10 +67,10 @@ static bool await_answers(const struct question *q)
 	return true;
 }
 
-bool questions_ask(enum mfs_question kind, question_for_fn *is_for, const void *arg)
+bool questions_ask(enum mfs_question kind, uint64_t job, question_for_fn *is_for, const void *arg)
 {
 	struct question q = {
-		.is_for = is_for, .arg = arg, .callback = {.op = MFS_OP_ASK, .b = kind}};
+		.is_for = is_for, .arg = arg, .callback = {.op = MFS_OP_ASK, .b = kind, .c = job}};
 	const int64_t end_ms = clock_ms() + (kind == MFS_ASK_SHARE ? WRITE_BACK_MS : 0);
 
 	/* The number is random, so that only the clients that get the question can answer it. */

@@ -10,8 +10,8 @@ typedef bool question_for_fn(struct session *s, const void *arg, struct mfs_fh *
 
 /*
  * Returns true if a client says yes. One that is silent for two seconds counts as saying no. A gate
- * (gate.h) may call this.
+ * (gate.h) may call this. Only MFS_ASK_HOME uses @job.
  */
-bool questions_ask(enum mfs_question kind, question_for_fn *is_for, const void *arg);
+bool questions_ask(enum mfs_question kind, uint64_t job, question_for_fn *is_for, const void *arg);
 
 #endif

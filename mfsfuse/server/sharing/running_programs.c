@@ -86,7 +86,7 @@ bool program_is_running(const struct session *asker, int fd)
 	struct search search = {.asker = asker};
 
 	(void)identify(fd, &search.key);
-	return is_in_table(&search.key) && questions_ask(MFS_ASK_RUNNING, is_user, &search);
+	return is_in_table(&search.key) && questions_ask(MFS_ASK_RUNNING, 0, is_user, &search);
 }
 
 static bool needs_decision(const struct gate_event *event)

@@ -434,11 +434,14 @@ bool writers_are_local(const struct session *s, int fd, bool patient)
 	return false;
 }
 
-static bool has_lockless_mapper(const struct file_key *key)
+static bool has_lockless_mapper(const struct file_key *key, const struct session *ignored)
 {
 	const struct written_file *f = find_written_file(key);
 
-	return f && f->mappers && !f->locked;
+	for (const struct writer *w = f && !f->locked ? f->writers : NULL; w; w = w->next)
+		if (w->may_map && !w->closing && w->s != ignored)
+			return true;
+	return false;
 }
 
 bool writers_find_mappable(int fd, struct mfs_fh *ret)
@@ -448,13 +451,13 @@ bool writers_find_mappable(int fd, struct mfs_fh *ret)
 	if (!get_file_key(fd, &key))
 		return false;
 	LOCK_SCOPE(&lock);
-	if (!has_lockless_mapper(&key))
+	if (!has_lockless_mapper(&key, NULL))
 		return false;
 	*ret = find_written_file(&key)->node;
 	return true;
 }
 
-bool writers_wait_until_mappable(int fd)
+bool writers_wait_until_mappable(int fd, const struct session *ignored)
 {
 	const uint64_t end = (uint64_t)clock_ms() + LOCK_MS;
 	struct file_key key;
@@ -462,7 +465,7 @@ bool writers_wait_until_mappable(int fd)
 	if (!get_file_key(fd, &key) || has_record_lock(fd))
 		return true;
 	LOCK_SCOPE(&lock);
-	while (has_lockless_mapper(&key) && (uint64_t)clock_ms() < end)
+	while (has_lockless_mapper(&key, ignored) && (uint64_t)clock_ms() < end)
 		wait_for_change(end);
-	return !has_lockless_mapper(&key);
+	return !has_lockless_mapper(&key, ignored);
 }

@@ -78,8 +78,8 @@ bool writers_exist(int fd);
 bool writers_find_mappable(int fd, struct mfs_fh *ret);
 /*
  * Waits briefly until the clients that may map the file have closed it or use locks. Returns false
- * if a process of this node must not map the file.
+ * if a process of this node must not map the file. The session @ignored (or NULL) does not count.
  */
-bool writers_wait_until_mappable(int fd);
+bool writers_wait_until_mappable(int fd, const struct session *ignored);
 
 #endif

@@ -179,9 +179,10 @@ static void test_arguments(void **state)
 
 		build(t, 2);
 		assert_int_equal(IS_HELD(SYS_sendto, [5] = 16), t & AWAY && !(t & NETWORK));
-		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED), shares);
-		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED_VALIDATE), shares);
-		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED), shares);
+		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED), t & AWAY);
+		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED_VALIDATE),
+				 t & AWAY);
+		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED), t & AWAY);
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_PRIVATE));
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
 		assert_false(IS_HELD(SYS_flock, 0, LOCK_UN));

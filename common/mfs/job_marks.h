@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Marks by which mosix-mfs, mosixd and a guest tell each other facts about a job on their node. A
+ * mark is a symbolic link below /run/mosix, so it appears whole and outlives these processes.
+ */
+#ifndef MOSIX_COMMON_MFS_JOB_MARKS_H
+#define MOSIX_COMMON_MFS_JOB_MARKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+
+enum job_mark {
+	JOB_MARK_CLOSES,      /* others could notice one of its closes (mfsfuse/client/closes.h) */
+	JOB_MARK_HELD_MAPS,   /* its tether holds each shared mmap() of a file */
+	JOB_MARK_RIVALS,      /* it has opened a file that others write, so the tether must ask */
+	JOB_MARK_WANTED_HOME, /* mosixd is to ask for a pull; the text says why */
+	JOB_MARK_STAYS,       /* home has declined that pull */
+	JOB_MARKS,
+};
+
+/* @text may be NULL. */
+void job_mark_set(uint64_t job, enum job_mark mark, const char *text);
+bool job_mark_is_set(uint64_t job, enum job_mark mark);
+void job_mark_clear(uint64_t job, enum job_mark mark);
+/* Clears a mark. Returns true if it was set in the last seconds, and its text unless @ret is NULL.
+ */
+bool job_mark_take(uint64_t job, enum job_mark mark, struct err *ret);
+void job_marks_forget(uint64_t job);
+
+#endif
