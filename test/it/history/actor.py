@@ -9,6 +9,7 @@ import json
 import mmap
 import os
 import struct
+import subprocess
 import sys
 import time
 
@@ -135,9 +136,10 @@ def append(way, keep, numbers):
 
 
 def scan(way, keep):
-    """Returns the numbers of the log's complete records; -1 stands for a damaged one."""
+    """Returns the numbers of the log's complete records; -1 stands for a damaged one, -2 if by zeros."""
     *lines, _ = read_file("log", way, keep).split(b"\n")
-    return [int(line[:7]) if line == line[:7] * 100 and line[:7].strip().isdigit() else -1 for line in lines]
+    return [int(line[:7]) if line == line[:7] * 100 and line[:7].strip().isdigit() else -1 - (0 in line)
+            for line in lines]
 
 
 def take(fd, way):
@@ -164,6 +166,26 @@ def count(way, times, locks_counter):
             if way == "flock":
                 fcntl.flock(lock, fcntl.LOCK_UN)
     return drawn
+
+
+def use_and_close(name, way):
+    with Opened(name, os.O_WRONLY) as fd:
+        if way != "program":
+            take(fd, way)
+
+
+def try_at_once(name, way):
+    """The file is open already, so that nothing but the close itself can order this after it."""
+    if way == "program":
+        subprocess.run([name], check=True)
+        return
+    with Opened(name, os.O_RDONLY, keep=True) as fd:
+        if way == "flock":
+            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(fd, fcntl.LOCK_UN)
+        else:
+            fcntl.lockf(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            fcntl.lockf(fd, fcntl.LOCK_UN)
 
 
 def mark(name, version):
@@ -197,6 +219,8 @@ CALLS = {
     "scan": scan,
     "count": count,
     "count_and_close": count,
+    "use_and_close": use_and_close,
+    "try_at_once": try_at_once,
     "mark": mark,
     "look": lambda name: int(os.stat(name).st_mtime),
     "create": create,

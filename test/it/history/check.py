@@ -5,20 +5,13 @@ event that ended before another one began has really come first.
 """
 import collections
 
-from draw import CELLS
+from draw import CELLS, COPIES
 
 Event = collections.namedtuple("Event", "step begin end error value")
-
-# The refusals under MAPPINGS in the manual. A whole node can then neither map the file nor read it with O_DIRECT.
-EXCUSES = {("mapping", "ENODEV"), ("mapping", "EBUSY"), ("direct", "EINVAL")}
 
 
 def of_call(events, call):
     return [e for e in events if e.step.call == call]
-
-
-def is_excused(event):
-    return event.step.call in ("store", "load", "scan") and (event.step.arguments[0], event.error) in EXCUSES
 
 
 def bounds(writes, read, is_due=lambda write: True):
@@ -42,10 +35,22 @@ def check_cells(events):
                 yield e, f"cell {cell} has versions {lowest} to {highest} instead of {low} to {high}"
 
 
+def may_see_zeros(events, scan):
+    """The manual allows that if the other job appends meanwhile, except for a read() after its earlier appends."""
+    other = [e for e in events if e.step.actor not in ("home", scan.step.actor) and e.begin < scan.end]
+    arrived = max((e.end for e in other if e.step.call in ("move", "restart")), default=0)
+    appends = of_call(other, "append")
+    way, was_open = scan.step.arguments
+    return (scan.step.actor != "home" and any(scan.begin < e.end for e in appends) and
+            (was_open or way in COPIES or not any(arrived < e.end < scan.begin for e in appends)))
+
+
 def check_log(events):
     for e in of_call(events, "scan"):
         seen = collections.Counter(e.value)
-        if -1 in seen or len(seen) != len(e.value):
+        if seen.pop(-2, 0) and not may_see_zeros(events, e):
+            yield e, "the log has zeros"
+        if -1 in seen or max(seen.values(), default=1) > 1:
             yield e, "the log has damaged or repeated records"
         for write in of_call(events, "append"):
             missing = [n for n in write.step.arguments[-1] if n not in seen]
@@ -78,8 +83,8 @@ def check_scenes(events):
 
 def faults(events):
     """Returns pairs of an event and what is wrong with it."""
-    found = [(e, f"failed with {e.error}") for e in events if e.error and not is_excused(e)]
-    answered = [e for e in events if not e.error or e.step.call == "store"]
+    found = [(e, f"failed with {e.error}") for e in events if e.error]
+    answered = [e for e in events if not e.error]
     for check in (check_cells, check_log, check_counters, check_times, check_scenes):
         found += check(answered)
     return found

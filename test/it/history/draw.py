@@ -1,9 +1,10 @@
 """Draws the steps of a history from a seed. Any part of such a list is a valid history too."""
 import collections
+import os
 import random
 
 ACTORS = ["home", "a", "b"]  # a plain program at home, and two jobs
-NODES = ["n2", "n3"]
+NODES = os.environ.get("HISTORY_NODES", "n2 n3").split()  # two, which may be the same
 CELLS = 6  # each belongs to one actor, and neighbours share pages
 MARKS = ["marks", "marks/file", "marks/directory"]  # one for each actor
 LOCKS = ["flock", "process", "description", "directory"]
@@ -56,6 +57,9 @@ class Drawer:
     def count_and_close(self, _):
         return [self.lock, self.pick(1, 5, 10), True]
 
+    def hand_over(self, _):
+        return [self.pick(*ACTORS), self.pick("flock", "description", "program")]
+
     def mark(self, actor):
         return [self.marks[ACTORS.index(actor)], self.next_version()]
 
@@ -87,7 +91,7 @@ THEMES = {
     "cells": ["store"] * 5 + ["load"] * 8,
     "log": ["append"] * 5 + ["scan"] * 6,
     "locks": ["count"] * 10,
-    "closes": ["count_and_close"] * 10,
+    "closes": ["count_and_close"] * 4 + ["hand_over"] * 6,
     "times": ["mark"] * 3 + ["look"] * 7,
     "errors": ["overflow", "overflow", "bad_block"],
     "programs": ["replace_program"],

@@ -61,8 +61,9 @@ class Stage:
             return None, self.programs[step.actor].move(*step.arguments) if is_job else None
         if step.call != "restart":
             return self.ask(step.actor, step.call, *step.arguments)
-        error = self.end(step.actor)
-        self.programs[step.actor] = Program(self.directory, step.arguments[0] if is_job else None)
+        with self.turns[step.actor]:
+            error = self.end(step.actor)
+            self.programs[step.actor] = Program(self.directory, step.arguments[0] if is_job else None)
         return error, None
 
     def record(self, step):

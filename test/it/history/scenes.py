@@ -6,18 +6,20 @@ import os
 import shutil
 import time
 
+from draw import NODES
 from program import Program
 
 BLOCK = 4096
 MORE_THAN_FITS = 2 << 20
-PATIENCE_SECONDS = 3
+HAND_OVERS = 3
+PATIENCE_SECONDS = 20
 
 
 def overflow(stage, actor, node, disk, way, moves):
     """A job writes to a disk that is full, or that says so only at close(). Somebody must hear of it."""
     name = stage.new_name(stage.faulty[disk], ".late")
     job = Program(stage.directory, node)
-    other = "n2" if node != "n2" else "n3"
+    other = next((n for n in NODES if n != node), "home")
     job.call("create", name)
     if moves == "before":
         job.move(other)
@@ -60,6 +62,18 @@ def replace_program(stage, actor, node, writer, moves):
     return error and f"the program has ended, but a write fails with {error}"
 
 
+def hand_over(stage, actor, successor, way):
+    """Who hears that a program has closed a file can lock it or run it."""
+    name = stage.new_name(stage.directory, ".handed")
+    shutil.copy("/bin/true", name)
+    for _ in range(HAND_OVERS):
+        for who, call in (successor, "try_at_once"), (actor, "use_and_close"), (successor, "try_at_once"):
+            error, _ = stage.ask(who, call, name, way)
+            if error:
+                return f"{call} of {who} fails with {error}"
+    return None
+
+
 def rename_directory(stage, actor, node, which):
     """A job's working directory follows a rename."""
     old, new = stage.new_name(stage.directory, ".old"), stage.new_name(stage.directory, ".new")
@@ -78,4 +92,4 @@ def rename_directory(stage, actor, node, which):
     return None if found[1] == f"{new}/work" else f"the job is in {found[1] or found[0]} instead of {new}/work"
 
 
-SCENES = {f.__name__: f for f in (overflow, bad_block, replace_program, rename_directory)}
+SCENES = {f.__name__: f for f in (overflow, bad_block, hand_over, replace_program, rename_directory)}

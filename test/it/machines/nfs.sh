@@ -81,6 +81,22 @@ nfs_job_moved() {
 	)" $'warned\na b\ngo log program saved'
 }
 
+nfs_histories() {
+	local theme
+	tar -C /src/test/it -c history | on 1 tar -C /srv -x
+	for theme in cells log locks closes times directories; do
+		as_alice 1 "HISTORY_NODES='vm2 vm2' python3 -B /srv/history/run.py /nfs/alice --themes $theme --length 30 --shrink 0"
+	done
+}
+
+nfs_full() {
+	on 2 sh -ec 'mount -t tmpfs -o size=1m,X-mount.mkdir tmpfs /srv/small
+		exportfs -o rw,fsid=7 10.77.0.0/24:/srv/small'
+	on 1 mount -o X-mount.mkdir vm2:/srv/small /small
+	assert_match "$(as_alice 1 'head -c 3M /dev/urandom >large; ! mosix-run -n vm2 mv large /small && wc -c large' 2>&1)" \
+		'No space left on device.*3145728 large'
+}
+
 # ---------------------------------------------------------------- caching
 
 in_old() { as_alice 1 "set -e; cd /nfs/alice/old; $1" 2>&1; }

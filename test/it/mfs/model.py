@@ -115,7 +115,7 @@ class Model:
             if not node.home or not any(map(self.writers, self.files.values())):
                 self.expect(self.do(node, way, path if way == "size" else "/m"),
                             len(file.data) if way == "size" else self.sizes())
-        # mosix-consistency(7) says when these two are refused.
+        # mosix-mfs(8) says when these two are refused.
         elif way not in ("mapped", "direct") or not self.writers(file):
             self.expect(self.do(node, "read_by", path, way), file.data)
 

@@ -12,15 +12,31 @@ import threading
 import time
 
 PAGE = 4096
+FOLLOW = """def follow(size):
+    at = zeros = 0
+    while at < size:
+        with open("file", "rb", 0) as f:
+            f.seek(max(at - 5000, 0))
+            while data := f.read(1 << 20):
+                zeros += data.count(0)
+            at = f.tell()
+    return zeros"""
+ATTEMPT = """def attempt():
+    global m
+    with open("file"):
+        try:
+            m = mmap.mmap(os.open("file", os.O_RDWR), 0)
+        except OSError as e:
+            return e.errno"""
 
 
 class Job:
     """Evaluates lines of Python on another node."""
 
-    def __init__(self, node="n2"):
-        loop = "import fcntl, mmap, os, sys\nfor line in sys.stdin: print(repr(eval(line)), flush=True)"
-        self.process = subprocess.Popen(["mosix-run", "-n", node, "python3", "-c", loop], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True)
+    def __init__(self, *options):
+        loop = "import fcntl, mmap, os, sys, time\nfor line in sys.stdin: print(repr(eval(line)), flush=True)"
+        self.process = subprocess.Popen(["mosix-run", *(options or ["-n", "n2"]), "python3", "-c", loop],
+                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def send(self, line):
         print(line, file=self.process.stdin, flush=True)
@@ -35,6 +51,14 @@ class Job:
     def control(self, command, *arguments):
         done = subprocess.run(["mosixctl", command, str(self.process.pid), *arguments], capture_output=True, text=True)
         return done.stdout + done.stderr
+
+    def is_at_home(self):
+        return self("open('/proc/self/mountinfo').readline().split(' - ')[1][:8]") != "fuse.mfs"
+
+    def map(self):
+        """Returns None or the error. As in numpy.load(), the file is open for reading too."""
+        self(f"exec({ATTEMPT!r}, globals())")
+        return self("attempt()")
 
 
 def expect(got, want):
@@ -140,9 +164,97 @@ def hidden_mapper():
         with mmap.mmap(f.fileno(), 0):
             job = Job()
             job("os.open('file', os.O_WRONLY)")
-            job("exec('def attempt():\\n try: mmap.mmap(os.open(\"file\", os.O_RDWR), 0)\\n"
-                " except OSError as e: return e.errno')")
-            expect(job("attempt()"), errno.ENODEV)
+            expect((job.map(), job.is_at_home()), (None, True))
+
+
+def new_page():
+    with open("file", "wb") as f:
+        f.truncate(PAGE)
+
+
+def mappers_gather():
+    """A job that maps a file alone stays. With a second one both come home, and share its memory."""
+    new_page()
+    first, second = Job(), Job("-n", "n3")
+    expect((first.map(), first.is_at_home()), (None, False))
+    first("m.__setitem__(0, 1)")
+    expect((second.map(), first.is_at_home(), second.is_at_home()), (None, True, True))
+    second("m.__setitem__(1, 2)")
+    expect(first("m[:2]"), b"\1\2")
+
+
+def reading_mapper():
+    """As LMDB does, both read through a mapping and write with pwrite()."""
+    new_page()
+    with open("file", "r+b", buffering=0) as f:
+        job = Job()
+        job("(m := mmap.mmap(os.open('file', os.O_RDWR), 0, prot=mmap.PROT_READ))[0]")
+        f.write(b"a")
+        expect((job("m[:1]"), job.is_at_home()), (b"a", True))
+
+
+def grown_file():
+    """An open through /proc looks up no name, and so brings the kernel no size."""
+    with open("file", "w+b", buffering=0) as f:
+        job = Job()
+        place = job("os.open('file', os.O_PATH)")
+        f.write(b"x" * 5000)
+        expect(job(f"os.sendfile(os.pipe()[1], os.open('/proc/self/fd/{place}', os.O_RDONLY), 0, 9000)"), 5000)
+
+
+def followed_log():
+    """One job follows the end of a log to which another on its node appends."""
+    open("file", "w").close()
+    writer, reader = Job(), Job()
+    writer("os.write(fd := os.open('file', os.O_WRONLY | os.O_APPEND), b'x')")
+    reader(f"exec({FOLLOW!r}, globals())")
+    reader.send("follow(701 * 20 * 1000)")
+    writer("[[os.write(fd, b'x' * 701) for _ in range(20)] and time.sleep(0.003) for _ in range(1000)][0]")
+    expect(reader.answer(), 0)
+
+
+def home_maps_later():
+    new_page()
+    job = Job()
+    job.map()
+    with open("file", "r+b") as f, mmap.mmap(f.fileno(), 0) as m:
+        job("m.__setitem__(0, 1)")
+        expect(m[0], 1)
+
+
+def mapper_stays():
+    """The first job cannot come home, so the second one gets an error, and its user hears why."""
+    new_page()
+    first, second = Job("-L", "-n", "n2"), Job("-n", "n3")
+    first.map()
+    expect(second.map(), errno.ENODEV)
+    second.process.communicate()
+
+
+def neighbours_stay():
+    """Two jobs share a mapping on n2, so neither can move. Balancing puts a third one there, which joins them."""
+    new_page()
+    deadline = time.monotonic() + 60
+    while (third := Job("-b")).is_at_home() and time.monotonic() < deadline:  # until home knows that n2 takes jobs
+        third.process.communicate()
+    jobs = [Job(), Job(), third]
+    for number, job in enumerate(jobs):
+        expect(job.map(), None)
+        job(f"m.__setitem__({number}, 1)")
+    expect([(job("m[:3]"), job.is_at_home()) for job in jobs], [(b"\1\1\1", False)] * 3)
+
+
+def mapper_after_restart():
+    """The test restarts mosix-mfs between the job's open() and its mmap()."""
+    new_page()
+    with open("file", "r+b") as f, mmap.mmap(f.fileno(), 0) as m:
+        job = Job()
+        fd = job("os.open('file', os.O_RDWR)")
+        open("opened", "w").close()
+        while os.path.exists("opened"):
+            time.sleep(0.02)
+        job(f"mmap.mmap({fd}, 0).__setitem__(0, 1)")
+        expect((m[0], job.is_at_home()), (1, True))
 
 
 def directory_lock():
