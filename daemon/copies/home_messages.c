@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "daemon/base/connection.h"
@@ -96,7 +97,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	/* The destination of an aborted move has the generation that a resume uses next. */
 	if (c && m->restore && m->restore->parking && (c->discarded || c->move_number))
 		refuse_start(d, from, m, err_set(&e, -EBUSY, "an earlier copy is still there"), &e);
-	if (c)
+	if (c || FAIL_POINT("daemon/start/arrived") < 0)
 		return 0;
 	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;
 	if (r == 0)

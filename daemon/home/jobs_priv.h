@@ -71,6 +71,8 @@ void job_started(struct job *j);
 void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd);
 /* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
 int job_send_start(struct job *j);
+/* Repeats a start that job_note_missing() has found lost. Returns false if it does not. */
+bool job_start_again(struct job *j);
 /* Starts the timeout that kills the job if it does not start. */
 void job_arm_start_timeout(struct job *j);
 
@@ -151,6 +153,8 @@ int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 void jobs_node_down(struct node *n);
 
 /* queued_start.c */
+/* Call it with each GuestStart, for the next function. */
+void job_note_start(struct job *j);
 /* Call it before the end of a job whose node has no copy of it; sets j->never_ran if it can. */
 void job_note_missing(struct job *j);
 

@@ -44,6 +44,12 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 	return 0;
 }
 
+void job_note_start(struct job *j)
+{
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING && !j->spec->queue)
+		j->queued.node_journal = journal_of(j);
+}
+
 /* A node keeps each copy in its journal until home has acknowledged its end. */
 void job_note_missing(struct job *j)
 {

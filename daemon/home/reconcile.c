@@ -124,8 +124,8 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 		job_note_missing(j);
 		if (j->move)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
-		else
-			job_end(j, NULL, text);
+		else if (!job_start_again(j))
+			job_end(j, NULL, j->never_ran ? "Its start was lost with the link" : text);
 	}
 }
 

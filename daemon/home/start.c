@@ -378,7 +378,6 @@ static int send_start(struct job *j)
 {
 	Mosix__GuestStart m = MOSIX__GUEST_START__INIT;
 	const struct node *n = nodes_find(j->d, j->copy.node);
-	int r;
 
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
@@ -392,11 +391,8 @@ static int send_start(struct job *j)
 	sealed_trees_update(j->d, m.spec);
 	m.placed = j->placed_by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
-	r = checkpoint_send_start(j, &m);
-	/* Keep the arguments of a job that may be refused, to send them to another node. */
-	if (!m.placed)
-		free_args(j);
-	return r;
+	job_note_start(j);
+	return checkpoint_send_start(j, &m);
 }
 
 static void on_send_failed(struct job *j, int r)
@@ -462,6 +458,20 @@ int job_send_start(struct job *j)
 	if (link_wait(nodes_find(j->d, j->copy.node), on_start_is_due, j->id, j->copy.gen))
 		return 0;
 	return send_start(j);
+}
+
+/* The deputy of an automatic child runs its program at home, and the queue has its own way. */
+bool job_start_again(struct job *j)
+{
+	if (!j->never_ran || j->killed || j->spec->queue || j->spec->restore_file ||
+	    !j->spec->n_argv)
+		return false;
+	j->never_ran = false;
+	if (job_start_elsewhere(j, "its start was lost with the link") ||
+	    (!j->spec->automatic && job_send_start(j) >= 0))
+		return true;
+	j->never_ran = true;
+	return false;
 }
 
 void job_arm_start_timeout(struct job *j)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Loses the reply to a start, or the home daemon with it. Checks that the job runs once, whichever command started it.
-# wide: a job runs exactly once even if the reply to its start is lost
+# wide: a job runs exactly once even if its start, or the reply to that, is lost
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 2
@@ -92,6 +92,23 @@ unheard() {
 }
 for how in quiet_make quiet_run; do
 	try "home learns only of the job's end, not of its start: $how" unheard $how
+done
+
+# n2 is killed while it holds the start, so that its successor's list lacks the job, as after a cut link.
+start_lost() {
+	prepare
+	on_n1 touch go
+	lab sh n2 rm -rf /run/mosix-fail
+	fail_at n2 daemon.start.arrived kill
+	"as_$1" >"$test_tmp/out" 2>"$test_tmp/err" &
+	ends_well $! out
+	fails lab sh n2 test -e /run/mosix-fail/daemon.start.arrived
+	assert_eq "$(cat "$test_tmp/err")" "" messages
+	wait_for 5 none_left
+}
+as_child() { on_n1 mosix-run --spread --on n2 --send sh bash -c 'sh line.sh; exit' </dev/null; }
+for how in run make batch child; do
+	try "a start that never reaches its node is repeated: $how" start_lost $how
 done
 
 # No daemon reports the outcome of the start, so the line counts as failed.
