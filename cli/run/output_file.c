@@ -84,7 +84,7 @@ static bool is_at_end(off_t offset)
 	return fstat(STDOUT_FILENO, &st) == 0 && st.st_size == offset;
 }
 
-struct output_file *output_file_lend(void)
+struct output_file *output_file_lend(bool outlives_us)
 {
 	_cleanup_free_ struct output_file *f = malloc(sizeof(*f));
 	_cleanup_fd_ int fd = -1;
@@ -100,7 +100,8 @@ struct output_file *output_file_lend(void)
 				  .witness = -1,
 				  .start = lseek(STDOUT_FILENO, 0, SEEK_CUR),
 				  .end = -1};
-	if (sharers == SHARERS_NONE || (sharers == SHARERS_WAITING && is_at_end(f->start)))
+	if (sharers == SHARERS_NONE ||
+	    (sharers == SHARERS_WAITING && !outlives_us && is_at_end(f->start)))
 		fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (fd < 0)
 		return NULL;

@@ -245,7 +245,7 @@ static bool add_standard_output(struct search *s)
 		return true;
 	path = open_file_path(1);
 	if (path)
-		s->found->output = output_file_lend();
+		s->found->output = output_file_lend(s->rules.automatic);
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 
