@@ -103,8 +103,9 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
 - The root never moves, not even for a drain. A child that starts many processes stays one job.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
-- SIGKILL from a relative also kills the descendants of a child, and drops its output that is still on
-  the way. *mosix-run* says so, unless the root ends first.
+- A SIGKILL that is not sent by *kill*(2) in the root hits only the deputy. The child then lives a
+  moment longer, its descendants die with it, and its output that is still on the way is dropped.
+  *mosix-run* says so, unless the root ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the root a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.
@@ -116,8 +117,8 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
 - If a process opens a file for writing that a child has already mapped, the child comes home within
   seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
-- The rare EINTR that *mosix*(7) describes can also hit a child's shared *mmap*(2), and its *open*(2)
-  with O_RDWR or O_NONBLOCK.
+- The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
+  O_NONBLOCK, and a *kill*(2) with SIGKILL in the root.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds

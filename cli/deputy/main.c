@@ -185,12 +185,31 @@ static bool run_as_child(const struct program *p, struct deputy_end *ret)
 	return has_begun;
 }
 
+/* This runs only while there is no job, because the deputy blocks the signal later. */
+static void on_kill_signal(int sig, siginfo_t *info, void *context)
+{
+	signal(sig, SIG_DFL);
+	raise(deputy_call_is_kill(sig, info->si_code, info->si_int) ? SIGKILL : sig);
+}
+
+/* A program that would ignore the signal must inherit that. */
+static void take_kills(void)
+{
+	const struct sigaction action = {.sa_sigaction = on_kill_signal, .sa_flags = SA_SIGINFO};
+	struct sigaction before;
+
+	if (sigaction(DEPUTY_KILL_SIGNAL, NULL, &before) == 0 && before.sa_handler == SIG_DFL)
+		sigaction(DEPUTY_KILL_SIGNAL, &action, NULL);
+}
+
 int main(int argc, char **argv)
 {
 	const char *proxy = getenv(DEPUTY_CALL_PROXY);
 	struct deputy_end end;
 	struct program p;
 
+	if (!proxy || environ[1])
+		take_kills();
 	if (getenv(DEPUTY_CALL_SPLIT) && !environ[1]) {
 		end = after_split_run();
 		return deputy_end(&end);

@@ -202,7 +202,7 @@ static int request_job(struct deputy *d, struct err *e)
 	if (find_allowed(d, e) < 0 || deputy_descriptors_find(d, e) < 0)
 		return RUN_EXIT_FAILED;
 	if (!d->opts->detach)
-		deputy_signal_hold();
+		deputy_signal_hold(d);
 	r = endpoint_new(&d->ep, ENDPOINT_DEPUTY);
 	if (r < 0)
 		err_sys(e, r, "cannot start a job");

@@ -259,7 +259,7 @@ bool deputy_stream_is_idle(struct deputy *d);
 /* deputy_signal.c */
 
 /* Holds signals back during the start: the program runs before the deputy learns of that. */
-void deputy_signal_hold(void);
+void deputy_signal_hold(const struct deputy *d);
 /* Gives signals their usual effect on the deputy once one has waited for a second. */
 void deputy_signal_release_late(struct deputy *d);
 int deputy_signal_init(struct deputy *d);

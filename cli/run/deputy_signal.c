@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "job/init/init.h"
+#include "job/watcher/deputy_call.h"
 
 /* How long a signal waits for the news that the job has started. */
 #define HOLD_MS 1000
@@ -26,25 +27,30 @@
 #define STALE_SIGSTOP_MS 5000
 
 /*
- * Returns the signals to forward. Leaves out the deputy's own crashes, and stops by the terminal,
- * which the kernel handles. The job starts by ignoring what the caller ignores (nohup, "&" in a
- * script), but may install a handler, so it gets those signals too.
+ * Returns the signals to forward. Leaves out stops by the terminal, which the kernel handles. The
+ * job starts by ignoring what the caller ignores (nohup, "&" in a script), but may install a
+ * handler, so it gets those signals too.
+ *
+ * A crash ends the deputy although its signal is blocked, but without the handler that restores the
+ * terminal. So only the deputy of an automatic child forwards those signals.
  */
-static void forwarded_signals(sigset_t *ret)
+static void forwarded_signals(const struct deputy *d, sigset_t *ret)
 {
-	static const int not[] = {SIGSEGV, SIGBUS,  SIGILL,  SIGFPE,  SIGABRT, SIGSYS,
-				  SIGTRAP, SIGCHLD, SIGTTIN, SIGTTOU, SIGPIPE, SIGXFSZ};
+	static const int crashes[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGSYS, SIGTRAP};
 
 	sigfillset(ret);
-	for (size_t i = 0; i < ARRAY_SIZE(not); i++)
-		sigdelset(ret, not[i]);
+	sigdelset(ret, SIGCHLD);
+	sigdelset(ret, SIGTTIN);
+	sigdelset(ret, SIGTTOU);
+	for (size_t i = 0; !d->opts->automatic && i < ARRAY_SIZE(crashes); i++)
+		sigdelset(ret, crashes[i]);
 }
 
-void deputy_signal_hold(void)
+void deputy_signal_hold(const struct deputy *d)
 {
 	sigset_t set;
 
-	forwarded_signals(&set);
+	forwarded_signals(d, &set);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 }
 
@@ -68,9 +74,9 @@ int deputy_signal_init(struct deputy *d)
 {
 	sigset_t set;
 
-	forwarded_signals(&set);
+	forwarded_signals(d, &set);
 	d->ignored_signals = job_start_ignored_signals();
-	/* write() reports both as errors. */
+	/* write() reports both as errors. A blocked signal arrives although it is ignored. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
 	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
@@ -367,12 +373,17 @@ static bool is_end_of_outer_job(const struct signalfd_siginfo *info)
 
 static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 {
-	int sig = (int)info->ssi_signo;
+	const bool is_kill =
+		d->opts->automatic &&
+		deputy_call_is_kill((int)info->ssi_signo, info->ssi_code, info->ssi_int);
+	const int sig = is_kill ? SIGKILL : (int)info->ssi_signo;
 	bool typed = info->ssi_code == SI_KERNEL;
 	const bool ignored = has_signal(d->ignored_signals, sig);
 	struct winsize w;
 	bool group;
 
+	if ((sig == SIGPIPE || sig == SIGXFSZ) && (pid_t)info->ssi_pid == getpid())
+		return; /* from a write() of ours */
 	if (sig == SIGCONT) {
 		/* Our group was stopped and continued before the job reported its stop. */
 		if (d->stop_deadline)
@@ -395,7 +406,8 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 			restore_terminal_and_die(d, sig);
 		return;
 	}
-	group = group_witness_saw(&d->witness, sig) || typed;
+	group = is_kill ? info->ssi_int == DEPUTY_KILL_GROUP
+			: group_witness_saw(&d->witness, sig) || typed;
 	if (group && is_end_of_outer_job(info) && deputy_daemon_terminate_all(d))
 		d->forwarded_signals |= 1ull << (sig - 1);
 	else if (!typed || d->leaves_keys || !send_as_key(d, sig))

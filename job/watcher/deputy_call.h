@@ -12,6 +12,8 @@
 #ifndef MOSIX_JOB_WATCHER_DEPUTY_CALL_H
 #define MOSIX_JOB_WATCHER_DEPUTY_CALL_H
 
+#include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define DEPUTY_PATH MOSIX_LIBEXECDIR "/mosix-deputy"
@@ -32,6 +34,20 @@
  */
 #define DEPUTY_CALL_PROXY "MOSIX_PROXY"
 #define PROXY_PID_BIT (1u << 30)
+
+/*
+ * The root's tether sends this in place of SIGKILL (job/guest/tether/kills.h), with one of the two
+ * values. A deputy has a handler for it from the moment at which it knows it.
+ */
+#define DEPUTY_KILL_SIGNAL 63
+#define DEPUTY_KILL_PROCESS 0x6d6b6c70
+#define DEPUTY_KILL_GROUP 0x6d6b6c67
+
+static inline bool deputy_call_is_kill(int sig, int code, int value)
+{
+	return sig == DEPUTY_KILL_SIGNAL && code == SI_QUEUE &&
+	       (value == DEPUTY_KILL_PROCESS || value == DEPUTY_KILL_GROUP);
+}
 
 /* Before this version, a process that waits to open its program cannot be traced. */
 #define WATCHER_KERNEL_MAJOR 6

@@ -57,11 +57,11 @@ try "signals reach it" signals
 killed() {
 	gives $'has also ended its descendants\nmay have dropped its last output' <<-'SH'
 		spread bash -c '(leave; sleep 99 & head -c 100000 /dev/zero; echo $BASHPID >pid; : >ready; wait) | {
-			await ready; kill -KILL $(<pid); until grep -q dropped said; do sleep 0.02; done; }' 2>said
+			await ready; env kill -q 0 -s KILL $(<pid); until grep -q dropped said; do sleep 0.02; done; }' 2>said
 		sed -n 's/^mosix-run: SIGKILL for process [0-9]* \([^;]*\);.*/\1/p' said
 	SH
 }
-try "the user learns what else SIGKILL has cost" killed
+try "the user learns what else a SIGKILL by sigqueue() has cost" killed
 
 orphan() {
 	gives '1 False' <<-'SH'
@@ -301,13 +301,13 @@ for fault in n1:split.converting $(in_campaign n1:{source.frozen,daemon.move.com
 done
 
 # The stopped guest of the root learns of the commit only after home has forgotten the job. It cannot try again, so
-# no process of the tree may end meanwhile: a pending SIGCHLD would abort the split.
+# no process of the tree may end meanwhile: a pending SIGCHLD would abort the split. That guest would hold a kill().
 killed_after_commit() {
 	local guest
 	lab sh n1 sh -c 'rm -f /tmp/split.*; mkdir -p /run/mosix-fail; echo pause >/run/mosix-fail/ckpt.frozen-again'
 	gives 'has also ended its descendants' <<-'SH' &
 		spread bash -c '( (while :; do echo $((++n)) >>log; read -t 0.05; done < <(sleep 999)) & leave; : >/tmp/split.left; wait) &
-			await /tmp/split.left; kill -KILL $!; until grep -o -m1 "has also ended its descendants" < <(grep "while it left" said); do sleep 0.05; done' 2>said
+			await /tmp/split.left; env kill -q 0 -s KILL $!; until grep -o -m1 "has also ended its descendants" < <(grep "while it left" said); do sleep 0.05; done' 2>said
 		seq "$(wc -l <log)" | cmp - log
 	SH
 	wait_for 10 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached

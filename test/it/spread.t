@@ -24,6 +24,34 @@ named() {
 }
 try "a named program leaves, and its end reaches its parent" named
 
+# KILL names the process, or with a minus its group.
+dead_means_dead() { # KILL
+	gives $'away\n137\nfree\nmine' <<-SH
+		program far <<<'where; exec 9>lock; flock 9; : >ready; while :; do echo its >result; done'
+		spread 'set -m; far & await ready; exec 8<lock; { kill -KILL -- $1\$!; wait \$!; } 2>/dev/null; echo \$?
+			set +m; flock -n 8 && echo free; echo mine >result; mosix-run -n n2 true 8<&-; cat result'
+	SH
+}
+try "a child that was killed and waited for holds no lock, and writes no more" dead_means_dead ""
+try "... also if its whole group was killed" dead_means_dead -
+
+leftover() {
+	gives $'first away\nbetween\nsecond\nlast' <<-'SH'
+		program far <<<'eval "$1"'
+		spread '{ far "(await go) & echo first \$(where)"; echo between; far "echo second; : >go; sleep 0.5"; echo last; } >log'
+		cat log
+	SH
+}
+try "a child's silent leftover does not disturb the offset that its relatives share" leftover
+
+every_signal() {
+	gives "$(printf '%s\n' PIPE XFSZ ABRT SEGV)" <<-'SH'
+		program far <<<'trap "echo $1; exit" $1; : >$1; while :; do sleep 0.02; done'
+		spread 'for name in PIPE XFSZ ABRT SEGV; do far $name & await $name; kill -$name $!; wait $!; done'
+	SH
+}
+try "signals that a deputy could cause itself reach the child's handler" every_signal
+
 # "heavy" computes for 180 ms. From 250 ms on, a split could take its first run away.
 learns() {
 	gives $'home\naway\nhome\nhome\nhome\nhome' <<-'SH'

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/file.h>
@@ -61,6 +62,11 @@ static const struct sock_filter sharing[] = {
 	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
 	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
 	HOLD_HASTY_OPEN(SYS_open, args[1]),  HOLD_HASTY_OPEN(SYS_openat, args[2]),
+};
+
+/* In the root of a family, SIGKILL may hit a deputy (kills.h). */
+static const struct sock_filter kills[] = {
+	SKIP(BPF_JEQ, SYS_kill, 0, 4), LOAD(args[1]), SKIP(BPF_JEQ, SIGKILL, 0, 1), HOLD, LOAD(nr),
 };
 
 /* The first process of an automatic child is in one process group with its deputy. */
@@ -199,6 +205,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
 	}
+	if (spec->spread)
+		APPEND(ret, count, kills);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
 		count = append_input(spec, ret, count);

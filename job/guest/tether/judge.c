@@ -35,6 +35,7 @@
 #include "common/time_budget.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tether/directory_locks.h"
+#include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/tail.h"
 
@@ -392,7 +393,9 @@ static int judge_call(const struct job_copy *c, const struct held_call *call, st
 
 	FAIL_POINT("tether/judge");
 	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {
-		if (c->spec->automatic)
+		if (call->number == SYS_kill && kills_carry_out(c, call))
+			t.verdict->kind = VERDICT_DONE;
+		else if (c->spec->automatic)
 			judge_group(&t);
 		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
 			t.verdict->kind = VERDICT_SIGNAL;

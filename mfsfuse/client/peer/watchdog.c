@@ -23,6 +23,7 @@
 #include "mfsfuse/wire/start_thread.h"
 
 #define TICK_MS 100
+#define CHANGE_MS 1000 /* for which a killed process waits for its change */
 #define STATUS_MAX 16384
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `kicked` */
@@ -61,6 +62,13 @@ static void send_cancel(struct peer *p, const struct call *c)
 		p, &(struct mfs_hdr){.op = MFS_OP_CANCEL, .node = c->h.node, .a = c->h.xid});
 }
 
+/* Whoever has waited for a killed process expects that it changes no file any more. */
+static bool is_changing(const struct peer *p, const struct call *c)
+{
+	return p->stream && mfs_op_is_change(c->h.op) &&
+	       (uint64_t)clock_ms() < c->start + CHANGE_MS;
+}
+
 /*
  * Returns true if the caller must get EINTR now; cancels a wait for a lock at the server. Needs the
  * peer's lock.
@@ -68,7 +76,7 @@ static void send_cancel(struct peer *p, const struct call *c)
 static bool handle_interrupt(struct peer *p, struct call *c)
 {
 	if (!c->changes_locks)
-		return was_killed(c->pid);
+		return !is_changing(p, c) && was_killed(c->pid);
 	/*
 	 * The kernel closes the file as soon as it has an answer. That must not overtake a lock
 	 * call in flight, or the server would keep the lock of a dead process.
