@@ -181,7 +181,7 @@ def try_at_once(name, way):
         return
     with Opened(name, os.O_RDONLY, keep=True) as fd:
         if way == "flock":
-            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
             fcntl.flock(fd, fcntl.LOCK_UN)
         else:
             fcntl.lockf(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
