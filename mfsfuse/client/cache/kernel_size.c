@@ -94,8 +94,9 @@ bool kernel_size_delays_open(struct call *c, uint64_t size)
 	if (!c->req || (c->fi.flags & O_ACCMODE) == O_WRONLY || c->fi.flags & O_TRUNC ||
 	    !kernel_size_lags(c->inode, size) || !(o = malloc(sizeof(*o))))
 		return false;
-	*o = (struct delayed_open){
-		{.run = finish_open}, steal_ptr(c->req), c->fi, steal_ptr(c->file), size};
+	*o = (struct delayed_open){.task.run = finish_open, .fi = c->fi, .size = size};
+	o->req = steal_ptr(c->req);
+	o->file = steal_ptr(c->file);
 	peer_work(c->peer, TASK_SIZES, &o->task);
 	return true;
 }
