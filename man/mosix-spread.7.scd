@@ -103,7 +103,8 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
 - The root never moves, not even for a drain. A child that starts many processes stays one job.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
-- A SIGKILL that is not sent by *kill*(2) in the root hits only the deputy. The child then lives a
+- A SIGKILL that is not sent by *kill*(2) in the root hits only the deputy. So does one whose child
+  has not ended and delivered its output after three seconds. The child may then live a
   moment longer, its descendants die with it, and its output that is still on the way is dropped.
   *mosix-run* says so, unless the root ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.

@@ -105,8 +105,24 @@ static bool is_at_path(const struct program *p)
 	       open.st_dev == named.st_dev && open.st_ino == named.st_ino;
 }
 
+/* A program that blocks this signal would never learn that it was killed. */
+static void take_pending_kill(void)
+{
+	const struct timespec now = {0};
+	siginfo_t info;
+	sigset_t one;
+
+	sigemptyset(&one);
+	sigaddset(&one, DEPUTY_KILL_SIGNAL);
+	if (sigtimedwait(&one, &info, &now) < 0)
+		return;
+	raise(deputy_call_is_kill(info.si_signo, info.si_code, info.si_int) ? SIGKILL
+									    : info.si_signo);
+}
+
 static int run_here(const struct program *p)
 {
+	take_pending_kill();
 	if (is_at_path(p))
 		execv(p->path, p->exe_argv);
 	else if (p->is_script && p->argv)

@@ -315,6 +315,7 @@ static int poll_timeout(const struct deputy *d)
 	if (!d->daemon)
 		at = earlier(at, d->redial_at);
 	at = earlier(at, d->stop_deadline);
+	at = earlier(at, d->kill_deadline);
 	at = earlier(at, d->last_words_until);
 	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
 	if (term_exists(&d->io.term) && !d->io.term.raw &&
@@ -485,7 +486,7 @@ static void die_without_core(int sig)
 	sigfillset(&all);
 	sigdelset(&all, sig);
 	sigprocmask(SIG_SETMASK, &all, NULL);
-	kill(getpid(), sig);
+	raise(sig); /* the root's tether would send a kill() back to us */
 }
 
 int deputy_end(const struct deputy_end *end)

@@ -106,6 +106,7 @@ struct deputy {
 	struct group_witness witness;
 	struct deputy_parking parking;
 	int64_t stop_deadline;       /* deadline to stop ourselves without LINK_STOPPED; 0 = none */
+	int64_t kill_deadline;       /* to die of a SIGKILL that we have passed on; 0 = none */
 	bool cont_again;             /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	int64_t stale_stop_until;    /* until then, LINK_STOPPED belongs to a stop that is over */
 	bool no_job_control;         /* no shell controls us: the job is never in the background */

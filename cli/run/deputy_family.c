@@ -233,6 +233,7 @@ void deputy_family_hand_over(struct deputy *d, int status)
 	if (heir == 0) {
 		close(ends[0]);
 		d->is_heir = true;
+		d->kill_deadline = 0;
 		d->predecessor = ends[1];
 		deputy_daemon_hang_up(d);
 		group_witness_start(&d->witness);

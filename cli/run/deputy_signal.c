@@ -21,6 +21,8 @@
 #define HOLD_MS 1000
 /* How long the job may take to report its stop before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300
+/* How long a SIGKILL waits for the child's end and its output, which nobody may be reading. */
+#define KILL_WAIT_MS 3000
 /* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
 #define STALE_STOP_MS 1000
 /* The same for a stop by SIGSTOP, which mosixd passes on: it checks the deputy once a second. */
@@ -281,6 +283,10 @@ bool deputy_signal_handle_stops(struct deputy *d)
 		d->stale_sigstop_until = clock_ms() + STALE_SIGSTOP_MS;
 		d->cont_under_way = !endpoint_control_is_finished(d->ep);
 	}
+	if (d->kill_deadline && clock_ms() >= d->kill_deadline) {
+		term_set_cooked(&d->io.term);
+		raise(SIGKILL);
+	}
 	deputy_family_post(d);
 	forget_delivered(d);
 	while (endpoint_control_next(d->ep, &f) && !deputy_family_holds(d, &f)) {
@@ -406,6 +412,8 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 			restore_terminal_and_die(d, sig);
 		return;
 	}
+	if (is_kill && !d->kill_deadline)
+		d->kill_deadline = clock_ms() + KILL_WAIT_MS;
 	group = is_kill ? info->ssi_int == DEPUTY_KILL_GROUP
 			: group_witness_saw(&d->witness, sig) || typed;
 	if (group && is_end_of_outer_job(info) && deputy_daemon_terminate_all(d))

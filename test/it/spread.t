@@ -35,6 +35,22 @@ dead_means_dead() { # KILL
 try "a child that was killed and waited for holds no lock, and writes no more" dead_means_dead ""
 try "... also if its whole group was killed" dead_means_dead -
 
+killed_unread() {
+	gives $'-9\n-9' <<-'SH'
+		program far <<<': >$1; exec head -c $1 /dev/zero'
+		program parent /usr/bin/python3 <<-'PY'
+			import os, subprocess
+			for size in "200000", "99999999999":
+			    child = subprocess.Popen(["far", size], stdout=subprocess.PIPE)
+			    subprocess.run(["await", size])
+			    child.kill()
+			    print(child.wait())
+		PY
+		spread parent 2>/dev/null
+	SH
+}
+try "its parent sees the signal, even if it has not read the child's output" killed_unread
+
 leftover() {
 	gives $'first away\nbetween\nsecond\nlast' <<-'SH'
 		program far <<<'eval "$1"'

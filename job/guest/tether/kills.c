@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/pidfd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
@@ -17,11 +18,13 @@
 #define STATUS_MAX (1u << 16)
 #define PASSES_MAX 100 /* over a group whose members fork meanwhile */
 
-/* A living process of the job's user. Its numbers are those of the job's namespace. */
+/* A process of the job's user, in the job's PID namespace and with the numbers that it has there.
+ */
 struct target {
 	int dir; /* in /proc */
 	uint32_t pid, group;
-	bool is_deputy, is_stopped, is_killed;
+	bool is_deputy, is_stopped;
+	bool is_ending; /* it is killed already, or its first thread has ended */
 };
 
 static uint32_t inner_number(const char *status, const char *label)
@@ -51,12 +54,14 @@ static void target_done(struct target *t)
 	fd_close(t->dir);
 }
 
-static bool target_open(const struct job_copy *c, pid_t pid, struct target *ret)
+static bool target_open(const struct job_copy *c, struct proc_path path, struct target *ret)
 {
 	_cleanup_free_ char *status = NULL;
+	struct stat namespace;
 
-	ret->dir = open(proc_path(pid, "%s", "").s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (ret->dir < 0 || tasks_namespace(pid, "pid") != tasks_namespace(c->init, "pid") ||
+	ret->dir = open(path.s, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (ret->dir < 0 || fstatat(ret->dir, "ns/pid", &namespace, 0) < 0 ||
+	    namespace.st_ino != tasks_namespace(c->init, "pid") ||
 	    file_read_at(ret->dir, "status", STATUS_MAX, &status, NULL) < 0 ||
 	    number_after(status, "\nUid:", 10) != c->spec->uid)
 		return false;
@@ -65,7 +70,7 @@ static bool target_open(const struct job_copy *c, pid_t pid, struct target *ret)
 	ret->is_deputy =
 		has_signal(status, "\nSigCgt:", DEPUTY_KILL_SIGNAL) && runs_deputy(ret->dir);
 	ret->is_stopped = strstr(status, "\nState:\tT");
-	ret->is_killed = has_signal(status, "\nShdPnd:", SIGKILL) || strstr(status, "\nState:\tZ");
+	ret->is_ending = has_signal(status, "\nShdPnd:", SIGKILL) || strstr(status, "\nState:\tZ");
 	return ret->pid > 1;
 }
 
@@ -81,11 +86,43 @@ static void ask_deputy(const struct target *t, int value)
 		(void)pidfd_send_signal(t->dir, SIGCONT, NULL, 0);
 }
 
+static bool kill_process(const struct job_copy *c, pid_t pid)
+{
+	_cleanup_(target_done) struct target t = {.dir = -1};
+
+	if (!target_open(c, proc_path(c->init, "root/proc/%d", (int)pid), &t) || !t.is_deputy)
+		return false;
+	ask_deputy(&t, DEPUTY_KILL_PROCESS);
+	return true;
+}
+
+/* Whether the process @pid of another user or namespace is in the job's process group @group. */
+static bool is_stranger(const struct job_copy *c, pid_t pid, uint32_t group)
+{
+	const ino_t namespace = tasks_namespace(pid, "pid");
+	_cleanup_free_ pid_t *pids = NULL;
+	uid_t uid;
+
+	if (pid == c->init || !namespace || proc_uid(pid, &uid) < 0 ||
+	    (uid == c->spec->uid && namespace == tasks_namespace(c->init, "pid")))
+		return false;
+	for (int i = tasks_list(c->cgroup, &pids) - 1; i >= 0; i--) {
+		_cleanup_(target_done) struct target t = {.dir = -1};
+
+		if (target_open(c, proc_path(pids[i], "."), &t) && t.group == group)
+			return getpgid(pids[i]) == getpgid(pid);
+	}
+	return false;
+}
+
 enum pass { COUNT_DEPUTIES, KILL_OTHERS, ASK_DEPUTIES };
 
-/* Visits the process @pid, or else the members of @group. Returns how many the pass has concerned.
+/*
+ * Returns how many members of @group the pass has concerned. It counts no
+ * deputies if the group has a process of another user or namespace, which only the kernel can
+ * judge.
  */
-static unsigned int visit(const struct job_copy *c, uint32_t pid, uint32_t group, enum pass pass)
+static unsigned int visit(const struct job_copy *c, uint32_t group, enum pass pass)
 {
 	_cleanup_free_ pid_t *pids = NULL;
 	const int n = tasks_list(c->cgroup, &pids);
@@ -94,14 +131,18 @@ static unsigned int visit(const struct job_copy *c, uint32_t pid, uint32_t group
 	for (int i = 0; i < n; i++) {
 		_cleanup_(target_done) struct target t = {.dir = -1};
 
-		if (!target_open(c, pids[i], &t) || (pid ? t.pid != pid : t.group != group) ||
-		    t.is_killed || t.is_deputy == (pass == KILL_OTHERS))
+		if (!target_open(c, proc_path(pids[i], "."), &t)) {
+			if (pass == COUNT_DEPUTIES && is_stranger(c, pids[i], group))
+				return 0;
 			continue;
-		count++;
+		}
+		if (t.group != group || t.is_deputy == (pass == KILL_OTHERS))
+			continue;
+		count += !t.is_ending;
 		if (pass == KILL_OTHERS)
 			(void)pidfd_send_signal(t.dir, SIGKILL, NULL, 0);
 		else if (pass == ASK_DEPUTIES)
-			ask_deputy(&t, pid ? DEPUTY_KILL_PROCESS : DEPUTY_KILL_GROUP);
+			ask_deputy(&t, DEPUTY_KILL_GROUP);
 	}
 	return count;
 }
@@ -113,16 +154,16 @@ bool kills_carry_out(const struct job_copy *c, const struct held_call *call)
 	uint32_t group;
 
 	if (!c->spec->spread || (int)call->args[1] != SIGKILL || pid == -1 ||
-	    !target_open(c, call->tid, &caller))
+	    !target_open(c, proc_path(call->tid, "."), &caller))
 		return false;
 	if (pid > 0)
-		return visit(c, (uint32_t)pid, 0, ASK_DEPUTIES);
+		return kill_process(c, pid);
 	group = pid ? -(uint32_t)pid : caller.group;
-	if (!visit(c, 0, group, COUNT_DEPUTIES))
+	if (!visit(c, group, COUNT_DEPUTIES))
 		return false;
 	/* Otherwise a parent in the group could see its child end, and start the next one. */
-	for (int i = 0; i < PASSES_MAX && visit(c, 0, group, KILL_OTHERS); i++)
+	for (int i = 0; i < PASSES_MAX && visit(c, group, KILL_OTHERS); i++)
 		;
-	(void)visit(c, 0, group, ASK_DEPUTIES);
+	(void)visit(c, group, ASK_DEPUTIES);
 	return true;
 }
