@@ -226,7 +226,8 @@ paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
          'preload/worker_files.c', '../common/fd.c']
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/dump/hide_tether.c',
-                              'preload/dump/guarded_memory.c', 'preload/dump/skip_conntrack.c'],
+                              'preload/dump/guarded_memory.c', 'preload/dump/skip_conntrack.c',
+                              'preload/dump/hide_relayed.c'],
   'mosix-criu': paths + ['preload/controlling_tty.c', 'preload/freeze_guard.c',
                          'preload/file_watches.c',
                          'preload/symlink_mounts.c', 'preload/clock_offsets.c',

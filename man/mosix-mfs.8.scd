@@ -37,7 +37,8 @@ A job whose home is another node reaches the files of a third node through a sep
 which serves the jobs of that home. The job therefore shares those files with the other processes on
 this node as if it ran on a different node.
 
-FIFOs and sockets connect only processes on the same node. A user who lacks read or write permission
+FIFOs and sockets connect only processes on the same node. A job that its user has not put there gets
+FIFOs of its own, so that it comes home to meet others. A user who lacks read or write permission
 on one can still open it, but gets a separate FIFO or socket under that name, which does not connect
 to the permitted users.
 

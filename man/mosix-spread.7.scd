@@ -57,17 +57,30 @@ A process stays at home if:
 - it shares memory, as with *multiprocessing.Value*;
 - as a running process, it shares the offset of a file that its program has opened. So create a pool
   before you open files, except for appending;
-- as a new program, it inherits a file for writing above descriptor 2, or one that others are reading;
+- as a new program, it inherits a file for writing above descriptor 2, one that others are reading, or
+  a named pipe for reading;
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
 A child comes home for good when it maps a file that it or a process on another node has opened for
 writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
-If it cannot come, its deputy says so.
+If it cannot come, its deputy says so. A child that polls a pipe with other readers comes home too,
+unless it uses *flock*(2).
 
 A child also comes home when it opens a named semaphore. A child that is itself Python stays away with
 the locks that it creates for the start method _fork_, and with up to 64 locks that its pool passes to
 it. Opening a further lock of its pool fails, with a message.
+
+# SHARED FILES
+
+A child may inherit an output file that its relatives have too, as in *xargs -P >out*. Each of its
+writes then goes to the same open file at home, stays whole up to 64 MiB, and is there when the call
+returns. That takes a round trip, so a program that writes a lot is faster with a file of its own.
+
+On such a descriptor, locks, *pwrite*(2), *mmap*(2) and *fchmod*(2) fail. So does *lseek*(2) once the
+program has given it another number. A child neither moves nor is saved while it has opened that file
+again, as _/dev/stdout_ or the like, except for appending. After *>>* without *2>&1*, the child has
+the file itself, and *mosix-consistency*(7) applies.
 
 # CHECKPOINTS
 
@@ -111,15 +124,19 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
 - _/proc_ shows a child only its own processes, and shows the root a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
-- A file on standard input, output or error may look like a pipe. *lseek*(2), *fsync*(2) and
-  *ftruncate*(2) work on it; locks, *pwrite*(2) and *mmap*(2) fail.
-- A child's output arrives before its exit and its signals, but may arrive after its later changes to
-  files.
+- A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
+- A child's output reaches a pipe before its exit and its signals, but maybe after its later changes
+  to files.
+- A child can take input from a shared pipe that it never reads: if its read is interrupted and input
+  arrives within three seconds, or if it polls and stays away. Its deputy then says so, and does not
+  exit with 0.
+- A child that opens both ends of a named pipe at once may miss its relatives there.
 - If a process opens a file for writing that a child has already mapped, the child comes home within
   seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
 - The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
-  O_NONBLOCK, and a *kill*(2) with SIGKILL in the root.
+  O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, and a *kill*(2) with SIGKILL in
+  the root.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds

@@ -20,6 +20,7 @@
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
+#include "ckpt/preload/hide_relayed.h"
 #include "ckpt/preload/user_paths.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/fd.h"
@@ -114,7 +115,9 @@ REPLACE(stat64, const char *path, struct stat *ret)
 
 REPLACE(fstat64, int fd, struct stat *ret)
 {
-	return user_paths_fstat(fd, ret);
+	const int r = user_paths_fstat(fd, ret);
+
+	return r == 0 && hide_relayed ? hide_relayed(fd, ret) : r;
 }
 
 REPLACE(fstatat64, int dir, const char *path, struct stat *ret, int flags)

@@ -302,18 +302,28 @@ int calls_wait_frozen(const char *cgroup, const struct call_waits *w, int timeou
 	return r;
 }
 
-int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
+void calls_finish_freeze(struct call_waits *w)
 {
 	size_t kept = 0;
-	int r;
 
-	measure_all(cgroup, w);
-	r = calls_wait_frozen(cgroup, w, timeout_ms);
 	for (size_t i = 0; i < w->count; i++) {
 		if (is_in_measured_call(&w->list[i]))
 			w->list[kept++] = w->list[i];
 	}
 	w->count = kept;
+}
+
+int calls_begin_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
+{
+	measure_all(cgroup, w);
+	return calls_wait_frozen(cgroup, w, timeout_ms);
+}
+
+int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms)
+{
+	const int r = calls_begin_freeze(cgroup, w, timeout_ms);
+
+	calls_finish_freeze(w);
 	return r;
 }
 

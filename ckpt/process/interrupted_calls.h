@@ -44,6 +44,9 @@ bool call_waits_for(pid_t pid, int fd);
  * the result of cgroup_freeze().
  */
 int calls_freeze(const char *cgroup, struct call_waits *w, int timeout_ms);
+/* The two halves of calls_freeze(), for a caller that waits for the freeze in between. */
+int calls_begin_freeze(const char *cgroup, struct call_waits *w, int timeout_ms);
+void calls_finish_freeze(struct call_waits *w);
 /* Like calls_freeze(), but records nothing. */
 int calls_wait_frozen(const char *cgroup, const struct call_waits *w, int timeout_ms);
 void calls_done(struct call_waits *w);

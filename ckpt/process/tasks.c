@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "ckpt/process/relayed_name.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -142,8 +143,8 @@ ino_t tasks_namespace(pid_t pid, const char *name)
 
 bool tasks_is_kernel_file(const char *name)
 {
-	static const char *const prefixes[] = {"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)",
-					       NULL};
+	static const char *const prefixes[] = {
+		"/memfd:", "/SYSV", "/[aio]", "/dev/zero (deleted)", RELAYED_PREFIX, NULL};
 
 	return word_list_has_prefix_of(prefixes, name);
 }

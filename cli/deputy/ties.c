@@ -17,6 +17,7 @@
 #include "cli/run/open_file.h"
 #include "cli/run/user_io.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/system/proc.h"
 
@@ -33,6 +34,13 @@ static bool is_tied_file(int fd, int flags)
 	/* Readers on two nodes cannot share an offset. */
 	path = open_file_path(fd);
 	return !path || open_file_sharers(fd) == SHARERS_ACTIVE;
+}
+
+static bool has_name(int fd)
+{
+	char first = '/';
+
+	return readlink(fd_link(fd).s, &first, 1) < 0 || first == '/';
 }
 
 /* cli/run/user_descriptors.h finds further ties among the descriptors above 2. */
@@ -55,7 +63,8 @@ static bool is_tied_descriptor(int fd)
 		return true;
 	if (S_ISREG(st.st_mode))
 		return is_tied_file(fd, flags);
-	return !S_ISFIFO(st.st_mode) || access == O_RDWR;
+	/* Anybody may read a named pipe, and a child that comes home could not get it back. */
+	return !S_ISFIFO(st.st_mode) || access == O_RDWR || (access == O_RDONLY && has_name(fd));
 }
 
 static bool has_tied_descriptor(void)

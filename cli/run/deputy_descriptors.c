@@ -15,6 +15,7 @@
 
 #include "cli/daemon_client.h"
 #include "cli/node_list.h"
+#include "cli/run/family/relayed_output.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 
@@ -48,6 +49,7 @@ int deputy_descriptors_find(struct deputy *d, struct err *e)
 	struct descriptor_rules rules = {.may_stay = true,
 					 .reopen_input = !o->read_ahead,
 					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
+					 .reopen_mixed = o->spread,
 					 .above_2 = !o->close_fds,
 					 .automatic = o->automatic,
 					 .has_queues = o->automatic && o->automatic->is_worker};
@@ -107,6 +109,19 @@ static void avoid_holes(const struct user_descriptors *ud)
 		avoid_hole((int)ud->list[i]->number);
 }
 
+/* The guest finds the same streams by descriptor_spec_is_relayed(). */
+static void find_relayed_files(const struct deputy *d)
+{
+	const struct run_automatic *a = d->opts->automatic;
+
+	if (!a || (a->split && !a->split->exact_streams))
+		return;
+	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
+		if (d->outputs[s] && d->outputs[s]->way == UFD_PLAIN && d->outputs[s]->fd >= 0 &&
+		    !(s == LINK_OUT && d->descriptors.output))
+			relayed_output_add(s);
+}
+
 void deputy_descriptors_start(struct deputy *d, bool taken)
 {
 	struct user_descriptors *ud = &d->descriptors;
@@ -118,14 +133,15 @@ void deputy_descriptors_start(struct deputy *d, bool taken)
 	else if (!d->opts->restore)
 		say_lost(d, d->opts->checkpoint_every ? "which a checkpoint cannot hold"
 						      : "which cannot leave this node");
+	for (size_t i = 0; taken && i < ud->count; i++)
+		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM)
+			deputy_stream_add(d, ud->list[i]);
+	find_relayed_files(d);
 	if (!taken) {
 		user_descriptors_lose(ud);
 		say_lost(d, "because mosixd is too old where the job runs");
 		return;
 	}
-	for (size_t i = 0; i < ud->count; i++)
-		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM)
-			deputy_stream_add(d, ud->list[i]);
 	user_descriptors_let_go(ud);
 	if (ud->first_real && !d->opts->home && !d->opts->spread &&
 	    (d->opts->verbose || isatty(STDERR_FILENO)))

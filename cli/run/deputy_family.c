@@ -8,10 +8,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cli/run/family/proxy.h"
+#include "cli/run/family/relayed_output.h"
 #include "cli/run/family/semaphores.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -134,10 +136,13 @@ static int64_t call_stream(const struct deputy *d, enum link_call call, const ui
 	const unsigned int stream =
 		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
 	const struct ufd *u = d->outputs[stream] ? d->outputs[stream] : d->inputs[stream].from;
+	struct stat st;
 	int64_t r;
 
 	if (!u || u->fd < 0)
 		return -EBADF;
+	if (call == LINK_CALL_WRITE)
+		return relayed_output_write(stream, u->fd, args[1]);
 	if (call == LINK_CALL_POLL) {
 		r = fd_poll(u->fd, POLLIN, ms);
 		return r || !ms ? r : -FAR_AGAIN;
@@ -146,6 +151,8 @@ static int64_t call_stream(const struct deputy *d, enum link_call call, const ui
 		r = lseek(u->fd, (off_t)args[1], (int)args[2]);
 	else if (call == LINK_CALL_TRUNCATE)
 		r = ftruncate(u->fd, (off_t)args[1]);
+	else if (call == LINK_CALL_SIZE)
+		r = fstat(u->fd, &st) < 0 ? -1 : st.st_size;
 	else
 		r = fsync(u->fd);
 	return r < 0 ? -errno : r;

@@ -34,17 +34,22 @@
  * handler, so it gets those signals too.
  *
  * A crash ends the deputy although its signal is blocked, but without the handler that restores the
- * terminal. So only the deputy of an automatic child forwards those signals.
+ * terminal. So only the deputy of an automatic child forwards those signals. It forwards all that
+ * a process sends, because its relatives know nothing of it.
  */
 static void forwarded_signals(const struct deputy *d, sigset_t *ret)
 {
 	static const int crashes[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGSYS, SIGTRAP};
 
 	sigfillset(ret);
+	if (!d->opts->automatic || term_exists(&d->io.term)) {
+		sigdelset(ret, SIGTTIN);
+		sigdelset(ret, SIGTTOU);
+	}
+	if (d->opts->automatic)
+		return;
 	sigdelset(ret, SIGCHLD);
-	sigdelset(ret, SIGTTIN);
-	sigdelset(ret, SIGTTOU);
-	for (size_t i = 0; !d->opts->automatic && i < ARRAY_SIZE(crashes); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(crashes); i++)
 		sigdelset(ret, crashes[i]);
 }
 
@@ -60,7 +65,8 @@ void deputy_signal_release_late(struct deputy *d)
 {
 	sigset_t set;
 
-	if (sigpending(&set) < 0 || sigdelset(&set, SIGCONT) < 0 || sigisemptyset(&set))
+	if (sigpending(&set) < 0 || sigdelset(&set, SIGCONT) < 0 || sigdelset(&set, SIGCHLD) < 0 ||
+	    sigisemptyset(&set))
 		return;
 	if (!d->held_since)
 		d->held_since = clock_ms();
@@ -401,11 +407,11 @@ static void on_signal(struct deputy *d, const struct signalfd_siginfo *info)
 		continue_job(d);
 		return;
 	}
-	if (sig == SIGWINCH) {
-		if (term_exists(&d->io.term) && term_size(&d->io.term, &w))
-			endpoint_control_put(d->ep, LINK_WINSIZE, 0, &w, sizeof(w));
+	if (sig == SIGWINCH && term_exists(&d->io.term) && term_size(&d->io.term, &w))
+		endpoint_control_put(d->ep, LINK_WINSIZE, 0, &w, sizeof(w));
+	/* The kernel sends these two about our own terminal and children. */
+	if ((sig == SIGWINCH || sig == SIGCHLD) && (info->ssi_code > 0 || d->ended))
 		return;
-	}
 	/* The job has ended and only undelivered output is left: take the signal ourselves. */
 	if (d->ended) {
 		if (!ignored)

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/run/family/relayed_output.h"
 #include "common/clock.h"
 
 #define KEYS_MS 250
@@ -183,6 +184,8 @@ static void release_stderr(struct deputy *d)
 /* The reader of a pipe must see its end now, not when the job ends. */
 static void close_output(struct deputy *d, unsigned int stream)
 {
+	/* A writer that was killed may have left the first part of a long write. */
+	(void)relayed_output_write(stream, d->outputs[stream]->fd, LINK_AT_OFFSET);
 	if (stream == LINK_ERR || (stream == LINK_OUT && d->io.err_to_out))
 		release_stderr(d);
 	if (stream == LINK_TTY_OUT)
@@ -229,6 +232,8 @@ static ssize_t write_some(struct deputy *d, unsigned int stream, const uint8_t *
 {
 	struct ufd *to = d->outputs[stream];
 
+	if (relayed_output_is(stream))
+		return relayed_output_collect(stream, data, len);
 	if (stream == LINK_TTY_OUT && d->opts->automatic && !d->io.term.raw)
 		return write_line(to, data, len);
 	return ufd_write(to, data, to->is_pipe ? endpoint_next_write(d->ep, stream) : len);

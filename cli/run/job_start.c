@@ -276,7 +276,7 @@ static void set_automatic(struct parts *p, const struct run_automatic *a)
 {
 	p->spec.has_automatic = p->spec.has_follows_group = p->start.has_rivals = true;
 	p->spec.has_blocked_signals = p->spec.has_program_inode = true;
-	p->spec.automatic = true;
+	p->spec.automatic = p->spec.has_exact_streams = p->spec.exact_streams = true;
 	p->spec.follows_group = getpgrp() != getpid();
 	p->spec.blocked_signals = a->blocked_signals;
 	p->spec.program_inode = a->program_inode;

@@ -48,6 +48,14 @@ bool open_file_is_same(int a, int b)
 	return r < 0 ? !S_ISREG(sa.st_mode) : r == 0;
 }
 
+bool open_file_appends_alike(int a, int b)
+{
+	struct stat sa, sb;
+
+	return fstat(a, &sa) == 0 && fstat(b, &sb) == 0 && S_ISREG(sa.st_mode) &&
+	       is_same_inode(&sa, &sb) && fcntl(a, F_GETFL) & fcntl(b, F_GETFL) & O_APPEND;
+}
+
 /* Among the processes that we may not look at, only a caller is likely to have the file. */
 static bool may_have(pid_t pid, int fd, bool is_caller)
 {
@@ -118,9 +126,7 @@ bool open_file_has_other_reader(int fd)
 
 	if (fd_poll(fd, POLLIN, 0) == POLLHUP)
 		return false;
-	/* Anybody may open a named pipe. */
-	if (readlink(fd_link(fd).s, name, sizeof(name) - 1) <= 0 || *name == '/' ||
-	    reads_pipe(getppid(), name))
+	if (readlink(fd_link(fd).s, name, sizeof(name) - 1) <= 0 || reads_pipe(getppid(), name))
 		return true;
 	proc = opendir("/proc");
 	while (proc && (entry = readdir(proc))) {

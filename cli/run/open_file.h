@@ -12,6 +12,8 @@
  * offset.
  */
 bool open_file_is_same(int a, int b);
+/* True if both append to one file, as after ">>log 2>>log". */
+bool open_file_appends_alike(int a, int b);
 
 /* The other processes that have, or may have, the same open file. */
 enum file_sharers {

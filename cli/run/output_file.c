@@ -21,9 +21,10 @@
 
 struct output_file {
 	enum {
-		OUTPUT_SHARED, /* with callers that wait */
-		OUTPUT_IDLE,   /* nobody needs our offset */
-		OUTPUT_CLOSED, /* @fd is only an O_PATH, and standard output is /dev/null */
+		OUTPUT_SHARED,   /* with callers that wait */
+		OUTPUT_APPENDED, /* by the job and by us */
+		OUTPUT_IDLE,     /* nobody needs our offset */
+		OUTPUT_CLOSED,   /* @fd is only an O_PATH, and standard output is /dev/null */
 	} state;
 	bool is_relayed; /* the job has a pipe */
 	int fd, flags;
@@ -84,7 +85,7 @@ static bool is_at_end(off_t offset)
 	return fstat(STDOUT_FILENO, &st) == 0 && st.st_size == offset;
 }
 
-struct output_file *output_file_lend(bool outlives_us)
+struct output_file *output_file_lend(bool outlives_us, bool appends)
 {
 	_cleanup_free_ struct output_file *f = malloc(sizeof(*f));
 	_cleanup_fd_ int fd = -1;
@@ -95,18 +96,23 @@ struct output_file *output_file_lend(bool outlives_us)
 	    open_file_is_locked(STDOUT_FILENO))
 		return NULL;
 	sharers = flags & O_APPEND ? SHARERS_NONE : open_file_sharers(STDOUT_FILENO);
+	if (sharers == SHARERS_ACTIVE)
+		return NULL;
 	*f = (struct output_file){.state = sharers == SHARERS_NONE ? OUTPUT_IDLE : OUTPUT_SHARED,
 				  .flags = flags,
 				  .witness = -1,
 				  .start = lseek(STDOUT_FILENO, 0, SEEK_CUR),
 				  .end = -1};
-	if (sharers == SHARERS_NONE ||
-	    (sharers == SHARERS_WAITING && !outlives_us && is_at_end(f->start)))
+	if (appends)
+		f->state = OUTPUT_APPENDED;
+	if (appends ? flags & O_APPEND || is_at_end(f->start)
+		    : sharers == SHARERS_NONE ||
+			      (sharers == SHARERS_WAITING && !outlives_us && is_at_end(f->start)))
 		fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (fd < 0)
 		return NULL;
-	if (f->state == OUTPUT_SHARED &&
-	    (!start_witness(f) || fcntl(fd, F_SETFL, flags | O_APPEND) < 0)) {
+	if ((f->state == OUTPUT_SHARED && !start_witness(f)) ||
+	    (f->state != OUTPUT_IDLE && fcntl(fd, F_SETFL, flags | O_APPEND) < 0)) {
 		stop_witness(f);
 		return NULL;
 	}
@@ -130,7 +136,7 @@ static void follow_restore(struct output_file *f)
 static bool has_other_writer(const struct output_file *f)
 {
 	return !f->is_relayed && !(f->flags & O_APPEND) && f->state != OUTPUT_CLOSED &&
-	       lseek(f->fd, 0, SEEK_CUR) != f->start;
+	       f->state != OUTPUT_APPENDED && lseek(f->fd, 0, SEEK_CUR) != f->start;
 }
 
 void output_file_let_go(struct output_file *f)
@@ -183,8 +189,8 @@ bool output_file_give_back(struct output_file *f)
 	follow_restore(f);
 	is_alone = !has_other_writer(f);
 	is_whole = is_alone || f->end == f->start;
-	if (f->state == OUTPUT_SHARED) {
-		if (is_alone && f->end >= 0)
+	if (f->state == OUTPUT_SHARED || f->state == OUTPUT_APPENDED) {
+		if (f->state == OUTPUT_SHARED && is_alone && f->end >= 0)
 			lseek(f->fd, f->end, SEEK_SET);
 		else
 			lseek(f->fd, 0, SEEK_END);

@@ -22,9 +22,10 @@ struct output_file;
 
 /*
  * Returns NULL if standard output is no file that the job may write at its own offset. A job that
- * @outlives_us, as the orphans of an automatic child do, gets no file that our callers share.
+ * @outlives_us, as the orphans of an automatic child do, gets no file that our callers share. If
+ * the job @appends, so do we until its end.
  */
-struct output_file *output_file_lend(bool outlives_us);
+struct output_file *output_file_lend(bool outlives_us, bool appends);
 /* Closes the file if nobody needs its offset: /mfs answers a lone writer much faster. */
 void output_file_let_go(struct output_file *f);
 /* Call this before each write to standard output. Returns 0 or a negative errno. */

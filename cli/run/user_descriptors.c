@@ -234,18 +234,20 @@ static bool add_standard_input(struct search *s)
 	return !path || add_stream(s->found, &in, LINK_IN, path);
 }
 
-/* A file that is standard error too stays a stream, because we write our own messages there. */
+/* We write our own messages to standard error, so a job can have that file only for appending. */
 static bool add_standard_output(struct search *s)
 {
 	_cleanup_free_ char *path = NULL;
 	struct inherited in;
 
-	if (!s->io->std[1].seekable || s->io->err_to_out || !look_at(1, &in) ||
-	    s->found->count + s->count == INIT_DESCRIPTORS_MAX)
+	if (!s->io->std[1].seekable || (s->io->err_to_out && !s->rules.reopen_mixed) ||
+	    !look_at(1, &in) || s->found->count + s->count == INIT_DESCRIPTORS_MAX)
 		return true;
 	path = open_file_path(1);
 	if (path)
-		s->found->output = output_file_lend(s->rules.automatic);
+		s->found->output = output_file_lend(s->rules.automatic, s->io->err_to_out);
+	if (s->io->err_to_out && s->found->output)
+		in.flags |= O_APPEND;
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 

@@ -57,7 +57,8 @@ void user_io_init(struct user_io *ret, bool terminal)
 	for (int fd = 0; fd < 3; fd++)
 		ret->kind[fd] = classify_descriptor(ret, fd, terminal);
 	ret->err_to_out = ret->kind[1] == MOSIX__STDIO_KIND__STDIO_PIPE &&
-			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE && open_file_is_same(1, 2);
+			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE &&
+			  (open_file_is_same(1, 2) || open_file_appends_alike(1, 2));
 	note_background_and_pipe(ret);
 }
 

@@ -17,6 +17,8 @@ enum job_mark {
 	JOB_MARK_RIVALS,      /* it has opened a file that others write, so the tether must ask */
 	JOB_MARK_WANTED_HOME, /* mosixd is to ask for a pull; the text says why */
 	JOB_MARK_STAYS,       /* home has declined that pull */
+	JOB_MARK_OWN_PIPES,   /* at a named pipe it meets nobody on its node, and so comes home */
+	JOB_MARK_UNSTARTED,   /* its guest has not got GuestStart yet */
 	JOB_MARKS,
 };
 

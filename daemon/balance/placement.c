@@ -19,6 +19,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
+#include "job/container/descriptor_spec.h"
 #include "policy/family/split.h"
 
 #define SPLIT_LOAD_MS 10000 /* for which samples may show the work for a split */
@@ -140,8 +141,10 @@ static bool takes_children(const struct node *n, const Mosix__JobSpec *spec)
 	if (spec->automatic &&
 	    exports_access(&n->d->config.exports, n->number, "/dev/shm") != EXPORT_WRITE)
 		return false;
-	return node_info(n) ? node_info(n)->families
-			    : !strcmp(node_version(n), n->d->own_info->version);
+	if (!node_info(n))
+		return !strcmp(node_version(n), n->d->own_info->version);
+	return node_info(n)->families &&
+	       (node_info(n)->relays_files || !descriptor_spec_has_relayed(spec));
 }
 
 static bool can_take_running(const struct balance_view *v, const struct node_facts *n)

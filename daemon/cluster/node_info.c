@@ -61,7 +61,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->journal = instance_journal_id();
 	m->queue = TEST_NUMBER("node/queue", 1) != 0;
 	m->families = TEST_NUMBER("node/families", 1) != 0;
-	m->has_saves_families = true;
+	m->has_relays_files = m->has_saves_families = true;
+	m->relays_files = TEST_NUMBER("node/relays-files", 1) != 0;
 	m->saves_families = TEST_NUMBER("node/saves-families", 1) != 0;
 	m->node = node;
 	m->cpus = cpus > 0 ? (uint32_t)cpus : 1;

@@ -426,6 +426,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "take a restored job that had a file as its standard output";
 	else if (info && s->parent && !info->families)
 		lack = "run a job that another one has started (--spread)";
+	else if (info && descriptor_spec_has_relayed(s) && !info->relays_files)
+		lack = "run a child that shares an output file with its family";
 	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
 		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
 	else if (info && s->queue && !info->queue)

@@ -31,6 +31,8 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	m.spec->has_user_placed = true;
 	m.spec->user_placed = !m.spec->automatic && (!mv->who.by_daemon || m.spec->n_allowed);
 	m.source = mv->machine.source;
+	m.has_deputy = node == mv->d->config.self;
+	m.deputy = mv->job->deputy.pid;
 	if (mv->job->move_request) {
 		m.has_automatic = m.has_claimed_load = m.has_demand = m.has_memory = true;
 		m.automatic = true;

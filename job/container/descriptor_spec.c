@@ -51,8 +51,8 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
 	if (d->number < 3)
-		return d->number <= (s->err_to_out ? LINK_IN : LINK_OUT) && is_stream(d) &&
-		       d->source == d->number && d->number < s->n_stdio &&
+		return d->number <= (s->err_to_out && !s->spread ? LINK_IN : LINK_OUT) &&
+		       is_stream(d) && d->source == d->number && d->number < s->n_stdio &&
 		       s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_PIPE;
 	if (is_stream(d) && d->source >= *next_stream && d->source < LINK_STREAM_END) {
 		*next_stream = (d->source | 1) + 1;
@@ -107,6 +107,31 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd)
 	if (fd > LINK_ERR || fd >= s->n_stdio || s->stdio[fd] != MOSIX__STDIO_KIND__STDIO_PIPE)
 		return LINK_CONTROL;
 	return fd == LINK_ERR && s->err_to_out ? LINK_OUT : fd;
+}
+
+bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (s->descriptors[i]->has_inode && s->descriptors[i]->source == stream)
+			return false;
+	for (size_t i = 0; i < s->n_file_fds; i++)
+		if (descriptor_spec_stream_of(s, s->file_fds[i]) == stream)
+			return true;
+	return false;
+}
+
+bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
+{
+	return s->automatic && s->exact_streams && stream != LINK_CONTROL &&
+	       !link_is_input(stream) && descriptor_spec_is_file(s, stream);
+}
+
+bool descriptor_spec_has_relayed(const Mosix__JobSpec *s)
+{
+	for (size_t i = 0; i < s->n_file_fds; i++)
+		if (descriptor_spec_is_relayed(s, descriptor_spec_stream_of(s, s->file_fds[i])))
+			return true;
+	return false;
 }
 
 int descriptor_spec_first_real(const Mosix__JobSpec *s)

@@ -16,6 +16,11 @@ int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e);
 uint64_t descriptor_spec_streams(const Mosix__JobSpec *s);
 /* Returns the stream of the pipe that the job has got as @fd, or LINK_CONTROL if there is none. */
 unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
+/* True if the stream of an automatic child stands for a file, which the child does not open. */
+bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
+/* True if the child gets a relayed file for it (job/guest/family/relayed_files.h). */
+bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
+bool descriptor_spec_has_relayed(const Mosix__JobSpec *s);
 /* Returns the lowest real descriptor, or -1. */
 int descriptor_spec_first_real(const Mosix__JobSpec *s);
 /* Before the start, this gives the job a pipe instead of the file. */

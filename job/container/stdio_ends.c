@@ -12,7 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/process/relayed_name.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "job/container/terminal.h"
 
 void stdio_init(struct stdio *s)
@@ -123,13 +125,27 @@ int stdio_create(struct stdio *ret, const struct stdio_spec *spec, const struct 
 
 size_t stdio_inodes(const struct stdio *s, ino_t ret[STDIO_PIPES_MAX])
 {
-	struct stat st;
 	size_t n = 0;
 
 	for (int i = 0; i < LINK_STREAM_END && n < STDIO_PIPES_MAX; i++)
-		if (s->pipes[i] >= 0 && fstat(s->pipes[i], &st) >= 0)
-			ret[n++] = st.st_ino;
+		if (s->pipes[i] >= 0)
+			ret[n++] = number_after(s->pipe_keys[i], "[", 10);
 	return n;
+}
+
+unsigned int stdio_find_stream(const struct stdio *s, const char *link)
+{
+	char text[sizeof(RELAYED_DIR) + STDIO_KEY_MAX] = "";
+	const char *name = text;
+
+	if (readlink(link, text, sizeof(text) - 1) <= 0)
+		return LINK_CONTROL;
+	if (!strncmp(text, RELAYED_PREFIX, strlen(RELAYED_PREFIX)))
+		name += strlen(RELAYED_DIR);
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (!strcmp(name, s->pipe_keys[i]))
+			return i;
+	return LINK_CONTROL;
 }
 
 int stdio_end_input(struct stdio *s, unsigned int stream)

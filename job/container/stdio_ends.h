@@ -80,6 +80,8 @@ uint64_t stdio_unread(const struct stdio *s, unsigned int stream);
 int stdio_make_pipe(struct stdio *s, unsigned int stream, uid_t owner, int *ret_job);
 /* Stores the inode numbers of the pipes that the guest holds an end of. Returns their count. */
 size_t stdio_inodes(const struct stdio *s, ino_t ret[STDIO_PIPES_MAX]);
+/* Returns the stream to which this link in /proc leads, or LINK_CONTROL. */
+unsigned int stdio_find_stream(const struct stdio *s, const char *link);
 
 /* stdio_move.c */
 

@@ -29,6 +29,7 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/explain.h"
 #include "job/guest/family/family_socket.h"
+#include "job/guest/family/relayed_files.h"
 #include "job/guest/job_copy.h"
 #include "job/guest/kill_orders.h"
 #include "job/guest/late_memory.h"
@@ -63,6 +64,7 @@ struct guest {
 	struct store_process *store;
 	struct streams *streams;
 	struct tether *tether;
+	struct relayed_files *relayed;
 	struct user_names *names;
 };
 

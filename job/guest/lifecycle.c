@@ -26,6 +26,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/job_marks.h"
 #include "common/mfs/lost_writes.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
@@ -291,6 +292,9 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		return r;
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
+	for (int i = 0; i < LINK_STREAM_END; i++)
+		if ((r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
+			return r;
 	child[INIT_BUNDLE_FD] = bundle;
 	s.ready = copy_container_init();
 	s.tty = streams_stdio(g->streams)->slave_path;
@@ -317,6 +321,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 		guest_start_failed(g, EPERM, false, "only its home can split a job");
 		return;
 	}
+	job_mark_clear(g->copy.job, JOB_MARK_UNSTARTED);
 	g->copy.spec = steal_ptr(m->spec);
 	network_begin(g->network, 0);
 	if (m->restore) {
@@ -734,6 +739,7 @@ void guest_job_before_wait(struct guest *g)
 		/* Only a mosix-run that proposes PIDs knows these messages. */
 		if (g->copy.spec->pids && g->assignment->relays_descriptors)
 			streams_return_keys(g->streams);
+		relayed_files_end(g->relayed);
 		streams_end(g->streams);
 		network_end(g->network);
 		start_delivery(g);
@@ -748,6 +754,10 @@ static int kill_and_reap(struct guest *g)
 {
 	const int64_t deadline = clock_ms() + JOB_KILL_MS;
 
+	/* In this order, so that no process lives to see its write fail. */
+	if (relayed_files_exist(g->relayed))
+		(void)cgroup_kill(g->copy.cgroup, 0);
+	relayed_files_end(g->relayed);
 	do {
 		const int r = cgroup_kill(g->copy.cgroup, REAP_MS);
 		const bool empty = r == 0 || r == -ENOENT;

@@ -41,6 +41,8 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 
 	children_reap(g->copy.init, store_process_pid(g->store));
 	guest_job_before_wait(g);
+	streams_take_messages(g->streams);
+	relayed_files_before_wait(g->relayed);
 	streams_before_wait(g->streams);
 	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
@@ -144,6 +146,13 @@ static void on_result(void *arg, int64_t result)
 	tether_on_result(g->tether, result);
 }
 
+static void on_file_result(void *arg, int64_t result)
+{
+	const struct guest *g = arg;
+
+	relayed_files_on_result(g->relayed, result);
+}
+
 static void on_lease_expired(void *g)
 {
 	GUEST_STEP(g, LEASE_LOST, .text = "The job's home does not answer");
@@ -153,7 +162,7 @@ static void on_lease_expired(void *g)
 static bool create_modules(struct guest *g)
 {
 	static const struct streams_handlers deputy = {on_signal, on_ground, on_result,
-						       guest_end_parent};
+						       on_file_result, guest_end_parent};
 	const struct job_copy *c = &g->copy;
 
 	g->streams = streams_new(c, g->daemon, &deputy, g);
@@ -166,13 +175,15 @@ static bool create_modules(struct guest *g)
 	g->probes = probes_new(c, g->late);
 	g->socket_names = socket_names_new(c);
 	g->tether = tether_new(c, g->daemon, g->streams);
+	g->relayed = relayed_files_new(c, g->streams);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, mount_watch_home(g->mounts).ns, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
 	g->family_socket = family_socket_new(c, g->daemon);
 	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store && g->names && g->tether && g->kill_orders && g->family_socket;
+	       g->stats && g->store && g->names && g->tether && g->kill_orders &&
+	       g->family_socket && g->relayed;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

@@ -35,6 +35,8 @@ struct input {
 	bool has_unread;  /* the job's pipe may hold some */
 	uint64_t unread;  /* that many bytes at the last look */
 	uint64_t acked;   /* bytes that the job had read when the link could last say so */
+	bool is_wanted;   /* the deputy has yet to answer a LINK_WANT */
+	bool is_open;     /* it may have got LINK_WANT_ALL, or a LINK_WANT on an earlier node */
 };
 
 struct streams {
@@ -51,6 +53,11 @@ struct streams {
 	bool acks_are_due;                    /* it has expired in this turn */
 	uint64_t input_skip[LINK_STREAM_END]; /* bytes that the job got before its checkpoint */
 	bool ended;                           /* init is gone; only remaining output is relayed */
+
+	/* One bit for each result that is to come, the next one lowest: it is for a relayed file.
+	 */
+	uint64_t file_results;
+	unsigned int result_count;
 
 	bool must_tell; /* the deputy must get all control messages before the job's end */
 
@@ -213,6 +220,7 @@ static void give_input(struct streams *s, unsigned int stream)
 	while (!in->write_waits && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
 		n = fd < 0 ? -1 : write(fd, data, len);
 		in->has_unread |= n > 0 && is_pipe;
+		in->is_wanted &= n <= 0;
 		if (n > 0)
 			endpoint_delivered(s->ep, stream, (size_t)n);
 		if (n > 0 || (fd >= 0 && (errno == EAGAIN || errno == EINTR)))
@@ -456,6 +464,8 @@ int streams_want(struct streams *s, unsigned int stream, uint32_t count)
 	    (count != LINK_WANT_ALL &&
 	     (endpoint_pending(s->ep, stream, &data) || stdio_unread(&s->stdio, stream))))
 		return 0;
+	s->inputs[stream].is_wanted = true;
+	s->inputs[stream].is_open |= count == LINK_WANT_ALL;
 	le_put(body, endpoint_delivered_total(s->ep, stream), sizeof(uint64_t));
 	le_put(body + sizeof(uint64_t), count, sizeof(count));
 	return endpoint_control_put(s->ep, LINK_WANT, (uint16_t)stream, body, sizeof(body));
@@ -466,7 +476,38 @@ uint64_t streams_input_total(const struct streams *s, unsigned int stream)
 	return endpoint_delivered_total(s->ep, stream);
 }
 
-int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS])
+bool streams_is_wanted(const struct streams *s, unsigned int stream)
+{
+	return s->inputs[stream].is_wanted;
+}
+
+uint64_t streams_find_settled(const struct streams *s)
+{
+	uint64_t settled = 0;
+	const uint8_t *data;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i) && !s->inputs[i].is_wanted && !s->inputs[i].is_open &&
+		    !endpoint_pending(s->ep, i, &data) && !stdio_unread(&s->stdio, i))
+			settled |= link_output_bit(i);
+	return settled;
+}
+
+void streams_note_settled(struct streams *s, uint64_t settled)
+{
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		s->inputs[i].is_open = !(settled & link_output_bit(i));
+}
+
+/* Passes on the result @r of sending a message, which the deputy will answer unless it failed. */
+static int expect_result(struct streams *s, int r, bool is_for_file)
+{
+	if (r >= 0)
+		s->file_results |= (uint64_t)is_for_file << s->result_count++;
+	return r;
+}
+
+static int send_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS])
 {
 	uint8_t body[LINK_CALL_WORDS * sizeof(uint64_t)];
 	const int r = streams_flush(s);
@@ -478,6 +519,26 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 		     : endpoint_control_put(s->ep, LINK_CALL, (uint16_t)call, body, sizeof(body));
 }
 
+int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS])
+{
+	const int r = send_call(s, call, args);
+
+	return call == LINK_CALL_POST ? r : expect_result(s, r, false);
+}
+
+int streams_call_for_file(struct streams *s, enum link_call call,
+			  const uint64_t args[LINK_CALL_WORDS])
+{
+	return expect_result(s, send_call(s, call, args), true);
+}
+
+int streams_put(struct streams *s, unsigned int stream, const void *data, size_t len)
+{
+	if (s->stdio.pipes[stream] < 0)
+		return -EPIPE;
+	return endpoint_put(s->ep, stream, data, len);
+}
+
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 {
 	uint8_t body[sizeof(pid)];
@@ -485,7 +546,30 @@ int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 	if (s->copy->spec->automatic && sig && streams_flush(s) < 0)
 		return -ENOBUFS;
 	le_put(body, pid, sizeof(body));
-	return endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body));
+	return expect_result(s, endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body)),
+			     false);
+}
+
+static void take_result(struct streams *s, int64_t result)
+{
+	const bool is_for_file = s->file_results & 1;
+
+	s->file_results >>= 1;
+	s->result_count -= s->result_count > 0;
+	(is_for_file ? s->handlers->on_file_result : s->handlers->on_result)(s->arg, result);
+}
+
+bool streams_take_file_results(struct streams *s)
+{
+	struct link_frame f;
+
+	while (endpoint_control_next(s->ep, &f)) {
+		if (f.kind != LINK_RESULT || !(s->file_results & 1))
+			return false;
+		take_result(s, (int64_t)le_get64(f.data));
+		endpoint_control_done(s->ep);
+	}
+	return true;
 }
 
 int streams_tell_descendant(struct streams *s, uint32_t pid)
@@ -496,20 +580,20 @@ int streams_tell_descendant(struct streams *s, uint32_t pid)
 	return endpoint_control_put(s->ep, LINK_DESCENDANT, 0, body, sizeof(body));
 }
 
-static void handle_link_controls(struct streams *s)
+void streams_take_messages(struct streams *s)
 {
 	struct link_frame f;
 
-	while (endpoint_control_next(s->ep, &f)) {
+	while (job_copy_is_running(s->copy) && endpoint_control_next(s->ep, &f)) {
 		if (f.kind == LINK_SIGNAL)
 			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
 					       f.arg & LINK_SIGNAL_GROUP);
 		else if (f.kind == LINK_CONT)
 			s->handlers->on_signal(s->arg, SIGCONT, true);
 		else if (f.kind == LINK_KILLED)
-			s->handlers->on_result(s->arg, -(int64_t)f.arg);
+			take_result(s, -(int64_t)f.arg);
 		else if (f.kind == LINK_RESULT)
-			s->handlers->on_result(s->arg, (int64_t)le_get64(f.data));
+			take_result(s, (int64_t)le_get64(f.data));
 		else if (f.kind == LINK_WINSIZE && f.arg == LINK_PARENT_ENDED)
 			s->handlers->on_parent_ended();
 		else if (f.kind == LINK_GROUND)
@@ -642,7 +726,6 @@ void streams_before_wait(struct streams *s)
 	bool on = job_copy_is_running(s->copy);
 
 	if (on) {
-		handle_link_controls(s);
 		give_inputs(s);
 		close_broken_outputs(s);
 		if (s->ended && s->stdio.master >= 0)
@@ -712,6 +795,7 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 	endpoint_free(s->ep);
 	s->ep = steal_ptr(ep);
 	add_pipes_to_link(s);
+	streams_note_settled(s, 0);
 	if (from_checkpoint)
 		endpoint_restart(s->ep, s->input_skip);
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)

@@ -21,6 +21,7 @@ struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
 	void (*on_ground)(void *arg, bool foreground);
 	void (*on_result)(void *arg, int64_t result); /* of streams_ask_kill() or streams_call() */
+	void (*on_file_result)(void *arg, int64_t result); /* of streams_call_for_file() */
 	void (*on_parent_ended)(void);
 };
 
@@ -31,6 +32,8 @@ int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_chi
 		   struct err *e);
 /* Returns the guest's ends of the streams. */
 struct stdio *streams_stdio(struct streams *s);
+/* Acts on the deputy's control messages. Call it before streams_before_wait(). */
+void streams_take_messages(struct streams *s);
 /* Does the I/O that the last events made possible. Call it before the loop waits. */
 void streams_before_wait(struct streams *s);
 
@@ -42,10 +45,22 @@ void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
 int streams_flush(struct streams *s);
 /* Sends LINK_WANT, unless input waits for the job. Returns 0 or a negative errno. */
 int streams_want(struct streams *s, unsigned int stream, uint32_t count);
+/* True if no input has arrived since that. A count of 0 withdraws it, but may come too late. */
+bool streams_is_wanted(const struct streams *s, unsigned int stream);
 /* Returns how many bytes of that input the job has been given. */
 uint64_t streams_input_total(const struct streams *s, unsigned int stream);
+/* Returns the link_output_bit() of each input of which the deputy has taken nothing too much. */
+uint64_t streams_find_settled(const struct streams *s);
+/* Takes that result over from the source of a move. */
+void streams_note_settled(struct streams *s, uint64_t settled);
 /* Sends LINK_CALL behind the job's output. Returns 0 or a negative errno. */
 int streams_call(struct streams *s, enum link_call call, const uint64_t args[LINK_CALL_WORDS]);
+/* The same for a relayed file, whose output comes by streams_put() and not through its pipe. */
+int streams_call_for_file(struct streams *s, enum link_call call,
+			  const uint64_t args[LINK_CALL_WORDS]);
+int streams_put(struct streams *s, unsigned int stream, const void *data, size_t len);
+/* Passes their results on although the job is being frozen. False if another message is first. */
+bool streams_take_file_results(struct streams *s);
 /* Sends LINK_KILL. Returns 0 or a negative errno. */
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig);
 /* Sends LINK_DESCENDANT. Returns 0 or a negative errno. */

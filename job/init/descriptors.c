@@ -59,9 +59,20 @@ static void replace_pipe(const struct init_descriptor *d)
 	close(fd);
 }
 
+static bool is_same_pipe(int a, int b)
+{
+	struct statx x, y;
+
+	return statx(a, "", AT_EMPTY_PATH, STATX_TYPE | STATX_INO, &x) == 0 &&
+	       S_ISFIFO(x.stx_mode) && !is_file(b) &&
+	       statx(b, "", AT_EMPTY_PATH, STATX_INO, &y) == 0 && x.stx_ino == y.stx_ino;
+}
+
 /* The user's paths need the user's rights, so a child opens them, into a table that we share. */
 static void open_files(const struct init_spec *s)
 {
+	const bool was_file = is_file(STDOUT_FILENO); /* a relayed one */
+	const bool err_to_out = !was_file && is_same_pipe(STDOUT_FILENO, STDERR_FILENO);
 	const int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	const pid_t child =
 		output < 0 ? -1 : (pid_t)syscall(SYS_clone, CLONE_FILES | SIGCHLD, 0, 0, 0, 0);
@@ -76,7 +87,9 @@ static void open_files(const struct init_spec *s)
 	}
 	if (child < 0 || waitpid(child, &status, 0) < 0 || status)
 		init_fail(INIT_STAGE_INIT, 2, status ? EINTR : errno);
-	output_pipe = is_file(STDOUT_FILENO) ? output : fd_close(output);
+	output_pipe = !was_file && is_file(STDOUT_FILENO) ? output : fd_close(output);
+	if (output_pipe >= 0 && err_to_out)
+		(void)dup2(STDOUT_FILENO, STDERR_FILENO);
 }
 
 static int take_from_bundle(void)

@@ -160,7 +160,19 @@ enum link_call {
 	LINK_CALL_SYNC,
 	LINK_CALL_TRUNCATE,
 	LINK_CALL_OPEN, /* FAR_OPEN: the whole body is a name */
+	/* The rest are for relayed files (job/guest/family/relayed_files.h). */
+	LINK_CALL_SIZE,
+	/*
+	 * The deputy collects the output of such a stream, and now writes all of it with one call.
+	 * The second word is an offset in the file, or one of LINK_AT_*.
+	 */
+	LINK_CALL_WRITE,
 };
+
+#define LINK_AT_OFFSET UINT64_MAX        /* that of the open file, as for write() */
+#define LINK_AT_END (UINT64_MAX - 1)     /* the same with O_APPEND */
+#define LINK_AT_OWN_END (UINT64_MAX - 2) /* the offset of the open file stays */
+#define LINK_WRITE_MAX (64u << 20)       /* bytes; a longer write arrives in parts */
 
 /* Returns a bit of its own for each output pipe. */
 static inline uint64_t link_output_bit(unsigned int stream)

@@ -23,6 +23,7 @@ struct parts {
 static void make_child(Mosix__JobSpec *s)
 {
 	s->has_parent = s->has_automatic = s->automatic = true;
+	s->has_exact_streams = s->exact_streams = true;
 	s->parent = s->parent ? s->parent : s->job;
 	s->spread = s->home_only = s->detach = s->wait_all = s->user_placed = false;
 	s->has_output = s->has_program = s->has_time_limit = false;

@@ -56,6 +56,7 @@ neighbours_stay() {
 try "a job stays with the jobs on its node that share the file and cannot come" neighbours_stay
 
 mapper_after_restart() {
+	needs_moves
 	moving_step mapper_after_restart &
 	wait_for 30 lab sh n1 test -e /srv/own/opened
 	lab sh n2 sh -c 'kill -KILL "$(pgrep -ox mosix-mfs)"'

@@ -61,9 +61,9 @@ leftover() {
 try "a child's silent leftover does not disturb the offset that its relatives share" leftover
 
 every_signal() {
-	gives "$(printf '%s\n' PIPE XFSZ ABRT SEGV)" <<-'SH'
+	gives "$(printf '%s\n' PIPE XFSZ ABRT SEGV WINCH TTIN)" <<-'SH'
 		program far <<<'trap "echo $1; exit" $1; : >$1; while :; do sleep 0.02; done'
-		spread 'for name in PIPE XFSZ ABRT SEGV; do far $name & await $name; kill -$name $!; wait $!; done'
+		spread 'for name in PIPE XFSZ ABRT SEGV WINCH TTIN; do far $name & await $name; kill -$name $!; wait $!; done'
 	SH
 }
 try "signals that a deputy could cause itself reach the child's handler" every_signal

@@ -90,6 +90,7 @@ static bool can_take(const struct restore *r, const Mosix__JobSpec *s, const str
 {
 	return node_is_reachable(n) && checkpoint_check_node(n, NULL) == 0 &&
 	       node_info(n)->saves_families && job_spec_tolerates(s, n->number) &&
+	       job_spec_check_node(s, n, NULL) == 0 &&
 	       compatibility_check_saved(r->cpu, n, NULL, NULL) == 0;
 }
 

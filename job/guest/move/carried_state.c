@@ -37,6 +37,7 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
 		pack_u8(&p, g->copy.follows_name);
+		tether_pack(g->tether, &p);
 	} else {
 		later_writes_pack(&p);
 	}
@@ -91,6 +92,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 		g->signal_seq = signal_seq;
 		kill_orders_unpack(g->kill_orders, &u);
 		g->copy.follows_name = u.len && unpack_bool(&u);
+		tether_unpack(g->tether, &u);
 	} else {
 		later_writes_unpack(&u);
 	}

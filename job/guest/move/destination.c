@@ -29,6 +29,7 @@
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/family/lent_pipes.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/filter_check.h"
 #include "job/guest/move/later_writes.h"
@@ -45,7 +46,8 @@ static struct {
 	uint64_t home_sockets[BOUND_NAMES_MAX]; /* this and the next two from the order to load */
 	size_t home_socket_count;
 	bool original_runs;
-	int loans; /* see engine_take_loans() */
+	pid_t deputy; /* see MovePrepare */
+	int loans;    /* see engine_take_loans() */
 } destination = {.loans = -1};
 
 /* --------------------------------------------------------------------------- the restore */
@@ -92,6 +94,21 @@ static void read_store(struct guest *g, const struct guest_event *ev)
 		GUEST_STEP(g, FAILED, .text = "cannot pass the checkpoint to the migration worker");
 }
 
+/* Gives a child more than a pipe where a pipe would not be exact. */
+static int replace_pipes(struct guest *g, struct err *e)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < destination.inherit_count; i++) {
+		int *fd = &destination.inherit[i].fd;
+
+		tether_note_lent(g->tether,
+				 lent_pipes_replace(&g->copy, g->streams, destination.deputy, fd));
+		r = relayed_files_replace(g->relayed, fd, e);
+	}
+	return r;
+}
+
 static int start_restore(struct guest *g, const struct engine_event *ev, struct err *e)
 {
 	struct engine_restore restore = describe_view(&g->copy);
@@ -103,6 +120,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	memcpy(destination.state, ev->data, ev->data_len);
 	r = carried_state_unpack(g, destination.state, ev->data_len, destination.inherit,
 				 &destination.inherit_count, e);
+	if (r >= 0 && g->copy.spec->automatic)
+		r = replace_pipes(g, e);
 	if (r < 0)
 		return r;
 	restore.cgroup = g->copy.cgroup;
@@ -234,6 +253,7 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 		return;
 	}
 	g->copy.spec = steal_ptr(m->spec);
+	destination.deputy = m->deputy;
 	move_begin();
 	network_begin(g->network, m->source);
 	GUEST_STEP(g, PREPARE, .move = m->move, .gen = m->gen);

@@ -37,6 +37,7 @@
 #define CROWD_SECONDS 8.0 /* more after doubts; see retry_or_give_up() */
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
+#define FREEZING_SECONDS 0.001
 #define DOUBT_SECONDS 0.01
 #define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
 #define LOCK_HOME_SECONDS 1.0
@@ -76,6 +77,7 @@ static struct {
 	uint64_t faults;            /* page faults at the last check */
 	uint64_t cpu_usec;          /* the job's CPU time at the last check that counted */
 
+	ev_timer freezing;
 	int64_t frozen_at_usec;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
@@ -516,7 +518,8 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 {
 	struct moment of_guest = {.kind = MOMENT_BAD};
 
-	if (!tether_lets_go(g->tether, &of_guest.why)) {
+	if (!tether_lets_go(g->tether, &of_guest.why) ||
+	    !relayed_files_let_go(g->relayed, &of_guest.why)) {
 		m = &of_guest;
 	} else if (awaits_unlock(&g->copy, m)) {
 		of_guest.kind = MOMENT_DOUBT;
@@ -651,14 +654,11 @@ static void on_frozen_search(void *arg, void *answer)
 	later_writes_flush(g, await_family);
 }
 
-static void freeze_job(struct guest *g, const struct guest_event *ev)
+static void end_freeze(struct guest *g, int r)
 {
 	struct err e = {0};
-	int r;
 
-	source.frozen_at_usec = clock_usec();
-	streams_stop(g->streams);
-	r = calls_freeze(g->copy.cgroup, &source.waits, FREEZE_MS);
+	calls_finish_freeze(&source.waits);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
 		GUEST_STEP(g, FAILED, .text = e.text);
@@ -669,6 +669,42 @@ static void freeze_job(struct guest *g, const struct guest_event *ev)
 		GUEST_STEP(g, FAILED, .refused = true, .text = "the job has just ended");
 	else
 		start_search(g, SEARCH_FROZEN, on_frozen_search);
+}
+
+/* A thread that writes a relayed file freezes only when we have answered, so the loop must run. */
+static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+	const bool is_blocked = !streams_take_file_results(g->streams);
+	const bool is_busy = relayed_files_is_busy(g->relayed);
+	const int r = cgroup_freeze(g->copy.cgroup, 0);
+	struct moment m = {.kind = MOMENT_BAD};
+
+	tether_restart_calls(g->tether);
+	if ((is_busy ? !is_blocked : r == -ETIMEDOUT) && source_frozen_usec() < FREEZE_MS * 1000)
+		return;
+	ev_timer_stop(loop, w);
+	if (!is_busy) {
+		end_freeze(g, r);
+		return;
+	}
+	calls_finish_freeze(&source.waits);
+	(void)relayed_files_let_go(g->relayed, &m.why);
+	GUEST_STEP(g, BAD_MOMENT, .detail = &m);
+}
+
+static void freeze_job(struct guest *g, const struct guest_event *ev)
+{
+	const bool must_serve = relayed_files_exist(g->relayed);
+	int r;
+
+	source.frozen_at_usec = clock_usec();
+	streams_stop(g->streams);
+	r = calls_begin_freeze(g->copy.cgroup, &source.waits, must_serve ? 0 : FREEZE_MS);
+	if (must_serve)
+		ev_timer_again(event_loop, &source.freezing);
+	else
+		end_freeze(g, r);
 }
 
 static void start_dump(struct guest *g, const struct guest_event *ev)
@@ -824,6 +860,7 @@ int64_t source_frozen_usec(void)
 void source_release(void)
 {
 	ev_timer_stop(event_loop, &source.retry);
+	ev_timer_stop(event_loop, &source.freezing);
 	inspector_stop(&source.inspector);
 	later_writes_stop();
 }
@@ -843,6 +880,7 @@ void guest_source_take_over(struct guest *g)
 void guest_source_init(struct guest *g)
 {
 	ev_init(&source.retry, on_retry_timer);
-	source.retry.data = g;
+	ev_timer_init(&source.freezing, on_freezing, 0, FREEZING_SECONDS);
+	source.retry.data = source.freezing.data = g;
 	source.inspector = (struct inspector){.copy = &g->copy, .arg = g};
 }

@@ -2,6 +2,7 @@
 /* Takes the descriptors out of the arguments of system calls; see awaited_input.h. */
 #include "job/guest/tether/awaited_input.h"
 
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include <sys/param.h>
 #include <sys/select.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "ckpt/process/tasks.h"
@@ -78,6 +80,26 @@ static void add_read(struct awaited_input *a, const struct held_call *call)
 		    .how = AWAITED_READ, .fd = (uint32_t)call->args[0], .length = call->args[2]});
 }
 
+static void add_read_parts(struct awaited_input *a, const struct held_call *call)
+{
+	struct iovec parts[IOV_MAX];
+	struct held_call whole = *call;
+
+	if (call->args[2] > IOV_MAX ||
+	    !held_call_read(call, call->args[1], parts, call->args[2] * sizeof(*parts)))
+		return;
+	whole.args[2] = 0;
+	for (size_t i = 0; i < call->args[2]; i++)
+		whole.args[2] += parts[i].iov_len;
+	add_read(a, &whole);
+}
+
+static void add_spliced(struct awaited_input *a, const struct held_call *call)
+{
+	add_read(a,
+		 &(struct held_call){.tid = call->tid, .args = {call->args[0], 0, call->args[4]}});
+}
+
 static void add_first(struct awaited_input *a, const struct held_call *call)
 {
 	add(a, call->tid, (struct awaited){.how = AWAITED_OTHER, .fd = (uint32_t)call->args[0]});
@@ -88,12 +110,12 @@ static const struct way {
 	bool is_always_held;
 	void (*add)(struct awaited_input *a, const struct held_call *call);
 } ways[] = {
-	{SYS_read, false, add_read},        {SYS_readv, false, add_first},
-	{SYS_preadv2, false, add_first},    {SYS_splice, false, add_first},
-	{SYS_tee, false, add_first},        {SYS_vmsplice, false, add_first},
+	{SYS_read, false, add_read},          {SYS_readv, false, add_read_parts},
+	{SYS_preadv2, false, add_read_parts}, {SYS_splice, false, add_spliced},
+	{SYS_tee, false, add_first},          {SYS_vmsplice, false, add_first},
 	{SYS_ioctl, true, add_first}, /* that sets the modes of a terminal */
-	{SYS_poll, true, add_polled},       {SYS_ppoll, true, add_polled},
-	{SYS_select, true, add_selected},   {SYS_pselect6, true, add_selected},
+	{SYS_poll, true, add_polled},         {SYS_ppoll, true, add_polled},
+	{SYS_select, true, add_selected},     {SYS_pselect6, true, add_selected},
 	{SYS_epoll_ctl, true, add_watched},
 };
 

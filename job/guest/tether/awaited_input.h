@@ -9,6 +9,7 @@
 
 #include "common/system/held_call.h"
 
+#define AWAITED_SEARCH (-1) /* asks the judge for awaited_input_search(), in place of a call */
 #define AWAITED_MAX 64
 #define AWAITED_NAME_MAX 28
 
@@ -17,7 +18,7 @@ struct awaited_input {
 	struct awaited {
 		char name[AWAITED_NAME_MAX]; /* as /proc shows it: "pipe:[7]", "/dev/pts/0" */
 		enum {
-			AWAITED_READ, /* by read() of @length bytes from @fd */
+			AWAITED_READ, /* by a read of @length bytes from @fd */
 			AWAITED_POLL,
 			AWAITED_OTHER,
 		} how;

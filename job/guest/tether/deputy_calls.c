@@ -2,8 +2,7 @@
 /* Finds the stream behind a call's descriptor; see deputy_calls.h. */
 #include "job/guest/tether/deputy_calls.h"
 
-#include <string.h>
-#include <unistd.h>
+#include <sys/syscall.h>
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/system/proc.h"
@@ -27,13 +26,7 @@ bool deputy_call_is_known(int number)
 /* Returns LINK_CONTROL if the descriptor is none of the job's streams. */
 static unsigned int find_stream(const struct stdio *stdio, pid_t tid, uint64_t fd)
 {
-	char name[STDIO_KEY_MAX] = "";
-
-	if (readlink(proc_path(tid, "fd/%u", (uint32_t)fd).s, name, sizeof(name) - 1) > 0)
-		for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-			if (strcmp(name, stdio->pipe_keys[i]) == 0)
-				return i;
-	return LINK_CONTROL;
+	return stdio_find_stream(stdio, proc_path(tid, "fd/%u", (uint32_t)fd).s);
 }
 
 static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)

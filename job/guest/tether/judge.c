@@ -399,6 +399,8 @@ static int judge_call(const struct job_copy *c, const struct held_call *call, st
 			judge_group(&t);
 		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
 			t.verdict->kind = VERDICT_SIGNAL;
+	} else if (call->number == AWAITED_SEARCH) {
+		awaited_input_search(&ret->input, c->cgroup);
 	} else if (awaited_input_is_call(call->number)) {
 		awaited_input_add(&ret->input, call);
 	} else if (call->number == SYS_flock) {

@@ -5,6 +5,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "job/container/descriptor_spec.h"
+
+/* Counts the sample that has found the reader too. */
+#define IDLE_SAMPLES 3
+
 static bool is_among(uint32_t fd, const uint32_t *list, size_t count)
 {
 	while (count && list[count - 1] != fd)
@@ -14,6 +19,7 @@ static bool is_among(uint32_t fd, const uint32_t *list, size_t count)
 
 uint8_t shared_input_list(const Mosix__JobSpec *spec, uint32_t ret[SHARED_INPUT_FDS_MAX])
 {
+	bool is_shared = false;
 	uint8_t count = 0;
 
 	for (uint32_t fd = 0; fd < MIN(spec->n_stdio, 3); fd++)
@@ -22,10 +28,14 @@ uint8_t shared_input_list(const Mosix__JobSpec *spec, uint32_t ret[SHARED_INPUT_
 	for (size_t i = 0; i < spec->n_descriptors && count < SHARED_INPUT_FDS_MAX; i++) {
 		const Mosix__Descriptor *d = spec->descriptors[i];
 
+		is_shared |= d->on_demand;
 		if (d->on_demand || (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
 				     !d->unused && is_among(d->source, ret, count)))
 			ret[count++] = d->number;
 	}
+	/* A shell reads such input as "<&3". */
+	if (is_shared && count < SHARED_INPUT_FDS_MAX && !is_among(0, ret, count))
+		ret[count++] = 0;
 	return spec->automatic ? count : 0;
 }
 
@@ -36,7 +46,7 @@ bool shared_input_is_at_home(const struct shared_input *s, unsigned int stream)
 
 	for (size_t i = 0; i < spec->n_descriptors; i++)
 		if (spec->descriptors[i]->on_demand && spec->descriptors[i]->source == stream)
-			return !s->is_open[stream] && !stdio->input_ended[stream] &&
+			return !s->inputs[stream].is_open && !stdio->input_ended[stream] &&
 			       !stdio_unread(stdio, stream);
 	return false;
 }
@@ -64,52 +74,97 @@ static unsigned int find_stream(const struct shared_input *s, const struct await
 	return LINK_CONTROL;
 }
 
-/* True if the filter holds each repetition of this read, too. */
-static bool is_held_read(const struct shared_input *s, const struct awaited *a)
+static void want(struct shared_input *s, unsigned int stream, bool is_for_read)
 {
-	uint32_t fds[SHARED_INPUT_FDS_MAX];
-	const size_t count = shared_input_list(s->copy->spec, fds);
-
-	return a->how == AWAITED_READ && is_among(a->fd, fds, count);
+	(void)streams_want(s->streams, stream, MAX(s->inputs[stream].length, 1));
+	s->inputs[stream].is_for_read = is_for_read;
+	s->inputs[stream].idle_samples = 0;
 }
 
-static void fetch(struct shared_input *s, const struct awaited *a, unsigned int stream)
+static bool can_get_pipe(const struct shared_input *s, unsigned int stream)
 {
-	if (stream == LINK_CONTROL || s->is_open[stream])
-		return;
-	if (stream != LINK_TTY_IN && is_held_read(s, a))
-		(void)streams_want(s->streams, stream, (uint32_t)MIN(a->length, LINK_WINDOW));
-	else if (a->how != AWAITED_POLL || stream == LINK_TTY_IN ||
-		 shared_input_is_at_home(s, stream))
-		s->is_open[stream] = streams_want(s->streams, stream, LINK_WANT_ALL) == 0;
+	return stream != LINK_TTY_IN && s->copy->spec->exact_streams && !s->stays &&
+	       !job_copy_is_at_home(s->copy) && !descriptor_spec_is_file(s->copy->spec, stream);
 }
 
-bool shared_input_fetch(struct shared_input *s, const struct awaited_input *a)
+/* A job cannot come home while others wait for its lock. With that lock, it reads alone. */
+static enum fetched fetch_for_poll(struct shared_input *s, unsigned int stream)
 {
-	bool has_opened = false;
+	const bool was_wanted = streams_is_wanted(s->streams, stream);
+
+	if (!shared_input_is_at_home(s, stream))
+		return FETCHED_NOTHING;
+	if (can_get_pipe(s, stream) && !s->has_locked && !was_wanted)
+		return FETCHED_NEEDS_HOME;
+	want(s, stream, false);
+	return was_wanted ? FETCHED_NOTHING : FETCHED_FOR_POLL;
+}
+
+static enum fetched fetch(struct shared_input *s, const struct awaited *a, unsigned int stream)
+{
+	if (stream == LINK_CONTROL || s->inputs[stream].is_open)
+		return FETCHED_NOTHING;
+	if (stream != LINK_TTY_IN && a->how == AWAITED_POLL)
+		return fetch_for_poll(s, stream);
+	if (stream != LINK_TTY_IN && a->how == AWAITED_READ) {
+		s->inputs[stream].length = (uint32_t)MIN(a->length, LINK_WINDOW);
+		if (a->length)
+			want(s, stream, true);
+		return FETCHED_FOR_READ;
+	}
+	if (can_get_pipe(s, stream))
+		return FETCHED_NEEDS_HOME;
+	s->inputs[stream].is_open = streams_want(s->streams, stream, LINK_WANT_ALL) == 0;
+	return s->inputs[stream].is_open ? FETCHED_FOR_POLL : FETCHED_NOTHING;
+}
+
+enum fetched shared_input_fetch(struct shared_input *s, const struct awaited_input *a)
+{
+	enum fetched most = FETCHED_NOTHING;
 
 	for (size_t i = 0; i < MIN(a->count, AWAITED_MAX); i++) {
-		const unsigned int stream = find_stream(s, &a->list[i]);
-		const bool was_open = s->is_open[stream];
+		const enum fetched f = fetch(s, &a->list[i], find_stream(s, &a->list[i]));
 
-		fetch(s, &a->list[i], stream);
-		has_opened |= !was_open && s->is_open[stream];
+		most = MAX(most, f);
 	}
-	return has_opened;
+	return most;
+}
+
+/* A reader may have been killed or interrupted, and must not take what comes later. */
+static void withdraw_if_idle(struct shared_input *s, unsigned int stream)
+{
+	if (s->inputs[stream].is_for_read && streams_is_wanted(s->streams, stream) &&
+	    ++s->inputs[stream].idle_samples == IDLE_SAMPLES)
+		(void)streams_want(s->streams, stream, 0);
 }
 
 /* A read still waits if nothing has arrived since the sample before, which has ended earlier. */
-void shared_input_fetch_sampled(struct shared_input *s, const struct awaited_input *a)
+enum fetched shared_input_fetch_sampled(struct shared_input *s, const struct awaited_input *a)
 {
+	enum fetched most = FETCHED_NOTHING;
+
 	for (size_t i = 0; i < MIN(a->count, AWAITED_MAX); i++) {
 		const unsigned int stream = find_stream(s, &a->list[i]);
+		enum fetched f;
 
-		if (stream == LINK_CONTROL)
+		if (stream == LINK_CONTROL || s->inputs[stream].is_open)
 			continue;
-		if (s->sampled[stream] == streams_input_total(s->streams, stream))
-			fetch(s, &a->list[i], stream);
+		/* The demand for this read is out, unless we have withdrawn it. */
+		if (a->list[i].how == AWAITED_READ && streams_is_wanted(s->streams, stream) &&
+		    s->inputs[stream].idle_samples < IDLE_SAMPLES) {
+			s->inputs[stream].idle_samples = 0;
+			continue;
+		}
+		f = s->inputs[stream].sampled == streams_input_total(s->streams, stream)
+			    ? fetch(s, &a->list[i], stream)
+			    : FETCHED_FOR_READ;
+		most = MAX(most, f);
 	}
-	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		if (link_is_input(i) && stdio_has_pipe(streams_stdio(s->streams), i))
-			s->sampled[i] = streams_input_total(s->streams, i);
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++) {
+		if (!link_is_input(i) || !stdio_has_pipe(streams_stdio(s->streams), i))
+			continue;
+		s->inputs[i].sampled = streams_input_total(s->streams, i);
+		withdraw_if_idle(s, i);
+	}
+	return most;
 }

@@ -51,7 +51,10 @@
 #define DATAGRAM_SECONDS 60.0
 /* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
 #define INPUT_ROUND_TRIPS 3
+#define SEARCH_FIRST_SECONDS 0.001
+#define SEARCH_LAST_SECONDS 0.5
 #define CHATTER_CALLS 500
+#define SHARED_PIPE "it waits for a pipe that other processes read too"
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
@@ -88,6 +91,7 @@ struct tether {
 
 	struct inspector judge;
 	struct shared_input input;
+	ev_timer search; /* for reads of shared input */
 	uint64_t judged_serial;
 	struct {
 		unsigned int count; /* that have gone on after a verdict */
@@ -188,6 +192,12 @@ static void refuse_mapping(struct tether *t, struct call *c)
 	(void)answer(t, c, -ENODEV, 0);
 }
 
+static void judge_again(struct call *c)
+{
+	c->is_judged = false;
+	c->verdict = (struct verdict){0};
+}
+
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
@@ -195,6 +205,8 @@ static void decline(struct tether *t, struct call *c)
 		(void)answer(t, c, -ENOSYS, 0);
 	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
 		refuse_mapping(t, c);
+	else if (!strcmp(c->verdict.text, SHARED_PIPE))
+		judge_again(c);
 	else
 		let_go_on(t, c);
 }
@@ -211,11 +223,15 @@ static struct call *find_call(const struct tether *t, uint64_t serial)
 
 static void carry_out(struct tether *t, struct call *c, const struct judgement *j)
 {
+	const enum fetched fetched = shared_input_fetch(&t->input, &j->input);
+
 	c->is_judged = true;
 	c->verdict = j->verdict;
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
+	if (fetched == FETCHED_NEEDS_HOME)
+		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = SHARED_PIPE};
 	/* A poll() without a wait must find the input that is there. */
-	if (shared_input_fetch(&t->input, &j->input)) {
+	if (fetched == FETCHED_FOR_POLL) {
 		c->verdict.kind = VERDICT_CALL;
 		c->for_deputy = (struct deputy_call){LINK_CALL_POLL, {LINK_CONTROL}};
 		c->round_trips = INPUT_ROUND_TRIPS;
@@ -251,10 +267,65 @@ static void judge_read(struct tether *t, struct call *c)
 	carry_out(t, c, &j);
 }
 
+/* One read that the filter has missed is followed by more, so the judge looks for them. */
+static void fetch_sampled(struct tether *t, const struct awaited_input *a)
+{
+	const enum fetched fetched = job_copy_is_running(t->copy)
+					     ? shared_input_fetch_sampled(&t->input, a)
+					     : FETCHED_NOTHING;
+
+	if (fetched == FETCHED_NEEDS_HOME)
+		tether_pull(t, SHARED_PIPE);
+	t->search.repeat =
+		fetched == FETCHED_FOR_READ ? SEARCH_FIRST_SECONDS : t->search.repeat * 1.3;
+	if (t->search.repeat > SEARCH_LAST_SECONDS)
+		t->search.repeat = 0;
+	ev_timer_again(event_loop, &t->search);
+}
+
+static void on_searched(void *arg, void *judgement)
+{
+	const struct judgement *j = judgement;
+
+	if (j)
+		fetch_sampled(arg, &j->input);
+	advance(arg);
+}
+
+static void on_search_due(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	static const struct held_call search = {.number = AWAITED_SEARCH};
+	struct tether *t = w->data;
+
+	if (!job_copy_is_running(t->copy) || !t->copy->init)
+		ev_timer_stop(loop, w);
+	else if (!inspector_is_busy(&t->judge))
+		inspector_ask(&t->judge, &tether_judge, &search, JUDGE_SECONDS, on_searched);
+}
+
 void tether_note_awaited(struct tether *t, const struct awaited_input *a)
 {
-	if (job_copy_is_running(t->copy))
-		shared_input_fetch_sampled(&t->input, a);
+	if (!ev_is_active(&t->search))
+		fetch_sampled(t, a);
+}
+
+void tether_pack(const struct tether *t, struct packer *p)
+{
+	pack_u64(p, streams_find_settled(t->streams));
+	pack_u8(p, t->input.has_locked);
+}
+
+void tether_unpack(struct tether *t, struct unpacker *u)
+{
+	if (!u->len)
+		return;
+	streams_note_settled(t->streams, unpack_u64(u));
+	t->input.has_locked = unpack_bool(u);
+}
+
+void tether_note_lent(struct tether *t, unsigned int stream)
+{
+	t->input.inputs[stream].is_open |= stream != LINK_CONTROL;
 }
 
 static void judge_call(struct tether *t, const struct call *c)
@@ -297,11 +368,13 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	struct call *c, *next;
 
 	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
+	t->input.stays |= m->text && !strcmp(m->text, SHARED_PIPE);
 	if (m->text && !strncmp(m->text, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
 		job_mark_set(t->copy->job, JOB_MARK_STAYS, NULL);
 	DL_FOREACH_SAFE (t->calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
 			decline(t, c);
+	advance(t);
 }
 
 /* ------------------------------------------------------------------------------- errands */
@@ -467,6 +540,7 @@ static void judge_lock(struct tether *t, struct call *c)
 {
 	const Mosix__JobSpec *spec = t->copy->spec;
 
+	t->input.has_locked = true;
 	if (directory_lock_is(&c->what))
 		return;
 	for (size_t i = 0; spec->automatic && i < spec->n_file_fds; i++) {
@@ -707,6 +781,8 @@ const struct sock_fprog *tether_filter(struct tether *t)
 		return NULL;
 	if (!job_copy_is_at_home(t->copy) && TEST_NUMBER("tether/holds-maps", 1))
 		job_mark_set(t->copy->job, JOB_MARK_HELD_MAPS, NULL);
+	if (!job_copy_is_at_home(t->copy) && !t->copy->spec->user_placed)
+		job_mark_set(t->copy->job, JOB_MARK_OWN_PIPES, NULL);
 	return &t->filter;
 }
 
@@ -722,6 +798,7 @@ struct tether *tether_new(const struct job_copy *copy, struct daemon_connection 
 	t->input = (struct shared_input){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
 	ev_timer_init(&t->log_tick, on_log_tick, 0, LOG_SECONDS);
-	t->tick.data = t->log_tick.data = t;
+	ev_timer_init(&t->search, on_search_due, 0, 0);
+	t->tick.data = t->log_tick.data = t->search.data = t;
 	return t;
 }

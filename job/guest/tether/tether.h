@@ -33,6 +33,11 @@ void tether_open_log(struct tether *t);
 void tether_pull(const struct tether *t, const char *why);
 /* Takes the reads that a sample has found; the filter misses those on a duplicate. */
 void tether_note_awaited(struct tether *t, const struct awaited_input *a);
+/* These carry what a move must know of shared input. An older guest sends nothing. */
+void tether_pack(const struct tether *t, struct packer *p);
+void tether_unpack(struct tether *t, struct unpacker *u);
+/* The job has the deputy's pipe in place of @stream, which may be LINK_CONTROL for none. */
+void tether_note_lent(struct tether *t, unsigned int stream);
 
 /* These handle MSG_PULL_DECLINED, LINK_KILLED or LINK_RESULT, and MSG_KILL_ANSWER. */
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);

@@ -12,12 +12,14 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/mfs/job_marks.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/stat_ahead.h"
 #include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/job_logs.h"
 #include "mfsfuse/client/log/own_files.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -102,6 +104,20 @@ static bool makes_name(const struct call *c)
 	       c->h.op == MFS_OP_LINK;
 }
 
+/*
+ * Two jobs that met in this node's copy of a fifo would miss those who use it elsewhere. With an
+ * inode for each they wait, and the tether brings them home. Returns a value for fh.barred.
+ */
+static uint32_t find_pipe_owner(const struct call *c, const struct mfs_attr *a)
+{
+	const uint64_t job =
+		S_ISFIFO(a->mode) && c->req ? usage_job_of(fuse_req_ctx(c->req)->pid) : 0;
+
+	if (!job || !job_mark_is_set(job, JOB_MARK_OWN_PIPES))
+		return 0;
+	return (uint32_t)job | UINT32_C(1) << 31;
+}
+
 void done_entry(struct call *c, struct result *r)
 {
 	const bool made = r->err == 0 && makes_name(c);
@@ -111,7 +127,7 @@ void done_entry(struct call *c, struct result *r)
 	double seconds;
 
 	if (result_attr(c, r, &a)) {
-		a.fh.barred = a.flags & MFS_ATTR_BARRED;
+		a.fh.barred = a.flags & MFS_ATTR_BARRED ? MFS_ATTR_BARRED : find_pipe_owner(c, &a);
 		i = inode_learn(c->peer, &a, c->inode->id, c->name, &known);
 		if (!i)
 			r->err = ENOMEM;

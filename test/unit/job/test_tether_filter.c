@@ -31,6 +31,11 @@ int streams_want(struct streams *s, unsigned int stream, uint32_t count)
 	abort();
 }
 
+bool streams_is_wanted(const struct streams *s, unsigned int stream)
+{
+	abort();
+}
+
 uint64_t streams_input_total(const struct streams *s, unsigned int stream)
 {
 	abort();
@@ -136,6 +141,7 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_kill:
 	case FAR_CALL:
 		return t & AUTOMATIC;
+	case SYS_read:
 	case SYS_poll:
 	case SYS_ppoll:
 	case SYS_select:

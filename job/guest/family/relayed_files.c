@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Passes the calls on relayed files to the deputy, one at a time; see relayed_files.h. */
+#include "job/guest/family/relayed_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/held_call.h"
+#include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/family/relayed_mount.h"
+#include "job/guest/inspector.h"
+
+#define TICK_SECONDS 0.25
+#define MEASURE_SECONDS 5
+#define SLEEP_TRIES 2000 /* a thread may not have gone to sleep yet when its request is here */
+#define SLEEP_USEC 500
+
+/* The handle of an open file. */
+enum opened { OPENED_BY_FAMILY, OPENED_TO_APPEND, OPENED_WITH_OFFSET };
+
+struct request {
+	uint64_t id; /* 0 once it is answered */
+	pid_t tid;
+	enum link_call call;
+	unsigned int stream;
+	uint64_t argument;
+	enum { REQUEST_NEW, REQUEST_MEASURED, REQUEST_PUT, REQUEST_SENT } state;
+	struct request *prev, *next;
+	size_t len;
+	uint8_t data[];
+};
+
+struct file {
+	int pipe; /* the job's end, or -1 */
+	unsigned int opens;
+	uint64_t size; /* as last seen */
+	/* The kernel passes the parts of a long write one after the other. */
+	pid_t writer;
+	uint64_t length, collected; /* of the whole call; of the parts that the deputy has */
+};
+
+struct relayed_files {
+	struct relayed_mount mount;
+	struct streams *streams;
+	struct file files[LINK_STREAM_END];
+	unsigned int own_offsets; /* open files with OPENED_WITH_OFFSET */
+	bool is_inheriting;       /* an open() is ours or criu's */
+	struct request *requests; /* oldest first */
+	struct inspector inspector;
+	ev_timer tick;
+};
+
+/* ------------------------------------------------------------------ the length of a write */
+
+/* Runs in an inspector. Gives 0 for a call that makes no promise, such as sendfile(). */
+static int measure_write(const struct job_copy *c, const void *question, void *answer)
+{
+	static struct iovec parts[IOV_MAX];
+	uint64_t *length = answer;
+	struct held_call call;
+
+	for (int i = 0; !held_call_of(*(const pid_t *)question, &call); i++) {
+		if (i == SLEEP_TRIES)
+			return 0;
+		usleep(SLEEP_USEC);
+	}
+	if (call.number == SYS_write)
+		*length = call.args[2];
+	else if (call.number == SYS_writev && call.args[2] <= IOV_MAX &&
+		 held_call_read(&call, call.args[1], parts, call.args[2] * sizeof(*parts)))
+		for (size_t i = 0; i < call.args[2]; i++)
+			*length += parts[i].iov_len;
+	return 0;
+}
+
+static void on_measured(void *arg, void *answer)
+{
+	struct relayed_files *r = arg;
+
+	r->files[r->requests->stream].length = answer ? *(uint64_t *)answer : 0;
+}
+
+static void measure_if_long(struct relayed_files *r, struct request *q)
+{
+	static const struct inspection kind = {"mosix-write", measure_write, sizeof(pid_t),
+					       sizeof(uint64_t)};
+	struct file *f = &r->files[q->stream];
+
+	q->state = REQUEST_MEASURED;
+	if (q->call != LINK_CALL_WRITE || (f->length && f->writer == q->tid))
+		return;
+	f->writer = q->tid;
+	f->length = 0;
+	if (q->len > RELAYED_PART_MAX / 2 && q->argument > INT64_MAX)
+		inspector_ask(&r->inspector, &kind, &q->tid, MEASURE_SECONDS, on_measured);
+}
+
+/* ------------------------------------------------------------------------------ requests */
+
+static void answer(struct relayed_files *r, struct request *q, int64_t result)
+{
+	const struct fuse_write_out written = {.size = (uint32_t)MIN((uint64_t)result, q->len)};
+	struct file *f = &r->files[q->stream];
+
+	if (!q->id)
+		return;
+	if (result < 0 || q->call == LINK_CALL_SYNC) {
+		(void)relayed_mount_reply(&r->mount, q->id, (int)MAX(MIN(result, 0), -EHWPOISON),
+					  NULL, 0);
+	} else if (q->call == LINK_CALL_WRITE) {
+		(void)relayed_mount_reply(&r->mount, q->id, 0, &written, sizeof(written));
+	} else {
+		f->size = q->call == LINK_CALL_SIZE ? (uint64_t)result : q->argument;
+		relayed_mount_reply_size(&r->mount, q->id, q->stream, f->size);
+	}
+	q->id = 0;
+}
+
+static void finish(struct relayed_files *r, struct request *q, int64_t result)
+{
+	answer(r, q, result);
+	DL_DELETE(r->requests, q);
+	free(q);
+}
+
+void relayed_files_on_result(struct relayed_files *r, int64_t result)
+{
+	struct request *q = r->requests;
+	struct file *f;
+
+	if (!q || q->state != REQUEST_SENT)
+		return;
+	f = &r->files[q->stream];
+	/* The earlier parts have counted as written, and only a full disk stops a write. */
+	if (q->call == LINK_CALL_WRITE) {
+		if (result >= 0)
+			result = (uint64_t)result > f->collected ? result - (int64_t)f->collected
+								 : -ENOSPC;
+		f->length = f->collected = 0;
+	}
+	finish(r, q, result);
+}
+
+/* Returns true if the deputy is to wait for further parts of this write. */
+static bool collects(struct file *f, const struct request *q)
+{
+	if (f->collected + q->len >= MIN(f->length, LINK_WRITE_MAX))
+		return false;
+	f->collected += q->len;
+	return true;
+}
+
+/* Takes the oldest request as far as it can go now. Returns true if that has finished it. */
+static bool advance(struct relayed_files *r, struct request *q)
+{
+	const uint64_t args[LINK_CALL_WORDS] = {q->stream, q->argument};
+
+	if (q->state == REQUEST_NEW)
+		measure_if_long(r, q);
+	if (inspector_is_busy(&r->inspector))
+		return false;
+	if (q->state == REQUEST_MEASURED && q->len) {
+		const int error = streams_put(r->streams, q->stream, q->data, q->len);
+
+		if (error == -ENOBUFS)
+			return false;
+		if (error || collects(&r->files[q->stream], q)) {
+			finish(r, q, error ? error : (int64_t)q->len);
+			return true;
+		}
+	}
+	if (q->state != REQUEST_SENT)
+		q->state = streams_call_for_file(r->streams, q->call, args) < 0 ? REQUEST_PUT
+										: REQUEST_SENT;
+	return false;
+}
+
+void relayed_files_before_wait(struct relayed_files *r)
+{
+	while (r->requests && advance(r, r->requests))
+		;
+	if (!r->requests)
+		ev_timer_stop(event_loop, &r->tick);
+	else if (!ev_is_active(&r->tick))
+		ev_timer_again(event_loop, &r->tick);
+}
+
+static bool is_killed(pid_t tid)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(tid, "status", &status) == 0 &&
+	       number_after(status, "\nSigPnd:", 16) >> (SIGKILL - 1) & 1;
+}
+
+/* Not even SIGKILL ends the wait for an answer, and the deputy may be gone. */
+static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct relayed_files *r = w->data;
+	struct request *q, *next;
+
+	DL_FOREACH_SAFE (r->requests, q, next) {
+		if (!q->id || !is_killed(q->tid))
+			continue;
+		if (q->state == REQUEST_NEW)
+			finish(r, q, -EINTR);
+		else
+			answer(r, q, -EINTR);
+	}
+}
+
+/* ---------------------------------------------------------------------------- operations */
+
+static void reply_error(const struct relayed_files *r, const struct relayed_request *q, int error)
+{
+	(void)relayed_mount_reply(&r->mount, q->id, error, NULL, 0);
+}
+
+static void add_request(struct relayed_files *r, const struct relayed_request *from,
+			struct request head, const void *data)
+{
+	struct request *q = malloc(sizeof(*q) + head.len);
+
+	if (!q) {
+		reply_error(r, from, -ENOMEM);
+		return;
+	}
+	*q = head;
+	q->id = from->id;
+	q->tid = from->tid;
+	q->stream = from->stream;
+	if (data)
+		memcpy(q->data, data, head.len);
+	DL_APPEND(r->requests, q);
+}
+
+/* The job link must stand still during a dump, in which criu asks too. */
+static void do_getattr(struct relayed_files *r, const struct relayed_request *q)
+{
+	if (job_copy_is_running(r->mount.copy))
+		add_request(r, q, (struct request){.call = LINK_CALL_SIZE}, NULL);
+	else
+		relayed_mount_reply_size(&r->mount, q->id, q->stream, r->files[q->stream].size);
+}
+
+static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
+{
+	const struct fuse_setattr_in *in = q->body;
+
+	if (in->valid & FATTR_SIZE)
+		add_request(r, q,
+			    (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size},
+			    NULL);
+	else
+		reply_error(r, q, -EPERM);
+}
+
+static void do_write(struct relayed_files *r, const struct relayed_request *q)
+{
+	const struct fuse_write_in *in = q->body;
+	struct request head = {.call = LINK_CALL_WRITE, .argument = in->offset, .len = in->size};
+
+	if (in->fh == OPENED_BY_FAMILY)
+		head.argument = in->flags & O_APPEND ? LINK_AT_END : LINK_AT_OFFSET;
+	else if (in->flags & O_APPEND)
+		head.argument = LINK_AT_OWN_END;
+	add_request(r, q, head, in + 1);
+}
+
+static void do_fsync(struct relayed_files *r, const struct relayed_request *q)
+{
+	add_request(r, q, (struct request){.call = LINK_CALL_SYNC}, NULL);
+}
+
+static void do_open(struct relayed_files *r, const struct relayed_request *q)
+{
+	const struct fuse_open_in *in = q->body;
+	/* Without FOPEN_NOFLUSH, our own close() would wait for us. */
+	struct fuse_open_out out = {.fh = in->flags & O_APPEND ? OPENED_TO_APPEND
+							       : OPENED_WITH_OFFSET,
+				    .open_flags = FOPEN_DIRECT_IO | FOPEN_NOFLUSH};
+	struct file *f = &r->files[q->stream];
+
+	if (f->pipe < 0 || (in->flags & O_ACCMODE) == O_RDONLY) {
+		reply_error(r, q, -EACCES);
+		return;
+	}
+	if (r->is_inheriting ||
+	    job_copy_state(r->mount.copy) == MOSIX__GUEST_STATE__GUEST_RESTORING) {
+		out.fh = OPENED_BY_FAMILY;
+		out.open_flags |= FOPEN_NONSEEKABLE;
+	}
+	if (!relayed_mount_reply(&r->mount, q->id, 0, &out, sizeof(out)))
+		return;
+	f->opens++;
+	r->own_offsets += out.fh == OPENED_WITH_OFFSET;
+}
+
+static void do_release(struct relayed_files *r, const struct relayed_request *q)
+{
+	const struct fuse_release_in *in = q->body;
+	struct file *f = &r->files[q->stream];
+
+	r->own_offsets -= in->fh == OPENED_WITH_OFFSET;
+	if (!--f->opens)
+		f->pipe = fd_close(f->pipe);
+	reply_error(r, q, 0);
+}
+
+static bool handle(void *arg, const struct relayed_request *q)
+{
+	static void (*const operations[])(struct relayed_files *r,
+					  const struct relayed_request *q) = {
+		[FUSE_GETATTR] = do_getattr, [FUSE_SETATTR] = do_setattr,
+		[FUSE_OPEN] = do_open,       [FUSE_WRITE] = do_write,
+		[FUSE_FSYNC] = do_fsync,     [FUSE_RELEASE] = do_release,
+	};
+
+	if (q->opcode >= ARRAY_SIZE(operations) || !operations[q->opcode])
+		return false;
+	operations[q->opcode](arg, q);
+	return true;
+}
+
+/* --------------------------------------------------------------------------- the guest */
+
+int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
+{
+	const Mosix__JobSpec *spec = r->mount.copy->spec;
+	const unsigned int stream = *fd < 0 || !spec->n_file_fds
+					    ? LINK_CONTROL
+					    : stdio_find_stream(r->mount.stdio, fd_link(*fd).s);
+	int result;
+
+	if (!descriptor_spec_is_relayed(spec, stream))
+		return 0;
+	fd_close(r->files[stream].pipe);
+	r->files[stream].pipe = steal_fd(fd);
+	result = r->mount.buffer ? 0 : relayed_mount_start(&r->mount);
+	r->is_inheriting = true;
+	if (result == 0)
+		result = relayed_mount_open(&r->mount, stream);
+	r->is_inheriting = false;
+	if (result < 0)
+		return err_sys(e, result, "cannot mount a FUSE file for the job's output");
+	*fd = result;
+	return 0;
+}
+
+bool relayed_files_exist(const struct relayed_files *r)
+{
+	return r->mount.buffer;
+}
+
+bool relayed_files_is_busy(const struct relayed_files *r)
+{
+	return r->requests;
+}
+
+bool relayed_files_let_go(const struct relayed_files *r, struct err *why)
+{
+	if (r->requests)
+		err_set(why, 0,
+			"it waits for a write to a file of its home; try again in a moment");
+	else if (r->own_offsets)
+		err_set(why, 0,
+			"it has opened a shared output file again, as /dev/stdout or the "
+			"like; try again when that is closed");
+	return !r->requests && !r->own_offsets;
+}
+
+void relayed_files_end(struct relayed_files *r)
+{
+	if (!r->mount.buffer)
+		return;
+	inspector_stop(&r->inspector);
+	while (r->requests)
+		finish(r, r->requests, -EIO);
+	relayed_mount_stop(&r->mount);
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		r->files[i].pipe = fd_close(r->files[i].pipe);
+}
+
+struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams)
+{
+	struct relayed_files *r = calloc(1, sizeof(*r));
+
+	if (!r)
+		return NULL;
+	r->mount = (struct relayed_mount){
+		.copy = copy, .stdio = streams_stdio(streams), .handle = handle, .arg = r};
+	r->streams = streams;
+	r->inspector = (struct inspector){.copy = copy, .arg = r};
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		r->files[i].pipe = -1;
+	ev_timer_init(&r->tick, on_tick, 0, TICK_SECONDS);
+	r->tick.data = r;
+	return r;
+}

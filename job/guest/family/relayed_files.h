@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A child gets a *relayed file* in place of an output file that it shares with its family. That is
+ * a file of a private FUSE mount, which the guest serves. The deputy repeats each write on the real
+ * open file, with one call, and only then does the child's call return. So offset, order and errors
+ * are those of a process at home, whatever number the descriptor has by then.
+ *
+ * The kernel does not tell FUSE of an lseek(), so the inherited descriptor cannot seek; the tether
+ * forwards that call (job/guest/tether/deputy_calls.h). A process that opens /dev/stdout gets an
+ * offset of its own, as it does at home.
+ *
+ * The stream keeps its pipe. The guest holds the job's end of that while the file is open, so the
+ * stream ends and moves like any other (ckpt/preload/hide_relayed.h).
+ */
+#ifndef MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H
+#define MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H
+
+#include "job/guest/streams.h"
+
+struct relayed_files;
+
+struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams);
+/*
+ * Replaces *@fd, the job's end of a pipe, if its stream needs a relayed file. Returns 0, or a
+ * negative errno with @e set.
+ */
+int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e);
+bool relayed_files_exist(const struct relayed_files *r);
+void relayed_files_on_result(struct relayed_files *r, int64_t result);
+/* Call it before the loop waits. */
+void relayed_files_before_wait(struct relayed_files *r);
+/* True while a call waits for the deputy. Its thread cannot be frozen until then. */
+bool relayed_files_is_busy(const struct relayed_files *r);
+/* Returns false, and says @why, if the job must not be dumped now. */
+bool relayed_files_let_go(const struct relayed_files *r, struct err *why);
+/* Makes all calls fail from now on, so that the job's processes can die, and ends the streams. */
+void relayed_files_end(struct relayed_files *r);
+
+#endif

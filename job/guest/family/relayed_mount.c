@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Mounts the file system, reads its requests and knows its names; see relayed_mount.h. */
+#include "job/guest/family/relayed_mount.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/mount.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "ckpt/process/relayed_name.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "job/guest/event_loop.h"
+
+#define DIR_INODE 2
+#define FIRST_INODE 3 /* that of a file is its stream plus this */
+#define BUFFER_BYTES (RELAYED_PART_MAX + FUSE_MIN_READ_BUFFER)
+#define PAGE_BYTES 4096
+/* stdio takes this for its buffer. If it mixes with standard error, it must be as on a disk. */
+#define BLOCK_BYTES 65536
+#define MIXED_BLOCK_BYTES 4096
+
+bool relayed_mount_reply(const struct relayed_mount *m, uint64_t id, int error, const void *body,
+			 size_t len)
+{
+	struct fuse_out_header head = {(uint32_t)(sizeof(head) + len), error, id};
+	const struct iovec parts[] = {{&head, sizeof(head)}, {(void *)body, len}};
+
+	return writev(m->io.fd, parts, ARRAY_SIZE(parts)) > 0;
+}
+
+static struct fuse_attr describe(const struct relayed_mount *m, uint64_t inode, uint64_t size)
+{
+	const uint64_t now = (uint64_t)time(NULL);
+
+	if (inode < FIRST_INODE)
+		return (struct fuse_attr){.ino = inode, .mode = S_IFDIR | 0700, .nlink = 1};
+	return (struct fuse_attr){
+		.ino = number_after(m->stdio->pipe_keys[inode - FIRST_INODE], "[", 10),
+		.size = size,
+		.blocks = howmany(size, DEV_BSIZE),
+		.atime = now,
+		.mtime = now,
+		.ctime = now,
+		.mode = S_IFREG | 0600,
+		.nlink = 1,
+		.uid = m->copy->spec->uid,
+		.gid = m->copy->spec->gid,
+		.blksize = m->stdio->err_to_out ? MIXED_BLOCK_BYTES : BLOCK_BYTES,
+	};
+}
+
+static void reply_attributes(const struct relayed_mount *m, uint64_t id, uint64_t inode,
+			     uint64_t size)
+{
+	const struct fuse_attr_out out = {.attr = describe(m, inode, size)};
+
+	(void)relayed_mount_reply(m, id, 0, &out, sizeof(out));
+}
+
+void relayed_mount_reply_size(const struct relayed_mount *m, uint64_t id, unsigned int stream,
+			      uint64_t size)
+{
+	reply_attributes(m, id, FIRST_INODE + stream, size);
+}
+
+static void look_up(const struct relayed_mount *m, const struct fuse_in_header *h)
+{
+	struct fuse_entry_out out = {.nodeid = h->nodeid == FUSE_ROOT_ID ? DIR_INODE : 0,
+				     .entry_valid = INT32_MAX};
+
+	for (unsigned int i = 0; !out.nodeid && i < LINK_STREAM_END; i++)
+		if (!strcmp((const char *)(h + 1), m->stdio->pipe_keys[i]))
+			out.nodeid = FIRST_INODE + i;
+	out.attr = describe(m, out.nodeid, 0);
+	(void)relayed_mount_reply(m, h->unique, 0, &out, sizeof(out));
+}
+
+static void answer(const struct relayed_mount *m, const struct fuse_in_header *h)
+{
+	static const struct fuse_statfs_out disk = {
+		.st = {.bsize = PAGE_BYTES, .namelen = NAME_MAX}};
+	static const struct fuse_init_out terms = {
+		.major = FUSE_KERNEL_VERSION,
+		.minor = FUSE_KERNEL_MINOR_VERSION,
+		.flags = FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS,
+		.max_write = RELAYED_PART_MAX,
+		.max_pages = RELAYED_PART_MAX / PAGE_BYTES,
+	};
+
+	switch (h->opcode) {
+	case FUSE_FORGET:
+	case FUSE_BATCH_FORGET:
+	case FUSE_INTERRUPT:
+		break;
+	case FUSE_INIT:
+		(void)relayed_mount_reply(m, h->unique, 0, &terms, sizeof(terms));
+		break;
+	case FUSE_STATFS:
+		(void)relayed_mount_reply(m, h->unique, 0, &disk, sizeof(disk));
+		break;
+	case FUSE_LOOKUP:
+		look_up(m, h);
+		break;
+	case FUSE_GETATTR:
+		reply_attributes(m, h->unique, h->nodeid, 0);
+		break;
+	case FUSE_GETLK: /* a lock would exclude nobody at home */
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+		(void)relayed_mount_reply(m, h->unique, -ENOLCK, NULL, 0);
+		break;
+	default:
+		(void)relayed_mount_reply(m, h->unique, -ENOSYS, NULL, 0);
+	}
+}
+
+static bool is_for_owner(const struct relayed_mount *m, const struct fuse_in_header *h)
+{
+	const struct relayed_request q = {h->opcode, h->unique, (pid_t)h->pid,
+					  (unsigned int)(h->nodeid - FIRST_INODE), h + 1};
+
+	return h->nodeid >= FIRST_INODE && q.stream < LINK_STREAM_END && m->handle(m->arg, &q);
+}
+
+/* Returns false if the connection has ended. */
+static bool serve(const struct relayed_mount *m)
+{
+	const ssize_t n = read(m->io.fd, m->buffer, BUFFER_BYTES);
+
+	if (n < 0)
+		return errno != ENODEV;
+	if (!is_for_owner(m, m->buffer))
+		answer(m, m->buffer);
+	return true;
+}
+
+static void on_request(struct ev_loop *loop, ev_io *w, int revents)
+{
+	if (!serve(w->data))
+		ev_io_stop(loop, w);
+}
+
+/* Returns the root of the mount, or a negative errno. */
+static int mount_detached(int device)
+{
+	_cleanup_fd_ int fs = fsopen("fuse", FSOPEN_CLOEXEC);
+	char number[16];
+	const char *const options[][2] = {
+		{"fd", number}, {"rootmode", "40000"}, {"user_id", "0"}, {"group_id", "0"}};
+	int root;
+
+	snprintf(number, sizeof(number), "%d", device);
+	for (size_t i = 0; i < ARRAY_SIZE(options); i++)
+		if (fs < 0 ||
+		    fsconfig(fs, FSCONFIG_SET_STRING, options[i][0], options[i][1], 0) < 0)
+			return -errno;
+	if (fsconfig(fs, FSCONFIG_SET_FLAG, "allow_other", NULL, 0) < 0 ||
+	    fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
+		return -errno;
+	root = fsmount(fs, FSMOUNT_CLOEXEC,
+		       MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
+	return root < 0 ? -errno : root;
+}
+
+int relayed_mount_start(struct relayed_mount *m)
+{
+	_cleanup_fd_ int device = open("/dev/fuse", O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	_cleanup_fd_ int root = device < 0 ? -errno : mount_detached(device);
+
+	if (root < 0)
+		return root;
+	m->buffer = malloc(BUFFER_BYTES);
+	if (!m->buffer)
+		return -ENOMEM;
+	m->root = steal_fd(&root);
+	ev_io_init(&m->io, on_request, device, EV_READ);
+	device = -1;
+	m->io.data = m;
+	ev_io_start(event_loop, &m->io);
+	return 0;
+}
+
+struct opening {
+	int root, done, result;
+	char path[sizeof(RELAYED_DIR) + STDIO_KEY_MAX];
+};
+
+static void *open_file(void *arg)
+{
+	struct opening *o = arg;
+	const int fd = openat(o->root, o->path + 1, O_WRONLY | O_CLOEXEC);
+
+	o->result = fd < 0 ? -errno : fd;
+	(void)eventfd_write(o->done, 1);
+	return NULL;
+}
+
+/* We must answer the requests of our own open(), so a thread makes that call. */
+int relayed_mount_open(struct relayed_mount *m, unsigned int stream)
+{
+	_cleanup_fd_ int done = eventfd(0, EFD_CLOEXEC);
+	struct pollfd p[] = {{.fd = done, .events = POLLIN}, {.fd = m->io.fd, .events = POLLIN}};
+	struct opening o = {.root = m->root, .done = done};
+	pthread_t thread;
+	int error;
+
+	snprintf(o.path, sizeof(o.path), RELAYED_DIR "%s", m->stdio->pipe_keys[stream]);
+	error = done < 0 ? errno : pthread_create(&thread, NULL, open_file, &o);
+	if (error)
+		return -error;
+	while (poll(p, ARRAY_SIZE(p), -1) < 0 || !p[0].revents)
+		(void)serve(m);
+	pthread_join(thread, NULL);
+	return o.result;
+}
+
+/* The mount itself goes with the process: unmounting it would delay the job's end. */
+void relayed_mount_stop(struct relayed_mount *m)
+{
+	ev_io_stop(event_loop, &m->io);
+	close(m->io.fd);
+	free(steal_ptr(m->buffer));
+}

@@ -1,0 +1,145 @@
+#!/bin/bash
+# Checks the files and pipes that a child shares with its family (doc/families.md). it/idioms combines them at random.
+# everyday: a shared output file stays a file, also in moves; readers of one pipe and users of a named pipe lose nothing
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/jobs.sh
+. "${0%/*}/jobs.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+lab_need 3
+needs_fail_points
+unbalanced
+
+# gives WANTED: runs the script on standard input with "family". There "spread SCRIPT" runs a family in which "far SCRIPT"
+# and "far-python SCRIPT" run on n2, and "move NODE" moves the only child.
+gives() {
+	assert_eq "$(cat <(cat <<-'SH'
+		spread() { mosix-run --spread --on n2 --send 'far*' bash -c "$1; exit"; }
+		move() { mosixctl migrate -q "$(mosixctl ps --tree --json | python3 -c 'import json, sys
+		print(*[j["job"] for j in json.load(sys.stdin)["jobs"] if j["parent"]])')" "$1"; }
+		program far <<<'eval "$1"'
+		program far-python /usr/bin/python3 <<<'import fcntl, os, select, sys, time; exec(sys.argv[1])'
+	SH
+	) - | family)" "$1"
+}
+
+# REDIRECTION leads to the file "out", and stands inside the family or outside it.
+whole() { # BYTES INSIDE OUTSIDE
+	gives "9 of 9" <<-SH
+		program writers <<'END'
+		for x in a b c; do far-python "
+		open('\$x', 'w')
+		while not all(map(os.path.exists, 'abc')): time.sleep(0.01)
+		for i in range(3): os.writev(1, [b'\$x' * $1, b'\\\\n']) if i else os.write(1, b'\$x' * $1 + b'\\\\n')" & done; wait
+		END
+		spread 'writers $2' $3
+		python3 -c 'print(sum(len(l) == $1 + 1 and len(set(l)) == 2 for l in open("out")), "of 9")'
+	SH
+}
+try "records of three children stay whole" whole 70000 '>out' ''
+try "... even if the kernel passes them in parts" whole 5000000 '>out' ''
+try "... and in the root's own output with 2>&1" whole 70000 '' '>out 2>&1'
+
+is_file() {
+	gives $'away\nfile of 5\nread 15\nfirst\nsecond\nthird' <<-'SH'
+		spread 'far "where; [ -f /dev/stdout ] && echo file of \$(stat -Lc%s /proc/\$\$/fd/1); echo read \$(wc -c <out)" >out 2>&1'
+		spread '{ far "echo first; echo second >&2; : >written; await go" & await written; echo third; : >go; wait; } >>out 2>>out'
+		cat out
+	SH
+}
+try "it looks like a file, and a write is in it when it returns" is_file
+
+full_disk() {
+	on_exit "lab sh n1 sh -c 'umount /srv/small; rmdir /srv/small'"
+	lab sh n1 sh -c 'mkdir -p /srv/small; mount -t tmpfs -o size=64k,mode=777 small /srv/small'
+	gives $'65536\n28' <<-'SH'
+		spread 'far-python "
+		said = open(\"said\", \"w\"); print(os.write(1, bytes(99999)), file=said)
+		try: os.write(1, b\"x\")
+		except OSError as e: print(e.errno, file=said)" >/srv/small/out 2>&1; cat said'
+	SH
+}
+try "the writer learns of a full disk" full_disk
+
+opened_again() {
+	gives $'has opened a shared output file again\nnew' <<-'SH'
+		spread 'far "echo a long line; exec 5>/dev/stdout; : >ready; await go; echo new >&5; exec 5>&-; : >closed; await end" >out 2>&1' &
+		await ready; move n1 2>&1 | grep -o 'has opened a shared output file again'
+		: >go; await closed; move n1; cat out; : >end; wait
+	SH
+}
+try "/dev/stdout has an offset of its own, and the child moves when it is closed" opened_again
+
+moves() {
+	gives same <<-'SH'
+		spread '{ far-python "
+		n = 0; open(\"ready\", \"w\")
+		while not os.path.exists(\"end\"): n += 1; os.write(1 + n % 2, b\"%d\\n\" % n)
+		open(\"count\", \"w\").write(str(n))"; echo last; } >out 2>&1' &
+		await ready
+		for node in n1 n2 n1 n2; do move $node; done
+		: >end; wait; { seq "$(<count)"; echo last; } | cmp - out && echo same
+	SH
+}
+try "a child moves while it writes without a pause" moves
+
+stopped_deputy() {
+	gives '' <<-'SH'
+		spread 'far "echo \$\$ >pid; : >ready; while :; do echo x; done" >out 2>&1 & await ready
+			kill -STOP $!; { env kill -q 0 -s KILL $!; wait; } 2>/dev/null' 2>/dev/null
+	SH
+	wait_for 10 no_leftovers
+}
+try "a writer ends when its deputy is killed" stopped_deputy
+
+split_part() {
+	gives 50 <<-'SH'
+		spread '( { until [ $(where) = away ]; do for ((i = 0; i < 50000; i++)); do :; done; done; seq 50; } >part 2>&1; wc -l <part )'
+	SH
+}
+try "a subshell that is split off finds what it has written" split_part
+
+readers() { # HOW-TO-READ
+	gives $'away\naway\naway\nsame' <<-SH
+		cat >worker.py <<'END'
+		os.system("where >&2"); open(sys.argv[2], "w"); copy = os.dup(3)
+		while not all(map(os.path.exists, "abc")): time.sleep(0.01)
+		while True:
+		    with open("lock", "w") as lock:
+		        fcntl.flock(lock, fcntl.LOCK_EX)
+		        item = $1
+		    if not item: break
+		    os.write(1, item); time.sleep(0.01)
+		END
+		spread 'seq 100 159 | { for x in a b c; do far-python "\$(<worker.py)" \$x & done; wait; } 3<&0' | sort | cmp - <(seq 100 159) && echo same
+	SH
+}
+try "workers that share a pipe under a lock get each item once" readers 'os.read(copy, 4)'
+try "... also if they poll" readers 'b"".join(select.select([copy], [], []) and os.read(copy, 1) for _ in range(4))'
+
+polls() {
+	gives $'away\nhome\n1\n2\n3' <<-'SH'
+		spread '{ await late; seq 3; } | { far "where; read -t 0.1 x; where; : >late; read x; echo \$x; : >ready; await go; read x; echo \$x"; cat; }' &
+		await ready; move n2; : >go; wait
+	SH
+}
+try "a child that polls a shared pipe gets that pipe at home, and can leave again" polls
+
+named_pipe() {
+	gives '1 2 3 4 5' <<-'SH'
+		mkfifo pipe
+		spread 'far "for i in {1..5}; do until read x; do sleep 0.02; done; echo \$x; done <pipe" &
+			for i in 1 2 3; do far "echo $i >pipe" & done; echo 4 >pipe & echo 5 >pipe; wait' | sort | xargs
+	SH
+}
+try "children on one node do not meet in its copy of a named pipe" named_pipe
+
+older_node() {
+	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.relays-files; systemctl restart mosixd'"
+	test_number node/relays-files 0 n2
+	lab sh n2 systemctl restart mosixd
+	wait_for 10 no_link_down
+	gives $'away\nhome' <<<"until [ \$(spread 'far where') = away ]; do :; done; spread 'far where; far where >out 2>&1; cat out'"
+}
+try "an older node gets only children without a shared file" older_node
