@@ -106,6 +106,14 @@ bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
 	return true;
 }
 
+enum reconcile_start reconcile_start(struct reconcile_path sent, struct reconcile_path now)
+{
+	if (sent.epoch == now.epoch)
+		return RECONCILE_START_UNDER_WAY;
+	return sent.journal && sent.journal == now.journal ? RECONCILE_START_LOST
+							   : RECONCILE_START_UNKNOWN;
+}
+
 /* ------------------------------------------------------------------ after a reboot of home */
 
 /* Ranks how certainly @f is the true copy. Returns 0 if it is not, or if that is still unknown. */

@@ -44,6 +44,25 @@ enum reconcile_verdict reconcile_copy(const struct handover_job *job, uint64_t a
 bool reconcile_is_missing(const struct handover_job *job, uint32_t node,
 			  const struct reconcile_copy *copies, size_t count);
 
+/* How home reaches a node. */
+struct reconcile_path {
+	uint64_t epoch;   /* of the link; see node_epoch() */
+	uint64_t journal; /* NodeInfo.journal; 0 = not known */
+};
+
+enum reconcile_start {
+	RECONCILE_START_UNDER_WAY, /* the list may be older than the start */
+	RECONCILE_START_LOST,      /* no copy has begun, and none can: home may start another */
+	RECONCILE_START_UNKNOWN,   /* the node has forgotten its copies, so it may have run */
+};
+
+/*
+ * Judges a start that went over @sent, whose copy is missing from a list that came over @now. A
+ * node keeps each copy in its journal until home has acknowledged its end, and reads an old link
+ * no more once it has sent its list. Home must have recorded @sent before the start left.
+ */
+enum reconcile_start reconcile_start(struct reconcile_path sent, struct reconcile_path now);
+
 /*
  * A copy that a node has reported after a reboot of home. Home has lost its journal then, and its
  * on-disk record of a detached job may be older than the job's last move. The reports show where

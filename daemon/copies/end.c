@@ -15,6 +15,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/job_marks.h"
 #include "common/net/message.h"
 #include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
@@ -81,6 +82,8 @@ static Mosix__GuestExited *make_lost_report(struct copy *c)
 	x->lost = true;
 	x->has_never_ran = x->never_ran = !c->may_have_run;
 	x->cpu_usec = c->cpu_usec;
+	if (!why && c->inherited && x->never_ran)
+		why = "mosixd was restarted on its node before the job began";
 	if (!why)
 		why = c->killed ? "The job was killed"
 				: "The job's guest process ended unexpectedly";
@@ -132,8 +135,10 @@ static bool has_never_run(const struct copy *c, const char *group)
 	uint64_t usec = 0;
 	int r;
 
-	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING || c->inherited || c->killed)
+	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING || c->killed)
 		return false;
+	if (c->inherited)
+		return job_mark_is_set(c->key.job, JOB_MARK_UNSTARTED);
 	r = cgroup_cpu_usec(group, &usec);
 	return r == -ENOENT || (r == 0 && !usec);
 }

@@ -13,6 +13,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/mfs/job_marks.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
@@ -112,6 +113,8 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		return 0;
 	}
 	c->resume_mib = m->restore ? c->need.memory_mib : 0;
+	job_mark_set(m->job, JOB_MARK_UNSTARTED, NULL);
+	FAIL_POINT("daemon/start/recorded");
 	PUBLISH(d, take_bundle, d, m->job, &bundle);
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base, bundle);
 	return 0;

@@ -252,7 +252,7 @@ static void give_up_search(struct job *j)
 	else
 		snprintf(text, sizeof(text), "It was no longer on %s after the restart of %s",
 			 node_title(j->d, node), node_title(j->d, j->d->config.self));
-	job_note_missing(j);
+	job_note_missing(j, job_judge_start(j, nodes_find(j->d, node)));
 	job_end(j, NULL, text);
 }
 

@@ -99,9 +99,13 @@ struct job {
 	uint64_t start_epoch;  /* epoch of the node's link when GuestStart was sent */
 	struct input_relay input;
 	struct ev_timer start_timer; /* kills the job if it does not start in time */
-	uint64_t signal_seq;         /* number of the newest signal */
-	unsigned int signal_count;   /* signals that the copy has not acknowledged */
-	unsigned int signals_held;   /* the newest of those, which wait for a barrier of /mfs */
+	struct {
+		uint64_t epoch;
+		unsigned int seconds;
+	} start_wait;              /* for how long that link to its node has been up meanwhile */
+	uint64_t signal_seq;       /* number of the newest signal */
+	unsigned int signal_count; /* signals that the copy has not acknowledged */
+	unsigned int signals_held; /* the newest of those, which wait for a barrier of /mfs */
 	uint8_t signals[JOB_SIGNALS_MAX]; /* the unacknowledged signals */
 	uint64_t signals_to_all;          /* bit i: signals[i] is for all processes */
 

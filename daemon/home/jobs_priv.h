@@ -7,6 +7,7 @@
 #include "daemon/home/job_numbers.h"
 #include "daemon/home/jobs.h"
 #include "policy/balance/balance.h"
+#include "policy/reconcile.h"
 
 struct ended_jobs;
 struct reported_node;
@@ -153,10 +154,14 @@ int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 void jobs_node_down(struct node *n);
 
 /* queued_start.c */
-/* Call it with each GuestStart, for the next function. */
-void job_note_start(struct job *j);
+/* Notes the journal of the job's node. Call it before the record that names that node. */
+void job_note_node(struct job *j);
+/* The same before each GuestStart; it writes the record if need be. Returns 0 or -errno. */
+int job_note_start(struct job *j);
+/* For a job that is missing from the list of its node @n. */
+enum reconcile_start job_judge_start(const struct job *j, const struct node *n);
 /* Call it before the end of a job whose node has no copy of it; sets j->never_ran if it can. */
-void job_note_missing(struct job *j);
+void job_note_missing(struct job *j, enum reconcile_start start);
 
 /* signals.c */
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);

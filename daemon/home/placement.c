@@ -194,6 +194,7 @@ static int place_at(struct job *j, const struct node *n, const struct balance_de
 	j->copy.node = n->number;
 	j->start_node = n->number;
 	j->start_epoch = node_epoch(n);
+	job_note_node(j);
 	j->placement_retries++;
 	j->claimed_load = balance_claim(dec, j->placement_retries);
 	cpu_done(&j->cpu_features);

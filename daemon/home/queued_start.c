@@ -44,19 +44,32 @@ int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, in
 	return 0;
 }
 
-void job_note_start(struct job *j)
+void job_note_node(struct job *j)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING && !j->spec->queue)
+	if (!j->spec->queue)
 		j->queued.node_journal = journal_of(j);
 }
 
-/* A node keeps each copy in its journal until home has acknowledged its end. */
-void job_note_missing(struct job *j)
+int job_note_start(struct job *j)
+{
+	const uint64_t before = j->queued.node_journal;
+
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+		job_note_node(j);
+	return j->queued.node_journal == before ? 0 : job_write_record(j);
+}
+
+enum reconcile_start job_judge_start(const struct job *j, const struct node *n)
+{
+	return reconcile_start((struct reconcile_path){j->start_epoch, j->queued.node_journal},
+			       (struct reconcile_path){n ? n->link_epoch : 0, journal_of(j)});
+}
+
+void job_note_missing(struct job *j, enum reconcile_start start)
 {
 	if (job_is_parked(j))
 		parking_on_copy_missing(j, journal_of(j));
-	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.node_journal &&
-			j->queued.node_journal == journal_of(j);
+	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && start == RECONCILE_START_LOST;
 }
 
 bool job_looks_unstarted(const struct job *j)

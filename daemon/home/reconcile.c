@@ -118,10 +118,10 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
 		struct handover_job recorded = recorded_copy(j, j->id);
 
-		if (j->start_epoch == n->link_epoch ||
-		    !reconcile_is_missing(&recorded, n->number, rows, count))
+		if (!reconcile_is_missing(&recorded, n->number, rows, count) ||
+		    job_judge_start(j, n) == RECONCILE_START_UNDER_WAY)
 			continue;
-		job_note_missing(j);
+		job_note_missing(j, job_judge_start(j, n));
 		if (j->move)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
 		else if (!job_start_again(j))

@@ -257,11 +257,21 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 	return 0;
 }
 
-static void on_start_timeout(struct ev_loop *loop, struct ev_timer *w, int revents)
+/* Counts ticks, so that a hang of this node does not use the time up either. */
+static void on_start_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct job *j = w->data;
+	const struct node *n = nodes_find(j->d, j->copy.node);
 	char text[ERR_MAX];
 
+	/* After an outage, the node's list says whether the job has begun; or the node dies. */
+	if (n && (!node_is_linked(n) || n->link_epoch != j->start_wait.epoch)) {
+		j->start_wait.epoch = n->link_epoch;
+		j->start_wait.seconds = 0;
+	}
+	if (++j->start_wait.seconds < START_SECONDS)
+		return;
+	ev_timer_stop(loop, w);
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
 		 node_title(j->d, j->copy.node), START_SECONDS);
 	if (recovery_takes_family_back(j, text))
@@ -358,6 +368,7 @@ static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobS
 	j->born_usec = clock_usec();
 	spec_command(m->spec, j->command, sizeof(j->command));
 	j->spec = steal_ptr(m->spec);
+	job_note_node(j);
 	r = job_note_cpu(j, node_info(n));
 	if (r == 0 && j->spec->split)
 		r = process_open(&j->deputy, j->spec->split->pid, j->spec->split->start);
@@ -378,6 +389,7 @@ static int send_start(struct job *j)
 {
 	Mosix__GuestStart m = MOSIX__GUEST_START__INIT;
 	const struct node *n = nodes_find(j->d, j->copy.node);
+	int r;
 
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
@@ -391,8 +403,8 @@ static int send_start(struct job *j)
 	sealed_trees_update(j->d, m.spec);
 	m.placed = j->placed_by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->claimed_load;
-	job_note_start(j);
-	return checkpoint_send_start(j, &m);
+	r = job_note_start(j);
+	return r < 0 ? r : checkpoint_send_start(j, &m);
 }
 
 static void on_send_failed(struct job *j, int r)
@@ -467,6 +479,7 @@ bool job_start_again(struct job *j)
 	    !j->spec->n_argv)
 		return false;
 	j->never_ran = false;
+	job_arm_start_timeout(j);
 	if (job_start_elsewhere(j, "its start was lost with the link") ||
 	    (!j->spec->automatic && job_send_start(j) >= 0))
 		return true;
@@ -479,7 +492,9 @@ void job_arm_start_timeout(struct job *j)
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
 	if (j->spec->restore_file || needs_record_first(j))
 		return;
-	timer_start(j->d->loop, &j->start_timer, on_start_timeout, j, START_SECONDS, 0.0);
+	ev_timer_stop(j->d->loop, &j->start_timer);
+	j->start_wait.seconds = 0;
+	timer_start(j->d->loop, &j->start_timer, on_start_tick, j, 1.0, 1.0);
 }
 
 /* The root of a family stays at home in any case, but its user should know why its children do. */

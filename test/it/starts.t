@@ -111,6 +111,17 @@ for how in run make batch child; do
 	try "a start that never reaches its node is repeated: $how" start_lost $how
 done
 
+start_not_passed_on() {
+	prepare
+	on_n1 touch go
+	fail_at n2 daemon.start.recorded kill
+	as_child >"$test_tmp/out" 2>"$test_tmp/err" &
+	ends_well $! out
+	fails lab sh n2 test -e /run/mosix-fail/daemon.start.recorded
+	wait_for 20 none_left
+}
+try "a child runs once if its node's mosixd dies before the guest has the start" start_not_passed_on
+
 # No daemon reports the outcome of the start, so the line counts as failed.
 stopped() {
 	local status=0

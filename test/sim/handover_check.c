@@ -3,7 +3,7 @@
  * Main program of the hand-over checker. Tries all orders of events with up to three faults, then
  * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
  * purpose. --guest-mutants does that for the guest's table only. --splits checks splits instead of
- * ordinary jobs, and --split-mutants their wrong rules.
+ * ordinary jobs, and --split-mutants their wrong rules. --starts checks starts.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +15,7 @@
 #include "test/sim/explore.h"
 #include "test/sim/mutants.h"
 #include "test/sim/split.h"
+#include "test/sim/starts.h"
 
 struct scene {
 	const char *name;
@@ -367,10 +368,12 @@ int main(int argc, char **argv)
 			mutants = mutant_count, first = mutant_count - SPLIT_FLAWS;
 		else if (!strcmp(argv[i], "--splits"))
 			splits = true;
+		else if (!strcmp(argv[i], "--starts"))
+			return starts_check();
 		else
 			return fprintf(stderr,
 				       "usage: %s [--states=N] [--walks=N] [--seed=N] "
-				       "[--splits | --mutants | --guest-mutants | "
+				       "[--splits | --starts | --mutants | --guest-mutants | "
 				       "--split-mutants | --mutant=N]\n",
 				       argv[0]),
 			       2;

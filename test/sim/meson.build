@@ -9,6 +9,7 @@ handover_check = executable('handover_check',
   'mutants.c',
   'node.c',
   'split.c',
+  'starts.c',
   'world.c',
   include_directories: root_inc,
   link_args: ['-Wl,--wrap=handover_table,--wrap=guest_table'],
@@ -28,6 +29,7 @@ test('split_check', handover_check, args: ['--splits', '--states=20000', '--walk
   suite: ['sim', 'policy', 'search'], timeout: 180)
 test('split_mutants', handover_check, args: ['--split-mutants', '--states=10000'], protocol: 'tap',
   suite: ['sim', 'policy', 'search'], timeout: 180)
+test('start_check', handover_check, args: ['--starts'], protocol: 'tap', suite: ['sim', 'policy', 'search'])
 test('guest_mutants', handover_check, args: ['--guest-mutants', '--states=5000'], protocol: 'tap',
   suite: ['sim', 'policy', 'search'], timeout: 180)
 test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
