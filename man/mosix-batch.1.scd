@@ -68,7 +68,8 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 
 *-R*, *--retry* _N_
 	Restart a line up to _N_ times if its job could not be started or was lost with its node.
-	Without this option, such a line counts as failed.
+	Without this option, such a line counts as failed. If *mosixd*(8) stops on this node during
+	the batch, the next lines wait until it is back.
 
 *-f*, *--fail-fast*
 	When a line fails, start no more lines and end the running jobs.

@@ -74,7 +74,7 @@ struct batch_line {
 /* A deputy's report on its job, in memory shared with the parent. */
 struct batch_report {
 	uint64_t job;
-	bool lost;
+	bool lost, awaits_daemon;
 	char text[ERR_MAX]; /* why the job is lost, did not start, or lost its output */
 };
 
@@ -100,6 +100,8 @@ struct batch {
 	struct batch_slot *slots;
 	struct batch_report *reports;  /* one for each slot */
 	unsigned int at_once, running; /* jobs: the limit, and the number now */
+	bool has_had_daemon;           /* mosixd has taken a line, so it is worth waiting for */
+	bool awaits_daemon;            /* a line does so now, and the user knows */
 
 	size_t skipped, succeeded, failed; /* numbers of lines */
 	struct output_dir *output_dir;     /* NULL without --output */

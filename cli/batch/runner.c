@@ -128,6 +128,7 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 		return RUN_EXIT_FAILED;
 	}
 	deputy_init(&d, &opts);
+	d.awaits_daemon = b->has_had_daemon ? &report->awaits_daemon : NULL;
 	if (b->nodes.count) {
 		d.allowed.nodes = calloc(b->nodes.count, sizeof(*d.allowed.nodes));
 		if (!d.allowed.nodes)
@@ -227,6 +228,7 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 	b->running--;
 	l->status = status;
 	l->job = rep->job;
+	b->has_had_daemon |= rep->job != 0;
 	l->lost = rep->lost;
 	if (l->lost && l->tries <= b->opts.retry && !b->stop_level) {
 		batch_say(b, "line %zu is started again: %s", l->number, rep->text);
@@ -285,6 +287,17 @@ static void wait_signals(struct batch *b, const sigset_t *set)
 		on_stop_signal(b, sig);
 }
 
+static void tell_of_waiting(struct batch *b)
+{
+	bool awaits_daemon = false;
+
+	for (unsigned int i = 0; i < b->at_once; i++)
+		awaits_daemon |= b->slots[i].pid && b->reports[i].awaits_daemon;
+	if (awaits_daemon && !b->awaits_daemon)
+		batch_say(b, "waiting for mosixd, which has stopped on this node");
+	b->awaits_daemon = awaits_daemon;
+}
+
 static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 {
 	int64_t ending = 0;
@@ -294,6 +307,7 @@ static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 		r = fill_slots(b, e);
 		if (r < 0 || (!b->running && (b->stop_level || !next_line(b))))
 			break;
+		tell_of_waiting(b);
 		batch_progress(b, false);
 		wait_signals(b, set);
 		r = reap_deputies(b, e);

@@ -195,10 +195,14 @@ static int request_job(struct deputy *d, struct err *e)
 
 	opts.waiting_job = d->waiting_job;
 	while (client_connect(&d->daemon, e) < 0) {
-		if (!d->waiting_job)
+		if (d->awaits_daemon)
+			*d->awaits_daemon = true;
+		else if (!d->waiting_job)
 			return RUN_EXIT_CANNOT_RUN;
 		poll(NULL, 0, TICK_MS);
 	}
+	if (d->awaits_daemon)
+		*d->awaits_daemon = false;
 	if (find_allowed(d, e) < 0 || deputy_descriptors_find(d, e) < 0)
 		return RUN_EXIT_FAILED;
 	if (!d->opts->detach)

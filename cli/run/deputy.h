@@ -75,6 +75,9 @@ struct deputy {
 	uint32_t node;            /* where the job runs */
 	Mosix__Reply *node_table; /* the reply to OP_NODES, with --verbose or --on */
 
+	/* If not NULL, the start waits for a mosixd that does not run, and sets this meanwhile. */
+	bool *awaits_daemon;
+
 	/* With --queue. */
 	enum { TURN_NONE, TURN_AWAITED, TURN_DUE } turn; /* due: the request must be sent again */
 	uint64_t waiting_job;

@@ -17,7 +17,7 @@ prepare() {
 	lab sh -u alice n1 bash -ec 'mkdir outages; cd outages; seq "$0" >list
 		printf "#!/bin/bash\necho \$2 >>\$1.ran; sleep 0.3; echo \$2\n" >task; chmod +x task
 		sed "s|^|./task batch |" list >lines
-		printf "all: %s\n%%:\n\t@./task make \$@\nMakefile: ;\n" "$(xargs <list)" >Makefile' "$each"
+		printf "all: %s ;\n%%:\n\t@./task make \$@\nMakefile: ;\n" "$(xargs <list)" >Makefile' "$each"
 }
 try_or_end "the tasks are written" prepare
 
@@ -60,13 +60,13 @@ try_or_end "all commands end" run_with_faults
 file() { lab sh n1 cat "/home/alice/outages/$1"; }
 
 # Refusals that mean that the job has not begun.
-refusals='cannot be reached|cannot (reach|connect to) mosixd|mosixd is not running|was restarted (before|on its node before)|start was lost with the link|No node'
+refusals='cannot be reached|mosixd does not run|was restarted (before|on its node before)|start was lost with the link|None of the nodes'
 
 ran_once() { # WAY
 	local refused
-	refused=$(file "$1.err" | sed -n 's/^refused //p')
-	assert_eq "$(file "$1.err" | grep -viE "^refused |$refusals" | sort | uniq -c | head)" "" "other messages"
-	assert_eq "$(file "$1.status")" 0 "exit status"
+	refused=$(file "$1.err" | sed -nE "s/^refused //p; s/^mosix-batch: line ([0-9]+) is lost: .*($refusals).*/\1/p")
+	assert_eq "$(file "$1.err" | grep -viE "^refused |lines failed$|waiting for mosixd|$refusals" | sort | uniq -c | head)" "" "other messages"
+	[ -n "$refused" ] || assert_eq "$(file "$1.status")" 0 "exit status"
 	assert_eq "$({ file "$1.ran"; echo "$refused"; } | grep . | sort -n)" "$(seq $each)" "tasks that ran or were refused"
 	assert_eq "$(file "$1.out" | sort -n)" "$(file "$1.ran" | sort -n)" output
 	echo "# $(grep -c . <<<"$refused" || true) starts were refused"

@@ -200,4 +200,16 @@ too_slow() {
 }
 try "a start that hangs times out across a restart of mosixd at home" too_slow
 lab sh n2 rm -rf /run/mosix-fail
+
+batch_waits() {
+	lab sh -u alice n1 sh -c 'rm -f begun go; printf "%s\n" "touch begun; until [ -e go ]; do sleep 0.1; done" "echo second" |
+		mosix-batch -r n1 -j1' >"$test_tmp/out" 2>"$test_tmp/err" </dev/null &
+	wait_for 20 lab sh n1 test -e /home/alice/begun
+	lab sh n1 sh -c 'systemctl reset-failed mosixd; systemctl stop mosixd; touch /home/alice/go'
+	wait_for 20 grep -q "waiting for mosixd" "$test_tmp/err"
+	lab sh n1 systemctl start mosixd
+	wait $!
+	assert_eq "$(cat "$test_tmp/out")" second output
+}
+try "the lines of a batch wait while mosixd is stopped" batch_waits
 try "nothing is left" wait_for 10 no_leftovers
