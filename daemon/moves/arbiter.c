@@ -454,7 +454,7 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	if (r < 0)
 		return r;
 	if (j->queued_move)
-		move_queue_fail(j, EBUSY, "A user's move has taken precedence");
+		move_queue_fail(j, EBUSY, "A " MOVE_OVERTAKEN);
 	n = find_unlinked_node(j, target);
 	if (n)
 		return move_queue_add(j, target, who, n, e);
@@ -469,6 +469,6 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		return arbiter_start(j, target, who, e);
 	r = move_queue_add(j, target, who, NULL, e);
 	if (r == 0 && j->moving)
-		move_abort(j, "a user's move has taken precedence");
+		move_abort(j, "a " MOVE_OVERTAKEN);
 	return r;
 }

@@ -17,6 +17,8 @@
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
 
+#define MOVE_OVERTAKEN "user's move has taken precedence"
+
 struct copy;
 
 /* A balancer's request to move a job. The job owns it until the move ends. */

@@ -53,6 +53,9 @@ void pull_ended(struct job *j, bool moved, const char *why)
 	if (!moved) {
 		const bool was_early = why && strstr(why, HANDOVER_TOO_SOON);
 
+		/* The job asks again from its new node. */
+		if (why && strstr(why, MOVE_OVERTAKEN))
+			return;
 		if (++j->pull.failures >= (was_early ? EARLY_TRIES : MOVE_TRIES))
 			give_up(j, why);
 		return;
