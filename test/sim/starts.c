@@ -60,7 +60,7 @@ static enum message pop(uint8_t line[LINE])
 
 static void take_start(struct start_world *w, struct start_node *n)
 {
-	w->runs += !n->has_copy;
+	w->runs = (uint8_t)(w->runs + !n->has_copy);
 	n->has_copy = true;
 }
 

@@ -63,7 +63,7 @@ class Expander:
         to, file = idiom["to"], f"out.{n}"
         fds = {2} if to == "2>" else {1, 2} if "2" in to else {1}
         inner = c._replace(pipes=tuple(set(c.pipes) | fds if to == "|" else set(c.pipes) - fds),
-                           appends=c.appends or to == ">>", is_alone=c.is_alone or fds == {1, 2})
+                           appends=c.appends or ">>" in to, is_alone=c.is_alone or fds == {1, 2})
         steps = self.steps(idiom["parts"][0], inner) + [("size", file, c.strand)] * (to != "|")
         return self.run(n, idiom["who"][0], steps, c, to=to, file=file) + [("size", file, c.strand)]
 

@@ -85,6 +85,9 @@ def take(way, lock, strand):
             item = line(fd)
         if not item: return
         say(strand, "item", item); time.sleep(0.005)
+def execute(*words):
+    for number in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(number, signal.SIG_DFL)
+    os.execv(words[0], words)
 def redirect(to, file):
     for word in to.split():
         fd = os.dup(1) if word == "2>&1" else os.open(file, os.O_WRONLY | os.O_CREAT | os.O_APPEND * (">>" in word), 0o666)
@@ -138,10 +141,9 @@ class Renderer:
         if parent == "bash":
             return f"{shell_line(command, how)} &\n{name}=$!"
         if needs_shell:
-            body = f"os.execv('/bin/bash', ['bash', '-c', {shell_line(command, how)!r}])"
+            body = f"execute('/bin/bash', '-c', {shell_line(command, how)!r})"
         elif not is_fork:
-            body = f"signal.signal(signal.SIGPIPE, signal.SIG_DFL); signal.signal(signal.SIGXFSZ, signal.SIG_DFL)\n" \
-                   f"os.execv('{command}', ['{command}'])"
+            body = f"execute('{command}')"
         if how and not needs_shell:
             body = f"redirect('{how['to']}', '{how['file']}')\n{body}"
         return f"if not ({name} := os.fork()):\n{textwrap.indent(body, '    ')}"

@@ -100,7 +100,8 @@ def play(options, files, is_plain):
 def difference(options, tree):
     files = render(expand(tree))
     plain, spread = play(options, files, True), play(options, files, False)
-    assert plain[0] == "status 0", plain
+    if plain[0] != "status 0":
+        return ["the plain run fails", *plain[:12]]
     lines = list(difflib.unified_diff(plain, spread, "plain", "spread", lineterm="", n=0))
     return lines[:12] + [line for line in lines[12:] if "mosix" in line][:3]
 
