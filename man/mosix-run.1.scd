@@ -323,7 +323,8 @@ stay whole when several jobs share a pipe.
   input repeats itself, as tokens do. Such readers need *--read-ahead*.
 - Standard error is a pipe even if it goes to a file, because *mosix-run* writes there too. After
   *2>&1* or *>>log 2>>log*, so is standard output. A seek then fails with "Illegal seek". With
-  *--spread* the job gets that one file instead, and always appends to it.
+  *--spread* the job gets that one file instead, and the messages of *mosix-run* wait until its end,
+  unless the file is opened with *>>*.
 - Standard output is a pipe too if other processes may write at the same offset, as in *{ a &
   mosix-run b; } >log*, or if the caller belongs to another user. Appenders (*>>*) do not count, nor
   do callers that only wait for *mosix-run*. If a signal makes such a caller write, the job may

@@ -77,10 +77,13 @@ A child may inherit an output file that its relatives have too, as in *xargs -P 
 writes then goes to the same open file at home, stays whole up to 64 MiB, and is there when the call
 returns. That takes a round trip, so a program that writes a lot is faster with a file of its own.
 
-On such a descriptor, locks, *pwrite*(2), *mmap*(2) and *fchmod*(2) fail. So does *lseek*(2) once the
-program has given it another number. A child neither moves nor is saved while it has opened that file
-again, as _/dev/stdout_ or the like, except for appending. After *>>* without *2>&1*, the child has
-the file itself, and *mosix-consistency*(7) applies.
+On such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail. So does *lseek*(2) once the program has
+given it another number. *fstat*(2) does not show which file it is, so *cat*, *grep*, *tar* and
+others that look for their own output among their inputs stay at home if they write a file.
+
+While a child has opened that file again, as _/dev/stdout_ or the like, it is not saved, and moves only
+if it needs its home. It then writes at the end of the file, and can no longer seek. That does not
+concern appending. After *>>* without *2>&1*, the child has the file itself, and *mosix-consistency*(7) applies.
 
 # CHECKPOINTS
 

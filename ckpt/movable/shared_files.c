@@ -137,6 +137,22 @@ static int add_candidate(void *arg, const struct proc_file *file)
 	return -ENOMEM;
 }
 
+static int find_named_pipe(void *arg, const struct proc_file *file)
+{
+	return file->is_pipe && classify_file(file) ? -EBUSY : 0;
+}
+
+bool shared_files_has_named_pipe(const char *cgroup)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = tasks_list(cgroup, &pids);
+
+	for (int i = 0; i < n; i++)
+		if (proc_files_of(pids[i], find_named_pipe, NULL) == -EBUSY)
+			return true;
+	return false;
+}
+
 static int reopen_place(void *place)
 {
 	return fd_reopen(*(const int *)place, O_RDONLY | O_NONBLOCK);

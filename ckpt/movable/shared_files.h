@@ -29,6 +29,8 @@ enum shared_kind {
  * names the first one; or another negative errno. Call it after file_reader_become().
  */
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
+/* True if a process in @cgroup has a named pipe open. */
+bool shared_files_has_named_pipe(const char *cgroup);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
 /* Makes an ioctl of common/mfs_ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */

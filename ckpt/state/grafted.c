@@ -109,7 +109,9 @@ static int turn_into_pipe(Image__File *f)
 		return -EBADMSG;
 	pipe.has_id = pipe.has_inode = pipe.has_flags = pipe.has_owner = true;
 	pipe.id = f->id;
-	pipe.flags = (f->reg->flags & O_ACCMODE) == O_RDONLY ? O_RDONLY : O_WRONLY;
+	pipe.flags = (f->reg->flags & O_ACCMODE) == O_RDONLY
+			     ? O_RDONLY
+			     : O_WRONLY | (f->reg->flags & O_APPEND);
 	pipe.owner = f->reg->owner;
 	f->pipe = msg_copy(&pipe.base);
 	f->type = IMAGE_FILE_PIPE;

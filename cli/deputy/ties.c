@@ -20,6 +20,7 @@
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/system/proc.h"
+#include "common/word_list.h"
 
 static bool is_tied_file(int fd, int flags)
 {
@@ -114,11 +115,22 @@ static bool names_processes(char *const *argv)
 	return false;
 }
 
+/* These skip an input that is their output file, and would not know it in a relayed one. */
+static bool may_read_own_output(const char *path)
+{
+	static const char *const names[] = {"cat", "grep", "egrep", "fgrep",
+					    "rg",  "ag",   "tar",   NULL};
+	struct stat st;
+
+	return word_list_has(names, basename(path)) && fstat(STDOUT_FILENO, &st) == 0 &&
+	       S_ISREG(st.st_mode);
+}
+
 bool ties_keep_here(const char *path, char *const *argv)
 {
 	char cwd[PATH_MAX];
 
 	return !strchr(path, '/') || path_is_of_node(path) || !getcwd(cwd, sizeof(cwd)) ||
-	       path_is_of_node(cwd) || names_processes(argv) || has_own_state() ||
-	       is_interactive() || has_tied_descriptor();
+	       path_is_of_node(cwd) || names_processes(argv) || may_read_own_output(path) ||
+	       has_own_state() || is_interactive() || has_tied_descriptor();
 }

@@ -119,7 +119,7 @@ static void find_relayed_files(const struct deputy *d)
 	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
 		if (d->outputs[s] && d->outputs[s]->way == UFD_PLAIN && d->outputs[s]->fd >= 0 &&
 		    !(s == LINK_OUT && d->descriptors.output))
-			relayed_output_add(s);
+			relayed_output_add(s, d->outputs[s]->fd);
 }
 
 void deputy_descriptors_start(struct deputy *d, bool taken)

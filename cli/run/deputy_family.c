@@ -152,7 +152,17 @@ static int64_t call_stream(const struct deputy *d, enum link_call call, const ui
 	else if (call == LINK_CALL_TRUNCATE)
 		r = ftruncate(u->fd, (off_t)args[1]);
 	else if (call == LINK_CALL_SIZE)
-		r = fstat(u->fd, &st) < 0 ? -1 : st.st_size;
+		r = fstat(u->fd, &st) < 0
+			    ? -1
+			    : MIN(st.st_size, LINK_SIZE_MASK) | (int64_t)(st.st_mode & ALLPERMS)
+									<< LINK_MODE_SHIFT;
+	else if (call == LINK_CALL_CHMOD)
+		r = fchmod(u->fd, (mode_t)args[1]);
+	else if (call == LINK_CALL_CHOWN)
+		r = fchown(u->fd, (uid_t)args[1], (gid_t)args[2]);
+	else if (call == LINK_CALL_TOUCH)
+		r = futimens(u->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT},
+							{(time_t)args[1], (long)args[2]}});
 	else
 		r = fsync(u->fd);
 	return r < 0 ? -errno : r;

@@ -84,9 +84,7 @@ int deputy_signal_init(struct deputy *d)
 
 	forwarded_signals(d, &set);
 	d->ignored_signals = job_start_ignored_signals();
-	/* write() reports both as errors. A blocked signal arrives although it is ignored. */
-	signal(SIGPIPE, SIG_IGN);
-	signal(SIGXFSZ, SIG_IGN);
+	/* That includes SIGPIPE. Ignoring it would discard one that is pending. */
 	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
 		return -errno;
 	d->sigfd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -243,7 +241,10 @@ static void on_job_stopped(struct deputy *d, int sig)
 		continue_job(d);
 		return;
 	}
-	if ((sig == SIGTTIN || sig == SIGTTOU) && !is_in_background(d)) {
+	/* Without a terminal, a process has sent it. */
+	if (d->opts->automatic && !term_exists(&d->io.term)) {
+		ours |= sig != SIGTSTP;
+	} else if ((sig == SIGTTIN || sig == SIGTTOU) && !is_in_background(d)) {
 		/* We are in the foreground by now, so the job may use its terminal. */
 		send_background(d, false);
 		continue_job(d);

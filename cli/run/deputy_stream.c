@@ -184,8 +184,7 @@ static void release_stderr(struct deputy *d)
 /* The reader of a pipe must see its end now, not when the job ends. */
 static void close_output(struct deputy *d, unsigned int stream)
 {
-	/* A writer that was killed may have left the first part of a long write. */
-	(void)relayed_output_write(stream, d->outputs[stream]->fd, LINK_AT_OFFSET);
+	relayed_output_end(stream, d->outputs[stream]->fd);
 	if (stream == LINK_ERR || (stream == LINK_OUT && d->io.err_to_out))
 		release_stderr(d);
 	if (stream == LINK_TTY_OUT)

@@ -5,6 +5,7 @@
 #include "cli/run/job_start.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -30,7 +31,7 @@ struct parts {
 	Mosix__Rlimit limits[RLIM_NLIMITS];
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
 	uint32_t ignored[NSIG];
-	uint32_t file_fds[STDIO_PIPES_MAX];
+	uint32_t file_fds[STDIO_PIPES_MAX], append_fds[STDIO_PIPES_MAX];
 	struct termios termios;
 	struct script_list scripts;
 	char cwd[PATH_MAX];
@@ -256,14 +257,19 @@ static void note_if_file(struct parts *p, uint32_t fd)
 {
 	struct stat st;
 
-	if (p->spec.n_file_fds < STDIO_PIPES_MAX && fstat((int)fd, &st) == 0 && S_ISREG(st.st_mode))
-		p->file_fds[p->spec.n_file_fds++] = fd;
+	if (p->spec.n_file_fds == STDIO_PIPES_MAX || fstat((int)fd, &st) < 0 ||
+	    !S_ISREG(st.st_mode))
+		return;
+	p->file_fds[p->spec.n_file_fds++] = fd;
+	if (fcntl((int)fd, F_GETFL) & O_APPEND)
+		p->append_fds[p->spec.n_append_fds++] = fd;
 }
 
 /* Lists the files that the job gets as pipes. */
 static void set_file_fds(struct parts *p, const struct user_descriptors *ud)
 {
 	p->spec.file_fds = p->file_fds;
+	p->spec.append_fds = p->append_fds;
 	if (!ud->output)
 		note_if_file(p, STDOUT_FILENO);
 	note_if_file(p, STDERR_FILENO);

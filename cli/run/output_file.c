@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -19,16 +20,18 @@
 #include "common/fd.h"
 #include "common/system/child.h"
 
+#define MESSAGES_MAX (16u << 20)
+
 struct output_file {
 	enum {
-		OUTPUT_SHARED,   /* with callers that wait */
-		OUTPUT_APPENDED, /* by the job and by us */
-		OUTPUT_IDLE,     /* nobody needs our offset */
-		OUTPUT_CLOSED,   /* @fd is only an O_PATH, and standard output is /dev/null */
+		OUTPUT_SHARED, /* with callers that wait */
+		OUTPUT_IDLE,   /* nobody needs our offset */
+		OUTPUT_CLOSED, /* @fd is only an O_PATH, and standard output is /dev/null */
 	} state;
 	bool is_relayed; /* the job has a pipe */
 	int fd, flags;
-	int witness; /* a pidfd of the child that reports our death, or -1 */
+	int messages; /* a file in memory that stands in for standard error, or -1 */
+	int witness;  /* a pidfd of the child that reports our death, or -1 */
 	off_t start;
 	off_t end; /* the job's last offset, or -1 */
 };
@@ -85,7 +88,41 @@ static bool is_at_end(off_t offset)
 	return fstat(STDOUT_FILENO, &st) == 0 && st.st_size == offset;
 }
 
-struct output_file *output_file_lend(bool outlives_us, bool appends)
+static struct output_file *holder_of_messages;
+
+static void release_messages(void)
+{
+	struct output_file *f = steal_ptr(holder_of_messages);
+	_cleanup_free_ char *text = NULL;
+	size_t len;
+
+	if (!f)
+		return;
+	(void)dup2(f->fd, STDERR_FILENO);
+	if (f->state != OUTPUT_SHARED)
+		(void)lseek(f->fd, 0, SEEK_END);
+	if (lseek(f->messages, 0, SEEK_SET) == 0 &&
+	    fd_read_all(f->messages, MESSAGES_MAX, &text, &len) >= 0 && len) {
+		(void)lseek(f->fd, 0, SEEK_END);
+		(void)fd_write_full(f->fd, text, len);
+	}
+	close(f->messages);
+}
+
+static bool hold_messages(struct output_file *f)
+{
+	static bool is_registered;
+
+	f->messages = memfd_create("messages", MFD_CLOEXEC);
+	if (f->messages < 0 || dup2(f->messages, STDERR_FILENO) < 0)
+		return false;
+	holder_of_messages = f;
+	if (!is_registered)
+		is_registered = atexit(release_messages) == 0;
+	return true;
+}
+
+struct output_file *output_file_lend(bool outlives_us, bool is_stderr)
 {
 	_cleanup_free_ struct output_file *f = malloc(sizeof(*f));
 	_cleanup_fd_ int fd = -1;
@@ -96,28 +133,27 @@ struct output_file *output_file_lend(bool outlives_us, bool appends)
 	    open_file_is_locked(STDOUT_FILENO))
 		return NULL;
 	sharers = flags & O_APPEND ? SHARERS_NONE : open_file_sharers(STDOUT_FILENO);
-	if (sharers == SHARERS_ACTIVE)
-		return NULL;
 	*f = (struct output_file){.state = sharers == SHARERS_NONE ? OUTPUT_IDLE : OUTPUT_SHARED,
 				  .flags = flags,
+				  .messages = -1,
 				  .witness = -1,
 				  .start = lseek(STDOUT_FILENO, 0, SEEK_CUR),
 				  .end = -1};
-	if (appends)
-		f->state = OUTPUT_APPENDED;
-	if (appends ? flags & O_APPEND || is_at_end(f->start)
-		    : sharers == SHARERS_NONE ||
-			      (sharers == SHARERS_WAITING && !outlives_us && is_at_end(f->start)))
+	if (sharers == SHARERS_NONE ||
+	    (sharers == SHARERS_WAITING && !outlives_us && is_at_end(f->start)))
 		fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	if (fd < 0)
 		return NULL;
-	if ((f->state == OUTPUT_SHARED && !start_witness(f)) ||
-	    (f->state != OUTPUT_IDLE && fcntl(fd, F_SETFL, flags | O_APPEND) < 0)) {
+	if (f->state == OUTPUT_SHARED &&
+	    (!start_witness(f) || fcntl(fd, F_SETFL, flags | O_APPEND) < 0)) {
 		stop_witness(f);
 		return NULL;
 	}
 	f->fd = steal_fd(&fd);
-	return steal_ptr(f);
+	if (!is_stderr || flags & O_APPEND || hold_messages(f))
+		return steal_ptr(f);
+	(void)output_file_give_back(steal_ptr(f));
+	return NULL;
 }
 
 /* The restore of a family gives a deputy and its child pipes in place of the root's output file. */
@@ -136,7 +172,7 @@ static void follow_restore(struct output_file *f)
 static bool has_other_writer(const struct output_file *f)
 {
 	return !f->is_relayed && !(f->flags & O_APPEND) && f->state != OUTPUT_CLOSED &&
-	       f->state != OUTPUT_APPENDED && lseek(f->fd, 0, SEEK_CUR) != f->start;
+	       lseek(f->fd, 0, SEEK_CUR) != f->start;
 }
 
 void output_file_let_go(struct output_file *f)
@@ -145,7 +181,8 @@ void output_file_let_go(struct output_file *f)
 
 	if (f)
 		follow_restore(f);
-	if (!f || f->state != OUTPUT_IDLE || f->is_relayed || has_other_writer(f))
+	if (!f || f->state != OUTPUT_IDLE || f->is_relayed || f->messages >= 0 ||
+	    has_other_writer(f))
 		return;
 	place = fd_reopen(f->fd, O_PATH);
 	null = open("/dev/null", O_WRONLY | O_CLOEXEC);
@@ -189,14 +226,15 @@ bool output_file_give_back(struct output_file *f)
 	follow_restore(f);
 	is_alone = !has_other_writer(f);
 	is_whole = is_alone || f->end == f->start;
-	if (f->state == OUTPUT_SHARED || f->state == OUTPUT_APPENDED) {
-		if (f->state == OUTPUT_SHARED && is_alone && f->end >= 0)
+	if (f->state == OUTPUT_SHARED) {
+		if (is_alone && f->end >= 0)
 			lseek(f->fd, f->end, SEEK_SET);
 		else
 			lseek(f->fd, 0, SEEK_END);
 		fcntl(f->fd, F_SETFL, f->flags);
 	}
 	stop_witness(f);
+	release_messages();
 	close(f->fd);
 	free(f);
 	return is_whole;

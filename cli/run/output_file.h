@@ -23,9 +23,9 @@ struct output_file;
 /*
  * Returns NULL if standard output is no file that the job may write at its own offset. A job that
  * @outlives_us, as the orphans of an automatic child do, gets no file that our callers share. If
- * the job @appends, so do we until its end.
+ * the file @is_stderr too, the job would write over our messages, so they wait until its end.
  */
-struct output_file *output_file_lend(bool outlives_us, bool appends);
+struct output_file *output_file_lend(bool outlives_us, bool is_stderr);
 /* Closes the file if nobody needs its offset: /mfs answers a lone writer much faster. */
 void output_file_let_go(struct output_file *f);
 /* Call this before each write to standard output. Returns 0 or a negative errno. */

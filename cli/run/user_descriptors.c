@@ -234,7 +234,7 @@ static bool add_standard_input(struct search *s)
 	return !path || add_stream(s->found, &in, LINK_IN, path);
 }
 
-/* We write our own messages to standard error, so a job can have that file only for appending. */
+/* We write our own messages to standard error, so only a family's root gets that file itself. */
 static bool add_standard_output(struct search *s)
 {
 	_cleanup_free_ char *path = NULL;
@@ -246,8 +246,6 @@ static bool add_standard_output(struct search *s)
 	path = open_file_path(1);
 	if (path)
 		s->found->output = output_file_lend(s->rules.automatic, s->io->err_to_out);
-	if (s->io->err_to_out && s->found->output)
-		in.flags |= O_APPEND;
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 

@@ -38,6 +38,7 @@
 #include "job/guest/children.h"
 #include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/family/lent_pipes.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/family/watcher_process.h"
 #include "job/guest/guest.h"
@@ -740,6 +741,7 @@ void guest_job_before_wait(struct guest *g)
 		if (g->copy.spec->pids && g->assignment->relays_descriptors)
 			streams_return_keys(g->streams);
 		relayed_files_end(g->relayed);
+		lent_pipes_stop();
 		streams_end(g->streams);
 		network_end(g->network);
 		start_delivery(g);

@@ -17,6 +17,7 @@
 #include "ckpt/movable/fortran_files.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/movable/polled_files.h"
+#include "ckpt/movable/shared_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
@@ -369,6 +370,13 @@ bool obstacles_has_lost_writes(const struct job_copy *c, struct err *ret)
 	return true;
 }
 
+/* Its relatives may open that pipe at any moment, and would not find it on another node. */
+static bool must_meet_at_home(const struct job_copy *c)
+{
+	return c->spec->automatic && job_copy_is_at_home(c) && !job_copy_is_saving(c) &&
+	       !job_copy_is_borrowed(c) && shared_files_has_named_pipe(c->cgroup);
+}
+
 static int find_lasting(const struct job_copy *c, const struct question *q, struct obstacles *ret)
 {
 	struct movable m = {0};
@@ -379,6 +387,9 @@ static int find_lasting(const struct job_copy *c, const struct question *q, stru
 	for (ret->count = 0; ret->count < m.count; ret->count++)
 		snprintf(ret->reasons[ret->count], ERR_MAX, "%s", m.reasons[ret->count]);
 	movable_done(&m);
+	if (!ret->count && must_meet_at_home(c))
+		snprintf(ret->reasons[ret->count++], ERR_MAX,
+			 "It has a named pipe open, at which its relatives meet it at home.");
 	return r < 0 ? r : add_database(c, ret);
 }
 
@@ -437,7 +448,7 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		find_moment(c, q, &ret->moment);
 		if (c->parking)
 			find_moment_to_park(c, ret);
-		if (job_copy_is_borrowed(c) && !borrowed_is_as_planned(c)) {
+		if (job_copy_is_borrowed(c) ? !borrowed_is_as_planned(c) : must_meet_at_home(c)) {
 			ret->moment.kind = MOMENT_BAD;
 			err_set(&ret->moment.why, 0, "the process is busy with its family");
 		}

@@ -318,8 +318,12 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 	struct streams *s = w->data;
 	const unsigned int stream = (unsigned int)(w - s->pipe_io);
 
-	if (!link_is_input(stream) && job_copy_is_running(s->copy))
+	if (!job_copy_is_running(s->copy))
+		return;
+	if (!link_is_input(stream))
 		take_pipe(s, stream);
+	else if (revents & EV_READ && fd_poll(w->fd, POLLOUT, 0) & POLLERR)
+		close_input(s, stream);
 }
 
 static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -631,6 +635,11 @@ void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd)
 	endpoint_path_up(s->ep);
 }
 
+bool streams_has_path(const struct streams *s)
+{
+	return s->path_up;
+}
+
 static void take_frame(struct streams *s, const struct chan_frame *f)
 {
 	struct link_frame lf;
@@ -697,14 +706,21 @@ static void fill_path(struct streams *s)
 
 /* ------------------------------------------------------------------- before the loop waits */
 
+/* No write shows that a child has closed a pipe on demand. Our end then seems readable. */
+static int input_events(const struct streams *s, unsigned int stream)
+{
+	if (s->inputs[stream].write_waits)
+		return EV_WRITE;
+	return s->copy->spec->automatic && input_fd(s, stream) >= 0 ? EV_READ : 0;
+}
+
 static void update_stdio_watchers(struct streams *s, bool on)
 {
 	int tty = s->inputs[LINK_TTY_IN].write_waits ? EV_WRITE : 0;
 
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
 		if (is_input_pipe(s, i))
-			watch_io(&s->pipe_io[i], s->stdio.pipes[i],
-				 on && s->inputs[i].write_waits ? EV_WRITE : 0);
+			watch_io(&s->pipe_io[i], s->stdio.pipes[i], on ? input_events(s, i) : 0);
 		else if (is_output_pipe(s, i))
 			watch_io(&s->pipe_io[i], s->stdio.pipes[i],
 				 on && has_room_for_piece(s, i) ? EV_READ : 0);

@@ -77,6 +77,8 @@ bool streams_has_output(const struct streams *s);
 bool streams_is_flushed(const struct streams *s);
 /* True once the deputy has all output of the ended job. */
 bool streams_is_finished(const struct streams *s);
+/* True while the job link reaches the deputy. */
+bool streams_has_path(const struct streams *s);
 
 /* These handle LinkUp (and take its @fd), LinkDown and a frame that came through the daemon. */
 void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd);

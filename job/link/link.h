@@ -161,14 +161,19 @@ enum link_call {
 	LINK_CALL_TRUNCATE,
 	LINK_CALL_OPEN, /* FAR_OPEN: the whole body is a name */
 	/* The rest are for relayed files (job/guest/family/relayed_files.h). */
-	LINK_CALL_SIZE,
+	LINK_CALL_SIZE, /* and the mode, from bit LINK_MODE_SHIFT on */
 	/*
 	 * The deputy collects the output of such a stream, and now writes all of it with one call.
 	 * The second word is an offset in the file, or one of LINK_AT_*.
 	 */
 	LINK_CALL_WRITE,
+	LINK_CALL_CHMOD,
+	LINK_CALL_CHOWN, /* user and group, or UINT32_MAX */
+	LINK_CALL_TOUCH, /* seconds and nanoseconds of the modification, as for futimens() */
 };
 
+#define LINK_MODE_SHIFT 51
+#define LINK_SIZE_MASK ((INT64_C(1) << LINK_MODE_SHIFT) - 1)
 #define LINK_AT_OFFSET UINT64_MAX        /* that of the open file, as for write() */
 #define LINK_AT_END (UINT64_MAX - 1)     /* the same with O_APPEND */
 #define LINK_AT_OWN_END (UINT64_MAX - 2) /* the offset of the open file stays */

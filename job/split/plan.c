@@ -176,6 +176,8 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 		return false;
 	if (fd->kind == TIED_FILE)
 		p->plan->file_fds[p->plan->file_count++] = (uint32_t)fd->number;
+	if (fd->kind == TIED_FILE && fd->flags & O_APPEND)
+		p->plan->append_fds[p->plan->append_count++] = (uint32_t)fd->number;
 	if (fd->number <= STDERR_FILENO)
 		return plan_standard(p, fd, on_demand);
 	return plan_further(p, fd, on_demand, p->merges && is_left_over(fd, h));

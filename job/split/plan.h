@@ -29,7 +29,8 @@ struct plan {
 	} fds[TIES_FDS_MAX];
 	size_t fd_count;
 	uint32_t file_fds[STDIO_PIPES_MAX];
-	size_t file_count;
+	uint32_t append_fds[STDIO_PIPES_MAX];
+	size_t file_count, append_count;
 };
 
 /* @family lists the processes of its job. Returns false if the process has to stay. */

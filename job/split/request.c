@@ -58,6 +58,8 @@ static void set_descriptors(struct parts *p, struct plan *plan)
 	p->spec.n_descriptors = plan->fd_count;
 	p->spec.file_fds = plan->file_fds;
 	p->spec.n_file_fds = plan->file_count;
+	p->spec.append_fds = plan->append_fds;
+	p->spec.n_append_fds = plan->append_count;
 }
 
 static void set_process(struct parts *p, struct candidate *c)

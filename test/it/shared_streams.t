@@ -71,6 +71,64 @@ opened_again() {
 }
 try "/dev/stdout has an offset of its own, and the child moves when it is closed" opened_again
 
+needs_home() {
+	gives $'first\nsecond\nhi' <<-'SH'
+		mkfifo pipe
+		spread '{ far "exec >/dev/stderr; echo first; echo hi >pipe; echo second" & cat pipe >got; wait; } 2>out'; cat out got
+	SH
+}
+try "... or when it needs its home" needs_home
+
+# PROGRAM writes "out" as it would without MOSIX.
+as_plain() { # PROGRAM
+	gives '' <<-SH
+		{ seq 9000; head -c 1M /dev/zero; echo x; } | tee data | xz -1 >data.xz
+		bash -c '$1'; mv out plain; spread '$1'; cmp out plain; stat -c %a out plain | uniq -u
+	SH
+}
+try "xz leaves holes in a file that it shares for appending" as_plain 'echo x >out; { far "xz -dc data.xz"; echo end; } >>out 2>&1'
+try "chmod changes the present mode" as_plain '{ far "chmod +x /dev/stdout"; } >out 2>&1'
+try "cp -p sets the mode and the time" as_plain '{ far "cp -p data /dev/stdout" || echo failed; } >out 2>&1'
+
+small_pieces() {
+	gives 90 <<-'SH'
+		spread 'for x in a b c; do far-python "
+		open(\"$x\", \"w\")
+		while not all(map(os.path.exists, \"abc\")): time.sleep(0.01)
+		for i in range(30): os.writev(1, [b\"$x\" * 10] * 600 + [b\"\\n\"])" & done >out; wait'
+		grep -cE '^(a{6000}|b{6000}|c{6000})$' out
+	SH
+}
+try "a record of many small pieces stays whole" small_pieces
+
+root_seeks() {
+	gives $'start\nnew\nend\nmosix-run' <<-'SH'
+		{ echo start; mosix-run --spread python3 -c 'import os; os.write(1, b"old\n"); os.lseek(1, -4, 1); os.write(2, b"new\n")'
+			echo end; } >out 2>&1
+		mosix-run --spread -v true >said 2>&1; cat out; grep -om1 ^mosix-run said
+	SH
+}
+try "a root seeks in its output after 2>&1, and the messages of mosix-run follow" root_seeks
+
+own_output() {
+	gives 1 <<-'SH'
+		echo word >in; mosix-run --spread --on n2 --send grep bash -c 'echo word; grep -h word in out 2>said; exit' >out || true
+		grep -c 'also the output' said
+	SH
+}
+try "grep knows its own output" own_output
+
+restored() { # INSIDE OUTSIDE AT-THE-RESTORE
+	gives 'a b c d e' <<-SH
+		spread '{ echo a; far "echo b; : >ready; await go; echo c; echo d"; echo e; } $1' $2 &
+		await ready; job=\$(mosixctl ps -o job | tail -1 | xargs)
+		mosixctl checkpoint -q \$job saved; { mosixctl kill -KILL \$job >/dev/null; wait; } 2>/dev/null; : >go
+		mosix-run --restore saved $3; grep -x . out | xargs
+	SH
+}
+try "a restored child goes on at the family's offset" restored '>out' '2>said' ''
+try "... also in the root's output" restored '' '>out 2>&1' '>>out 2>&1'
+
 moves() {
 	gives same <<-'SH'
 		spread '{ far-python "
@@ -100,6 +158,14 @@ split_part() {
 }
 try "a subshell that is split off finds what it has written" split_part
 
+split_appends() {
+	gives 'a b c' <<-'SH'
+		spread '( until [ $(where) = away ]; do for ((i = 0; i < 50000; i++)); do :; done; done
+			echo a; echo b >>out; echo c )' >>out 2>&1; xargs <out
+	SH
+}
+try "... and goes on appending" split_appends
+
 readers() { # HOW-TO-READ
 	gives $'away\naway\naway\nsame' <<-SH
 		cat >worker.py <<'END'
@@ -126,6 +192,30 @@ polls() {
 }
 try "a child that polls a shared pipe gets that pipe at home, and can leave again" polls
 
+closes() { # READ WHERE
+	gives "$2" <<-SH
+		spread '{ await late; yes; : >done; } | { far "$1; : >late; exec <&-; await done; where" <&0 & await late; exec <&-; wait; }'
+	SH
+}
+try "... and its writer notices when the child closes it" closes 'read -t 0.1 x' home
+try "... also if the child has never read" closes : away
+
+stops() {
+	gives $'21\n22' <<-'SH'
+		cat >parent.py <<'END'
+		import os, signal, subprocess
+		child = subprocess.Popen(["far", ": >ready; await go"], process_group=0, stdin=subprocess.DEVNULL)
+		subprocess.run(["await", "ready"])
+		for number in signal.SIGTTIN, signal.SIGTTOU:
+		    child.send_signal(number); print(os.WSTOPSIG(os.waitpid(child.pid, os.WUNTRACED)[1]))
+		    child.send_signal(signal.SIGCONT); os.waitpid(child.pid, os.WCONTINUED); subprocess.run(["sleep", "1"])
+		open("go", "w"); child.wait()
+		END
+		spread 'python3 parent.py'
+	SH
+}
+try "SIGTTIN and SIGTTOU stop a child" stops
+
 named_pipe() {
 	gives '1 2 3 4 5' <<-'SH'
 		mkfifo pipe
@@ -134,6 +224,15 @@ named_pipe() {
 	SH
 }
 try "children on one node do not meet in its copy of a named pipe" named_pipe
+
+stays_at_pipe() {
+	gives $'named pipe\n1\n2' <<-'SH'
+		mkfifo pipe
+		spread 'far "{ cat; : >ready; await sent; cat; } <pipe" & echo 1 >pipe; await go; echo 2 >pipe; : >sent; wait' >out &
+		await ready; { move n2 2>&1 || true; } | grep -o 'named pipe'; : >go; wait; cat out
+	SH
+}
+try "a child that has a named pipe open stays at home" stays_at_pipe
 
 older_node() {
 	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.relays-files; systemctl restart mosixd'"

@@ -14,12 +14,20 @@
 
 static struct {
 	bool exists;
+	bool appended; /* the child has got it with O_APPEND */
 	struct fifo collected;
 } outputs[LINK_STREAM_END];
 
-void relayed_output_add(unsigned int stream)
+void relayed_output_add(unsigned int stream, int fd)
 {
+	outputs[stream].appended = fcntl(fd, F_GETFL) & O_APPEND;
 	outputs[stream].exists = true;
+}
+
+void relayed_output_end(unsigned int stream, int fd)
+{
+	(void)relayed_output_write(stream, fd,
+				   outputs[stream].appended ? LINK_AT_END : LINK_AT_OFFSET);
 }
 
 bool relayed_output_is(unsigned int stream)
@@ -53,12 +61,27 @@ static int64_t write_at(int fd, const struct iovec *v, uint64_t at)
 	return n < 0 ? -errno : n;
 }
 
+/* The child has cleared O_APPEND, as xz does to leave holes. Its relatives keep that flag. */
+static int64_t write_without_appending(int fd, const struct iovec *v)
+{
+	const off_t at = lseek(fd, 0, SEEK_CUR);
+	const int64_t r = write_at(fd, v, at < 0 ? LINK_AT_OFFSET : (uint64_t)at);
+
+	if (at >= 0 && r > 0)
+		(void)lseek(fd, at + r, SEEK_SET);
+	return r;
+}
+
 int64_t relayed_output_write(unsigned int stream, int fd, uint64_t at)
 {
 	struct fifo *f = &outputs[stream].collected;
 	const struct iovec v = {(void *)fifo_data(f), f->len};
-	const int64_t r = f->len ? write_at(fd, &v, at) : 0;
+	int64_t r = 0;
 
+	if (f->len && at == LINK_AT_OFFSET && outputs[stream].appended)
+		r = write_without_appending(fd, &v);
+	else if (f->len)
+		r = write_at(fd, &v, at);
 	fifo_drop(f, f->len);
 	return r;
 }

@@ -8,7 +8,9 @@
 #include <sys/types.h>
 
 /* From now on, the output of @stream is collected for LINK_CALL_WRITE. */
-void relayed_output_add(unsigned int stream);
+void relayed_output_add(unsigned int stream, int fd);
+/* A writer that was killed may have left the first part of a long write. */
+void relayed_output_end(unsigned int stream, int fd);
 bool relayed_output_is(unsigned int stream);
 /* Returns @len or a negative errno. */
 ssize_t relayed_output_collect(unsigned int stream, const void *data, size_t len);

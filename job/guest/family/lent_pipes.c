@@ -8,10 +8,99 @@
 #include <unistd.h>
 
 #include "ckpt/process/file_user.h"
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/inspector.h"
+
+#define LOOK_SECONDS 0.25
+#define SEARCH_SECONDS 10
+#define MISSES 2 /* a descriptor may change its number or its process during a search */
+
+struct lent {
+	char keys[LINK_STREAM_END][STDIO_KEY_MAX]; /* empty for a stream that is not lent */
+};
+
+/* The deputy keeps its reader open for as long as we keep the job's former end. */
+static struct {
+	struct lent lent;
+	int former_ends[LINK_STREAM_END];
+	unsigned int misses[LINK_STREAM_END];
+	struct inspector inspector;
+	ev_timer timer;
+} pipes;
+
+/* Runs in an inspector, and gives the streams whose pipes a process holds. */
+static int find_held(const struct job_copy *c, const void *question, void *answer)
+{
+	const struct lent *lent = question;
+	_cleanup_free_ pid_t *pids = NULL;
+	const int count = tasks_list(c->cgroup, &pids);
+	bool *is_held = answer;
+
+	for (int i = 0; i < count; i++) {
+		_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+
+		(void)proc_fds_open(&fds, pids[i]);
+		while (proc_fds_next(&fds)) {
+			char name[STDIO_KEY_MAX] = "";
+
+			(void)!readlinkat(fds.dir, fds.name, name, sizeof(name) - 1);
+			for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+				is_held[s] |= strcmp(name, lent->keys[s]) == 0;
+		}
+	}
+	return count < 0 ? count : 0;
+}
+
+static void on_searched(void *arg, void *answer)
+{
+	const bool *is_held = answer;
+	bool has_lent = false;
+
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
+		if (!pipes.lent.keys[s][0])
+			continue;
+		pipes.misses[s] = is_held && !is_held[s] ? pipes.misses[s] + 1 : 0;
+		if (pipes.misses[s] == MISSES && job_copy_is_running(pipes.inspector.copy)) {
+			close(pipes.former_ends[s]);
+			pipes.lent.keys[s][0] = '\0';
+		}
+		pipes.misses[s] %= MISSES;
+		has_lent |= pipes.lent.keys[s][0] != '\0';
+	}
+	if (!has_lent)
+		lent_pipes_stop();
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	static const struct inspection kind = {"mosix-pipes", find_held, sizeof(pipes.lent),
+					       LINK_STREAM_END * sizeof(bool)};
+
+	if (job_copy_is_running(pipes.inspector.copy) && !inspector_is_busy(&pipes.inspector))
+		inspector_ask(&pipes.inspector, &kind, &pipes.lent, SEARCH_SECONDS, on_searched);
+}
+
+static void watch(const struct job_copy *c, unsigned int stream, int former_end, const char *key)
+{
+	pipes.former_ends[stream] = former_end;
+	memcpy(pipes.lent.keys[stream], key, STDIO_KEY_MAX);
+	pipes.inspector.copy = c;
+	if (!ev_is_active(&pipes.timer)) {
+		ev_timer_init(&pipes.timer, on_timer, LOOK_SECONDS, LOOK_SECONDS);
+		ev_timer_start(event_loop, &pipes.timer);
+	}
+}
+
+void lent_pipes_stop(void)
+{
+	ev_timer_stop(event_loop, &pipes.timer);
+	inspector_stop(&pipes.inspector);
+}
 
 static const Mosix__Descriptor *find_shared(const Mosix__JobSpec *spec, unsigned int stream)
 {
@@ -65,7 +154,7 @@ unsigned int lent_pipes_replace(const struct job_copy *c, struct streams *s, pid
 	real = open_as_user(c->spec, deputy, d->number, key);
 	if (real < 0)
 		return LINK_CONTROL;
-	/* The old end stays open until we exit, or the deputy would close its pipe. */
+	watch(c, stream, *fd, key);
 	*fd = real;
 	memcpy(stdio->pipe_keys[stream], key, sizeof(key));
 	return stream;

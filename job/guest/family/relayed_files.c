@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -29,6 +30,8 @@
 #define MEASURE_SECONDS 5
 #define SLEEP_TRIES 2000 /* a thread may not have gone to sleep yet when its request is here */
 #define SLEEP_USEC 500
+#define QUICK_TRIES 5 /* the same in the guest itself */
+#define QUICK_USEC 10
 
 /* The handle of an open file. */
 enum opened { OPENED_BY_FAMILY, OPENED_TO_APPEND, OPENED_WITH_OFFSET };
@@ -38,7 +41,7 @@ struct request {
 	pid_t tid;
 	enum link_call call;
 	unsigned int stream;
-	uint64_t argument;
+	uint64_t argument, second;
 	enum { REQUEST_NEW, REQUEST_MEASURED, REQUEST_PUT, REQUEST_SENT } state;
 	struct request *prev, *next;
 	size_t len;
@@ -46,9 +49,10 @@ struct request {
 };
 
 struct file {
-	int pipe; /* the job's end, or -1 */
-	unsigned int opens;
-	uint64_t size; /* as last seen */
+	int pipe;                        /* the job's end, or -1 */
+	unsigned int opens, own_offsets; /* open files; those with OPENED_WITH_OFFSET */
+	mode_t mode;                     /* as last seen */
+	uint64_t size;                   /* as last seen */
 	/* The kernel passes the parts of a long write one after the other. */
 	pid_t writer;
 	uint64_t length, collected; /* of the whole call; of the parts that the deputy has */
@@ -58,7 +62,7 @@ struct relayed_files {
 	struct relayed_mount mount;
 	struct streams *streams;
 	struct file files[LINK_STREAM_END];
-	unsigned int own_offsets; /* open files with OPENED_WITH_OFFSET */
+	bool has_one_offset;      /* all go on at the family's, as they will after a move */
 	bool is_inheriting;       /* an open() is ours or criu's */
 	struct request *requests; /* oldest first */
 	struct inspector inspector;
@@ -95,6 +99,23 @@ static void on_measured(void *arg, void *answer)
 	r->files[r->requests->stream].length = answer ? *(uint64_t *)answer : 0;
 }
 
+/* A part has at most RELAYED_PAGES pages, and each piece of a writev() takes one or two. */
+static bool may_be_part(const struct request *q)
+{
+	struct held_call call;
+
+	if (q->argument <= INT64_MAX || q->len < RELAYED_PAGES)
+		return false;
+	if (q->len > RELAYED_PART_MAX / 2)
+		return true;
+	for (int i = 0; !held_call_of(q->tid, &call); i++) {
+		if (i == QUICK_TRIES)
+			return true;
+		usleep(QUICK_USEC);
+	}
+	return call.number == SYS_writev && call.args[2] >= RELAYED_PAGES / 4;
+}
+
 static void measure_if_long(struct relayed_files *r, struct request *q)
 {
 	static const struct inspection kind = {"mosix-write", measure_write, sizeof(pid_t),
@@ -106,7 +127,7 @@ static void measure_if_long(struct relayed_files *r, struct request *q)
 		return;
 	f->writer = q->tid;
 	f->length = 0;
-	if (q->len > RELAYED_PART_MAX / 2 && q->argument > INT64_MAX)
+	if (may_be_part(q))
 		inspector_ask(&r->inspector, &kind, &q->tid, MEASURE_SECONDS, on_measured);
 }
 
@@ -125,8 +146,13 @@ static void answer(struct relayed_files *r, struct request *q, int64_t result)
 	} else if (q->call == LINK_CALL_WRITE) {
 		(void)relayed_mount_reply(&r->mount, q->id, 0, &written, sizeof(written));
 	} else {
-		f->size = q->call == LINK_CALL_SIZE ? (uint64_t)result : q->argument;
-		relayed_mount_reply_size(&r->mount, q->id, q->stream, f->size);
+		if (q->call == LINK_CALL_SIZE) {
+			f->size = (uint64_t)(result & LINK_SIZE_MASK);
+			f->mode = (mode_t)(result >> LINK_MODE_SHIFT);
+		} else if (q->call == LINK_CALL_TRUNCATE) {
+			f->size = q->argument;
+		}
+		relayed_mount_reply_size(&r->mount, q->id, q->stream, f->size, f->mode);
 	}
 	q->id = 0;
 }
@@ -168,7 +194,7 @@ static bool collects(struct file *f, const struct request *q)
 /* Takes the oldest request as far as it can go now. Returns true if that has finished it. */
 static bool advance(struct relayed_files *r, struct request *q)
 {
-	const uint64_t args[LINK_CALL_WORDS] = {q->stream, q->argument};
+	const uint64_t args[LINK_CALL_WORDS] = {q->stream, q->argument, q->second};
 
 	if (q->state == REQUEST_NEW)
 		measure_if_long(r, q);
@@ -249,25 +275,38 @@ static void add_request(struct relayed_files *r, const struct relayed_request *f
 	DL_APPEND(r->requests, q);
 }
 
-/* The job link must stand still during a dump, in which criu asks too. */
+/* The job link stands still during a dump, in which criu asks too, and while the deputy is stopped.
+ */
 static void do_getattr(struct relayed_files *r, const struct relayed_request *q)
 {
-	if (job_copy_is_running(r->mount.copy))
+	const struct job_copy *c = r->mount.copy;
+
+	if (job_copy_is_running(c) && !c->stopped && q->uid == c->spec->uid)
 		add_request(r, q, (struct request){.call = LINK_CALL_SIZE}, NULL);
 	else
-		relayed_mount_reply_size(&r->mount, q->id, q->stream, r->files[q->stream].size);
+		relayed_mount_reply_size(&r->mount, q->id, q->stream, r->files[q->stream].size,
+					 r->files[q->stream].mode);
 }
 
 static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 {
 	const struct fuse_setattr_in *in = q->body;
+	struct request head = {.call = LINK_CALL_TOUCH, .second = UTIME_OMIT};
 
 	if (in->valid & FATTR_SIZE)
-		add_request(r, q,
-			    (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size},
-			    NULL);
-	else
-		reply_error(r, q, -EPERM);
+		head = (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size};
+	else if (in->valid & (FATTR_UID | FATTR_GID))
+		head = (struct request){.call = LINK_CALL_CHOWN,
+					.argument = in->valid & FATTR_UID ? in->uid : UINT32_MAX,
+					.second = in->valid & FATTR_GID ? in->gid : UINT32_MAX};
+	else if (in->valid & FATTR_MODE)
+		head = (struct request){.call = LINK_CALL_CHMOD, .argument = in->mode & ALLPERMS};
+	else if (in->valid & FATTR_MTIME)
+		head = (struct request){.call = LINK_CALL_TOUCH,
+					.argument = in->mtime,
+					.second = in->valid & FATTR_MTIME_NOW ? UTIME_NOW
+									      : in->mtimensec};
+	add_request(r, q, head, NULL);
 }
 
 static void do_write(struct relayed_files *r, const struct relayed_request *q)
@@ -277,6 +316,8 @@ static void do_write(struct relayed_files *r, const struct relayed_request *q)
 
 	if (in->fh == OPENED_BY_FAMILY)
 		head.argument = in->flags & O_APPEND ? LINK_AT_END : LINK_AT_OFFSET;
+	else if (r->has_one_offset)
+		head.argument = LINK_AT_END;
 	else if (in->flags & O_APPEND)
 		head.argument = LINK_AT_OWN_END;
 	add_request(r, q, head, in + 1);
@@ -285,6 +326,13 @@ static void do_write(struct relayed_files *r, const struct relayed_request *q)
 static void do_fsync(struct relayed_files *r, const struct relayed_request *q)
 {
 	add_request(r, q, (struct request){.call = LINK_CALL_SYNC}, NULL);
+}
+
+/* criu opens an inherited pipe again. */
+static bool is_being_restored(const struct job_copy *c)
+{
+	return job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_RESTORING ||
+	       (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_STARTING && c->spec->restore_file);
 }
 
 static void do_open(struct relayed_files *r, const struct relayed_request *q)
@@ -300,15 +348,14 @@ static void do_open(struct relayed_files *r, const struct relayed_request *q)
 		reply_error(r, q, -EACCES);
 		return;
 	}
-	if (r->is_inheriting ||
-	    job_copy_state(r->mount.copy) == MOSIX__GUEST_STATE__GUEST_RESTORING) {
+	if (r->is_inheriting || is_being_restored(r->mount.copy)) {
 		out.fh = OPENED_BY_FAMILY;
 		out.open_flags |= FOPEN_NONSEEKABLE;
 	}
 	if (!relayed_mount_reply(&r->mount, q->id, 0, &out, sizeof(out)))
 		return;
 	f->opens++;
-	r->own_offsets += out.fh == OPENED_WITH_OFFSET;
+	f->own_offsets += out.fh == OPENED_WITH_OFFSET;
 }
 
 static void do_release(struct relayed_files *r, const struct relayed_request *q)
@@ -316,7 +363,7 @@ static void do_release(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_release_in *in = q->body;
 	struct file *f = &r->files[q->stream];
 
-	r->own_offsets -= in->fh == OPENED_WITH_OFFSET;
+	f->own_offsets -= in->fh == OPENED_WITH_OFFSET;
 	if (!--f->opens)
 		f->pipe = fd_close(f->pipe);
 	reply_error(r, q, 0);
@@ -339,6 +386,14 @@ static bool handle(void *arg, const struct relayed_request *q)
 
 /* --------------------------------------------------------------------------- the guest */
 
+static bool appends(const Mosix__JobSpec *spec, unsigned int stream)
+{
+	for (size_t i = 0; i < spec->n_append_fds; i++)
+		if (descriptor_spec_stream_of(spec, spec->append_fds[i]) == stream)
+			return true;
+	return false;
+}
+
 int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 {
 	const Mosix__JobSpec *spec = r->mount.copy->spec;
@@ -354,7 +409,8 @@ int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 	result = r->mount.buffer ? 0 : relayed_mount_start(&r->mount);
 	r->is_inheriting = true;
 	if (result == 0)
-		result = relayed_mount_open(&r->mount, stream);
+		result =
+			relayed_mount_open(&r->mount, stream, appends(spec, stream) ? O_APPEND : 0);
 	r->is_inheriting = false;
 	if (result < 0)
 		return err_sys(e, result, "cannot mount a FUSE file for the job's output");
@@ -372,16 +428,34 @@ bool relayed_files_is_busy(const struct relayed_files *r)
 	return r->requests;
 }
 
+static bool has_own_offset(const struct relayed_files *r)
+{
+	for (unsigned int i = 0; !r->has_one_offset && i < LINK_STREAM_END; i++)
+		if (r->files[i].own_offsets)
+			return true;
+	return false;
+}
+
+void relayed_files_give_up_offsets(struct relayed_files *r)
+{
+	for (unsigned int i = 0; !r->has_one_offset && i < LINK_STREAM_END; i++)
+		if (r->files[i].own_offsets)
+			add_request(r, &(struct relayed_request){.stream = i},
+				    (struct request){.call = LINK_CALL_SEEK, .second = SEEK_END},
+				    NULL);
+	r->has_one_offset |= has_own_offset(r);
+}
+
 bool relayed_files_let_go(const struct relayed_files *r, struct err *why)
 {
 	if (r->requests)
 		err_set(why, 0,
 			"it waits for a write to a file of its home; try again in a moment");
-	else if (r->own_offsets)
+	else if (has_own_offset(r))
 		err_set(why, 0,
 			"it has opened a shared output file again, as /dev/stdout or the "
 			"like; try again when that is closed");
-	return !r->requests && !r->own_offsets;
+	return !r->requests && !has_own_offset(r);
 }
 
 void relayed_files_end(struct relayed_files *r)
@@ -407,7 +481,7 @@ struct relayed_files *relayed_files_new(const struct job_copy *copy, struct stre
 	r->streams = streams;
 	r->inspector = (struct inspector){.copy = copy, .arg = r};
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		r->files[i].pipe = -1;
+		r->files[i] = (struct file){.pipe = -1, .mode = 0600};
 	ev_timer_init(&r->tick, on_tick, 0, TICK_SECONDS);
 	r->tick.data = r;
 	return r;

@@ -31,6 +31,11 @@ void relayed_files_on_result(struct relayed_files *r, int64_t result);
 void relayed_files_before_wait(struct relayed_files *r);
 /* True while a call waits for the deputy. Its thread cannot be frozen until then. */
 bool relayed_files_is_busy(const struct relayed_files *r);
+/*
+ * No offset of a process's own survives a move, but a child that needs its home must get there.
+ * After this call, all write at the end of the file.
+ */
+void relayed_files_give_up_offsets(struct relayed_files *r);
 /* Returns false, and says @why, if the job must not be dumped now. */
 bool relayed_files_let_go(const struct relayed_files *r, struct err *why);
 /* Makes all calls fail from now on, so that the job's processes can die, and ends the streams. */

@@ -63,18 +63,20 @@ static struct fuse_attr describe(const struct relayed_mount *m, uint64_t inode, 
 	};
 }
 
-static void reply_attributes(const struct relayed_mount *m, uint64_t id, uint64_t inode,
-			     uint64_t size)
+static void reply_attributes(const struct relayed_mount *m, uint64_t id, struct fuse_attr attr)
 {
-	const struct fuse_attr_out out = {.attr = describe(m, inode, size)};
+	const struct fuse_attr_out out = {.attr = attr};
 
 	(void)relayed_mount_reply(m, id, 0, &out, sizeof(out));
 }
 
 void relayed_mount_reply_size(const struct relayed_mount *m, uint64_t id, unsigned int stream,
-			      uint64_t size)
+			      uint64_t size, mode_t mode)
 {
-	reply_attributes(m, id, FIRST_INODE + stream, size);
+	struct fuse_attr attr = describe(m, FIRST_INODE + stream, size);
+
+	attr.mode = S_IFREG | mode;
+	reply_attributes(m, id, attr);
 }
 
 static void look_up(const struct relayed_mount *m, const struct fuse_in_header *h)
@@ -98,7 +100,7 @@ static void answer(const struct relayed_mount *m, const struct fuse_in_header *h
 		.minor = FUSE_KERNEL_MINOR_VERSION,
 		.flags = FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS,
 		.max_write = RELAYED_PART_MAX,
-		.max_pages = RELAYED_PART_MAX / PAGE_BYTES,
+		.max_pages = RELAYED_PAGES,
 	};
 
 	switch (h->opcode) {
@@ -116,7 +118,7 @@ static void answer(const struct relayed_mount *m, const struct fuse_in_header *h
 		look_up(m, h);
 		break;
 	case FUSE_GETATTR:
-		reply_attributes(m, h->unique, h->nodeid, 0);
+		reply_attributes(m, h->unique, describe(m, h->nodeid, 0));
 		break;
 	case FUSE_GETLK: /* a lock would exclude nobody at home */
 	case FUSE_SETLK:
@@ -130,8 +132,12 @@ static void answer(const struct relayed_mount *m, const struct fuse_in_header *h
 
 static bool is_for_owner(const struct relayed_mount *m, const struct fuse_in_header *h)
 {
-	const struct relayed_request q = {h->opcode, h->unique, (pid_t)h->pid,
-					  (unsigned int)(h->nodeid - FIRST_INODE), h + 1};
+	const struct relayed_request q = {h->opcode,
+					  h->unique,
+					  (pid_t)h->pid,
+					  h->uid,
+					  (unsigned int)(h->nodeid - FIRST_INODE),
+					  h + 1};
 
 	return h->nodeid >= FIRST_INODE && q.stream < LINK_STREAM_END && m->handle(m->arg, &q);
 }
@@ -195,14 +201,14 @@ int relayed_mount_start(struct relayed_mount *m)
 }
 
 struct opening {
-	int root, done, result;
+	int root, flags, done, result;
 	char path[sizeof(RELAYED_DIR) + STDIO_KEY_MAX];
 };
 
 static void *open_file(void *arg)
 {
 	struct opening *o = arg;
-	const int fd = openat(o->root, o->path + 1, O_WRONLY | O_CLOEXEC);
+	const int fd = openat(o->root, o->path + 1, O_WRONLY | O_CLOEXEC | o->flags);
 
 	o->result = fd < 0 ? -errno : fd;
 	(void)eventfd_write(o->done, 1);
@@ -210,11 +216,11 @@ static void *open_file(void *arg)
 }
 
 /* We must answer the requests of our own open(), so a thread makes that call. */
-int relayed_mount_open(struct relayed_mount *m, unsigned int stream)
+int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags)
 {
 	_cleanup_fd_ int done = eventfd(0, EFD_CLOEXEC);
 	struct pollfd p[] = {{.fd = done, .events = POLLIN}, {.fd = m->io.fd, .events = POLLIN}};
-	struct opening o = {.root = m->root, .done = done};
+	struct opening o = {.root = m->root, .flags = flags, .done = done};
 	pthread_t thread;
 	int error;
 

@@ -13,12 +13,14 @@
 #include "job/guest/streams.h"
 
 #define RELAYED_PART_MAX (1u << 20) /* the kernel cuts a longer write into parts */
+#define RELAYED_PAGES 256u
 
 /* A request about the file of a stream. */
 struct relayed_request {
 	uint32_t opcode;
 	uint64_t id;
 	pid_t tid;
+	uid_t uid;
 	unsigned int stream;
 	const void *body; /* valid until the handler returns */
 };
@@ -38,12 +40,12 @@ struct relayed_mount {
 /* Returns 0 or a negative errno. */
 int relayed_mount_start(struct relayed_mount *m);
 /* Returns a descriptor for writing to the file of @stream, or a negative errno. */
-int relayed_mount_open(struct relayed_mount *m, unsigned int stream);
+int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags);
 /* @error is 0 or a negative errno. Returns false if nobody waits for the reply. */
 bool relayed_mount_reply(const struct relayed_mount *m, uint64_t id, int error, const void *body,
 			 size_t len);
 void relayed_mount_reply_size(const struct relayed_mount *m, uint64_t id, unsigned int stream,
-			      uint64_t size);
+			      uint64_t size, mode_t mode);
 /* Breaks the connection, so that all calls fail. */
 void relayed_mount_stop(struct relayed_mount *m);
 

@@ -26,8 +26,10 @@
 #include "common/net/preamble.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
+#include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
+#include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/lent_pipes.h"
 #include "job/guest/move/family_steps.h"
@@ -36,6 +38,9 @@
 #include "job/guest/move/move.h"
 
 #define TAKE_MS 60000
+
+#define DEPUTY_SECONDS 10.0
+#define DEPUTY_LOOK_SECONDS 0.002
 
 static struct {
 	uint8_t token[PREAMBLE_TOKEN];
@@ -48,6 +53,8 @@ static struct {
 	bool original_runs;
 	pid_t deputy; /* see MovePrepare */
 	int loans;    /* see engine_take_loans() */
+	ev_timer deputy_timer;
+	ev_tstamp thaws_at;
 } destination = {.loans = -1};
 
 /* --------------------------------------------------------------------------- the restore */
@@ -343,18 +350,49 @@ static int thaw_in_a_hurry(struct guest *g, bool has_moved)
 	return r;
 }
 
+static void thaw_job(struct guest *g, bool has_moved)
+{
+	const int r = thaw_in_a_hurry(g, has_moved);
+
+	if (r < 0)
+		log_err("Job %s: cannot thaw it: %s", jobid_str(g->copy.job).s, strerror(-r));
+}
+
+static void on_deputy_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+	const bool is_running = job_copy_is_running(&g->copy);
+
+	if (is_running && !streams_has_path(g->streams) && ev_now(loop) < destination.thaws_at)
+		return;
+	ev_timer_stop(loop, w);
+	if (is_running && !freeze_mark_is_set(g->copy.cgroup, MARK_MEMORY))
+		thaw_job(g, true);
+}
+
+/*
+ * Until the original of a split process has become its deputy, a signal meets the handlers that it
+ * had at the dump. So the process must not set others yet.
+ */
+static void thaw_when_deputy_is_there(struct guest *g)
+{
+	destination.thaws_at = ev_time() + DEPUTY_SECONDS;
+	ev_timer_init(&destination.deputy_timer, on_deputy_timer, 0, DEPUTY_LOOK_SECONDS);
+	destination.deputy_timer.data = g;
+	ev_timer_start(event_loop, &destination.deputy_timer);
+}
+
 static void run_job(struct guest *g, const struct guest_event *ev)
 {
-	int r;
-
 	lock_outcome_keep(&destination.loans);
 	network_run(g->network);
 	streams_thaw(g->streams);
 	guest_job_watch(g);
 	lease_start(g->lease, true);
-	r = thaw_in_a_hurry(g, ev->move);
-	if (r < 0)
-		log_err("Job %s: cannot thaw it: %s", jobid_str(g->copy.job).s, strerror(-r));
+	if (ev->move && borrowed_graft(&g->copy))
+		thaw_when_deputy_is_there(g);
+	else
+		thaw_job(g, ev->move);
 }
 
 static void settle_job(struct guest *g, const struct guest_event *ev)
@@ -363,7 +401,8 @@ static void settle_job(struct guest *g, const struct guest_event *ev)
 	_cleanup_(msg_freep) Mosix__Parking *parking = steal_ptr(g->copy.parking);
 	struct job_stdio_spec stdio;
 
-	usage_wait_resumed(g->copy.cgroup);
+	if (!ev_is_active(&destination.deputy_timer))
+		usage_wait_resumed(g->copy.cgroup);
 	if (ev->move || parking || g->copy.spec->parent)
 		return;
 	/* A job from a checkpoint has a new terminal. */

@@ -336,10 +336,18 @@ static void judge_call(struct tether *t, const struct call *c)
 
 /* --------------------------------------------------------------------------------- pulls */
 
+static bool has_asked_for_pull;
+
+bool tether_needs_home(void)
+{
+	return has_asked_for_pull;
+}
+
 static void request_pull(const struct tether *t, const char *text, struct service *s)
 {
 	Mosix__Pull m = MOSIX__PULL__INIT;
 
+	has_asked_for_pull = true;
 	m.has_job = m.has_gen = true;
 	m.job = t->copy->job;
 	m.gen = t->copy->gen;

@@ -31,6 +31,8 @@ void tether_open_log(struct tether *t);
 
 /* Asks once for a move home, for a wait that the filter does not see. */
 void tether_pull(const struct tether *t, const char *why);
+/* True once this copy has asked to be pulled. */
+bool tether_needs_home(void);
 /* Takes the reads that a sample has found; the filter misses those on a duplicate. */
 void tether_note_awaited(struct tether *t, const struct awaited_input *a);
 /* These carry what a move must know of shared input. An older guest sends nothing. */
