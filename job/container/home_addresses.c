@@ -35,19 +35,43 @@ static void emit_bind(struct bpf_program *p, const Mosix__JobNetwork *spec, int 
 	STORE(p, at);
 }
 
-static void emit_connect(struct bpf_program *p, const Mosix__JobNetwork *spec, int at)
+/* Replaces the address by @to if the port is one of home's. */
+static void emit_for_home_port(struct bpf_program *p, const Mosix__JobNetwork *spec, int at,
+			       uint32_t to)
 {
 	const size_t count = spec->n_home_ports;
 
-	LOAD(p, at);
-	bpf_emit(p, BPF_ALU | BPF_AND | BPF_K, 0, 0, 0, (int32_t)htonl(IN_CLASSA_NET));
-	JUMP_IF(p, BPF_JNE, (int32_t)htonl(INADDR_LOOPBACK & IN_CLASSA_NET), TO_END);
 	LOAD(p, FIELD(user_port));
 	for (size_t i = 0; i < count; i++)
 		JUMP_IF(p, BPF_JEQ, htons((uint16_t)spec->home_ports[i]), (int)(count - i));
 	JUMP(p, TO_END);
-	SET(p, 0, (int32_t)htonl(pool_gateway(pool_of(spec->address, spec->prefix))));
+	SET(p, 0, (int32_t)htonl(to));
 	STORE(p, at);
+}
+
+static uint32_t gateway_of(const Mosix__JobNetwork *spec)
+{
+	return pool_gateway(pool_of(spec->address, spec->prefix));
+}
+
+static void emit_connect(struct bpf_program *p, const Mosix__JobNetwork *spec, int at)
+{
+	LOAD(p, at);
+	bpf_emit(p, BPF_ALU | BPF_AND | BPF_K, 0, 0, 0, (int32_t)htonl(IN_CLASSA_NET));
+	JUMP_IF(p, BPF_JNE, (int32_t)htonl(INADDR_LOOPBACK & IN_CLASSA_NET), TO_END);
+	emit_for_home_port(p, spec, at, gateway_of(spec));
+}
+
+/* An X11 client chooses its cookie by this address. Root needs the real one, to move the socket. */
+static void emit_peer_name(struct bpf_program *p, const Mosix__JobNetwork *spec, int at)
+{
+	COPY(p, 6, 1);
+	CALL(p, get_current_uid_gid);
+	COPY(p, 1, 6);
+	JUMP_IF(p, BPF_JEQ, 0, TO_END);
+	LOAD(p, at);
+	JUMP_IF(p, BPF_JNE, (int32_t)htonl(gateway_of(spec)), TO_END);
+	emit_for_home_port(p, spec, at, INADDR_LOOPBACK);
 }
 
 /* Java, for one, writes IPv4 addresses as ::ffff:a.b.c.d. */
@@ -101,6 +125,9 @@ int home_addresses_allow_bind(const Mosix__JobNetwork *spec, const char *cgroup)
 int home_addresses_lead_ports(const Mosix__JobNetwork *spec, const char *cgroup)
 {
 	static const uint32_t hooks[] = {BPF_CGROUP_INET4_CONNECT, BPF_CGROUP_INET6_CONNECT};
+	static const uint32_t name_hooks[] = {BPF_CGROUP_INET4_GETPEERNAME,
+					      BPF_CGROUP_INET6_GETPEERNAME};
+	const int r = spec->n_home_ports ? attach(spec, cgroup, emit_connect, hooks) : 0;
 
-	return spec->n_home_ports ? attach(spec, cgroup, emit_connect, hooks) : 0;
+	return r == 0 && spec->n_home_ports ? attach(spec, cgroup, emit_peer_name, name_hooks) : r;
 }

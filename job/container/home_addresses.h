@@ -13,7 +13,10 @@
 
 /* Makes bind() take the job's address for one of home's, to which the host name resolves. */
 int home_addresses_allow_bind(const Mosix__JobNetwork *spec, const char *cgroup);
-/* Makes connect() take the gateway for loopback if the port is one of spec->home_ports. */
+/*
+ * Makes connect() take the gateway for loopback if the port is one of spec->home_ports, and
+ * getpeername() give loopback again.
+ */
 int home_addresses_lead_ports(const Mosix__JobNetwork *spec, const char *cgroup);
 
 #endif

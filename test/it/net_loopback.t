@@ -94,6 +94,8 @@ print(s.readline().strip(), socket.create_connection((\"::ffff:127.0.0.1\", 7201
 	job_wait client 20
 	prints $'ready 127.0.0.1 0\nstill there 127.0.0.1 0' lab sh n1 cat "$job_base/work/client/out"
 	prints '127.0.0.1 0' in_job --home-port 7201 socat -t 20 - TCP:127.0.0.1:7201,sourceport=999 </dev/null
+	prints 127.0.0.1 in_job --home-port 7201 python3 -c \
+		'import socket; print(socket.create_connection(("localhost", 7201)).getpeername()[0])'
 	refused 1 'Connection refused' in_job --home-port 7201 socat -u TCP:127.0.0.1:7202 -
 	refused 1 'Connection refused' in_job --net socat -u TCP:127.0.0.1:7201 -
 	# Not even at the gateway, to which the option leads.
