@@ -312,14 +312,19 @@ int memfd_from(const char *name, const void *data, size_t len)
 
 int path_absolute(const char *path, char *ret, size_t size)
 {
-	size_t len;
+	const char *name = basename(path);
+	char dir[PATH_MAX], plain[PATH_MAX];
+	int len;
 
-	*ret = '\0';
-	if (*path != '/' && !getcwd(ret, size))
-		return -errno;
-	len = strlen(ret);
-	len += (size_t)snprintf(ret + len, size - len, "%s%s", len > 1 ? "/" : "", path);
-	return len < size ? 0 : -ENAMETOOLONG;
+	snprintf(dir, sizeof(dir), "%.*s.", (int)(name - path), path);
+	if (!realpath(dir, plain)) {
+		name = path;
+		*plain = '\0';
+		if (*path != '/' && !getcwd(plain, sizeof(plain)))
+			return -errno;
+	}
+	len = snprintf(ret, size, "%s%s%s", plain, strlen(plain) > 1 ? "/" : "", name);
+	return (size_t)len < size ? 0 : -ENAMETOOLONG;
 }
 
 int mkdir_p(const char *path, mode_t mode)

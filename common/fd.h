@@ -71,7 +71,7 @@ int file_create_at(int dirfd, const char *path, const void *data, size_t len, mo
  */
 int memfd_from(const char *name, const void *data, size_t len);
 
-/* Makes @path absolute by prepending the current directory if necessary. */
+/* Makes @path absolute. If its directory exists, the result has no link or ".." before the name. */
 int path_absolute(const char *path, char *ret, size_t size);
 
 /*

@@ -20,6 +20,14 @@ and encrypted, except for its header, which names the command, its directory and
 gets its name only when it is complete. Most files in a series hold only the changes since an
 earlier file, so copy all of them together. Checkpoints remain after the job ends.
 
+A series removes only the files that it has written for the same job, before or after a restore. The
+checkpoints of an earlier job stay, as do those that you have saved or copied. If the series takes
+the name of a single checkpoint, that one gets a number.
+
+A series pauses for five minutes after a SIGTERM or SIGINT, because a job that is saved while it stops
+would merely finish stopping. A checkpoint fails rather than use the last 256 MiB of a disk, or the
+last twentieth of a small one. It does not know your quota.
+
 The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and
 SQLite databases. A job that runs away from its home cannot be saved to a file below _/mfs_.
 
@@ -34,6 +42,10 @@ For a detached job it uses the *--output* file, which must be your own and no sy
 
 A restore rolls back the job's processes and memory, its _/dev/shm_, the deleted files that it has
 open, and its position in each open file.
+
+The restore tells you what it has cut, set aside, copied and put back, and names each file that may
+be wrong. For a detached job and a recovery, these lines go to the job's output and to *mosixctl
+explain*. *mosixctl checkpoint --verify* tells the same beforehand.
 
 Only the job's user can restore it. The user must still be in the job's groups, and have permission
 to open its files. End the original job first; otherwise both jobs write to the same files. The home
@@ -65,8 +77,8 @@ Any other file that has changed in place causes a warning; *--roll-back* gives t
 contents. If another file has replaced one that the job writes, the restore needs *--roll-back*.
 A recovery does not, and a warning says where it has put the other file.
 
-Restore or recover a database with *--roll-back*. Without it, the restore fails rather than put an old
-SQLite journal beside newer data; but it does not know the journals of most other databases. End the
+Restore or recover a database with *--roll-back*. Without it, the restore fails if a database with an
+SQLite journal has changed; but it does not know the journals of most other databases. End the
 database's other users first.
 
 If the job had an SQLite database open, a restore or recovery fails unless that file still has its
@@ -82,6 +94,9 @@ A restore cuts off what the job alone has appended to a file since the checkpoin
 part beside the file as _.NAME.later-N_. Remove such files when you no longer need them. This covers
 the *--output* file, and closed files such as that of *echo >>log*. It covers standard output and
 error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
+
+A file counts only under the name that the job knows. So what you have moved away stays as it is.
+The restore cannot undo a removal or a rename of the job, and warns of it.
 
 A warning names the files and directories that the job has created since. *--roll-back* renames them
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished.
@@ -100,6 +115,19 @@ After a power cut at home, files may lack data written before the checkpoint, un
 called *fsync*(2). Home also cannot tell who wrote in its last seconds, so only *--roll-back* cuts a
 file that changed then.
 
+## Copies
+
+The job may write over what is newer than its checkpoint. So the restore first copies the files that
+the job has written since, or that others have changed or replaced. The copy of an open file, or of
+the end of a file, is _.NAME.later-N_ beside it. Other copies go to a directory _.mosix-later-N_ beside
+the checkpoint, each under its full path. Remove them when you have checked the results.
+
+Without room for the copies, the restore or recovery fails. Then make room, or use *--roll-back*, which
+renames the job's new files, or *--overwrite*, which makes no copies.
+
+The restore does not know of a file that the job had yet to write. On NFS and at a new home, it knows
+only the files in the checkpoint.
+
 ## Temporary files
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
@@ -111,7 +139,7 @@ of a new directory above it. The search covers 256 MiB, small pieces first. For 
 temporary directory a pattern will do, such as _/tmp/part$i_ or _part%d.txt_, if three characters
 precede the number. The search misses other names that the job computes anew, without a warning: keep
 those files in a directory from *mktemp -d*. It may also take a file that the job only looks for, such
-as a stop file.
+as a stop file or another program's lock; so the restore names what it puts back.
 
 ## Pipes, sockets and watches
 

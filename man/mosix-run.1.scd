@@ -207,6 +207,10 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	programs that have the file open keep the replaced one, unless it is an SQLite database.
 	Files that the job has created since become _.NAME.later-N_.
 
+*--overwrite*
+	With *--restore* or *--recover*: keep no copies of the newer files that the job may write over,
+	and go on with a database that has changed. See *mosix-checkpoints*(7).
+
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.
 

@@ -38,8 +38,9 @@ static int open_holder(struct contents *c, const Kept__List *list, const Kept__F
 	*ret = c->file;
 	if (f->shelf) {
 		*ret = &c->shelf;
-		r = series_open_shelf(&(struct series){s->dir, list->series, s->keys}, f->shelf,
-				      &c->shelf, e);
+		r = series_open_shelf(
+			&(struct series){.dir = s->dir, .name = list->series, .keys = s->keys},
+			f->shelf, &c->shelf, e);
 	} else if (f->pieces[piece] & PIECE_IN_BASE) {
 		*ret = &c->base;
 		if (c->base.fd < 0)

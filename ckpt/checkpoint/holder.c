@@ -20,6 +20,7 @@
 #include "ckpt/kept/survey.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_birth.h"
 #include "common/file_identity.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
@@ -79,12 +80,9 @@ static void set_state(Kept__File *f, int error)
 
 static int64_t birth_of(int fd)
 {
-	struct statx st;
+	struct stat st;
 
-	if (statx(fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_BTIME, &st) < 0 ||
-	    !S_ISREG(st.stx_mode) || !(st.stx_mask & STATX_BTIME))
-		return 0;
-	return kept_time_ns((struct timespec){st.stx_btime.tv_sec, st.stx_btime.tv_nsec});
+	return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? file_birth_here(fd) : 0;
 }
 
 /*

@@ -309,6 +309,7 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.tree = s->tree_fd,
 		.rolls_back = s->request->spec->roll_back,
 		.recovers = s->request->spec->recover,
+		.overwrites = s->request->spec->overwrite,
 		.original_runs = s->request->original_runs,
 		.keeps_output = s->request->spec->same_output,
 		.only_copies = s->request->parking != NULL,

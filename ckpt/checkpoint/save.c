@@ -10,6 +10,7 @@
 #include <math.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -31,7 +32,10 @@
 
 #define WORKER_GONE "The process that saves the job has ended"
 #define FLUSH_BYTES (4u << 20)
-/* Parked jobs leave this much of home's disk to its journal and its other programs. */
+#define ROOM_BYTES \
+	(2u << 20) /* half of it lies between two looks at the disk, the rest is a record */
+/* This much of the disk is left to the job itself, to home's journal and to other programs. */
+#define RESERVE_SHARE 20 /* of a small disk, for a checkpoint */
 #define RESERVE_BYTES ((uint64_t)TEST_NUMBER("store/reserve-mib", 256) << 20)
 
 /* Checksums of a process's pages, as a restore will have them at this point of the file. */
@@ -55,8 +59,8 @@ struct saver {
 	Kept__List *list, *base_list; /* of kept files; an older worker sends none */
 	struct save_files *files;
 	struct checkpoint_file file;
-	bool becomes_base; /* later checkpoints need its sums */
-	uint64_t flush_at; /* offset */
+	bool becomes_base;          /* later checkpoints need its sums */
+	uint64_t flush_at, look_at; /* offsets */
 	uint8_t sums_key[KEY_SIZE];
 	struct process *processes;
 	struct page_batch batch;
@@ -232,21 +236,44 @@ static int create_file(struct saver *s)
 				      has_base ? &base : NULL, &s->store->err);
 }
 
-/* Keeps the image of a parked job out of the page cache, and off the disk's reserve. */
-static int flush_image(void)
+/* Fails before the next ROOM_BYTES could eat into the disk's reserve. */
+static int check_room(const struct saver *s)
+{
+	uint64_t reserve = RESERVE_BYTES;
+	struct statvfs fs;
+
+	/* Some file systems give no figures. */
+	if (fstatvfs(s->file.fd, &fs) < 0 || !fs.f_blocks)
+		return 0;
+	if (!s->store->request->parking)
+		reserve = MIN(reserve, fs.f_blocks * fs.f_frsize / RESERVE_SHARE);
+	return fs.f_bavail * fs.f_frsize < reserve + ROOM_BYTES ? -ENOSPC : 0;
+}
+
+/* Keeps a checkpoint off the disk's reserve, and the image of a parked job out of the page cache.
+ */
+static int flush_image(uint64_t on_shelf)
 {
 	struct saver *s = &saver;
-	struct statvfs fs;
+	const uint64_t bytes = s->file.offset + on_shelf;
 	int r = 0;
 
-	if (!s->store->request->parking || s->file.offset < s->flush_at)
-		return 0;
-	s->flush_at = s->file.offset + FLUSH_BYTES;
-	if (fdatasync(s->file.fd) < 0 || fstatvfs(s->file.fd, &fs) < 0)
-		r = -errno;
-	else if (fs.f_bavail * fs.f_frsize < RESERVE_BYTES)
-		r = -ENOSPC;
-	(void)posix_fadvise(s->file.fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (bytes >= s->look_at) {
+		s->look_at = bytes + ROOM_BYTES / 2;
+		r = check_room(s);
+	}
+	if (!s->store->request->parking)
+		return r < 0 ? err_set(&s->store->err, r,
+				       "Cannot write %s: No space left on device, but for a "
+				       "reserve "
+				       "that is left to the job",
+				       s->series.name)
+			     : 0;
+	if (r == 0 && bytes >= s->flush_at) {
+		s->flush_at = bytes + FLUSH_BYTES;
+		r = fdatasync(s->file.fd) < 0 ? -errno : 0;
+		(void)posix_fadvise(s->file.fd, 0, 0, POSIX_FADV_DONTNEED);
+	}
 	return r < 0 ? err_sys(&s->store->err, r, "cannot write to " PARKED_DIR " at home") : 0;
 }
 
@@ -263,7 +290,7 @@ static int write_frozen(struct saver *s)
 			series_sweep_shelves(&s->series);
 	}
 	while (r >= 0 && r != XFER_DONE) {
-		r = flush_image();
+		r = flush_image(0);
 		if (r == 0)
 			r = save_frame(s);
 	}
@@ -292,6 +319,8 @@ static int write_file(struct saver *s)
 		return err_set(&s->store->err, -EPIPE, WORKER_GONE);
 	FAIL_POINT("store/received");
 	if (s->files)
+		r = series_choose_numbers(&s->series, s->keep, s->list, &s->store->err);
+	if (r == 0 && s->files)
 		r = save_files_finish(s->files);
 	if (r == 0 && s->becomes_base)
 		r = write_sums(s);

@@ -233,7 +233,7 @@ static int copy_pieces(struct save_files *s, const struct candidate *c, struct c
 		f->pieces[i] = to->offset;
 		r = checkpoint_file_write(to, RECORD_PIECE, s->piece, len, &s->to.store->err);
 		if (r == 0)
-			r = s->to.flush();
+			r = s->to.flush(s->shelf.offset);
 	}
 	return r;
 }

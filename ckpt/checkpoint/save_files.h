@@ -19,10 +19,10 @@ struct save_files_setup {
 	struct store *store;
 	const struct series *series;
 	struct checkpoint_file *file;
-	Kept__List *list;          /* from the worker */
-	const Kept__List *of_base; /* or NULL */
-	const char *shelf_name;    /* while it is unfinished */
-	int (*flush)(void);        /* is called after each piece */
+	Kept__List *list;                /* from the worker */
+	const Kept__List *of_base;       /* or NULL */
+	const char *shelf_name;          /* while it is unfinished */
+	int (*flush)(uint64_t on_shelf); /* is called after each piece */
 };
 
 /* These return 0, or a negative errno with a message in the store. Call them in this order. */

@@ -26,10 +26,10 @@
 
 #define SUFFIX_MAX 48 /* most bytes that a suffix adds to NAME */
 #define RANDOM_DIGITS 8
-#define NUMBER_TRIES 32
 
 struct member {
-	uint64_t number, base; /* base: 0 if it needs none */
+	uint64_t number, base;     /* base: 0 if it needs none */
+	uint64_t first_start_usec; /* of its job; 0 from an old release */
 };
 
 struct members {
@@ -45,7 +45,7 @@ int series_open(struct series *ret, int tree, const char *path, struct checkpoin
 	const char *name = basename(path);
 	char dir[PATH_MAX];
 
-	*ret = (struct series){-1, name, keys};
+	*ret = (struct series){.dir = -1, .name = name, .keys = keys};
 	if (!*name || strlen(name) > NAME_MAX - SUFFIX_MAX)
 		return err_set(e, -EINVAL, "A checkpoint needs a file name of 1 to %d bytes",
 			       NAME_MAX - SUFFIX_MAX);
@@ -123,7 +123,8 @@ static int members_add(struct members *m, const struct series *s, uint64_t numbe
 		return 0;
 	}
 	return ARRAY_APPEND(m->list, m->capacity, m->count,
-			    (struct member){number, member_number(s, f.base_name)});
+			    (struct member){number, member_number(s, f.base_name),
+					    f.head.fields->spec->first_start_usec});
 }
 
 static int compare_members(const void *a, const void *b)
@@ -345,27 +346,49 @@ struct series_name series_begin(const struct series *s, uint64_t job)
 	return name;
 }
 
-static bool is_base_of_any(uint64_t number, const struct member *list, size_t count)
+static bool is_base_of_any(uint64_t number, const struct members *m)
 {
-	for (size_t i = 0; i < count; i++)
-		if (list[i].base == number)
+	for (size_t i = 0; i < m->count; i++)
+		if (m->list[i].base == number)
 			return true;
 	return false;
 }
 
-/*
- * Removes all but the last @keep members and their bases. After a crash, a member can have an older
- * base than the member before it.
- */
-static void remove_old_members(const struct series *s, const struct members *m, uint32_t keep)
+/* False for another job's checkpoint, and for one that a user has saved or copied to this name. */
+static bool is_own(const struct series *s, const struct member *member, const struct member *newest)
 {
-	const size_t old = m->count > keep ? m->count - keep : 0;
+	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
+	_cleanup_(msg_freep) Kept__List *list = NULL;
 
-	if (!old || m->last_unread > m->list[old].number)
-		return;
-	for (size_t i = 0; i < old; i++)
-		if (!is_base_of_any(m->list[i].number, m->list + old, keep))
-			unlinkat(s->dir, member_name(s, m->list[i].number).s, 0);
+	if ((member->first_start_usec && member->first_start_usec != newest->first_start_usec) ||
+	    checkpoint_file_open(&f, s->dir, member_name(s, member->number).s, s->keys, NULL) < 0 ||
+	    checkpoint_file_read_list(&f, &list, NULL) < 0)
+		return false;
+	for (size_t i = 0; list && i < list->n_numbers; i++)
+		if (list->numbers[i] == member->number)
+			return true;
+	return !list || !list->n_numbers;
+}
+
+/*
+ * Removes its own members but for the last @keep, and for the bases of all that stay. A base has a
+ * lower number than the files that need it.
+ */
+static void remove_old_members(const struct series *s, struct members *m, uint32_t keep)
+{
+	for (size_t i = m->count; i-- > 0;) {
+		struct member *member = &m->list[i];
+
+		if (!is_own(s, member, &m->list[m->count - 1]))
+			continue;
+		if (keep && m->last_unread > member->number)
+			return;
+		if (keep)
+			keep--;
+		else if (!is_base_of_any(member->number, m) &&
+			 unlinkat(s->dir, member_name(s, member->number).s, 0) == 0)
+			member->base = 0;
+	}
 }
 
 static int rename_durably(const struct series *s, const char *from, const char *to)
@@ -380,18 +403,65 @@ static bool is_taken(const struct series *s, const char *name)
 	return fstatat(s->dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/*
- * Renames @unfinished to a free number after *@number, and stores that. The steps are random and
- * grow, so that nobody can take the numbers in advance. NFS has no RENAME_NOREPLACE.
- */
-static int take_number(const struct series *s, const char *unfinished, uint64_t *number)
+/* The link would replace a single checkpoint, so that gets a number. */
+static int keep_single(const struct series *s, uint64_t *number)
 {
-	for (unsigned int try = 0; try < NUMBER_TRIES; try++) {
-		struct series_name name;
-		int r;
+	struct stat st;
 
-		*number += 1 + (try ? arc4random_uniform(1u << (try - 1)) : 0);
-		name = member_name(s, *number);
+	if (fstatat(s->dir, s->name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode) ||
+	    !st.st_size || st.st_nlink > 1 || st.st_uid != geteuid())
+		return 0;
+	while (linkat(s->dir, s->name, s->dir, member_name(s, ++*number).s, 0) < 0)
+		if (errno != EEXIST)
+			return -errno;
+	return 0;
+}
+
+/* The steps are random and grow, so that nobody can take the numbers in advance. */
+static int choose_numbers(const struct series *s, uint64_t ret[SERIES_NUMBERS])
+{
+	_cleanup_(members_done) struct members m = {0};
+	int r = members_find(&m, s);
+	/* A restore accepts the members of a former home too, and may take the highest. */
+	uint64_t number = MAX(MAX(members_newest(&m), m.last_unread), m.last_foreign);
+
+	if (r == 0)
+		r = keep_single(s, &number);
+	for (unsigned int i = 0; i < SERIES_NUMBERS; i++) {
+		number += 1 + (i ? arc4random_uniform(1u << (i - 1)) : 0);
+		ret[i] = number;
+	}
+	return r;
+}
+
+int series_choose_numbers(struct series *s, uint32_t keep, Kept__List *list, struct err *e)
+{
+	int r = keep ? choose_numbers(s, s->numbers) : 0;
+
+	free(list->numbers);
+	list->n_numbers = 0;
+	list->numbers = malloc(sizeof(s->numbers));
+	if (r < 0 || !list->numbers)
+		return err_sys(e, r < 0 ? r : -ENOMEM, "Cannot write %s", s->name);
+	memcpy(list->numbers, s->numbers, sizeof(s->numbers));
+	list->n_numbers = keep ? SERIES_NUMBERS : 1;
+	return 0;
+}
+
+/* Renames @unfinished to the first free number. NFS has no RENAME_NOREPLACE. */
+static int take_number(const struct series *s, const char *unfinished, uint64_t *ret)
+{
+	uint64_t numbers[SERIES_NUMBERS];
+	int r;
+
+	memcpy(numbers, s->numbers, sizeof(numbers));
+	r = numbers[0] ? 0 : choose_numbers(s, numbers);
+	if (r < 0)
+		return r;
+	for (unsigned int i = 0; i < SERIES_NUMBERS; i++) {
+		const struct series_name name = member_name(s, numbers[i]);
+
+		*ret = numbers[i];
 		if (is_taken(s, name.s))
 			continue;
 		r = rename_durably(s, unfinished, name.s);
@@ -422,19 +492,15 @@ static int link_member(const struct series *s, const char *member, const char *u
 static int add_member(const struct series *s, const char *unfinished, uint32_t keep, struct err *e)
 {
 	_cleanup_(members_done) struct members m = {0};
-	int r = members_find(&m, s);
-	uint64_t number = MAX(members_newest(&m), m.last_unread);
+	uint64_t number = 0;
+	int r = take_number(s, unfinished, &number);
 
-	/* A restore accepts the members of a former home too, and may take the highest. */
-	number = MAX(number, m.last_foreign);
-	if (r == 0)
-		r = take_number(s, unfinished, &number);
 	if (r < 0)
 		return err_sys(e, r, "Cannot write %s", s->name);
 	r = link_member(s, member_name(s, number).s, unfinished);
 	if (r < 0 && !is_of_other_user(s, s->name))
 		return err_sys(e, r, "Cannot write %s", s->name);
-	if (members_add(&m, s, number) == 0 && members_newest(&m) == number) {
+	if (members_find(&m, s) == 0 && members_newest(&m) == number) {
 		remove_old_members(s, &m, keep);
 		remove_old_shelves(s, &m);
 	}

@@ -3,7 +3,8 @@
  * How mosix-store names, publishes and expires checkpoints in their directory, and chooses the base
  * for the next one. A single checkpoint is the file NAME. A series is NAME.1, NAME.2, …, and NAME
  * is a symbolic link to the newest one. A checkpoint gets its name only when it is complete and on
- * disk, and may replace only another checkpoint.
+ * disk, and may replace only another checkpoint. A series removes only the files that it has
+ * written under their present names, for this job or for one from which it was restored.
  *
  * A shelf, NAME.files-ID, holds programs and inputs for all members that need them. It is removed
  * with the last of these.
@@ -16,10 +17,13 @@
 
 #include "ckpt/checkpoint/file.h"
 
+#define SERIES_NUMBERS 32
+
 struct series {
 	int dir;
 	const char *name;
 	struct checkpoint_keys keys;
+	uint64_t numbers[SERIES_NUMBERS]; /* the new member gets the first free one; or zeroes */
 };
 
 struct series_name {
@@ -46,6 +50,8 @@ bool series_open_base(const struct series *s, uint64_t job, struct checkpoint_fi
 int series_check_name(const struct series *s, uint32_t keep, struct err *e);
 /* Removes the job's unfinished files, and returns the name for a new one. */
 struct series_name series_begin(const struct series *s, uint64_t job);
+/* Chooses the numbers for the new file, and notes them in its @list. */
+int series_choose_numbers(struct series *s, uint32_t keep, Kept__List *list, struct err *e);
 /*
  * Gives the file @unfinished its final name. If @keep is not 0, the file joins the series, whose
  * last @keep members stay usable. It does so even if the call fails because of the link.

@@ -171,8 +171,9 @@ void kept_list_warn(Kept__List *list, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	/* Harmless lines must not crowd out those about a mismatch. */
-	max = strstr(text, KEPT_MISMATCH) ? 2 * WARNINGS_MAX : WARNINGS_MAX;
+	/* Harmless lines must not crowd out those about a mismatch, or the account. */
+	max = strstr(text, KEPT_MISMATCH) || strstr(text, KEPT_PUTS_BACK) ? 2 * WARNINGS_MAX
+									  : WARNINGS_MAX;
 	if (list->n_warnings > max)
 		return;
 	if (list->n_warnings == max)
@@ -195,6 +196,11 @@ bool kept_is_own_semaphore(const Kept__File *f)
 
 	return f->uses & KEPT_OVERWRITES && f->size == sizeof(sem_t) &&
 	       word_list_has_prefix_of(starts, f->path);
+}
+
+bool kept_may_be_of_others(const Kept__File *f)
+{
+	return (f->uses & (KEPT_SCRATCH | KEPT_HELD | KEPT_OWN)) == KEPT_SCRATCH;
 }
 
 bool kept_is_same_file(const Kept__File *a, const Kept__File *b)

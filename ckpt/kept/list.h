@@ -69,6 +69,8 @@ void kept_list_warn(Kept__List *list, const char *fmt, ...) __attribute__((forma
 bool kept_is_program(const Kept__File *f);
 /* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
 bool kept_is_own_semaphore(const Kept__File *f);
+/* True if only a name in the job's memory suggests that the job has made it. */
+bool kept_may_be_of_others(const Kept__File *f);
 /* True for two names of one regular file. */
 bool kept_is_same_file(const Kept__File *a, const Kept__File *b);
 size_t kept_piece_count(const Kept__File *f);

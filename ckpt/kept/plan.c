@@ -15,6 +15,7 @@
 #include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_birth.h"
 #include "common/file_identity.h"
 #include "common/pack.h"
 #include "common/system_trees.h"
@@ -61,9 +62,10 @@ static int compare_bytes(const struct kept_restore *restore, const Kept__File *f
 /* True for the saved file itself, and for one that an earlier restore has put in its place. */
 static bool is_original(const Kept__File *f, int found, const struct stat *st)
 {
+	const int64_t birth = f->birth_ns ? file_birth(found) : 0;
 	uint8_t inode[sizeof(uint64_t)];
 
-	if (file_inode(st->st_ino) == f->inode)
+	if (file_inode(st->st_ino) == f->inode && (!birth || birth == f->birth_ns))
 		return kept_is_trusted_owner(f, st->st_uid);
 	return st->st_uid == user() &&
 	       getxattr(fd_link(found).s, KEPT_ORIGIN, inode, sizeof(inode)) == sizeof(inode) &&
@@ -331,9 +333,38 @@ static bool wants_roll_back(const struct kept_restore *restore, const Kept__File
 	       !is_part_of_database(restore, f);
 }
 
-static enum kept_action action_for_different(const struct kept_restore *restore,
-					     const Kept__File *f, const struct stat *now,
-					     struct err *remark)
+/* SQLite's index of a write-ahead log changes with every reader, and holds no data. */
+static bool holds_data(const Kept__File *f)
+{
+	const char *end = strrchr(f->path, '-');
+
+	return !end || strcmp(end, "-shm") != 0;
+}
+
+/* The job gets a file that has changed, and will write where its old memory tells it to. */
+static enum kept_action action_for_overwriting(const struct kept_restore *restore, Kept__File *f,
+					       bool can_roll_back, struct err *remark)
+{
+	const Kept__File *dir = kept_list_parent(restore->list, f);
+	struct err why;
+
+	if (is_part_of_database(restore, f)) {
+		err_set(remark, 0,
+			"the database file " CHANGED ", and the job could damage it; use %s",
+			f->path, can_roll_back ? "--roll-back" : "--overwrite to take that risk");
+		return KEPT_REFUSE;
+	}
+	if (dir && check_writable(restore, dir->path, &why) < 0) {
+		err_set(remark, 0, "cannot keep a copy of %.200s: %.200s" KEPT_NO_COPY, f->path,
+			why.text);
+		return KEPT_REFUSE;
+	}
+	f->has_needs_copy = f->needs_copy = true;
+	return KEPT_USE;
+}
+
+static enum kept_action action_for_different(const struct kept_restore *restore, Kept__File *f,
+					     const struct stat *now, struct err *remark)
 {
 	const bool is_written = S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_OWN);
 	const bool is_replaced = f->state == KEPT_REPLACED;
@@ -369,6 +400,8 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		return KEPT_USE;
 	err_set(remark, 0, CHANGED ", and " KEPT_MISMATCH "%s", f->path,
 		can_roll_back ? "; --roll-back would restore it too" : "");
+	if (f->uses & KEPT_OVERWRITES && now->st_size && holds_data(f) && !restore->overwrites)
+		return action_for_overwriting(restore, f, can_roll_back, remark);
 	/* criu compares the size and build ID of a program that is skipped. */
 	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;
 }
@@ -384,7 +417,7 @@ static bool is_planted(const Kept__List *list, const Kept__File *f, const struct
 		(!f->uses && dir && dir->mode & S_IWOTH));
 }
 
-static enum kept_action choose_action(const struct kept_restore *restore, const Kept__File *f,
+static enum kept_action choose_action(const struct kept_restore *restore, Kept__File *f,
 				      const struct stat *now, struct err *remark)
 {
 	if (f->uses & KEPT_FOREIGN && f->uses & KEPT_OVERWRITES && restore->rolls_back)

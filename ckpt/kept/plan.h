@@ -40,6 +40,7 @@ struct kept_restore {
 	int tree;        /* the home node's "/" */
 	bool rolls_back; /* --roll-back */
 	bool recovers;   /* --recover: nobody is there to answer a refusal */
+	bool overwrites; /* --overwrite */
 	bool original_runs;
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
 	bool only_copies;  /* for a parked job: nothing on disk changes */
@@ -48,10 +49,20 @@ struct kept_restore {
 	void *arg;
 };
 
-/* Sets state, action, new_inode and remark of each file. Returns 0 or a negative errno. */
+/* Sets the restore's fields of each file (ckpt/kept.proto). Returns 0 or a negative errno. */
 int kept_plan(const struct kept_restore *restore);
 /* If @f is gone, returns a name under which it is still there and in use; or NULL. */
 const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f);
+/* True for a closed file of the job that stays although it has changed, from *@ret_offset on. */
+static inline bool kept_may_be_rewritten(const Kept__File *f, uint64_t *ret_offset)
+{
+	*ret_offset = f->state == KEPT_GROWN ? f->size : 0;
+	return S_ISREG(f->mode) &&
+	       (f->uses & (KEPT_SCRATCH | KEPT_GUESSED | KEPT_HELD)) == KEPT_SCRATCH &&
+	       (f->action == KEPT_USE || f->action == KEPT_SKIP) &&
+	       (f->state == KEPT_GROWN || f->state == KEPT_CHANGED || f->state == KEPT_REPLACED);
+}
+
 int kept_pulse(const struct kept_restore *restore);
 /* False if another user may have planted what has the name of @f now. */
 bool kept_is_trusted_owner(const Kept__File *f, uid_t owner);

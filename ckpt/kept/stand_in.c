@@ -10,10 +10,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "ckpt/process/sparse_copy.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/sparse_copy.h"
 
 #define PREFIX ".mosix-parked."
 

@@ -15,6 +15,7 @@
 #include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_birth.h"
 #include "common/file_identity.h"
 #include "common/mount_point.h"
 #include "common/net/message.h"
@@ -106,6 +107,8 @@ static int note_file(Kept__List *list, int root, Kept__File *f, uid_t user)
 	f->gid = st.st_gid;
 	f->size = S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0;
 	f->mtime_ns = kept_time_ns(st.st_mtim);
+	f->has_birth_ns = S_ISREG(st.st_mode) && !kept_is_program(f);
+	f->birth_ns = f->has_birth_ns ? file_birth(fd) : 0;
 	/* A write to a mapping need not change the times. */
 	if (st.st_ctime < time(NULL) - COARSE_SECONDS && !(f->uses & KEPT_WRITES))
 		f->ctime_ns = kept_time_ns(st.st_ctim);

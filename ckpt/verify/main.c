@@ -22,6 +22,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/plan.h"
+#include "ckpt/kept/wording.h"
 #include "ckpt/state/former_init.h"
 #include "ckpt/verify/databases.h"
 #include "ckpt/verify/named_files.h"
@@ -167,12 +168,15 @@ static void find_mounts(Worker__Restore *view, Mosix__JobSpec *saved)
 static void report_plan(const Kept__File *f)
 {
 	if (f->action == KEPT_PUT_BACK)
-		verify_report_add(&report, "files", false, "%s is gone, and would be put back",
-				  f->path);
+		verify_report_add(&report, "files", false, "%s is gone, and would be put back%s",
+				  f->path, kept_may_be_of_others(f) ? KEPT_IF_OF_OTHERS : "");
 	else if (f->action == KEPT_ROLL_BACK)
 		verify_report_add(&report, "files", false, "%s would be rolled back", f->path);
 	else if (f->remark)
 		verify_report_add(&report, "files", f->action == KEPT_REFUSE, "%s", f->remark);
+	if (f->needs_copy)
+		verify_report_add(&report, "files", false,
+				  "the job may write over %s, so a copy would be kept", f->path);
 }
 
 static int check_kept(const struct series *series, struct member *m, bool keeps_output)
@@ -198,6 +202,30 @@ static void report_later_write(void *arg, const char *text)
 	verify_report_add(&report, "files", false, "%s", text);
 }
 
+/* Names the files as the restored job would. It would write at their ends. */
+static void preview_later_writes(const struct member *m)
+{
+	struct witness_request ask = {.flags = request->roll_back ? WITNESS_ROLL_BACK : 0};
+
+	for (size_t i = 0; m->kept && i < m->kept->n_files; i++) {
+		const Kept__File *f = m->kept->files[i];
+		struct witness_file file = {.offset = f->size, .path = f->path};
+
+		if (f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK)
+			file.use = WITNESS_COMES_BACK;
+		else if (f->action == KEPT_USE && f->uses & KEPT_OVERWRITES)
+			file.use = f->uses & KEPT_READS ? WITNESS_UPDATES : WITNESS_WRITES;
+		else if (f->action == KEPT_USE && f->uses & KEPT_APPENDS)
+			file.use = WITNESS_APPENDS;
+		else if (kept_may_be_rewritten(f, &file.offset))
+			file.use = WITNESS_MAY_WRITE;
+		if (file.use)
+			witness_add_file(&ask, &file);
+	}
+	witness_add_file(&ask, &(struct witness_file){WITNESS_RESTORES, 0, request->path});
+	witness_preview(m->file.head.fields, &ask, report_later_write, NULL);
+}
+
 /* These steps take the user's rights by themselves. */
 static int check_as_root(const struct member *m, const struct job_tree *tree)
 {
@@ -213,7 +241,7 @@ static int check_as_root(const struct member *m, const struct job_tree *tree)
 	if (r == 0)
 		r = taken_names_find(&names, &report.findings);
 	if (r == 0 && !original_runs)
-		witness_preview(m->file.head.fields, request->roll_back, report_later_write, NULL);
+		preview_later_writes(m);
 	become_user();
 	return r;
 }

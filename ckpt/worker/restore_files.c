@@ -16,6 +16,7 @@
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/outcome.h"
+#include "ckpt/kept/plan.h"
 #include "ckpt/kept/renamed.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/dev_shm.h"
@@ -223,6 +224,12 @@ void destination_answer_store(struct destination *d, bool is_restored)
 	/* The restore has heeded the first warning: see source_warn_of_databases(). */
 	for (size_t i = has_warned; is_restored && d->kept && i < d->kept->n_warnings; i++)
 		(void)worker_warn(d->w, d->kept->warnings[i]);
+	for (size_t i = 0; is_restored && d->kept && i < d->kept->n_files; i++) {
+		uint64_t offset;
+
+		if (kept_may_be_rewritten(d->kept->files[i], &offset))
+			(void)worker_tell_closed_file(d->w, d->kept->files[i]->path, offset);
+	}
 }
 
 void destination_remove_leftovers(struct destination *d)

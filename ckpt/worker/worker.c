@@ -105,6 +105,17 @@ int worker_warn(struct worker *w, const char *text)
 	return send_event(w, &ev, -1);
 }
 
+int worker_tell_closed_file(struct worker *w, const char *path, uint64_t offset)
+{
+	Worker__Event ev = WORKER__EVENT__INIT;
+
+	ev.has_kind = ev.has_bytes = ev.has_data = true;
+	ev.kind = ENGINE_PROGRESS;
+	ev.bytes = offset;
+	ev.data = (ProtobufCBinaryData){strlen(path), (uint8_t *)path};
+	return send_event(w, &ev, -1);
+}
+
 int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)
 {
 	int r;

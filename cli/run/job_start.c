@@ -201,6 +201,7 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	p->spec.checkpoint_file = (char *)o->checkpoint_file;
 	p->spec.has_recover = p->spec.recover = o->recover;
 	p->spec.has_roll_back = p->spec.roll_back = o->roll_back;
+	p->spec.has_overwrite = p->spec.overwrite = o->overwrite;
 	p->spec.has_renumber_files = p->spec.renumber_files = o->renumber_files;
 	p->spec.has_keep_files = o->has_keep_files;
 	p->spec.keep_files = o->keep_files_bytes;

@@ -31,6 +31,7 @@ enum {
 	OPT_KEEP,
 	OPT_KEEP_FILES,
 	OPT_ROLL_BACK,
+	OPT_OVERWRITE,
 	OPT_RECOVER,
 	OPT_NEW_HOME,
 	OPT_RESTORE,
@@ -116,6 +117,8 @@ static const struct argp_option options[] = {
 	 "let a checkpoint hold this much of the job's files (default: 512M)", 2},
 	{"roll-back", OPT_ROLL_BACK, NULL, 0,
 	 "with --restore or --recover: roll back the job's files, and set its new ones aside", 2},
+	{"overwrite", OPT_OVERWRITE, NULL, 0,
+	 "with --restore or --recover: keep no copies of the files that the job may write over", 2},
 	{"recover", OPT_RECOVER, NULL, 0,
 	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,
@@ -180,6 +183,8 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 		parse_keep_files(state, o, arg);
 	else if (key == OPT_ROLL_BACK)
 		o->roll_back = true;
+	else if (key == OPT_OVERWRITE)
+		o->overwrite = true;
 	else if (key == OPT_FILE)
 		o->checkpoint_file = arg;
 	else if (key == OPT_RESTORE)
@@ -276,6 +281,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->new_home && !o->restore, "--new-home needs --restore"},
 		{o->roll_back && !o->restore && !o->recover,
 		 "--roll-back needs --restore or --recover"},
+		{o->overwrite && !o->restore && !o->recover,
+		 "--overwrite needs --restore or --recover"},
 		{o->same_output && !o->restore, "--same-output needs --restore"},
 		{o->restore && o->wait_all,
 		 "--restore takes no --wait-all: the job keeps its own choice"},

@@ -59,7 +59,7 @@ struct run_opts {
 	bool read_ahead;            /* consume input before the job reads it */
 	bool pipe_output;           /* relay standard output even if it is a file */
 	bool new_home;
-	bool roll_back;
+	bool roll_back, overwrite;
 	bool renumber_files;
 	bool has_keep_files;
 	uint64_t keep_files_bytes;

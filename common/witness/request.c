@@ -33,7 +33,7 @@ bool witness_next_file(struct unpacker *u, struct witness_file *ret)
 	ret->use = (enum witness_use)unpack_u8(u);
 	ret->offset = unpack_u64(u);
 	ret->path = witness_next_line(u);
-	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_WORKS_IN;
+	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_COMES_BACK;
 }
 
 void witness_add_file(struct witness_request *m, const struct witness_file *f)
@@ -113,28 +113,25 @@ void witness_speak_for(uint64_t job)
 		(void)witness_ask(&m);
 }
 
-void witness_preview(const Mosix__CheckpointHead *head, bool roll_back,
+void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
 		     void (*say)(void *arg, const char *text), void *arg)
 {
-	struct witness_request m = {
-		.kind = WITNESS_PREVIEW,
-		.flags = roll_back ? WITNESS_ROLL_BACK : 0,
-		.first_start_usec = head->spec->first_start_usec,
-		.uid = head->spec->uid,
-		.gid = head->spec->gid,
-	};
 	struct unpacker lines;
 	const char *line;
 
-	if (!m.first_start_usec || head->spec->parent || head->id.len != sizeof(m.checkpoint))
+	m->kind = WITNESS_PREVIEW;
+	m->first_start_usec = head->spec->first_start_usec;
+	m->uid = head->spec->uid;
+	m->gid = head->spec->gid;
+	if (!m->first_start_usec || head->spec->parent || head->id.len != sizeof(m->checkpoint))
 		return;
-	memcpy(m.checkpoint, head->id.data, sizeof(m.checkpoint));
-	if (witness_ask(&m) < 0) {
+	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
+	if (witness_ask(m) < 0) {
 		say(arg,
 		    "mosix-mfsd does not answer, so nothing would be cut from the job's files; "
 		    "see mosixctl check");
 		return;
 	}
-	for (lines = witness_data(&m); (line = witness_next_line(&lines));)
+	for (lines = witness_data(m); (line = witness_next_line(&lines));)
 		say(arg, line);
 }

@@ -30,6 +30,7 @@ enum witness_flag {
 	WITNESS_ROLL_BACK = 1,
 	WITNESS_UNSENT_OUTPUT = 2, /* the deputy has yet to write some of the job's output */
 	WITNESS_ORIGINAL_RUNS = 4, /* as in CheckpointRequest */
+	WITNESS_OVERWRITE = 8,
 };
 
 /* How a job holds a file. If it does so in several ways, the highest counts. */
@@ -40,6 +41,10 @@ enum witness_use {
 	WITNESS_UPDATES, /* and reads */
 	WITNESS_STREAM,  /* the deputy has it open */
 	WITNESS_WORKS_IN,
+	/* An older witness stops reading at these. */
+	WITNESS_RESTORES,   /* the checkpoint; the offset tells how many ms the restore has run */
+	WITNESS_MAY_WRITE,  /* it has made that closed file, which differs from the offset on */
+	WITNESS_COMES_BACK, /* in a preview: the restore would put it back or roll it back */
 };
 
 /* A request and its reply. This layout travels between nodes. */
@@ -81,8 +86,8 @@ void witness_set_root(uint64_t child, uint64_t root);
 uint64_t witness_root_of(uint64_t job);
 /* Lets the caller add a line to the output of @job without counting as somebody else. */
 void witness_speak_for(uint64_t job);
-/* Says what a restore would cut, set aside or warn of. Changes no file. */
-void witness_preview(const Mosix__CheckpointHead *head, bool roll_back,
+/* Says what a restore would cut, set aside or warn of. @m has flags and files. Changes no file. */
+void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
 		     void (*say)(void *arg, const char *text), void *arg);
 
 #endif

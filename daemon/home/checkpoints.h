@@ -25,13 +25,14 @@ struct job_checkpoints {
 	uint64_t req;         /* number and time of the order in flight; 0: none */
 	struct requester who; /* who.by_daemon: nobody waits */
 	uint32_t gen;
-	bool parks;                    /* the order is to park the job */
-	struct parking *parking;       /* NULL unless the job is parked (saved/parking.h) */
-	int64_t due_usec;              /* of the next one in the series; 0: not planned yet */
-	int64_t saved_usec;            /* of the last one in the series */
-	char *problem;                 /* why the last try failed, or NULL */
-	unsigned int failures;         /* of the series, in a row */
-	unsigned int delays;           /* orders in a row that have found the job busy */
+	bool parks;               /* the order is to park the job */
+	struct parking *parking;  /* NULL unless the job is parked (saved/parking.h) */
+	int64_t due_usec;         /* of the next one in the series; 0: not planned yet */
+	int64_t saved_usec;       /* of the last one in the series */
+	int64_t stops_until_usec; /* the job may be ending after a signal, so the series pauses */
+	char *problem;            /* why the last try failed, or NULL */
+	unsigned int failures;    /* of the series, in a row */
+	unsigned int delays;      /* orders in a row that have found the job busy */
 	struct save_request *requests; /* of users, oldest first */
 	struct save_notices notices;
 
@@ -47,6 +48,8 @@ struct job_checkpoints {
 
 /* Returns 0 if the node is known to be able to save and restore jobs. */
 int checkpoint_check_node(const struct node *n, struct err *e);
+/* Call it before the job is sent a signal. */
+void checkpoints_note_signal(struct job *j, uint32_t signal);
 /* Returns true for a path that is relative or too long; false for NULL. */
 bool checkpoint_path_is_bad(const char *path);
 /* Returns 0 if the job can be saved now, whether or not it is frozen; -EBUSY if soon. */

@@ -109,16 +109,16 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 	if (jobid_home(m->job) != d->config.self || !m->text)
 		return -EPROTO;
 	log_warn("Job %s: %s", jobid_str(m->job).s, m->text);
+	if (j)
+		save_notice_hold(j, m->text);
 	if (j && !j->client && j->spec->automatic)
 		j = jobs_find(d, j->spec->parent);
 	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && j->id != m->job)
 		return 0; /* the end of a root kills its children as a matter of course */
-	if (j) {
-		save_notice_hold(j, m->text);
+	if (j)
 		deputy_send_notice(j, m->text);
-	} else {
+	else
 		(void)ended_jobs_add_notice(d, m->job, m->text);
-	}
 	return 0;
 }
 

@@ -93,6 +93,7 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 	if (s->parent) {
 		s->has_recover = s->recover = root->recover;
 		s->has_roll_back = s->roll_back = root->roll_back;
+		s->has_overwrite = s->overwrite = root->overwrite;
 		s->has_keep_files = root->has_keep_files;
 		s->keep_files = root->keep_files;
 	}

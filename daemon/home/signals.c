@@ -152,6 +152,7 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 	if (r < 0)
 		return r;
 	PUBLISH(j->d, job_signalled, j, signal);
+	checkpoints_note_signal(j, signal);
 	send_new_signal(j, signal);
 	if (signal == SIGKILL && j->moving)
 		PUBLISH(j->d, moving_job_killed, j, "The job was killed"); /* may free @j */

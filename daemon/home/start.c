@@ -234,6 +234,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 			j->spec->shares_run = false;
 		j->lacked_memory = m->lacks_memory && !j->spec->automatic;
 		job_started(j);
+		save_notice_restored(j);
 		if (j->killed)
 			job_send_kill(j);
 		else if (job_spec_check_node(j->spec, n, &e) < 0)

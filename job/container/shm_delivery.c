@@ -18,11 +18,11 @@
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/leftover_files.h"
-#include "ckpt/process/sparse_copy.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
+#include "common/sparse_copy.h"
 #include "common/system/child.h"
 #include "job/container/job_spec.h"
 

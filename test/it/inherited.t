@@ -142,7 +142,7 @@ restored_output() { # COMMAND-BEFORE-CHECKPOINT DESCRIPTOR
 	assert_eq "$(script <<-SH
 		mosix-run -n n1 sh -c "test -f /dev/stdout && exec 3>>/dev/stdout && \$waits && echo b && echo c >&$2" >first &
 		await ready; $1; save \$! saved; kill -9 \$!; wait \$! 2>/dev/null || true
-		rm -f first ready
+		rm -f first
 		mosix-run -n n2 --restore saved >second &
 		move \$! n1; save \$! again; : >go; wait \$!
 		mosix-run --restore again | cat second - | xargs; ls -A | xargs

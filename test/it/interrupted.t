@@ -71,8 +71,8 @@ survives() { # COMMAND...
 		((left == 1)) || interrupt $((length / 3 + RANDOM % (length / 2)))
 		here touch "$aside/end"
 		here mosixctl wait "$job"
-		# A restore keeps what it has undone.
-		here diff -r -x '.*.later-*' -x '.*.replaced-*' "$aside/plain" .
+		# A restore keeps what it has undone, and tells of it.
+		here diff -r -I '^mosix-run: .*the restore ' -x '.*later-*' -x '.*.replaced-*' "$aside/plain" .
 	done
 	trap - EXIT
 }

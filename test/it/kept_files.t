@@ -59,7 +59,7 @@ gone() { # FROM TO
 	run_out
 	here rm result
 	restore saved -n "$2"
-	said '^$'
+	said '^mosix-run: the restore puts back [^ ]*/tmp$'
 	assert_eq "$(describe tmp)" "$before"
 	run_out
 	has result "first second 399999"
@@ -104,6 +104,7 @@ rolled_back() { # NODE
 	said 'count has changed since the checkpoint.*--roll-back'
 	run_out
 	has count 3
+	has .count.later-1 2
 	restore saved --roll-back -n "$1"
 	said 'count is rolled back; its later contents are in .count.replaced-1'
 	run_out
@@ -227,6 +228,59 @@ full_disk() {
 	run_out
 }
 try "a full disk leaves the last checkpoint and the user's files as they were" full_disk
+
+# ---------------------------------------------------------------- saving does no harm
+
+reserve() {
+	new_directory
+	as_root sh -c 'mkdir small; mount -t tmpfs -o size=40m,mode=777 small small'
+	on_exit "lab sh n1 umount -l $job_base/work/$name/small"
+	start 'head -c 45M /dev/urandom >input; exec 3<input' :
+	assert_match "$(fails here mosixctl checkpoint "$job" small/saved 2>&1)" 'reserve'
+	run_out
+}
+try "a checkpoint that does not fit leaves a reserve to the job" reserve
+
+members() { here sh -c 'echo saved.[0-9]*'; }
+others_stay() {
+	new_directory
+	start : :
+	save
+	run_out
+	here rm ready
+	here mkdir below
+	start : : --checkpoint-every 1h --checkpoint-file saved --keep 1
+	assert_match "$(fails here env -C below mosix-run --checkpoint-every 1h --checkpoint-file ../saved true 2>&1)" \
+		'writes its checkpoints to'
+	save saved.10
+	here cp saved.10 saved.20
+	save
+	kill_job
+	here rm ready
+	start : : --checkpoint-every 1h --checkpoint-file saved --keep 1
+	save
+	here cp -L saved saved.20270101
+	for _ in 1 2 3; do save; done
+	here ls saved.{10,20,21,22,20270101} >/dev/null
+	fails here test -e saved.20270102
+	run_out
+}
+try "a series removes no checkpoint of another job, and none that its user has saved or copied" others_stay
+
+stopping() {
+	local before
+	new_directory
+	start 'trap ": >stops" TERM' : --checkpoint-every 1 --checkpoint-file saved
+	wait_for 30 here test -e saved
+	here mosixctl kill "$job"
+	wait_for 30 here test -e stops
+	wait_for 30 fails lab sh n1 pgrep -x mosix-store
+	before=$(members)
+	nap 3 # nothing shows that a checkpoint is left out
+	assert_eq "$(members)" "$before"
+	run_out
+}
+try "a series pauses while its job stops after SIGTERM" stopping
 
 campaign || exit 0
 
@@ -510,10 +564,10 @@ series() {
 	restore saved
 	assert_eq "$(here cksum data program)" "$sum"
 	kill_job
-	start : : --checkpoint-every 1h --checkpoint-file saved --keep 1 --keep-files 0
+	restore saved --checkpoint-every 1h --checkpoint-file saved --keep 1 --keep-files 0
 	save
 	fails shelves
-	run_out
+	kill_job
 }
 try "a series stores programs once and files by their changes, and removes what no member needs" series
 
@@ -635,7 +689,7 @@ recovered() { # COUNT OUTPUT OPTION...
 	wait_for 30 output_matches "$2"
 	has result a
 }
-try "--recover puts back and rolls back too" recovered 2 '^$' --roll-back
+try "--recover puts back and rolls back too" recovered 2 'count is rolled back.*puts back [^ ]*/scratch' --roll-back
 try "without --roll-back it warns in the job's output" recovered 3 'count has changed since the checkpoint'
 
 # recover_replaced BEFORE: after its checkpoint the job replaces the file "state", and is lost
@@ -655,7 +709,7 @@ replaced_open() {
 	recover_replaced 'echo 1 >then; exec 3<>state 4<>then'
 	has state 2
 	has .state.replaced-1 2
-	wait_for 30 output_matches 'several files have changed.*state is rolled back.*in .state.replaced-1'
+	wait_for 30 output_matches 'state is rolled back.*in .state.replaced-1.*then has changed'
 }
 try "--recover sets aside the file by which the job has replaced an open one" replaced_open
 replaced_closed() {

@@ -12,7 +12,7 @@ unbalanced
 needs_fail_points
 
 # script [ARGUMENT...]: runs the bash script on standard input as alice, in the step's directory, and prints all its
-# output. A job stops at "gate N" until "pass N". The gates lie where the witness does not look.
+# output but the account of a restore. A job stops at "gate N" until "pass N". The gates lie where the witness does not look.
 script() {
 	lab sh -u alice n1 timeout 250 bash -ec 'mkdir -p "$1"; cd "$1"; export gates=/run/lock/${1##*/}; shift
 		gate() { : >"$gates.at$1"; until [ -e "$gates.go$1" ]; do sleep 0.1; done; }
@@ -24,8 +24,9 @@ script() {
 		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
 		end() { { mosixctl kill -KILL "$1" >/dev/null; wait "$1" || true; } 2>/dev/null; }
 		go_beyond() { await 1; save "$1" saved; pass 1; await 2; }
-		show() { for f; do echo "$f:" $(tr "\0" 0 <"$f"); done; }
-		eval "$0"' "$(cat)" "$(directory)" "$@" 2>&1 </dev/null | sed "s,$(directory)/,,g"
+		show() { for f; do echo "$f:" $(tr "\0" 0 <"$f" | sed "/: the job has appended to /d"); done; }
+		eval "$0"' "$(cat)" "$(directory)" "$@" 2>&1 </dev/null |
+		sed -E "s,$(directory)/,,g; /^mosix.*; the restore (moves|renames|copies) /d"
 }
 directory() { echo "/home/alice/later-$$-$steps"; }
 on_exit 'lab sh n1 sh -c "rm -rf /home/alice/later-* /run/lock/later-* /run/mosix-fail/witness.*"'
@@ -52,6 +53,39 @@ closed: old 1 2 3
 }
 try "appended files and streams come out as from one run, also at a second restore" appended n1 n2
 ! campaign || try "so they do if the job was saved away" appended n2 n2
+
+account() {
+	assert_eq "$(script <<-'SH'
+		echo 1 >in; echo 1 >tmp
+		job=$(mosix-run -d -n n1 -o out bash -c 'exec 3>>log 4<tmp; gate 1; echo 2 >&3; echo 2 >new; rm in tmp; gate 2')
+		go_beyond "$job"; pass 2; mosixctl wait "$job"
+		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -oE '(appended to|removed|write over) [^ ]*' | xargs
+		job=$(mosix-run -d -n n2 --restore saved 2>/dev/null); mosixctl wait "$job" &>/dev/null || true
+		until grep -q 'write over' out; do sleep 0.1; done
+		grep -oE '(appended to|removed|write over|puts back) [^ ]*' out | xargs
+		mosixctl explain "$job" | tr -s '\n ' ' ' | grep -o 'appended to [^ ]*'
+		cat ".mosix-later-1$PWD/new"
+	SH
+	)" "appended to log removed in write over new;
+puts back tmp appended to log removed in write over new;
+appended to log
+2"
+}
+try "--verify, a detached job's output and explain give the account of a restore" account
+
+no_room_for_copy() {
+	lab sh n1 mount -m -t tmpfs -o "size=20m,uid=$(lab sh n1 id -u alice)" small "$(directory)"
+	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
+	assert_match "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'gate 1; head -c 11M /dev/urandom >big; gate 2' &
+		go_beyond $!; end $!; pass 2
+		mosix-run -n n1 --restore saved || ls -A
+		mosix-run -n n1 --overwrite --restore saved 2>/dev/null; echo done
+	SH
+	)" $'--overwrite needs no copy.*No space left[^\n]*\nbig\nsaved\ndone$'
+	lab sh n1 umount -l "$(directory)"
+}
+try "without room for a copy the restore is refused, and --overwrite goes on" no_room_for_copy
 
 not_own() {
 	lab sh -u alice n1 mkdir "$(directory)"
@@ -104,7 +138,7 @@ held: 1 2 2
 by-thread: 1 2 2
 read: 1 2
 out: 1 2
-.out.later-1 .read.later-1"
+.by-thread.later-1 .held.later-1 .out.later-1 .read.later-1"
 }
 try "a file that another program has open for writing is not cut, but the shell's own output is" held
 

@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
@@ -28,6 +29,7 @@
 
 #define FIRST_RETRY_SECONDS 2u
 #define RETRY_SECONDS 60u
+#define STOPPING_SECONDS 300u /* after that, a job has evidently survived its signal */
 #define DELAYS_MAX 60u
 #define REQUESTS_MAX 16
 #define USEC 1000000
@@ -330,6 +332,7 @@ void checkpoints_done(struct job *j)
 	while (j->checkpoints.requests)
 		fail_request(j, j->checkpoints.requests, ESRCH, why);
 	free(j->checkpoints.problem);
+	free(j->checkpoints.notices.of_restore);
 }
 
 /* ------------------------------------------------------------------ series */
@@ -391,7 +394,7 @@ void checkpoint_tick(struct job *j)
 	/* Count from the job's start, so that a restart of mosixd delays no checkpoint. */
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
-	if (!every || now < c->due_usec)
+	if (!every || now < MAX(c->due_usec, c->stops_until_usec) || j->timed_out)
 		return;
 	r = check_can_save(j, &e);
 	if (r == -EBUSY || r == -EAGAIN || r == -EHOSTUNREACH)
@@ -400,6 +403,22 @@ void checkpoint_tick(struct job *j)
 		r = checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e);
 	if (r < 0)
 		series_failed(j, e.text);
+}
+
+/* Restored from such a checkpoint, the job would merely finish stopping. */
+void checkpoints_note_signal(struct job *j, uint32_t signal)
+{
+	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
+	struct job_checkpoints *c = &j->checkpoints;
+
+	if (signal != SIGTERM && signal != SIGINT)
+		return;
+	c->stops_until_usec = clock_usec() + (int64_t)STOPPING_SECONDS * USEC;
+	if (!c->req || !c->who.by_daemon || c->parks || c->gen != j->copy.gen)
+		return;
+	if (!j->spec->spread)
+		(void)send_order(j, c->req, &m);
+	checkpoint_fail(j, "It has ended");
 }
 
 bool checkpoint_describe(const struct job *j, struct err *ret)

@@ -11,7 +11,6 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
-#include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/hash.h"
@@ -25,6 +24,7 @@
 
 #define QUIET_MS 3600000
 #define WRITE_SECONDS 60
+#define HELD_BYTES_MAX 16384
 
 char *save_notice_path(const Mosix__JobSpec *s)
 {
@@ -62,20 +62,32 @@ static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char
 	       fd_write_full(fd, line, strlen(line)) == 0;
 }
 
-static void append_to_output(const struct job *j, const char *text)
+struct line {
+	char s[ERR_MAX + 16];
+};
+
+static struct line line_of(const char *text)
+{
+	struct line line;
+	struct err safe;
+
+	err_set(&safe, 0, "%s", text);
+	snprintf(line.s, sizeof(line.s), "mosix-run: %s\n", text_make_safe(safe.text));
+	return line;
+}
+
+static void append_to_output(const struct job *j, const char *lines)
 {
 	static const struct child_setup setup = {
 		.name = "mosix-notice", .unblock_signals = true, .close_fds = true};
 	_cleanup_free_ char *path = save_notice_path(j->spec);
 	struct process child = PROCESS_NULL;
-	char line[ERR_MAX + 16];
 
 	if (!path)
 		return;
-	snprintf(line, sizeof(line), "mosix-run: %s\n", text);
 	child.pid = child_fork(&setup, &child.pidfd);
 	if (child.pid == 0)
-		_exit(!append_as_user(j->spec, path, line));
+		_exit(!append_as_user(j->spec, path, lines));
 	(void)reaper_take(j->d->loop, &child);
 	process_close(&child);
 }
@@ -95,7 +107,6 @@ void save_notice_tell(struct job *j, const char *text)
 {
 	struct save_notices *told = &j->checkpoints.notices;
 	const uint64_t hash = hash_reason(text);
-	struct err notice;
 
 	for (unsigned int i = 0; i < told->count; i++)
 		if (told->hashes[i] == hash)
@@ -104,33 +115,43 @@ void save_notice_tell(struct job *j, const char *text)
 		return;
 	told->hashes[told->count++] = hash;
 	told->last_ms = clock_ms();
-	err_set(&notice, 0, "%s", text);
 	if (j->spec->detach)
-		append_to_output(j, text_make_safe(notice.text));
-	deputy_send_notice(j, notice.text);
+		append_to_output(j, line_of(text).s);
+	deputy_send_notice(j, text);
+}
+
+static bool is_being_restored(const struct job *j)
+{
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+		return j->spec->restore_file != NULL;
+	return j->checkpoints.recoveries && j->end_reason[0];
 }
 
 void save_notice_hold(struct job *j, const char *text)
 {
-	static const char several[] =
-		"several files have changed, and home's log names them; the first";
-	struct err *held = &j->checkpoints.notices.of_recovery;
+	struct job *root = j->spec->parent ? jobs_find(j->d, j->spec->parent) : j;
+	const struct line line = line_of(text);
+	const char *held;
+	char *all;
 
-	if (!j->checkpoints.recoveries || !strstr(text, KEPT_MISMATCH))
+	if (!root || !root->spec->detach || !is_being_restored(j))
 		return;
-	if (!*held->text)
-		err_set(held, 0, "%s", text);
-	else if (!strstr(held->text, several))
-		err_wrap(held, 0, "%s", several);
+	held = root->checkpoints.notices.of_restore ? root->checkpoints.notices.of_restore : "";
+	if (strlen(held) > HELD_BYTES_MAX || strstr(held, line.s) ||
+	    asprintf(&all, "%s%s", held, line.s) < 0)
+		return;
+	free(root->checkpoints.notices.of_restore);
+	root->checkpoints.notices.of_restore = all;
+	if (!is_being_restored(root))
+		save_notice_restored(root);
 }
 
-void save_notice_recovered(struct job *j)
+void save_notice_restored(struct job *j)
 {
-	struct err *held = &j->checkpoints.notices.of_recovery;
+	_cleanup_free_ char *held = steal_ptr(j->checkpoints.notices.of_restore);
 
-	if (*held->text)
-		save_notice_tell(j, held->text);
-	*held->text = '\0';
+	if (held)
+		append_to_output(j, held);
 }
 
 void save_notice_succeeded(struct job *j)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells a job's user, on the job's standard error, of trouble with its series. */
+/* Tells a job's user, on the job's standard error, of its restore and of trouble with its series.
+ */
 #ifndef MOSIX_DAEMON_HOME_SAVED_SAVE_NOTICE_H
 #define MOSIX_DAEMON_HOME_SAVED_SAVE_NOTICE_H
 
@@ -17,7 +18,7 @@ struct save_notices {
 	uint64_t hashes[SAVE_NOTICES_MAX];
 	unsigned int count;
 	int64_t last_ms;
-	struct err of_recovery; /* not told yet */
+	char *of_restore; /* lines that are not in the output yet, or NULL */
 };
 
 /* Does nothing if the user has been told that already. */
@@ -25,11 +26,11 @@ void save_notice_tell(struct job *j, const char *text);
 /* Call it after a flawless checkpoint. Allows the same notices again, unless one is recent. */
 void save_notice_succeeded(struct job *j);
 /*
- * Holds back a guest's first warning of a changed file until save_notice_recovered(). An earlier
- * line in the job's output would keep the recovery from cutting that file.
+ * Takes a guest's notice about @j. Those of a restore go to a detached job's output, but only at
+ * save_notice_restored(). An earlier line there would keep the restore from cutting that file.
  */
 void save_notice_hold(struct job *j, const char *text);
-void save_notice_recovered(struct job *j);
+void save_notice_restored(struct job *j);
 /* Returns the absolute path of a detached job's output, which the caller frees, or NULL. */
 char *save_notice_path(const Mosix__JobSpec *s);
 

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/child.h"
@@ -38,6 +40,9 @@ struct question {
 static struct {
 	enum { LATER_IDLE, LATER_WATCHED, LATER_MARKED, LATER_UNSEEN } state;
 	struct question question;
+	char restores[PATH_MAX]; /* the checkpoint */
+	int64_t restores_since_ms;
+	struct witness_request closed; /* only its files */
 	struct inspector inspector;
 	ev_timer flush;
 	ev_tstamp flush_until;
@@ -129,6 +134,16 @@ static int send_request(const struct job_copy *c, struct witness_request *m)
 	return 0;
 }
 
+static void add_files_of_restore(struct witness_request *m)
+{
+	struct witness_file f = {WITNESS_RESTORES, (uint64_t)(clock_ms() - later.restores_since_ms),
+				 later.restores};
+
+	witness_add_file(m, &f);
+	for (struct unpacker u = witness_data(&later.closed); witness_next_file(&u, &f);)
+		witness_add_file(m, &f);
+}
+
 static int ask(const struct job_copy *c, const void *question, void *ret)
 {
 	const struct question *q = question;
@@ -146,6 +161,8 @@ static int ask(const struct job_copy *c, const void *question, void *ret)
 	};
 	memcpy(m->checkpoint, q->checkpoint, sizeof(m->checkpoint));
 	r = q->kind == WITNESS_ARRIVE ? 0 : add_files(c, m);
+	if (q->kind == WITNESS_REWIND)
+		add_files_of_restore(m);
 	return r < 0 ? r : send_request(c, m);
 }
 
@@ -269,6 +286,8 @@ void later_writes_note_restore(const Mosix__CheckpointRequest *order)
 		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
 		.deputy = (pid_t)order->deputy_pid,
 	};
+	snprintf(later.restores, sizeof(later.restores), "%s", order->path ? order->path : "/");
+	later.restores_since_ms = clock_ms();
 	held_warnings.is_on = true;
 }
 
@@ -280,6 +299,14 @@ void later_writes_warn(struct guest *g, const char *text)
 	if (!held_warnings.is_on ||
 	    ARRAY_APPEND(held_warnings.list, ARRAY_NO_CAPACITY, held_warnings.count, line) < 0)
 		move_warn_of_harm(g, text);
+}
+
+void later_writes_note_closed_file(const struct engine_event *ev)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.*s", (int)ev->data_len, (const char *)ev->data);
+	witness_add_file(&later.closed, &(struct witness_file){WITNESS_MAY_WRITE, ev->bytes, path});
 }
 
 void later_writes_release(struct guest *g)
@@ -340,6 +367,8 @@ static int rewind_job(struct guest *g, struct err *e)
 
 	if (g->copy.spec->roll_back)
 		later.question.flags |= WITNESS_ROLL_BACK;
+	if (g->copy.spec->overwrite)
+		later.question.flags |= WITNESS_OVERWRITE;
 	r = call_witness(&g->copy, WITNESS_REWIND, REWIND_MS, &m);
 	later_writes_release(g);
 	if (r == -ENOTTY || (r == 0 && m.error && !m.len)) {

@@ -5,6 +5,7 @@
 #include <linux/limits.h>
 
 #include "common/cleanup.h"
+#include "common/file_birth.h"
 #include "mfsfuse/server/delegation/delegations.h"
 
 static int xattr_name(const char *s, size_t len, char ret[XATTR_NAME_MAX + 1])
@@ -76,6 +77,10 @@ int op_getxattr(struct request *rq, struct reply *rp)
 		r = open_node_as_user(rq, -ENODATA, &node);
 	if (r < 0)
 		return r;
+	if (strcmp(name, FILE_BIRTH_XATTR) == 0 && size == sizeof(int64_t)) {
+		le_put(rp->out.data, (uint64_t)file_birth_here(node.fd), sizeof(int64_t));
+		return put_size(rp, (ssize_t)size, size);
+	}
 	return put_size(rp, getxattr(fd_path(node.fd).s, name, rp->out.data, size), size);
 }
 

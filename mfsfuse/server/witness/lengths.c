@@ -13,6 +13,7 @@
 
 #define WALK_NAMES_MAX 1024u
 #define WALK_DIRS_MAX 128
+#define WHOLE_BYTES_MAX (128u << 20) /* of all files that one request hashes whole */
 
 /* A search of the job's working directories, nearest files first. */
 struct walk {
@@ -63,6 +64,10 @@ static void walk_directory(struct walk *walk, const char *top)
 
 	if (local_files_open(files, top, &file) < 0 || fd_opendir(file.fd, ".", &dir) < 0)
 		return;
+	{
+		WITH_TRAIL(t, walk->w);
+		trail_place(t, &file.key, top, false);
+	}
 	while (walk->names++ < WALK_NAMES_MAX && (e = readdir(dir))) {
 		char path[PATH_MAX + NAME_MAX + 1];
 
@@ -91,7 +96,8 @@ static size_t list_changed(struct watch *w, struct file_facts **ret)
 }
 
 /* Returns true if the job is likely to append to the file. */
-static bool note_length(struct watch *w, const struct local_file *file, uint64_t sum)
+static bool note_length(struct watch *w, const struct local_file *file, uint64_t sum,
+			uint64_t whole)
 {
 	WITH_TRAIL(t, w);
 	struct trail_file *f = trail_find(t, &file->key);
@@ -101,28 +107,95 @@ static bool note_length(struct watch *w, const struct local_file *file, uint64_t
 	f->state = FILE_MEASURED;
 	f->now.bytes = (uint64_t)file->st.st_size;
 	f->now.sum = sum;
+	f->now.whole = whole;
 	if (!f->facts.seen_nsec)
 		f->facts.seen_nsec = clock_read_nsec(CLOCK_REALTIME);
 	return f->now.use == WITNESS_APPENDS || f->now.use == WITNESS_STREAM ||
 	       (f->now.use == WITNESS_CLOSED && f->facts.written > f->facts.created);
 }
 
-static void measure_changed(struct watch *w)
+/* Opens the file where it is now, and notes that place if its directory has none. */
+static bool find_file(struct watch *w, const struct file_facts *facts, struct local_file *ret)
+{
+	char dir[PATH_MAX];
+
+	if (local_files_locate(watch_files(w), &facts->dir, dir) < 0)
+		return false;
+	{
+		WITH_TRAIL(t, w);
+		trail_place(t, &facts->dir, dir, false);
+	}
+	return local_files_open_in(watch_files(w), dir, facts->name, ret) == 0 &&
+	       local_file_is(ret, &facts->key);
+}
+
+/* The checkpoint has the sums of open files. The job has not written one that is older than it. */
+static bool needs_whole_sum(struct watch *w, const struct witness_request *m,
+			    const struct local_file *file)
+{
+	WITH_TRAIL(t, w);
+	const struct trail_file *f = trail_find(t, &file->key);
+
+	return f && f->now.use == WITNESS_CLOSED &&
+	       (uint64_t)file_time_nsec(file->st.st_mtim) / 1000 + 1000000 >= m->first_start_usec;
+}
+
+static void measure_changed(struct watch *w, const struct witness_request *m)
 {
 	_cleanup_free_ struct file_facts *changed = NULL;
 	const size_t count = list_changed(w, &changed);
+	uint64_t room = WHOLE_BYTES_MAX;
 	LOCAL_FILE(file);
 
 	for (size_t i = 0; i < count; i++) {
-		_cleanup_fd_ int fd = -1;
+		_cleanup_fd_ int fd =
+			find_file(w, &changed[i], &file) ? local_file_read(&file) : -1;
+		const uint64_t bytes = fd < 0 ? 0 : (uint64_t)file.st.st_size;
 		struct sample sample;
+		uint64_t whole = 0;
 
-		if (local_files_find(watch_files(w), &changed[i], &file) == 0)
-			fd = local_file_read(&file);
+		if (fd < 0 || !local_files_sample(fd, bytes, &sample))
+			continue;
+		if (!sample.is_telling && bytes <= room && needs_whole_sum(w, m, &file)) {
+			whole = local_files_sum(fd, bytes);
+			room -= bytes;
+		}
 		/* After a power cut, the file must still have what the job will not write again. */
-		if (fd >= 0 && local_files_sample(fd, (uint64_t)file.st.st_size, &sample) &&
-		    note_length(w, &file, sample.sum))
+		if (note_length(w, &file, sample.sum, whole))
 			watch_sync(steal_fd(&fd));
+	}
+}
+
+/* ------------------------------------------------------------------ directories */
+
+static size_t list_placed(struct watch *w, struct object_key **ret)
+{
+	size_t count = 0, room = 0;
+	WITH_TRAIL(t, w);
+
+	for (const struct trail_file *f = t->files; f; f = f->hh.next)
+		if (f->path)
+			(void)ARRAY_APPEND(*ret, room, count, f->facts.key);
+	return count;
+}
+
+/* The job's memory and the new checkpoint know a directory by the path that it has now. */
+static void follow_directories(struct watch *w)
+{
+	_cleanup_free_ struct object_key *dirs = NULL;
+	const size_t count = list_placed(w, &dirs);
+	LOCAL_FILE(file);
+
+	for (size_t i = 0; i < count; i++) {
+		char path[PATH_MAX];
+
+		if (!watch_find_place(w, &dirs[i], path) ||
+		    (local_files_open(watch_files(w), path, &file) == 0 &&
+		     local_file_is(&file, &dirs[i])) ||
+		    local_files_locate(watch_files(w), &dirs[i], path) < 0)
+			continue;
+		WITH_TRAIL(t, w);
+		trail_place(t, &dirs[i], path, true);
 	}
 }
 
@@ -157,7 +230,7 @@ static void add_open_files(struct watch *w, const struct witness_request *m)
 
 	forget_uses(w);
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
-		if (f.use != WITNESS_WORKS_IN)
+		if (f.use < WITNESS_WORKS_IN)
 			add_open_file(&k, &f);
 	local_files_each_stream(watch_files(w), m->deputy, add_open_file, &k);
 }
@@ -171,6 +244,7 @@ void lengths_prepare(struct watch *w, const struct witness_request *m)
 		WITH_TRAIL(t, w);
 		trail_make_room(t);
 	}
+	follow_directories(w);
 	add_open_files(w, m);
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use == WITNESS_WORKS_IN)
@@ -179,7 +253,7 @@ void lengths_prepare(struct watch *w, const struct witness_request *m)
 		walk_directory(&walk, walk.dirs[i]);
 	for (size_t i = 0; i < walk.dir_count; i++)
 		free(walk.dirs[i]);
-	measure_changed(w);
+	measure_changed(w, m);
 }
 
 /* The epoch begins before the measuring, so that it covers each write beyond a length. */
@@ -190,7 +264,7 @@ void lengths_mark(struct watch *w, const struct witness_request *m)
 		t->epoch++;
 	}
 	add_open_files(w, m);
-	measure_changed(w);
+	measure_changed(w, m);
 	WITH_TRAIL(t, w);
 	trail_mark(t, m->checkpoint);
 }
@@ -198,7 +272,7 @@ void lengths_mark(struct watch *w, const struct witness_request *m)
 void lengths_adopt(struct watch *w, const struct witness_request *m, uint32_t epoch)
 {
 	add_open_files(w, m);
-	measure_changed(w);
+	measure_changed(w, m);
 	WITH_TRAIL(t, w);
 	trail_adopt(t, epoch);
 }

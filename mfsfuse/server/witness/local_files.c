@@ -7,6 +7,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include <linux/openat2.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -18,8 +20,9 @@
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/block_hash.h"
 
-#define EVENTS (FAN_MODIFY | FAN_CREATE | FAN_RENAME | FAN_DELETE_SELF | FAN_ONDIR)
+#define EVENTS (FAN_MODIFY | FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF | FAN_ONDIR)
 #define TOPS_MAX 256
+#define PIECE_BYTES ((size_t)256 << 10)
 #define END_BYTES ((size_t)16 << 10)
 
 struct local_files {
@@ -132,6 +135,7 @@ int local_files_open(const struct local_files *all, const char *path, struct loc
 	const int r = local_files_become_user(all);
 
 	local_file_done(ret);
+	ret->key = ret->dir_key = (struct object_key){0};
 	if (r < 0 || len >= sizeof(ret->path))
 		return r < 0 ? r : -ENAMETOOLONG;
 	memcpy(ret->path, path, len + 1);
@@ -141,7 +145,7 @@ int local_files_open(const struct local_files *all, const char *path, struct loc
 	ret->name = ret->path + dir_len;
 	if (ret->dir < 0)
 		return ret->dir;
-	ret->fd = openat(ret->dir, ret->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	ret->fd = openat(ret->dir, *ret->name ? ret->name : ".", O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	if (ret->fd < 0 || fstat(ret->fd, &ret->st) < 0)
 		return -ENOENT;
 	if (object_key(ret->fd, &ret->key) < 0)
@@ -154,23 +158,33 @@ int local_files_open(const struct local_files *all, const char *path, struct loc
 	return -EREMOTE;
 }
 
-int local_files_find(const struct local_files *all, const struct file_facts *facts,
-		     struct local_file *ret)
+int local_files_locate(const struct local_files *all, const struct object_key *dir,
+		       char ret[PATH_MAX])
 {
-	for (size_t i = 0; i < all->count; i++) {
-		_cleanup_fd_ int dir = open_handle(&all->tops[i], &facts->dir);
-		char path[PATH_MAX + sizeof(facts->name)];
-		size_t len;
+	LOCAL_FILE(file);
 
-		if (dir < 0 || fd_read_path(dir, path) < 0)
-			continue;
-		len = path[1] ? strlen(path) : 0;
-		snprintf(path + len, sizeof(path) - len, "/%s", facts->name);
-		if (local_files_open(all, path, ret) == 0 &&
-		    memcmp(&ret->key, &facts->key, sizeof(ret->key)) == 0)
+	for (size_t i = 0; i < all->count; i++) {
+		_cleanup_fd_ int fd = open_handle(&all->tops[i], dir);
+
+		if (fd >= 0 && fd_read_path(fd, ret) >= 0 && *ret == '/' &&
+		    local_files_open(all, ret, &file) == 0 && local_file_is(&file, dir))
 			return 0;
 	}
 	return local_files_become_user(all) < 0 ? -EPERM : -ENOENT;
+}
+
+int local_files_open_in(const struct local_files *all, const char *dir, const char *name,
+			struct local_file *ret)
+{
+	char path[PATH_MAX + NAME_MAX + 2];
+
+	snprintf(path, sizeof(path), "%s/%s", dir[1] ? dir : "", name);
+	return local_files_open(all, path, ret);
+}
+
+bool local_file_is(const struct local_file *f, const struct object_key *key)
+{
+	return memcmp(&f->key, key, sizeof(*key)) == 0;
 }
 
 void local_files_each_stream(const struct local_files *all, pid_t deputy,
@@ -219,4 +233,19 @@ bool local_files_sample(int fd, uint64_t bytes, struct sample *ret)
 	*ret = (struct sample){le_get64(hash),
 			       head + tail == bytes || !memchr(buf, 0, head + tail)};
 	return true;
+}
+
+uint64_t local_files_sum(int fd, uint64_t bytes)
+{
+	_cleanup_free_ uint8_t *piece = malloc(PIECE_BYTES);
+	uint64_t sum = 0;
+
+	for (uint64_t at = 0; at < bytes; at += PIECE_BYTES) {
+		const size_t len = MIN(bytes - at, PIECE_BYTES);
+
+		if (!piece || pread(fd, piece, len, (off_t)at) != (ssize_t)len)
+			return 0;
+		sum = XXH3_64bits_withSeed(piece, len, sum);
+	}
+	return sum | 1;
 }

@@ -42,8 +42,12 @@ bool local_files_stat(const struct local_files *all, const struct object_key *ke
  * negative errno: -EREMOTE, with ret->st set, if the file lies elsewhere.
  */
 int local_files_open(const struct local_files *all, const char *path, struct local_file *ret);
-int local_files_find(const struct local_files *all, const struct file_facts *facts,
-		     struct local_file *ret);
+int local_files_open_in(const struct local_files *all, const char *dir, const char *name,
+			struct local_file *ret);
+/* Finds the path that the directory has now. */
+int local_files_locate(const struct local_files *all, const struct object_key *dir,
+		       char ret[PATH_MAX]);
+bool local_file_is(const struct local_file *f, const struct object_key *key);
 
 /* Visits the files that @deputy writes. */
 void local_files_each_stream(const struct local_files *all, pid_t deputy,
@@ -59,6 +63,8 @@ struct sample {
 
 /* Hashes both ends of the first @bytes of @fd. Returns false if it cannot read them. */
 bool local_files_sample(int fd, uint64_t bytes, struct sample *ret);
+/* Hashes all of them. Returns 0 if it cannot read them. */
+uint64_t local_files_sum(int fd, uint64_t bytes);
 
 static inline int64_t file_time_nsec(struct timespec t)
 {

@@ -8,12 +8,11 @@
 #include <unistd.h>
 
 #include "common/array.h"
-#include "common/err.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "mfsfuse/server/exports.h"
 
 #define DEPTH_MAX 32
-#define NAMES_BYTES 300
 
 static struct step *add_step(struct plan *p, const struct trail_file *f)
 {
@@ -37,13 +36,13 @@ static void add_trail(struct plan *p, const uint8_t *checkpoint)
 	p->has_gap = t->gap >= p->epoch;
 	p->is_blind = !p->epoch;
 	for (const struct trail_file *f = t->files; p->epoch && f; f = f->hh.next)
-		if (f->facts.written >= p->epoch || trail_length_at(f, p->epoch).use)
+		if (f->facts.written || trail_length_at(f, p->epoch).use)
 			(void)add_step(p, f);
 }
 
 static struct step *find_step(const struct plan *p, const struct object_key *key)
 {
-	for (size_t i = 0; i < p->count; i++)
+	for (size_t i = 0; key->fsid && i < p->count; i++)
 		if (memcmp(&p->steps[i].facts.key, key, sizeof(*key)) == 0)
 			return &p->steps[i];
 	return NULL;
@@ -54,19 +53,90 @@ static bool may_show(const struct plan *p, const char *path)
 	return !p->peer || exports_show(p->peer, path);
 }
 
-static void decide(struct plan *p, struct step *s, const char *path, enum verdict verdict)
+int plan_open(const struct plan *p, const struct step *s, struct local_file *ret)
 {
-	if (!s || !verdict)
+	const int r = local_files_open(watch_files(p->w), s->path, ret);
+
+	if (r < 0 && r != -EREMOTE)
+		return r;
+	return local_file_is(ret, &s->found) ? 0 : -ENOENT;
+}
+
+/* ------------------------------------------------------------------ names */
+
+/* Sets the path under which the restored job will use the file, whatever others have moved. */
+static void find_path(struct plan *p, struct step *s, int depth)
+{
+	struct step *parent = s->path ? NULL : find_step(p, &s->facts.dir);
+	char found[PATH_MAX];
+	const char *dir = found;
+
+	if (s->path || !s->facts.name[0] || depth == DEPTH_MAX)
 		return;
-	if (!may_show(p, path)) {
-		p->is_blind |= s->facts.written >= p->epoch;
-		return;
+	if (parent && parent->facts.created >= p->epoch) {
+		find_path(p, parent, depth + 1);
+		dir = parent->path;
+	} else if (!watch_find_place(p->w, &s->facts.dir, found) &&
+		   local_files_locate(watch_files(p->w), &s->facts.dir, found) < 0) {
+		dir = NULL;
 	}
-	s->path = strdup(path);
-	if (s->path)
-		s->verdict = verdict;
-	else
+	if (dir && asprintf(&s->path, "%s/%s", dir[1] ? dir : "", s->facts.name) < 0) {
+		s->path = NULL;
 		p->has_gap = true;
+	}
+}
+
+/* True if the restore puts a saved file at @path. @now is what it has put there, or NULL. */
+static bool comes_back(const struct plan *p, const char *path, const struct stat *now)
+{
+	struct witness_file f;
+
+	if (!p->is_preview)
+		return now && file_time_nsec(now->st_ctim) >= p->begun_nsec &&
+		       file_time_nsec(now->st_mtim) < p->begun_nsec;
+	for (struct unpacker u = witness_data(p->request); witness_next_file(&u, &f);)
+		if (f.use == WITNESS_COMES_BACK && strcmp(f.path, path) == 0)
+			return true;
+	return false;
+}
+
+/* For a file that the trail does not have. All from its offset on may be newer. */
+static void add_unknown_file(struct plan *p, const struct witness_file *f,
+			     const struct local_file *file, enum verdict verdict, enum keep keep)
+{
+	struct step *s;
+
+	if (!S_ISREG(file->st.st_mode) || (uint64_t)file->st.st_size <= f->offset ||
+	    !may_show(p, f->path) || !(s = add_step(p, NULL)))
+		return;
+	*s = (struct step){.verdict = verdict,
+			   .keep = p->overwrites || p->original_runs ? KEEP_NOTHING : keep,
+			   .path = strdup(f->path),
+			   .length.bytes = f->offset,
+			   .found = file->key,
+			   .bytes = (uint64_t)file->st.st_size};
+	if (!s->path) {
+		p->count--;
+		p->has_gap = true;
+	}
+}
+
+/* The job may have written it before the witness began to watch, or where that cannot. */
+static void note_closed_file(struct plan *p, const struct witness_file *f)
+{
+	LOCAL_FILE(file);
+	const int r = local_files_open(watch_files(p->w), f->path, &file);
+
+	for (const struct step *s = p->steps; s < p->steps + p->count; s++)
+		if (s->verdict && strcmp(s->path, f->path) == 0)
+			return;
+	if (r < 0 && r != -EREMOTE)
+		return;
+	if (f->offset)
+		add_unknown_file(p, f, &file, r < 0 || !p->epoch ? VERDICT_UNKNOWN : VERDICT_SHARED,
+				 KEEP_TAIL);
+	else
+		add_unknown_file(p, f, &file, VERDICT_NONE, KEEP_WHOLE);
 }
 
 static void note_open_file(void *arg, const struct witness_file *f)
@@ -75,17 +145,25 @@ static void note_open_file(void *arg, const struct witness_file *f)
 	LOCAL_FILE(file);
 	const int r = local_files_open(watch_files(p->w), f->path, &file);
 	struct step *s = r == 0 ? find_step(p, &file.key) : NULL;
-	const bool may_repeat =
-		f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && (r < 0 || !p->epoch));
 
 	if (r < 0 && r != -EREMOTE)
 		return;
 	if (r < 0 && f->use == WITNESS_WORKS_IN && may_show(p, f->path))
 		p->is_blind |= faccessat(file.fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
-	if (s)
-		s->use = MAX(s->use, f->use);
-	else if (may_repeat && S_ISREG(file.st.st_mode) && (uint64_t)file.st.st_size > f->offset)
-		decide(p, add_step(p, NULL), f->path, VERDICT_UNKNOWN);
+	if (!s) {
+		const bool is_unwatched = r < 0 || !p->epoch;
+
+		if (f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && is_unwatched))
+			add_unknown_file(p, f, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
+		else if (f->use == WITNESS_WRITES && !comes_back(p, f->path, &file.st))
+			add_unknown_file(p, f, &file, is_unwatched ? VERDICT_NONE : VERDICT_SHARED,
+					 KEEP_TAIL);
+		return;
+	}
+	s->use = MAX(s->use, f->use);
+	s->overwrites |= f->use == WITNESS_WRITES;
+	if (!s->path && f->use != WITNESS_WORKS_IN)
+		s->path = strdup(f->path);
 }
 
 /* ------------------------------------------------------------------ verdicts */
@@ -147,7 +225,6 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 static enum verdict judge_length(const struct plan *p, const struct step *s,
 				 const struct local_file *f)
 {
-	const bool appends = s->length.use == WITNESS_APPENDS || s->length.use == WITNESS_STREAM;
 	_cleanup_fd_ int fd = local_file_read(f);
 	struct sample sample;
 
@@ -155,7 +232,13 @@ static enum verdict judge_length(const struct plan *p, const struct step *s,
 		return s->length.use == WITNESS_STREAM ? VERDICT_SHORTER : VERDICT_CHANGED;
 	if (fd < 0 || !local_files_sample(fd, s->length.bytes, &sample))
 		return VERDICT_DENIED;
-	if (sample.sum != s->length.sum || !(appends || sample.is_telling))
+	if (sample.sum != s->length.sum)
+		return VERDICT_CHANGED;
+	if (s->bytes == s->length.bytes && s->facts.written < p->epoch && !s->length.whole)
+		return VERDICT_NONE;
+	/* The restore itself compares the old part of an open file. */
+	if (s->length.use == WITNESS_CLOSED && !sample.is_telling &&
+	    (!s->length.whole || s->length.whole != local_files_sum(fd, s->length.bytes)))
 		return VERDICT_CHANGED;
 	if (s->bytes == s->length.bytes)
 		return VERDICT_NONE;
@@ -192,36 +275,134 @@ static bool may_change(const struct plan *p, const struct local_file *f, bool cu
 	       (!cuts || faccessat(f->fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0);
 }
 
-static void judge(struct plan *p, struct step *s)
+/* The job's own file is not under its name. @f has that now, or is NULL. */
+static enum verdict judge_name(const struct plan *p, const struct step *s,
+			       const struct local_file *f)
 {
-	enum verdict verdict;
-	LOCAL_FILE(file);
+	const struct step *own = f ? find_step(p, &f->key) : NULL;
+	const bool is_name = !s->facts.key.fsid;
 
-	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0)
-		return;
-	s->bytes = (uint64_t)file.st.st_size;
-	verdict = s->facts.created >= p->epoch ? judge_new(p, s, &file) : judge_old(p, s, &file);
-	if (verdict == VERDICT_CUT || verdict == VERDICT_SET_ASIDE) {
-		if (p->original_runs)
-			verdict = VERDICT_IN_USE;
-		else if (!may_change(p, &file, verdict == VERDICT_CUT))
-			verdict = VERDICT_DENIED;
-		else if (s->facts.unseen >= p->epoch && !p->rolls_back)
-			verdict = VERDICT_UNSEEN;
-	}
-	decide(p, s, file.path, verdict);
+	if (comes_back(p, s->path, f ? &f->st : NULL))
+		return VERDICT_BACK;
+	if (is_name && s->facts.removed >= p->epoch && (!f || own))
+		return VERDICT_REMOVED;
+	/* The restore itself compares the files that the job has open. */
+	if (s->length.use && s->facts.renamed < p->epoch)
+		return VERDICT_NONE;
+	if (!f)
+		return (is_name ? s->facts.foreign >= p->epoch
+				: s->length.last && !s->length.use && !s->facts.removed)
+			       ? VERDICT_GONE
+			       : VERDICT_NONE;
+	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode))
+		return VERDICT_NONE;
+	return VERDICT_TAKEN;
 }
 
-void plan_make(struct plan *p, const struct witness_request *m)
+/* For a file whose directory is gone. The job will make it again, but not that directory. */
+static bool lacks_directory(const struct plan *p, const struct step *s)
 {
-	struct witness_file f;
+	const struct step *parent = find_step(p, &s->facts.dir);
 
-	add_trail(p, m->checkpoint);
+	return s->facts.created >= p->epoch && !s->facts.removed &&
+	       !(parent && parent->facts.created >= p->epoch);
+}
+
+/* The restore itself keeps what else the job may write over in an open file. */
+static enum keep choose_keep(const struct plan *p, const struct step *s, enum verdict judged,
+			     const struct local_file *f)
+{
+	const bool is_old = s->facts.created < p->epoch;
+	const bool is_open = s->use || s->length.use;
+
+	if (p->overwrites || p->original_runs || !S_ISREG(f->st.st_mode) || !s->bytes || !judged ||
+	    judged == VERDICT_BACK || judged == VERDICT_REMOVED ||
+	    faccessat(f->fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
+		return KEEP_NOTHING;
+	if (s->use && !s->overwrites)
+		return KEEP_NOTHING;
+	if (is_old && (judged == VERDICT_CUT || judged == VERDICT_SHARED))
+		return is_open && !s->overwrites ? KEEP_NOTHING
+		       : may_change(p, f, false) ? KEEP_TAIL
+						 : KEEP_WHOLE;
+	return KEEP_WHOLE;
+}
+
+static bool goes_aside(const struct plan *p, const struct step *s)
+{
+	for (int depth = 0; s && s->verdict == VERDICT_INSIDE && depth < DEPTH_MAX; depth++)
+		s = find_step(p, &s->facts.dir);
+	return s && s->verdict == VERDICT_SET_ASIDE;
+}
+
+static enum verdict weaken(const struct plan *p, const struct step *s, enum verdict verdict,
+			   const struct local_file *f)
+{
+	if (verdict != VERDICT_CUT && verdict != VERDICT_SET_ASIDE)
+		return verdict;
+	if (p->original_runs)
+		return VERDICT_IN_USE;
+	if (!may_change(p, f, verdict == VERDICT_CUT))
+		return VERDICT_DENIED;
+	return s->facts.unseen >= p->epoch && !p->rolls_back ? VERDICT_UNSEEN : verdict;
+}
+
+static void judge(struct plan *p, struct step *s)
+{
+	LOCAL_FILE(file);
+	const int r = s->path ? local_files_open(watch_files(p->w), s->path, &file) : -ENOENT;
+	enum verdict verdict;
+
+	if (!s->path || (r < 0 && r != -ENOENT))
+		return;
+	if (!may_show(p, s->path)) {
+		p->is_blind |= s->facts.written >= p->epoch;
+		return;
+	}
+	s->found = file.key;
+	s->bytes = r < 0 ? 0 : (uint64_t)file.st.st_size;
+	if (r < 0 && file.dir < 0 && lacks_directory(p, s))
+		verdict = VERDICT_GONE;
+	else if (r < 0 || !local_file_is(&file, &s->facts.key))
+		verdict = judge_name(p, s, r < 0 ? NULL : &file);
+	else if (comes_back(p, s->path, NULL))
+		verdict = VERDICT_NONE;
+	else if (s->facts.created >= p->epoch)
+		verdict = judge_new(p, s, &file);
+	else if (s->length.use || MAX(s->facts.written, s->facts.foreign) >= p->epoch ||
+		 is_shared(p, &s->facts, &file.st))
+		verdict = judge_old(p, s, &file);
+	else
+		verdict = VERDICT_NONE;
+	s->verdict = weaken(p, s, verdict, &file);
+	if (r == 0 && !goes_aside(p, s))
+		s->keep = choose_keep(p, s, verdict, &file);
+}
+
+void plan_make(struct plan *p)
+{
+	const struct witness_request *m = p->request;
+	struct witness_file f;
+	size_t of_trail;
+
+	p->begun_nsec = INT64_MAX;
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
-		note_open_file(p, &f);
+		if (f.use == WITNESS_RESTORES)
+			p->begun_nsec = clock_read_nsec(CLOCK_REALTIME) -
+					(int64_t)MIN(f.offset, UINT32_MAX) * 1000000;
+	add_trail(p, m->checkpoint);
+	of_trail = p->count;
+	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
+		if (f.use <= WITNESS_WORKS_IN)
+			note_open_file(p, &f);
 	local_files_each_stream(watch_files(p->w), m->deputy, note_open_file, p);
-	for (size_t i = 0; i < p->count; i++)
+	for (size_t i = 0; i < of_trail; i++)
+		find_path(p, &p->steps[i], 0);
+	for (size_t i = 0; i < of_trail; i++)
 		judge(p, &p->steps[i]);
+	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
+		if (f.use == WITNESS_MAY_WRITE)
+			note_closed_file(p, &f);
 }
 
 void plan_done(struct plan *p)
@@ -229,76 +410,4 @@ void plan_done(struct plan *p)
 	for (size_t i = 0; i < p->count; i++)
 		free(p->steps[i].path);
 	free(p->steps);
-}
-
-/* ------------------------------------------------------------------ messages */
-
-static const struct {
-	const char *before, *after;
-} texts[VERDICTS] = {
-	[VERDICT_CUT] = {"the job has appended to ",
-			 " since the checkpoint; a restore moves that part to .NAME.later-N"},
-	[VERDICT_SET_ASIDE] = {"the job has created ",
-			       " since the checkpoint; a restore renames that to .NAME.later-N"},
-	[VERDICT_CREATED] = {"the job has created ",
-			     " since the checkpoint; --roll-back sets such files aside"},
-	[VERDICT_SHARED] = {"another program may have written to ",
-			    " since the checkpoint, so nothing is undone there; look for repeated "
-			    "output"},
-	[VERDICT_HELD] = {"another program has ",
-			  " open for writing, so nothing is cut; look for repeated output, or end "
-			  "that program and restore again"},
-	[VERDICT_CHANGED] = {"cannot undo the changes to ",
-			     " since the checkpoint; check the job's results"},
-	[VERDICT_SHORTER] = {"output from before the checkpoint is missing in ",
-			     "; the job will not write it again"},
-	[VERDICT_UNKNOWN] = {"cannot tell what the job has written to ",
-			     " since the checkpoint, so nothing is cut; look for repeated output, "
-			     "or move a file that the job had open away and restore again"},
-	[VERDICT_UNSEEN] =
-		{"home went down before it had noted who wrote last to ",
-		 ", so nothing is cut; look for repeated output, or restore with --roll-back"},
-	[VERDICT_DENIED] = {"no permission to undo what the job has written to ",
-			    " since the checkpoint; look for repeated output"},
-	[VERDICT_IN_USE] = {"the saved job still runs, so nothing is undone in ",
-			    "; end it before a restore"},
-	[VERDICT_RACED] = {"another program wrote to ",
-			   " at the moment of the cut; check that its output is there"},
-};
-
-static void describe_verdict(const struct plan *p, enum verdict verdict, struct packer *out)
-{
-	char names[NAMES_BYTES + 32];
-	const char *last = "";
-	size_t len = 0, more = 0;
-	struct err line;
-
-	for (size_t i = 0; i < p->count; i++) {
-		if (p->steps[i].verdict != verdict || strcmp(last, p->steps[i].path) == 0)
-			continue;
-		last = p->steps[i].path;
-		if (len && len + strlen(last) > NAMES_BYTES)
-			more++;
-		else
-			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%.*s",
-						len ? ", " : "", NAMES_BYTES, last);
-	}
-	if (!len || !texts[verdict].before)
-		return;
-	if (more)
-		snprintf(names + len, sizeof(names) - len, " and %zu more", more);
-	err_set(&line, 0, "%s%s%s", texts[verdict].before, names, texts[verdict].after);
-	pack_raw(out, line.text, strlen(line.text) + 1);
-}
-
-void plan_describe(const struct plan *p, struct packer *out)
-{
-	static const char gap[] = "home has not seen all that the job has written since the "
-				  "checkpoint; look for half-written files and repeated output";
-
-	/* Success is silent, because standard error may be one of the files. */
-	for (enum verdict v = p->is_preview ? VERDICT_CUT : VERDICT_CREATED; v < VERDICTS; v++)
-		describe_verdict(p, v, out);
-	if (p->is_blind || (p->has_gap && (p->rolls_back || p->is_preview)))
-		pack_raw(out, gap, sizeof(gap));
 }

@@ -11,7 +11,11 @@ enum verdict {
 	VERDICT_CUT,
 	VERDICT_SET_ASIDE,
 	VERDICT_INSIDE, /* a new directory, whose verdict covers it */
+	VERDICT_BACK,   /* the restore has put another file in its place */
 	/* The file stays as it is, with a warning. */
+	VERDICT_REMOVED,
+	VERDICT_GONE,
+	VERDICT_TAKEN,
 	VERDICT_CREATED,
 	VERDICT_SHARED,
 	VERDICT_HELD,
@@ -25,32 +29,45 @@ enum verdict {
 	VERDICTS,
 };
 
+/* What is copied because the restored job may write over it. */
+enum keep {
+	KEEP_NOTHING,
+	KEEP_TAIL,  /* what follows length.bytes, beside the file */
+	KEEP_WHOLE, /* see copies.h */
+};
+
 struct step {
 	enum verdict verdict;
-	char *path;
+	enum keep keep;
+	char *path; /* under which the job knows it; NULL if that is unknown */
 	struct file_facts facts;
 	struct length length;
-	enum witness_use use; /* by the restored job */
-	uint64_t bytes;       /* its present size */
-	unsigned int number;  /* in the name beside it; 0 while there is none */
+	enum witness_use use;    /* by the restored job */
+	bool overwrites;         /* it has the file open, but not for appending */
+	struct object_key found; /* has the name now */
+	uint64_t bytes;          /* its present size */
+	unsigned int number;     /* in the name beside it; 0 while there is none */
 };
 
 struct plan {
 	struct watch *w;
 	const struct request *peer; /* its exports apply; NULL for a request of this node */
-	bool rolls_back, is_preview, original_runs;
+	const struct witness_request *request;
+	bool rolls_back, overwrites, is_preview, original_runs;
 
 	/* plan_make() sets the rest. */
-	uint32_t epoch; /* of the checkpoint; 0 if that is unknown */
-	bool has_gap;   /* the witness has missed a while */
-	bool is_blind;  /* it cannot tell of a place where the job works */
+	uint32_t epoch;            /* of the checkpoint; 0 if that is unknown */
+	bool has_gap;              /* the witness has missed a while */
+	bool is_blind;             /* it cannot tell of a place where the job works */
+	int64_t begun_nsec;        /* when the restore began */
+	char copies_dir[PATH_MAX]; /* see copies.h; empty while there is none */
 	struct step *steps;
 	size_t count, room;
 };
 
-void plan_make(struct plan *p, const struct witness_request *m);
-/* Adds the lines for the user to @out. */
-void plan_describe(const struct plan *p, struct packer *out);
+void plan_make(struct plan *p);
+/* Opens the file that the step has found. Returns 0 or a negative errno. */
+int plan_open(const struct plan *p, const struct step *s, struct local_file *ret);
 void plan_done(struct plan *p);
 
 #endif

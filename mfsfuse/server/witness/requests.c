@@ -9,6 +9,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/witness/account.h"
 #include "mfsfuse/server/witness/lengths.h"
 #include "mfsfuse/server/witness/rewind.h"
 #include "mfsfuse/wire/start_thread.h"
@@ -71,25 +72,28 @@ static int serve_restore(struct watch *w, const struct request *peer,
 	_cleanup_(plan_done) struct plan plan = {
 		.w = w,
 		.peer = peer,
+		.request = m,
 		.rolls_back = m->flags & WITNESS_ROLL_BACK,
+		.overwrites = m->flags & WITNESS_OVERWRITE,
 		.is_preview = is_preview,
 		.original_runs = has_rival(w, m, is_preview ? 0 : DYING_MS),
 	};
+	const bool acts = !is_preview && !plan.original_runs;
 	struct err e;
+	int r;
 
-	plan_make(&plan, m);
-	if (!is_preview && !plan.original_runs && plan.epoch) {
-		const int r = rewind_files(&plan, m, &e);
-
-		if (r < 0) {
-			pack_raw(out, e.text, strlen(e.text) + 1);
-			return r;
-		}
+	plan_make(&plan);
+	r = acts ? rewind_files(&plan, m, &e) : 0;
+	if (r < 0) {
+		pack_raw(out, e.text, strlen(e.text) + 1);
+		return r;
+	}
+	if (acts && plan.epoch) {
 		go_back(w, plan.epoch);
 		follow(w, m);
 		lengths_adopt(w, m, plan.epoch);
 	}
-	plan_describe(&plan, out);
+	account_write(&plan, out);
 	return 0;
 }
 

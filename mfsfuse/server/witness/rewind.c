@@ -9,8 +9,10 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "common/sparse_copy.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/witness/copies.h"
 #include "mfsfuse/server/witness/holders.h"
 
 #define NUMBERS_MAX 100000u
@@ -30,21 +32,21 @@ static struct side_name side_name(const char *name, unsigned int number)
 	return side;
 }
 
-/* Gives the first free name beside @f to the unnamed file @copy or, if that is -1, to @f itself. */
-static int put_beside(struct step *s, const struct local_file *f, int copy)
+/* Gives the first free name beside @f to @f itself, or to a new file whose descriptor it returns.
+ */
+static int put_beside(struct step *s, const struct local_file *f, bool makes_file)
 {
 	for (unsigned int n = 1; n < NUMBERS_MAX; n++) {
 		const struct side_name side = side_name(f->name, n);
-		int r;
+		const int r =
+			makes_file ? openat(f->dir, side.s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+					    0600)
+				   : renameat2(f->dir, f->name, f->dir, side.s, RENAME_NOREPLACE);
 
-		if (copy < 0)
-			r = renameat2(f->dir, f->name, f->dir, side.s, RENAME_NOREPLACE);
-		else
-			r = linkat(AT_FDCWD, fd_path(copy).s, f->dir, side.s, AT_SYMLINK_FOLLOW);
-		if (r == 0)
+		if (r >= 0)
 			s->number = n;
-		if (r == 0 || errno != EEXIST)
-			return r < 0 ? -errno : 0;
+		if (r >= 0 || errno != EEXIST)
+			return r < 0 ? -errno : r;
 	}
 	return -EEXIST;
 }
@@ -56,17 +58,11 @@ static int keep_tail(struct step *s, const struct local_file *f)
 
 	if (from < 0 || dir < 0)
 		return from < 0 ? from : dir;
-	copy = openat(dir, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+	copy = put_beside(s, f, true);
 	if (copy < 0)
-		return -errno;
-	for (off_t at = (off_t)s->length.bytes; (uint64_t)at < s->bytes;) {
-		const ssize_t n =
-			copy_file_range(from, &at, copy, NULL, s->bytes - (uint64_t)at, 0);
-
-		if (n == 0 || (n < 0 && errno != EINTR))
-			return n < 0 ? -errno : -ESTALE;
-	}
-	r = fsync(copy) < 0 ? -errno : put_beside(s, f, copy);
+		return copy;
+	r = sparse_copy_part(from, &f->st, copy,
+			     &(struct sparse_part){.start = (off_t)s->length.bytes});
 	return r == 0 && fsync(dir) < 0 ? -errno : r;
 }
 
@@ -79,31 +75,41 @@ static bool has_other_writer(const struct plan *p, const struct step *s)
 }
 
 /* Does the part of a step that can be undone. */
-static int prepare(const struct plan *p, struct step *s)
+static int prepare(struct plan *p, struct step *s)
 {
+	const bool changes = s->verdict == VERDICT_CUT || s->verdict == VERDICT_SET_ASIDE;
 	LOCAL_FILE(file);
+	int r;
 
-	if (s->verdict != VERDICT_CUT && s->verdict != VERDICT_SET_ASIDE)
+	if (!changes && !s->keep)
 		return 0;
-	if (local_files_find(watch_files(p->w), &s->facts, &file) < 0 || has_other_writer(p, s)) {
+	r = plan_open(p, s, &file);
+	if (changes && (r < 0 || has_other_writer(p, s)))
 		s->verdict = VERDICT_SHARED;
+	if (r < 0) {
+		s->keep = KEEP_NOTHING;
 		return 0;
 	}
-	return s->verdict == VERDICT_CUT ? keep_tail(s, &file) : put_beside(s, &file, -1);
+	if (s->verdict == VERDICT_SET_ASIDE)
+		return put_beside(s, &file, false);
+	if (s->verdict == VERDICT_CUT || s->keep == KEEP_TAIL)
+		return keep_tail(s, &file);
+	return s->keep ? copies_add(p, &file) : 0;
 }
 
 static void undo(const struct plan *p, const struct step *s)
 {
-	const struct side_name side = side_name(s->facts.name, s->number);
-	struct file_facts now = s->facts;
 	LOCAL_FILE(file);
+	struct side_name side;
 
-	if (s->verdict == VERDICT_SET_ASIDE)
-		memcpy(now.name, side.s, sizeof(now.name));
-	if (!s->number || local_files_find(watch_files(p->w), &now, &file) < 0)
+	if (!s->number)
 		return;
+	(void)local_files_open(watch_files(p->w), s->path, &file);
+	if (file.dir < 0)
+		return;
+	side = side_name(file.name, s->number);
 	if (s->verdict == VERDICT_SET_ASIDE)
-		(void)renameat2(file.dir, side.s, file.dir, s->facts.name, RENAME_NOREPLACE);
+		(void)renameat2(file.dir, side.s, file.dir, file.name, RENAME_NOREPLACE);
 	else
 		(void)unlinkat(file.dir, side.s, 0);
 }
@@ -139,7 +145,7 @@ static enum verdict cut(const struct plan *p, const struct step *s, int fd)
 static int open_for_cut(const struct plan *p, const struct step *s)
 {
 	LOCAL_FILE(file);
-	const int r = local_files_find(watch_files(p->w), &s->facts, &file);
+	const int r = plan_open(p, s, &file);
 
 	return r < 0 ? r : reopen_fd(file.fd, O_WRONLY);
 }
@@ -180,11 +186,11 @@ static void cut_batch(const struct plan *p, const struct witness_request *m,
 			steps[i]->verdict = cut(p, steps[i], fds[i]);
 	fd_close(gate);
 	for (size_t i = 0; i < count; i++) {
-		if (steps[i]->verdict == VERDICT_SHARED || steps[i]->verdict == VERDICT_DENIED ||
-		    steps[i]->verdict == VERDICT_HELD)
-			undo(p, steps[i]);
-		else
+		if (steps[i]->verdict != VERDICT_SHARED && steps[i]->verdict != VERDICT_DENIED &&
+		    steps[i]->verdict != VERDICT_HELD)
 			recall(&steps[i]->facts.key);
+		else if (steps[i]->keep != KEEP_TAIL)
+			undo(p, steps[i]);
 		fd_close(fds[i]);
 	}
 }
@@ -199,7 +205,7 @@ static void complete_all(const struct plan *p, const struct witness_request *m)
 
 		if (s->verdict == VERDICT_CUT) {
 			batch[count++] = s;
-		} else if (s->verdict == VERDICT_SET_ASIDE ||
+		} else if (s->verdict == VERDICT_SET_ASIDE || s->verdict == VERDICT_BACK ||
 			   (s->verdict == VERDICT_INSIDE && p->rolls_back)) {
 			WITH_TRAIL(t, p->w);
 			trail_drop(t, trail_find(t, &s->facts.key));
@@ -218,9 +224,12 @@ static int prepare_all(struct plan *p, uint64_t job, struct err *e)
 
 		if (r < 0)
 			return err_sys(e, r,
-				       "cannot keep what the job has written to %s since the "
-				       "checkpoint",
-				       p->steps[i].path);
+				       "cannot keep what the job has written to %.300s since the "
+				       "checkpoint%s",
+				       p->steps[i].path,
+				       p->steps[i].verdict == VERDICT_CUT
+					       ? ""
+					       : " (--overwrite needs no copy)");
 	}
 	credentials_raise();
 	if (FAIL_POINT("witness/kept") < 0 || !watch_is_alive(job))
@@ -237,6 +246,8 @@ int rewind_files(struct plan *p, const struct witness_request *m, struct err *e)
 		complete_all(p, m);
 	for (size_t i = p->count; r < 0 && i > 0; i--)
 		undo(p, &p->steps[i - 1]);
+	if (r < 0)
+		copies_remove(p);
 	credentials_raise();
 	recalls = deleg_barrier_begin();
 	while (recalls && !deleg_barrier_is_done(recalls))

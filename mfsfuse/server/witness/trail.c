@@ -6,9 +6,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/hash.h"
 #include "mfsfuse/wire/hash_table.h"
 
-#define FORMAT 1u
+#define FORMAT 2u
 #define ALL_FILES_MAX (8 * TRAIL_FILES_MAX)
 
 static atomic_uint all_files;
@@ -34,8 +35,10 @@ struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 	const unsigned int max = all_files < ALL_FILES_MAX ? TRAIL_FILES_MAX : 64;
 	struct trail_file *f = trail_find(t, key);
 
-	if (f)
+	if (f) {
+		set_name(f, dir, name);
 		return f;
+	}
 	if (HASH_COUNT(t->files) < max)
 		HASH_ADD_NEW(t->files, facts.key, *key, f);
 	if (!f) {
@@ -47,6 +50,21 @@ struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 	return f;
 }
 
+void trail_place(struct trail *t, const struct object_key *dir, const char *path, bool has_moved)
+{
+	struct trail_file *d = trail_find(t, dir);
+
+	if (!d && dir->fsid)
+		d = trail_add(t, dir, &(struct object_key){0}, "");
+	if (!d || (d->path && !has_moved))
+		return;
+	free(d->path);
+	d->path = strdup(path);
+	for (struct trail_file *f = has_moved ? t->files : NULL; f; f = f->hh.next)
+		if (memcmp(&f->facts.dir, dir, sizeof(*dir)) == 0)
+			f->facts.foreign = t->epoch;
+}
+
 void trail_drop(struct trail *t, struct trail_file *f)
 {
 	if (!f)
@@ -54,6 +72,7 @@ void trail_drop(struct trail *t, struct trail_file *f)
 	HASH_DEL(t->files, f);
 	all_files--;
 	free(f->lengths);
+	free(f->path);
 	free(f);
 }
 
@@ -90,31 +109,73 @@ static enum trail_news note_overflow(struct trail *t)
 	return NEWS_URGENT;
 }
 
-enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum author author,
-			   int64_t now_nsec)
+/* Finds or adds the entry of a name whose file is gone. Files have the first claim to the room. */
+static struct trail_file *add_name(struct trail *t, const struct object_key *dir, const char *name)
 {
-	struct trail_file *f = trail_find(t, e->self.known ? &e->self.key : &e->dir.key);
+	const uint64_t hash =
+		hash_more(hash_more(HASH_START, dir, sizeof(*dir)), name, strlen(name));
+	struct object_key key = {.len = sizeof(hash)};
 
-	if (e->mask & FAN_Q_OVERFLOW)
-		return note_overflow(t);
-	if (e->mask & FAN_DELETE_SELF) {
-		trail_drop(t, f);
+	memcpy(key.data, &hash, sizeof(hash));
+	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2 || trail_find(t, &key))
+		return trail_add(t, &key, dir, name);
+	t->gap = t->epoch;
+	return NULL;
+}
+
+static enum trail_news note_end(struct trail *t, struct trail_file *f, enum author author)
+{
+	const struct file_facts facts = f->facts;
+
+	trail_drop(t, f);
+	if (!facts.written || facts.removed)
+		return NEWS_NONE;
+	if (author == AUTHOR_JOB && facts.created == t->epoch) {
+		t->just_gone[t->gone_count++ % TRAIL_GONE_MAX] = facts.key;
 		return NEWS_NONE;
 	}
-	/* Neither the times of a directory nor a further link change any contents. */
-	if (!e->self.known || (f && e->mask == FAN_CREATE))
+	f = add_name(t, &facts.dir, facts.name);
+	if (!f)
+		return NEWS_PLAIN;
+	f->facts.written = MAX(f->facts.written, facts.written);
+	if (author == AUTHOR_OTHER && facts.created < t->epoch)
+		f->facts.foreign = t->epoch;
+	return NEWS_PLAIN;
+}
+
+static enum trail_news note_removal(struct trail *t, struct trail_file *f,
+				    const struct fan_event *e)
+{
+	for (unsigned int i = 0; i < TRAIL_GONE_MAX; i++)
+		if (memcmp(&t->just_gone[i], &e->self.key, sizeof(e->self.key)) == 0)
+			return NEWS_NONE;
+	if (f)
+		f->facts.removed = t->epoch;
+	if (f && f->facts.created == t->epoch)
 		return NEWS_NONE;
-	if (!f && author == AUTHOR_JOB && e->dir.name) {
-		f = trail_add(t, &e->self.key, &e->dir.key, e->dir.name);
-		if (f && e->mask & FAN_CREATE)
-			f->facts.created = t->epoch;
-	}
+	f = add_name(t, &e->dir.key, e->dir.name);
+	if (f)
+		f->facts.removed = f->facts.written = t->epoch;
+	return NEWS_PLAIN;
+}
+
+static enum trail_news note_change(struct trail *t, struct trail_file *f, const struct fan_event *e,
+				   enum author author, int64_t now_nsec)
+{
+	const struct fan_object *place = e->new_dir.name ? &e->new_dir : &e->dir;
+	const bool is_new = !f;
+
+	/* A further link changes no contents. */
+	if (f && (e->mask & ~(uint64_t)FAN_DELETE) == FAN_CREATE)
+		return NEWS_NONE;
+	if (author == AUTHOR_JOB && place->name)
+		f = trail_add(t, &e->self.key, &place->key, place->name);
 	if (!f)
 		return NEWS_NONE;
+	if (is_new && e->mask & FAN_CREATE)
+		f->facts.created = t->epoch;
 	f->state = FILE_CHANGED;
 	f->facts.seen_nsec = now_nsec;
-	if (e->new_dir.name)
-		set_name(f, &e->new_dir.key, e->new_dir.name);
 	if (author == AUTHOR_JOB) {
 		f->facts.written = t->epoch;
 		if (e->mask & FAN_RENAME)
@@ -126,6 +187,27 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 		return NEWS_NONE;
 	f->facts.foreign = t->epoch;
 	return NEWS_URGENT;
+}
+
+/* One event may report several things. */
+enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum author author,
+			   int64_t now_nsec)
+{
+	const struct object_key *key = e->self.known ? &e->self.key : &e->dir.key;
+	enum trail_news news = NEWS_NONE, more = NEWS_NONE;
+
+	if (e->mask & FAN_Q_OVERFLOW)
+		return note_overflow(t);
+	if (e->mask & FAN_DELETE_SELF)
+		return trail_find(t, key) ? note_end(t, trail_find(t, key), author) : NEWS_NONE;
+	/* The times of a directory change no contents. */
+	if (!e->self.known)
+		return NEWS_NONE;
+	if (e->mask & (FAN_CREATE | FAN_MODIFY | FAN_RENAME))
+		news = note_change(t, trail_find(t, key), e, author, now_nsec);
+	if (e->mask & FAN_DELETE && author == AUTHOR_JOB && e->dir.name)
+		more = note_removal(t, trail_find(t, key), e);
+	return MAX(news, more);
 }
 
 /* ------------------------------------------------------------------ checkpoints */
@@ -149,7 +231,7 @@ static void mark_file(struct trail_file *f, uint32_t epoch)
 
 	f->now.first = f->now.last = epoch;
 	if (l && l->last == epoch - 1 && l->bytes == f->now.bytes && l->sum == f->now.sum &&
-	    l->use == f->now.use)
+	    l->whole == f->now.whole && l->use == f->now.use)
 		l->last = epoch;
 	else
 		add_length(f, f->now);
@@ -199,6 +281,8 @@ struct length trail_length_at(const struct trail_file *f, uint32_t epoch)
 
 static void pack_file(const struct trail_file *f, struct packer *p)
 {
+	const char *path = f->path ? f->path : "";
+
 	pack_raw(p, &f->facts.key, sizeof(f->facts.key));
 	pack_raw(p, &f->facts.dir, sizeof(f->facts.dir));
 	pack_raw(p, f->facts.name, strlen(f->facts.name) + 1);
@@ -215,7 +299,10 @@ static void pack_file(const struct trail_file *f, struct packer *p)
 		pack_u64(p, f->lengths[i].bytes);
 		pack_u64(p, f->lengths[i].sum);
 		pack_u8(p, (uint8_t)f->lengths[i].use);
+		pack_u64(p, f->lengths[i].whole);
 	}
+	pack_u32(p, f->facts.removed);
+	pack_raw(p, path, strlen(path) + 1);
 }
 
 void trail_pack(const struct trail *t, struct packer *p)
@@ -236,11 +323,11 @@ void trail_pack(const struct trail *t, struct packer *p)
 		pack_file(f, p);
 }
 
-static bool unpack_file(struct trail *t, struct unpacker *u)
+static bool unpack_file(struct trail *t, struct unpacker *u, uint32_t format)
 {
 	struct object_key key, dir;
 	struct trail_file *f;
-	const char *name;
+	const char *name, *path;
 
 	unpack_copy(u, &key, sizeof(key));
 	unpack_copy(u, &dir, sizeof(dir));
@@ -264,14 +351,22 @@ static bool unpack_file(struct trail *t, struct unpacker *u)
 		l.bytes = unpack_u64(u);
 		l.sum = unpack_u64(u);
 		l.use = (enum witness_use)unpack_u8(u);
+		l.whole = format > 1 ? unpack_u64(u) : 0;
 		add_length(f, l);
 	}
-	return !u->failed;
+	if (format == 1)
+		return !u->failed;
+	f->facts.removed = unpack_u32(u);
+	path = witness_next_line(u);
+	if (path && *path == '/')
+		trail_place(t, &key, path, false);
+	return path && !u->failed;
 }
 
 bool trail_unpack(struct trail *t, struct unpacker u)
 {
-	bool ok = unpack_u32(&u) == FORMAT;
+	const uint32_t format = unpack_u32(&u);
+	bool ok = format >= 1 && format <= FORMAT;
 
 	t->job = unpack_u64(&u);
 	t->deputy = (pid_t)unpack_u32(&u);
@@ -287,7 +382,7 @@ bool trail_unpack(struct trail *t, struct unpacker u)
 	}
 	ok = ok && !u.failed;
 	while (ok && u.len)
-		ok = unpack_file(t, &u);
+		ok = unpack_file(t, &u, format);
 	if (!ok)
 		trail_done(t);
 	return ok;

@@ -5,6 +5,10 @@
  *
  * Time goes by epochs. Each checkpoint begins one, so "since the checkpoint" means "in its epoch or
  * a later one". Epoch 0 means never.
+ *
+ * The restored job will use its files by their names. So a file keeps the name under which the job
+ * has last used it, a directory keeps its path, and a name stays in the trail when its file is
+ * gone.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_TRAIL_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_TRAIL_H
@@ -16,22 +20,24 @@
 
 #define TRAIL_FILES_MAX 16384u
 #define TRAIL_MARKS_MAX 64u
+#define TRAIL_GONE_MAX 32u
 
 /* A file as it was at the checkpoints of the epochs @first to @last. */
 struct length {
 	uint32_t first, last;
 	uint64_t bytes;
-	uint64_t sum; /* see local_files_sample() */
+	uint64_t sum;   /* see local_files_sample() */
+	uint64_t whole; /* see local_files_sum(); 0 if it was left out */
 	enum witness_use use;
 };
 
 struct file_facts {
 	struct object_key key, dir;
 	char name[NAME_MAX + 1];
-	uint32_t created, renamed, written; /* the last epoch in which the job did that */
-	uint32_t foreign;                   /* and in which somebody else may have changed it */
-	uint32_t unseen;                    /* and in which it changed just as the node went down */
-	int64_t seen_nsec;                  /* a later mtime shows a change that was missed */
+	uint32_t created, renamed, removed, written; /* the last epoch in which the job did that */
+	uint32_t foreign;  /* and in which somebody else may have changed it */
+	uint32_t unseen;   /* and in which it changed just as the node went down */
+	int64_t seen_nsec; /* a later mtime shows a change that was missed */
 };
 
 struct trail_file {
@@ -40,6 +46,7 @@ struct trail_file {
 	struct length now;
 	struct length *lengths;
 	size_t length_count;
+	char *path; /* of a directory at the last checkpoint, or NULL */
 	UT_hash_handle hh;
 };
 
@@ -56,6 +63,9 @@ struct trail {
 	} marks[TRAIL_MARKS_MAX];
 	size_t mark_count;
 	struct trail_file *files;
+	/* Linux reports the end of a file before the removal of its name. These were temporary. */
+	struct object_key just_gone[TRAIL_GONE_MAX];
+	unsigned int gone_count;
 };
 
 enum author {
@@ -73,9 +83,12 @@ enum trail_news {
 
 void trail_done(struct trail *t);
 struct trail_file *trail_find(const struct trail *t, const struct object_key *key);
-/* Finds or adds a file. Returns NULL if there is no room. */
+/* Finds or adds a file, and sets its name. Returns NULL if there is no room. */
 struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 			     const struct object_key *dir, const char *name);
+/* Notes where a directory is, unless that is known. If it @has_moved, its files count as changed.
+ */
+void trail_place(struct trail *t, const struct object_key *dir, const char *path, bool has_moved);
 void trail_drop(struct trail *t, struct trail_file *f);
 /* If the trail is half full, drops the files that the job has not touched in this epoch. */
 void trail_make_room(struct trail *t);

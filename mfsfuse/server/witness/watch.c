@@ -291,6 +291,14 @@ const struct local_files *watch_files(const struct watch *w)
 	return w->files;
 }
 
+bool watch_find_place(struct watch *w, const struct object_key *dir, char ret[PATH_MAX])
+{
+	WITH_TRAIL(t, w);
+	const struct trail_file *f = trail_find(t, dir);
+
+	return f && f->path && snprintf(ret, PATH_MAX, "%s", f->path) < PATH_MAX;
+}
+
 bool watch_has_rebooted(const struct watch *w)
 {
 	return w->has_rebooted;

@@ -29,6 +29,9 @@ const struct local_files *watch_files(const struct watch *w);
 struct trail *watch_lock(struct watch *w);
 void watch_unlockp(struct trail *const *t);
 
+/* Gets the path that the directory had at the last checkpoint. Returns false if that is unknown. */
+bool watch_find_place(struct watch *w, const struct object_key *dir, char ret[PATH_MAX]);
+
 /* True if mosixd has a record of the job. Needs root. */
 bool watch_is_alive(uint64_t job);
 /* True if the node has gone down while the trail's job ran. */

@@ -82,7 +82,8 @@ static int count_records(int dir, const char *name)
 
 static struct series series_in(const char *dir)
 {
-	return (struct series){open(dir, O_RDONLY | O_CLOEXEC), "saved", {key, cluster}};
+	return (struct series){
+		.dir = open(dir, O_RDONLY | O_CLOEXEC), .name = "saved", .keys = {key, cluster}};
 }
 
 static void change_each_byte(struct checkpoint_keys keys)

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Copies a file without filling its holes. */
+#ifndef MOSIX_COMMON_SPARSE_COPY_H
+#define MOSIX_COMMON_SPARSE_COPY_H
+
+#include <sys/stat.h>
+
+/*
+ * Gives the empty file @to the size and times in @st, and the bytes of @from unless that is
+ * negative. Returns 0 when the file system has stored them, or a negative errno.
+ */
+int sparse_copy(int from, const struct stat *st, int to);
+
+struct sparse_part {
+	off_t start; /* the bytes before it are left out */
+	/* Is called now and then; may be NULL. A negative errno ends the copy. */
+	int (*pulse)(const void *arg);
+	const void *arg;
+};
+
+int sparse_copy_part(int from, const struct stat *st, int to, const struct sparse_part *part);
+
+#endif
