@@ -15,8 +15,8 @@
 #include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_birth.h"
 #include "common/file_identity.h"
+#include "common/files/file_birth.h"
 #include "common/pack.h"
 #include "common/system_trees.h"
 

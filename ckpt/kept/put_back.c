@@ -17,9 +17,9 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
-#include "common/name_list.h"
+#include "common/files/name_list.h"
+#include "common/files/sparse_copy.h"
 #include "common/pack.h"
-#include "common/sparse_copy.h"
 
 #define BESIDE_MAX 99999u
 #define STEM_MAX 230 /* leaves room for the suffix and its number */

@@ -13,7 +13,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/sparse_copy.h"
+#include "common/files/sparse_copy.h"
 
 #define PREFIX ".mosix-parked."
 

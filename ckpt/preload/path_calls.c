@@ -17,10 +17,10 @@
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
+#include "ckpt/preload/dump/hide_relayed.h"
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
-#include "ckpt/preload/hide_relayed.h"
 #include "ckpt/preload/user_paths.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/fd.h"

@@ -20,9 +20,9 @@
 #include "ckpt/criu/leftover_files.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/sparse_copy.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
-#include "common/sparse_copy.h"
 #include "common/system/child.h"
 #include "job/container/job_spec.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Replaces criu's own copy of the descriptor when criu first looks at it; see hide_relayed.h. */
-#include "ckpt/preload/hide_relayed.h"
+#include "ckpt/preload/dump/hide_relayed.h"
 
 #include <fcntl.h>
 #include <stdbool.h>

@@ -10,7 +10,7 @@
  * offset of its own, as it does at home.
  *
  * The stream keeps its pipe. The guest holds the job's end of that while the file is open, so the
- * stream ends and moves like any other (ckpt/preload/hide_relayed.h).
+ * stream ends and moves like any other (ckpt/preload/dump/hide_relayed.h).
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H
 #define MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H

@@ -5,7 +5,7 @@
 #include <linux/limits.h>
 
 #include "common/cleanup.h"
-#include "common/file_birth.h"
+#include "common/files/file_birth.h"
 #include "mfsfuse/server/delegation/delegations.h"
 
 static int xattr_name(const char *s, size_t len, char ret[XATTR_NAME_MAX + 1])

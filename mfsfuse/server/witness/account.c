@@ -3,7 +3,7 @@
 #include "mfsfuse/server/witness/account.h"
 
 #include "common/err.h"
-#include "common/name_list.h"
+#include "common/files/name_list.h"
 #include "mfsfuse/server/witness/copies.h"
 
 static const struct {

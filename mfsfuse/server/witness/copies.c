@@ -8,7 +8,7 @@
 #include <linux/openat2.h>
 
 #include "common/fd.h"
-#include "common/sparse_copy.h"
+#include "common/files/sparse_copy.h"
 #include "mfsfuse/server/exports.h"
 
 #define NUMBERS_MAX 100000u

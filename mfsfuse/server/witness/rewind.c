@@ -8,8 +8,8 @@
 
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/files/sparse_copy.h"
 #include "common/scope_lock.h"
-#include "common/sparse_copy.h"
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/witness/copies.h"

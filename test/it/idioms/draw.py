@@ -25,7 +25,8 @@ def draw_idiom(rng, depth):
     idiom = {"kind": kind, "who": [[rng.choice(LANGUAGES), rng.choice(PLACES)] for _ in range(count)],
              "parts": [draw_list(rng, depth - 1, 2) for _ in range(count)] if kind in NESTING else []}
     choices = {"say": {"fd": [1, 1, 2], "size": SIZES}, "burst": {"size": SIZES[3:]}, "process": {"status": [0, 0, 7]},
-               "redirect": {"to": OUTPUTS}, "turns": {"by": ["file", "lock", "signal"]}, "move": {"waits": [True, False]},
+               "redirect": {"to": OUTPUTS}, "turns": {"by": ["file", "lock", "signal"]},
+               "move": {"waits": [True, False]},
                "readers": {"by": ["read", "copy", "copy", "poll", "path"]}, "kill": {"signal": FATAL},
                "trap": {"signal": CAUGHT}}
     return idiom | {name: rng.choice(values) for name, values in choices.get(kind, {}).items()}

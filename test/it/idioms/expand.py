@@ -1,7 +1,7 @@
 """Turns a tree of idioms (draw.py) into steps, which render.py writes in bash or Python.
 
-Each line of output begins with its *strand*: the branches of parallel idioms in which it was written, such as "/4.0/9.1".
-Only lines of different branches may change places. In the branch "*" all lines may.
+Each line of output begins with its *strand*: the branches of parallel idioms in which it was written, such as
+"/4.0/9.1". Only lines of different branches may change places. In the branch "*" all lines may.
 """
 import itertools
 from typing import NamedTuple
@@ -88,7 +88,8 @@ class Expander:
                      [("await", f"ready.{n}"), ("pass", f"lock.{n}")]),
             "signal": ([], [("ring", f"p{n}")], [("rung",)])}[by]
         steps = before + self.steps(idiom["parts"][0], c) + [("say", 1, f"{c.strand} child{n}", 0, 1)] + give
-        return ([("listen", f"p{n}")] * (by == "signal") + [self.start(n, idiom["who"][0], steps + [("await", f"end.{n}")])] +
+        return ([("listen", f"p{n}")] * (by == "signal") +
+                [self.start(n, idiom["who"][0], steps + [("await", f"end.{n}")])] +
                 take + [("say", 1, f"{c.strand} parent{n}", 0, 1), ("mark", f"end.{n}"), ("wait", f"p{n}", c.strand)])
 
     def leftover(self, idiom, c, n):
@@ -113,20 +114,26 @@ class Expander:
 
     def count(self, idiom, c, n):
         steps = [("lock", f"lock.{n}"), ("add", f"sum.{n}"), ("unlock",)] * 5
-        return [("store", f"sum.{n}", 0)] + self.run_all(n, idiom, c, lambda i: steps) + [("show", f"sum.{n}", c.strand)]
+        return ([("store", f"sum.{n}", 0)] + self.run_all(n, idiom, c, lambda i: steps) +
+                [("show", f"sum.{n}", c.strand)])
 
     def kill(self, idiom, c, n):
-        steps = [("lock", f"lock.{n}"), ("default", idiom["signal"]), ("mark", f"ready.{n}"), ("scribble", f"result.{n}")]
-        return [self.start(n, idiom["who"][0], steps), ("await", f"ready.{n}"), ("kill", f"p{n}", idiom["signal"], c.strand),
-                ("try", f"lock.{n}", c.strand), ("store", f"result.{n}", 1), ("pause",), ("show", f"result.{n}", c.strand)]
+        steps = [("lock", f"lock.{n}"), ("default", idiom["signal"]), ("mark", f"ready.{n}"),
+                 ("scribble", f"result.{n}")]
+        return [self.start(n, idiom["who"][0], steps), ("await", f"ready.{n}"),
+                ("kill", f"p{n}", idiom["signal"], c.strand),
+                ("try", f"lock.{n}", c.strand), ("store", f"result.{n}", 1), ("pause",),
+                ("show", f"result.{n}", c.strand)]
 
     def trap(self, idiom, c, n):
         steps = [("trap", idiom["signal"], c.strand), ("mark", f"ready.{n}"), ("await", "never")]
-        return [self.start(n, idiom["who"][0], steps), ("await", f"ready.{n}"), ("kill", f"p{n}", idiom["signal"], c.strand)]
+        return [self.start(n, idiom["who"][0], steps), ("await", f"ready.{n}"),
+                ("kill", f"p{n}", idiom["signal"], c.strand)]
 
     def timeout(self, idiom, c, n):
         language, place = idiom["who"][0]
-        return (self.run(n, [language, "near" if place == "near" else "far"], [("scribble", f"result.{n}")], c, timeout=0.3) +
+        who = [language, "near" if place == "near" else "far"]
+        return (self.run(n, who, [("scribble", f"result.{n}")], c, timeout=0.3) +
                 [("store", f"result.{n}", 1), ("pause",), ("show", f"result.{n}", c.strand)])
 
 

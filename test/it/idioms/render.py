@@ -13,12 +13,14 @@ STEPS = {
     "size": ('echo "{1} {0} has $(wc -c <{0})"', "say('{1} {0} has', len(open('{0}').read()))"),
     "store": ("echo {1} >{0}", "with open('{0}', 'w') as f: print({1}, file=f)"),
     "show": ('echo "{1} {0} is $(<{0})"', "say('{1} {0} is', open('{0}').read().strip())"),
-    "add": ("echo $(($(<{0}) + 1)) >{0}", "n = int(open('{0}').read())\nwith open('{0}', 'w') as f: print(n + 1, file=f)"),
+    "add": ("echo $(($(<{0}) + 1)) >{0}",
+            "n = int(open('{0}').read())\nwith open('{0}', 'w') as f: print(n + 1, file=f)"),
     "scribble": ("while :; do echo 0 >{0}; done", "while True:\n    with open('{0}', 'w') as f: print(0, file=f)"),
     "lock": ("exec {{lock}}>>{0}; flock $lock", "lock = open('{0}', 'a'); fcntl.flock(lock, fcntl.LOCK_EX)"),
     "unlock": ("flock -u $lock; exec {{lock}}>&-", "fcntl.flock(lock, fcntl.LOCK_UN); lock.close()"),
     "pass": ("flock {0} true", "with open('{0}', 'a') as f: fcntl.flock(f, fcntl.LOCK_EX)"),
-    "try": ('flock -n {0} true; echo "{1} lock $?"', "say('{1} lock', subprocess.call(['flock', '-n', '{0}', 'true']))"),
+    "try": ('flock -n {0} true; echo "{1} lock $?"',
+            "say('{1} lock', subprocess.call(['flock', '-n', '{0}', 'true']))"),
     "wait": ('wait ${0} 2>/dev/null; echo "{1} {0} ends with $?"', "say('{1} {0} ends with', wait({0}))"),
     "kill": ('{{ kill -{1} ${0}; wait ${0}; }} 2>/dev/null; echo "{2} {0} ends with $?"',
              "os.kill({0}, signal.SIG{1}); say('{2} {0} ends with', wait({0}))"),
@@ -26,7 +28,8 @@ STEPS = {
     "trap": ("trap 'echo {1} caught {0}; exit 3' {0}",
              "signal.signal(signal.SIG{0}, lambda *_: (say('{1} caught {0}'), os._exit(3)))"),
     "listen": ("rung=; trap rung=1 URG; export {0}_parent=$BASHPID",
-               "rung = []; signal.signal(signal.SIGURG, lambda *_: rung.append(1)); os.environ['{0}_parent'] = str(os.getpid())"),
+               "rung = []; signal.signal(signal.SIGURG, lambda *_: rung.append(1))\n"
+               "os.environ['{0}_parent'] = str(os.getpid())"),
     "ring": ("kill -URG ${0}_parent", "os.kill(int(os.environ['{0}_parent']), signal.SIGURG)"),
     "rung": ('until [ "$rung" ]; do sleep 0.02; done', "while not rung: time.sleep(0.02)"),
     "line": ('read -r x; echo "{0} line $x"', "say('{0} line', line(0))"),
@@ -34,35 +37,36 @@ STEPS = {
     "mkfifo": ("mkfifo {0}", "os.mkfifo('{0}')"),
     "send": ("echo {1} >{0}", "with open('{0}', 'w') as f: print({1}, file=f)"),
     "receive": ('for ((i = 0; i < {1}; i++)); do until read -r x; do sleep 0.02; done; echo "{2} got $x"; done <{0}',
-                "with open('{0}') as f:\n    for _ in range({1}):\n        while not (x := line(f.fileno())): time.sleep(0.02)\n"
+                "with open('{0}') as f:\n    for _ in range({1}):\n"
+                "        while not (x := line(f.fileno())): time.sleep(0.02)\n"
                 "        say('{2} got', x)"),
 }
 
 # A process that cannot be split off goes on after a while.
 HELPERS = {"helpers.sh": r'''
 leave() {
-	local i m until=$((SECONDS + 4))
-	until [ "$PLAIN" ] || ((SECONDS > until)); do
-		read -rd '' m </proc/mounts
-		[[ $m != *" / fuse"* ]] || break
-		for ((i = 0; i < 20000; i++)); do :; done
-	done
+    local i m until=$((SECONDS + 4))
+    until [ "$PLAIN" ] || ((SECONDS > until)); do
+        read -rd '' m </proc/mounts
+        [[ $m != *" / fuse"* ]] || break
+        for ((i = 0; i < 20000; i++)); do :; done
+    done
 }
 take() { # WAY LOCK STRAND
-	local x
-	while :; do
-		{
-			flock 9
-			case $1 in
-			read) read -ru 3 x ;;
-			copy) read -r x <&3 ;;
-			poll) read -rt 99 -u 3 x ;;
-			path) read -r x </dev/fd/3 ;;
-			esac
-		} 9>>$2 || break
-		echo "$3 item $x"
-		sleep 0.005
-	done
+    local x
+    while :; do
+        {
+            flock 9
+            case $1 in
+            read) read -ru 3 x ;;
+            copy) read -r x <&3 ;;
+            poll) read -rt 99 -u 3 x ;;
+            path) read -r x </dev/fd/3 ;;
+            esac
+        } 9>>$2 || break
+        echo "$3 item $x"
+        sleep 0.005
+    done
 }
 ''', "helpers.py": r'''
 import fcntl, os, select, signal, subprocess, time
@@ -90,7 +94,8 @@ def execute(*words):
     os.execv(words[0], words)
 def redirect(to, file):
     for word in to.split():
-        fd = os.dup(1) if word == "2>&1" else os.open(file, os.O_WRONLY | os.O_CREAT | os.O_APPEND * (">>" in word), 0o666)
+        flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND * (">>" in word)
+        fd = os.dup(1) if word == "2>&1" else os.open(file, flags, 0o666)
         os.dup2(fd, 2 if word[0] == "2" else 1); os.close(fd)
 '''}
 HEADS = {"bash": "#!/bin/bash\n. ./helpers.sh\n", "python": "#!/usr/bin/python3 -SB\nfrom helpers import *\n"}

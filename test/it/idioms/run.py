@@ -142,7 +142,8 @@ def main():
     options = parser.parse_args()
     programs = moved = failures = 0
     with ProcessPoolExecutor(options.at_once) as pool:
-        for count, report in pool.map(check, itertools.repeat(options), range(options.seed, options.seed + options.programs)):
+        for count, report in pool.map(check, itertools.repeat(options),
+                                      range(options.seed, options.seed + options.programs)):
             programs, moved, failures = programs + 1, moved + count, failures + bool(report)
             if report:
                 print(report, flush=True)

@@ -76,7 +76,8 @@ class Play:
 
     def meddle(self):
         for command, line in self.story.meddlings:
-            names = [name for name in sorted(self.files()) if (use := re.match(r"(in/)?f\d", name)) and use[0] in self.known]
+            names = [name for name in sorted(self.files())
+                     if (use := re.match(r"(in/)?f\d", name)) and use[0] in self.known]
             if names:
                 self.done.append(command.format(name=self.rng.choice(names), line=line))
                 self.run("bash", "-ec", self.done[-1])
@@ -93,7 +94,8 @@ class Play:
         while status(guest)["Name"] != "mosix-guest":
             guest = status(guest)["PPid"]
         parent = status(guest)["PPid"]
-        both = [guest, *pids("-x", "mosix-standby", "-P", guest), *[parent] * (status(parent)["Name"] == "mosix-standby")]
+        both = [guest, *pids("-x", "mosix-standby", "-P", guest),
+                *[parent] * (status(parent)["Name"] == "mosix-standby")]
         for number in signal.SIGSTOP, signal.SIGKILL:
             for pid in both:
                 os.kill(int(pid), number)
@@ -151,7 +153,8 @@ class Play:
 
     def is_warned_of(self, name):
         warnings = "\n".join(line for line in self.said.splitlines() if not ACCOUNT.search(line))
-        return f"{self.work}/{name}" in warnings or re.search(f"{self.work}/in[ ,;]", warnings) and name.startswith("in/")
+        has_directory = name.startswith("in/") and re.search(f"{self.work}/in[ ,;]", warnings)
+        return f"{self.work}/{name}" in warnings or has_directory
 
     def check(self):
         self.begin()

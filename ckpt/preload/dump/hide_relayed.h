@@ -3,8 +3,8 @@
  * Shows criu a relayed file (ckpt/process/relayed_name.h) as the pipe that it has replaced. So the
  * images hold only pipes, and the destination decides what takes their place.
  */
-#ifndef MOSIX_CKPT_PRELOAD_HIDE_RELAYED_H
-#define MOSIX_CKPT_PRELOAD_HIDE_RELAYED_H
+#ifndef MOSIX_CKPT_PRELOAD_DUMP_HIDE_RELAYED_H
+#define MOSIX_CKPT_PRELOAD_DUMP_HIDE_RELAYED_H
 
 #include <sys/stat.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Copies a file without filling its holes. */
-#ifndef MOSIX_COMMON_SPARSE_COPY_H
-#define MOSIX_COMMON_SPARSE_COPY_H
+#ifndef MOSIX_COMMON_FILES_SPARSE_COPY_H
+#define MOSIX_COMMON_FILES_SPARSE_COPY_H
 
 #include <sys/stat.h>
 

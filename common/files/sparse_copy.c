@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds a file's data with SEEK_DATA, and copies only that; see sparse_copy.h. */
-#include "common/sparse_copy.h"
+#include "common/files/sparse_copy.h"
 
 #include <errno.h>
 #include <stdbool.h>

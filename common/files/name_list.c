@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Joins names until the line is full; see name_list.h. */
-#include "common/name_list.h"
+#include "common/files/name_list.h"
 
 #include <stdio.h>
 #include <string.h>

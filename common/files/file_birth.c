@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Asks statx(2), and then mosix-mfsd; see file_birth.h. */
-#include "common/file_birth.h"
+#include "common/files/file_birth.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

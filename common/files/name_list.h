@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names files in a message of one line, as "a, b and 3 more". */
-#ifndef MOSIX_COMMON_NAME_LIST_H
-#define MOSIX_COMMON_NAME_LIST_H
+#ifndef MOSIX_COMMON_FILES_NAME_LIST_H
+#define MOSIX_COMMON_FILES_NAME_LIST_H
 
 #include <stddef.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells a file from an earlier one that had its inode number, at its own node and through /mfs. */
-#ifndef MOSIX_COMMON_FILE_BIRTH_H
-#define MOSIX_COMMON_FILE_BIRTH_H
+#ifndef MOSIX_COMMON_FILES_FILE_BIRTH_H
+#define MOSIX_COMMON_FILES_FILE_BIRTH_H
 
 #include <stdint.h>
 
