@@ -346,7 +346,6 @@ static enum kept_action action_for_overwriting(const struct kept_restore *restor
 					       bool can_roll_back, struct err *remark)
 {
 	const Kept__File *dir = kept_list_parent(restore->list, f);
-	struct err why;
 
 	if (is_part_of_database(restore, f)) {
 		err_set(remark, 0,
@@ -354,12 +353,9 @@ static enum kept_action action_for_overwriting(const struct kept_restore *restor
 			f->path, can_roll_back ? "--roll-back" : "--overwrite to take that risk");
 		return KEPT_REFUSE;
 	}
-	if (dir && check_writable(restore, dir->path, &why) < 0) {
-		err_set(remark, 0, "cannot keep a copy of %.200s: %.200s" KEPT_NO_COPY, f->path,
-			why.text);
-		return KEPT_REFUSE;
-	}
-	f->has_needs_copy = f->needs_copy = true;
+	f->has_needs_copy = f->has_lacks_place = true;
+	f->lacks_place = dir && check_writable(restore, dir->path, NULL) < 0;
+	f->needs_copy = !f->lacks_place;
 	return KEPT_USE;
 }
 

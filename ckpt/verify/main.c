@@ -217,9 +217,10 @@ static void preview_later_writes(const struct member *m)
 			file.use = f->uses & KEPT_READS ? WITNESS_UPDATES : WITNESS_WRITES;
 		else if (f->action == KEPT_USE && f->uses & KEPT_APPENDS)
 			file.use = WITNESS_APPENDS;
-		else if (kept_may_be_rewritten(f, &file.offset))
-			file.use = WITNESS_MAY_WRITE;
 		if (file.use)
+			witness_add_file(&ask, &file);
+		file.use = WITNESS_MAY_WRITE;
+		if (kept_may_be_rewritten(f, &file.offset))
 			witness_add_file(&ask, &file);
 	}
 	witness_add_file(&ask, &(struct witness_file){WITNESS_RESTORES, 0, request->path});

@@ -64,7 +64,7 @@ account() {
 		until grep -q 'write over' out; do sleep 0.1; done
 		grep -oE '(appended to|removed|write over|puts back) [^ ]*' out | xargs
 		mosixctl explain "$job" | tr -s '\n ' ' ' | grep -o 'appended to [^ ]*'
-		cat ".mosix-later-1$PWD/new"
+		cat ".mosix-later-1$PWD/new~"
 	SH
 	)" "appended to log removed in write over new;
 puts back tmp appended to log removed in write over new;

@@ -411,7 +411,10 @@ void checkpoints_note_signal(struct job *j, uint32_t signal)
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	struct job_checkpoints *c = &j->checkpoints;
 
-	if (signal != SIGTERM && signal != SIGINT)
+	/* A job that gets signals all the time is saved between two pauses. */
+	if ((signal != SIGTERM && signal != SIGINT) ||
+	    (c->stops_until_usec &&
+	     clock_usec() < c->stops_until_usec + (int64_t)RETRY_SECONDS * USEC))
 		return;
 	c->stops_until_usec = clock_usec() + (int64_t)STOPPING_SECONDS * USEC;
 	if (!c->req || !c->who.by_daemon || c->parks || c->gen != j->copy.gen)
@@ -431,9 +434,12 @@ bool checkpoint_describe(const struct job *j, struct err *ret)
 	if (c->saved_usec)
 		snprintf(last, sizeof(last), ", last %ld s ago",
 			 (clock_usec() - c->saved_usec) / USEC);
-	err_set(ret, 0, "It is saved to %.200s every %u s%s.%s%s", j->spec->checkpoint_file,
-		j->spec->checkpoint_every, last, c->problem ? " The last try failed: " : "",
-		c->problem ? c->problem : "");
+	err_set(ret, 0, "It is saved to %.200s every %u s%s.%s%s%s", j->spec->checkpoint_file,
+		j->spec->checkpoint_every, last,
+		clock_usec() < c->stops_until_usec
+			? " That pauses, because a signal may be stopping the job."
+			: "",
+		c->problem ? " The last try failed: " : "", c->problem ? c->problem : "");
 	return true;
 }
 

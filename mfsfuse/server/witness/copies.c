@@ -84,13 +84,15 @@ int copies_add(struct plan *p, const struct local_file *f)
 {
 	_cleanup_fd_ int from = local_file_read(f), dir = -1, to = -1;
 	int r = *p->copies_dir ? 0 : make_top(p);
+	char name[NAME_MAX + 1];
 
 	if (r < 0 || from < 0)
 		return r < 0 ? r : from;
 	dir = make_way(open_top(p), f->path);
 	if (dir < 0)
 		return dir;
-	to = openat(dir, f->name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, f->st.st_mode & S_IRWXU);
+	snprintf(name, sizeof(name), "%.254s~", f->name);
+	to = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, f->st.st_mode & S_IRWXU);
 	/* Several files of the trail may have had this name. */
 	if (to < 0)
 		return errno == EEXIST ? 0 : -errno;
@@ -111,7 +113,7 @@ void copies_remove(struct plan *p)
 
 		if (s->keep != KEEP_WHOLE)
 			continue;
-		snprintf(path, sizeof(path), ".%s", s->path);
+		snprintf(path, sizeof(path), ".%s~", s->path);
 		for (char *end; (end = strrchr(path, '/')); *end = '\0', flags = AT_REMOVEDIR)
 			(void)unlinkat(top, path, flags);
 	}

@@ -2,7 +2,7 @@
 /*
  * Copies whole files that the restored job may write over, with the user's rights. A job may list
  * its directories, so the copies lie apart: below one new directory beside the checkpoint, each
- * under its full path.
+ * under its full path and with a "~", so that find -name misses it.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_COPIES_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_COPIES_H

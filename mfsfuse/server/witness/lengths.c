@@ -156,7 +156,7 @@ static void measure_changed(struct watch *w, const struct witness_request *m)
 
 		if (fd < 0 || !local_files_sample(fd, bytes, &sample))
 			continue;
-		if (!sample.is_telling && bytes <= room && needs_whole_sum(w, m, &file)) {
+		if (!sample.is_whole && bytes <= room && needs_whole_sum(w, m, &file)) {
 			whole = local_files_sum(fd, bytes);
 			room -= bytes;
 		}

@@ -230,8 +230,7 @@ bool local_files_sample(int fd, uint64_t bytes, struct sample *ret)
 	    pread(fd, buf + head, tail, (off_t)(bytes - tail)) != (ssize_t)tail)
 		return false;
 	block_hash(buf, head + tail, hash);
-	*ret = (struct sample){le_get64(hash),
-			       head + tail == bytes || !memchr(buf, 0, head + tail)};
+	*ret = (struct sample){le_get64(hash), head + tail == bytes, !memchr(buf, 0, head + tail)};
 	return true;
 }
 

@@ -58,7 +58,8 @@ int local_file_read(const struct local_file *f);
 
 struct sample {
 	uint64_t sum;
-	bool is_telling; /* it covers all bytes, or they are text, which nobody changes in place */
+	bool is_whole; /* it covers all bytes */
+	bool is_text;  /* a text that has grown and kept both ends was most likely appended to */
 };
 
 /* Hashes both ends of the first @bytes of @fd. Returns false if it cannot read them. */

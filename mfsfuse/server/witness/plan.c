@@ -153,9 +153,11 @@ static void note_open_file(void *arg, const struct witness_file *f)
 	if (!s) {
 		const bool is_unwatched = r < 0 || !p->epoch;
 
+		if (comes_back(p, f->path, &file.st))
+			return;
 		if (f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && is_unwatched))
 			add_unknown_file(p, f, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
-		else if (f->use == WITNESS_WRITES && !comes_back(p, f->path, &file.st))
+		else if (f->use == WITNESS_WRITES)
 			add_unknown_file(p, f, &file, is_unwatched ? VERDICT_NONE : VERDICT_SHARED,
 					 KEEP_TAIL);
 		return;
@@ -222,6 +224,15 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 	return p->rolls_back ? VERDICT_SET_ASIDE : VERDICT_CREATED;
 }
 
+/* For a closed file that still has both ends. */
+static bool is_old_part_same(const struct plan *p, const struct step *s, int fd,
+			     const struct sample *sample)
+{
+	if (s->length.whole)
+		return s->length.whole == local_files_sum(fd, s->length.bytes);
+	return s->bytes == s->length.bytes ? s->facts.written < p->epoch : sample->is_text;
+}
+
 static enum verdict judge_length(const struct plan *p, const struct step *s,
 				 const struct local_file *f)
 {
@@ -234,11 +245,9 @@ static enum verdict judge_length(const struct plan *p, const struct step *s,
 		return VERDICT_DENIED;
 	if (sample.sum != s->length.sum)
 		return VERDICT_CHANGED;
-	if (s->bytes == s->length.bytes && s->facts.written < p->epoch && !s->length.whole)
-		return VERDICT_NONE;
 	/* The restore itself compares the old part of an open file. */
-	if (s->length.use == WITNESS_CLOSED && !sample.is_telling &&
-	    (!s->length.whole || s->length.whole != local_files_sum(fd, s->length.bytes)))
+	if (s->length.use == WITNESS_CLOSED && !sample.is_whole &&
+	    !is_old_part_same(p, s, fd, &sample))
 		return VERDICT_CHANGED;
 	if (s->bytes == s->length.bytes)
 		return VERDICT_NONE;
@@ -262,10 +271,8 @@ static enum verdict judge_old(const struct plan *p, const struct step *s,
 	if (use == WITNESS_STREAM && (!s->bytes || (!s->use && !p->is_preview)))
 		return VERDICT_NONE;
 	verdict = judge_length(p, s, f);
-	/* The restore itself compares the files that the job has open. */
-	if (verdict == VERDICT_CHANGED && (use == WITNESS_APPENDS || use == WITNESS_WRITES))
-		return VERDICT_NONE;
-	return verdict;
+	/* The restore itself compares and copies the files that the job writes at an offset. */
+	return verdict == VERDICT_CHANGED && use == WITNESS_WRITES ? VERDICT_NONE : verdict;
 }
 
 static bool may_change(const struct plan *p, const struct local_file *f, bool cuts)
@@ -304,8 +311,8 @@ static bool lacks_directory(const struct plan *p, const struct step *s)
 {
 	const struct step *parent = find_step(p, &s->facts.dir);
 
-	return s->facts.created >= p->epoch && !s->facts.removed &&
-	       !(parent && parent->facts.created >= p->epoch);
+	return (s->facts.key.fsid ? s->facts.created : s->facts.written) >= p->epoch &&
+	       !s->facts.removed && !(parent && parent->facts.created >= p->epoch);
 }
 
 /* The restore itself keeps what else the job may write over in an open file. */
@@ -313,18 +320,15 @@ static enum keep choose_keep(const struct plan *p, const struct step *s, enum ve
 			     const struct local_file *f)
 {
 	const bool is_old = s->facts.created < p->epoch;
-	const bool is_open = s->use || s->length.use;
 
 	if (p->overwrites || p->original_runs || !S_ISREG(f->st.st_mode) || !s->bytes || !judged ||
 	    judged == VERDICT_BACK || judged == VERDICT_REMOVED ||
 	    faccessat(f->fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return KEEP_NOTHING;
-	if (s->use && !s->overwrites)
+	if (s->use > WITNESS_WRITES && !s->overwrites)
 		return KEEP_NOTHING;
 	if (is_old && (judged == VERDICT_CUT || judged == VERDICT_SHARED))
-		return is_open && !s->overwrites ? KEEP_NOTHING
-		       : may_change(p, f, false) ? KEEP_TAIL
-						 : KEEP_WHOLE;
+		return may_change(p, f, false) ? KEEP_TAIL : KEEP_WHOLE;
 	return KEEP_WHOLE;
 }
 
@@ -353,6 +357,8 @@ static void judge(struct plan *p, struct step *s)
 	const int r = s->path ? local_files_open(watch_files(p->w), s->path, &file) : -ENOENT;
 	enum verdict verdict;
 
+	p->has_gap |=
+		!s->path && s->facts.key.fsid && s->facts.name[0] && s->facts.written >= p->epoch;
 	if (!s->path || (r < 0 && r != -ENOENT))
 		return;
 	if (!may_show(p, s->path)) {
@@ -379,6 +385,28 @@ static void judge(struct plan *p, struct step *s)
 		s->keep = choose_keep(p, s, verdict, &file);
 }
 
+/* A job that has renamed a directory will do so again, and may remove the former one for that. */
+static void add_files_of_renamed(struct plan *p, size_t of_trail)
+{
+	bool has_renamed = false;
+	LOCAL_FILE(file);
+
+	for (const struct step *s = p->steps; s < p->steps + of_trail; s++)
+		has_renamed |= s->verdict == VERDICT_CHANGED && s->facts.created < p->epoch &&
+			       plan_open(p, s, &file) == 0 && S_ISDIR(file.st.st_mode);
+	for (size_t i = 0; has_renamed && i < of_trail; i++) {
+		const struct step s = p->steps[i];
+		char dir[PATH_MAX];
+
+		if (MAX(s.facts.written, s.facts.foreign) >= p->epoch && s.path &&
+		    local_files_locate(watch_files(p->w), &s.facts.dir, dir) == 0 &&
+		    local_files_open_in(watch_files(p->w), dir, s.facts.name, &file) == 0 &&
+		    strcmp(file.path, s.path) != 0)
+			add_unknown_file(p, &(struct witness_file){.path = file.path}, &file,
+					 VERDICT_NONE, KEEP_WHOLE);
+	}
+}
+
 void plan_make(struct plan *p)
 {
 	const struct witness_request *m = p->request;
@@ -400,6 +428,7 @@ void plan_make(struct plan *p)
 		find_path(p, &p->steps[i], 0);
 	for (size_t i = 0; i < of_trail; i++)
 		judge(p, &p->steps[i]);
+	add_files_of_renamed(p, of_trail);
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			note_closed_file(p, &f);

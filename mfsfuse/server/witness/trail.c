@@ -123,10 +123,24 @@ static struct trail_file *add_name(struct trail *t, const struct object_key *dir
 	return NULL;
 }
 
-static enum trail_news note_end(struct trail *t, struct trail_file *f, enum author author)
+/* The restored job will use this name again. There may be very many, and they matter least. */
+static void add_passing_name(struct trail *t, const struct object_key *dir, const char *name)
+{
+	struct trail_file *f =
+		name && HASH_COUNT(t->files) < TRAIL_FILES_MAX / 4 ? add_name(t, dir, name) : NULL;
+
+	if (f)
+		f->facts.written = t->epoch;
+}
+
+static enum trail_news note_end(struct trail *t, struct trail_file *f, const struct fan_event *e,
+				enum author author)
 {
 	const struct file_facts facts = f->facts;
 
+	/* The names in a directory need its path. */
+	if (f->path || (e->mask & FAN_ONDIR && author != AUTHOR_JOB && !facts.removed))
+		return NEWS_NONE;
 	trail_drop(t, f);
 	if (!facts.written || facts.removed)
 		return NEWS_NONE;
@@ -146,6 +160,7 @@ static enum trail_news note_end(struct trail *t, struct trail_file *f, enum auth
 static enum trail_news note_removal(struct trail *t, struct trail_file *f,
 				    const struct fan_event *e)
 {
+	add_passing_name(t, &e->dir.key, e->dir.name);
 	for (unsigned int i = 0; i < TRAIL_GONE_MAX; i++)
 		if (memcmp(&t->just_gone[i], &e->self.key, sizeof(e->self.key)) == 0)
 			return NEWS_NONE;
@@ -164,10 +179,13 @@ static enum trail_news note_change(struct trail *t, struct trail_file *f, const 
 {
 	const struct fan_object *place = e->new_dir.name ? &e->new_dir : &e->dir;
 	const bool is_new = !f;
+	const bool is_link = f && (e->mask & ~(uint64_t)FAN_DELETE) == FAN_CREATE;
 
+	if (author == AUTHOR_JOB && (is_link || e->mask & FAN_RENAME))
+		add_passing_name(t, &e->dir.key, e->dir.name);
 	/* A further link changes no contents. */
-	if (f && (e->mask & ~(uint64_t)FAN_DELETE) == FAN_CREATE)
-		return NEWS_NONE;
+	if (is_link)
+		return NEWS_PLAIN;
 	if (author == AUTHOR_JOB && place->name)
 		f = trail_add(t, &e->self.key, &place->key, place->name);
 	if (!f)
@@ -199,7 +217,7 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 	if (e->mask & FAN_Q_OVERFLOW)
 		return note_overflow(t);
 	if (e->mask & FAN_DELETE_SELF)
-		return trail_find(t, key) ? note_end(t, trail_find(t, key), author) : NEWS_NONE;
+		return trail_find(t, key) ? note_end(t, trail_find(t, key), e, author) : NEWS_NONE;
 	/* The times of a directory change no contents. */
 	if (!e->self.known)
 		return NEWS_NONE;

@@ -24,6 +24,10 @@ USES = {
     "replaces": (False, WRITE + " >{name}", WRITE + " >{name}.tmp; mv {name}.tmp {name}"),
     "creates": (False, ":", WRITE + " >{name}"),
     "fills": (False, ":", "mkdir -p {name}; " + WRITE + " >{name}/part"),
+    "edits": (False, "seq 9999 >{name}",
+              "sed s/^5000$/done/ {name} >{name}.tmp; cat {name}.tmp >{name}; rm {name}.tmp"),
+    "sums up": (True, "exec {fd}>>{name}", "exec {fd}>&-; " + WRITE + " >{name}"),
+    "links": (False, ":", WRITE + " >{name}.tmp; ln -f {name}.tmp {name}; rm {name}.tmp"),
     "consumes": (True, ":", "[ ! -e {name} ] || {{ " + WRITE + " >>{name}.sum; rm {name}; }}"),
     "files away": (True, ":", "[ ! -e {name} ] || mv {name} {name}.done"),
 }
@@ -38,6 +42,7 @@ MEDDLINGS = [
     "mv {name} mine{line}",
     "mv {name} mine{line}; echo other{line} >{name}",
     "[ ! -e in ] || mv in mine{line}",
+    "rm -rf in; mkdir -p in $(dirname {name}); echo other{line} >{name}",
     "[ ! -e in ] || {{ mv in mine{line}; mkdir -p $(dirname {name}); echo other{line} >{name}; }}",
 ]
 
