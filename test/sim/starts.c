@@ -144,7 +144,10 @@ static bool connect_node(struct start_world *w, struct start_node *n)
 	n->epoch++;
 	n->seen_journal = n->journal;
 	n->old_start &= flaw == OLD_LINK;
-	push(n, n->up, n->has_ended ? EXITED : n->has_copy ? LIST_WITH : LIST_WITHOUT);
+	if (n->has_ended)
+		push(n, n->up, EXITED);
+	else
+		push(n, n->up, n->has_copy ? LIST_WITH : LIST_WITHOUT);
 	return true;
 }
 

@@ -193,10 +193,9 @@ int relayed_mount_start(struct relayed_mount *m)
 	if (!m->buffer)
 		return -ENOMEM;
 	m->root = steal_fd(&root);
-	ev_io_init(&m->io, on_request, device, EV_READ);
-	device = -1;
+	ev_io_init(&m->io, on_request, -1, 0);
 	m->io.data = m;
-	ev_io_start(event_loop, &m->io);
+	watch_io(&m->io, steal_fd(&device), EV_READ);
 	return 0;
 }
 
@@ -225,7 +224,9 @@ int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags)
 	int error;
 
 	snprintf(o.path, sizeof(o.path), RELAYED_DIR "%s", m->stdio->pipe_keys[stream]);
-	error = done < 0 ? errno : pthread_create(&thread, NULL, open_file, &o);
+	if (done < 0)
+		return -errno;
+	error = pthread_create(&thread, NULL, open_file, &o);
 	if (error)
 		return -error;
 	while (poll(p, ARRAY_SIZE(p), -1) < 0 || !p[0].revents)

@@ -288,6 +288,8 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 {
 	const struct step *own = f ? find_step(p, &f->key) : NULL;
 	const bool is_name = !s->facts.key.fsid;
+	const bool was_there = is_name ? s->facts.foreign >= p->epoch
+				       : s->length.last && !s->length.use && !s->facts.removed;
 
 	if (comes_back(p, s->path, f ? &f->st : NULL))
 		return VERDICT_BACK;
@@ -297,10 +299,7 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	if (s->length.use && s->facts.renamed < p->epoch)
 		return VERDICT_NONE;
 	if (!f)
-		return (is_name ? s->facts.foreign >= p->epoch
-				: s->length.last && !s->length.use && !s->facts.removed)
-			       ? VERDICT_GONE
-			       : VERDICT_NONE;
+		return was_there ? VERDICT_GONE : VERDICT_NONE;
 	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode))
 		return VERDICT_NONE;
 	return VERDICT_TAKEN;

@@ -114,8 +114,10 @@ static struct trail_file *add_name(struct trail *t, const struct object_key *dir
 {
 	const uint64_t hash =
 		hash_more(hash_more(HASH_START, dir, sizeof(*dir)), name, strlen(name));
-	struct object_key key = {.len = sizeof(hash)};
+	struct object_key key;
 
+	memset(&key, 0, sizeof(key));
+	key.len = sizeof(hash);
 	memcpy(key.data, &hash, sizeof(hash));
 	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2 || trail_find(t, &key))
 		return trail_add(t, &key, dir, name);
