@@ -53,6 +53,13 @@ static bool may_show(const struct plan *p, const char *path)
 	return !p->peer || exports_show(p->peer, path);
 }
 
+static bool may_change(const struct plan *p, const struct local_file *f, bool cuts)
+{
+	return (!p->peer || exports_can_move(p->peer, f->path)) &&
+	       faccessat(f->dir, "", R_OK | W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0 &&
+	       (!cuts || faccessat(f->fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0);
+}
+
 int plan_open(const struct plan *p, const struct step *s, struct local_file *ret)
 {
 	const int r = local_files_open(watch_files(p->w), s->path, ret);
@@ -109,6 +116,8 @@ static void add_unknown_file(struct plan *p, const struct witness_file *f,
 	if (!S_ISREG(file->st.st_mode) || (uint64_t)file->st.st_size <= f->offset ||
 	    !may_show(p, f->path) || !(s = add_step(p, NULL)))
 		return;
+	if (keep == KEEP_TAIL && !may_change(p, file, false))
+		keep = KEEP_WHOLE;
 	*s = (struct step){.verdict = verdict,
 			   .keep = p->overwrites || p->original_runs ? KEEP_NOTHING : keep,
 			   .path = strdup(f->path),
@@ -273,13 +282,6 @@ static enum verdict judge_old(const struct plan *p, const struct step *s,
 	verdict = judge_length(p, s, f);
 	/* The restore itself compares and copies the files that the job writes at an offset. */
 	return verdict == VERDICT_CHANGED && use == WITNESS_WRITES ? VERDICT_NONE : verdict;
-}
-
-static bool may_change(const struct plan *p, const struct local_file *f, bool cuts)
-{
-	return (!p->peer || exports_can_move(p->peer, f->path)) &&
-	       faccessat(f->dir, "", R_OK | W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0 &&
-	       (!cuts || faccessat(f->fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0);
 }
 
 /* The job's own file is not under its name. @f has that now, or is NULL. */
