@@ -352,14 +352,24 @@ static enum verdict weaken(const struct plan *p, const struct step *s, enum verd
 	return s->facts.unseen >= p->epoch && !p->rolls_back ? VERDICT_UNSEEN : verdict;
 }
 
+/* A directory may also be out of the user's reach, like that in which mosix-mfsd pins files. */
+static bool has_lost_directory(const struct plan *p, const struct step *s)
+{
+	struct stat st;
+	const bool is_lost =
+		s->facts.key.fsid && s->facts.name[0] && s->facts.written >= p->epoch &&
+		!(local_files_stat(watch_files(p->w), &s->facts.dir, &st) && st.st_nlink);
+
+	return local_files_become_user(watch_files(p->w)) < 0 || is_lost;
+}
+
 static void judge(struct plan *p, struct step *s)
 {
 	LOCAL_FILE(file);
 	const int r = s->path ? local_files_open(watch_files(p->w), s->path, &file) : -ENOENT;
 	enum verdict verdict;
 
-	p->has_gap |=
-		!s->path && s->facts.key.fsid && s->facts.name[0] && s->facts.written >= p->epoch;
+	p->has_gap |= !s->path && has_lost_directory(p, s);
 	if (!s->path || (r < 0 && r != -ENOENT))
 		return;
 	if (!may_show(p, s->path)) {
