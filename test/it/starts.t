@@ -205,7 +205,10 @@ batch_waits() {
 	lab sh -u alice n1 sh -c 'rm -f begun go; printf "%s\n" "touch begun; until [ -e go ]; do sleep 0.1; done" "echo second" |
 		mosix-batch -r n1 -j1' >"$test_tmp/out" 2>"$test_tmp/err" </dev/null &
 	wait_for 20 lab sh n1 test -e /home/alice/begun
-	lab sh n1 sh -c 'systemctl reset-failed mosixd; systemctl stop mosixd; touch /home/alice/go'
+	# A job needs mosixd to end, so mosixd stops between the two lines.
+	lab sh n1 sh -c 'pkill -STOP -o -x mosix-batch; touch /home/alice/go'
+	wait_for 20 lab sh n1 sh -c 'ps -o stat= --ppid "$(pgrep -o -x mosix-batch)" | grep -q Z'
+	lab sh n1 sh -c 'systemctl reset-failed mosixd; systemctl stop mosixd; pkill -CONT -o -x mosix-batch'
 	wait_for 20 grep -q "waiting for mosixd" "$test_tmp/err"
 	lab sh n1 systemctl start mosixd
 	wait $!
