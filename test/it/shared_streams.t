@@ -90,6 +90,14 @@ try "xz leaves holes in a file that it shares for appending" as_plain 'echo x >o
 try "chmod changes the present mode" as_plain '{ far "chmod +x /dev/stdout"; } >out 2>&1'
 try "cp -p sets the mode and the time" as_plain '{ far "cp -p data /dev/stdout" || echo failed; } >out 2>&1'
 
+clears_append() {
+	gives $((8 * 2688895)) <<-'SH'
+		seq 400000 | xz -0 >data.xz
+		spread 'seq 8 | xargs -P4 -I@ far "xz -dc data.xz" >>out 2>&1'; stat -c %s out
+	SH
+}
+try "several that clear O_APPEND share one offset" clears_append
+
 small_pieces() {
 	gives 90 <<-'SH'
 		spread 'for x in a b c; do far-python "

@@ -14,7 +14,8 @@
 
 static struct {
 	bool exists;
-	bool appended; /* the child has got it with O_APPEND */
+	bool appended;   /* the child has got it with O_APPEND */
+	bool is_cleared; /* and has cleared that flag, as xz does to leave holes */
 	struct fifo collected;
 } outputs[LINK_STREAM_END];
 
@@ -24,10 +25,20 @@ void relayed_output_add(unsigned int stream, int fd)
 	outputs[stream].exists = true;
 }
 
+static void clear_append(unsigned int stream, int fd, bool clears)
+{
+	const int flags = outputs[stream].is_cleared == clears ? -1 : fcntl(fd, F_GETFL);
+
+	if (flags >= 0 && fcntl(fd, F_SETFL, clears ? flags & ~O_APPEND : flags | O_APPEND) == 0)
+		outputs[stream].is_cleared = clears;
+}
+
+/* Only a write shows the child's flags, so we assume that it has set O_APPEND again. */
 void relayed_output_end(unsigned int stream, int fd)
 {
 	(void)relayed_output_write(stream, fd,
 				   outputs[stream].appended ? LINK_AT_END : LINK_AT_OFFSET);
+	clear_append(stream, fd, false);
 }
 
 bool relayed_output_is(unsigned int stream)
@@ -61,27 +72,15 @@ static int64_t write_at(int fd, const struct iovec *v, uint64_t at)
 	return n < 0 ? -errno : n;
 }
 
-/* The child has cleared O_APPEND, as xz does to leave holes. Its relatives keep that flag. */
-static int64_t write_without_appending(int fd, const struct iovec *v)
-{
-	const off_t at = lseek(fd, 0, SEEK_CUR);
-	const int64_t r = write_at(fd, v, at < 0 ? LINK_AT_OFFSET : (uint64_t)at);
-
-	if (at >= 0 && r > 0)
-		(void)lseek(fd, at + r, SEEK_SET);
-	return r;
-}
-
 int64_t relayed_output_write(unsigned int stream, int fd, uint64_t at)
 {
 	struct fifo *f = &outputs[stream].collected;
 	const struct iovec v = {(void *)fifo_data(f), f->len};
-	int64_t r = 0;
+	int64_t r;
 
-	if (f->len && at == LINK_AT_OFFSET && outputs[stream].appended)
-		r = write_without_appending(fd, &v);
-	else if (f->len)
-		r = write_at(fd, &v, at);
+	if (f->len && outputs[stream].appended && (at == LINK_AT_OFFSET || at == LINK_AT_END))
+		clear_append(stream, fd, at == LINK_AT_OFFSET);
+	r = f->len ? write_at(fd, &v, at) : 0;
 	fifo_drop(f, f->len);
 	return r;
 }
