@@ -188,7 +188,7 @@ lost_family() {
 	kill_job
 	at n2 touch go
 	at n2 mosixctl wait "$(at n2 mosix-run -d --restore again)"
-	assert_eq "$(at n2 xargs -a out)" "ends 3"
+	assert_eq "$(at n2 grep -v ^mosix-run: out | xargs)" "ends 3"
 	lab start n3
 	wait_for 60 no_link_down
 }
