@@ -57,6 +57,7 @@ try "appended files and streams come out as from one run, also at a second resto
 account() {
 	assert_eq "$(script <<-'SH'
 		echo 1 >in; echo 1 >tmp
+		sleep 0.1 # The files must be older than the job, or they count as its scratch files.
 		job=$(mosix-run -d -n n1 -o out bash -c 'exec 3>>log 4<tmp; gate 1; echo 2 >&3; echo 2 >new; rm in tmp; gate 2')
 		go_beyond "$job"; pass 2; mosixctl wait "$job"
 		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -oE '(appended to|removed|write over) [^ ]*' | xargs
