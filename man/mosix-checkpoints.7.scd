@@ -24,8 +24,8 @@ A series removes only the files that it has written for the same job, before or 
 checkpoints of an earlier job stay, as do those that you have saved or copied. If the series takes
 the name of a single checkpoint, that one gets a number.
 
-A series pauses for five minutes after a SIGTERM or SIGINT, because a job that is saved while it stops
-would merely finish stopping. A checkpoint fails rather than use the last 256 MiB of a disk, or the
+A series pauses for five minutes after a SIGTERM or SIGINT from *mosixctl kill* or *--time-limit*,
+because a job that is saved while it stops would merely finish stopping. A checkpoint fails rather than use the last 256 MiB of a disk, or the
 last twentieth of a small one. It does not know your quota.
 
 The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and

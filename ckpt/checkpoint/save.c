@@ -32,10 +32,10 @@
 
 #define WORKER_GONE "The process that saves the job has ended"
 #define FLUSH_BYTES (4u << 20)
-#define ROOM_BYTES \
-	(2u << 20) /* half of it lies between two looks at the disk, the rest is a record */
-/* This much of the disk is left to the job itself, to home's journal and to other programs. */
-#define RESERVE_SHARE 20 /* of a small disk, for a checkpoint */
+/* We look at the disk after half of this, and one record may need the other half. */
+#define ROOM_BYTES (2u << 20)
+#define RESERVE_SHARE 20 /* a checkpoint leaves this part of a small disk instead */
+/* We leave this much of the disk to the job, to home's journal and to other programs. */
 #define RESERVE_BYTES ((uint64_t)TEST_NUMBER("store/reserve-mib", 256) << 20)
 
 /* Checksums of a process's pages, as a restore will have them at this point of the file. */

@@ -84,7 +84,7 @@ int deputy_signal_init(struct deputy *d)
 
 	forwarded_signals(d, &set);
 	d->ignored_signals = job_start_ignored_signals();
-	/* That includes SIGPIPE. Ignoring it would discard one that is pending. */
+	/* We block SIGPIPE too, because SIG_IGN would discard one that is pending. */
 	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
 		return -errno;
 	d->sigfd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* From now on, the output of @stream is collected for LINK_CALL_WRITE. */
+/* From now on, the deputy collects the output of @stream for LINK_CALL_WRITE. */
 void relayed_output_add(unsigned int stream, int fd);
 /* A writer that was killed may have left the first part of a long write. */
 void relayed_output_end(unsigned int stream, int fd);

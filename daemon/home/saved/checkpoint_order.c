@@ -405,7 +405,7 @@ void checkpoint_tick(struct job *j)
 		series_failed(j, e.text);
 }
 
-/* Restored from such a checkpoint, the job would merely finish stopping. */
+/* Pauses the series: a job that is saved while it stops would merely finish stopping. */
 void checkpoints_note_signal(struct job *j, uint32_t signal)
 {
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;

@@ -129,7 +129,7 @@ static bool find_file(struct watch *w, const struct file_facts *facts, struct lo
 	       local_file_is(ret, &facts->key);
 }
 
-/* The checkpoint has the sums of open files. The job has not written one that is older than it. */
+/* The checkpoint has the sums of open files, and the job has written no file before its start. */
 static bool needs_whole_sum(struct watch *w, const struct witness_request *m,
 			    const struct local_file *file)
 {

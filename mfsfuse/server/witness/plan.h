@@ -29,7 +29,7 @@ enum verdict {
 	VERDICTS,
 };
 
-/* What is copied because the restored job may write over it. */
+/* The witness copies this part of a file, because the restored job may write over it. */
 enum keep {
 	KEEP_NOTHING,
 	KEEP_TAIL,  /* what follows length.bytes, beside the file */
