@@ -24,9 +24,12 @@ A series removes only the files that it has written for the same job, before or 
 checkpoints of an earlier job stay, as do those that you have saved or copied. If the series takes
 the name of a single checkpoint, that one gets a number.
 
-A series pauses for five minutes after a SIGTERM or SIGINT from *mosixctl kill* or *--time-limit*,
-because a job that is saved while it stops would merely finish stopping. A checkpoint fails rather than use the last 256 MiB of a disk, or the
-last twentieth of a small one. It does not know your quota.
+A series pauses for five minutes after Ctrl-C, and after a SIGTERM, SIGINT or SIGHUP that comes through
+*mosix-run*, *mosixctl kill* or *--time-limit*. A job that is saved while it stops would merely finish
+stopping.
+
+A checkpoint fails rather than use the last 256 MiB of a disk, or the last twentieth of a small one. It
+does not know your quota.
 
 The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and
 SQLite databases. A job that runs away from its home cannot be saved to a file below _/mfs_.

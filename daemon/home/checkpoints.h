@@ -48,7 +48,7 @@ struct job_checkpoints {
 
 /* Returns 0 if the node is known to be able to save and restore jobs. */
 int checkpoint_check_node(const struct node *n, struct err *e);
-/* Call it before the job is sent a signal. */
+/* Call it for each signal that the job gets, from home or from its deputy. */
 void checkpoints_note_signal(struct job *j, uint32_t signal);
 /* Returns true for a path that is relative or too long; false for NULL. */
 bool checkpoint_path_is_bad(const char *path);

@@ -176,6 +176,8 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 
 	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
+	if (m->signal)
+		checkpoints_note_signal(j, m->signal);
 	first = j->signal_seq - j->signal_count + 1;
 	if (m->seq < first)
 		return 0;

@@ -112,6 +112,8 @@ bool guest_job_has_ended(const struct guest *g);
 Mosix__GuestExited *guest_job_exited(void);
 /* Has init deliver @sig. Returns false if the job cannot accept a signal now. */
 bool guest_signal(struct guest *g, int sig, bool group);
+/* Tells home of a signal that it has not sent itself, because its series may have to pause. */
+void guest_report_signal(struct guest *g, int sig);
 /* Puts the job's main process in the foreground or background of its terminal. */
 void guest_set_foreground(struct guest *g, bool foreground);
 /* Makes the main process an orphan. */

@@ -536,15 +536,23 @@ void guest_end_parent(void)
 	(void)tell_init(INIT_END_PARENT);
 }
 
-static void ack_signals(struct guest *g)
+static void send_ack(struct guest *g, uint64_t seq, int sig)
 {
 	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
 
 	m.has_job = m.has_gen = m.has_seq = true;
 	m.job = g->copy.job;
 	m.gen = g->copy.gen;
-	m.seq = g->signal_seq;
+	m.seq = seq;
+	m.has_signal = sig != 0;
+	m.signal = (uint32_t)sig;
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
+}
+
+void guest_report_signal(struct guest *g, int sig)
+{
+	if (g->copy.spec->checkpoint_every)
+		send_ack(g, 0, sig);
 }
 
 /*
@@ -570,7 +578,7 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 		g->signal_seq++;
 	if (m->seq && m->seq <= g->signal_seq && !job_copy_is_frozen(&g->copy) &&
 	    !(life.killed && g->copy.init))
-		ack_signals(g);
+		send_ack(g, g->signal_seq, 0);
 }
 
 /* ------------------------------------------------------------------------------- the end */

@@ -131,7 +131,13 @@ static void reset_service_settings(void)
 
 static void on_signal(void *g, int sig, bool group)
 {
+	guest_report_signal(g, sig);
 	(void)guest_signal(g, sig, group);
+}
+
+static void on_interrupt_key(void *g)
+{
+	guest_report_signal(g, SIGINT);
 }
 
 static void on_ground(void *g, bool foreground)
@@ -162,7 +168,7 @@ static void on_lease_expired(void *g)
 static bool create_modules(struct guest *g)
 {
 	static const struct streams_handlers deputy = {on_signal, on_ground, on_result,
-						       on_file_result, guest_end_parent};
+						       on_file_result, guest_end_parent, on_interrupt_key};
 	const struct job_copy *c = &g->copy;
 
 	g->streams = streams_new(c, g->daemon, &deputy, g);

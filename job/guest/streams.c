@@ -205,6 +205,14 @@ static void batch_acks(struct streams *s, unsigned int stream)
 	}
 }
 
+static bool has_interrupt_key(int terminal, const uint8_t *keys, size_t len)
+{
+	struct termios m;
+
+	return tcgetattr(terminal, &m) == 0 && m.c_lflag & ISIG &&
+	       m.c_cc[VINTR] != _POSIX_VDISABLE && memchr(keys, m.c_cc[VINTR], len);
+}
+
 static void give_input(struct streams *s, unsigned int stream)
 {
 	struct input *in = &s->inputs[stream];
@@ -218,6 +226,8 @@ static void give_input(struct streams *s, unsigned int stream)
 		return;
 	in->write_waits = !is_pipe && fd >= 0 && !flush_typed_ahead(s);
 	while (!in->write_waits && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
+		if (!is_pipe && has_interrupt_key(fd, data, len))
+			s->handlers->on_interrupt_key(s->arg);
 		n = fd < 0 ? -1 : write(fd, data, len);
 		in->has_unread |= n > 0 && is_pipe;
 		in->is_wanted &= n <= 0;

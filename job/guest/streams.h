@@ -23,6 +23,7 @@ struct streams_handlers {
 	void (*on_result)(void *arg, int64_t result); /* of streams_ask_kill() or streams_call() */
 	void (*on_file_result)(void *arg, int64_t result); /* of streams_call_for_file() */
 	void (*on_parent_ended)(void);
+	void (*on_interrupt_key)(void *arg); /* the job's terminal turns it into SIGINT */
 };
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,

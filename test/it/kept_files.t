@@ -267,23 +267,29 @@ others_stay() {
 }
 try "a series removes no checkpoint of another job, and none that its user has saved or copied" others_stay
 
-stopping() {
-	local before
+stopping() { # NODE COMMAND: it stops the job
+	local before deputy
 	new_directory
-	start 'trap ": >stops" TERM' : --checkpoint-every 1 --checkpoint-file saved
-	wait_for 30 here test -e saved
-	here mosixctl kill "$job"
+	here mkfifo keys
+	here tee stops.sh >/dev/null <<<'trap ": >stops" TERM INT; echo $$ >pid; until [ -e go ]; do sleep 0.2; done'
+	here sh -c "script -qec 'exec mosix-run -J $name -n $1 --checkpoint-every 1 --checkpoint-file saved sh stops.sh' /dev/null <>keys >/dev/null" &
+	deputy=$!
+	wait_for 30 here test -e saved -a -s pid
+	here sh -c "$2"
 	wait_for 30 here test -e stops
-	wait_for 30 fails lab sh n1 pgrep -x mosix-store
+	store_ends "$1"
 	before=$(members)
 	nap 3 # nothing shows that a checkpoint is left out
 	assert_eq "$(members)" "$before"
-	run_out
+	here touch go
+	wait "$deputy"
 }
-try "a series pauses while its job stops after SIGTERM" stopping
+try "a series pauses while its job stops after Ctrl-C" stopping n2 "printf '\\003' >keys"
 
 campaign || exit 0
 
+try "a series pauses after kill" stopping n1 'kill $(cat pid)'
+try "and after mosixctl kill" stopping n2 'mosixctl kill $(cat pid)'
 try "files come back through /mfs" gone n1 n2
 try "a file is rolled back through /mfs" rolled_back n2
 try "a job that was saved away from home outlives an upgrade" upgraded n2 n1

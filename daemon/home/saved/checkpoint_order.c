@@ -412,7 +412,7 @@ void checkpoints_note_signal(struct job *j, uint32_t signal)
 	struct job_checkpoints *c = &j->checkpoints;
 
 	/* A job that gets signals all the time is saved between two pauses. */
-	if ((signal != SIGTERM && signal != SIGINT) ||
+	if ((signal != SIGTERM && signal != SIGINT && signal != SIGHUP) ||
 	    (c->stops_until_usec &&
 	     clock_usec() < c->stops_until_usec + (int64_t)RETRY_SECONDS * USEC))
 		return;
