@@ -301,6 +301,20 @@ saved_and_ended() {
 restore() { script <<<'mosix-run -n n1 --roll-back --restore "$PWD.saved" || true; echo $(LC_ALL=C ls -A; cat a b | wc -l)'; }
 fail_at() { lab sh n1 sh -c "mkdir -p /run/mosix-fail; echo $2 >/run/mosix-fail/$1"; }
 
+moved_in() {
+	script <<-'SH'
+		echo precious >other
+		mosix-run -n n1 bash -c 'gate 1; echo 2 >result; gate 2' &
+		go_beyond $!; end $!; pass 2
+	SH
+	fail_at ckpt.pre-resume pause
+	lab sh n1 timeout 250 bash -c 'until [ -e $0.reached ]; do sleep 0.05; done
+		mv "$1/other" "$1/result"; rm $0 $0.reached' /run/mosix-fail/ckpt.pre-resume "$(directory)" &
+	assert_match "$(script <<<'mosix-run -n n1 --restore saved; cat ".mosix-later-1$PWD/result~"')" 'precious$'
+	wait $!
+}
+try "a file that somebody moves in during the restore is copied" moved_in
+
 failed_restore() {
 	lab sh n1 mount -m -t tmpfs -o "size=800k,uid=$(lab sh n1 id -u alice)" small "$(directory)"
 	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"

@@ -136,11 +136,11 @@ int local_files_open(const struct local_files *all, const char *path, struct loc
 
 	local_file_done(ret);
 	ret->key = ret->dir_key = (struct object_key){0};
-	if (r < 0 || len >= sizeof(ret->path))
-		return r < 0 ? r : -ENAMETOOLONG;
 	/* The exports and the directory of copies take a peer's path by its text. */
 	if (strstr(path, "/../"))
 		return -EINVAL;
+	if (r < 0 || len >= sizeof(ret->path))
+		return r < 0 ? r : -ENAMETOOLONG;
 	memcpy(ret->path, path, len + 1);
 	ret->path[dir_len] = '\0';
 	ret->dir = open_resolved(AT_FDCWD, ret->path, O_PATH, RESOLVE_NO_SYMLINKS);

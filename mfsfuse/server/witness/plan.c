@@ -10,9 +10,15 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/files/file_birth.h"
 #include "mfsfuse/server/exports.h"
 
 #define DEPTH_MAX 32
+
+struct step_place {
+	struct object_key key; /* comes first, for compare_keys() */
+	size_t step;
+};
 
 static struct step *add_step(struct plan *p, const struct trail_file *f)
 {
@@ -40,12 +46,33 @@ static void add_trail(struct plan *p, const uint8_t *checkpoint)
 			(void)add_step(p, f);
 }
 
+static int compare_keys(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct object_key));
+}
+
+static void index_steps(struct plan *p)
+{
+	p->index = calloc(p->count + 1, sizeof(*p->index));
+	if (!p->index) {
+		p->has_gap = true;
+		p->count = 0;
+		return;
+	}
+	for (size_t i = 0; i < p->count; i++)
+		p->index[i] = (struct step_place){p->steps[i].facts.key, i};
+	p->of_trail = p->count;
+	qsort(p->index, p->of_trail, sizeof(*p->index), compare_keys);
+}
+
 static struct step *find_step(const struct plan *p, const struct object_key *key)
 {
-	for (size_t i = 0; key->fsid && i < p->count; i++)
-		if (memcmp(&p->steps[i].facts.key, key, sizeof(*key)) == 0)
-			return &p->steps[i];
-	return NULL;
+	const struct step_place *found;
+
+	if (!key->fsid || !p->of_trail)
+		return NULL;
+	found = bsearch(key, p->index, p->of_trail, sizeof(*p->index), compare_keys);
+	return found ? &p->steps[found->step] : NULL;
 }
 
 static bool may_show(const struct plan *p, const char *path)
@@ -93,14 +120,17 @@ static void find_path(struct plan *p, struct step *s, int depth)
 	}
 }
 
-/* True if the restore puts a saved file at @path. @now is what it has put there, or NULL. */
-static bool comes_back(const struct plan *p, const char *path, const struct stat *now)
+/*
+ * True if the restore puts a saved file at @path. @now has that name, or is NULL. A request has no
+ * room for thousands of names, so such a file is known by its times: it is new, with old contents.
+ */
+static bool comes_back(const struct plan *p, const char *path, const struct local_file *now)
 {
 	struct witness_file f;
 
 	if (!p->is_preview)
-		return now && file_time_nsec(now->st_ctim) >= p->begun_nsec &&
-		       file_time_nsec(now->st_mtim) < p->begun_nsec;
+		return now && file_birth_here(now->fd) >= p->begun_nsec &&
+		       file_time_nsec(now->st.st_mtim) < p->begun_nsec;
 	for (struct unpacker u = witness_data(p->request); witness_next_file(&u, &f);)
 		if (f.use == WITNESS_COMES_BACK && strcmp(f.path, path) == 0)
 			return true;
@@ -162,7 +192,7 @@ static void note_open_file(void *arg, const struct witness_file *f)
 	if (!s) {
 		const bool is_unwatched = r < 0 || !p->epoch;
 
-		if (comes_back(p, f->path, &file.st))
+		if (comes_back(p, f->path, &file))
 			return;
 		if (f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && is_unwatched))
 			add_unknown_file(p, f, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
@@ -293,7 +323,7 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	const bool was_there = is_name ? s->facts.foreign >= p->epoch
 				       : s->length.last && !s->length.use && !s->facts.removed;
 
-	if (comes_back(p, s->path, f ? &f->st : NULL))
+	if (comes_back(p, s->path, f))
 		return VERDICT_BACK;
 	if (is_name && s->facts.removed >= p->epoch && (!f || own))
 		return VERDICT_REMOVED;
@@ -397,15 +427,15 @@ static void judge(struct plan *p, struct step *s)
 }
 
 /* A job that has renamed a directory will do so again, and may remove the former one for that. */
-static void add_files_of_renamed(struct plan *p, size_t of_trail)
+static void add_files_of_renamed(struct plan *p)
 {
 	bool has_renamed = false;
 	LOCAL_FILE(file);
 
-	for (const struct step *s = p->steps; s < p->steps + of_trail; s++)
+	for (const struct step *s = p->steps; s < p->steps + p->of_trail; s++)
 		has_renamed |= s->verdict == VERDICT_CHANGED && s->facts.created < p->epoch &&
 			       plan_open(p, s, &file) == 0 && S_ISDIR(file.st.st_mode);
-	for (size_t i = 0; has_renamed && i < of_trail; i++) {
+	for (size_t i = 0; has_renamed && i < p->of_trail; i++) {
 		const struct step s = p->steps[i];
 		char dir[PATH_MAX];
 
@@ -422,7 +452,6 @@ void plan_make(struct plan *p)
 {
 	const struct witness_request *m = p->request;
 	struct witness_file f;
-	size_t of_trail;
 
 	p->begun_nsec = INT64_MAX;
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
@@ -430,16 +459,16 @@ void plan_make(struct plan *p)
 			p->begun_nsec = clock_read_nsec(CLOCK_REALTIME) -
 					(int64_t)MIN(f.offset, UINT32_MAX) * 1000000;
 	add_trail(p, m->checkpoint);
-	of_trail = p->count;
+	index_steps(p);
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use <= WITNESS_WORKS_IN)
 			note_open_file(p, &f);
 	local_files_each_stream(watch_files(p->w), m->deputy, note_open_file, p);
-	for (size_t i = 0; i < of_trail; i++)
+	for (size_t i = 0; i < p->of_trail; i++)
 		find_path(p, &p->steps[i], 0);
-	for (size_t i = 0; i < of_trail; i++)
+	for (size_t i = 0; i < p->of_trail; i++)
 		judge(p, &p->steps[i]);
-	add_files_of_renamed(p, of_trail);
+	add_files_of_renamed(p);
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			note_closed_file(p, &f);
@@ -450,4 +479,5 @@ void plan_done(struct plan *p)
 	for (size_t i = 0; i < p->count; i++)
 		free(p->steps[i].path);
 	free(p->steps);
+	free(p->index);
 }

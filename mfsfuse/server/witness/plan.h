@@ -63,6 +63,8 @@ struct plan {
 	char copies_dir[PATH_MAX]; /* see copies.h; empty while there is none */
 	struct step *steps;
 	size_t count, room;
+	size_t of_trail;          /* so many of the first steps come from the trail */
+	struct step_place *index; /* of those, sorted by key */
 };
 
 void plan_make(struct plan *p);
