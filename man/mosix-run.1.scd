@@ -54,7 +54,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	option, the start fails.
 
 *-h*, *--home*
-	Run the job at home and keep it there.
+	Run the job at home and keep it there. It shares the System V IPC of its home, as X11 programs
+	need, unless it has *--checkpoint-every* or *--own-ipc*.
 
 *-L*, *--lock*
 	Keep the job on the node where it starts.
@@ -238,6 +239,11 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	its own processes (see *mosix*(7)). A program that installs a *seccomp*(2) listener needs
 	this option, as some container tools do; it gets EBUSY otherwise. A move then also leaves the
 	program's code as it is, so its CPU clocks start again at zero.
+
+*--own-ipc*
+	With *--home*, give the job its own System V shared memory, semaphores and message queues, as
+	other jobs have. A checkpoint can hold only those. A job that shares them with its home cannot be
+	saved while it has attached a segment, and its checkpoint warns of other objects.
 
 *--renumber-files*
 	Let the job be moved, split, parked, restored and recovered although its open files then get

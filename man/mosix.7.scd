@@ -441,7 +441,8 @@ keeps the file systems of its start until it ends or moves.
 
 Only a job that is bound to its home (*mosix-run -h*) can use a GPU or another device that its user
 may open. It sees the _/dev_ of its home, but has its own terminals and _/dev/shm_. It cannot be
-saved while it uses such a device.
+saved while it uses such a device. It also has the System V IPC of its home, so use *-h* for X11
+programs: in other jobs, their windows may show wrong pixels.
 
 ## Trust
 

@@ -28,6 +28,8 @@ static const struct {
 	{"name-less external socket", "the job is connected to a process outside of it"},
 	{"ghost file", "a deleted file that is still open is too large: close it"},
 	{"outside of its pid namespace", "a process belongs to a session outside of the job"},
+	{"doesn't live in IPC ns", "the job has attached System V shared memory of its home: start "
+				   "it with --own-ipc, and without --spread"},
 	{"Unable to freeze cgroup", "a process cannot be frozen: try again later"},
 	{"already traced", "a debugger or strace is attached: end it"},
 	{"Unable to interrupt", "a debugger or strace is attached: end it"},

@@ -6,6 +6,7 @@
 #ifndef MOSIX_CKPT_MEMORY_SYSTEM_V_H
 #define MOSIX_CKPT_MEMORY_SYSTEM_V_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -20,5 +21,11 @@ int system_v_new_namespace(void);
 /* Creates the segment @id in the namespace @ns, and returns a descriptor of its memory. */
 int system_v_create(int ns, int id, uint32_t key, uint64_t bytes);
 int system_v_remove(int ns, int id);
+
+/*
+ * True if the caller's namespace has a segment, semaphore or message queue that @uid has created,
+ * and has created or set up at the time @since or later.
+ */
+bool system_v_has_objects(uid_t uid, time_t since);
 
 #endif

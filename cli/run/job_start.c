@@ -245,6 +245,7 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.has_pid = p->start.has_parent_pid = !o->detach;
 	p->start.pid = (uint32_t)getpid();
 	p->start.parent_pid = (uint32_t)getppid();
+	p->start.has_own_ipc = p->start.own_ipc = o->own_ipc;
 	p->start.has_untethered = p->start.untethered = o->no_tether;
 	/* mosixd needs no proposal for such a job, which may wait for long. */
 	if (!o->queue || !o->detach)

@@ -45,6 +45,7 @@ enum {
 	OPT_CLOSE_FDS,
 	OPT_NO_TETHER,
 	OPT_RENUMBER_FILES,
+	OPT_OWN_IPC,
 	OPT_WAIT_ALL,
 	OPT_COPY_SCRIPT,
 	OPT_SPREAD,
@@ -83,6 +84,8 @@ static const struct argp_option options[] = {
 	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},
 	{"no-tether", OPT_NO_TETHER, NULL, 0,
 	 "do not lead the job to the servers and processes of this node", 0},
+	{"own-ipc", OPT_OWN_IPC, NULL, 0,
+	 "with --home: give the job its own System V IPC, which a checkpoint can hold", 0},
 	{"renumber-files", OPT_RENUMBER_FILES, NULL, 0,
 	 "move and restore the job even if SQLite or Fortran may then lose its data", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
@@ -343,6 +346,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->close_fds;
 	case OPT_NO_TETHER:
 		return &o->no_tether;
+	case OPT_OWN_IPC:
+		return &o->own_ipc;
 	case OPT_RENUMBER_FILES:
 		return &o->renumber_files;
 	case OPT_WAIT_ALL:

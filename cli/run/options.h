@@ -68,6 +68,7 @@ struct run_opts {
 	bool inherits;         /* the job gets the caller's files and further descriptors, … */
 	bool close_fds;        /* … but none above 2 */
 	bool no_tether;
+	bool own_ipc;
 	bool spread; /* the job's processes may leave one by one */
 	char **send; /* patterns for the programs that always may */
 	size_t send_count;

@@ -513,14 +513,25 @@ static int bind_to_private_mounts(const struct mosixd *d, Mosix__JobSpec *s, str
 	return 0;
 }
 
+/* A checkpoint cannot hold home's IPC, so a job with a series has its own. */
+static void choose_ipc(const Mosix__JobStart *m)
+{
+	Mosix__JobSpec *s = m->spec;
+
+	s->has_home_ipc = s->home_ipc =
+		job_spec_never_moves(s) && !s->checkpoint_every && !m->own_ipc;
+}
+
 int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e)
 {
 	if (!m->spec)
 		return err_set(e, -EINVAL, "This request is not valid");
 	if (job_spec_inherit(m, bundle, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
 	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
-	    job_spec_default_network(c->d, m, e) < 0 ||
-	    bind_to_private_mounts(c->d, m->spec, e) < 0)
+	    job_spec_default_network(c->d, m, e) < 0)
+		return -EINVAL;
+	choose_ipc(m);
+	if (bind_to_private_mounts(c->d, m->spec, e) < 0)
 		return -EINVAL;
 	return checkpoint_bind_to_home(c->d, m, e);
 }

@@ -83,6 +83,11 @@ bool job_spec_shares_memory(const Mosix__JobSpec *spec)
 	return spec->spread || spec->automatic;
 }
 
+bool job_spec_shares_ipc(const Mosix__JobSpec *spec)
+{
+	return job_spec_shares_memory(spec) || spec->home_ipc;
+}
+
 bool job_spec_has_retries(const Mosix__JobSpec *spec)
 {
 	return spec->queue && spec->queue->tries < spec->queue->retries;
@@ -119,6 +124,7 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.shares_run = spec->shares_run;
 	s.automatic = job_spec_shares_memory(spec);
 	s.has_home_only = s.home_only = job_spec_never_moves(spec);
+	s.has_home_ipc = s.home_ipc = spec->home_ipc;
 	s.hostname = spec->hostname;
 	return s;
 }

@@ -40,7 +40,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 	int r;
 
 	/* Such a job shares our IPC namespace, which must not be that of a foreign node. */
-	if (t.shares_shm && !job_copy_is_at_home(c) && unshare(CLONE_NEWIPC) < 0)
+	if (job_spec_shares_ipc(spec) && !job_copy_is_at_home(c) && unshare(CLONE_NEWIPC) < 0)
 		return err_sys(e, -errno, "cannot create the job's IPC namespace");
 	if (strings_from(a->restricted_trees, a->n_restricted_trees, &restricted) < 0 ||
 	    strings_from(a->read_only_trees, a->n_read_only_trees, &read_only) < 0 ||
@@ -80,7 +80,7 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 	/* mosix-init comes from home, and while it waits it can reach this node's processes. */
 	if (!m->assign->n_restricted_trees)
 		ready.init = ready_init_new(&ready.container, job_spec_hostname(m->spec),
-					    job_spec_shares_memory(m->spec));
+					    job_spec_shares_ipc(m->spec));
 }
 
 void copy_container_prefetch(const struct job_copy *c)

@@ -266,7 +266,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.hostname = job_spec_hostname(g->copy.spec),
 		.fds = child,
 		.nice = g->copy.spec->nice,
-		.shares_ipc = job_spec_shares_memory(g->copy.spec),
+		.shares_ipc = job_spec_shares_ipc(g->copy.spec),
 		.first_pid = job_spec_first_pid(g->copy.spec),
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,

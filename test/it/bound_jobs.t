@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks what jobs share with their home in /dev and /run, above all those that are bound to it (mosix-run -h).
-# everyday: home's devices, /run/lock and /run/user/UID; checkpoints of bound jobs, old ones too
+# everyday: home's devices, /run/lock, /run/user/UID and System V IPC; checkpoints of bound jobs, old ones too
+# shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
@@ -98,3 +99,50 @@ old_checkpoint() {
 	drop_stocks n1
 }
 try "the checkpoint of a bound job that shared nothing is restored" old_checkpoint
+
+# ---------------------------------------------------------------- System V IPC
+
+on_exit 'lab sh -u alice n1 ipcrm -a'
+segments() { lab sh -u alice n1 "$@" ipcs -m | grep -c alice || true; }
+
+shares_ipc() {
+	lab sh -u alice n1 ipcmk -M 4096
+	assert_eq "$(segments mosix-run -h)" 1
+	assert_eq "$(segments mosix-run -h --own-ipc)" 0
+	assert_eq "$(segments mosix-run -h --checkpoint-every 1h)" 0
+	assert_eq "$(segments mosix-run -n n1)" 0
+	lab sh -u alice n1 ipcrm -a
+}
+try "a bound job shares the System V IPC of its home, unless it is to be saved" shares_ipc
+
+start_with_ipc() { # CODE OPTION...
+	new_directory
+	job=$(here mosix-run -h -d -J "$name" -o out "${@:2}" python3 -c "
+import ctypes, os, time
+c = ctypes.CDLL(None)
+$1
+while not os.path.exists('stop'):
+    print('running', flush=True)
+    time.sleep(0.02)
+os.system('ipcs >objects')")
+	job_goes_on "$name"
+}
+stop_job() { here sh -c "touch stop && mosixctl wait $job && rm stop"; }
+restore_and_count() { here sh -c 'touch stop; mosixctl wait $(mosix-run -d --restore saved) >&2; grep -c alice objects'; }
+attach='i = c.shmget(0, 4096, 0o600); c.shmat(i, None, 0); c.shmctl(i, 0, None)'
+
+saved_with_ipc() {
+	start_with_ipc "$attach"
+	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'System V shared memory.*--own-ipc'
+	stop_job
+	start_with_ipc 'c.semget(0, 1, 0o600)'
+	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold the System V .*--own-ipc'
+	stop_job
+	assert_eq "$(restore_and_count)" 1 "objects of home that the restored job sees"
+	here ipcrm -a
+	start_with_ipc "$attach; c.semget(0, 1, 0o600)" --own-ipc
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	stop_job
+	assert_eq "$(restore_and_count)" 2 "objects of the restored job"
+}
+try "its checkpoint tells of the objects that it cannot hold, and holds them with --own-ipc" saved_with_ipc

@@ -258,6 +258,7 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
 	s->has_shares_run = s->shares_run = saved->shares_run;
+	s->has_home_ipc = s->home_ipc = saved->home_ipc;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || saved->renumber_files;
 	if (saved->first_start_usec)
 		s->first_start_usec = saved->first_start_usec;
