@@ -31,6 +31,7 @@
 #include <uthash.h>
 
 #define NAME_SHOWN 200
+#define PIPES_MAX 256
 
 struct file_key {
 	dev_t dev;
@@ -150,6 +151,53 @@ bool shared_files_has_named_pipe(const char *cgroup)
 	for (int i = 0; i < n; i++)
 		if (proc_files_of(pids[i], find_named_pipe, NULL) == -EBUSY)
 			return true;
+	return false;
+}
+
+struct pipes {
+	struct pipe_ends {
+		struct proc_file file;
+		bool only_reads, only_writes; /* some descriptor does */
+	} list[PIPES_MAX];
+	size_t count;
+};
+
+static int note_pipe_end(void *arg, const struct proc_file *file)
+{
+	struct pipes *all = arg;
+	struct pipe_ends *p = all->list;
+	struct stat st;
+
+	if (!file->is_pipe || !classify_file(file) || is_job_memory(file) ||
+	    stat(file->link, &st) < 0 || !st.st_nlink)
+		return 0;
+	while (p < all->list + all->count && (p->file.dev != file->dev || p->file.ino != file->ino))
+		p++;
+	if (p == all->list + PIPES_MAX)
+		return 0;
+	if (p == all->list + all->count)
+		all->list[all->count++] = (struct pipe_ends){.file = *file};
+	p->only_reads |= !file->writable;
+	p->only_writes |= !file->readable;
+	return 0;
+}
+
+bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = tasks_list(cgroup, &pids);
+	struct pipes all = {0};
+	char name[NAME_SHOWN];
+
+	for (int i = 0; i < n; i++)
+		(void)proc_files_of(pids[i], note_pipe_end, &all);
+	for (const struct pipe_ends *p = all.list; p < all.list + all.count; p++) {
+		if (p->only_reads && p->only_writes)
+			continue;
+		read_name(&p->file, name);
+		err_set(ret, 0, "Programs at home can reach its named pipe %s only there", name);
+		return true;
+	}
 	return false;
 }
 

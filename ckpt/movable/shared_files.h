@@ -31,6 +31,11 @@ enum shared_kind {
 int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
 /* True if a process in @cgroup has a named pipe open. */
 bool shared_files_has_named_pipe(const char *cgroup);
+/*
+ * True if the job may expect others at a named pipe, because it does not hold both ends apart.
+ * Says so in @ret. Call it after file_reader_become().
+ */
+bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
 /* Makes an ioctl of common/mfs_ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */

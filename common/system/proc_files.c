@@ -28,7 +28,8 @@ bool proc_file_describe(struct proc_file *file)
 	file->is_pipe = S_ISFIFO(target.stx_mode);
 	/* The link's mode tells how the file was opened; O_PATH leaves it empty. */
 	file->writable = link.st_mode & S_IWUSR;
-	return link.st_mode & (S_IRUSR | S_IWUSR);
+	file->readable = link.st_mode & S_IRUSR;
+	return file->readable || file->writable;
 }
 
 struct walk {

@@ -19,6 +19,7 @@ struct proc_file {
 	ino_t ino;
 	bool mapped, is_pipe;
 	bool writable; /* the process opened it for writing */
+	bool readable; /* likewise; only for a descriptor */
 };
 
 /*

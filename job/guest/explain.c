@@ -80,6 +80,9 @@ static void on_found(void *arg, void *answer)
 		reasons[count++] = note.text;
 	} else if (movable && o->fortran.text[0] && !x->copy->spec->renumber_files) {
 		reasons[count++] = o->fortran.text;
+	} else if (movable && o->pipe.text[0]) {
+		err_set(&note, 0, OBSTACLES_PIPE, o->pipe.text);
+		reasons[count++] = note.text;
 	} else if (movable && o->moment.follows_name && job_copy_is_at_home(x->inspector.copy)) {
 		reasons[count++] = (char *)OBSTACLES_TAIL;
 	}

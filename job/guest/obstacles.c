@@ -437,6 +437,9 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	/* Each search looks, so that the programs are read before the job is frozen. */
 	if (fortran_files_find(c->cgroup, &ret->fortran))
 		text_make_safe(ret->fortran.text);
+	if (job_copy_is_at_home(c) && !job_copy_is_saving(c) && !job_copy_is_borrowed(c) &&
+	    shared_files_expects_at_pipe(c->cgroup, &ret->pipe))
+		text_make_safe(ret->pipe.text);
 	if (c->parking && q->search != SEARCH_TO_EXPLAIN && !can_park(c, ret))
 		return 0;
 	if (q->search == SEARCH_FROZEN && job_copy_is_saving(c) && job_spec_is_in_family(c->spec) &&
@@ -493,6 +496,7 @@ struct obstacles *obstacles_from(void *answer)
 	o->moment.why.text[ERR_MAX - 1] = '\0';
 	o->stays_away.text[ERR_MAX - 1] = '\0';
 	o->fortran.text[ERR_MAX - 1] = '\0';
+	o->pipe.text[ERR_MAX - 1] = '\0';
 	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';

@@ -21,6 +21,8 @@
 	"Its tail -F might print its file again after a move, so balancing leaves the job at " \
 	"home."
 
+#define OBSTACLES_PIPE "%s, so balancing leaves the job at home."
+
 enum obstacle_search {
 	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
 	SEARCH_BEFORE_MOVE, /* a walk through directories, or else lasting obstacles */
@@ -51,6 +53,7 @@ struct obstacles {
 	struct listening listening;  /* of a job without its own network; no obstacle by itself */
 	struct err stays_away;       /* why a running job cannot come home, or empty */
 	struct err fortran;          /* why it should not move without need, or empty */
+	struct err pipe;             /* why it should not leave home without need, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */

@@ -97,6 +97,19 @@ shared_pipe() {
 }
 try "a job stays while it shares a named pipe" shared_pipe
 
+awaited_pipe() { # REDIRECTIONS PATTERN
+	assert_match "$(script <<-SH
+		\$alice mkfifo pipe
+		\$job -n n1 sh -c "exec $1; \$waits" & await ready
+		mosixctl explain \$! | grep -o 'named pipe.*' || echo free
+		move \$! n2; : >go; wait \$!
+	SH
+	)" "$2"
+}
+try "balancing leaves a job that expects others at a named pipe, and another move warns" awaited_pipe \
+	'3<>pipe' '^named pipe /.*/pipe only there, so balancing leaves.*they will miss the job'
+try "but not one that holds both ends" awaited_pipe '3<>pipe 4<pipe 5>pipe 3<&-' '^free$'
+
 stays_away() {
 	assert_eq "$(script <<-'SH'
 		$job -n n2 sh -c "socat - TCP4:localhost:7104 2>&1 | grep -m 1 -o 'Connection refused'

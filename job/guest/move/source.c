@@ -174,21 +174,28 @@ static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 	const bool inquires = o->fortran.text[0] && !g->copy.spec->renumber_files;
 	struct err e;
 
-	if (!source.to.unless_listening || (!o->listening.text[0] && !tail_leaves && !inquires))
+	if (!source.to.unless_listening ||
+	    (!o->listening.text[0] && !o->pipe.text[0] && !tail_leaves && !inquires))
 		return false;
 	if (o->listening.text[0])
 		err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
 			o->listening.text);
+	else if (o->pipe.text[0])
+		err_set(&e, 0, OBSTACLES_PIPE, o->pipe.text);
 	else
 		err_set(&e, 0, "%s", inquires ? o->fortran.text : OBSTACLES_TAIL);
 	GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 	return true;
 }
 
-static void warn_if_listening(struct guest *g, const struct obstacles *o)
+static void warn_of_clients(struct guest *g, const struct obstacles *o)
 {
 	struct err e;
 
+	if (o->pipe.text[0]) {
+		err_set(&e, 0, "%s, so they will miss the job or wait for it.", o->pipe.text);
+		move_warn_of_harm(g, e.text);
+	}
 	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
 		return;
 	if (o->listening.on_tcp && source.to.forwards_ports)
@@ -634,7 +641,7 @@ static void on_frozen_search(void *arg, void *answer)
 	}
 	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
-	warn_if_listening(g, o);
+	warn_of_clients(g, o);
 	if (g->copy.parking)
 		note_signals(g, &o->signals);
 	if (must_ignore_doubt(&g->copy, &o->moment))
