@@ -21,7 +21,8 @@ gets its name only when it is complete. Most files in a series hold only the cha
 earlier file, so copy all of them together. Checkpoints remain after the job ends.
 
 A series removes only the files that it has written for the same job, before or after a restore. The
-checkpoints of an earlier job stay, as do those that you have saved or copied. If the series takes
+checkpoints of an earlier job stay, as do those that you have saved or copied, and those of
+releases before 0.6.0. If the series takes
 the name of a single checkpoint, that one gets a number.
 
 A series pauses for five minutes after Ctrl-C, and after a SIGTERM, SIGINT or SIGHUP that comes through

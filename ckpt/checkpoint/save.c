@@ -346,8 +346,8 @@ static void warn_of_ipc(struct store *store)
 {
 	const struct err other = store->warning;
 
-	err_set(&store->warning, 0, "%s%sthe checkpoint does not hold " IPC_OF_HOME "%s", other.text,
-		*other.text ? "; " : "",
+	err_set(&store->warning, 0, "%s%sthe checkpoint does not hold " IPC_OF_HOME "%s",
+		other.text, *other.text ? "; " : "",
 		store->request->spec->spread ? "" : "; if they are the job's, use --own-ipc");
 }
 

@@ -354,7 +354,10 @@ static bool is_base_of_any(uint64_t number, const struct members *m)
 	return false;
 }
 
-/* False for another job's checkpoint, and for one that a user has saved or copied to this name. */
+/*
+ * False for another job's checkpoint, and for one that a user has saved or copied to this name. One
+ * from before release 0.6.0 does not tell that, so it stays too.
+ */
 static bool is_own(const struct series *s, const struct member *member, const struct member *newest)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL;
@@ -367,7 +370,7 @@ static bool is_own(const struct series *s, const struct member *member, const st
 	for (size_t i = 0; list && i < list->n_numbers; i++)
 		if (list->numbers[i] == member->number)
 			return true;
-	return !list || !list->n_numbers;
+	return false;
 }
 
 /*

@@ -13,6 +13,7 @@
 #include "ckpt/kept/plan.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "common/witness/request.h"
 
 /* criu would refuse an object file that the job has gone on writing. */
 static int drop_checks(ProtobufCMessage *entry, void *list)
@@ -80,4 +81,23 @@ bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode
 		if (is_approved(l->files[i], inode))
 			return true;
 	return false;
+}
+
+/* A file that is gone and stays so may lie behind a new symbolic link. */
+static bool may_be_rewritten(const Kept__File *f)
+{
+	return S_ISREG(f->mode) &&
+	       (f->uses & (KEPT_SCRATCH | KEPT_GUESSED | KEPT_HELD)) == KEPT_SCRATCH &&
+	       (f->action == KEPT_USE || f->action == KEPT_SKIP) && f->state != KEPT_SAME &&
+	       f->state != KEPT_UNREACHABLE;
+}
+
+void kept_name_for_witness(const Kept__File *f, struct packer *p)
+{
+	const uint64_t offset = f->state == KEPT_GROWN ? f->size : 0;
+
+	if (f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK)
+		witness_pack_file(p, &(struct witness_file){WITNESS_COMES_BACK, 0, f->path});
+	else if (f->lacks_place || may_be_rewritten(f))
+		witness_pack_file(p, &(struct witness_file){WITNESS_MAY_WRITE, offset, f->path});
 }

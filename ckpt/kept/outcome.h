@@ -7,6 +7,7 @@
 #define MOSIX_CKPT_KEPT_OUTCOME_H
 
 #include "ckpt/kept/list.h"
+#include "common/pack.h"
 
 #define KEPT_LIST_IMAGE "kept.img"
 #define KEPT_COPY_IMAGE "kept-%zx.img" /* with the file's index in the list */
@@ -23,5 +24,7 @@ int kept_outcome_take(int images, Kept__List **ret);
  * lost its name, as one does that criu opens through a temporary link.
  */
 bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode);
+/* Packs @f for WITNESS_LIST if it comes back, or if the witness must keep what has changed. */
+void kept_name_for_witness(const Kept__File *f, struct packer *p);
 
 #endif

@@ -334,11 +334,11 @@ static bool wants_roll_back(const struct kept_restore *restore, const Kept__File
 }
 
 /* SQLite's index of a write-ahead log changes with every reader, and holds no data. */
-static bool holds_data(const Kept__File *f)
+static bool holds_data(const struct kept_restore *restore, const Kept__File *f)
 {
 	const char *end = strrchr(f->path, '-');
 
-	return !end || strcmp(end, "-shm") != 0;
+	return !end || strcmp(end, "-shm") != 0 || !is_part_of_database(restore, f);
 }
 
 /* The job gets a file that has changed, and will write where its old memory tells it to. */
@@ -396,7 +396,8 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		return KEPT_USE;
 	err_set(remark, 0, CHANGED ", and " KEPT_MISMATCH "%s", f->path,
 		can_roll_back ? "; --roll-back would restore it too" : "");
-	if (f->uses & KEPT_OVERWRITES && now->st_size && holds_data(f) && !restore->overwrites)
+	if (f->uses & KEPT_OVERWRITES && now->st_size && holds_data(restore, f) &&
+	    !restore->overwrites)
 		return action_for_overwriting(restore, f, can_roll_back, remark);
 	/* criu compares the size and build ID of a program that is skipped. */
 	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;

@@ -53,17 +53,6 @@ struct kept_restore {
 int kept_plan(const struct kept_restore *restore);
 /* If @f is gone, returns a name under which it is still there and in use; or NULL. */
 const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f);
-/* True if the witness must keep what has changed in @f, from *@ret_offset on. */
-static inline bool kept_may_be_rewritten(const Kept__File *f, uint64_t *ret_offset)
-{
-	*ret_offset = f->state == KEPT_GROWN ? f->size : 0;
-	if (f->lacks_place)
-		return true;
-	return S_ISREG(f->mode) &&
-	       (f->uses & (KEPT_SCRATCH | KEPT_GUESSED | KEPT_HELD)) == KEPT_SCRATCH &&
-	       (f->action == KEPT_USE || f->action == KEPT_SKIP) &&
-	       (f->state == KEPT_GROWN || f->state == KEPT_CHANGED || f->state == KEPT_REPLACED);
-}
 
 int kept_pulse(const struct kept_restore *restore);
 /* False if another user may have planted what has the name of @f now. */

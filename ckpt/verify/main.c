@@ -21,6 +21,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/kept/outcome.h"
 #include "ckpt/kept/plan.h"
 #include "ckpt/kept/wording.h"
 #include "ckpt/state/former_init.h"
@@ -206,25 +207,23 @@ static void report_later_write(void *arg, const char *text)
 static void preview_later_writes(const struct member *m)
 {
 	struct witness_request ask = {.flags = request->roll_back ? WITNESS_ROLL_BACK : 0};
+	struct packer further = {0};
 
 	for (size_t i = 0; m->kept && i < m->kept->n_files; i++) {
 		const Kept__File *f = m->kept->files[i];
 		struct witness_file file = {.offset = f->size, .path = f->path};
 
-		if (f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK)
-			file.use = WITNESS_COMES_BACK;
-		else if (f->action == KEPT_USE && f->uses & KEPT_OVERWRITES)
+		if (f->action == KEPT_USE && f->uses & KEPT_OVERWRITES)
 			file.use = f->uses & KEPT_READS ? WITNESS_UPDATES : WITNESS_WRITES;
 		else if (f->action == KEPT_USE && f->uses & KEPT_APPENDS)
 			file.use = WITNESS_APPENDS;
 		if (file.use)
 			witness_add_file(&ask, &file);
-		file.use = WITNESS_MAY_WRITE;
-		if (kept_may_be_rewritten(f, &file.offset))
-			witness_add_file(&ask, &file);
+		kept_name_for_witness(f, &further);
 	}
-	witness_add_file(&ask, &(struct witness_file){WITNESS_RESTORES, 0, request->path});
-	witness_preview(m->file.head.fields, &ask, report_later_write, NULL);
+	witness_pack_file(&further, &(struct witness_file){WITNESS_RESTORES, 0, request->path});
+	witness_preview(m->file.head.fields, &ask, &further, report_later_write, NULL);
+	free(further.data);
 }
 
 /* These steps take the user's rights by themselves. */

@@ -225,10 +225,12 @@ void destination_answer_store(struct destination *d, bool is_restored)
 	for (size_t i = has_warned; is_restored && d->kept && i < d->kept->n_warnings; i++)
 		(void)worker_warn(d->w, d->kept->warnings[i]);
 	for (size_t i = 0; is_restored && d->kept && i < d->kept->n_files; i++) {
-		uint64_t offset;
+		uint8_t buf[PATH_MAX + 16];
+		struct packer p = packer_on(buf, sizeof(buf));
 
-		if (kept_may_be_rewritten(d->kept->files[i], &offset))
-			(void)worker_tell_closed_file(d->w, d->kept->files[i]->path, offset);
+		kept_name_for_witness(d->kept->files[i], &p);
+		if (p.len && !p.failed)
+			(void)worker_tell_file(d->w, p.data, p.len);
 	}
 }
 

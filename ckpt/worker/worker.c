@@ -105,14 +105,13 @@ int worker_warn(struct worker *w, const char *text)
 	return send_event(w, &ev, -1);
 }
 
-int worker_tell_closed_file(struct worker *w, const char *path, uint64_t offset)
+int worker_tell_file(struct worker *w, const uint8_t *packed, size_t len)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;
 
-	ev.has_kind = ev.has_bytes = ev.has_data = true;
+	ev.has_kind = ev.has_data = true;
 	ev.kind = ENGINE_PROGRESS;
-	ev.bytes = offset;
-	ev.data = (ProtobufCBinaryData){strlen(path), (uint8_t *)path};
+	ev.data = (ProtobufCBinaryData){len, (uint8_t *)packed};
 	return send_event(w, &ev, -1);
 }
 

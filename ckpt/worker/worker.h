@@ -54,8 +54,8 @@ int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, p
 int worker_tell_round(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round);
 int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning);
 int worker_warn(struct worker *w, const char *text);
-/* Names a closed file of a restored job, which has changed from @offset on. */
-int worker_tell_closed_file(struct worker *w, const char *path, uint64_t offset);
+/* Names a file of a restored job for the witness; see kept_name_for_witness(). */
+int worker_tell_file(struct worker *w, const uint8_t *packed, size_t len);
 int worker_tell_state(struct worker *w, const uint8_t *data, size_t len);
 int worker_tell_failed(struct worker *w, const struct err *e, bool refused);
 /* Sends the list of ghost files, so that the guest can remove them if the worker dies. */

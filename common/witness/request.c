@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/socket.h>
@@ -36,6 +37,13 @@ bool witness_next_file(struct unpacker *u, struct witness_file *ret)
 	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_COMES_BACK;
 }
 
+void witness_pack_file(struct packer *p, const struct witness_file *f)
+{
+	pack_u8(p, (uint8_t)f->use);
+	pack_u64(p, f->offset);
+	pack_raw(p, f->path, strlen(f->path) + 1);
+}
+
 void witness_add_file(struct witness_request *m, const struct witness_file *f)
 {
 	struct packer p = packer_on(m->data + m->len, sizeof(m->data) - m->len);
@@ -45,14 +53,12 @@ void witness_add_file(struct witness_request *m, const struct witness_file *f)
 	while (witness_next_file(&u, &listed))
 		if (listed.use == f->use && strcmp(listed.path, f->path) == 0)
 			return;
-	pack_u8(&p, (uint8_t)f->use);
-	pack_u64(&p, f->offset);
-	pack_raw(&p, f->path, strlen(f->path) + 1);
+	witness_pack_file(&p, f);
 	if (!p.failed)
 		m->len += (uint32_t)p.len;
 }
 
-int witness_ask(struct witness_request *m)
+static int ask_here(struct witness_request *m)
 {
 	_cleanup_fd_ int sk = unix_connect(WITNESS_SOCK);
 	struct witness_request reply;
@@ -66,6 +72,44 @@ int witness_ask(struct witness_request *m)
 	if (r == 0)
 		*m = reply;
 	return r;
+}
+
+static int ask(int dir, struct witness_request *m)
+{
+	if (dir < 0)
+		return ask_here(m);
+	return ioctl(dir, WITNESS_IOC, m) < 0 ? -errno : 0;
+}
+
+/* If the witness drops the list, the request fails with its explanation. */
+static int send_list(int dir, const struct witness_request *m, const struct packer *files)
+{
+	int r = files->failed ? -ENOMEM : 0;
+
+	for (size_t at = 0; r == 0 && at < files->len; at += sizeof(m->data)) {
+		struct witness_request part = {
+			.kind = WITNESS_LIST,
+			.flags = at ? 0 : WITNESS_LIST_BEGINS,
+			.job = m->job,
+			.list = m->list,
+			.len = (uint32_t)MIN(files->len - at, sizeof(part.data)),
+		};
+
+		memcpy(part.data, files->data + at, part.len);
+		r = ask(dir, &part);
+		if (r == -EINVAL && !at)
+			return 0; /* an older witness */
+	}
+	return r;
+}
+
+int witness_ask(int dir, struct witness_request *m, const struct packer *further)
+{
+	int r;
+
+	m->list = further->len ? arc4random() | 1 : 0;
+	r = send_list(dir, m, further);
+	return r < 0 ? r : ask(dir, m);
 }
 
 struct job_path {
@@ -110,11 +154,12 @@ void witness_speak_for(uint64_t job)
 	struct witness_request m = {.kind = WITNESS_SPEAK, .job = job, .pid = getpid()};
 
 	if (witness_is_following(job))
-		(void)witness_ask(&m);
+		(void)ask_here(&m);
 }
 
 void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
-		     void (*say)(void *arg, const char *text), void *arg)
+		     const struct packer *further, void (*say)(void *arg, const char *text),
+		     void *arg)
 {
 	struct unpacker lines;
 	const char *line;
@@ -126,7 +171,7 @@ void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *
 	if (!m->first_start_usec || head->spec->parent || head->id.len != sizeof(m->checkpoint))
 		return;
 	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
-	if (witness_ask(m) < 0) {
+	if (witness_ask(-1, m, further) < 0) {
 		say(arg,
 		    "mosix-mfsd does not answer, so nothing would be cut from the job's files; "
 		    "see mosixctl check");

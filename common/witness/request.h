@@ -24,6 +24,7 @@ enum witness_kind {
 	WITNESS_PREVIEW,   /* tells what WITNESS_REWIND would do */
 	WITNESS_ARRIVE,    /* the job has moved home */
 	WITNESS_SPEAK,     /* for a few seconds, the writes of @pid count as the job's */
+	WITNESS_LIST,      /* a part of the further files of the request with the same @list */
 };
 
 enum witness_flag {
@@ -31,6 +32,7 @@ enum witness_flag {
 	WITNESS_UNSENT_OUTPUT = 2, /* the deputy has yet to write some of the job's output */
 	WITNESS_ORIGINAL_RUNS = 4, /* as in CheckpointRequest */
 	WITNESS_OVERWRITE = 8,
+	WITNESS_LIST_BEGINS = 16,
 };
 
 /* How a job holds a file. If it does so in several ways, the highest counts. */
@@ -41,10 +43,10 @@ enum witness_use {
 	WITNESS_UPDATES, /* and reads */
 	WITNESS_STREAM,  /* the deputy has it open */
 	WITNESS_WORKS_IN,
-	/* An older witness stops reading at these. */
-	WITNESS_RESTORES,   /* the checkpoint; the offset tells how many ms the restore has run */
+	/* These come in WITNESS_LIST, which an older witness refuses. */
+	WITNESS_RESTORES,   /* the checkpoint */
 	WITNESS_MAY_WRITE,  /* it has made that closed file, which differs from the offset on */
-	WITNESS_COMES_BACK, /* in a preview: the restore would put it back or roll it back */
+	WITNESS_COMES_BACK, /* the restore puts it back or rolls it back */
 };
 
 /* A request and its reply. This layout travels between nodes. */
@@ -54,8 +56,11 @@ struct witness_request {
 	uint8_t checkpoint[CHECKPOINT_ID_SIZE];
 	uint32_t uid, gid;
 	int32_t deputy;
-	int32_t pid;   /* of mosix-init, if the job is at home */
-	int32_t error; /* reply: 0 or a positive errno, which the last line explains */
+	int32_t pid; /* of mosix-init, if the job is at home */
+	union {
+		uint32_t list; /* request: 0, or the random number of its WITNESS_LIST */
+		int32_t error; /* reply: 0 or a positive errno, which the last line explains */
+	};
 	uint32_t len;
 	uint8_t data[16000]; /* request: files; reply: lines for the user, each with a NUL */
 };
@@ -69,6 +74,7 @@ struct witness_file {
 	const char *path; /* absolute */
 };
 
+void witness_pack_file(struct packer *p, const struct witness_file *f);
 /* Leaves out a file that is listed already, or that does not fit. */
 void witness_add_file(struct witness_request *m, const struct witness_file *f);
 struct unpacker witness_data(const struct witness_request *m);
@@ -76,8 +82,11 @@ struct unpacker witness_data(const struct witness_request *m);
 bool witness_next_file(struct unpacker *u, struct witness_file *ret);
 const char *witness_next_line(struct unpacker *u);
 
-/* Asks this node's witness. Returns 0 with the reply in @m, or a negative errno and leaves @m. */
-int witness_ask(struct witness_request *m);
+/*
+ * Asks the witness of the node that has @dir in /mfs, or with -1 this node's. @further has the
+ * files for WITNESS_LIST. Returns 0 with the reply in @m, or a negative errno and leaves @m.
+ */
+int witness_ask(int dir, struct witness_request *m, const struct packer *further);
 /* True if this node's witness follows @job. */
 bool witness_is_following(uint64_t job);
 /* Makes the writes of @child count as those of @root, until a call with @root 0. */
@@ -88,6 +97,7 @@ uint64_t witness_root_of(uint64_t job);
 void witness_speak_for(uint64_t job);
 /* Says what a restore would cut, set aside or warn of. @m has flags and files. Changes no file. */
 void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
-		     void (*say)(void *arg, const char *text), void *arg);
+		     const struct packer *further, void (*say)(void *arg, const char *text),
+		     void *arg);
 
 #endif

@@ -167,8 +167,9 @@ static void on_lease_expired(void *g)
 /* The modules last as long as the process. Each of their _new() returns NULL without memory. */
 static bool create_modules(struct guest *g)
 {
-	static const struct streams_handlers deputy = {on_signal, on_ground, on_result,
-						       on_file_result, guest_end_parent, on_interrupt_key};
+	static const struct streams_handlers deputy = {on_signal,        on_ground,
+						       on_result,        on_file_result,
+						       guest_end_parent, on_interrupt_key};
 	const struct job_copy *c = &g->copy;
 
 	g->streams = streams_new(c, g->daemon, &deputy, g);

@@ -164,6 +164,112 @@ mine: mine
 both/mine: mine"
 }
 try "new files are named in a warning, and set aside with --roll-back" created n1
+
+# ---------------------------------------------------------------- newer bytes
+
+# keeps NODE PATTERN: runs a script that leaves "NOTE" where the restored job will write, and restores "saved". The
+# restore must say PATTERN, and all notes must survive.
+keeps() {
+	assert_match "$(script "$1" < <(echo 'node=$1 top=$PWD; run() { mosix-run -L -n "$node" bash -c "$1" & await 1; }'
+		cat
+		echo 'notes() { grep -r NOTE "$top" --exclude "saved*" | wc -l; }; before=$(notes)
+		mosix-run -n "$node" --restore saved 2>&1 | sed "s/; the restore.*//"; [ "$(notes)" -ge $before ] && echo kept'))" "$2.*kept\$"
+}
+
+replaced_output() {
+	keeps "$1" 'cannot undo the changes to out' <<-'SH'
+		run 'exec 3>out; echo 1 >&3; gate 1; seq 2 5 >&3; sort -n out >t; mv t out'; save $! saved; pass 1; wait $!
+		echo NOTE | dd of=out bs=1 seek=2 conv=notrunc status=none
+	SH
+}
+
+link_left() { # NODE COMMAND
+	keeps "$1" 'write over.* big/.*summary' <<-SH
+		mkdir results big
+		run ': >results/summary; gate 1; echo sum >results/summary'; save \$! saved; pass 1; wait \$!
+		echo NOTE >>results/summary; $2
+	SH
+}
+
+moved_at_once() {
+	keeps "$1" "the job's results/out" <<-'SH'
+		mkdir work results; cd work
+		run 'gate 1; echo first >../results/out'; save $! saved; pass 1; wait $!
+		mv ../results ../first-run; mkdir ../results; echo NOTE >../results/out
+	SH
+}
+
+mapped() {
+	keeps "$1" 'write over counts' <<-'SH'
+		echo 0123456789 >counts; touch -d yesterday counts
+		echo 'import mmap; f = open("counts", "r+b"); mmap.mmap(f.fileno(), 0)[:4] = b"done"' >change.py
+		run 'gate 1; python3 change.py'; save $! saved; pass 1; wait $!
+		printf NOTE | dd of=counts conv=notrunc status=none
+	SH
+}
+
+removed_by_thread() {
+	keeps "$1" "(job's|removed) input" <<-'SH'
+		echo 1 >input; touch -d yesterday input
+		echo 'import os, threading; threading.Thread(target=os.remove, args=["input"]).start()' >remove.py
+		run 'gate 1; python3 remove.py 2>/dev/null'; save $! saved; pass 1; wait $!
+	SH
+}
+
+forgotten_checkpoint() {
+	keeps "$1" 'write over out' <<-'SH'
+		run 'gate 1; gate 2; echo result >out'; save $! older; pass 1; await 2; save $! saved; pass 2; wait $!
+		mosix-run --restore older 2>/dev/null; echo NOTE >>out
+	SH
+}
+
+many_closed() {
+	keeps "$1" 'write over tmp/' <<-'SH'
+		mkdir work tmp; cd work; export TMPDIR=$top/tmp
+		run 'd=$(mktemp -d); for g in 1 2; do for i in {1..600}; do echo $g >$d/part-$i; done; gate $g; done'
+		save $! saved; end $!; pass 1; pass 2
+		for f in $TMPDIR/tmp.*/part-*; do echo NOTE >$f; done
+	SH
+}
+
+old_output() {
+	keeps "$1" 'write over result' <<-'SH'
+		echo yesterday >result
+		run 'sleep 0.1; for g in 1 2; do echo step $g >result; gate $g; done'; save $! saved; end $!; pass 1; pass 2
+		echo NOTE >result
+	SH
+}
+
+taken_back() {
+	keeps "$1" 'write over out' <<-'SH'
+		run 'gate 1; [ -e skip ] || echo result >out'; save $! saved; pass 1; wait $!
+		: >skip; mosix-run --restore saved --roll-back 2>/dev/null; rm skip
+		mv .out.later-1 out; echo NOTE >>out
+	SH
+}
+
+no_place() {
+	keeps "$1" 'write over results/out' <<-'SH'
+		mkdir work results; cd work
+		run 'gate 1; echo 1 >../results/out'; save $! saved; pass 1; wait $!
+		echo NOTE >../results/out; chmod a-w .
+	SH
+}
+
+for node in n1 $(! campaign || echo n2); do
+	try "on $node, a restore keeps an output that the job has replaced" replaced_output "$node"
+	try "a file whose directory was moved just after the job wrote it" moved_at_once "$node"
+	try "one that the job has changed through a mapping" mapped "$node"
+	campaign || continue
+	try "one in a directory that is now a link" link_left "$node" 'mv results big; ln -s big/results .'
+	try "one that is now a link" link_left "$node" 'mv results/summary big; ln -s ../big/summary results'
+	try "one that is older than the job" old_output "$node"
+	try "one that its user has taken back after --roll-back" taken_back "$node"
+	try "one that lies in the only writable directory" no_place "$node"
+	try "600 scratch files" many_closed "$node"
+	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
+	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"
+done
 ! campaign || try "so are new files of a job that is away" created n2
 
 busy() { # NODE OPTION

@@ -102,7 +102,8 @@ awaited_pipe() { # REDIRECTIONS PATTERN
 		\$alice mkfifo pipe
 		\$job -n n1 sh -c "exec $1; \$waits" & await ready
 		mosixctl explain \$! | grep -o 'named pipe.*' || echo free
-		move \$! n2; : >go; wait \$!
+		until mosixctl migrate \$! n2 2>told >/dev/null; do kill -0 \$!; done
+		cat told; : >go; wait \$!
 	SH
 	)" "$2"
 }

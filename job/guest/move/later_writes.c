@@ -13,7 +13,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/child.h"
@@ -40,9 +39,7 @@ struct question {
 static struct {
 	enum { LATER_IDLE, LATER_WATCHED, LATER_MARKED, LATER_UNSEEN } state;
 	struct question question;
-	char restores[PATH_MAX]; /* the checkpoint */
-	int64_t restores_since_ms;
-	struct witness_request closed; /* only its files */
+	struct packer further; /* files of a restore, for WITNESS_LIST */
 	struct inspector inspector;
 	ev_timer flush;
 	ev_tstamp flush_until;
@@ -122,26 +119,16 @@ static int send_request(const struct job_copy *c, struct witness_request *m)
 		tree = open(job_copy_find_tree(c, buf), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		if (tree < 0)
 			return -ENOTTY;
-		return ioctl(tree, WITNESS_IOC, m) < 0 ? -errno : 0;
+		return witness_ask(tree, m, &later.further);
 	}
 	m->pid = c->init;
-	for (int tries = 0; witness_ask(m) < 0; tries++) {
+	for (int tries = 0; witness_ask(-1, m, &later.further) < 0; tries++) {
 		if (m->kind != WITNESS_REWIND || later.state != LATER_MARKED ||
 		    tries == RESTART_TRIES)
 			return -ENOTTY;
 		usleep(RESTART_USEC);
 	}
 	return 0;
-}
-
-static void add_files_of_restore(struct witness_request *m)
-{
-	struct witness_file f = {WITNESS_RESTORES, (uint64_t)(clock_ms() - later.restores_since_ms),
-				 later.restores};
-
-	witness_add_file(m, &f);
-	for (struct unpacker u = witness_data(&later.closed); witness_next_file(&u, &f);)
-		witness_add_file(m, &f);
 }
 
 static int ask(const struct job_copy *c, const void *question, void *ret)
@@ -161,8 +148,6 @@ static int ask(const struct job_copy *c, const void *question, void *ret)
 	};
 	memcpy(m->checkpoint, q->checkpoint, sizeof(m->checkpoint));
 	r = q->kind == WITNESS_ARRIVE ? 0 : add_files(c, m);
-	if (q->kind == WITNESS_REWIND)
-		add_files_of_restore(m);
 	return r < 0 ? r : send_request(c, m);
 }
 
@@ -286,8 +271,8 @@ void later_writes_note_restore(const Mosix__CheckpointRequest *order)
 		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
 		.deputy = (pid_t)order->deputy_pid,
 	};
-	snprintf(later.restores, sizeof(later.restores), "%s", order->path ? order->path : "/");
-	later.restores_since_ms = clock_ms();
+	witness_pack_file(&later.further, &(struct witness_file){WITNESS_RESTORES, 0,
+								 order->path ? order->path : "/"});
 	held_warnings.is_on = true;
 }
 
@@ -301,12 +286,9 @@ void later_writes_warn(struct guest *g, const char *text)
 		move_warn_of_harm(g, text);
 }
 
-void later_writes_note_closed_file(const struct engine_event *ev)
+void later_writes_note_file(const struct engine_event *ev)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%.*s", (int)ev->data_len, (const char *)ev->data);
-	witness_add_file(&later.closed, &(struct witness_file){WITNESS_MAY_WRITE, ev->bytes, path});
+	pack_raw(&later.further, ev->data, ev->data_len);
 }
 
 void later_writes_release(struct guest *g)
@@ -315,6 +297,8 @@ void later_writes_release(struct guest *g)
 	_cleanup_free_ struct err *list = held_warnings.list;
 
 	memset(&held_warnings, 0, sizeof(held_warnings));
+	free(later.further.data);
+	later.further = (struct packer){0};
 	for (size_t i = 0; i < count; i++)
 		move_warn_of_harm(g, list[i].text);
 }

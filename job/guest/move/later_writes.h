@@ -34,8 +34,8 @@ void later_writes_note_restore(const Mosix__CheckpointRequest *order);
  * line on standard error would keep that file from being cut.
  */
 void later_writes_warn(struct guest *g, const char *text);
-/* Takes the event of worker_tell_closed_file(). */
-void later_writes_note_closed_file(const struct engine_event *ev);
+/* Takes the event of worker_tell_file(). */
+void later_writes_note_file(const struct engine_event *ev);
 void later_writes_release(struct guest *g);
 /* The last step before a moved or restored copy may run. Returns 0 or a negative errno. */
 int later_writes_arrive(struct guest *g, struct err *e);

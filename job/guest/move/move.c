@@ -185,7 +185,7 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
 		later_writes_warn(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS && ev->data_len)
-		later_writes_note_closed_file(ev);
+		later_writes_note_file(ev);
 	else if (ev->kind == ENGINE_PROGRESS)
 		report_progress(g, ev);
 	else if (ev->kind == ENGINE_READY)

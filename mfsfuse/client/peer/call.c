@@ -110,6 +110,8 @@ void call_set_file(struct call *c, struct file *f)
 	/* The kernel's own write-back has no caller: act as the user who opened the file. */
 	if (c->pid == 0) {
 		c->job = f->rec->job;
+		if (mfs_op_is_change(c->h.op))
+			name_job(c, c->job);
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
 	}

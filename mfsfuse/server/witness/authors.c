@@ -119,7 +119,7 @@ static uint32_t look_up(pid_t tid)
 		return job;
 	read_groups();
 	t = find_thread(members, tid);
-	return t ? t->job : 0;
+	return t ? t->job : AUTHORS_UNKNOWN;
 }
 
 uint32_t authors_find(pid_t tid)
@@ -179,6 +179,13 @@ void authors_set_thread(pid_t tid, uint32_t job)
 	remember(&known, tid, job, job ? INT64_MAX : 0);
 }
 
+bool authors_is_own_thread(pid_t tid)
+{
+	const struct thread *t = find_thread(known, tid);
+
+	return t && t->until_ms == INT64_MAX;
+}
+
 void authors_add_speaker(pid_t pid, uint32_t job)
 {
 	remember(&known, pid, job, clock_ms() + SPEAKER_MS);
@@ -222,6 +229,14 @@ int authors_open_group(pid_t init)
 					    fd_path(top).s);
 	}
 	return fan;
+}
+
+bool authors_has_group(uint32_t job)
+{
+	for (size_t i = 0; job && i < ARRAY_SIZE(groups); i++)
+		if (groups[i].job == job)
+			return true;
+	return false;
 }
 
 int authors_swap_group(uint32_t job, int group)

@@ -13,8 +13,12 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#define AUTHORS_UNKNOWN UINT32_MAX /* the thread is gone, and has not shown that it is a job's */
+
 void authors_init(void);
 uint32_t authors_find(pid_t tid);
+/* True if the job has run at home while it was followed. */
+bool authors_has_group(uint32_t job);
 /* True for a living process of @job, and for guests and their helpers. */
 bool authors_is_part_of(pid_t pid, uint32_t job);
 /* Call this whenever all events have been read: thread IDs get reused. */
@@ -22,7 +26,9 @@ void authors_expire(void);
 
 /* Says for which job one of our own threads works from now on. */
 void authors_set_thread(pid_t tid, uint32_t job);
-/* The same for another process, and for a few seconds. */
+/* True if that thread works for a job. Its closes may be anybody's. */
+bool authors_is_own_thread(pid_t tid);
+/* Like authors_set_thread(), for another process, and for a few seconds. */
 void authors_add_speaker(pid_t pid, uint32_t job);
 
 /* Notes the processes that are older than their group. */

@@ -36,20 +36,20 @@ static int make_top_in(struct plan *p, const char *place, int len)
 	return -EEXIST;
 }
 
-/* If the user cannot write beside the checkpoint, a working directory of the job will do. */
-static int make_top(struct plan *p)
+/* If the user cannot write beside the checkpoint, a working directory or that of @first will do. */
+static int make_top(struct plan *p, const struct local_file *first)
 {
 	struct witness_file f;
 	struct unpacker u;
 	int r = -EACCES;
 
-	for (u = witness_data(p->request); r < 0 && witness_next_file(&u, &f);)
+	for (u = plan_further_files(p); r < 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_RESTORES)
 			r = make_top_in(p, f.path, (int)(strrchr(f.path, '/') - f.path));
 	for (u = witness_data(p->request); r < 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_WORKS_IN)
 			r = make_top_in(p, f.path, f.path[1] ? (int)strlen(f.path) : 0);
-	return r;
+	return r < 0 ? make_top_in(p, first->path, (int)(first->name - first->path) - 1) : 0;
 }
 
 /* Another user may have put a directory in its place. */
@@ -83,7 +83,7 @@ static int make_way(int dir, const char *path)
 int copies_add(struct plan *p, const struct local_file *f)
 {
 	_cleanup_fd_ int from = local_file_read(f), dir = -1, to = -1;
-	int r = *p->copies_dir ? 0 : make_top(p);
+	int r = *p->copies_dir ? 0 : make_top(p, f);
 	char name[NAME_MAX + 1];
 
 	if (r < 0 || from < 0)

@@ -10,6 +10,7 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/files/file_birth.h"
 
 #define WALK_NAMES_MAX 1024u
 #define WALK_DIRS_MAX 128
@@ -19,6 +20,7 @@
 struct walk {
 	struct watch *w;
 	uid_t uid;
+	int64_t start_nsec; /* of the job */
 	char *dirs[WALK_DIRS_MAX];
 	size_t dir_count, names;
 };
@@ -36,6 +38,22 @@ static void add_file(struct watch *w, const struct local_file *file, enum witnes
 		f->state = FILE_CHANGED;
 	if (is_doubtful)
 		f->facts.foreign = t->epoch;
+}
+
+/* The checkpoint itself covers the files that are younger than the job. */
+static void add_closed_file(const struct walk *walk, const struct local_file *file)
+{
+	const bool is_older = file_birth_here(file->fd) < walk->start_nsec;
+	WITH_TRAIL(t, walk->w);
+	struct trail_file *f = trail_add(t, &file->key, &file->dir_key, file->name);
+
+	if (!f || !is_older)
+		return;
+	f->is_older_than_job = true;
+	/* Nobody has watched before the first checkpoint, so any change may have been the job's. */
+	if (t->epoch == TRAIL_FIRST_EPOCH && !f->facts.seen_nsec &&
+	    file_time_nsec(file->st.st_mtim) >= walk->start_nsec)
+		f->facts.written = TRAIL_FIRST_EPOCH;
 }
 
 static void add_directory(struct walk *walk, const char *path)
@@ -78,7 +96,7 @@ static void walk_directory(struct walk *walk, const char *top)
 		if (S_ISDIR(file.st.st_mode))
 			add_directory(walk, path);
 		else if (S_ISREG(file.st.st_mode))
-			add_file(walk->w, &file, WITNESS_CLOSED, false);
+			add_closed_file(walk, &file);
 	}
 }
 
@@ -237,7 +255,8 @@ static void add_open_files(struct watch *w, const struct witness_request *m)
 
 void lengths_prepare(struct watch *w, const struct witness_request *m)
 {
-	struct walk walk = {.w = w, .uid = m->uid};
+	struct walk walk = {
+		.w = w, .uid = m->uid, .start_nsec = (int64_t)(m->first_start_usec * 1000)};
 	struct witness_file f;
 
 	{
@@ -262,6 +281,7 @@ void lengths_mark(struct watch *w, const struct witness_request *m)
 	{
 		WITH_TRAIL(t, w);
 		t->epoch++;
+		t->epoch_nsec = clock_read_nsec(CLOCK_REALTIME_COARSE);
 	}
 	add_open_files(w, m);
 	measure_changed(w, m);

@@ -20,7 +20,9 @@
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/block_hash.h"
 
-#define EVENTS (FAN_MODIFY | FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF | FAN_ONDIR)
+#define EVENTS                                                                                   \
+	(FAN_MODIFY | FAN_CLOSE_WRITE | FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF | \
+	 FAN_ONDIR)
 #define TOPS_MAX 256
 #define PIECE_BYTES ((size_t)256 << 10)
 #define END_BYTES ((size_t)16 << 10)
@@ -159,6 +161,37 @@ int local_files_open(const struct local_files *all, const char *path, struct loc
 		if (all->tops[i].fsid == ret->key.fsid)
 			return 0;
 	return -EREMOTE;
+}
+
+int local_files_follow(const struct local_files *all, const char *path, struct local_file *ret)
+{
+	_cleanup_fd_ int fd = -1;
+	char found[PATH_MAX];
+	int r = local_files_become_user(all);
+
+	local_file_done(ret);
+	if (r < 0)
+		return r;
+	fd = open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_MAGICLINKS);
+	r = fd < 0 ? fd : (int)fd_read_path(fd, found);
+	if (r < 0 || *found != '/')
+		return r < 0 ? r : -ENOENT;
+	return local_files_open(all, found, ret);
+}
+
+bool local_files_path_of(const struct local_files *all, const struct object_key *dir,
+			 char ret[PATH_MAX])
+{
+	for (size_t i = 0; i < all->count; i++) {
+		_cleanup_fd_ int fd = open_handle(&all->tops[i], dir);
+		struct stat st;
+
+		/* A bind mount opens handles outside of its tree too, but finds no ".." there. */
+		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink &&
+		    fstatat(fd, "..", &st, 0) == 0 && fd_read_path(fd, ret) >= 0 && *ret == '/')
+			return true;
+	}
+	return false;
 }
 
 int local_files_locate(const struct local_files *all, const struct object_key *dir,

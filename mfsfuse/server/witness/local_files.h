@@ -36,6 +36,9 @@ int local_files_become_user(const struct local_files *all);
 /* Returns false if the file is gone. */
 bool local_files_stat(const struct local_files *all, const struct object_key *key,
 		      struct stat *ret);
+/* Likewise for a directory. It is unchecked whether the user can reach that path. */
+bool local_files_path_of(const struct local_files *all, const struct object_key *dir,
+			 char ret[PATH_MAX]);
 
 /*
  * These follow no symbolic link, and leave the thread with the user's rights. They return 0 or a
@@ -44,6 +47,8 @@ bool local_files_stat(const struct local_files *all, const struct object_key *ke
 int local_files_open(const struct local_files *all, const char *path, struct local_file *ret);
 int local_files_open_in(const struct local_files *all, const char *dir, const char *name,
 			struct local_file *ret);
+/* This one follows links first. ret->path has none. */
+int local_files_follow(const struct local_files *all, const char *path, struct local_file *ret);
 /* Finds the path that the directory has now. */
 int local_files_locate(const struct local_files *all, const struct object_key *dir,
 		       char ret[PATH_MAX]);

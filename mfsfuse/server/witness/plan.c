@@ -8,9 +8,7 @@
 #include <unistd.h>
 
 #include "common/array.h"
-#include "common/clock.h"
 #include "common/fd.h"
-#include "common/files/file_birth.h"
 #include "mfsfuse/server/exports.h"
 
 #define DEPTH_MAX 32
@@ -41,7 +39,7 @@ static void add_trail(struct plan *p, const uint8_t *checkpoint)
 	p->epoch = trail_epoch_of(t, checkpoint);
 	p->has_gap = t->gap >= p->epoch;
 	p->is_blind = !p->epoch;
-	for (const struct trail_file *f = t->files; p->epoch && f; f = f->hh.next)
+	for (const struct trail_file *f = t->files; f; f = f->hh.next)
 		if (f->facts.written || trail_length_at(f, p->epoch).use)
 			(void)add_step(p, f);
 }
@@ -51,18 +49,16 @@ static int compare_keys(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct object_key));
 }
 
-static void index_steps(struct plan *p)
+static int index_steps(struct plan *p)
 {
 	p->index = calloc(p->count + 1, sizeof(*p->index));
-	if (!p->index) {
-		p->has_gap = true;
-		p->count = 0;
-		return;
-	}
+	if (!p->index)
+		return -ENOMEM;
 	for (size_t i = 0; i < p->count; i++)
 		p->index[i] = (struct step_place){p->steps[i].facts.key, i};
 	p->of_trail = p->count;
 	qsort(p->index, p->of_trail, sizeof(*p->index), compare_keys);
+	return 0;
 }
 
 static struct step *find_step(const struct plan *p, const struct object_key *key)
@@ -120,38 +116,52 @@ static void find_path(struct plan *p, struct step *s, int depth)
 	}
 }
 
-/*
- * True if the restore puts a saved file at @path. @now has that name, or is NULL. A request has no
- * room for thousands of names, so such a file is known by its times: it is new, with old contents.
- */
-static bool comes_back(const struct plan *p, const char *path, const struct local_file *now)
+static int compare_paths(const void *a, const void *b)
 {
-	struct witness_file f;
-
-	if (!p->is_preview)
-		return now && file_birth_here(now->fd) >= p->begun_nsec &&
-		       file_time_nsec(now->st.st_mtim) < p->begun_nsec;
-	for (struct unpacker u = witness_data(p->request); witness_next_file(&u, &f);)
-		if (f.use == WITNESS_COMES_BACK && strcmp(f.path, path) == 0)
-			return true;
-	return false;
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* For a file that the trail does not have. All from its offset on may be newer. */
-static void add_unknown_file(struct plan *p, const struct witness_file *f,
-			     const struct local_file *file, enum verdict verdict, enum keep keep)
+static void path_set_sort(struct path_set *s)
+{
+	if (s->count)
+		qsort(s->paths, s->count, sizeof(*s->paths), compare_paths);
+}
+
+static bool path_set_has(const struct path_set *s, const char *path)
+{
+	return s->count && bsearch(&path, s->paths, s->count, sizeof(*s->paths), compare_paths);
+}
+
+static bool comes_back(const struct plan *p, const char *path)
+{
+	return path_set_has(&p->returning, path);
+}
+
+/* Like local_files_open(), but the job follows a symbolic link that is not its own. */
+static int open_as_job(const struct plan *p, const char *path, struct local_file *ret)
+{
+	const int r = local_files_open(watch_files(p->w), path, ret);
+
+	if (r == -ELOOP || (r == 0 && S_ISLNK(ret->st.st_mode) && !find_step(p, &ret->key)))
+		return local_files_follow(watch_files(p->w), path, ret);
+	return r;
+}
+
+/* For a file that the trail does not have. All from @offset on may be newer. */
+static void add_unknown_file(struct plan *p, uint64_t offset, const struct local_file *file,
+			     enum verdict verdict, enum keep keep)
 {
 	struct step *s;
 
-	if (!S_ISREG(file->st.st_mode) || (uint64_t)file->st.st_size <= f->offset ||
-	    !may_show(p, f->path) || !(s = add_step(p, NULL)))
+	if (!S_ISREG(file->st.st_mode) || (uint64_t)file->st.st_size <= offset ||
+	    !may_show(p, file->path) || !(s = add_step(p, NULL)))
 		return;
 	if (keep == KEEP_TAIL && !may_change(p, file, false))
 		keep = KEEP_WHOLE;
 	*s = (struct step){.verdict = verdict,
 			   .keep = p->overwrites || p->original_runs ? KEEP_NOTHING : keep,
-			   .path = strdup(f->path),
-			   .length.bytes = f->offset,
+			   .path = strdup(file->path),
+			   .length.bytes = offset,
 			   .found = file->key,
 			   .bytes = (uint64_t)file->st.st_size};
 	if (!s->path) {
@@ -161,21 +171,36 @@ static void add_unknown_file(struct plan *p, const struct witness_file *f,
 }
 
 /* The job may have written it before the witness began to watch, or where that cannot. */
-static void note_closed_file(struct plan *p, const struct witness_file *f)
+static void note_closed_file(struct plan *p, const struct witness_file *f,
+			     const struct path_set *judged)
 {
 	LOCAL_FILE(file);
-	const int r = local_files_open(watch_files(p->w), f->path, &file);
+	const int r = open_as_job(p, f->path, &file);
 
-	for (const struct step *s = p->steps; s < p->steps + p->count; s++)
-		if (s->verdict && strcmp(s->path, f->path) == 0)
-			return;
-	if (r < 0 && r != -EREMOTE)
+	if ((r < 0 && r != -EREMOTE) || path_set_has(judged, file.path))
 		return;
 	if (f->offset)
-		add_unknown_file(p, f, &file, r < 0 || !p->epoch ? VERDICT_UNKNOWN : VERDICT_SHARED,
-				 KEEP_TAIL);
+		add_unknown_file(p, f->offset, &file,
+				 r < 0 || !p->epoch ? VERDICT_UNKNOWN : VERDICT_SHARED, KEEP_TAIL);
 	else
-		add_unknown_file(p, f, &file, VERDICT_NONE, KEEP_WHOLE);
+		add_unknown_file(p, f->offset, &file, VERDICT_NONE, KEEP_WHOLE);
+}
+
+static int note_closed_files(struct plan *p)
+{
+	struct path_set judged = {0};
+	struct witness_file f;
+	int r = 0;
+
+	for (const struct step *s = p->steps; r == 0 && s < p->steps + p->count; s++)
+		if (s->verdict || s->keep)
+			r = ARRAY_APPEND(judged.paths, judged.room, judged.count, s->path);
+	path_set_sort(&judged);
+	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
+		if (f.use == WITNESS_MAY_WRITE)
+			note_closed_file(p, &f, &judged);
+	free(judged.paths);
+	return r;
 }
 
 static void note_open_file(void *arg, const struct witness_file *f)
@@ -189,19 +214,20 @@ static void note_open_file(void *arg, const struct witness_file *f)
 		return;
 	if (r < 0 && f->use == WITNESS_WORKS_IN && may_show(p, f->path))
 		p->is_blind |= faccessat(file.fd, "", W_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
-	if (!s) {
+	if (s)
+		s->use = MAX(s->use, f->use);
+	if (!s || !p->epoch) {
 		const bool is_unwatched = r < 0 || !p->epoch;
 
-		if (comes_back(p, f->path, &file))
+		if (comes_back(p, f->path))
 			return;
 		if (f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && is_unwatched))
-			add_unknown_file(p, f, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
+			add_unknown_file(p, f->offset, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
 		else if (f->use == WITNESS_WRITES)
-			add_unknown_file(p, f, &file, is_unwatched ? VERDICT_NONE : VERDICT_SHARED,
-					 KEEP_TAIL);
+			add_unknown_file(p, f->offset, &file,
+					 is_unwatched ? VERDICT_NONE : VERDICT_SHARED, KEEP_TAIL);
 		return;
 	}
-	s->use = MAX(s->use, f->use);
 	s->overwrites |= f->use == WITNESS_WRITES;
 	if (!s->path && f->use != WITNESS_WORKS_IN)
 		s->path = strdup(f->path);
@@ -252,6 +278,9 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 
 	if (above == VERDICT_SET_ASIDE || above == VERDICT_CREATED || above == VERDICT_INSIDE)
 		return VERDICT_INSIDE;
+	/* The job has replaced its open file by one that begins with the saved bytes. */
+	if (S_ISREG(f->st.st_mode) && (s->use == WITNESS_APPENDS || s->use == WITNESS_WRITES))
+		return VERDICT_CHANGED;
 	/* Each move binds the job's sockets anew. */
 	if (S_ISSOCK(f->st.st_mode) || s->use)
 		return VERDICT_NONE;
@@ -323,7 +352,7 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	const bool was_there = is_name ? s->facts.foreign >= p->epoch
 				       : s->length.last && !s->length.use && !s->facts.removed;
 
-	if (comes_back(p, s->path, f))
+	if (comes_back(p, s->path))
 		return VERDICT_BACK;
 	if (is_name && s->facts.removed >= p->epoch && (!f || own))
 		return VERDICT_REMOVED;
@@ -393,10 +422,28 @@ static bool has_lost_directory(const struct plan *p, const struct step *s)
 	return local_files_become_user(watch_files(p->w)) < 0 || is_lost;
 }
 
+/* Opens what the job will find under the step's path, which then leads there without a link. */
+static int find_present(struct plan *p, struct step *s, struct local_file *ret)
+{
+	const int r = open_as_job(p, s->path, ret);
+	char *path;
+
+	if ((r < 0 && r != -EREMOTE) || strcmp(ret->path, s->path) == 0)
+		return r;
+	path = strdup(ret->path);
+	if (!path) {
+		p->has_gap = true;
+		return -ENOMEM;
+	}
+	free(s->path);
+	s->path = path;
+	return 0;
+}
+
 static void judge(struct plan *p, struct step *s)
 {
 	LOCAL_FILE(file);
-	const int r = s->path ? local_files_open(watch_files(p->w), s->path, &file) : -ENOENT;
+	const int r = s->path ? find_present(p, s, &file) : -ENOENT;
 	enum verdict verdict;
 
 	p->has_gap |= !s->path && has_lost_directory(p, s);
@@ -412,7 +459,7 @@ static void judge(struct plan *p, struct step *s)
 		verdict = VERDICT_GONE;
 	else if (r < 0 || !local_file_is(&file, &s->facts.key))
 		verdict = judge_name(p, s, r < 0 ? NULL : &file);
-	else if (comes_back(p, s->path, NULL))
+	else if (comes_back(p, s->path))
 		verdict = VERDICT_NONE;
 	else if (s->facts.created >= p->epoch)
 		verdict = judge_new(p, s, &file);
@@ -443,35 +490,63 @@ static void add_files_of_renamed(struct plan *p)
 		    local_files_locate(watch_files(p->w), &s.facts.dir, dir) == 0 &&
 		    local_files_open_in(watch_files(p->w), dir, s.facts.name, &file) == 0 &&
 		    strcmp(file.path, s.path) != 0)
-			add_unknown_file(p, &(struct witness_file){.path = file.path}, &file,
-					 VERDICT_NONE, KEEP_WHOLE);
+			add_unknown_file(p, 0, &file, VERDICT_NONE, KEEP_WHOLE);
 	}
 }
 
-void plan_make(struct plan *p)
+/* Without the checkpoint's epoch, the job may write over all that it has ever written. */
+static void judge_blindly(struct plan *p, struct step *s)
+{
+	LOCAL_FILE(file);
+
+	if (!s->path || s->use || find_present(p, s, &file) < 0 || !may_show(p, s->path) ||
+	    comes_back(p, s->path))
+		return;
+	s->found = file.key;
+	s->bytes = (uint64_t)file.st.st_size;
+	s->keep = choose_keep(p, s, VERDICT_UNKNOWN, &file);
+}
+
+struct unpacker plan_further_files(const struct plan *p)
+{
+	return (struct unpacker){.data = p->further.data, .len = p->further.len};
+}
+
+static int list_returning(struct plan *p)
+{
+	struct path_set *all = &p->returning;
+	struct witness_file f;
+	int r = 0;
+
+	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
+		if (f.use == WITNESS_COMES_BACK)
+			r = ARRAY_APPEND(all->paths, all->room, all->count, f.path);
+	path_set_sort(all);
+	return r;
+}
+
+int plan_make(struct plan *p, struct err *e)
 {
 	const struct witness_request *m = p->request;
 	struct witness_file f;
 
-	p->begun_nsec = INT64_MAX;
-	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
-		if (f.use == WITNESS_RESTORES)
-			p->begun_nsec = clock_read_nsec(CLOCK_REALTIME) -
-					(int64_t)MIN(f.offset, UINT32_MAX) * 1000000;
 	add_trail(p, m->checkpoint);
-	index_steps(p);
+	if (index_steps(p) < 0 || list_returning(p) < 0)
+		return err_set(e, -ENOMEM, "home is out of memory");
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use <= WITNESS_WORKS_IN)
 			note_open_file(p, &f);
 	local_files_each_stream(watch_files(p->w), m->deputy, note_open_file, p);
 	for (size_t i = 0; i < p->of_trail; i++)
 		find_path(p, &p->steps[i], 0);
-	for (size_t i = 0; i < p->of_trail; i++)
-		judge(p, &p->steps[i]);
+	for (size_t i = 0; i < p->of_trail; i++) {
+		if (p->epoch)
+			judge(p, &p->steps[i]);
+		else
+			judge_blindly(p, &p->steps[i]);
+	}
 	add_files_of_renamed(p);
-	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
-		if (f.use == WITNESS_MAY_WRITE)
-			note_closed_file(p, &f);
+	return note_closed_files(p) < 0 ? err_set(e, -ENOMEM, "home is out of memory") : 0;
 }
 
 void plan_done(struct plan *p)
@@ -480,4 +555,6 @@ void plan_done(struct plan *p)
 		free(p->steps[i].path);
 	free(p->steps);
 	free(p->index);
+	free(p->returning.paths);
+	free(p->further.data);
 }

@@ -3,6 +3,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_PLAN_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_PLAN_H
 
+#include "common/err.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/witness/watch.h"
 
@@ -49,25 +50,33 @@ struct step {
 	unsigned int number;     /* in the name beside it; 0 while there is none */
 };
 
+struct path_set {
+	const char **paths; /* borrowed and sorted */
+	size_t count, room;
+};
+
 struct plan {
 	struct watch *w;
 	const struct request *peer; /* its exports apply; NULL for a request of this node */
 	const struct witness_request *request;
+	struct packer further; /* the files of its WITNESS_LIST; the plan owns them */
 	bool rolls_back, overwrites, is_preview, original_runs;
 
 	/* plan_make() sets the rest. */
 	uint32_t epoch;            /* of the checkpoint; 0 if that is unknown */
 	bool has_gap;              /* the witness has missed a while */
 	bool is_blind;             /* it cannot tell of a place where the job works */
-	int64_t begun_nsec;        /* when the restore began */
 	char copies_dir[PATH_MAX]; /* see copies.h; empty while there is none */
 	struct step *steps;
 	size_t count, room;
-	size_t of_trail;          /* so many of the first steps come from the trail */
-	struct step_place *index; /* of those, sorted by key */
+	size_t of_trail;           /* so many of the first steps come from the trail */
+	struct step_place *index;  /* of those, sorted by key */
+	struct path_set returning; /* the files that the restore puts back */
 };
 
-void plan_make(struct plan *p);
+/* Returns 0, or -ENOMEM with a message. */
+int plan_make(struct plan *p, struct err *e);
+struct unpacker plan_further_files(const struct plan *p);
 /* Opens the file that the step has found. Returns 0 or a negative errno. */
 int plan_open(const struct plan *p, const struct step *s, struct local_file *ret);
 void plan_done(struct plan *p);

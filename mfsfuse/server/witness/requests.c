@@ -11,6 +11,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/witness/account.h"
 #include "mfsfuse/server/witness/lengths.h"
+#include "mfsfuse/server/witness/lists.h"
 #include "mfsfuse/server/witness/rewind.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -80,10 +81,14 @@ static int serve_restore(struct watch *w, const struct request *peer,
 	};
 	const bool acts = !is_preview && !plan.original_runs;
 	struct err e;
-	int r;
+	int r = lists_take(m, &plan.further);
 
-	plan_make(&plan);
-	r = acts ? rewind_files(&plan, m, &e) : 0;
+	if (r < 0)
+		err_set(&e, r, "home has lost the list of the job's files; try again");
+	else
+		r = plan_make(&plan, &e);
+	if (r == 0 && acts)
+		r = rewind_files(&plan, m, &e);
 	if (r < 0) {
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
@@ -107,6 +112,8 @@ static int serve_kind(const struct request *peer, const struct witness_request *
 		watch_note_arrival(m->job, m->pid);
 		return 0;
 	}
+	if (m->kind == WITNESS_LIST)
+		return lists_add(m);
 	if (m->kind == WITNESS_SPEAK) {
 		watch_note_speaker(m->job, m->pid);
 		return 0;
@@ -155,7 +162,7 @@ int op_witness(struct request *rq, struct reply *rp)
 	if (rq->h.len != sizeof(m))
 		return -EINVAL;
 	memcpy(&m, rq->body, sizeof(m));
-	if (m.kind > WITNESS_REWIND || m.pid || !watch_is_alive(m.job))
+	if ((m.kind > WITNESS_REWIND && m.kind != WITNESS_LIST) || m.pid || !watch_is_alive(m.job))
 		return -EINVAL;
 	serve(rq, &m, &reply);
 	pack_raw(&rp->out, &reply, sizeof(reply));

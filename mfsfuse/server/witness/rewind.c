@@ -205,8 +205,7 @@ static void complete_all(const struct plan *p, const struct witness_request *m)
 
 		if (s->verdict == VERDICT_CUT) {
 			batch[count++] = s;
-		} else if (s->verdict == VERDICT_SET_ASIDE || s->verdict == VERDICT_BACK ||
-			   (s->verdict == VERDICT_INSIDE && p->rolls_back)) {
+		} else if (s->verdict == VERDICT_BACK) {
 			WITH_TRAIL(t, p->w);
 			trail_drop(t, trail_find(t, &s->facts.key));
 		}

@@ -218,6 +218,14 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 
 	if (e->mask & FAN_Q_OVERFLOW)
 		return note_overflow(t);
+	if (author == AUTHOR_UNKNOWN) {
+		struct trail_file *f = trail_find(t, key);
+
+		/* A restore then warns if the file is gone. */
+		if (f && f->is_older_than_job && e->mask & (FAN_DELETE_SELF | FAN_RENAME))
+			f->facts.written = MAX(f->facts.written, TRAIL_FIRST_EPOCH);
+		author = AUTHOR_OTHER;
+	}
 	if (e->mask & FAN_DELETE_SELF)
 		return trail_find(t, key) ? note_end(t, trail_find(t, key), e, author) : NEWS_NONE;
 	/* The times of a directory change no contents. */

@@ -21,6 +21,7 @@
 #define TRAIL_FILES_MAX 16384u
 #define TRAIL_MARKS_MAX 64u
 #define TRAIL_GONE_MAX 32u
+#define TRAIL_FIRST_EPOCH 1u /* ends at the first checkpoint */
 
 /* A file as it was at the checkpoints of the epochs @first to @last. */
 struct length {
@@ -46,7 +47,9 @@ struct trail_file {
 	struct length now;
 	struct length *lengths;
 	size_t length_count;
-	char *path; /* of a directory at the last checkpoint, or NULL */
+	char *path; /* of a directory at the last checkpoint or the job's first change, or NULL */
+	int64_t placed_ms;      /* when an event has led to that path, or 0; it is not stored */
+	bool is_older_than_job; /* and lies in its working directory; not stored either */
 	UT_hash_handle hh;
 };
 
@@ -57,6 +60,8 @@ struct trail {
 	uint32_t gap;       /* the last epoch in which a file may have gone unnoticed */
 	int64_t saved_nsec; /* it has all changes before this time */
 	bool has_ended;     /* the job had ended by then */
+	int64_t epoch_nsec; /* when the epoch began, or 0; it is not stored */
+	int64_t placed_ms;  /* the latest of its files */
 	struct trail_mark {
 		uint8_t checkpoint[CHECKPOINT_ID_SIZE];
 		uint32_t epoch;
@@ -70,6 +75,7 @@ struct trail {
 
 enum author {
 	AUTHOR_OTHER,
+	AUTHOR_UNKNOWN, /* it may have been a short-lived thread of the job */
 	AUTHOR_JOB,
 	AUTHOR_REWIND,
 };

@@ -19,6 +19,7 @@
 #include "mfsfuse/server/credentials.h"
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/witness/authors.h"
+#include "mfsfuse/server/witness/events.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define WATCHES_MAX 1024u
@@ -70,23 +71,28 @@ static enum author author_for(const struct watch *w, pid_t tid, uint32_t job)
 		return AUTHOR_REWIND;
 	if ((tid && tid == w->trail.deputy) || (job && job == jobid_seq(w->trail.job)))
 		return AUTHOR_JOB;
+	if (job == AUTHORS_UNKNOWN && authors_has_group(jobid_seq(w->trail.job)))
+		return AUTHOR_UNKNOWN;
 	return AUTHOR_OTHER;
 }
 
-static void take_event(const struct fan_event *e, void *arg)
+static void take_event(const struct fan_event *e, void *looks)
 {
-	const int64_t now = clock_read_nsec(CLOCK_REALTIME);
 	const uint32_t job = authors_find(e->tid);
 
+	if (e->mask == FAN_CLOSE_WRITE && authors_is_own_thread(e->tid))
+		return;
 	for (struct watch *w = watches; w; w = w->next)
-		add_news(w, trail_note(&w->trail, e, author_for(w, e->tid, job), now));
+		add_news(w, events_note(looks, &w->trail, e, author_for(w, e->tid, job)));
 }
 
 static void read_queue(void)
 {
 	static struct fan_buffer buffer;
+	struct event_looks looks = {.fan = fan};
 
-	fan_read_queued(fan, &buffer, take_event, NULL);
+	fan_read_queued(fan, &buffer, take_event, &looks);
+	local_files_free(looks.files);
 }
 
 /* The thread may be acting for a user, who cannot find out to which job a writer belongs. */
@@ -212,7 +218,7 @@ static void load_trail(struct watch *w)
 	struct trail stored = {0};
 
 	trail_store_read(&w->name, &stored);
-	stored.epoch = MAX(stored.epoch, 1);
+	stored.epoch = MAX(stored.epoch, TRAIL_FIRST_EPOCH);
 	if (stored.job && !stored.has_ended) {
 		stored.gap = stored.epoch;
 		w->has_rebooted = !witness_is_following(stored.job);

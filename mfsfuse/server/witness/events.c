@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at files by their handles; see events.h. */
+#include "mfsfuse/server/witness/events.h"
+
+#include <stdio.h>
+
+#include "common/clock.h"
+#include "common/mount_point.h"
+
+#define LATE_MS 1000 /* a look may have come after the events that are read within this time */
+
+static const struct local_files *files_of(struct event_looks *looks)
+{
+	if (!looks->files)
+		looks->files = local_files_new(looks->fan, 0, 0);
+	return looks->files;
+}
+
+static bool find_directory(struct event_looks *looks, const struct object_key *dir,
+			   char ret[PATH_MAX])
+{
+	return files_of(looks) && local_files_path_of(looks->files, dir, ret);
+}
+
+/* Linux reports no write through a mapping, but it moves the mtime. */
+static bool was_changed_unseen(struct event_looks *looks, const struct trail *t,
+			       const struct object_key *key)
+{
+	const struct trail_file *f = trail_find(t, key);
+	const int64_t seen_nsec = f && f->facts.seen_nsec ? f->facts.seen_nsec : t->epoch_nsec;
+	struct stat st;
+
+	if (f && f->facts.written == t->epoch && f->state == FILE_CHANGED)
+		return false;
+	return files_of(looks) && local_files_stat(looks->files, key, &st) && st.st_nlink &&
+	       S_ISREG(st.st_mode) && file_time_nsec(st.st_mtim) > seen_nsec;
+}
+
+/* A directory that the job has just made is found by its name. */
+static void place_directory(struct event_looks *looks, struct trail *t,
+			    const struct fan_object *dir)
+{
+	struct trail_file *d = trail_find(t, &dir->key);
+	char path[PATH_MAX];
+
+	if (!dir->name || (d && (d->path || d->facts.created == t->epoch)) ||
+	    !find_directory(looks, &dir->key, path))
+		return;
+	trail_place(t, &dir->key, path, false);
+	d = trail_find(t, &dir->key);
+	if (d)
+		d->placed_ms = t->placed_ms = clock_ms();
+}
+
+static bool find_name(struct event_looks *looks, const struct fan_object *o, char ret[PATH_MAX])
+{
+	char dir[PATH_MAX];
+
+	return o->name && find_directory(looks, &o->key, dir) &&
+	       snprintf(ret, PATH_MAX, "%s/%s", dir[1] ? dir : "", o->name) < PATH_MAX;
+}
+
+/* A look that has come after this rename has found a path that the job has not used. */
+static void undo_rename(struct event_looks *looks, struct trail *t, const struct fan_event *e)
+{
+	const int64_t since_ms = clock_ms() - LATE_MS;
+	char from[PATH_MAX], to[PATH_MAX];
+
+	if (t->placed_ms < since_ms || !find_name(looks, &e->dir, from) ||
+	    !find_name(looks, &e->new_dir, to))
+		return;
+	for (struct trail_file *d = t->files; d; d = d->hh.next) {
+		char *path;
+
+		if (d->placed_ms < since_ms || !d->path || !path_is_within(d->path, to) ||
+		    asprintf(&path, "%s%s", from, d->path + strlen(to)) < 0)
+			continue;
+		free(d->path);
+		d->path = path;
+		d->placed_ms = 0;
+	}
+}
+
+enum trail_news events_note(struct event_looks *looks, struct trail *t, const struct fan_event *e,
+			    enum author author)
+{
+	struct fan_event change = *e;
+	enum trail_news news;
+
+	if (e->mask & FAN_RENAME && e->mask & FAN_ONDIR)
+		undo_rename(looks, t, e);
+	change.mask &= ~(uint64_t)FAN_CLOSE_WRITE;
+	if (!change.mask && author == AUTHOR_JOB && e->self.known &&
+	    was_changed_unseen(looks, t, &e->self.key))
+		change.mask = FAN_MODIFY;
+	news = trail_note(t, &change, author, clock_read_nsec(CLOCK_REALTIME));
+	if (news && author == AUTHOR_JOB) {
+		place_directory(looks, t, &e->dir);
+		place_directory(looks, t, &e->new_dir);
+	}
+	return news;
+}
