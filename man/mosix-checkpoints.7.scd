@@ -131,8 +131,10 @@ the results.
 Without room for the copies, the restore or recovery fails. Then make room, or use *--roll-back*, which
 renames the job's new files, or *--overwrite*, which makes no copies.
 
-The restore does not know of a file that the job had yet to write. On NFS and at a new home, it knows
-only the files in the checkpoint.
+The restore does not know of a file that the job had yet to write. Of the files that the job wrote
+only before its first checkpoint, it knows the temporary ones (see below), and those among the first
+1,024 names below its working directories that are not hidden. On NFS and at a new home, it knows only
+the files in the checkpoint.
 
 ## Temporary files
 

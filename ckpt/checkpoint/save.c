@@ -32,7 +32,7 @@
 #include <uthash.h>
 
 #define WORKER_GONE "The process that saves the job has ended"
-#define IPC_OF_HOME "the System V objects that you have made at home since the job began"
+#define IPC_OF_HOME "the System V objects that you have used at home since the job began"
 #define FLUSH_BYTES (4u << 20)
 /* We look at the disk after half of this, and one record may need the other half. */
 #define ROOM_BYTES (2u << 20)

@@ -148,7 +148,7 @@ bool system_v_has_objects(uid_t uid, time_t since)
 			return true;
 	for (int i = semctl(0, 0, SEM_INFO, &s); i >= 0; i--)
 		if (semctl(i, 0, SEM_STAT_ANY, &s) >= 0 && s.sem.sem_perm.cuid == uid &&
-		    s.sem.sem_ctime >= since)
+		    MAX(s.sem.sem_ctime, s.sem.sem_otime) >= since)
 			return true;
 	for (int i = msgctl(0, MSG_INFO, &s.msg); i >= 0; i--)
 		if (msgctl(i, MSG_STAT_ANY, &s.msg) >= 0 && s.msg.msg_perm.cuid == uid &&

@@ -24,7 +24,7 @@ int system_v_remove(int ns, int id);
 
 /*
  * True if the caller's namespace has a segment, semaphore or message queue that @uid has created,
- * and has created or set up at the time @since or later.
+ * and that was set up at the time @since or later. For a semaphore, any operation counts.
  */
 bool system_v_has_objects(uid_t uid, time_t since);
 

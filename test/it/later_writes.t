@@ -218,8 +218,9 @@ removed_by_thread() {
 
 forgotten_checkpoint() {
 	keeps "$1" 'write over out' <<-'SH'
-		run 'gate 1; gate 2; echo result >out'; save $! older; pass 1; await 2; save $! saved; pass 2; wait $!
-		mosix-run --restore older 2>/dev/null; echo NOTE >>out
+		run 'gate 1; gate 2; [ -e skip ] || echo result >out'; save $! older; pass 1; await 2; save $! saved
+		: >skip; pass 2; wait $!; mosix-run --restore older 2>/dev/null; rm skip
+		mosix-run --restore saved 2>/dev/null; echo NOTE >>out
 	SH
 }
 
@@ -238,6 +239,54 @@ old_output() {
 		run 'sleep 0.1; for g in 1 2; do echo step $g >result; gate $g; done'; save $! saved; end $!; pass 1; pass 2
 		echo NOTE >result
 	SH
+}
+
+computed_name() {
+	keeps "$1" 'write over.* state_1' <<-'SH'
+		run 'for g in 1 2; do python3 -c "print($g, file=open(f\"state_{1}\", \"w\"))"; gate $g; done'
+		save $! saved; end $!; pass 1; pass 2
+		echo NOTE >>state_1
+	SH
+}
+
+moved_before_next() { # NODE COMMAND
+	keeps "$1" "the job's results/out" <<-SH
+		mkdir results
+		run 'gate 1; echo first >results/out; gate 2'; save \$! saved; pass 1; await 2
+		$2; echo NOTE >results/out
+		save \$! saved-later; pass 2; wait \$!
+	SH
+}
+
+swapped() {
+	keeps "$1" "the job's data/out" <<-'SH'
+		mkdir work data data.new; echo NOTE >data.new/out; cd work
+		run 'gate 1; echo first >../data/out'; save $! saved; pass 1; wait $!
+		mv ../data ../data.old; mv ../data.new ../data
+	SH
+}
+
+only_opened() {
+	assert_eq "$(script "$1" <<-'SH'
+		mkdir work; echo 1 >lock; cd work
+		mosix-run -L -n "$1" bash -c 'gate 1; flock 9 9>>../lock' &
+		await 1; save $! saved; pass 1; wait $!
+		for _ in 1 2; do
+			while [ -n "$(ls /run/mosix/witness 2>/dev/null)" ]; do sleep 0.1; done
+			mosix-run -n "$1" --restore saved 2>&1 | wc -l
+		done
+	SH
+	)" $'0\n0'
+}
+
+neighbours() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -L -n n1 bash -c 'gate 1' & job=$!; await 1
+		mosix-run -L -n n1 bash -c 'echo 1 >other; gate 2; echo 2 >other; gate 3' & await 2
+		save $job saved; pass 2; await 3; save $job saved-later; pass 3; pass 1; wait
+		mosix-run --restore saved 2>&1 | wc -l
+	SH
+	)" 0
 }
 
 taken_back() {
@@ -266,10 +315,16 @@ for node in n1 $(! campaign || echo n2); do
 	try "one that is older than the job" old_output "$node"
 	try "one that its user has taken back after --roll-back" taken_back "$node"
 	try "one that lies in the only writable directory" no_place "$node"
+	try "one that the job wrote only before its first checkpoint" computed_name "$node"
+	try "one that has taken a name before a later checkpoint" moved_before_next "$node" 'mv results/out first'
+	try "or whose directory has" moved_before_next "$node" 'mv results first; mkdir results'
+	try "one in a directory that has just taken the place of the job's" swapped "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"
+	try "but not of a file that the job has only opened" only_opened "$node"
 done
+! campaign || try "nor of another job's output in the same directory" neighbours
 ! campaign || try "so are new files of a job that is away" created n2
 
 busy() { # NODE OPTION

@@ -85,6 +85,7 @@ int copies_add(struct plan *p, const struct local_file *f)
 	_cleanup_fd_ int from = local_file_read(f), dir = -1, to = -1;
 	int r = *p->copies_dir ? 0 : make_top(p, f);
 	char name[NAME_MAX + 1];
+	struct stat st;
 
 	if (r < 0 || from < 0)
 		return r < 0 ? r : from;
@@ -94,8 +95,10 @@ int copies_add(struct plan *p, const struct local_file *f)
 	snprintf(name, sizeof(name), "%.254s~", f->name);
 	to = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, f->st.st_mode & S_IRWXU);
 	/* Several files of the trail may have had this name. */
+	if (to < 0 && errno == EEXIST)
+		return fstatat(dir, name, &st, 0) == 0 && S_ISREG(st.st_mode) ? 0 : -EEXIST;
 	if (to < 0)
-		return errno == EEXIST ? 0 : -errno;
+		return -errno;
 	r = sparse_copy(from, &f->st, to);
 	return r == 0 && fsync(dir) < 0 ? -errno : r;
 }

@@ -70,9 +70,11 @@ static void undo_rename(struct event_looks *looks, struct trail *t, const struct
 	    !find_name(looks, &e->new_dir, to))
 		return;
 	for (struct trail_file *d = t->files; d; d = d->hh.next) {
-		char *path;
+		char now[PATH_MAX], *path;
 
+		/* Another directory may have had that path before. */
 		if (d->placed_ms < since_ms || !d->path || !path_is_within(d->path, to) ||
+		    !find_directory(looks, &d->facts.key, now) || !path_is_within(now, to) ||
 		    asprintf(&path, "%s%s", from, d->path + strlen(to)) < 0)
 			continue;
 		free(d->path);

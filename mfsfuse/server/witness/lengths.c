@@ -40,17 +40,18 @@ static void add_file(struct watch *w, const struct local_file *file, enum witnes
 		f->facts.foreign = t->epoch;
 }
 
-/* The checkpoint itself covers the files that are younger than the job. */
 static void add_closed_file(const struct walk *walk, const struct local_file *file)
 {
 	const bool is_older = file_birth_here(file->fd) < walk->start_nsec;
 	WITH_TRAIL(t, walk->w);
-	struct trail_file *f = trail_add(t, &file->key, &file->dir_key, file->name);
+	struct trail_file *f = trail_find(t, &file->key);
 
-	if (!f || !is_older)
+	/* The job knows its file by the old name, if somebody has renamed it. */
+	if (!f || !f->facts.written)
+		f = trail_add(t, &file->key, &file->dir_key, file->name);
+	if (!f)
 		return;
-	f->is_older_than_job = true;
-	/* Nobody has watched before the first checkpoint, so any change may have been the job's. */
+	f->is_older_than_job = is_older;
 	if (t->epoch == TRAIL_FIRST_EPOCH && !f->facts.seen_nsec &&
 	    file_time_nsec(file->st.st_mtim) >= walk->start_nsec)
 		f->facts.written = TRAIL_FIRST_EPOCH;

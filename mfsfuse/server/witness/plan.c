@@ -360,7 +360,8 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	if (s->length.use && s->facts.renamed < p->epoch)
 		return VERDICT_NONE;
 	if (!f)
-		return was_there ? VERDICT_GONE : VERDICT_NONE;
+		return was_there && s->facts.written != TRAIL_FIRST_EPOCH ? VERDICT_GONE
+									  : VERDICT_NONE;
 	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode))
 		return VERDICT_NONE;
 	return VERDICT_TAKEN;

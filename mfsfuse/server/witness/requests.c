@@ -93,11 +93,12 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
 	}
-	if (acts && plan.epoch) {
+	if (acts) {
 		go_back(w, plan.epoch);
 		follow(w, m);
-		lengths_adopt(w, m, plan.epoch);
 	}
+	if (acts && plan.epoch)
+		lengths_adopt(w, m, plan.epoch);
 	account_write(&plan, out);
 	return 0;
 }

@@ -50,6 +50,49 @@ struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 	return f;
 }
 
+/* Returns a key that no file has. */
+static struct object_key key_of_name(const struct object_key *dir, const char *name)
+{
+	const uint64_t hash =
+		hash_more(hash_more(HASH_START, dir, sizeof(*dir)), name, strlen(name));
+	struct object_key key;
+
+	memset(&key, 0, sizeof(key));
+	key.len = sizeof(hash);
+	memcpy(key.data, &hash, sizeof(hash));
+	return key;
+}
+
+/* Finds or adds the entry of a name whose file is gone. Files have the first claim to the room. */
+static struct trail_file *add_name(struct trail *t, const struct object_key *dir, const char *name)
+{
+	const struct object_key key = key_of_name(dir, name);
+
+	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2 || trail_find(t, &key))
+		return trail_add(t, &key, dir, name);
+	t->gap = t->epoch;
+	return NULL;
+}
+
+/* Somebody else has moved @d. The job's names stay at its former path too. */
+static void keep_former_place(struct trail *t, const struct trail_file *d)
+{
+	const struct object_key none = {0}, key = key_of_name(&none, d->path);
+	struct trail_file *former = trail_add(t, &key, &none, "");
+
+	if (former && !former->path)
+		former->path = strdup(d->path);
+	for (const struct trail_file *f = t->files; former && f; f = f->hh.next) {
+		struct trail_file *name;
+
+		if (!f->facts.written || memcmp(&f->facts.dir, &d->facts.key, sizeof(key)) != 0)
+			continue;
+		name = add_name(t, &key, f->facts.name);
+		if (name)
+			name->facts.written = MAX(name->facts.written, f->facts.written);
+	}
+}
+
 void trail_place(struct trail *t, const struct object_key *dir, const char *path, bool has_moved)
 {
 	struct trail_file *d = trail_find(t, dir);
@@ -58,6 +101,8 @@ void trail_place(struct trail *t, const struct object_key *dir, const char *path
 		d = trail_add(t, dir, &(struct object_key){0}, "");
 	if (!d || (d->path && !has_moved))
 		return;
+	if (d->path && !d->facts.renamed)
+		keep_former_place(t, d);
 	free(d->path);
 	d->path = strdup(path);
 	for (struct trail_file *f = has_moved ? t->files : NULL; f; f = f->hh.next)
@@ -107,22 +152,6 @@ static enum trail_news note_overflow(struct trail *t)
 		f->state = FILE_CHANGED;
 	}
 	return NEWS_URGENT;
-}
-
-/* Finds or adds the entry of a name whose file is gone. Files have the first claim to the room. */
-static struct trail_file *add_name(struct trail *t, const struct object_key *dir, const char *name)
-{
-	const uint64_t hash =
-		hash_more(hash_more(HASH_START, dir, sizeof(*dir)), name, strlen(name));
-	struct object_key key;
-
-	memset(&key, 0, sizeof(key));
-	key.len = sizeof(hash);
-	memcpy(key.data, &hash, sizeof(hash));
-	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2 || trail_find(t, &key))
-		return trail_add(t, &key, dir, name);
-	t->gap = t->epoch;
-	return NULL;
 }
 
 /* The restored job will use this name again. There may be very many, and they matter least. */
@@ -223,7 +252,7 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 
 		/* A restore then warns if the file is gone. */
 		if (f && f->is_older_than_job && e->mask & (FAN_DELETE_SELF | FAN_RENAME))
-			f->facts.written = MAX(f->facts.written, TRAIL_FIRST_EPOCH);
+			f->facts.written = t->epoch;
 		author = AUTHOR_OTHER;
 	}
 	if (e->mask & FAN_DELETE_SELF)

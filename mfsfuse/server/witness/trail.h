@@ -21,7 +21,8 @@
 #define TRAIL_FILES_MAX 16384u
 #define TRAIL_MARKS_MAX 64u
 #define TRAIL_GONE_MAX 32u
-#define TRAIL_FIRST_EPOCH 1u /* ends at the first checkpoint */
+/* Nobody has watched before the first checkpoint, so any change then may have been the job's. */
+#define TRAIL_FIRST_EPOCH 1u
 
 /* A file as it was at the checkpoints of the epochs @first to @last. */
 struct length {
@@ -60,7 +61,7 @@ struct trail {
 	uint32_t gap;       /* the last epoch in which a file may have gone unnoticed */
 	int64_t saved_nsec; /* it has all changes before this time */
 	bool has_ended;     /* the job had ended by then */
-	int64_t epoch_nsec; /* when the epoch began, or 0; it is not stored */
+	int64_t epoch_nsec; /* when the epoch began, or the trail was loaded */
 	int64_t placed_ms;  /* the latest of its files */
 	struct trail_mark {
 		uint8_t checkpoint[CHECKPOINT_ID_SIZE];

@@ -71,9 +71,19 @@ static enum author author_for(const struct watch *w, pid_t tid, uint32_t job)
 		return AUTHOR_REWIND;
 	if ((tid && tid == w->trail.deputy) || (job && job == jobid_seq(w->trail.job)))
 		return AUTHOR_JOB;
-	if (job == AUTHORS_UNKNOWN && authors_has_group(jobid_seq(w->trail.job)))
-		return AUTHOR_UNKNOWN;
+	if (job == AUTHORS_UNKNOWN)
+		return authors_has_group(jobid_seq(w->trail.job)) ? AUTHOR_UNKNOWN : AUTHOR_OTHER;
 	return AUTHOR_OTHER;
+}
+
+/* Many jobs may work in one directory at the same time, and need no copies of each other's files.
+ */
+static void leave_to_other_job(struct trail *t, const struct fan_event *e)
+{
+	struct trail_file *f = e->self.known ? trail_find(t, &e->self.key) : NULL;
+
+	if (f && f->facts.written == TRAIL_FIRST_EPOCH && watch_is_alive(t->job))
+		f->facts.written = 0;
 }
 
 static void take_event(const struct fan_event *e, void *looks)
@@ -82,8 +92,14 @@ static void take_event(const struct fan_event *e, void *looks)
 
 	if (e->mask == FAN_CLOSE_WRITE && authors_is_own_thread(e->tid))
 		return;
-	for (struct watch *w = watches; w; w = w->next)
-		add_news(w, events_note(looks, &w->trail, e, author_for(w, e->tid, job)));
+	for (struct watch *w = watches; w; w = w->next) {
+		const enum author author = author_for(w, e->tid, job);
+
+		if (author == AUTHOR_OTHER && job && job != AUTHORS_UNKNOWN &&
+		    e->mask != FAN_CLOSE_WRITE)
+			leave_to_other_job(&w->trail, e);
+		add_news(w, events_note(looks, &w->trail, e, author));
+	}
 }
 
 static void read_queue(void)
@@ -219,6 +235,7 @@ static void load_trail(struct watch *w)
 
 	trail_store_read(&w->name, &stored);
 	stored.epoch = MAX(stored.epoch, TRAIL_FIRST_EPOCH);
+	stored.epoch_nsec = clock_read_nsec(CLOCK_REALTIME_COARSE);
 	if (stored.job && !stored.has_ended) {
 		stored.gap = stored.epoch;
 		w->has_rebooted = !witness_is_following(stored.job);
