@@ -266,6 +266,29 @@ swapped() {
 	SH
 }
 
+consumed() { # NODE PATTERN COMMAND
+	keeps "$1" "has removed $2" <<-SH
+		mkdir work todo; echo 1 >todo/input; cd work
+		run 'gate 1; $3'; save \$! saved; pass 1; wait \$!
+	SH
+}
+
+staged() {
+	keeps "$1" "the job's .*gone/data.*stage/out" <<-'SH'
+		run 'gate 1; mkdir gone stage; echo 1 >gone/data; echo 1 >stage/out; rm -r gone; mv stage final'
+		save $! saved; pass 1; wait $!
+		mkdir gone stage; echo NOTE >gone/data; echo NOTE >stage/out
+	SH
+}
+
+new_directory_moved() {
+	keeps "$1" "the job's made/out" <<-'SH'
+		run 'gate 1; mkdir made; echo 1 >made/out; gate 2; echo 2 >made/out'; save $! saved-first; pass 1; await 2
+		mv made first; mkdir made; save $! saved; end $!; pass 2
+		echo NOTE >made/out
+	SH
+}
+
 only_opened() {
 	assert_eq "$(script "$1" <<-'SH'
 		mkdir work; echo 1 >lock; cd work
@@ -319,9 +342,13 @@ for node in n1 $(! campaign || echo n2); do
 	try "one that has taken a name before a later checkpoint" moved_before_next "$node" 'mv results/out first'
 	try "or whose directory has" moved_before_next "$node" 'mv results first; mkdir results'
 	try "one in a directory that has just taken the place of the job's" swapped "$node"
+	try "files in directories that the job has made and removed or renamed" staged "$node"
+	try "or that its user has moved" new_directory_moved "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"
+	try "of one that the job has edited and removed" consumed "$node" todo/input 'sed -i p ../todo/input; rm ../todo/input'
+	try "or has removed in a directory of its own" consumed "$node" work/own/input 'mkdir own; mv ../todo/input own; rm -r own'
 	try "but not of a file that the job has only opened" only_opened "$node"
 done
 ! campaign || try "nor of another job's output in the same directory" neighbours

@@ -83,14 +83,32 @@ static void undo_rename(struct event_looks *looks, struct trail *t, const struct
 	}
 }
 
+/* A directory that the job has made goes by its name, which is about to change or mislead. */
+static void keep_old_path(struct event_looks *looks, struct trail *t, const struct fan_event *e,
+			  enum author author)
+{
+	const struct trail_file *d = e->self.known ? trail_find(t, &e->self.key) : NULL;
+	char from[PATH_MAX];
+
+	if (!d || d->path || !d->facts.created || author == AUTHOR_REWIND ||
+	    !find_name(looks, &e->dir, from))
+		return;
+	if (author == AUTHOR_JOB)
+		trail_keep_place(t, &e->self.key, from);
+	else
+		trail_place(t, &e->self.key, from, false);
+}
+
 enum trail_news events_note(struct event_looks *looks, struct trail *t, const struct fan_event *e,
 			    enum author author)
 {
 	struct fan_event change = *e;
 	enum trail_news news;
 
-	if (e->mask & FAN_RENAME && e->mask & FAN_ONDIR)
+	if (e->mask & FAN_RENAME && e->mask & FAN_ONDIR) {
 		undo_rename(looks, t, e);
+		keep_old_path(looks, t, e, author);
+	}
 	change.mask &= ~(uint64_t)FAN_CLOSE_WRITE;
 	if (!change.mask && author == AUTHOR_JOB && e->self.known &&
 	    was_changed_unseen(looks, t, &e->self.key))

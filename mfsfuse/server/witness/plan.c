@@ -9,6 +9,7 @@
 
 #include "common/array.h"
 #include "common/fd.h"
+#include "common/mount_point.h"
 #include "mfsfuse/server/exports.h"
 
 #define DEPTH_MAX 32
@@ -35,8 +36,10 @@ static struct step *add_step(struct plan *p, const struct trail_file *f)
 static void add_trail(struct plan *p, const uint8_t *checkpoint)
 {
 	WITH_TRAIL(t, p->w);
+	const struct trail_mark mark = trail_mark_of(t, checkpoint);
 
-	p->epoch = trail_epoch_of(t, checkpoint);
+	p->epoch = mark.epoch;
+	p->epoch_nsec = mark.nsec;
 	p->has_gap = t->gap >= p->epoch;
 	p->is_blind = !p->epoch;
 	for (const struct trail_file *f = t->files; f; f = f->hh.next)
@@ -343,6 +346,15 @@ static enum verdict judge_old(const struct plan *p, const struct step *s,
 	return verdict == VERDICT_CHANGED && use == WITNESS_WRITES ? VERDICT_NONE : verdict;
 }
 
+/* A rename of its directory leaves the ctime alone, so that must be in its place too. */
+static bool was_there_unchanged(const struct plan *p, const struct local_file *f)
+{
+	char dir[PATH_MAX];
+
+	return file_time_nsec(f->st.st_ctim) < p->epoch_nsec &&
+	       watch_find_place(p->w, &f->dir_key, dir) && path_is_within(f->path, dir);
+}
+
 /* The job's own file is not under its name. @f has that now, or is NULL. */
 static enum verdict judge_name(const struct plan *p, const struct step *s,
 			       const struct local_file *f)
@@ -354,7 +366,8 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 
 	if (comes_back(p, s->path))
 		return VERDICT_BACK;
-	if (is_name && s->facts.removed >= p->epoch && (!f || own))
+	/* A file that the job has renamed to this name gets a warning of its own. */
+	if (is_name && s->facts.removed >= p->epoch && (!f || (own && !own->facts.renamed)))
 		return VERDICT_REMOVED;
 	/* The restore itself compares the files that the job has open. */
 	if (s->length.use && s->facts.renamed < p->epoch)
@@ -362,9 +375,13 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	if (!f)
 		return was_there && s->facts.written != TRAIL_FIRST_EPOCH ? VERDICT_GONE
 									  : VERDICT_NONE;
-	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode))
+	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode) ||
+	    (is_name && was_there_unchanged(p, f)))
 		return VERDICT_NONE;
-	return VERDICT_TAKEN;
+	/* The job has given its file this further name. */
+	return own && own->facts.written >= p->epoch && own->facts.foreign < p->epoch
+		       ? VERDICT_CHANGED
+		       : VERDICT_TAKEN;
 }
 
 /* For a file whose directory is gone. The job will make it again, but not that directory. */
@@ -447,7 +464,8 @@ static void judge(struct plan *p, struct step *s)
 	const int r = s->path ? find_present(p, s, &file) : -ENOENT;
 	enum verdict verdict;
 
-	p->has_gap |= !s->path && has_lost_directory(p, s);
+	p->has_gap |= !s->path && (has_lost_directory(p, s) ||
+				   (!s->facts.key.fsid && s->facts.removed >= p->epoch));
 	if (!s->path || (r < 0 && r != -ENOENT))
 		return;
 	if (!may_show(p, s->path)) {

@@ -64,6 +64,7 @@ struct plan {
 
 	/* plan_make() sets the rest. */
 	uint32_t epoch;            /* of the checkpoint; 0 if that is unknown */
+	int64_t epoch_nsec;        /* when it began, or 0 */
 	bool has_gap;              /* the witness has missed a while */
 	bool is_blind;             /* it cannot tell of a place where the job works */
 	char copies_dir[PATH_MAX]; /* see copies.h; empty while there is none */

@@ -93,12 +93,12 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
 	}
-	if (acts) {
-		go_back(w, plan.epoch);
+	if (acts)
 		follow(w, m);
-	}
-	if (acts && plan.epoch)
+	if (acts && plan.epoch) {
+		go_back(w, plan.epoch);
 		lengths_adopt(w, m, plan.epoch);
+	}
 	account_write(&plan, out);
 	return 0;
 }

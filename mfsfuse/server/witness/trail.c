@@ -9,7 +9,8 @@
 #include "common/hash.h"
 #include "mfsfuse/wire/hash_table.h"
 
-#define FORMAT 2u
+#define FORMAT 3u
+#define NAMES_MAX (TRAIL_FILES_MAX / 4) /* beyond it, names that merely pass are left out */
 #define ALL_FILES_MAX (8 * TRAIL_FILES_MAX)
 
 static atomic_uint all_files;
@@ -46,6 +47,7 @@ struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 		return NULL;
 	}
 	all_files++;
+	t->name_count += !key->fsid;
 	set_name(f, dir, name);
 	return f;
 }
@@ -74,22 +76,24 @@ static struct trail_file *add_name(struct trail *t, const struct object_key *dir
 	return NULL;
 }
 
-/* Somebody else has moved @d. The job's names stay at its former path too. */
-static void keep_former_place(struct trail *t, const struct trail_file *d)
+void trail_keep_place(struct trail *t, const struct object_key *dir, const char *path)
 {
-	const struct object_key none = {0}, key = key_of_name(&none, d->path);
-	struct trail_file *former = trail_add(t, &key, &none, "");
+	const struct object_key none = {0}, key = key_of_name(&none, path);
+	struct trail_file *former =
+		t->name_count < NAMES_MAX ? trail_add(t, &key, &none, "") : NULL;
 
-	if (former && !former->path)
-		former->path = strdup(d->path);
+	if (!former)
+		t->gap = t->epoch;
+	else if (!former->path)
+		former->path = strdup(path);
 	for (const struct trail_file *f = t->files; former && f; f = f->hh.next) {
 		struct trail_file *name;
 
-		if (!f->facts.written || memcmp(&f->facts.dir, &d->facts.key, sizeof(key)) != 0)
+		if (!f->facts.written || memcmp(&f->facts.dir, dir, sizeof(key)) != 0)
 			continue;
 		name = add_name(t, &key, f->facts.name);
 		if (name)
-			name->facts.written = MAX(name->facts.written, f->facts.written);
+			name->facts.written = TRAIL_FIRST_EPOCH; /* so it is not missed there */
 	}
 }
 
@@ -101,8 +105,8 @@ void trail_place(struct trail *t, const struct object_key *dir, const char *path
 		d = trail_add(t, dir, &(struct object_key){0}, "");
 	if (!d || (d->path && !has_moved))
 		return;
-	if (d->path && !d->facts.renamed)
-		keep_former_place(t, d);
+	if (d->path)
+		trail_keep_place(t, dir, d->path);
 	free(d->path);
 	d->path = strdup(path);
 	for (struct trail_file *f = has_moved ? t->files : NULL; f; f = f->hh.next)
@@ -116,6 +120,7 @@ void trail_drop(struct trail *t, struct trail_file *f)
 		return;
 	HASH_DEL(t->files, f);
 	all_files--;
+	t->name_count -= !f->facts.key.fsid;
 	free(f->lengths);
 	free(f->path);
 	free(f);
@@ -130,12 +135,15 @@ void trail_done(struct trail *t)
 
 void trail_make_room(struct trail *t)
 {
+	const bool drops_files = HASH_COUNT(t->files) >= TRAIL_FILES_MAX / 2;
 	struct trail_file *f, *next;
 
-	if (HASH_COUNT(t->files) < TRAIL_FILES_MAX / 2)
+	if (!drops_files && t->name_count < NAMES_MAX / 2)
 		return;
 	HASH_ITER (hh, t->files, f, next) {
-		if (f->facts.written < t->epoch && f->now.use == WITNESS_CLOSED) {
+		/* A directory that the job changes again gets its path anew. */
+		if ((drops_files || !f->facts.key.fsid) && f->facts.written < t->epoch &&
+		    f->now.use == WITNESS_CLOSED) {
 			t->gap = MAX(t->gap, f->facts.written);
 			trail_drop(t, f);
 		}
@@ -157,11 +165,12 @@ static enum trail_news note_overflow(struct trail *t)
 /* The restored job will use this name again. There may be very many, and they matter least. */
 static void add_passing_name(struct trail *t, const struct object_key *dir, const char *name)
 {
-	struct trail_file *f =
-		name && HASH_COUNT(t->files) < TRAIL_FILES_MAX / 4 ? add_name(t, dir, name) : NULL;
+	struct trail_file *f = name && t->name_count < NAMES_MAX ? add_name(t, dir, name) : NULL;
 
 	if (f)
 		f->facts.written = t->epoch;
+	else if (name)
+		t->gap = t->epoch;
 }
 
 static enum trail_news note_end(struct trail *t, struct trail_file *f, const struct fan_event *e,
@@ -171,6 +180,8 @@ static enum trail_news note_end(struct trail *t, struct trail_file *f, const str
 
 	/* The names in a directory need its path. */
 	if (f->path || (e->mask & FAN_ONDIR && author != AUTHOR_JOB && !facts.removed))
+		return NEWS_NONE;
+	if (e->mask & FAN_ONDIR && facts.created == t->epoch && HASH_COUNT(t->files) < NAMES_MAX)
 		return NEWS_NONE;
 	trail_drop(t, f);
 	if (!facts.written || facts.removed)
@@ -186,6 +197,19 @@ static enum trail_news note_end(struct trail *t, struct trail_file *f, const str
 	if (author == AUTHOR_OTHER && facts.created < t->epoch)
 		f->facts.foreign = t->epoch;
 	return NEWS_PLAIN;
+}
+
+/* Linux does not tell which file a rename has replaced, but reports its end soon afterwards. */
+static void note_replaced(struct trail *t, const struct trail_file *ended)
+{
+	const struct trail_file *f = trail_find(t, &t->last_renamed);
+	struct trail_file *name = NULL;
+
+	if (f && f != ended && !(ended && ended->facts.created == t->epoch))
+		name = add_name(t, &f->facts.dir, f->facts.name);
+	if (name)
+		name->facts.removed = name->facts.written = t->epoch;
+	t->last_renamed = (struct object_key){0};
 }
 
 static enum trail_news note_removal(struct trail *t, struct trail_file *f,
@@ -227,8 +251,10 @@ static enum trail_news note_change(struct trail *t, struct trail_file *f, const 
 	f->facts.seen_nsec = now_nsec;
 	if (author == AUTHOR_JOB) {
 		f->facts.written = t->epoch;
-		if (e->mask & FAN_RENAME)
+		if (e->mask & FAN_RENAME) {
 			f->facts.renamed = t->epoch;
+			t->last_renamed = f->facts.key;
+		}
 	}
 	if (author != AUTHOR_OTHER)
 		return NEWS_PLAIN;
@@ -255,6 +281,8 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 			f->facts.written = t->epoch;
 		author = AUTHOR_OTHER;
 	}
+	if (e->mask & FAN_DELETE_SELF && author == AUTHOR_JOB)
+		note_replaced(t, trail_find(t, key));
 	if (e->mask & FAN_DELETE_SELF)
 		return trail_find(t, key) ? note_end(t, trail_find(t, key), e, author) : NEWS_NONE;
 	/* The times of a directory change no contents. */
@@ -299,6 +327,7 @@ void trail_mark(struct trail *t, const uint8_t *checkpoint)
 	if (t->mark_count == TRAIL_MARKS_MAX)
 		memmove(t->marks, t->marks + 1, --t->mark_count * sizeof(*t->marks));
 	memcpy(t->marks[t->mark_count].checkpoint, checkpoint, CHECKPOINT_ID_SIZE);
+	t->marks[t->mark_count].nsec = t->epoch_nsec;
 	t->marks[t->mark_count++].epoch = t->epoch;
 	for (struct trail_file *f = t->files; f; f = f->hh.next)
 		if (f->state == FILE_MEASURED && f->facts.written < t->epoch)
@@ -312,12 +341,12 @@ void trail_adopt(struct trail *t, uint32_t epoch)
 			mark_file(f, epoch);
 }
 
-uint32_t trail_epoch_of(const struct trail *t, const uint8_t *checkpoint)
+struct trail_mark trail_mark_of(const struct trail *t, const uint8_t *checkpoint)
 {
 	for (size_t i = 0; i < t->mark_count; i++)
 		if (memcmp(t->marks[i].checkpoint, checkpoint, CHECKPOINT_ID_SIZE) == 0)
-			return t->marks[i].epoch;
-	return 0;
+			return t->marks[i];
+	return (struct trail_mark){0};
 }
 
 void trail_go_back(struct trail *t, uint32_t epoch)
@@ -375,6 +404,7 @@ void trail_pack(const struct trail *t, struct packer *p)
 	for (size_t i = 0; i < t->mark_count; i++) {
 		pack_raw(p, t->marks[i].checkpoint, CHECKPOINT_ID_SIZE);
 		pack_u32(p, t->marks[i].epoch);
+		pack_u64(p, (uint64_t)t->marks[i].nsec);
 	}
 	for (const struct trail_file *f = t->files; f; f = f->hh.next)
 		pack_file(f, p);
@@ -436,6 +466,7 @@ bool trail_unpack(struct trail *t, struct unpacker u)
 	for (size_t i = 0; ok && i < t->mark_count; i++) {
 		unpack_copy(&u, t->marks[i].checkpoint, CHECKPOINT_ID_SIZE);
 		t->marks[i].epoch = unpack_u32(&u);
+		t->marks[i].nsec = format > 2 ? (int64_t)unpack_u64(&u) : 0;
 	}
 	ok = ok && !u.failed;
 	while (ok && u.len)

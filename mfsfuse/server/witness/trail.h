@@ -66,9 +66,13 @@ struct trail {
 	struct trail_mark {
 		uint8_t checkpoint[CHECKPOINT_ID_SIZE];
 		uint32_t epoch;
+		int64_t nsec; /* when that began, or 0 */
 	} marks[TRAIL_MARKS_MAX];
 	size_t mark_count;
 	struct trail_file *files;
+	unsigned int name_count; /* of the entries that stand for no file */
+	struct object_key
+		last_renamed; /* by the job; it may have replaced the next file that ends */
 	/* Linux reports the end of a file before the removal of its name. These were temporary. */
 	struct object_key just_gone[TRAIL_GONE_MAX];
 	unsigned int gone_count;
@@ -96,8 +100,10 @@ struct trail_file *trail_add(struct trail *t, const struct object_key *key,
 /* Notes where a directory is, unless that is known. If it @has_moved, its files count as changed.
  */
 void trail_place(struct trail *t, const struct object_key *dir, const char *path, bool has_moved);
+/* The directory has left @path. The names that the job has used in it stay there too. */
+void trail_keep_place(struct trail *t, const struct object_key *dir, const char *path);
 void trail_drop(struct trail *t, struct trail_file *f);
-/* If the trail is half full, drops the files that the job has not touched in this epoch. */
+/* If room gets short, drops the entries that the job has not touched in this epoch. */
 void trail_make_room(struct trail *t);
 enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum author author,
 			   int64_t now_nsec);
@@ -106,8 +112,8 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 void trail_mark(struct trail *t, const uint8_t *checkpoint);
 /* Gives each open file that has no length in @epoch its present one. */
 void trail_adopt(struct trail *t, uint32_t epoch);
-/* Returns 0 if the checkpoint is unknown. */
-uint32_t trail_epoch_of(const struct trail *t, const uint8_t *checkpoint);
+/* Returns zeroes if the checkpoint is unknown. */
+struct trail_mark trail_mark_of(const struct trail *t, const uint8_t *checkpoint);
 /* Forgets the checkpoints after @epoch, because the job takes another course. */
 void trail_go_back(struct trail *t, uint32_t epoch);
 /* Returns zeroes if the length is unknown. */
