@@ -122,7 +122,8 @@ file that changed then.
 ## Copies
 
 The job may write over what is newer than its checkpoint. So the restore first copies the files that
-the job has written since, or that others have changed or replaced. The copy of an open file, or of
+the job has written since, or that others have changed or replaced, and all in a directory that
+the job has made, removed or renamed since. The copy of an open file, or of
 the end of a file, is _.NAME.later-N_ beside it. Other copies go to a directory _.mosix-later-N_
 beside the checkpoint, each under its full path and with a _~_ at its end. A job that reads all files
 below that place reads them too, so keep its checkpoints elsewhere. Remove them when you have checked

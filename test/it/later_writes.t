@@ -289,6 +289,23 @@ new_directory_moved() {
 	SH
 }
 
+# taken_over NODE PATH JOB USER: the job runs JOB after its checkpoint, and then its user runs USER
+taken_over() {
+	keeps "$1" "write over.* $2" <<-SH
+		mkdir old; echo NOTE >old/result; echo NOTE >earlier; touch -d yesterday old/result earlier
+		run 'gate 1; $3'; save \$! saved; pass 1; wait \$!
+		$4
+	SH
+}
+
+away_and_back() {
+	keeps "$1" 'write over.* result' <<-'SH'
+		echo NOTE >result; touch -d yesterday result
+		run 'gate 1; echo 1 >result'; save $! saved; mv result old; pass 1; wait $!
+		mv result new; mv old result
+	SH
+}
+
 only_opened() {
 	assert_eq "$(script "$1" <<-'SH'
 		mkdir work; echo 1 >lock; cd work
@@ -344,6 +361,13 @@ for node in n1 $(! campaign || echo n2); do
 	try "one in a directory that has just taken the place of the job's" swapped "$node"
 	try "files in directories that the job has made and removed or renamed" staged "$node"
 	try "or that its user has moved" new_directory_moved "$node"
+	try "the user's files in a directory that the job clears" taken_over "$node" out/deep/notes \
+		'rm -rf out; mkdir out; echo 1 >out/a' 'mkdir out/deep; echo NOTE >out/deep/notes'
+	try "or makes and removes" taken_over "$node" tmp/mine 'mkdir -p tmp; rm -r tmp' 'mkdir tmp; echo NOTE >tmp/mine'
+	try "the job's own backup" taken_over "$node" old.bak/result 'rm -rf old.bak; mv old old.bak; mkdir old' :
+	try "an older file behind a new link" taken_over "$node" old/result 'echo 1 >result' 'ln -sf old/result result'
+	try "or under a name that the job removes" taken_over "$node" result 'rm -f result; echo 1 >result' 'mv earlier result'
+	try "or that its user has moved away and back" away_and_back "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"

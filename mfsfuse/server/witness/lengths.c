@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/param.h>
-#include <linux/openat2.h>
 
 #include "common/array.h"
 #include "common/clock.h"
@@ -66,14 +65,6 @@ static void add_directory(struct walk *walk, const char *path)
 		walk->dir_count++;
 }
 
-/* Does not look at what is mounted there, whose server may hang. */
-static bool is_mount_point(int dir, const char *name)
-{
-	_cleanup_fd_ int fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
-
-	return fd == -EXDEV;
-}
-
 static void walk_directory(struct walk *walk, const char *top)
 {
 	const struct local_files *files = watch_files(walk->w);
@@ -91,7 +82,7 @@ static void walk_directory(struct walk *walk, const char *top)
 		char path[PATH_MAX + NAME_MAX + 1];
 
 		snprintf(path, sizeof(path), "%s/%s", top, e->d_name);
-		if (e->d_name[0] == '.' || is_mount_point(dirfd(dir), e->d_name) ||
+		if (e->d_name[0] == '.' || local_files_is_mount_point(dirfd(dir), e->d_name) ||
 		    local_files_open(files, path, &file) < 0 || file.st.st_uid != walk->uid)
 			continue;
 		if (S_ISDIR(file.st.st_mode))

@@ -246,6 +246,18 @@ void local_files_each_stream(const struct local_files *all, pid_t deputy,
 	}
 }
 
+bool local_files_is_mount_point(int dir, const char *name)
+{
+	_cleanup_fd_ int fd = open_resolved(dir, name, O_PATH | O_NOFOLLOW, RESOLVE_NO_XDEV);
+
+	return fd == -EXDEV;
+}
+
+bool local_file_is_readable(const struct local_file *f)
+{
+	return faccessat(f->fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
+}
+
 int local_file_read(const struct local_file *f)
 {
 	int fd;

@@ -119,29 +119,12 @@ static void find_path(struct plan *p, struct step *s, int depth)
 	}
 }
 
-static int compare_paths(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static void path_set_sort(struct path_set *s)
-{
-	if (s->count)
-		qsort(s->paths, s->count, sizeof(*s->paths), compare_paths);
-}
-
-static bool path_set_has(const struct path_set *s, const char *path)
-{
-	return s->count && bsearch(&path, s->paths, s->count, sizeof(*s->paths), compare_paths);
-}
-
-static bool comes_back(const struct plan *p, const char *path)
+bool plan_comes_back(const struct plan *p, const char *path)
 {
 	return path_set_has(&p->returning, path);
 }
 
-/* Like local_files_open(), but the job follows a symbolic link that is not its own. */
-static int open_as_job(const struct plan *p, const char *path, struct local_file *ret)
+int plan_open_as_job(const struct plan *p, const char *path, struct local_file *ret)
 {
 	const int r = local_files_open(watch_files(p->w), path, ret);
 
@@ -150,9 +133,8 @@ static int open_as_job(const struct plan *p, const char *path, struct local_file
 	return r;
 }
 
-/* For a file that the trail does not have. All from @offset on may be newer. */
-static void add_unknown_file(struct plan *p, uint64_t offset, const struct local_file *file,
-			     enum verdict verdict, enum keep keep)
+void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *file,
+		   enum verdict verdict, enum keep keep)
 {
 	struct step *s;
 
@@ -173,39 +155,6 @@ static void add_unknown_file(struct plan *p, uint64_t offset, const struct local
 	}
 }
 
-/* The job may have written it before the witness began to watch, or where that cannot. */
-static void note_closed_file(struct plan *p, const struct witness_file *f,
-			     const struct path_set *judged)
-{
-	LOCAL_FILE(file);
-	const int r = open_as_job(p, f->path, &file);
-
-	if ((r < 0 && r != -EREMOTE) || path_set_has(judged, file.path))
-		return;
-	if (f->offset)
-		add_unknown_file(p, f->offset, &file,
-				 r < 0 || !p->epoch ? VERDICT_UNKNOWN : VERDICT_SHARED, KEEP_TAIL);
-	else
-		add_unknown_file(p, f->offset, &file, VERDICT_NONE, KEEP_WHOLE);
-}
-
-static int note_closed_files(struct plan *p)
-{
-	struct path_set judged = {0};
-	struct witness_file f;
-	int r = 0;
-
-	for (const struct step *s = p->steps; r == 0 && s < p->steps + p->count; s++)
-		if (s->verdict || s->keep)
-			r = ARRAY_APPEND(judged.paths, judged.room, judged.count, s->path);
-	path_set_sort(&judged);
-	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
-		if (f.use == WITNESS_MAY_WRITE)
-			note_closed_file(p, &f, &judged);
-	free(judged.paths);
-	return r;
-}
-
 static void note_open_file(void *arg, const struct witness_file *f)
 {
 	struct plan *p = arg;
@@ -222,13 +171,13 @@ static void note_open_file(void *arg, const struct witness_file *f)
 	if (!s || !p->epoch) {
 		const bool is_unwatched = r < 0 || !p->epoch;
 
-		if (comes_back(p, f->path))
+		if (plan_comes_back(p, f->path))
 			return;
 		if (f->use == WITNESS_APPENDS || (f->use == WITNESS_STREAM && is_unwatched))
-			add_unknown_file(p, f->offset, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
+			plan_add_file(p, f->offset, &file, VERDICT_UNKNOWN, KEEP_NOTHING);
 		else if (f->use == WITNESS_WRITES)
-			add_unknown_file(p, f->offset, &file,
-					 is_unwatched ? VERDICT_NONE : VERDICT_SHARED, KEEP_TAIL);
+			plan_add_file(p, f->offset, &file,
+				      is_unwatched ? VERDICT_NONE : VERDICT_SHARED, KEEP_TAIL);
 		return;
 	}
 	s->overwrites |= f->use == WITNESS_WRITES;
@@ -360,14 +309,18 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 			       const struct local_file *f)
 {
 	const struct step *own = f ? find_step(p, &f->key) : NULL;
+	const bool has_step = own && own->path && strcmp(own->path, s->path) == 0;
+	const bool is_rewritten = has_step && own->facts.written >= p->epoch &&
+				  (own->facts.created >= p->epoch || own->facts.foreign < p->epoch);
 	const bool is_name = !s->facts.key.fsid;
 	const bool was_there = is_name ? s->facts.foreign >= p->epoch
 				       : s->length.last && !s->length.use && !s->facts.removed;
 
-	if (comes_back(p, s->path))
+	if (plan_comes_back(p, s->path))
 		return VERDICT_BACK;
 	/* A file that the job has renamed to this name gets a warning of its own. */
-	if (is_name && s->facts.removed >= p->epoch && (!f || (own && !own->facts.renamed)))
+	if (is_name && s->facts.removed >= p->epoch &&
+	    (!f || (is_rewritten && !own->facts.renamed)))
 		return VERDICT_REMOVED;
 	/* The restore itself compares the files that the job has open. */
 	if (s->length.use && s->facts.renamed < p->epoch)
@@ -375,13 +328,15 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	if (!f)
 		return was_there && s->facts.written != TRAIL_FIRST_EPOCH ? VERDICT_GONE
 									  : VERDICT_NONE;
-	if ((own && own->path && strcmp(own->path, s->path) == 0) || !S_ISREG(f->st.st_mode) ||
-	    (is_name && was_there_unchanged(p, f)))
+	if (is_rewritten || !S_ISREG(f->st.st_mode) || (has_step && own->use))
+		return VERDICT_NONE;
+	if (s->facts.written < p->epoch && !s->is_behind_link &&
+	    (has_step || (is_name && was_there_unchanged(p, f))))
 		return VERDICT_NONE;
 	/* The job has given its file this further name. */
-	return own && own->facts.written >= p->epoch && own->facts.foreign < p->epoch
-		       ? VERDICT_CHANGED
-		       : VERDICT_TAKEN;
+	if (own && own->facts.written >= p->epoch && own->facts.foreign < p->epoch)
+		return VERDICT_CHANGED;
+	return VERDICT_TAKEN;
 }
 
 /* For a file whose directory is gone. The job will make it again, but not that directory. */
@@ -400,8 +355,7 @@ static enum keep choose_keep(const struct plan *p, const struct step *s, enum ve
 	const bool is_old = s->facts.created < p->epoch;
 
 	if (p->overwrites || p->original_runs || !S_ISREG(f->st.st_mode) || !s->bytes || !judged ||
-	    judged == VERDICT_BACK || judged == VERDICT_REMOVED ||
-	    faccessat(f->fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
+	    judged == VERDICT_BACK || judged == VERDICT_REMOVED || !local_file_is_readable(f))
 		return KEEP_NOTHING;
 	if (s->use > WITNESS_WRITES && !s->overwrites)
 		return KEEP_NOTHING;
@@ -443,7 +397,7 @@ static bool has_lost_directory(const struct plan *p, const struct step *s)
 /* Opens what the job will find under the step's path, which then leads there without a link. */
 static int find_present(struct plan *p, struct step *s, struct local_file *ret)
 {
-	const int r = open_as_job(p, s->path, ret);
+	const int r = plan_open_as_job(p, s->path, ret);
 	char *path;
 
 	if ((r < 0 && r != -EREMOTE) || strcmp(ret->path, s->path) == 0)
@@ -455,6 +409,7 @@ static int find_present(struct plan *p, struct step *s, struct local_file *ret)
 	}
 	free(s->path);
 	s->path = path;
+	s->is_behind_link = true;
 	return 0;
 }
 
@@ -478,7 +433,7 @@ static void judge(struct plan *p, struct step *s)
 		verdict = VERDICT_GONE;
 	else if (r < 0 || !local_file_is(&file, &s->facts.key))
 		verdict = judge_name(p, s, r < 0 ? NULL : &file);
-	else if (comes_back(p, s->path))
+	else if (plan_comes_back(p, s->path))
 		verdict = VERDICT_NONE;
 	else if (s->facts.created >= p->epoch)
 		verdict = judge_new(p, s, &file);
@@ -488,29 +443,13 @@ static void judge(struct plan *p, struct step *s)
 	else
 		verdict = VERDICT_NONE;
 	s->verdict = weaken(p, s, verdict, &file);
-	if (r == 0 && !goes_aside(p, s))
-		s->keep = choose_keep(p, s, verdict, &file);
-}
-
-/* A job that has renamed a directory will do so again, and may remove the former one for that. */
-static void add_files_of_renamed(struct plan *p)
-{
-	bool has_renamed = false;
-	LOCAL_FILE(file);
-
-	for (const struct step *s = p->steps; s < p->steps + p->of_trail; s++)
-		has_renamed |= s->verdict == VERDICT_CHANGED && s->facts.created < p->epoch &&
-			       plan_open(p, s, &file) == 0 && S_ISDIR(file.st.st_mode);
-	for (size_t i = 0; has_renamed && i < p->of_trail; i++) {
-		const struct step s = p->steps[i];
-		char dir[PATH_MAX];
-
-		if (MAX(s.facts.written, s.facts.foreign) >= p->epoch && s.path &&
-		    local_files_locate(watch_files(p->w), &s.facts.dir, dir) == 0 &&
-		    local_files_open_in(watch_files(p->w), dir, s.facts.name, &file) == 0 &&
-		    strcmp(file.path, s.path) != 0)
-			add_unknown_file(p, 0, &file, VERDICT_NONE, KEEP_WHOLE);
-	}
+	if (r < 0 || goes_aside(p, s))
+		return;
+	s->keep = choose_keep(p, s, verdict, &file);
+	/* A job that makes or renames a directory often runs "rm -rf" first, which may not show. */
+	s->may_be_cleared =
+		S_ISDIR(file.st.st_mode) && s->facts.written >= p->epoch &&
+		(!s->facts.key.fsid || MAX(s->facts.created, s->facts.renamed) >= p->epoch);
 }
 
 /* Without the checkpoint's epoch, the job may write over all that it has ever written. */
@@ -519,7 +458,7 @@ static void judge_blindly(struct plan *p, struct step *s)
 	LOCAL_FILE(file);
 
 	if (!s->path || s->use || find_present(p, s, &file) < 0 || !may_show(p, s->path) ||
-	    comes_back(p, s->path))
+	    plan_comes_back(p, s->path))
 		return;
 	s->found = file.key;
 	s->bytes = (uint64_t)file.st.st_size;
@@ -539,19 +478,19 @@ static int list_returning(struct plan *p)
 
 	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_COMES_BACK)
-			r = ARRAY_APPEND(all->paths, all->room, all->count, f.path);
+			r = path_set_add(all, f.path);
 	path_set_sort(all);
 	return r;
 }
 
-int plan_make(struct plan *p, struct err *e)
+int plan_make(struct plan *p)
 {
 	const struct witness_request *m = p->request;
 	struct witness_file f;
 
 	add_trail(p, m->checkpoint);
 	if (index_steps(p) < 0 || list_returning(p) < 0)
-		return err_set(e, -ENOMEM, "home is out of memory");
+		return -ENOMEM;
 	for (struct unpacker u = witness_data(m); witness_next_file(&u, &f);)
 		if (f.use <= WITNESS_WORKS_IN)
 			note_open_file(p, &f);
@@ -564,8 +503,7 @@ int plan_make(struct plan *p, struct err *e)
 		else
 			judge_blindly(p, &p->steps[i]);
 	}
-	add_files_of_renamed(p);
-	return note_closed_files(p) < 0 ? err_set(e, -ENOMEM, "home is out of memory") : 0;
+	return 0;
 }
 
 void plan_done(struct plan *p)

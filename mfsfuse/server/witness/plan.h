@@ -3,8 +3,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_WITNESS_PLAN_H
 #define MOSIX_MFSFUSE_SERVER_WITNESS_PLAN_H
 
-#include "common/err.h"
 #include "mfsfuse/server/server.h"
+#include "mfsfuse/server/witness/path_set.h"
 #include "mfsfuse/server/witness/watch.h"
 
 enum verdict {
@@ -45,14 +45,11 @@ struct step {
 	struct length length;
 	enum witness_use use;    /* by the restored job */
 	bool overwrites;         /* it has the file open, but not for appending */
+	bool is_behind_link;     /* @path is where a symbolic link now leads the job */
+	bool may_be_cleared;     /* a directory has the name, which the job may remove again */
 	struct object_key found; /* has the name now */
 	uint64_t bytes;          /* its present size */
 	unsigned int number;     /* in the name beside it; 0 while there is none */
-};
-
-struct path_set {
-	const char **paths; /* borrowed and sorted */
-	size_t count, room;
 };
 
 struct plan {
@@ -75,8 +72,15 @@ struct plan {
 	struct path_set returning; /* the files that the restore puts back */
 };
 
-/* Returns 0, or -ENOMEM with a message. */
-int plan_make(struct plan *p, struct err *e);
+/* Returns 0 or -ENOMEM. */
+int plan_make(struct plan *p);
+/* Adds a file that the trail does not have. All from @offset on may be newer. */
+void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *file,
+		   enum verdict verdict, enum keep keep);
+/* True if the restore puts a saved file at @path. */
+bool plan_comes_back(const struct plan *p, const char *path);
+/* Like local_files_open(), but the job follows a symbolic link that is not its own. */
+int plan_open_as_job(const struct plan *p, const char *path, struct local_file *ret);
 struct unpacker plan_further_files(const struct plan *p);
 /* Opens the file that the step has found. Returns 0 or a negative errno. */
 int plan_open(const struct plan *p, const struct step *s, struct local_file *ret);

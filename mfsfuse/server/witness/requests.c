@@ -12,6 +12,7 @@
 #include "mfsfuse/server/witness/account.h"
 #include "mfsfuse/server/witness/lengths.h"
 #include "mfsfuse/server/witness/lists.h"
+#include "mfsfuse/server/witness/other_files.h"
 #include "mfsfuse/server/witness/rewind.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -85,8 +86,8 @@ static int serve_restore(struct watch *w, const struct request *peer,
 
 	if (r < 0)
 		err_set(&e, r, "home has lost the list of the job's files; try again");
-	else
-		r = plan_make(&plan, &e);
+	else if (plan_make(&plan) < 0 || other_files_add(&plan) < 0)
+		r = err_set(&e, -ENOMEM, "home is out of memory");
 	if (r == 0 && acts)
 		r = rewind_files(&plan, m, &e);
 	if (r < 0) {
