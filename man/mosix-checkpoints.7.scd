@@ -126,7 +126,8 @@ the job has written since, or that others have changed or replaced, and all in a
 the job has made, removed or renamed since. The copy of an open file, or of
 the end of a file, is _.NAME.later-N_ beside it. Other copies go to a directory _.mosix-later-N_
 beside the checkpoint, each under its full path and with a _~_ at its end. A job that reads all files
-below that place reads them too, so keep its checkpoints elsewhere. Remove them when you have checked
+below that place reads them too, so keep its checkpoints elsewhere. A job that removes hidden
+files, as *rsync --delete* does, may remove those beside its own. Remove them when you have checked
 the results.
 
 Without room for the copies, the restore or recovery fails. Then make room, or use *--roll-back*, which

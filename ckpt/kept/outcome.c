@@ -86,6 +86,8 @@ bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode
 /* A file that is gone and stays so may lie behind a new symbolic link. */
 static bool may_be_rewritten(const Kept__File *f)
 {
+	if (f->uses & KEPT_APPENDS && f->action == KEPT_USE && f->state == KEPT_CHANGED)
+		return !f->needs_copy;
 	return S_ISREG(f->mode) &&
 	       (f->uses & (KEPT_SCRATCH | KEPT_GUESSED | KEPT_HELD)) == KEPT_SCRATCH &&
 	       (f->action == KEPT_USE || f->action == KEPT_SKIP) && f->state != KEPT_SAME &&

@@ -306,6 +306,25 @@ away_and_back() {
 	SH
 }
 
+corrected() { # NODE COMMAND
+	keeps "$1" 'write over table' <<-SH
+		seq 20000 >table; touch -d yesterday table
+		run '$2; gate 1; seq 20001 >table'; save \$! saved; pass 1; wait \$!
+		printf NOTE | dd of=table bs=1 seek=50000 conv=notrunc status=none
+	SH
+}
+
+aside_in_cleared() {
+	assert_eq "$(script "$1" <<-'SH'
+		mosix-run -L -n "$1" bash -c 'gate 1; rm -rf out; mkdir out; cat run >out/a' &
+		await 1; save $! saved; echo first >run; pass 1; wait $!
+		echo mine >out/plot; echo second >run
+		mosix-run -n "$1" --restore saved --roll-back 2>/dev/null
+		cat out/a ".mosix-later-1$PWD"/out/*
+	SH
+	)" $'second\nfirst\nmine'
+}
+
 only_opened() {
 	assert_eq "$(script "$1" <<-'SH'
 		mkdir work; echo 1 >lock; cd work
@@ -368,6 +387,9 @@ for node in n1 $(! campaign || echo n2); do
 	try "an older file behind a new link" taken_over "$node" old/result 'echo 1 >result' 'ln -sf old/result result'
 	try "or under a name that the job removes" taken_over "$node" result 'rm -f result; echo 1 >result' 'mv earlier result'
 	try "or that its user has moved away and back" away_and_back "$node"
+	try "a correction in the middle of a long table" corrected "$node" :
+	try "also if the job had it open" corrected "$node" 'exec 3>>table'
+	try "what --roll-back sets aside in a directory that the job clears" aside_in_cleared "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"

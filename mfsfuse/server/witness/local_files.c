@@ -25,7 +25,7 @@
 	 FAN_ONDIR)
 #define TOPS_MAX 256
 #define PIECE_BYTES ((size_t)256 << 10)
-#define END_BYTES ((size_t)16 << 10)
+#define END_BYTES (SAMPLE_BYTES / 2)
 
 struct local_files {
 	uid_t uid;

@@ -64,6 +64,8 @@ bool local_file_is_readable(const struct local_file *f);
 /* Opens a regular file for reading. Returns the descriptor or a negative errno. */
 int local_file_read(const struct local_file *f);
 
+#define SAMPLE_BYTES ((size_t)32 << 10)
+
 struct sample {
 	uint64_t sum;
 	bool is_whole; /* it covers all bytes */

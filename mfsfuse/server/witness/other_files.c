@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Adds a step for each file that has none with a verdict or a copy; see other_files.h. */
+/* Adds a step for each such file that the plan does not keep yet; see other_files.h. */
 #include "mfsfuse/server/witness/other_files.h"
 
 #include <errno.h>
@@ -10,19 +10,36 @@
 
 struct search {
 	struct plan *p;
-	struct path_set judged, cleared;
+	struct path_set judged, copied, aside, cleared;
 	size_t names;
 };
 
-static int list_judged(struct search *k)
+static bool is_judged(const struct plan *p, const struct step *s)
+{
+	return s->verdict || s->keep;
+}
+
+static bool is_copied(const struct plan *p, const struct step *s)
+{
+	return s->keep == KEEP_WHOLE;
+}
+
+static bool goes_aside(const struct plan *p, const struct step *s)
+{
+	return s->verdict == VERDICT_SET_ASIDE || (s->verdict == VERDICT_INSIDE && p->rolls_back);
+}
+
+static int list_steps(const struct plan *p,
+		      bool (*matches)(const struct plan *p, const struct step *s),
+		      struct path_set *ret)
 {
 	int r = 0;
 
-	k->judged.count = 0;
-	for (const struct step *s = k->p->steps; r == 0 && s < k->p->steps + k->p->count; s++)
-		if (s->verdict || s->keep)
-			r = path_set_add(&k->judged, s->path);
-	path_set_sort(&k->judged);
+	ret->count = 0;
+	for (const struct step *s = p->steps; r == 0 && s < p->steps + p->count; s++)
+		if (matches(p, s))
+			r = path_set_add(ret, s->path);
+	path_set_sort(ret);
 	return r;
 }
 
@@ -32,7 +49,9 @@ static void add_scratch_file(const struct search *k, const struct witness_file *
 	LOCAL_FILE(file);
 	const int r = plan_open_as_job(k->p, f->path, &file);
 
-	if ((r < 0 && r != -EREMOTE) || path_set_has(&k->judged, file.path))
+	if ((r < 0 && r != -EREMOTE) ||
+	    path_set_has(f->offset ? &k->judged : &k->copied, file.path) ||
+	    path_set_has(&k->aside, file.path))
 		return;
 	if (f->offset)
 		plan_add_file(k->p, f->offset, &file,
@@ -63,7 +82,7 @@ static void add_directory(struct search *k, const char *path, int depth)
 			continue;
 		if (S_ISDIR(file.st.st_mode) && !path_set_has(&k->cleared, file.path))
 			add_directory(k, file.path, depth + 1);
-		else if (!path_set_has(&k->judged, file.path) &&
+		else if (!path_set_has(&k->copied, file.path) &&
 			 !plan_comes_back(k->p, file.path) && local_file_is_readable(&file))
 			plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_WHOLE);
 	}
@@ -72,10 +91,10 @@ static void add_directory(struct search *k, const char *path, int depth)
 static int add_cleared(struct search *k)
 {
 	const struct path_set *all = &k->cleared;
-	int r = list_judged(k);
+	int r = list_steps(k->p, is_copied, &k->copied);
 
 	for (size_t i = 0; r == 0 && i < k->p->of_trail; i++)
-		if (k->p->steps[i].may_be_cleared)
+		if (k->p->steps[i].may_be_cleared && !path_set_has(&k->aside, k->p->steps[i].path))
 			r = path_set_add(&k->cleared, k->p->steps[i].path);
 	path_set_sort(&k->cleared);
 	for (size_t i = 0; r == 0 && i < all->count; i++)
@@ -88,14 +107,20 @@ int other_files_add(struct plan *p)
 {
 	struct search k = {.p = p};
 	struct witness_file f;
-	int r = list_judged(&k);
+	int r = list_steps(p, is_judged, &k.judged);
 
+	if (r == 0)
+		r = list_steps(p, is_copied, &k.copied);
+	if (r == 0)
+		r = list_steps(p, goes_aside, &k.aside);
 	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			add_scratch_file(&k, &f);
 	if (r == 0 && !p->overwrites && !p->original_runs)
 		r = add_cleared(&k);
 	free(k.judged.paths);
+	free(k.copied.paths);
+	free(k.aside.paths);
 	free(k.cleared.paths);
 	return r;
 }

@@ -359,6 +359,10 @@ static enum keep choose_keep(const struct plan *p, const struct step *s, enum ve
 		return KEEP_NOTHING;
 	if (s->use > WITNESS_WRITES && !s->overwrites)
 		return KEEP_NOTHING;
+	/* Somebody may have changed the middle. Of an open file, the restore itself tells that. */
+	if (judged == VERDICT_SHARED && !s->length.use && !s->length.whole &&
+	    s->length.bytes > SAMPLE_BYTES)
+		return KEEP_WHOLE;
 	if (is_old && (judged == VERDICT_CUT || judged == VERDICT_SHARED))
 		return may_change(p, f, false) ? KEEP_TAIL : KEEP_WHOLE;
 	return KEEP_WHOLE;

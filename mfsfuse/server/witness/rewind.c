@@ -218,7 +218,9 @@ static void complete_all(const struct plan *p, const struct witness_request *m)
 
 static int prepare_all(struct plan *p, uint64_t job, struct err *e)
 {
-	for (size_t i = 0; i < p->count; i++) {
+	for (size_t n = 0; n < p->count; n++) {
+		/* The steps after those of the trail may copy a file that one of those renames. */
+		const size_t i = (p->of_trail + n) % p->count;
 		const int r = prepare(p, &p->steps[i]);
 
 		if (r < 0)
