@@ -157,7 +157,8 @@ as a stop file or another program's lock; so the restore names what it puts back
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The
 restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
 another job on a third node, so it warns if it replaces a socket that is newer than the checkpoint.
-Watches do not report what has changed between checkpoint and restore.
+Watches do not report what has changed between checkpoint and restore. What others have sent to a
+named pipe in that time does not come again, and a warning names the pipe.
 
 A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
 file open for writing that was deleted but has a name in another directory.

@@ -21,7 +21,6 @@
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/memory/page_sums.h"
-#include "ckpt/memory/system_v.h"
 #include "ckpt/transfer/page_batch.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -32,7 +31,6 @@
 #include <uthash.h>
 
 #define WORKER_GONE "The process that saves the job has ended"
-#define IPC_OF_HOME "the System V objects that you have used at home since the job began"
 #define FLUSH_BYTES (4u << 20)
 /* We look at the disk after half of this, and one record may need the other half. */
 #define ROOM_BYTES (2u << 20)
@@ -333,24 +331,6 @@ static int write_file(struct saver *s)
 	return r == 0 && s->files ? save_files_publish(s->files) : r;
 }
 
-/* Linux does not record which process has made an object, so all new ones of the user count. */
-static bool may_use_ipc_of_home(const Mosix__JobSpec *spec)
-{
-	/* The kernel takes these times from a clock that lags behind. */
-	const time_t since = (time_t)(spec->first_start_usec / 1000000) - 1;
-
-	return (spec->home_ipc || spec->spread) && system_v_has_objects(spec->uid, since);
-}
-
-static void warn_of_ipc(struct store *store)
-{
-	const struct err other = store->warning;
-
-	err_set(&store->warning, 0, "%s%sthe checkpoint does not hold " IPC_OF_HOME "%s",
-		other.text, *other.text ? "; " : "",
-		store->request->spec->spread ? "" : "; if they are the job's, use --own-ipc");
-}
-
 int store_save(struct store *store)
 {
 	const Mosix__CheckpointRequest *order = store->request;
@@ -362,8 +342,6 @@ int store_save(struct store *store)
 	/* An older guest would not wait for the other members. */
 	if ((order->spec->spread || order->spec->parent) && !order->has_family_step)
 		return err_set(&store->err, -ENOTSUP, "an older MOSIX started it");
-	if (order->parking && may_use_ipc_of_home(order->spec))
-		return err_set(&store->err, -ENOTSUP, "it may be using " IPC_OF_HOME);
 	s->store = store;
 	s->keep = order->spec->parent ? 0 : order->keep;
 	r = series_open(&s->series, store->tree_fd, order->path, keys, &store->err);
@@ -387,8 +365,6 @@ int store_save(struct store *store)
 		r = series_publish(&s->series, s->unfinished.s, s->keep, &store->err);
 	if (r < 0)
 		remove_unfinished();
-	if (r == 0 && may_use_ipc_of_home(order->spec))
-		warn_of_ipc(store);
 	if (!order->parking && !order->spec->parent)
 		child_files_sweep(&s->series);
 	/* The guest kills a job that is parked as soon as the worker has this answer. */

@@ -195,7 +195,7 @@ bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret)
 		if (p->only_reads && p->only_writes)
 			continue;
 		read_name(&p->file, name);
-		err_set(ret, 0, "Programs at home can reach its named pipe %s only there", name);
+		err_set(ret, 0, "%s", name);
 		return true;
 	}
 	return false;

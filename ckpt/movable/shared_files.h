@@ -33,7 +33,7 @@ int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struc
 bool shared_files_has_named_pipe(const char *cgroup);
 /*
  * True if the job may expect others at a named pipe, because it does not hold both ends apart.
- * Says so in @ret. Call it after file_reader_become().
+ * Its name goes to @ret.
  */
 bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret);
 /* False for the system's files, which users' programs do not write. Never blocks. */

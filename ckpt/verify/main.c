@@ -193,6 +193,10 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 
 	for (size_t i = 0; r == 0 && i < m->kept->n_files; i++)
 		report_plan(m->kept->files[i]);
+	/* The first warning may be about a database, which gets a report of its own. */
+	for (size_t i = 0; r == 0 && i < m->kept->n_warnings; i++)
+		if (i || !strstr(m->kept->warnings[i], "SQLite"))
+			verify_report_add(&report, "files", false, "%s", m->kept->warnings[i]);
 	if (r == 0 && contents_check(contents, m->kept, &e) < 0)
 		add_obstacle("seal", &e);
 	return r;

@@ -200,6 +200,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_born_usec = true;
 	m->started = j->start_time;
 	m->born_usec = (uint64_t)j->born_usec;
+	m->has_stops_until_usec = j->checkpoints.stops_until_usec != 0;
+	m->stops_until_usec = j->checkpoints.stops_until_usec;
 	m->start_node = j->start_node;
 	m->moves = j->move_count;
 	m->cpu_usec = j->earlier_cpu_usec;
@@ -300,6 +302,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	snprintf(j->end_reason, sizeof(j->end_reason), "%s", m->text ? m->text : "");
 	j->start_time = m->started;
 	j->born_usec = job_record_born_usec(m);
+	j->checkpoints.stops_until_usec = m->has_born_usec ? m->stops_until_usec : 0;
 	j->start_node = m->start_node;
 	j->move_count = m->moves;
 	j->earlier_cpu_usec = m->cpu_usec;

@@ -21,7 +21,8 @@
 	"Its tail -F might print its file again after a move, so balancing leaves the job at " \
 	"home."
 
-#define OBSTACLES_PIPE "%s, so balancing leaves the job at home."
+#define OBSTACLES_PIPE_AT_HOME "Programs at home can reach its named pipe %s only there"
+#define OBSTACLES_PIPE OBSTACLES_PIPE_AT_HOME ", so balancing leaves the job at home."
 
 enum obstacle_search {
 	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
@@ -50,10 +51,10 @@ struct moment {
 
 struct obstacles {
 	struct moment moment;
-	struct listening listening;  /* of a job without its own network; no obstacle by itself */
-	struct err stays_away;       /* why a running job cannot come home, or empty */
-	struct err fortran;          /* why it should not move without need, or empty */
-	struct err pipe;             /* why it should not leave home without need, or empty */
+	struct listening listening; /* of a job without its own network; no obstacle by itself */
+	struct err stays_away;      /* why a running job cannot come home, or empty */
+	struct err fortran;         /* why it should not move without need, or empty */
+	struct err pipe; /* the name of one at which it expects others at home, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */

@@ -137,7 +137,9 @@ saved_with_ipc() {
 	stop_job
 	start_with_ipc 'c.semget(0, 1, 0o600)'
 	assert_match "$(here mosixctl checkpoint "$job" saved 2>&1)" 'does not hold the System V .*--own-ipc'
+	assert_match "$(here mosixctl park "$job" 2>&1)" 'may be using the System V objects'
 	stop_job
+	assert_match "$(here mosixctl checkpoint --verify saved | tr -s '\n ' ' ')" 'does not hold the System V'
 	assert_eq "$(restore_and_count)" 1 "objects of home that the restored job sees"
 	here ipcrm -a
 	start_with_ipc "$attach; c.semget(0, 1, 0o600)" --own-ipc

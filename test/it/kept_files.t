@@ -267,7 +267,7 @@ others_stay() {
 }
 try "a series removes no checkpoint of another job, and none that its user has saved or copied" others_stay
 
-stopping() { # NODE COMMAND: it stops the job
+stopping() { # NODE COMMAND [UNIT]: COMMAND stops the job; UNIT restarts at home meanwhile
 	local before deputy
 	new_directory
 	here mkfifo keys
@@ -279,6 +279,7 @@ stopping() { # NODE COMMAND: it stops the job
 	wait_for 30 here test -e stops
 	store_ends "$1"
 	before=$(members)
+	[ -z "${3:-}" ] || { lab sh n1 systemctl restart "$3" && wait_for 60 no_link_down; }
 	nap 3 # nothing shows that a checkpoint is left out
 	assert_eq "$(members)" "$before"
 	here touch go
@@ -289,7 +290,18 @@ try "a series pauses while its job stops after Ctrl-C" stopping n2 "printf '\\00
 campaign || exit 0
 
 try "a series pauses after kill" stopping n1 'kill $(cat pid)'
-try "and after mosixctl kill" stopping n2 'mosixctl kill $(cat pid)'
+try "and after mosixctl kill, beyond a restart of mosixd" stopping n2 'mosixctl kill $(cat pid)' mosixd
+
+fed_by_others() {
+	new_directory
+	start 'mkfifo items; exec 3<>items' : -n n1
+	assert_match "$(save_and_tell)" 'others have sent to its named pipe /.*/items'
+	kill_job
+	restore saved
+	said 'others have sent to its named pipe /.*/items'
+	run_out
+}
+try "a checkpoint and its restore warn of a named pipe that others may feed" fed_by_others
 try "files come back through /mfs" gone n1 n2
 try "a file is rolled back through /mfs" rolled_back n2
 try "a job that was saved away from home outlives an upgrade" upgraded n2 n1

@@ -411,12 +411,15 @@ void checkpoints_note_signal(struct job *j, uint32_t signal)
 	Mosix__CheckpointRequest m = MOSIX__CHECKPOINT_REQUEST__INIT;
 	struct job_checkpoints *c = &j->checkpoints;
 
-	/* A job that gets signals all the time is saved between two pauses. */
-	if ((signal != SIGTERM && signal != SIGINT && signal != SIGHUP) ||
-	    (c->stops_until_usec &&
-	     clock_usec() < c->stops_until_usec + (int64_t)RETRY_SECONDS * USEC))
+	if (!j->spec->checkpoint_every ||
+	    (signal != SIGTERM && signal != SIGINT && signal != SIGHUP))
+		return;
+	/* A job that gets the other two all the time is saved between two pauses. */
+	if (signal != SIGTERM && c->stops_until_usec &&
+	    clock_usec() < c->stops_until_usec + (int64_t)RETRY_SECONDS * USEC)
 		return;
 	c->stops_until_usec = clock_usec() + (int64_t)STOPPING_SECONDS * USEC;
+	(void)job_write_record(j);
 	if (!c->req || !c->who.by_daemon || c->parks || c->gen != j->copy.gen)
 		return;
 	if (!j->spec->spread)

@@ -193,7 +193,8 @@ static void warn_of_clients(struct guest *g, const struct obstacles *o)
 	struct err e;
 
 	if (o->pipe.text[0]) {
-		err_set(&e, 0, "%s, so they will miss the job or wait for it.", o->pipe.text);
+		err_set(&e, 0, OBSTACLES_PIPE_AT_HOME ", so they will miss the job or wait for it.",
+			o->pipe.text);
 		move_warn_of_harm(g, e.text);
 	}
 	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
