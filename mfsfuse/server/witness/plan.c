@@ -423,8 +423,7 @@ static void judge(struct plan *p, struct step *s)
 	const int r = s->path ? find_present(p, s, &file) : -ENOENT;
 	enum verdict verdict;
 
-	p->has_gap |= !s->path && (has_lost_directory(p, s) ||
-				   (!s->facts.key.fsid && s->facts.removed >= p->epoch));
+	p->has_gap |= !s->path && has_lost_directory(p, s);
 	if (!s->path || (r < 0 && r != -ENOENT))
 		return;
 	if (!may_show(p, s->path)) {

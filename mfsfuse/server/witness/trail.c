@@ -223,6 +223,10 @@ static enum trail_news note_removal(struct trail *t, struct trail_file *f,
 		f->facts.removed = t->epoch;
 	if (f && f->facts.created == t->epoch)
 		return NEWS_NONE;
+	/* Without room, note_end() drops a temporary directory, and so the way to this name. */
+	f = trail_find(t, &e->dir.key);
+	if (f && f->facts.created == t->epoch && HASH_COUNT(t->files) >= NAMES_MAX)
+		t->gap = t->epoch;
 	f = add_name(t, &e->dir.key, e->dir.name);
 	if (f)
 		f->facts.removed = f->facts.written = t->epoch;
