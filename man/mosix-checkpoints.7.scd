@@ -21,9 +21,8 @@ gets its name only when it is complete. Most files in a series hold only the cha
 earlier file, so copy all of them together. Checkpoints remain after the job ends.
 
 A series removes only the files that it has written for the same job, before or after a restore. The
-checkpoints of an earlier job stay, as do those that you have saved or copied, and those of
-releases before 0.6.0. If the series takes
-the name of a single checkpoint, that one gets a number.
+checkpoints of an earlier job stay, as do those that you have saved or copied, and those of releases
+before 0.6.0. If the series takes the name of a single checkpoint, that one gets a number.
 
 A series pauses for five minutes after Ctrl-C, and after a SIGTERM, SIGINT or SIGHUP that comes through
 *mosix-run*, *mosixctl kill* or *--time-limit*. A job that is saved while it stops would merely finish
@@ -121,23 +120,21 @@ file that changed then.
 
 ## Copies
 
-The job may write over what is newer than its checkpoint. So the restore first copies the files that
-the job has written since, or that others have changed or replaced, and all in a directory that
-the job has made, removed or renamed since. The copy of an open file, or of
-the end of a file, is _.NAME.later-N_ beside it. Other copies go to a directory _.mosix-later-N_
-beside the checkpoint, each under its full path and with a _~_ at its end. A job that reads all files
-below that place reads them too, so keep its checkpoints elsewhere. A job that removes hidden
-files, as *rsync --delete* does, may remove those beside its own. Remove them when you have checked
-the results.
+The job may write over what is newer than its checkpoint. So the restore first copies the files that the
+job has written since, or that others have changed or replaced, and all in a directory that the job has
+made, removed or renamed since. The copy of an open file, or of the end of a file, is _.NAME.later-N_
+beside it. Other copies go to a directory _.mosix-later-N_ beside the checkpoint, each under its full
+path and with a _~_ at its end. A job that reads all files below that place reads them too, so keep its
+checkpoints elsewhere. A job that removes hidden files, as *rsync --delete* does, may remove those
+beside its own. Remove the copies when you have checked the results.
 
 Without room for the copies, the restore or recovery fails. Then make room, or use *--roll-back*, which
 renames the job's new files, or *--overwrite*, which makes no copies.
 
-The restore does not know of a file that the job had yet to write. Of the files that the job wrote
-only before its first checkpoint, it knows the temporary ones (see below), and those among the first
-1,024 names below its working directories that are not hidden. It leaves such a file to another job that
-has written it while this one ran. On NFS and at a new home, it knows only
-the files in the checkpoint.
+The restore does not know of a file that the job had yet to write. Of the files that the job wrote only
+before its first checkpoint, it knows the temporary ones (see below), and those among the first 1,024
+names below its working directories that are not hidden. It leaves such a file to another job that has
+written it while this one ran. On NFS and at a new home, it knows only the files in the checkpoint.
 
 ## Temporary files
 

@@ -93,7 +93,7 @@ void trail_keep_place(struct trail *t, const struct object_key *dir, const char 
 			continue;
 		name = add_name(t, &key, f->facts.name);
 		if (name)
-			name->facts.written = TRAIL_FIRST_EPOCH; /* so it is not missed there */
+			name->facts.written = TRAIL_FIRST_EPOCH; /* no warning if it is gone */
 	}
 }
 

@@ -71,8 +71,8 @@ struct trail {
 	size_t mark_count;
 	struct trail_file *files;
 	unsigned int name_count; /* of the entries that stand for no file */
-	struct object_key
-		last_renamed; /* by the job; it may have replaced the next file that ends */
+	/* The job has renamed this file last, which may have replaced the next file that ends. */
+	struct object_key last_renamed;
 	/* Linux reports the end of a file before the removal of its name. These were temporary. */
 	struct object_key just_gone[TRAIL_GONE_MAX];
 	unsigned int gone_count;

@@ -76,8 +76,7 @@ static enum author author_for(const struct watch *w, pid_t tid, uint32_t job)
 	return AUTHOR_OTHER;
 }
 
-/* Many jobs may work in one directory at the same time, and need no copies of each other's files.
- */
+/* Many jobs may work in one directory, and need no copies of each other's files. */
 static void leave_to_other_job(struct trail *t, const struct fan_event *e)
 {
 	struct trail_file *f = e->self.known ? trail_find(t, &e->self.key) : NULL;
