@@ -16,7 +16,7 @@ dep_mfs_wire = declare_dependency(
 lib_mfs_srv = static_library('mfs-srv',
   'server/upgrade/retire.c', 'server/upgrade/saved_sessions.c', 'server/upgrade/upgrade.c',
   'server/first_run/hashes.c', 'server/first_run/profiles.c',
-  'server/witness/authors.c', 'server/witness/lengths.c', 'server/witness/lists.c', 'server/witness/other_files.c',
+  'server/witness/authors.c', 'server/witness/lengths.c', 'server/witness/lists.c', 'server/witness/other_files.c', 'server/witness/short_threads.c',
   'server/witness/local_files.c',
   'server/witness/holders.c', 'server/witness/copies.c', 'server/witness/events.c', 'server/witness/account.c',
   'server/witness/plan.c', 'server/witness/requests.c', 'server/witness/rewind.c',

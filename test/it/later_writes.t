@@ -209,7 +209,7 @@ mapped() {
 }
 
 removed_by_thread() {
-	keeps "$1" "(job's|removed) input" <<-'SH'
+	keeps "$1" "has removed input" <<-'SH'
 		echo 1 >input; touch -d yesterday input
 		echo 'import os, threading; threading.Thread(target=os.remove, args=["input"]).start()' >remove.py
 		run 'gate 1; python3 remove.py 2>/dev/null'; save $! saved; pass 1; wait $!
@@ -325,6 +325,19 @@ aside_in_cleared() {
 	)" $'second\nfirst\nmine'
 }
 
+renamed_by_threads() {
+	keeps "$1" 'write over.* result1' <<-'SH'
+		cat >rename.py <<-'PY'
+		import os, threading
+		for i in range(8):
+		    open(f"draft{i}", "w").write("done")
+		    threading.Thread(target=os.rename, args=[f"draft{i}", f"result{i}"]).start()
+		PY
+		run 'gate 1; python3 rename.py'; save $! saved; pass 1; wait $!
+		for f in result?; do echo NOTE >>$f; done
+	SH
+}
+
 only_opened() {
 	assert_eq "$(script "$1" <<-'SH'
 		mkdir work; echo 1 >lock; cd work
@@ -390,6 +403,7 @@ for node in n1 $(! campaign || echo n2); do
 	try "a correction in the middle of a long table" corrected "$node" :
 	try "also if the job had it open" corrected "$node" 'exec 3>>table'
 	try "what --roll-back sets aside in a directory that the job clears" aside_in_cleared "$node"
+	try "results that short-lived threads have renamed" renamed_by_threads "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"

@@ -10,7 +10,7 @@
 
 /* Serves one batch of events. It would keep the disks from being unmounted if it stayed. */
 struct event_looks {
-	int fan;
+	struct fan_groups fan;
 	struct local_files *files; /* made at the first look; the caller frees it */
 };
 

@@ -20,9 +20,7 @@
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/wire/block_hash.h"
 
-#define EVENTS                                                                                   \
-	(FAN_MODIFY | FAN_CLOSE_WRITE | FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF | \
-	 FAN_ONDIR)
+#define EVENTS (FAN_MODIFY | FAN_CLOSE_WRITE | WITNESS_NAME_EVENTS | FAN_ONDIR)
 #define TOPS_MAX 256
 #define PIECE_BYTES ((size_t)256 << 10)
 #define END_BYTES (SAMPLE_BYTES / 2)
@@ -55,7 +53,7 @@ static bool is_below(const char *path, const char *dir)
 	return strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
 }
 
-static void add_mount(struct local_files *all, int fan, const struct mountinfo *m)
+static void add_mount(struct local_files *all, struct fan_groups fan, const struct mountinfo *m)
 {
 	_cleanup_fd_ int fd = -1;
 	struct object_key key;
@@ -65,12 +63,15 @@ static void add_mount(struct local_files *all, int fan, const struct mountinfo *
 	    is_below(m->point, "/run") || is_below(m->point, "/dev") || is_below(m->point, "/sys"))
 		return;
 	fd = open_resolved(AT_FDCWD, m->point, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
-	if (fd >= 0 && object_key(fd, &key) == 0 && key.fsid &&
-	    fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_FILESYSTEM, EVENTS, fd, NULL) == 0)
-		all->tops[all->count++] = (struct top){key.fsid, steal_fd(&fd)};
+	if (fd < 0 || object_key(fd, &key) < 0 || !key.fsid ||
+	    fanotify_mark(fan.threads, FAN_MARK_ADD | FAN_MARK_FILESYSTEM, EVENTS, fd, NULL) < 0)
+		return;
+	(void)fanotify_mark(fan.processes, FAN_MARK_ADD | FAN_MARK_FILESYSTEM,
+			    WITNESS_NAME_EVENTS | FAN_ONDIR, fd, NULL);
+	all->tops[all->count++] = (struct top){key.fsid, steal_fd(&fd)};
 }
 
-struct local_files *local_files_new(int fan, uid_t uid, gid_t gid)
+struct local_files *local_files_new(struct fan_groups fan, uid_t uid, gid_t gid)
 {
 	_cleanup_(mount_table_done) struct mount_table mounts = {0};
 	struct local_files *all = mount_table_read(&mounts, 0) < 0 ? NULL : calloc(1, sizeof(*all));

@@ -246,11 +246,13 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 
 /* For a closed file that still has both ends. */
 static bool is_old_part_same(const struct plan *p, const struct step *s, int fd,
-			     const struct sample *sample)
+			     const struct stat *st, const struct sample *sample)
 {
 	if (s->length.whole)
 		return s->length.whole == local_files_sum(fd, s->length.bytes);
-	return s->bytes == s->length.bytes ? s->facts.written < p->epoch : sample->is_text;
+	if (s->bytes != s->length.bytes)
+		return sample->is_text;
+	return s->facts.written < p->epoch && !is_shared(p, &s->facts, st);
 }
 
 static enum verdict judge_length(const struct plan *p, const struct step *s,
@@ -267,7 +269,7 @@ static enum verdict judge_length(const struct plan *p, const struct step *s,
 		return VERDICT_CHANGED;
 	/* The restore itself compares the old part of an open file. */
 	if (s->length.use == WITNESS_CLOSED && !sample.is_whole &&
-	    !is_old_part_same(p, s, fd, &sample))
+	    !is_old_part_same(p, s, fd, &f->st, &sample))
 		return VERDICT_CHANGED;
 	if (s->bytes == s->length.bytes)
 		return VERDICT_NONE;

@@ -80,7 +80,7 @@ struct trail {
 
 enum author {
 	AUTHOR_OTHER,
-	AUTHOR_UNKNOWN, /* it may have been a short-lived thread of the job */
+	AUTHOR_UNKNOWN, /* it may have been a short-lived process of the job */
 	AUTHOR_JOB,
 	AUTHOR_REWIND,
 };

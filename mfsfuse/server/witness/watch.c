@@ -20,6 +20,7 @@
 #include "mfsfuse/server/server.h"
 #include "mfsfuse/server/witness/authors.h"
 #include "mfsfuse/server/witness/events.h"
+#include "mfsfuse/server/witness/short_threads.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define WATCHES_MAX 1024u
@@ -41,7 +42,7 @@ struct watch {
 	struct watch *prev, *next;
 };
 
-static int fan = -1;
+static struct fan_groups fan = {-1, -1};
 static int64_t start_nsec;
 static pthread_key_t thread_job;
 static atomic_uint count; /* of @watches */
@@ -87,8 +88,10 @@ static void leave_to_other_job(struct trail *t, const struct fan_event *e)
 
 static void take_event(const struct fan_event *e, void *looks)
 {
-	const uint32_t job = authors_find(e->tid);
+	uint32_t job = authors_find(e->tid);
 
+	if (job == AUTHORS_UNKNOWN)
+		job = short_threads_find(fan.processes, e);
 	if (e->mask == FAN_CLOSE_WRITE && authors_is_own_thread(e->tid))
 		return;
 	for (struct watch *w = watches; w; w = w->next) {
@@ -106,7 +109,7 @@ static void read_queue(void)
 	static struct fan_buffer buffer;
 	struct event_looks looks = {.fan = fan};
 
-	fan_read_queued(fan, &buffer, take_event, &looks);
+	fan_read_queued(fan.threads, &buffer, take_event, &looks);
 	local_files_free(looks.files);
 }
 
@@ -119,10 +122,11 @@ static void read_events(void)
 static void *reader_thread(void *arg)
 {
 	for (;;) {
-		(void)fd_poll(fan, POLLIN, count ? 250 : -1);
+		(void)fd_poll(fan.threads, POLLIN, count ? 250 : -1);
 		usleep(BATCH_USEC);
 		LOCK_SCOPE(&lock);
 		read_events();
+		short_threads_expire(fan.processes);
 		authors_expire();
 	}
 	return arg;
@@ -152,7 +156,7 @@ static void on_thread_end(void *job)
 
 void watch_work_for(uint32_t job)
 {
-	const uintptr_t former = fan < 0 ? 0 : (uintptr_t)pthread_getspecific(thread_job);
+	const uintptr_t former = fan.threads < 0 ? 0 : (uintptr_t)pthread_getspecific(thread_job);
 
 	if (job == former || (!former && !count))
 		return;
@@ -284,7 +288,7 @@ static struct watch *take_watch(const struct trail_name *name)
 
 struct watch *watch_begin(const struct trail_name *name, uid_t uid, gid_t gid)
 {
-	_cleanup_(watch_endp) struct watch *w = fan < 0 ? NULL : take_watch(name);
+	_cleanup_(watch_endp) struct watch *w = fan.threads < 0 ? NULL : take_watch(name);
 
 	if (w)
 		w->files = local_files_new(fan, uid, gid);
@@ -401,8 +405,12 @@ static void remove_watch(struct watch *w)
 	DL_DELETE(watches, w);
 	trail_done(&w->trail);
 	free(w);
-	if (--count == 0)
-		(void)fanotify_mark(fan, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD, NULL);
+	if (--count == 0) {
+		(void)fanotify_mark(fan.threads, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD,
+				    NULL);
+		(void)fanotify_mark(fan.processes, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0,
+				    AT_FDCWD, NULL);
+	}
 	pthread_mutex_unlock(&lock);
 	fd_close(group);
 	if (clock_ms() >= prune_ms) {
@@ -469,15 +477,16 @@ static void *sync_thread(void *arg)
 
 void watch_start(void)
 {
+	const unsigned int flags =
+		FAN_CLASS_NOTIF | FAN_REPORT_DFID_NAME_TARGET | FAN_NONBLOCK | FAN_CLOEXEC;
 	int r = -pthread_key_create(&thread_job, on_thread_end);
 
 	start_nsec = clock_read_nsec(CLOCK_REALTIME);
 	authors_init();
 	if (r == 0) {
-		fan = fanotify_init(FAN_CLASS_NOTIF | FAN_REPORT_DFID_NAME_TARGET | FAN_REPORT_TID |
-					    FAN_NONBLOCK | FAN_CLOEXEC,
-				    O_RDONLY);
-		r = fan < 0 ? -errno : thread_start(reader_thread, NULL, 0);
+		fan.threads = fanotify_init(flags | FAN_REPORT_TID, O_RDONLY);
+		fan.processes = fan.threads < 0 ? -1 : fanotify_init(flags, O_RDONLY);
+		r = fan.processes < 0 ? -errno : thread_start(reader_thread, NULL, 0);
 	}
 	if (r == 0)
 		r = thread_start(sync_thread, NULL, 0);
@@ -487,5 +496,5 @@ void watch_start(void)
 		return;
 	log_warn("Cannot watch what saved jobs write, so a restore will cut nothing: %s",
 		 strerror(-r));
-	fan = -1;
+	fan.threads = -1;
 }
