@@ -431,6 +431,9 @@ int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
 		r = add_earlier_offsets(&p, list, kept);
 	if (r < 0)
 		return -r;
+	/* The loader may have mapped only a part of glibc. The program has read no clock yet. */
+	if (p.glibc && !p.shim_count && lacks_own_data(NULL, pid, pid))
+		return 0;
 	p.tid_place = find_tid_place(&p);
 	r = patch_calls(&p);
 	for (size_t i = 0; p.harm == 0 && i < p.shim_count; i++) {

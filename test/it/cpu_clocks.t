@@ -120,6 +120,31 @@ no_thread_data() {
 }
 try "a program whose %fs points at no memory can read its thread's clock after a move" no_thread_data
 
+# The program stands where the loader does when it has mapped the code of glibc, but not yet its data.
+half_loaded() {
+	new_directory
+	here gcc -static -x c -o job - <<-'C'
+		#include <asm/prctl.h>
+		#include <fcntl.h>
+		#include <sys/mman.h>
+		#include <sys/syscall.h>
+		#include <unistd.h>
+		int main(void)
+		{
+			char *libc = mmap(0, 8192, PROT_READ, MAP_PRIVATE, open("/lib/x86_64-linux-gnu/libc.so.6", O_RDONLY), 0);
+
+			mprotect(libc + 4096, 4096, PROT_READ | PROT_EXEC);
+			for (syscall(SYS_arch_prctl, ARCH_SET_FS, 0);; syscall(SYS_poll, 0, 0, 20))
+				syscall(SYS_write, 1, "on\n", 3);
+		}
+	C
+	job=$(here mosix-run -d -J "$name" -o out -n n1 ./job)
+	job_goes_on "$name"
+	assert_eq "$(here mosixctl migrate "$job" n2 2>&1 | sed '/^moved/d')" ""
+	kill_job
+}
+try "a process that is still being loaded causes no warning" half_loaded
+
 limited() {
 	new_directory
 	job_start "$name" -n n1 -- 'sh -c "ulimit -t 1000; : >ready; until [ -e stop ]; do sleep 0.1; done"'
