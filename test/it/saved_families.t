@@ -241,7 +241,8 @@ new_output() {
 	assert_eq "$(here cat out own errors | xargs)" "1 away 1 ends 1 2 away 2 ends"
 	wait_for 30 no_jobs
 	here rm out
-	[[ $(here mosixctl checkpoint --verify saved) != *'/out is gone'* ]]
+	# The restore does not need that file, so it neither puts it back nor fails.
+	[[ ! $(here mosixctl checkpoint --verify saved | tr -s '\n ' ' ') =~ /out\ is\ gone,?\ and ]]
 	assert_eq "$(here mosix-run --restore saved | xargs)" "1 ends 1"
 	has_files 0 out
 	wait_for 30 no_jobs

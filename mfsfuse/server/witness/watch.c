@@ -224,7 +224,7 @@ static void note_missed_changes(const struct watch *w, struct trail *t)
 		if (changed_nsec <= t->saved_nsec &&
 		    file_time_nsec(st.st_mtim) <= f->facts.seen_nsec)
 			continue;
-		if (changed_nsec > down_nsec || !f->facts.written)
+		if (changed_nsec > down_nsec || f->facts.written <= TRAIL_FIRST_EPOCH)
 			f->facts.foreign = t->epoch;
 		else
 			f->facts.written = f->facts.unseen = t->epoch;
