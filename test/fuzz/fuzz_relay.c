@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
+#include "relay/half_closed.h"
 #include "relay/relay.h"
 
 #define POOL ((struct pool){0x0ad50000, 16})
@@ -98,6 +99,8 @@ static void tear_down(struct relay *r)
 		HASH_DEL(r->routes, to);
 		free(to);
 	}
+	half_closed_clear(r);
+	ev_timer_stop(r->loop, &r->reminder_timer);
 	ev_timer_stop(r->loop, &r->routes_timer);
 	ev_timer_stop(r->loop, &r->usage_timer);
 }
