@@ -325,17 +325,28 @@ aside_in_cleared() {
 	)" $'second\nfirst\nmine'
 }
 
-renamed_by_threads() {
-	keeps "$1" 'write over.* result1' <<-'SH'
+renamed_by() { # NODE CLASS
+	keeps "$1" 'write over.* result1' <<-SH
 		cat >rename.py <<-'PY'
-		import os, threading
+		import multiprocessing, os, threading
 		for i in range(8):
 		    open(f"draft{i}", "w").write("done")
-		    threading.Thread(target=os.rename, args=[f"draft{i}", f"result{i}"]).start()
+		    $2(target=os.rename, args=[f"draft{i}", f"result{i}"]).start()
 		PY
-		run 'gate 1; python3 rename.py'; save $! saved; pass 1; wait $!
-		for f in result?; do echo NOTE >>$f; done
+		run 'gate 1; python3 rename.py'; save \$! saved; pass 1; wait \$!
+		for f in result?; do echo NOTE >>\$f; done
 	SH
+}
+
+saved_in_cleared() {
+	assert_eq "$(script "$1" <<-'SH'
+		mosix-run -L -n "$1" bash -c 'gate 1; echo 1 >table; rm -rf out; mkdir out' &
+		await 1; save $! saved; pass 1; wait $!
+		echo mine >table; mv saved out
+		mosix-run -n "$1" --restore out/saved 2>/dev/null
+		cat ".mosix-later-1$PWD/table~"
+	SH
+	)" mine
 }
 
 only_opened() {
@@ -403,7 +414,9 @@ for node in n1 $(! campaign || echo n2); do
 	try "a correction in the middle of a long table" corrected "$node" :
 	try "also if the job had it open" corrected "$node" 'exec 3>>table'
 	try "what --roll-back sets aside in a directory that the job clears" aside_in_cleared "$node"
-	try "results that short-lived threads have renamed" renamed_by_threads "$node"
+	try "results that short-lived threads have renamed" renamed_by "$node" threading.Thread
+	try "or short-lived processes" renamed_by "$node" multiprocessing.Process
+	try "also if the checkpoint lies in a directory that the job clears" saved_in_cleared "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
 	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"

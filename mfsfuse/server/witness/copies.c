@@ -4,17 +4,29 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <linux/openat2.h>
 
 #include "common/fd.h"
 #include "common/files/sparse_copy.h"
+#include "common/mount_point.h"
 #include "mfsfuse/server/exports.h"
 
 #define NUMBERS_MAX 100000u
 
+/* Shortens the first @len bytes of @place until the job will not clear that directory. */
+static int leave_cleared(const struct plan *p, const char *place, int len)
+{
+	for (const struct step *s = p->steps; s < p->steps + p->of_trail; s++)
+		if (s->may_be_cleared && path_is_within(place, s->path))
+			len = MIN(len, (int)(strrchr(s->path, '/') - s->path));
+	return len;
+}
+
 static int make_top_in(struct plan *p, const char *place, int len)
 {
+	len = leave_cleared(p, place, len);
 	for (unsigned int n = 1; n < NUMBERS_MAX; n++) {
 		char path[PATH_MAX];
 		LOCAL_FILE(file);

@@ -283,6 +283,12 @@ enum trail_news trail_note(struct trail *t, const struct fan_event *e, enum auth
 		/* A restore then warns if the file is gone. */
 		if (f && f->is_older_than_job && e->mask & (FAN_DELETE_SELF | FAN_RENAME))
 			f->facts.written = t->epoch;
+		/* These names lead only to copies. */
+		if (f && f->facts.written == t->epoch && !f->is_older_than_job &&
+		    !(e->mask & FAN_ONDIR))
+			add_passing_name(t, &e->new_dir.key, e->new_dir.name);
+		if (e->mask & FAN_DELETE && e->mask & FAN_ONDIR && trail_find(t, &e->dir.key))
+			add_passing_name(t, &e->dir.key, e->dir.name);
 		author = AUTHOR_OTHER;
 	}
 	if (e->mask & FAN_DELETE_SELF && author == AUTHOR_JOB)
