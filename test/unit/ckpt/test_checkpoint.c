@@ -5,6 +5,7 @@
 
 #include "ckpt/checkpoint/series.h"
 #include "common/cleanup.h"
+#include "common/net/message.h"
 #include "test/unit/harness.h"
 
 #define JOB UINT64_C(0x100000007)
@@ -36,10 +37,11 @@ static void sign_order(Mosix__CheckpointRequest *order, struct checkpoint_keys k
 }
 
 /* Adds a checkpoint with @records records. Returns true if it has a base. */
-static bool save(const struct series *s, unsigned int records, uint32_t keep)
+static bool save(struct series *s, unsigned int records, uint32_t keep)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file f = CHECKPOINT_FILE_NULL,
 							       base = CHECKPOINT_FILE_NULL;
+	_cleanup_(msg_freep) Kept__List *list = kept_list_new();
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	const struct series_name name = series_begin(s, JOB);
 	const bool has_base = series_open_base(s, JOB, &base);
@@ -54,6 +56,11 @@ static bool save(const struct series *s, unsigned int records, uint32_t keep)
 	while (records--)
 		assert_int_equal(checkpoint_file_write(&f, RECORD_PAGES, page, sizeof(page), NULL),
 				 0);
+	/* A series removes only a member whose list names its number. */
+	if (keep) {
+		assert_int_equal(series_choose_numbers(s, keep, list, NULL), 0);
+		assert_int_equal(checkpoint_file_write_list(&f, list, NULL), 0);
+	}
 	assert_int_equal(checkpoint_file_finish(&f, NULL), 0);
 	assert_int_equal(series_publish(s, name.s, keep, NULL), 0);
 	free(order.head.data);
