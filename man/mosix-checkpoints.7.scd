@@ -133,7 +133,7 @@ renames the job's new files, or *--overwrite*, which makes no copies.
 
 The restore does not know of a file that the job had yet to write. Of the files that the job wrote only
 before its first checkpoint, it knows the temporary ones (see below), and those among the first 1,024
-names below its working directories that are not hidden. It leaves such a file to another job that has
+names below its working directories that are neither hidden nor empty. It leaves such a file to another job that has
 written it while this one ran. Once a job has written about 8,000 files, each checkpoint forgets the older
 ones. At home, it misses a directory that a forked process makes in its last milliseconds, unless that
 process has written a file or started a program. On NFS and at a new home, it knows only the files in the checkpoint.

@@ -51,7 +51,8 @@ static void add_closed_file(const struct walk *walk, const struct local_file *fi
 	if (!f)
 		return;
 	f->is_older_than_job = is_older;
-	if (t->epoch == TRAIL_FIRST_EPOCH && !f->facts.seen_nsec &&
+	/* An empty file may well be the output of the command that saves the job. */
+	if (t->epoch == TRAIL_FIRST_EPOCH && !f->facts.seen_nsec && file->st.st_size &&
 	    file_time_nsec(file->st.st_mtim) >= walk->start_nsec)
 		f->facts.written = TRAIL_FIRST_EPOCH;
 }
