@@ -333,7 +333,7 @@ renamed_by() { # NODE CLASS
 		    open(f"draft{i}", "w").write("done")
 		    $2(target=os.rename, args=[f"draft{i}", f"result{i}"]).start()
 		PY
-		run 'gate 1; python3 rename.py'; save \$! saved; pass 1; wait \$!
+		run 'gate 1; python3 rename.py; gate 2'; save \$! saved; pass 1; await 2; save \$! saved-later; pass 2; wait \$!
 		for f in result?; do echo NOTE >>\$f; done
 	SH
 }

@@ -66,14 +66,17 @@ static void add_news(struct watch *w, enum trail_news news)
 
 /* ------------------------------------------------------------------ events */
 
-static enum author author_for(const struct watch *w, pid_t tid, uint32_t job)
+static enum author author_for(const struct watch *w, const struct fan_event *e, uint32_t job)
 {
+	const pid_t tid = e->tid;
+
 	if (tid && tid == w->user)
 		return AUTHOR_REWIND;
 	if ((tid && tid == w->trail.deputy) || (job && job == jobid_seq(w->trail.job)))
 		return AUTHOR_JOB;
-	if (job == AUTHORS_UNKNOWN)
-		return authors_has_group(jobid_seq(w->trail.job)) ? AUTHOR_UNKNOWN : AUTHOR_OTHER;
+	if (job == AUTHORS_UNKNOWN && e->mask & WITNESS_NAME_EVENTS &&
+	    authors_has_group(jobid_seq(w->trail.job)) && watch_is_alive(w->trail.job))
+		return AUTHOR_UNKNOWN;
 	return AUTHOR_OTHER;
 }
 
@@ -95,7 +98,7 @@ static void take_event(const struct fan_event *e, void *looks)
 	if (e->mask == FAN_CLOSE_WRITE && authors_is_own_thread(e->tid))
 		return;
 	for (struct watch *w = watches; w; w = w->next) {
-		const enum author author = author_for(w, e->tid, job);
+		const enum author author = author_for(w, e, job);
 
 		if (author == AUTHOR_OTHER && job && job != AUTHORS_UNKNOWN &&
 		    e->mask != FAN_CLOSE_WRITE)

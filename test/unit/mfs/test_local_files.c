@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "mfsfuse/server/server.h"
 #include "mfsfuse/server/witness/local_files.h"
 #include "test/unit/harness.h"
+
+struct server server = {.root = -1, .proc = -1};
 
 static void test_path_may_not_lead_upwards(void **state)
 {
