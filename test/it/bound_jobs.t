@@ -103,7 +103,7 @@ try "the checkpoint of a bound job that shared nothing is restored" old_checkpoi
 # ---------------------------------------------------------------- System V IPC
 
 on_exit 'lab sh -u alice n1 ipcrm -a'
-segments() { lab sh -u alice n1 "$@" ipcs -m | grep -c alice || true; }
+segments() { lab sh -u alice n1 "$@" sh -c 'ipcs -m | grep -c alice' || true; }
 
 shares_ipc() {
 	lab sh -u alice n1 ipcmk -M 4096
