@@ -131,12 +131,16 @@ beside its own. Remove the copies when you have checked the results.
 Without room for the copies, the restore or recovery fails. Then make room, or use *--roll-back*, which
 renames the job's new files, or *--overwrite*, which makes no copies.
 
-The restore does not know of a file that the job had yet to write. Of the files that the job wrote only
-before its first checkpoint, it knows the temporary ones (see below), and those among the first 1,024
-names below its working directories that are neither hidden nor empty. It leaves such a file to another job that has
-written it while this one ran. Once a job has written about 8,000 files, each checkpoint forgets the older
-ones. At home, it misses a directory that a forked process makes in its last milliseconds, unless that
-process has written a file or started a program. On NFS and at a new home, it knows only the files in the checkpoint.
+The restore makes no copy of these files:
+
+- a file that the job had yet to write;
+- a file that the job wrote only before its first checkpoint, if it is hidden or empty, or not among
+  the first 1,024 names below the working directories; temporary files (see below) do get a copy;
+- a file that the job wrote only before that checkpoint, and that another job wrote while this one ran;
+- the job's older files, once it has written about 8,000;
+- at home, the files in a directory that a forked process made in its last milliseconds, unless that
+  process had written a file or started a program;
+- on NFS and at a new home, any file that is not in the checkpoint.
 
 ## Temporary files
 
@@ -156,8 +160,8 @@ as a stop file or another program's lock; so the restore names what it puts back
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The
 restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
 another job on a third node, so it warns if it replaces a socket that is newer than the checkpoint.
-Watches do not report what has changed between checkpoint and restore. What others have sent to a
-named pipe in that time does not come again, and a warning names the pipe.
+A restored job gets no *inotify* events for changes between checkpoint and restore. It also misses the
+data that other programs have sent to its named pipe in that time, and the restore warns of that pipe.
 
 A checkpoint cannot hold a watch on a deleted file, a socket whose path has a symbolic link, or a
 file open for writing that was deleted but has a name in another directory.

@@ -55,7 +55,8 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *-h*, *--home*
 	Run the job at home and keep it there. It shares the System V IPC of its home, as X11 programs
-	need, unless it has *--checkpoint-every* or *--own-ipc*.
+	need, unless it has *--checkpoint-every* or *--own-ipc*. A restored job shares it if the saved
+	job did.
 
 *-L*, *--lock*
 	Keep the job on the node where it starts.

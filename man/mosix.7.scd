@@ -133,8 +133,8 @@ on its node. A waiting *mosix-run* takes three descriptors at home. On a node wi
 A job on another node does not come home for the following:
 
 - a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
-  the job had open when it left; balancing leaves such a job at home unless it holds both ends apart,
-  and other moves warn;
+  the job had open when it left; balancing leaves such a job at home and other moves warn, unless the
+  job has one descriptor that only reads the pipe and one that only writes it;
 - a datagram that it sends to a unix socket by *sendmsg*(2) without *connect*(2), which fails;
 - any call of a 32-bit program;
 - a name server on loopback, if the node has one too.
