@@ -174,6 +174,36 @@ static void reply_attr(fuse_req_t req, const struct mfs_attr *a, double seconds)
 	fuse_reply_attr(req, &st, seconds);
 }
 
+/* The kernel names the open file only when it asks for a read or a seek. */
+static bool is_stat(const struct call *c)
+{
+	return c->h.op == MFS_OP_GETATTR && !c->fi.fh;
+}
+
+/*
+ * Returns false if the kernel's pages may be stale. stat(2) must show the true mtime, so it leaves
+ * the doubt to the next read.
+ */
+static bool store_attr(const struct call *c, const struct mfs_attr *a)
+{
+	struct inode *i = c->inode;
+	bool valid;
+
+	if (is_stat(c) && i->has_pages && inode_is_racy(i)) {
+		inode_note(i, a);
+		return false;
+	}
+	valid = inode_update(i, a, false);
+	if (!S_ISREG(a->mode))
+		return true;
+	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
+	if (c->h.op == MFS_OP_SETATTR)
+		return valid && !i->has_pages;
+	if (c->req && !is_stat(c) && inode_take_new_ctime(i))
+		return false;
+	return valid;
+}
+
 void done_attr(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
@@ -183,20 +213,16 @@ void done_attr(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
-	valid = inode_update(c->inode, &a, false) &&
-		!(c->h.op == MFS_OP_SETATTR && c->inode->has_pages);
+	valid = store_attr(c, &a);
 	if (!c->req)
 		return;
-	/* Only a read names its file, so no stat(2) sees this shifted mtime. */
-	if (c->h.op == MFS_OP_GETATTR && c->h.file && inode_take_new_ctime(c->inode))
-		valid = false;
 	kernel_size_lower(c->inode, a.size);
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
-	else if (!valid && S_ISREG(a.mode))
+	else if (!valid && !is_stat(c))
 		reply_shifted(c->req, c->inode, &a);
-	else if (c->h.op == MFS_OP_SETATTR) /* Linux 6.12 may apply this answer after a recall */
+	/* Linux 6.12 may apply the answer to a SETATTR after a recall. */
+	else if (!valid || c->h.op == MFS_OP_SETATTR)
 		reply_attr(c->req, &a, 0.0);
 	else
 		reply_attr(c->req, &a,
@@ -421,8 +447,10 @@ void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	c = call_new(req, MFS_OP_GETATTR, i, 0);
 	if (!c)
 		return;
-	if (f && !f->dir)
+	if (f && !f->dir) {
 		c->h.file = f->id;
+		c->fi = *fi;
+	}
 	call_send(c, done_getattr);
 }
 
