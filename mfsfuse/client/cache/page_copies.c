@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/scope_lock.h"
 #include "common/user_count.h"
@@ -85,23 +86,24 @@ bool page_copies_is_shared(const struct inode *i)
 bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		      size_t size)
 {
-	if ((!i->locks && !page_copies_is_shared(i)) || off % PAGE ||
-	    !(i->peer->features & MFS_FEATURE_PATCH))
+	const bool is_wanted = i->locks || page_copies_is_shared(i);
+
+	if (off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
 		return false;
 	LOCK_SCOPE(&lock);
-	for (size_t at = 0; at < size; at += PAGE) {
+	for (size_t at = 0; at < size && (is_wanted || i->page_copies); at += PAGE) {
 		const size_t there = at >= len ? 0 : len - at < PAGE ? len - at : PAGE;
 		struct page_copy *p = copy_find(i, off + at);
 
-		if (!p)
+		if (!p && is_wanted)
 			p = copy_new(i, uid, off + at);
 		if (!p)
-			break;
+			continue;
 		p->age = ++last_age;
 		memcpy(p->data, data + at, there);
 		memset(p->data + there, 0, PAGE - there);
 	}
-	return !i->locks && HASH_COUNT(i->page_copies) > FILE_PAGES_MAX;
+	return is_wanted && !i->locks && HASH_COUNT(i->page_copies) > FILE_PAGES_MAX;
 }
 
 size_t page_copies_count(struct inode *i)
@@ -120,6 +122,28 @@ void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size
 		n = len - at < PAGE - in_page ? len - at : PAGE - in_page;
 		if (p)
 			memcpy(p->data + in_page, data + at, n);
+	}
+}
+
+void page_copies_zero(struct inode *i, uint64_t off, uint64_t end)
+{
+	LOCK_SCOPE(&lock);
+	for (struct page_copy *p = i->page_copies; p; p = p->hh.next) {
+		const uint64_t from = MAX(off, p->off), to = MIN(end, p->off + PAGE);
+
+		if (from < to)
+			memset(p->data + (from - p->off), 0, to - from);
+	}
+}
+
+void page_copies_forget(struct inode *i, uint64_t off, size_t len)
+{
+	LOCK_SCOPE(&lock);
+	for (size_t at = 0; at < len; at += PAGE) {
+		struct page_copy *p = copy_find(i, off + at);
+
+		if (p)
+			copy_free(i, p);
 	}
 }
 

@@ -2,6 +2,9 @@
 /*
  * mosix-mfs keeps copies of pages as the kernel received them. They show which bytes programs have
  * changed through a mapping since then (see shared_pages.h).
+ *
+ * A page may have no copy, but never an outdated one: a store of the bytes in that copy would be
+ * lost. So whatever else changes the kernel's page must change the copy too.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
@@ -15,15 +18,19 @@
 /* True while a program may map the file for writing, and the server may know other writers. */
 bool page_copies_is_shared(const struct inode *i);
 /*
- * Copies the @len bytes of @i that the kernel is about to get, if others may write the file. The
- * kernel asked for @size; bytes past the end of the file are zero. Charges the memory to @uid.
- * Returns true if the caller must make room with pages_drop().
+ * Copies the @len bytes of @i that the kernel is about to get, if others may write the file or a
+ * page has a copy already. The kernel asked for @size; bytes past the end of the file are zero.
+ * Charges the memory to @uid. Returns true if the caller must make room with pages_drop().
  */
 bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		      size_t size);
 size_t page_copies_count(struct inode *i);
 /* Updates the copies after a write(2), which reaches the server anyway. */
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len);
+/* Updates the copies after fallocate(2): the kernel zeroes parts of pages without reading them. */
+void page_copies_zero(struct inode *i, uint64_t off, uint64_t end);
+/* Frees the copies of pages whose patch has failed, so that the next one has all their bytes. */
+void page_copies_forget(struct inode *i, uint64_t off, size_t len);
 /* Calls @fn for each copy of @i. */
 void page_copies_each(struct inode *i,
 		      void (*fn)(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data));

@@ -105,8 +105,10 @@ static void write_back_end(struct write_back *w, int err)
 static void done_patch(struct call *c, struct result *r)
 {
 	inode_changed(c->inode);
-	if (r->err)
+	if (r->err) {
+		page_copies_forget(c->inode, c->h.a, c->size);
 		write_error_of_pages(c, r->err);
+	}
 	write_back_end((struct write_back *)(uintptr_t)c->off, r->err);
 }
 
@@ -122,6 +124,7 @@ static struct call *make_patch(struct write_back *w, struct file *f, uint64_t of
 	call_set_file(c, f);
 	c->off = (uint64_t)(uintptr_t)w;
 	c->h.a = off;
+	c->size = len;
 	page_copies_patch(&c->out, f->inode, off, data, len);
 	return c;
 }

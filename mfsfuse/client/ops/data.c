@@ -123,12 +123,6 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		behind_write(c, fi->flags, done_write);
 }
 
-static void done_changed(struct call *c, struct result *r)
-{
-	inode_changed(c->inode);
-	done_err(c, r);
-}
-
 static void done_fsync(struct call *c, struct result *r)
 {
 	if (!r->err && c->req)
@@ -154,6 +148,14 @@ void client_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file
 	local_call(c, done_fsync);
 }
 
+static void done_fallocate(struct call *c, struct result *r)
+{
+	inode_changed(c->inode);
+	if (!r->err && c->req && c->h.a & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE))
+		page_copies_zero(c->inode, c->h.b, c->h.b + c->h.c);
+	done_err(c, r);
+}
+
 void client_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t len,
 		      struct fuse_file_info *fi)
 {
@@ -164,7 +166,7 @@ void client_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t
 	c->h.a = (uint32_t)mode;
 	c->h.b = (uint64_t)off;
 	c->h.c = (uint64_t)len;
-	local_call(c, done_changed);
+	local_call(c, done_fallocate);
 }
 
 static void done_lseek(struct call *c, struct result *r)

@@ -1,6 +1,7 @@
 """Runs random operations on one file through several paths, and compares it with a model in memory.
 
 usage: fsx.py SEED COUNT PATH..."""
+import ctypes
 import fcntl
 import mmap
 import os
@@ -10,6 +11,8 @@ import sys
 seed, count, paths = int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
 rnd = random.Random(seed)
 MAX = 600000
+# Half of the stores take their bytes from here, so a page often gets back what it has held before.
+PATTERN = rnd.randbytes(2 * MAX)
 model = bytearray()
 open(paths[0], "w").close()
 fds = {}
@@ -61,7 +64,7 @@ def map_write(p, off, data):
     f = os.open(p, os.O_RDWR)
     m = mmap.mmap(f, len(model))
     off %= len(model)
-    data = data[:len(model) - off]
+    data = rnd.choice((data, PATTERN[off:off + len(data)]))[:len(model) - off]
     assert m[off:off + len(data)] == bytes(model[off:off + len(data)])
     m[off:off + len(data)] = data
     model[off:off + len(data)] = data
@@ -90,6 +93,13 @@ def allocate(p, off, data):
     grow(off + len(data) + 1)
 
 
+def punch(p, off, data):
+    keep_size_and_punch_hole = 3
+    n = len(data)
+    assert ctypes.CDLL(None).fallocate(fds[p], keep_size_and_punch_hole, ctypes.c_long(off), ctypes.c_long(n)) == 0
+    model[off:off + n] = bytes(len(model[off:off + n]))
+
+
 def copy(p, off, data):
     n = min(len(data), len(model) // 3)
     if n and off > 2 * n:
@@ -106,7 +116,7 @@ def check(p, off, data):
         assert f.read() == model
 
 
-ops = [write] * 6 + [read] * 6 + [append, truncate, map_write, map_write, map_read, reopen, allocate, copy, check]
+ops = [write] * 6 + [read] * 6 + [map_write] * 4 + [append, truncate, map_read, reopen, allocate, punch, copy, check]
 for i in range(count):
     op = rnd.choice(ops)
     p = rnd.choice(paths)

@@ -1,4 +1,6 @@
 """Maps a file on the mount (first path), and checks the mappings against the file at home (second path)."""
+import ctypes
+import fcntl
 import mmap
 import os
 import sys
@@ -35,3 +37,42 @@ m[300:303] = b"app"
 m.flush()
 data = open(home, "rb").read()
 assert len(data) == size and data[299:304] == b"happh", (len(data), data[299:304])
+
+
+def punch(fd, length):
+    keep_size_and_punch_hole = 3
+    assert ctypes.CDLL(None).fallocate(fd, keep_size_and_punch_hole, ctypes.c_long(100), ctypes.c_long(length)) == 0
+
+
+def cut(fd, length):
+    os.ftruncate(fd, 100)
+    os.ftruncate(fd, length)
+
+
+def clear_at_home(fd, length):
+    with open(home + ".again", "r+b") as g:
+        g.write(bytes(length))
+    os.fstat(fd)
+
+
+# A program that starts its result again stores the same bytes as before. They must arrive, although an old copy of the
+# page has them already. mosix-mfs takes copies of a locked file, and of the first pages of any other.
+for clear in punch, cut, clear_at_home:
+    for locks in False, True:
+        with open(home + ".again", "wb") as g:
+            g.write(b"r" * size)
+        f = os.open(path + ".again", os.O_RDWR)
+        if locks:
+            fcntl.lockf(f, fcntl.LOCK_EX)
+        m = mmap.mmap(f, size)
+        m.madvise(mmap.MADV_RANDOM)
+        assert all(m[at] == ord("r") for at in range(0, size, 4096))
+        clear(f, size)
+        assert m[100] == 0
+        m[:] = b"r" * size
+        m.flush()
+        lost = open(home + ".again", "rb").read().count(0)
+        assert not lost, (clear.__name__, locks, lost)
+        m.close()
+        os.close(f)
+        os.unlink(path + ".again")
