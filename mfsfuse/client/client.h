@@ -409,6 +409,8 @@ void inode_note(struct inode *i, const struct mfs_attr *a);
 bool inode_take_new_ctime(struct inode *i);
 /* True if the next inode_update() will make its caller drop the pages. */
 bool inode_is_racy(const struct inode *i);
+/* Makes that true again, if the caller of inode_update() has left the pages. */
+void inode_doubt_pages(struct inode *i);
 /*
  * Shifts the mtime by a few nanoseconds to a value that is new to the kernel, which then drops its
  * pages.

@@ -288,6 +288,12 @@ bool inode_is_racy(const struct inode *i)
 	return i->racy;
 }
 
+void inode_doubt_pages(struct inode *i)
+{
+	LOCK_SCOPE(&lock);
+	i->racy = true;
+}
+
 void inode_shift_time(struct inode *i, struct stat *st)
 {
 	LOCK_SCOPE(&lock);

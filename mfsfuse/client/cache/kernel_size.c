@@ -59,6 +59,14 @@ static int open_inode(const struct inode *i)
 	return open_by_handle_at(top, h, O_PATH | O_CLOEXEC);
 }
 
+bool kernel_size_stat(const struct inode *i)
+{
+	_cleanup_fd_ int fd = peer_is_sealed(i->peer) ? -1 : open_inode(i);
+	struct statx st;
+
+	return fd >= 0 && statx(fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_SIZE, &st) == 0;
+}
+
 static void refresh(struct inode *i, uint64_t size)
 {
 	const int64_t end_ms = clock_ms() + REFRESH_MS;

@@ -18,6 +18,8 @@ void kernel_size_raise(struct inode *i, uint64_t end);
 void kernel_size_lower(struct inode *i, uint64_t size);
 /* True if the kernel may know a smaller size. */
 bool kernel_size_lags(const struct inode *i, uint64_t size);
+/* Makes the kernel ask for the attributes. For a TASK_SIZES thread. Returns false on failure. */
+bool kernel_size_stat(const struct inode *i);
 /* Returns true if the OPEN @c has found a larger @size. It then takes its request and its file. */
 bool kernel_size_delays_open(struct call *c, uint64_t size);
 

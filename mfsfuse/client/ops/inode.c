@@ -7,6 +7,8 @@
  * answer. The kernel caches names only in directories that everybody may search.
  */
 #include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -174,34 +176,54 @@ static void reply_attr(fuse_req_t req, const struct mfs_attr *a, double seconds)
 	fuse_reply_attr(req, &st, seconds);
 }
 
-/* The kernel names the open file only when it asks for a read or a seek. */
-static bool is_stat(const struct call *c)
+struct delayed_stat {
+	struct task task;
+	fuse_req_t req;
+	struct inode *inode;
+	struct mfs_attr attr;
+};
+
+static void finish_stat(struct task *task)
 {
-	return c->h.op == MFS_OP_GETATTR && !c->fi.fh;
+	struct delayed_stat *s = (struct delayed_stat *)task;
+
+	if (kernel_size_stat(s->inode))
+		reply_attr(s->req, &s->attr, 0.0);
+	else
+		reply_shifted(s->req, s->inode, &s->attr);
+	inode_put(s->inode);
+	free(s);
+}
+
+static bool is_own_thread(pid_t tid)
+{
+	return tgkill(getpid(), tid, 0) == 0;
 }
 
 /*
- * Returns false if the kernel's pages may be stale. stat(2) must show the true mtime, so it leaves
- * the doubt to the next read.
+ * Only a read names its file. A program's stat(2) must show the true mtime, and yet make the kernel
+ * drop its pages, because sendfile(2) does not ask. So it waits for a stat(2) of our own, which
+ * gets the shifted mtime.
  */
-static bool store_attr(const struct call *c, const struct mfs_attr *a)
+static void reply_doubtful(struct call *c, const struct mfs_attr *a)
 {
-	struct inode *i = c->inode;
-	bool valid;
+	const bool is_stat = c->h.op == MFS_OP_GETATTR && !c->h.file;
+	struct delayed_stat *s;
 
-	if (is_stat(c) && i->has_pages && inode_is_racy(i)) {
-		inode_note(i, a);
-		return false;
+	if (is_stat && !c->inode->has_pages) {
+		reply_attr(c->req, a, 0.0);
+		return;
 	}
-	valid = inode_update(i, a, false);
-	if (!S_ISREG(a->mode))
-		return true;
-	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
-	if (c->h.op == MFS_OP_SETATTR)
-		return valid && !i->has_pages;
-	if (c->req && !is_stat(c) && inode_take_new_ctime(i))
-		return false;
-	return valid;
+	s = is_stat && !is_own_thread(c->pid) ? malloc(sizeof(*s)) : NULL;
+	if (!s) {
+		reply_shifted(c->req, c->inode, a);
+		return;
+	}
+	inode_doubt_pages(c->inode);
+	inode_ref(c->inode);
+	*s = (struct delayed_stat){
+		.task.run = finish_stat, .req = steal_ptr(c->req), .inode = c->inode, .attr = *a};
+	peer_work(c->peer, TASK_SIZES, &s->task);
 }
 
 void done_attr(struct call *c, struct result *r)
@@ -213,16 +235,20 @@ void done_attr(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	valid = store_attr(c, &a);
+	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
+	valid = inode_update(c->inode, &a, false) &&
+		!(c->h.op == MFS_OP_SETATTR && c->inode->has_pages);
 	if (!c->req)
 		return;
+	/* Only a read names its file, so no stat(2) sees this shifted mtime. */
+	if (c->h.op == MFS_OP_GETATTR && c->h.file && inode_take_new_ctime(c->inode))
+		valid = false;
 	kernel_size_lower(c->inode, a.size);
 	if (a.flags & MFS_ATTR_FIXED)
 		reply_attr(c->req, &a, FIXED_SECONDS);
-	else if (!valid && !is_stat(c))
-		reply_shifted(c->req, c->inode, &a);
-	/* Linux 6.12 may apply the answer to a SETATTR after a recall. */
-	else if (!valid || c->h.op == MFS_OP_SETATTR)
+	else if (!valid && S_ISREG(a.mode))
+		reply_doubtful(c, &a);
+	else if (c->h.op == MFS_OP_SETATTR) /* Linux 6.12 may apply this answer after a recall */
 		reply_attr(c->req, &a, 0.0);
 	else
 		reply_attr(c->req, &a,
@@ -447,10 +473,8 @@ void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	c = call_new(req, MFS_OP_GETATTR, i, 0);
 	if (!c)
 		return;
-	if (f && !f->dir) {
+	if (f && !f->dir)
 		c->h.file = f->id;
-		c->fi = *fi;
-	}
 	call_send(c, done_getattr);
 }
 
