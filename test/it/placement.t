@@ -231,17 +231,17 @@ long_try() {
 }
 step "a slow failed move delays the next attempt for longer" long_try
 
-# A node that does not answer may have started the job: home must not start it elsewhere.
+# A node that does not answer may have started the job: home must wait for it, not start the job elsewhere.
 silent_node() {
-	local status=0
 	lab freeze n3
-	lab sh -u alice n1 timeout 60 mosix-run -r n3 -F sh -c 'echo x >>/home/alice/started' 2>"$test_tmp/err" || status=$?
+	lab sh -u alice n1 timeout 100 mosix-run -r n3 -F sh -c 'echo x >>/home/alice/started' &
+	wait_for 30 eval 'ctl nodes | grep -w n3 | grep -qw dead'
+	fails lab sh n1 test -e /home/alice/started
 	lab thaw n3
+	wait $!
 	wait_for 20 links_up
-	cat "$test_tmp/err"
-	assert_eq "$status" 125
 	wait_for 20 no_jobs
-	assert_between "$(lab sh n1 sh -c 'cat /home/alice/started 2>/dev/null | wc -l')" 0 1 "how often it ran"
+	assert_eq "$(lab sh n1 cat /home/alice/started)" x "what it wrote"
 	lab sh n1 rm -f /home/alice/started
 }
 ! campaign || step "a job is not started twice when its node does not answer" silent_node
