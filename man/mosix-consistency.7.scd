@@ -127,7 +127,8 @@ come, *mmap*(2) fails with "No such device", or at home with "Device or resource
 *mosix-run* says why. Two jobs that already share the file on another node cannot. MAPPINGS in *mosix-mfs*(8) covers other homes, programs that are no jobs,
 32-bit programs, and jobs with *--no-tether*.
 
-A mapping does not at once show what other nodes write with *write*(2). *mosix-run* warns if a job
+A mapping does not at once show what other nodes write with *write*(2), and a store that leaves
+such an old byte as it is does not reach them. *fstat*(2) or a lock refreshes it. *mosix-run* warns if a job
 maps a file for reading while another node has it open for writing, and nobody locks it. It looks
 once a second, and less often in an idle or large job.
 

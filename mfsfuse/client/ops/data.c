@@ -123,13 +123,25 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		behind_write(c, fi->flags, done_write);
 }
 
+static void answer_synced(void *req)
+{
+	fuse_reply_err(req, 0);
+}
+
+/*
+ * After msync(2), others may write the same bytes. If the pages stayed, a later store of what they
+ * hold now would look like none. Programs that lock get new pages at their next lock.
+ */
 static void done_fsync(struct call *c, struct result *r)
 {
 	if (!r->err && c->req)
 		r->err = write_error_take(c->file);
 	if (!r->err && c->req && !unsynced_confirm(c->file, c->off))
 		r->err = EIO;
-	done_err(c, r);
+	if (!r->err && c->req && !c->inode->was_locked && page_copies_count(c->inode))
+		pages_drop(c->inode, answer_synced, c->req);
+	else
+		done_err(c, r);
 }
 
 void client_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi)

@@ -76,3 +76,24 @@ for clear in punch, cut, clear_at_home:
         m.close()
         os.close(f)
         os.unlink(path + ".again")
+
+# Home clears a flag that the program sets again and again.
+with open(home + ".flag", "wb", buffering=0) as g:
+    g.write(bytes(4096))
+m = mmap.mmap(os.open(path + ".flag", os.O_RDWR), 4096)
+for turn in range(5):
+    m[0] = 1
+    m.flush()
+    with open(home + ".flag", "r+b", buffering=0) as g:
+        assert g.read(1) == b"\1", turn
+        os.pwrite(g.fileno(), b"\0", 0)
+
+# fstat() shows the true time, and makes sendfile() read anew, even if two writes get the same time.
+with open(home + ".sent", "wb", buffering=0) as g:
+    f = os.open(path + ".sent", os.O_RDONLY)
+    pipe = os.pipe()
+    for turn in range(200):
+        os.pwrite(g.fileno(), b"%8d" % turn, 0)
+        assert os.fstat(f).st_mtime_ns == os.fstat(g.fileno()).st_mtime_ns, turn
+        os.sendfile(pipe[1], f, 0, 8)
+        assert os.read(pipe[0], 8) == b"%8d" % turn, turn
