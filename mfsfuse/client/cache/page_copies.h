@@ -3,8 +3,8 @@
  * mosix-mfs keeps copies of pages as the kernel received them. They show which bytes programs have
  * changed through a mapping since then (see shared_pages.h).
  *
- * A page may have no copy, but never an outdated one: a store of the bytes in that copy would be
- * lost. So whatever else changes the kernel's page must change the copy too.
+ * A page may have no copy. If it has one, only stores may make the two differ: otherwise a store is
+ * lost, or old bytes go back over newer ones. So a copy follows the kernel's page, not the file.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
@@ -25,7 +25,7 @@ bool page_copies_is_shared(const struct inode *i);
 bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		      size_t size);
 size_t page_copies_count(struct inode *i);
-/* Updates the copies after a write(2), which reaches the server anyway. */
+/* Updates the copies after a write(2) to the kernel's pages, which reaches the server anyway. */
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len);
 /* Updates the copies after fallocate(2): the kernel zeroes parts of pages without reading them. */
 void page_copies_zero(struct inode *i, uint64_t off, uint64_t end);

@@ -76,6 +76,7 @@ void pages_take_written(struct inode *i, uint32_t uid, uint64_t off, const uint8
 	pages_expect(i);
 	if (whole)
 		pages_take(i, uid, off + head, data + head, whole, whole);
+	page_copies_update(i, off, data, len);
 }
 
 /* ------------------------------------------------------------------ writing back */

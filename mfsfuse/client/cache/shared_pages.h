@@ -27,7 +27,7 @@ void pages_take_alone(const struct call *c, const struct result *r);
 /* Notes pages that the kernel gets. The arguments are those of page_copies_take(). */
 void pages_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		size_t size);
-/* The same for the whole pages of a write(2), which the kernel keeps without reading them. */
+/* The same for a write(2) through the page cache. The kernel keeps its whole pages unread. */
 void pages_take_written(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data,
 			size_t len);
 /*

@@ -108,8 +108,6 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	if (uses_page_cache(fi) && !fi->writepage)
 		pages_take_written(c->inode, c->h.uid, (uint64_t)off, (const uint8_t *)buf, size);
 	if (!fi->writepage)
-		page_copies_update(c->inode, (uint64_t)off, (const uint8_t *)buf, size);
-	if (!fi->writepage)
 		c->h.flags |= fi->flags & O_APPEND ? MFS_FLAG_APPENDS : MFS_FLAG_POSITIONED;
 	if (c->h.flags & MFS_FLAG_APPENDS)
 		c->inode->appended_ms = clock_ms();

@@ -97,3 +97,20 @@ with open(home + ".sent", "wb", buffering=0) as g:
         assert os.fstat(f).st_mtime_ns == os.fstat(g.fileno()).st_mtime_ns, turn
         os.sendfile(pipe[1], f, 0, 8)
         assert os.read(pipe[0], 8) == b"%8d" % turn, turn
+
+# One process counts in a mapped header. Another writes records to that page, past the page cache.
+with open(home + ".records", "wb") as g:
+    g.write(bytes(4096))
+m = mmap.mmap(os.open(path + ".records", os.O_RDWR), 4096)
+writer = os.fork()
+if not writer:
+    f = os.open(path + ".records", os.O_WRONLY)
+    for at in range(8, 4096):
+        os.pwrite(f, b"r", at)
+    os.close(f)
+    os._exit(0)
+while not os.waitpid(writer, os.WNOHANG)[0]:
+    m[0] = (m[0] + 1) % 256
+m.flush()
+lost = 4096 - 8 - open(home + ".records", "rb").read()[8:].count(b"r")
+assert not lost, lost
