@@ -47,6 +47,10 @@ def read_all(s):
     return data
 
 
+def reset_on_close(s, on):
+    s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", on, 0))
+
+
 def answer(s, request):
     with s:
         if request == "who":
@@ -55,10 +59,10 @@ def answer(s, request):
             s.sendall(read_all(s))
         elif request == "reset":
             s.sendall(b"half")
-            s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         elif request == "hold":
             s.sendall(b".")
             say(read_all(s).decode())
+        reset_on_close(s, request == "reset")
         while request == "flood":
             s.sendall(bytes(1 << 16))
 
@@ -69,6 +73,7 @@ def serve():
     say("ready")
     while True:
         s = listener.accept()[0]
+        reset_on_close(s, True)  # if the server is killed before its answer
         request = s.recv(8, socket.MSG_WAITALL).decode().strip()
         if request != "close":
             threading.Thread(target=answer, args=(s, request)).start()
