@@ -108,353 +108,412 @@ Each job runs in its own container.
 
 # LIMITS
 
-## Numbers of jobs
-
-*mosix-run* refuses a job beyond one of these limits at once, and names the limit:
-
-- A home has up to 16,384 jobs that have started, and 4,096 of one user.
-- Up to 8,192 commands wait for jobs at a home, and 2,048 of one user. Each *mosix-run* without *-d*
-  counts, also while its job is in the queue.
-- A home's queue holds 1,000,000 jobs and 1 GiB of their descriptions, such as arguments and
-  environments. One user may have 200,000 jobs and 256 MiB there.
-- A node runs up to 8,192 jobs. By default, 100 of them may come from other homes (_max_ in
-  *mosixd.conf*(5)).
-- A node takes no job while *mosixd*(8) is short of file descriptors, or while the machine has more
-  than nine tenths of _kernel.threads-max_ threads.
-
-Beside its program, a running job takes about 1.5 MiB, six threads and three descriptors of *mosixd*
-on its node. A waiting *mosix-run* takes three descriptors at home. On a node with 1,000 jobs, a new
-*inotify*(7) watch may get its first events from other nodes some seconds late.
-
-*mosixctl ps* lists any number of jobs. *top* and *mon* may leave out those beyond the first 6,000.
-
-## Where "this machine" is not home
-
-A job on another node does not come home for the following:
-
-- a named pipe that it opens without waiting for the other end (O_RDWR, O_NONBLOCK), or that only
-  the job had open when it left; balancing leaves such a job at home and other moves warn, unless the
-  job has one descriptor that only reads the pipe and one that only writes it;
-- a datagram that it sends to a unix socket by *sendmsg*(2) without *connect*(2), which fails;
-- any call of a 32-bit program;
-- a name server on loopback, if the node has one too.
-
-Some UDP datagrams for a server on home's localhost cannot be held back:
-
-- those of *sendmsg*(2) without *connect*(2), if the socket is not bound or the user has put the job
-  on its node (Node.js sends this way, from a bound socket);
-- those of *sendto*(2) beyond 100 a minute, if the user has put the job on its node (other jobs come
-  home if they send that many, to whichever address).
-
-They reach the node's own server, if it has one. Otherwise they are lost: *mosix-run* says so within
-about a second, and the job comes home.
-
-Signals reach the home only by *kill*(2) with the ID of one process, not by a process group or a
-pidfd. A program that looks for a process in _/proc_, as *ps*(1) and *start-stop-daemon*(8) do, does
-not find those of the home or of other jobs. Of a job's processes, a program that is no job finds
-only the first; so do not start a server as a job (*pg_ctl start*) and then again without
-*mosix-run*. Jobs miss the processes that another job starts after its first 130,000.
-
-The jobs of one home have separate blocks of PIDs. With the usual _kernel.pid_max_ of 4194304, a
-block lasts for 114,000 processes and threads if home has no other job, for 3,000 beside 100 jobs,
-and for 300 beside 1,000. Two jobs can have the same PID if one outgrows its block, if one is
-restored from a checkpoint, or if home itself starts a million processes while they run. A call may
-then miss its process, or reach another one of that user. Jobs of different homes can always have
-the same PIDs; use *mktemp*(1) to name files in a directory that they share.
-
-A signal that arrives in the first microseconds of such a *kill*(2) makes it fail with EINTR, if its
-handler lacks SA_RESTART. Away from home, the same holds for *connect*(2), *bind*(2),
-*listen*(2), *sendto*(2) with an address, *flock*(2), a shared *mmap*(2) of a file,
-and *fstatfs*(2) in a job that has moved with *tail -F*.
-If the node allows no real-time threads, the signal may also arrive milliseconds later,
-and the node's log warns. *mosix-run --no-tether* avoids such errors.
-
-When the caller of *mosix-run* ends, *getppid*(2) gives 1, even if a subreaper has adopted
-*mosix-run*. The parent of a restored job does not end.
-
-A job's output reaches a pipe or terminal before *mosix-run* exits, but may arrive after the job's
-later changes to files and locks. So jobs that take turns at one pipe with *flock*(1) can still mix
-their lines; let them append to a file.
-
-## Jobs that listen
-
-Unless a job has its own network, it listens on the node where it runs. So balancing
-leaves it there while it holds a TCP listener, a UDP socket with a port and no peer, or a unix socket
-that waits at a name. *mosixctl explain* names the socket. *mosixctl migrate* moves such a job with a
-warning. A drain, an expel or a shortage of memory moves it too. Then *mosix-run* and the node's log
-warn.
-
-When such a job leaves home, the home forwards the TCP ports on which it listens at that moment, 64
-at most. Clients at home still reach it through localhost (127.x.x.x or ::1), also after further
-moves. Clients that use another address or machine, UDP or a unix socket do not; *mosix-run -p* keeps
-a port for other machines. Clients are refused while the job moves back home, and a restart of
-*mosixd*(8) resets their connections.
-
-## Where a job starts
-
-A program may have been built for the CPU of its home, as by *gcc -march=native*. So a job starts
-only on nodes whose CPUs have all instructions of home's. The lines of *mosix-make* and the
-processes that leave a job with *--spread* may be compilers that build for their own CPU, so their
-nodes must have no further instructions either.
-
-This does not apply if the user names nodes, even as *--on all* or *--nodes all*, or if home has
-*any_cpu* in *mosixd.conf*(5). A job also takes a lesser CPU if no other node has its memory or
-CPUs, or if home is drained and no other node can take it. A job of the queue waits for a node that
-is busy or down, but not for one that is drained or blocked. A node's whole memory counts here,
-including what the system and other programs use. So a job that declares nearly all of it may wait
-for ever, and *mosixctl explain* then names the node that it avoids. If a job dies of SIGILL or
-exits with 132 on a node that lacks instructions, its user is told which.
-
-## What prevents a move
-
-A job cannot move while it holds any of the following. *mosixctl explain* names the obstacle, except
-for AMX and syscall user dispatch, which only a move finds. A refused move does not affect the job.
-
-- unless the job has its own network: a TCP connection to others, a socket bound to an address of the
-  node, a UDP socket with unread datagrams, or urgent data or more than 1 MiB that is unread in TCP
-  connections that have ended;
-- unless the job has its own network: a TCP connection to itself that is not on loopback, that one
-  end has shut down, or that holds more than its reader's buffer takes (other connections to itself
-  move, if their ports are free at the destination and at most 1 MiB is unread in all);
-- a UDP socket with the option UDP_CORK;
-- at home, an *inotify*(7) watch on a file system that was automounted, or mounted after the job's
-  start;
-- a vsock, SCTP or ping socket, or another unusual kind of socket;
-- a unix socket with a connection that the job has not yet accepted, or with a file descriptor that
-  it has not yet received;
-- a unix socket with an unread message that has credentials (SO_PASSCRED), that is an empty
-  datagram in a socket pair, or that comes from a named socket which the job does not hold;
-- a unix socket that held an empty datagram at a checkpoint or failed move, until it is read empty;
-- a listening unix socket whose name was removed;
-- a unix socket whose other end is outside the job (connections to SSSD and winbind do not count,
-  because the C library reconnects);
-- an inherited descriptor that cannot travel (see *mosix-run*(1));
-- a named pipe that a process outside the job also has open;
-- a device other than those in the job's _/dev_;
-- an open _/dev/tty_ that refers to the job's own terminal (a move waits briefly for the job to
-  close it);
-- a deleted directory, a deleted file that takes more than 1 GiB, or a file below _/proc/PID/task_;
-- another user's file that the job's user may not use as the move needs: a deleted file that the job
-  cannot read, a named pipe that the user may not both read and write, or a file that has lost one
-  of several names and that the user may not link under that name again;
-- a deleted file that a process outside the job also has open, if either of them can write to it;
-- a shared mapping of a file, if a process outside the job maps the file on the same node, either of
-  them has opened it for writing, and no process holds an *fcntl*(2) lock on it;
-- an open SQLite database, or an empty file that SQLite may have opened as one (see
-  *mosix-consistency*(7));
-- a file descriptor for io_uring, userfaultfd, perf events or a similar kernel object;
-- secret memory, hugetlb pages, or AMX registers that are in use;
-- a thread that handles its own system calls (syscall user dispatch), as in Wine;
-- a process that was started by *linux32* or *setarch*, is traced by a debugger, or has namespaces
-  of its own;
-- a timer that signals a thread which has ended, a pidfd of a single thread, or a pending SIGTRAP;
-- a child of *vfork*(2) that does not execute a program within a second;
-- *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
-- a process whose session does not come from its present parent, such as a daemon that a subreaper
-  has adopted, or whose process group was left by its leader.
-
-Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the move. Away from
-home they can be lost like all locks in _/mfs_ (*mosix-consistency*(7)). An exclusive lock or a
-write lock prevents a move in these cases:
-
-- it is a POSIX lock (F_SETLK, *lockf*(3)) at home, and several of the job's processes have such
-  write locks on the file;
-- the job has the file open twice, or holds several kinds of lock on it;
-- the file is deleted, is not a regular file, or belongs to the job alone, as in _/dev/shm_.
-
-Such a lock comes home, and a POSIX lock leaves home, only if the file is the user's own, and lies
-on a local disk or a tmpfs.
-No other program may have the file open, not even to wait for the lock, and a mapping of the file may
-count as such a use. *mosixctl explain* does not know this beforehand. Up to 256 programs that open
-the file during the move wait until it has ended; further ones get EPERM.
-
-A job does not move while a 32-bit process of it has a POSIX lock of any kind on a file that it has
-mapped. *mosixctl explain* does not know this either. A restore ends such a lock, with a warning.
-
-Away from home, *epoll*(7) accepts a regular file, which it refuses on a local disk. A job that
-watches one can neither come home nor be parked, unless the watch has EPOLLET and lacks EPOLLONESHOT,
-as in Go. The move then drops the watch with a warning. Its one event is lost if the job has not
-collected it, and a later *epoll_ctl*(2) for that file fails with EPERM.
-
-A job also cannot move while it reads a directory (as *find*(1) and *rm -r* do). A move waits up to
-two seconds for such an obstacle to end. A job with its own network also cannot move while a
-connection to itself that it has closed still has data to deliver.
-
-A job keeps its open files, whatever happens to their names. However, the job may be unable to move
-while the name of an open file refers to a different file, for example after a log rotation. The
-error message names the file.
-
-## What the destination needs
-
-Jobs move only between nodes with the same kind of CPU. The destination must have all CPU features
-of every node on which the job has run. It must also have the same registers, and no more: a
-program reserves room for them when it starts. So jobs move in neither direction between a CPU with
-AVX-512 and one without. The same holds for checkpoints. Flags of the BIOS, the kernel or a
-hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
-
-Before a move begins, the destination must have enough free memory for the whole job. Its
-_kernel.pid_max_ must lie above the job's process IDs.
-
-## What a move changes
-
-After a move, *tail -F* may report that its file "has been replaced" and print it again, because the
-device number has changed. So balancing leaves such a job at home, as it does one that listens. With
-*--no-tether*, *tail -F* gives its file up at the first rotation away from home, and the move warns.
-
-Linux starts the CPU times of a moved process at zero. MOSIX adds the earlier times to what the
-process reads by *clock*(3), *clock_gettime*(2), *getrusage*(2) and *times*(2). For that it changes
-three instructions in the process's copy of glibc and the vDSO, and maps a little code. *getrusage*(2)
-may gain 20 ms in each move. The move warns if it leaves out a 32-bit process, or threads
-beyond 1800. The following lack the time before the last move; *mosixctl ps* shows the total.
-
-- _/proc_ (*top*(1), psutil), and the clocks of other processes, including a child's for *time*(1);
-- RLIMIT_CPU and timers for an absolute CPU time, which therefore expire late (the move warns of
-  the limit);
-- a program that the process executes after the move, and calls by *syscall*(2);
-- *getrusage*(2) and *times*(2) in a program that does not link glibc dynamically, or is in Go;
-- the clocks of threads in a program that uses neither glibc nor musl;
-- all clocks with *mosix-run --no-tether*.
-
-A child that has dumped core just before a move reports its signal, but not the dump (WCOREDUMP).
-The move warns of that.
-
-A child of *vfork*(2) reads the earlier times of its parent until it executes a program.
-
-*CLOCK_MONOTONIC* and *CLOCK_BOOTTIME* keep running during a move. After a restore from a checkpoint
-they continue where they were saved.
-
-A timer that expires during a move sends its signal afterwards. If several timers of a process share
-one signal, such a move may fail, or their signals may merge into one.
-
-A deleted file that is still open moves as a copy, which has a different inode number and belongs to
-the job's user. If that user cannot create files in its directory, as with a library that an upgrade
-has replaced, _/proc_ shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory.
-The same holds if the job comes home with such a file on a later mount or an automount.
-
-A TCP connection that has ended keeps its unread data and its outcome. An error that the job has not
-collected becomes ECONNRESET or ECONNREFUSED. Unless the job has its own network, the addresses become
-loopback addresses, perhaps with another local port. A unix socket whose name was removed no longer reports that name.
-
-The move warns when a deleted file, a connection of the node or a unix socket changes in one of these
-ways. Its warnings go to *mosixctl migrate*, or else to *mosix-run*, and to the log.
-
-If a job has started a session on a terminal that it created itself (*script*, *tmux*, *expect*),
-only the session leader can open _/dev/tty_ after a move. The other processes keep the terminals
-that they already have open. This limit does not apply to the job's own terminal.
-
-## Jobs with their own network
-
-- All traffic with the outside passes through the home, and those connections end if the home goes
-  down.
-- Jobs of different homes reach each other only through published ports.
-- The job reaches a service on the home's 127.0.0.1 only if *mosix-run --home-port* names its TCP
-  port. It reaches none on ::1 or at an abstract unix socket.
-- A TCP connection to the host name reaches the home, or the job itself if no server at home has that
-  port. A TCP socket that the job binds to an IPv4 address of the home gets the job's address.
-- Broadcast and multicast do not reach other jobs or machines. Nor can the job reach link-local
-  addresses, such as a cloud's metadata service.
-- The requests that arrive during a move reach the server all at once, and away from home each
-  write to a log waits for the home. Apache's event module closes idle connections when all its
-  threads are busy, so give it more threads than it has clients, and set *BufferedLogs On*.
-- A server that listens only on 127.0.0.1 or ::1 gets the TCP connections that reach its published
-  port from the home and its jobs, in the same version of IP. Other machines are refused, and UDP does
-  not reach it. The job cannot move while such a connection waits to be accepted.
-- Replicas answer on the home's ::1 only if their port is published on that very address.
-- A client that connects to a published port from loopback or from a job of the same home appears
-  to the server as the gateway (see _pool_ in *mosixd.conf*(5)). Other clients keep their addresses.
-- TCP connections use neither timestamps nor ECN.
-- The home forgets a UDP client after 30 seconds of silence, as any NAT does
-  (_net.netfilter.nf_conntrack_udp_timeout_). A later answer does not come from the published port.
-- A move can reorder datagrams. Datagrams are lost if more than 16 MiB arrive while a move has
-  frozen the job, if a *mosix-relay*(8) is killed, or if a link is cut for long.
-- Connections that the job has closed before a move deliver their remaining data from the former
-  node, until they have been silent for 150 seconds. That data is lost if this node, or a relay on
-  the way, dies in the meantime.
-- A job that is restored from a checkpoint finds its connections to the outside reset.
-- The requests in progress on a replica fail if it crashes or is killed with SIGKILL.
-
-## Files away from home
-
-Creating many small files is much slower on another node than at home, so load balancing keeps such
-jobs near their files. *mosix-consistency*(7) describes when nodes see each other's changes, and
-*mosix-mfs*(8) lists the system calls that behave differently.
-
-A file's device and inode numbers are not the same at home and on other nodes. A move waits while a
-program walks or copies a tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that
-compares these numbers over a longer time may take the file for another one: *xz*(1) then keeps its
-input and warns, and a script that compares the results of *ls -i* or *stat*(1) gets no warning. A
-move can also defeat the check by which *split*(1) refuses to overwrite its own input. For SQLite and
-Fortran, see *mosix-consistency*(7).
-
-Away from home, *rm*(1) and *cp*(1) may report another error for a file in a directory that the user
-may not search. And if a job takes away the right to search a directory, the names that its node has
-cached there work for some milliseconds more, because Linux drops none while *chmod*(2) holds the
-directory. So *chmod a-x . FILE* may succeed instead of failing for FILE.
-
-_/usr_, _/etc_ and _/opt_ are separate mounts in a job whose user can change nothing there. So
-*rename*(2) and *link*(2) across their edge fail with EXDEV instead of EACCES or EPERM.
-*sealed_trees* in *mosixd.conf*(5) turns this off.
-
-Away from home, those trees share one device number, and all other files of the home share another.
-That misleads *find -xdev* and the option *--one-file-system* (*-x*) of *rm*, *cp*, *du*, *rsync* and
-*tar*. If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
-have asked for other nodes. If one of these programs runs elsewhere, as from a script, it fails with
-"Invalid cross-device link" at each mount that it should skip, and it skips those trees.
-*mosix-run* warns of both; run such a job with *-h*.
-
-Nothing stops other programs that compare device numbers, a walk that follows a symbolic link into
-another file system (*find -L*), or one that enters a mount within those trees.
-
-Away from home, inode numbers have 64 bits. There, *stat*(2) fails with EOVERFLOW in 32-bit programs
-that were built without large file support.
-
-Programs that watch files with *inotify*(7), such as *tail -f*, receive events on every node. They
-receive the events for changes made during a move as soon as they resume. These limits apply:
-
-- GNU *tail* polls instead if it starts away from home, so *tail -F* notices a rotation some seconds
-  later.
-- Away from home, opening or reading a file generates no event.
-- Away from home, a new name generates IN_ATTRIB instead of IN_CREATE if a program on the node has
-  found it before the event arrives.
-- After a move, a program may receive its most recent events a second time. Away from home, a new
-  watch may likewise report changes from just before it. Other watchers of that file or directory
-  on the node receive those events too.
-- Events may arrive late during the first second after a program adds a watch or arrives on a node
-  other than its home.
-- Each user can watch 10,000 files and directories on other nodes.
-- Other nodes receive no events for files that are not on ext4, xfs, btrfs, f2fs or tmpfs at home.
-
-A job reaches the files of other nodes through *mosix-mfs*(8). If that process crashes or hangs,
-open files fail with ENOTCONN on some kernels (see REQUIREMENTS).
-
-## Later mounts
-
-At home, a job does not get a later mount of _/mfs_ or of a single file. If its user cannot reach a
-new mount, the job does not get it before the home mounts or unmounts something else. On other
-nodes, a job misses later mounts and automounts below a directory in _same_trees_
-(*mosixd.conf*(5)).
-
-A job at home keeps a file system that the home has unmounted, and so keeps its device in use. It
-lets go of a later mount within a minute of its last use, unless another mount has covered it. It
-keeps the file systems of its start until it ends or moves.
-
-## Devices
-
-Only a job that is bound to its home (*mosix-run -h*) can use a GPU or another device that its user
-may open. It sees the _/dev_ of its home, but has its own terminals and _/dev/shm_. It cannot be
-saved while it uses such a device. It also has the System V IPC of its home, so use *-h* for X11
-programs: in other jobs, their windows may show wrong pixels.
-
-## Trust
-
-All nodes that have the cluster key trust each other: root on one node is root on all of them. Each
-user must have the same user ID on every node.
+Each entry names what a job does, then what happens and any remedy. _Away_ means on a node other than
+the home; *mosix-run -h* keeps a job at home, and *--lock* on its first node. The warnings of a move
+go to the log, and to *mosixctl migrate* or else to *mosix-run*.
+
+## Possible wrong results: What a move changes
+
+*Uses threads on a node with late_pages = yes (off by default)*
+	That setting of *mosixd.conf*(5) turns on _post-copy_: a process above 16 MiB runs before it has
+	all its memory. Until then it can read zeros or old contents, without a warning, if:
+
+	- one thread forks while another moves or unmaps memory (*mremap*(2), *munmap*(2), as in
+	  *realloc*(3) and *free*(3));
+	- a thread moves a mapping into a place that another has just freed;
+	- a thread uses MREMAP_FIXED or MREMAP_DONTUNMAP, and at once moves or unmaps memory there;
+	- threads move more than 256 mappings without a pause.
+
+	Leave the setting off. A node of release 0.4.0 or older always uses post-copy, unless the move
+	has *--mode stop*.
+
+*Compares device or inode numbers*
+	They differ between home and other nodes. A move waits while a program walks or copies a
+	tree, and while *cp*(1) or *mv*(1) checks and opens a file. Over a longer time, a program
+	may take a file for another: a script that compares *ls -i* gets no warning, *split*(1) may
+	overwrite its own input, and *xz*(1) keeps its input and warns. Use *--lock*.
+
+*Runs tail -F*
+	After a move, it may report that its file "has been replaced" and print it again, so
+	balancing leaves it at home. With *--no-tether*, it gives the file up at the first rotation
+	away, and the move warns.
+
+*Reads CPU times*
+	Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
+	*clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in
+	the process's glibc and vDSO, and maps a little code. *getrusage*(2) may gain 20 ms in each
+	move, and a child of *vfork*(2) reads its parent's earlier times until it executes a program.
+	*mosixctl ps* shows the total, but these lack the time before the last move:
+
+	- _/proc_ (*top*(1), psutil), and other processes' clocks, including a child's for *time*(1);
+	- RLIMIT_CPU (the move warns) and timers for an absolute CPU time, which expire late;
+	- 32-bit processes, and threads beyond 1800 (the move warns);
+	- a program that the process executes after the move, and calls by *syscall*(2);
+	- *getrusage*(2) and *times*(2) in Go, or without a dynamically linked glibc;
+	- the clocks of threads without glibc or musl;
+	- all clocks with *--no-tether*.
+
+*Uses timers or monotonic clocks*
+	A timer that expires during a move signals afterwards. If several share a signal, their
+	signals may merge, or the move may fail. CLOCK_MONOTONIC and CLOCK_BOOTTIME keep running
+	during a move, but continue where they were saved after a restore.
+
+*Holds a deleted file*
+	It moves as a copy, with another inode number and the job's user as owner. If that user
+	cannot create files in its directory, as with a library that an upgrade has replaced, the copy
+	lies below _/dev/shm/.deleted_ and counts as the job's memory. The same holds if the job comes
+	home with such a file on a later mount or an automount. The move warns.
+
+*Holds an ended TCP connection, or a unix socket whose name was removed*
+	The connection keeps its unread data and outcome, but an uncollected error becomes
+	ECONNRESET or ECONNREFUSED. Without *--net*, it gets loopback addresses, perhaps with another
+	local port. The unix socket no longer reports its name. The move warns of such changes to
+	a unix socket or to a connection in the node's network.
+
+*Has a child that has just dumped core*
+	Its status keeps the signal, but loses WCOREDUMP. The move warns.
+
+## Possible wrong results: Files away from home
+
+*Shares a file between nodes, or uses SQLite or Fortran's INQUIRE*
+	See *mosix-consistency*(7), which also says when locks are lost.
+
+*Stays on one file system by comparing device numbers*
+	Away, _/usr_, _/etc_ and _/opt_ share one number if they are sealed trees (see below), and
+	all other files of the home another. So the program may enter other file systems. MOSIX
+	stops only *find*, *rm*, *cp*, *du*, *rsync* and *tar*, and not if they follow a symbolic link
+	(*find -L*) or enter a mount within those trees. Use *-h*.
+
+*Watches files with inotify(7)*
+	The job gets events on every node, and those for changes during a move when it resumes. Away,
+	it gets none for opening or reading, and none at all unless home has the file on ext4, xfs,
+	btrfs, f2fs or tmpfs. A new name there gives IN_ATTRIB instead of IN_CREATE if a program on the
+	node has found it first. A move may repeat the latest events, and a new watch away may report
+	changes from just before it; the file's other watchers on that node get those too.
+
+*Takes away the right to search a directory*
+	Away, the directory's cached names work for some milliseconds more, so *chmod a-x . FILE* may succeed
+	for FILE. In such a directory, *rm*(1) and *cp*(1) may report another error.
+
+## Possible wrong results: Where “this machine” is not home
+
+*Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)*
+	The job does not come home for it, nor for a pipe that only it had open when it left.
+	Balancing leaves such a job at home and other moves warn, unless it has one descriptor that
+	only reads the pipe and one that only writes it.
+
+*Is a 32-bit program, or asks a name server on loopback*
+	The job comes home for no call of such a program, and uses the node's name server if there
+	is one.
+
+*Sends UDP to home's localhost*
+	Two kinds of datagram reach the node's own server instead. If it has none they are lost,
+	*mosix-run* says so within about a second, and the job comes home:
+
+	- *sendmsg*(2) without *connect*(2), if the socket is unbound or the user has put the job on
+	  its node (Node.js sends this way, from a bound socket);
+	- *sendto*(2) beyond 100 a minute, if the user has put the job on its node (other jobs come
+	  home at that rate, whatever the address).
+
+*Looks for a process, as ps(1) and start-stop-daemon(8) do*
+	It finds none of the home or of other jobs in _/proc_. A program that is no job finds only a
+	job's first process, so do not start a server as a job (*pg_ctl start*) and then again
+	without *mosix-run*.
+
+*Relies on unique PIDs*
+	Two jobs of one home can have the same PID if one outgrows its block (see Fixed numbers) or
+	is restored, or if home starts a million processes while they run. A call may then miss its
+	process, or reach another of that user. Jobs of different homes can always have the same
+	PIDs; name shared files with *mktemp*(1).
+
+*Calls getppid(2) after the caller of mosix-run has ended*
+	It gets 1, even under a subreaper. The parent of a restored job does not end.
+
+*Takes turns with other jobs at one pipe or terminal*
+	Lines can mix despite *flock*(1): output arrives before *mosix-run* exits, but perhaps after
+	the job's later changes to files and locks. Append to a file instead.
+
+*Draws X11 windows*
+	They may show wrong pixels. Use *-h*, which gives the job home's System V IPC.
+
+## A call or program fails
+
+WHAT A JOB SEES lists further calls that fail.
+
+*Uses a GPU or another device*
+	The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, but has its own terminals
+	and _/dev/shm_. It cannot be saved while it uses the device.
+
+*Needs an instruction that its node lacks*
+	If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job
+	starts".
+
+*Has a signal handler without SA_RESTART*
+	A signal in the first microseconds of a *kill*(2) that leaves the job causes EINTR. Away,
+	that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2) with an address,
+	*flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) after a move with *tail -F*.
+	If the node allows no real-time threads, a signal milliseconds later does so too, and the
+	node's log warns. Use *--no-tether*.
+
+*Signals the home by process group or pidfd*
+	The signal does not get there. Use *kill*(2) with the ID of one process.
+
+*Sends a datagram to home's unix socket by sendmsg(2) without connect(2)*
+	Away, the call fails.
+
+*Opens /dev/tty under script, tmux or expect*
+	After a move, in a session on a terminal that the job has created, only the leader can open
+	it. The other processes keep the terminals that they have open. The job's own terminal is not
+	affected.
+
+*Changes its mappings during post-copy (late_pages = yes)*
+	The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that. The job is
+	killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave the
+	setting off.
+
+*Listens without --net, and is moved*
+	Home forwards the TCP ports on which the job listens when it leaves, 64 at most. Clients at
+	home still reach those through localhost (127.x.x.x or ::1), also after further moves.
+	Clients that use another address or machine, UDP or a unix socket do not; *mosix-run -p*
+	keeps a port for other machines. Clients are refused while the job moves back home, and a
+	restart of *mosixd*(8) resets their connections.
+
+*Needs a file system that home has mounted after the job's start*
+	At home, the job gets no later mount of _/mfs_ or of a single file. It gets one that its
+	user could not reach only at home's next mount or unmount. Away, it misses later mounts and
+	automounts below _same_trees_ (*mosixd.conf*(5)).
+
+*Runs at home while home unmounts a file system*
+	The job keeps that device in use. It keeps the mounts of its start until it ends or moves. It
+	lets go of a later one within a minute of its last use, unless another mount has covered it.
+
+## A call or program fails: Files away from home
+
+*mosix-mfs*(8) lists further calls that differ.
+
+*Renames or links across the edge of /usr, /etc or /opt*
+	If the user can change nothing there, these _sealed trees_ are separate mounts. The call
+	fails with EXDEV instead of EACCES or EPERM. *sealed_trees* in *mosixd.conf*(5) turns this
+	off.
+
+*Runs find -xdev, or rm, cp, du, rsync or tar with --one-file-system (-x)*
+	If its command shows the option, *mosix-run* keeps the job at home, or warns if you have
+	named other nodes. Away, as from a script, the program fails with "Invalid cross-device
+	link" at each mount that it should skip, and skips the sealed trees. *mosix-run* warns of
+	both; use *-h*.
+
+*Calls stat(2) in a 32-bit program without large file support*
+	Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
+
+*Has files open when mosix-mfs(8) crashes or hangs*
+	They fail with ENOTCONN on some kernels (see REQUIREMENTS).
+
+## A call or program fails: Jobs with their own network
+
+*Has its own network (--net), and talks to the outside*
+	All traffic passes through the home, and ends if the home goes down. A restore resets these
+	connections. TCP uses neither timestamps nor ECN. Jobs of different homes reach each other
+	only through published ports. Broadcast and multicast reach no other job or machine, and
+	link-local addresses, such as a cloud's metadata service, are unreachable.
+
+*Connects to a service of its home*
+	It reaches 127.0.0.1 only at the TCP ports of *--home-port*, and neither ::1 nor abstract
+	unix sockets. TCP to the host name reaches the home, or the job itself if no server at home
+	has that port.
+
+*Binds to an address, or checks those of its clients*
+	A TCP socket that it binds to an IPv4 address of the home gets the job's address. Clients that
+	reach a published port from loopback or from a job of the same home appear as the gateway
+	(_pool_ in *mosixd.conf*(5)); others keep their addresses.
+
+*Listens only on 127.0.0.1 or ::1*
+	Its published port gets TCP connections from the home and its jobs, in the same version of
+	IP. Other machines are refused, and UDP does not arrive.
+
+*Serves many clients during a move*
+	Their requests arrive all at once, and away each write to a log waits for the home. Apache's
+	event module closes idle connections when all its threads are busy, so give it more threads
+	than clients, and set *BufferedLogs On*.
+
+*Uses UDP*
+	The home forgets a client after 30 seconds of silence
+	(_net.netfilter.nf_conntrack_udp_timeout_); a later answer does not come from the published
+	port. A move can reorder datagrams. They are lost if more than 16 MiB arrive during its
+	downtime, if a *mosix-relay*(8) is killed, or if a link is cut for long.
+
+*Closes a connection before a move*
+	The former node delivers the remaining data, until 150 seconds of silence. The data is lost
+	if that node or a relay on the way dies.
+
+*Runs as replicas*
+	They answer on home's ::1 only if their port is published on that very address. A crash or
+	SIGKILL of one fails its requests in progress.
+
+## The job does not move: What prevents a move
+
+A job that holds any of the following cannot move; a refused move does not affect it.
+*mosixctl explain* names the obstacle, except for those marked (!), which only a move finds.
+
+*Network sockets, without --net*
+	- a TCP connection to others, a socket bound to an address of the node, or unread UDP
+	  datagrams;
+	- urgent data, or more than 1 MiB unread, in ended TCP connections;
+	- a TCP connection to itself that is not on loopback, that one end has shut down, or that
+	  holds more than its reader's buffer takes (others move if their ports are free at the
+	  destination and at most 1 MiB is unread in all).
+
+*Network sockets, with --net*
+	- a closed connection to itself that still has data to deliver;
+	- an unaccepted connection from a published port to a server on its loopback.
+
+*Other sockets*
+	- a vsock, SCTP, ping or other unusual socket, or one with UDP_CORK;
+	- a unix socket whose other end is outside the job (except to SSSD and winbind, because the
+	  C library reconnects), or that listens at a removed name;
+	- a unix socket with an unaccepted connection or an unreceived descriptor;
+	- a unix socket with an unread message that has credentials (SO_PASSCRED), is an empty
+	  datagram in a socket pair, or comes from a named socket which the job does not hold;
+	- a unix socket that held an empty datagram at a checkpoint or failed move, until it is read
+	  empty.
+
+*Files*
+	- an open SQLite database, or an empty file that may be one (*mosix-consistency*(7));
+	- an inherited descriptor that cannot travel (*mosix-run*(1));
+	- a device other than those in the job's _/dev_;
+	- its own terminal as _/dev/tty_ (a move waits briefly), or a directory that it is reading,
+	  as *find*(1) does (a move waits up to two seconds);
+	- a deleted directory, a deleted file that takes more than 1 GiB, or a file below
+	  _/proc/PID/task_;
+	- in some cases, a file whose name now refers to another, as after a log rotation (the job
+	  keeps its file, and the error names it);
+	- another user's file, if it is deleted and the job cannot read it, is a named pipe that the
+	  user may not both read and write, or has lost one of several names that the user may not
+	  link again.
+
+*Files that a process outside the job also uses*
+	- a named pipe;
+	- a deleted file, if either of them can write to it;
+	- a shared mapping on the same node, if either has opened the file for writing and nobody
+	  holds an *fcntl*(2) lock on it.
+
+*Watches*
+	- *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
+	- at home, an inotify watch on an automount, or on a mount from after the job's start;
+	- a regular file in *epoll*(7), which is possible only away. The job can neither come home
+	  nor be parked, unless the watch has EPOLLET and lacks EPOLLONESHOT, as in Go. The move then
+	  drops the watch and its uncollected event, with a warning; *epoll_ctl*(2) for that file
+	  then fails with EPERM.
+
+*Locks*
+	Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free meanwhile. But these
+	prevent a move:
+
+	- POSIX write locks (F_SETLK, *lockf*(3)) of several of its processes on one file, at home;
+	- an exclusive or write lock on a file that the job has open twice or locks in several ways,
+	  or that is deleted, is not regular, or belongs to the job alone, as in _/dev/shm_;
+	- (!) such a lock that would come home, or such a POSIX lock that would leave home, unless
+	  the file is the user's own and lies on a local disk or tmpfs. No other program may have it
+	  open, not even to wait for the lock, and a mapping may count too;
+	- (!) any POSIX lock of a 32-bit process on a file that it has mapped. A restore ends this
+	  lock, with a warning.
+
+*Processes and kernel objects*
+	- io_uring, userfaultfd, perf events or a similar descriptor; secret memory or hugetlb pages;
+	- (!) AMX registers in use, or syscall user dispatch, as in Wine;
+	- a process that was started by *linux32* or *setarch*, is traced by a debugger, or has its own
+	  namespaces;
+	- a timer that signals an ended thread, a pidfd of a single thread, or a pending SIGTRAP;
+	- a child of *vfork*(2) that does not execute a program within a second;
+	- a process whose session does not come from its present parent, such as a daemon that a
+	  subreaper has adopted, or whose process group was left by its leader.
+
+## The job does not move: Jobs that listen
+
+*Listens without --net*
+	Balancing leaves the job where it is while it holds a TCP listener, a UDP socket with a port
+	and no peer, or a unix socket that waits at a name; *mosixctl explain* names the socket.
+	*mosixctl migrate*, a drain, an expel or a shortage of memory moves it with a warning.
+
+## The job does not move: What the destination needs
+
+*Has run on a different CPU*
+	The destination needs the same kind of CPU, with all features of every node on which the job
+	has run. It needs exactly the same registers, because a program reserves space for them when
+	it starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the
+	BIOS, kernel or hypervisor do not count. *mosixctl check* names the nodes that cannot
+	exchange jobs.
+
+*Still receives its memory by post-copy*
+	It moves again only when it has all of it.
+
+*Is large, or has high PIDs*
+	The destination needs free memory for the whole job before the move, and a _kernel.pid_max_
+	above the job's PIDs.
+
+## The job does not move: Where a job starts
+
+*Has a home whose CPU differs from other nodes'*
+	The program may be built for that CPU (*gcc -march=native*), so it starts only on nodes with
+	all of home's instructions. The lines of *mosix-make* and the processes that leave with
+	*--spread* may be compilers that build for their own CPU, so their nodes must have no further
+	instructions either. To lift these rules, name nodes (even as *--on all* or *--nodes all*) or set
+	*any_cpu* in home's *mosixd.conf*(5).
+
+	A job also takes a lesser CPU if no other node has its memory or CPUs, or if home is drained
+	and no other node can take it. A queued job waits for a node that is busy or down, but not
+	for a drained or blocked one. A node's whole memory counts here, including what the system
+	and other programs use. So a job that declares nearly all of it may wait for ever;
+	*mosixctl explain* then names the node that it avoids.
+
+## The job is slower
+
+*Creates many small files*
+	That is much slower away, so balancing keeps such jobs near their files.
+
+*Waits for changes to files*
+	GNU *tail* polls if it starts away, so *tail -F* notices a rotation seconds later.
+	*inotify*(7) events may be late in the first second after a new watch or a move away, and for
+	some seconds on a node with 1,000 jobs.
+
+*Opens a file whose lock is moving to or from home*
+	Up to 256 programs wait until the move has ended; further ones get EPERM.
+
+## Fixed numbers
+
+*Numbers of jobs*
+	*mosix-run* refuses a job beyond these limits at once, and names the limit:
+
+	- 16,384 started jobs at a home, and 4,096 of one user;
+	- 8,192 commands that wait for jobs at a home, and 2,048 of one user; each *mosix-run* without
+	  *-d* counts, also in the queue;
+	- 1,000,000 jobs and 1 GiB of their arguments, environments and the like in a home's queue,
+	  and 200,000 jobs and 256 MiB of one user;
+	- 8,192 jobs on a node, by default 100 of them from other homes (_max_ in *mosixd.conf*(5));
+	- no job on a node whose *mosixd*(8) is short of descriptors, or that has more than nine
+	  tenths of _kernel.threads-max_ threads.
+
+	*mosixctl ps* lists any number of jobs; *top* and *mon* may leave out those beyond 6,000.
+
+*Cost of a job*
+	About 1.5 MiB, six threads and three descriptors of *mosixd* on its node, beside the program.
+	A waiting *mosix-run* takes three descriptors at home.
+
+*PIDs*
+	Each job of a home has a block of PIDs. With the usual _kernel.pid_max_ of 4194304, it lasts
+	for 114,000 processes and threads if home has no other job, 3,000 beside 100 jobs, and 300
+	beside 1,000. Jobs miss the processes that another job starts after its first 130,000.
+
+*Watches*
+	Each user can watch 10,000 files and directories on other nodes.
 
 # REQUIREMENTS
 
 MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer.
 _doc/manual/versions.md_ says which criu each kernel needs, what newer versions add, and what jobs
 lack on nodes with an older MOSIX.
+
+All nodes that have the cluster key trust each other: root on one node is root on all of them. Each
+user must have the same user ID on every node.
 
 The nodes reach each other only over IPv4. Jobs can use IPv6 too.
 
