@@ -143,7 +143,7 @@ struct mfs_start {
 	uint32_t uid, gid;
 };
 
-/* On MFS_PRIMER: announces a job, and waits at most a second for its files (doc/first-run.md). */
+/* On MFS_PRIMER: announces a job, and waits at most a second for its files (doc/files.md). */
 #define MFS_IOC_START _IOW('m', 0x53, struct mfs_start)
 
 #endif

@@ -19,8 +19,8 @@ other ends of the job's standard input, output and terminal. It starts *mosix-in
 move, *mosix-ckpt*(8). It makes no decisions of its own.
 
 The guest process survives a restart of *mosixd*. If it is killed, its child *mosix-standby* usually
-takes its place; otherwise the job is lost. To end a job, use *mosixctl kill*. _doc/processes.md_
-lists its other children, and _doc/jobs.md_ says what happens when they fail.
+takes its place; otherwise the job is lost. To end a job, use *mosixctl kill*. _doc/jobs.md_
+lists its other children, and says what happens when they fail.
 
 # FILES
 

@@ -2,7 +2,7 @@
 /*
  * mosix-relay carries the packets of jobs that have their own network. Each node runs one. It joins
  * the TUN devices of the copies on this node, the gateway device through which this node reaches
- * its own jobs, and TLS links to the other relays. doc/job-networks.md describes the whole.
+ * its own jobs, and TLS links to the other relays. doc/networks.md describes the whole.
  *
  * If the relay is killed, the daemon and the guests tell the next one all again, and TCP repeats
  * the packets that were lost. Only the closing connections of copies that have left end with it.

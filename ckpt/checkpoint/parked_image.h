@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names the image of a parked job (doc/parking.md). Images lie in PARKED_DIR on the job's home:
+ * Names the image of a parked job (doc/scheduling.md). Images lie in PARKED_DIR on the job's home:
  *
  *	HOME.SEQ.SAVED.NEXT         copy SAVED has written it, and only copy NEXT may run it
  *	HOME.SEQ.SAVED.NEXT.part-…  it is still being written

@@ -2,7 +2,7 @@
 /*
  * Keeps a job from forging its rights in a dump. criu learns a thread's number, IDs and
  * capabilities from code that it runs inside the job, and the job's user can take that code over
- * (doc/rights.md). So the source's worker asks the kernel, and compares the images with its answer.
+ * (doc/jobs.md). So the source's worker asks the kernel, and compares the images with its answer.
  */
 #ifndef MOSIX_CKPT_CRIU_SAVED_RIGHTS_H
 #define MOSIX_CKPT_CRIU_SAVED_RIGHTS_H

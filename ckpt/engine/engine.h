@@ -119,7 +119,7 @@ struct engine_dump {
 	struct amx_holders amx;         /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 
-	/* For engine_dump(); see doc/file-numbers.md. */
+	/* For engine_dump(); see doc/files.md. */
 	bool renumber_files;   /* as in the job's spec */
 	bool lacks_fortran;    /* the caller has looked at the frozen job, so the worker need not */
 	bool warns_of_numbers; /* because the destination is too old for that */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides what a restore does about each kept file (list.h), and changes nothing on disk. The
- * caller has the rights of the job's user. doc/kept-files.md has the rules as a table.
+ * caller has the rights of the job's user. doc/checkpoints.md has the rules as a table.
  */
 #ifndef MOSIX_CKPT_KEPT_PLAN_H
 #define MOSIX_CKPT_KEPT_PLAN_H

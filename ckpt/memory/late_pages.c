@@ -11,7 +11,7 @@
  *
  * The kernel reports the calls of different threads in any order. So mremap() may seem to move a
  * mapping to a place that another thread frees only afterwards. Moved pieces therefore wait as an
- * arrival until no event is pending. doc/live-moves.md lists the races that remain.
+ * arrival until no event is pending. doc/moves.md lists the races that remain.
  */
 #include "ckpt/memory/late_pages.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An open file whose device and inode numbers a process remembers; see doc/file-numbers.md. */
+/* An open file whose device and inode numbers a process remembers; see doc/files.md. */
 #ifndef MOSIX_CKPT_MOVABLE_NUMBERED_FILE_H
 #define MOSIX_CKPT_MOVABLE_NUMBERED_FILE_H
 

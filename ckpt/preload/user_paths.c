@@ -323,7 +323,7 @@ static bool is_of_users_process(const struct briefing_file *b, int fd)
 	       pid != b->placeholder && !strstr(rest, "/net/");
 }
 
-/* A job can make a dump name any such file, with any access (doc/rights.md). */
+/* A job can make a dump name any such file, with any access (doc/jobs.md). */
 static int reopen_beyond_job(const struct briefing_file *b, int found, int flags)
 {
 	if (is_in_proc_or_sys(found) &&

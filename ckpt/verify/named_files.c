@@ -149,7 +149,7 @@ static bool is_recorded(const struct named_files *job, const char *name, const s
 	return !job->extra->n_files || !open_files_covers(&of, name) || is_former_init(name);
 }
 
-/* See doc/rights.md. */
+/* See doc/jobs.md. */
 static bool may_open(const Image__RegFile *f, const struct stat *st)
 {
 	const uint32_t access = f->flags & O_ACCMODE;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Watches over the numbers of a job's SQLite databases and Fortran files (doc/file-numbers.md). The
+ * Watches over the numbers of a job's SQLite databases and Fortran files (doc/files.md). The
  * source notes them while the job is frozen, and the destination compares them before it runs.
  * Other numbers of a database are refused, unless the user has allowed them; the rest is a warning.
  */

@@ -268,7 +268,7 @@ void deputy_signal_hold(const struct deputy *d);
 void deputy_signal_release_late(struct deputy *d);
 int deputy_signal_init(struct deputy *d);
 void deputy_signal_read(struct deputy *d);
-/* These let the user end a parked job (doc/parking.md). Pass all keys of a raw terminal. */
+/* These let the user end a parked job (doc/scheduling.md). Pass all keys of a raw terminal. */
 void deputy_signal_note_parked(struct deputy *d, const Mosix__Parking *m);
 void deputy_signal_note_keys(struct deputy *d, const uint8_t *keys, size_t len);
 /*

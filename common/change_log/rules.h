@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state of a job's log of changes (doc/change-log.md), and the rules for it. They need neither
+ * The state of a job's log of changes (doc/files.md), and the rules for it. They need neither
  * I/O nor a clock, and test/unit/common/test_change_log.c runs them in every order.
  *
  * Three processes of the job's node share this state. mosix-mfs issues records with rising numbers,

@@ -30,7 +30,7 @@
  * "-N", the tree of node N is that link instead.
  */
 #define CONF_MFS_HOME CONF_MFS_MOUNT "/.home"
-#define CONF_MFS_SEALED CONF_RUN "/sealed" /* see doc/sealed-trees.md */
+#define CONF_MFS_SEALED CONF_RUN "/sealed" /* see doc/files.md */
 #define CONF_JOB_DIR CONF_RUN "/job"
 
 #define CONF_PORT 7250
@@ -66,7 +66,7 @@ struct conf {
 	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */
 	bool sealed_trees; /* [files] sealed_trees: see common/system_trees.h */
 	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
-	bool change_log;   /* [files] change_log: see doc/change-log.md */
+	bool change_log;   /* [files] change_log: see doc/files.md */
 	bool live_moves;   /* [moves] live: copy memory while a job runs */
 	bool late_pages;   /* a job that arrives runs before it has all its memory */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Requests to the witness, the part of home's mosix-mfsd that knows what a job has written since
- * each of its checkpoints (doc/later-writes.md). Only root may ask.
+ * each of its checkpoints (doc/checkpoints.md). Only root may ask.
  */
 #ifndef MOSIX_COMMON_WITNESS_REQUEST_H
 #define MOSIX_COMMON_WITNESS_REQUEST_H

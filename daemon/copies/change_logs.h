@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gives a job that starts away from home its log of changes (doc/change-log.md). All that its guest
+ * Gives a job that starts away from home its log of changes (doc/files.md). All that its guest
  * says waits here until home has applied the job's earlier changes. If home refuses one, the job is
  * killed and counts as lost.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Lets a job that starts away from home use that node's own mount of an NFS export which home has
- * too (doc/other-file-systems.md). Only mountinfo is read, so no server of NFS can block mosixd.
+ * too (doc/files.md). Only mountinfo is read, so no server of NFS can block mosixd.
  */
 #ifndef MOSIX_DAEMON_COPIES_OWN_NFS_H
 #define MOSIX_DAEMON_COPIES_OWN_NFS_H

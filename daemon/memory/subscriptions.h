@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The part of the daemon that keeps jobs within the node's memory (doc/memory.md). */
+/* The part of the daemon that keeps jobs within the node's memory (doc/scheduling.md). */
 #ifndef MOSIX_DAEMON_MEMORY_SUBSCRIPTIONS_H
 #define MOSIX_DAEMON_MEMORY_SUBSCRIPTIONS_H
 

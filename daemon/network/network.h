@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's part in the networks of jobs (doc/job-networks.md). On every node it supervises
+ * The daemon's part in the networks of jobs (doc/networks.md). On every node it supervises
  * mosix-relay. As a job's home it gives out addresses and ports, has mosix-gateway publish the
  * ports, and spreads connections over replicas. No packet passes through the daemon.
  */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The queue (doc/queue.md): this home's waiting jobs, and the room that this node grants. */
+/* The queue (doc/scheduling.md): this home's waiting jobs, and the room that this node grants. */
 #ifndef MOSIX_DAEMON_QUEUE_QUEUE_H
 #define MOSIX_DAEMON_QUEUE_QUEUE_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Builds the container that a copy's JobSpec and GuestAssign describe. A spare guest can do so in
- * advance, for the next job of a user or a family (doc/container.md).
+ * advance, for the next job of a user or a family (doc/jobs.md#the-container).
  */
 #ifndef MOSIX_JOB_GUEST_COPY_CONTAINER_H
 #define MOSIX_JOB_GUEST_COPY_CONTAINER_H

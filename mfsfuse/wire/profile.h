@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The format of a profile: the names and contents that the jobs of one user and program have
- * needed from home (doc/first-run.md). It is a sequence of {u8 kind, u8 piece, string path}.
+ * needed from home (doc/files.md). It is a sequence of {u8 kind, u8 piece, string path}.
  */
 #ifndef MOSIX_MFSFUSE_WIRE_PROFILE_H
 #define MOSIX_MFSFUSE_WIRE_PROFILE_H

@@ -310,7 +310,7 @@ enum mfs_flag {
 	MFS_FLAG_MIRRORED = 128,
 	/*
 	 * CREATE, WRITE, SETATTR or REMOVE, with MFS_FLAG_BEHIND: a record of a job's log
-	 * (doc/change-log.md). In a resent CREATE, c is the size that later records may have given
+	 * (doc/files.md). In a resent CREATE, c is the size that later records may have given
 	 * the file. With an err of 0, the log has failed.
 	 */
 	MFS_FLAG_RECORD = 256,

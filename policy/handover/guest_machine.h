@@ -3,7 +3,7 @@
  * The guest's side of moves and checkpoints, as a pure state machine: one for each copy, from its
  * start to its end. Events go in and actions come out; there is no I/O, clock or allocation.
  * job/guest/move/ drives it, and so does the checker in test/sim/, together with the machines of
- * handover.h. The table is in guest_table.c, and doc/handover.md draws it.
+ * handover.h. The table is in guest_table.c, and handover.md draws it.
  *
  * A checkpoint takes the steps of a move that the source then aborts, and a start from a checkpoint
  * those of a destination that need not vote. Neither has a move number.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The structure of the guest's table. Only the machine, its checker and the generator of
- * doc/handover.md include this; the guest includes guest_machine.h.
+ * handover.md include this; the guest includes guest_machine.h.
  */
 #ifndef MOSIX_POLICY_HANDOVER_GUEST_TABLE_H
 #define MOSIX_POLICY_HANDOVER_GUEST_TABLE_H
@@ -45,7 +45,7 @@ struct guest_state_info {
 	const char *name;
 	enum handover_copy copy; /* as GuestHello reports it */
 	bool frozen;
-	const char *about; /* description for doc/handover.md */
+	const char *about; /* description for handover.md */
 };
 
 struct guest_table {

@@ -3,7 +3,7 @@
  * The hand-over of a job from one node to another, as three pure state machines: the arbiter (at
  * the job's home), the source and the destination. Events go in and actions come out; there is no
  * I/O, clock or allocation. daemon/moves/ drives them. The tables are in arbiter.c, source.c and
- * destination.c, and doc/handover.md draws them. handover.c runs them, and names.c has the
+ * destination.c, and handover.md draws them. handover.c runs them, and names.c has the
  * handover_*_name() functions.
  *
  * The daemon follows these rules:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The structure of the hand-over tables. Only the machines, their tests and the generator of
- * doc/handover.md include this; drivers include handover.h. event.c matches events against a table;
+ * handover.md include this; drivers include handover.h. event.c matches events against a table;
  * names.c has handover_table().
  */
 #ifndef MOSIX_POLICY_HANDOVER_TABLE_H
@@ -140,7 +140,7 @@ struct handover_row {
 
 struct handover_state {
 	const char *name;
-	const char *about; /* description for doc/handover.md */
+	const char *about; /* description for handover.md */
 };
 
 struct handover_table {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The arithmetic on which homes and nodes agree (doc/queue-policy.md). */
+/* The arithmetic on which homes and nodes agree (doc/scheduling.md). */
 #ifndef MOSIX_POLICY_QUEUE_RULES_H
 #define MOSIX_POLICY_QUEUE_RULES_H
 

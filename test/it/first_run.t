@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks prefetch and duplicates (doc/first-run.md). n1 is home, n2 teaches it a program, and n3 then runs that.
+# Checks prefetch and duplicates (doc/files.md). n1 is home, n2 teaches it a program, and n3 then runs that.
 # wide: round trips and bytes of the first run on a node; files that change or differ
 # campaign: unsuitable duplicates, exports, crashes and a stuck home
 # time limit: 600 s

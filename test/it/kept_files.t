@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks the files that a checkpoint keeps, and what a restore does with them (doc/kept-files.md).
+# Checks the files that a checkpoint keeps, and what a restore does with them (doc/checkpoints.md).
 # everyday: files that are gone come back; a replaced library and --roll-back work; databases, mosix-init and a full disk
 # campaign: the same between other nodes; crashes, series, limits, parked jobs, --recover and older checkpoints
 # shellcheck disable=SC2016,SC2086

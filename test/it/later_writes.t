@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks that a restore undoes what the job alone has written since its checkpoint (doc/later-writes.md).
+# Checks that a restore undoes what the job alone has written since its checkpoint (doc/checkpoints.md).
 # everyday: appended files and streams are cut, new files are set aside, and other writers' lines stay
 # campaign: moves, older checkpoints, a full disk, crashes of mosix-mfsd, of the job's node and of its home
 # threads: yes

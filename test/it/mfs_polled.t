@@ -1,5 +1,5 @@
 #!/bin/bash
-# mfs_polled.t - checks the caching of file systems that report only some changes (doc/other-file-systems.md)
+# mfs_polled.t - checks the caching of file systems that report only some changes (doc/files.md)
 #
 # n1 has an overlay. The lab has no NFS, so the server then treats an overlay like NFS, and writes to the upper layer
 # stand for other machines. it/machines.t has a real server.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks that more jobs than the memory holds destroy no work (doc/memory.md). test/unit/policy/test_shortage.c checks
+# Checks that more jobs than the memory holds destroy no work (doc/scheduling.md). test/unit/policy/test_shortage.c checks
 # which job is frozen or parked.
 # everyday: declared memory is reserved; a job that grows waits for memory, across a crash of mosixd
 # campaign: moves and parking of such jobs, the last resorts, and 20 jobs on 4 GiB

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks that a parked job gives up its memory and later goes on as it was, exactly once (doc/parking.md).
+# Checks that a parked job gives up its memory and later goes on as it was, exactly once (doc/scheduling.md).
 # everyday: parked jobs keep their streams and signals, and can be killed; renamed and removed files; refusals; a failed resume
 # campaign: killed processes, cut links and power cuts while a job is saved, parked or resumed; small nodes
 # time limit: 900 s

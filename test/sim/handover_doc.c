@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Generates doc/handover.md from the hand-over tables, on standard output. With --check FILE it
- * verifies that FILE is up to date instead.
- */
+/* Prints the hand-over tables as Markdown. */
 #include <assert.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "policy/handover/guest_table.h"
 #include "policy/handover/table.h"
@@ -354,47 +349,13 @@ static const char splits[] =
 	"leaves\n"
 	"the process frozen or running as it was. It has no worker that outlives its guest.\n";
 
-static int check_up_to_date(const char *path, const char *text, size_t len)
+int main(void)
 {
-	FILE *f = fopen(path, "re");
-	char *have = malloc(len + 2);
-	size_t n = 0;
-	int r = 1;
-
-	if (f && have)
-		n = fread(have, 1, len + 1, f);
-	if (f && have && n == len && memcmp(have, text, len) == 0)
-		r = 0;
-	else
-		fprintf(stderr, "%s is out of date: regenerate it with handover_doc > %s\n", path,
-			path);
-	if (f)
-		fclose(f);
-	free(have);
-	return r;
-}
-
-int main(int argc, char **argv)
-{
-	char *text = NULL;
-	size_t len = 0;
-	FILE *f = open_memstream(&text, &len);
-	int r = 0;
-
-	if (!f)
-		return 2;
-	fputs(head, f);
-	print_machine(f, HANDOVER_ARBITER);
-	print_machine(f, HANDOVER_SOURCE);
-	print_machine(f, HANDOVER_DESTINATION);
-	print_guest(f);
-	fputs(splits, f);
-	if (fclose(f) != 0)
-		return 2;
-	if (argc == 3 && !strcmp(argv[1], "--check"))
-		r = check_up_to_date(argv[2], text, len);
-	else
-		fputs(text, stdout);
-	free(text);
-	return r;
+	fputs(head, stdout);
+	print_machine(stdout, HANDOVER_ARBITER);
+	print_machine(stdout, HANDOVER_SOURCE);
+	print_machine(stdout, HANDOVER_DESTINATION);
+	print_guest(stdout);
+	fputs(splits, stdout);
+	return fflush(stdout) != 0;
 }

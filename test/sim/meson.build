@@ -1,4 +1,4 @@
-# The model checker of the hand-over (see world.h), and the generator of doc/handover.md.
+# The model checker of the hand-over (see world.h), and the generator of handover.md.
 handover_check = executable('handover_check',
   'act.c',
   'explore.c',
@@ -37,5 +37,5 @@ test('handover_mutants', handover_check, args: ['--mutants'], protocol: 'tap',
 
 handover_doc = executable('handover_doc', 'handover_doc.c', include_directories: root_inc,
   dependencies: dep_policy, build_by_default: false)
-test('handover_doc', handover_doc, suite: ['sim', 'policy'],
-  args: ['--check', meson.project_source_root() / 'doc/handover.md'])
+custom_target('handover.md', command: handover_doc, capture: true, output: 'handover.md')
+test('handover_doc', handover_doc, suite: ['sim', 'policy'])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The home side of parking (doc/parking.md). A parked job has no copy, only an image on home's
+ * The home side of parking (doc/scheduling.md). A parked job has no copy, only an image on home's
  * disk. It stays in JOB_RUNNING, and its node is 0 until it resumes.
  */
 #ifndef MOSIX_DAEMON_HOME_SAVED_PARKING_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tells home's witness of each checkpoint, and has it undo at a restore what the job has written
- * since (doc/later-writes.md). A witness that fails never fails a checkpoint. Parking uses none of
+ * since (doc/checkpoints.md). A witness that fails never fails a checkpoint. Parking uses none of
  * this.
  */
 #ifndef MOSIX_JOB_GUEST_MOVE_LATER_WRITES_H

@@ -86,7 +86,7 @@ struct tether {
 	size_t call_count;
 	uint64_t last_serial;
 	ev_timer tick;
-	struct change_log *log; /* of the job (doc/change-log.md), or NULL */
+	struct change_log *log; /* of the job (doc/files.md), or NULL */
 	ev_timer log_tick;
 
 	struct inspector judge;

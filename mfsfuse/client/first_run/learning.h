@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Notes what a job needs from home in its first seconds, and adds that to the profile of its
- * program there (doc/first-run.md). Call these functions with no lock held.
+ * program there (doc/files.md). Call these functions with no lock held.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_FIRST_RUN_LEARNING_H
 #define MOSIX_MFSFUSE_CLIENT_FIRST_RUN_LEARNING_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Fetches a program's profile and what it names, before a user's first job with that program starts
- * on this node (doc/first-run.md). The guest waits in an ioctl, where it holds no lock that a
+ * on this node (doc/files.md). The guest waits in an ioctl, where it holds no lock that a
  * recall would need.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_FIRST_RUN_PREFETCH_H

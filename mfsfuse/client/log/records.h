@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A *record* is a call of a job's log (doc/change-log.md): the kernel gets its answer when it is
+ * A *record* is a call of a job's log (doc/files.md): the kernel gets its answer when it is
  * sent. The saved state keeps it until home has replied. Other calls by which the job changes
  * anything wait for its earlier records, so that none of them follows a record that has failed.
  */

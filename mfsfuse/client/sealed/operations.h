@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The sealed mount: a second FUSE connection, on which the kernel checks permissions, and opens and
- * closes files by itself. Jobs read their home's system trees through it (doc/sealed-trees.md).
+ * closes files by itself. Jobs read their home's system trees through it (doc/files.md).
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H

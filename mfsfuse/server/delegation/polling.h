@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Watches the delegated files of overlayfs, ZFS and NFS, which report only some of their changes
- * (doc/other-file-systems.md). Threads compare each object with the version that was granted, and
+ * (doc/files.md). Threads compare each object with the version that was granted, and
  * recall it if it differs. A round makes them ask the servers of NFS at once.
  *
  * NFS may hang, so nothing here touches a file under deleg.lock, and each file system has threads

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hashes an open file for a client that may have the same bytes on its disk (doc/first-run.md). */
+/* Hashes an open file for a client that may have the same bytes on its disk (doc/files.md). */
 #ifndef MOSIX_MFSFUSE_SERVER_FIRST_RUN_HASHES_H
 #define MOSIX_MFSFUSE_SERVER_FIRST_RUN_HASHES_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps the profiles of this home's programs on disk (doc/first-run.md). They are only hints, so
+ * Keeps the profiles of this home's programs on disk (doc/files.md). They are only hints, so
  * one that is damaged or missing counts as empty.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_FIRST_RUN_PROFILES_H

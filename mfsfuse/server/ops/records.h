@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server's part in the logs of jobs (doc/change-log.md). request_order.h keeps their order. */
+/* The server's part in the logs of jobs (doc/files.md). request_order.h keeps their order. */
 #ifndef MOSIX_MFSFUSE_SERVER_OPS_RECORDS_H
 #define MOSIX_MFSFUSE_SERVER_OPS_RECORDS_H
 

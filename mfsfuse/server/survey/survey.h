@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A thread of mosix-mfsd keeps track of who may change the system trees, so that mosixd knows which
- * of them are sealed for a job's user (doc/sealed-trees.md). It learns of a new right at once, and
+ * of them are sealed for a job's user (doc/files.md). It learns of a new right at once, and
  * of a lost one within a day.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_SURVEY_SURVEY_H
