@@ -108,9 +108,12 @@ Each job runs in its own container.
 
 # LIMITS
 
-Each entry names what a job does, then what happens and any remedy. _Away_ means on a node other than
-the home; *mosix-run -h* keeps a job at home, and *--lock* on its first node. The warnings of a move
-go to the log, and to *mosixctl migrate* or else to *mosix-run*.
+The limits are grouped by their effect: possible wrong results, calls that fail, jobs that do not move,
+slower jobs, and fixed numbers. Most entries name what a job does, then what happens and any remedy.
+
+_Away_ means on a node other than the home. *mosix-run -h* keeps a job at home, and *--lock* keeps it on
+the node where it starts. The warnings of a move go to *mosixctl migrate*, or else to *mosix-run*, and
+also to the log.
 
 ## Possible wrong results: What a move changes
 
@@ -127,16 +130,10 @@ go to the log, and to *mosixctl migrate* or else to *mosix-run*.
 	Leave the setting off. A node of release 0.4.0 or older always uses post-copy, unless the move
 	has *--mode stop*.
 
-*Compares device or inode numbers*
-	They differ between home and other nodes. A move waits while a program walks or copies a
-	tree, and while *cp*(1) or *mv*(1) checks and opens a file. Over a longer time, a program
-	may take a file for another: a script that compares *ls -i* gets no warning, *split*(1) may
-	overwrite its own input, and *xz*(1) keeps its input and warns. Use *--lock*.
-
 *Runs tail -F*
 	After a move, it may report that its file "has been replaced" and print it again, so
-	balancing leaves it at home. With *--no-tether*, it gives the file up at the first rotation
-	away, and the move warns.
+	balancing leaves the job at home. The cause is the file's new device number. With *--no-tether*,
+	*tail* gives the file up at the first rotation away from home, and the move warns.
 
 *Reads CPU times*
 	Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
@@ -148,21 +145,22 @@ go to the log, and to *mosixctl migrate* or else to *mosix-run*.
 	- _/proc_ (*top*(1), psutil), and other processes' clocks, including a child's for *time*(1);
 	- RLIMIT_CPU (the move warns) and timers for an absolute CPU time, which expire late;
 	- 32-bit processes, and threads beyond 1800 (the move warns);
-	- a program that the process executes after the move, and calls by *syscall*(2);
+	- a program that the process executes after the move;
+	- calls that are made through *syscall*(2);
 	- *getrusage*(2) and *times*(2) in Go, or without a dynamically linked glibc;
-	- the clocks of threads without glibc or musl;
+	- the clocks of threads, in a program that uses neither glibc nor musl;
 	- all clocks with *--no-tether*.
 
 *Uses timers or monotonic clocks*
-	A timer that expires during a move signals afterwards. If several share a signal, their
-	signals may merge, or the move may fail. CLOCK_MONOTONIC and CLOCK_BOOTTIME keep running
-	during a move, but continue where they were saved after a restore.
+	A timer that expires during a move signals afterwards. If several timers of a process share a
+	signal, their signals may merge into one, or the move may fail. CLOCK_MONOTONIC and
+	CLOCK_BOOTTIME keep running during a move. After a restore, they continue where they were saved.
 
 *Holds a deleted file*
 	It moves as a copy, with another inode number and the job's user as owner. If that user
-	cannot create files in its directory, as with a library that an upgrade has replaced, the copy
-	lies below _/dev/shm/.deleted_ and counts as the job's memory. The same holds if the job comes
-	home with such a file on a later mount or an automount. The move warns.
+	cannot create files in its directory, as with a library that an upgrade has replaced, _/proc_
+	shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory. The same holds if the
+	job comes home with such a file on an automount, or on a mount from after its start. The move warns.
 
 *Holds an ended TCP connection, or a unix socket whose name was removed*
 	The connection keeps its unread data and outcome, but an uncollected error becomes
@@ -171,54 +169,105 @@ go to the log, and to *mosixctl migrate* or else to *mosix-run*.
 	a unix socket or to a connection in the node's network.
 
 *Has a child that has just dumped core*
-	Its status keeps the signal, but loses WCOREDUMP. The move warns.
+	The child's status keeps the signal, but loses WCOREDUMP. The move warns.
+
+*Watches a regular file with epoll(7), which is possible only away*
+	If the watch has EPOLLET and lacks EPOLLONESHOT, as in Go, a move home or parking drops it with a
+	warning. Its one event is lost if the job has not collected it, and a later *epoll_ctl*(2) for
+	that file fails with EPERM. Any other such watch prevents the move.
+
+*Is a 32-bit program with a POSIX lock on a file that it has mapped*
+	A restore ends the lock, with a warning.
 
 ## Possible wrong results: Files away from home
 
 *Shares a file between nodes, or uses SQLite or Fortran's INQUIRE*
-	See *mosix-consistency*(7), which also says when locks are lost.
+	*mosix-consistency*(7) says when nodes see each other's changes, and what these programs risk.
 
-*Stays on one file system by comparing device numbers*
-	Away, _/usr_, _/etc_ and _/opt_ share one number if they are sealed trees (see below), and
-	all other files of the home another. So the program may enter other file systems. MOSIX
-	stops only *find*, *rm*, *cp*, *du*, *rsync* and *tar*, and not if they follow a symbolic link
-	(*find -L*) or enter a mount within those trees. Use *-h*.
+*Locks a file*
+	Away, the lock can be lost, like all locks in _/mfs_; see LOCKS in *mosix-consistency*(7).
+
+*Compares device or inode numbers*
+	They differ between home and other nodes. A move waits while a program walks or copies a
+	tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that compares the numbers
+	over a longer time may take a file for another one. Then a script that compares the results of
+	*ls -i* or *stat*(1) gets no warning, *split*(1) may overwrite its own input, and *xz*(1) keeps
+	its input and warns. Use *--lock*.
+
+*Stays on one file system, as find -xdev does*
+	_/usr_, _/etc_ and _/opt_ are _sealed trees_ if the job's user can change nothing there. Away,
+	these trees share one device number, and all other files of the home share another. So a program
+	that compares the numbers may enter other file systems, and skips the sealed trees. Use *-h*.
+
+	MOSIX knows *find -xdev*, and *--one-file-system* (*-x*) of *rm*, *cp*, *du*, *rsync* and *tar*. If
+	*mosix-run* finds such an option in its command, it keeps the job at home, or warns if you have
+	named other nodes. If one of these programs runs away from home, as from a script, it fails with
+	"Invalid cross-device link" at each mount that it should skip, and it skips the sealed trees.
+	*mosix-run* warns of both.
+
+	Nothing stops other programs, a walk that follows a symbolic link into another file system
+	(*find -L*), or one that enters a mount within a sealed tree.
+
+*Needs a file system that home has mounted after the job's start*
+	At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a new
+	mount, the job does not get it before home mounts or unmounts something else. Away, the job
+	misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
 
 *Watches files with inotify(7)*
-	The job gets events on every node, and those for changes during a move when it resumes. Away,
-	it gets none for opening or reading, and none at all unless home has the file on ext4, xfs,
-	btrfs, f2fs or tmpfs. A new name there gives IN_ATTRIB instead of IN_CREATE if a program on the
-	node has found it first. A move may repeat the latest events, and a new watch away may report
-	changes from just before it; the file's other watchers on that node get those too.
+	The job gets events on every node. When it resumes after a move, it gets those for the changes
+	during the move. But:
 
-*Takes away the right to search a directory*
-	Away, the directory's cached names work for some milliseconds more, so *chmod a-x . FILE* may succeed
-	for FILE. In such a directory, *rm*(1) and *cp*(1) may report another error.
+	- away, it gets no event for opening or reading, and none at all unless home has the file on
+	  ext4, xfs, btrfs, f2fs or tmpfs;
+	- away, a new name gives IN_ATTRIB instead of IN_CREATE if a program on the node finds it before
+	  the event arrives;
+	- a move may repeat the latest events, and away a new watch may report changes from just before
+	  it. The file's other watchers on that node get those events too.
+
+*Uses a directory that its user may not search*
+	Away, *rm*(1) and *cp*(1) may report another error for a file in it. If the job itself removes
+	that permission, the names that its node has cached there work for some milliseconds more. So
+	*chmod a-x . FILE* may succeed for FILE instead of failing.
 
 ## Possible wrong results: Where “this machine” is not home
 
-*Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)*
-	The job does not come home for it, nor for a pipe that only it had open when it left.
-	Balancing leaves such a job at home and other moves warn, unless it has one descriptor that
-	only reads the pipe and one that only writes it.
+*Calls a server of its home, but cannot come home*
+	*mosix-run* says so, and the call goes on where the job is; see WHAT A JOB SEES.
 
-*Is a 32-bit program, or asks a name server on loopback*
-	The job comes home for no call of such a program, and uses the node's name server if there
-	is one.
+*Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)*
+	Away, the pipe does not reach home's processes, and the job does not come home for it. The same
+	holds for a pipe that only the job had open when it left. Balancing leaves such a job at home and
+	other moves warn, unless the job has one descriptor that only reads the pipe and one that only
+	writes it.
+
+*Is a 32-bit program*
+	None of its calls brings the job home.
+
+*Asks a name server on loopback*
+	Away, the node's own name server answers, if it has one.
+
+*Uses /dev/shm*
+	The job has its own, and loses the files there if it is killed while parked; see WHAT A JOB SEES.
 
 *Sends UDP to home's localhost*
-	Two kinds of datagram reach the node's own server instead. If it has none they are lost,
-	*mosix-run* says so within about a second, and the job comes home:
+	Away, two kinds of datagram reach the node's own server instead:
 
 	- *sendmsg*(2) without *connect*(2), if the socket is unbound or the user has put the job on
 	  its node (Node.js sends this way, from a bound socket);
 	- *sendto*(2) beyond 100 a minute, if the user has put the job on its node (other jobs come
 	  home at that rate, whatever the address).
 
+	If the node has no such server, they are lost. *mosix-run* then says so within about a second, and
+	the job comes home.
+
 *Looks for a process, as ps(1) and start-stop-daemon(8) do*
 	It finds none of the home or of other jobs in _/proc_. A program that is no job finds only a
 	job's first process, so do not start a server as a job (*pg_ctl start*) and then again
 	without *mosix-run*.
+
+*Signals a process outside the job*
+	Only *kill*(2) with the ID of one process reaches the home; a signal to a process group or through
+	a pidfd does not. The call misses the processes that another job starts after its first 130,000.
 
 *Relies on unique PIDs*
 	Two jobs of one home can have the same PID if one outgrows its block (see Fixed numbers) or
@@ -234,54 +283,70 @@ go to the log, and to *mosixctl migrate* or else to *mosix-run*.
 	the job's later changes to files and locks. Append to a file instead.
 
 *Draws X11 windows*
-	They may show wrong pixels. Use *-h*, which gives the job home's System V IPC.
+	They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
+
+## Possible wrong results: Jobs with their own network
+
+*Connects to its host name by TCP*
+	It reaches the home, or the job itself if no server at home has that port.
+
+*Binds to an address, or checks those of its clients*
+	A TCP socket that it binds to an IPv4 address of the home gets the job's address. Clients that
+	reach a published port from loopback or from a job of the same home appear as the gateway
+	(_pool_ in *mosixd.conf*(5)); others keep their addresses.
+
+*Uses UDP*
+	The home forgets a client after 30 seconds of silence
+	(_net.netfilter.nf_conntrack_udp_timeout_); a later answer does not come from the published
+	port. A move can reorder datagrams. They are lost if more than 16 MiB arrive during a
+	move's downtime, if a *mosix-relay*(8) is killed, or if a link is cut for long.
+
+*Closes a connection before a move*
+	The former node delivers the remaining data, until the connection has been silent for 150
+	seconds. The data is lost if that node, or a relay on the way, dies in the meantime.
 
 ## A call or program fails
 
 WHAT A JOB SEES lists further calls that fail.
 
 *Uses a GPU or another device*
-	The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, but has its own terminals
-	and _/dev/shm_. It cannot be saved while it uses the device.
+	The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, and can use the devices that
+	its user may open. It keeps its own terminals and _/dev/shm_, and cannot be saved while it uses
+	such a device.
 
 *Needs an instruction that its node lacks*
 	If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job
 	starts".
 
 *Has a signal handler without SA_RESTART*
-	A signal in the first microseconds of a *kill*(2) that leaves the job causes EINTR. Away,
-	that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2) with an address,
-	*flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) after a move with *tail -F*.
-	If the node allows no real-time threads, a signal milliseconds later does so too, and the
+	A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
+	first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
+	with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has moved
+	with *tail -F*. If the node allows no real-time threads, that span can last milliseconds, and the
 	node's log warns. Use *--no-tether*.
-
-*Signals the home by process group or pidfd*
-	The signal does not get there. Use *kill*(2) with the ID of one process.
 
 *Sends a datagram to home's unix socket by sendmsg(2) without connect(2)*
 	Away, the call fails.
 
 *Opens /dev/tty under script, tmux or expect*
-	After a move, in a session on a terminal that the job has created, only the leader can open
-	it. The other processes keep the terminals that they have open. The job's own terminal is not
-	affected.
+	These programs create a terminal and start a session on it. After a move, only the leader of such
+	a session can open _/dev/tty_. The other processes keep the terminals that they have open. The
+	job's own terminal is not affected.
 
 *Changes its mappings during post-copy (late_pages = yes)*
-	The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that. The job is
-	killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave the
-	setting off.
+	The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that mapping. The
+	job is killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave
+	the setting off.
 
 *Listens without --net, and is moved*
-	Home forwards the TCP ports on which the job listens when it leaves, 64 at most. Clients at
-	home still reach those through localhost (127.x.x.x or ::1), also after further moves.
-	Clients that use another address or machine, UDP or a unix socket do not; *mosix-run -p*
-	keeps a port for other machines. Clients are refused while the job moves back home, and a
-	restart of *mosixd*(8) resets their connections.
+	The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports on
+	which it listens at that moment, 64 at most. Clients at home still reach those through localhost
+	(127.x.x.x or ::1), also after further moves. Clients that use another address or machine, UDP or
+	a unix socket do not; *mosix-run -p* keeps a port for other machines. Clients are refused while
+	the job moves back home, and a restart of *mosixd*(8) resets their connections.
 
-*Needs a file system that home has mounted after the job's start*
-	At home, the job gets no later mount of _/mfs_ or of a single file. It gets one that its
-	user could not reach only at home's next mount or unmount. Away, it misses later mounts and
-	automounts below _same_trees_ (*mosixd.conf*(5)).
+*Holds a write lock that moves to or from home*
+	Up to 256 other programs that open the file wait until the move has ended; further ones get EPERM.
 
 *Runs at home while home unmounts a file system*
 	The job keeps that device in use. It keeps the mounts of its start until it ends or moves. It
@@ -292,15 +357,8 @@ WHAT A JOB SEES lists further calls that fail.
 *mosix-mfs*(8) lists further calls that differ.
 
 *Renames or links across the edge of /usr, /etc or /opt*
-	If the user can change nothing there, these _sealed trees_ are separate mounts. The call
-	fails with EXDEV instead of EACCES or EPERM. *sealed_trees* in *mosixd.conf*(5) turns this
-	off.
-
-*Runs find -xdev, or rm, cp, du, rsync or tar with --one-file-system (-x)*
-	If its command shows the option, *mosix-run* keeps the job at home, or warns if you have
-	named other nodes. Away, as from a script, the program fails with "Invalid cross-device
-	link" at each mount that it should skip, and skips the sealed trees. *mosix-run* warns of
-	both; use *-h*.
+	If the user can change nothing there, these sealed trees are separate mounts. The call fails
+	with EXDEV instead of EACCES or EPERM. *sealed_trees* in *mosixd.conf*(5) turns this off.
 
 *Calls stat(2) in a 32-bit program without large file support*
 	Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
@@ -311,20 +369,14 @@ WHAT A JOB SEES lists further calls that fail.
 ## A call or program fails: Jobs with their own network
 
 *Has its own network (--net), and talks to the outside*
-	All traffic passes through the home, and ends if the home goes down. A restore resets these
-	connections. TCP uses neither timestamps nor ECN. Jobs of different homes reach each other
+	All traffic passes through the home. The connections end if the home goes down, and a restore
+	resets them. TCP uses neither timestamps nor ECN. Jobs of different homes reach each other
 	only through published ports. Broadcast and multicast reach no other job or machine, and
 	link-local addresses, such as a cloud's metadata service, are unreachable.
 
 *Connects to a service of its home*
-	It reaches 127.0.0.1 only at the TCP ports of *--home-port*, and neither ::1 nor abstract
-	unix sockets. TCP to the host name reaches the home, or the job itself if no server at home
-	has that port.
-
-*Binds to an address, or checks those of its clients*
-	A TCP socket that it binds to an IPv4 address of the home gets the job's address. Clients that
-	reach a published port from loopback or from a job of the same home appear as the gateway
-	(_pool_ in *mosixd.conf*(5)); others keep their addresses.
+	It reaches home's 127.0.0.1 only at the TCP ports that *--home-port* names. It reaches no service
+	on home's ::1 or at an abstract unix socket.
 
 *Listens only on 127.0.0.1 or ::1*
 	Its published port gets TCP connections from the home and its jobs, in the same version of
@@ -334,16 +386,6 @@ WHAT A JOB SEES lists further calls that fail.
 	Their requests arrive all at once, and away each write to a log waits for the home. Apache's
 	event module closes idle connections when all its threads are busy, so give it more threads
 	than clients, and set *BufferedLogs On*.
-
-*Uses UDP*
-	The home forgets a client after 30 seconds of silence
-	(_net.netfilter.nf_conntrack_udp_timeout_); a later answer does not come from the published
-	port. A move can reorder datagrams. They are lost if more than 16 MiB arrive during its
-	downtime, if a *mosix-relay*(8) is killed, or if a link is cut for long.
-
-*Closes a connection before a move*
-	The former node delivers the remaining data, until 150 seconds of silence. The data is lost
-	if that node or a relay on the way dies.
 
 *Runs as replicas*
 	They answer on home's ::1 only if their port is published on that very address. A crash or
@@ -387,35 +429,32 @@ A job that holds any of the following cannot move; a refused move does not affec
 	- in some cases, a file whose name now refers to another, as after a log rotation (the job
 	  keeps its file, and the error names it);
 	- another user's file, if it is deleted and the job cannot read it, is a named pipe that the
-	  user may not both read and write, or has lost one of several names that the user may not
-	  link again.
+	  user may not both read and write, or has lost one of several names and the user may not
+	  link it under that name again.
 
 *Files that a process outside the job also uses*
 	- a named pipe;
 	- a deleted file, if either of them can write to it;
-	- a shared mapping on the same node, if either has opened the file for writing and nobody
-	  holds an *fcntl*(2) lock on it.
+	- a file that the job maps shared and the other process maps on the same node, if either has
+	  opened it for writing and nobody holds an *fcntl*(2) lock on it.
 
 *Watches*
 	- *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
 	- at home, an inotify watch on an automount, or on a mount from after the job's start;
 	- a regular file in *epoll*(7), which is possible only away. The job can neither come home
-	  nor be parked, unless the watch has EPOLLET and lacks EPOLLONESHOT, as in Go. The move then
-	  drops the watch and its uncollected event, with a warning; *epoll_ctl*(2) for that file
-	  then fails with EPERM.
+	  nor be parked, unless the move can drop the watch (see "What a move changes").
 
 *Locks*
-	Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free meanwhile. But these
+	Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the move. But these
 	prevent a move:
 
 	- POSIX write locks (F_SETLK, *lockf*(3)) of several of its processes on one file, at home;
 	- an exclusive or write lock on a file that the job has open twice or locks in several ways,
 	  or that is deleted, is not regular, or belongs to the job alone, as in _/dev/shm_;
-	- (!) such a lock that would come home, or such a POSIX lock that would leave home, unless
-	  the file is the user's own and lies on a local disk or tmpfs. No other program may have it
-	  open, not even to wait for the lock, and a mapping may count too;
-	- (!) any POSIX lock of a 32-bit process on a file that it has mapped. A restore ends this
-	  lock, with a warning.
+	- (!) an exclusive or write lock that would come home, or a POSIX write lock that would leave
+	  home, unless the file is the user's own, lies on a local disk or tmpfs, and is open in no other
+	  program. A program that waits for the lock has it open, and a mapping may count too;
+	- (!) any POSIX lock of a 32-bit process on a file that it has mapped.
 
 *Processes and kernel objects*
 	- io_uring, userfaultfd, perf events or a similar descriptor; secret memory or hugetlb pages;
@@ -436,7 +475,7 @@ A job that holds any of the following cannot move; a refused move does not affec
 
 ## The job does not move: What the destination needs
 
-*Has run on a different CPU*
+*Would move to a different CPU*
 	The destination needs the same kind of CPU, with all features of every node on which the job
 	has run. It needs exactly the same registers, because a program reserves space for them when
 	it starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the
@@ -465,18 +504,15 @@ A job that holds any of the following cannot move; a refused move does not affec
 	and other programs use. So a job that declares nearly all of it may wait for ever;
 	*mosixctl explain* then names the node that it avoids.
 
-## The job is slower
+## The job is slower: Files away from home
 
 *Creates many small files*
 	That is much slower away, so balancing keeps such jobs near their files.
 
 *Waits for changes to files*
 	GNU *tail* polls if it starts away, so *tail -F* notices a rotation seconds later.
-	*inotify*(7) events may be late in the first second after a new watch or a move away, and for
-	some seconds on a node with 1,000 jobs.
-
-*Opens a file whose lock is moving to or from home*
-	Up to 256 programs wait until the move has ended; further ones get EPERM.
+	*inotify*(7) events may be late in the first second after a new watch or a move away. On a node
+	with 1,000 jobs, a new watch may get its first events from other nodes some seconds late.
 
 ## Fixed numbers
 
@@ -488,11 +524,12 @@ A job that holds any of the following cannot move; a refused move does not affec
 	  *-d* counts, also in the queue;
 	- 1,000,000 jobs and 1 GiB of their arguments, environments and the like in a home's queue,
 	  and 200,000 jobs and 256 MiB of one user;
-	- 8,192 jobs on a node, by default 100 of them from other homes (_max_ in *mosixd.conf*(5));
-	- no job on a node whose *mosixd*(8) is short of descriptors, or that has more than nine
-	  tenths of _kernel.threads-max_ threads.
+	- 8,192 jobs on a node, by default 100 of them from other homes (_max_ in *mosixd.conf*(5)).
 
-	*mosixctl ps* lists any number of jobs; *top* and *mon* may leave out those beyond 6,000.
+	A node also takes no job while *mosixd*(8) is short of descriptors, or while the machine has more
+	than nine tenths of _kernel.threads-max_ threads.
+
+	*mosixctl ps* lists any number of jobs; *top* and *mon* may leave out those beyond the first 6,000.
 
 *Cost of a job*
 	About 1.5 MiB, six threads and three descriptors of *mosixd* on its node, beside the program.
@@ -501,7 +538,7 @@ A job that holds any of the following cannot move; a refused move does not affec
 *PIDs*
 	Each job of a home has a block of PIDs. With the usual _kernel.pid_max_ of 4194304, it lasts
 	for 114,000 processes and threads if home has no other job, 3,000 beside 100 jobs, and 300
-	beside 1,000. Jobs miss the processes that another job starts after its first 130,000.
+	beside 1,000.
 
 *Watches*
 	Each user can watch 10,000 files and directories on other nodes.
