@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides which jobs of a node stop, go on or are parked when its memory runs out (doc/scheduling.md).
+ * Decides which jobs of a node stop, go on or are parked when memory runs out (doc/scheduling.md).
  * The code is pure; daemon/memory/guard.c measures and acts.
  *
  * Read the node's free memory after each shortage_pause_ms(). While shortage_is_near(), or a job

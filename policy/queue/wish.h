@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What homes and nodes tell each other about the queue (doc/scheduling.md). A home keeps its waiting
- * jobs in a line (line.h) and sends wishes to nodes. A node owns its room (room.h), and answers
- * with grants and reports.
+ * What homes and nodes tell each other about the queue (doc/scheduling.md). A home keeps its
+ * waiting jobs in a line (line.h) and sends wishes to nodes. A node owns its room (room.h), and
+ * answers with grants and reports.
  */
 #ifndef MOSIX_POLICY_QUEUE_WISH_H
 #define MOSIX_POLICY_QUEUE_WISH_H
