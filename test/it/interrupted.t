@@ -47,6 +47,8 @@ interrupt() {
 	wait_for 20 here mosixctl checkpoint "$job" "$aside/saved"
 	nap 0.$((RANDOM % 3))$((RANDOM % 10))
 	here mosixctl kill "-$signal" "$job"
+	# bash can hang in its exit trap if SIGTERM comes between two forks of a pipeline.
+	here timeout 15 mosixctl wait "$job" || [ $? != 124 ] || here mosixctl kill -KILL "$job" || true
 	fails here mosixctl wait "$job"
 	change_the_world
 	job=$(here mosix-run -d -n $node --roll-back --restore "$aside/saved")
