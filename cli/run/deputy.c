@@ -145,8 +145,9 @@ static int wait_started(struct deputy *d, int64_t until, struct err *e)
 		}
 		/* A detached job has no deputy, so the next daemon cannot be asked. */
 		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
-			err_sys(e, r == -EPIPE ? -ECONNRESET : r,
-				"mosixd went away while it started the job");
+			err_set(e, -ECONNRESET, "mosixd went away while it started the job, %s",
+				d->never_ran ? "which has not begun; try again"
+					     : "which may have begun; see 'mosixctl ps'");
 			return RUN_EXIT_FAILED;
 		}
 	}
