@@ -27,7 +27,10 @@ for node in n2 n3; do lab sh $node mosixctl balance -q off; done
 try_or_end "a first job" follow "Run a job"
 
 # shellcheck disable=SC2016
-counted() { lab sh -u alice n1 awk '$3 != NR { print "line " NR ": " $0; exit 1 } END { print NR }' count.log; }
+counted() {
+	lab sh -u alice n1 awk '/^mosix-run: the job has appended/ { next }
+		$3 != ++n { print "line " NR ": " $0; exit 1 } END { print n }' count.log
+}
 has_counted_beyond() { [ "$(counted)" -gt "$1" ]; }
 counts_on_after() {
 	follow "$1"
