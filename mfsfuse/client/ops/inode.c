@@ -221,8 +221,8 @@ static void reply_doubtful(struct call *c, const struct mfs_attr *a)
 	}
 	inode_doubt_pages(c->inode);
 	inode_ref(c->inode);
-	*s = (struct delayed_stat){
-		.task.run = finish_stat, .req = steal_ptr(c->req), .inode = c->inode, .attr = *a};
+	*s = (struct delayed_stat){.task.run = finish_stat, .inode = c->inode, .attr = *a};
+	s->req = steal_ptr(c->req);
 	peer_work(c->peer, TASK_SIZES, &s->task);
 }
 
