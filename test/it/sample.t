@@ -109,14 +109,16 @@ sizes() {
 
 # busy_jobs COUNT: checks that each job has a demand of 1000, however much CPU it gets, and adds a load of 400
 busy_jobs() {
-	local i
+	local i others=400
+	# With sanitizers, the daemons often wait for the node's quarter of a CPU too. Each job's own demand stays exact.
+	[ -z "$sanitizers" ] || others=2400
 	for ((i = 1; i <= $1; i++)); do start "busy$i" sh -c 'while :; do :; done'; done
 	for ((i = 1; i <= $1; i++)); do
 		wait_for 20 within 950 1050 copy_fact n1 "$(job_id "busy$i")" demand
 	done
-	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + 400)) node_fact n1 runnable
-	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + 400)) node_fact n1 leaving
-	wait_for 30 within $((400 * $1 - 40)) $((400 * $1 + 160)) load_of n1
+	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + others)) node_fact n1 runnable
+	wait_for 20 within $((1000 * $1 - 100)) $((1000 * $1 + others)) node_fact n1 leaving
+	wait_for 30 within $((400 * $1 - 40)) $((400 * $1 + others * 2 / 5)) load_of n1
 	# The value is lower if the host cannot give each node its full share.
 	wait_for 10 within 50 270 node_fact n1 busy
 	wait_for 20 within 0 300 node_fact n2 runnable
