@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What homes and nodes tell each other about the queue (doc/scheduling.md). A home keeps its
+ * Homes and nodes exchange these messages about the queue (doc/scheduling.md). A home keeps its
  * waiting jobs in a line (line.h) and sends wishes to nodes. A node owns its room (room.h), and
  * answers with grants and reports.
  */
