@@ -1,0 +1,15 @@
+unit_tests += {
+  'cli_capacity': [[], [dep_cli]],
+  'cli_check': [[], [dep_ctl]],
+  'cli_daemon_client': [[], [dep_cli, dependency('threads')]],
+  'cli_find_program': [[], [dep_deputy]],
+  'cli_human': [[], [dep_cli]],
+  'cli_job_tree': [[], [dep_ctl]],
+  'cli_make': [[], [dep_make]],
+  'cli_mon': [[], [dep_ctl]],
+  'cli_node_list': [[], [dep_cli]],
+  'cli_past_time': [[], [dep_ctl]],
+  'cli_screen': [[], [dep_ctl]],
+  'cli_setup': [[], [dep_ctl]],
+  'cli_user_fd': [[], [dep_deputy]],
+}

@@ -1,0 +1,3 @@
+unit_tests += {
+  'proto_messages': [[], [dep_common]],
+}
