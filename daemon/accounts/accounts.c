@@ -152,12 +152,12 @@ static bool take_entry(void *d, struct unpacker *entry)
 
 static enum meter_state state_after(const struct job *j)
 {
-	return j->returns ? METER_TRY_COUNTED : METER_JOB_COUNTED;
+	return j->end.returns ? METER_TRY_COUNTED : METER_JOB_COUNTED;
 }
 
 static void add_use(struct packer *entry, const struct job *j)
 {
-	const bool counts = !j->returns && !j->spec->parent && !j->spec->ended_job;
+	const bool counts = !j->end.returns && !j->spec->parent && !j->spec->ended_job;
 	struct counters *c = &j->d->counters;
 	size_t count;
 	const struct sum *nodes = meter_close(j, state_after(j), &count);
@@ -210,7 +210,7 @@ void accounts_job_ended(struct job *j)
 	add_use(&entry, j);
 	put_counted(&entry, j);
 	/* A process that has left its root has a copy of the root's spec. */
-	if (j->spec->on_end && *j->spec->on_end && !j->returns && !j->spec->automatic)
+	if (j->spec->on_end && *j->spec->on_end && !j->end.returns && !j->spec->automatic)
 		add_command(&entry, j);
 	write_entry(&entry);
 	(void)FAIL_POINT("accounts/counted");

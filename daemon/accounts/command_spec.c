@@ -33,21 +33,21 @@ struct environment {
 
 enum job_result job_result(const struct job *j)
 {
-	if (j->lost)
+	if (j->end.lost)
 		return JOB_LOST;
-	if (j->timed_out)
+	if (j->queued.timed_out)
 		return JOB_TIMED_OUT;
-	if (WIFSIGNALED((int)j->status))
+	if (WIFSIGNALED((int)j->end.status))
 		return JOB_KILLED;
-	return j->status ? JOB_FAILED : JOB_DONE;
+	return j->end.status ? JOB_FAILED : JOB_DONE;
 }
 
 /* The same as that of mosixctl wait. */
 static int exit_status(const struct job *j)
 {
-	const int status = (int)j->status;
+	const int status = (int)j->end.status;
 
-	if (j->lost)
+	if (j->end.lost)
 		return EXIT_FAILED;
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
@@ -87,9 +87,10 @@ static void fill_environment(struct environment *env, const struct job *j)
 	set(env, "MOSIX_COMMAND=%s", j->command);
 	set(env, "MOSIX_STATE=%s", job_result_names[job_result(j)]);
 	set(env, "MOSIX_STATUS=%d", exit_status(j));
-	set(env, "MOSIX_REASON=%s", j->end_reason);
+	set(env, "MOSIX_REASON=%s", j->end.reason);
 	set(env, "MOSIX_LAST_NODE=%s", j->copy.node ? node_title(j->d, j->copy.node) : "");
-	set(env, "MOSIX_CPU_SECONDS=%.3f", (double)(j->earlier_cpu_usec + j->cpu_usec) / 1e6);
+	set(env, "MOSIX_CPU_SECONDS=%.3f",
+	    (double)(j->usage.earlier_cpu_usec + j->usage.cpu_usec) / 1e6);
 	set(env, "MOSIX_OUTPUT=%.*s", (int)s->output.len,
 	    s->output.len ? (char *)s->output.data : "");
 }

@@ -74,12 +74,12 @@ static void advance(struct meter *m, const struct job *j, uint64_t rss)
 		m->gen = j->copy.gen;
 		m->cpu_usec = m->rss = 0;
 	}
-	if (j->cpu_usec > m->cpu_usec) {
-		s->cpu_usec += j->cpu_usec - m->cpu_usec;
-		m->cpu_usec = j->cpu_usec;
+	if (j->usage.cpu_usec > m->cpu_usec) {
+		s->cpu_usec += j->usage.cpu_usec - m->cpu_usec;
+		m->cpu_usec = j->usage.cpu_usec;
 	}
 	/* Nobody knows how long a lost job has lived after its last report. */
-	if (!j->lost)
+	if (!j->end.lost)
 		s->memory_byte_seconds +=
 			(double)(m->rss ? m->rss : rss) * (double)(now - m->until_usec) / 1e6;
 	m->until_usec = now;
@@ -92,7 +92,7 @@ void meters_job_measured(struct job *j)
 
 	if (!m || m->state != METER_RUNS)
 		return;
-	advance(m, j, j->rss);
+	advance(m, j, j->usage.rss);
 	if (m->until_usec - m->saved_usec > SAVE_USEC)
 		(void)job_write_record(j);
 }
@@ -184,7 +184,7 @@ const struct sum *meter_close(const struct job *j, enum meter_state state, size_
 		return NULL;
 	m->state = state;
 	/* A job that has ended before its first report has only its peak. */
-	advance(m, j, j->max_rss);
+	advance(m, j, j->end.max_rss);
 	for (size_t i = 0; was_counted && i < m->count; i++)
 		m->nodes[i] = (struct sum){.uid = j->spec->uid, .node = m->nodes[i].node};
 	*ret_count = m->count;

@@ -135,7 +135,8 @@ static bool has_cpu_for_child(const struct node *n, const struct job *j)
 static bool has_waiting_processes(const struct job *j)
 {
 	/* One of the processes is mosix-init. */
-	return j->processes > 2 && job_is_active(j) && j->demand >= MAX(j->used, TASK) + HALF_TASK;
+	return j->usage.processes > 2 && job_is_active(j) &&
+	       j->usage.demand >= MAX(j->usage.used, TASK) + HALF_TASK;
 }
 
 /* Returns true if @j could have been started with --spread, and might gain by it. */
@@ -193,15 +194,15 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = (char *)FROZEN;
 	if (is_root)
 		reasons[a.n_reasons++] = (char *)ROOT;
-	if (is_root && *j->tied)
-		reasons[a.n_reasons++] = j->tied;
+	if (is_root && *j->split.tied)
+		reasons[a.n_reasons++] = j->split.tied;
 	stranded = j && !is_root && is_stranded(j, &e);
 	if (stranded)
 		reasons[a.n_reasons++] = e.text;
 	for (size_t i = 0; !is_root && i < m->n_reasons; i++)
 		reasons[a.n_reasons++] = m->reasons[i];
-	if (j && j->move_problem) {
-		err_set(&problem, 0, "The last try to move it failed: %s", j->move_problem);
+	if (j && j->move.problem) {
+		err_set(&problem, 0, "The last try to move it failed: %s", j->move.problem);
 		reasons[a.n_reasons++] = problem.text;
 	}
 	if (j && describe_pull(j, &pull))

@@ -203,12 +203,12 @@ static void add_job_usage(Mosix__JobRow *row, const struct job *j)
 	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
 
 	row->has_demand = row->has_used = row->has_processes = true;
-	row->demand = j->demand;
-	row->used = j->used;
-	row->processes = j->processes;
+	row->demand = j->usage.demand;
+	row->used = j->usage.used;
+	row->processes = j->usage.processes;
 	row->has_net_bytes = row->has_net_rate = true;
-	row->net_bytes = j->earlier_net_bytes + j->net_bytes;
-	row->net_rate = j->net_rate;
+	row->net_bytes = j->usage.earlier_net_bytes + j->usage.net_bytes;
+	row->net_rate = j->usage.net_rate;
 	if (!info)
 		return;
 	row->has_memory_total = true;
@@ -239,9 +239,9 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->uid = j->spec->uid;
 	row->node = job_is_parked(j) ? 0 : j->copy.node;
 	row->state = (char *)job_state_name(j);
-	row->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
-	row->rss = j->rss;
-	row->moves = j->move_count;
+	row->cpu_usec = j->usage.earlier_cpu_usec + j->usage.cpu_usec;
+	row->rss = j->usage.rss;
+	row->moves = j->move.count;
 	row->name = j->spec->name;
 	row->command = j->command;
 	row->started = j->start_time;
@@ -271,13 +271,13 @@ static void add_job(struct job_rows *rs, struct job *j)
 
 static void sum_into_root(Mosix__JobRow *root, const struct job *child)
 {
-	root->cpu_usec += child->earlier_cpu_usec + child->cpu_usec;
-	root->rss += child->rss;
-	root->demand += child->demand;
-	root->used += child->used;
-	root->processes += child->processes;
-	root->net_bytes += child->earlier_net_bytes + child->net_bytes;
-	root->net_rate += child->net_rate;
+	root->cpu_usec += child->usage.earlier_cpu_usec + child->usage.cpu_usec;
+	root->rss += child->usage.rss;
+	root->demand += child->usage.demand;
+	root->used += child->usage.used;
+	root->processes += child->usage.processes;
+	root->net_bytes += child->usage.earlier_net_bytes + child->usage.net_bytes;
+	root->net_rate += child->usage.net_rate;
 }
 
 static bool is_listed(const struct job_rows *rs, const struct job *j)

@@ -85,7 +85,7 @@ static void do_migrate(struct job *j, const struct requester *who, const Mosix__
 		job_resume_for_user(j, target, who);
 		return;
 	}
-	if (target->number == j->copy.node && !j->move) {
+	if (target->number == j->copy.node && !j->move.arbiter) {
 		char text[160];
 
 		snprintf(text, sizeof(text), "It is on %s already", node_title(d, target->number));

@@ -113,10 +113,10 @@ static void count_jobs(struct mosixd *d, struct evacuation *w)
 		if (!is_away(w, j))
 			continue;
 		w->left++;
-		if (j->bring_tries < TRIES_MAX || j->moving || j->queued_move)
+		if (j->move.bring_tries < TRIES_MAX || j->moving || j->move.queued)
 			continue;
 		w->stuck++;
-		add_staying_job(w, j->id, true, j->bring_problem);
+		add_staying_job(w, j->id, true, j->move.bring_problem);
 	}
 }
 
@@ -250,10 +250,10 @@ static void bring_one(struct job *j)
 	const struct requester who = {.by_daemon = true, .brings_home = true};
 	struct err e;
 
-	j->bring_tries++;
+	j->move.bring_tries++;
 	if (move_start(j, nodes_find(j->d, j->d->config.self), &who, &e) >= 0)
 		return;
-	snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", e.text);
+	snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%.150s", e.text);
 }
 
 static bool can_overlap(const struct job *j, unsigned int count, uint64_t bytes)
@@ -271,16 +271,16 @@ static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 	uint64_t bytes = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (!(j->moving || j->queued_move) || !is_away(w, j))
+		if (!(j->moving || j->move.queued) || !is_away(w, j))
 			continue;
 		moving++;
-		bytes += j->rss;
+		bytes += j->usage.rss;
 	}
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (!is_away(w, j) || j->moving || j->move || j->queued_move ||
-		    j->bring_tries >= TRIES_MAX)
+		if (!is_away(w, j) || j->moving || j->move.arbiter || j->move.queued ||
+		    j->move.bring_tries >= TRIES_MAX)
 			continue;
-		bytes += j->rss;
+		bytes += j->usage.rss;
 		if (++moving > 1 && !can_overlap(j, moving, bytes))
 			return;
 		bring_one(j);
@@ -367,7 +367,7 @@ void evacuation_start(struct mosixd *d, const struct requester *who, const Mosix
 		return;
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
 		if (m->op == MOSIX__REQUEST_OP__OP_BRING && is_away(w, j))
-			j->bring_tries = 0;
+			j->move.bring_tries = 0;
 	if (m->op != MOSIX__REQUEST_OP__OP_BRING)
 		balancer_clear_pauses(d);
 	count_remaining(d, w);

@@ -145,15 +145,16 @@ struct subscriptions {
 	void (*job_loaded)(struct job *j, const struct Mosix__JobRecord *record);
 	/* The job's record is written: its node or state may have changed. */
 	void (*job_recorded)(struct job *j);
-	/* The job's copy has reported j->cpu_usec, and perhaps j->rss. */
+	/* The job's copy has reported j->usage.cpu_usec, and perhaps j->usage.rss. */
 	void (*job_measured)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
-	/* The end of @j is about to be recorded. Subscribers may change its status and j->returns.
+	/* The end of @j is about to be recorded. Subscribers may change its status and
+	 * j->end.returns.
 	 */
 	void (*job_ending)(struct job *j);
 	/*
-	 * A try of @j has ended, is lost or could not start; j->returns says whether another
+	 * A try of @j has ended, is lost or could not start; j->end.returns says whether another
 	 * follows. Never frees @j.
 	 */
 	void (*job_ended)(struct job *j);

@@ -46,15 +46,15 @@ void job_send_ended(struct job *j)
 	m.has_job = m.has_gen = m.has_status = m.has_lost = true;
 	m.job = j->id;
 	m.gen = j->copy.gen;
-	m.status = j->status;
+	m.status = j->end.status;
 	/* An older deputy would wait for the rest of a parked job's output. */
-	m.has_parked = m.parked = !j->copy.node && !j->lost;
-	m.lost = j->lost || m.parked;
+	m.has_parked = m.parked = !j->copy.node && !j->end.lost;
+	m.lost = j->end.lost || m.parked;
 	m.has_cpu_usec = m.has_max_rss = true;
-	m.cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
-	m.max_rss = j->max_rss;
+	m.cpu_usec = j->usage.earlier_cpu_usec + j->usage.cpu_usec;
+	m.max_rss = j->end.max_rss;
 	m.has_pulled = m.pulled = j->pull.successes || j->pull.refusals;
-	m.text = j->end_reason[0] ? j->end_reason : NULL;
+	m.text = j->end.reason[0] ? j->end.reason : NULL;
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_ENDED, &m.base, -1);
 }
 
@@ -62,11 +62,11 @@ static void log_end(const struct job *j)
 {
 	if (j->spec->split && j->copy.gen == 1)
 		return; /* its process goes on in the root */
-	if (j->lost)
-		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
+	if (j->end.lost)
+		log_warn("Job %s is lost: %s", jobid_str(j->id).s, j->end.reason);
 	else if (!j->spec->automatic)
 		log_info("Job %s has ended: it %s", jobid_str(j->id).s,
-			 wait_status_text((int)j->status).s);
+			 wait_status_text((int)j->end.status).s);
 }
 
 /* A child's deputy prints this inside the root, whose output may go nowhere. */
@@ -76,15 +76,15 @@ static void keep_end_for_root(const struct job *j)
 
 	if (!j->spec->parent || j->killed || (j->spec->split && j->copy.gen == 1))
 		return;
-	err_set(&e, 0, "job %s is lost: %s", jobid_str(j->id).s, j->end_reason);
-	notices_keep(j, j->lost ? e.text : j->end_reason);
+	err_set(&e, 0, "job %s is lost: %s", jobid_str(j->id).s, j->end.reason);
+	notices_keep(j, j->end.lost ? e.text : j->end.reason);
 }
 
 void job_archive_end(struct job *j)
 {
-	if (j->spec->detach && !j->returns && ended_jobs_add(j))
-		j->pending_writes++;
-	else if (!j->pending_writes)
+	if (j->spec->detach && !j->end.returns && ended_jobs_add(j))
+		j->record.pending_writes++;
+	else if (!j->record.pending_writes)
 		job_forget(j);
 }
 
@@ -117,15 +117,15 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	/* job_begin() will have to know that the record is missing. */
 	if (j && r < 0 && j->spec->queue && j->network.awaits)
 		return false;
-	if (!j || j->pending_writes < writes)
+	if (!j || j->record.pending_writes < writes)
 		return true;
-	j->pending_writes -= writes;
-	if (j->pending_writes)
+	j->record.pending_writes -= writes;
+	if (j->record.pending_writes)
 		return true;
 	parking_review(j);
-	if (j->start_unconfirmed)
+	if (j->record.withholds_start)
 		job_send_start_result(j, 0, NULL);
-	j->start_unconfirmed = false;
+	j->record.withholds_start = false;
 	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		job_forget(j);
 	else if (j->queued.awaits_record)
@@ -135,16 +135,16 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 
 static void add_warning(struct job *j, const char *text)
 {
-	const size_t len = strlen(j->end_reason);
+	const size_t len = strlen(j->end.reason);
 
-	snprintf(j->end_reason + len, sizeof(j->end_reason) - len, "%s%s", len ? "; also, " : "",
+	snprintf(j->end.reason + len, sizeof(j->end.reason) - len, "%s%s", len ? "; also, " : "",
 		 text);
 }
 
 /* A shell reports the SIGILL of its last command by its exit status. */
 static void explain_sigill(struct job *j)
 {
-	const int status = (int)j->status;
+	const int status = (int)j->end.status;
 	const bool is_sigill = WIFSIGNALED(status) ? WTERMSIG(status) == SIGILL
 						   : WEXITSTATUS(status) == 128 + SIGILL;
 	char list[CPU_LIST_MAX];
@@ -174,7 +174,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		job_started(j);
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING) {
 		j->never_ran |= j->queued.awaits_record;
-		j->lost = j->spec->queue && !j->never_ran && !j->killed;
+		j->end.lost = j->spec->queue && !j->never_ran && !j->killed;
 		job_start_failed(j, EXIT_FAILED, m && m->text ? m->text : text);
 		return;
 	}
@@ -183,29 +183,29 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		return;
 	job_search_end(j);
 	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
-	j->status = m ? m->status : SIGKILL;
-	j->lost = !m || m->lost;
-	j->max_rss = m ? m->max_rss : 0;
+	j->end.status = m ? m->status : SIGKILL;
+	j->end.lost = !m || m->lost;
+	j->end.max_rss = m ? m->max_rss : 0;
 	if (m && m->cpu_usec)
-		j->cpu_usec = m->cpu_usec;
-	snprintf(j->end_reason, sizeof(j->end_reason), "%s",
-		 m && m->text      ? m->text
-		 : j->lost && text ? text
-				   : "");
+		j->usage.cpu_usec = m->cpu_usec;
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s",
+		 m && m->text          ? m->text
+		 : j->end.lost && text ? text
+				       : "");
 	explain_sigill(j);
-	if (job_pids_spend(j, m ? m->last_pid : 0) && !j->lost)
+	if (job_pids_spend(j, m ? m->last_pid : 0) && !j->end.lost)
 		add_warning(j,
 			    "the job has outgrown its block of PIDs, so some of its processes have "
 			    "had the same PIDs as those of your other jobs");
 	PUBLISH(j->d, job_ending, j);
-	j->end_saved = job_write_record(j) >= 0;
-	if (!j->end_saved)
+	j->record.has_end = job_write_record(j) >= 0;
+	if (!j->record.has_end)
 		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
 	family_note_end(j);
 	keep_end_for_root(j);
 	log_end(j);
 	job_send_ended(j);
-	if (!j->returns)
+	if (!j->end.returns)
 		job_waiters_notify(j);
 	PUBLISH(j->d, job_ended, j);
 	/* Without a live deputy, no acknowledgement will come. */
@@ -219,7 +219,7 @@ static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 {
 	if (m->gen != j->copy.gen || !m->cpu_usec)
 		return;
-	j->cpu_usec = m->cpu_usec;
+	j->usage.cpu_usec = m->cpu_usec;
 	/* The job may go on in a new copy. */
 	if (m->lost || m->parking)
 		PUBLISH(j->d, job_measured, j);
@@ -232,15 +232,15 @@ bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
 	/* The end of another copy is not the job's. */
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->copy.node != from)
 		return true;
-	if (!j->end_saved)
-		j->end_saved = job_write_record(j) >= 0;
-	j->end_unacked = !j->end_saved || j->pending_writes;
-	return !j->end_unacked;
+	if (!j->record.has_end)
+		j->record.has_end = job_write_record(j) >= 0;
+	j->record.withholds_ack = !j->record.has_end || j->record.pending_writes;
+	return !j->record.withholds_ack;
 }
 
 void job_release_end(const struct job *j)
 {
-	if (j->end_unacked)
+	if (j->record.withholds_ack)
 		jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, j->id,
 			      j->copy.gen);
 }
@@ -255,7 +255,7 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	j = jobs_find(d, m->job);
 	if (j) {
 		note_cpu_time(j, m);
-		if (j->move)
+		if (j->move.arbiter)
 			PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
 		else if (j->copy.gen == m->gen && j->copy.node == from)
 			job_end(j, m, NULL);
@@ -273,19 +273,19 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 
 	if (!j || j->copy.gen != m->gen || j->copy.node != from)
 		return 0;
-	j->cpu_usec = m->cpu_usec;
+	j->usage.cpu_usec = m->cpu_usec;
 	if (!m->only_cpu)
-		j->rss = m->rss;
+		j->usage.rss = m->rss;
 	PUBLISH(d, job_measured, j);
 	if (m->only_cpu)
 		return 0;
 	j->stopped = m->stopped;
 	j->awaits_memory = m->awaits_memory;
-	j->demand = m->demand;
-	j->used = m->used;
-	j->processes = m->processes;
-	j->net_bytes = m->net_bytes;
-	j->net_rate = m->net_rate;
+	j->usage.demand = m->demand;
+	j->usage.used = m->used;
+	j->usage.processes = m->processes;
+	j->usage.net_bytes = m->net_bytes;
+	j->usage.net_rate = m->net_rate;
 	former_job_note_running(j);
 	return 0;
 }

@@ -218,17 +218,17 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 	m->state = MOSIX__JOB_STATE__JOB_ENDED;
 	m->node = j->copy.node;
 	m->command = (char *)j->command;
-	m->status = j->status;
-	m->lost = j->lost;
-	m->has_timed_out = m->timed_out = j->timed_out;
-	m->text = (char *)j->end_reason;
+	m->status = j->end.status;
+	m->lost = j->end.lost;
+	m->has_timed_out = m->timed_out = j->queued.timed_out;
+	m->text = (char *)j->end.reason;
 	m->n_notices = notices_of(j->id, &m->notices);
 	m->started = j->start_time;
 	m->start_node = j->start_node;
-	m->moves = j->move_count;
-	m->cpu_usec = j->earlier_cpu_usec + j->cpu_usec;
-	m->has_max_rss = j->max_rss != 0;
-	m->max_rss = j->max_rss;
+	m->moves = j->move.count;
+	m->cpu_usec = j->usage.earlier_cpu_usec + j->usage.cpu_usec;
+	m->has_max_rss = j->end.max_rss != 0;
+	m->max_rss = j->end.max_rss;
 	m->uid = j->spec->uid;
 	m->name = j->spec->name;
 	m->ended = (uint64_t)time(NULL);
@@ -253,7 +253,7 @@ bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text)
 
 	if (x && notices_append(&x->record->notices, &x->record->n_notices, text) &&
 	    job_store_write(d, job, &x->record->base) == 0 && j)
-		j->pending_writes++;
+		j->record.pending_writes++;
 	return x;
 }
 
@@ -382,7 +382,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	} else if (s) {
 		m = record_of_status(s);
 		reply_ended(d, who, &m);
-	} else if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->returns) {
+	} else if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->end.returns) {
 		/* Its deputy is still busy with the output. */
 		fill_end_record(&m, j);
 		reply_ended(d, who, &m);

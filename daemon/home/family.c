@@ -176,8 +176,8 @@ void family_note_end(const struct job *j)
 
 	if (!root)
 		return;
-	root->earlier_cpu_usec += j->earlier_cpu_usec + j->cpu_usec;
-	root->earlier_net_bytes += j->earlier_net_bytes + j->net_bytes;
+	root->usage.earlier_cpu_usec += j->usage.earlier_cpu_usec + j->usage.cpu_usec;
+	root->usage.earlier_net_bytes += j->usage.earlier_net_bytes + j->usage.net_bytes;
 }
 
 /* ------------------------------------------------------------------------------- stayers */

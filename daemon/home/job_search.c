@@ -186,14 +186,14 @@ static void adopt_move(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	if (!h->move || !h->other)
 		return;
-	j->move_phase = h->source ? HANDOVER_PHASE_PREPARING : HANDOVER_PHASE_COMMIT;
-	j->move_ref = (struct handover_ref){
+	j->move.phase = h->source ? HANDOVER_PHASE_PREPARING : HANDOVER_PHASE_COMMIT;
+	j->move.ref = (struct handover_ref){
 		.move = h->move,
 		.job = j->id,
 		.gen = h->source ? h->gen + 1 : h->gen,
 	};
-	j->move_source = h->source ? node : h->other;
-	j->move_destination = h->source ? h->other : node;
+	j->move.source = h->source ? node : h->other;
+	j->move.destination = h->source ? h->other : node;
 	if (!h->source)
 		j->copy.move = h->move;
 }
@@ -231,7 +231,7 @@ static bool try_finish_search(struct job *j, uint32_t from)
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
-	if (j->move_phase != HANDOVER_PHASE_NONE)
+	if (j->move.phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
 	for (unsigned int k = 0; k < r.count; k++) {
 		if (r.copies[k].node != from)
@@ -269,7 +269,7 @@ void job_search_begin(struct job *j)
 	r->record = j->copy;
 	j->copy.gen = 0;
 	j->copy.move = 0;
-	j->move_phase = HANDOVER_PHASE_NONE;
+	j->move.phase = HANDOVER_PHASE_NONE;
 	j->search = r;
 	j->d->jobs->search_count++;
 	log_info("Job %s was on %s before this node's restart", jobid_str(j->id).s,

@@ -90,7 +90,7 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 	j->d = d;
 	j->id = id;
 	j->copy.job = id;
-	j->deputy.pidfd = j->bundle = -1;
+	j->deputy.pidfd = j->start.bundle = -1;
 	HASH_ADD(hh, d->jobs->table, id, sizeof(j->id), j);
 	return j;
 }
@@ -125,15 +125,15 @@ void job_drop(struct job *j)
 	job_charge_bytes(j, 0);
 	HASH_DEL(j->d->jobs->table, j);
 	ev_io_stop(j->d->loop, &j->deputy_died);
-	ev_timer_stop(j->d->loop, &j->start_timer);
+	ev_timer_stop(j->d->loop, &j->start.timer);
 	process_close(&j->deputy);
 	if (j->client)
 		j->client->job = NULL;
-	fd_close(j->bundle);
+	fd_close(j->start.bundle);
 	msg_free(j->spec);
 	decisions_done(j);
-	free(j->move_request);
-	free(j->move_problem);
+	free(j->move.request);
+	free(j->move.problem);
 	checkpoints_done(j);
 	cpu_done(&j->cpu_features);
 	free(j);
@@ -143,7 +143,7 @@ void job_remove_if_over(struct job *j)
 {
 	int r;
 
-	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || !j->deputy_done || j->move)
+	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || !j->deputy_done || j->move.arbiter)
 		return;
 	if (j->spec->parent)
 		witness_set_root(j->id, 0);
@@ -167,14 +167,14 @@ void job_forget(struct job *j)
 static void fill_move(Mosix__JobRecord *m, const struct job *j)
 {
 	m->has_phase = true;
-	m->phase = j->move_phase;
-	if (j->move_phase == HANDOVER_PHASE_NONE)
+	m->phase = j->move.phase;
+	if (j->move.phase == HANDOVER_PHASE_NONE)
 		return;
 	m->has_move = m->has_move_gen = m->has_source = m->has_destination = true;
-	m->move = j->move_ref.move;
-	m->move_gen = j->move_ref.gen;
-	m->source = j->move_source;
-	m->destination = j->move_destination;
+	m->move = j->move.ref.move;
+	m->move_gen = j->move.ref.gen;
+	m->source = j->move.source;
+	m->destination = j->move.destination;
 }
 
 static void fill_record(Mosix__JobRecord *m, const struct job *j)
@@ -193,9 +193,9 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->deputy_start = j->deputy.start;
 	m->killed = j->killed;
 	m->has_status = m->has_lost = true;
-	m->status = j->status;
-	m->lost = j->lost;
-	m->text = (char *)j->end_reason;
+	m->status = j->end.status;
+	m->lost = j->end.lost;
+	m->text = (char *)j->end.reason;
 	m->has_started = m->has_start_node = m->has_moves = m->has_cpu_usec = true;
 	m->has_born_usec = true;
 	m->started = j->start_time;
@@ -203,13 +203,13 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_stops_until_usec = j->checkpoints.stops_until_usec != 0;
 	m->stops_until_usec = j->checkpoints.stops_until_usec;
 	m->start_node = j->start_node;
-	m->moves = j->move_count;
-	m->cpu_usec = j->earlier_cpu_usec;
+	m->moves = j->move.count;
+	m->cpu_usec = j->usage.earlier_cpu_usec;
 	m->has_max_rss = m->has_last_cpu_usec = j->state == MOSIX__JOB_STATE__JOB_ENDED;
-	m->max_rss = j->max_rss;
-	m->last_cpu_usec = j->cpu_usec;
+	m->max_rss = j->end.max_rss;
+	m->last_cpu_usec = j->usage.cpu_usec;
 	m->has_net_bytes = true;
-	m->net_bytes = j->earlier_net_bytes;
+	m->net_bytes = j->usage.earlier_net_bytes;
 	m->has_xfeatures = true;
 	m->xfeatures = j->cpu_features.xfeatures;
 	m->has_xsave_size = true;
@@ -217,14 +217,14 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->n_cpu_flags = j->cpu_features.flag_count;
 	m->cpu_flags = j->cpu_features.flags;
 	m->has_signal_seq = m->has_signals = true;
-	m->signal_seq = j->signal_seq;
-	m->signals.data = (uint8_t *)j->signals;
-	m->signals.len = j->signal_count;
-	m->has_signals_to_all = j->signals_to_all != 0;
-	m->signals_to_all = j->signals_to_all;
+	m->signal_seq = j->signals.seq;
+	m->signals.data = (uint8_t *)j->signals.list;
+	m->signals.len = j->signals.count;
+	m->has_signals_to_all = j->signals.to_all != 0;
+	m->signals_to_all = j->signals.to_all;
 	m->has_frozen = true;
 	m->frozen = j->frozen;
-	m->has_returns = m->returns = j->returns;
+	m->has_returns = m->returns = j->end.returns;
 	m->has_node_journal = j->queued.node_journal != 0;
 	m->node_journal = j->queued.node_journal;
 	fill_move(m, j);
@@ -252,7 +252,7 @@ int job_write_record(struct job *j)
 	/* ended_jobs_add() writes the last record of a detached job. */
 	if (j->spec->detach && j->state != MOSIX__JOB_STATE__JOB_ENDED &&
 	    job_store_write(j->d, j->id, &m.base) == 0)
-		j->pending_writes++;
+		j->record.pending_writes++;
 	/*
 	 * Keep a job that is being searched for out of the journal, so a new daemon searches too.
 	 */
@@ -266,12 +266,12 @@ static void load_move(struct job *j, const Mosix__JobRecord *m)
 {
 	if (m->phase != HANDOVER_PHASE_PREPARING && m->phase != HANDOVER_PHASE_COMMIT)
 		return;
-	j->move_phase = (enum handover_phase)m->phase;
-	j->move_ref.job = m->job;
-	j->move_ref.move = m->move;
-	j->move_ref.gen = m->move_gen;
-	j->move_source = m->source;
-	j->move_destination = m->destination;
+	j->move.phase = (enum handover_phase)m->phase;
+	j->move.ref.job = m->job;
+	j->move.ref.move = m->move;
+	j->move.ref.gen = m->move_gen;
+	j->move.source = m->source;
+	j->move.destination = m->destination;
 }
 
 /*
@@ -297,28 +297,28 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->deputy.pid = m->deputy_pid;
 	j->deputy.start = m->deputy_start;
 	j->killed = m->killed;
-	j->status = m->status;
-	j->lost = m->lost;
-	snprintf(j->end_reason, sizeof(j->end_reason), "%s", m->text ? m->text : "");
+	j->end.status = m->status;
+	j->end.lost = m->lost;
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s", m->text ? m->text : "");
 	j->start_time = m->started;
 	j->born_usec = job_record_born_usec(m);
 	j->checkpoints.stops_until_usec = m->has_born_usec ? m->stops_until_usec : 0;
 	j->start_node = m->start_node;
-	j->move_count = m->moves;
-	j->earlier_cpu_usec = m->cpu_usec;
-	j->cpu_usec = m->last_cpu_usec;
-	j->max_rss = m->max_rss;
-	j->earlier_net_bytes = m->net_bytes;
+	j->move.count = m->moves;
+	j->usage.earlier_cpu_usec = m->cpu_usec;
+	j->usage.cpu_usec = m->last_cpu_usec;
+	j->end.max_rss = m->max_rss;
+	j->usage.earlier_net_bytes = m->net_bytes;
 	j->frozen = m->frozen;
-	j->returns = m->returns;
+	j->end.returns = m->returns;
 	j->queued.node_journal = m->node_journal;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
 		return;
-	j->signal_seq = m->signal_seq;
-	j->signal_count = (unsigned int)m->signals.len;
-	j->signals_to_all = m->signals_to_all;
-	if (j->signal_count)
-		memcpy(j->signals, m->signals.data, j->signal_count);
+	j->signals.seq = m->signal_seq;
+	j->signals.count = (unsigned int)m->signals.len;
+	j->signals.to_all = m->signals_to_all;
+	if (j->signals.count)
+		memcpy(j->signals.list, m->signals.data, j->signals.count);
 }
 
 static void load_record(void *arg, void *message)
@@ -340,7 +340,7 @@ static void load_record(void *arg, void *message)
 		return;
 	}
 	j->spec = spec;
-	j->start_epoch = UINT64_MAX;
+	j->start.epoch = UINT64_MAX;
 	load_fields(j, m);
 	load_move(j, m);
 	job_pids_note(j);
@@ -435,7 +435,7 @@ static void resume_after_restart(struct job *j)
 
 	if (j->search)
 		return;
-	if (j->move_phase != HANDOVER_PHASE_NONE)
+	if (j->move.phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
 	if (!j->deputy.pid && !j->spec->detach) {
 		job_kill(j, "it has no deputy");

@@ -67,14 +67,95 @@ struct job_pull {
 	uint32_t missed_gen;         /* the last copy of whose stray datagrams the user was told */
 };
 
-/* Home keeps this state for a job of the queue, and for one with a time limit. */
+/* daemon/queue/ keeps this state for a job of the queue, and for one with a time limit. */
 struct job_queued {
 	uint64_t grant;        /* serial of the room in which it starts */
 	uint64_t node_journal; /* NodeInfo.journal of that node */
 	bool awaits_record;    /* its GuestStart waits until its record is written */
 	bool own_fault;        /* its start has failed, and would on any node */
+	bool timed_out;        /* its time limit has passed */
 	uint64_t ran_ms;       /* what counts against its time limit, */
 	int64_t counted_ms;    /* up to this time of clock_ms(); 0 = its start */
+};
+
+/* What daemon/home/start/ needs until the job runs. */
+struct job_start {
+	size_t spec_bytes;     /* size of argv and envp; 0 unless the job is starting */
+	int bundle;            /* its real descriptors, until its guest has them; or -1 */
+	uint64_t epoch;        /* of the node's link when GuestStart was sent */
+	struct ev_timer timer; /* kills the job if it does not start in time */
+	struct {
+		uint64_t epoch;
+		unsigned int seconds;
+	} wait;             /* for how long that link to its node has been up meanwhile */
+	bool lacked_memory; /* its node did not have the declared memory */
+};
+
+/* How the node of a starting job was chosen. */
+struct job_placement {
+	bool by_policy;        /* balancing chose the node, so home may try another */
+	bool best;             /* mosix-run --best: choose the best node even if home is idle */
+	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
+	uint8_t retries;       /* how often it was placed again */
+	uint32_t claimed_load; /* the load that home assumes its node to have */
+};
+
+/* daemon/moves/split.c keeps this state for the members of a family. */
+struct job_split {
+	uint32_t target; /* the node for a borrowed process, until the move begins */
+	bool skips_rounds;
+	char tied[200]; /* of a root: the latest SplitRequest.tied */
+};
+
+/* The signals that the copy has not acknowledged (signals.c). */
+struct job_signals {
+	uint64_t seq; /* number of the newest signal */
+	unsigned int count;
+	unsigned int held; /* the newest ones, which wait for a barrier of /mfs */
+	uint8_t list[JOB_SIGNALS_MAX];
+	uint64_t to_all; /* bit i: list[i] is for all processes */
+};
+
+/* daemon/moves/ keeps this state. */
+struct job_move {
+	struct move *arbiter;         /* of the move under way, or NULL */
+	uint64_t number;              /* of that move; 0 = none */
+	struct move_request *request; /* the move that balancing requested, or NULL */
+	struct queued_move *queued;   /* the next move; waits for this one or for a link */
+	char *problem;                /* why the last move failed, or NULL */
+	uint32_t count;               /* committed moves */
+	uint8_t bring_tries;          /* attempts to bring the job home */
+	char bring_problem[160];      /* why the last attempt failed */
+
+	/* The move as the journal records it. */
+	enum handover_phase phase;
+	struct handover_ref ref;
+	uint32_t source, destination;
+};
+
+/* The last report of the current copy (GuestStats), and the totals of the earlier copies. */
+struct job_usage {
+	uint64_t cpu_usec, rss;           /* rss in bytes */
+	uint32_t demand, used, processes; /* demand: runnable tasks, used: CPUs; both in 1/1000 */
+	uint64_t net_bytes, net_rate;     /* TCP traffic; the rate in bytes/s */
+	uint64_t earlier_cpu_usec, earlier_net_bytes;
+};
+
+/* How the job has ended. */
+struct job_end {
+	uint32_t status;      /* as from wait(2) */
+	uint64_t max_rss;     /* bytes */
+	bool lost;            /* it has no exit status, as when its node died */
+	bool returns;         /* it goes back into the queue */
+	char reason[ERR_MAX]; /* why it was lost or did not start, or a warning */
+};
+
+/* The state of the job's record (record.h), and the answers that wait for it. */
+struct job_record {
+	unsigned int pending_writes; /* to disk (job_store.h) */
+	bool has_end;                /* the journal has recorded the end */
+	bool withholds_start;        /* JobStartResult waits until the record is on disk */
+	bool withholds_ack;          /* the guest keeps its report until the end is recorded */
 };
 
 struct job {
@@ -87,83 +168,36 @@ struct job {
 	 */
 	struct handover_job copy;
 	Mosix__JobSpec *spec; /* argv and envp are freed once the job has started */
-	size_t spec_bytes;    /* size of argv and envp; 0 unless the job is starting */
-	int bundle;           /* its real descriptors, until its guest has them; or -1 */
 	char command[256];
+	uint64_t start_time;     /* seconds since the epoch */
+	int64_t born_usec;       /* the same, by clock_usec() */
+	uint32_t start_node;     /* the node on which it started */
+	struct cpu cpu_features; /* union of the features of all nodes where it has run */
+
 	struct process deputy; /* pid 0 = detached */
 	struct ev_io deputy_died;
 	struct client *client; /* the deputy's connection; NULL while disconnected */
-	bool killed;           /* the job must end */
 	bool job_link_up;      /* the job link between deputy and guest has a path */
-	bool deputy_done;      /* no deputy waits for its end any longer */
-	uint64_t start_epoch;  /* epoch of the node's link when GuestStart was sent */
 	struct input_relay input;
-	struct ev_timer start_timer; /* kills the job if it does not start in time */
-	struct {
-		uint64_t epoch;
-		unsigned int seconds;
-	} start_wait;              /* for how long that link to its node has been up meanwhile */
-	uint64_t signal_seq;       /* number of the newest signal */
-	unsigned int signal_count; /* signals that the copy has not acknowledged */
-	unsigned int signals_held; /* the newest of those, which wait for a barrier of /mfs */
-	uint8_t signals[JOB_SIGNALS_MAX]; /* the unacknowledged signals */
-	uint64_t signals_to_all;          /* bit i: signals[i] is for all processes */
 
-	struct move *move;                 /* the move that home arbitrates now, or NULL */
-	uint64_t move_number;              /* of that move; 0 = none */
-	bool moving;                       /* that move has not yet decided where the job runs */
-	struct move_request *move_request; /* the move that balancing requested, or NULL */
-	char *move_problem;                /* why the last move failed, or NULL */
-	struct queued_move *queued_move;   /* the next move; waits for this one or for a link */
+	bool killed;        /* the job must end */
+	bool deputy_done;   /* no deputy waits for its end any longer */
+	bool moving;        /* its move has not yet decided where the job runs */
+	bool stopped;       /* by a signal such as SIGSTOP */
+	bool awaits_memory; /* its node has frozen it */
+	bool frozen;        /* by mosixctl freeze */
+	bool never_ran;     /* its start has failed before the program could begin */
 
-	/* The move as the journal records it. */
-	enum handover_phase move_phase;
-	struct handover_ref move_ref;
-	uint32_t move_source, move_destination;
-
-	uint32_t status;             /* in JOB_ENDED: the status as from wait(2) */
-	uint64_t max_rss;            /* in JOB_ENDED: bytes */
-	bool lost;                   /* it ended without an exit status, as when its node died */
-	bool timed_out;              /* its time limit has passed */
-	bool lacked_memory;          /* its node did not have the declared memory at its start */
-	bool returns;                /* in JOB_ENDED: it goes back into the queue */
-	bool end_saved;              /* the journal has recorded the end */
-	bool end_unacked;            /* the guest keeps its report until the end is recorded */
-	unsigned int pending_writes; /* queued writes to disk (daemon/home/job_store.h) */
-	bool start_unconfirmed;      /* JobStartResult is withheld until the record is on disk */
-	struct job_search *search;   /* set after a reboot until the job is found (job_search.c) */
-	char end_reason[ERR_MAX];    /* why it was lost or did not start, or a warning */
-
-	uint64_t start_time;                          /* seconds since the epoch */
-	int64_t born_usec;                            /* the same, by clock_usec() */
-	uint32_t start_node;                          /* the node on which it started */
-	uint32_t move_count;                          /* committed moves */
-	uint64_t earlier_cpu_usec, earlier_net_bytes; /* totals of its earlier copies */
-
-	/* The last report of the current copy (GuestStats). */
-	uint64_t cpu_usec, rss;           /* rss in bytes */
-	uint32_t demand, used, processes; /* demand: runnable tasks, used: CPUs; both in 1/1000 */
-	uint64_t net_bytes, net_rate;     /* TCP traffic; the rate in bytes/s */
-	bool stopped;                     /* by a signal such as SIGSTOP */
-	bool awaits_memory;               /* its node has frozen it */
-
-	bool frozen;                     /* by mosixctl freeze */
+	struct job_search *search;       /* after a reboot, until the job is found (job_search.c) */
 	struct decision_note *decisions; /* the most recent ones, oldest first */
-	uint8_t bring_tries;             /* attempts to bring it home */
-	char bring_problem[160];         /* why the last attempt failed */
-
-	/* The placement of a job that is starting. */
-	bool placed_by_policy; /* balancing chose the node, so home may try another */
-	bool best;             /* mosix-run --best: choose the best node even if home is idle */
-	bool or_home;          /* mosix-run --or-home: run at home if no allowed node takes it */
-	char tied[200];        /* of a root: the latest SplitRequest.tied */
-	bool never_ran;        /* its start has failed before the program could begin */
-	uint32_t split_target; /* the node for a borrowed process, until the move begins */
-	bool split_skips_rounds;
-	uint8_t placement_retries; /* how often it was placed again */
-	uint32_t claimed_load;     /* the load that home assumes its node to have */
-
-	struct cpu cpu_features; /* union of the features of all nodes where it has run */
+	struct job_start start;
+	struct job_placement placement;
+	struct job_split split;
+	struct job_signals signals;
+	struct job_move move;
+	struct job_usage usage;
+	struct job_end end;
+	struct job_record record;
 	struct job_checkpoints checkpoints;
 	struct job_network network;
 	struct job_pull pull;

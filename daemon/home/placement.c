@@ -174,15 +174,15 @@ static int choose_again(struct job *j, uint32_t *ret, struct balance_decision *d
 	int r;
 
 	m.spec = j->spec;
-	m.best = j->best;
-	m.or_home = j->or_home;
+	m.best = j->placement.best;
+	m.or_home = j->placement.or_home;
 	PUBLISH(d, place_refused, d, j->id, j->copy.node);
 	r = ASK(d, place_job, d, &m, ret, dec, e);
-	if (r < 0 || (*ret != j->copy.node && j->placement_retries < PLACE_TRIES))
+	if (r < 0 || (*ret != j->copy.node && j->placement.retries < PLACE_TRIES))
 		return r;
 	*ret = d->config.self;
 	*dec = (struct balance_decision){.reason = BALANCE_ONLY, .to = *ret};
-	return job_spec_allows(j->spec, *ret) || j->or_home ? 0 : -EAGAIN;
+	return job_spec_allows(j->spec, *ret) || j->placement.or_home ? 0 : -EAGAIN;
 }
 
 /* Assigns the job to @n as a new generation and records that. Returns 0 or a negative errno. */
@@ -193,10 +193,10 @@ static int place_at(struct job *j, const struct node *n, const struct balance_de
 	j->copy.gen++;
 	j->copy.node = n->number;
 	j->start_node = n->number;
-	j->start_epoch = node_epoch(n);
+	j->start.epoch = node_epoch(n);
 	job_note_node(j);
-	j->placement_retries++;
-	j->claimed_load = balance_claim(dec, j->placement_retries);
+	j->placement.retries++;
+	j->placement.claimed_load = balance_claim(dec, j->placement.retries);
 	cpu_done(&j->cpu_features);
 	r = job_note_cpu(j, node_info(n));
 	return r < 0 ? r : job_write_record(j);
@@ -209,7 +209,7 @@ bool job_start_elsewhere(struct job *j, const char *why)
 	struct err e;
 	uint32_t node;
 
-	if (!j->placed_by_policy || !j->spec->n_argv || j->copy.node == j->d->config.self)
+	if (!j->placement.by_policy || !j->spec->n_argv || j->copy.node == j->d->config.self)
 		return false;
 	log_info("Job %s was refused by %s: %s", jobid_str(j->id).s, node_title(j->d, j->copy.node),
 		 why ? why : "?");
@@ -226,9 +226,9 @@ bool job_start_despite_load(struct job *j, const struct node *n)
 {
 	const struct balance_decision dec = {.reason = BALANCE_ONLY, .to = n->number};
 
-	if (!j->placed_by_policy || !j->spec->n_argv || j->claimed_load == UINT32_MAX)
+	if (!j->placement.by_policy || !j->spec->n_argv || j->placement.claimed_load == UINT32_MAX)
 		return false;
-	j->placement_retries = PLACE_TRIES; /* balance_claim() then tolerates any load */
+	j->placement.retries = PLACE_TRIES; /* balance_claim() then tolerates any load */
 	return place_at(j, n, &dec) >= 0 && job_send_start(j) >= 0;
 }
 

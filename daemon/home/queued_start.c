@@ -61,7 +61,7 @@ int job_note_start(struct job *j)
 
 enum reconcile_start job_judge_start(const struct job *j, const struct node *n)
 {
-	return reconcile_start((struct reconcile_path){j->start_epoch, j->queued.node_journal},
+	return reconcile_start((struct reconcile_path){j->start.epoch, j->queued.node_journal},
 			       (struct reconcile_path){n ? n->link_epoch : 0, journal_of(j)});
 }
 
@@ -74,7 +74,7 @@ void job_note_missing(struct job *j, enum reconcile_start start)
 
 bool job_looks_unstarted(const struct job *j)
 {
-	return j->spec->queue && j->start_unconfirmed;
+	return j->spec->queue && j->record.withholds_start;
 }
 
 int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,

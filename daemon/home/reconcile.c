@@ -79,7 +79,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 
 	if (j && j->search)
 		return 0;
-	v = reconcile_copy(&recorded, j ? j->move_number : 0, from, &row, &impossible);
+	v = reconcile_copy(&recorded, j ? j->move.number : 0, from, &row, &impossible);
 	if (impossible)
 		log_err("%s has copy %s.%u, which should not exist; was the journal lost?",
 			node_title(d, from), jobid_str(h->job).s, h->gen);
@@ -122,7 +122,7 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 		    job_judge_start(j, n) == RECONCILE_START_UNDER_WAY)
 			continue;
 		job_note_missing(j, job_judge_start(j, n));
-		if (j->move)
+		if (j->move.arbiter)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
 		else if (!job_start_again(j))
 			job_end(j, NULL, j->never_ran ? "Its start was lost with the link" : text);
@@ -173,8 +173,8 @@ void jobs_node_dead(struct node *n, bool detached)
 
 	snprintf(text, sizeof(text), "%s, where it ran, is dead", node_title(n->d, n->number));
 	HASH_ITER (hh, n->d->jobs->table, j, tmp)
-		if (j->copy.node == n->number && !j->move && job_waits_for_node(j) == detached &&
-		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		if (j->copy.node == n->number && !j->move.arbiter &&
+		    job_waits_for_node(j) == detached && j->state != MOSIX__JOB_STATE__JOB_ENDED)
 			job_end(j, NULL, text);
 }
 
@@ -185,8 +185,8 @@ void jobs_mark_links(struct mosixd *d)
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
 		links_mark(d, j->copy.node);
 		former_job_mark_links(j);
-		if (j->move)
-			links_mark(d, j->move_destination);
+		if (j->move.arbiter)
+			links_mark(d, j->move.destination);
 	}
 	job_waiters_mark_nodes(d);
 }

@@ -33,10 +33,10 @@ static void send_pending_signal(struct job *j, unsigned int i)
 {
 	Mosix__GuestSignal m;
 
-	fill_signal(&m, j, j->signals[i]);
-	m.has_all = m.all = m.has_group = m.group = j->signals_to_all >> i & 1;
+	fill_signal(&m, j, j->signals.list[i]);
+	m.has_all = m.all = m.has_group = m.group = j->signals.to_all >> i & 1;
 	m.has_seq = true;
-	m.seq = j->signal_seq - j->signal_count + 1 + i;
+	m.seq = j->signals.seq - j->signals.count + 1 + i;
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
 }
 
@@ -44,7 +44,7 @@ void job_send_signals(struct job *j)
 {
 	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->network.holds_signals)
 		return;
-	for (unsigned int i = 0; i + j->signals_held < j->signal_count; i++)
+	for (unsigned int i = 0; i + j->signals.held < j->signals.count; i++)
 		send_pending_signal(j, i);
 }
 
@@ -54,7 +54,7 @@ static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 
 	if (!j)
 		return;
-	j->signals_held--;
+	j->signals.held--;
 	job_send_signals(j);
 }
 
@@ -63,16 +63,16 @@ static void send_new_signal(struct job *j, uint32_t signal)
 {
 	if (j->copy.node != j->d->config.self && signal != SIGKILL &&
 	    mfs_barrier(j->d, on_barrier, j->id, 0))
-		j->signals_held++;
+		j->signals.held++;
 	else
 		job_send_signals(j);
 }
 
 static void drop_signals(struct job *j, unsigned int count)
 {
-	j->signal_count -= count;
-	j->signals_to_all = count < JOB_SIGNALS_MAX ? j->signals_to_all >> count : 0;
-	memmove(j->signals, j->signals + count, j->signal_count);
+	j->signals.count -= count;
+	j->signals.to_all = count < JOB_SIGNALS_MAX ? j->signals.to_all >> count : 0;
+	memmove(j->signals.list, j->signals.list + count, j->signals.count);
 }
 
 /*
@@ -88,7 +88,7 @@ static bool abandon_on_dead_node(struct job *j)
 
 	if (!n || !n->reported_lost)
 		return false;
-	if (j->move) {
+	if (j->move.arbiter) {
 		PUBLISH(d, moving_job_abandoned, j);
 		/* The other node of the move may have the job, and then gets the signal. */
 		j = jobs_find(d, id);
@@ -106,17 +106,17 @@ static int queue_signal(struct job *j, uint32_t signal, bool to_all, struct err 
 	struct jobid_text id = jobid_str(j->id);
 	int r;
 
-	if (j->signal_count == JOB_SIGNALS_MAX)
+	if (j->signals.count == JOB_SIGNALS_MAX)
 		return err_set(e, -EAGAIN, "%u signals are already pending for job %s",
 			       JOB_SIGNALS_MAX, id.s);
-	j->signals_to_all &= ~(UINT64_C(1) << j->signal_count);
-	j->signals_to_all |= (uint64_t)to_all << j->signal_count;
-	j->signals[j->signal_count++] = (uint8_t)signal;
-	j->signal_seq++;
+	j->signals.to_all &= ~(UINT64_C(1) << j->signals.count);
+	j->signals.to_all |= (uint64_t)to_all << j->signals.count;
+	j->signals.list[j->signals.count++] = (uint8_t)signal;
+	j->signals.seq++;
 	r = job_write_record(j);
 	if (r < 0) {
-		j->signal_count--;
-		j->signal_seq--;
+		j->signals.count--;
+		j->signals.seq--;
 		return err_sys(e, r, "Cannot record the signal to job %s (see /run/mosix)", id.s);
 	}
 	return 0;
@@ -178,12 +178,12 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		return 0;
 	if (m->signal)
 		checkpoints_note_signal(j, m->signal);
-	first = j->signal_seq - j->signal_count + 1;
+	first = j->signals.seq - j->signals.count + 1;
 	if (m->seq < first)
 		return 0;
-	if (m->seq > j->signal_seq) {
+	if (m->seq > j->signals.seq) {
 		/* The record from before a reboot was stale. Renumber the pending signals. */
-		j->signal_seq = m->seq + j->signal_count;
+		j->signals.seq = m->seq + j->signals.count;
 		return 0;
 	}
 	/* No journal write is needed: the copy ignores a signal that the next daemon repeats. */

@@ -68,11 +68,11 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.error = status;
 	m.text = (char *)text;
 	m.node = j->copy.node;
-	m.has_signal = status && WIFSIGNALED(j->status);
-	m.signal = WTERMSIG(j->status);
+	m.has_signal = status && WIFSIGNALED(j->end.status);
+	m.signal = WTERMSIG(j->end.status);
 	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
 	m.has_never_ran = m.never_ran = j->never_ran;
-	if (j->lacked_memory)
+	if (j->start.lacked_memory)
 		m.warning = (char *)"the job starts although the memory that it declares is not "
 				    "free, so it may be frozen or parked; with -q it would wait";
 	notices_keep(j, m.warning);
@@ -116,10 +116,10 @@ static size_t args_bytes(const Mosix__JobSpec *s)
 
 void job_charge_bytes(struct job *j, size_t bytes)
 {
-	if (bytes == j->spec_bytes)
+	if (bytes == j->start.spec_bytes)
 		return;
-	user_share_charge_start(&j->d->clients.users, j->spec->uid, j->spec_bytes, bytes);
-	j->spec_bytes = bytes;
+	user_share_charge_start(&j->d->clients.users, j->spec->uid, j->start.spec_bytes, bytes);
+	j->start.spec_bytes = bytes;
 }
 
 /* Frees and uncharges arguments and environment once no GuestStart is due or in flight. */
@@ -134,7 +134,7 @@ void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd)
 	struct job *j = jobs_find(d, job);
 
 	if (j)
-		*ret_fd = steal_fd(&j->bundle);
+		*ret_fd = steal_fd(&j->start.bundle);
 }
 
 /* Drops the descriptors and PIDs of a job that starts on a node which is too old for them. */
@@ -154,7 +154,7 @@ void job_started(struct job *j)
 {
 	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
 		return;
-	ev_timer_stop(j->d->loop, &j->start_timer);
+	ev_timer_stop(j->d->loop, &j->start.timer);
 	drop_args(j);
 	fit_descriptors(j);
 	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
@@ -166,8 +166,8 @@ void job_started(struct job *j)
 	j->d->counters.started[j->copy.node != j->d->config.self]++;
 	former_job_abandon(j);
 	/* Confirm the start of a detached job only when its record is on disk. */
-	if (j->pending_writes)
-		j->start_unconfirmed = true;
+	if (j->record.pending_writes)
+		j->record.withholds_start = true;
 	else
 		job_send_start_result(j, 0, NULL);
 	job_send_settings(j);
@@ -178,14 +178,14 @@ void job_end_start(struct job *j, uint32_t status, const char *text)
 {
 	if (j->copy.node)
 		log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
-	ev_timer_stop(j->d->loop, &j->start_timer);
+	ev_timer_stop(j->d->loop, &j->start.timer);
 	job_search_end(j);
 	drop_args(j);
 	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
-	j->status = status;
-	snprintf(j->end_reason, sizeof(j->end_reason), "%s", text ? text : "");
+	j->end.status = status;
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s", text ? text : "");
 	PUBLISH(j->d, job_ending, j);
-	if (j->returns) {
+	if (j->end.returns) {
 		deputy_send_waits(j->client, j->id, 0, false);
 	} else {
 		job_send_start_result(j, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + status,
@@ -193,7 +193,7 @@ void job_end_start(struct job *j, uint32_t status, const char *text)
 		job_waiters_notify(j);
 	}
 	if (is_unattended(j))
-		j->end_saved = job_write_record(j) >= 0;
+		j->record.has_end = job_write_record(j) >= 0;
 	PUBLISH(j->d, job_ended, j);
 	if (is_unattended(j))
 		job_archive_end(j);
@@ -232,7 +232,7 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 			(void)job_note_cpu(j, node_info(n));
 		if (n && node_info(n) && !node_info(n)->descriptors)
 			j->spec->shares_run = false;
-		j->lacked_memory = m->lacks_memory && !j->spec->automatic;
+		j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
 		job_started(j);
 		save_notice_restored(j);
 		if (j->killed)
@@ -266,11 +266,11 @@ static void on_start_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	char text[ERR_MAX];
 
 	/* After an outage, the node's list says whether the job has begun; or the node dies. */
-	if (n && (!node_is_linked(n) || n->link_epoch != j->start_wait.epoch)) {
-		j->start_wait.epoch = n->link_epoch;
-		j->start_wait.seconds = 0;
+	if (n && (!node_is_linked(n) || n->link_epoch != j->start.wait.epoch)) {
+		j->start.wait.epoch = n->link_epoch;
+		j->start.wait.seconds = 0;
 	}
-	if (++j->start_wait.seconds < START_SECONDS)
+	if (++j->start.wait.seconds < START_SECONDS)
 		return;
 	ev_timer_stop(loop, w);
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
@@ -297,7 +297,7 @@ void jobs_link_failed(struct node *n)
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
 		/* A GuestStart that went over an earlier link may have arrived. */
 		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
-		    j->start_epoch != node_epoch(n))
+		    j->start.epoch != node_epoch(n))
 			continue;
 		if (!j->killed && job_start_elsewhere(j, text))
 			continue;
@@ -364,7 +364,7 @@ static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobS
 	j->copy.gen = 1;
 	j->copy.node = n->number;
 	j->start_node = n->number;
-	j->start_epoch = node_epoch(n);
+	j->start.epoch = node_epoch(n);
 	j->start_time = (uint64_t)time(NULL);
 	j->born_usec = clock_usec();
 	spec_command(m->spec, j->command, sizeof(j->command));
@@ -394,7 +394,7 @@ static int send_start(struct job *j)
 
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
-		j->start_epoch = node_epoch(n);
+		j->start.epoch = node_epoch(n);
 	m.has_grant = j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.grant;
 	m.grant = j->queued.grant;
 	m.has_job = m.has_gen = m.has_placed = m.has_claimed_load = true;
@@ -402,8 +402,8 @@ static int send_start(struct job *j)
 	m.gen = j->copy.gen;
 	m.spec = j->spec;
 	sealed_trees_update(j->d, m.spec);
-	m.placed = j->placed_by_policy && j->copy.node != j->d->config.self;
-	m.claimed_load = j->claimed_load;
+	m.placed = j->placement.by_policy && j->copy.node != j->d->config.self;
+	m.claimed_load = j->placement.claimed_load;
 	r = job_note_start(j);
 	return r < 0 ? r : checkpoint_send_start(j, &m);
 }
@@ -493,9 +493,9 @@ void job_arm_start_timeout(struct job *j)
 	/* A large checkpoint takes long to restore, so only its worker watches for a stall. */
 	if (j->spec->restore_file || needs_record_first(j))
 		return;
-	ev_timer_stop(j->d->loop, &j->start_timer);
-	j->start_wait.seconds = 0;
-	timer_start(j->d->loop, &j->start_timer, on_start_tick, j, 1.0, 1.0);
+	ev_timer_stop(j->d->loop, &j->start.timer);
+	j->start.wait.seconds = 0;
+	timer_start(j->d->loop, &j->start.timer, on_start_tick, j, 1.0, 1.0);
 }
 
 /* The root of a family stays at home in any case, but its user should know why its children do. */
@@ -544,10 +544,10 @@ int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, con
 
 	if (!j)
 		return -EAGAIN;
-	j->placed_by_policy = dec->reason != BALANCE_NOTHING;
-	j->best = m->best;
-	j->or_home = m->or_home;
-	j->claimed_load = dec->load_there;
+	j->placement.by_policy = dec->reason != BALANCE_NOTHING;
+	j->placement.best = m->best;
+	j->placement.or_home = m->or_home;
+	j->placement.claimed_load = dec->load_there;
 	fit_descriptors(j);
 	r = checkpoint_accept_job(j, m, e);
 	if (r >= 0)
@@ -586,7 +586,7 @@ void job_begin(struct job *j)
 {
 	int r;
 
-	j->queued.awaits_record = needs_record_first(j) && j->pending_writes;
+	j->queued.awaits_record = needs_record_first(j) && j->record.pending_writes;
 	if (j->queued.awaits_record)
 		return;
 	FAIL_POINT("daemon/job/recorded");
@@ -626,7 +626,7 @@ void job_launch(struct job *j, struct client *c, int *bundle, const struct balan
 	int r;
 
 	if (bundle && descriptor_spec_first_real(j->spec) >= 0)
-		j->bundle = steal_fd(bundle);
+		j->start.bundle = steal_fd(bundle);
 	if (c)
 		deputy_attach(j, c);
 	r = job_write_record(j);
@@ -676,8 +676,8 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	j = new_job(d, NULL, m, nodes_find(d, d->config.self), &e);
 	if (!j)
 		return;
-	j->split_target = n->number;
-	j->split_skips_rounds = split_skips_rounds(m->rivals, j->spec->memory_hint);
+	j->split.target = n->number;
+	j->split.skips_rounds = split_skips_rounds(m->rivals, j->spec->memory_hint);
 	if (job_write_record(j) < 0) {
 		job_start_failed(j, EXIT_FAILED, "Cannot write the job's record (see /run/mosix)");
 		return;

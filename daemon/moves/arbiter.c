@@ -46,8 +46,8 @@ static struct move *arbiter_new(struct mosixd *d, struct job *j, const struct ha
 static void arbiter_bind(struct move *mv, struct job *j)
 {
 	mv->job = j;
-	j->move = mv;
-	j->move_number = mv->machine.ref.move;
+	j->move.arbiter = mv;
+	j->move.number = mv->machine.ref.move;
 	move_register(mv);
 }
 
@@ -58,8 +58,8 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 	/* After a reboot, home does not know the move's outcome until it has found the job. */
 	if (j && j->search)
 		return NULL;
-	if (j && j->move && j->move->machine.ref.move == ref->move)
-		return j->move;
+	if (j && j->move.arbiter && j->move.arbiter->machine.ref.move == ref->move)
+		return j->move.arbiter;
 	return arbiter_new(d, j, ref, 0, 0);
 }
 
@@ -69,8 +69,8 @@ void arbiter_release_job(struct move *mv)
 
 	if (!j)
 		return;
-	j->move = NULL;
-	j->move_number = 0;
+	j->move.arbiter = NULL;
+	j->move.number = 0;
 	j->moving = false;
 	if (j->state != MOSIX__JOB_STATE__JOB_ENDED)
 		move_queue_start(j);
@@ -79,10 +79,10 @@ void arbiter_release_job(struct move *mv)
 
 void arbiter_recover(struct job *j)
 {
-	struct handover_event ev = {.kind = HANDOVER_RECOVER, .phase = j->move_phase};
+	struct handover_event ev = {.kind = HANDOVER_RECOVER, .phase = j->move.phase};
 	struct move *mv;
 
-	mv = arbiter_new(j->d, j, &j->move_ref, j->move_source, j->move_destination);
+	mv = arbiter_new(j->d, j, &j->move.ref, j->move.source, j->move.destination);
 	if (!mv) {
 		log_err("Out of memory");
 		abort();
@@ -96,20 +96,20 @@ void move_abort(struct job *j, const char *why)
 {
 	const struct handover_event ev = {.kind = HANDOVER_ABORT, .text = why};
 
-	move_step(j->move, &ev);
+	move_step(j->move.arbiter, &ev);
 }
 
 int move_cancel(struct job *j, struct err *e)
 {
 	const struct jobid_text id = jobid_str(j->id);
 
-	if (j->queued_move && !move_queue_is_automatic(j)) {
+	if (j->move.queued && !move_queue_is_automatic(j)) {
 		move_queue_fail(j, ECANCELED, "The move was cancelled");
 		return 0;
 	}
 	if (!j->moving || move_is_automatic(j))
 		return err_set(e, -ESRCH, "No user has requested a move of job %s", id.s);
-	if (j->move->frozen_usec)
+	if (j->move.arbiter->frozen_usec)
 		return err_set(
 			e, -EBUSY,
 			"Cannot cancel: job %s is already frozen, and its move is nearly over",
@@ -120,7 +120,7 @@ int move_cancel(struct job *j, struct err *e)
 
 void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosix__GuestExited *m)
 {
-	struct move *mv = j->move;
+	struct move *mv = j->move.arbiter;
 	struct handover_event ev = {.kind = HANDOVER_COPY_GONE, .node = node};
 
 	ev.ref.job = j->id;
@@ -135,10 +135,10 @@ void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosi
 
 static void set_phase(struct job *j, const struct move *mv, enum handover_phase phase)
 {
-	j->move_phase = phase;
-	j->move_ref = mv->machine.ref;
-	j->move_source = mv->machine.source;
-	j->move_destination = mv->machine.destination;
+	j->move.phase = phase;
+	j->move.ref = mv->machine.ref;
+	j->move.source = mv->machine.source;
+	j->move.destination = mv->machine.destination;
 }
 
 static int arbiter_commit(struct move *mv)
@@ -146,7 +146,7 @@ static int arbiter_commit(struct move *mv)
 	struct job *j = mv->job;
 	struct handover_job before = j->copy;
 	const struct node *n = nodes_find(mv->d, mv->machine.destination);
-	enum handover_phase phase = j->move_phase;
+	enum handover_phase phase = j->move.phase;
 	int r;
 
 	r = job_note_cpu(j, n ? node_info(n) : NULL);
@@ -158,21 +158,21 @@ static int arbiter_commit(struct move *mv)
 	j->copy.gen = mv->machine.ref.gen;
 	j->copy.node = mv->machine.destination;
 	j->copy.move = mv->machine.ref.move;
-	j->move_count++;
-	j->earlier_cpu_usec += j->cpu_usec;
-	j->earlier_net_bytes += j->net_bytes;
+	j->move.count++;
+	j->usage.earlier_cpu_usec += j->usage.cpu_usec;
+	j->usage.earlier_net_bytes += j->usage.net_bytes;
 	r = job_write_record(j);
 	if (r < 0) {
 		j->copy = before;
-		j->move_phase = phase;
-		j->move_count--;
-		j->earlier_cpu_usec -= j->cpu_usec;
-		j->earlier_net_bytes -= j->net_bytes;
+		j->move.phase = phase;
+		j->move.count--;
+		j->usage.earlier_cpu_usec -= j->usage.cpu_usec;
+		j->usage.earlier_net_bytes -= j->usage.net_bytes;
 		job_link_update(j);
 		return r;
 	}
-	j->cpu_usec = j->net_bytes = j->net_rate = 0;
-	j->start_epoch = UINT64_MAX;
+	j->usage.cpu_usec = j->usage.net_bytes = j->usage.net_rate = 0;
+	j->start.epoch = UINT64_MAX;
 	steps_add(&mv->steps.home, "decided");
 	FAIL_POINT("daemon/move/commit-persisted");
 	return 0;
@@ -189,7 +189,7 @@ int arbiter_persist(struct move *mv, enum handover_phase phase)
 		set_phase(j, mv, phase);
 		r = job_write_record(j);
 		if (r < 0)
-			j->move_phase = HANDOVER_PHASE_NONE;
+			j->move.phase = HANDOVER_PHASE_NONE;
 	}
 	if (r < 0)
 		log_err("%s: cannot write the journal: %s", move_title(mv), strerror(-r));
@@ -202,7 +202,7 @@ void arbiter_forget(struct move *mv)
 
 	if (!j)
 		return;
-	j->move_phase = HANDOVER_PHASE_NONE;
+	j->move.phase = HANDOVER_PHASE_NONE;
 	if (job_write_record(j) < 0)
 		log_err("%s: cannot record its end in the journal", move_title(mv));
 }
@@ -258,8 +258,8 @@ static void set_move_problem(struct job *j, const char *text)
 {
 	if (!j)
 		return;
-	free(j->move_problem);
-	j->move_problem = text ? strdup(text) : NULL;
+	free(j->move.problem);
+	j->move.problem = text ? strdup(text) : NULL;
 }
 
 static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
@@ -280,7 +280,7 @@ static enum way_cause cause_of(const struct move *mv)
 		return WAY_PULL;
 	if (mv->who.brings_home)
 		return WAY_BRING;
-	return mv->job->move_request ? WAY_BALANCE : WAY_SPLIT;
+	return mv->job->move.request ? WAY_BALANCE : WAY_SPLIT;
 }
 
 static void add_to_way(const struct move *mv, int64_t now)
@@ -292,7 +292,7 @@ static void add_to_way(const struct move *mv, int64_t now)
 	};
 
 	if (move.cause == WAY_BALANCE)
-		move.balance_reason = mv->job->move_request->decision.reason;
+		move.balance_reason = mv->job->move.request->decision.reason;
 	if (move.cause != WAY_UNKNOWN) {
 		move.downtime_usec = downtime_usec_of(mv, now);
 		move.total_usec = (uint64_t)(now - mv->started_usec);
@@ -340,7 +340,7 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 
 bool move_is_automatic(const struct job *j)
 {
-	return j->move && j->move->who.by_daemon;
+	return j->move.arbiter && j->move.arbiter->who.by_daemon;
 }
 
 /*
@@ -350,7 +350,7 @@ bool move_is_automatic(const struct job *j)
 static bool can_displace(const struct job *j, const struct requester *who)
 {
 	return !who->by_daemon && (!j->moving || move_is_automatic(j)) &&
-	       (!j->queued_move || move_queue_is_automatic(j));
+	       (!j->move.queued || move_queue_is_automatic(j));
 }
 
 static int check_job(const struct job *j, const struct node *target, const struct requester *who,
@@ -366,7 +366,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	if (job_is_parked(j) || job_is_parking(j))
 		return err_set(e, -EBUSY, "Job %s is parked, or about to be", id.s);
-	if ((j->moving || j->queued_move) && !can_displace(j, who))
+	if ((j->moving || j->move.queued) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
@@ -453,7 +453,7 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		r = check_reachable(j, target, e);
 	if (r < 0)
 		return r;
-	if (j->queued_move)
+	if (j->move.queued)
 		move_queue_fail(j, EBUSY, "A " MOVE_OVERTAKEN);
 	n = find_unlinked_node(j, target);
 	if (n)
@@ -465,7 +465,7 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		r = checkpoint_check_node(target, e);
 	if (r < 0)
 		return r;
-	if (!j->move)
+	if (!j->move.arbiter)
 		return arbiter_start(j, target, who, e);
 	r = move_queue_add(j, target, who, NULL, e);
 	if (r == 0 && j->moving)

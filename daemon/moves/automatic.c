@@ -55,7 +55,7 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 {
 	if (j->copy.node != from || j->copy.gen != m->gen)
 		return err_set(e, -ESTALE, "The job has already left that node");
-	if (j->move || j->queued_move)
+	if (j->move.arbiter || j->move.queued)
 		return err_set(e, -EBUSY, "Its previous move has not finished yet");
 	if (!job_spec_allows(j->spec, m->decision->to))
 		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
@@ -89,14 +89,14 @@ static int start_requested_move(struct job *j, uint32_t from, const Mosix__MoveR
 	a->memory = m->memory;
 	decision_copy(&a->decision, m->decision);
 	a->decision.from = from;
-	free(j->move_request);
-	j->move_request = a;
+	free(j->move.request);
+	j->move.request = a;
 	/* The asking node has logged the decision, but home's log should show it too. */
 	if (from != j->d->config.self)
 		decision_log(j->d, j->id, &a->decision, "is to move");
 	r = move_start(j, target, &who, e);
 	if (r < 0)
-		free(steal_ptr(j->move_request));
+		free(steal_ptr(j->move.request));
 	return r;
 }
 
@@ -124,7 +124,7 @@ int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 /* Records how the job's requested move has ended, and sends @m to the node that asked for it. */
 static void finish_request(struct job *j, Mosix__MoveResult *m)
 {
-	_cleanup_free_ struct move_request *a = steal_ptr(j->move_request);
+	_cleanup_free_ struct move_request *a = steal_ptr(j->move.request);
 	const char *sentence = balance_reason_sentence(a->decision.reason);
 	char all[ERR_MAX * 2];
 
@@ -146,10 +146,11 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 	if (mv->who.pulls)
 		pull_ended(j, ok, text);
 	if (mv->who.brings_home) {
-		snprintf(j->bring_problem, sizeof(j->bring_problem), "%s", ok ? "" : text);
+		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%s",
+			 ok ? "" : text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
-	if (!j->move_request)
+	if (!j->move.request)
 		return;
 	m.gen = mv->machine.ref.gen - 1;
 	m.to = mv->machine.destination;
@@ -169,13 +170,13 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 	if (who->pulls)
 		pull_ended(j, false, text);
 	if (who->brings_home) {
-		snprintf(j->bring_problem, sizeof(j->bring_problem), "%.150s", text);
+		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%.150s", text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
-	if (!j->move_request)
+	if (!j->move.request)
 		return;
 	m.gen = j->copy.gen;
-	m.to = j->move_request->decision.to;
+	m.to = j->move.request->decision.to;
 	m.refused = is_refusal(error);
 	m.text = (char *)text;
 	finish_request(j, &m);

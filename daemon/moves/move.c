@@ -235,5 +235,5 @@ void move_abandon(struct job *j)
 {
 	const struct handover_event ev = {.kind = HANDOVER_NODE_DEAD, .node = j->copy.node};
 
-	move_step(j->move, &ev);
+	move_step(j->move.arbiter, &ev);
 }

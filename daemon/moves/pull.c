@@ -131,7 +131,7 @@ static void on_missed(struct job *j, const Mosix__Pull *m)
 		deputy_send_notice(j, e.text);
 	}
 	j->pull.missed_gen = m->gen;
-	if (!m->ended && !j->moving && !j->queued_move)
+	if (!m->ended && !j->moving && !j->move.queued)
 		start_pull(j, m->text);
 }
 
@@ -151,7 +151,7 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 	}
 	found = declines(j) ? 0 : find_service(j, m);
 	if (found) {
-		if (found > 0 && !j->moving && !j->queued_move)
+		if (found > 0 && !j->moving && !j->move.queued)
 			start_pull(j, m->text);
 		j = jobs_find(d, m->job); /* a move that fails may free it */
 		if (!j || !declines(j))

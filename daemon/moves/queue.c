@@ -26,7 +26,7 @@ struct queued_move {
 
 static void queued_move_free(struct queued_move *w)
 {
-	w->job->queued_move = NULL;
+	w->job->move.queued = NULL;
 	ev_timer_stop(w->job->d->loop, &w->timer);
 	free(w);
 }
@@ -41,26 +41,26 @@ static void report_failure(struct job *j, const struct requester *who, int error
 
 void move_queue_fail(struct job *j, int error, const char *fmt, ...)
 {
-	struct requester who = j->queued_move->who;
+	struct requester who = j->move.queued->who;
 	char text[ERR_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	queued_move_free(j->queued_move);
+	queued_move_free(j->move.queued);
 	report_failure(j, &who, error, text);
 }
 
 void move_queue_on_job_dropped(struct job *j)
 {
-	if (j->queued_move)
+	if (j->move.queued)
 		move_queue_fail(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
 }
 
 bool move_queue_is_automatic(const struct job *j)
 {
-	return j->queued_move->who.by_daemon;
+	return j->move.queued->who.by_daemon;
 }
 
 static void fail_for_missing_link(struct job *j, const struct node *n)
@@ -85,7 +85,7 @@ static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int 
 			"The previous move of job %s is not over: %s has not confirmed that "
 			"its copy is gone",
 			jobid_str(j->id).s,
-			node_title(j->d, j->move ? j->move->machine.source : 0));
+			node_title(j->d, j->move.arbiter ? j->move.arbiter->machine.source : 0));
 }
 
 int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
@@ -100,7 +100,7 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 	w->awaited_node = link ? link->number : 0;
 	w->who = *who;
 	timer_start(j->d->loop, &w->timer, move_queue_on_timeout, w, QUEUE_TIMEOUT_SECONDS, 0.0);
-	j->queued_move = w;
+	j->move.queued = w;
 	if (link)
 		link_make(link);
 	return 0;
@@ -123,12 +123,12 @@ void move_queue_start(struct job *j)
 	struct err e;
 	int r;
 
-	if (!j->queued_move)
+	if (!j->move.queued)
 		return;
-	who = j->queued_move->who;
-	target = nodes_find(j->d, j->queued_move->target);
-	queued_move_free(j->queued_move);
-	if (target && target->number == j->copy.node && !j->move) {
+	who = j->move.queued->who;
+	target = nodes_find(j->d, j->move.queued->target);
+	queued_move_free(j->move.queued);
+	if (target && target->number == j->copy.node && !j->move.arbiter) {
 		report_already_there(j, &who);
 		return;
 	}
@@ -140,7 +140,7 @@ void move_queue_start(struct job *j)
 
 static bool is_waiting_for_link(const struct job *j, const struct node *n)
 {
-	return j->queued_move && j->queued_move->awaited_node == n->number;
+	return j->move.queued && j->move.queued->awaited_node == n->number;
 }
 
 void move_queue_on_link_ready(struct node *n)

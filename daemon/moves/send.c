@@ -33,14 +33,14 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	m.source = mv->machine.source;
 	m.has_deputy = node == mv->d->config.self;
 	m.deputy = mv->job->deputy.pid;
-	if (mv->job->move_request) {
+	if (mv->job->move.request) {
 		m.has_automatic = m.has_claimed_load = m.has_demand = m.has_memory = true;
 		m.automatic = true;
-		m.claimed_load = mv->job->move_request->decision.load_there;
-		m.demand = mv->job->move_request->demand;
-		m.memory = mv->job->move_request->memory;
+		m.claimed_load = mv->job->move.request->decision.load_there;
+		m.demand = mv->job->move.request->demand;
+		m.memory = mv->job->move.request->memory;
 		m.has_needs_room = m.needs_room =
-			m.spec->queue && !must_leave(&mv->job->move_request->decision);
+			m.spec->queue && !must_leave(&mv->job->move.request->decision);
 	}
 	FAIL_POINT("daemon/move/prepare");
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &m.base);

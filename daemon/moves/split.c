@@ -30,22 +30,22 @@ static struct split_facts facts_of(const struct job *j)
 		.has_moved = j->copy.gen > 1,
 		.is_borrowed = copies_find(j->d, j->id, 1),
 		.is_starting = j->state == MOSIX__JOB_STATE__JOB_STARTING,
-		.is_moving = j->move || j->queued_move,
+		.is_moving = j->move.arbiter || j->move.queued,
 		.has_ended = j->state == MOSIX__JOB_STATE__JOB_ENDED,
-		.has_target = nodes_find(j->d, j->split_target),
+		.has_target = nodes_find(j->d, j->split.target),
 	};
 }
 
 static void start_move(struct job *j)
 {
-	struct node *target = nodes_find(j->d, j->split_target);
+	struct node *target = nodes_find(j->d, j->split.target);
 	const struct jobid_text id = jobid_str(j->id);
 	const struct requester who = {.by_daemon = true,
-				      .move_mode = j->split_skips_rounds ? MOVE_STOP
+				      .move_mode = j->split.skips_rounds ? MOVE_STOP
 									 : MOVE_AS_CONFIGURED};
 	struct err e;
 
-	j->split_target = 0;
+	j->split.target = 0;
 	if (move_start(j, target, &who, &e) < 0)
 		log_info("Job %s cannot leave its family: %s", id.s, e.text);
 }
@@ -53,7 +53,7 @@ static void start_move(struct job *j)
 static void note_tied(struct job *root, const char *text)
 {
 	if (root)
-		snprintf(root->tied, sizeof(root->tied), "%s", text);
+		snprintf(root->split.tied, sizeof(root->split.tied), "%s", text);
 }
 
 void split_on_request(struct copy *root, Mosix__SplitRequest *m)

@@ -36,7 +36,7 @@ static bool takes_connections(const struct job *j)
 
 uint32_t replica_weight(const struct job *j)
 {
-	uint32_t servers = 1, demand = j->demand;
+	uint32_t servers = 1, demand = j->usage.demand;
 	struct node_facts facts;
 
 	if (!takes_connections(j) || !balancer_node_facts(nodes_find(j->d, j->copy.node), &facts))
@@ -44,7 +44,7 @@ uint32_t replica_weight(const struct job *j)
 	for (const struct job *o = jobs_first(j->d); o; o = o->hh.next) {
 		if (o != j && o->copy.node == j->copy.node && is_same_service(o, j)) {
 			servers += takes_connections(o);
-			demand += o->demand;
+			demand += o->usage.demand;
 		}
 	}
 	return share_weight(&facts, servers, demand);

@@ -247,7 +247,7 @@ static void note_use(struct mosixd *d)
 	const int64_t now = clock_ms();
 
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
-		const double cpus = MAX(j->used / 1000.0, need_of_spec(j->spec).cpus);
+		const double cpus = MAX(j->usage.used / 1000.0, need_of_spec(j->spec).cpus);
 
 		if (cpus > 0 && j->state != MOSIX__JOB_STATE__JOB_ENDED && !job_is_parked(j) &&
 		    node_is_reachable(nodes_find(d, j->copy.node)))

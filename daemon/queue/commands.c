@@ -88,7 +88,7 @@ void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mos
 {
 	m->waiting_jobs = all ? waiting_count() : waiting_count_user(who->uid);
 	for (const struct job *j = jobs_first(d); j && m->waiting_jobs; j = j->hh.next)
-		if ((all || j->spec->uid == who->uid) && !j->returns && waiting_find(j->id))
+		if ((all || j->spec->uid == who->uid) && !j->end.returns && waiting_find(j->id))
 			m->waiting_jobs--;
 	m->has_waiting_jobs = m->has_waiting_from = m->waiting_jobs > 0;
 	m->waiting_from = 1;

@@ -31,9 +31,9 @@ static void count_time(struct job *j, int64_t now)
 	if (!job_is_active(j) || !n || node_is_lost(n))
 		return;
 	j->queued.ran_ms += (uint64_t)(now - since);
-	if (!j->timed_out && j->queued.ran_ms >= limit_ms) {
+	if (!j->queued.timed_out && j->queued.ran_ms >= limit_ms) {
 		log_info("Job %s has reached its time limit", jobid_str(j->id).s);
-		j->timed_out = true;
+		j->queued.timed_out = true;
 		j->queued.ran_ms = limit_ms;
 		j->d->counters.time_limits++;
 		(void)job_terminate_all(j, NULL);
@@ -58,18 +58,18 @@ void time_limit_tick(struct mosixd *d)
 
 void time_limit_on_job_ending(struct job *j)
 {
-	if (!j->timed_out || j->lost)
+	if (!j->queued.timed_out || j->end.lost)
 		return;
-	if (*j->end_reason)
-		deputy_send_notice(j, j->end_reason);
-	j->status = EXIT_TIMED_OUT << 8;
-	snprintf(j->end_reason, sizeof(j->end_reason), "job %s has reached its time limit of %u s",
+	if (*j->end.reason)
+		deputy_send_notice(j, j->end.reason);
+	j->end.status = EXIT_TIMED_OUT << 8;
+	snprintf(j->end.reason, sizeof(j->end.reason), "job %s has reached its time limit of %u s",
 		 jobid_str(j->id).s, j->spec->time_limit);
 }
 
 void time_limit_describe(const struct job *j, Mosix__JobRecord *record)
 {
-	record->has_timed_out = record->timed_out = j->timed_out;
+	record->has_timed_out = record->timed_out = j->queued.timed_out;
 	record->has_ran_ms = record->has_counted_ms = j->spec->time_limit != 0;
 	record->ran_ms = j->queued.ran_ms;
 	record->counted_ms = j->queued.counted_ms;
@@ -77,7 +77,7 @@ void time_limit_describe(const struct job *j, Mosix__JobRecord *record)
 
 void time_limit_load(struct job *j, const Mosix__JobRecord *record)
 {
-	j->timed_out = record->timed_out;
+	j->queued.timed_out = record->timed_out;
 	j->queued.ran_ms = record->ran_ms;
 	/* Only a record of this boot has born_usec. */
 	j->queued.counted_ms = record->has_born_usec ? record->counted_ms : clock_ms();

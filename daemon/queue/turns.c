@@ -136,7 +136,7 @@ bool turns_is_waiting(struct mosixd *d, const struct waiting_job *w)
 {
 	const struct job *j = w->state == WAITING_STARTED ? jobs_find(d, w->record->job) : NULL;
 
-	return !is_unlisted(w) || (j && j->returns);
+	return !is_unlisted(w) || (j && j->end.returns);
 }
 
 unsigned int turns_count(void)
@@ -231,8 +231,8 @@ enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 
 	if ((w && uid && uid != w->record->uid) || (j && uid && uid != j->spec->uid))
 		return OUTCOME_UNKNOWN;
-	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->returns)
-		return j->status || j->lost ? OUTCOME_FAILURE : OUTCOME_SUCCESS;
+	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->end.returns)
+		return j->end.status || j->end.lost ? OUTCOME_FAILURE : OUTCOME_SUCCESS;
 	if (j || (w && w->state != WAITING_NEW))
 		return OUTCOME_OPEN;
 	r = ended_jobs_outcome(d, job, uid);
@@ -478,16 +478,16 @@ void turns_on_job_ending(struct job *j)
 		return;
 	if (j->never_ran && !j->queued.own_fault) {
 		w->failed_starts += !j->queued.awaits_record; /* a full disk ends no job */
-		j->returns = w->failed_starts < FAILED_STARTS_MAX;
+		j->end.returns = w->failed_starts < FAILED_STARTS_MAX;
 		asking_pause(j->d, w->grant.node, j->spec->uid);
-		set_problem(w, j->end_reason);
-	} else if ((j->status || j->lost) && job_spec_has_retries(j->spec)) {
-		j->returns = true;
+		set_problem(w, j->end.reason);
+	} else if ((j->end.status || j->end.lost) && job_spec_has_retries(j->spec)) {
+		j->end.returns = true;
 		w->record->tries = j->spec->queue->tries + 1;
 		j->d->counters.retries++;
 	}
 	asking_decline(j->d, &w->grant);
-	if (!j->returns)
+	if (!j->end.returns)
 		return;
 	log_info("Job %s goes back into the queue", jobid_str(j->id).s);
 	w->record->gen = j->copy.gen ? j->copy.gen + 1 : w->record->gen + GENERATION_LEAP;
@@ -500,7 +500,7 @@ void turns_on_job_ended(struct job *j)
 	struct waiting_job *w = waiting_find(j->id);
 
 	/* While the daemon starts, turns_recover() will find the end. */
-	if (j->returns || !daemon_state)
+	if (j->end.returns || !daemon_state)
 		return;
 	if (w)
 		turns_forget(j->d, w);
@@ -509,7 +509,7 @@ void turns_on_job_ended(struct job *j)
 
 void turns_on_job_dropped(struct job *j)
 {
-	struct waiting_job *w = j->returns && !j->d->stopping ? find_started(j) : NULL;
+	struct waiting_job *w = j->end.returns && !j->d->stopping ? find_started(j) : NULL;
 
 	if (w)
 		set_state_for(j->d, w, WAITING_RESTING,

@@ -53,7 +53,7 @@ enum forwarding {
 
 static enum forwarding forwarding_of(const struct job *j)
 {
-	const bool may_move = j->move_phase == HANDOVER_PHASE_PREPARING;
+	const bool may_move = j->move.phase == HANDOVER_PHASE_PREPARING;
 	const struct node *n = nodes_find(j->d, j->copy.node);
 	const uint32_t home = j->d->config.self;
 
@@ -63,7 +63,7 @@ static enum forwarding forwarding_of(const struct job *j)
 		return FORWARDING_OFF;
 	if (j->copy.node == home)
 		return may_move ? FORWARDING_OFF : FORWARDING_OVER;
-	if ((may_move && j->move_destination == home) ||
+	if ((may_move && j->move.destination == home) ||
 	    (n && node_info(n) && !node_info(n)->tunnels))
 		return FORWARDING_OFF;
 	/* A new connection would keep the job from moving. */

@@ -117,7 +117,7 @@ void notices_job_dropped(const struct job *j)
 {
 	struct notices *n = find_notices(j->id);
 
-	if (n && !j->returns)
+	if (n && !j->end.returns)
 		drop(n);
 }
 

@@ -72,8 +72,8 @@ static bool plan_restore(struct job *j, const char *why)
 		return false;
 	if (j->checkpoints.awaits_recovery)
 		return true;
-	snprintf(j->end_reason, sizeof(j->end_reason), "%s", why ? why : "It was lost");
-	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end_reason);
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s", why ? why : "It was lost");
+	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end.reason);
 	j->checkpoints.awaits_recovery = true;
 	forget_lease_if_gone(j);
 	/* A reboot has lost the records of the children, whose leases may last. */
@@ -116,7 +116,7 @@ static void recovery_failed(struct job *j, const char *why)
 {
 	struct err e;
 
-	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->end_reason,
+	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->end.reason,
 		why ? why : "no reason was given");
 	job_send_kill(j);
 	j->spec->recover = false;
@@ -155,7 +155,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 			recovery_failed(j, m->text);
 		}
 	} else {
-		j->end_reason[0] = '\0';
+		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = 0;
 		j->checkpoints.goes_back = false;
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
@@ -235,10 +235,10 @@ static void restore_on(struct job *j, const struct node *n)
 	job_search_end(j);
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};
-	j->start_epoch = node_epoch(n);
-	j->earlier_cpu_usec += j->cpu_usec;
-	j->earlier_net_bytes += j->net_bytes;
-	j->cpu_usec = j->net_bytes = 0;
+	j->start.epoch = node_epoch(n);
+	j->usage.earlier_cpu_usec += j->usage.cpu_usec;
+	j->usage.earlier_net_bytes += j->usage.net_bytes;
+	j->usage.cpu_usec = j->usage.net_bytes = 0;
 	j->checkpoints.awaits_recovery = j->checkpoints.is_seen_running = false;
 	j->checkpoints.recoveries++;
 	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
@@ -258,7 +258,7 @@ void recovery_tick(struct job *j)
 	const bool killed = j->killed || !j->spec->recover;
 	const struct node *n;
 
-	if (!j->checkpoints.awaits_recovery || j->move ||
+	if (!j->checkpoints.awaits_recovery || j->move.arbiter ||
 	    j->state != MOSIX__JOB_STATE__JOB_RUNNING || clock_usec() < j->checkpoints.lease_usec)
 		return;
 	if (j->spec->parent) {

@@ -376,11 +376,11 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m,
 		r = err_set(e, -ENOTSUP,
 			    "%s has a MOSIX that is too old for this restore; upgrade it",
 			    node_title(j->d, chosen->number));
-	j->placed_by_policy = false;
+	j->placement.by_policy = false;
 	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
 		return r;
 	j->copy.node = j->start_node = home->number;
-	j->start_epoch = node_epoch(home);
+	j->start.epoch = node_epoch(home);
 	cpu_done(&j->cpu_features);
 	r = job_note_cpu(j, node_info(home));
 	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head->fields, e);
@@ -426,7 +426,7 @@ int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 	with_key.has_deputy_pid = true;
 	with_key.deputy_pid = (uint32_t)j->deputy.pid;
 	whole.restore = &with_key;
-	whole.signal_seq = j->signal_seq - j->signal_count;
+	whole.signal_seq = j->signals.seq - j->signals.count;
 	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_START, &whole.base);
 }
 

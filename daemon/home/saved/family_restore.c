@@ -117,7 +117,7 @@ static int describe_job(struct job *j, const struct restore *r, const Mosix__Sav
 {
 	j->copy.gen = FIRST_GEN;
 	j->copy.node = j->start_node = n->number;
-	j->start_epoch = node_epoch(n);
+	j->start.epoch = node_epoch(n);
 	j->start_time = (uint64_t)time(NULL);
 	j->born_usec = clock_usec();
 	if (c->pulled)
@@ -262,13 +262,13 @@ void family_restore_on_job_ended(struct job *j)
 {
 	struct restore *r = find_restore(j->spec->parent);
 
-	if (!r || (r->is_released && !j->lost && !j->never_ran))
+	if (!r || (r->is_released && !j->end.lost && !j->never_ran))
 		return;
 	if (j->id == r->loading && j->never_ran && j->copy.node != j->d->config.self) {
 		r->loading = 0;
 		r->tries_home = true;
 	} else {
-		note_problem(r, j->end_reason);
+		note_problem(r, j->end.reason);
 	}
 }
 

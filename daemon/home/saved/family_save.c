@@ -272,7 +272,7 @@ static const char *find_delay(const struct job *j, const struct member *m)
 	if (m->is_ending || j->killed || j->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return "it has ended, but the family has not taken its output and status yet; try "
 		       "again when it has";
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING || j->move || j->queued_move ||
+	if (j->state == MOSIX__JOB_STATE__JOB_STARTING || j->move.arbiter || j->move.queued ||
 	    (j->spec->split && j->copy.gen == 1))
 		return "it is still starting or moving; try again";
 	return m->req && !m->step ? "it does not answer" : NULL;

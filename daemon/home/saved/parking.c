@@ -81,9 +81,9 @@ static uint32_t fatal_signal(const struct job *j)
 {
 	const uint64_t fatal = j->checkpoints.parking->facts->fatal_signals;
 
-	for (unsigned int i = 0; i < j->signal_count; i++)
-		if (j->signals[i] == SIGKILL || fatal >> (j->signals[i] - 1) & 1)
-			return j->signals[i];
+	for (unsigned int i = 0; i < j->signals.count; i++)
+		if (j->signals.list[i] == SIGKILL || fatal >> (j->signals.list[i] - 1) & 1)
+			return j->signals.list[i];
 	return j->killed ? SIGKILL : 0;
 }
 
@@ -292,7 +292,7 @@ static void complete_record(struct job *j)
 
 	if (!p->is_recorded)
 		p->is_recorded = job_write_record(j) == 0;
-	if (!p->is_recorded || j->pending_writes) {
+	if (!p->is_recorded || j->record.pending_writes) {
 		timer_restart(j->d->loop, &p->review, RECORD_RETRY_SECONDS, 0.0);
 		return;
 	}
@@ -356,8 +356,8 @@ static void forget_copy(struct job *j, uint32_t next_gen)
 {
 	job_link_down(j);
 	j->copy = (struct handover_job){.job = j->id, .gen = next_gen};
-	j->cpu_usec = j->net_bytes = j->net_rate = j->rss = 0;
-	j->demand = j->used = j->processes = 0;
+	j->usage.cpu_usec = j->usage.net_bytes = j->usage.net_rate = j->usage.rss = 0;
+	j->usage.demand = j->usage.used = j->usage.processes = 0;
 }
 
 static bool park(struct job *j, const Mosix__GuestExited *m)
@@ -377,8 +377,8 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	}
 	j->checkpoints.awaits_recovery = false;
 	j->frozen |= facts.by_user;
-	j->earlier_cpu_usec += m->cpu_usec;
-	j->earlier_net_bytes += j->net_bytes;
+	j->usage.earlier_cpu_usec += m->cpu_usec;
+	j->usage.earlier_net_bytes += j->usage.net_bytes;
 	forget_copy(j, facts.gen + 1);
 	j->d->counters.parkings[true]++;
 	ways_add(j, (struct way_move){.cause = WAY_PARK, .from = facts.node});
@@ -437,8 +437,8 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant)
 	p->journal = node_info(n)->journal;
 	p->was_refused = false;
 	j->copy.node = n->number;
-	j->start_epoch = node_epoch(n);
-	j->placed_by_policy = false;
+	j->start.epoch = node_epoch(n);
+	j->placement.by_policy = false;
 	/* A job that uses its node's own mounts of NFS is locked to it. No other may begin to. */
 	if (!j->spec->lock)
 		own_nfs_clear(j->spec);
@@ -566,7 +566,7 @@ void parking_on_taken_back(struct mosixd *d, struct parked_image renamed)
 	job_send_kill(j);
 	job_search_end(j);
 	/* The search may have found the copy while it was starting. */
-	ev_timer_stop(d->loop, &j->start_timer);
+	ev_timer_stop(d->loop, &j->start.timer);
 	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	forget_copy(j, renamed.next_gen);
 	(void)job_write_record(j); /* the next daemon reads the generation off the image */

@@ -54,7 +54,7 @@ static int check_can_park(const struct job *j, struct err *e)
 	if (r < 0)
 		return r;
 	/* Until the old copy is gone, the arbiter takes all reports about the job. */
-	if (j->move)
+	if (j->move.arbiter)
 		return err_set(e, -EBUSY, "its last move is not over yet; try again");
 	if (!node_info(n) || !node_info(n)->queue)
 		return err_set(e, -ENOTSUP, "%s has a MOSIX without parking; upgrade it",

@@ -124,7 +124,7 @@ static bool is_being_restored(const struct job *j)
 {
 	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
 		return j->spec->restore_file != NULL;
-	return j->checkpoints.recoveries && j->end_reason[0];
+	return j->checkpoints.recoveries && j->end.reason[0];
 }
 
 void save_notice_hold(struct job *j, const char *text)
