@@ -16,7 +16,7 @@
 #include "common/version.h"
 #include "daemon/base/instance.h"
 #include "daemon/base/service_manager.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/node_info.h"
 #include "daemon/lifecycle.h"
 #include "daemon/mfs/mfs.h"

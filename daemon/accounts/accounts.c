@@ -18,8 +18,9 @@
 #include "daemon/accounts/command_spec.h"
 #include "daemon/accounts/end_commands.h"
 #include "daemon/accounts/meters.h"
-#include "daemon/base/ledger.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/ledger.h"
+#include "daemon/home/jobs.h"
 
 #define SUMS_MAX 65536
 #define ANSWER_ROWS_MAX 16000u /* these fit into a message between nodes */

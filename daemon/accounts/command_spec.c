@@ -14,6 +14,7 @@
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
 #include "job/container/job_spec.h"
 
 #define RUN_SECONDS TEST_NUMBER("on-end/seconds", 600)

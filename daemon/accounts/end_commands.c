@@ -12,8 +12,9 @@
 #include "common/net/message.h"
 #include "daemon/accounts/command_spec.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/on_end.h"
-#include "daemon/home/ended_jobs.h"
+#include "daemon/home/start/start_order.h"
 #include "daemon/queue/turns.h"
 
 #define RUNNING_PER_USER 4

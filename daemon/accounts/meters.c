@@ -3,6 +3,7 @@
 #include "daemon/accounts/meters.h"
 
 #include "common/clock.h"
+#include "daemon/home/record.h"
 
 #define NODES_MAX 256 /* a job's use of further ones goes to node 0 */
 /* After a restart, the next report stands for the memory since the job's record was written. */

@@ -2,7 +2,7 @@
 /*
  * Accepts the clients of control.sock, reads their credentials, enforces the per-user limits and
  * closes idle connections. Passes requests to requests.c and a deputy's frames to
- * daemon/home/deputy.c.
+ * daemon/home/deputy/deputy.c.
  */
 #include "daemon/api/control_socket.h"
 
@@ -23,7 +23,8 @@
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
-#include "daemon/home/deputy.h"
+#include "daemon/home/deputy/deputy.h"
+#include "daemon/home/deputy/deputy_requests.h"
 #include "daemon/home/jobs.h"
 #include "proto/messages.h"
 

@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "common/clock.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 
 #define STEP_MS 5000

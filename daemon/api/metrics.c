@@ -23,7 +23,7 @@
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/jobs.h"

@@ -19,6 +19,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
 #include "daemon/sample/sample.h"
 #include "policy/balance/facts.h"
 #include "policy/balance/load.h"

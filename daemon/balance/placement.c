@@ -18,6 +18,7 @@
 #include "daemon/copies/usage.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/spec.h"
 #include "daemon/sample/sample.h"
 #include "job/container/descriptor_spec.h"
 #include "policy/family/split.h"

@@ -7,7 +7,7 @@
 #include "common/job_id.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 

@@ -17,7 +17,7 @@
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"

@@ -13,7 +13,7 @@
 #include "common/fd.h"
 #include "common/net/preamble.h"
 #include "common/net/stream.h"
-#include "daemon/cluster/gossip_card_wire.h"
+#include "daemon/cluster/gossip/gossip_card_wire.h"
 
 #define TCP_MS 3000
 #define UDP_TRIES 6

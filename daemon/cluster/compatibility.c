@@ -8,7 +8,7 @@
 #include <xxhash.h>
 
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 

@@ -4,7 +4,7 @@
 
 #include "common/fail_point.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 
 /* A copy whose home is lost is killed after this many grace periods. */

@@ -17,7 +17,7 @@
 #include "common/log.h"
 #include "common/net/preamble.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"

@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
 

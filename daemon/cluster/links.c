@@ -17,7 +17,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dial.h"
 #include "daemon/cluster/dispatch.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/peer.h"
 #include "daemon/cluster/pending_requests.h"

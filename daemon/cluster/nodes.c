@@ -23,7 +23,7 @@
 #include "daemon/cluster/dial.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/former_nodes.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/peer.h"
 #include "proto/messages.h"

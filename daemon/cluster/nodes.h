@@ -16,7 +16,7 @@
 #include <uthash.h>
 
 #include "common/err.h"
-#include "daemon/cluster/gossip_card_wire.h"
+#include "daemon/cluster/gossip/gossip_card_wire.h"
 #include "daemon/cluster/links.h"
 #include "policy/balance/facts.h"
 #include "proto/mosix.pb-c.h"

@@ -25,7 +25,7 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/dial.h"
 #include "daemon/cluster/dispatch.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "proto/messages.h"

@@ -15,6 +15,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/family_save.h"
+#include "daemon/home/start/spec.h"
 #include "job/container/job_spec.h"
 
 /* Each takes a descriptor. A node with more of them is full in any case. */

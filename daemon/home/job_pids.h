@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Lets the jobs of this home find each other's processes by their PIDs (doc/tether.md). Home gives
- * each job a block of PIDs, and passes a kill() on to the jobs that may have its PID.
- */
+/* Gives each job of this home its own block of PIDs (doc/tether.md). */
 #ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
 #define MOSIX_DAEMON_HOME_JOB_PIDS_H
 
@@ -10,20 +7,12 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "policy/pid_blocks.h"
 #include "proto/mosix.pb-c.h"
 
 struct job;
-struct mosixd;
 
-/* The job's last request. */
-struct job_kill {
-	uint32_t gen, pid, signal;
-	uint64_t serial;
-	int64_t begun_ms;       /* when it came first, by clock_ms() */
-	unsigned int strangers; /* other users' jobs that were asked since it came last */
-	uint32_t tree;          /* see Kill */
-	bool is_delivered;      /* to a parked job; the guest may repeat its question */
-};
+#define JOB_PID_RANGE_MAX (PID_LIMIT / 32) /* the largest block */
 
 /* Sets m->spec->pids if @m asks for a block. Returns 0, or a negative errno with @e set. */
 int job_pids_choose(Mosix__JobStart *m, struct err *e);
@@ -37,9 +26,5 @@ void job_pids_keep(const struct job *j);
 /* Call the first when a job is recorded or loaded, and the second when it is dropped. */
 void job_pids_note(struct job *j);
 void job_pids_forget(struct job *j);
-
-/* These handle MSG_KILL_ASK and MSG_KILL_DONE. */
-int job_pids_on_ask(struct mosixd *d, uint32_t from, Mosix__Kill *m);
-int job_pids_on_done(struct mosixd *d, uint32_t from, Mosix__Kill *m);
 
 #endif

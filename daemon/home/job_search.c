@@ -5,10 +5,11 @@
  * link comes up, and policy/reconcile.h decides which copy is the job. Until then home sends no
  * orders to any copy of that job.
  */
+#include "daemon/home/job_search.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -16,10 +17,15 @@
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copy_state.h"
+#include "daemon/home/ended/end.h"
+#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/reconcile.h"
+#include "daemon/home/record.h"
+#include "daemon/home/start/start_order.h"
 #include "policy/reconcile.h"
 
 /* Time for the nodes that have copies of our jobs to notice that we are back and dial us. */

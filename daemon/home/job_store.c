@@ -20,9 +20,9 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/scope_lock.h"
-#include "daemon/base/journal.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/thread.h"
+#include "daemon/base/storage/journal.h"
+#include "daemon/base/storage/thread.h"
 #include "daemon/home/jobs.h"
 
 /* Delay before a failed write is retried; the disk may be full. */

@@ -33,7 +33,7 @@ void job_store_remove(struct mosixd *d, uint64_t job);
 
 /*
  * Reports that @writes records of the job were written, or failed if @r is negative. Returns false
- * if the job keeps waiting for them. Defined in daemon/home/end.c.
+ * if the job keeps waiting for them. Defined in daemon/home/ended/end.c.
  */
 bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r);
 

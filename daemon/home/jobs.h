@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The home side of the daemon: the jobs that were started on this node, wherever they run. Home
- * writes a job's journal record before it acts on any change that the record must reflect. The
- * labels below name the file of daemon/home/ that defines each function.
- */
+/* The jobs that were started on this node, wherever they run. */
 #ifndef MOSIX_DAEMON_HOME_JOBS_H
 #define MOSIX_DAEMON_HOME_JOBS_H
 
@@ -17,10 +13,9 @@
 #include "common/time_budget.h"
 #include "daemon/base/events.h"
 #include "daemon/base/process.h"
-#include "daemon/cluster/compatibility.h"
 #include "daemon/home/checkpoints.h"
-#include "daemon/home/input_relay.h"
-#include "daemon/home/job_pids.h"
+#include "daemon/home/deputy/input_relay.h"
+#include "daemon/home/kill_routing.h"
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
@@ -206,13 +201,6 @@ struct job {
 	UT_hash_handle hh;
 };
 
-/* jobs.c */
-
-/* Creates the table and loads the jobs from the journal and from disk. */
-int jobs_new(struct mosixd *d, struct err *e);
-/* Resumes the loaded jobs: publishes their unfinished moves and looks for their deputies. */
-void jobs_recover(struct mosixd *d);
-void jobs_free(struct mosixd *d);
 struct job *jobs_find(struct mosixd *d, uint64_t id);
 struct job *jobs_first(struct mosixd *d);
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid);
@@ -224,144 +212,12 @@ unsigned int jobs_count(struct mosixd *d);
 bool job_is_active(const struct job *j);
 /* Allocates the number of a new move. Returns 0 or a negative errno. */
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
-/* Writes the job's record. Returns 0, or a negative errno, which leaves the old record intact. */
-int job_write_record(struct job *j);
-/* Notes that no deputy waits for the job's end any longer. May free @j. */
-void job_forget(struct job *j);
 
-/* start.c */
-
-/* Starts a job for the deputy @c and replies to it. May steal fields of @m, and *@bundle. */
-void job_start(struct client *c, Mosix__JobStart *m, int *bundle);
-/* Starts a job that borrows a process of @root, unless home is the best node. May steal m->spec. */
-void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m);
-
-/* Asks the chosen node to start a job that is recorded. May free @j. */
-void job_begin(struct job *j);
-/* Ends a job that has not run and never will, with the exit status @status. May free @j. */
-void job_start_failed(struct job *j, uint32_t status, const char *text);
-
-/* These return 0, or a negative errno with @e set. The first checks the limits on jobs. */
-int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e);
-/* Checks the request of @c, and adds the caller's identity and limits to it. */
-int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e);
-int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
-
-/* queued_start.c */
-
-struct job_turn {
-	uint32_t node;
-	uint64_t grant;
-	uint32_t gen; /* of the first copy */
-};
-
-/*
- * Does job_start() for a checked and numbered request; @c and @bundle are NULL if it is detached.
- * Returns a negative errno with @e set if no job has come of it; -EAGAIN if one may later.
- */
-int job_start_granted(struct mosixd *d, struct client *c, Mosix__JobStart *m, int *bundle,
-		      const struct job_turn *turn, struct err *e);
 /*
  * True until the disk shows that a job of the queue runs. It must not move meanwhile: if home lost
  * power, it would miss the job on its first node, and start it again.
  */
 bool job_looks_unstarted(const struct job *j);
-/* Ends a waiting job with the wait(2) @status. Takes @spec. @c is its deputy or NULL. */
-int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, uint32_t status,
-		      const char *why);
-
-/* spec.c */
-
-/* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
-int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
-
-enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s);
-/* True if the job will not start on @n, because of what is known of its CPU. */
-bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n);
-/*
- * Lets a job that no other node can take start on such a node. Returns false if the job could
- * already, or if it may run compilers, which would build for the wrong CPU without an error.
- */
-bool job_spec_accept_lesser_cpu(Mosix__JobSpec *s);
-/* Ends a message about such a node. */
-#define JOB_OTHER_CPU                                                                             \
-	"its CPU has other instructions than home's; if the job can do with those, add --on all " \
-	"or --nodes all"
-/* Returns true if the job may run on @node (mosix-run --on). */
-bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node);
-/* The same, but a root and its automatic children may always be at home. */
-bool job_spec_tolerates(const Mosix__JobSpec *s, uint32_t node);
-
-/* signals.c */
-
-/*
- * Queues a signal, which arrives exactly once if the job lives. SIGKILL ends a job whose node is
- * dead, and may free @j. Returns 0, or a negative errno with @e set.
- */
-int job_signal(struct job *j, uint32_t signal, struct err *e);
-/* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */
-int job_terminate_all(struct job *j, struct err *e);
-
-/* Resends the signals that the copy has not acknowledged. */
-void job_send_signals(struct job *j);
-
-/* user_settings.c */
-
-/*
- * Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
- * @j.
- */
-int job_lock(struct job *j, bool on, struct err *e);
-/* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
-int job_freeze(struct job *j, bool on, struct err *e);
-/* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
-int job_search_error(const struct job *j, struct err *e);
-/* Sends the job's settings (GuestSettings) to the node where it runs. */
-void job_send_settings(const struct job *j);
-/* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */
-void jobs_send_settings(struct mosixd *d);
-/* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
-void job_thaw_to_move(const struct job *j);
-
-/* end.c */
-
-/*
- * Does the work that was deferred while the job's location was uncertain: sends the kill, settings
- * and signals, and sets up the job link. May free @j.
- */
-void job_catch_up(struct job *j);
-/* Kills the job, for example because its deputy has died. @why goes to the log. May free @j. */
-void job_kill(struct job *j, const char *why);
-/*
- * Ends the job as @m reports, which may come from another copy. If @m is NULL the job is lost, and
- * @text says why.
- */
-void job_end(struct job *j, const Mosix__GuestExited *m, const char *text);
-
-/* reconcile.c */
-
-/* Returns true for a detached job that cannot be recovered, and so waits for its dead node. */
-bool job_waits_for_node(const struct job *j);
-
-/* placement.c */
-
-/*
- * Checks that some node could ever take the job. Sets *@ret_node to the only one on which it may
- * start, or to 0. Returns 0, or a negative errno with @e set.
- */
-int job_check_placement(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret_node,
-			struct err *e);
-/* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
-int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
-
-/* job_link.c */
-
-/* Sets up the job link if deputy and guest are both reachable and it has no path yet. */
-void job_link_update(struct job *j);
-/* Tells deputy and guest that the path of the job link is gone. */
-void job_link_down(struct job *j);
-
-/* subscriptions.c */
 
 extern const struct subscriptions home_subscriptions;
 

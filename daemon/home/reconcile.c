@@ -3,7 +3,7 @@
  * Compares a node's list of copies (GuestList) with the journal and carries out the verdicts of
  * policy/reconcile.h. Also ends the jobs of dead nodes.
  */
-#include "policy/reconcile.h"
+#include "daemon/home/reconcile.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -16,11 +16,18 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copy_state.h"
-#include "daemon/home/ended_jobs.h"
+#include "daemon/home/ended/end.h"
+#include "daemon/home/ended/end_waiters.h"
+#include "daemon/home/job_search.h"
+#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/reports.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/start/start_order.h"
 #include "job/container/job_spec.h"
+#include "policy/reconcile.h"
 
 /* Returns the job's true copy according to the journal; generation 0 if there is none. */
 static struct handover_job recorded_copy(const struct job *j, uint64_t id)

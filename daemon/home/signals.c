@@ -1,52 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Delivers the signals that do not go over the job link, and runs home's one-second timer. Home
- * numbers each signal and keeps it in the journal until the copy acknowledges it. A guest accepts
- * none while its copy is frozen, and the last number travels with the copy, so a move can neither
- * lose nor duplicate a signal. The timer also stops a job whose deputy is stopped. SIGKILL gives up
- * a job whose node is dead.
+ * Home numbers each signal and keeps it in the journal until the copy acknowledges it. A guest
+ * accepts none while its copy is frozen, and the last number travels with the copy, so a move can
+ * neither lose nor duplicate a signal. SIGKILL gives up a job whose node is dead. See signals.h.
  */
+#include "daemon/home/signals.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/job_id.h"
-#include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
-#include "daemon/home/jobs_priv.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/record.h"
 #include "daemon/mfs/barrier.h"
-
-static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
-{
-	mosix__guest_signal__init(m);
-	m->has_job = m->has_gen = m->has_signal = true;
-	m->job = j->id;
-	m->gen = j->copy.gen;
-	m->signal = signal;
-}
-
-/* Sends pending signal @i. If it is lost, job_catch_up() or the next tick sends it again. */
-static void send_pending_signal(struct job *j, unsigned int i)
-{
-	Mosix__GuestSignal m;
-
-	fill_signal(&m, j, j->signals.list[i]);
-	m.has_all = m.all = m.has_group = m.group = j->signals.to_all >> i & 1;
-	m.has_seq = true;
-	m.seq = j->signals.seq - j->signals.count + 1 + i;
-	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
-}
-
-void job_send_signals(struct job *j)
-{
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->network.holds_signals)
-		return;
-	for (unsigned int i = 0; i + j->signals.held < j->signals.count; i++)
-		send_pending_signal(j, i);
-}
 
 static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 {
@@ -189,41 +162,4 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 	/* No journal write is needed: the copy ignores a signal that the next daemon repeats. */
 	drop_signals(j, (unsigned int)(m->seq - first + 1));
 	return 0;
-}
-
-/*
- * Stops the job if its deputy is stopped. The deputy cannot catch SIGSTOP, so home polls its state,
- * and repeats the signal until the job has stopped. The deputy itself continues the job.
- */
-static void forward_deputy_stop(struct job *j)
-{
-	Mosix__GuestSignal m;
-	struct proc_stat st;
-
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->stopped || j->deputy.pidfd < 0)
-		return;
-	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
-		return;
-	fill_signal(&m, j, SIGSTOP);
-	m.has_group = m.group = true;
-	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
-}
-
-static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
-{
-	struct mosixd *d = w->data;
-	struct job *j, *tmp;
-
-	jobs_search_tick(d);
-	HASH_ITER (hh, d->jobs->table, j, tmp) {
-		job_send_signals(j);
-		forward_deputy_stop(j);
-		checkpoint_tick(j);
-		recovery_tick(j);
-	}
-}
-
-void jobs_tick_start(struct mosixd *d)
-{
-	timer_start(d->loop, &d->jobs->tick, jobs_on_tick, d, 1.0, 1.0);
 }

@@ -2,18 +2,46 @@
 /* Lists the messages and events to which a job's home reacts (daemon/base/events.h). */
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
-#include "daemon/home/deputy.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy/deputy_requests.h"
+#include "daemon/home/deputy/job_link.h"
+#include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
+#include "daemon/home/job_search.h"
+#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/kill_routing.h"
+#include "daemon/home/reconcile.h"
+#include "daemon/home/reports.h"
 #include "daemon/home/saved/family_restore.h"
+#include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/former_job.h"
+#include "daemon/home/signals.h"
+#include "daemon/home/start/arguments.h"
+#include "daemon/home/start/start_order.h"
 #include "daemon/home/user_names.h"
 #include "daemon/home/ways.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
 {
 	counts->home_jobs = jobs_count(d);
+}
+
+static void jobs_node_down(struct node *n)
+{
+	struct job *j, *tmp;
+
+	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
+		if (j->copy.node != n->number)
+			continue;
+		job_link_down(j);
+		checkpoint_fail(j, "The link to its node broke");
+	}
+	family_save_on_link_down(n);
+	family_restore_on_link_down(n);
+	jobs_search_node_down(n);
+	job_waiters_node_down(n);
 }
 
 MESSAGE_HANDLER(jobs_on_start_result)
@@ -24,8 +52,8 @@ MESSAGE_HANDLER(jobs_on_list)
 MESSAGE_HANDLER(checkpoints_on_result)
 MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(user_names_on_request)
-MESSAGE_HANDLER(job_pids_on_ask)
-MESSAGE_HANDLER(job_pids_on_done)
+MESSAGE_HANDLER(kill_routing_on_ask)
+MESSAGE_HANDLER(kill_routing_on_done)
 MESSAGE_HANDLER(deputy_on_notice)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
@@ -39,8 +67,8 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_result},
 	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease_request},
 	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
-	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_job_pids_on_ask},
-	{MOSIX__MSG_TYPE__MSG_KILL_DONE, call_job_pids_on_done},
+	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_kill_routing_on_ask},
+	{MOSIX__MSG_TYPE__MSG_KILL_DONE, call_kill_routing_on_done},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, call_deputy_on_notice},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},

@@ -1,66 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Handles a user's settings for a running job, such as lock and freeze. Home records them and sends
- * them to the job's node, again whenever that node may lack them. The receiver is
- * daemon/copies/user_settings.c.
- */
+/* Records a job's lock and freeze, and sends them to its node; see user_settings.h. */
+#include "daemon/home/user_settings.h"
+
 #include <errno.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/need.h"
-#include "daemon/home/family.h"
-#include "daemon/home/jobs_priv.h"
-
-static void send_settings(const struct job *j, bool frozen)
-{
-	Mosix__GuestSettings m = MOSIX__GUEST_SETTINGS__INIT;
-	const Mosix__JobSpec *s = j->spec;
-	const struct need need = need_of_spec(s);
-	Mosix__Need wire_need = need_to_wire(&need);
-	uint32_t home = j->d->config.self;
-
-	m.need = &wire_need;
-	m.has_job = m.has_gen = m.has_lock = m.has_frozen = m.has_stay = true;
-	m.job = j->id;
-	m.gen = j->copy.gen;
-	m.lock = s->lock;
-	m.frozen = frozen;
-	m.stay = j->d->admin.stay;
-	m.n_allowed = s->n_allowed;
-	m.allowed = s->allowed;
-	if (s->home_only) {
-		m.n_allowed = 1;
-		m.allowed = &home;
-	}
-	m.has_memory_hint = m.has_cpu_bound = m.has_io_bound = m.has_job_class = true;
-	m.memory_hint = s->spread ? 0 : s->memory_hint;
-	m.cpu_bound = s->cpu_bound;
-	m.io_bound = s->io_bound;
-	m.job_class = s->job_class;
-	m.has_pulled_seconds = j->pull.stays_until_ms > clock_ms() && j->copy.node == home;
-	m.pulled_seconds = (uint32_t)((j->pull.stays_until_ms - clock_ms()) / 1000);
-	m.has_wants_stats = m.wants_stats = s->former_job && !j->checkpoints.is_seen_running;
-	m.has_age_ms = true;
-	m.age_ms = (uint64_t)(clock_usec() - j->born_usec) / 1000;
-	/* If the link is down, home sends the settings again when it comes up. */
-	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, &m.base);
-}
-
-void job_send_settings(const struct job *j)
-{
-	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving &&
-	    !j->checkpoints.awaits_recovery)
-		send_settings(j, family_is_frozen(j));
-}
-
-void job_thaw_to_move(const struct job *j)
-{
-	if (family_is_frozen(j))
-		send_settings(j, false);
-}
+#include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/record.h"
 
 int job_search_error(const struct job *j, struct err *e)
 {
@@ -116,10 +66,4 @@ int job_freeze(struct job *j, bool on, struct err *e)
 		if (member == j || member->spec->parent == j->id)
 			job_send_settings(member);
 	return 0;
-}
-
-void jobs_send_settings(struct mosixd *d)
-{
-	for (struct job *j = jobs_first(d); j; j = j->hh.next)
-		job_send_settings(j);
 }

@@ -15,6 +15,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/spec.h"
 #include "daemon/moves/move_priv.h"
 
 static void send_move_result(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)

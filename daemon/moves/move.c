@@ -15,6 +15,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/reconcile.h"
 #include "daemon/moves/move_priv.h"
 
 const char *move_title(const struct move *mv)

@@ -17,7 +17,7 @@
 #include "common/safe_text.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/deputy.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"

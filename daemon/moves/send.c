@@ -8,6 +8,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
 #include "daemon/moves/move_priv.h"

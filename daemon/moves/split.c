@@ -9,8 +9,10 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/start.h"
 #include "daemon/moves/move.h"
 #include "policy/family/split.h"
 

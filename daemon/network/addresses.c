@@ -11,6 +11,7 @@
 #include "common/config/resolver.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "daemon/home/jobs.h"
 #include "daemon/network/network.h"
 #include "daemon/network/network_priv.h"
 

@@ -15,6 +15,7 @@
 #include "daemon/balance/balancer.h"
 #include "daemon/base/acceptor.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
 #include "daemon/network/network_priv.h"
 #include "policy/balance/share.h"
 

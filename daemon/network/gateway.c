@@ -13,6 +13,8 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/spawn.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/start/start_order.h"
 #include "daemon/network/network_priv.h"
 
 #define REPEAT_MS ((int64_t)TEST_NUMBER("gateway/repeat-ms", 30000))

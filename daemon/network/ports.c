@@ -15,6 +15,7 @@
 #include "common/net/message.h"
 #include "common/net/published_port.h"
 #include "common/system/launch.h"
+#include "daemon/home/jobs.h"
 #include "daemon/network/network_priv.h"
 
 #define PORTS_MAX 8192 /* of a node */

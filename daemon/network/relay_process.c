@@ -15,6 +15,7 @@
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/node_addresses.h"
 #include "daemon/copies/usage.h"
+#include "daemon/home/jobs.h"
 #include "daemon/network/network_priv.h"
 #include "daemon/network/relay_upgrade.h"
 

@@ -8,6 +8,8 @@
 
 #include "daemon/balance/balancer.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
 #include "daemon/network/network_priv.h"
 #include "policy/balance/share.h"
 

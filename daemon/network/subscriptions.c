@@ -8,6 +8,7 @@
 #include "common/cleanup.h"
 #include "common/net/preamble.h"
 #include "daemon/cluster/dispatch.h"
+#include "daemon/home/jobs.h"
 #include "daemon/network/network.h"
 #include "daemon/network/network_priv.h"
 

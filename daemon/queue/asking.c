@@ -8,6 +8,7 @@
 #include "common/array.h"
 #include "daemon/balance/balancer.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/jobs.h"

@@ -7,7 +7,10 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/record.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/explain.h"

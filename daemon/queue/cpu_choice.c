@@ -9,7 +9,7 @@
 #include "common/hash.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
-#include "daemon/cluster/gossip_io.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "policy/balance/load.h"
 

@@ -10,6 +10,8 @@
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/start/spec.h"
+#include "daemon/home/start/start.h"
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/parked.h"
 #include "daemon/queue/turns.h"

@@ -11,10 +11,10 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/deputy.h"
-#include "daemon/home/family.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/saved/parking.h"
+#include "daemon/home/record.h"
+#include "daemon/home/signals.h"
 
 #define EXIT_TIMED_OUT 124 /* as of timeout(1) */
 #define KILL_AFTER_MS TEST_NUMBER("queue/kill-after-ms", 10000)

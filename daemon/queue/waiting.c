@@ -10,11 +10,12 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "daemon/base/ledger.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/ledger.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/spec.h"
 #include "daemon/queue/samples.h"
 
 #define HOME_JOBS_MAX 1000000u

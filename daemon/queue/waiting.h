@@ -44,7 +44,7 @@ struct waiting_job {
 	struct waiting_job *prev, *next; /* in WAITING_DOOMED */
 };
 
-/* Reads the table. @written is that of daemon/base/ledger.h. Returns 0 or -ENOMEM. */
+/* Reads the table. @written is that of daemon/base/storage/ledger.h. Returns 0 or -ENOMEM. */
 int waiting_open(struct mosixd *d, void (*written)(void *d, uint64_t serial, int error));
 /* Waits until the disk has all changes. */
 void waiting_close(void);

@@ -11,7 +11,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/deputy.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/tunnels/loopback_tcp.h"
 #include "daemon/tunnels/tunnel.h"
 

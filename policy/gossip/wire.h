@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The wire format of gossip datagrams: fixed layout, little-endian, 40 bytes per entry. The daemon
- * adds the seal, the sender and the sessions (daemon/cluster/gossip_session.h).
+ * adds the seal, the sender and the sessions (daemon/cluster/gossip/gossip_session.h).
  */
 #ifndef MOSIX_POLICY_GOSSIP_WIRE_H
 #define MOSIX_POLICY_GOSSIP_WIRE_H

@@ -4,7 +4,7 @@
 #include "test/fuzz/fuzz.h"
 
 #include "daemon/accounts/sums.h"
-#include "daemon/base/ledger_lines.h"
+#include "daemon/base/storage/ledger_lines.h"
 #include "daemon/home/ended/exit_statuses.h"
 
 static void take_sums(struct unpacker u)

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "daemon/cluster/gossip_card_wire.h"
+#include "daemon/cluster/gossip/gossip_card_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

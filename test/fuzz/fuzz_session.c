@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "daemon/cluster/gossip_session.h"
+#include "daemon/cluster/gossip/gossip_session.h"
 
 #define LIVES 1000 /* inputs until both sessions are recreated */
 

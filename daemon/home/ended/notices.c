@@ -10,6 +10,8 @@
 #include "common/log.h"
 #include "common/safe_text.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/record.h"
 
 static struct notices {
 	uint64_t job;

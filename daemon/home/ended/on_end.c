@@ -12,6 +12,10 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/record.h"
+#include "daemon/home/start/spec.h"
+#include "daemon/home/start/start.h"
+#include "daemon/home/start/start_order.h"
 
 #define KEPT_BYTES_MAX 16384u
 

@@ -21,11 +21,14 @@
 #include "common/word_list.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/job_pids.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/record.h"
 #include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/saved/save_notice.h"
 
 #define FIRST_RETRY_SECONDS 2u
 #define RETRY_SECONDS 60u

@@ -19,9 +19,18 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
+#include "daemon/home/job_search.h"
+#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/record.h"
 #include "daemon/home/saved/former_job.h"
+#include "daemon/home/saved/save_notice.h"
+#include "daemon/home/start/placement.h"
+#include "daemon/home/start/spec.h"
+#include "daemon/home/start/start_order.h"
 #include "daemon/home/ways.h"
 
 #define RECOVERIES_MAX 3u /* per checkpoint: the job itself may be killing its nodes */

@@ -14,8 +14,14 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
+#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/start/placement.h"
+#include "daemon/home/start/spec.h"
+#include "daemon/home/start/start.h"
 
 #define TICK_SECONDS 0.02
 #define FIRST_GEN 3 /* the two before it have their parts in a split */

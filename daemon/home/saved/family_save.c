@@ -18,6 +18,8 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy/job_link.h"
+#include "daemon/home/jobs.h"
 #include "policy/family/cut.h"
 
 #define STEP(name) MOSIX__FAMILY_STEP__FAMILY_##name

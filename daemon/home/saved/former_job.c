@@ -9,8 +9,10 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/deputy.h"
+#include "daemon/home/deputy/deputy.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
 #include "daemon/home/saved/parking.h"
 
 static size_t count_replaced(const Mosix__JobSpec *spec)

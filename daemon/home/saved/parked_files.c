@@ -16,7 +16,7 @@
 #include "common/log.h"
 #include "common/number.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/thread.h"
+#include "daemon/base/storage/thread.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/holders.h"
 

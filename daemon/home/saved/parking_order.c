@@ -13,6 +13,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parked_files.h"
+#include "daemon/home/user_settings.h"
 #include "job/container/job_spec.h"
 
 bool job_is_parking(const struct job *j)

@@ -19,7 +19,7 @@
 #include "common/witness/request.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/reaper.h"
-#include "daemon/home/deputy.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 
 #define QUIET_MS 3600000

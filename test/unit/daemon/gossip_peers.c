@@ -17,7 +17,7 @@
 
 #include "common/clock.h"
 #include "common/config/settings.h"
-#include "daemon/cluster/gossip_io_priv.h"
+#include "daemon/cluster/gossip/gossip_io_priv.h"
 
 enum { FIRST = 1000, PORT = 20000, PEERS_MAX = 1000 };
 
@@ -59,7 +59,7 @@ static void on_send(void *arg, uint32_t to, const struct gossip_datagram *dg)
 	send_body(arg, to, body, len);
 }
 
-/* Sends the card of peer @number, in the format of daemon/cluster/gossip_card_wire.c. */
+/* Sends the card of peer @number, in the format of daemon/cluster/gossip/gossip_card_wire.c. */
 static void send_card(struct virtual_peer *p, uint32_t number, uint32_t to)
 {
 	uint8_t low = (uint8_t)number, high = (uint8_t)(number >> 8);

@@ -2,7 +2,7 @@
 /* Tests the versions on gossip's cards and in its lists: old nodes, later nodes and hostile ones.
  */
 #include "common/array.h"
-#include "daemon/cluster/gossip_card_wire.h"
+#include "daemon/cluster/gossip/gossip_card_wire.h"
 #include "test/unit/harness.h"
 
 #define LONGEST "1.2.3456789.123456789.123456789"

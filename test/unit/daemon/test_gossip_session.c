@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests that gossip sessions (daemon/cluster/gossip_session.h) accept valid datagrams and drop
- * those that are forged, replayed, truncated or sealed with another key.
+ * Tests that gossip sessions (daemon/cluster/gossip/gossip_session.h) accept valid datagrams and
+ * drop those that are forged, replayed, truncated or sealed with another key.
  */
-#include "daemon/cluster/gossip_session.h"
+#include "daemon/cluster/gossip/gossip_session.h"
 #include "test/unit/harness.h"
 
 static const uint8_t key[KEY_SIZE] = {1, 2, 3};

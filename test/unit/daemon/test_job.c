@@ -17,6 +17,9 @@
 #include "daemon/copies/copies.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/record.h"
+#include "daemon/home/start/placement.h"
+#include "daemon/home/start/spec.h"
 #include "test/unit/harness.h"
 
 static struct mosixd d = {.config.self = 3};

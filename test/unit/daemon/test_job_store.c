@@ -2,7 +2,9 @@
 /* Tests the order and the batches in which the records of detached jobs reach a directory. */
 #include <sys/stat.h>
 
-#include "daemon/base/journal.h"
+#include "daemon/base/storage/journal.h"
+#include "daemon/home/job_store.h"
+#include "daemon/home/jobs.h"
 #include "test/unit/harness.h"
 
 static char *directory;

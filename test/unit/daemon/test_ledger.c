@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests a ledger (daemon/base/ledger.h) whose state is the sum of its entries. */
+/* Tests a ledger (daemon/base/storage/ledger.h) whose state is the sum of its entries. */
 #include <sys/stat.h>
 
-#include "daemon/base/ledger.h"
+#include "daemon/base/storage/ledger.h"
 #include "test/unit/harness.h"
 
 static struct ledger *ledger;

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Serves deputies; see deputy_requests.h. Ties a deputy that reconnects to its job again, but only
+ * if its pid, start time and uid match.
+ */
+#include "daemon/home/deputy/deputy_requests.h"
+
+#include <errno.h>
+#include <ev.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <termios.h>
+#include <unistd.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "common/net/message.h"
+#include "common/system/proc.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/connection.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/process.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/deputy/deputy.h"
+#include "daemon/home/deputy/input_relay.h"
+#include "daemon/home/deputy/job_link.h"
+#include "daemon/home/ended/end.h"
+#include "daemon/home/ended/ended_jobs.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/record.h"
+#include "daemon/home/saved/save_notice.h"
+#include "daemon/home/signals.h"
+#include "daemon/home/start/start.h"
+#include "job/link/link.h"
+
+int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	if (jobid_home(m->job) != d->config.self || !m->text)
+		return -EPROTO;
+	log_warn("Job %s: %s", jobid_str(m->job).s, m->text);
+	if (j)
+		save_notice_hold(j, m->text);
+	if (j && !j->client && j->spec->automatic)
+		j = jobs_find(d, j->spec->parent);
+	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && j->id != m->job)
+		return 0; /* the end of a root kills its children as a matter of course */
+	if (j)
+		deputy_send_notice(j, m->text);
+	else
+		(void)ended_jobs_add_notice(d, m->job, m->text);
+	return 0;
+}
+
+static bool is_deputy(const struct job *j, const struct client *c)
+{
+	struct process p = {.pidfd = -1};
+	bool same;
+
+	if (!j->deputy.pid || j->deputy.pid != c->process.pid || j->spec->uid != c->uid ||
+	    process_open_peer(&p, client_fd(c)) < 0)
+		return false;
+	same = p.pid == j->deputy.pid && p.start == j->deputy.start;
+	process_close(&p);
+	return same;
+}
+
+/*
+ * Returns the job whose deputy is @c, or NULL. A deputy that has not learnt its job's number passes
+ * 0; it has only one job.
+ */
+static struct job *find_deputy_job(struct client *c, uint64_t id)
+{
+	struct job *j = id ? jobs_find(c->d, id) : jobs_first(c->d);
+
+	while (j && !is_deputy(j, c))
+		j = id ? NULL : j->hh.next;
+	return j;
+}
+
+/* A restored deputy knows only the number that its child had in the checkpoint. */
+static struct job *find_restored_child(struct client *c)
+{
+	struct job *j = find_deputy_job(c, 0);
+
+	return j && j->spec->parent && j->spec->restore_file ? j : NULL;
+}
+
+/* Makes @c the deputy of an automatic child if the present one has forked it. */
+static void take_successor(const struct client *c)
+{
+	struct process p = PROCESS_NULL;
+	struct proc_stat st;
+	struct job *j = proc_stat(c->process.pid, &st) < 0 ? NULL : jobs_first(c->d);
+
+	while (j && (j->deputy.pid != st.parent || j->deputy.pidfd < 0))
+		j = j->hh.next;
+	if (!j || !j->spec->automatic || j->spec->uid != c->uid || process_has_ended(&j->deputy) ||
+	    process_open_peer(&p, client_fd(c)) < 0)
+		return;
+	ev_io_stop(j->d->loop, &j->deputy_died);
+	process_close(&j->deputy);
+	j->deputy = p;
+	job_watch_deputy(j);
+	if (job_write_record(j) < 0)
+		log_err("Job %s: cannot record its new deputy", jobid_str(j->id).s);
+}
+
+static int on_hello(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__DeputyHello *m = NULL;
+	struct job *j;
+
+	m = msg_unpack(&mosix__deputy_hello__descriptor, f->body, f->len);
+	if (!m)
+		return -EPROTO;
+	if (m->succeeds)
+		take_successor(c);
+	j = find_deputy_job(c, m->job);
+	if (!j && c->inside)
+		j = find_restored_child(c);
+	if (!j) {
+		deputy_refuse_hello(c, m->job);
+		return 0;
+	}
+	if (!j->spec->automatic)
+		log_info("Job %s: its deputy is back", jobid_str(j->id).s);
+	deputy_attach(j, c);
+	/* The deputy may have missed JobStartResult. */
+	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
+		job_send_start_result(j, 0, NULL);
+	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		job_send_ended(j);
+	else
+		job_link_update(j);
+	return 0;
+}
+
+static int on_start(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
+	_cleanup_fd_ int bundle = chan_take_fd(c->conn->chan);
+
+	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
+	if (!m || c->job)
+		return -EPROTO;
+	if (m->spec && m->spec->queue)
+		PUBLISH(c->d, job_submitted, c, m, &bundle);
+	else
+		job_start(c, m, &bundle);
+	return 0;
+}
+
+static int on_signal(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__GuestSignal *m = NULL;
+	struct err e;
+	int r;
+
+	m = msg_unpack(&mosix__guest_signal__descriptor, f->body, f->len);
+	if (!m)
+		return -EPROTO;
+	if (m->all && m->signal == SIGTERM)
+		r = job_terminate_all(c->job, &e);
+	else
+		r = job_signal(c->job, m->signal, &e);
+	if (r < 0)
+		log_warn("Dropped a signal from a deputy: %s", e.text);
+	return 0;
+}
+
+static bool knows_extra_frames(const struct node *n)
+{
+	return n && node_info(n) && node_info(n)->descriptors;
+}
+
+static int on_link(struct client *c, const struct chan_frame *f)
+{
+	struct job *j = c->job;
+	struct link_frame frame;
+	uint64_t job;
+	uint32_t gen;
+
+	if (link_frame_unpack(f->body, f->len, &job, &gen, &frame) < 0 || job != j->id)
+		return -EPROTO;
+	/* Silently drop a frame that was sent before the path changed. */
+	if (!j->job_link_up || gen != j->copy.gen || j->copy.node == c->d->config.self)
+		return 0;
+	/* An older node would close its link to this one. */
+	if (link_frame_is_extra(&frame) && !knows_extra_frames(nodes_find(c->d, j->copy.node)))
+		return -EPROTO;
+	input_relay_send(j, frame.kind, f);
+	conn_push_back(c->conn, node_conn(c->d, j->copy.node));
+	return 0;
+}
+
+int deputy_on_frame(struct client *c, struct chan_frame *f)
+{
+	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START)
+		return on_start(c, f);
+	if (f->type == MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO)
+		return on_hello(c, f);
+	/* The job may have ended and been freed while this frame was in flight. */
+	if (!c->job)
+		return 0;
+	switch (f->type) {
+	case MOSIX__MSG_TYPE__MSG_JOB_SIGNAL:
+		return on_signal(c, f);
+	case MOSIX__MSG_TYPE__MSG_LINK:
+		return on_link(c, f);
+	case MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK:
+		if (c->job->state == MOSIX__JOB_STATE__JOB_ENDED)
+			job_forget(c->job);
+		return 0;
+	default:
+		return -EPROTO;
+	}
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Remembers for a week how detached jobs have ended, for `mosixctl ps --ended`, `mosixctl wait` and
+ * the jobs that start after others. The last thousand of each user keep their whole record
+ * (job_store.h), and many more their exit status (ended/exit_statuses.h). Both outlive a reboot.
+ */
+#ifndef MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
+#define MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+#include "daemon/home/ended/end_waiters.h"
+#include "daemon/journal.pb-c.h"
+
+struct job;
+struct mosixd;
+
+/* Reads the exit statuses from disk. Returns 0, or -ENOMEM with @e set. */
+int ended_jobs_new(struct mosixd *d, struct err *e);
+/* Adds a copy of @record to the list in memory. */
+void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record);
+bool ended_jobs_has(const struct mosixd *d, uint64_t job);
+/* Returns 1 if @job has ended with status 0, 0 if otherwise, or -ESRCH if @uid knows of no end. */
+int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
+/* Records how a detached job ended. Returns true if job_stored() will report the write. */
+bool ended_jobs_add(const struct job *j);
+/* Adds a notice that has come after the end. Returns false if @job has no such record. */
+bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text);
+void ended_jobs_free(struct mosixd *d);
+
+/* Replies with the ended jobs of the requesting user, or of @all users. */
+void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
+/* Answers OP_EXPLAIN. Returns false, without an answer, if the requester has no such ended job. */
+bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job);
+
+/* Replies when the job ends, or at once if it has ended already. */
+void job_wait(struct mosixd *d, const struct requester *who, uint64_t job);
+/* Tells all waiters of @j how it ended. */
+void job_waiters_notify(const struct job *j);
+
+#endif

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Builds the messages of orders.h. */
+#include "daemon/home/orders.h"
+
+#include <ev.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <termios.h>
+#include <unistd.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "common/clock.h"
+#include "common/system/proc.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/need.h"
+#include "daemon/home/family.h"
+#include "daemon/home/jobs.h"
+
+void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
+{
+	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
+
+	m.has_job = m.has_gen = true;
+	m.job = job;
+	m.gen = gen;
+	/* If the link is down, the next GuestList makes home send it again. */
+	(void)node_send(d, node, type, &m.base);
+}
+
+void job_send_kill(struct job *j)
+{
+	/* job_catch_up() kills the job once it has been found. */
+	if (j->search)
+		return;
+	jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, j->id, j->copy.gen);
+}
+
+static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
+{
+	mosix__guest_signal__init(m);
+	m->has_job = m->has_gen = m->has_signal = true;
+	m->job = j->id;
+	m->gen = j->copy.gen;
+	m->signal = signal;
+}
+
+/* Sends pending signal @i. If it is lost, job_catch_up() or the next tick sends it again. */
+static void send_pending_signal(struct job *j, unsigned int i)
+{
+	Mosix__GuestSignal m;
+
+	fill_signal(&m, j, j->signals.list[i]);
+	m.has_all = m.all = m.has_group = m.group = j->signals.to_all >> i & 1;
+	m.has_seq = true;
+	m.seq = j->signals.seq - j->signals.count + 1 + i;
+	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
+}
+
+void job_send_signals(struct job *j)
+{
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->network.holds_signals)
+		return;
+	for (unsigned int i = 0; i + j->signals.held < j->signals.count; i++)
+		send_pending_signal(j, i);
+}
+
+void job_forward_deputy_stop(struct job *j)
+{
+	Mosix__GuestSignal m;
+	struct proc_stat st;
+
+	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->stopped || j->deputy.pidfd < 0)
+		return;
+	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
+		return;
+	fill_signal(&m, j, SIGSTOP);
+	m.has_group = m.group = true;
+	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
+}
+
+static void send_settings(const struct job *j, bool frozen)
+{
+	Mosix__GuestSettings m = MOSIX__GUEST_SETTINGS__INIT;
+	const Mosix__JobSpec *s = j->spec;
+	const struct need need = need_of_spec(s);
+	Mosix__Need wire_need = need_to_wire(&need);
+	uint32_t home = j->d->config.self;
+
+	m.need = &wire_need;
+	m.has_job = m.has_gen = m.has_lock = m.has_frozen = m.has_stay = true;
+	m.job = j->id;
+	m.gen = j->copy.gen;
+	m.lock = s->lock;
+	m.frozen = frozen;
+	m.stay = j->d->admin.stay;
+	m.n_allowed = s->n_allowed;
+	m.allowed = s->allowed;
+	if (s->home_only) {
+		m.n_allowed = 1;
+		m.allowed = &home;
+	}
+	m.has_memory_hint = m.has_cpu_bound = m.has_io_bound = m.has_job_class = true;
+	m.memory_hint = s->spread ? 0 : s->memory_hint;
+	m.cpu_bound = s->cpu_bound;
+	m.io_bound = s->io_bound;
+	m.job_class = s->job_class;
+	m.has_pulled_seconds = j->pull.stays_until_ms > clock_ms() && j->copy.node == home;
+	m.pulled_seconds = (uint32_t)((j->pull.stays_until_ms - clock_ms()) / 1000);
+	m.has_wants_stats = m.wants_stats = s->former_job && !j->checkpoints.is_seen_running;
+	m.has_age_ms = true;
+	m.age_ms = (uint64_t)(clock_usec() - j->born_usec) / 1000;
+	/* If the link is down, home sends the settings again when it comes up. */
+	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SETTINGS, &m.base);
+}
+
+void job_send_settings(const struct job *j)
+{
+	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving &&
+	    !j->checkpoints.awaits_recovery)
+		send_settings(j, family_is_frozen(j));
+}
+
+void job_thaw_to_move(const struct job *j)
+{
+	if (family_is_frozen(j))
+		send_settings(j, false);
+}
+
+void jobs_send_settings(struct mosixd *d)
+{
+	for (struct job *j = jobs_first(d); j; j = j->hh.next)
+		job_send_settings(j);
+}

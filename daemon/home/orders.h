@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Sends home's orders to the node of a job's copy. An order is lost while the link is down, and
+ * job_catch_up() repeats it.
+ */
+#ifndef MOSIX_DAEMON_HOME_ORDERS_H
+#define MOSIX_DAEMON_HOME_ORDERS_H
+
+#include "daemon/home/jobs.h"
+
+/* Sends @node a message whose body only names a copy (GuestRef). */
+void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen);
+void job_send_kill(struct job *j);
+/* Resends the signals that the copy has not acknowledged. */
+void job_send_signals(struct job *j);
+/*
+ * Stops the job if its deputy is stopped. The deputy cannot catch SIGSTOP, so home polls its state,
+ * and repeats the signal until the job has stopped. The deputy itself continues the job.
+ */
+void job_forward_deputy_stop(struct job *j);
+/* Sends the job's settings (GuestSettings) to the node where it runs. */
+void job_send_settings(const struct job *j);
+/* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */
+void jobs_send_settings(struct mosixd *d);
+/* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
+void job_thaw_to_move(const struct job *j);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes the start, the usage and the end of a copy; see reports.h. */
+#include "daemon/home/reports.h"
+
+#include <errno.h>
+#include <ev.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <termios.h>
+#include <unistd.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/ended/end.h"
+#include "daemon/home/job_search.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/orders.h"
+#include "daemon/home/saved/former_job.h"
+#include "daemon/home/saved/parking.h"
+#include "daemon/home/saved/save_notice.h"
+#include "daemon/home/start/placement.h"
+#include "daemon/home/start/spec.h"
+#include "daemon/home/start/start_order.h"
+
+int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
+{
+	struct job *j = jobs_find(d, m->job);
+	struct node *n = nodes_find(d, from);
+	uint32_t status = EXIT_FAILED;
+	char text[ERR_MAX];
+	struct err e;
+
+	if (!j || j->copy.node != from || j->copy.gen != m->gen)
+		return 0;
+	if (job_is_parked(j)) {
+		parking_on_start_result(j, m);
+		return 0;
+	}
+	if (j->state != MOSIX__JOB_STATE__JOB_STARTING) {
+		if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && j->spec->checkpoint_every)
+			recovery_started(j, m);
+		return 0;
+	}
+	node_take_load(n, m->load);
+	if (!m->error && !m->exec_error) {
+		/* The node's CPU was unknown if there was no link when the job was placed. */
+		if (n)
+			(void)job_note_cpu(j, node_info(n));
+		if (n && node_info(n) && !node_info(n)->descriptors)
+			j->spec->shares_run = false;
+		j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
+		job_started(j);
+		save_notice_restored(j);
+		if (j->killed)
+			job_send_kill(j);
+		else if (job_spec_check_node(j->spec, n, &e) < 0)
+			job_kill(j, e.text); /* it runs in the node's network */
+		return 0;
+	}
+	if (m->refused && !j->killed &&
+	    (job_start_elsewhere(j, m->text) ||
+	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
+		return 0;
+	j->never_ran = !m->pid;
+	j->queued.own_fault = m->own_fault || (j->spec->restore_file && !m->refused);
+	if (m->exec_error)
+		status = m->exec_error == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
+	if (m->text && m->text[0])
+		snprintf(text, sizeof(text), "%s", m->text);
+	else
+		snprintf(text, sizeof(text), "%s: %s", j->spec->name,
+			 strerror(m->exec_error ? m->exec_error : m->error));
+	job_start_failed(j, status, text);
+	return 0;
+}
+
+static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
+{
+	if (m->gen != j->copy.gen || !m->cpu_usec)
+		return;
+	j->usage.cpu_usec = m->cpu_usec;
+	/* The job may go on in a new copy. */
+	if (m->lost || m->parking)
+		PUBLISH(j->d, job_measured, j);
+}
+
+int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	node_take_load(nodes_find(d, from), m->load);
+	if (j && j->search && job_search_on_exited(j, from, m))
+		return 0;
+	j = jobs_find(d, m->job);
+	if (j) {
+		note_cpu_time(j, m);
+		if (j->move.arbiter)
+			PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
+		else if (j->copy.gen == m->gen && j->copy.node == from)
+			job_end(j, m, NULL);
+		j = jobs_find(d, m->job); /* it may have been freed */
+	}
+	if (j && !job_secure_end(j, from, m->gen))
+		return 0;
+	jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, m->job, m->gen);
+	return 0;
+}
+
+int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
+{
+	struct job *j = jobs_find(d, m->job);
+
+	if (!j || j->copy.gen != m->gen || j->copy.node != from)
+		return 0;
+	j->usage.cpu_usec = m->cpu_usec;
+	if (!m->only_cpu)
+		j->usage.rss = m->rss;
+	PUBLISH(d, job_measured, j);
+	if (m->only_cpu)
+		return 0;
+	j->stopped = m->stopped;
+	j->awaits_memory = m->awaits_memory;
+	j->usage.demand = m->demand;
+	j->usage.used = m->used;
+	j->usage.processes = m->processes;
+	j->usage.net_bytes = m->net_bytes;
+	j->usage.net_rate = m->net_rate;
+	former_job_note_running(j);
+	return 0;
+}

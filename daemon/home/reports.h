@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Handles what a job's copy reports to home. Each function returns a negative errno if the message
+ * is invalid.
+ */
+#ifndef MOSIX_DAEMON_HOME_REPORTS_H
+#define MOSIX_DAEMON_HOME_REPORTS_H
+
+#include "daemon/home/jobs.h"
+
+int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
+/* end.c */
+int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m);
+int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
+
+#endif

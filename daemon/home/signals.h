@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Delivers the signals that do not go over the job link. */
+#ifndef MOSIX_DAEMON_HOME_SIGNALS_H
+#define MOSIX_DAEMON_HOME_SIGNALS_H
+
+#include "daemon/home/jobs.h"
+
+/*
+ * Queues a signal, which arrives exactly once if the job lives. SIGKILL ends a job whose node is
+ * dead, and may free @j. Returns 0, or a negative errno with @e set.
+ */
+int job_signal(struct job *j, uint32_t signal, struct err *e);
+/* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */
+int job_terminate_all(struct job *j, struct err *e);
+/* signals.c */
+int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
+
+#endif

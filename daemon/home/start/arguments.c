@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Counts and frees a job's arguments; see arguments.h. */
+#include "daemon/home/start/arguments.h"
+
+#include <ev.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/utsname.h>
+#include <termios.h>
+#include <unistd.h>
+#include <uthash.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/net/message.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/base/user_share.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/jobs.h"
+#include "job/container/descriptor_spec.h"
+
+/* Overhead of each argument: its entry in the list and the header of malloc(). */
+#define STRING_BYTES 48
+
+static void free_list(ProtobufCBinaryData **list, size_t *count)
+{
+	for (size_t i = 0; i < *count; i++)
+		free((*list)[i].data);
+	free(*list);
+	*list = NULL;
+	*count = 0;
+}
+
+static void free_args(struct job *j)
+{
+	free_list(&j->spec->argv, &j->spec->n_argv);
+	free_list(&j->spec->envp, &j->spec->n_envp);
+	descriptor_spec_drop_paths(j->spec);
+}
+
+static size_t list_bytes(const ProtobufCBinaryData *list, size_t count)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < count; i++)
+		n += list[i].len + STRING_BYTES;
+	return n;
+}
+
+size_t job_arguments_bytes(const Mosix__JobSpec *s)
+{
+	size_t n = list_bytes(s->argv, s->n_argv) + list_bytes(s->envp, s->n_envp);
+
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		n += s->descriptors[i]->path.len;
+	return n;
+}
+
+void job_charge_bytes(struct job *j, size_t bytes)
+{
+	if (bytes == j->start.spec_bytes)
+		return;
+	user_share_charge_start(&j->d->clients.users, j->spec->uid, j->start.spec_bytes, bytes);
+	j->start.spec_bytes = bytes;
+}
+
+void job_drop_arguments(struct job *j)
+{
+	free_args(j);
+	job_charge_bytes(j, 0);
+}
+
+void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd)
+{
+	struct job *j = jobs_find(d, job);
+
+	if (j)
+		*ret_fd = steal_fd(&j->start.bundle);
+}
+
+void job_fit_descriptors(struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	if (j->spec->restore_file || !n || !node_info(n) || node_info(n)->descriptors)
+		return;
+	descriptor_spec_drop(j->spec);
+	j->spec->has_pid = j->spec->has_parent_pid = false;
+	j->spec->pid = j->spec->parent_pid = 0;
+	msg_free(steal_ptr(j->spec->pids));
+}

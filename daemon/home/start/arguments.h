@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Holds what only a job's start needs: arguments, environment and real descriptors. They count
+ * towards the user's share of the daemon's memory.
+ */
+#ifndef MOSIX_DAEMON_HOME_START_ARGUMENTS_H
+#define MOSIX_DAEMON_HOME_START_ARGUMENTS_H
+
+#include "daemon/home/jobs.h"
+
+size_t job_arguments_bytes(const Mosix__JobSpec *s);
+/* Sets how many bytes of the job count towards its user's share of the daemon's memory. */
+void job_charge_bytes(struct job *j, size_t bytes);
+/* Call it once no GuestStart is due or in flight. */
+void job_drop_arguments(struct job *j);
+void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd);
+/* Drops the descriptors and PIDs of a job that starts on a node which is too old for them. */
+void job_fit_descriptors(struct job *j);
+
+#endif

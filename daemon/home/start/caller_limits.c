@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Sets the resource limits and the nice value of a new job, for spec.c. The job gets at most what
+ * the caller has, unless the caller is root, and inherits every value that the request leaves out.
+ */
+#include "daemon/home/start/caller_limits.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/process.h"
+
+#define LIMIT_NAME_WIDTH 26
+
+struct resource_limit {
+	uint64_t soft, hard;
+};
+
+static uint64_t parse_limit(const char **text)
+{
+	uint64_t value;
+
+	*text += strspn(*text, " ");
+	if (number_take(text, 10, &value))
+		return value;
+	*text += strcspn(*text, " "); /* "unlimited" */
+	return RLIM_INFINITY;
+}
+
+/*
+ * Reads the limits from /proc, whose lines are ordered by resource number. prlimit() would need
+ * CAP_SYS_RESOURCE, which root may lack.
+ */
+static int read_limits(pid_t pid, struct resource_limit ret[RLIM_NLIMITS])
+{
+	_cleanup_free_ char *text = NULL;
+	const char *line;
+	int r;
+
+	r = proc_read(pid, "limits", &text);
+	if (r < 0)
+		return r;
+	line = strchr(text, '\n');
+	for (size_t i = 0; i < RLIM_NLIMITS; i++) {
+		if (!line || strlen(++line) < LIMIT_NAME_WIDTH)
+			return -EIO;
+		line += LIMIT_NAME_WIDTH;
+		ret[i].soft = parse_limit(&line);
+		ret[i].hard = parse_limit(&line);
+		line = strchr(line, '\n');
+	}
+	return 0;
+}
+
+static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
+{
+	for (size_t i = 0; i < s->n_rlimits; i++) {
+		if (s->rlimits[i]->resource == resource)
+			return true;
+	}
+	return false;
+}
+
+static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource_limit *own)
+{
+	Mosix__Rlimit *l;
+
+	if (ARRAY_RESERVE(s->rlimits, ARRAY_NO_CAPACITY, s->n_rlimits + 1) < 0)
+		return -ENOMEM;
+	l = malloc(sizeof(*l));
+	if (!l)
+		return -ENOMEM;
+	mosix__rlimit__init(l);
+	l->has_resource = l->has_soft = l->has_hard = true;
+	l->resource = resource;
+	l->soft = own->soft;
+	l->hard = own->hard;
+	s->rlimits[s->n_rlimits++] = l;
+	return 0;
+}
+
+static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct resource_limit *own,
+		       struct err *e)
+{
+	if (l->resource >= RLIM_NLIMITS || l->soft > l->hard)
+		return err_set(e, -EINVAL, "Resource limit %u is out of range", l->resource);
+	if (c->uid == 0)
+		return 0;
+	if (l->hard > own[l->resource].hard)
+		l->hard = own[l->resource].hard;
+	if (l->soft > l->hard)
+		l->soft = l->hard;
+	return 0;
+}
+
+static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	struct resource_limit own[RLIM_NLIMITS];
+	int r;
+
+	if (s->n_rlimits > RLIM_NLIMITS)
+		return err_set(e, -EINVAL, "Too many resource limits");
+	r = read_limits(c->process.pid, own);
+	if (r < 0)
+		return err_sys(e, r, "Cannot read the caller's resource limits");
+	for (size_t i = 0; r == 0 && i < s->n_rlimits; i++)
+		r = check_limit(c, s->rlimits[i], own, e);
+	for (uint32_t i = 0; r == 0 && i < RLIM_NLIMITS; i++) {
+		if (!is_limited(s, i))
+			r = add_limit(s, i, &own[i]);
+	}
+	return r;
+}
+
+static int set_nice(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	int own;
+
+	if (c->uid == 0 && s->has_nice)
+		return 0;
+	errno = 0;
+	own = getpriority(PRIO_PROCESS, (id_t)c->process.pid);
+	if (own == -1 && errno)
+		return err_sys(e, -errno, "Cannot read the caller's nice value");
+	if (!s->has_nice || s->nice < own)
+		s->nice = own;
+	s->has_nice = true;
+	return 0;
+}
+
+int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	int r;
+
+	r = set_limits(c, s, e);
+	if (r == 0)
+		r = set_nice(c, s, e);
+	/* If the caller has exited, its pid may have been reused and the values be wrong. */
+	if (r == 0 && process_has_ended(&c->process))
+		r = err_set(e, -ESRCH, "The caller has ended");
+	return r;
+}

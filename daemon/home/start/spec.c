@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Validates and completes the JobSpec of a new job, for start.c. Every field is checked, and none
+ * may grant more than the caller has. The caller's identity comes from its socket, never from the
+ * message.
+ */
+#include "daemon/home/start/spec.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/utsname.h>
+#include <termios.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/net/published_port.h"
+#include "common/system_trees.h"
+#include "daemon/base/clients.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/copies/own_nfs.h"
+#include "daemon/home/ended/on_end.h"
+#include "daemon/home/start/caller_limits.h"
+#include "daemon/home/user_names.h"
+#include "daemon/mfs/sealed_trees.h"
+#include "job/container/descriptor_spec.h"
+#include "job/container/home_mounts.h"
+#include "job/container/job_spec.h"
+
+#define NAME_LEN 63
+#define IGNORED_MAX 64
+#define ON_END_MAX 4096
+#define NODE_MAX 65535
+
+static bool is_string(const ProtobufCBinaryData *b)
+{
+	return !b->len || !memchr(b->data, '\0', b->len);
+}
+
+static int check_strings(const Mosix__JobSpec *s, struct err *e)
+{
+	if (!s->n_argv || !s->argv[0].len)
+		return err_set(e, -EINVAL, "No program was given");
+	for (size_t i = 0; i < s->n_argv; i++)
+		if (!is_string(&s->argv[i]))
+			return err_set(e, -EINVAL, "Argument %zu holds a zero byte", i);
+	for (size_t i = 0; i < s->n_envp; i++)
+		if (!is_string(&s->envp[i]))
+			return err_set(e, -EINVAL, "The environment holds a zero byte");
+	if (!s->cwd.len || s->cwd.len >= PATH_MAX || s->cwd.data[0] != '/' || !is_string(&s->cwd))
+		return err_set(e, -EINVAL, "The current directory is not an absolute path");
+	if (s->has_output &&
+	    (!s->output.len || s->output.len >= PATH_MAX || !is_string(&s->output)))
+		return err_set(e, -EINVAL, "The name of the job's output file is not valid");
+	if (s->has_program &&
+	    (!s->program.len || s->program.len >= PATH_MAX || !is_string(&s->program)))
+		return err_set(e, -EINVAL, "The program's path is not valid");
+	if (s->on_end && strlen(s->on_end) > ON_END_MAX)
+		return err_set(e, -E2BIG,
+			       "the command of --on-end exceeds %d bytes; put it into a script",
+			       ON_END_MAX);
+	return 0;
+}
+
+/* Rejects unknown fields, which home would otherwise store and forward whatever their size. */
+static int check_unknown_fields(const Mosix__JobSpec *s, struct err *e)
+{
+	size_t unknown = s->base.n_unknown_fields;
+
+	for (size_t i = 0; i < s->n_rlimits; i++)
+		unknown += s->rlimits[i]->base.n_unknown_fields;
+	if (s->network)
+		unknown += s->network->base.n_unknown_fields;
+	if (s->winsize)
+		unknown += s->winsize->base.n_unknown_fields;
+	return unknown ? err_set(e, -EINVAL,
+				 "The job has options that this mosixd does not know; is it older "
+				 "than mosix-run?")
+		       : 0;
+}
+
+static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
+{
+	if (s->job_class > JOB_CLASS_MAX)
+		return err_set(e, -EINVAL, "There is no class %u; classes are numbers from 0 to %u",
+			       s->job_class, JOB_CLASS_MAX);
+	if (s->n_allowed > JOB_NODES_MAX)
+		return err_set(e, -EINVAL, "%zu nodes are named; the limit is %u", s->n_allowed,
+			       JOB_NODES_MAX);
+	for (size_t i = 0; i < s->n_allowed; i++)
+		if (s->allowed[i] < 1 || s->allowed[i] > NODE_MAX)
+			return err_set(e, -EINVAL, "There is no node %u", s->allowed[i]);
+	node_numbers_sort(s->allowed, s->n_allowed);
+	return 0;
+}
+
+static int check_numbers(const Mosix__JobSpec *s, struct err *e)
+{
+	if (s->umask > 0777)
+		return err_set(e, -EINVAL, "The umask %o is out of range", s->umask);
+	if (s->nice < -20 || s->nice > 19)
+		return err_set(e, -EINVAL, "The nice value %d is out of range", s->nice);
+	if (s->n_stdio != 3)
+		return err_set(e, -EINVAL, "Three standard descriptors are needed, not %zu",
+			       s->n_stdio);
+	for (size_t i = 0; i < 3; i++)
+		if ((int)s->stdio[i] < 0 || s->stdio[i] > MOSIX__STDIO_KIND__STDIO_TTY)
+			return err_set(e, -EINVAL, "Descriptor %zu is of an unknown kind", i);
+	if (s->has_termios && s->termios.len != sizeof(struct termios))
+		return err_set(e, -EINVAL, "The terminal's settings have the wrong size");
+	if (s->n_ignored_signals > IGNORED_MAX)
+		return err_set(e, -EINVAL, "Too many ignored signals");
+	for (size_t i = 0; i < s->n_ignored_signals; i++)
+		if (s->ignored_signals[i] < 1 || s->ignored_signals[i] > 64)
+			return err_set(e, -EINVAL, "Signal %u does not exist",
+				       s->ignored_signals[i]);
+	return 0;
+}
+
+/* Sets @field to a copy of @text, which the message then owns like an unpacked string. */
+static int set_string(char **field, const char *text, size_t max)
+{
+	char *copy = strndup(text, max);
+
+	if (!copy)
+		return -ENOMEM;
+	free(*field);
+	*field = copy;
+	return 0;
+}
+
+static int set_caller(const struct client *c, Mosix__JobSpec *s)
+{
+	uint32_t *groups = NULL;
+
+	if (c->group_count) {
+		groups = calloc(c->group_count, sizeof(*groups));
+		if (!groups)
+			return -ENOMEM;
+		for (uint32_t i = 0; i < c->group_count; i++)
+			groups[i] = c->groups[i];
+	}
+	free(s->groups);
+	s->groups = groups;
+	s->n_groups = c->group_count;
+	s->has_uid = s->has_gid = s->has_home = s->has_job = true;
+	s->uid = c->uid;
+	s->gid = c->gid;
+	s->home = c->d->config.self;
+	s->job = 0;
+	return 0;
+}
+
+static int set_name(Mosix__JobSpec *s)
+{
+	const ProtobufCBinaryData *arg = &s->argv[0];
+	const uint8_t *slash = memrchr(arg->data, '/', arg->len);
+	size_t skip = slash ? (size_t)(slash - arg->data) + 1 : 0;
+	char name[NAME_LEN + 1];
+	size_t len;
+
+	if (s->name && s->name[0])
+		return set_string(&s->name, s->name, NAME_LEN);
+	len = arg->len - skip < NAME_LEN ? arg->len - skip : NAME_LEN;
+	memcpy(name, arg->data + skip, len);
+	return set_string(&s->name, name, len);
+}
+
+/* Replaces the list *@ret with the mount points of @m, stealing their strings. */
+static int set_mount_points(ProtobufCBinaryData **ret, size_t *ret_count, struct mounts *m)
+{
+	ProtobufCBinaryData *list = calloc(m->count ? m->count : 1, sizeof(*list));
+
+	if (!list)
+		return -ENOMEM;
+	for (size_t i = 0; i < m->count; i++) {
+		list[i].len = strlen(m->points[i]);
+		list[i].data = (uint8_t *)steal_ptr(m->points[i]);
+	}
+	for (size_t i = 0; i < *ret_count; i++)
+		free((*ret)[i].data);
+	free(*ret);
+	*ret = list;
+	*ret_count = m->count;
+	return 0;
+}
+
+/* Another of same_trees may be a shared disk, on which a job could overtake its log. */
+static bool allows_change_log(const struct conf *conf)
+{
+	for (uint32_t i = 0; i < conf->same_count; i++)
+		if (!system_trees_around(conf->same_trees[i]))
+			return false;
+	return conf->change_log;
+}
+
+static bool has_older_node(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (node_info(n) && !node_info(n)->descriptors)
+			return true;
+	return false;
+}
+
+/* True if each node finds home's own file at @path, and has the access @wanted. */
+static bool is_for_all_nodes(struct mosixd *d, const Mosix__JobSpec *s, const char *path,
+			     enum export_access wanted)
+{
+	if (own_nfs_covers(s, path))
+		return false;
+	for (size_t i = 0; i < s->n_same_trees; i++) {
+		const ProtobufCBinaryData *tree = &s->same_trees[i];
+
+		if (!strncmp(path, (char *)tree->data, tree->len) && path[tree->len] == '/')
+			return false;
+	}
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->number != d->config.self &&
+		    exports_access(&d->config.exports, n->number, path) < wanted)
+			return false;
+	return true;
+}
+
+/* A sealed tree needs a mount of its own, which the job then has on all nodes. */
+static int add_sealed_trees(struct mosixd *d, const Mosix__JobSpec *s, struct mounts *home)
+{
+	const uint32_t trees =
+		job_spec_never_moves(s) ? 0 : system_trees_outermost(sealed_trees_of(d, s));
+	int r = 0;
+
+	for (unsigned int i = 0; r >= 0 && i < SYSTEM_TREE_COUNT; i++)
+		if (trees & 1u << i && is_for_all_nodes(d, s, system_trees[i], EXPORT_READ))
+			r = mounts_add_tree(home, NULL, system_trees[i]);
+	return r == -ENOSPC ? 0 : r;
+}
+
+static bool is_wholly_exported(struct mosixd *d, const Mosix__JobSpec *s, const char *tree)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->number != d->config.self &&
+		    !exports_are_uniform(&d->config.exports, n->number, tree))
+			return false;
+	return is_for_all_nodes(d, s, tree, EXPORT_WRITE);
+}
+
+/* The members of a family must see each other's files at once. */
+static int offer_nfs_mounts(struct mosixd *d, Mosix__JobSpec *s, const struct mounts *home)
+{
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+	int r;
+
+	own_nfs_clear(s);
+	if (!d->config.conf.own_nfs || s->home_only || s->spread || s->parent)
+		return 0;
+	r = mount_table_read(&table, 0);
+	for (size_t i = 0; r >= 0 && i < home->count; i++)
+		if (is_wholly_exported(d, s, home->points[i]))
+			r = own_nfs_offer(s, &table, home->points[i]);
+	return r;
+}
+
+static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
+{
+	_cleanup_(mounts_done) struct mounts home = {0}, same = {0}, mfs = {0};
+	const struct conf *conf = &d->config.conf;
+	int r;
+
+	r = mounts_home(&home, &mfs);
+	for (uint32_t i = 0; r >= 0 && i < conf->same_count; i++)
+		r = mounts_add_tree(&home, &same, conf->same_trees[i]);
+	if (r >= 0)
+		r = set_mount_points(&s->same_trees, &s->n_same_trees, &same);
+	if (r >= 0)
+		r = offer_nfs_mounts(d, s, &home);
+	if (r >= 0)
+		r = add_sealed_trees(d, s, &home);
+	if (r >= 0)
+		r = set_mount_points(&s->home_mounts, &s->n_home_mounts, &home);
+	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
+}
+
+/* Gives the job a pipe for each inherited file that it could not take along. */
+static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
+{
+	for (size_t i = 0; !s->home_only && i < s->n_descriptors; i++) {
+		Mosix__Descriptor *file = s->descriptors[i];
+		_cleanup_free_ char *path =
+			file->has_path ? strndup((char *)file->path.data, file->path.len) : NULL;
+
+		if (!path ||
+		    !is_for_all_nodes(d, s, path,
+				      link_is_input(file->source) ? EXPORT_READ : EXPORT_WRITE))
+			descriptor_spec_drop_path(file);
+	}
+}
+
+int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
+{
+	struct utsname u;
+	int r = uname(&u) < 0 ? -errno : set_string(&s->hostname, u.nodename, sizeof(u.nodename));
+
+	s->has_home_names = s->home_names = user_names_are_needed();
+	/* An older node could not take a job that has these mounts. */
+	s->has_shares_run = s->shares_run = !has_older_node(d);
+	if (r == 0)
+		r = set_mounts(d, s);
+	if (r < 0)
+		return err_sys(e, r, "Cannot describe the job");
+	relay_unreachable_files(d, s);
+	s->has_change_log = s->change_log = allows_change_log(&d->config.conf) && !s->n_nfs_mounts;
+	return 0;
+}
+
+static int check_network(const Mosix__JobNetwork *n, struct err *e)
+{
+	int r = 0;
+
+	if (n->has_address || n->has_prefix || n->resolver_path || n->resolver ||
+	    n->n_home_addresses || n->n_ports > PUBLISHED_PORTS_MAX ||
+	    n->n_home_ports > HOME_PORTS_MAX)
+		return err_set(e, -EINVAL, "The job's network options are not valid");
+	for (size_t i = 0; i < n->n_home_ports; i++)
+		if (!n->home_ports[i] || n->home_ports[i] > UINT16_MAX)
+			return err_set(e, -EINVAL, "There is no port %u", n->home_ports[i]);
+	for (size_t i = 0; r == 0 && i < n->n_ports; i++)
+		r = published_port_check(n->ports[i], e);
+	return r;
+}
+
+int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
+{
+	int r;
+
+	r = check_unknown_fields(s, e);
+	if (r == 0)
+		r = check_strings(s, e);
+	if (r == 0)
+		r = on_end_prepare(s, e);
+	if (r == 0)
+		r = check_numbers(s, e);
+	if (r == 0)
+		r = check_placement_options(s, e);
+	if (r == 0 && s->network)
+		r = check_network(s->network, e);
+	if (r == 0)
+		r = job_apply_caller_limits(c, s, e);
+	if (r < 0)
+		return r;
+	if (set_caller(c, s) < 0 || set_name(s) < 0)
+		return err_sys(e, -ENOMEM, "Cannot describe the job");
+	return s->queue && s->detach ? 0 : job_spec_complete(c->d, s, e);
+}
+
+static int take_scripts(Mosix__JobStart *m, struct err *e)
+{
+	Mosix__JobSpec *s = m->spec;
+	bool is_valid = !s->n_scripts && m->n_scripts <= SCRIPTS_MAX;
+
+	for (size_t i = 0; is_valid && i < m->n_scripts; i++)
+		is_valid = m->scripts[i]->path && strlen(m->scripts[i]->path) < PATH_MAX &&
+			   !m->scripts[i]->base.n_unknown_fields;
+	if (!is_valid)
+		return err_set(e, -EINVAL, "the list of the job's scripts is not valid");
+	free(s->scripts);
+	s->scripts = steal_ptr(m->scripts);
+	s->n_scripts = m->n_scripts;
+	m->n_scripts = 0;
+	return 0;
+}
+
+/* The job has these process IDs only in its own namespace, so a false one gives it no right. */
+int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
+{
+	Mosix__JobSpec *s = m->spec;
+
+	if (take_scripts(m, e) < 0)
+		return -EINVAL;
+	descriptor_spec_drop(s);
+	s->descriptors = steal_ptr(m->descriptors);
+	s->n_descriptors = m->n_descriptors;
+	m->n_descriptors = 0;
+	s->has_pid = m->has_pid;
+	s->pid = m->pid;
+	s->has_parent_pid = m->has_parent_pid;
+	s->parent_pid = m->parent_pid;
+	s->has_tethered = s->has_user_placed = true;
+	s->tethered = !m->untethered;
+	s->user_placed = (m->node && *m->node) || s->n_allowed;
+	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
+	s->has_same_cpu = s->same_cpu = m->same_cpu;
+	if (descriptor_spec_first_real(s) >= 0 &&
+	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
+		return err_set(e, -EINVAL, "The job's descriptors have not arrived");
+	return descriptor_spec_check(s, e);
+}
+
+int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e)
+{
+	const Mosix__JobNetwork plain = MOSIX__JOB_NETWORK__INIT;
+	Mosix__JobSpec *s = m->spec;
+
+	if (s->network || m->shared_network || s->restore_file || !d->config.conf.own_networks)
+		return 0;
+	s->network = msg_copy(&plain.base);
+	return s->network ? 0 : err_sys(e, -ENOMEM, "Cannot describe the job");
+}
+
+int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e)
+{
+	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
+	const char *lack = NULL;
+
+	if (info && s->network && !info->networks)
+		lack = "give a job its own network (--net)";
+	else if (info && s->network && s->network->n_home_ports && !info->descriptors)
+		lack = "lead a job to the loopback of its home (--home-port)";
+	else if (info && s->wait_all && !info->descriptors)
+		lack = "wait for all processes of a job (--wait-all)";
+	else if (info && descriptor_spec_streams(s) && !info->descriptors)
+		lack = "carry a job's descriptors above 2";
+	else if (info && s->restore_file && s->n_descriptors && !info->descriptors)
+		lack = "take a restored job that had a file as its standard output";
+	else if (info && s->parent && !info->families)
+		lack = "run a job that another one has started (--spread)";
+	else if (info && descriptor_spec_has_relayed(s) && !info->relays_files)
+		lack = "run a child that shares an output file with its family";
+	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
+		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
+	else if (info && s->queue && !info->queue)
+		lack = "run a job of the queue (--queue)";
+	else if (info && s->shares_run && !info->descriptors)
+		lack = "give a job the /run/lock of its home";
+	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
+			      node_title(n->d, n->number), lack)
+		    : 0;
+}
+
+/* A restore has the CPU of its checkpoint to go by. */
+enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s)
+{
+	if (s->any_cpu || s->n_allowed || s->restore_file)
+		return CPU_NEED_NOTHING;
+	return s->same_cpu || s->automatic ? CPU_NEED_SAME : CPU_NEED_AT_LEAST;
+}
+
+bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n)
+{
+	return node_info(n) && !compatibility_can_start(n, job_spec_cpu_need(s));
+}
+
+bool job_spec_accept_lesser_cpu(Mosix__JobSpec *s)
+{
+	if (job_spec_cpu_need(s) != CPU_NEED_AT_LEAST || s->spread)
+		return false;
+	s->has_any_cpu = s->any_cpu = true;
+	return true;
+}
+
+bool job_spec_allows(const Mosix__JobSpec *s, uint32_t node)
+{
+	for (size_t i = 0; i < s->n_allowed; i++)
+		if (s->allowed[i] == node)
+			return true;
+	return s->n_allowed == 0;
+}
+
+bool job_spec_tolerates(const Mosix__JobSpec *s, uint32_t node)
+{
+	return job_spec_allows(s, node) || (node == s->home && (s->spread || s->automatic));
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Changes a user's settings for a running job. The receiver is daemon/copies/user_settings.c. */
+#ifndef MOSIX_DAEMON_HOME_USER_SETTINGS_H
+#define MOSIX_DAEMON_HOME_USER_SETTINGS_H
+
+#include "daemon/home/jobs.h"
+
+/*
+ * Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
+ * @j.
+ */
+int job_lock(struct job *j, bool on, struct err *e);
+/* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
+int job_freeze(struct job *j, bool on, struct err *e);
+/* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
+int job_search_error(const struct job *j, struct err *e);
+
+#endif
