@@ -317,7 +317,7 @@ int accounts_new(struct mosixd *d, struct err *e)
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		if (end_commands_adopt(j))
 			write_begun(j);
-		if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		if (job_has_ended(j))
 			accounts_job_ended(j);
 	}
 	return 0;

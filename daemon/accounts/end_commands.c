@@ -14,7 +14,8 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/on_end.h"
-#include "daemon/home/start/start_order.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/queue/turns.h"
 
 #define RUNNING_PER_USER 4
@@ -135,7 +136,7 @@ static bool start_command(struct mosixd *d, struct command *c)
 		return false;
 	leave_line(c);
 	(void)FAIL_POINT("on-end/recorded");
-	job_begin(j);
+	JOB_STEP(j, BEGIN);
 	return true;
 }
 
@@ -219,19 +220,19 @@ bool end_commands_adopt(struct job *j)
 	leave_line(c);
 	c->state = ADOPTED;
 	/* After a reboot nobody knows whether it has run. */
-	return (j->search || j->state != MOSIX__JOB_STATE__JOB_STARTING) && drop_spec(c);
+	return (job_is_sought(j) || !job_is_starting(j)) && drop_spec(c);
 }
 
 bool end_commands_job_recorded(struct job *j)
 {
 	struct command *c = find_command(j->spec->ended_job);
 
-	return c && j->state == MOSIX__JOB_STATE__JOB_RUNNING && drop_spec(c);
+	return c && job_is_under_way(j) && drop_spec(c);
 }
 
 static bool may_start_later(const struct command *c, const struct job *j)
 {
-	return j->never_ran && !j->queued.own_fault && c->failed_starts < FAILED_STARTS_MAX;
+	return job_may_start_again(j) && c->failed_starts < FAILED_STARTS_MAX;
 }
 
 bool end_commands_job_ended(struct job *j)
@@ -244,10 +245,10 @@ bool end_commands_job_ended(struct job *j)
 		return false;
 	start_soon(j->d);
 	/* A daemon has ended before a guest had the job, or this node lacks something now. */
-	if ((c->state == ADOPTED || may_start_later(c, j)) && c->spec.len && !j->killed) {
+	if ((c->state == ADOPTED || may_start_later(c, j)) && c->spec.len && !j->life.is_killed) {
 		if (c->state != ADOPTED)
 			c->user->rests_until_ms = clock_ms() + (int64_t)(RETRY_SECONDS * 1000);
-		c->failed_starts += !j->queued.awaits_record;
+		c->failed_starts += j->end.never_ran != NEVER_RAN_FOR_HOME;
 		c->state = WAITING;
 		c->user->running--;
 		DL_APPEND(c->user->line, c);

@@ -17,7 +17,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/ended/notices.h"
-#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/spec.h"
 
@@ -98,7 +97,7 @@ static void describe_root(const struct job *root, struct err *e)
 	struct err cpu = {0};
 
 	for (const struct job *j = jobs_first(root->d); j; j = j->hh.next) {
-		if (j->spec->parent != root->id || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		if (j->spec->parent != root->id || job_has_ended(j))
 			continue;
 		count++;
 		away += j->copy.node != j->d->config.self;
@@ -118,7 +117,9 @@ static void describe_child(const struct job *j, struct err *e)
 	err_set(e, 0, "It is a child of job %s, %s.%s", jobid_str(j->spec->parent).s,
 		j->spec->automatic ? "which it has left because of --spread"
 				   : "in which a command has started it",
-		family_is_frozen(j) && !j->frozen ? " It is frozen with that job." : "");
+		job_is_frozen(j, LIFE_FROZEN_WITH_FAMILY) && !job_is_frozen(j, LIFE_FROZEN_BY_USER)
+			? " It is frozen with that job."
+			: "");
 }
 
 static bool has_cpu_for_child(const struct node *n, const struct job *j)
@@ -191,7 +192,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 			j->spec->private_mount);
 		reasons[a.n_reasons++] = mount.text;
 	}
-	if (j && j->frozen)
+	if (j && job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		reasons[a.n_reasons++] = (char *)FROZEN;
 	if (is_root)
 		reasons[a.n_reasons++] = (char *)ROOT;

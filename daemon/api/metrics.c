@@ -125,7 +125,7 @@ static void write_jobs(struct mosixd *d, struct metrics_write *w)
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		/* An ended job stays in the table until its deputy has taken the exit status. */
-		if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		if (job_has_ended(j))
 			continue;
 		all++;
 		here += j->copy.node == d->config.self;
@@ -185,7 +185,7 @@ static void write_checkpoints(struct mosixd *d, struct metrics_write *w)
 	unsigned int unsaved = 0;
 
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
-		unsaved += j->state != MOSIX__JOB_STATE__JOB_ENDED && j->checkpoints.problem;
+		unsaved += !job_has_ended(j) && j->checkpoints.problem;
 	write_gauge(w, "mosix_unsaved_jobs", NULL, unsaved,
 		    "Jobs of this home whose last periodic checkpoint has failed.");
 	write_results(w, "mosix_checkpoints", d->counters.checkpoints,

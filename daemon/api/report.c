@@ -19,9 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
-#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/saved/parking.h"
 #include "daemon/queue/commands.h"
 #include "daemon/sample/sample.h"
 
@@ -181,19 +179,19 @@ static Mosix__JobRow *next_row(struct job_rows *rs, uint64_t id)
 
 static const char *job_state_name(const struct job *j)
 {
-	if (j->killed)
+	if (j->life.is_killed)
 		return "killed";
 	if (job_is_parked(j))
 		return "parked";
-	if (j->moving)
+	if (job_is_moving(j))
 		return "moving";
-	if (j->search || !node_is_reachable(nodes_find(j->d, j->copy.node)))
+	if (job_is_sought(j) || !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return "unreachable";
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING || job_looks_unstarted(j))
+	if (job_is_starting(j) || job_looks_unstarted(j))
 		return "starting";
-	if (family_is_frozen(j) || j->awaits_memory)
+	if (job_is_frozen(j, JOB_HELD))
 		return "frozen";
-	return j->stopped ? "stopped" : "running";
+	return job_is_frozen(j, LIFE_STOPPED) ? "stopped" : "running";
 }
 
 /* Adds the job's resource usage, as last reported by the node where it runs. */
@@ -248,7 +246,7 @@ static void add_job(struct job_rows *rs, struct job *j)
 	row->lock = j->spec->lock;
 	row->start_node = j->start_node;
 	row->has_frozen = true;
-	row->frozen = family_is_frozen(j);
+	row->frozen = job_is_frozen(j, JOB_HELD_BY_USER);
 	row->has_spread = row->spread = j->spec->spread;
 	row->has_parent = j->spec->parent != 0;
 	row->parent = j->spec->parent;
@@ -282,7 +280,7 @@ static void sum_into_root(Mosix__JobRow *root, const struct job *child)
 
 static bool is_listed(const struct job_rows *rs, const struct job *j)
 {
-	return j->state != MOSIX__JOB_STATE__JOB_ENDED && (rs->all || j->spec->uid == rs->uid);
+	return !job_has_ended(j) && (rs->all || j->spec->uid == rs->uid);
 }
 
 struct root_row {

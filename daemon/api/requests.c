@@ -112,8 +112,8 @@ static void do_cancel(struct job *j, const struct requester *who, const char *pa
 	/* A checkpoint that is over by now has its answer already. */
 	if (path)
 		(void)checkpoint_cancel(j, path);
-	else if (j->moving || !checkpoint_cancel(j, NULL))
-		r = move_cancel(j, &e); /* may free @j */
+	else if (job_is_moving(j) || !checkpoint_cancel(j, NULL))
+		r = move_cancel(j, &e);
 	reply_result(d, who, r, &e);
 }
 
@@ -124,9 +124,9 @@ static void do_kill(struct job *j, const struct requester *who, const Mosix__Req
 	int r;
 
 	/* Thaw the job first: a frozen job takes no signal until it continues. */
-	if (m->signal == SIGKILL && j->frozen)
+	if (m->signal == SIGKILL && job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		(void)job_freeze(j, false, &e);
-	r = job_signal(j, m->signal, &e); /* may free @j */
+	r = job_signal(j, m->signal, &e);
 	reply_result(d, who, r, &e);
 }
 
@@ -134,7 +134,7 @@ static void do_lock(struct job *j, const struct requester *who, bool on)
 {
 	struct mosixd *d = j->d;
 	struct err e;
-	int r = job_lock(j, on, &e); /* may free @j */
+	int r = job_lock(j, on, &e);
 
 	reply_result(d, who, r, &e);
 }
@@ -188,8 +188,7 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		return;
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && ended_jobs_explain(d, who, id))
 		return;
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
-	    (who->uid != 0 && who->uid != j->spec->uid)) {
+	if (!j || job_has_ended(j) || (who->uid != 0 && who->uid != j->spec->uid)) {
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
 		return;
 	}

@@ -103,7 +103,7 @@ static void count_copies(struct mosixd *d, struct evacuation *w)
 
 static bool is_away(const struct evacuation *w, const struct job *j)
 {
-	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->killed && j->copy.node &&
+	return job_is_under_way(j) && !j->life.is_killed && j->copy.node &&
 	       j->copy.node != j->d->config.self && (w->all_users || j->spec->uid == w->who.uid);
 }
 
@@ -113,7 +113,7 @@ static void count_jobs(struct mosixd *d, struct evacuation *w)
 		if (!is_away(w, j))
 			continue;
 		w->left++;
-		if (j->move.bring_tries < TRIES_MAX || j->moving || j->move.queued)
+		if (j->move.bring_tries < TRIES_MAX || job_is_moving(j) || j->move.queued)
 			continue;
 		w->stuck++;
 		add_staying_job(w, j->id, true, j->move.bring_problem);
@@ -203,7 +203,7 @@ static void fill_ending(Mosix__Reply *m, struct mosixd *d, struct ending_jobs *x
 	m->ending = x->list;
 	m->has_ending_count = m->has_waiting_count = true;
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+		if (job_has_ended(j))
 			continue;
 		if (j->spec->detach)
 			m->waiting_count += j->copy.node != d->config.self;
@@ -271,13 +271,13 @@ static void bring_next_jobs(struct mosixd *d, struct evacuation *w)
 	uint64_t bytes = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (!(j->moving || j->move.queued) || !is_away(w, j))
+		if (!(job_is_moving(j) || j->move.queued) || !is_away(w, j))
 			continue;
 		moving++;
 		bytes += j->usage.rss;
 	}
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (!is_away(w, j) || j->moving || j->move.arbiter || j->move.queued ||
+		if (!is_away(w, j) || job_is_moving(j) || j->move.arbiter || j->move.queued ||
 		    j->move.bring_tries >= TRIES_MAX)
 			continue;
 		bytes += j->usage.rss;

@@ -102,8 +102,7 @@ static bool has_sibling(struct mosixd *d, const Mosix__JobSpec *s, uint32_t node
 {
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
 		if (j->copy.node == node && j->id != s->job && j->spec && j->spec->network &&
-		    j->spec->network->service == s->network->service &&
-		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		    j->spec->network->service == s->network->service && !job_has_ended(j))
 			return true;
 	return false;
 }

@@ -137,7 +137,7 @@ struct subscriptions {
 	 * refuses the job.
 	 */
 	int (*admit_network)(struct job *j, struct err *e);
-	/* That job is recorded. The subscriber calls job_begin() or job_start_failed(). */
+	/* That job is recorded. The subscriber gives it LIFE_ON_BEGIN, or fails its start. */
 	void (*network_wanted)(struct job *j);
 	/* Asks subscribers to amend the job's record before it is written. */
 	void (*describe_job)(const struct job *j, struct Mosix__JobRecord *record);
@@ -155,10 +155,10 @@ struct subscriptions {
 	void (*job_ending)(struct job *j);
 	/*
 	 * A try of @j has ended, is lost or could not start; j->end.returns says whether another
-	 * follows. Never frees @j.
+	 * follows.
 	 */
 	void (*job_ended)(struct job *j);
-	/* @j has been parked, or is parked no longer. Never frees @j. */
+	/* @j has been parked, or is parked no longer. */
 	void (*parking_changed)(struct job *j);
 	/* Asks for the owner of a job that waits in the queue. Leaves *@ret_uid if there is none.
 	 */
@@ -166,7 +166,7 @@ struct subscriptions {
 	/* @j is about to leave the table. */
 	void (*job_dropped)(struct job *j);
 	/*
-	 * The moving_* events concern a job that is moving. All but moving_job_recovered may free
+	 * The moving_* events concern a job that is moving. All but moving_job_recovered may end
 	 * it: even an abort loses the job if its source is already gone.
 	 */
 	void (*moving_job_killed)(struct job *j, const char *why);
@@ -176,7 +176,7 @@ struct subscriptions {
 				 const Mosix__GuestExited *m);
 	/* The user kills the job while its node is dead. */
 	void (*moving_job_abandoned)(struct job *j);
-	/* The job's record shows a move that an earlier daemon left unfinished. Never frees @j. */
+	/* The job's record shows a move that an earlier daemon left unfinished. */
 	void (*moving_job_recovered)(struct job *j);
 
 	/* ---- published by moves/ */

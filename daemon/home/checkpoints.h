@@ -27,6 +27,7 @@ struct job_checkpoints {
 	uint32_t gen;
 	bool parks;               /* the order is to park the job */
 	struct parking *parking;  /* NULL unless the job is parked (saved/parking.h) */
+	Mosix__Parking *parked;   /* likewise: what its saved copy has reported */
 	int64_t due_usec;         /* of the next one in the series; 0: not planned yet */
 	int64_t saved_usec;       /* of the last one in the series */
 	int64_t stops_until_usec; /* the job may be ending after a signal, so the series pauses */
@@ -37,7 +38,6 @@ struct job_checkpoints {
 	struct save_notices notices;
 
 	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
-	bool awaits_recovery;    /* the job waits for its recovery */
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */
 	bool goes_back;          /* only that node may have the numbers of its database */
 	unsigned int recoveries; /* since the last checkpoint */
@@ -115,17 +115,5 @@ int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m);
 /* Sends @m with @order, to which it adds the key. */
 int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,
 			    const Mosix__CheckpointRequest *order);
-
-/* ---------------------------------------------------------------- checkpoint_recover.c */
-
-/* Handles the loss of the job's copy. Returns true if recovery_tick() will restore the job. */
-bool recovery_plan(struct job *j, const char *why);
-/* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
-bool recovery_takes_family_back(const struct job *child, const char *why);
-/* Restores a lost job once its lease has expired. Call it once a second. May free @j. */
-void recovery_tick(struct job *j);
-/* Handles the result of the restore. May free @j. */
-void recovery_started(struct job *j, const Mosix__GuestStartResult *m);
-int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 
 #endif

@@ -13,8 +13,6 @@
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/saved/family_restore.h"
-#include "daemon/home/saved/family_save.h"
 #include "daemon/home/start/spec.h"
 #include "job/container/job_spec.h"
 
@@ -123,7 +121,7 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 
 	s->has_parent = false;
 	s->parent = 0;
-	if (c->inside && (!root || root->killed || root->state == MOSIX__JOB_STATE__JOB_ENDED))
+	if (c->inside && (!root || root->life.is_killed || job_has_ended(root)))
 		return err_set(e, -ESRCH, "The job that starts this one is ending");
 	if (root)
 		r = inherit(s, root->spec, e);
@@ -148,7 +146,7 @@ int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e)
 bool family_has_children(const struct job *root)
 {
 	for (const struct job *j = jobs_first(root->d); j; j = j->hh.next)
-		if (j->spec->parent == root->id && j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		if (j->spec->parent == root->id && !job_has_ended(j))
 			return true;
 	return false;
 }
@@ -159,16 +157,9 @@ struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid)
 
 	for (struct job *j = root ? jobs_first(d) : NULL; j; j = j->hh.next)
 		if ((j == root || j->spec->parent == root->id) && j->spec->pid == (uint32_t)pid &&
-		    j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		    !job_has_ended(j))
 			return j;
 	return NULL;
-}
-
-bool family_is_frozen(const struct job *j)
-{
-	const struct job *root = jobs_find(j->d, j->spec->parent);
-
-	return j->frozen || (root && root->frozen);
 }
 
 void family_note_end(const struct job *j)
@@ -238,8 +229,6 @@ void family_on_job_dropped(struct job *j)
 {
 	struct stayer *s, *next;
 
-	family_save_forget(j);
-	family_restore_forget(j);
 	DL_FOREACH_SAFE (stayers, s, next)
 		if (s->root == j->id)
 			forget_stayer(j->d->loop, s);

@@ -31,8 +31,6 @@ int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e);
 bool family_has_children(const struct job *root);
 /* Returns the member whose first process has @pid, as the job @inside sees it; or NULL. */
 struct job *family_find_pid(struct mosixd *d, uint64_t inside, pid_t pid);
-/* True if the user has frozen @j or its root. */
-bool family_is_frozen(const struct job *j);
 /* Adds the CPU time of @j, which has just ended, to that of its root. */
 void family_note_end(const struct job *j);
 
@@ -43,7 +41,7 @@ void family_note_end(const struct job *j);
 void family_add_stayer(const struct client *c);
 void family_drop_stayer(struct mosixd *d, pid_t pid);
 unsigned int family_count_stayers(uint64_t root);
-/* Forgets the stayers of @j, and its checkpoint or restore. */
+/* Forgets the stayers of @j. */
 void family_on_job_dropped(struct job *j);
 
 #endif

@@ -81,8 +81,7 @@ void job_pids_note(struct job *j)
 	size_t i;
 
 	job_pids_forget(j);
-	if (!j->spec->pids || !is_valid_range(j->spec->pids) ||
-	    j->state == MOSIX__JOB_STATE__JOB_ENDED ||
+	if (!j->spec->pids || !is_valid_range(j->spec->pids) || job_has_ended(j) ||
 	    ARRAY_RESERVE(held, held_max, held_count + 1) < 0 ||
 	    ARRAY_RESERVE(holders, holder_max, held_count + 1) < 0)
 		return;

@@ -20,9 +20,9 @@
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copy_state.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/reconcile.h"
 #include "daemon/home/record.h"
 #include "daemon/home/start/start_order.h"
@@ -208,30 +208,28 @@ static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
 	j->copy = (struct handover_job){.job = j->id, .gen = h->gen, .node = node};
 	adopt_move(j, node, h);
-	/* A starting copy may be a recovery, during which the job counts as running. */
-	if (h->state == MOSIX__GUEST_STATE__GUEST_STARTING && !j->spec->recover) {
-		job_set_state(j, MOSIX__JOB_STATE__JOB_STARTING);
-		job_arm_start_timeout(j);
-	} else {
-		job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
-	}
 	log_info("Job %s was found on %s after this node's restart", jobid_str(j->id).s,
 		 node_title(j->d, node));
+	if (h->state == MOSIX__GUEST_STATE__GUEST_STARTING)
+		JOB_STEP(j, FOUND, .facts = LIFE_IF_COPY_STARTS);
+	else if (h->state == MOSIX__GUEST_STATE__GUEST_ENDED)
+		JOB_STEP(j, FOUND, .facts = LIFE_IF_COPY_HAS_ENDED);
+	else
+		JOB_STEP(j, FOUND);
 }
 
 /*
  * Ends the search if the reports identify the job's true copy, and reconciles the reported copies.
- * Skips those on @from (0 = none), which the caller handles. Returns true if the search has
- * ended; @j may then have been freed.
+ * Skips those on @from (0 = none), which the caller handles.
  */
-static bool try_finish_search(struct job *j, uint32_t from)
+static void try_finish_search(struct job *j, uint32_t from)
 {
 	struct job_search r = *j->search;
 	struct mosixd *d = j->d;
 	int i = choose_true_copy(j, have_all_reported(d, false));
 
 	if (i < 0)
-		return false;
+		return;
 	j->search->count = 0; /* @r owns the copies now */
 	job_search_end(j);
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);
@@ -244,7 +242,6 @@ static bool try_finish_search(struct job *j, uint32_t from)
 			(void)job_reconcile_copy(d, r.copies[k].node, r.copies[k].hello);
 		msg_free(r.copies[k].hello);
 	}
-	return true;
 }
 
 static void give_up_search(struct job *j)
@@ -287,6 +284,15 @@ const struct handover_job *job_search_record(const struct job *j)
 	return &j->search->record;
 }
 
+void job_search_describe(const struct job *j, Mosix__JobRecord *record)
+{
+	if (!j->search)
+		return;
+	record->gen = j->search->record.gen;
+	record->node = j->search->record.node;
+	record->made_by = j->search->record.move;
+}
+
 int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList *list)
 {
 	struct node *n = nodes_find(d, from);
@@ -308,11 +314,11 @@ int jobs_search_on_list(struct mosixd *d, uint32_t from, const Mosix__GuestList 
 	return r;
 }
 
-bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m)
+void job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited *m)
 {
 	struct job_search *r = j->search;
 
-	for (unsigned int i = 0; r && i < r->count; i++) {
+	for (unsigned int i = 0; i < r->count; i++) {
 		Mosix__GuestHello *h = r->copies[i].hello;
 
 		if (r->copies[i].node != from || h->gen != m->gen)
@@ -320,9 +326,9 @@ bool job_search_on_exited(struct job *j, uint32_t from, const Mosix__GuestExited
 		msg_free(h->exited);
 		h->exited = msg_copy(&m->base);
 		h->state = MOSIX__GUEST_STATE__GUEST_ENDED;
-		return !try_finish_search(j, from);
+		try_finish_search(j, from);
+		return;
 	}
-	return r;
 }
 
 void jobs_search_tick(struct mosixd *d)

@@ -43,7 +43,7 @@ struct store_request {
 	uint64_t job;
 	uint8_t *data; /* NULL: remove the record */
 	size_t len;
-	unsigned int writes; /* number of writes to report to job_stored() */
+	unsigned int writes; /* number of writes to report to stored() */
 	int fd, result;
 	enum queue queue;
 	struct store_request *prev, *next;
@@ -52,6 +52,7 @@ struct store_request {
 
 struct job_store {
 	struct mosixd *d;
+	job_stored_fn *stored;
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the fields down to @stopping */
 	pthread_cond_t cond;
@@ -267,7 +268,7 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 
 	DL_FOREACH_SAFE (take_done(s), o, next) {
 		log_write_error(s, o);
-		if (o->writes && job_stored(s->d, o->job, o->writes, o->result))
+		if (o->writes && s->stored(s->d, o->job, o->writes, o->result))
 			o->writes = 0;
 		if (o->result < 0)
 			schedule_retry(s, o);
@@ -285,7 +286,7 @@ static enum queue queue_for(struct mosixd *d, uint64_t job)
 
 	if (!j)
 		return QUEUE_BACKLOG;
-	return j->state == MOSIX__JOB_STATE__JOB_STARTING || j->client ? QUEUE_STARTS : QUEUE_JOBS;
+	return job_is_starting(j) || j->client ? QUEUE_STARTS : QUEUE_JOBS;
 }
 
 static void queue_order(struct job_store *s, struct store_request *o)
@@ -337,7 +338,7 @@ void job_store_remove(struct mosixd *d, uint64_t job)
 	queue_order(d->job_store, o);
 }
 
-int job_store_new(struct mosixd *d, struct err *e)
+int job_store_new(struct mosixd *d, job_stored_fn *stored, struct err *e)
 {
 	struct job_store *s = calloc(1, sizeof(*s));
 	int r;
@@ -345,6 +346,7 @@ int job_store_new(struct mosixd *d, struct err *e)
 	if (!s)
 		return err_sys(e, -ENOMEM, "Cannot create the store for records of detached jobs");
 	s->d = d;
+	s->stored = stored;
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_cond_init(&s->cond, NULL);
 	ev_async_init(&s->written, on_written);

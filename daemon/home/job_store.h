@@ -19,22 +19,22 @@
 
 struct mosixd;
 
-int job_store_new(struct mosixd *d, struct err *e);
+/*
+ * Reports that @writes records of the job were written, or failed if @r is negative. Returns false
+ * if the job keeps waiting for them.
+ */
+typedef bool job_stored_fn(struct mosixd *d, uint64_t job, unsigned int writes, int r);
+
+int job_store_new(struct mosixd *d, job_stored_fn *stored, struct err *e);
 /* Waits until all queued records are written, then frees the store. */
 void job_store_free(struct mosixd *d);
 
 /*
  * Queues a record, replacing a queued one of the same job. A failed write is retried until it
- * succeeds. The loop calls job_stored() after each attempt. Returns a negative errno when out of
- * memory; job_stored() is then not called.
+ * succeeds. The loop calls stored() after each attempt. Returns a negative errno when out of
+ * memory; stored() is then not called.
  */
 int job_store_write(struct mosixd *d, uint64_t job, const ProtobufCMessage *record);
 void job_store_remove(struct mosixd *d, uint64_t job);
-
-/*
- * Reports that @writes records of the job were written, or failed if @r is negative. Returns false
- * if the job keeps waiting for them. Defined in daemon/home/ended/end.c.
- */
-bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r);
 
 #endif

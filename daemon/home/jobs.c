@@ -2,25 +2,15 @@
 /* Keeps the table of jobs whose home is this node (jobs.h). */
 #include "daemon/home/jobs.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
-#include "common/array.h"
 #include "common/fd.h"
-#include "common/job_id.h"
-#include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/home/decision.h"
-#include "daemon/home/deputy/input_relay.h"
-#include "daemon/home/family.h"
 #include "daemon/home/job_numbers.h"
-#include "daemon/home/job_pids.h"
-#include "daemon/home/job_search.h"
 #include "daemon/home/jobs_priv.h"
-#include "daemon/home/saved/parking.h"
-#include "daemon/home/start/arguments.h"
 
 struct job *jobs_find(struct mosixd *d, uint64_t id)
 {
@@ -38,7 +28,7 @@ struct job *jobs_first(struct mosixd *d)
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid)
 {
 	for (struct job *j = d->jobs->table; j; j = j->hh.next)
-		if (j->deputy.pid == pid && j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		if (j->deputy.pid == pid && !job_has_ended(j))
 			return j;
 	return NULL;
 }
@@ -57,12 +47,6 @@ unsigned int jobs_count_user(struct mosixd *d, uint32_t uid)
 	return n;
 }
 
-bool job_is_active(const struct job *j)
-{
-	return j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->search && !family_is_frozen(j) &&
-	       !j->awaits_memory && !job_is_parked(j) && !j->checkpoints.awaits_recovery;
-}
-
 int jobs_next_move(struct mosixd *d, uint64_t *ret)
 {
 	return job_numbers_next(&d->jobs->move_numbers, ret);
@@ -76,57 +60,116 @@ struct job *job_add(struct mosixd *d, uint64_t id)
 		return NULL;
 	j->d = d;
 	j->id = id;
+	j->life.state = LIFE_STARTING;
 	j->copy.job = id;
 	j->deputy.pidfd = j->start.bundle = -1;
 	HASH_ADD(hh, d->jobs->table, id, sizeof(j->id), j);
 	return j;
 }
 
-static const char *state_name(Mosix__JobState state)
-{
-	static const char *const names[] = {
-		[MOSIX__JOB_STATE__JOB_STARTING] = "starting",
-		[MOSIX__JOB_STATE__JOB_RUNNING] = "running",
-		[MOSIX__JOB_STATE__JOB_ENDED] = "ended",
-	};
-
-	/* A record may hold any number. */
-	return (size_t)state < ARRAY_SIZE(names) ? names[state] : "unknown";
-}
-
-void job_set_state(struct job *j, Mosix__JobState state)
-{
-	if (state == j->state)
-		return;
-	assert(j->state != MOSIX__JOB_STATE__JOB_ENDED);
-	log_debug("Job %s: %s -> %s", jobid_str(j->id).s, state_name(j->state), state_name(state));
-	j->state = state;
-}
-
 void job_drop(struct job *j)
 {
-	job_search_end(j);
+	struct jobs *js = j->d->jobs;
+
+	j->life.state = LIFE_GONE;
 	PUBLISH(j->d, job_dropped, j);
-	input_relay_reset(j);
-	job_pids_forget(j);
-	job_charge_bytes(j, 0);
-	HASH_DEL(j->d->jobs->table, j);
-	ev_io_stop(j->d->loop, &j->deputy_died);
-	ev_timer_stop(j->d->loop, &j->start.timer);
-	process_close(&j->deputy);
+	HASH_DEL(js->table, j);
 	if (j->client)
 		j->client->job = NULL;
+	j->client = NULL;
+	ev_io_stop(j->d->loop, &j->deputy_died);
+	ev_timer_stop(j->d->loop, &j->start.timer);
+	j->next_dropped = js->dropped;
+	js->dropped = j;
+	ev_prepare_start(j->d->loop, &js->after_event);
+}
+
+static void job_free(struct job *j)
+{
+	process_close(&j->deputy);
 	fd_close(j->start.bundle);
 	msg_free(j->spec);
 	decisions_done(j);
 	free(j->move.request);
 	free(j->move.problem);
-	checkpoints_done(j);
 	cpu_done(&j->cpu_features);
 	free(j);
+}
+
+void jobs_free_dropped(struct ev_loop *loop, struct ev_prepare *w, int revents)
+{
+	struct jobs *js = w->data;
+
+	ev_prepare_stop(loop, w);
+	while (js->dropped) {
+		struct job *j = js->dropped;
+
+		js->dropped = j->next_dropped;
+		job_free(j);
+	}
+}
+
+bool job_is_starting(const struct job *j)
+{
+	return life_has(&j->life, LIFE_IS_STARTING);
+}
+
+bool job_is_under_way(const struct job *j)
+{
+	return life_has(&j->life, LIFE_IS_UNDER_WAY);
+}
+
+bool job_has_ended(const struct job *j)
+{
+	return life_has(&j->life, LIFE_HAS_ENDED);
+}
+
+bool job_runs(const struct job *j)
+{
+	return life_has(&j->life, LIFE_RUNS);
+}
+
+bool job_is_active(const struct job *j)
+{
+	return job_runs(j) && !job_is_frozen(j, JOB_HELD);
+}
+
+bool job_is_moving(const struct job *j)
+{
+	return j->life.state == LIFE_MOVING;
+}
+
+bool job_is_parked(const struct job *j)
+{
+	return life_has(&j->life, LIFE_IS_PARKED);
+}
+
+bool job_is_sought(const struct job *j)
+{
+	return life_has(&j->life, LIFE_IS_SOUGHT);
+}
+
+bool job_awaits_recovery(const struct job *j)
+{
+	return life_has(&j->life, LIFE_AWAITS_RECOVERY);
+}
+
+bool job_is_frozen(const struct job *j, unsigned int reasons)
+{
+	const struct job *root = jobs_find(j->d, j->spec->parent);
+	unsigned int freezes = j->life.freezes;
+
+	if (root && root->life.freezes & LIFE_FROZEN_BY_USER)
+		freezes |= LIFE_FROZEN_WITH_FAMILY;
+	return freezes & reasons;
 }
 
 bool job_looks_unstarted(const struct job *j)
 {
 	return j->spec->queue && j->record.withholds_start;
+}
+
+bool job_may_start_again(const struct job *j)
+{
+	return j->end.never_ran == NEVER_RAN_FOR_NODE || j->end.never_ran == NEVER_RAN_FOR_HOME;
 }

@@ -18,6 +18,7 @@
 #include "daemon/home/kill_routing.h"
 #include "daemon/journal.pb-c.h"
 #include "policy/handover/handover.h"
+#include "policy/life/life.h"
 #include "proto/mosix.pb-c.h"
 
 struct client;
@@ -66,8 +67,6 @@ struct job_pull {
 struct job_queued {
 	uint64_t grant;        /* serial of the room in which it starts */
 	uint64_t node_journal; /* NodeInfo.journal of that node */
-	bool awaits_record;    /* its GuestStart waits until its record is written */
-	bool own_fault;        /* its start has failed, and would on any node */
 	bool timed_out;        /* its time limit has passed */
 	uint64_t ran_ms;       /* what counts against its time limit, */
 	int64_t counted_ms;    /* up to this time of clock_ms(); 0 = its start */
@@ -136,8 +135,17 @@ struct job_usage {
 	uint64_t earlier_cpu_usec, earlier_net_bytes;
 };
 
+/* Whose fault it is that a job's program has certainly not begun. */
+enum never_ran {
+	MAY_HAVE_RUN,
+	NEVER_RAN_FOR_NODE, /* another try may succeed */
+	NEVER_RAN_FOR_HOME, /* home could not record the job, which costs it no try */
+	NEVER_RAN_FOR_JOB,  /* it would fail on any node */
+};
+
 /* How the job has ended. */
 struct job_end {
+	enum never_ran never_ran;
 	uint32_t status;      /* as from wait(2) */
 	uint64_t max_rss;     /* bytes */
 	bool lost;            /* it has no exit status, as when its node died */
@@ -156,7 +164,7 @@ struct job_record {
 struct job {
 	struct mosixd *d;
 	uint64_t id;
-	Mosix__JobState state;
+	struct life life; /* only daemon/home/ changes it; see life.h */
 	/*
 	 * The one copy that counts as the job: its generation, its node, and the number of the move
 	 * that created it. Any other copy is stale or belongs to a move in progress.
@@ -175,14 +183,6 @@ struct job {
 	bool job_link_up;      /* the job link between deputy and guest has a path */
 	struct input_relay input;
 
-	bool killed;        /* the job must end */
-	bool deputy_done;   /* no deputy waits for its end any longer */
-	bool moving;        /* its move has not yet decided where the job runs */
-	bool stopped;       /* by a signal such as SIGSTOP */
-	bool awaits_memory; /* its node has frozen it */
-	bool frozen;        /* by mosixctl freeze */
-	bool never_ran;     /* its start has failed before the program could begin */
-
 	struct job_search *search;       /* after a reboot, until the job is found (job_search.c) */
 	struct decision_note *decisions; /* the most recent ones, oldest first */
 	struct job_start start;
@@ -199,20 +199,42 @@ struct job {
 	struct job_kill kill;
 	struct job_queued queued;
 	UT_hash_handle hh;
+	struct job *next_dropped;
 };
 
+/*
+ * A job leaves the table when it is over, but is freed only after the current event. So no call
+ * invalidates a pointer to a job, or a walk through the table.
+ */
 struct job *jobs_find(struct mosixd *d, uint64_t id);
 struct job *jobs_first(struct mosixd *d);
 struct job *jobs_find_deputy(struct mosixd *d, pid_t pid);
 unsigned int jobs_count(struct mosixd *d);
-/*
- * True if the job has a copy that MOSIX lets run: it is not frozen for its user or for memory,
- * parked, missing or awaiting its recovery. A move or a stop signal does not count.
- */
-bool job_is_active(const struct job *j);
 /* Allocates the number of a new move. Returns 0 or a negative errno. */
 int jobs_next_move(struct mosixd *d, uint64_t *ret);
 
+/* Exactly one of these three is true. */
+bool job_is_starting(const struct job *j);
+bool job_is_under_way(const struct job *j);
+bool job_has_ended(const struct job *j);
+
+/* True if it has a whole copy, as far as home knows. That may be moving or frozen. */
+bool job_runs(const struct job *j);
+/* True if it runs and MOSIX has not frozen it. A stop signal does not count. */
+bool job_is_active(const struct job *j);
+/* True until its move has decided where it runs. */
+bool job_is_moving(const struct job *j);
+/* True from the end of the saved copy until the next one runs, or the job ends. */
+bool job_is_parked(const struct job *j);
+/* True after a reboot, until the job has been found. */
+bool job_is_sought(const struct job *j);
+bool job_awaits_recovery(const struct job *j);
+/* True if it stands still for one of @reasons (enum life_freeze). */
+bool job_is_frozen(const struct job *j, unsigned int reasons);
+#define JOB_HELD_BY_USER (LIFE_FROZEN_BY_USER | LIFE_FROZEN_WITH_FAMILY)
+#define JOB_HELD (JOB_HELD_BY_USER | LIFE_FROZEN_FOR_MEMORY)
+/* True if it has not begun, and another try may succeed. */
+bool job_may_start_again(const struct job *j);
 /*
  * True until the disk shows that a job of the queue runs. It must not move meanwhile: if home lost
  * power, it would miss the job on its first node, and start it again.

@@ -11,6 +11,8 @@ struct reported_node;
 
 struct jobs {
 	struct job *table;
+	struct job *dropped;
+	struct ev_prepare after_event;
 	struct ended_jobs *ended;
 	struct reported_node
 		*reported_nodes;   /* nodes that have listed their copies (job_search.c) */
@@ -22,12 +24,9 @@ struct jobs {
 
 unsigned int jobs_count_user(struct mosixd *d, uint32_t uid);
 struct job *job_add(struct mosixd *d, uint64_t id);
-/*
- * Makes every change of j->state. An ended job stays ended. A running job starts again only if the
- * search after a reboot finds its copy still starting.
- */
-void job_set_state(struct job *j, Mosix__JobState state);
-/* Removes the job from the table and frees it, but leaves its record. */
+/* Takes the job out of the table, but leaves its record. */
 void job_drop(struct job *j);
+/* Frees the dropped jobs. The loop calls it before it waits. */
+void jobs_free_dropped(struct ev_loop *loop, struct ev_prepare *w, int revents);
 
 #endif

@@ -23,9 +23,9 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"
 #include "daemon/mfs/barrier.h"
@@ -67,8 +67,7 @@ static uint64_t rank_of(const struct job *j, const struct job *asker, uint32_t p
 	const Mosix__JobSpec *s = j->spec;
 	uint32_t distance;
 
-	if (j == asker || j->state == MOSIX__JOB_STATE__JOB_ENDED ||
-	    (j->state == MOSIX__JOB_STATE__JOB_STARTING && !s->restore_file) || !s->pids)
+	if (j == asker || job_has_ended(j) || (job_is_starting(j) && !s->restore_file) || !s->pids)
 		return NO_RANK;
 	if (asker->kill.tree)
 		return is_tree_from(j, asker) ? (uint32_t)j->id : NO_RANK;
@@ -84,7 +83,7 @@ static bool is_worth_asking(const struct job *j, const struct job *asker, uint32
 	const Mosix__JobSpec *s = j->spec;
 
 	if (!asker->kill.tree && pid != s->pid && pid - s->pids->first >= s->pids->count)
-		return can_answer(j) && !j->search && !j->checkpoints.awaits_recovery &&
+		return can_answer(j) && !job_is_sought(j) && !job_awaits_recovery(j) &&
 		       node_is_reachable(nodes_find(j->d, j->copy.node));
 	return !is_stranger(j, asker) || can_answer(j);
 }

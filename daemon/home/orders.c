@@ -20,10 +20,9 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/need.h"
-#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 
-void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
+static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
 
@@ -34,12 +33,21 @@ void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job,
 	(void)node_send(d, node, type, &m.base);
 }
 
+void jobs_send_ack(struct mosixd *d, uint32_t node, uint64_t job, uint32_t gen)
+{
+	send_ref(d, node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, job, gen);
+}
+
+void jobs_send_kill(struct mosixd *d, uint32_t node, uint64_t job, uint32_t gen)
+{
+	send_ref(d, node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, job, gen);
+}
+
 void job_send_kill(struct job *j)
 {
-	/* job_catch_up() kills the job once it has been found. */
-	if (j->search)
-		return;
-	jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_KILL, j->id, j->copy.gen);
+	/* A job that is sought has no generation, and a parked one no node. */
+	if (j->copy.gen && j->copy.node)
+		jobs_send_kill(j->d, j->copy.node, j->id, j->copy.gen);
 }
 
 static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t signal)
@@ -51,7 +59,7 @@ static void fill_signal(Mosix__GuestSignal *m, const struct job *j, uint32_t sig
 	m->signal = signal;
 }
 
-/* Sends pending signal @i. If it is lost, job_catch_up() or the next tick sends it again. */
+/* Sends pending signal @i. If it is lost, LIFE_ON_CONTACT or the next tick sends it again. */
 static void send_pending_signal(struct job *j, unsigned int i)
 {
 	Mosix__GuestSignal m;
@@ -65,7 +73,7 @@ static void send_pending_signal(struct job *j, unsigned int i)
 
 void job_send_signals(struct job *j)
 {
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->network.holds_signals)
+	if (!job_is_under_way(j) || j->network.holds_signals)
 		return;
 	for (unsigned int i = 0; i + j->signals.held < j->signals.count; i++)
 		send_pending_signal(j, i);
@@ -76,7 +84,7 @@ void job_forward_deputy_stop(struct job *j)
 	Mosix__GuestSignal m;
 	struct proc_stat st;
 
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->stopped || j->deputy.pidfd < 0)
+	if (!job_is_under_way(j) || job_is_frozen(j, LIFE_STOPPED) || j->deputy.pidfd < 0)
 		return;
 	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
 		return;
@@ -122,14 +130,13 @@ static void send_settings(const struct job *j, bool frozen)
 
 void job_send_settings(const struct job *j)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && !j->moving &&
-	    !j->checkpoints.awaits_recovery)
-		send_settings(j, family_is_frozen(j));
+	if (job_is_under_way(j) && !job_is_moving(j) && !job_awaits_recovery(j))
+		send_settings(j, job_is_frozen(j, JOB_HELD_BY_USER));
 }
 
 void job_thaw_to_move(const struct job *j)
 {
-	if (family_is_frozen(j))
+	if (job_is_frozen(j, JOB_HELD_BY_USER))
 		send_settings(j, false);
 }
 

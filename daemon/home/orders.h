@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sends home's orders to the node of a job's copy. An order is lost while the link is down, and
- * job_catch_up() repeats it.
+ * Sends home's orders to the node of a job's copy. An order is lost while the link is down, so home
+ * repeats it at the next contact.
  */
 #ifndef MOSIX_DAEMON_HOME_ORDERS_H
 #define MOSIX_DAEMON_HOME_ORDERS_H
 
 #include "daemon/home/jobs.h"
 
-/* Sends @node a message whose body only names a copy (GuestRef). */
-void jobs_send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen);
+/* Lets @node forget how that copy has ended. */
+void jobs_send_ack(struct mosixd *d, uint32_t node, uint64_t job, uint32_t gen);
+void jobs_send_kill(struct mosixd *d, uint32_t node, uint64_t job, uint32_t gen);
 void job_send_kill(struct job *j);
 /* Resends the signals that the copy has not acknowledged. */
 void job_send_signals(struct job *j);
@@ -22,7 +23,7 @@ void job_forward_deputy_stop(struct job *j);
 void job_send_settings(const struct job *j);
 /* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */
 void jobs_send_settings(struct mosixd *d);
-/* Thaws a frozen job just before a move. job_catch_up() freezes it again afterwards. */
+/* Thaws a frozen job just before a move. The end of the move freezes it again. */
 void job_thaw_to_move(const struct job *j);
 
 #endif

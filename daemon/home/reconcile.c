@@ -16,15 +16,14 @@
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copy_state.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/reports.h"
 #include "daemon/home/saved/former_job.h"
-#include "daemon/home/saved/parking.h"
 #include "daemon/home/start/start_order.h"
 #include "job/container/job_spec.h"
 #include "policy/reconcile.h"
@@ -32,7 +31,7 @@
 /* Returns the job's true copy according to the journal; generation 0 if there is none. */
 static struct handover_job recorded_copy(const struct job *j, uint64_t id)
 {
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (!j || job_has_ended(j))
 		return (struct handover_job){.job = id};
 	return j->copy;
 }
@@ -55,15 +54,13 @@ static void send_decision(struct mosixd *d, uint32_t node, const Mosix__GuestHel
 /* Sends the job's true copy the orders that it missed while the link was down. */
 static void resume_job(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 {
-	if (j->copy.node != node || j->copy.gen != h->gen || j->moving)
+	if (j->copy.node != node || j->copy.gen != h->gen || job_is_moving(j))
 		return;
-	if (h->state == MOSIX__GUEST_STATE__GUEST_RUNNING && job_is_parked(j))
-		parking_on_resumed(j);
 	if (h->state == MOSIX__GUEST_STATE__GUEST_RUNNING) {
-		job_started(j);
+		JOB_STEP(j, RUNS);
 		former_job_note_running(j);
 	}
-	job_catch_up(j);
+	JOB_STEP(j, CONTACT);
 }
 
 static struct reconcile_copy row_of(const Mosix__GuestHello *h)
@@ -84,7 +81,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 	bool impossible = false;
 	enum reconcile_verdict v;
 
-	if (j && j->search)
+	if (j && job_is_sought(j))
 		return 0;
 	v = reconcile_copy(&recorded, j ? j->move.number : 0, from, &row, &impossible);
 	if (impossible)
@@ -99,12 +96,13 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 		return h->exited ? jobs_on_exited(d, from, h->exited) : -EPROTO;
 	case RECONCILE_ACK:
 		/* The job has ended, but that may not be recorded yet. */
-		if (j && !job_secure_end(j, from, h->gen))
-			return 0;
-		jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, h->job, h->gen);
+		if (j)
+			job_acknowledge_end(j, from, h->gen);
+		else
+			jobs_send_ack(d, from, h->job, h->gen);
 		return 0;
 	case RECONCILE_KILL:
-		jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_KILL, h->job, h->gen);
+		jobs_send_kill(d, from, h->job, h->gen);
 		return 0;
 	case RECONCILE_COMMIT:
 	case RECONCILE_ABORT:
@@ -132,7 +130,8 @@ static void end_missing_jobs(struct mosixd *d, const struct node *n,
 		if (j->move.arbiter)
 			PUBLISH(j->d, moving_copy_gone, j, n->number, j->copy.gen, NULL);
 		else if (!job_start_again(j))
-			job_end(j, NULL, j->never_ran ? "Its start was lost with the link" : text);
+			job_end(j, NULL,
+				j->end.never_ran ? "Its start was lost with the link" : text);
 	}
 }
 
@@ -181,7 +180,7 @@ void jobs_node_dead(struct node *n, bool detached)
 	snprintf(text, sizeof(text), "%s, where it ran, is dead", node_title(n->d, n->number));
 	HASH_ITER (hh, n->d->jobs->table, j, tmp)
 		if (j->copy.node == n->number && !j->move.arbiter &&
-		    job_waits_for_node(j) == detached && j->state != MOSIX__JOB_STATE__JOB_ENDED)
+		    job_waits_for_node(j) == detached && !job_has_ended(j))
 			job_end(j, NULL, text);
 }
 

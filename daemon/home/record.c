@@ -27,7 +27,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/job_pids.h"
-#include "daemon/home/job_search.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
@@ -46,21 +45,33 @@ static void fill_move(Mosix__JobRecord *m, const struct job *j)
 	m->destination = j->move.destination;
 }
 
+static Mosix__JobState recorded_state(const struct job *j)
+{
+	if (job_has_ended(j))
+		return MOSIX__JOB_STATE__JOB_ENDED;
+	return job_is_starting(j) ? MOSIX__JOB_STATE__JOB_STARTING : MOSIX__JOB_STATE__JOB_RUNNING;
+}
+
+static enum life_state loaded_state(const Mosix__JobRecord *m)
+{
+	if (m->state == MOSIX__JOB_STATE__JOB_ENDED)
+		return LIFE_ENDED;
+	return m->state == MOSIX__JOB_STATE__JOB_STARTING ? LIFE_STARTING : LIFE_RUNNING;
+}
+
 static void fill_record(Mosix__JobRecord *m, const struct job *j)
 {
-	const struct handover_job *copy = j->search ? job_search_record(j) : &j->copy;
-
 	m->has_job = m->has_state = m->has_gen = m->has_node = m->has_made_by = true;
 	m->job = j->id;
-	m->state = j->state;
-	m->gen = copy->gen;
-	m->node = copy->node;
-	m->made_by = copy->move;
+	m->state = recorded_state(j);
+	m->gen = j->copy.gen;
+	m->node = j->copy.node;
+	m->made_by = j->copy.move;
 	m->command = (char *)j->command;
 	m->has_deputy_pid = m->has_deputy_start = m->has_killed = true;
 	m->deputy_pid = j->deputy.pid;
 	m->deputy_start = j->deputy.start;
-	m->killed = j->killed;
+	m->killed = j->life.is_killed;
 	m->has_status = m->has_lost = true;
 	m->status = j->end.status;
 	m->lost = j->end.lost;
@@ -74,7 +85,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->start_node = j->start_node;
 	m->moves = j->move.count;
 	m->cpu_usec = j->usage.earlier_cpu_usec;
-	m->has_max_rss = m->has_last_cpu_usec = j->state == MOSIX__JOB_STATE__JOB_ENDED;
+	m->has_max_rss = m->has_last_cpu_usec = job_has_ended(j);
 	m->max_rss = j->end.max_rss;
 	m->last_cpu_usec = j->usage.cpu_usec;
 	m->has_net_bytes = true;
@@ -92,7 +103,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_signals_to_all = j->signals.to_all != 0;
 	m->signals_to_all = j->signals.to_all;
 	m->has_frozen = true;
-	m->frozen = j->frozen;
+	m->frozen = job_is_frozen(j, LIFE_FROZEN_BY_USER);
 	m->has_returns = m->returns = j->end.returns;
 	m->has_node_journal = j->queued.node_journal != 0;
 	m->node_journal = j->queued.node_journal;
@@ -107,6 +118,8 @@ int job_write_record(struct job *j)
 	Mosix__JobSpec without = *j->spec;
 	int r;
 
+	if (j->life.state == LIFE_GONE)
+		return 0;
 	if (j->spec->parent && witness_is_following(j->spec->parent))
 		witness_set_root(j->id, j->spec->parent);
 	job_pids_note(j);
@@ -119,13 +132,10 @@ int job_write_record(struct job *j)
 	m.has_spec = true;
 	m.spec.data = spec;
 	/* ended_jobs_add() writes the last record of a detached job. */
-	if (j->spec->detach && j->state != MOSIX__JOB_STATE__JOB_ENDED &&
-	    job_store_write(j->d, j->id, &m.base) == 0)
+	if (j->spec->detach && !job_has_ended(j) && job_store_write(j->d, j->id, &m.base) == 0)
 		j->record.pending_writes++;
-	/*
-	 * Keep a job that is being searched for out of the journal, so a new daemon searches too.
-	 */
-	r = j->search ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
+	/* A job that is sought stays out of the journal, so that a new daemon seeks it too. */
+	r = job_is_sought(j) ? 0 : journal_write(JOURNAL_JOBS, jobid_str(j->id).s, &m.base);
 	if (r == 0)
 		PUBLISH(j->d, job_recorded, j);
 	return r;
@@ -158,14 +168,13 @@ int64_t job_record_born_usec(const Mosix__JobRecord *m)
 
 static void load_fields(struct job *j, const Mosix__JobRecord *m)
 {
-	j->state = m->state;
+	j->life = (struct life){.state = loaded_state(m), .is_killed = m->killed};
 	j->copy.gen = m->gen;
 	j->copy.node = m->node;
 	j->copy.move = m->made_by;
 	snprintf(j->command, sizeof(j->command), "%s", m->command ? m->command : "");
 	j->deputy.pid = m->deputy_pid;
 	j->deputy.start = m->deputy_start;
-	j->killed = m->killed;
 	j->end.status = m->status;
 	j->end.lost = m->lost;
 	snprintf(j->end.reason, sizeof(j->end.reason), "%s", m->text ? m->text : "");
@@ -178,7 +187,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->usage.cpu_usec = m->last_cpu_usec;
 	j->end.max_rss = m->max_rss;
 	j->usage.earlier_net_bytes = m->net_bytes;
-	j->frozen = m->frozen;
+	life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, m->frozen);
 	j->end.returns = m->returns;
 	j->queued.node_journal = m->node_journal;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
@@ -190,10 +199,8 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 		memcpy(j->signals.list, m->signals.data, j->signals.count);
 }
 
-void job_load_record(void *arg, void *message)
+struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m)
 {
-	Mosix__JobRecord *m = message;
-	struct mosixd *d = arg;
 	Mosix__JobSpec *spec;
 	struct job *j;
 
@@ -201,12 +208,12 @@ void job_load_record(void *arg, void *message)
 	if (!spec || jobid_home(m->job) != d->config.self || jobs_find(d, m->job)) {
 		log_err("The record of job %s cannot be used", jobid_str(m->job).s);
 		msg_free(spec);
-		return;
+		return NULL;
 	}
 	j = job_add(d, m->job);
 	if (!j) {
 		msg_free(spec);
-		return;
+		return NULL;
 	}
 	j->spec = spec;
 	j->start.epoch = UINT64_MAX;
@@ -219,4 +226,5 @@ void job_load_record(void *arg, void *message)
 	j->cpu_features.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;
 	PUBLISH(d, job_loaded, j, m);
+	return j;
 }

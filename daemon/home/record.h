@@ -12,7 +12,7 @@
 int job_write_record(struct job *j);
 /* Returns the job's start time according to its record, by clock_usec(). */
 int64_t job_record_born_usec(const Mosix__JobRecord *m);
-/* For journal_read(): adds the job of the JobRecord @message to the table of the daemon @arg. */
-void job_load_record(void *arg, void *message);
+/* Adds the job of @m to the table, and steals from @m. Returns NULL if that fails. */
+struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m);
 
 #endif

@@ -19,10 +19,11 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
@@ -30,47 +31,38 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
 
-int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
+static void on_started(struct job *j, struct node *n, const Mosix__GuestStartResult *m)
 {
-	struct job *j = jobs_find(d, m->job);
-	struct node *n = nodes_find(d, from);
-	uint32_t status = EXIT_FAILED;
-	char text[ERR_MAX];
 	struct err e;
 
-	if (!j || j->copy.node != from || j->copy.gen != m->gen)
-		return 0;
-	if (job_is_parked(j)) {
-		parking_on_start_result(j, m);
-		return 0;
-	}
-	if (j->state != MOSIX__JOB_STATE__JOB_STARTING) {
-		if (j->state == MOSIX__JOB_STATE__JOB_RUNNING && j->spec->checkpoint_every)
-			recovery_started(j, m);
-		return 0;
-	}
-	node_take_load(n, m->load);
-	if (!m->error && !m->exec_error) {
-		/* The node's CPU was unknown if there was no link when the job was placed. */
-		if (n)
-			(void)job_note_cpu(j, node_info(n));
-		if (n && node_info(n) && !node_info(n)->descriptors)
-			j->spec->shares_run = false;
-		j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
-		job_started(j);
-		save_notice_restored(j);
-		if (j->killed)
-			job_send_kill(j);
-		else if (job_spec_check_node(j->spec, n, &e) < 0)
-			job_kill(j, e.text); /* it runs in the node's network */
-		return 0;
-	}
-	if (m->refused && !j->killed &&
+	/* The node's CPU was unknown if there was no link when the job was placed. */
+	if (n)
+		(void)job_note_cpu(j, node_info(n));
+	if (n && node_info(n) && !node_info(n)->descriptors)
+		j->spec->shares_run = false;
+	j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
+	JOB_STEP(j, RUNS);
+	save_notice_restored(j);
+	if (j->life.is_killed)
+		job_send_kill(j);
+	else if (job_spec_check_node(j->spec, n, &e) < 0)
+		job_kill(j, e.text); /* it runs in the node's network */
+}
+
+static void on_not_started(struct job *j, struct node *n, const Mosix__GuestStartResult *m)
+{
+	enum never_ran never_ran = NEVER_RAN_FOR_NODE;
+	uint32_t status = EXIT_FAILED;
+	char text[ERR_MAX];
+
+	if (m->refused && !j->life.is_killed &&
 	    (job_start_elsewhere(j, m->text) ||
 	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
-		return 0;
-	j->never_ran = !m->pid;
-	j->queued.own_fault = m->own_fault || (j->spec->restore_file && !m->refused);
+		return;
+	if (m->pid)
+		never_ran = MAY_HAVE_RUN;
+	else if (m->own_fault || (j->spec->restore_file && !m->refused))
+		never_ran = NEVER_RAN_FOR_JOB;
 	if (m->exec_error)
 		status = m->exec_error == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN;
 	if (m->text && m->text[0])
@@ -78,13 +70,33 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 	else
 		snprintf(text, sizeof(text), "%s: %s", j->spec->name,
 			 strerror(m->exec_error ? m->exec_error : m->error));
-	job_start_failed(j, status, text);
+	job_start_failed(j, never_ran, status, text);
+}
+
+int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m)
+{
+	struct job *j = jobs_find(d, m->job);
+	struct node *n = nodes_find(d, from);
+
+	if (!j || j->copy.node != from || j->copy.gen != m->gen)
+		return 0;
+	if (job_is_parked(j)) {
+		parking_on_start_result(j, m);
+	} else if (job_is_starting(j)) {
+		node_take_load(n, m->load);
+		if (m->error || m->exec_error)
+			on_not_started(j, n, m);
+		else
+			on_started(j, n, m);
+	} else if (job_is_under_way(j) && j->spec->checkpoint_every) {
+		recovery_started(j, m);
+	}
 	return 0;
 }
 
 static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 {
-	if (m->gen != j->copy.gen || !m->cpu_usec)
+	if (m->gen != j->copy.gen || !m->cpu_usec || j->life.state == LIFE_GONE)
 		return;
 	j->usage.cpu_usec = m->cpu_usec;
 	/* The job may go on in a new copy. */
@@ -97,20 +109,18 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	struct job *j = jobs_find(d, m->job);
 
 	node_take_load(nodes_find(d, from), m->load);
-	if (j && j->search && job_search_on_exited(j, from, m))
+	if (!j) {
+		jobs_send_ack(d, from, m->job, m->gen);
 		return 0;
-	j = jobs_find(d, m->job);
-	if (j) {
-		note_cpu_time(j, m);
-		if (j->move.arbiter)
-			PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
-		else if (j->copy.gen == m->gen && j->copy.node == from)
-			job_end(j, m, NULL);
-		j = jobs_find(d, m->job); /* it may have been freed */
 	}
-	if (j && !job_secure_end(j, from, m->gen))
-		return 0;
-	jobs_send_ref(d, from, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, m->job, m->gen);
+	if (job_is_sought(j))
+		job_search_on_exited(j, from, m);
+	note_cpu_time(j, m);
+	if (j->move.arbiter)
+		PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
+	else if (j->copy.gen == m->gen && j->copy.node == from)
+		job_end(j, m, NULL);
+	job_acknowledge_end(j, from, m->gen);
 	return 0;
 }
 
@@ -126,8 +136,8 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	PUBLISH(d, job_measured, j);
 	if (m->only_cpu)
 		return 0;
-	j->stopped = m->stopped;
-	j->awaits_memory = m->awaits_memory;
+	life_set_freeze(&j->life, LIFE_STOPPED, m->stopped);
+	life_set_freeze(&j->life, LIFE_FROZEN_FOR_MEMORY, m->awaits_memory);
 	j->usage.demand = m->demand;
 	j->usage.used = m->used;
 	j->usage.processes = m->processes;

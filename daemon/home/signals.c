@@ -8,15 +8,13 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/ended/end.h"
-#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
 #include "daemon/mfs/barrier.h"
@@ -55,22 +53,18 @@ static void drop_signals(struct job *j, unsigned int count)
 static bool abandon_on_dead_node(struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
-	struct mosixd *d = j->d;
-	const uint64_t id = j->id;
-	char text[ERR_MAX];
+	struct err e;
 
 	if (!n || !n->reported_lost)
 		return false;
-	if (j->move.arbiter) {
-		PUBLISH(d, moving_job_abandoned, j);
-		/* The other node of the move may have the job, and then gets the signal. */
-		j = jobs_find(d, id);
-		return !j || j->state == MOSIX__JOB_STATE__JOB_ENDED;
-	}
-	snprintf(text, sizeof(text), "It was killed while %s, where it ran, was dead",
-		 node_title(j->d, n->number));
-	job_end(j, NULL, text);
-	return true;
+	err_set(&e, 0, "It was killed while %s, where it ran, was dead",
+		node_title(j->d, n->number));
+	if (j->move.arbiter)
+		PUBLISH(j->d, moving_job_abandoned, j);
+	else
+		job_end(j, NULL, e.text);
+	/* The other node of a move may have the job, or home its image. It then gets the signal. */
+	return job_has_ended(j);
 }
 
 /* Adds @signal to the pending ones, and writes the record. */
@@ -101,18 +95,18 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 
 	if (signal < 1 || signal > 64)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
-	if (signal == SIGKILL && j->state == MOSIX__JOB_STATE__JOB_STARTING) {
+	if (signal == SIGKILL && job_is_starting(j)) {
 		job_kill(j, "it got SIGKILL during its start");
 		return 0;
 	}
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+	if (!job_is_under_way(j))
 		return err_set(e, -EAGAIN, "Job %s is not running", jobid_str(j->id).s);
 	/* A job that its user has killed must not come back if its node dies now. */
 	if (signal == SIGKILL)
 		j->spec->recover = false;
 	if (signal == SIGKILL && abandon_on_dead_node(j))
 		return 0;
-	if (signal == SIGKILL && j->spec->parent && family_is_frozen(j)) {
+	if (signal == SIGKILL && j->spec->parent && job_is_frozen(j, JOB_HELD_BY_USER)) {
 		job_kill(j, "it got SIGKILL while its family was frozen");
 		return 0;
 	}
@@ -127,8 +121,8 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 	PUBLISH(j->d, job_signalled, j, signal);
 	checkpoints_note_signal(j, signal);
 	send_new_signal(j, signal);
-	if (signal == SIGKILL && j->moving)
-		PUBLISH(j->d, moving_job_killed, j, "The job was killed"); /* may free @j */
+	if (signal == SIGKILL && job_is_moving(j))
+		PUBLISH(j->d, moving_job_killed, j, "The job was killed");
 	return 0;
 }
 

@@ -7,7 +7,7 @@
 
 /*
  * Queues a signal, which arrives exactly once if the job lives. SIGKILL ends a job whose node is
- * dead, and may free @j. Returns 0, or a negative errno with @e set.
+ * dead. Returns 0, or a negative errno with @e set.
  */
 int job_signal(struct job *j, uint32_t signal, struct err *e);
 /* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */

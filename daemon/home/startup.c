@@ -26,8 +26,10 @@
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/parked_files.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/start_order.h"
@@ -36,7 +38,7 @@
 #define JOB_SEQ CONF_STATE "/job.seq"
 #define MOVE_SEQ CONF_STATE "/move.seq"
 
-static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
+static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct mosixd *d = w->data;
 	struct job *j, *tmp;
@@ -50,9 +52,12 @@ static void jobs_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	}
 }
 
-static void jobs_tick_start(struct mosixd *d)
+static void load_record(void *d, void *message)
 {
-	timer_start(d->loop, &d->jobs->tick, jobs_on_tick, d, 1.0, 1.0);
+	struct job *j = job_load_record(d, message);
+
+	if (j)
+		JOB_STEP(j, RESTARTED);
 }
 
 /* Loads a detached job's record from disk, unless /run had one, which is newer. */
@@ -70,10 +75,9 @@ static void load_stored_record(void *arg, void *message)
 		return;
 	/* The monotonic clock restarted at the reboot. */
 	m->has_born_usec = false;
-	job_load_record(d, m);
-	j = jobs_find(d, m->job);
+	j = job_load_record(d, m);
 	if (j)
-		job_search_begin(j);
+		JOB_STEP(j, REBOOTED);
 }
 
 static int compare_numbers(const struct job *a, const struct job *b)
@@ -89,7 +93,9 @@ int jobs_new(struct mosixd *d, struct err *e)
 	d->jobs = js;
 	if (!js)
 		return err_sys(e, -ENOMEM, "Cannot create the table of jobs");
-	jobs_tick_start(d);
+	ev_prepare_init(&js->after_event, jobs_free_dropped);
+	js->after_event.data = js;
+	timer_start(d->loop, &js->tick, on_tick, d, 1.0, 1.0);
 	r = mkdir_p(CONF_STATE, 0755);
 	if (r < 0)
 		return err_sys(e, r, "Cannot make %s", CONF_STATE);
@@ -98,12 +104,12 @@ int jobs_new(struct mosixd *d, struct err *e)
 		r = job_numbers_open(&js->move_numbers, MOVE_SEQ, e);
 	if (r < 0)
 		return r;
-	r = job_store_new(d, e);
+	r = job_store_new(d, job_stored, e);
 	if (r == 0)
 		r = ended_jobs_new(d, e);
 	if (r < 0)
 		return r;
-	r = journal_read(JOURNAL_JOBS, &mosix__job_record__descriptor, job_load_record, d);
+	r = journal_read(JOURNAL_JOBS, &mosix__job_record__descriptor, load_record, d);
 	if (r == 0)
 		r = journal_read(JOURNAL_DETACHED, &mosix__job_record__descriptor,
 				 load_stored_record, d);
@@ -115,33 +121,27 @@ int jobs_new(struct mosixd *d, struct err *e)
 
 static void resume_after_restart(struct job *j)
 {
-	struct process p = {.pidfd = -1};
+	struct process p = PROCESS_NULL;
 
-	if (j->search)
+	if (job_is_sought(j))
 		return;
 	if (j->move.phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
-	if (!j->deputy.pid && !j->spec->detach) {
-		job_kill(j, "it has no deputy");
-	} else if (j->deputy.pid) {
-		if (process_open(&p, j->deputy.pid, j->deputy.start) == 0) {
-			j->deputy = p;
-			job_watch_deputy(j);
-		} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
-			j->deputy_done = true;
-		} else {
-			job_kill(j, "its deputy (mosix-run) has died");
-		}
-	} else if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
-		job_archive_end(j); /* may free @j */
-		return;
+	if (j->deputy.pid && process_open(&p, j->deputy.pid, j->deputy.start) == 0) {
+		j->deputy = p;
+		job_watch_deputy(j);
+	} else if (j->deputy.pid || !j->spec->detach) {
+		if (!JOB_STEP(j, RELEASE))
+			job_kill(j, j->deputy.pid ? "its deputy (mosix-run) has died"
+						  : "it has no deputy");
+	} else if (job_has_ended(j)) {
+		job_archive_end(j);
 	} else {
 		/* An older version may have started it, without a record on disk. */
 		(void)job_write_record(j);
 	}
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+	if (job_is_starting(j))
 		job_arm_start_timeout(j);
-	job_remove_if_over(j);
 }
 
 void jobs_recover(struct mosixd *d)
@@ -161,6 +161,7 @@ void jobs_free(struct mosixd *d)
 	ev_timer_stop(d->loop, &d->jobs->tick);
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		job_drop(j);
+	jobs_free_dropped(d->loop, &d->jobs->after_event, 0);
 	ended_jobs_free(d);
 	jobs_search_free(d);
 	parked_files_stop();

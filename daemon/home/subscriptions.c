@@ -4,16 +4,19 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy_requests.h"
+#include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
+#include "daemon/home/job_pids.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/kill_routing.h"
 #include "daemon/home/reconcile.h"
 #include "daemon/home/reports.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/former_job.h"
@@ -44,12 +47,20 @@ static void jobs_node_down(struct node *n)
 	job_waiters_node_down(n);
 }
 
+static int on_checkpoint_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m)
+{
+	if (m->family_step != MOSIX__FAMILY_STEP__FAMILY_LOAD)
+		return checkpoints_on_result(d, from, m);
+	family_restore_on_loaded(d, from, m);
+	return 0;
+}
+
 MESSAGE_HANDLER(jobs_on_start_result)
 MESSAGE_HANDLER(jobs_on_exited)
 MESSAGE_HANDLER(jobs_on_stats)
 MESSAGE_HANDLER(jobs_on_signal_ack)
 MESSAGE_HANDLER(jobs_on_list)
-MESSAGE_HANDLER(checkpoints_on_result)
+MESSAGE_HANDLER(on_checkpoint_result)
 MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(user_names_on_request)
 MESSAGE_HANDLER(kill_routing_on_ask)
@@ -64,7 +75,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS, call_jobs_on_stats},
 	{MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, call_jobs_on_signal_ack},
 	{MOSIX__MSG_TYPE__MSG_GUEST_LIST, call_jobs_on_list},
-	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_checkpoints_on_result},
+	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, call_on_checkpoint_result},
 	{MOSIX__MSG_TYPE__MSG_LEASE_REQUEST, call_recovery_on_lease_request},
 	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
 	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_kill_routing_on_ask},
@@ -77,21 +88,30 @@ static const struct message_handler messages[] = {
 
 static void describe_job(const struct job *j, Mosix__JobRecord *record)
 {
+	job_search_describe(j, record);
 	ways_describe_job(j, record);
 	record->n_notices = notices_of(j->id, &record->notices);
 }
 
 static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 {
+	recovery_job_loaded(j);
 	ways_job_loaded(j, record);
 	notices_job_loaded(j, record);
 }
 
 static void on_job_dropped(struct job *j)
 {
+	job_search_end(j);
 	ways_job_dropped(j);
 	notices_job_dropped(j);
+	family_save_forget(j);
+	family_restore_forget(j);
 	family_on_job_dropped(j);
+	checkpoints_done(j);
+	input_relay_reset(j);
+	job_pids_forget(j);
+	job_charge_bytes(j, 0);
 }
 
 const struct subscriptions home_subscriptions = {

@@ -25,7 +25,7 @@ int job_lock(struct job *j, bool on, struct err *e)
 	bool before = j->spec->lock;
 	int r;
 
-	if (j->search)
+	if (job_is_sought(j))
 		return job_search_error(j, e);
 
 	j->spec->has_lock = true;
@@ -36,8 +36,8 @@ int job_lock(struct job *j, bool on, struct err *e)
 		return err_sys(e, r, "Cannot record the lock of job %s (see /run/mosix)",
 			       jobid_str(j->id).s);
 	}
-	if (on && j->moving)
-		PUBLISH(j->d, moving_job_locked, j); /* may free @j */
+	if (on && job_is_moving(j))
+		PUBLISH(j->d, moving_job_locked, j);
 	else
 		job_send_settings(j);
 	return 0;
@@ -46,18 +46,18 @@ int job_lock(struct job *j, bool on, struct err *e)
 int job_freeze(struct job *j, bool on, struct err *e)
 {
 	struct jobid_text id = jobid_str(j->id);
-	bool before = j->frozen;
+	bool before = job_is_frozen(j, LIFE_FROZEN_BY_USER);
 	int r;
 
-	if (j->search)
+	if (job_is_sought(j))
 		return job_search_error(j, e);
 
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed)
+	if (!job_is_under_way(j) || j->life.is_killed)
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
-	j->frozen = on;
+	life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, on);
 	r = job_write_record(j);
 	if (r < 0) {
-		j->frozen = before;
+		life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, before);
 		return err_sys(e, r, "Cannot record that job %s is %s (see /run/mosix)", id.s,
 			       on ? "frozen" : "continued");
 	}

@@ -5,14 +5,11 @@
 
 #include "daemon/home/jobs.h"
 
-/*
- * Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. May free
- * @j.
- */
+/* Locks the job to its node, or unlocks it. Returns 0, or a negative errno with @e set. */
 int job_lock(struct job *j, bool on, struct err *e);
 /* Freezes or thaws the job. Returns 0, or a negative errno with @e set. */
 int job_freeze(struct job *j, bool on, struct err *e);
-/* Sets @e and returns -EAGAIN. Use it to refuse a request while j->search is set. */
+/* Sets @e and returns -EAGAIN. Use it to refuse a request while the job is sought. */
 int job_search_error(const struct job *j, struct err *e);
 
 #endif

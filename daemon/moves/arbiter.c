@@ -18,8 +18,8 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/job_link.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/placement.h"
@@ -41,7 +41,7 @@ static struct move *arbiter_new(struct mosixd *d, struct job *j, const struct ha
 
 	if (!mv)
 		return NULL;
-	if (j && j->state != MOSIX__JOB_STATE__JOB_ENDED)
+	if (j && !job_has_ended(j))
 		recorded = j->copy;
 	handover_arbiter_init(&mv->machine, d->config.self, ref, &recorded, source, destination);
 	mv->started_usec = clock_usec();
@@ -55,6 +55,7 @@ static void arbiter_bind(struct move *mv, struct job *j)
 	j->move.arbiter = mv;
 	j->move.number = mv->machine.ref.move;
 	move_register(mv);
+	JOB_STEP(j, MOVE_BEGUN);
 }
 
 struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
@@ -62,7 +63,7 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref)
 	struct job *j = jobs_find(d, ref->job);
 
 	/* After a reboot, home does not know the move's outcome until it has found the job. */
-	if (j && j->search)
+	if (j && job_is_sought(j))
 		return NULL;
 	if (j && j->move.arbiter && j->move.arbiter->machine.ref.move == ref->move)
 		return j->move.arbiter;
@@ -77,10 +78,9 @@ void arbiter_release_job(struct move *mv)
 		return;
 	j->move.arbiter = NULL;
 	j->move.number = 0;
-	j->moving = false;
-	if (j->state != MOSIX__JOB_STATE__JOB_ENDED)
+	JOB_STEP(j, MOVE_OVER);
+	if (!job_has_ended(j))
 		move_queue_start(j);
-	job_catch_up(j);
 }
 
 void arbiter_recover(struct job *j)
@@ -94,7 +94,6 @@ void arbiter_recover(struct job *j)
 		abort();
 	}
 	arbiter_bind(mv, j);
-	j->moving = true;
 	move_step(mv, &ev);
 }
 
@@ -113,7 +112,7 @@ int move_cancel(struct job *j, struct err *e)
 		move_queue_fail(j, ECANCELED, "The move was cancelled");
 		return 0;
 	}
-	if (!j->moving || move_is_automatic(j))
+	if (!job_is_moving(j) || move_is_automatic(j))
 		return err_set(e, -ESRCH, "No user has requested a move of job %s", id.s);
 	if (j->move.arbiter->frozen_usec)
 		return err_set(
@@ -132,7 +131,7 @@ void arbiter_on_copy_gone(struct job *j, uint32_t node, uint32_t gen, const Mosi
 	ev.ref.job = j->id;
 	ev.ref.gen = gen;
 	ev.text = m ? m->text : NULL;
-	/* Only this step reads it. The job and the move may both be freed afterwards. */
+	/* Only this step reads it. */
 	mv->exit_report = m;
 	move_step(mv, &ev);
 }
@@ -232,16 +231,15 @@ void arbiter_apply_fate(struct move *mv, const struct handover_action *a)
 {
 	struct job *j = mv->job;
 
-	j->moving = false;
 	switch (a->fate) {
 	case HANDOVER_RUNS:
-		forwarded_ports_update(j);
 		deputy_send_moved(j);
 		tell_harm(mv);
-		job_catch_up(j);
+		JOB_STEP(j, MOVE_SETTLED);
+		forwarded_ports_update(j);
 		break;
 	case HANDOVER_STAYS:
-		job_catch_up(j);
+		JOB_STEP(j, MOVE_SETTLED);
 		break;
 	case HANDOVER_ENDED:
 		job_end(j, mv->exit_report, "It has disappeared from its node");
@@ -355,7 +353,7 @@ bool move_is_automatic(const struct job *j)
  */
 static bool can_displace(const struct job *j, const struct requester *who)
 {
-	return !who->by_daemon && (!j->moving || move_is_automatic(j)) &&
+	return !who->by_daemon && (!job_is_moving(j) || move_is_automatic(j)) &&
 	       (!j->move.queued || move_queue_is_automatic(j));
 }
 
@@ -365,14 +363,14 @@ static int check_job(const struct job *j, const struct node *target, const struc
 	struct jobid_text id = jobid_str(j->id);
 	struct err why;
 
-	if (j->search)
+	if (job_is_sought(j))
 		return job_search_error(j, e);
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed ||
-	    j->checkpoints.awaits_recovery || job_looks_unstarted(j))
+	if (!job_is_under_way(j) || j->life.is_killed || job_awaits_recovery(j) ||
+	    job_looks_unstarted(j))
 		return err_set(e, -EAGAIN, "Job %s is not running", id.s);
 	if (job_is_parked(j) || job_is_parking(j))
 		return err_set(e, -EBUSY, "Job %s is parked, or about to be", id.s);
-	if ((j->moving || j->move.queued) && !can_displace(j, who))
+	if ((job_is_moving(j) || j->move.queued) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
@@ -431,7 +429,6 @@ static int arbiter_start(struct job *j, struct node *target, const struct reques
 		return err_sys(e, -ENOMEM, "Cannot start the move");
 	mv->who = *who;
 	arbiter_bind(mv, j);
-	j->moving = true;
 	log_info("%s: from %s to %s", move_title(mv), node_title(j->d, j->copy.node),
 		 node_title(j->d, target->number));
 	move_step(mv, &ev);
@@ -474,7 +471,7 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	if (!j->move.arbiter)
 		return arbiter_start(j, target, who, e);
 	r = move_queue_add(j, target, who, NULL, e);
-	if (r == 0 && j->moving)
+	if (r == 0 && job_is_moving(j))
 		move_abort(j, "a " MOVE_OVERTAKEN);
 	return r;
 }

@@ -64,7 +64,7 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 		return 0;
 	if (ASK(j->d, is_wanted_home, j))
 		return err_set(e, -EBUSY, "Its user is bringing it home");
-	if (j->frozen && m->decision->reason != BALANCE_MEMORY)
+	if (job_is_frozen(j, LIFE_FROZEN_BY_USER) && m->decision->reason != BALANCE_MEMORY)
 		return err_set(e, -EPERM, "It is frozen");
 	if (j->d->admin.stay)
 		return err_set(e, -EPERM,

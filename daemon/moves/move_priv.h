@@ -98,7 +98,7 @@ void moves_on_link_down(struct node *n);
  * whose job has waited for @n (job_waits_for_node()); otherwise only the others.
  */
 void moves_on_node_given_up(struct node *n, bool detached);
-/* Stops waiting for the dead node on which the moving job @j runs. May free @j. */
+/* Stops waiting for the dead node on which the moving job @j runs. */
 void move_abandon(struct job *j);
 
 /* arbiter.c */

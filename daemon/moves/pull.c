@@ -131,7 +131,7 @@ static void on_missed(struct job *j, const Mosix__Pull *m)
 		deputy_send_notice(j, e.text);
 	}
 	j->pull.missed_gen = m->gen;
-	if (!m->ended && !j->moving && !j->move.queued)
+	if (!m->ended && !job_is_moving(j) && !j->move.queued)
 		start_pull(j, m->text);
 }
 
@@ -151,10 +151,9 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 	}
 	found = declines(j) ? 0 : find_service(j, m);
 	if (found) {
-		if (found > 0 && !j->moving && !j->move.queued)
+		if (found > 0 && !job_is_moving(j) && !j->move.queued)
 			start_pull(j, m->text);
-		j = jobs_find(d, m->job); /* a move that fails may free it */
-		if (!j || !declines(j))
+		if (!declines(j))
 			return 0;
 	}
 	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &m->base);

@@ -69,7 +69,7 @@ static void send_prepare(struct move *mv, uint32_t node)
  */
 static bool is_live(const struct move *mv)
 {
-	if (mv->job->frozen)
+	if (job_is_frozen(mv->job, LIFE_FROZEN_BY_USER))
 		return false;
 	return mv->who.move_mode == MOVE_AS_CONFIGURED ? mv->d->config.conf.live_moves
 						       : mv->who.move_mode == MOVE_LIVE;

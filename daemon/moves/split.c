@@ -9,9 +9,9 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/requester.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/start/start.h"
 #include "daemon/moves/move.h"
 #include "policy/family/split.h"
@@ -31,9 +31,9 @@ static struct split_facts facts_of(const struct job *j)
 		.is_recorded = true,
 		.has_moved = j->copy.gen > 1,
 		.is_borrowed = copies_find(j->d, j->id, 1),
-		.is_starting = j->state == MOSIX__JOB_STATE__JOB_STARTING,
+		.is_starting = job_is_starting(j),
 		.is_moving = j->move.arbiter || j->move.queued,
-		.has_ended = j->state == MOSIX__JOB_STATE__JOB_ENDED,
+		.has_ended = job_has_ended(j),
 		.has_target = nodes_find(j->d, j->split.target),
 	};
 }
@@ -78,7 +78,7 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 	else if (step == SPLIT_GIVE_UP)
 		job_kill(j, "its process stays in its family");
 	else if (step == SPLIT_STAYS && j)
-		job_forget(j);
+		JOB_STEP(j, RELEASE);
 	else if (step == SPLIT_LEFT)
 		family_drop_stayer(root->d, m->pid);
 	if (step != SPLIT_STAYS && step != SPLIT_LEFT)

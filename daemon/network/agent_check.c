@@ -68,7 +68,7 @@ static bool is_named(const struct job *j, const char *text)
 	const Mosix__JobNetwork *n = j->spec->network;
 	uint64_t id;
 
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (job_has_ended(j))
 		return false;
 	for (size_t i = 0; text[0] == ':' && n && i < n->n_ports; i++)
 		if (!n->ports[i]->udp && n->ports[i]->host_port == number_after(text, ":", 10))

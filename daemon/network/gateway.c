@@ -14,7 +14,7 @@
 #include "common/net/message.h"
 #include "daemon/base/spawn.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/start/start_order.h"
+#include "daemon/home/life.h"
 #include "daemon/network/network_priv.h"
 
 #define REPEAT_MS ((int64_t)TEST_NUMBER("gateway/repeat-ms", 30000))
@@ -31,13 +31,12 @@ static void release_jobs(struct mosixd *d, const char *error)
 		if (!j->network.awaits || j->network.awaits > d->network->gateway_runs)
 			continue;
 		j->network.awaits = 0;
-		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->killed)
+		if (!job_is_starting(j) || j->life.is_killed)
 			continue;
-		j->never_ran = error != NULL;
 		if (error)
-			job_start_failed(j, EXIT_FAILED, error);
+			job_start_failed(j, NEVER_RAN_FOR_NODE, EXIT_FAILED, error);
 		else
-			job_begin(j);
+			JOB_STEP(j, BEGIN);
 	}
 }
 
@@ -170,7 +169,7 @@ void gateway_begin_job(struct job *j)
 	if (!gateway_has_rules_for(j) && !n->gateway_failed &&
 	    !memcmp(&n->pool, &n->ready_pool, sizeof(n->pool)) &&
 	    clock_ms() - n->gateway_ms < REPEAT_MS) {
-		job_begin(j);
+		JOB_STEP(j, BEGIN);
 		return;
 	}
 	j->network.awaits = n->gateway_runs + 1;

@@ -42,8 +42,7 @@ struct network {
 /* True if the job has its own network and has not ended. */
 static inline bool job_has_network(const struct job *j)
 {
-	return j->spec && j->spec->network && j->spec->network->address &&
-	       j->state != MOSIX__JOB_STATE__JOB_ENDED;
+	return j->spec && j->spec->network && j->spec->network->address && !job_has_ended(j);
 }
 
 /* relay_process.c */

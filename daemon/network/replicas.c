@@ -31,7 +31,7 @@ static bool is_same_service(const struct job *a, const struct job *b)
 
 static bool takes_connections(const struct job *j)
 {
-	if (!job_is_active(j) || j->killed || j->stopped)
+	if (!job_runs(j) || j->life.is_killed || job_is_frozen(j, JOB_HELD | LIFE_STOPPED))
 		return false;
 	return !is_replica(j) || (j->network.listens && !j->network.retired_ms);
 }

@@ -12,7 +12,6 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/saved/parking.h"
 
 #define PAUSE_MS 2000
 /* A user whose jobs fail to start would otherwise stay first, and keep the nodes paused. */
@@ -250,7 +249,7 @@ static void note_use(struct mosixd *d)
 	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
 		const double cpus = MAX(j->usage.used / 1000.0, need_of_spec(j->spec).cpus);
 
-		if (cpus > 0 && j->state != MOSIX__JOB_STATE__JOB_ENDED && !job_is_parked(j) &&
+		if (cpus > 0 && !job_has_ended(j) && !job_is_parked(j) &&
 		    node_is_reachable(nodes_find(d, j->copy.node)))
 			line_note_use(line, now, j->spec->uid, cpus);
 	}

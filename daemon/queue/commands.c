@@ -7,11 +7,10 @@
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
-#include "daemon/home/saved/parking.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/explain.h"
 #include "daemon/queue/parked.h"
@@ -201,7 +200,7 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 	struct err e;
 	int r = 0;
 
-	if ((!waits && (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED)) ||
+	if ((!waits && (!j || job_has_ended(j))) ||
 	    !may_control(who, waits ? w->record->uid : j->spec->uid))
 		return false;
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && (waits || job_is_parked(j))) {
@@ -217,7 +216,7 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 		r = set_priority(d, w, j, who->uid, m->priority, &e);
 	else if (waits)
 		r = control_waiting(d, w, m, &e);
-	else if (w && j->state == MOSIX__JOB_STATE__JOB_STARTING && asks_to_end(m))
+	else if (w && job_is_starting(j) && asks_to_end(m))
 		job_kill(j, "it got a signal during its start");
 	else
 		return false;

@@ -145,7 +145,7 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say(&a, "user", "It is about to end: %s", w->record->end_reason);
 	else if (w->in_line)
 		say_place(d, &a, w->record->job, &need, w->in_line);
-	else if (w->state == WAITING_BLOCKED)
+	else if (w->life.state == LIFE_BLOCKED)
 		say_blocks(&a, w->record);
 	else
 		say(&a, "turn", "It will try to start soon");
@@ -166,7 +166,7 @@ void explain_parked(const struct job *j, const struct requester *who)
 	say(&a, NULL, "It is parked: %s", job_parked_why(j));
 	if (parked_in_line(j))
 		say_place(j->d, &a, j->id, &need, parked_in_line(j));
-	else if (j->frozen)
+	else if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		say(&a, "user", "It stays parked until mosixctl continue");
 	else if (job_wants_resume(j))
 		say(&a, "nodes", "It waits for a node that can restore it (see mosixctl nodes)");

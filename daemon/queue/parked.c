@@ -84,7 +84,7 @@ void parked_update(struct job *j)
 {
 	struct parked_job *p = find_parked(j);
 
-	if (!job_is_parked(j) || j->state == MOSIX__JOB_STATE__JOB_ENDED) {
+	if (!job_is_parked(j) || job_has_ended(j)) {
 		parked_forget(j);
 		return;
 	}

@@ -24,7 +24,7 @@
 #define RETRIES_MAX 100
 #define SPEC_BYTES_MAX (64u << 10)
 
-/* A job in WAITING_NEW, which nothing else frees. */
+/* A job in LIFE_SUBMITTED, which nothing else frees. */
 static struct submission {
 	struct waiting_job *job;
 	uint64_t write;           /* serial of its record */

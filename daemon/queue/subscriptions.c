@@ -91,7 +91,7 @@ static void find_waiting(struct mosixd *d, uint64_t job, int64_t *ret_uid)
 {
 	const struct waiting_job *w = waiting_find(job);
 
-	if (w && w->state != WAITING_NEW)
+	if (w && w->life.state != LIFE_SUBMITTED)
 		*ret_uid = w->record->uid;
 }
 

@@ -20,7 +20,6 @@
 #define KILL_AFTER_MS TEST_NUMBER("queue/kill-after-ms", 10000)
 #define RECORD_MS 60000 /* the most that a reboot of home makes it forget */
 
-/* May free @j. */
 static void count_time(struct job *j, int64_t now)
 {
 	const uint64_t limit_ms = j->spec->time_limit * UINT64_C(1000), before = j->queued.ran_ms;

@@ -37,53 +37,29 @@
 
 static struct mosixd *daemon_state; /* for the timers */
 static bool has_users;              /* one has submitted a job, or the boot is over */
-static unsigned int unlisted;       /* jobs in WAITING_NEW and WAITING_STARTED */
+static unsigned int listed;         /* jobs that users see as waiting */
 static struct waiting_job *doomed;
 static unsigned int ends_under_way; /* of doomed jobs whose records are not on disk yet */
 static struct ev_timer ending;
 
 /* ------------------------------------------------------------------ states */
 
-static bool is_unlisted(const struct waiting_job *w)
+static bool is_listed(const struct waiting_job *w)
 {
-	return w->state == WAITING_NEW || w->state == WAITING_STARTED;
+	return life_has(&w->life, LIFE_WAITS);
 }
 
-static void set_state(struct mosixd *d, struct waiting_job *w, enum waiting_state state)
+static uint32_t facts_of(const struct waiting_job *w)
 {
-	w->in_line = asking_remove(d, w->in_line);
-	ev_timer_stop(d->loop, &w->timer);
-	if (state != WAITING_CALLED && state != WAITING_STARTED)
-		asking_decline(d, &w->grant);
-	if (w->state == WAITING_DOOMED)
-		DL_DELETE(doomed, w);
-	if (state == WAITING_DOOMED) {
-		/* A job with a deputy needs no disk for its end, and its user is waiting. */
-		if (w->record->deputy_pid)
-			DL_PREPEND(doomed, w);
-		else
-			DL_APPEND(doomed, w);
-		timer_soon(d->loop, &ending);
-	}
-	unlisted -= is_unlisted(w);
-	w->state = state;
-	unlisted += is_unlisted(w);
+	const Mosix__WaitingJob *m = w->record;
+	const bool is_hindered = m->held || m->n_after || (m->deputy_pid && !deputies_client(w));
+
+	return (m->has_end_status ? LIFE_IF_DOOMED : 0) | (is_hindered ? LIFE_IF_HINDERED : 0) |
+	       (m->deputy_pid ? LIFE_IF_HAS_DEPUTY : 0);
 }
 
-static void set_state_for(struct mosixd *d, struct waiting_job *w, enum waiting_state state,
-			  double seconds)
-{
-	set_state(d, w, state);
-	timer_restart(d->loop, &w->timer, seconds, 0.0);
-}
+static void rest(struct mosixd *d, struct waiting_job *w, double seconds);
 
-static void set_problem(struct waiting_job *w, const char *text)
-{
-	free(w->problem);
-	w->problem = strdup(text);
-}
-
-/* Puts @w into the line, unless it has to end or something blocks it. */
 static void line_up(struct mosixd *d, struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
@@ -94,26 +70,60 @@ static void line_up(struct mosixd *d, struct waiting_job *w)
 					.allowed = m->n_allowed ? m->allowed : NULL,
 					.allowed_count = (uint32_t)m->n_allowed};
 
-	if (m->has_end_status) {
-		set_state(d, w, WAITING_DOOMED);
-		return;
-	}
-	if (m->held || m->n_after || (m->deputy_pid && !deputies_client(w))) {
-		set_state(d, w, WAITING_BLOCKED);
-		return;
-	}
-	set_state(d, w, WAITING_IN_LINE);
 	w->needs_home_cpu = rq.needs_home_cpu;
 	w->in_line = asking_add(d, &rq);
 	if (!w->in_line)
-		set_state_for(d, w, WAITING_RESTING, FIRST_REST_SECONDS);
+		rest(d, w, FIRST_REST_SECONDS);
+}
+
+static void plan_end(struct mosixd *d, struct waiting_job *w)
+{
+	/* A job with a deputy needs no disk for its end, and its user is waiting. */
+	if (w->record->deputy_pid)
+		DL_PREPEND(doomed, w);
+	else
+		DL_APPEND(doomed, w);
+	timer_soon(d->loop, &ending);
+}
+
+/* Gives @event to the table, and sets up the new state. Returns false if it does not apply. */
+static bool step(struct mosixd *d, struct waiting_job *w, enum life_event event)
+{
+	const struct life before = w->life;
+
+	if (!life_step(&w->life, event, facts_of(w)))
+		return false;
+	w->in_line = asking_remove(d, w->in_line);
+	ev_timer_stop(d->loop, &w->timer);
+	if (w->life.state != LIFE_CALLED && w->life.state != LIFE_TRYING)
+		asking_decline(d, &w->grant);
+	if (before.state == LIFE_DOOMED)
+		DL_DELETE(doomed, w);
+	listed += is_listed(w);
+	listed -= life_has(&before, LIFE_WAITS);
+	if (w->life.state == LIFE_DOOMED)
+		plan_end(d, w);
+	else if (w->life.state == LIFE_QUEUED)
+		line_up(d, w);
+	return true;
+}
+
+static void rest(struct mosixd *d, struct waiting_job *w, double seconds)
+{
+	if (step(d, w, LIFE_ON_SETBACK))
+		timer_restart(d->loop, &w->timer, seconds, 0.0);
+}
+
+static void set_problem(struct waiting_job *w, const char *text)
+{
+	free(w->problem);
+	w->problem = strdup(text);
 }
 
 void turns_update(struct mosixd *d, struct waiting_job *w)
 {
 	waiting_save(w);
-	if (w->state == WAITING_BLOCKED || w->state == WAITING_IN_LINE)
-		line_up(d, w);
+	step(d, w, LIFE_ON_CHANGED);
 }
 
 void turns_tick(struct mosixd *d)
@@ -121,14 +131,14 @@ void turns_tick(struct mosixd *d)
 	if (!cpu_choice_update(d))
 		return;
 	for (struct waiting_job *w = waiting_first(); w; w = w->hh.next)
-		if (w->state == WAITING_IN_LINE &&
+		if (w->life.state == LIFE_QUEUED &&
 		    w->needs_home_cpu != cpu_choice_avoids_lesser(w->record))
-			line_up(d, w);
+			step(d, w, LIFE_ON_CHANGED);
 }
 
 void turns_forget(struct mosixd *d, struct waiting_job *w)
 {
-	set_state(d, w, WAITING_BLOCKED);
+	step(d, w, LIFE_ON_FORGET);
 	dependencies_remove(w);
 	deputies_remove(w);
 	waiting_remove(w);
@@ -136,14 +146,14 @@ void turns_forget(struct mosixd *d, struct waiting_job *w)
 
 bool turns_is_waiting(struct mosixd *d, const struct waiting_job *w)
 {
-	const struct job *j = w->state == WAITING_STARTED ? jobs_find(d, w->record->job) : NULL;
+	const struct job *j = w->life.state == LIFE_TRYING ? jobs_find(d, w->record->job) : NULL;
 
-	return !is_unlisted(w) || (j && j->end.returns);
+	return is_listed(w) || (j && j->end.returns);
 }
 
 unsigned int turns_count(void)
 {
-	return waiting_count() - unlisted;
+	return listed;
 }
 
 /* ------------------------------------------------------------------ ends */
@@ -199,8 +209,7 @@ static void doom(struct mosixd *d, struct waiting_job *w, uint32_t status, const
 	w->record->has_end_status = true;
 	w->record->end_status = status;
 	w->record->end_reason = strdup(why);
-	if (!is_unlisted(w))
-		line_up(d, w);
+	step(d, w, LIFE_ON_DOOM);
 }
 
 void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
@@ -213,9 +222,9 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
 	struct waiting_job *w = timer->data;
 
-	if (w->state == WAITING_CALLED)
+	if (w->life.state == LIFE_CALLED)
 		deputies_attach(w, NULL);
-	line_up(daemon_state, w);
+	step(daemon_state, w, LIFE_ON_TIMER);
 }
 
 static void on_deputy_died(struct mosixd *d, struct waiting_job *w)
@@ -233,9 +242,9 @@ enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 
 	if ((w && uid && uid != w->record->uid) || (j && uid && uid != j->spec->uid))
 		return OUTCOME_UNKNOWN;
-	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->end.returns)
+	if (j && job_has_ended(j) && !j->end.returns)
 		return j->end.status || j->end.lost ? OUTCOME_FAILURE : OUTCOME_SUCCESS;
-	if (j || (w && w->state != WAITING_NEW))
+	if (j || (w && w->life.state != LIFE_SUBMITTED))
 		return OUTCOME_OPEN;
 	r = ended_jobs_outcome(d, job, uid);
 	if (r < 0)
@@ -265,8 +274,7 @@ static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome out
 				m->after[kept++] = m->after[i];
 		m->n_after = kept;
 		was_awaited = true;
-		if (w->state == WAITING_BLOCKED)
-			line_up(d, w);
+		step(d, w, LIFE_ON_CHANGED);
 	}
 	if (was_awaited)
 		waiting_save_success(job);
@@ -280,7 +288,6 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 	size_t kept = 0;
 	int r;
 
-	unlisted++;
 	timer_init(&w->timer, on_timer, w);
 	if (m->n_after)
 		qsort(m->after, m->n_after, sizeof(*m->after), jobid_compare);
@@ -301,7 +308,7 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 void turns_accept(struct mosixd *d, struct waiting_job *w)
 {
 	has_users = true;
-	line_up(d, w);
+	step(d, w, LIFE_ON_ACCEPTED);
 }
 
 /* A job names only lower numbers in --after, so those have their states already. */
@@ -327,11 +334,11 @@ static void recover(struct mosixd *d, struct waiting_job *w)
 	if (w->record->gen)
 		w->record->gen += GENERATION_LEAP;
 	if (j) {
-		set_state(d, w, WAITING_STARTED);
+		step(d, w, LIFE_ON_TRY_FOUND);
 		turns_on_job_recorded(j);
 		return;
 	}
-	line_up(d, w);
+	step(d, w, LIFE_ON_ACCEPTED);
 }
 
 void turns_recover(struct mosixd *d)
@@ -358,56 +365,6 @@ int turns_check_home(struct mosixd *d, struct err *e)
 	return 0;
 }
 
-/* May free @w. */
-static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mosix__JobStart *m,
-		  int *bundle)
-{
-	const struct job_turn turn = {w->grant.node, w->grant.serial, ++w->record->gen};
-	struct err e;
-	int r;
-
-	set_state(d, w, WAITING_STARTED);
-	r = job_start_granted(d, c, m, bundle, &turn, &e);
-	if (r == 0)
-		return;
-	set_problem(w, e.text);
-	set_state_for(d, w, WAITING_RESTING, SHORTAGE_SECONDS);
-	if (r == -EAGAIN || r == -ENOMEM) {
-		asking_pause(d, turn.node, w->record->uid);
-		deputy_send_waits(c, w->record->job, 0, false);
-	} else {
-		turns_end(d, w, EXIT_FAILED << 8, e.text);
-	}
-}
-
-void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
-{
-	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
-	struct client *deputy = deputies_client(w);
-
-	if (turns_check_home(d, NULL) < 0 || jobs_check_room(d, w->record->uid, NULL) < 0) {
-		asking_pause(d, grant.node, w->record->uid);
-		asking_decline(d, &grant);
-		return;
-	}
-	FAIL_POINT("queue/granted");
-	w->grant = grant;
-	if (deputy) {
-		set_state_for(d, w, WAITING_CALLED, CALL_SECONDS);
-		deputy_send_waits(deputy, w->record->job, 0, true);
-		return;
-	}
-	if (w->record->deputy_pid) {
-		set_state(d, w, WAITING_BLOCKED);
-		return;
-	}
-	m = waiting_request(w);
-	if (m)
-		start(d, w, NULL, m, NULL);
-	else
-		turns_end(d, w, EXIT_FAILED << 8, "its record in " QUEUE_FILE " cannot be read");
-}
-
 /* The deputy could ask for more than it has waited for. */
 static int bind_request(const struct waiting_job *w, Mosix__JobSpec *s, struct err *e)
 {
@@ -425,19 +382,67 @@ static int bind_request(const struct waiting_job *w, Mosix__JobSpec *s, struct e
 	return 0;
 }
 
+/* Makes a try of a job in LIFE_TRYING. @c is its deputy or NULL, and @m NULL if unreadable. */
+static int make_try(struct mosixd *d, struct waiting_job *w, struct client *c, Mosix__JobStart *m,
+		    int *bundle, struct err *e)
+{
+	const struct job_turn turn = {w->grant.node, w->grant.serial, ++w->record->gen};
+
+	if (!m)
+		return err_set(e, -EBADMSG, "its record in " QUEUE_FILE " cannot be read");
+	if (c && bind_request(w, m->spec, e) < 0)
+		return -EINVAL;
+	return job_start_granted(d, c, m, bundle, &turn, e);
+}
+
+/* May free @w. */
+static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mosix__JobStart *m,
+		  int *bundle)
+{
+	const uint32_t node = w->grant.node;
+	struct err e;
+	const int r = make_try(d, w, c, m, bundle, &e);
+
+	if (r == 0)
+		return;
+	set_problem(w, e.text);
+	rest(d, w, SHORTAGE_SECONDS);
+	if (r == -EAGAIN || r == -ENOMEM) {
+		asking_pause(d, node, w->record->uid);
+		deputy_send_waits(c, w->record->job, 0, false);
+	} else {
+		turns_end(d, w, EXIT_FAILED << 8, e.text);
+	}
+}
+
+void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
+
+	if (turns_check_home(d, NULL) < 0 || jobs_check_room(d, w->record->uid, NULL) < 0) {
+		asking_pause(d, grant.node, w->record->uid);
+		asking_decline(d, &grant);
+		return;
+	}
+	FAIL_POINT("queue/granted");
+	w->grant = grant;
+	step(d, w, LIFE_ON_GRANTED);
+	if (w->life.state == LIFE_CALLED) {
+		timer_restart(d->loop, &w->timer, CALL_SECONDS, 0.0);
+		deputy_send_waits(deputies_client(w), w->record->job, 0, true);
+	} else if (w->life.state == LIFE_TRYING) {
+		m = waiting_request(w);
+		start(d, w, NULL, m, NULL);
+	}
+}
+
 void turns_on_deputy(struct waiting_job *w, struct client *c, Mosix__JobStart *m, int *bundle)
 {
-	struct err e;
-
 	deputies_attach(w, c);
-	if (w->state == WAITING_BLOCKED || (w->state == WAITING_CALLED && w->record->held))
-		line_up(c->d, w);
-	if (w->state != WAITING_CALLED)
-		deputy_send_waits(c, w->record->job, 0, false);
-	else if (bind_request(w, m->spec, &e) < 0)
-		turns_end(c->d, w, EXIT_FAILED << 8, e.text);
-	else
+	if (step(c->d, w, LIFE_ON_DEPUTY_ASKS) && w->life.state == LIFE_TRYING)
 		start(c->d, w, c, m, bundle);
+	else
+		deputy_send_waits(c, w->record->job, 0, false);
 }
 
 /* ------------------------------------------------------------------ the life of the struct job */
@@ -446,14 +451,14 @@ static struct waiting_job *find_started(const struct job *j)
 {
 	struct waiting_job *w = j->spec && j->spec->queue ? waiting_find(j->id) : NULL;
 
-	return w && w->state == WAITING_STARTED ? w : NULL;
+	return w && w->life.state == LIFE_TRYING ? w : NULL;
 }
 
 void turns_on_job_recorded(struct job *j)
 {
 	struct waiting_job *w = find_started(j);
 
-	if (!w || j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+	if (!w || !job_is_under_way(j))
 		return;
 	if (w->grant.node == j->copy.node) {
 		const int64_t waited_ms = clock_ms() - asking_time_ms(w->record->submitted_ms);
@@ -476,10 +481,10 @@ void turns_on_job_ending(struct job *j)
 {
 	struct waiting_job *w = find_started(j);
 
-	if (!w || j->killed)
+	if (!w || j->life.is_killed)
 		return;
-	if (j->never_ran && !j->queued.own_fault) {
-		w->failed_starts += !j->queued.awaits_record; /* a full disk ends no job */
+	if (job_may_start_again(j)) {
+		w->failed_starts += j->end.never_ran != NEVER_RAN_FOR_HOME;
 		j->end.returns = w->failed_starts < FAILED_STARTS_MAX;
 		asking_pause(j->d, w->grant.node, j->spec->uid);
 		set_problem(w, j->end.reason);
@@ -514,10 +519,8 @@ void turns_on_job_dropped(struct job *j)
 	struct waiting_job *w = j->end.returns && !j->d->stopping ? find_started(j) : NULL;
 
 	if (w)
-		set_state_for(j->d, w, WAITING_RESTING,
-			      w->record->has_end_status
-				      ? 0
-				      : FIRST_REST_SECONDS * (1u << w->failed_starts));
+		rest(j->d, w,
+		     w->record->has_end_status ? 0 : FIRST_REST_SECONDS * (1u << w->failed_starts));
 	if (ends_under_way && !j->start_node) {
 		ends_under_way--;
 		timer_soon(j->d->loop, &ending);

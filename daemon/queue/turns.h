@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Leads a waiting job through its states (waiting.h): into the line, to its start, and back into
- * the line if the start has failed or --retry asks for that.
+ * Leads a waiting job through its states (policy/life/life.h): into the line, to its start, and
+ * back into the line if the start has failed or --retry asks for that.
  *
  * A job runs exactly once, because its struct job is on disk before any node hears of it, and that
  * record outranks the waiting one when the daemon starts.

@@ -13,19 +13,10 @@
 #include "daemon/base/process.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/queue/asking.h"
+#include "policy/life/life.h"
 #include "proto/mosix.pb-c.h"
 
 #define QUEUE_FILE CONF_STATE "/queue"
-
-enum waiting_state {
-	WAITING_NEW,     /* its record is not on disk yet, or the daemon is starting */
-	WAITING_BLOCKED, /* by other jobs, by its user, or because its deputy is away */
-	WAITING_IN_LINE,
-	WAITING_CALLED,  /* it has room, and its deputy has been asked to start it */
-	WAITING_STARTED, /* it is a struct job now, but may come back */
-	WAITING_RESTING, /* after a start that has failed */
-	WAITING_DOOMED,  /* its end is decided, but not yet reported */
-};
 
 struct waiting_job {
 	Mosix__WaitingJob *record;
@@ -33,15 +24,15 @@ struct waiting_job {
 	UT_hash_handle hh;
 
 	/* turns.c owns the rest. */
-	enum waiting_state state;
+	struct life life;
 	uint32_t failed_starts;
 	char *problem;                   /* why the last start has failed, or NULL */
-	struct line_job *in_line;        /* in WAITING_IN_LINE */
+	struct line_job *in_line;        /* in LIFE_QUEUED */
 	bool needs_home_cpu;             /* as the line was told */
 	struct grant_ref grant;          /* until the job runs */
 	struct dependency *after;        /* see dependencies.h */
-	struct ev_timer timer;           /* ends WAITING_CALLED and WAITING_RESTING */
-	struct waiting_job *prev, *next; /* in WAITING_DOOMED */
+	struct ev_timer timer;           /* ends LIFE_CALLED and LIFE_RESTING */
+	struct waiting_job *prev, *next; /* in LIFE_DOOMED */
 };
 
 /* Reads the table. @written is that of daemon/base/storage/ledger.h. Returns 0 or -ENOMEM. */

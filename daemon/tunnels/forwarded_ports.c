@@ -12,6 +12,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
+#include "daemon/home/jobs.h"
 #include "daemon/tunnels/loopback_tcp.h"
 #include "daemon/tunnels/tunnel.h"
 
@@ -57,9 +58,9 @@ static enum forwarding forwarding_of(const struct job *j)
 	const struct node *n = nodes_find(j->d, j->copy.node);
 	const uint32_t home = j->d->config.self;
 
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (job_has_ended(j))
 		return FORWARDING_OVER;
-	if (j->search)
+	if (job_is_sought(j))
 		return FORWARDING_OFF;
 	if (j->copy.node == home)
 		return may_move ? FORWARDING_OFF : FORWARDING_OVER;
@@ -67,7 +68,7 @@ static enum forwarding forwarding_of(const struct job *j)
 	    (n && node_info(n) && !node_info(n)->tunnels))
 		return FORWARDING_OFF;
 	/* A new connection would keep the job from moving. */
-	return j->moving || !n || !node_is_linked(n) ? FORWARDING_PAUSED : FORWARDING_ON;
+	return job_is_moving(j) || !n || !node_is_linked(n) ? FORWARDING_PAUSED : FORWARDING_ON;
 }
 
 static struct forwarded_ports *find_ports(const struct mosixd *d, uint64_t job)

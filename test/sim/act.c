@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "test/sim/life.h"
 #include "test/sim/split.h"
 #include "test/sim/world.h"
 
@@ -21,7 +22,7 @@ static bool spend(uint8_t *budget)
 /* Before the first move or checkpoint a fault would show nothing new. */
 static bool has_begun(const struct world *w)
 {
-	return w->last_move != 0 || w->close_up || w->split.root;
+	return w->last_move != 0 || w->close_up || w->split.root || w->life.is_on;
 }
 
 static bool spend_fault(struct world *w)
@@ -223,6 +224,8 @@ static bool cut_power(struct world *w, unsigned int node)
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
 		world_excuse(w, &n->copies[i]);
+	life_excuse(w, node, false);
+	n->journal += w->life.is_on;
 	if (n->up)
 		kill_daemon(w, node);
 	memset(n->copies, 0, sizeof(n->copies));
@@ -241,6 +244,7 @@ static bool sync_journal(struct world *w)
 	    !memcmp(&w->disk, &w->journal, sizeof(w->disk)))
 		return false;
 	w->disk = w->journal;
+	life_give(w, LIFE_ON_STORED);
 	return true;
 }
 
@@ -274,7 +278,8 @@ static bool declare_dead(struct world *w, unsigned int node)
 		return false;
 	for (size_t i = 0; i < SLOTS; i++)
 		world_excuse(w, &n->copies[i]);
-	n->held = w->detached;
+	life_excuse(w, node, true);
+	n->held = w->detached && !w->life.recovers;
 	home_node_dead(w, node);
 	return true;
 }
@@ -285,11 +290,7 @@ static bool deputy_dies(struct world *w)
 		return false;
 	w->must_end = 1;
 	w->excused = 1;
-	if (w->arbiter.on)
-		home_event(w, (struct handover_event){.kind = HANDOVER_ABORT});
-	/* End the job now if no move is under way, or the move can no longer change its node. */
-	if (!w->arbiter.on || w->arbiter.state == ARBITER_KILLING)
-		home_end_job(w);
+	life_kill(w);
 	return true;
 }
 
@@ -387,6 +388,19 @@ static bool perform(struct world *w, struct act act)
 		return is_free(w, w->home) && split_ask(w);
 	case ACT_ROOT:
 		return split_root_step(w);
+	case ACT_GRANT:
+	case ACT_ENTRY:
+	case ACT_UNHOLD:
+	case ACT_REVIEW:
+	case ACT_PASS:
+	case ACT_RESUME:
+	case ACT_RENEW:
+	case ACT_RESTORE:
+	case ACT_OUTLAST:
+	case ACT_HOLD:
+		return w->life.is_on && is_free(w, w->home) && life_act(w, act);
+	case ACT_PARK:
+		return w->life.is_on && guest_park(w, act.node, act.what);
 	case ACT_START:
 		return start_move(w, act.node);
 	case ACT_FAIL:
@@ -443,6 +457,7 @@ bool act_do(struct world *w, struct act act)
 {
 	if (!perform(w, act))
 		return false;
+	home_settle(w);
 	if (w->split.root)
 		split_observe(w);
 	return true;
@@ -458,10 +473,12 @@ static enum act_kind kinds_of(const struct world *w)
 bool act_work(struct world *w)
 {
 	static const enum act_kind order[] = {
-		ACT_RESTART, ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED, ACT_SYNC,
-		ACT_LIST,    ACT_HELLO,       ACT_WORD,        ACT_COMMAND,   ACT_CONNECT,
-		ACT_STALE,   ACT_TO_NODE,     ACT_TO_HOME,     ACT_PROGRESS,  ACT_ASK,
-		ACT_ROOT,    ACT_STORE_ENDS,  ACT_SIGNAL,
+		ACT_RESTART,    ACT_DETECT_HOME, ACT_DETECT_NODE, ACT_PERSISTED, ACT_SYNC,
+		ACT_LIST,       ACT_HELLO,       ACT_WORD,        ACT_COMMAND,   ACT_CONNECT,
+		ACT_STALE,      ACT_TO_NODE,     ACT_TO_HOME,     ACT_PROGRESS,  ACT_ASK,
+		ACT_ROOT,       ACT_UNHOLD,      ACT_ENTRY,       ACT_GRANT,     ACT_REVIEW,
+		ACT_PASS,       ACT_RESUME,      ACT_RENEW,       ACT_RESTORE,   ACT_OUTLAST,
+		ACT_STORE_ENDS, ACT_SIGNAL,
 	};
 
 	for (size_t k = 0; k < ARRAY_SIZE(order) && order[k] < kinds_of(w); k++)
@@ -498,6 +515,17 @@ static const struct {
 	[ACT_RESTART] = {"daemon is restarted:", EACH_NODE, 1},
 	[ACT_ASK] = {"home handles a SplitRequest", ONCE, 1},
 	[ACT_ROOT] = {"the root's guest takes a step", ONCE, 1},
+	[ACT_GRANT] = {"the waiting job is granted", EACH_NODE, 1},
+	[ACT_ENTRY] = {"the waiting job takes its next step", ONCE, 1},
+	[ACT_UNHOLD] = {"the user releases the waiting job", ONCE, 1},
+	[ACT_REVIEW] = {"a timer of the parked job fires", ONCE, 1},
+	[ACT_PASS] = {"the pass over the images advances", ONCE, 1},
+	[ACT_RESUME] = {"the parked job is sent to", EACH_NODE, 1},
+	[ACT_RENEW] = {"a lease is granted:", EACH_SLOT, 1},
+	[ACT_RESTORE] = {"the lost job may be restored on", EACH_NODE, 1},
+	[ACT_OUTLAST] = {"the last lease expires", ONCE, 1},
+	[ACT_HOLD] = {"the user holds the waiting job back", ONCE, 1},
+	[ACT_PARK] = {"the copy is parked:", EACH_SLOT, 1},
 	[ACT_START] = {"a move is requested to", EACH_NODE, 1},
 	[ACT_FAIL] = {"dump or restore fails:", EACH_SLOT, 1},
 	[ACT_EXIT] = {"the job exits:", EACH_SLOT, 1},
@@ -534,6 +562,8 @@ size_t act_list(const struct world *w, struct act ret[ACTS_MAX])
 		uint8_t ways = kinds[kind].ways;
 
 		if ((kind == ACT_ASK || kind == ACT_ROOT) && !w->split.root)
+			continue;
+		if (kind >= ACT_GRANT && kind <= ACT_PARK && !w->life.is_on)
 			continue;
 		if (kinds[kind].scope == EACH_SLOT)
 			ways = SLOTS;

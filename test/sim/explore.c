@@ -92,6 +92,7 @@ static void print_trace(const struct world *root, const struct act *acts, size_t
 	}
 	if (what && !strncmp(what, "at rest", 7)) {
 		printf("and at rest:\n");
+		sim_violation = NULL;
 		guarded_rest(&w, true);
 	}
 	printf("VIOLATION: %s\n", what ? what : "none");

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "policy/handover/guest_table.h"
+#include "test/sim/life.h"
 #include "test/sim/world.h"
 
 static void step(struct copy *c, struct guest_event ev);
@@ -37,7 +38,7 @@ static enum handover_copy reported_state(const struct copy *c)
 
 static bool is_alive(const struct copy *c)
 {
-	return c->body != BODY_FREE && c->body != BODY_GONE;
+	return c->body != BODY_FREE && c->body != BODY_GONE && c->body != BODY_REPORT;
 }
 
 static bool has_processes(const struct copy *c)
@@ -74,7 +75,7 @@ static void end_guest(struct copy *c, enum handover_guest_event what, uint64_t m
 	memset(&c->down, 0, sizeof(c->down));
 	send_event(c, what, move);
 	if (!c->connected)
-		memset(c, 0, sizeof(*c));
+		copy_vanish(c);
 }
 
 static void set_freezer(struct copy *c, enum body body)
@@ -175,6 +176,7 @@ static void perform(struct copy *c, enum guest_action action, const struct guest
 		end_guest(c, HANDOVER_GUEST_FINISHED, ev->move);
 		break;
 	case GUEST_DO_LEAVE_FAILED:
+		c->ending = c->origin && !ev->move ? ENDS_UNSTARTED : c->ending;
 		end_guest(c, ev->move ? HANDOVER_GUEST_FAILED : HANDOVER_GUEST_DIED, ev->move);
 		break;
 	case GUEST_DO_SEND_EXITED:
@@ -357,6 +359,23 @@ static void complete_work(struct copy *c)
 	step(c, ev);
 }
 
+/* A resuming copy takes its image just before it runs. Returns false if it has done so already. */
+static bool take_image(struct world *w, struct copy *c)
+{
+	struct image *image = &w->life.image;
+
+	if (c->has_image) {
+		if (image->runs++)
+			sim_complain("an image runs twice");
+		return false;
+	}
+	c->has_image = image->next == c->gen && !image->is_taken;
+	image->is_taken |= c->has_image;
+	if (!c->has_image)
+		STEP(c, WORKER_ENDED);
+	return true;
+}
+
 static bool advance(struct world *w, struct copy *c)
 {
 	const enum work work = c->guest.work;
@@ -367,6 +386,8 @@ static bool advance(struct world *w, struct copy *c)
 	}
 	if (work == WORK_NONE || (work == WORK_RESTORE && !c->got))
 		return false;
+	if (work == WORK_RESTORE && c->origin == FROM_IMAGE && take_image(w, c))
+		return true;
 	if (work != WORK_SEND) {
 		complete_work(c);
 		return true;
@@ -409,7 +430,27 @@ bool guest_report(struct world *w, unsigned int node, unsigned int slot)
 	return true;
 }
 
-/* To moves, parking is the end of the job. */
+/*
+ * Parks the copy in one step. Home orders that only without an arbiter, but a move may begin
+ * meanwhile if an earlier daemon has sent the order.
+ */
+bool guest_park(struct world *w, unsigned int node, unsigned int slot)
+{
+	struct copy *c = copy_at(w, node, slot);
+
+	if (!w->budget.saves || c->guest.state != GUEST_RUNNING || c->body != BODY_THAWED ||
+	    c->gen != w->journal.gen || !life_is(w, LIFE_RUNS) ||
+	    (w->arbiter.on && w->arbiter.gen == c->gen))
+		return false;
+	w->budget.saves--;
+	w->life.image = (struct image){.saved = c->gen, .next = (uint8_t)(c->gen + 1)};
+	c->body = BODY_EXITED;
+	c->ending = ENDS_SAVED;
+	STEP(c, EXITED);
+	return true;
+}
+
+/* The guest's last step of a parking. Here home takes it for the end of the job. */
 static void park(struct world *w, struct copy *c)
 {
 	world_excuse(w, c);
@@ -538,7 +579,10 @@ bool guest_fail(struct world *w, unsigned int node, unsigned int slot)
 		return guest_die(w, node, slot);
 	if (c->guest.work == WORK_NONE && (c->guest.worker == WORKER_NONE || !w->close_up))
 		return false;
-	w->excused |= c->guest.state == GUEST_LOADING;
+	w->excused |= c->guest.state == GUEST_LOADING && !c->origin;
+	/* After a reboot, home cannot learn that a taken image has not run. */
+	w->excused |=
+		c->guest.state == GUEST_LOADING && c->has_image && w->nodes[w->home].journal > 1;
 	if (c->guest.worker == WORKER_NONE)
 		STEP(c, FAILED);
 	else
@@ -552,7 +596,7 @@ bool guest_worker_dies(struct world *w, unsigned int node, unsigned int slot)
 
 	if (c->guest.worker == WORKER_NONE)
 		return false;
-	w->excused |= c->guest.state == GUEST_LOADING;
+	w->excused |= c->guest.state == GUEST_LOADING && !c->origin;
 	c->guest.untidy = c->guest.worker == WORKER_HOLDS_JOB;
 	STEP(c, WORKER_DIED);
 	return true;

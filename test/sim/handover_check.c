@@ -3,7 +3,8 @@
  * Main program of the hand-over checker. Tries all orders of events with up to three faults, then
  * random walks with more. With --mutants it tests itself: it must detect rules that were broken on
  * purpose. --guest-mutants does that for the guest's table only. --splits checks splits instead of
- * ordinary jobs, and --split-mutants their wrong rules. --starts checks starts.
+ * ordinary jobs, and --split-mutants their wrong rules. --starts checks starts. --lives adds
+ * the queue, parking and recovery to the moves, and --life-mutants breaks their rules.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "policy/handover/guest_table.h"
 #include "policy/handover/table.h"
 #include "test/sim/explore.h"
+#include "test/sim/life_check.h"
 #include "test/sim/mutants.h"
 #include "test/sim/split.h"
 #include "test/sim/starts.h"
@@ -346,7 +348,7 @@ int main(int argc, char **argv)
 	unsigned int walk_count = 4000;
 	uint64_t seed = 1;
 	size_t first = 0, mutants = 0;
-	bool splits = false;
+	bool splits = false, lives = false;
 
 	for (int i = 1; i < argc; i++) {
 		const char *value = strchr(argv[i], '=');
@@ -368,16 +370,22 @@ int main(int argc, char **argv)
 			mutants = mutant_count, first = mutant_count - SPLIT_FLAWS;
 		else if (!strcmp(argv[i], "--splits"))
 			splits = true;
+		else if (!strcmp(argv[i], "--lives"))
+			lives = true;
+		else if (!strcmp(argv[i], "--life-mutants"))
+			return life_check_mutants();
 		else if (!strcmp(argv[i], "--starts"))
 			return starts_check();
 		else
 			return fprintf(stderr,
 				       "usage: %s [--states=N] [--walks=N] [--seed=N] "
 				       "[--splits | --starts | --mutants | --guest-mutants | "
-				       "--split-mutants | --mutant=N]\n",
+				       "--split-mutants | --lives | --life-mutants | --mutant=N]\n",
 				       argv[0]),
 			       2;
 	}
+	if (lives)
+		return life_check(limit, seed, walk_count);
 	if (splits)
 		return check_splits(limit ? limit : SPLIT_STATES, seed, walk_count);
 	return mutants ? check_mutants(first, mutants, only, limit ? limit : 60000)

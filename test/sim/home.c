@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Models home's daemon in the hand-over checker: the journal, the arbiter, GuestList handling and
- * the end of the job. This file mirrors the code of mosixd around the arbiter.
+ * the search after a reboot. This file mirrors the code of mosixd around the arbiter.
  */
 #include <string.h>
 
+#include "test/sim/life.h"
 #include "test/sim/world.h"
+
+/* How the copy has ended whose end the arbiter is handling. */
+static enum ending reported_ending;
 
 /* True between HANDOVER_PERSIST and its outcome, when the daemon does nothing else. */
 bool home_is_writing(const struct world *w)
@@ -43,29 +47,11 @@ static void kill_copy(struct world *w, unsigned int node, unsigned int gen)
 	send_to_node(w, node, (struct sim_msg){.kind = SIM_KILL, .gen = (uint8_t)gen});
 }
 
-/* Records the end of the job. It must be on disk before any other node may forget the job. */
-static void job_is_over(struct world *w)
-{
-	w->journal.gen = 0;
-	w->journal.node = 0;
-	w->journal.move = 0;
-	if (w->detached)
-		w->disk = w->journal;
-}
-
-/* Kills the journal's copy if the deputy is dead. Call it once no move can change that copy. */
-void home_end_job(struct world *w)
-{
-	if (w->journal.gen == 0 || !w->must_end)
-		return;
-	kill_copy(w, w->journal.node, w->journal.gen);
-	job_is_over(w);
-}
-
 static void persist(struct world *w, const struct handover *m, enum handover_phase phase)
 {
 	struct journal *j = &w->journal;
 
+	life_record(w);
 	j->phase = (uint8_t)phase;
 	j->ref_move = (uint8_t)m->ref.move;
 	j->ref_gen = (uint8_t)m->ref.gen;
@@ -76,6 +62,7 @@ static void persist(struct world *w, const struct handover *m, enum handover_pha
 	if (j->gen + 1 != j->ref_gen || j->node != j->source)
 		sim_complain("a move was committed that does not start at the job's copy");
 	w->split.has_moved = w->split.root != ROOT_NONE;
+	w->life.is_on_link = 0;
 	j->gen = j->ref_gen;
 	j->node = j->destination;
 	j->move = j->ref_move;
@@ -90,6 +77,15 @@ static void forget_move(struct world *w)
 	w->journal.destination = 0;
 }
 
+static void end_copy(struct world *w, enum ending ending)
+{
+	static const enum life_event events[] = {[ENDS_BY_EXIT] = LIFE_ON_EXITED,
+						 [ENDS_LOST] = LIFE_ON_LOST,
+						 [ENDS_SAVED] = LIFE_ON_SAVED};
+
+	life_give(w, events[ending]);
+}
+
 static void apply_fate(struct world *w, const struct handover_action *a)
 {
 	switch (a->fate) {
@@ -99,13 +95,13 @@ static void apply_fate(struct world *w, const struct handover_action *a)
 		    (a->gen != w->journal.gen || a->node != w->journal.node + 1U))
 			sim_complain("the arbiter and the journal disagree on where the job runs");
 		w->nodes[a->node - 1].held = 0;
-		home_end_job(w);
+		life_give(w, LIFE_ON_MOVE_SETTLED);
 		break;
 	case HANDOVER_LOST:
+		life_give(w, LIFE_ON_LOST);
+		break;
 	case HANDOVER_ENDED:
-		if (w->journal.gen != 0 && !w->excused)
-			sim_complain("the job is given up though no copy has died");
-		job_is_over(w);
+		end_copy(w, reported_ending);
 		break;
 	}
 }
@@ -164,7 +160,7 @@ static void drop_arbiter(struct world *w)
 	if (w->journal.phase != HANDOVER_PHASE_NONE)
 		sim_complain("the arbiter leaves its record behind");
 	memset(&w->arbiter, 0, sizeof(w->arbiter));
-	home_end_job(w);
+	life_give(w, LIFE_ON_MOVE_OVER);
 }
 
 void home_event(struct world *w, struct handover_event ev)
@@ -186,9 +182,9 @@ void home_event(struct world *w, struct handover_event ev)
 
 bool home_can_move(const struct world *w, unsigned int destination)
 {
-	return !w->arbiter.on && w->journal.gen != 0 && !w->must_end && !w->split.is_starting &&
-	       !w->split.is_given_up && w->nodes[w->journal.node].home_sees &&
-	       w->nodes[destination].home_sees;
+	return !w->arbiter.on && life_is(w, LIFE_RUNS) && !w->must_end && !w->disk.is_starting &&
+	       !w->split.is_starting && !w->split.is_given_up &&
+	       w->nodes[w->journal.node].home_sees && w->nodes[destination].home_sees;
 }
 
 void home_start(struct world *w, unsigned int destination)
@@ -201,6 +197,7 @@ void home_start(struct world *w, unsigned int destination)
 		.destination = (uint8_t)destination,
 	};
 	w->routes[w->last_move] = (uint8_t)(w->journal.node | destination << 4);
+	life_give(w, LIFE_ON_MOVE_BEGUN);
 	home_event(w, (struct handover_event){.kind = HANDOVER_START});
 }
 
@@ -236,7 +233,7 @@ static void unknown_move(struct world *w, unsigned int node, struct sim_msg msg)
 }
 
 /* Handles a copy that has ended or disappeared. */
-static void copy_is_gone(struct world *w, unsigned int node, unsigned int gen)
+static void copy_is_gone(struct world *w, unsigned int node, unsigned int gen, enum ending ending)
 {
 	struct handover_event ev = {
 		.kind = HANDOVER_COPY_GONE,
@@ -244,23 +241,17 @@ static void copy_is_gone(struct world *w, unsigned int node, unsigned int gen)
 		.ref = {.job = JOB, .gen = gen},
 	};
 
-	if (w->arbiter.on) {
+	reported_ending = ending;
+	if (w->arbiter.on)
 		home_event(w, ev);
-		return;
-	}
-	if (w->journal.gen != gen || w->journal.node != node)
-		return;
-	if (!w->excused)
-		sim_complain("the job's copy is gone though nothing has died");
-	job_is_over(w);
+	else if (w->journal.gen == gen && w->journal.node == node)
+		end_copy(w, ending);
 }
 
-static void handle_exited(struct world *w, unsigned int node, unsigned int gen)
+static void handle_exited(struct world *w, unsigned int node, unsigned int gen, enum ending ending)
 {
-	copy_is_gone(w, node, gen);
-	/* Acknowledge only if the end is recorded, or the copy was not the job's current one. */
-	if (w->journal.gen != gen || w->journal.node != node)
-		send_to_node(w, node, (struct sim_msg){.kind = SIM_ACK, .gen = (uint8_t)gen});
+	copy_is_gone(w, node, gen, ending);
+	life_tell(w, LIFE_ON_REPORT, node, gen, 0);
 }
 
 static void send_decision(struct world *w, unsigned int node, const struct reconcile_copy *g,
@@ -281,7 +272,16 @@ static void send_decision(struct world *w, unsigned int node, const struct recon
 		     });
 }
 
-static void reconcile_row(struct world *w, unsigned int node, const struct reconcile_copy *g)
+static void resume_job(struct world *w, unsigned int node, const struct reconcile_copy *g)
+{
+	w->nodes[node].held = 0;
+	if (g->state == HANDOVER_COPY_RUNNING)
+		life_give(w, LIFE_ON_RUNS);
+	life_give(w, LIFE_ON_CONTACT);
+}
+
+static void reconcile_row(struct world *w, unsigned int node, const struct reconcile_copy *g,
+			  enum ending ending)
 {
 	struct handover_job job = journal_job(w);
 	uint64_t arbiter = w->arbiter.on ? w->arbiter.move : 0;
@@ -290,13 +290,13 @@ static void reconcile_row(struct world *w, unsigned int node, const struct recon
 	switch (reconcile_copy(&job, arbiter, node + 1, g, &impossible)) {
 	case RECONCILE_KEEP:
 		if (w->journal.gen == g->gen && w->journal.node == node)
-			w->nodes[node].held = 0;
+			resume_job(w, node, g);
 		if (w->split.is_given_up && w->journal.gen == g->gen)
 			kill_copy(w, node, g->gen);
 		break;
 	case RECONCILE_ENDED:
 	case RECONCILE_ACK:
-		handle_exited(w, node, g->gen);
+		handle_exited(w, node, g->gen, ending);
 		break;
 	case RECONCILE_KILL:
 		kill_copy(w, node, g->gen);
@@ -312,19 +312,31 @@ static void reconcile_row(struct world *w, unsigned int node, const struct recon
 		sim_complain("reconciliation finds an impossible copy");
 }
 
+static unsigned int listed_state(struct sim_msg list, size_t row)
+{
+	return row ? list.flags >> 4 : list.gen & 0xf;
+}
+
+static enum ending listed_ending(struct sim_msg list, size_t row)
+{
+	if (listed_state(list, row) == SIM_SAVED)
+		return ENDS_SAVED;
+	return listed_state(list, row) == SIM_LOST ? ENDS_LOST : ENDS_BY_EXIT;
+}
+
 static size_t read_list(struct sim_msg msg, struct reconcile_copy guests[SLOTS])
 {
 	uint32_t bits = (uint32_t)msg.move | (uint32_t)msg.gen << 8 | (uint32_t)msg.flags << 16;
 	size_t count = 0;
 
-	for (; count < SLOTS && (bits & 0xfff); bits >>= 12)
-		guests[count++] = (struct reconcile_copy){
-			.job = JOB,
-			.gen = bits & 0xf,
-			.move = bits >> 4 & 0xf,
-			.state = (bits >> 8 & 0xf) == SIM_COMMITTED ? HANDOVER_COPY_DUMPED
-								    : bits >> 8 & 0xf,
-		};
+	for (; count < SLOTS && (bits & 0xfff); bits >>= 12, count++) {
+		unsigned int state = listed_state(msg, count);
+
+		if (state >= SIM_LOST)
+			state = state == SIM_COMMITTED ? HANDOVER_COPY_DUMPED : HANDOVER_COPY_ENDED;
+		guests[count] = (struct reconcile_copy){
+			.job = JOB, .gen = bits & 0xf, .move = bits >> 4 & 0xf, .state = state};
+	}
 	return count;
 }
 
@@ -334,18 +346,24 @@ static void guest_list(struct world *w, unsigned int node, struct sim_msg msg)
 	struct handover_job job = journal_job(w);
 	size_t count = read_list(msg, guests);
 
-	if (reconcile_is_missing(&job, node + 1, guests, count))
-		copy_is_gone(w, node, job.gen);
+	if (reconcile_is_missing(&job, node + 1, guests, count) &&
+	    life_note_missing(w, w->nodes[node].journal))
+		copy_is_gone(w, node, job.gen, ENDS_LOST);
 	for (size_t i = 0; i < count; i++)
-		reconcile_row(w, node, &guests[i]);
+		reconcile_row(w, node, &guests[i], listed_ending(msg, i));
 }
 
 /* ------------------------------------------------------------------ after a reboot */
 
 void home_reboot(struct world *w)
 {
-	w->journal = (struct journal){0};
+	w->journal = w->disk;
+	w->life.end_gen = w->life.end_node = 0;
 	w->recall = (struct recall){.on = w->disk.gen != 0};
+	if (!w->recall.on)
+		return;
+	forget_move(w);
+	w->journal.gen = w->journal.move = 0;
 }
 
 static bool has_told(const struct world *w, unsigned int other)
@@ -367,17 +385,16 @@ static size_t collect_copies(const struct world *w, struct reconcile_found found
 
 	for (unsigned int node = 0; node < NODES; node++) {
 		struct sim_msg msg = w->recall.list[node];
-		uint32_t bits =
-			(uint32_t)msg.move | (uint32_t)msg.gen << 8 | (uint32_t)msg.flags << 16;
 		struct reconcile_copy guests[SLOTS];
 		size_t n = read_list(msg, guests);
 
-		for (size_t i = 0; i < n; i++, bits >>= 12)
+		for (size_t i = 0; i < n; i++)
 			found[count++] = (struct reconcile_found){
 				.copy = guests[i],
 				.node = node + 1,
-				.exited = guests[i].state == HANDOVER_COPY_ENDED,
-				.committed = (bits >> 8 & 0xf) == SIM_COMMITTED,
+				.exited = guests[i].state == HANDOVER_COPY_ENDED &&
+					  listed_ending(msg, i) != ENDS_LOST,
+				.committed = listed_state(msg, i) == SIM_COMMITTED,
 				.other_told = other_told(w, node, (unsigned int)guests[i].move),
 			};
 	}
@@ -400,51 +417,103 @@ static void recall_move(struct world *w, const struct reconcile_copy *g)
 	j->destination = w->routes[g->move] >> 4;
 }
 
+static void recover_move(struct world *w)
+{
+	const struct journal *j = &w->journal;
+
+	if (j->phase == HANDOVER_PHASE_NONE)
+		return;
+	w->arbiter = (struct arbiter){
+		.on = 1,
+		.move = j->ref_move,
+		.gen = j->ref_gen,
+		.source = j->source,
+		.destination = j->destination,
+		.over = j->gen == 0,
+	};
+	life_give(w, LIFE_ON_MOVE_BEGUN);
+	home_event(w, (struct handover_event){.kind = HANDOVER_RECOVER, .phase = j->phase});
+}
+
+void home_end_search(struct world *w)
+{
+	const uint8_t *told = w->recall.told;
+
+	if (!w->recall.on)
+		return;
+	w->guessed |= told[0] == 2 || told[1] == 2 || told[2] == 2;
+	w->recall.on = 0;
+	w->recall.is_over = 1;
+}
+
+static void adopt_copy(struct world *w, const struct reconcile_found *f)
+{
+	const enum handover_copy state = f->copy.state;
+
+	home_end_search(w);
+	w->journal.gen = (uint8_t)f->copy.gen;
+	w->journal.node = (uint8_t)(f->node - 1);
+	recall_move(w, &f->copy);
+	life_tell(w, LIFE_ON_FOUND, NO_NODE, 0,
+		  (state == HANDOVER_COPY_STARTING ? LIFE_IF_COPY_STARTS : 0) |
+			  (state == HANDOVER_COPY_ENDED ? LIFE_IF_COPY_HAS_ENDED : 0));
+	life_record(w);
+	recover_move(w);
+}
+
 /* Tries to find the job's true copy among the reports received so far. */
 static void try_find_job(struct world *w)
 {
 	struct reconcile_found found[NODES * SLOTS];
-	struct recall r = w->recall;
+	const unsigned int node = w->disk.node;
 	struct handover_job record = {
 		.job = JOB,
 		.gen = w->disk.gen,
-		.node = w->disk.node + 1U,
+		.node = node + 1U,
 		.move = w->disk.move,
 	};
 	size_t count = collect_copies(w, found);
 	bool all = has_told(w, 0) && has_told(w, 1) && has_told(w, 2);
 	int i = reconcile_find_true_copy(&record, found, count, all);
 
-	if (i < 0 && !all)
-		return;
-	w->guessed = r.told[0] == 2 || r.told[1] == 2 || r.told[2] == 2;
-	memset(&w->recall, 0, sizeof(w->recall));
-	if (i < 0) {
-		if (!w->excused)
-			sim_complain("the job is not found though no copy has died");
-		job_is_over(w);
-	} else {
-		w->journal.gen = (uint8_t)found[i].copy.gen;
-		w->journal.node = (uint8_t)(found[i].node - 1);
-		recall_move(w, &found[i].copy);
+	if (i >= 0) {
+		adopt_copy(w, &found[i]);
+	} else if (all) {
+		life_note_missing(w, node != NO_NODE && w->recall.told[node] == 1
+					     ? w->nodes[node].journal
+					     : 0);
+		life_give(w, LIFE_ON_LOST);
 	}
-	home_restart(w);
-	for (unsigned int node = 0; node < NODES; node++)
+}
+
+void home_settle(struct world *w)
+{
+	struct recall r;
+
+	if (w->recall.on && w->nodes[w->home].up && sim_interrupt != 0)
+		try_find_job(w);
+	if (!w->recall.is_over)
+		return;
+	r = w->recall;
+	memset(&w->recall, 0, sizeof(w->recall));
+	for (unsigned int node = 0; node < NODES && w->nodes[w->home].up; node++)
 		if (r.told[node] == 1)
 			guest_list(w, node, r.list[node]);
 }
 
 /* Marks a copy as ended in the stored list of @node. */
-static void recall_exited(struct world *w, unsigned int node, unsigned int gen)
+static void recall_exited(struct world *w, unsigned int node, struct sim_msg msg)
 {
+	static const uint32_t states[] = {[ENDS_BY_EXIT] = HANDOVER_COPY_ENDED,
+					  [ENDS_LOST] = SIM_LOST,
+					  [ENDS_SAVED] = SIM_SAVED};
 	struct sim_msg *list = &w->recall.list[node];
 	uint32_t bits =
 		(uint32_t)list->move | (uint32_t)list->gen << 8 | (uint32_t)list->flags << 16;
 
 	for (int shift = 0; shift < 24; shift += 12)
-		if ((bits >> shift & 0xf) == gen)
-			bits = (bits & ~(0xf00u << shift)) | (uint32_t)HANDOVER_COPY_ENDED
-								     << (shift + 8);
+		if ((bits >> shift & 0xf) == msg.gen)
+			bits = (bits & ~(0xf00u << shift)) | states[msg.move] << (shift + 8);
 	list->move = (uint8_t)bits;
 	list->gen = (uint8_t)(bits >> 8);
 	list->flags = (uint8_t)(bits >> 16);
@@ -456,11 +525,9 @@ static void recall_message(struct world *w, unsigned int node, struct sim_msg ms
 		w->recall.told[node] = 1;
 		w->recall.list[node] = msg;
 	} else if (msg.kind == SIM_EXITED) {
-		recall_exited(w, node, msg.gen);
-	} else {
-		return;
+		recall_exited(w, node, msg);
+		life_tell(w, LIFE_ON_REPORT, node, msg.gen, 0);
 	}
-	try_find_job(w);
 }
 
 void home_link_down(struct world *w, unsigned int node)
@@ -469,6 +536,7 @@ void home_link_down(struct world *w, unsigned int node)
 		w->recall.told[node] = 0;
 		memset(&w->recall.list[node], 0, sizeof(w->recall.list[node]));
 	}
+	life_link_down(w, node);
 	home_event(w, (struct handover_event){.kind = HANDOVER_LINK_DOWN, .node = node + 1});
 }
 
@@ -483,7 +551,11 @@ void home_message(struct world *w, unsigned int node, struct sim_msg msg)
 		guest_list(w, node, msg);
 		return;
 	case SIM_EXITED:
-		handle_exited(w, node, msg.gen);
+		handle_exited(w, node, msg.gen, msg.move);
+		return;
+	case SIM_STARTED:
+	case SIM_NOT_STARTED:
+		life_start_result(w, node, msg);
 		return;
 	default:
 		break;
@@ -497,8 +569,10 @@ void home_message(struct world *w, unsigned int node, struct sim_msg msg)
 void home_node_dead(struct world *w, unsigned int node)
 {
 	if (w->recall.on) {
+		/* The search waits longer for a node than a lease lasts, and grants none. */
+		for (size_t i = 0; i < SLOTS; i++)
+			w->nodes[node].copies[i].lease = 0;
 		w->recall.told[node] = 2;
-		try_find_job(w);
 		return;
 	}
 	if (w->arbiter.on)
@@ -507,30 +581,15 @@ void home_node_dead(struct world *w, unsigned int node)
 				      .node = node + 1,
 			      });
 	else if (w->journal.gen != 0 && w->journal.node == node)
-		job_is_over(w);
+		life_give(w, LIFE_ON_LOST);
 }
 
 void home_restart(struct world *w)
 {
-	const struct journal *j = &w->journal;
-
 	memset(&w->arbiter, 0, sizeof(w->arbiter));
-	if (w->recall.on) {
-		w->recall = (struct recall){.on = 1};
-	} else if (j->phase != HANDOVER_PHASE_NONE) {
-		w->arbiter = (struct arbiter){
-			.on = 1,
-			.move = j->ref_move,
-			.gen = j->ref_gen,
-			.source = j->source,
-			.destination = j->destination,
-			.over = j->gen == 0,
-		};
-		home_event(w, (struct handover_event){
-				      .kind = HANDOVER_RECOVER,
-				      .phase = j->phase,
-			      });
-	} else {
-		home_end_job(w);
-	}
+	if (w->recall.on)
+		home_reboot(w);
+	life_load(w);
+	recover_move(w);
+	life_recover(w);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "test/sim/life.h"
 #include "test/sim/message_names.h"
 #include "test/sim/split.h"
 #include "test/sim/world.h"
@@ -15,7 +16,9 @@
 
 static bool is_running(const struct world *w, unsigned int node, const struct copy *c)
 {
-	return c->body == BODY_THAWED && !w->nodes[node].held;
+	const bool lacks_lease = w->life.recovers && !is_local(w, node) && !c->lease;
+
+	return c->body == BODY_THAWED && !w->nodes[node].held && !lacks_lease;
 }
 
 static void judge_copy(const struct world *w, unsigned int node, const struct copy *c)
@@ -43,7 +46,7 @@ void judge_state(const struct world *w)
 		split_judge_state(w);
 	if (thawed > 1)
 		sim_complain("two copies run");
-	if (whole == 0 && !w->excused)
+	if (whole == 0 && !life_has_source(w) && !w->excused)
 		sim_complain("no copy is left");
 }
 
@@ -95,7 +98,7 @@ static void judge_end(const struct world *w)
 
 		if (c->body == BODY_FROZEN)
 			sim_complain("at rest, a copy is still frozen");
-		if (c->body == BODY_THAWED && i / SLOTS == w->journal.node &&
+		if (is_running(w, i / SLOTS, c) && i / SLOTS == w->journal.node &&
 		    c->gen == w->journal.gen)
 			running++;
 		else if (c->body != BODY_FREE)
@@ -104,8 +107,8 @@ static void judge_end(const struct world *w)
 		if (c->role != 0)
 			sim_complain("at rest, a state machine is still active");
 	}
-	if (w->journal.gen != 0 && w->nodes[w->journal.node].held)
-		sim_complain("at rest, the job is still frozen");
+	if (w->life.entry != LIFE_GONE)
+		sim_complain("at rest, the job is still in the queue");
 	if (w->recall.on)
 		sim_complain("at rest, the job has not been found");
 	if (w->arbiter.on || w->journal.phase != HANDOVER_PHASE_NONE)
@@ -118,6 +121,8 @@ static void judge_end(const struct world *w)
 		sim_complain("at rest, the job does not run");
 	if (w->must_end && w->journal.gen != 0)
 		sim_complain("at rest, the job lives without its deputy");
+	if (w->life.state != (w->journal.gen ? LIFE_RUNNING : LIFE_GONE))
+		sim_complain("at rest, home has not caught up with the job");
 }
 
 /* Cache of the hashes of worlds known to come to rest. Most paths soon join an earlier one. */
@@ -176,6 +181,11 @@ void judge_rest(struct world w, bool verbose)
 
 static void print_line(const char *name, const struct line *l)
 {
+	static const char *const names[] = {
+		[SIM_EXITED] = "exited",   [SIM_ACK] = "ack",
+		[SIM_KILL] = "kill",       [SIM_START] = "start",
+		[SIM_STARTED] = "started", [SIM_NOT_STARTED] = "not started"};
+
 	if (l->count == 0)
 		return;
 	printf("    %s:", name);
@@ -189,18 +199,15 @@ static void print_line(const char *name, const struct line *l)
 		else if (m->kind == SIM_LIST)
 			printf(" list(%02x%02x%02x)", m->flags, m->gen, m->move);
 		else
-			printf(" %s(gen %d)",
-			       m->kind == SIM_EXITED ? "exited"
-			       : m->kind == SIM_ACK  ? "ack"
-						     : "kill",
-			       m->gen);
+			printf(" %s(gen %d)", names[m->kind], m->gen);
 	}
 	printf("\n");
 }
 
 static void print_copy(const struct copy *c)
 {
-	static const char *const bodies[] = {"free", "empty", "thawed", "frozen", "exited", "gone"};
+	static const char *const bodies[] = {"free",   "empty", "thawed", "frozen",
+					     "exited", "gone",  "report"};
 
 	printf("    gen %d %s, guest %s (work %d, store %d) move %d%s, believed %d", c->gen,
 	       bodies[c->body], guest_state_name(c->guest.state), c->guest.work, c->guest.store,
@@ -221,6 +228,7 @@ void world_print(const struct world *w)
 
 	printf("  job gen %d at n%d by move %d, record phase %d move %d%s\n", j->gen, j->node + 1,
 	       j->move, j->phase, j->ref_move, w->must_end ? ", deputy dead" : "");
+	life_print(w);
 	if (w->split.root)
 		split_print(w);
 	if (w->arbiter.on)

@@ -28,7 +28,7 @@ static void init_machine(struct handover *m, const struct world *w, enum handove
 
 static void tell_guest(struct copy *c, uint64_t move, unsigned int what)
 {
-	if (c->body != BODY_GONE)
+	if (c->body != BODY_GONE && c->body != BODY_REPORT)
 		pipe_push(&c->down, (struct word){.what = (uint8_t)what, .move = (uint8_t)move});
 }
 
@@ -190,21 +190,56 @@ static void move_message(struct world *w, unsigned int node, struct sim_msg msg)
 	unknown_move(w, node, role, &ev);
 }
 
+static void send_end(struct world *w, unsigned int node, unsigned int gen, enum ending ending)
+{
+	send_to_home(
+		w, node,
+		(struct sim_msg){.kind = ending == ENDS_UNSTARTED ? SIM_NOT_STARTED : SIM_EXITED,
+				 .move = ending,
+				 .gen = (uint8_t)gen});
+}
+
+static void start_copy(struct world *w, unsigned int node, struct sim_msg msg)
+{
+	struct copy *c = w->nodes[node].copies;
+
+	/* The destination of an aborted move has the generation that a resume uses next. */
+	if (find_copy(w, node, msg.gen)) {
+		send_end(w, node, msg.gen, ENDS_UNSTARTED);
+		return;
+	}
+	c += c->body != BODY_FREE;
+	sim_overflow |= c->body != BODY_FREE;
+	*c = (struct copy){
+		.gen = msg.gen, .connected = 1, .view = HANDOVER_COPY_STARTING, .origin = msg.move};
+	if (msg.move == FROM_PROGRAM && w->life.starts++)
+		sim_complain("the program starts twice");
+	guest_create(c, msg.move == FROM_PROGRAM ? GUEST_ON_STARTED : GUEST_ON_LOAD, 0);
+}
+
 void node_message(struct world *w, unsigned int node, struct sim_msg msg)
 {
 	struct copy *c;
 
+	if (msg.kind == SIM_START) {
+		start_copy(w, node, msg);
+		return;
+	}
 	if (msg.kind != SIM_KILL && msg.kind != SIM_ACK) {
 		move_message(w, node, msg);
 		return;
 	}
 	c = find_copy(w, node, msg.gen);
+	if (!c && msg.kind == SIM_KILL)
+		send_end(w, node, msg.gen, ENDS_LOST);
 	if (!c || c->view == HANDOVER_COPY_UNKNOWN)
 		return;
 	/* Ignore uncommitted copies: a generation is unique only once it is committed. */
 	if (listed_as(c) == HANDOVER_COPY_RESTORING || listed_as(c) == HANDOVER_COPY_READY)
 		return;
-	if (msg.kind == SIM_KILL)
+	if (msg.kind == SIM_KILL && c->view == HANDOVER_COPY_ENDED)
+		send_end(w, node, c->gen, c->ending);
+	else if (msg.kind == SIM_KILL)
 		tell_guest(c, 0, TELL_KILL);
 	else if (c->view == HANDOVER_COPY_ENDED)
 		memset(c, 0, sizeof(*c));
@@ -237,6 +272,8 @@ bool node_send_list(struct world *w, unsigned int node)
 		if (c->body == BODY_FREE)
 			continue;
 		state = is_killed(c) ? SIM_COMMITTED : listed_as(c);
+		if (state == HANDOVER_COPY_ENDED && c->ending)
+			state = c->ending == ENDS_SAVED ? SIM_SAVED : SIM_LOST;
 		bits |= (c->gen | (uint32_t)c->move << 4 | state << 8) << shift;
 		shift += 12;
 	}
@@ -295,11 +332,6 @@ static void handle_hello(struct world *w, unsigned int node, unsigned int slot, 
 	default:
 		break;
 	}
-}
-
-static void send_exited(struct world *w, unsigned int node, const struct copy *c)
-{
-	send_to_home(w, node, (struct sim_msg){.kind = SIM_EXITED, .gen = c->gen});
 }
 
 /* Updates the daemon's view of the copy after an event from its guest. */
@@ -373,6 +405,8 @@ void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 		handle_hello(w, node, slot, word);
 	} else if (word.what == SAY_STARTED) {
 		c->view = HANDOVER_COPY_RUNNING;
+		if (c->origin)
+			send_to_home(w, node, (struct sim_msg){.kind = SIM_STARTED, .gen = c->gen});
 	} else {
 		/* The daemon ignores a late message about a move that is over. */
 		if (own || word.move == 0)
@@ -384,12 +418,12 @@ void node_guest_word(struct world *w, unsigned int node, unsigned int slot)
 					   .guest = word.what,
 				   });
 		if (word.what == HANDOVER_GUEST_ENDED || died)
-			send_exited(w, node, c);
+			send_end(w, node, c->gen, died && !c->ending ? ENDS_LOST : c->ending);
 	}
 	if (last) {
 		if (c->role != 0)
 			sim_complain("a machine outlives its guest");
-		memset(c, 0, sizeof(*c));
+		copy_vanish(c);
 	}
 }
 
@@ -399,6 +433,8 @@ void node_lost_daemon(struct world *w, unsigned int node)
 	for (size_t i = 0; i < SLOTS; i++) {
 		struct copy *c = &w->nodes[node].copies[i];
 
+		if (c->body == BODY_REPORT)
+			continue;
 		c->role = 0;
 		c->state = 0;
 		c->ref_move = 0;
@@ -407,6 +443,6 @@ void node_lost_daemon(struct world *w, unsigned int node)
 		c->connected = 0;
 		memset(&c->up, 0, sizeof(c->up));
 		if (c->body == BODY_GONE || c->body == BODY_FREE)
-			memset(c, 0, sizeof(*c));
+			copy_vanish(c);
 	}
 }

@@ -31,7 +31,9 @@ void world_init(struct world *w, unsigned int home, unsigned int start, bool loa
 	w->home = (uint8_t)home;
 	w->journal.gen = 1;
 	w->journal.node = (uint8_t)start;
+	w->life = (struct sim_life){.state = LIFE_RUNNING, .entry = LIFE_GONE};
 	for (unsigned int i = 0; i < NODES; i++) {
+		w->nodes[i].journal = 1;
 		w->nodes[i].up = 1;
 		w->nodes[i].whole = 1;
 		w->nodes[i].home_sees = 1;
@@ -51,10 +53,24 @@ void world_detach(struct world *w)
 
 void world_excuse(struct world *w, const struct copy *c)
 {
-	if (!guest_matters(c))
+	if (c->ending != ENDS_SAVED && !guest_matters(c))
+		return;
+	if (c->origin == FROM_IMAGE && !c->has_image)
 		return;
 	w->excused = 1;
 	w->split.has_lost_copy |= w->split.root && !c->loan;
+}
+
+void copy_vanish(struct copy *c)
+{
+	const bool keeps_report = c->origin && !c->move && c->ending != ENDS_UNSTARTED;
+	const struct copy report = {.body = BODY_REPORT,
+				    .gen = c->gen,
+				    .connected = 1,
+				    .view = HANDOVER_COPY_ENDED,
+				    .ending = c->ending ? c->ending : ENDS_LOST};
+
+	*c = keeps_report ? report : (struct copy){0};
 }
 
 uint64_t world_hash(const struct world *w)
@@ -113,8 +129,8 @@ struct word pipe_pop(struct pipe *p)
 
 void stale_add(struct world *w, unsigned int node, bool to_home, struct sim_msg msg)
 {
-	/* A GuestList belongs to its connection: home ignores one from an old connection. */
-	if (msg.kind == SIM_LIST)
+	/* Lists and starts belong to their connection: nobody reads them from an old one. */
+	if (msg.kind == SIM_LIST || (msg.kind >= SIM_START && msg.kind <= SIM_NOT_STARTED))
 		return;
 	for (size_t i = 0; i < STALE; i++) {
 		if (w->stale[i].used)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The model of the hand-over checker: three nodes, one job, guests, links, a journal, all kinds of
- * faults. Its daemons and guests drive the real state machines of policy/handover/, as mosixd and
- * mosix-guest do. A world is a plain value without pointers, so it can be copied, compared and
- * hashed as bytes.
+ * faults. Its daemons and guests drive the real state machines of policy/handover/ and
+ * policy/life/, as mosixd and mosix-guest do. A world is a plain value without pointers, so it can
+ * be copied, compared and hashed as bytes.
  */
 #ifndef MOSIX_TEST_SIM_WORLD_H
 #define MOSIX_TEST_SIM_WORLD_H
@@ -14,21 +14,32 @@
 
 #include "policy/handover/guest_machine.h"
 #include "policy/handover/handover.h"
+#include "policy/life/life.h"
 #include "policy/reconcile.h"
 
 enum {
 	NODES = 3,
+	NO_NODE = NODES,
 	SLOTS = 2, /* copies per node */
 	LINE = 7,  /* messages in flight in one direction of a link */
 	PIPE = 4,  /* the same between daemon and guest */
 	STALE = 2, /* messages of an earlier connection that may still arrive */
 	JOB = 7,
 	MOVES = 8,
-	SIM_COMMITTED = 15, /* in SIM_LIST: a frozen source that was told to die */
+	/* Further states in SIM_LIST: two kinds of end, and a frozen source that was told to die.
+	 */
+	SIM_LOST = 13,
+	SIM_SAVED,
+	SIM_COMMITTED,
 };
 
 /* Messages besides enum handover_msg. */
-enum { SIM_LIST = 1, SIM_EXITED, SIM_ACK, SIM_KILL };
+enum { SIM_LIST = 1, SIM_EXITED, SIM_ACK, SIM_KILL, SIM_START, SIM_STARTED, SIM_NOT_STARTED };
+
+/* What SIM_START orders, in its member "move". */
+enum copy_origin { FROM_MOVE, FROM_PROGRAM, FROM_IMAGE, FROM_CHECKPOINT };
+/* How a copy has ended. SIM_EXITED has it in its member "move". */
+enum ending { ENDS_BY_EXIT, ENDS_LOST, ENDS_SAVED, ENDS_UNSTARTED };
 
 enum { FLAG_COMMIT = 1, FLAG_SOURCE = 2, FLAG_REFUSED = 4 };
 
@@ -51,7 +62,8 @@ enum body {
 	BODY_THAWED,
 	BODY_FROZEN,
 	BODY_EXITED,
-	BODY_GONE, /* guest and job processes are dead; the last event is still unread */
+	BODY_GONE,   /* guest and job processes are dead; the last event is still unread */
+	BODY_REPORT, /* the same, but the daemon keeps a report until home acknowledges it */
 };
 
 enum worker { WORKER_NONE, WORKER_IDLE, WORKER_HOLDS_JOB };
@@ -115,14 +127,18 @@ struct copy {
 	uint8_t timer;
 	uint8_t loan; /* if it borrows a process: BODY_THAWED or BODY_FROZEN, for the freezer */
 	uint8_t is_outdated; /* the borrowed process has run since these images were made */
-	struct pipe up;      /* guest to daemon */
-	struct pipe down;    /* daemon to guest */
+	uint8_t origin, ending;
+	uint8_t has_image; /* it has taken the parked image */
+	uint8_t lease;
+	struct pipe up;   /* guest to daemon */
+	struct pipe down; /* daemon to guest */
 };
 
 struct node {
 	uint8_t up;          /* the daemon runs */
 	uint8_t list_due;    /* GuestList is to be sent as soon as all guests are known */
 	uint8_t held;        /* detached jobs are frozen here until home confirms them */
+	uint8_t journal;     /* names it; rises with each reboot */
 	uint8_t whole;       /* the connection with home is not cut */
 	uint8_t home_sees;   /* home considers the connection up */
 	uint8_t node_sees;   /* this node considers the connection up */
@@ -143,9 +159,18 @@ struct arbiter {
 	uint8_t noted;
 };
 
+struct parked {
+	uint8_t gen, node; /* of the saved copy; gen 0 = not parked */
+	uint8_t journal;   /* of the node on which it resumes; 0 = forgotten */
+};
+
 struct journal {
 	uint8_t gen, node, move; /* struct handover_job; gen 0 = ended */
 	uint8_t phase, ref_move, ref_gen, source, destination;
+	uint8_t is_waiting; /* it has no try, but is not over */
+	uint8_t is_starting, start_journal;
+	struct parked parked;
+	uint8_t is_unsafe;
 };
 
 struct stale {
@@ -161,12 +186,12 @@ struct budget {
 	uint8_t moves;
 	uint8_t ends;  /* exits of the job, deaths of the deputy and SIGKILL */
 	uint8_t noise; /* stale and repeated messages, reports of progress, pauses, retries */
-	uint8_t saves; /* checkpoints */
+	uint8_t saves; /* checkpoints, or with world.life.is_on also parkings */
 };
 
 /* The nodes' reports since home lost its journal in a reboot. */
 struct recall {
-	uint8_t on;
+	uint8_t on, is_over;
 	uint8_t told[NODES]; /* 0: no report yet; 1: has reported; 2: is dead */
 	struct sim_msg list[NODES];
 };
@@ -183,6 +208,29 @@ struct split {
 	uint8_t is_starting, has_moved, is_given_up, is_forgotten; /* the job's record */
 	uint8_t has_run_away;                                      /* a restored copy has run */
 	uint8_t has_lost_copy; /* one has exited, or a fault has hit it */
+};
+
+enum pass { PASS_NONE, PASS_HAS_RENAMED, PASS_HAS_MISSED };
+
+/* See life.h. */
+struct sim_life {
+	uint8_t is_on; /* the job may be queued, parked or recovered */
+	uint8_t is_queued, recovers;
+	uint8_t is_held;  /* in the queue, by its user */
+	uint8_t last_gen; /* of a try */
+	uint8_t starts;   /* how often its program has begun */
+	uint8_t end_gen, end_node;
+	struct image {
+		uint8_t saved, next, is_taken; /* its name */
+		uint8_t runs;
+	} image;
+
+	/* Home's daemon forgets the rest when it ends. */
+	uint8_t state, is_killed, entry, granted_node;
+	uint8_t is_on_link; /* the start of its copy went over the present link */
+	uint8_t never_ran, withholds_ack, is_leased;
+	struct parked parked;
+	uint8_t has_trouble, has_review, wants_pass, pass;
 };
 
 struct world {
@@ -204,6 +252,7 @@ struct world {
 	struct journal disk; /* the journal as last written to disk */
 	struct recall recall;
 	struct split split;
+	struct sim_life life;
 	uint8_t routes[MOVES]; /* for each move: source | destination << 4 */
 	struct arbiter arbiter;
 	struct budget budget;
@@ -231,6 +280,9 @@ void world_detach(struct world *w);
 /* Notes that @c is about to exit or to fall to a fault, so that the job may end. */
 void world_excuse(struct world *w, const struct copy *c);
 
+/* Frees a copy whose guest is gone, or leaves its report if home may not know that it began. */
+void copy_vanish(struct copy *c);
+
 uint64_t world_hash(const struct world *w);
 
 /* world.c: queues and links */
@@ -257,7 +309,10 @@ void home_persisted(struct world *w, bool ok);
 void home_event(struct world *w, struct handover_event ev);
 void home_message(struct world *w, unsigned int node, struct sim_msg msg);
 void home_node_dead(struct world *w, unsigned int node);
-void home_end_job(struct world *w);
+/* Ends the search after a reboot. home_settle() then reads the lists that it has collected. */
+void home_end_search(struct world *w);
+/* Call it after each action. */
+void home_settle(struct world *w);
 void home_restart(struct world *w);
 void home_reboot(struct world *w);
 void home_link_down(struct world *w, unsigned int node);
@@ -280,6 +335,7 @@ bool guest_exit(struct world *w, unsigned int node, unsigned int slot);
 bool guest_die(struct world *w, unsigned int node, unsigned int slot);
 bool guest_store_ends(struct world *w, unsigned int node, unsigned int slot);
 bool guest_signal(struct world *w, unsigned int node, unsigned int slot);
+bool guest_park(struct world *w, unsigned int node, unsigned int slot);
 bool guest_save(struct world *w, unsigned int node, unsigned int slot);
 bool guest_detour(struct world *w, unsigned int node, unsigned int slot);
 bool guest_worker_dies(struct world *w, unsigned int node, unsigned int slot);
@@ -308,6 +364,17 @@ enum act_kind {
 	ACT_RESTART,       /* node: its daemon restarts */
 	ACT_ASK,           /* home handles a SplitRequest */
 	ACT_ROOT,          /* the root's guest takes a step of its split */
+	ACT_GRANT,         /* node: allocates what the waiting job needs. From here: life.h */
+	ACT_ENTRY,         /* the entry in the queue takes its next step */
+	ACT_UNHOLD,        /* the user releases it */
+	ACT_REVIEW,        /* a timer of the parked job fires */
+	ACT_PASS,          /* the pass over the parked images advances */
+	ACT_RESUME,        /* node: gets the parked job */
+	ACT_RENEW,         /* node, slot: the copy gets a lease */
+	ACT_RESTORE,       /* node: is ready to restore the lost job */
+	ACT_OUTLAST,       /* the last lease expires */
+	ACT_HOLD,          /* the user holds the waiting job back */
+	ACT_PARK,          /* node, slot: the copy ends and leaves an image */
 	ACT_START,         /* node: a move to it is requested */
 	ACT_FAIL,          /* node, slot: dump or restore fails. From here on: faults */
 	ACT_EXIT,          /* node, slot: the job exits */
@@ -348,7 +415,7 @@ bool act_do(struct world *w, struct act act);
  */
 bool act_work(struct world *w);
 /* act_list() lists the actions of @w, possible now or not, and returns the count. */
-#define ACTS_MAX 200
+#define ACTS_MAX 256
 size_t act_list(const struct world *w, struct act ret[ACTS_MAX]);
 void act_print(struct act act);
 

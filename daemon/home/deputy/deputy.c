@@ -81,6 +81,16 @@ void deputy_send_moved(struct job *j)
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_MOVED, &m.base, -1);
 }
 
+void deputy_send_parked(const struct job *j, const char *text)
+{
+	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
+
+	m.text = (char *)text;
+	m.parking = j->checkpoints.parked;
+	if (j->client)
+		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
+}
+
 void deputy_send_notice(struct job *j, const char *text)
 {
 	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
@@ -124,7 +134,8 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.has_signal = status && WIFSIGNALED(j->end.status);
 	m.signal = WTERMSIG(j->end.status);
 	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
-	m.has_never_ran = m.never_ran = j->never_ran;
+	m.has_never_ran = true;
+	m.never_ran = j->end.never_ran != MAY_HAVE_RUN;
 	if (j->start.lacked_memory)
 		m.warning = (char *)"the job starts although the memory that it declares is not "
 				    "free, so it may be frozen or parked; with -q it would wait";

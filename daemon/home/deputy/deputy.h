@@ -19,6 +19,8 @@ void deputy_detach(struct job *j, struct client *c);
 void job_send_start_result(struct job *j, uint32_t status, const char *text);
 void job_send_ended(struct job *j);
 void deputy_send_moved(struct job *j);
+/* Sends what the deputy of a parked job must know, and @text for the user unless it is NULL. */
+void deputy_send_parked(const struct job *j, const char *text);
 /* Has the deputy, if one is connected, print @text. A detached job keeps it (ended/notices.h). */
 void deputy_send_notice(struct job *j, const char *text);
 /* These answer the JobStart with that @serial, which has led to no running job. @c may be NULL. */

@@ -33,9 +33,9 @@
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/deputy/job_link.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/signals.h"
@@ -53,7 +53,7 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 		save_notice_hold(j, m->text);
 	if (j && !j->client && j->spec->automatic)
 		j = jobs_find(d, j->spec->parent);
-	if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && j->id != m->job)
+	if (j && job_has_ended(j) && j->id != m->job)
 		return 0; /* the end of a root kills its children as a matter of course */
 	if (j)
 		deputy_send_notice(j, m->text);
@@ -137,9 +137,9 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 		log_info("Job %s: its deputy is back", jobid_str(j->id).s);
 	deputy_attach(j, c);
 	/* The deputy may have missed JobStartResult. */
-	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
+	if (!job_is_starting(j))
 		job_send_start_result(j, 0, NULL);
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (job_has_ended(j))
 		job_send_ended(j);
 	else
 		job_link_update(j);
@@ -210,7 +210,7 @@ int deputy_on_frame(struct client *c, struct chan_frame *f)
 		return on_start(c, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO)
 		return on_hello(c, f);
-	/* The job may have ended and been freed while this frame was in flight. */
+	/* The job may have been removed while this frame was in flight. */
 	if (!c->job)
 		return 0;
 	switch (f->type) {
@@ -219,8 +219,7 @@ int deputy_on_frame(struct client *c, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_LINK:
 		return on_link(c, f);
 	case MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK:
-		if (c->job->state == MOSIX__JOB_STATE__JOB_ENDED)
-			job_forget(c->job);
+		JOB_STEP(c->job, RELEASE);
 		return 0;
 	default:
 		return -EPROTO;

@@ -19,10 +19,10 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/family_save.h"
-#include "daemon/home/saved/parking.h"
 #include "job/link/link.h"
 
 static void fill_link_up(Mosix__LinkUp *m, const struct job *j, bool direct)
@@ -72,11 +72,10 @@ static void join_remote(struct job *j)
 void job_link_update(struct job *j)
 {
 	if (job_is_parked(j)) {
-		parking_tell_deputy(j, NULL);
+		deputy_send_parked(j, NULL);
 		return;
 	}
-	if (j->job_link_up || !j->client || j->spec->detach ||
-	    j->state != MOSIX__JOB_STATE__JOB_RUNNING ||
+	if (j->job_link_up || !j->client || j->spec->detach || !job_is_under_way(j) ||
 	    !node_is_reachable(nodes_find(j->d, j->copy.node)))
 		return;
 	if (j->copy.node == j->d->config.self)

@@ -15,20 +15,16 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
-#include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_pids.h"
-#include "daemon/home/job_search.h"
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
-#include "daemon/home/saved/former_job.h"
-#include "daemon/home/saved/parking.h"
-#include "daemon/home/start/start_order.h"
 
 static void log_end(const struct job *j)
 {
@@ -46,7 +42,7 @@ static void keep_end_for_root(const struct job *j)
 {
 	struct err e;
 
-	if (!j->spec->parent || j->killed || (j->spec->split && j->copy.gen == 1))
+	if (!j->spec->parent || j->life.is_killed || (j->spec->split && j->copy.gen == 1))
 		return;
 	err_set(&e, 0, "job %s is lost: %s", jobid_str(j->id).s, j->end.reason);
 	notices_keep(j, j->end.lost ? e.text : j->end.reason);
@@ -57,52 +53,7 @@ void job_archive_end(struct job *j)
 	if (j->spec->detach && !j->end.returns && ended_jobs_add(j))
 		j->record.pending_writes++;
 	else if (!j->record.pending_writes)
-		job_forget(j);
-}
-
-/* Goes on with a start that has waited for its record. May free @j. */
-static void begin_recorded(struct job *j, int r)
-{
-	struct err e;
-
-	if (r == 0 && !j->killed) {
-		job_begin(j);
-		return;
-	}
-	err_sys(&e, r, "cannot write the job's record to " JOURNAL_DETACHED);
-	j->never_ran = true;
-	job_start_failed(j, EXIT_FAILED, j->killed ? "The job was killed" : e.text);
-}
-
-bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
-{
-	struct job *j = jobs_find(d, job);
-
-	/*
-	 * The disk still shows the job as running. Keep the record in /run, or the next daemon
-	 * would search for the job.
-	 */
-	if (j && r < 0 && j->state == MOSIX__JOB_STATE__JOB_ENDED)
-		return false;
-	if (j && r < 0 && (job_looks_unstarted(j) || parking_awaits_record(j)))
-		return false;
-	/* job_begin() will have to know that the record is missing. */
-	if (j && r < 0 && j->spec->queue && j->network.awaits)
-		return false;
-	if (!j || j->record.pending_writes < writes)
-		return true;
-	j->record.pending_writes -= writes;
-	if (j->record.pending_writes)
-		return true;
-	parking_review(j);
-	if (j->record.withholds_start)
-		job_send_start_result(j, 0, NULL);
-	j->record.withholds_start = false;
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
-		job_forget(j);
-	else if (j->queued.awaits_record)
-		begin_recorded(j, r);
-	return true;
+		JOB_STEP(j, RELEASE);
 }
 
 static void add_warning(struct job *j, const char *text)
@@ -131,39 +82,16 @@ static void explain_sigill(struct job *j)
 	add_warning(j, e.text);
 }
 
-void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
+void job_note_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
-	for (size_t i = 0; m && i < m->n_notices; i++)
-		notices_keep(j, m->notices[i]);
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED || parking_on_copy_end(j, m, text))
-		return;
-	/* A job with an exit status has run, even if GuestStartResult never arrived. */
-	if (m && !m->lost)
-		job_started(j);
-	j->never_ran |= m && m->never_ran && j->state == MOSIX__JOB_STATE__JOB_STARTING;
-	/* A deputy that came back and found no job would run the program a second time. */
-	if (j->spec->automatic && !j->spec->split && !j->never_ran)
-		job_started(j);
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING) {
-		j->never_ran |= j->queued.awaits_record;
-		j->end.lost = j->spec->queue && !j->never_ran && !j->killed;
-		job_start_failed(j, EXIT_FAILED, m && m->text ? m->text : text);
-		return;
-	}
-	checkpoint_fail(j, "It has ended");
-	if ((!m || m->lost) && recovery_plan(j, m && m->text ? m->text : text))
-		return;
-	job_search_end(j);
-	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
 	j->end.status = m ? m->status : SIGKILL;
 	j->end.lost = !m || m->lost;
 	j->end.max_rss = m ? m->max_rss : 0;
 	if (m && m->cpu_usec)
 		j->usage.cpu_usec = m->cpu_usec;
-	snprintf(j->end.reason, sizeof(j->end.reason), "%s",
-		 m && m->text          ? m->text
-		 : j->end.lost && text ? text
-				       : "");
+	if (!j->end.lost)
+		text = m->text;
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s", text ? text : "");
 	explain_sigill(j);
 	if (job_pids_spend(j, m ? m->last_pid : 0) && !j->end.lost)
 		add_warning(j,
@@ -185,64 +113,10 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		job_archive_end(j);
 }
 
-bool job_secure_end(struct job *j, uint32_t from, uint32_t gen)
-{
-	if (parking_needs_report(j, gen))
-		return false;
-	/* The end of another copy is not the job's. */
-	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen || j->copy.node != from)
-		return true;
-	if (!j->record.has_end)
-		j->record.has_end = job_write_record(j) >= 0;
-	j->record.withholds_ack = !j->record.has_end || j->record.pending_writes;
-	return !j->record.withholds_ack;
-}
-
-void job_release_end(const struct job *j)
-{
-	if (j->record.withholds_ack)
-		jobs_send_ref(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, j->id,
-			      j->copy.gen);
-}
-
-void job_kill(struct job *j, const char *why)
-{
-	if (j->killed || j->state == MOSIX__JOB_STATE__JOB_ENDED)
-		return;
-	log_info("Job %s is killed: %s", jobid_str(j->id).s, why);
-	j->killed = true;
-	if (job_write_record(j) < 0)
-		log_err("Job %s: cannot record that it was killed", jobid_str(j->id).s);
-	parking_review(j);
-	/* During a move, only the arbiter knows which copy to kill. */
-	if (j->moving)
-		PUBLISH(j->d, moving_job_killed, j, why);
-	else
-		job_send_kill(j);
-}
-
-void job_catch_up(struct job *j)
-{
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED) {
-		job_remove_if_over(j);
-		return;
-	}
-	if (j->killed) {
-		job_send_kill(j);
-		return;
-	}
-	job_send_settings(j);
-	job_send_signals(j);
-	former_job_catch_up(j);
-	job_link_update(j);
-}
-
-void job_remove_if_over(struct job *j)
+void job_remove(struct job *j)
 {
 	int r;
 
-	if (j->state != MOSIX__JOB_STATE__JOB_ENDED || !j->deputy_done || j->move.arbiter)
-		return;
 	if (j->spec->parent)
 		witness_set_root(j->id, 0);
 	r = journal_remove(JOURNAL_JOBS, jobid_str(j->id).s);
@@ -250,29 +124,7 @@ void job_remove_if_over(struct job *j)
 		log_err("Cannot remove the record of job %s: %s", jobid_str(j->id).s, strerror(-r));
 	if (j->spec->detach && !ended_jobs_has(j->d, j->id))
 		job_store_remove(j->d, j->id);
-	job_release_end(j);
+	if (j->record.withholds_ack)
+		jobs_send_ack(j->d, j->copy.node, j->id, j->copy.gen);
 	job_drop(j);
-}
-
-void job_forget(struct job *j)
-{
-	j->deputy_done = true;
-	job_remove_if_over(j);
-}
-
-static void deputy_on_died(struct ev_loop *loop, struct ev_io *w, int revents)
-{
-	struct job *j = w->data;
-
-	ev_io_stop(loop, w);
-	process_close(&j->deputy);
-	if (j->state == MOSIX__JOB_STATE__JOB_ENDED)
-		job_forget(j);
-	else
-		job_kill(j, "its deputy (mosix-run) has died");
-}
-
-void job_watch_deputy(struct job *j)
-{
-	reader_start(j->d->loop, &j->deputy_died, deputy_on_died, j, j->deputy.pidfd);
 }

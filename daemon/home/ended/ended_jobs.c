@@ -384,7 +384,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	} else if (s) {
 		m = record_of_status(s);
 		reply_ended(d, who, &m);
-	} else if (j && j->state == MOSIX__JOB_STATE__JOB_ENDED && !j->end.returns) {
+	} else if (j && job_has_ended(j) && !j->end.returns) {
 		/* Its deputy is still busy with the output. */
 		fill_end_record(&m, j);
 		reply_ended(d, who, &m);

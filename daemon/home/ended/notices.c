@@ -58,7 +58,7 @@ static void on_save(struct ev_loop *loop, struct ev_timer *w, int revents)
 	const struct notices *n = w->data;
 	struct job *j = jobs_find(n->d, n->job);
 
-	if (j && j->state != MOSIX__JOB_STATE__JOB_ENDED && job_write_record(j) < 0)
+	if (j && !job_has_ended(j) && job_write_record(j) < 0)
 		log_err("Job %s: cannot record a notice for its user", jobid_str(n->job).s);
 }
 

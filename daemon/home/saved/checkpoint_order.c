@@ -25,7 +25,6 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/checkpoint_key.h"
-#include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
@@ -142,10 +141,9 @@ int checkpoint_check_job(const struct job *j, struct err *e)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING && !j->killed)
+	if (job_is_starting(j) && !j->life.is_killed)
 		return err_set(e, -EBUSY, "it is starting; try again");
-	if (j->search || j->checkpoints.awaits_recovery || j->killed ||
-	    j->state != MOSIX__JOB_STATE__JOB_RUNNING)
+	if (!job_is_under_way(j) || job_is_sought(j) || job_awaits_recovery(j) || j->life.is_killed)
 		return err_set(e, -EAGAIN, "It is not running");
 	if (j->spec->parent)
 		return err_set(
@@ -154,7 +152,7 @@ int checkpoint_check_job(const struct job *j, struct err *e)
 			jobid_str(j->spec->parent).s);
 	if (job_is_parked(j))
 		return err_set(e, -EAGAIN, "It is parked; try again when it runs");
-	if (j->moving || j->checkpoints.req)
+	if (job_is_moving(j) || j->checkpoints.req)
 		return err_set(e, -EBUSY, "It is being moved or saved; try again");
 	if (!n || !node_is_linked(n))
 		return err_set(e, -EHOSTUNREACH, "%s cannot be reached",
@@ -166,7 +164,7 @@ static int check_can_save(const struct job *j, struct err *e)
 {
 	const int r = checkpoint_check_job(j, e);
 
-	if (r == 0 && j->frozen)
+	if (r == 0 && job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		return err_set(e, -EAGAIN, "It is frozen (mosixctl continue lets it run)");
 	return r;
 }
@@ -334,8 +332,8 @@ void checkpoints_done(struct job *j)
 
 	while (j->checkpoints.requests)
 		fail_request(j, j->checkpoints.requests, ESRCH, why);
-	free(j->checkpoints.problem);
-	free(j->checkpoints.notices.of_restore);
+	free(steal_ptr(j->checkpoints.problem));
+	free(steal_ptr(j->checkpoints.notices.of_restore));
 }
 
 /* ------------------------------------------------------------------ series */
@@ -508,10 +506,6 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 {
 	struct job *j = jobs_find(d, m->job);
 
-	if (m->family_step == MOSIX__FAMILY_STEP__FAMILY_LOAD) {
-		family_restore_on_loaded(d, from, m);
-		return 0;
-	}
 	if (family_save_take_result(d, from, m))
 		return 0;
 	if (!j || j->copy.node != from || !m->req || m->req != j->checkpoints.req)

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Restores a lost job from its last checkpoint, as a new copy of the same job, and grants the
- * leases (job/guest/lease.c) that keep two copies from running at once. The journal names the new
+ * leases (job/guest/lease.c) that keep two copies from running at once. The disk names the new
  * copy before it starts. By then the old copy is dead or its lease has expired. If the daemon
  * restarts earlier, it detects the loss again.
  *
  * The loss of a child kills its root, and so all deputies and children. The lost one ends only
  * then, because no deputy may report it as killed. The root is restored when they all have ended.
  */
+#include "daemon/home/saved/checkpoint_recover.h"
+
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -19,11 +21,11 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/former_job.h"
@@ -54,71 +56,100 @@ int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m)
 {
 	struct job *j = jobs_find(d, m->job);
 
-	if (!j || j->checkpoints.awaits_recovery || j->search || j->copy.node != from ||
+	if (!j || !life_has(&j->life, LIFE_GRANTS_LEASE) || j->copy.node != from ||
 	    j->copy.gen != m->gen)
 		return 0;
 	m->has_seconds = m->has_frozen = true;
 	m->seconds = lease_seconds(d);
-	m->frozen = j->frozen;
+	m->frozen = job_is_frozen(j, LIFE_FROZEN_BY_USER);
 	j->checkpoints.lease_usec =
 		MAX(j->checkpoints.lease_usec, clock_usec() + lease_length_usec(d));
 	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &m->base);
 	return 0;
 }
 
-/* A node with a link has itself reported that the copy is gone. */
-static void forget_lease_if_gone(struct job *j)
+/* The last daemon may have granted a lease just before its end. */
+void recovery_job_loaded(struct job *j)
+{
+	j->checkpoints.lease_usec = j->d->started_usec + lease_length_usec(j->d);
+}
+
+/*
+ * A node with a link has itself reported that the copy is gone. But an arbiter may have declared
+ * that node dead earlier in the move. And after a reboot, home knows neither the last node nor the
+ * children.
+ */
+static bool is_known_gone(const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (n && node_is_linked(n))
-		j->checkpoints.lease_usec = 0;
+	return n && node_is_linked(n) && !j->move.arbiter && !job_is_sought(j);
 }
 
-static bool plan_restore(struct job *j, const char *why)
+static struct job *find_family_to_take_back(const struct job *child)
 {
-	if (!j->spec->recover || j->killed)
-		return false;
-	if (j->checkpoints.awaits_recovery)
-		return true;
+	struct job *root = jobs_find(child->d, child->spec->parent);
+
+	/* A borrowed process runs on in the root. */
+	if (!root || !child->spec->recover || child->life.is_killed ||
+	    (child->spec->split && child->copy.gen == 1))
+		return NULL;
+	return job_accepts(root, LIFE_ON_CHILD_LOST) ? root : NULL;
+}
+
+static bool family_waits_for(const struct job *child)
+{
+	const bool may_run = clock_usec() < child->checkpoints.lease_usec &&
+			     (job_awaits_recovery(child) || !is_known_gone(child));
+
+	return find_family_to_take_back(child) ||
+	       (child->life.is_killed && child->spec->recover && may_run);
+}
+
+uint32_t recovery_facts(const struct job *j)
+{
+	uint32_t facts = clock_usec() < j->checkpoints.lease_usec ? LIFE_IF_LEASED : 0;
+
+	if (j->spec->parent)
+		return facts | LIFE_IF_CHILD | (family_waits_for(j) ? LIFE_IF_FAMILY_WAITS : 0);
+	if (j->spec->recover)
+		facts |= LIFE_IF_RECOVERS;
+	if (j->checkpoints.recoveries == RECOVERIES_MAX)
+		facts |= LIFE_IF_EXHAUSTED;
+	if (j->spec->spread && job_awaits_recovery(j) &&
+	    (copies_find(j->d, j->id, j->copy.gen) || family_has_children(j)))
+		facts |= LIFE_IF_FAMILY_LINGERS;
+	return facts;
+}
+
+void recovery_plan(struct job *j, const char *why)
+{
 	snprintf(j->end.reason, sizeof(j->end.reason), "%s", why ? why : "It was lost");
 	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end.reason);
-	j->checkpoints.awaits_recovery = true;
-	forget_lease_if_gone(j);
-	/* A reboot has lost the records of the children, whose leases may last. */
-	if (j->spec->spread && j->search)
-		j->checkpoints.lease_usec = j->d->started_usec + lease_length_usec(j->d);
-	return true;
+	if (is_known_gone(j))
+		j->checkpoints.lease_usec = 0;
 }
 
 bool recovery_takes_family_back(const struct job *child, const char *why)
 {
-	struct job *root = jobs_find(child->d, child->spec->parent);
+	struct job *root = find_family_to_take_back(child);
 	struct err e;
 
-	/* A borrowed process runs on in the root. */
-	if (!root || root->state != MOSIX__JOB_STATE__JOB_RUNNING || !child->spec->recover ||
-	    child->killed || (child->spec->split && child->copy.gen == 1))
-		return false;
 	err_set(&e, 0, "Its child %s is lost: %s", jobid_str(child->id).s,
 		why ? why : "no reason was given");
-	if (!plan_restore(root, e.text))
-		return false;
-	checkpoint_fail(root, "It has ended");
-	job_send_kill(root);
-	return true;
+	return root && JOB_STEP(root, CHILD_LOST, .text = e.text);
 }
 
-bool recovery_plan(struct job *j, const char *why)
+void recovery_plan_for_child(struct job *j, const struct job_event *ev)
 {
-	if (!j->spec->parent)
-		return plan_restore(j, why);
-	if (!j->checkpoints.awaits_recovery)
-		forget_lease_if_gone(j);
-	j->checkpoints.awaits_recovery =
-		recovery_takes_family_back(j, why) ||
-		(j->killed && j->spec->recover && clock_usec() < j->checkpoints.lease_usec);
-	return j->checkpoints.awaits_recovery;
+	if (ev->before != LIFE_RECOVERING && is_known_gone(j))
+		j->checkpoints.lease_usec = 0;
+	(void)recovery_takes_family_back(j, ev->text);
+}
+
+static bool may_recover(const struct job *j)
+{
+	return j->spec->recover && !j->life.is_killed;
 }
 
 static void recovery_failed(struct job *j, const char *why)
@@ -129,8 +160,13 @@ static void recovery_failed(struct job *j, const char *why)
 		why ? why : "no reason was given");
 	job_send_kill(j);
 	j->spec->recover = false;
-	j->checkpoints.awaits_recovery = false;
 	job_end(j, NULL, e.text);
+}
+
+void recovery_give_up(struct job *j)
+{
+	recovery_failed(j, may_recover(j) ? "Three tries have led to no new checkpoint"
+					  : "It was killed");
 }
 
 /* A job does not move with an SQLite database, so the node that has lost it has saved it too. */
@@ -147,17 +183,15 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->refused) {
 		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
-		if (!recovery_plan(j, m->text)) {
-			job_end(j, NULL, m->text);
-			return;
-		}
+		job_end(j, NULL, m->text);
 		/* A refusal does not count as a try: wait until a node takes the job. */
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
 		/* A first try keeps all mounts: a former mount point may hold the job's files. */
 		if ((plan_way_back(j, m->text) || checkpoint_drop_gone_mounts(j)) &&
-		    plan_restore(j, m->text)) {
+		    may_recover(j)) {
+			job_end(j, NULL, m->text);
 			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
 		} else {
@@ -172,7 +206,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		save_notice_restored(j);
 		if (m->pid) /* otherwise an older guest has had to kill the copy */
 			former_job_note_running(j);
-		job_catch_up(j);
+		JOB_STEP(j, CONTACT);
 	}
 }
 
@@ -231,14 +265,37 @@ static const struct node *choose_node(struct job *j)
 	return n;
 }
 
-static void restore_on(struct job *j, const struct node *n)
+void recovery_choose_node(struct job *j)
+{
+	const struct node *n = choose_node(j);
+
+	if (!n)
+		return;
+	FAIL_POINT("daemon/recovery/restore");
+	JOB_STEP(j, PLACED, .node = n->number);
+}
+
+static void fail_to_start(struct job *j, int r)
+{
+	struct err e;
+
+	err_sys(&e, r, "Cannot start it on %s", node_title(j->d, j->copy.node));
+	recovery_failed(j, e.text);
+}
+
+void recovery_send(struct job *j)
+{
+	const int r = job_send_start(j);
+
+	if (r < 0)
+		fail_to_start(j, r);
+}
+
+void recovery_record(struct job *j, const struct node *n)
 {
 	const uint32_t gen = j->search ? job_search_record(j)->gen : j->copy.gen;
-	struct err e;
 	int r;
 
-	FAIL_POINT("daemon/recovery/restore");
-	job_send_kill(j); /* its node may have come back meanwhile */
 	if (!j->checkpoints.lost_on)
 		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
 	job_search_end(j);
@@ -248,41 +305,20 @@ static void restore_on(struct job *j, const struct node *n)
 	j->usage.earlier_cpu_usec += j->usage.cpu_usec;
 	j->usage.earlier_net_bytes += j->usage.net_bytes;
 	j->usage.cpu_usec = j->usage.net_bytes = 0;
-	j->checkpoints.awaits_recovery = j->checkpoints.is_seen_running = false;
+	j->checkpoints.is_seen_running = false;
 	j->checkpoints.recoveries++;
 	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
 	r = job_note_cpu(j, node_info(n));
 	if (r == 0)
 		r = job_write_record(j);
-	if (r == 0)
-		r = job_send_start(j);
-	if (r < 0) {
-		err_sys(&e, r, "Cannot start it on %s", node_title(j->d, n->number));
-		recovery_failed(j, e.text);
-	}
+	if (r < 0)
+		fail_to_start(j, r);
+	else if (!j->record.pending_writes)
+		JOB_STEP(j, STORED);
 }
 
 void recovery_tick(struct job *j)
 {
-	const bool killed = j->killed || !j->spec->recover;
-	const struct node *n;
-
-	if (!j->checkpoints.awaits_recovery || j->move.arbiter ||
-	    j->state != MOSIX__JOB_STATE__JOB_RUNNING || clock_usec() < j->checkpoints.lease_usec)
-		return;
-	if (j->spec->parent) {
-		job_end(j, NULL, "its family goes back to its last checkpoint");
-		return;
-	}
-	if (j->spec->spread && !killed &&
-	    (copies_find(j->d, j->id, j->copy.gen) || family_has_children(j)))
-		return;
-	if (killed || j->checkpoints.recoveries == RECOVERIES_MAX) {
-		recovery_failed(j, killed ? "It was killed"
-					  : "Three tries have led to no new checkpoint");
-		return;
-	}
-	n = choose_node(j);
-	if (n)
-		restore_on(j, n);
+	if (job_awaits_recovery(j))
+		JOB_STEP(j, TICK, .text = "its family goes back to its last checkpoint");
 }

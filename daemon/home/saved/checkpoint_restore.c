@@ -28,7 +28,6 @@
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/former_job.h"
-#include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
@@ -68,7 +67,7 @@ static int complete_series(struct job *j, struct err *e)
 	if (!s->checkpoint_file)
 		return err_sys(e, -ENOMEM, "Cannot start the job");
 	for (const struct job *o = jobs_first(j->d); o; o = o->hh.next) {
-		if (o != j && o->state != MOSIX__JOB_STATE__JOB_ENDED && o->spec->uid == s->uid &&
+		if (o != j && !job_has_ended(o) && o->spec->uid == s->uid &&
 		    o->spec->checkpoint_file &&
 		    strcmp(o->spec->checkpoint_file, s->checkpoint_file) == 0)
 			return err_set(e, -EBUSY,
@@ -441,8 +440,8 @@ const struct job *checkpoint_find_twin(struct mosixd *d, const Mosix__JobSpec *s
 	if (root)
 		s = root->spec;
 	for (const struct job *o = jobs_first(d); o; o = o->hh.next)
-		if (o->spec != s && !o->spec->parent && o->state != MOSIX__JOB_STATE__JOB_ENDED &&
-		    !o->killed && o->spec->uid == s->uid && o->spec->first_start_usec &&
+		if (o->spec != s && !o->spec->parent && !job_has_ended(o) && !o->life.is_killed &&
+		    o->spec->uid == s->uid && o->spec->first_start_usec &&
 		    o->spec->first_start_usec == s->first_start_usec)
 			return o;
 	return NULL;
@@ -462,11 +461,9 @@ static int send_load(const struct job *j, const Mosix__GuestStart *m,
 
 int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 {
-	const bool recovers = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
+	const bool recovers = job_is_under_way(j);
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 
-	if (job_is_parked(j))
-		return parking_send_start(j, *m);
 	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;
 	if (order.path)
 		return send_load(j, m, order);

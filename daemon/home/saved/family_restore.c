@@ -14,10 +14,10 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
@@ -62,7 +62,7 @@ static bool is_valid(const struct restore *r, const Mosix__SavedChild *c)
 static int set_file(const struct restore *r, const Mosix__SavedChild *c, Mosix__JobSpec *s)
 {
 	const Mosix__JobSpec *root = r->root->spec;
-	const bool recovers = r->root->state == MOSIX__JOB_STATE__JOB_RUNNING;
+	const bool recovers = job_is_under_way(r->root);
 	const char *path = recovers && r->family->root == root->job ? root->checkpoint_file
 								    : root->restore_file;
 
@@ -194,7 +194,7 @@ static void release(struct restore *r)
 
 	FAIL_POINT("family/loaded");
 	for (const struct job *j = jobs_first(r->root->d); j; j = j->hh.next) {
-		if (j->spec->parent != r->root->id || j->state != MOSIX__JOB_STATE__JOB_STARTING)
+		if (j->spec->parent != r->root->id || !job_is_starting(j))
 			continue;
 		if (!r->is_released)
 			let_run(r, j);
@@ -208,7 +208,6 @@ static void release(struct restore *r)
 		family_restore_forget(r->root);
 }
 
-/* May free @root. */
 static void fail_root(struct job *root, struct err why)
 {
 	family_restore_forget(root);
@@ -221,8 +220,7 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 	struct restore *r = w->data;
 	struct err e;
 
-	if (r->root->killed || r->root->checkpoints.awaits_recovery ||
-	    r->root->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (r->root->life.is_killed || job_awaits_recovery(r->root) || job_has_ended(r->root))
 		family_restore_forget(r->root);
 	else if (r->problem.text[0])
 		fail_root(r->root, r->problem);
@@ -268,9 +266,9 @@ void family_restore_on_job_ended(struct job *j)
 {
 	struct restore *r = find_restore(j->spec->parent);
 
-	if (!r || (r->is_released && !j->end.lost && !j->never_ran))
+	if (!r || (r->is_released && !j->end.lost && !j->end.never_ran))
 		return;
-	if (j->id == r->loading && j->never_ran && j->copy.node != j->d->config.self) {
+	if (j->id == r->loading && j->end.never_ran && j->copy.node != j->d->config.self) {
 		r->loading = 0;
 		r->tries_home = true;
 	} else {

@@ -257,7 +257,7 @@ static const char *find_obstacle(const struct job *root, const struct job *j)
 	if (j->spec->uid != root->spec->uid ||
 	    checkpoint_check_groups(root->spec, j->spec, NULL) < 0)
 		return "it has another user or other groups than its root";
-	if (j->frozen)
+	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		return "it is frozen (mosixctl continue lets it run)";
 	if (n && node_info(n) && !node_info(n)->saves_families)
 		return "its node has a MOSIX that cannot save families; upgrade it";
@@ -269,12 +269,12 @@ static const char *find_delay(const struct job *j, const struct member *m)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	if (!n || !node_is_linked(n) || j->checkpoints.awaits_recovery)
+	if (!n || !node_is_linked(n) || job_awaits_recovery(j))
 		return "its node cannot be reached";
-	if (m->is_ending || j->killed || j->state == MOSIX__JOB_STATE__JOB_ENDED)
+	if (m->is_ending || j->life.is_killed || job_has_ended(j))
 		return "it has ended, but the family has not taken its output and status yet; try "
 		       "again when it has";
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING || j->move.arbiter || j->move.queued ||
+	if (job_is_starting(j) || j->move.arbiter || j->move.queued ||
 	    (j->spec->split && j->copy.gen == 1))
 		return "it is still starting or moving; try again";
 	return m->req && !m->step ? "it does not answer" : NULL;

@@ -10,10 +10,9 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
-#include "daemon/home/saved/parking.h"
 
 static size_t count_replaced(const Mosix__JobSpec *spec)
 {
@@ -92,12 +91,12 @@ void former_job_abandon(struct job *j)
 /* While @j is missing, being recovered or resuming, the former job may be all that is left. */
 static bool is_alive(const struct job *j)
 {
-	if (j->state != MOSIX__JOB_STATE__JOB_RUNNING || j->killed || j->search ||
-	    j->checkpoints.awaits_recovery)
+	if (j->life.is_killed)
 		return false;
 	if (job_is_parked(j))
 		return !j->copy.node;
-	return j->checkpoints.is_seen_running && node_is_linked(nodes_find(j->d, j->copy.node));
+	return job_runs(j) && j->checkpoints.is_seen_running &&
+	       node_is_linked(nodes_find(j->d, j->copy.node));
 }
 
 void former_job_catch_up(const struct job *j)
@@ -134,7 +133,7 @@ void former_job_on_link_ready(struct node *n)
 			continue;
 		/* The job's node may have died unnoticed, so only a new report counts. */
 		j->checkpoints.is_seen_running = false;
-		if (!j->search && !job_is_parked(j))
+		if (!job_is_sought(j) && !job_is_parked(j))
 			job_send_settings(j);
 		former_job_catch_up(j);
 	}
@@ -160,8 +159,8 @@ void former_job_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request
 
 	copies_abandon(d, m->job, uid);
 	j = jobs_find(d, m->job);
-	if (!j || j->killed || j->spec->uid != uid || !m->has_value || m->value != start_stamp(j) ||
-	    is_namesake_meant(j, from))
+	if (!j || j->life.is_killed || j->spec->uid != uid || !m->has_value ||
+	    m->value != start_stamp(j) || is_namesake_meant(j, from))
 		return;
 	err_set(&e, 0, "job %s is killed: %s", jobid_str(j->id).s, why);
 	deputy_send_notice(j, e.text);

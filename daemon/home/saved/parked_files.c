@@ -32,6 +32,7 @@ struct entry {
 
 static struct {
 	struct mosixd *d;
+	const struct parked_files_owner *owner;
 	enum { PASS_NONE, PASS_LISTING, PASS_ACTING } phase;
 	uint64_t begun, wanted; /* numbers of passes */
 	struct ev_timer timer;
@@ -161,7 +162,7 @@ static void end_pass(int error)
 	free(steal_ptr(files.entries));
 	files.count = files.capacity = 0;
 	if (error == 0)
-		parking_on_pass_done(files.d, files.begun);
+		files.owner->pass_done(files.d, files.begun);
 }
 
 static void start_phase(void)
@@ -174,7 +175,7 @@ static void start_phase(void)
 
 static void judge(struct entry *e)
 {
-	e->verdict = parking_judge_file(files.d, &e->file);
+	e->verdict = files.owner->judge(files.d, &e->file);
 	if (e->lacks_holder && e->verdict == PARKED_KEEP)
 		holder_start(jobs_find(files.d, e->file.image.job), e->path.s);
 }
@@ -191,7 +192,7 @@ static void on_thread_ended(struct ev_loop *loop, struct ev_async *w, int revent
 	}
 	for (size_t i = 0; i < files.count; i++)
 		if (files.entries[i].verdict == PARKED_TAKE_BACK)
-			parking_on_taken_back(files.d, files.entries[i].file.image);
+			files.owner->taken_back(files.d, files.entries[i].file.image);
 	end_pass(files.error);
 }
 
@@ -236,11 +237,12 @@ int parked_files_check(struct err *e)
 	return 0;
 }
 
-void parked_files_start(struct mosixd *d)
+void parked_files_start(struct mosixd *d, const struct parked_files_owner *owner)
 {
 	(void)mkdir_p(PARKED_DIR, 0700);                /* parked_files_check() reports a failure */
 	(void)holders_watch(d->loop, on_holder_wanted); /* likewise */
 	files.d = d;
+	files.owner = owner;
 	ev_async_init(&files.thread_ended, on_thread_ended);
 	ev_async_start(d->loop, &files.thread_ended);
 	timer_start(d->loop, &files.timer, begin_pass, NULL, 0.0, 0.0);

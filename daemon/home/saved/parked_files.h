@@ -32,8 +32,16 @@ enum parked_verdict {
 	PARKED_TAKE_BACK, /* makes it ready for the generation after its next one */
 };
 
+/* A pass calls these, in this order. */
+struct parked_files_owner {
+	enum parked_verdict (*judge)(struct mosixd *d, const struct parked_file *f);
+	void (*taken_back)(struct mosixd *d, struct parked_image renamed);
+	/* Only if it has taken back all that it should. Otherwise another pass follows. */
+	void (*pass_done)(struct mosixd *d, uint64_t pass);
+};
+
 /* Prepares the directory, and starts the first pass. */
-void parked_files_start(struct mosixd *d);
+void parked_files_start(struct mosixd *d, const struct parked_files_owner *owner);
 void parked_files_stop(void);
 /* Returns 0, or a negative errno with a message if this node cannot keep images. */
 int parked_files_check(struct err *e);
@@ -41,11 +49,5 @@ int parked_files_check(struct err *e);
 uint64_t parked_files_request_pass(void);
 /* Makes a taken image unusable at once. It may wait for the disk, so it is a last resort. */
 void parked_files_discard(struct parked_image image);
-
-/* A pass calls these, in this order. They are defined in parking.c. */
-enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_file *f);
-void parking_on_taken_back(struct mosixd *d, struct parked_image renamed);
-/* Only if it has taken back all that it should. Otherwise another pass follows. */
-void parking_on_pass_done(struct mosixd *d, uint64_t pass);
 
 #endif

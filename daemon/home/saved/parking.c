@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Follows a parked job from the end of its saved copy until the next copy runs (parking.h).
- *
- * Home never guesses whether that copy has run. After a failure, and in any doubt, it tries to take
- * the image back (ckpt/checkpoint/parked_image.h). If that succeeds, the copy has not run and never
- * will.
+ * Follows a parked job from the end of its saved copy until the next copy runs (parking.h). The
+ * table in policy/life/ decides each step.
  */
 #include "daemon/home/saved/parking.h"
 
@@ -22,12 +19,12 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/own_nfs.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/job_link.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/notices.h"
-#include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/former_job.h"
@@ -41,23 +38,8 @@
 #define MODEST_AFTER_MS TEST_NUMBER("park/modest-ms", 600000)
 #define BACKOFF_MAX_SECONDS 600u
 
-enum parking_state {
-	PARKING_RECORDING, /* the saved copy keeps its report until the record is safe */
-	PARKING_WAITING,
-	PARKING_BACKING_OFF,
-	PARKING_RESUMING,
-
-	/* In the rest, home tries to take the image back. If the new copy has taken it, … */
-	PARKING_DOUBTED,  /* … the resume goes on */
-	PARKING_REBOOTED, /* … job_search.c finds that copy */
-	PARKING_LOST,     /* … the job is lost with that copy */
-	PARKING_FAILED,   /* … home takes it all the same: that copy is known not to have run */
-};
-
 struct parking {
-	enum parking_state state;
-	Mosix__Parking *facts;
-	ProtobufCBinaryData packed; /* the facts, for the record */
+	ProtobufCBinaryData packed; /* j->checkpoints.parked, for the record */
 	struct requester who;       /* waits for the parking or the resume */
 	int64_t since_ms;
 	uint64_t grant;
@@ -75,35 +57,26 @@ static const struct requester nobody = {.by_daemon = true};
 
 /* ------------------------------------------------------------------ questions */
 
-bool job_is_parked(const struct job *j)
-{
-	return j->checkpoints.parking;
-}
-
-static bool is_in_state(const struct job *j, enum parking_state state)
-{
-	return job_is_parked(j) && j->checkpoints.parking->state == state;
-}
-
 /* Returns the first pending signal that would have ended the running job, or 0. */
 static uint32_t fatal_signal(const struct job *j)
 {
-	const uint64_t fatal = j->checkpoints.parking->facts->fatal_signals;
+	const uint64_t fatal = j->checkpoints.parked->fatal_signals;
 
 	for (unsigned int i = 0; i < j->signals.count; i++)
 		if (j->signals.list[i] == SIGKILL || fatal >> (j->signals.list[i] - 1) & 1)
 			return j->signals.list[i];
-	return j->killed ? SIGKILL : 0;
+	return j->life.is_killed ? SIGKILL : 0;
 }
 
 bool job_wants_resume(const struct job *j)
 {
-	return is_in_state(j, PARKING_WAITING) && !j->frozen && !fatal_signal(j);
+	return j->life.state == LIFE_PARKED && !job_is_frozen(j, LIFE_FROZEN_BY_USER) &&
+	       !fatal_signal(j);
 }
 
 uint64_t job_parked_memory(const struct job *j)
 {
-	const Mosix__Parking *facts = j->checkpoints.parking->facts;
+	const Mosix__Parking *facts = j->checkpoints.parked;
 	uint64_t declared = j->spec->memory_hint;
 
 	/* Room to grow may never come free: those who hold it may be waiting for this job. */
@@ -117,31 +90,44 @@ uint64_t job_parked_memory(const struct job *j)
 
 bool parking_is_main_pid(const struct job *j, uint32_t pid)
 {
-	return job_is_parked(j) && pid == j->checkpoints.parking->facts->main_pid;
+	return job_is_parked(j) && pid == j->checkpoints.parked->main_pid;
 }
 
 const char *job_parked_why(const struct job *j)
 {
 	const struct parking *p = j->checkpoints.parking;
 
-	return *p->problem.text ? p->problem.text : p->facts->why;
+	return *p->problem.text ? p->problem.text : j->checkpoints.parked->why;
 }
 
-bool parking_awaits_record(const struct job *j)
+bool parking_has_saved(const struct job *j, uint32_t gen)
 {
-	return is_in_state(j, PARKING_RECORDING);
+	return j->checkpoints.parked && j->checkpoints.parked->gen == gen;
 }
 
-bool parking_needs_report(const struct job *j, uint32_t gen)
+/*
+ * A node keeps a copy that has run until home acknowledges its end, and home forgets p->journal
+ * before it does. So if the node still has that journal and lacks the copy, the copy has not run.
+ */
+bool parking_trusts_journal(const struct job *j, uint64_t journal)
 {
-	if (is_in_state(j, PARKING_LOST))
-		return gen == j->copy.gen && j->checkpoints.parking->journal;
-	return parking_awaits_record(j) && gen == j->checkpoints.parking->facts->gen;
+	return job_is_parked(j) && journal && journal == j->checkpoints.parking->journal;
+}
+
+uint32_t parking_facts(const struct job *j)
+{
+	const struct parking *p = j->checkpoints.parking;
+
+	if (!p)
+		return 0;
+	return LIFE_IF_HAS_IMAGE | (p->is_recorded ? 0 : LIFE_IF_UNSTORED) |
+	       (*p->trouble.text ? LIFE_IF_HAS_TROUBLE : 0) |
+	       (p->journal ? LIFE_IF_KNOWS_JOURNAL : 0);
 }
 
 static int check_node(const struct job *j, const struct node *n, struct err *e)
 {
-	const Mosix__Parking *facts = j->checkpoints.parking->facts;
+	const Mosix__Parking *facts = j->checkpoints.parked;
 	const Mosix__NodeInfo saver = {.criu_version = facts->criu_version};
 	const char *title = node_title(j->d, n->number);
 	int r;
@@ -170,24 +156,24 @@ bool job_can_resume_on(const struct job *j, const struct node *n)
 
 /* ------------------------------------------------------------------ changes of state */
 
-static void enter(struct job *j, enum parking_state state)
+void parking_note_trouble(struct job *j, const char *why)
 {
-	struct parking *p = j->checkpoints.parking;
-
-	p->state = state;
-	if (state > PARKING_RESUMING)
-		p->pass = parked_files_request_pass();
-	PUBLISH(j->d, parking_changed, j);
+	err_set(&j->checkpoints.parking->trouble, 0, "%s", why ? why : "no reason was given");
 }
 
-static void doubt_resume(struct job *j, enum parking_state state, const char *why)
+void parking_take_back(struct job *j)
+{
+	j->checkpoints.parking->pass = parked_files_request_pass();
+}
+
+void parking_distrust_record(struct job *j)
 {
 	struct parking *p = j->checkpoints.parking;
 
-	if (p->state < PARKING_RESUMING || p->state >= state)
-		return;
-	err_set(&p->trouble, 0, "%s", why ? why : "no reason was given");
-	enter(j, state);
+	p->is_recorded = true;
+	p->journal = 0; /* the disk may have missed parking_forget_journal() */
+	if (!j->copy.node)
+		j->copy.node = j->d->config.self;
 }
 
 /* Answers the user who waits, if one does. @failure is NULL for success. */
@@ -204,11 +190,11 @@ static void answer(struct job *j, const char *failure)
 	p->who = nobody;
 }
 
-static void release_saved_copy(const struct job *j)
+void parking_ack_saved_copy(const struct job *j)
 {
-	const Mosix__Parking *facts = j->checkpoints.parking->facts;
+	const Mosix__Parking *facts = j->checkpoints.parked;
 
-	jobs_send_ref(j->d, facts->node, MOSIX__MSG_TYPE__MSG_GUEST_EXITED_ACK, j->id, facts->gen);
+	jobs_send_ack(j->d, facts->node, j->id, facts->gen);
 }
 
 static void parking_free(struct job *j)
@@ -219,13 +205,13 @@ static void parking_free(struct job *j)
 		return;
 	ev_timer_stop(j->d->loop, &p->review);
 	ev_timer_stop(j->d->loop, &p->backoff);
-	msg_free(p->facts);
+	msg_free(steal_ptr(j->checkpoints.parked));
 	free(p->packed.data);
 	free(p);
 }
 
-/* Home acknowledges the end of a lost copy only after this; see parking_on_copy_missing(). */
-static void forget_journal(struct job *j)
+/* Home acknowledges the end of a lost copy only after this; see parking_trusts_journal(). */
+void parking_forget_journal(struct job *j)
 {
 	struct parking *p = j->checkpoints.parking;
 	const uint64_t journal = p->journal;
@@ -243,31 +229,20 @@ static void rule_out_second_resume(struct job *j)
 {
 	const struct parking *p = j->checkpoints.parking;
 
-	forget_journal(j);
+	parking_forget_journal(j);
 	if (p->journal)
-		parked_files_discard((struct parked_image){j->id, p->facts->gen, j->copy.gen});
+		parked_files_discard(
+			(struct parked_image){j->id, j->checkpoints.parked->gen, j->copy.gen});
 }
 
-static void leave_parking(struct job *j, const char *failure)
+void parking_leave(struct job *j, const char *failure)
 {
 	if (j->spec->recover && j->checkpoints.parking->journal)
 		rule_out_second_resume(j);
-	if (is_in_state(j, PARKING_RECORDING))
-		release_saved_copy(j);
 	answer(j, failure);
 	parking_free(j);
 	parked_files_request_pass();
 	PUBLISH(j->d, parking_changed, j);
-}
-
-void parking_tell_deputy(const struct job *j, const char *text)
-{
-	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
-
-	m.text = (char *)text;
-	m.parking = j->checkpoints.parking->facts;
-	if (j->client)
-		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
 }
 
 /* Tells the user and the log that the job @does, followed by @detail. */
@@ -277,54 +252,44 @@ static void announce(const struct job *j, const char *does, const char *detail)
 
 	log_info("Job %s %s %s", jobid_str(j->id).s, does, detail);
 	err_set(&e, 0, "job %s %s %s", jobid_str(j->id).s, does, detail);
-	parking_tell_deputy(j, e.text);
+	deputy_send_parked(j, e.text);
 	notices_keep(j, e.text);
 }
 
 /* ------------------------------------------------------------------ while it is parked */
 
-static void end_by_signal(struct job *j, uint32_t signal)
-{
-	const Mosix__Parking *facts = j->checkpoints.parking->facts;
-	Mosix__GuestExited end = {.status = signal, .max_rss = facts->max_rss};
-
-	if (facts->left_in_shm)
-		end.text = (char *)"the job was killed while it was parked, so the files in its "
-				   "own /dev/shm are lost";
-	leave_parking(j, "it was killed");
-	job_end(j, &end, NULL);
-}
-
-static void complete_record(struct job *j)
+void parking_record(struct job *j)
 {
 	struct parking *p = j->checkpoints.parking;
 
 	if (!p->is_recorded)
 		p->is_recorded = job_write_record(j) == 0;
-	if (!p->is_recorded || j->record.pending_writes) {
+	if (!p->is_recorded || j->record.pending_writes)
 		timer_restart(j->d->loop, &p->review, RECORD_RETRY_SECONDS, 0.0);
-		return;
-	}
+	else
+		JOB_STEP(j, STORED);
+}
+
+void parking_confirm(struct job *j)
+{
 	FAIL_POINT("daemon/park/recorded");
-	release_saved_copy(j);
 	answer(j, NULL);
-	enter(j, PARKING_WAITING);
 	(void)job_write_record(j); /* or the next daemon would wait for the disk again */
 }
 
 static void on_review(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct job *j = w->data;
-	const uint32_t signal = fatal_signal(j);
+	const Mosix__Parking *facts = j->checkpoints.parked;
+	Mosix__GuestExited end = {.status = fatal_signal(j), .max_rss = facts->max_rss};
 
-	if (signal && j->checkpoints.parking->state < PARKING_RESUMING)
-		end_by_signal(j, signal);
-	else if (signal)
-		doubt_resume(j, PARKING_DOUBTED, "it was killed");
-	else if (is_in_state(j, PARKING_RECORDING))
-		complete_record(j);
+	if (facts->left_in_shm)
+		end.text = (char *)"the job was killed while it was parked, so the files in its "
+				   "own /dev/shm are lost";
+	if (end.status)
+		JOB_STEP(j, FATAL_SIGNAL, .report = &end, .text = "it was killed");
 	else
-		PUBLISH(j->d, parking_changed, j);
+		JOB_STEP(j, REVIEW);
 }
 
 void parking_review(struct job *j)
@@ -338,8 +303,7 @@ void parking_review(struct job *j)
 
 static void on_backoff_over(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	if (is_in_state(w->data, PARKING_BACKING_OFF))
-		enter(w->data, PARKING_WAITING);
+	JOB_STEP(w->data, TIMER);
 }
 
 /* Takes @facts, which may be NULL. Returns false if they are incomplete, or memory is short. */
@@ -352,7 +316,7 @@ static bool parking_new(struct job *j, Mosix__Parking *facts)
 		free(p);
 		return false;
 	}
-	p->facts = facts;
+	j->checkpoints.parked = facts;
 	p->since_ms = clock_ms();
 	p->who = nobody;
 	timer_init(&p->review, on_review, j);
@@ -366,10 +330,11 @@ static void forget_copy(struct job *j, uint32_t next_gen)
 	job_link_down(j);
 	j->copy = (struct handover_job){.job = j->id, .gen = next_gen};
 	j->usage.cpu_usec = j->usage.net_bytes = j->usage.net_rate = j->usage.rss = 0;
+	life_set_freeze(&j->life, LIFE_FROZEN_FOR_MEMORY, false);
 	j->usage.demand = j->usage.used = j->usage.processes = 0;
 }
 
-static bool park(struct job *j, const Mosix__GuestExited *m)
+void parking_begin(struct job *j, const Mosix__GuestExited *m)
 {
 	Mosix__Parking facts = *m->parking;
 
@@ -378,14 +343,17 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	facts.node = j->copy.node;
 	facts.gen = j->copy.gen;
 	facts.max_rss = m->max_rss;
-	if (!parking_new(j, msg_copy(&facts.base)))
-		return false;
+	/* The guest keeps its report for the next daemon. */
+	if (!parking_new(j, msg_copy(&facts.base))) {
+		log_err("Out of memory");
+		abort();
+	}
 	if (job_is_parking(j)) {
 		j->checkpoints.parking->who = j->checkpoints.who;
 		j->checkpoints.req = 0;
 	}
-	j->checkpoints.awaits_recovery = false;
-	j->frozen |= facts.by_user;
+	if (facts.by_user)
+		life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, true);
 	j->usage.earlier_cpu_usec += m->cpu_usec;
 	j->usage.earlier_net_bytes += j->usage.net_bytes;
 	forget_copy(j, facts.gen + 1);
@@ -393,21 +361,6 @@ static bool park(struct job *j, const Mosix__GuestExited *m)
 	ways_add(j, (struct way_move){.cause = WAY_PARK, .from = facts.node});
 	announce(j, "is parked:", facts.why);
 	parking_review(j);
-	enter(j, PARKING_RECORDING);
-	return true;
-}
-
-bool parking_on_copy_end(struct job *j, const Mosix__GuestExited *m, const char *text)
-{
-	if (job_is_parked(j) && j->copy.node && (!m || (m->lost && !m->parking))) {
-		doubt_resume(j, PARKING_LOST, m && m->text ? m->text : text);
-		if (is_in_state(j, PARKING_LOST))
-			forget_journal(j);
-		return true;
-	}
-	if (job_is_parked(j))
-		leave_parking(j, j->copy.node ? NULL : "it has ended");
-	return m && m->parking && j->state == MOSIX__JOB_STATE__JOB_RUNNING && park(j, m);
 }
 
 /* ------------------------------------------------------------------ the resume */
@@ -415,34 +368,31 @@ bool parking_on_copy_end(struct job *j, const Mosix__GuestExited *m, const char 
 int parking_send_start(const struct job *j, Mosix__GuestStart m)
 {
 	const struct parking *p = j->checkpoints.parking;
-	struct parked_path path =
-		parked_path((struct parked_image){j->id, p->facts->gen, j->copy.gen}, "");
+	struct parked_path path = parked_path(
+		(struct parked_image){j->id, j->checkpoints.parked->gen, j->copy.gen}, "");
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 	Mosix__JobSpec spec = *m.spec;
 
 	/* The order may have waited for a barrier, and home is taking the image back by now. */
-	if (p->state != PARKING_RESUMING)
+	if (j->life.state != LIFE_RESUMING)
 		return 0;
 	/* The node reserves this much, long before the copy has it. */
 	spec.has_memory_hint = true;
 	spec.memory_hint = job_parked_memory(j);
 	m.spec = &spec;
 	order.path = path.s;
-	order.parking = p->facts;
+	order.parking = j->checkpoints.parked;
 	m.has_grant = p->grant != 0;
 	m.grant = p->grant;
 	return checkpoint_send_restore(j, &m, &order);
 }
 
-bool job_resume(struct job *j, const struct node *n, uint64_t grant)
+void parking_resume(struct job *j, const struct node *n)
 {
 	struct parking *p = j->checkpoints.parking;
 	struct err e;
 	int r;
 
-	if (check_node(j, n, NULL) < 0)
-		return false;
-	p->grant = grant;
 	p->journal = node_info(n)->journal;
 	p->was_refused = false;
 	j->copy.node = n->number;
@@ -451,16 +401,22 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant)
 	/* A job that uses its node's own mounts of NFS is locked to it. No other may begin to. */
 	if (!j->spec->lock)
 		own_nfs_clear(j->spec);
-	enter(j, PARKING_RESUMING);
 	r = job_write_record(j);
 	FAIL_POINT("daemon/resume/recorded");
 	if (r == 0)
 		r = job_send_start(j);
 	if (r < 0) {
 		err_sys(&e, r, "cannot record or send the order");
-		doubt_resume(j, PARKING_FAILED, e.text);
+		JOB_STEP(j, START_FAILED, .text = e.text);
 	}
-	return r == 0;
+}
+
+bool job_resume(struct job *j, const struct node *n, uint64_t grant)
+{
+	if (check_node(j, n, NULL) < 0)
+		return false;
+	j->checkpoints.parking->grant = grant;
+	return JOB_STEP(j, RESUME, .node = n->number) && j->life.state == LIFE_RESUMING;
 }
 
 void job_resume_for_user(struct job *j, struct node *n, const struct requester *who)
@@ -470,25 +426,25 @@ void job_resume_for_user(struct job *j, struct node *n, const struct requester *
 
 	if (r == -EAGAIN)
 		link_make(n);
-	if (!is_in_state(j, PARKING_WAITING) && !is_in_state(j, PARKING_BACKING_OFF))
+	if (!job_accepts(j, LIFE_ON_RESUME))
 		r = err_set(&e, -EBUSY, "it is being parked or resumed; try again");
 	if (r < 0) {
 		request_fail(j->d, who, -r, "Cannot resume job %s: %s", jobid_str(j->id).s, e.text);
 		return;
 	}
 	j->checkpoints.parking->who = *who;
-	j->frozen = false;
+	life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, false);
 	(void)job_resume(j, n, 0);
 }
 
-void parking_on_resumed(struct job *j)
+void parking_note_resumed(struct job *j)
 {
 	FAIL_POINT("daemon/resume/reported");
 	(void)job_note_cpu(j, node_info(nodes_find(j->d, j->copy.node)));
 	j->d->counters.resumes[true]++;
 	ways_add(j, (struct way_move){.cause = WAY_RESUME, .to = j->copy.node});
 	announce(j, "has resumed on", node_title(j->d, j->copy.node));
-	leave_parking(j, NULL);
+	parking_leave(j, NULL);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 }
@@ -497,28 +453,15 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->error) {
 		j->checkpoints.parking->was_refused = m->refused;
-		doubt_resume(j, PARKING_FAILED, m->text);
+		JOB_STEP(j, START_FAILED, .text = m->text);
 		return;
 	}
-	parking_on_resumed(j);
-	job_started(j);
-	job_catch_up(j);
-}
-
-/*
- * A node keeps a copy that has run until home acknowledges its end, and home forgets p->journal
- * before it does. So if the node still has that journal and lacks the copy, the copy has not run.
- */
-void parking_on_copy_missing(struct job *j, uint64_t journal)
-{
-	const struct parking *p = j->checkpoints.parking;
-
-	if (journal && journal == p->journal && p->state < PARKING_LOST)
-		doubt_resume(j, PARKING_FAILED, "the link to that node was down");
+	JOB_STEP(j, RUNS);
+	JOB_STEP(j, CONTACT);
 }
 
 /* Tells the user of each new problem once, and makes each try wait twice as long as the last. */
-static void back_off(struct job *j)
+void parking_back_off(struct job *j)
 {
 	struct parking *p = j->checkpoints.parking;
 	struct err e;
@@ -538,77 +481,58 @@ static void back_off(struct job *j)
 
 /* ------------------------------------------------------------------ the images */
 
-enum parked_verdict parking_judge_file(struct mosixd *d, const struct parked_file *f)
+static enum parked_verdict judge_file(struct mosixd *d, const struct parked_file *f)
 {
 	const struct job *j = jobs_find(d, f->image.job);
 	const struct parking *p = j ? j->checkpoints.parking : NULL;
 
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || (!p && f->kind == PARKED_FILE_TAKEN))
+	if (!j || job_has_ended(j) || (!p && f->kind == PARKED_FILE_TAKEN))
 		return PARKED_REMOVE;
 	if (f->kind == PARKED_FILE_UNFINISHED)
 		return job_is_parking(j) ? PARKED_KEEP : PARKED_REMOVE;
 	if (f->kind == PARKED_FILE_OF_HOLDER && !p && !f->has_image && !job_is_parking(j))
 		return PARKED_REMOVE;
 	/* The report of a complete image may be under way for as long as its copy counts. */
-	if (!p || f->image.saved_gen != p->facts->gen)
+	if (!p || f->image.saved_gen != j->checkpoints.parked->gen)
 		return f->image.saved_gen >= j->copy.gen ? PARKED_KEEP : PARKED_REMOVE;
 	if (f->kind == PARKED_FILE_OF_HOLDER)
 		return PARKED_KEEP;
-	if (f->kind == PARKED_FILE_TAKEN ? p->state == PARKING_FAILED : p->state > PARKING_RESUMING)
+	if (life_has(&j->life,
+		     f->kind == PARKED_FILE_TAKEN ? LIFE_TAKES_USED_IMAGE : LIFE_TAKES_IMAGE))
 		return PARKED_TAKE_BACK;
 	return PARKED_KEEP;
 }
 
-void parking_on_taken_back(struct mosixd *d, struct parked_image renamed)
+void parking_forget_copy(struct job *j, uint32_t next_gen)
 {
-	struct job *j = jobs_find(d, renamed.job);
-	bool has_failed;
-
-	if (!j || !job_is_parked(j))
-		return;
-	FAIL_POINT("daemon/resume/taken-back");
-	has_failed = *j->checkpoints.parking->trouble.text;
-	if (has_failed)
-		back_off(j);
-	else
-		release_saved_copy(j);
-	job_send_kill(j);
-	job_search_end(j);
-	/* The search may have found the copy while it was starting. */
-	ev_timer_stop(d->loop, &j->start.timer);
-	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
-	forget_copy(j, renamed.next_gen);
+	forget_copy(j, next_gen);
 	(void)job_write_record(j); /* the next daemon reads the generation off the image */
 	if (!fatal_signal(j))
 		former_job_catch_up(j);
 	parking_review(j);
-	enter(j, has_failed ? PARKING_BACKING_OFF : PARKING_WAITING);
 }
 
-static void on_image_gone(struct job *j)
+static void on_taken_back(struct mosixd *d, struct parked_image renamed)
 {
-	const struct err why = j->checkpoints.parking->trouble;
+	struct job *j = jobs_find(d, renamed.job);
 
-	FAIL_POINT("daemon/resume/gone");
-	if (is_in_state(j, PARKING_DOUBTED)) {
-		enter(j, PARKING_RESUMING);
-	} else if (is_in_state(j, PARKING_REBOOTED)) {
-		leave_parking(j, NULL);
-	} else {
-		leave_parking(j, why.text);
-		job_end(j, NULL, *why.text ? why.text : "Its image is missing from " PARKED_DIR);
-	}
+	if (!j || !job_is_parked(j))
+		return;
+	FAIL_POINT("daemon/resume/taken-back");
+	JOB_STEP(j, TAKEN_BACK, .gen = renamed.next_gen);
 }
 
-void parking_on_pass_done(struct mosixd *d, uint64_t pass)
+static void on_pass_done(struct mosixd *d, uint64_t pass)
 {
-	struct job *j, *tmp;
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		struct err why;
 
-	HASH_ITER (hh, d->jobs->table, j, tmp) {
-		const struct parking *p = j->checkpoints.parking;
-
-		if (p && p->state > PARKING_RESUMING && p->pass <= pass)
-			on_image_gone(j);
+		if (!life_has(&j->life, LIFE_TAKES_IMAGE) || j->checkpoints.parking->pass > pass)
+			continue;
+		FAIL_POINT("daemon/resume/gone");
+		why = j->checkpoints.parking->trouble;
+		JOB_STEP(j, IMAGE_GONE,
+			 .text = *why.text ? why.text : "Its image is missing from " PARKED_DIR);
 	}
 }
 
@@ -623,7 +547,7 @@ static void describe_job(const struct job *j, Mosix__JobRecord *record)
 	record->has_parking = record->has_resume_journal = record->has_parking_unsafe = true;
 	record->parking = p->packed;
 	record->resume_journal = p->journal;
-	record->parking_unsafe = p->state == PARKING_RECORDING;
+	record->parking_unsafe = j->life.state == LIFE_PARKED_UNSAFE;
 }
 
 static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
@@ -639,38 +563,21 @@ static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 	j->checkpoints.parking->is_recorded = !record->parking_unsafe;
 }
 
-/* The last daemon may have renamed an image without recording that, so take all of them back. */
 void parking_start(struct mosixd *d)
 {
-	parked_files_start(d);
-	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		struct parking *p = j->checkpoints.parking;
+	static const struct parked_files_owner owner = {judge_file, on_taken_back, on_pass_done};
 
-		/* The former daemon may have ordered a parking; see on_job_ended(). */
-		j->checkpoints.parks = j->state == MOSIX__JOB_STATE__JOB_RUNNING;
-		if (!p)
-			continue;
-		if (!p->is_recorded && !j->search) {
-			parking_review(j); /* it goes on in PARKING_RECORDING */
-			continue;
-		}
-		p->is_recorded = true;
-		p->pass = parked_files_request_pass();
-		if (j->search) {
-			p->state = PARKING_REBOOTED;
-			p->journal = 0; /* the disk may have missed forget_journal() */
-			j->copy.node = j->copy.node ? j->copy.node : d->config.self;
-		} else {
-			p->state = j->copy.node ? PARKING_DOUBTED : PARKING_LOST;
-		}
-	}
+	parked_files_start(d, &owner);
+	/* The former daemon may have ordered a parking; see on_job_ended(). */
+	for (struct job *j = jobs_first(d); j; j = j->hh.next)
+		j->checkpoints.parks = job_is_under_way(j);
 }
 
 static void on_link_lost(struct node *n)
 {
 	for (struct job *j = jobs_first(n->d); j; j = j->hh.next)
 		if (job_is_parked(j) && j->copy.node == n->number)
-			doubt_resume(j, PARKING_DOUBTED, "the link to that node is down");
+			JOB_STEP(j, LINK_LOST, .text = "the link to that node is down");
 }
 
 /* A parking that failed at its last step has left a complete image. */

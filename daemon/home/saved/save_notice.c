@@ -122,7 +122,7 @@ void save_notice_tell(struct job *j, const char *text)
 
 static bool is_being_restored(const struct job *j)
 {
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+	if (job_is_starting(j))
 		return j->spec->restore_file != NULL;
 	return j->checkpoints.recoveries && j->end.reason[0];
 }

@@ -13,6 +13,7 @@
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
 #include "daemon/home/start/start_order.h"
@@ -49,12 +50,12 @@ int job_end_unstarted(struct mosixd *d, struct client *c, Mosix__JobSpec *spec, 
 	}
 	msg_free(steal_ptr(spec->network)); /* it has got no address */
 	j->spec = spec;
-	j->never_ran = true;
+	job_note_never_ran(j, NEVER_RAN_FOR_NODE);
 	j->start_time = (uint64_t)time(NULL);
 	j->born_usec = clock_usec();
 	spec_command(spec, j->command, sizeof(j->command));
 	if (c && !c->job)
 		deputy_attach(j, c);
-	job_end_start(j, status, why);
+	JOB_STEP(j, START_FAILED, .status = status, .text = why);
 	return 0;
 }

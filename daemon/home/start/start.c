@@ -20,12 +20,12 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
-#include "daemon/home/ended/end.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_numbers.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/start/arguments.h"
@@ -240,8 +240,7 @@ void job_launch(struct job *j, struct client *c, int *bundle, const struct balan
 	r = job_write_record(j);
 	if (r < 0) {
 		err_sys(&e, r, "Cannot write the job's record (see /run/mosix)");
-		j->never_ran = j->queued.awaits_record = true;
-		job_start_failed(j, EXIT_FAILED, e.text);
+		job_start_failed(j, NEVER_RAN_FOR_HOME, EXIT_FAILED, e.text);
 		return;
 	}
 	job_note_placement(j, dec);
@@ -250,7 +249,7 @@ void job_launch(struct job *j, struct client *c, int *bundle, const struct balan
 	if (j->spec->network)
 		PUBLISH(j->d, network_wanted, j);
 	else
-		job_begin(j);
+		JOB_STEP(j, BEGIN);
 }
 
 void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
@@ -275,7 +274,7 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	struct job *j;
 	struct err e;
 
-	if (!parent || parent->killed || family_is_frozen(parent) || parent->awaits_memory ||
+	if (!parent || parent->life.is_killed || job_is_frozen(parent, JOB_HELD) ||
 	    family_save_is_closed(root) || parent->spec->lock || d->admin.stay ||
 	    private_mounts_find(parent->spec, &e) || jobs_check_room(d, m->spec->uid, &e) < 0 ||
 	    job_pids_choose(m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
@@ -287,9 +286,10 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	j->split.target = n->number;
 	j->split.skips_rounds = split_skips_rounds(m->rivals, j->spec->memory_hint);
 	if (job_write_record(j) < 0) {
-		job_start_failed(j, EXIT_FAILED, "Cannot write the job's record (see /run/mosix)");
+		job_start_failed(j, NEVER_RAN_FOR_HOME, EXIT_FAILED,
+				 "Cannot write the job's record (see /run/mosix)");
 		return;
 	}
 	job_arm_start_timeout(j);
-	job_begin(j);
+	JOB_STEP(j, BEGIN);
 }

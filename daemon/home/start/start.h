@@ -19,7 +19,7 @@ int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
 /* Makes the job of a checked and numbered request, to start on @n. -EAGAIN: a shortage. */
 int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, const struct node *n,
 	       const struct balance_decision *dec, struct job **ret, struct err *e);
-/* Records and starts that job. @c and @bundle may be NULL if it is detached. May free @j. */
+/* Records and starts that job. @c and @bundle may be NULL if it is detached. */
 void job_launch(struct job *j, struct client *c, int *bundle, const struct balance_decision *dec);
 
 #endif

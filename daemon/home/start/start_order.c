@@ -28,11 +28,12 @@
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
-#include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/arguments.h"
@@ -64,6 +65,20 @@ uint64_t job_node_journal(const struct job *j)
 	return n && node_info(n) ? node_info(n)->journal : 0;
 }
 
+uint32_t job_start_facts(const struct job *j)
+{
+	const bool may_rerun = j->spec->automatic && !j->spec->split && !j->end.never_ran;
+
+	return (needs_record_first(j) ? LIFE_IF_NEEDS_DISK : 0) |
+	       (may_rerun ? LIFE_IF_MAY_RERUN : 0);
+}
+
+void job_note_never_ran(struct job *j, enum never_ran never_ran)
+{
+	if (job_is_starting(j))
+		j->end.never_ran = never_ran;
+}
+
 void job_note_node(struct job *j)
 {
 	if (!j->spec->queue)
@@ -75,7 +90,7 @@ static int job_note_start(struct job *j)
 {
 	const uint64_t before = j->queued.node_journal;
 
-	if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+	if (job_is_starting(j))
 		job_note_node(j);
 	return j->queued.node_journal == before ? 0 : job_write_record(j);
 }
@@ -88,19 +103,17 @@ enum reconcile_start job_judge_start(const struct job *j, const struct node *n)
 
 void job_note_missing(struct job *j, enum reconcile_start start)
 {
-	if (job_is_parked(j))
-		parking_on_copy_missing(j, job_node_journal(j));
-	j->never_ran |= j->state == MOSIX__JOB_STATE__JOB_STARTING && start == RECONCILE_START_LOST;
+	if (parking_trusts_journal(j, job_node_journal(j)))
+		JOB_STEP(j, NEVER_CAME, .text = "the link to that node was down");
+	if (start == RECONCILE_START_LOST)
+		job_note_never_ran(j, NEVER_RAN_FOR_NODE);
 }
 
-void job_started(struct job *j)
+void job_note_started(struct job *j)
 {
-	if (j->state != MOSIX__JOB_STATE__JOB_STARTING)
-		return;
 	ev_timer_stop(j->d->loop, &j->start.timer);
 	job_drop_arguments(j);
 	job_fit_descriptors(j);
-	job_set_state(j, MOSIX__JOB_STATE__JOB_RUNNING);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	if (!j->spec->automatic)
@@ -117,14 +130,19 @@ void job_started(struct job *j)
 	job_link_update(j);
 }
 
-void job_end_start(struct job *j, uint32_t status, const char *text)
+void job_note_failed_start(struct job *j, const struct job_event *ev)
 {
+	const uint32_t status = ev->status;
+	const char *text = ev->text;
+
+	if (ev->before == LIFE_RECORDING)
+		j->end.never_ran = NEVER_RAN_FOR_HOME;
+	if (ev->kind != LIFE_ON_START_FAILED)
+		j->end.lost = j->spec->queue && !j->end.never_ran && !j->life.is_killed;
 	if (j->copy.node)
 		log_info("Job %s was not started: %s", jobid_str(j->id).s, text);
 	ev_timer_stop(j->d->loop, &j->start.timer);
-	job_search_end(j);
 	job_drop_arguments(j);
-	job_set_state(j, MOSIX__JOB_STATE__JOB_ENDED);
 	j->end.status = status;
 	snprintf(j->end.reason, sizeof(j->end.reason), "%s", text ? text : "");
 	PUBLISH(j->d, job_ending, j);
@@ -141,12 +159,7 @@ void job_end_start(struct job *j, uint32_t status, const char *text)
 	if (is_unattended(j))
 		job_archive_end(j);
 	else
-		job_forget(j);
-}
-
-void job_start_failed(struct job *j, uint32_t status, const char *text)
-{
-	job_end_start(j, status << 8, text);
+		JOB_STEP(j, RELEASE);
 }
 
 /* Counts ticks, so that a hang of this node does not use the time up either. */
@@ -197,13 +210,12 @@ void jobs_link_failed(struct node *n)
 	describe_unreachable(n, text);
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
 		/* A GuestStart that went over an earlier link may have arrived. */
-		if (j->state != MOSIX__JOB_STATE__JOB_STARTING || j->copy.node != n->number ||
+		if (!job_is_starting(j) || j->copy.node != n->number ||
 		    j->start.epoch != node_epoch(n))
 			continue;
-		if (!j->killed && job_start_elsewhere(j, text))
+		if (!j->life.is_killed && job_start_elsewhere(j, text))
 			continue;
-		j->never_ran = true;
-		job_start_failed(j, EXIT_FAILED, text);
+		job_start_failed(j, NEVER_RAN_FOR_NODE, EXIT_FAILED, text);
 	}
 }
 
@@ -216,7 +228,7 @@ static int send_start(struct job *j)
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
 		j->start.epoch = node_epoch(n);
-	m.has_grant = j->state == MOSIX__JOB_STATE__JOB_STARTING && j->queued.grant;
+	m.has_grant = job_is_starting(j) && j->queued.grant;
 	m.grant = j->queued.grant;
 	m.has_job = m.has_gen = m.has_placed = m.has_claimed_load = true;
 	m.job = j->id;
@@ -226,7 +238,9 @@ static int send_start(struct job *j)
 	m.placed = j->placement.by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->placement.claimed_load;
 	r = job_note_start(j);
-	return r < 0 ? r : checkpoint_send_start(j, &m);
+	if (r < 0)
+		return r;
+	return job_is_parked(j) ? parking_send_start(j, m) : checkpoint_send_start(j, &m);
 }
 
 static void on_send_failed(struct job *j, int r)
@@ -240,7 +254,7 @@ static void on_send_failed(struct job *j, int r)
 		describe_unreachable(n, e.text);
 	else
 		err_sys(&e, r, "Cannot start the job on %s", node_title(j->d, j->copy.node));
-	j->never_ran = true;
+	job_note_never_ran(j, NEVER_RAN_FOR_NODE);
 	job_end(j, NULL, e.text);
 }
 
@@ -249,11 +263,11 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 	struct job *j = jobs_find(d, job);
 	int r;
 
-	if (!j || j->state == MOSIX__JOB_STATE__JOB_ENDED || j->copy.gen != gen)
+	if (!j || job_has_ended(j) || j->copy.gen != gen)
 		return;
 	/* Without a link the kill went nowhere, and no node reports a copy that it never got. */
-	if (j->killed) {
-		if (j->state == MOSIX__JOB_STATE__JOB_STARTING)
+	if (j->life.is_killed) {
+		if (job_is_starting(j))
 			job_end(j, NULL, "The job was killed before it started");
 		return;
 	}
@@ -294,13 +308,10 @@ int job_send_start(struct job *j)
 	return send_start(j);
 }
 
-void job_begin(struct job *j)
+void job_order_start(struct job *j)
 {
 	int r;
 
-	j->queued.awaits_record = needs_record_first(j) && j->record.pending_writes;
-	if (j->queued.awaits_record)
-		return;
 	FAIL_POINT("daemon/job/recorded");
 	r = job_send_start(j);
 	if (r < 0)
@@ -375,14 +386,14 @@ bool job_start_despite_load(struct job *j, const struct node *n)
 /* The deputy of an automatic child runs its program at home, and the queue has its own way. */
 bool job_start_again(struct job *j)
 {
-	if (!j->never_ran || j->killed || j->spec->queue || j->spec->restore_file ||
+	if (!j->end.never_ran || j->life.is_killed || j->spec->queue || j->spec->restore_file ||
 	    !j->spec->n_argv)
 		return false;
-	j->never_ran = false;
+	j->end.never_ran = MAY_HAVE_RUN;
 	job_arm_start_timeout(j);
 	if (job_start_elsewhere(j, "its start was lost with the link") ||
 	    (!j->spec->automatic && job_send_start(j) >= 0))
 		return true;
-	j->never_ran = true;
+	j->end.never_ran = NEVER_RAN_FOR_NODE;
 	return false;
 }

@@ -7,20 +7,22 @@
 #ifndef MOSIX_DAEMON_HOME_START_START_ORDER_H
 #define MOSIX_DAEMON_HOME_START_START_ORDER_H
 
-#include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "policy/reconcile.h"
 
-/* Asks the chosen node to start a job that is recorded. May free @j. */
-void job_begin(struct job *j);
+/* Returns what the table of life.h needs to know of a start. */
+uint32_t job_start_facts(const struct job *j);
+/* These three perform its actions SEND_START, NOTE_STARTED and FAIL_START. */
+void job_order_start(struct job *j);
+void job_note_started(struct job *j);
+void job_note_failed_start(struct job *j, const struct job_event *ev);
+
+/* Notes that the job's program has not begun. A job that has started once keeps having run. */
+void job_note_never_ran(struct job *j, enum never_ran never_ran);
 /* Sends GuestStart to the job's node, now or after a barrier. Returns 0 or a negative errno. */
 int job_send_start(struct job *j);
 /* Starts the timeout that kills the job if it does not start. */
 void job_arm_start_timeout(struct job *j);
-void job_started(struct job *j);
-/* Ends a job that has not run and never will, with the exit status @status. May free @j. */
-void job_start_failed(struct job *j, uint32_t status, const char *text);
-/* Like job_start_failed(), with a wait(2) @status. */
-void job_end_start(struct job *j, uint32_t status, const char *text);
 /* Fails or places again the jobs whose GuestStart was never sent because the link to @n failed. */
 void jobs_link_failed(struct node *n);
 
@@ -41,7 +43,7 @@ bool job_start_again(struct job *j);
 void job_note_node(struct job *j);
 /* For a job that is missing from the list of its node @n. */
 enum reconcile_start job_judge_start(const struct job *j, const struct node *n);
-/* Call it before the end of a job whose node has no copy of it; sets j->never_ran if it can. */
+/* Call it before the end of a job whose node has no copy of it. */
 void job_note_missing(struct job *j, enum reconcile_start start);
 /* Returns NodeInfo.journal of the job's node, or 0. */
 uint64_t job_node_journal(const struct job *j);

@@ -24,12 +24,17 @@ static unsigned int stored, stored_before_start, failures;
 
 struct job *jobs_find(struct mosixd *d, uint64_t id)
 {
-	static struct job starting = {.state = MOSIX__JOB_STATE__JOB_STARTING};
+	static struct job starting;
 
 	return id == STARTING ? &starting : NULL;
 }
 
-bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
+bool job_is_starting(const struct job *j)
+{
+	return true;
+}
+
+static bool on_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 {
 	if (job == STARTING)
 		stored_before_start = stored;
@@ -43,7 +48,7 @@ static int setup(void **state)
 	directory = test_mkdir();
 	stored = failures = directory_syncs = 0;
 	mosixd.loop = ev_loop_new(0);
-	return chdir(directory) < 0 ? -1 : job_store_new(&mosixd, NULL);
+	return chdir(directory) < 0 ? -1 : job_store_new(&mosixd, on_stored, NULL);
 }
 
 static int teardown(void **state)

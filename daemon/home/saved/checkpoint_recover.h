@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Restores a lost job from its last checkpoint, and grants the leases of such jobs. */
+#ifndef MOSIX_DAEMON_HOME_SAVED_CHECKPOINT_RECOVER_H
+#define MOSIX_DAEMON_HOME_SAVED_CHECKPOINT_RECOVER_H
+
+#include "daemon/home/life.h"
+
+/* Returns what the table of life.h needs to know of a recovery. */
+uint32_t recovery_facts(const struct job *j);
+/* These perform its actions, from PLAN_RECOVERY to GIVE_UP_RECOVERY. */
+void recovery_plan(struct job *j, const char *why);
+void recovery_plan_for_child(struct job *j, const struct job_event *ev);
+void recovery_choose_node(struct job *j);
+void recovery_record(struct job *j, const struct node *n);
+void recovery_send(struct job *j);
+void recovery_give_up(struct job *j);
+
+/* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
+bool recovery_takes_family_back(const struct job *child, const char *why);
+/* Call it once a second. */
+void recovery_tick(struct job *j);
+/* Handles the result of the restore. */
+void recovery_started(struct job *j, const Mosix__GuestStartResult *m);
+void recovery_job_loaded(struct job *j);
+int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m);
+
+#endif
