@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the thread that writes the records of detached jobs to disk, and its queues (job_store.h).
- */
+/* Queues the records of detached jobs, and writes them in batches (job_store.h). */
 #include "daemon/home/job_store.h"
 
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +17,9 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "common/scope_lock.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/disk_task.h"
 #include "daemon/base/storage/journal.h"
-#include "daemon/base/storage/thread.h"
 #include "daemon/home/jobs.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
@@ -53,17 +50,11 @@ struct store_request {
 struct job_store {
 	struct mosixd *d;
 	job_stored_fn *stored;
-	pthread_t thread;
-	pthread_mutex_t lock; /* protects the fields down to @stopping */
-	pthread_cond_t cond;
-	struct store_request *batch, *done; /* for the thread, and from it */
-	bool stopping;
-	/* Only the loop uses the fields from here on. */
+	struct disk_task writer;
+	struct store_request *batch; /* the writer has it, or it is being reported */
 	struct store_request *queues[QUEUES];
 	struct store_request *by_job; /* the orders in the queues */
-	bool is_busy;                 /* a batch has not been reported yet */
 	struct ev_timer retry_timer;
-	struct ev_async written; /* wakes the loop */
 	bool failure_logged;
 };
 
@@ -154,30 +145,9 @@ static int execute_steps(struct store_request *batch)
 	return has_written && fsync(dir) < 0 ? -errno : 0;
 }
 
-static struct store_request *await_batch(struct job_store *s)
+static int write_batch(void *store)
 {
-	LOCK_SCOPE(&s->lock);
-	while (!s->batch && !s->stopping)
-		pthread_cond_wait(&s->cond, &s->lock);
-	return steal_ptr(s->batch);
-}
-
-static void *write_orders(void *arg)
-{
-	struct job_store *s = arg;
-	struct store_request *batch;
-
-	while ((batch = await_batch(s))) {
-		const int r = execute_steps(batch);
-
-		for (struct store_request *o = batch; o && r < 0; o = o->next)
-			o->result = r;
-		pthread_mutex_lock(&s->lock);
-		s->done = batch;
-		pthread_mutex_unlock(&s->lock);
-		ev_async_send(s->d->loop, &s->written);
-	}
-	return NULL;
+	return execute_steps(((struct job_store *)store)->batch);
 }
 
 /* ------------------------------------------------------------------ the loop */
@@ -189,12 +159,6 @@ static void log_write_error(struct job_store *s, const struct store_request *o)
 			"survive a reboot of this node",
 			JOURNAL_DETACHED, strerror(-o->result));
 	s->failure_logged = o->result < 0;
-}
-
-static struct store_request *take_done(struct job_store *s)
-{
-	LOCK_SCOPE(&s->lock);
-	return steal_ptr(s->done);
 }
 
 static struct store_request *find_order(const struct job_store *s, uint64_t job)
@@ -235,15 +199,11 @@ static struct store_request *take_batch(struct job_store *s)
 
 static void start_batch(struct job_store *s)
 {
-	struct store_request *batch = s->is_busy ? NULL : take_batch(s);
-
-	if (!batch)
+	if (s->batch)
 		return;
-	s->is_busy = true;
-	pthread_mutex_lock(&s->lock);
-	s->batch = batch;
-	pthread_mutex_unlock(&s->lock);
-	pthread_cond_signal(&s->cond);
+	s->batch = take_batch(s);
+	if (s->batch)
+		disk_task_start(&s->writer);
 }
 
 /* A later order for the same job takes over the unreported writes of @o. */
@@ -261,12 +221,14 @@ static void schedule_retry(struct job_store *s, struct store_request *o)
 		timer_restart(s->d->loop, &s->retry_timer, RETRY_SECONDS, 0.0);
 }
 
-static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
+static void on_written(void *store, int r)
 {
-	struct job_store *s = w->data;
+	struct job_store *s = store;
 	struct store_request *o, *next;
 
-	DL_FOREACH_SAFE (take_done(s), o, next) {
+	DL_FOREACH_SAFE (s->batch, o, next) {
+		if (r < 0)
+			o->result = r;
 		log_write_error(s, o);
 		if (o->writes && s->stored(s->d, o->job, o->writes, o->result))
 			o->writes = 0;
@@ -275,7 +237,7 @@ static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
 		else
 			order_free(o);
 	}
-	s->is_busy = false;
+	s->batch = NULL;
 	start_batch(s);
 }
 
@@ -341,24 +303,14 @@ void job_store_remove(struct mosixd *d, uint64_t job)
 int job_store_new(struct mosixd *d, job_stored_fn *stored, struct err *e)
 {
 	struct job_store *s = calloc(1, sizeof(*s));
-	int r;
 
 	if (!s)
 		return err_sys(e, -ENOMEM, "Cannot create the store for records of detached jobs");
 	s->d = d;
 	s->stored = stored;
-	pthread_mutex_init(&s->lock, NULL);
-	pthread_cond_init(&s->cond, NULL);
-	ev_async_init(&s->written, on_written);
-	s->written.data = s;
-	ev_async_start(d->loop, &s->written);
+	s->writer = (struct disk_task){
+		.loop = d->loop, .work = write_batch, .done = on_written, .arg = s};
 	timer_init(&s->retry_timer, on_retry, s);
-	r = thread_start(&s->thread, write_orders, s);
-	if (r < 0) {
-		ev_async_stop(d->loop, &s->written);
-		free(s);
-		return err_sys(e, r, "Cannot start a thread that writes to %s", JOURNAL_DETACHED);
-	}
 	d->job_store = s;
 	return 0;
 }
@@ -370,12 +322,7 @@ void job_store_free(struct mosixd *d)
 
 	if (!s)
 		return;
-	pthread_mutex_lock(&s->lock);
-	s->stopping = true;
-	pthread_cond_signal(&s->cond);
-	pthread_mutex_unlock(&s->lock);
-	pthread_join(s->thread, NULL);
-	ev_async_stop(d->loop, &s->written);
+	(void)disk_task_wait(&s->writer);
 	ev_timer_stop(d->loop, &s->retry_timer);
 	while ((batch = take_batch(s))) {
 		(void)execute_steps(batch);
@@ -383,7 +330,7 @@ void job_store_free(struct mosixd *d)
 	}
 	HASH_CLEAR(hh, s->by_job);
 	free_orders(s->queues[QUEUE_FAILED]);
-	free_orders(s->done);
+	free_orders(s->batch);
 	free(s);
 	d->job_store = NULL;
 }

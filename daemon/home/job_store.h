@@ -4,8 +4,7 @@
  * power cut of the home node, so that its jobs on other nodes can continue
  * (daemon/home/job_search.c).
  *
- * A disk can block a writer for seconds, and the daemon's loop must never block. One thread
- * therefore writes the records, in batches. The records of one job keep their order, but that of a
+ * A disk task writes them in batches. The records of one job keep their order, but that of a
  * starting job overtakes those of other jobs.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_STORE_H

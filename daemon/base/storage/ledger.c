@@ -5,14 +5,13 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
-#include <pthread.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "daemon/base/storage/thread.h"
+#include "daemon/base/storage/disk_task.h"
 #include "daemon/base/watchers.h"
 
 #define DELAY_SECONDS 1.0
@@ -34,13 +33,11 @@ struct ledger {
 	uint64_t batch_serial; /* of the last entry that a write has taken */
 	enum { IDLE, DESCRIBING, WRITING } state;
 	struct ev_timer timer;
-	struct ev_async written;
-	pthread_t thread;
+	struct disk_task writer;
 
 	/* In WRITING, only the thread uses these. */
 	struct packer batch;
 	bool replaces;
-	int result;
 };
 
 static void drop_lines(struct packer *lines)
@@ -74,8 +71,10 @@ static void prepare_batch(struct ledger *l)
 	l->state = WRITING;
 }
 
-static int write_batch(const struct ledger *l)
+static int write_batch(void *arg)
 {
+	const struct ledger *l = arg;
+
 	(void)FAIL_POINT("ledger/write");
 	if (l->batch.failed)
 		return -ENOMEM;
@@ -120,45 +119,22 @@ static void schedule(struct ledger *l)
 		timer_restart(l->loop, &l->timer, l->error ? RETRY_SECONDS : DELAY_SECONDS, 0.0);
 }
 
-static void *run_thread(void *arg)
+static void on_written(void *arg, int r)
 {
 	struct ledger *l = arg;
 
-	l->result = write_batch(l);
-	ev_async_send(l->loop, &l->written);
-	return NULL;
-}
-
-static void join_thread(struct ledger *l)
-{
-	pthread_join(l->thread, NULL);
-	finish_batch(l, l->result);
-}
-
-static void go_on(struct ledger *l)
-{
+	finish_batch(l, r);
 	schedule(l);
 	if (l->owner.written)
 		l->owner.written(l->owner.arg, l->batch_serial, l->error);
 }
 
-static void on_written(struct ev_loop *loop, struct ev_async *w, int revents)
-{
-	join_thread(w->data);
-	go_on(w->data);
-}
-
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct ledger *l = w->data;
-	int r;
 
 	prepare_batch(l);
-	r = thread_start(&l->thread, run_thread, l);
-	if (r < 0) {
-		finish_batch(l, r);
-		go_on(l);
-	}
+	disk_task_start(&l->writer);
 }
 
 void ledger_add(struct ledger *l, const struct packer *entry)
@@ -242,15 +218,14 @@ struct ledger *ledger_new(struct ev_loop *loop, const struct ledger_owner *owner
 	l->loop = loop;
 	l->owner = *owner;
 	timer_init(&l->timer, on_timer, l);
-	ev_async_init(&l->written, on_written);
-	l->written.data = l;
+	l->writer =
+		(struct disk_task){.loop = loop, .work = write_batch, .done = on_written, .arg = l};
 	read_entries(l, owner->path);
 	l->tail_bytes = read_entries(l, owner->tail_path);
 	if (l->error) {
 		free(l);
 		return NULL;
 	}
-	ev_async_start(loop, &l->written);
 	l->is_stale = l->tail_bytes > 0;
 	schedule(l);
 	return l;
@@ -261,12 +236,11 @@ void ledger_free(struct ledger *l)
 	if (!l)
 		return;
 	if (l->state == WRITING)
-		join_thread(l);
+		finish_batch(l, disk_task_wait(&l->writer));
 	if (is_behind(l)) {
 		prepare_batch(l);
 		finish_batch(l, write_batch(l));
 	}
 	ev_timer_stop(l->loop, &l->timer);
-	ev_async_stop(l->loop, &l->written);
 	free(l);
 }

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <linux/magic.h>
@@ -16,7 +15,7 @@
 #include "common/log.h"
 #include "common/number.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/storage/thread.h"
+#include "daemon/base/storage/disk_task.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/holders.h"
 
@@ -36,8 +35,7 @@ static struct {
 	enum { PASS_NONE, PASS_LISTING, PASS_ACTING } phase;
 	uint64_t begun, wanted; /* numbers of passes */
 	struct ev_timer timer;
-	struct ev_async thread_ended;
-	pthread_t thread;
+	struct disk_task task;
 	int last_error;
 
 	/* These belong to the thread while there is one. */
@@ -132,7 +130,7 @@ static void carry_out(struct entry *e)
 	}
 }
 
-static void *run_phase(void *unused)
+static int run_phase(void *unused)
 {
 	if (files.phase == PASS_LISTING) {
 		list_files();
@@ -141,8 +139,7 @@ static void *run_phase(void *unused)
 		for (size_t i = 0; i < files.count; i++)
 			carry_out(&files.entries[i]);
 	}
-	ev_async_send(files.d->loop, &files.thread_ended);
-	return NULL;
+	return 0;
 }
 
 /* ------------------------------------------------------------------ the loop */
@@ -165,14 +162,6 @@ static void end_pass(int error)
 		files.owner->pass_done(files.d, files.begun);
 }
 
-static void start_phase(void)
-{
-	const int r = thread_start(&files.thread, run_phase, NULL);
-
-	if (r < 0)
-		end_pass(r);
-}
-
 static void judge(struct entry *e)
 {
 	e->verdict = files.owner->judge(files.d, &e->file);
@@ -180,14 +169,17 @@ static void judge(struct entry *e)
 		holder_start(jobs_find(files.d, e->file.image.job), e->path.s);
 }
 
-static void on_thread_ended(struct ev_loop *loop, struct ev_async *w, int revents)
+static void on_phase_ended(void *unused, int r)
 {
-	pthread_join(files.thread, NULL);
+	if (r < 0) {
+		end_pass(r);
+		return;
+	}
 	if (files.phase == PASS_LISTING && files.error == 0 && files.count) {
 		for (size_t i = 0; i < files.count; i++)
 			judge(&files.entries[i]);
 		files.phase = PASS_ACTING;
-		start_phase();
+		disk_task_start(&files.task);
 		return;
 	}
 	for (size_t i = 0; i < files.count; i++)
@@ -200,7 +192,7 @@ static void begin_pass(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	files.begun++;
 	files.phase = PASS_LISTING;
-	start_phase();
+	disk_task_start(&files.task);
 }
 
 uint64_t parked_files_request_pass(void)
@@ -243,8 +235,7 @@ void parked_files_start(struct mosixd *d, const struct parked_files_owner *owner
 	(void)holders_watch(d->loop, on_holder_wanted); /* likewise */
 	files.d = d;
 	files.owner = owner;
-	ev_async_init(&files.thread_ended, on_thread_ended);
-	ev_async_start(d->loop, &files.thread_ended);
+	files.task = (struct disk_task){.loop = d->loop, .work = run_phase, .done = on_phase_ended};
 	timer_start(d->loop, &files.timer, begin_pass, NULL, 0.0, 0.0);
 }
 
@@ -252,10 +243,8 @@ void parked_files_stop(void)
 {
 	if (!files.d)
 		return;
-	if (files.phase != PASS_NONE)
-		pthread_join(files.thread, NULL);
+	(void)disk_task_wait(&files.task);
 	holders_unwatch(files.d->loop);
-	ev_async_stop(files.d->loop, &files.thread_ended);
 	ev_timer_stop(files.d->loop, &files.timer);
 	free(files.entries);
 	memset(&files, 0, sizeof(files));

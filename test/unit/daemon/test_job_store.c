@@ -76,7 +76,7 @@ static bool has_record(uint64_t job, const char *text)
 
 static void settle(void)
 {
-	while (mosixd.job_store->is_busy)
+	while (mosixd.job_store->batch)
 		ev_run(mosixd.loop, EVRUN_ONCE);
 }
 

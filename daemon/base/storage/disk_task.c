@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts and joins the thread of a task; see disk_task.h. */
+#include "daemon/base/storage/disk_task.h"
+
+#include <signal.h>
+
+static void *run_thread(void *arg)
+{
+	struct disk_task *t = arg;
+
+	t->result = t->work(t->arg);
+	ev_async_send(t->loop, &t->ended);
+	return NULL;
+}
+
+static void on_ended(struct ev_loop *loop, struct ev_async *w, int revents)
+{
+	struct disk_task *t = w->data;
+
+	t->done(t->arg, disk_task_wait(t));
+}
+
+void disk_task_start(struct disk_task *t)
+{
+	sigset_t all, before;
+	int r;
+
+	ev_async_init(&t->ended, on_ended);
+	t->ended.data = t;
+	ev_async_start(t->loop, &t->ended);
+	/* The thread blocks all signals, because the loop handles them. */
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	r = -pthread_create(&t->thread, NULL, run_thread, t);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	t->state = r < 0 ? DISK_TASK_FAILED : DISK_TASK_WORKING;
+	if (r < 0) {
+		t->result = r;
+		ev_async_send(t->loop, &t->ended);
+	}
+}
+
+int disk_task_wait(struct disk_task *t)
+{
+	if (t->state == DISK_TASK_WORKING)
+		pthread_join(t->thread, NULL);
+	t->state = DISK_TASK_IDLE;
+	ev_async_stop(t->loop, &t->ended);
+	return t->result;
+}
