@@ -23,8 +23,8 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "cli/queue_options.h"
-#include "cli/run/job_start.h"
+#include "cli/base/queue_options.h"
+#include "cli/run/deputy/job_start.h"
 #include "common/err.h"
 
 #define BATCH_LINES_MAX 10000000u

@@ -12,13 +12,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/base/capacity.h"
+#include "cli/base/daemon_client.h"
+#include "cli/base/node_list.h"
 #include "cli/batch/batch.h"
 #include "cli/batch/review.h"
 #include "cli/batch/submit.h"
-#include "cli/capacity.h"
-#include "cli/daemon_client.h"
-#include "cli/node_list.h"
-#include "cli/run/options.h"
+#include "cli/run/command/options.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

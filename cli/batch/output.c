@@ -13,9 +13,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/base/human.h"
 #include "cli/batch/batch.h"
 #include "cli/batch/output_dir.h"
-#include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

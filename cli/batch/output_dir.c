@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/ctl/waiting_jobs.h"
+#include "cli/base/waiting_jobs.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -11,8 +11,8 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "cli/base/daemon_client.h"
 #include "cli/batch/output_dir.h"
-#include "cli/daemon_client.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

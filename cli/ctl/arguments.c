@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "cli/ctl/ctl.h"
+#include "cli/ctl/core/ctl.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "cli/ctl/ctl.h"
-#include "cli/human.h"
+#include "cli/base/human.h"
+#include "cli/ctl/core/ctl.h"
 #include "common/cleanup.h"
 
 static struct {

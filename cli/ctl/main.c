@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/ctl/ctl.h"
+#include "cli/ctl/core/ctl.h"
 #include "common/version.h"
 
 #define GROUP(title) {.text = (title)}

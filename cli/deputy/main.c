@@ -20,7 +20,7 @@
 #include "cli/deputy/ties.h"
 #include "cli/make/recipe_line.h"
 #include "cli/run/deputy.h"
-#include "cli/run/open_file.h"
+#include "cli/run/user/open_file.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"

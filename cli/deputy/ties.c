@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/run/open_file.h"
-#include "cli/run/user_io.h"
+#include "cli/run/user/open_file.h"
+#include "cli/run/user/user_io.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
@@ -44,7 +44,7 @@ static bool has_name(int fd)
 	return readlink(fd_link(fd).s, &first, 1) < 0 || first == '/';
 }
 
-/* cli/run/user_descriptors.h finds further ties among the descriptors above 2. */
+/* cli/run/user/user_descriptors.h finds further ties among the descriptors above 2. */
 static bool is_tied_descriptor(int fd)
 {
 	const int flags = fcntl(fd, F_GETFL), access = flags & O_ACCMODE;

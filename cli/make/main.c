@@ -13,12 +13,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/daemon_client.h"
-#include "cli/human.h"
+#include "cli/base/daemon_client.h"
+#include "cli/base/human.h"
+#include "cli/base/node_list.h"
 #include "cli/make/environment.h"
-#include "cli/node_list.h"
-#include "cli/run/find_program.h"
-#include "cli/run/options.h"
+#include "cli/run/command/find_program.h"
+#include "cli/run/command/options.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/safe_text.h"

@@ -19,11 +19,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/daemon_client.h"
-#include "cli/human.h"
-#include "cli/node_list.h"
+#include "cli/base/daemon_client.h"
+#include "cli/base/human.h"
+#include "cli/base/node_list.h"
+#include "cli/run/deputy/job_start.h"
 #include "cli/run/family/proxy.h"
-#include "cli/run/job_start.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/clock.h"

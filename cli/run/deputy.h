@@ -20,13 +20,13 @@
 #include <stdint.h>
 #include <sys/signalfd.h>
 
-#include "cli/run/group_witness.h"
-#include "cli/run/input_peek.h"
-#include "cli/run/job_start.h"
-#include "cli/run/options.h"
-#include "cli/run/typed_ahead.h"
-#include "cli/run/user_descriptors.h"
-#include "cli/run/user_io.h"
+#include "cli/run/command/options.h"
+#include "cli/run/deputy/job_start.h"
+#include "cli/run/user/group_witness.h"
+#include "cli/run/user/input_peek.h"
+#include "cli/run/user/typed_ahead.h"
+#include "cli/run/user/user_descriptors.h"
+#include "cli/run/user/user_io.h"
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "job/link/endpoint.h"

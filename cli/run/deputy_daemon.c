@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/daemon_client.h"
+#include "cli/base/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

@@ -13,8 +13,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/daemon_client.h"
-#include "cli/node_list.h"
+#include "cli/base/daemon_client.h"
+#include "cli/base/node_list.h"
 #include "cli/run/family/relayed_output.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"

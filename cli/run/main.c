@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/run/advice/home_shm.h"
+#include "cli/run/advice/mount_edges.h"
 #include "cli/run/advice/warnings.h"
-#include "cli/run/checkpoint_files.h"
+#include "cli/run/command/checkpoint_files.h"
 #include "cli/run/deputy.h"
-#include "cli/run/home_shm.h"
-#include "cli/run/mount_edges.h"
 #include "cli/run/replicas.h"
 #include "cli/run/script/script_copy.h"
 #include "common/job_id.h"

@@ -6,7 +6,7 @@
 #ifndef MOSIX_CLI_RUN_REPLICAS_H
 #define MOSIX_CLI_RUN_REPLICAS_H
 
-#include "cli/run/options.h"
+#include "cli/run/command/options.h"
 
 /* Runs until a signal ends the service or its program keeps failing. Returns the exit status. */
 int replicas_run(const struct run_opts *opts);

@@ -9,10 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/base/human.h"
 #include "cli/ctl/check/judge.h"
-#include "cli/ctl/ctl.h"
-#include "cli/ctl/node_fields.h"
-#include "cli/human.h"
+#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/rows/node_fields.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/net/message.h"

@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cli/base/node_list.h"
 #include "cli/ctl/setup/setup.h"
-#include "cli/node_list.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/ctl/node_fields.h"
+#include "cli/ctl/rows/node_fields.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

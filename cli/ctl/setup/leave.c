@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "ckpt/process/program_paths.h"
-#include "cli/ctl/cluster_jobs.h"
-#include "cli/node_list.h"
+#include "cli/base/node_list.h"
+#include "cli/ctl/rows/cluster_jobs.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"

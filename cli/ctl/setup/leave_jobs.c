@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/ctl/node_fields.h"
-#include "cli/ctl/steering.h"
+#include "cli/ctl/control/steering.h"
+#include "cli/ctl/rows/node_fields.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/job_id.h"

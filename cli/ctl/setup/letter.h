@@ -6,7 +6,7 @@
 #ifndef MOSIX_CLI_CTL_SETUP_LETTER_H
 #define MOSIX_CLI_CTL_SETUP_LETTER_H
 
-#include "cli/ctl/ctl.h"
+#include "cli/ctl/core/ctl.h"
 #include "common/config/settings.h"
 #include "common/net/cluster_key.h"
 

@@ -9,7 +9,7 @@
 
 #include <netinet/in.h>
 
-#include "cli/ctl/ctl.h"
+#include "cli/ctl/core/ctl.h"
 #include "cli/ctl/setup/letter.h"
 #include "common/config/settings.h"
 #include "common/net/cluster_key.h"

@@ -12,8 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/base/human.h"
 #include "cli/ctl/setup/setup.h"
-#include "cli/human.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 

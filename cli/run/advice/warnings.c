@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/human.h"
+#include "cli/base/human.h"
 #include "cli/run/advice/pitfalls.h"
-#include "cli/run/find_program.h"
+#include "cli/run/command/find_program.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
 #include "common/fd.h"

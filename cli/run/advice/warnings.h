@@ -3,7 +3,7 @@
 #ifndef MOSIX_CLI_RUN_ADVICE_WARNINGS_H
 #define MOSIX_CLI_RUN_ADVICE_WARNINGS_H
 
-#include "cli/run/options.h"
+#include "cli/run/command/options.h"
 
 /* Call it before the job is submitted. @argv is that of main(), into which @o->argv points. */
 void warn_of_command(const struct run_opts *o, char *const *argv);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/run/find_program.h"
+#include "cli/run/command/find_program.h"
 #include "cli/run/script/script_list.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -6,7 +6,7 @@
 #ifndef MOSIX_CLI_RUN_SCRIPT_SCRIPT_COPY_H
 #define MOSIX_CLI_RUN_SCRIPT_SCRIPT_COPY_H
 
-#include "cli/run/options.h"
+#include "cli/run/command/options.h"
 #include "common/err.h"
 
 /* Makes the copy, and puts its path into o->argv. Returns 0, or a negative errno with @e set. */

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cli/run/find_program.h"
+#include "cli/run/command/find_program.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

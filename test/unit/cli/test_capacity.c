@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which CPUs mosixctl nproc counts. */
-#include "cli/capacity.h"
+#include "cli/base/capacity.h"
 #include "policy/balance/facts.h"
 #include "test/unit/harness.h"
 

@@ -2,7 +2,7 @@
 /* Tests requests to mosixd: replies, progress, errors, lost connections and malformed replies. */
 #include <pthread.h>
 
-#include "cli/daemon_client.h"
+#include "cli/base/daemon_client.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"

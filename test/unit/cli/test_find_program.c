@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/run/find_program.h"
+#include "cli/run/command/find_program.h"
 #include "common/array.h"
 #include "test/unit/harness.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the formatting of units, untrusted text and tables (cli/human.h, cli/table.h). */
-#include "cli/human.h"
-#include "cli/table.h"
+/* Tests the formatting of units, untrusted text and tables (cli/base/human.h, cli/base/table.h). */
+#include "cli/base/human.h"
+#include "cli/base/table.h"
 #include "common/cleanup.h"
 #include "test/unit/harness.h"
 

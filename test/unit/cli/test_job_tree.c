@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the order in which the members of families are listed. */
-#include "cli/ctl/job_tree.h"
+#include "cli/ctl/rows/job_tree.h"
 #include "test/unit/harness.h"
 
 /* Each letter of @jobs is a job. @parents has its root at the same place, or '-'. */

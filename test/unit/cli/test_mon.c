@@ -2,8 +2,8 @@
 /* Tests the drawing and the keys of mosixctl mon, mostly with 2, 8 and 200 nodes. */
 #include <locale.h>
 
-#include "cli/screen/mon.h"
-#include "cli/screen/screen.h"
+#include "cli/ctl/screen/mon.h"
+#include "cli/ctl/screen/screen.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"

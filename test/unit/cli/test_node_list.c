@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the parsing of node lists, and that each error names the invalid element. */
-#include "cli/node_list.h"
+#include "cli/base/node_list.h"
 #include "common/cleanup.h"
 #include "test/unit/harness.h"
 

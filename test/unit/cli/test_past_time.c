@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the times of --since and --until (cli/ctl/past/past_time.h). */
-#include "cli/ctl/past/past_time.h"
+/* Tests the times of --since and --until (cli/ctl/show/past_time.h). */
+#include "cli/ctl/show/past_time.h"
 #include "common/array.h"
 #include "test/unit/harness.h"
 

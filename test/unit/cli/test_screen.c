@@ -2,7 +2,7 @@
 /* Tests how screen_key() reads the terminal. The test replaces wgetch() by a stub. */
 #include <curses.h>
 
-#include "cli/screen/screen.h"
+#include "cli/ctl/screen/screen.h"
 #include "test/unit/harness.h"
 
 int wgetch(WINDOW *w)

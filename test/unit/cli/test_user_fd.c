@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tests that the deputy reads and writes shared descriptors without blocking and without changing
- * their flags (cli/run/user_fd.h).
+ * their flags (cli/run/user/user_fd.h).
  */
 #include <poll.h>
 #include <pty.h>
@@ -10,7 +10,7 @@
 #include <sys/time.h>
 #include <termios.h>
 
-#include "cli/run/user_fd.h"
+#include "cli/run/user/user_fd.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "test/unit/harness.h"

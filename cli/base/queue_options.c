@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Parses the options for the queue; see queue_options.h. */
+#include "cli/base/queue_options.h"
+
+#include <errno.h>
+
+#include "cli/base/typed_list.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/config/quantity.h"
+#include "common/job_id.h"
+#include "common/number.h"
+#include "policy/queue/wish.h"
+
+enum { OPT_CPUS = 512, OPT_PRIORITY, OPT_AFTER, OPT_TIME_LIMIT, OPT_ON_END };
+
+static const struct argp_option options[] = {
+	{"memory", 'm', "SIZE", 0, "memory that the job will need (in MiB, or with K, M, G or T)",
+	 0},
+	{"time-limit", OPT_TIME_LIMIT, "TIME", 0,
+	 "end the job when it has run this long, like 90m or 1:30:00", 0},
+	{"on-end", OPT_ON_END, "COMMAND", 0, "run this shell command when the job ends or is lost",
+	 0},
+	{NULL, 0, NULL, 0, "The queue:", QUEUE_OPTIONS_GROUP},
+	{"queue", 'q', NULL, 0, "wait until a node has the job's CPUs and memory free", 0},
+	{"cpus", OPT_CPUS, "N", 0, "CPUs that the job will need (default: 1)", 0},
+	{"priority", OPT_PRIORITY, "N", 0, "from -100 to 100; your highest goes first (default: 0)",
+	 0},
+	{"after", OPT_AFTER, "JOBS", 0, "wait until these jobs have succeeded, like 1.17,1.18", 0},
+	{0},
+};
+
+bool queue_priority_parse(const char *text, int32_t *ret)
+{
+	const bool negative = *text == '-';
+	const int64_t n = number_parse(text + (negative || *text == '+'), 0, PRIORITY_MAX);
+
+	if (n < 0)
+		return false;
+	*ret = (int32_t)(negative ? -n : n);
+	return true;
+}
+
+/* Parses a size in bytes. A number without a suffix means MiB, as in the classic mosrun. */
+static uint64_t parse_size(struct argp_state *state, const char *text)
+{
+	double mib = 0;
+
+	if (!quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib))
+		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 2G", text);
+	return (uint64_t)(mib * (1 << 20));
+}
+
+/* Returns the seconds of a time in one of Slurm's forms, or 0. */
+static double clock_time_seconds(const char *text)
+{
+	static const struct {
+		const char *separators;
+		uint32_t units_s[4];
+	} forms[] = {
+		{":", {60, 1}},
+		{"::", {3600, 60, 1}},
+		{"-", {86400, 3600}},
+		{"-:", {86400, 3600, 60}},
+		{"-::", {86400, 3600, 60, 1}},
+	};
+
+	for (size_t f = 0; f < ARRAY_SIZE(forms); f++) {
+		const char *p = text;
+		double seconds = 0;
+		uint64_t n;
+
+		for (size_t i = 0; number_take(&p, 10, &n) && *p == forms[f].separators[i]; i++) {
+			seconds += (double)n * forms[f].units_s[i];
+			if (!*p++)
+				return seconds;
+		}
+	}
+	return 0;
+}
+
+static uint32_t parse_time_limit(struct argp_state *state, const char *text)
+{
+	double seconds;
+
+	if (!quantity_parse(text, QUANTITY_SECONDS, 1, UINT32_MAX, &seconds))
+		seconds = clock_time_seconds(text);
+	if (seconds < 1 || seconds > UINT32_MAX)
+		argp_error(
+			state,
+			"'%s' is not a time of a second or more: write it like 90s, 2h or 1:30:00",
+			text);
+	if (number_parse_lax(text, 1, UINT32_MAX) > 0)
+		argp_failure(
+			state, 0, 0,
+			"the time limit %.0f means seconds, not minutes as in Slurm; write %.0fs "
+			"or %.0fm",
+			seconds, seconds, seconds);
+	return (uint32_t)seconds;
+}
+
+static uint32_t parse_cpus(struct argp_state *state, const char *text)
+{
+	const int64_t n = number_parse(text, 1, NEED_CPUS_MAX);
+
+	if (n < 0)
+		argp_error(state, "--cpus needs a number from 1 to %u, not '%s'", NEED_CPUS_MAX,
+			   text);
+	return (uint32_t)n;
+}
+
+/* An empty list is an error: it comes from a script that has failed to start the earlier job. */
+static void parse_after(struct argp_state *state, Mosix__QueueOptions *m, const char *list)
+{
+	_cleanup_free_ char *copy = strdup(list);
+	const size_t before = m->n_after;
+	char *rest = copy;
+
+	if (!copy)
+		argp_failure(state, argp_err_exit_status, ENOMEM, "--after");
+	for (const char *word; (word = typed_list_next(&rest));) {
+		if (!*word && (rest || m->n_after > before))
+			continue;
+		if (m->n_after == QUEUE_OPTIONS_AFTER_MAX)
+			argp_error(state, "--after takes %d jobs at most", QUEUE_OPTIONS_AFTER_MAX);
+		else if (jobid_parse(word, &m->after[m->n_after++]) < 0)
+			argp_error(state, "--after needs job numbers like 1.17, not '%.64s'", word);
+	}
+}
+
+static error_t parse_option(int key, char *arg, struct argp_state *state)
+{
+	struct queue_options *o = state->input;
+	Mosix__QueueOptions *m = &o->message;
+
+	switch (key) {
+	case ARGP_KEY_INIT:
+		mosix__queue_options__init(m);
+		m->after = o->after;
+		return 0;
+	case 'q':
+		o->queue = true;
+		return 0;
+	case 'm':
+		o->memory = parse_size(state, arg);
+		return 0;
+	case OPT_CPUS:
+		m->has_cpus = true;
+		m->cpus = parse_cpus(state, arg);
+		return 0;
+	case OPT_PRIORITY:
+		m->has_priority = true;
+		if (!queue_priority_parse(arg, &m->priority))
+			argp_error(state, "--priority needs a number from %d to %d, not '%s'",
+				   -PRIORITY_MAX, PRIORITY_MAX, arg);
+		return 0;
+	case OPT_AFTER:
+		parse_after(state, m, arg);
+		return 0;
+	case OPT_TIME_LIMIT:
+		o->time_limit = parse_time_limit(state, arg);
+		return 0;
+	case OPT_ON_END:
+		o->on_end = arg;
+		if (!*arg)
+			argp_error(state, "--on-end needs a command");
+		return 0;
+	case ARGP_KEY_END:
+		if (!o->queue && (m->has_cpus || m->has_priority || m->n_after))
+			argp_error(state, "--cpus, --priority and --after need --queue");
+		return 0;
+	default:
+		return ARGP_ERR_UNKNOWN;
+	}
+}
+
+static const struct argp argp = {.options = options, .parser = parse_option};
+
+const struct argp_child queue_options_children[] = {{.argp = &argp}, {0}};

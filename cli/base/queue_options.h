@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Parses the options for the queue, which mosix-run and mosix-batch share. */
+#ifndef MOSIX_CLI_BASE_QUEUE_OPTIONS_H
+#define MOSIX_CLI_BASE_QUEUE_OPTIONS_H
+
+#include <argp.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/mosix.pb-c.h"
+
+#define QUEUE_OPTIONS_AFTER_MAX 1000
+#define QUEUE_OPTIONS_RETRY_MAX 100
+#define QUEUE_OPTIONS_GROUP 1 /* in --help */
+
+struct queue_options {
+	bool queue; /* the parent parser may set it too, before ARGP_KEY_END */
+	Mosix__QueueOptions message;
+	uint64_t after[QUEUE_OPTIONS_AFTER_MAX]; /* for @message */
+	uint64_t memory;                         /* this and the rest: as in struct run_opts */
+	uint32_t time_limit;
+	const char *on_end;
+};
+
+/* The children of a parser. It must point child_inputs[0] to a zeroed struct queue_options. */
+extern const struct argp_child queue_options_children[];
+
+/* Returns false unless @text is a number from -PRIORITY_MAX to PRIORITY_MAX. */
+bool queue_priority_parse(const char *text, int32_t *ret);
+
+#endif

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The fields of a node that mosixctl status, nodes, top and mon show. */
+#ifndef MOSIX_CLI_CTL_ROWS_NODE_FIELDS_H
+#define MOSIX_CLI_CTL_ROWS_NODE_FIELDS_H
+
+#include <stdbool.h>
+
+#include "cli/base/table.h"
+#include "proto/mosix.pb-c.h"
+
+/* Return the node's information and load, or empty messages if unknown; never NULL. */
+const Mosix__NodeInfo *node_info_of(const Mosix__NodeRow *row);
+const Mosix__Load *node_load_of(const Mosix__NodeRow *row);
+/* Returns the node's version of MOSIX, or NULL if it is not known. */
+const char *node_version_of(const Mosix__NodeRow *row);
+
+/* True if the node is alive or suspected, so that its numbers are meaningful. */
+bool node_is_present(const Mosix__NodeRow *row);
+/*
+ * Returns "alive", "suspect", "dead", "left", "unknown", or "unlinked" for a live node to which
+ * this node has no link.
+ */
+const char *node_state_text(const Mosix__NodeRow *row);
+/* Formats the node's flags and its problem, like "draining, no moves; PROBLEM". */
+const char *node_notes(const Mosix__NodeRow *row, char *buf, size_t size);
+/* Returns the name of a bit of enum node_flag, or NULL beyond the last one. */
+const char *node_flag_name(unsigned int bit);
+/* Returns the CPUs that the node may use, in thousandths. */
+uint32_t node_cpus(const Mosix__NodeRow *row);
+uint64_t node_memory(const Mosix__NodeRow *row);
+
+/* Returns the node's state or, for a live node with flags, "draining" or else its first flag. */
+const char *node_short_state(const Mosix__NodeRow *row);
+
+/* Returns a table of all @nodes, or NULL when out of memory. */
+struct table *node_table(const Mosix__Reply *nodes, bool version_column);
+/*
+ * Returns the columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. The
+ * versions go first if they are all the same, and otherwise stay.
+ */
+const char *const *node_spare_columns(const Mosix__Reply *nodes);
+#define NODE_NOTES_ROOM 20
+
+#endif

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Reads and writes the user's descriptors without blocking and without setting O_NONBLOCK on them;
+ * see user_fd.h.
+ */
+#include "cli/run/user/user_fd.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "common/fd.h"
+
+/* A terminal with room for one byte may block on a whole line. */
+#define SMALL_WRITE 512
+
+/*
+ * Reopens @u to get a private open file description, whose flags affect nobody else. Fails for
+ * another user's terminal (su) and for a FIFO without a reader.
+ */
+static bool open_own(struct ufd *u)
+{
+	const int fd = fd_reopen(u->fd, (u->write ? O_WRONLY : O_RDONLY) | O_NONBLOCK | O_NOCTTY);
+
+	if (fd < 0)
+		return false;
+	u->io_fd = fd;
+	u->way = UFD_OWN;
+	return true;
+}
+
+void ufd_init(struct ufd *ret, int fd, bool write)
+{
+	struct ufd u = {.fd = fd, .io_fd = fd, .way = UFD_SMALL, .write = write};
+	struct stat st;
+
+	if (fstat(fd, &st) < 0) {
+		*ret = UFD_NULL;
+		return;
+	}
+	if (S_ISREG(st.st_mode)) {
+		u.way = UFD_PLAIN;
+		u.start_offset = lseek(fd, 0, SEEK_CUR);
+		u.seekable = u.start_offset >= 0;
+	} else if (S_ISFIFO(st.st_mode) || S_ISSOCK(st.st_mode)) {
+		u.way = UFD_NOWAIT;
+		u.is_pipe = S_ISFIFO(st.st_mode);
+	} else if (S_ISCHR(st.st_mode) && isatty(fd)) {
+		/* Reopen only terminals: opening another device may have side effects. */
+		open_own(&u);
+	}
+	*ret = u;
+}
+
+void ufd_close(struct ufd *u)
+{
+	int null;
+
+	if (u->io_fd != u->fd)
+		fd_close(u->io_fd);
+	if (u->fd >= 0) {
+		null = open("/dev/null", O_RDWR | O_CLOEXEC);
+		if (null < 0 || dup2(null, u->fd) < 0)
+			close(u->fd);
+		fd_close(null);
+	}
+	*u = UFD_NULL;
+}
+
+static ssize_t transfer(struct ufd *u, void *buf, size_t len)
+{
+	struct iovec v = {.iov_base = buf, .iov_len = len};
+	ssize_t n;
+
+	if (u->way == UFD_NOWAIT) {
+		n = u->write ? pwritev2(u->io_fd, &v, 1, -1, RWF_NOWAIT)
+			     : preadv2(u->io_fd, &v, 1, -1, RWF_NOWAIT);
+		if (n >= 0 || (errno != EOPNOTSUPP && errno != EINVAL))
+			return n;
+		/* This FIFO does not support RWF_NOWAIT. */
+		if (!open_own(u))
+			u->way = UFD_SMALL;
+		/* Report EAGAIN: the new method may block unless poll() comes first. */
+		errno = EAGAIN;
+		return -1;
+	}
+	if (u->way == UFD_SMALL && u->write)
+		len = MIN(len, u->is_pipe ? PIPE_BUF : SMALL_WRITE);
+	return u->write ? write(u->io_fd, buf, len) : read(u->io_fd, buf, len);
+}
+
+static ssize_t result_or_errno(ssize_t n)
+{
+	if (n >= 0)
+		return n;
+	return errno == EINTR ? -EAGAIN : -errno;
+}
+
+ssize_t ufd_read(struct ufd *u, void *buf, size_t len)
+{
+	return result_or_errno(transfer(u, buf, len));
+}
+
+ssize_t ufd_write(struct ufd *u, const void *buf, size_t len)
+{
+	return result_or_errno(transfer(u, (void *)buf, len));
+}
+
+void ufd_give_back(const struct ufd *u, off_t got, off_t used)
+{
+	if (!u->seekable || used > got)
+		return;
+	if (lseek(u->fd, 0, SEEK_CUR) == u->start_offset + got)
+		lseek(u->fd, u->start_offset + used, SEEK_SET);
+}
