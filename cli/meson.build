@@ -72,7 +72,8 @@ if static_protobuf.found() and not sanitized and not fuzzing
   }
 endif
 
-mosix_run = executable('mosix-run', 'run/main.c', 'run/command/checkpoint_files.c', 'run/command/options.c', 'run/replicas.c',
+mosix_run = executable('mosix-run',
+  'run/command/checkpoint_files.c', 'run/command/options.c', 'run/main.c', 'run/replicas.c',
   include_directories: root_inc,
   kwargs: deputy_linkage,
   install: true,
@@ -81,7 +82,6 @@ mosix_run = executable('mosix-run', 'run/main.c', 'run/command/checkpoint_files.
 dep_jansson = dependency('jansson', version: '>= 2.10').as_system()
 dep_curses = dependency('ncursesw', version: '>= 6').as_system()
 lib_ctl = static_library('ctl',
-  'ctl/arguments.c',
   'ctl/check/check.c',
   'ctl/check/cpus.c',
   'ctl/check/firewall.c',
@@ -94,9 +94,10 @@ lib_ctl = static_library('ctl',
   'ctl/control/steering.c',
   'ctl/control/wait.c',
   'ctl/core/async_client.c',
+  'ctl/core/errors.c',
+  'ctl/core/output.c',
   'ctl/core/progress.c',
   'ctl/core/requests.c',
-  'ctl/help.c',
   'ctl/rows/cluster_jobs.c',
   'ctl/rows/ended_jobs.c',
   'ctl/rows/job_choice.c',
@@ -139,7 +140,9 @@ lib_ctl = static_library('ctl',
 dep_ctl = declare_dependency(link_with: lib_ctl, include_directories: root_inc,
   dependencies: [dep_cli, dep_tls, dep_jansson, dep_curses, dep_policy, dep_ckpt])
 
-mosixctl = executable('mosixctl', 'ctl/main.c', 'web/commands.c', 'web/server.c', 'ctl/show/web_command.c',
+mosixctl = executable('mosixctl',
+  'ctl/arguments.c', 'ctl/guess.c', 'ctl/help.c', 'ctl/main.c', 'ctl/show/web_command.c',
+  'web/commands.c', 'web/server.c',
   c_args: ['-DMOSIX_WEBDIR="@0@"'.format(webdir)],
   include_directories: root_inc,
   dependencies: [dep_ctl, dependency('libmicrohttpd', version: '>= 1.0').as_system()],

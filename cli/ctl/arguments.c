@@ -4,11 +4,15 @@
  * name, and prints them for --help. One table lists all options; each subcommand names those that
  * it accepts.
  */
+#include "cli/ctl/arguments.h"
+
 #include <ctype.h>
 #include <stddef.h>
 #include <string.h>
 
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/guess.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 

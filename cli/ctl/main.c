@@ -7,12 +7,22 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/arguments.h"
+#include "cli/ctl/check/check.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/guess.h"
+#include "cli/ctl/help.h"
+#include "cli/ctl/screen/commands.h"
+#include "cli/ctl/setup/commands.h"
+#include "cli/ctl/show/commands.h"
 #include "common/version.h"
 
 #define GROUP(title) {.text = (title)}
 
-const struct subcommand ctl_subcommands[] = {
+static int ctl_help(struct ctl *ctl);
+
+static const struct subcommand subcommands[] = {
 	GROUP("Show the cluster"),
 	{"status", ctl_status, "j", "", "show this node's daemon, load and jobs",
 	 "Shows this node's daemon, load, memory and number of jobs.", NULL},
@@ -182,6 +192,43 @@ const struct subcommand ctl_subcommands[] = {
 	{0},
 };
 
+static const struct subcommand *find_subcommand(const char *name)
+{
+	for (const struct subcommand *s = subcommands; s->text; s++)
+		if (s->name && !strcmp(s->name, name))
+			return s;
+	return NULL;
+}
+
+static int unknown_command(const char *name)
+{
+	struct guess g = {.word = name};
+
+	for (const struct subcommand *s = subcommands; s->text; s++)
+		if (s->name)
+			guess_try(&g, s->name);
+	if (g.best)
+		return ctl_usage("there is no command '%s'; did you mean '%s'?", name, g.best);
+	return ctl_usage("there is no command '%s'", name);
+}
+
+static int ctl_help(struct ctl *ctl)
+{
+	const struct subcommand *sub;
+
+	if (ctl->argc > 1)
+		return ctl_usage("help explains one command at a time");
+	if (!ctl->argc) {
+		help_print_list(stdout, subcommands);
+		return CTL_OK;
+	}
+	sub = find_subcommand(ctl->argv[0]);
+	if (!sub)
+		return unknown_command(ctl->argv[0]);
+	help_print_command(stdout, sub);
+	return CTL_OK;
+}
+
 static bool is_help(const char *arg)
 {
 	return !strcmp(arg, "--help") || !strcmp(arg, "-?");
@@ -197,15 +244,15 @@ static bool asks_for_help(int argc, char **argv)
 
 static int run_subcommand(int argc, char **argv)
 {
-	const struct subcommand *sub = ctl_find_subcommand(argv[0]);
+	const struct subcommand *sub = find_subcommand(argv[0]);
 	struct ctl ctl = {.argv = argv};
 	int status;
 
-	ctl_set_error_context(sub, ctl_asks_for_json(sub, argc - 1, argv + 1));
+	ctl_set_error_context(sub ? sub->name : NULL, ctl_asks_for_json(sub, argc - 1, argv + 1));
 	if (!sub)
-		return ctl_unknown_command(argv[0]);
+		return unknown_command(argv[0]);
 	if (asks_for_help(argc - 1, argv + 1)) {
-		ctl_print_help(stdout, sub);
+		help_print_command(stdout, sub);
 		return CTL_OK;
 	}
 	/* The other arguments are collected at the front of the same array, so they always fit. */
@@ -220,7 +267,7 @@ static int run_subcommand(int argc, char **argv)
 static int run_command_line(int argc, char **argv)
 {
 	if (argc < 2) {
-		ctl_print_help(stderr, NULL);
+		help_print_list(stderr, subcommands);
 		return CTL_USAGE;
 	}
 	if (!strcmp(argv[1], "--version") || !strcmp(argv[1], "-V")) {
@@ -228,7 +275,7 @@ static int run_command_line(int argc, char **argv)
 		return CTL_OK;
 	}
 	if (is_help(argv[1]) || !strcmp(argv[1], "-h")) {
-		ctl_print_help(stdout, NULL);
+		help_print_list(stdout, subcommands);
 		return CTL_OK;
 	}
 	return run_subcommand(argc - 1, argv + 1);

@@ -4,6 +4,8 @@
  * and prints the problems and hints that it finds. mosixctl init and join run the same check at
  * their end.
  */
+#include "cli/ctl/check/check.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -11,7 +13,9 @@
 
 #include "cli/base/human.h"
 #include "cli/ctl/check/judge.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/node_fields.h"
 #include "common/cleanup.h"
 #include "common/clock.h"

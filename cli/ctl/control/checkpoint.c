@@ -7,7 +7,11 @@
 
 #include "cli/base/human.h"
 #include "cli/base/table.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/progress.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/job_fields.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"

@@ -3,7 +3,9 @@
 #include <signal.h>
 #include <string.h>
 
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/control/steering.h"
+#include "cli/ctl/core/errors.h"
 #include "common/number.h"
 
 /* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */

@@ -13,7 +13,11 @@
 
 #include "cli/base/human.h"
 #include "cli/base/queue_options.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/progress.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/job_choice.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"

@@ -8,6 +8,10 @@
 #include <unistd.h>
 
 #include "cli/base/waiting_jobs.h"
+#include "cli/ctl/control/commands.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/ended_jobs.h"
 #include "cli/ctl/rows/job_choice.h"
 #include "common/cleanup.h"

@@ -3,6 +3,8 @@
  * Draws mosixctl's progress line. Also waits for the end of migrate or checkpoint, and cancels the
  * request on ^C.
  */
+#include "cli/ctl/core/progress.h"
+
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -10,7 +12,9 @@
 
 #include "cli/base/human.h"
 #include "cli/ctl/core/async_client.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

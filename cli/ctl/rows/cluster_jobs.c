@@ -11,6 +11,9 @@
 
 #include "cli/base/daemon_client.h"
 #include "cli/base/waiting_jobs.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"

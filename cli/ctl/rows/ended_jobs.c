@@ -11,6 +11,9 @@
 
 #include "cli/base/human.h"
 #include "cli/base/table.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/cluster_jobs.h"
 #include "cli/ctl/rows/job_choice.h"
 #include "cli/ctl/rows/job_fields.h"

@@ -14,4 +14,7 @@ bool ended_has_problem(const Mosix__JobRow *row);
 const char *ended_notice_at(const Mosix__JobRow *row, size_t index);
 json_t *ended_notices_json(const Mosix__JobRow *row);
 
+/* Runs ps --ended. */
+int ctl_ps_ended(struct ctl *ctl);
+
 #endif

@@ -8,6 +8,8 @@
 
 #include "cli/base/node_list.h"
 #include "cli/base/waiting_jobs.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/requests.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/number.h"

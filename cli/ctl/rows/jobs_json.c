@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
 #include "cli/ctl/rows/job_fields.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"

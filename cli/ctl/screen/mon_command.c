@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include "cli/base/human.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/requests.h"
+#include "cli/ctl/screen/commands.h"
 #include "cli/ctl/screen/live_data.h"
 #include "cli/ctl/screen/screen.h"
 #include "common/cleanup.h"

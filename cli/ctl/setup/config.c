@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 
 #include "cli/base/human.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/setup/commands.h"
 #include "common/config/node_config.h"
 #include "common/config/settings.h"
 #include "common/net/cluster_key.h"

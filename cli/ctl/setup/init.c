@@ -9,6 +9,11 @@
 #include <string.h>
 
 #include "cli/base/node_list.h"
+#include "cli/ctl/check/check.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
+#include "cli/ctl/setup/commands.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"

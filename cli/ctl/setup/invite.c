@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/setup/commands.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 

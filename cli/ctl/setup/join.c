@@ -14,7 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/node_fields.h"
+#include "cli/ctl/setup/commands.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -12,6 +12,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -15,7 +15,10 @@
 
 #include "ckpt/process/program_paths.h"
 #include "cli/base/node_list.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/cluster_jobs.h"
+#include "cli/ctl/setup/commands.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"

@@ -13,6 +13,9 @@
 #include <unistd.h>
 
 #include "cli/ctl/control/steering.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/progress.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/node_fields.h"
 #include "common/cleanup.h"
 #include "common/clock.h"

@@ -14,6 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "cli/base/human.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
 #include "cli/ctl/setup/setup.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

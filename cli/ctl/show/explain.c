@@ -7,8 +7,11 @@
 #include <time.h>
 
 #include "cli/base/human.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/ended_jobs.h"
+#include "cli/ctl/show/commands.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "policy/balance/balance.h"

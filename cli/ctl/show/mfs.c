@@ -6,7 +6,10 @@
 
 #include "cli/base/human.h"
 #include "cli/base/table.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
+#include "cli/ctl/show/commands.h"
 #include "common/cleanup.h"
 #include "common/mount_point.h"
 #include "common/net/message.h"

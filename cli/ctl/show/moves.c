@@ -4,8 +4,12 @@
 #include <time.h>
 
 #include "cli/base/human.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/cluster_jobs.h"
 #include "cli/ctl/rows/job_fields.h"
+#include "cli/ctl/show/commands.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"

@@ -3,7 +3,10 @@
 #include <stdio.h>
 
 #include "cli/base/capacity.h"
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
+#include "cli/ctl/show/commands.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 

@@ -5,8 +5,12 @@
 
 #include "cli/base/human.h"
 #include "cli/base/table.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/cluster_jobs.h"
 #include "cli/ctl/rows/job_fields.h"
+#include "cli/ctl/show/commands.h"
 #include "cli/ctl/show/past_time.h"
 #include "common/array.h"
 #include "common/cleanup.h"

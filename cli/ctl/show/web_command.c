@@ -8,8 +8,11 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "cli/ctl/core/ctl.h"
+#include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
+#include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/job_fields.h"
+#include "cli/ctl/show/commands.h"
 #include "cli/web/server.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

@@ -8,9 +8,6 @@
 #include "common/fd.h"
 #include "test/unit/harness.h"
 
-/* The library needs this table, which only mosixctl's main.c defines. */
-const struct subcommand ctl_subcommands[] = {{0}};
-
 #define MARK "  # set by mosixctl"
 
 static char path[64];
