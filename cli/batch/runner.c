@@ -84,33 +84,33 @@ static int set_stdio(const struct batch *b, const struct batch_line *l)
 	return open_as(path, STDERR_FILENO, flags);
 }
 
-static int run_deputy(struct deputy *d, struct batch_report *report)
+static struct deputy_end run_deputy(struct deputy *d, struct batch_report *report)
 {
-	struct deputy_end end;
 	struct err e = {0};
-	int status;
+	const int status = deputy_start(d, &e);
+	struct deputy_result o = deputy_result(d);
+	struct deputy_end end;
 
-	status = deputy_start(d, &e);
-	report->job = d->waiting_job;
+	report->job = o.waiting_job;
 	/* Its user has killed the waiting job, so --retry must not bring it back. */
-	if (d->start_signal)
-		return deputy_end(&(struct deputy_end){.signal = (int)d->start_signal});
+	if (o.start_signal)
+		return (struct deputy_end){.signal = o.start_signal};
 	if (status) {
 		report->lost = true;
 		snprintf(report->text, sizeof(report->text), "%s", e.text);
-		return status;
+		return (struct deputy_end){.exit_status = status};
 	}
-	report->job = d->job;
+	report->job = o.job;
 	end = deputy_run(d);
-	report->lost = d->lost || d->own_error;
+	o = deputy_result(d);
+	report->lost = o.is_lost || o.own_error;
 	if (report->lost)
 		snprintf(report->text, sizeof(report->text), "%s",
-			 d->lost && d->error_text ? d->error_text : "its deputy failed");
-	else if (d->output_error)
+			 o.is_lost && o.text ? o.text : "its deputy failed");
+	else if (o.output_error)
 		snprintf(report->text, sizeof(report->text), "cannot write its output: %s",
-			 strerror(-d->output_error));
-	deputy_done(d);
-	return deputy_end(&end);
+			 strerror(-o.output_error));
+	return end;
 }
 
 static int run_line_in_child(const struct batch *b, const struct batch_line *l,
@@ -118,7 +118,8 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 {
 	char *argv[BATCH_ARGC + 1];
 	struct run_opts opts = batch_line_options(b, l, argv);
-	struct deputy d;
+	struct deputy_end end;
+	struct deputy *d;
 	int r = set_stdio(b, l);
 
 	if (r < 0) {
@@ -127,16 +128,17 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 			 strerror(-r));
 		return RUN_EXIT_FAILED;
 	}
-	deputy_init(&d, &opts);
-	d.awaits_daemon = b->has_had_daemon ? &report->awaits_daemon : NULL;
-	if (b->nodes.count) {
-		d.allowed.nodes = calloc(b->nodes.count, sizeof(*d.allowed.nodes));
-		if (!d.allowed.nodes)
-			return RUN_EXIT_FAILED;
-		memcpy(d.allowed.nodes, b->nodes.nodes, b->nodes.count * sizeof(*b->nodes.nodes));
-		d.allowed.count = b->nodes.count;
+	opts.allowed = b->nodes;
+	opts.awaits_daemon = b->has_had_daemon ? &report->awaits_daemon : NULL;
+	d = deputy_new(&opts);
+	if (!d) {
+		report->lost = true;
+		snprintf(report->text, sizeof(report->text), "cannot start a job: out of memory");
+		return RUN_EXIT_FAILED;
 	}
-	return run_deputy(&d, report);
+	end = run_deputy(d, report);
+	deputy_free(d);
+	return deputy_end(&end);
 }
 
 /* ------------------------------------------------------------------------ in the parent */

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -90,7 +91,7 @@ struct deputy_end after_split_run(void)
 	const struct run_automatic automatic = {.split = spec};
 	const struct run_opts opts = {.argv = &program_invocation_name, .automatic = &automatic};
 	struct deputy_end end = {.signal = SIGKILL};
-	struct deputy d;
+	struct deputy *d;
 	struct err e;
 
 	if (!spec) {
@@ -102,12 +103,15 @@ struct deputy_end after_split_run(void)
 	deputy_set_title(spec->name);
 	close_moved_files(spec);
 	stop_timers();
-	deputy_init(&d, &opts);
-	if (deputy_adopt(&d, &e) == 0)
-		end = deputy_run(&d);
+	d = deputy_new(&opts);
+	if (!d)
+		dprintf(STDERR_FILENO, "mosix-run: process %d is lost: out of memory\n",
+			(int)getpid());
+	else if (deputy_adopt(d, &e) == 0)
+		end = deputy_run(d);
 	else
-		deputy_say(&d, "%s is lost: %s", spec->name, e.text);
-	deputy_done(&d);
+		voice_say(deputy_voice(d), "%s is lost: %s", spec->name, e.text);
+	deputy_free(d);
 	return end;
 }
 

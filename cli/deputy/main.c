@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -142,15 +143,6 @@ static void report(struct deputy_report r)
 			     sizeof(to));
 }
 
-static uint64_t count_stream_bytes(const struct deputy *d)
-{
-	uint64_t bytes = 0;
-
-	for (unsigned int s = 0; s < endpoint_stream_end(d->ep); s++)
-		bytes += d->outputs[s] ? endpoint_delivered_total(d->ep, s) : d->inputs[s].read;
-	return bytes;
-}
-
 static struct run_automatic describe(const struct program *p)
 {
 	struct run_automatic a = {
@@ -165,7 +157,30 @@ static struct run_automatic describe(const struct program *p)
 	return a;
 }
 
-/* Returns false if the program has not begun. */
+/* This and the next return false if the program has not begun. */
+static bool serve_child(struct deputy *d, const char *name, struct deputy_end *ret)
+{
+	struct deputy_result o;
+	struct err e;
+
+	if (deputy_start(d, &e) == 0) {
+		*ret = deputy_run(d);
+		o = deputy_result(d);
+		report((struct deputy_report){o.was_pulled ? DEPUTY_PULLED : DEPUTY_ENDED,
+					      o.cpu_usec, o.stream_bytes});
+		return true;
+	}
+	o = deputy_result(d);
+	if (o.never_ran) {
+		if (o.was_refused)
+			report((struct deputy_report){.outcome = DEPUTY_STAYS});
+		return false;
+	}
+	voice_say(deputy_voice(d), "%s is lost: %s", name, e.text);
+	*ret = (struct deputy_end){.signal = SIGKILL};
+	return true;
+}
+
 static bool run_as_child(const struct program *p, struct deputy_end *ret)
 {
 	const struct run_automatic automatic = describe(p);
@@ -176,26 +191,14 @@ static bool run_as_child(const struct program *p, struct deputy_end *ret)
 				      .automatic = &automatic};
 	/* A compiler's temporary files need not cross the network. */
 	const bool has_own_tmp = make_line_compiles(p->argv) && !getenv("TMPDIR");
-	bool has_begun = true;
-	struct deputy d;
-	struct err e;
+	struct deputy *d;
+	bool has_begun;
 
 	if (has_own_tmp)
 		setenv("TMPDIR", OWN_SHM_IN_FAMILY, false);
-	deputy_init(&d, &opts);
-	if (deputy_start(&d, &e) == 0) {
-		*ret = deputy_run(&d);
-		report((struct deputy_report){d.pulled ? DEPUTY_PULLED : DEPUTY_ENDED, d.cpu_usec,
-					      count_stream_bytes(&d)});
-	} else if (d.never_ran) {
-		has_begun = false;
-		if (d.started)
-			report((struct deputy_report){.outcome = DEPUTY_STAYS});
-	} else {
-		deputy_say(&d, "%s is lost: %s", opts.name, e.text);
-		*ret = (struct deputy_end){.signal = SIGKILL};
-	}
-	deputy_done(&d);
+	d = deputy_new(&opts);
+	has_begun = d && serve_child(d, opts.name, ret);
+	deputy_free(d);
 	if (has_own_tmp)
 		unsetenv("TMPDIR");
 	return has_begun;

@@ -71,7 +71,7 @@ static bool is_shell_function(void)
 }
 
 /* Parses the list of allowed nodes, whose names mosix-make has already turned into numbers. */
-static int set_nodes(struct deputy *d, const char *text)
+static int parse_nodes(struct job_nodes *allowed, const char *text)
 {
 	size_t n = 1;
 
@@ -79,11 +79,11 @@ static int set_nodes(struct deputy *d, const char *text)
 		return 0;
 	for (const char *p = text; *p; p++)
 		n += *p == ',';
-	d->allowed.nodes = calloc(n, sizeof(*d->allowed.nodes));
-	if (!d->allowed.nodes)
+	allowed->nodes = calloc(n, sizeof(*allowed->nodes));
+	if (!allowed->nodes)
 		return -ENOMEM;
-	while (d->allowed.count < n) {
-		d->allowed.nodes[d->allowed.count++] = (uint32_t)number_after(text, "", 10);
+	while (allowed->count < n) {
+		allowed->nodes[allowed->count++] = (uint32_t)number_after(text, "", 10);
 		text += strcspn(text, ",") + 1;
 	}
 	return 0;
@@ -92,24 +92,27 @@ static int set_nodes(struct deputy *d, const char *text)
 /*
  * Returns the line's exit status, or a negative value if no job started and the line has not run.
  */
-static int run_job(struct deputy *d, const struct line *l)
+static int run_job(const struct run_opts *o)
 {
-	struct deputy_end end;
+	const int64_t begun_ms = clock_ms();
+	struct deputy *d = deputy_new(o);
+	struct deputy_end end = {0};
 	struct err e;
-	int status;
 
-	status = deputy_start(d, &e);
-	if (status && d->opts->verbose)
-		deputy_say(d, "%s", e.text);
-	if (status && !d->start_unknown && clock_ms() - d->path_down_at < RETRY_MS)
-		return -EAGAIN;
-	if (status) {
-		deputy_say(d, "%s", e.text);
-		return status;
+	if (!d)
+		return -ENOMEM;
+	end.exit_status = deputy_start(d, &e);
+	if (end.exit_status && o->verbose)
+		voice_say(deputy_voice(d), "%s", e.text);
+	if (!end.exit_status) {
+		deputy_set_title(o->argv[0]);
+		end = deputy_run(d);
+	} else if (!deputy_result(d).is_unknown && clock_ms() - begun_ms < RETRY_MS) {
+		end.exit_status = -EAGAIN;
+	} else {
+		voice_say(deputy_voice(d), "%s", e.text);
 	}
-	deputy_set_title(l->argv[0]);
-	end = deputy_run(d);
-	deputy_done(d);
+	deputy_free(d);
 	return deputy_end(&end);
 }
 
@@ -132,7 +135,6 @@ static int run_line_as_job(const struct line *l)
 	_cleanup_free_ char **changed = NULL;
 	char **before = environ;
 	char name[64];
-	struct deputy d;
 	int r;
 
 	make_line_name(l->argv, name, sizeof(name));
@@ -145,11 +147,10 @@ static int run_line_as_job(const struct line *l)
 	if (!changed || !nodes)
 		return -ENOMEM;
 	environ = changed;
-	deputy_init(&d, &opts);
-	r = set_nodes(&d, nodes);
+	r = parse_nodes(&opts.allowed, nodes);
 	if (r == 0)
-		r = run_job(&d, l);
-	deputy_done(&d);
+		r = run_job(&opts);
+	free(opts.allowed.nodes);
 	environ = before;
 	return r;
 }

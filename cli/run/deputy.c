@@ -1,69 +1,101 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The deputy's life: requests the job, runs the poll() loop, and ends as the job ended. See
- * deputy.h.
- */
+/* Joins the deputy's modules, runs the poll() loop, and ends as the job ended; see deputy.h. */
 #include "cli/run/deputy.h"
 
 #include <errno.h>
 #include <malloc.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/base/daemon_client.h"
 #include "cli/base/human.h"
-#include "cli/base/node_list.h"
-#include "cli/run/deputy/job_start.h"
+#include "cli/run/deputy/child_job.h"
+#include "cli/run/deputy/descriptors.h"
+#include "cli/run/deputy/start.h"
 #include "cli/run/family/proxy.h"
+#include "cli/run/user/signal_bit.h"
 #include "common/checkpoint_head.h"
-#include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
-#include "common/net/message.h"
 
 #define TICK_MS 250
-#define NOTICE_MS 1000
 #define HEAP_KEPT_BYTES (2 << 20)
-#define ACK_FLUSH_MS 1000
-/* How long to wait for a new daemon if the old one went away while it started the job. */
-#define AWAY_MS TEST_NUMBER("deputy/away-ms", 10000)
+/*
+ * After the user has killed the job, the deputy drops the remaining output if the reader takes none
+ * of it for this long.
+ */
+#define ABANDON_MS 2000
 
-void deputy_say(struct deputy *d, const char *fmt, ...)
+struct deputy {
+	const struct run_opts *opts;
+	struct voice voice;
+	struct user_io io;
+	struct user_descriptors descriptors;
+	struct endpoint *ep;
+
+	struct nodes *nodes;
+	struct connection *connection;
+	struct parking *parking;
+	struct home *home;
+	struct inputs *inputs;
+	struct outputs *outputs;
+	struct terminal *terminal;
+	struct job_control *job_control;
+	struct signals *signals;
+	struct child_job *child_job; /* NULL unless opts->automatic */
+
+	pid_t caller;  /* our parent at the start */
+	int parent_fd; /* a pidfd of @caller until that ends; else -1 */
+	bool is_start_unknown;
+	/* When the main process ended, with @main_status; 0 = not yet. Its output may follow. */
+	int64_t main_ended_ms;
+	int main_status;
+	int own_error; /* negative errno */
+};
+
+/* Returns false if memory is short. A _new() only keeps its arguments, so some may be NULL. */
+static bool make_modules(struct deputy *d)
 {
-	_cleanup_free_ char *safe = NULL;
-	va_list ap;
+	const struct run_opts *o = d->opts;
+	const struct voice *v = &d->voice;
 
-	/* Sanitise the text: parts of it may come from another node. */
-	va_start(ap, fmt);
-	safe = human_vsafe(fmt, ap);
-	va_end(ap);
-	if (safe)
-		dprintf(STDERR_FILENO, "%s: %s%s",
-			d->opts->message_prefix ? d->opts->message_prefix : "mosix-run", safe,
-			d->io.term.raw ? "\r\n" : "\n");
+	if (endpoint_new(&d->ep, ENDPOINT_DEPUTY) < 0)
+		return false;
+	d->nodes = nodes_new(o);
+	d->connection = connection_new(d->ep);
+	d->parking = parking_new(d->connection, v);
+	d->home = home_new((struct home_parts){o, v, &d->io.term, &d->descriptors, d->nodes,
+					       d->connection, d->parking});
+	d->inputs = inputs_new(o, v, &d->io, d->ep);
+	d->outputs = outputs_new(o, v, &d->io, &d->descriptors, d->ep);
+	d->terminal = terminal_new(v, &d->io, d->ep, d->connection, d->parking, o->automatic);
+	d->job_control = job_control_new((struct job_control_parts){
+		o, d->ep, d->connection, d->home, d->outputs, d->terminal});
+	d->signals = signals_new((struct signals_parts){o, d->ep, d->connection, d->parking,
+							d->home, d->terminal, d->job_control});
+	if (o->automatic)
+		d->child_job = child_job_new((struct child_job_parts){
+			v, d->ep, d->connection, d->inputs, d->outputs, d->terminal, d->signals});
+	return d->nodes && d->connection && d->parking && d->home && d->inputs && d->outputs &&
+	       d->terminal && d->job_control && d->signals && (d->child_job || !o->automatic);
 }
 
-void deputy_init(struct deputy *d, const struct run_opts *opts)
+struct deputy *deputy_new(const struct run_opts *opts)
 {
+	struct deputy *d = malloc(sizeof(*d));
+
+	if (!d)
+		return NULL;
 	*d = (struct deputy){.opts = opts,
-			     .sigfd = -1,
-			     .parent_fd = -1,
-			     .predecessor = -1,
-			     .never_ran = true,
-			     .leaves_keys = opts->automatic,
-			     .path_down_at = clock_ms(),
-			     .caller = getppid()};
+			     .voice = {opts->message_prefix, &d->io.term},
+			     .caller = getppid(),
+			     .parent_fd = -1};
 	if (opts->detach)
 		user_io_init_null(&d->io);
 	else if (opts->restore_head)
@@ -72,230 +104,203 @@ void deputy_init(struct deputy *d, const struct run_opts *opts)
 		user_io_init_like(&d->io, opts->automatic->split);
 	else
 		user_io_init(&d->io, !opts->no_terminal);
-	deputy_stream_init(d);
+	if (make_modules(d))
+		return d;
+	deputy_free(d);
+	return NULL;
 }
 
-void deputy_done(struct deputy *d)
+void deputy_free(struct deputy *d)
 {
+	if (!d)
+		return;
 	term_done(&d->io.term);
-	group_witness_stop(&d->witness);
-	for (size_t i = 0; i < LINK_STREAM_END; i++)
-		d->inputs[i].peek = input_peek_free(d->inputs[i].peek);
+	child_job_free(d->child_job);
+	signals_free(d->signals);
+	job_control_free(d->job_control);
+	terminal_free(d->terminal);
+	outputs_free(d->outputs);
+	inputs_free(d->inputs);
+	/* The user's file is back in place before mosixd sees us go. */
 	user_descriptors_done(&d->descriptors);
-	d->daemon = chan_free(d->daemon);
-	d->direct = chan_free(d->direct);
-	d->ep = endpoint_free(d->ep);
-	d->sigfd = fd_close(d->sigfd);
-	d->parent_fd = fd_close(d->parent_fd);
-	free(steal_ptr(d->error_text));
-	msg_free(steal_ptr(d->node_table));
-	free(steal_ptr(d->allowed.nodes));
+	home_free(d->home);
+	parking_free(d->parking);
+	connection_free(d->connection);
+	nodes_free(d->nodes);
+	endpoint_free(d->ep);
+	fd_close(d->parent_fd);
+	free(d);
 }
 
-static int start_failed(const struct deputy *d, struct err *e)
+const struct voice *deputy_voice(const struct deputy *d)
 {
-	uint32_t status = d->start_error < 256 ? d->start_error : RUN_EXIT_FAILED;
-
-	if (d->error_text && *d->error_text)
-		err_set(e, 0, "%s", d->error_text);
-	else
-		err_set(e, 0, "mosixd could not start %s", d->opts->argv[0]);
-	return (int)status;
+	return &d->voice;
 }
 
-/* Reconnects, to ask the next daemon whether it has the job. Returns false on timeout. */
-static bool wait_for_daemon(struct deputy *d, int64_t *until)
+struct deputy_result deputy_result(const struct deputy *d)
 {
-	if (!*until)
-		*until = clock_ms() + AWAY_MS;
-	d->daemon = chan_free(d->daemon);
-	while (!d->daemon && (clock_ms() < *until || d->opts->automatic || d->waiting_job)) {
-		poll(NULL, 0, TICK_MS);
-		deputy_signal_release_late(d);
-		deputy_daemon_redial(d);
-	}
-	return d->daemon;
+	const struct job_news *news = home_news(d->home);
+	const bool is_decided = news->answer == START_DECIDED;
+
+	return (struct deputy_result){
+		.job = connection_job(d->connection),
+		.waiting_job = news->waiting_job,
+		.was_refused = is_decided && news->start_status,
+		.is_unknown = d->is_start_unknown,
+		.never_ran = is_decided ? news->never_ran : !d->is_start_unknown,
+		.start_signal = (int)news->start_signal,
+		.is_lost = news->is_lost,
+		.was_pulled = news->was_pulled,
+		.text = news->text,
+		.own_error = d->own_error,
+		.output_error = outputs_error(d->outputs),
+		.cpu_usec = news->cpu_usec,
+		.stream_bytes = inputs_total_bytes(d->inputs) + outputs_total_bytes(d->outputs),
+	};
 }
 
-/*
- * Waits for JobStartResult. If a signal kills the deputy meanwhile, the job ends too. @until is 0
- * unless the job may exist already.
- */
-static int wait_started(struct deputy *d, int64_t until, struct err *e)
-{
-	while (!d->started && !d->turn) {
-		struct chan_frame f;
-		int r = d->daemon ? chan_recv(d->daemon, &f, TICK_MS) : -ENOTCONN;
+/* ------------------------------------------------------------------------------- the start */
 
-		if (r == -ETIMEDOUT) {
-			deputy_signal_release_late(d);
-			continue;
-		}
-		if (r >= 0) {
-			deputy_daemon_message(d, &f);
-			continue;
-		}
-		/* ECONNRESET means that the daemon closed the socket before it read the request. */
-		d->start_unknown = until || (r != -ECONNRESET && !chan_has_lost_output(d->daemon));
-		d->never_ran = !d->start_unknown;
-		if (d->never_ran && d->waiting_job) {
-			poll(NULL, 0, TICK_MS);
-			d->turn = TURN_DUE;
-			break;
-		}
-		/* A detached job has no deputy, so the next daemon cannot be asked. */
-		if (!d->start_unknown || d->opts->detach || !wait_for_daemon(d, &until)) {
-			err_set(e, -ECONNRESET, "mosixd went away while it started the job, %s",
-				d->never_ran ? "which has not begun; try again"
-					     : "which may have begun; see 'mosixctl ps'");
-			return RUN_EXIT_FAILED;
-		}
-	}
-	d->start_unknown = false;
-	return d->start_error ? start_failed(d, e) : 0;
+static struct start_parts start_parts(struct deputy *d)
+{
+	return (struct start_parts){d->opts,  &d->voice,     &d->io,  &d->descriptors,
+				    d->nodes, d->connection, d->home, d->signals};
 }
 
-static void say_start(struct deputy *d)
+static void on_started(struct deputy *d)
 {
+	const struct job_news *news = home_news(d->home);
+	const struct run_opts *o = d->opts;
 	char buf[16];
 
-	if (!d->node_table)
-		(void)client_ask_nodes(&d->node_table, NULL);
-	deputy_say(d, "job %s runs on %s", jobid_str(d->job).s,
-		   client_node_name(d->node_table, d->node, buf, sizeof(buf)));
-}
-
-/* Resolves the nodes of --on, the only option that costs a request before the start. */
-static int find_allowed(struct deputy *d, struct err *e)
-{
-	const struct run_opts *o = d->opts;
-	const Mosix__NodeRow *row;
-	int r;
-
-	if (!o->on || d->allowed.nodes)
-		return 0;
-	if (client_ask_nodes(&d->node_table, e) < 0)
-		return -EPROTO;
-	r = node_list_parse(o->on, d->node_table, &d->allowed.nodes, &d->allowed.count, e);
-	if (r < 0 || !o->node || !d->allowed.count)
-		return r;
-	row = node_find(d->node_table, o->node);
-	for (size_t i = 0; row && i < d->allowed.count; i++)
-		if (d->allowed.nodes[i] == row->node)
-			return 0;
-	return err_set(e, -EINVAL,
-		       row ? "node %s is not among those of --on %s"
-			   : "there is no node %s in this cluster (--on %s)",
-		       o->node, o->on);
-}
-
-static int request_job(struct deputy *d, struct err *e)
-{
-	struct run_opts opts = *d->opts;
-	int r;
-
-	opts.waiting_job = d->waiting_job;
-	while (client_connect(&d->daemon, e) < 0) {
-		if (d->awaits_daemon)
-			*d->awaits_daemon = true;
-		else if (!d->waiting_job)
-			return RUN_EXIT_CANNOT_RUN;
-		poll(NULL, 0, TICK_MS);
-	}
-	if (d->awaits_daemon)
-		*d->awaits_daemon = false;
-	if (find_allowed(d, e) < 0 || deputy_descriptors_find(d, e) < 0)
-		return RUN_EXIT_FAILED;
-	if (!d->opts->detach)
-		deputy_signal_hold(d);
-	r = endpoint_new(&d->ep, ENDPOINT_DEPUTY);
-	if (r < 0)
-		err_sys(e, r, "cannot start a job");
-	else
-		r = job_start_send(d->daemon, &opts, &d->allowed, &d->io, &d->descriptors, e);
-	if (r == -E2BIG)
-		return RUN_EXIT_CANNOT_RUN;
-	if (r < 0)
-		return RUN_EXIT_FAILED;
-	chan_write(d->daemon); /* so that the daemon works while we fork */
-	if (!d->opts->detach)
-		group_witness_start(&d->witness);
-	r = wait_started(d, 0, e);
-	if (!r && d->opts->verbose && d->started && !(opts.queue && opts.detach))
-		say_start(d);
-	return r;
-}
-
-/*
- * Undoes request_job(), and waits until the request has to be sent again. Signals act on the deputy
- * meanwhile. Returns 0, or an exit status with a message in @e.
- */
-static int wait_for_turn(struct deputy *d, bool tells_user, struct err *e)
-{
-	int r = deputy_descriptors_put_off(d);
-
-	if (r < 0) {
-		err_sys(e, r, "cannot open standard output again");
-		return RUN_EXIT_FAILED;
-	}
-	group_witness_stop(&d->witness);
-	d->ep = endpoint_free(d->ep);
-	sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
-	while (d->turn == TURN_AWAITED && !d->started) {
-		struct chan_frame f;
-
-		r = chan_recv(d->daemon, &f, tells_user ? NOTICE_MS : -1);
-		if (r >= 0)
-			deputy_daemon_message(d, &f);
-		else if (r != -ETIMEDOUT)
-			break;
-		else if (tells_user)
-			deputy_say(d, "job %s waits in the queue; 'mosixctl explain %s' says why",
-				   jobid_str(d->waiting_job).s, jobid_str(d->waiting_job).s);
-		tells_user = false;
-	}
-	d->turn = TURN_NONE;
-	d->daemon = chan_free(d->daemon);
-	d->io.background = term_exists(&d->io.term) && term_is_background(&d->io.term);
-	d->path_down_at = clock_ms();
-	return d->started ? start_failed(d, e) : 0;
+	descriptors_serve(&d->descriptors, o, &d->voice, d->inputs, d->outputs,
+			  news->has_descriptors);
+	if (!o->verbose || (o->queue && o->detach))
+		return;
+	nodes_learn_names(d->nodes);
+	voice_say(&d->voice, "job %s runs on %s", jobid_str(connection_job(d->connection)).s,
+		  nodes_name(d->nodes, news->node, buf, sizeof(buf)));
 }
 
 int deputy_start(struct deputy *d, struct err *e)
 {
-	bool tells_user = d->opts->queue && (d->opts->verbose || isatty(STDERR_FILENO));
-	int status;
+	const struct start_parts parts = start_parts(d);
+	const int status = start_request(&parts, &d->is_start_unknown, e);
 
-	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
-	status = request_job(d, e);
-	for (; !status && d->turn; tells_user = false) {
-		status = wait_for_turn(d, tells_user, e);
-		if (!status)
-			status = request_job(d, e);
-	}
-	if (status)
-		sigprocmask(SIG_SETMASK, &d->caller_mask, NULL);
+	if (!status)
+		on_started(d);
 	return status;
 }
 
 int deputy_adopt(struct deputy *d, struct err *e)
 {
-	const Mosix__JobSpec *spec = d->opts->automatic->split;
+	const struct start_parts parts = start_parts(d);
+	const int status = start_adopt(&parts, &d->is_start_unknown, e);
 
-	if (endpoint_new(&d->ep, ENDPOINT_DEPUTY) < 0 ||
-	    !user_descriptors_copy(&d->descriptors, spec)) {
-		err_set(e, 0, "out of memory");
-		return RUN_EXIT_FAILED;
-	}
-	d->caller = (pid_t)spec->parent_pid;
-	d->io.background = term_exists(&d->io.term) && spec->background;
-	sigprocmask(SIG_SETMASK, NULL, &d->caller_mask);
-	deputy_daemon_redial(d);
-	group_witness_start(&d->witness);
-	return wait_started(d, INT64_MAX, e);
+	d->caller = (pid_t)d->opts->automatic->split->parent_pid;
+	if (!status)
+		on_started(d);
+	return status;
 }
 
-/* ------------------------------------------------------------------------------ the loop */
+/* ------------------------------------------------------------ the guest's control messages */
+
+/* Ends the loop if @r, the result of a module, is an error. */
+static void check(struct deputy *d, int r)
+{
+	if (r >= 0 || d->own_error)
+		return;
+	if (r == -EMFILE)
+		voice_say(&d->voice, "a worker uses more pipes than it could take to another node; "
+				     "start fewer workers, or do not use --spread");
+	d->own_error = r;
+}
+
+/* Sends the signal that the job has meant for a process of this machine. */
+static int kill_for_job(struct deputy *d, uint32_t pid, int sig)
+{
+	int error = ESRCH;
+
+	if (d->child_job && !pid)
+		error = -signals_kill_group(d->signals, sig);
+	else if (d->child_job && (pid_t)pid < -1)
+		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
+	/* The job keeps its parent's PID, which a stranger may have once our caller is gone. */
+	if (pid > 0 && pid <= INT32_MAX && !proxies_have((pid_t)pid) &&
+	    ((pid_t)pid != d->caller || getppid() == d->caller))
+		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
+	return endpoint_control_put(d->ep, LINK_KILLED, (uint16_t)error, NULL, 0) < 0 ? -ENOBUFS
+										      : 0;
+}
+
+static void give_back_inputs(struct deputy *d)
+{
+	const struct job_news *news = home_news(d->home);
+
+	inputs_give_back(d->inputs, news->has_ended && !WIFSIGNALED(news->status),
+			 connection_is_heir(d->connection));
+}
+
+/* Ends this process as the job's first one has ended, and returns in a fork of it. */
+static void on_orphans(struct deputy *d, int status)
+{
+	if (!child_job_hand_over(d->child_job))
+		return;
+	give_back_inputs(d);
+	_exit(deputy_end(&(struct deputy_end){WEXITSTATUS(status),
+					      WIFSIGNALED(status) ? WTERMSIG(status) : 0}));
+}
+
+/* A message that may stop or end the deputy is confirmed first, any other after it has acted. */
+static void obey(struct deputy *d, const struct link_frame *f)
+{
+	const bool has_ended = home_news(d->home)->has_ended;
+	const int kind = f->kind, arg = f->arg;
+
+	if (kind == LINK_KILL)
+		check(d, kill_for_job(d, le_get32(f->data), arg));
+	else if (kind == LINK_OFFSET && arg == LINK_OUT)
+		outputs_note_offset(d->outputs, le_get64(f->data));
+	else if (kind == LINK_OFFSET)
+		inputs_note_offset(d->inputs, f->arg, le_get64(f->data));
+	else if (kind == LINK_KEYS)
+		terminal_note_unread(d->terminal, f);
+	else if (d->child_job)
+		check(d, child_job_obey(d->child_job, f));
+	endpoint_control_done(d->ep);
+
+	if (kind == LINK_STOPPED && !has_ended) {
+		job_control_on_stopped(d->job_control, arg);
+	} else if (kind == LINK_ORPHANS && d->child_job && !has_ended) {
+		on_orphans(d, arg);
+	} else if (kind == LINK_ENDED) {
+		signals_note_main_ended(d->signals);
+		d->main_ended_ms = clock_ms();
+		d->main_status = arg;
+	}
+}
+
+/* Handles the messages, and what has become due. Returns true if there was any work. */
+static bool run_control(struct deputy *d)
+{
+	struct link_frame f;
+	bool any = false;
+
+	job_control_note_progress(d->job_control);
+	signals_die_if_due(d->signals);
+	if (d->child_job)
+		child_job_post(d->child_job);
+	if (endpoint_control_is_finished(d->ep) && endpoint_is_flushed(d->ep, LINK_TTY_IN))
+		parking_note_delivered(d->parking);
+	while (endpoint_control_next(d->ep, &f) &&
+	       !(d->child_job && child_job_holds(d->child_job, &f))) {
+		obey(d, &f);
+		any = true;
+	}
+	return job_control_run_due(d->job_control) || any;
+}
+
+/* -------------------------------------------------------------------------------- the loop */
 
 static int64_t earlier(int64_t a, int64_t b)
 {
@@ -308,41 +313,34 @@ static int64_t retry_deadline(int64_t at, int64_t now)
 	return at && at <= now ? now + TICK_MS : at;
 }
 
+static int64_t abandon_deadline_ms(const struct deputy *d)
+{
+	return MAX(d->main_ended_ms, outputs_written_ms(d->outputs)) + ABANDON_MS;
+}
+
 /* Returns the milliseconds until the next deadline, or -1 if there is none. */
 static int poll_timeout(const struct deputy *d)
 {
 	int64_t now = clock_ms(), at = 0;
 	struct link_frame held;
 
-	/* See deputy_family_holds(). */
-	if (d->opts->automatic && endpoint_control_next(d->ep, &held))
-		at = now + (d->has_new_want ? 0 : TICK_MS);
-	if (!d->daemon)
-		at = earlier(at, d->redial_at);
-	at = earlier(at, d->stop_deadline);
-	at = earlier(at, d->kill_deadline);
-	at = earlier(at, d->last_words_until);
-	/* Poll the terminal: no signal tells a running process that it is in the foreground now. */
-	if (term_exists(&d->io.term) && !d->io.term.raw &&
-	    (d->io.background || (user_io_owns_keys(&d->io) && !d->leaves_keys)))
+	if (d->child_job && endpoint_control_next(d->ep, &held))
+		at = now + (child_job_has_new_want(d->child_job) ? 0 : TICK_MS);
+	at = earlier(at, connection_redial_ms(d->connection));
+	at = earlier(at, job_control_deadline_ms(d->job_control));
+	at = earlier(at, signals_deadline_ms(d->signals));
+	at = earlier(at, outputs_deadline_ms(d->outputs));
+	if (terminal_needs_updates(d->terminal))
 		at = earlier(at, now + TICK_MS);
-	at = earlier(at, retry_deadline(d->keyboard_check_at, now));
-	if (d->main_ended && d->forwarded_signals)
-		at = earlier(at, retry_deadline(d->output_at + DEPUTY_ABANDON_MS, now));
+	at = earlier(at, retry_deadline(terminal_keys_check_ms(d->terminal), now));
+	if (d->main_ended_ms && signals_forwarded(d->signals))
+		at = earlier(at, retry_deadline(abandon_deadline_ms(d), now));
 	if (!at)
 		return -1;
 	return at > now ? (int)(at - now) : 0;
 }
 
-enum {
-	SLOT_SIGNAL,
-	SLOT_PARENT,
-	SLOT_PROXIES,
-	SLOT_CONTROL,
-	SLOT_DIRECT,
-	SLOT_STREAMS,
-	SLOTS = SLOT_STREAMS + LINK_STREAM_END
-};
+enum { SLOT_SIGNAL, SLOT_PARENT, SLOT_PROXIES, SLOT_CONTROL, SLOT_DIRECT, SLOT_STREAMS };
 
 /*
  * Processes pending work until none is left. A received frame may end a stream or stop the deputy,
@@ -352,12 +350,13 @@ static void process_pending(struct deputy *d)
 {
 	bool again;
 
-	deputy_signal_update_terminal(d);
+	if (!home_news(d->home)->has_ended)
+		terminal_update(d->terminal);
 	do {
-		deputy_daemon_run(d);
-		deputy_input_settle(d);
-		again = deputy_stream_close_ended(d);
-		again |= deputy_signal_handle_stops(d);
+		home_exchange(d->home);
+		inputs_settle(d->inputs);
+		again = outputs_close_ended(d->outputs);
+		again |= run_control(d);
 	} while (again);
 }
 
@@ -375,73 +374,114 @@ static void follow_parent(struct deputy *d)
 	if (term_exists(&d->io.term))
 		(void)term_size(&d->io.term, &w);
 	if (endpoint_control_put(d->ep, LINK_WINSIZE, LINK_PARENT_ENDED, &w, sizeof(w)) < 0)
-		deputy_say(d, "cannot tell process %d that its parent has ended", (int)getpid());
+		voice_say(&d->voice, "cannot tell process %d that its parent has ended",
+			  (int)getpid());
+}
+
+static struct pollfd want_stream(struct deputy *d, unsigned int stream)
+{
+	const bool has_ended = home_news(d->home)->has_ended;
+
+	if (stream == LINK_TTY_IN)
+		return (struct pollfd){has_ended ? -1 : terminal_want_keys(d->terminal), POLLIN, 0};
+	if (link_is_input(stream))
+		return (struct pollfd){inputs_want(d->inputs, stream, has_ended), POLLIN, 0};
+	return (struct pollfd){outputs_want(d->outputs, stream), POLLOUT, 0};
+}
+
+static void serve_stream(struct deputy *d, unsigned int stream, short events)
+{
+	if (stream == LINK_TTY_IN) {
+		if (terminal_read_keys(d->terminal, events))
+			job_control_stop(d->job_control, SIGTSTP, true);
+	} else if (link_is_input(stream)) {
+		check(d, inputs_read(d->inputs, stream));
+	} else {
+		check(d, outputs_write(d->outputs, stream));
+	}
 }
 
 static void poll_once(struct deputy *d)
 {
-	struct pollfd p[SLOTS];
+	const unsigned int streams = endpoint_stream_end(d->ep);
+	struct pollfd p[SLOT_STREAMS + LINK_STREAM_END];
 
-	p[SLOT_SIGNAL] = (struct pollfd){.fd = d->sigfd, .events = POLLIN};
+	p[SLOT_SIGNAL] = (struct pollfd){.fd = signals_fd(d->signals), .events = POLLIN};
 	p[SLOT_PARENT] = (struct pollfd){.fd = d->parent_fd, .events = POLLIN};
 	p[SLOT_PROXIES] = (struct pollfd){.fd = proxies_fd(), .events = POLLIN};
-	p[SLOT_CONTROL] = client_pollfd(d->daemon);
-	p[SLOT_DIRECT] = client_pollfd(d->direct);
-	deputy_stream_want(d, p + SLOT_STREAMS);
-	if (poll(p, SLOT_STREAMS + endpoint_stream_end(d->ep), poll_timeout(d)) < 0) {
+	connection_want(d->connection, &p[SLOT_CONTROL], &p[SLOT_DIRECT]);
+	for (unsigned int s = 0; s < streams; s++)
+		p[SLOT_STREAMS + s] = want_stream(d, s);
+	if (poll(p, SLOT_STREAMS + streams, poll_timeout(d)) < 0) {
 		if (errno != EINTR)
 			d->own_error = -errno;
 		return;
 	}
-	d->has_new_want = false;
+	if (d->child_job)
+		child_job_note_poll(d->child_job);
 	if (p[SLOT_SIGNAL].revents)
-		deputy_signal_read(d);
+		signals_read(d->signals);
 	if (p[SLOT_PARENT].revents)
 		follow_parent(d);
 	if (p[SLOT_PROXIES].revents)
 		proxies_bury();
-	deputy_stream_transfer(d, p + SLOT_STREAMS);
-	if (!d->daemon && clock_ms() >= d->redial_at)
-		deputy_daemon_redial(d);
+	for (unsigned int s = 0; s < streams; s++)
+		if (p[SLOT_STREAMS + s].revents)
+			serve_stream(d, s, p[SLOT_STREAMS + s].revents);
+	if (!connection_daemon(d->connection) && clock_ms() >= connection_redial_ms(d->connection))
+		connection_redial(d->connection);
 	process_pending(d);
 }
 
-static bool is_finished(struct deputy *d)
+/* Returns true if the user killed the job by a signal and nobody reads its remaining output. */
+static bool is_abandoned(const struct deputy *d)
 {
-	if (d->own_error)
+	return d->main_ended_ms && WIFSIGNALED(d->main_status) && !outputs_are_idle(d->outputs) &&
+	       signals_forwarded(d->signals) & signal_bit(WTERMSIG(d->main_status)) &&
+	       clock_ms() >= abandon_deadline_ms(d);
+}
+
+static bool is_finished(const struct deputy *d)
+{
+	const struct job_news *news = home_news(d->home);
+
+	if (d->own_error || is_abandoned(d))
 		return true;
-	if (deputy_stream_is_abandoned(d))
-		return true;
-	if (!d->ended)
+	if (!news->has_ended)
 		return false;
 	/* A lost or parked job sends no more output: deliver only what has arrived. */
-	return d->lost || d->parking.is_parked ? deputy_stream_is_idle(d)
-					       : deputy_stream_is_delivered(d);
+	if (news->is_lost || parking_is_parked(d->parking))
+		return outputs_are_idle(d->outputs);
+	return outputs_are_delivered(d->outputs);
 }
+
+/* --------------------------------------------------------------------------------- the end */
 
 static struct deputy_end end_of_job(struct deputy *d)
 {
+	const struct job_news *news = home_news(d->home);
+	const struct jobid_text job = jobid_str(connection_job(d->connection));
 	struct deputy_end end = {.exit_status = RUN_EXIT_FAILED};
-	int status = (int)(d->ended ? d->status : d->main_status);
+	int status = news->has_ended ? (int)news->status : d->main_status;
 
-	if (d->ended && !d->lost && d->error_text)
-		deputy_say(d, "%s", d->error_text);
-	if (d->opts->reports_usage && d->max_rss)
-		deputy_say(d, "job %s has used %s of CPU time and at most %s of memory",
-			   jobid_str(d->job).s, human_usec(d->cpu_usec).s,
-			   human_bytes(d->max_rss).s);
+	if (news->has_ended && !news->is_lost && news->text)
+		voice_say(&d->voice, "%s", news->text);
+	if (d->opts->reports_usage && news->max_rss)
+		voice_say(&d->voice, "job %s has used %s of CPU time and at most %s of memory",
+			  job.s, human_usec(news->cpu_usec).s, human_bytes(news->max_rss).s);
 	if (d->own_error)
-		deputy_say(d, "cannot keep serving the job: %s", strerror(-d->own_error));
-	else if (d->lost)
-		deputy_say(d, "job %s is lost: %s", jobid_str(d->job).s,
-			   d->error_text ? d->error_text : "its node does not answer");
+		voice_say(&d->voice, "cannot keep serving the job: %s", strerror(-d->own_error));
+	else if (news->is_lost)
+		voice_say(&d->voice, "job %s is lost: %s", job.s,
+			  news->text ? news->text : "its node does not answer");
 	else if (WIFSIGNALED(status))
 		end.signal = WTERMSIG(status);
 	/* Lost output or doubled input turns success into failure. */
-	else if (WEXITSTATUS(status) || !(d->output_error || d->input_doubled))
+	else if (WEXITSTATUS(status) ||
+		 !(outputs_error(d->outputs) || inputs_have_failed(d->inputs)))
 		end.exit_status = WEXITSTATUS(status);
 	/* The parent knows nothing of MOSIX, and would take our status for the program's. */
-	if (d->opts->automatic && (d->own_error || d->lost))
+	if (d->opts->automatic && (d->own_error || news->is_lost))
 		end.signal = SIGKILL;
 	return end;
 }
@@ -453,7 +493,9 @@ struct deputy_end deputy_run(struct deputy *d)
 	/* The link frees a buffer whenever it runs empty. New pages each time would slow a pipe. */
 	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
 	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
-	d->own_error = deputy_signal_init(d);
+	d->own_error = signals_take(d->signals);
+	if (!d->own_error && term_exists(&d->io.term))
+		term_restore_on_crash(&d->io.term);
 	/* The caller of a restored job is not the one that it remembers. */
 	if (!d->opts->restore)
 		follow_parent(d);
@@ -462,42 +504,11 @@ struct deputy_end deputy_run(struct deputy *d)
 	while (!is_finished(d))
 		poll_once(d);
 
-	deputy_stream_leave_terminal(d);
-	deputy_descriptors_give_back(d);
+	terminal_give_back(d->terminal);
+	give_back_inputs(d);
+	outputs_give_back(d->outputs);
 	end = end_of_job(d);
-	if (d->ended && d->daemon) {
-		deputy_daemon_send_ack(d);
-		chan_flush(d->daemon, ACK_FLUSH_MS);
-	}
+	if (home_news(d->home)->has_ended)
+		connection_acknowledge_end(d->connection);
 	return end;
-}
-
-void deputy_set_title(const char *program)
-{
-	const char *slash = strrchr(program, '/');
-
-	prctl(PR_SET_NAME, slash ? slash + 1 : program);
-}
-
-/* Kills the deputy by @sig, without a core dump: the job has written its own. */
-static void die_without_core(int sig)
-{
-	struct rlimit none = {0};
-	sigset_t all;
-
-	setrlimit(RLIMIT_CORE, &none);
-	prctl(PR_SET_DUMPABLE, 0);
-	signal(sig, SIG_DFL);
-	sigfillset(&all);
-	sigdelset(&all, sig);
-	sigprocmask(SIG_SETMASK, &all, NULL);
-	raise(sig); /* the root's tether would send a kill() back to us */
-}
-
-int deputy_end(const struct deputy_end *end)
-{
-	if (!end->signal)
-		return end->exit_status;
-	die_without_core(end->signal);
-	return 128 + end->signal;
 }

@@ -18,35 +18,45 @@
 #include "common/system/kernel_version.h"
 #include "job/watcher/deputy_call.h"
 
-static int run_job(struct deputy *d)
+static int print_job_number(const struct deputy *d, const struct run_opts *o)
 {
-	struct deputy_end end;
-	struct err e = {0};
-	int status;
+	const struct jobid_text job = jobid_str(deputy_result(d).job);
 
-	status = deputy_start(d, &e);
-	if (d->start_signal)
-		return deputy_end(&(struct deputy_end){.signal = (int)d->start_signal});
-	if (status) {
-		deputy_say(d, "%s", e.text);
-		return status;
-	}
-	if (d->opts->detach) {
-		warn_of_lost_input(d->opts);
-		if (!d->opts->output && !d->opts->restore && !d->opts->queue &&
-		    isatty(STDERR_FILENO))
-			deputy_say(d,
-				   "the output of job %s is dropped; --output FILE would keep it",
-				   jobid_str(d->job).s);
-		if (printf("%s\n", jobid_str(d->job).s) > 0 && fflush(stdout) == 0)
-			return EXIT_SUCCESS;
-		deputy_say(d, "job %s runs, but cannot write its number to standard output: %s",
-			   jobid_str(d->job).s, strerror(errno));
+	warn_of_lost_input(o);
+	if (!o->output && !o->restore && !o->queue && isatty(STDERR_FILENO))
+		voice_say(deputy_voice(d),
+			  "the output of job %s is dropped; --output FILE would keep it", job.s);
+	if (printf("%s\n", job.s) > 0 && fflush(stdout) == 0)
+		return EXIT_SUCCESS;
+	voice_say(deputy_voice(d),
+		  "job %s runs, but cannot write its number to standard output: %s", job.s,
+		  strerror(errno));
+	return RUN_EXIT_FAILED;
+}
+
+static int run_job(const struct run_opts *o)
+{
+	struct deputy *d = deputy_new(o);
+	struct deputy_end end = {0};
+	struct err e = {0};
+
+	if (!d) {
+		fputs("mosix-run: cannot start a job: out of memory\n", stderr);
 		return RUN_EXIT_FAILED;
 	}
-	deputy_set_title(d->opts->argv[0]);
-	end = deputy_run(d);
-	deputy_done(d);
+	end.exit_status = deputy_start(d, &e);
+	end.signal = deputy_result(d).start_signal;
+	if (end.signal)
+		return deputy_end(&end);
+	if (end.exit_status) {
+		voice_say(deputy_voice(d), "%s", e.text);
+	} else if (o->detach) {
+		end.exit_status = print_job_number(d, o);
+	} else {
+		deputy_set_title(o->argv[0]);
+		end = deputy_run(d);
+	}
+	deputy_free(d);
 	return deputy_end(&end);
 }
 
@@ -66,8 +76,6 @@ int main(int argc, char **argv)
 	static struct run_checkpoint checkpoint;
 	struct run_opts opts;
 	struct err e;
-	struct deputy d;
-	int status;
 
 	run_opts_parse(&opts, argc, argv);
 	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0 ||
@@ -89,8 +97,5 @@ int main(int argc, char **argv)
 			WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR);
 	if (opts.replicas)
 		return replicas_run(&opts);
-	deputy_init(&d, &opts);
-	status = run_job(&d);
-	deputy_done(&d);
-	return status;
+	return run_job(&opts);
 }

@@ -58,18 +58,20 @@ static void prepare_child(unsigned int index)
 
 static int run_replica(const struct run_opts *opts, struct replica *r)
 {
-	struct deputy_end end;
-	struct deputy d;
-	int status;
+	struct deputy *d = deputy_new(opts);
+	struct deputy_end end = {0};
 
-	deputy_init(&d, opts);
-	status = deputy_start(&d, &r->failure);
-	if (status)
-		return status;
-	r->job = d.job;
-	deputy_set_title(opts->argv[0]);
-	end = deputy_run(&d);
-	deputy_done(&d);
+	if (!d) {
+		err_sys(&r->failure, -ENOMEM, "cannot start a job");
+		return RUN_EXIT_FAILED;
+	}
+	end.exit_status = deputy_start(d, &r->failure);
+	if (!end.exit_status) {
+		r->job = deputy_result(d).job;
+		deputy_set_title(opts->argv[0]);
+		end = deputy_run(d);
+	}
+	deputy_free(d);
 	return deputy_end(&end);
 }
 

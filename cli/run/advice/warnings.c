@@ -4,15 +4,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/base/human.h"
 #include "cli/run/advice/pitfalls.h"
 #include "cli/run/command/find_program.h"
+#include "cli/run/user/voice.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
 #include "common/fd.h"
@@ -21,17 +20,7 @@
 
 #define SCRIPT_MAX_BYTES (32u << 10)
 
-__attribute__((format(printf, 1, 2))) static void say(const char *fmt, ...)
-{
-	_cleanup_free_ char *safe = NULL;
-	va_list ap;
-
-	va_start(ap, fmt);
-	safe = human_vsafe(fmt, ap);
-	va_end(ap);
-	if (safe)
-		dprintf(STDERR_FILENO, "mosix-run: %s\n", safe);
-}
+static const struct voice voice;
 
 /* Elsewhere some of our flags take a value. Here that value becomes the program. */
 static void warn_of_value_as_program(const struct run_opts *o)
@@ -52,7 +41,7 @@ static void warn_of_value_as_program(const struct run_opts *o)
 	else
 		return;
 	if (pitfall_in_program(word, &e))
-		say("'%s' is taken for the program: %s", word, advice);
+		voice_say(&voice, "'%s' is taken for the program: %s", word, advice);
 }
 
 static void warn_of_interpreter(const char *path, const char *text)
@@ -67,12 +56,15 @@ static void warn_of_interpreter(const char *path, const char *text)
 	text += strspn(text, " \t");
 	name = strndup(text, strcspn(text, " \t\n"));
 	if (mark)
-		say("%s begins with a byte-order mark, which hides its '#!'; save it without",
-		    path);
+		voice_say(&voice,
+			  "%s begins with a byte-order mark, which hides its '#!'; save it without",
+			  path);
 	else if (text[strcspn(text, "\r\n")] == '\r')
-		say("the lines of %s end in CR, which spoils its '#!'; save it with LF only", path);
+		voice_say(&voice,
+			  "the lines of %s end in CR, which spoils its '#!'; save it with LF only",
+			  path);
 	else if (name && *name == '/' && pitfall_in_program(name, &e))
-		say("%s (the interpreter of %s)", e.text, path);
+		voice_say(&voice, "%s (the interpreter of %s)", e.text, path);
 }
 
 static void warn_of_script(const char *path, bool is_executed)
@@ -94,11 +86,12 @@ static void warn_of_script(const char *path, bool is_executed)
 		mark = pitfall_directive(line);
 	}
 	if (mark)
-		say("MOSIX ignores the %s lines of %s; use options such as --cpus, --memory, "
-		    "--time-limit and --output",
-		    mark, path);
+		voice_say(&voice,
+			  "MOSIX ignores the %s lines of %s; use options such as --cpus, --memory, "
+			  "--time-limit and --output",
+			  mark, path);
 	if (pitfall_in_variables(text, &e))
-		say("%s: %s", path, e.text);
+		voice_say(&voice, "%s: %s", path, e.text);
 }
 
 /* Returns the script of a command like "bash job.sh", or NULL. */
@@ -121,7 +114,7 @@ static void warn_of_program(const struct run_opts *o)
 	if (pitfall_in_program(o->argv[0], &e)) {
 		/* Without the queue the start fails at once, and says why. */
 		if (o->queue)
-			say("%s", e.text);
+			voice_say(&voice, "%s", e.text);
 		return;
 	}
 	find_program(script ? script : o->argv[0], path);
@@ -130,7 +123,8 @@ static void warn_of_program(const struct run_opts *o)
 	else if (access(script, R_OK) == 0)
 		warn_of_script(script, false);
 	else if (!path[0])
-		say("as things are now, the job cannot read %s: %s", script, strerror(errno));
+		voice_say(&voice, "as things are now, the job cannot read %s: %s", script,
+			  strerror(errno));
 }
 
 void warn_of_command(const struct run_opts *o, char *const *argv)
@@ -140,17 +134,19 @@ void warn_of_command(const struct run_opts *o, char *const *argv)
 	if (!o->restore)
 		warn_of_value_as_program(o);
 	if (o->checkpoint_file && pitfall_in_name(basename(o->checkpoint_file), &e))
-		say("%s", e.text);
+		voice_say(&voice, "%s", e.text);
 	if (o->restore || (!o->queue && !o->detach))
 		return;
 	warn_of_program(o);
 	if (o->queue && o->detach && pitfall_in_output(o->output, &e))
-		say("%s", e.text);
+		voice_say(&voice, "%s", e.text);
 	if (o->output && pitfall_in_name(o->output, &e))
-		say("%s; with --queue and no --output, each job gets its own", e.text);
+		voice_say(&voice, "%s; with --queue and no --output, each job gets its own",
+			  e.text);
 	for (; o->detach && o->wait_all && argv < o->argv; argv++)
 		if (!strcmp(*argv, "--wait"))
-			say("--wait means --wait-all here; 'mosixctl wait JOB' waits for the job");
+			voice_say(&voice, "--wait means --wait-all here; 'mosixctl wait JOB' waits "
+					  "for the job");
 }
 
 void warn_of_lost_input(const struct run_opts *o)
@@ -159,13 +155,15 @@ void warn_of_lost_input(const struct run_opts *o)
 	struct err e;
 
 	if (pitfall_in_input(&e))
-		say("%s", e.text);
+		voice_say(&voice, "%s", e.text);
 	for (char *const *arg = o->argv; *arg; arg++) {
 		/* The shell puts such a name in the place of <(COMMAND). */
 		const char *name = strstr(*arg, prefix);
 
 		if (name && number_parse(name + strlen(prefix), 3, INT32_MAX) > 0 &&
 		    access(name, F_OK) == 0)
-			say("a detached job does not get the input or output %s; use a file", name);
+			voice_say(&voice,
+				  "a detached job does not get the input or output %s; use a file",
+				  name);
 	}
 }

@@ -7,6 +7,7 @@
 #define MOSIX_CLI_RUN_COMMAND_OPTIONS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"
@@ -20,6 +21,12 @@ enum {
 
 #define RUN_CLASS_MAX 7
 #define RUN_REPLICAS_MAX 256
+
+/* The nodes on which a job may run, as sorted numbers; count 0 means any node. */
+struct job_nodes {
+	uint32_t *nodes;
+	size_t count;
+};
 
 struct run_automatic {
 	uint64_t blocked_signals, program_inode; /* as in JobSpec */
@@ -35,6 +42,7 @@ struct run_opts {
 	const char *node;           /* number, name or address; NULL: the daemon chooses */
 	const char *name;           /* name of the job; NULL: the program's name */
 	const char *on;             /* list of nodes, see cli/base/node_list.h; NULL: any */
+	struct job_nodes allowed;   /* such a list that is resolved already; it replaces @on */
 	bool best;                  /* choose the best node, even if home is idle */
 	bool or_home;               /* run at home if no allowed node is available */
 	bool any_cpu, same_cpu;     /* as in JobStart; @on implies the first */
@@ -79,6 +87,8 @@ struct run_opts {
 	const char *on_end;                    /* a shell command, or NULL */
 	const char *copy_script;               /* a word of argv; "": the script; NULL: none */
 	uint64_t serial, waiting_job;          /* as in JobStart */
+	/* If not NULL, the start waits for a mosixd that does not run, and sets this meanwhile. */
+	bool *awaits_daemon;
 	bool verbose;
 	bool reports_usage; /* at the job's end */
 	bool no_terminal;   /* give the job no terminal; treat one as a pipe */

@@ -17,6 +17,7 @@
 
 #include "cli/run/command/find_program.h"
 #include "cli/run/script/script_list.h"
+#include "cli/run/user/signal_bit.h"
 #include "common/checkpoint_head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -45,7 +46,7 @@ uint64_t job_start_ignored_signals(void)
 
 	for (int sig = 1; sig < NSIG; sig++)
 		if (sigaction(sig, NULL, &sa) == 0 && sa.sa_handler == SIG_IGN)
-			set |= UINT64_C(1) << (sig - 1);
+			set |= signal_bit(sig);
 	return set;
 }
 
@@ -55,7 +56,7 @@ static size_t list_ignored_signals(uint32_t ret[NSIG])
 	size_t n = 0;
 
 	for (uint32_t sig = 1; sig < NSIG; sig++)
-		if (set >> (sig - 1) & 1)
+		if (set & signal_bit((int)sig))
 			ret[n++] = sig;
 	return n;
 }

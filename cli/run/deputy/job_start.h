@@ -2,8 +2,7 @@
 /*
  * Builds JobStart, the deputy's request to mosixd. It carries everything that a program inherits
  * from its parent, except what the daemon learns from the kernel. It also has the options: where
- * the job may run, hints for balancing, and checkpoints. struct job_nodes is the set of allowed
- * nodes, which mosix-batch and mosix-line fill in too.
+ * the job may run, hints for balancing, and checkpoints.
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_JOB_START_H
 #define MOSIX_CLI_RUN_DEPUTY_JOB_START_H
@@ -13,12 +12,6 @@
 #include "cli/run/user/user_io.h"
 #include "common/err.h"
 #include "common/net/channel.h"
-
-/* The nodes on which a job may run, as sorted numbers; count 0 means any node. */
-struct job_nodes {
-	uint32_t *nodes;
-	size_t count;
-};
 
 /*
  * Sends JobStart. Returns 0, or -E2BIG or an error of chan_send() or getcwd() with a message in @e.

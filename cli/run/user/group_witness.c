@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/run/user/signal_bit.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -78,7 +79,7 @@ static uint64_t pending_signals(pid_t pid)
  */
 bool group_witness_saw(struct group_witness *w, int sig)
 {
-	const uint64_t bit = UINT64_C(1) << (sig - 1);
+	const uint64_t bit = signal_bit(sig);
 	const uint64_t pending = w->pid ? pending_signals(w->pid) : 0;
 	bool saw;
 

@@ -11,6 +11,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 
+static const struct term *crash_term; /* or NULL */
+
 void term_init(struct term *t)
 {
 	*t = (struct term){.fd = -1};
@@ -59,6 +61,16 @@ void term_done(struct term *t)
 {
 	term_set_cooked(t);
 	t->fd = fd_close(t->fd);
+	if (crash_term == t)
+		crash_term = NULL;
+}
+
+struct ufd term_ufd(const struct term *t, bool write)
+{
+	if (!term_exists(t))
+		return UFD_NULL;
+	return (struct ufd){
+		.fd = -1, .io_fd = t->fd, .way = t->shared ? UFD_SMALL : UFD_OWN, .write = write};
 }
 
 bool term_is_foreground(const struct term *t)
@@ -171,11 +183,9 @@ bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len)
 	return done == len;
 }
 
-static const struct term *crash_term;
-
 static void on_crash(int sig)
 {
-	if (crash_term->raw && term_is_foreground(crash_term))
+	if (crash_term && crash_term->raw && term_is_foreground(crash_term))
 		tcsetattr(crash_term->fd, TCSANOW, &crash_term->saved);
 	/* SA_RESETHAND has restored the default action, so this kills. */
 	raise(sig);

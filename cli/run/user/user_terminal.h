@@ -13,6 +13,8 @@
 #include <sys/ioctl.h>
 #include <termios.h>
 
+#include "cli/run/user/user_fd.h"
+
 struct term {
 	int fd;           /* private descriptor, O_NONBLOCK; -1 = no terminal */
 	unsigned int dev; /* from TIOCGDEV, which resolves /dev/tty to the real device */
@@ -32,6 +34,9 @@ static inline bool term_exists(const struct term *t)
 {
 	return t->fd >= 0;
 }
+
+/* Returns a way to read or write the terminal, or UFD_NULL if there is none. It borrows from @t. */
+struct ufd term_ufd(const struct term *t, bool write);
 
 /* Returns true if our process group may read the terminal and set its modes. */
 bool term_is_foreground(const struct term *t);

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Acts for a child job among its relatives at home; see child_job.h. */
+#include "cli/run/deputy/child_job.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/run/family/proxy.h"
+#include "cli/run/family/relayed_output.h"
+#include "cli/run/family/semaphores.h"
+#include "common/clock.h"
+#include "common/fd.h"
+
+#define RETRY_USEC 10000
+#define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
+
+_Static_assert(FAR_NAME_BYTES == LINK_CALL_WORDS * sizeof(uint64_t), "a name fills a call");
+
+struct child_job {
+	struct child_job_parts parts;
+
+	/* Offsets by stream, which keep the order between the job's output and its calls. */
+	uint64_t written[LINK_STREAM_END]; /* by LINK_FLUSH */
+	uint64_t posted[LINK_STREAM_END]; /* that one, at the last post of a thread that wrote it */
+	uint64_t stalled[LINK_STREAM_END]; /* 1 + the offset at which its reader has stopped */
+	bool has_new_want;
+};
+
+struct child_job *child_job_new(struct child_job_parts parts)
+{
+	struct child_job *c = malloc(sizeof(*c));
+
+	if (c)
+		*c = (struct child_job){.parts = parts};
+	return c;
+}
+
+void child_job_free(struct child_job *c)
+{
+	free(c);
+}
+
+static bool is_behind(const struct child_job *c, unsigned int stream, const uint64_t *offsets)
+{
+	return outputs_has(c->parts.outputs, stream) && !endpoint_is_closed(c->parts.ep, stream) &&
+	       endpoint_delivered_total(c->parts.ep, stream) < offsets[stream];
+}
+
+static uint64_t find_behind(const struct child_job *c, const uint64_t *offsets)
+{
+	uint64_t streams = 0;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(c->parts.ep); i++)
+		streams |= is_behind(c, i, offsets) ? link_output_bit(i) : 0;
+	return streams;
+}
+
+static bool is_stalled(struct child_job *c, unsigned int stream)
+{
+	const uint64_t at = 1 + endpoint_delivered_total(c->parts.ep, stream);
+
+	if (stream == LINK_TTY_OUT || fd_poll(outputs_fd(c->parts.outputs, stream), POLLOUT,
+					      c->stalled[stream] == at ? 0 : STALLED_MS))
+		return false;
+	c->stalled[stream] = at;
+	return true;
+}
+
+/* At home a full pipe stops only the thread that writes it, so the calls of a pool pass one. */
+bool child_job_holds(struct child_job *c, const struct link_frame *f)
+{
+	if (f->kind != LINK_CALL && f->kind != LINK_KILL && f->kind != LINK_ORPHANS)
+		return false;
+	for (unsigned int i = 0; i < endpoint_stream_end(c->parts.ep); i++)
+		if (is_behind(c, i, c->written) && (f->kind != LINK_CALL || !is_stalled(c, i)))
+			return true;
+	return c->has_new_want;
+}
+
+bool child_job_has_new_want(const struct child_job *c)
+{
+	return c->has_new_want;
+}
+
+void child_job_note_poll(struct child_job *c)
+{
+	c->has_new_want = false;
+}
+
+void child_job_post(struct child_job *c)
+{
+	semaphores_post(find_behind(c, c->posted));
+}
+
+static void lead(struct child_job *c, bool session)
+{
+	signals_unwatch_group(c->parts.signals);
+	if (session)
+		(void)setsid();
+	else
+		(void)setpgid(0, 0);
+	signals_watch_group(c->parts.signals);
+}
+
+/* The deputy serves nothing else meanwhile. It has delivered all output that is not stalled. */
+static int wait_for_semaphore(sem_t *s, int ms)
+{
+	const int64_t nsec = clock_read_nsec(CLOCK_MONOTONIC) + ms * INT64_C(1000000);
+
+	if (!ms)
+		return sem_trywait(s) < 0 ? -EAGAIN : 0;
+	return sem_clockwait(s, CLOCK_MONOTONIC,
+			     &(struct timespec){nsec / 1000000000, nsec % 1000000000}) < 0
+		       ? -FAR_AGAIN
+		       : 0;
+}
+
+static int call_semaphore(struct child_job *c, enum link_call call, const uint64_t *args, int ms)
+{
+	struct semaphore *sem = semaphores_find(args[0]);
+	int value = 0;
+
+	if (!sem)
+		return -EINVAL;
+	/*
+	 * A thread whose output waits must take no lock, because its post would wait too. A lock
+	 * whose post waits already is the exception: Python holds up all threads while it tries
+	 * one.
+	 */
+	if (call == LINK_CALL_WAIT && !sem->late_posts && args[2] & find_behind(c, c->written)) {
+		usleep(RETRY_USEC);
+		return -FAR_AGAIN;
+	}
+	if (call == LINK_CALL_WAIT)
+		return wait_for_semaphore(sem->real, ms);
+	if (call == LINK_CALL_VALUE)
+		return sem_getvalue(sem->real, &value) < 0 ? -errno : value;
+	sem->late_posts++;
+	sem->streams |= args[2];
+	for (unsigned int s = 0; s < endpoint_stream_end(c->parts.ep); s++)
+		if (args[2] & link_output_bit(s))
+			c->posted[s] = c->written[s];
+	child_job_post(c);
+	return 0;
+}
+
+static int open_semaphore(struct child_job *c, const char name[FAR_NAME_BYTES])
+{
+	const int r = semaphores_open(name);
+
+	if (r == -EMFILE)
+		voice_say(c->parts.voice,
+			  "a worker on another node can open only %d semaphores; pass it fewer "
+			  "locks and queues, or do not use --spread",
+			  FAR_SEMAPHORES_MAX);
+	return r;
+}
+
+static int64_t call_stream(const struct child_job *c, enum link_call call, const uint64_t *args,
+			   int ms)
+{
+	const unsigned int stream =
+		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
+	const int fd = outputs_has(c->parts.outputs, stream) ? outputs_fd(c->parts.outputs, stream)
+							     : inputs_fd(c->parts.inputs, stream);
+	struct stat st;
+	int64_t r;
+
+	if (fd < 0)
+		return -EBADF;
+	if (call == LINK_CALL_WRITE)
+		return relayed_output_write(stream, fd, args[1]);
+	if (call == LINK_CALL_POLL) {
+		r = fd_poll(fd, POLLIN, ms);
+		return r || !ms ? r : -FAR_AGAIN;
+	}
+	if (call == LINK_CALL_SEEK)
+		r = lseek(fd, (off_t)args[1], (int)args[2]);
+	else if (call == LINK_CALL_TRUNCATE)
+		r = ftruncate(fd, (off_t)args[1]);
+	else if (call == LINK_CALL_SIZE)
+		r = fstat(fd, &st) < 0
+			    ? -1
+			    : MIN(st.st_size, LINK_SIZE_MASK) | (int64_t)(st.st_mode & ALLPERMS)
+									<< LINK_MODE_SHIFT;
+	else if (call == LINK_CALL_CHMOD)
+		r = fchmod(fd, (mode_t)args[1]);
+	else if (call == LINK_CALL_CHOWN)
+		r = fchown(fd, (uid_t)args[1], (gid_t)args[2]);
+	else if (call == LINK_CALL_TOUCH)
+		r = futimens(fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT},
+						     {(time_t)args[1], (long)args[2]}});
+	else
+		r = fsync(fd);
+	return r < 0 ? -errno : r;
+}
+
+static int make_call(struct child_job *c, enum link_call call, const uint8_t *body)
+{
+	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
+						le_get64(body + 16)};
+	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
+	int64_t r;
+	uint8_t result[sizeof(r)];
+
+	if (call == LINK_CALL_OPEN)
+		r = open_semaphore(c, (const char *)body);
+	else if (call < LINK_CALL_POLL)
+		r = call_semaphore(c, call, args, ms);
+	else
+		r = call_stream(c, call, args, ms);
+	le_put(result, (uint64_t)r, sizeof(result));
+	if (call != LINK_CALL_POST &&
+	    endpoint_control_put(c->parts.ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
+		return -ENOBUFS;
+	return 0;
+}
+
+int child_job_obey(struct child_job *c, const struct link_frame *f)
+{
+	c->has_new_want |= f->kind == LINK_WANT;
+	if (f->kind == LINK_FLUSH)
+		c->written[f->arg] = le_get64(f->data);
+	else if (f->kind == LINK_DESCENDANT)
+		proxies_add((pid_t)le_get32(f->data));
+	else if (f->kind == LINK_LEADS)
+		lead(c, f->arg);
+	else if (f->kind == LINK_WANT && f->arg == LINK_TTY_IN)
+		terminal_take_keys(c->parts.terminal);
+	else if (f->kind == LINK_WANT)
+		return inputs_demand(c->parts.inputs, f->arg, le_get64(f->data),
+				     le_get32(f->data + sizeof(uint64_t)));
+	else if (f->kind == LINK_CALL)
+		return make_call(c, f->arg, f->data);
+	return 0;
+}
+
+/* If we cannot fork, our parent waits for the orphans too. */
+bool child_job_hand_over(struct child_job *c)
+{
+	const struct child_job_parts *p = &c->parts;
+	int ends[2];
+	pid_t heir;
+	char byte;
+
+	if (connection_is_heir(p->connection) || pipe2(ends, O_CLOEXEC) < 0)
+		return false;
+	terminal_leave_keys(p->terminal);
+	signals_unwatch_group(p->signals);
+	heir = fork();
+	if (heir == 0) {
+		close(ends[0]);
+		signals_forget_kill(p->signals);
+		connection_become_heir(p->connection, ends[1]);
+		signals_watch_group(p->signals);
+		connection_redial(p->connection);
+		return false;
+	}
+	close(ends[1]);
+	/* Home would kill the job if we ended before it knows the heir. */
+	(void)fd_read_full(ends[0], &byte, 1);
+	close(ends[0]);
+	return heir > 0;
+}

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stops and continues the deputy together with its job; see job_control.h. */
+#include "cli/run/deputy/job_control.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+
+/* How long the job may take to report its stop before the user gets the shell back anyway. */
+#define STOP_WAIT_MS 300
+/* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
+#define STALE_STOP_MS 1000
+/* The same for a stop by SIGSTOP, which mosixd passes on: it checks the deputy once a second. */
+#define STALE_SIGSTOP_MS 5000
+
+struct job_control {
+	struct job_control_parts parts;
+
+	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
+	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
+	int64_t stale_sigstop_ms; /* the same for a stop by SIGSTOP */
+	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
+	bool cont_under_way;      /* after a SIGSTOP: the job has not been continued yet */
+	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+};
+
+struct job_control *job_control_new(struct job_control_parts parts)
+{
+	struct job_control *j = malloc(sizeof(*j));
+
+	if (j)
+		*j = (struct job_control){.parts = parts};
+	return j;
+}
+
+void job_control_free(struct job_control *j)
+{
+	free(j);
+}
+
+static void continue_job(struct job_control *j)
+{
+	terminal_tell_ground(j->parts.terminal);
+	endpoint_control_put(j->parts.ep, LINK_CONT, 0, NULL, 0);
+	j->cont_again = !endpoint_is_flushed(j->parts.ep, LINK_TTY_IN);
+	terminal_tell_size(j->parts.terminal);
+}
+
+static bool is_pending(int sig)
+{
+	sigset_t set;
+
+	return sigpending(&set) == 0 && sigismember(&set, sig) == 1;
+}
+
+static void stop_self(int sig, bool group)
+{
+	sigset_t one, before;
+
+	signal(sig, SIG_DFL);
+	sigemptyset(&one);
+	sigaddset(&one, sig);
+	kill(group ? 0 : getpid(), sig);
+	/* The process stops here until it is continued. */
+	sigprocmask(SIG_UNBLOCK, &one, &before);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+}
+
+void job_control_stop(struct job_control *j, int sig, bool group)
+{
+	home_exchange(j->parts.home);
+	outputs_flush(j->parts.outputs);
+	j->stop_deadline_ms = 0;
+	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
+	if (is_pending(SIGCONT))
+		return;
+	terminal_set_cooked(j->parts.terminal);
+	/* A shell waits until the whole group stops, including a script or "time" around us. */
+	if (group && sig == SIGTSTP)
+		group = terminal_is_foreground(j->parts.terminal);
+	stop_self(sig, group);
+	/* The kernel does not stop an orphaned process group. Continue the job in that case. */
+	j->stopped_self = is_pending(SIGCONT);
+	if (j->stopped_self)
+		return;
+	if (sig == SIGTTIN || sig == SIGTTOU)
+		terminal_note_no_job_control(j->parts.terminal);
+	continue_job(j);
+}
+
+void job_control_expect_stop(struct job_control *j)
+{
+	j->stop_deadline_ms =
+		clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
+}
+
+void job_control_on_stopped(struct job_control *j, int sig)
+{
+	struct terminal *terminal = j->parts.terminal;
+	bool ours = j->stop_deadline_ms != 0;
+
+	if (clock_ms() < j->stale_stop_ms || (sig == SIGSTOP && clock_ms() < j->stale_sigstop_ms)) {
+		j->stale_stop_ms = 0; /* keep stale_sigstop_ms: more of those may come */
+		continue_job(j);
+		return;
+	}
+	/* Without a terminal, a process has sent it. */
+	if (j->parts.opts->automatic && !terminal_exists(terminal)) {
+		ours |= sig != SIGTSTP;
+	} else if ((sig == SIGTTIN || sig == SIGTTOU) && !terminal_is_background(terminal)) {
+		/* We are in the foreground by now, so the job may use its terminal. */
+		terminal_tell_foreground(terminal);
+		continue_job(j);
+		return;
+	}
+	if (sig != SIGTSTP && sig != SIGTTIN && sig != SIGTTOU)
+		sig = SIGSTOP;
+	job_control_stop(j, sig, sig != SIGSTOP && !ours);
+}
+
+void job_control_on_continued(struct job_control *j)
+{
+	/* Our group was stopped and continued before the job reported its stop. */
+	if (j->stop_deadline_ms)
+		j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
+	/* Unless we stopped ourselves, SIGSTOP did, and home has stopped the job too. */
+	j->cont_under_way |= !j->stopped_self;
+	j->stopped_self = false;
+	j->stop_deadline_ms = 0;
+	continue_job(j);
+}
+
+/* Counts from the moment when the job is continued: the path may be down for long. */
+void job_control_note_progress(struct job_control *j)
+{
+	if (!j->cont_under_way)
+		return;
+	j->stale_sigstop_ms = clock_ms() + STALE_SIGSTOP_MS;
+	j->cont_under_way = !endpoint_control_is_finished(j->parts.ep);
+}
+
+bool job_control_run_due(struct job_control *j)
+{
+	bool any = false;
+
+	if (j->cont_again && endpoint_is_flushed(j->parts.ep, LINK_TTY_IN)) {
+		continue_job(j);
+		any = true;
+	}
+	if (j->stop_deadline_ms && clock_ms() >= j->stop_deadline_ms) {
+		job_control_stop(j, SIGTSTP, false);
+		j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
+		any = true;
+	}
+	return any;
+}
+
+int64_t job_control_deadline_ms(const struct job_control *j)
+{
+	return j->stop_deadline_ms;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Stops the deputy when the job stops, so that the shell notices, and continues the job when the
+ * deputy is continued. A report of a stop may arrive late, even after that stop is over.
+ */
+#ifndef MOSIX_CLI_RUN_DEPUTY_JOB_CONTROL_H
+#define MOSIX_CLI_RUN_DEPUTY_JOB_CONTROL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cli/run/deputy/home.h"
+#include "cli/run/deputy/outputs.h"
+#include "cli/run/deputy/terminal.h"
+
+struct job_control_parts {
+	const struct run_opts *opts;
+	struct endpoint *ep;
+	const struct connection *connection;
+	struct home *home;
+	struct outputs *outputs;
+	struct terminal *terminal;
+};
+
+struct job_control;
+
+struct job_control *job_control_new(struct job_control_parts parts);
+void job_control_free(struct job_control *j);
+
+/* Call it after a SIGTSTP went to the job. The deputy will stop soon, even without its report. */
+void job_control_expect_stop(struct job_control *j);
+/* Handles LINK_STOPPED. Returns when the deputy runs again. */
+void job_control_on_stopped(struct job_control *j, int sig);
+/* Handles a SIGCONT. */
+void job_control_on_continued(struct job_control *j);
+/* Stops the deputy, or with @group its process group, so that the user gets the shell back. */
+void job_control_stop(struct job_control *j, int sig, bool group);
+
+/* Call it before the control messages are handled, … */
+void job_control_note_progress(struct job_control *j);
+/* … and this after them. It stops or continues if that is due, and then returns true. */
+bool job_control_run_due(struct job_control *j);
+/* Returns when a stop is due, as clock_ms(); 0 = never. */
+int64_t job_control_deadline_ms(const struct job_control *j);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes the job's output to the user's pipes, files and terminal, and acknowledges only bytes that
+ * were written. Times are as clock_ms().
+ */
+#ifndef MOSIX_CLI_RUN_DEPUTY_OUTPUTS_H
+#define MOSIX_CLI_RUN_DEPUTY_OUTPUTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "cli/run/command/options.h"
+#include "cli/run/user/user_descriptors.h"
+#include "cli/run/user/voice.h"
+#include "job/link/endpoint.h"
+
+struct outputs;
+
+/* Begins with standard output, standard error and the terminal. */
+struct outputs *outputs_new(const struct run_opts *opts, const struct voice *voice,
+			    struct user_io *io, struct user_descriptors *descriptors,
+			    struct endpoint *ep);
+void outputs_free(struct outputs *o);
+/* Adds an output of the kind DESCRIPTOR_STREAM. */
+void outputs_add(struct outputs *o, const Mosix__Descriptor *from);
+/* From now on, outputs that are regular files are relayed (cli/run/family/relayed_output.h). */
+void outputs_relay_files(struct outputs *o);
+
+bool outputs_has(const struct outputs *o, unsigned int stream);
+/* Returns the user's descriptor, or -1 if @stream is no output, is closed, or is the terminal. */
+int outputs_fd(const struct outputs *o, unsigned int stream);
+/* Returns how many bytes were written to all outputs. */
+uint64_t outputs_total_bytes(const struct outputs *o);
+/* Returns when output last made progress; 0 = never. */
+int64_t outputs_written_ms(const struct outputs *o);
+/* Returns a negative errno if output could not be written, else 0. */
+int outputs_error(const struct outputs *o);
+/* Returns true if no received output waits to be written. */
+bool outputs_are_idle(const struct outputs *o);
+/* Returns true if all of the job's output is delivered, up to the end of each stream. */
+bool outputs_are_delivered(const struct outputs *o);
+
+/* Returns the descriptor to poll before outputs_write(), or -1. */
+int outputs_want(const struct outputs *o, unsigned int stream);
+/* Returns 0, or -EMFILE if the job must not use @stream (Descriptor.unused). */
+int outputs_write(struct outputs *o, unsigned int stream);
+/* Writes as much received output as possible without blocking. */
+void outputs_flush(struct outputs *o);
+/* Closes the outputs that have reached their end. Returns true if it closed any. */
+bool outputs_close_ended(struct outputs *o);
+/* Returns when outputs_close_ended() has to be called at the latest; 0 = never. */
+int64_t outputs_deadline_ms(const struct outputs *o);
+
+/* Handles LINK_OFFSET for standard output. */
+void outputs_note_offset(struct outputs *o, uint64_t offset);
+/* Leaves the file on standard output where the ended job has stopped. */
+void outputs_give_back(struct outputs *o);
+
+#endif
