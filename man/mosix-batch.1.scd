@@ -60,11 +60,10 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 
 *-s*, *--state* _FILE_
 	Record each successful line in _FILE_, and skip the lines that an earlier run recorded
-	there. Lines are identified by their text, not their position, and identical lines count
-	separately. Failed lines and edited lines run again. *mosix-batch* reports how many recorded
-	lines are no longer in the input. With *--keep-order*, a line is recorded only after its
-	output has been printed. If *mosix-batch* is killed, the lines whose output was still
-	waiting for an earlier line run again.
+	there. Lines count by their text, not their position, and identical lines count separately;
+	so failed and edited lines run again. *mosix-batch* reports how many recorded lines are no
+	longer in the input. With *--keep-order*, a line is recorded only after its output has been
+	printed, so it runs again if *mosix-batch* is killed before that.
 
 *-R*, *--retry* _N_
 	Restart a line up to _N_ times if its job could not be started or was lost with its node.

@@ -34,7 +34,7 @@ does not know your quota.
 The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and
 SQLite databases. A job that runs away from its home cannot be saved to a file below _/mfs_.
 
-The checkpoint of a job with *--spread* covers its whole family; see *mosix-spread*(7).
+*mosix-spread*(7) covers the checkpoint of a family.
 
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. Until one succeeds,
 *mosixctl ps* at its home calls the job _unsaved_, and *mosixctl explain* says why. The home tries
@@ -43,8 +43,8 @@ For a detached job it uses the *--output* file, which must be your own and no sy
 
 # RESTORING
 
-A restore rolls back the job's processes and memory, its _/dev/shm_, the deleted files that it has
-open, and its position in each open file.
+A restore rolls back the job's processes, memory, _/dev/shm_, the deleted files that it has open,
+and its position in each open file.
 
 The restore tells you what it has cut, set aside, copied and put back, and names each file that may
 be wrong. For a detached job and a recovery, these lines go to the job's output and to *mosixctl
@@ -76,9 +76,9 @@ A restore puts back the user's files that are gone, with their directories. If a
 has changed, or another file has replaced an input, the job uses a private copy of the saved one. So
 it does not get a library's security fix. Putting a file back needs hard links, which FAT and exFAT lack.
 
-Any other file that has changed in place causes a warning; *--roll-back* gives the job the saved
-contents. If another file has replaced one that the job writes, the restore needs *--roll-back*.
-A recovery does not, and a warning says where it has put the other file.
+Any other file that has changed in place causes a warning, unless you give *--roll-back*. If another
+file has replaced one that the job writes, the restore needs *--roll-back*. A recovery does not, and
+a warning says where it has put the other file.
 
 Restore or recover a database with *--roll-back*. Without it, the restore fails if a database with an
 SQLite journal has changed; but it does not know the journals of most other databases. End the
@@ -88,8 +88,8 @@ If the job had an SQLite database open, a restore or recovery fails unless that 
 device and inode numbers. So it must run on the node that saved the job, and the file must not have
 been removed or replaced. The checkpoint warns of that. A reboot may change the device number, and a
 job that was saved away from home cannot be recovered without that node; so run such a job at home.
-A database in _/dev/shm_ prevents a checkpoint. *mosix-run --renumber-files* lifts these rules, at the
-start or with *--restore*; see *mosix-consistency*(7) for the risk.
+A database in _/dev/shm_ prevents a checkpoint. *mosix-run --renumber-files* lifts these rules, at a
+risk.
 
 ## Later writes
 
@@ -168,10 +168,11 @@ file open for writing that was deleted but has a name in another directory.
 
 # VERIFYING
 
-*mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks their seals, your
-groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files. It starts no process of the
-job, so it misses a port or a file lock that another program has taken. It also misses a program that
-the checkpoint does not hold, if another of the same size was written over it.
+*mosixctl checkpoint --verify* reads the whole checkpoint and its base, and checks that they are
+authentic. It checks your groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files.
+It starts no process of the job, so it misses a port or a file lock that another program has taken.
+It also misses a program that the checkpoint does not hold, if another of the same size was written
+over it.
 
 # A NEW HOME
 

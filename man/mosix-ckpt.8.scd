@@ -10,8 +10,7 @@ For each move, *mosix-guest*(8) starts one *mosix-ckpt* on the source node and o
 destination node. Do not run it by hand. Each of the two controls one *criu*(8) process, and they
 talk over an encrypted connection.
 
-*mosix*(7) describes a move. For a checkpoint or a restore, *mosix-store*(8) takes the place of the
-other node.
+For a checkpoint or a restore, *mosix-store*(8) takes the place of the other node.
 
 Killing *mosix-ckpt* or *criu* does not harm the job. It continues on one of the two nodes.
 The exception is a process in which *criu* is running code at the source; it may die.

@@ -66,9 +66,8 @@ The rules match paths, not files. A file that has a second path, through a hard 
 mount, may be accessible through that path.
 
 The rules prevent accidents and keep ordinary users out. *They do not protect against root on
-another node.* All nodes hold the same cluster key, and this node believes the number that another
-node claims. Root there can therefore pose as any node, including this one, to which no rule
-applies. Root there can also start a job on this node.
+another node,* who has the cluster key, and so can start a job here or pose as any node. That
+includes this one, to which no rule applies.
 
 # EXAMPLE
 

@@ -12,12 +12,10 @@ mosix-make - run make and spread its work over the nodes of a cluster
 
 *mosix-make* runs GNU *make*(1) with the given arguments. Each recipe line that does enough work
 runs as a separate job on the best node of the cluster (see *mosix-run*(1)). Makefiles need no
-changes. To keep all nodes busy, set *-j* to about twice the number of processors in the cluster.
+changes. *mosixctl nproc* prints a value for *-j* that keeps all nodes busy.
 
-The output and exit status of make are the same as without MOSIX, and so
-are *-n*, *-k*, *-t*, *-q*, *-O* and all other options. A line has the same files, environment, exit
-status and signals. *^C* and signals sent to make end its jobs just as they would end its child
-processes.
+Output, exit status and all options of make are as without MOSIX. A line has the same files,
+environment and exit status, and *^C* and other signals end it as usual.
 
 The following run at home, as they would with plain make:
 
@@ -44,10 +42,9 @@ These options must come before the arguments for make. *--* marks their end.
 	*[*...*]*) and can match anywhere in a line. This option can be given more than once.
 
 *--nodes* _NODES_
-	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is a list of
-	numbers, names, addresses and ranges, such as *n1,3-5*, or *all*. Without this option,
-	jobs run only on CPUs with the same instructions as this node's, so that *-march=native*
-	builds for this node.
+	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is as for
+	*mosix-run --on*. Without this option, jobs run only on CPUs with the same instructions as
+	this node's, so that *-march=native* builds for this node.
 
 *-v*, *--verbose*
 	Report on standard error where each job runs, and why a line could not run as a job.
@@ -76,10 +73,9 @@ Files are written at home, whichever node runs the job, so the timestamps that m
 come from the home's clock. Programs read the clock of the node where they run, so keep the clocks
 synchronised.
 
-Unless *TMPDIR* is set, compilers keep their temporary files in _/dev/shm_. That directory is part
-of the job's memory and moves with it, so writing these files causes no network traffic. Files
-that remain, such as those that a crashed compiler saved for a bug report, go to the _/dev/shm_ of
-the home. Set *TMPDIR* to _/tmp_ if memory is too small for a large link step.
+Unless *TMPDIR* is set, compilers keep their temporary files in _/dev/shm_. That is the job's own
+memory, so they cause no network traffic. Files that remain, as after a crash, go to the _/dev/shm_
+of the home. Set *TMPDIR* to _/tmp_ if memory is too small for a large link step.
 
 *mosix-make* loads a small library into make with *LD_PRELOAD*. A statically linked make therefore
 runs everything at home.

@@ -14,20 +14,14 @@ mosix-mfs - mount the files of all nodes of the cluster
 subdirectory _3_ is the "/" of node 3, and a symbolic link with the node's name points to it. Use
 *mount.mfs*(8) to show the same files in another place, such as _/mfs_.
 
-*mosixd*(8) starts *mosix-mfs*, tells it which nodes exist, and restarts it if it dies. Files stay
-open across the restart, and operations wait for the new process. That needs one of the kernels that
-_doc/manual/versions.md_ lists; on others the open files are lost. The daemon also replaces a
-*mosix-mfs* that hangs or is stopped, once it has started no operation for 30 seconds although some
-are waiting. *mosix-mfs* keeps running when *mosixd* exits. Files stay open across an upgrade on all
-kernels.
+*mosixd*(8) starts *mosix-mfs*, tells it which nodes exist, and restarts it if it dies. It also
+replaces one that leaves all waiting operations untouched for 30 seconds. Operations wait for the
+new process, and files stay open on the kernels that _doc/manual/versions.md_ lists; on others they
+are lost. They survive an upgrade, or an exit of *mosixd*, on all kernels.
 
-The node that stores a file checks the permissions for each operation; *mosix-mfsd*(8) says how, and
-which directories it leaves out. The superuser of one node is the superuser on all.
-
-Nodes cache the names, attributes and contents of each other's files until they change.
-*mosix-consistency*(7) describes when a change becomes visible, and covers mappings, locks,
-databases and crashes. *mosix-exports*(5) limits which files a node offers, and *mosixctl mfs* shows
-which nodes use them.
+*mosix-mfsd*(8) says how the node that stores a file checks permissions, and *mosix-exports*(5)
+limits what it offers. Nodes cache each other's files until they change; *mosix-consistency*(7) has
+the rules.
 
 A program that a user may execute but not read runs only on the node that stores it. On any other
 node, the user could read the program from the memory of the process. Jobs can run such programs
@@ -47,23 +41,21 @@ to the permitted users.
 System calls behave the same on files of other nodes as on local files, except as described in
 *mosix-consistency*(7) and here:
 
-- The node that stores the files looks up a user's groups in its own user database. It ignores
-  groups that a process has added or dropped with *setgroups*(2).
+- Groups that a process has added or dropped with *setgroups*(2) do not count; see *mosix-mfsd*(8).
 - If several errors apply, a call may report a different one than it would locally. A user who may
   not search a directory can also learn the size and times of a file in it, if the user knows the
   file's name and somebody on the same node has used or listed the file.
 - *chattr*(1) and *lsattr*(1) fail. Flags that were set on the node that stores the file apply on
   all nodes.
-- *fallocate*(2) cannot collapse or insert ranges (FALLOC_FL_COLLAPSE_RANGE,
-  FALLOC_FL_INSERT_RANGE), because FUSE does not forward these requests.
+- *fallocate*(2) cannot collapse or insert ranges, because FUSE does not forward these requests.
 - *filefrag*(8) fails, because FUSE has no request for the location of a file on disk. *lseek*(2)
   with SEEK_DATA and SEEK_HOLE does find a file's holes.
 - *statx*(2) does not report the creation time of a file.
 - *fanotify*(7) reports only what processes on the same node do through the mount. File leases
   (F_SETLEASE) likewise protect only against those processes. *inotify*(7) reports more; see
   *mosix*(7).
-- All files have one device number. So *find -xdev*, *rm --one-file-system* and the like cannot skip
-  another file system, and fail there with "Invalid cross-device link" (see *mosix*(7)).
+- All files have one device number, so *find -xdev* and the like fail with "Invalid cross-device
+  link" at another file system (see *mosix*(7)).
 
 A server does not know about open fifos,
 sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes

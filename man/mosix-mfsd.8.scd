@@ -10,15 +10,13 @@ mosix-mfsd - serve the files of this node to the cluster
 
 # DESCRIPTION
 
-*mosix-mfsd* gives the other nodes of the cluster access to the files of this node. *mosixd*(8)
-starts it and passes it the connections from *mosix-mfs*(8) on other nodes. These clients
-authenticate with the cluster key, and all traffic is encrypted. Connections survive a restart of
-*mosixd*.
+*mosix-mfsd* serves the files of this node to *mosix-mfs*(8) on other nodes. *mosixd*(8) starts it
+and passes it their connections, which are authenticated and encrypted with the cluster key, and
+survive a restart of *mosixd*.
 
-*mosix-mfsd* performs each request as the requesting user. It uses that user's ID and the groups
-that this node's user database lists for the ID, which it caches for a minute. It uses no
-capabilities unless the user is the superuser. It trusts the user ID that a node of the cluster
-sends.
+It performs each request with the user ID that the client names, and with the groups that this
+node's user database lists for that ID, which it caches for a minute. Only the superuser has
+capabilities, and is the superuser on all nodes.
 
 *mosix-mfsd* serves all file systems mounted below "/", except mounts of the cluster file system
 itself and _/proc_, _/sys_, _/dev_ and _/run_. These four directories, and other mounts of their
@@ -26,16 +24,16 @@ file system types, appear empty to clients. It serves _/run/lock_, _/run/user_ a
 same, by their names, because jobs need them. It never opens device files, pipes or sockets for a
 client. *mosix-exports*(5) sets further limits.
 
-The server delegates names and files to clients for caching (see *mosix-consistency*(7)) if
-*fanotify*(7) and file leases report local changes to them. That is the case on ext4, xfs, btrfs,
-f2fs and tmpfs; it also polls overlayfs, ZFS and NFS. A local process that opens a delegated file
-for writing usually waits well under a millisecond. The server uses an eighth of its file
-descriptors for delegated files, and these do not prevent unmounting.
+Clients cache names and files (see *mosix-consistency*(7)) on ext4, xfs, btrfs, f2fs and tmpfs,
+where the server hears of local changes and recalls these _delegations_. On overlayfs, ZFS and NFS
+it also polls. A local process that opens a delegated file for writing usually waits well under a
+millisecond. The server uses an eighth of its file descriptors for delegated files, and these do not
+prevent unmounting.
 
 A served file system can be unmounted when no other node has a file open on it or has used it in the
 last few seconds.
 
-When a client's connection breaks, the server keeps the client's open files and locks for a minute.
+The server keeps the open files and locks of a disconnected client for a minute.
 
 On file systems without file handles (overlayfs, FAT and most network file systems), the server
 needs one file descriptor for each file that clients know. When it runs out of descriptors, further

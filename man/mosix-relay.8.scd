@@ -13,10 +13,9 @@ mosix-relay - carry the packets of jobs that have their own network
 *mosixd*(8) starts one *mosix-relay* on each node, and starts another if it dies. Do not run it by
 hand. File descriptor 3 is the listening socket _/run/mosix/relay.sock_.
 
-The relay passes packets between the jobs on this node that have their own network (see SERVERS in
-*mosix-run*(1)), the device _mosix0_ (see *mosix-gateway*(8)), and the relays of other nodes. Relays
-connect through the cluster's TCP port, with encryption. While a job moves, the relay holds its
-input.
+The relay passes packets between the jobs on this node that have their own network (SERVERS in
+*mosix-run*(1)), the device _mosix0_ (*mosix-gateway*(8)), and the relays of other nodes, which it
+reaches through the cluster's TCP port, with encryption. It holds the input of a job that moves.
 
 For the jobs whose home is this node, the relay also passes name lookups on to the node's own name
 server. It listens for them at TCP and UDP port 725 of _mosix0_.

@@ -12,18 +12,17 @@ mosix-run - run a program as a job that can move among the nodes of a cluster
 
 # DESCRIPTION
 
-*mosix-run* starts _PROGRAM_ as a job on this or another node of the cluster (see *mosix*(7)) and
-represents the job until it ends. It relays the descriptors, the terminal and signals to
-the node where the job currently runs, and exits with the job's exit status. To the shell and to
-other programs, it looks like _PROGRAM_ itself.
+*mosix-run* starts _PROGRAM_ as a job on this or another node (see *mosix*(7)), and represents it
+until it ends. It relays the descriptors, the terminal, signals and the exit status, so that to the
+shell it looks like _PROGRAM_ itself.
 
 The job inherits the arguments, environment, open descriptors, current directory, umask, resource
 limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was
-started. If _PROGRAM_ contains no slash, *mosix-run* searches *$PATH* for it.
+started. A _PROGRAM_ without a slash is searched in *$PATH*.
 
 # OPTIONS
 
-Options end at _PROGRAM_. All later arguments are passed to the program.
+Options end at _PROGRAM_.
 
 *--spread*
 	Let the job's processes leave one by one, so that a parallel command uses the whole cluster.
@@ -34,24 +33,21 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	spaces separate the patterns. They match file names without the directory, as in the shell.
 
 *-n*, *--node* _NODE_
-	Start the job on _NODE_, which is *home* or a number, name or address shown by *mosixctl
-	nodes*. Without this option or *-h*, the cluster chooses: the job starts at home if the load
-	there is low, and otherwise on the node where it costs least.
+	Start the job on _NODE_, which is *home* or a number, name or address. By default the job
+	starts at home if the load there is low, and otherwise on the node where it costs least.
 
 *-b*, *--best*
 	Start the job on the node where it costs least, even if the home node is idle.
 
 *-r*, *--on* _NODES_
-	Start the job on one of these nodes and let it move only among them. This also restricts
-	*mosixctl migrate*. _NODES_ is a list of numbers, ranges of numbers, names and addresses,
-	such as _n1,3-5,192.168.1.9_; *home* means this node, and *all* every node. A range may
-	include nodes that do not exist yet, and the job can use them once they join.
-	Without this option or *-n*, the job starts only on a CPU that has the instructions of this
-	node; see "Where a job starts" in *mosix*(7).
+	Start the job on one of these nodes, and let nobody move it to any other. _NODES_ is a list
+	of numbers, ranges of numbers, names and addresses, such as _n1,3-5,192.168.1.9_; *home*
+	means this node, and *all* every node. A range may include nodes that do not exist yet, and
+	the job can use them once they join. Without this option or *-n*, the job starts only on a
+	CPU that has the instructions of this node; see "Where a job starts" in *mosix*(7).
 
 *-F*, *--or-home*
-	With *-r*: start the job at home if none of the listed nodes is available. Without this
-	option, the start fails.
+	With *-r*: if none of those nodes is available, start the job at home instead of failing.
 
 *-h*, *--home*
 	Run the job at home and keep it there. It shares the System V IPC of its home, as X11 programs
@@ -62,31 +58,28 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	Keep the job on the node where it starts.
 
 *-m*, *--memory* _SIZE_
-	Declare how much memory the job will need, so that it starts on a node with that much free.
-	_SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of 1024), as in _512M_,
-	_0.5Gi_ or _1.5GiB_. The job is refused if no node has that much memory. Its node reserves the
-	memory. If no node has it free, the job waits with *--queue*, and otherwise starts with a
-	warning.
+	Declare how much memory the job will need, so that it starts on a node with that much free,
+	which reserves it. _SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of
+	1024), as in _512M_, _0.5Gi_ or _1.5GiB_. The job is refused if no node has that much. If
+	none has it free, the job waits with *--queue*, and otherwise starts with a warning.
 
 *-c*, *--cpu-bound*
-	Declare that the job mostly computes. The choice of node then ignores where its files are.
+	The job mostly computes: choose its node regardless of where its files are.
 
 *-i*, *--io-bound*
-	Declare that the job mostly uses files. The choice of node then favours the node that has
-	the files, and gives less weight to CPU.
+	The job mostly uses files: favour the node that has them, and give less weight to CPU.
 
 *-G*, *--class* _N_
 	Set the class of the job, from 0 to 7 (default 0). A node may refuse guests of some classes.
 
 *-J*, *--name* _NAME_
-	Set the name that *mosixctl ps* shows for the job. The default is the name of the program.
+	Name the job for *mosixctl*. The default is the program's name.
 
 *-d*, *--detach*
-	Print the job number as soon as the job runs, then exit. The job continues on its own, with
-	_/dev/null_ as its standard descriptors. It survives a reboot of this node if it runs on
-	another node at the time (see *mosixd*(8)). *mosixctl wait* waits for the job to end, and
-	*mosixctl ps --ended* lists it for a week afterwards. *mosix-run* warns if it is given input
-	that the job will not get.
+	Print the job's number as soon as it runs, and exit. The job continues with _/dev/null_ as
+	its standard descriptors; *mosix-run* warns if it is given input. The job survives a reboot
+	of this node if it runs on another (see *mosixd*(8)). *mosixctl wait* and
+	*mosixctl ps --ended* show how it ends.
 
 *-o*, *--output* _FILE_
 	With *--detach*: truncate _FILE_, and write the job's standard output and standard error to
@@ -122,20 +115,19 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *--time-limit* _TIME_
 	Send SIGTERM to all processes of the job and of its family when it has run this long, and
-	SIGKILL 10 seconds later. They get that time even if the program dies at once. The status is
-	then 124. The time in which it waits, is frozen or is parked does not count. _TIME_ has the
-	suffix *s*, *m*, *h*, *d* or *w*, several as in _1h30m_, or one of Slurm's forms _M_:_S_,
-	_H_:_M_:_S_ and _D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm,
-	and draws a warning.
+	SIGKILL 10 seconds later. They get that time even if the program dies at once. The time in
+	which it waits, is frozen or is parked does not count. _TIME_ has the suffix *s*, *m*, *h*,
+	*d* or *w*, several as in _1h30m_, or one of Slurm's forms _M_:_S_, _H_:_M_:_S_ and
+	_D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm, and draws a
+	warning.
 
 *--on-end* _COMMAND_
 	Run _COMMAND_ with *sh -c* when the job has ended, is lost, or is killed while it waits;
 	with *--retry*, after the last try. It runs once, as a detached job at home, with the job's
-	user, groups, directory, umask and limits. As in any job, set-user-ID and set-group-ID
-	programs gain no rights, which some *sendmail* programs need, and *mosixctl* and
-	*mosix-run* cannot reach the cluster. It cannot signal other programs, and fails if the
-	directory is gone. Its output is appended to the
-	job's output file, or dropped if there is none. *mosixctl ps --ended* shows its status.
+	user, groups, directory, umask and limits. Like any job, it cannot reach the cluster, and
+	its set-ID programs gain no rights, which some *sendmail* programs need. It cannot signal
+	other programs, and fails if the directory is gone. Its output is appended to the job's
+	output file, if there is one. *mosixctl ps --ended* shows its status.
 
 	Of your environment it gets only PATH, HOME, USER, LOGNAME, LANG, TZ, XDG_RUNTIME_DIR and
 	DBUS_SESSION_BUS_ADDRESS. These variables describe the job: MOSIX_JOB, MOSIX_NAME,
@@ -151,8 +143,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	Give the job its own network, so that its connections can move (see SERVERS).
 
 *--no-net*
-	Let the job share the network of the node where it runs, even if _default_ in
-	*mosixd.conf*(5) makes *--net* the default.
+	Let the job share the network of its node, whatever _default_ in *mosixd.conf*(5) says.
 
 *-p*, *--publish* [[_ADDRESS_:]_HOME-PORT_:]_PORT_[*/tcp*|*/udp*]
 	Lead _HOME-PORT_ of this node to _PORT_ of the job. This option implies *--net*, and can be
@@ -165,10 +156,10 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	users can each publish 2048 ports on a node, and all users together 8192.
 
 *--home-port* _PORT_[,_PORT_...]
-	Lead the job's TCP connections to these ports of 127.0.0.0/8 to the same ports on this node's
-	127.0.0.1, such as those of a database or an *ssh -L* tunnel. They then no longer reach the job's
-	own servers. This option implies *--net*, and takes up to 16 ports. The job can move while it has
-	such connections.
+	Lead the job's TCP connections to these ports of 127.0.0.0/8 to the same ports on this
+	node's 127.0.0.1, such as those of a database or an *ssh -L* tunnel. They then no longer
+	reach the job's own servers. This option implies *--net*, and takes up to 16 ports. Such
+	connections move with the job.
 
 *--replicas* _N_
 	Keep _N_ copies of the program running, at most 256, and spread the connections to the
@@ -193,10 +184,10 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 	home is unreachable for longer than *grace* (see *mosixd.conf*(5)).
 
 *--restore* _FILE_
-	Start a new job from the checkpoint _FILE_. The new job does not inherit the options of the
-	saved job, such as *--checkpoint-every*. It does keep the saved job's kind of network, its
-	address, which must be free, and its published ports, unless *-p* gives others. It also keeps
-	*--home*, *--spread* and *--renumber-files*.
+	Start a new job from the checkpoint _FILE_. It keeps the saved job's kind of network, its
+	address, which must be free, and its published ports, unless *-p* gives others. It also
+	keeps *--home*, *--spread* and *--renumber-files*, but not options such
+	as *--checkpoint-every*.
 
 *--keep-files* _SIZE_
 	Let each checkpoint of the job hold up to _SIZE_ of its files, programs and libraries (default
@@ -248,10 +239,9 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *--renumber-files*
 	Let the job be moved, split, parked, restored and recovered although its open files then get
-	other device or inode numbers. SQLite may then refuse to write or lose rows, and a Fortran
-	program may overwrite its records (see *mosix-consistency*(7)); a warning names the file each
-	time. Give this option at the start or with *--restore*. Checkpoints keep it, and the jobs of
-	a family inherit it.
+	other device or inode numbers; a warning names the file each time. That can cost SQLite rows
+	and Fortran records; see DATABASES in *mosix-consistency*(7). Give this option at the start
+	or with *--restore*. Child jobs inherit it.
 
 *--wait-all*
 	End the job with its last process, not with the program. The exit status is still that of
@@ -271,7 +261,7 @@ Options end at _PROGRAM_. All later arguments are passed to the program.
 
 *mosix-run* exits with the job's exit status. If a signal killed the job, *mosix-run* kills itself
 with the same signal (without a core dump), so the shell reports 128 plus the signal number. SERVERS
-describes the status with *--replicas*. *mosix-run* reports its own failures as follows:
+has the status with *--replicas*. These statuses are its own:
 
 |[ *124*
 :< the job has reached its *--time-limit*
@@ -294,9 +284,10 @@ mosixctl wait "$b"
 ```
 
 With *--queue* and *--detach*, *mosix-run* prints the job's number as soon as the job is on its
-home's disk. The waiting job outlives a logout, a restart of *mosixd* and a reboot. Without
-*--output*, it writes to mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run*
-waits with the job. *mosix-batch*(1) queues many jobs at once. *mosix*(7) lists the limits.
+home's disk, where it outlives a logout, a restart of *mosixd* and a reboot. Without *--output*, it
+writes to mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run* waits with the
+job. *mosix-batch*(1) queues many jobs at once, *mosixctl*(1) controls them while they wait, and
+*mosix*(7) lists the limits.
 
 *mosix-run* warns at once if the program is missing or the output cannot be written. It queues the
 job all the same, because an earlier job may create them. It also warns of *#SBATCH* lines and the
@@ -313,8 +304,6 @@ with a lower priority: that one is saved to disk, and goes on when there is room
 negative priority also yields to other users. A positive priority goes before other users only if
 root has set it.
 
-*mosixctl*(1) can *kill*, *freeze* and *continue* a waiting job, and change its *priority*.
-
 # DESCRIPTORS
 
 The job gets _/dev/null_ for a standard descriptor that is closed or refers to _/dev/null_, and its
@@ -327,11 +316,11 @@ stay whole when several jobs share a pipe.
 
 - If the reader goes away (*mosix-run yes | head*), SIGPIPE ends the job. If the job closes its
   output early, the reader sees end of file.
-- The job consumes only the input that it reads. The rest of a file, pipe or stream socket stays
-  for the next reader, as in *find | while read f; do mosix-run gzip "$f"; done*. For that,
-  *mosix-run* sends the job a copy of the waiting input. If the job and another process both read
-  those bytes, *mosix-run* says so, ends the input and does not exit with 0. It cannot tell if the
-  input repeats itself, as tokens do. Such readers need *--read-ahead*.
+- The job consumes only the input that it reads. The rest of a file, pipe or stream socket stays for
+  the next reader, as in *find | while read f; do mosix-run gzip "$f"; done*. For that, the job gets
+  a copy of the waiting input. If another process reads the same bytes as the job, *mosix-run* says
+  so, ends the input and does not exit with 0. It cannot tell if the input repeats itself, as tokens
+  do. Such readers need *--read-ahead*.
 - Standard error is a pipe even if it goes to a file, because *mosix-run* writes there too. After
   *2>&1* or *>>log 2>>log*, so is standard output. A seek then fails with "Illegal seek". With
   *--spread* the job gets that one file instead, and the messages of *mosix-run* wait until its end,
@@ -364,22 +353,21 @@ $(cat pidfile)* works at home. This does not hold for a detached or restored job
 
 The job ends with the program. Processes that the program leaves running get one more second. Then
 *mosix-run* has them killed and says so, unless *--wait-all* is given. If the job has got SIGTERM,
-they get it too instead, and ten more seconds.
+they get that instead, and ten more seconds, as to write a restart file.
 
 # TERMINAL AND JOB CONTROL
 
 If any standard descriptor is a terminal, the job gets its own terminal with the size and modes of
 the user's. While the job is in the foreground, the user's terminal is in raw mode and all keys go
 to the job's terminal, so *^C*, *^Z*, line editing, editors and shells work as usual. When the job
-stops, *mosix-run* returns the terminal to the shell and stops its whole process group, including
-itself. *fg* and *bg* continue both *mosix-run* and the job.
+stops, *mosix-run* returns the terminal to the shell and stops its own process group. *fg* and *bg*
+continue both.
 
 When the job ends, the keys that it has not read go back to the shell, 1024 bytes at most. Linux
 allows that only if _dev.tty.legacy_tiocsti_ is 1, which Debian does not set by default. Otherwise
 *mosix-run* says that they are lost.
 
-While the job's node is unreachable, typed input is queued. The exception is *^Z*, which returns to
-the shell at once.
+While the job's node is unreachable, typed keys wait, but *^Z* returns to the shell at once.
 
 If standard output is a pipe (*mosix-run ls | less*), *mosix-run* leaves the terminal modes alone,
 because other programs may need the terminal. The job then receives typed input line by line, and
@@ -395,21 +383,19 @@ instead of stopping.
 
 *mosix-run* forwards the signals that it receives to the job's first process. Signals for the whole
 process group of *mosix-run*, such as those of the terminal and of *timeout*(1), go to the job's
-process group; a child called *mosix-signals* tells them apart. SIGTSTP also stops *mosix-run*, and
-SIGCONT continues the job. The job starts by ignoring the signals that the caller ignores, so *nohup
-mosix-run* works.
+process group. SIGTSTP also stops *mosix-run*, and SIGCONT continues the job. The job starts by
+ignoring the signals that the caller ignores, so *nohup mosix-run* works.
 
-SIGKILL cannot be forwarded, but the job ends whenever *mosix-run* dies, whatever the signal.
-SIGSTOP cannot be forwarded either. The daemon notices within about a second that *mosix-run* is
-stopped, and stops the job's process group. SIGCONT continues both.
+SIGKILL and SIGSTOP cannot be forwarded. But the job ends whenever *mosix-run* dies, and its process
+group stops within about a second when *mosix-run* is stopped.
 
 # SERVERS
 
-With *--net*, the job has its own network, as a container does (see *mosix*(7)). Its address, its
-listening sockets and its connections move with it, and clients notice only a pause. The outside
-sees only the home: clients connect to the ports that *-p* publishes there, and the job's own
-connections come from there. Programs on the home, and other jobs of that home that have their own
-network, can also reach all ports of the job at its address, which *mosixctl ps* shows.
+With *--net*, the job has its own network, as a container does. Its address, listening sockets and
+connections move with it, and clients notice only a pause. The outside sees only the home: clients
+connect to the ports that *-p* publishes there, and the job's own connections come from there.
+Programs on the home, and other jobs of that home that have their own network, can also reach all
+ports of the job at its address, which *mosixctl ps* shows.
 
 ```
 mosix-run -p 8080:80 python3 -m http.server 80 &
@@ -420,15 +406,13 @@ mosix-run --home-port 5432 psql -h localhost -f long.sql
 mosix-run --replicas 4 -p 8080:80 ./server
 ```
 
-A server must stay in the foreground, unless *--wait-all* is given. If it listens
-only on 127.0.0.1 or ::1, as Jupyter does, its published TCP port answers only clients on the home.
-If clients get no answer, see FIREWALLS in *mosix-gateway*(8).
+A server must stay in the foreground, unless *--wait-all* is given. If clients get no answer, see
+FIREWALLS in *mosix-gateway*(8), and "Listens only on 127.0.0.1 or ::1" in *mosix*(7).
 
 ## Replicas
 
-With *--replicas*, each copy is a job of its own, called a replica. It starts as with *--best* and
-*--cpu-bound* unless other options say otherwise. Replicas read _/dev/null_, have no terminal, and
-share the output of *mosix-run*.
+Each replica is a job, which starts as with *--best* and *--cpu-bound* unless other options say
+otherwise. Replicas read _/dev/null_, have no terminal, and share the output of *mosix-run*.
 
 Each new connection goes to one replica, chosen by chance and weight. The weight rises with the CPU
 time that the replica can get on its node. A replica gets no connections until it listens on all
@@ -455,7 +439,7 @@ if that status was 0 or a signal killed it.
 # ENVIRONMENT
 
 *MOSIX_CONTROL*
-	The path of the daemon's socket. The default is _/run/mosix/control.sock_.
+	As in *mosixctl*(1).
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.
@@ -463,10 +447,7 @@ if that status was 0 or a signal killed it.
 # EXAMPLES
 
 ```
-mosix-run -n 3 ./simulate input.dat >result &
-mosix-run -b -r n1,4-7 -m 2G ./render scene &
-mosixctl migrate $! home
-producer | mosix-run filter | consumer
+mosix-run -b -r n1,4-7 -m 2G ./render scene >result &
 id=$(mosix-run --detach --output log ./batch)
 mosixctl wait "$id" || echo "it has failed"
 ```

@@ -16,13 +16,12 @@ policies and prints a comparison. One of the policies is the actual decision cod
 Time is simulated, so an hour on a cluster of 32 nodes takes a few seconds. The same settings and
 seed always give identical output.
 
-MODEL below describes what the simulation includes and what it leaves out. With *--swf*,
-*mosix-sim* compares queues instead (see QUEUES).
+With *--swf*, it compares queues instead.
 
 # OPTIONS
 
-Sizes are in MiB unless they have a unit, as in *512M* or *8G*. An argument shown as _A-B_ is a
-range or a single value. Each node gets a random value from the range.
+Sizes are in MiB unless they have a unit, as in *8G*. _A-B_ is a single value, or a range from which
+each node gets a random one.
 
 *-s*, *--scenario* _NAME_
 	Start from the settings in _NAME_, which is a preset listed by *--help* or a file (see
@@ -66,10 +65,10 @@ range or a single value. Each node gets a random value from the range.
 ## Jobs
 
 *--arrivals* _HOW_
-	The pattern in which jobs arrive. With *rate:*_N_, they arrive independently, on average _N_
-	per second in the whole cluster. With *load:*_SHARE_, they arrive at the rate that keeps
-	this share of all CPUs busy. With *burst:*_N_*,*_SECONDS_, _N_ jobs arrive together every
-	_SECONDS_. With *once:*_N_, all _N_ jobs arrive at the start.
+	With *rate:*_N_, jobs arrive independently, on average _N_ per second in the whole cluster.
+	With *load:*_SHARE_, they arrive at the rate that keeps this share of all CPUs busy. With
+	*burst:*_N_*,*_SECONDS_, _N_ jobs arrive together every _SECONDS_. With *once:*_N_, all _N_
+	jobs arrive at the start.
 
 *--length* _DIST_
 	The distribution of job lengths, in seconds on a standard CPU: *fixed:*_X_,
@@ -276,10 +275,9 @@ The jobs on a node share its CPUs evenly, and no job uses more than one CPU. A j
 the rate _speed_ · min(1, _CPUs_ / _jobs_), divided by *--paging* while the node's memory is
 exceeded. Jobs compute all the time; the simulator does not model files, pipes or terminals.
 
-Nodes know about each other only what gossip has told them. Only one job leaves a node at a time.
-
-The other policies use the same gossip information, and remember which jobs they sent to a node
-until its reported load includes them. _doc/simulation.md_ has the details, and results.
+Under all policies, nodes know of each other only what gossip has told them, and which jobs they
+have just sent there. Only one job leaves a node at a time. _doc/simulation.md_ has the details, and
+results.
 
 # EXIT STATUS
 
@@ -293,18 +291,6 @@ helps:
 ```
 mosix-sim --nodes 200 --cpus 2-8 --speed 0.5-2 --memory 8G-64G --arrivals load:0.8 \\
 	--length bpareto:1,1,3600 --policy none,e-pvm,mosix,ours --seed 1 --hours 1
-```
-
-Simulate the same load with slow links, and draw charts:
-
-```
-mosix-sim --nodes 200 --arrivals load:0.8 --bandwidth 10 --plot charts
-```
-
-Simulate a parallel make with twice as many jobs at a time:
-
-```
-mosix-sim --scenario compile --make-jobs 80
 ```
 
 Compare *xargs -P 64* as one job (*none*) and under *mosix-run --spread* (*ours*):

@@ -14,16 +14,17 @@ mosix-run --spread bash
 
 # DESCRIPTION
 
-An ordinary job moves as a whole. With *--spread*, its processes leave one by one when their home has
-no free CPU. The job that you start is the _root_. A process that leaves becomes a _child_ job, and a
-deputy keeps its process ID and its place in the root. Together they are a _family_.
+An ordinary job moves as a whole. With *--spread*, its processes leave one by one when their home
+has no free CPU. The job that you start is the _parent job_. A process that leaves becomes a _child_
+job, and a deputy keeps its process ID and its place among its relatives. Together they are a
+_family_.
 
 Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
 that number. The threads of a process stay together.
 
 *mosixctl ps --tree* lists the children. *mosixctl explain* names the last worker that had to stay.
-Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the root reach the whole family. The options *-r*, *-G* and
-*-m* apply to each child.
+Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
+options *-r*, *-G* and *-m* apply to each child.
 
 *mosix-run*, *mosix-batch*, *mosix-make* and *mosixctl* work inside a family, except for the commands
 that change a node. Their jobs are children too, unless they are detached.
@@ -51,7 +52,7 @@ nothing else with the family. So a shell's loop of short programs leaves as a wh
 
 A process stays at home if:
 
-- it is the root's first process, or an interactive program in the foreground;
+- it is the parent job's first process, or an interactive program in the foreground;
 - it has a socket, a device, a lock or an open SQLite database;
 - it writes a file and uses Fortran's INQUIRE (see *mosix-consistency*(7));
 - it shares memory, as with *multiprocessing.Value*;
@@ -92,9 +93,9 @@ concern appending. After *>>* without *2>&1*, the child has the file itself, and
 mosix-run -d --spread --checkpoint-every 10m --recover make -j40
 ```
 
-A checkpoint of the root holds the whole family, and *--restore* brings it back with *--spread*. The
-children get new job numbers. With *--recover*, the loss of any member takes all of them back to the
-last checkpoint, or ends them if there is none yet.
+A checkpoint of the parent job holds the whole family, and *--restore* brings it back
+with *--spread*. The children get new job numbers. With *--recover*, the loss of any member takes
+all of them back to the last checkpoint, or ends them if there is none yet.
 
 Each child's whole memory goes to a file _FILE_*.child-*_ID_, and the family stands still until those
 are on disk. Copy them together with _FILE_. A later checkpoint to _FILE_ removes them, unless one whose
@@ -103,7 +104,7 @@ name begins with _FILE_ still needs them.
 A family cannot be saved while:
 
 - a command of MOSIX runs inside it;
-- a child is frozen, or has another user than the root or a further group;
+- a child is frozen, or has another user than the parent job or a further group;
 - a child has ended, and its last output waits for a reader;
 - two members share a deleted file, a named pipe or a writable mapping;
 - it has more than 512 children.
@@ -112,20 +113,21 @@ Python's semaphores go back with the family, so end the original job before you 
 semaphores and shared memory are files of the home, and go back with *--roll-back*. System V semaphores and
 message queues do not go back.
 
-A child follows the root to its new standard output, unless it has the old file open but not as
-descriptor 1. A family that was restored with *--same-output* needs that option from then on.
+A child follows the parent job to its new standard output, unless it has the old file open but not
+as descriptor 1. A family that was restored with *--same-output* needs that option from then on.
 
 # LIMITS
 
-- The root never moves, not even for a drain. A child that starts many processes stays one job.
+- The parent job never moves, not even for a drain. A child that starts many processes stays one
+  job.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
-- A SIGKILL that is not sent by *kill*(2) in the root hits only the deputy. So does one whose child
-  has not ended and delivered its output after three seconds. The child may then live a
-  moment longer, its descendants die with it, and its output that is still on the way is dropped.
-  *mosix-run* says so, unless the root ends first.
+- A SIGKILL that is not sent by *kill*(2) in the parent job hits only the deputy. So does one whose
+  child has not ended and delivered its output after three seconds. The child may then live a moment
+  longer, its descendants die with it, and its output that is still on the way is dropped.
+  *mosix-run* says so, unless the parent job ends first.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
-- _/proc_ shows a child only its own processes, and shows the root a deputy. For Python,
+- _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
@@ -140,7 +142,7 @@ descriptor 1. A family that was restored with *--same-output* needs that option 
   *mosix-consistency*(7)).
 - The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
   O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, and a *kill*(2) with SIGKILL in
-  the root.
+  the parent job.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds

@@ -32,8 +32,8 @@ can kill your jobs. So paste it into the browser: other users can read a browser
 	parked ones.
 
 *A job*
-	Its way through the nodes, and the answer of *mosixctl explain*. Buttons move, lock, freeze,
-	save and kill the job, or change its priority. Use *Move* with a keyboard or a touch screen.
+	Its move history, and the answer of *mosixctl explain*. Buttons move, lock, freeze, save and
+	kill the job, or change its priority. Use *Move* with a keyboard or a touch screen.
 
 *Health*
 	The state and versions of the nodes. Root also gets the findings of *mosixctl check*.

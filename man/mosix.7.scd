@@ -20,14 +20,12 @@ $ fg
 # CONCEPTS
 
 *Node*
-	A machine in the cluster. Each node has a number and a name, and runs *mosixd*(8).
-	*mosixctl init* and *mosixctl join* make a machine a node.
+	A machine in the cluster, with a number and a name. It runs *mosixd*(8).
 
 *Job*
-	A program started by *mosix-run*(1), together with all processes that it creates. A job has
-	a cluster-wide number of the form _HOME.NUMBER_, such as *1.17*, and moves as a whole.
-	With *mosix-run --spread*, its processes leave one by one instead; *mosix-spread*(7) says
-	what else differs then.
+	A program started by *mosix-run*(1), with all its descendants. It has a cluster-wide number
+	_HOME.NUMBER_, such as *1.17*, and moves as a whole, unless it has *--spread* (see
+	*mosix-spread*(7)).
 
 *Home*
 	The node on which a job was started. The job sees the files of its home wherever it runs.
@@ -38,20 +36,14 @@ $ fg
 	A job that runs on a node other than its home.
 
 *Deputy*
-	The *mosix-run* process at home, which represents the job to the shell. It passes signals
-	and input to the job, and returns the job's output and exit status. The job ends when its
-	deputy ends.
+	The *mosix-run* process at home, which represents the job to the shell. The job ends when
+	its deputy ends.
 
 *Move*
-	The transfer of a running job to another node. The source copies the job's memory to the
-	destination while the job runs. It then freezes the job, and sends the memory that has
-	changed and the rest of the job's state. The time for which the job is frozen is its
-	_downtime_. The home then commits the move, which starts the copy at the destination and
-	removes the copy at the source. If anything fails before the commit, the job continues on
-	the source. Two copies never run at the same time.
-
-	Such a _live_ move is the default. A _stopped_ move freezes the job before it sends any
-	memory; see _live_ in *mosixd.conf*(5).
+	The transfer of a running job to another node. By default its memory is copied while it runs
+	(_live_ in *mosixd.conf*(5)). It is then frozen for its _downtime_, until the home commits
+	the move. If anything fails before that, the job continues where it was. Two copies never
+	run at the same time.
 
 */mfs*
 	The cluster file system. It shows the files of every node as _/mfs/NODE/path_, and users
@@ -62,9 +54,9 @@ $ fg
 
 Each job runs in its own container.
 
-- "/" is the root directory of the home node, with all file systems that are mounted there. The job
-  accesses it directly at home, and over the network on other nodes. Automounters work. Any other
-  file system that the home mounts later appears in the job a moment afterwards; see LIMITS.
+- "/" is the root directory of the home node, with all file systems that are mounted there.
+  Automounters work. Any other file system that the home mounts later appears in the job a moment
+  afterwards; see LIMITS.
 - Other nodes cannot use a FUSE mount that admits only its owner, as *sshfs*(1) and rclone make by
   default; mount it with *-o allow_root*. Until then that user's jobs stay at home, as *explain* says. A
   job for which the user names nodes (*-n*, *--on*) still leaves, unless its directory, its output or
@@ -108,8 +100,8 @@ Each job runs in its own container.
 
 # LIMITS
 
-The limits are grouped by their effect: possible wrong results, calls that fail, jobs that do not move,
-slower jobs, and fixed numbers. Most entries name what a job does, then what happens and any remedy.
+The limits are grouped by symptom, with possible wrong results first. Most entries name what a job
+does, then what happens and any remedy.
 
 _Away_ means on a node other than the home. *mosix-run -h* keeps a job at home, and *--lock* keeps it on
 the node where it starts. The warnings of a move go to *mosixctl migrate*, or else to *mosix-run*, and
@@ -181,11 +173,9 @@ also to the log.
 
 ## Possible wrong results: Files away from home
 
-*Shares a file between nodes, or uses SQLite or Fortran's INQUIRE*
-	*mosix-consistency*(7) says when nodes see each other's changes, and what these programs risk.
-
-*Locks a file*
-	Away, the lock can be lost, like all locks in _/mfs_; see LOCKS in *mosix-consistency*(7).
+*Shares or locks a file, or uses SQLite or Fortran's INQUIRE*
+	*mosix-consistency*(7) says when nodes see each other's changes, how a lock can be lost, and
+	what these programs risk.
 
 *Compares device or inode numbers*
 	They differ between home and other nodes. A move waits while a program walks or copies a
@@ -231,8 +221,7 @@ also to the log.
 
 ## Possible wrong results: Where “this machine” is not home
 
-*Calls a server of its home, but cannot come home*
-	*mosix-run* says so, and the call goes on where the job is; see WHAT A JOB SEES.
+WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but cannot come there.
 
 *Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)*
 	Away, the pipe does not reach home's processes, and the job does not come home for it. The same
@@ -245,9 +234,6 @@ also to the log.
 
 *Asks a name server on loopback*
 	Away, the node's own name server answers, if it has one.
-
-*Uses /dev/shm*
-	The job has its own, and loses the files there if it is killed while parked; see WHAT A JOB SEES.
 
 *Sends UDP to home's localhost*
 	Away, two kinds of datagram reach the node's own server instead:
@@ -357,14 +343,14 @@ WHAT A JOB SEES lists further calls that fail.
 *mosix-mfs*(8) lists further calls that differ.
 
 *Renames or links across the edge of /usr, /etc or /opt*
-	If the user can change nothing there, these sealed trees are separate mounts. The call fails
-	with EXDEV instead of EACCES or EPERM. *sealed_trees* in *mosixd.conf*(5) turns this off.
+	Sealed trees are separate mounts, so the call fails with EXDEV instead of EACCES or EPERM.
+	*sealed_trees* in *mosixd.conf*(5) turns this off.
 
 *Calls stat(2) in a 32-bit program without large file support*
 	Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
 
 *Has files open when mosix-mfs(8) crashes or hangs*
-	They fail with ENOTCONN on some kernels (see REQUIREMENTS).
+	They fail with ENOTCONN on some kernels (_doc/manual/versions.md_).
 
 ## A call or program fails: Jobs with their own network
 

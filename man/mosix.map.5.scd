@@ -10,10 +10,9 @@ _/etc/mosix/mosix.map_
 
 # DESCRIPTION
 
-The map gives machines fixed node numbers and names. It is optional: *mosixctl init* and *mosixctl
-join* make a cluster without one, whose nodes find each other through seeds (see _seeds_ in
-*mosixd.conf*(5)). A cluster may also have both kinds of node. A machine needs seeds if it has no
-map or its map does not list it.
+The optional map gives machines fixed node numbers and names. A machine that it does not list needs
+_seeds_ (*mosixd.conf*(5)) instead. *mosixctl init* and *mosixctl join* make a cluster with seeds
+only, and a cluster may have both kinds of node.
 
 All nodes that have a map must have the same one. *mosixctl join* copies it to a machine that has
 none. Each line describes one or more nodes:
@@ -47,10 +46,8 @@ A name consists of up to 63 letters (a to z), digits, dots, hyphens and undersco
 a letter, digit or underscore. Names are case-insensitive. A name must not be a word that commands
 interpret differently: a number, a range such as _3-5_, an address, *home*, *all*, *on* or *off*.
 
-After changing the map, run *systemctl reload mosixd* on every node. The daemon connects to new
-nodes at once. It forgets removed nodes: it sends them nothing and ignores their messages until the
-map lists them again. If the map contains an error, the reload fails and the old map stays in
-effect.
+After a change, run *systemctl reload mosixd* on every node; after an error the old map stays. The
+daemon connects to new nodes at once, and ignores removed ones until the map lists them again.
 
 # EXAMPLE
 

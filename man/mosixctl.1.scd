@@ -10,12 +10,12 @@ mosixctl - inspect and control the jobs and nodes of a MOSIX cluster
 
 # DESCRIPTION
 
-*mosixctl* sends requests to the daemon of this node (*mosixd*(8)), which contacts other nodes as
-needed. Users can see and control their own jobs. Root can see and control all jobs.
+*mosixctl* asks the daemon of this node (*mosixd*(8)), which contacts other nodes as needed. Users
+see and control their own jobs, and root all jobs.
 
-On any node, you can specify a job by its number, such as *1.17*. You can also give the ID of a
-process on this node: either the job's *mosix-run*(1) or, if the job runs here, any of its
-processes.
+_JOB_ is a job's number, such as *1.17*, and works on any node. _PID_ is a process on this node: the
+job's *mosix-run*(1) or, if the job runs here, any of its processes. _NODE_ is a number, name or
+address.
 
 Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
 your jobs of this home that match all these options when the command begins. If none matches, they
@@ -24,30 +24,29 @@ filter the list of *ps*.
 
 # COMMANDS
 
+*help* [_COMMAND_]
+	List the commands, or explain _COMMAND_.
+
 *status* [*-j*]
-	Show the state of this node: its daemon, kernel, load, memory and number of jobs.
+	Show this node's daemon, kernel, load, memory and number of jobs.
 
 *nodes* [*-jlA*] [*--history*] [*-w* [_SECONDS_]]
 	List the nodes of the cluster. An asterisk marks this node.
 
-	STATE is alive, suspect (the node does not answer), dead, left (it left in an orderly way),
-	unknown (it has never been heard from) or unlinked (it is alive, but this node has no
-	connection to it). A load of 1.00 means one busy process on each CPU of a standard machine.
-	SPEED is the speed of each CPU, where 1 is the standard CPU. CPUS and MEMORY are the
-	resources that the node may use. AGE is the age of these figures.
+	STATE is alive, suspect (it does not answer), dead, left (in an orderly way), unknown (never
+	heard from) or unlinked (alive, but without a connection to this node). A load of 1.00 means
+	one busy process on each CPU of a standard machine. SPEED is that of each CPU, where 1 is
+	the standard. CPUS and MEMORY are what the node may use, and AGE is the age of these
+	figures.
 
-	VERSION is the version of the node's running *mosixd*, or "-" if it is not known yet. For a
-	node that is down, it is the last known one. Without a link to the node, a new version
-	appears a few seconds after the upgrade. Release 0.2.0 calls itself 0.1.0. This column
-	appears on a terminal, or with *-l*. Without it, NOTES names each version that differs from
-	this node's.
+	VERSION is the last known version of the node's running *mosixd*, or "-". Without a link to
+	the node, it lags a few seconds behind an upgrade. Release 0.2.0 calls itself 0.1.0. The
+	column appears on a terminal or with *-l*; otherwise NOTES names each version that differs
+	from this node's.
 
 	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
 	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
 	explains why the node is not linked, or why jobs cannot move there.
-
-	With *-w*, refresh the list every second, or every _SECONDS_, until you press *q*. If the
-	output is not a terminal, print the list repeatedly.
 
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
 	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
@@ -75,21 +74,16 @@ filter the list of *ps*.
 	without a number has no limit.
 
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_]
-	List the jobs whose home is this node and the jobs that run on it. With *-c* (*--cluster*),
-	list the jobs of all nodes; if a node does not answer, list the jobs of the others and exit
-	with status 1. With *-e* (*--ended*), list the detached jobs that ended within the last
-	week, and how they ended; only *-a*, *-c*, *-l*, *-j*, *--name* and *--user* can be combined
-	with it. *-a* includes the jobs of all users (root only), and *-l* shows more columns. *-o*
-	selects columns from this table, separated by commas:
+	List the jobs whose home is this node and the jobs that run on it. Only their home lists
+	waiting and parked jobs, which have no node; the waiting ones come last. *-o* selects from
+	these fields:
 
-|[ *job*, *pid*, *user*
-:< job number, process ID at home, owner
-|  *name*, *command*, *cwd*
-:  name, command line, current directory
+|[ *job*, *name*, *user*, *command*, *state*
+:< number, name, owner, command line, state
+|  *pid*, *cwd*
+:  process ID at home, current directory
 |  *home*, *start*, *node*
-:  home node, node where the job started, node where it runs now
-|  *state*
-:  current state of the job
+:  home, node where the job started, node where it runs now
 |  *pcpu*, *pmem*, *rss*
 :  CPU use in percent of one CPU, memory in percent of the node's memory, resident memory
 |  *demand*
@@ -104,7 +98,7 @@ filter the list of *ps*.
 :  a replica's weight for new connections: 100 for a standard CPU of its own, 0 while it is not
    ready
 |  *parent*, *children*
-:  the root of a child; the number of a root's living children
+:  a child job's parent; a parent job's number of living children
 |  *priority*, *cpus*, *after*
 :  these options of a job with *--queue*; *after* shows the first four jobs
 |  *submitted*, *tries*
@@ -114,8 +108,6 @@ filter the list of *ps*.
 |  *saved*, *unsaved*
 :  with *--checkpoint-every*: when the job was last saved; why the last try has failed
 
-	Waiting and parked jobs have no node. Only their home lists them, the waiting ones last.
-
 	Only the job's home knows *address*, *ports* and *weight*. Without *-o*, *ps* adds the first
 	two if a listed job has them.
 
@@ -124,38 +116,34 @@ filter the list of *ps*.
 	has no such counters for UDP, and they may miss a connection that opens and closes within a
 	second. Traffic through /mfs is not included.
 
-	A job that was started with *mosix-run --spread* is the root of a family. It has one row,
-	whose CPU use, memory, processes and traffic include those of its children on all nodes.
-	With *-t*, each child has a row below its root, and each row shows only its own use. The CPU
-	time of ended children always counts for the root. Only its home knows a family: other nodes
-	list the children that run there as separate jobs.
+	A family (*mosix-spread*(7)) has one row, which sums the CPU use, memory, processes and
+	traffic of its jobs on all nodes. With *-t*, each job has its own row and figures, but the
+	CPU time of ended children always counts for the parent. Only its home knows a family: other
+	nodes list its children as separate jobs.
 
 	Inside a family, *ps* always lists that family's children. It shows the process IDs that
 	the family sees, and none for the other jobs of this home.
 
 *top* [*-atA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
-	Show the same jobs and fields as *ps* on a full screen, with the highest CPU use first, and
-	refresh every two seconds until you press *q*. Press *P* to sort by CPU, *M* by memory, *T*
-	by time, *D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll.
-	*t* lists or hides the children of families. With *-b* or *-n*, print plain text for scripts.
-	*top* and *mon* count all waiting jobs, but list only the oldest 500.
+	Show the jobs and fields of *ps* on a full screen, with the highest CPU use first, and
+	refresh every two seconds until you press *q*. *P* sorts by CPU, *M* by memory, *T* by time,
+	*D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll, and *t*
+	lists or hides child jobs. *top* and *mon* count all waiting jobs, but list only the oldest
+	500.
 
 *mon* [*-A*] [*-d* _SECONDS_]
 	Show each node as a bar on a full screen, and refresh every second. The bars show load
 	(*l*), memory (*m*; the light part is free), capacity (*s*; CPUs times speed), guests with
 	the node's own jobs stacked above them (*g*), or utilisation (*u*). *t* shows a table
-	instead. Nodes that need attention are yellow. Dead nodes are red, and *d* hides them. Node
-	names appear below the bars if they fit, and drained nodes are marked *draining*.
+	instead. Nodes that need attention are yellow. Dead nodes are red, and *d* hides them.
+	Drained nodes are marked *draining*.
 
 	The arrow keys, page keys, *Home* and *End* select a node, whose details appear below the
-	bars. The display scrolls if not all nodes fit. *w* changes the width of the bars. *D*
-	drains or undrains the selected node.
+	bars, and *D* drains or undrains it. *w* changes the width of the bars.
 
 	*Tab* or *j* switches to the list of jobs. There, *Enter* asks for a node and moves the
 	selected job to it, *b* brings the job home, *L* locks or unlocks it, *f* freezes or
-	continues it, and *K* kills it. *o* changes the sort order. Children stand below their root.
-
-	*h* shows help and *q* quits. In a UTF-8 locale, the bars are drawn with block characters.
+	continues it, and *K* kills it. *o* changes the sort order. *h* shows help, and *q* quits.
 
 *web* [*-jq*] [*-p* _PORT_]
 	Print a secret address, and serve a live page of the cluster there (see *mosix-web*(7)).
@@ -167,35 +155,31 @@ filter the list of *ps*.
 	last 64 moves of each job. It keeps those of 2,000 ended jobs, until *mosixd* restarts.
 
 *migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _PID_|_JOB_ _NODE_|*home*
-	Move a job to _NODE_, which is a number, a name or an address. Print how long the job was
-	frozen, how long the whole move took, and how much data was sent. On a terminal, also show
-	the progress of the memory copy. Ctrl-C cancels the move unless the job is already frozen.
-	Other signals end *mosixctl* but not the move. If the move fails, the job continues unharmed
-	on its old node and *mosixctl* prints the reason.
+	Move a job, and print its downtime, the duration of the move and the amount of data sent. A
+	terminal also shows the progress. Ctrl-C cancels the move unless the job is already frozen;
+	other signals end only *mosixctl*. If the move fails, the job continues on its old node.
 
 *checkpoint* [*-jq*] _PID_|_JOB_ _FILE_
-	Save a job to _FILE_ on its home node, with the permissions of the job's user. The job keeps
-	running. *mosix-run --restore* starts a new job from the file (see
-	*mosix-checkpoints*(7)). An existing _FILE_ is replaced only if it is a checkpoint. If _FILE_ is the
-	job's *--checkpoint-file*, the checkpoint becomes part of that series. The command waits
-	while the job starts, moves or is being saved. Ctrl-C cancels the checkpoint.
+	Save a job to _FILE_ on its home, with the permissions of the job's user (see
+	*mosix-checkpoints*(7)). The job keeps running. An existing _FILE_ is replaced only if it is
+	a checkpoint. If _FILE_ is the job's *--checkpoint-file*, the checkpoint becomes part of
+	that series. The command waits while the job starts, moves or is being saved. Ctrl-C cancels
+	the checkpoint.
 
 *checkpoint --verify* [*-jq*] [*--roll-back*] _FILE_
-	Say whether you could restore _FILE_ on this node now, list the obstacles, and note what a
-	restore would do to your files. The command changes nothing. The exit status is 1 if there is
-	an obstacle.
+	List what would prevent a restore of _FILE_ on this node now, and what a restore would do to
+	your files. The command changes nothing, and exits with 1 if there is an obstacle.
 
 *checkpoint --info* [*-j*] _FILE_
 	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
 	user's, the command may show only its unchecked header, and exits with status 1.
 
 *wait* [*-jq*] _PID_|_JOB_...
-	Wait for the jobs to end, and exit with the status of the last one. The status is 128 plus
-	the signal number if a signal killed the job, 125 if the job was lost or its result is
-	unknown, 127 if there is no such job, and 3 if no daemon runs on this node. The result of a
-	detached job stays available for a week. The wait continues across a restart of *mosixd*.
-	The status is 124 if the job has reached its time limit. If options choose the jobs, it is 0
-	however they end; *ps --ended* shows their results.
+	Wait for the jobs to end, even across a restart of *mosixd*, and exit with the status of the
+	last one. That is 128 plus the signal number if a signal killed the job, 124 if it reached
+	its time limit, 125 if it was lost or its result is unknown, 127 if there is no such job,
+	and 3 if no daemon runs on this node. If options choose the jobs, the status is 0 however
+	they end. The result of a detached job stays available for a week.
 
 	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would
 	have printed had it stayed, for the job or for its children. *explain* lists them too, and
@@ -208,35 +192,28 @@ filter the list of *ps*.
 	SERVERS in *mosix-run*(1)). A signal that would end a process ends a waiting job. Of
 	several jobs, the waiting ones get the signal first, so they do not start in the others' room.
 
-	If the first process ends after TERM, the others get TERM a second later. They then have ten
-	seconds to end, as to write a restart file. With *mosix-run --wait-all* they run on instead,
-	and get the next signal. If any process of a parked job handles TERM, the signal waits until
-	the job resumes.
+	PROCESSES in *mosix-run*(1) says what becomes of the other processes after TERM. If any
+	process of a parked job handles TERM, the signal waits until the job resumes.
 
 *explain* [*-j*] _PID_|_JOB_
-	Report whether the job can move now and, if not, what prevents it. Then show what load
-	balancing would do with the job now, followed by its earlier decisions. The figures are the
-	saving on the current node if the job left, the cost on the best other node, the loads, the
-	expected duration of the move, and how much slower the job runs away from its files or from
-	the node that it talks to. The job moves when the saving exceeds the threshold. The exit
-	status is 1 if the job cannot move.
+	Report whether the job can move now and, if not, what prevents it; the exit status is then
+	1. Then show what balancing would do with the job now, and its earlier decisions. JSON below
+	explains their figures.
 
 	For a waiting or parked job, report what it waits for and who is ahead of it.
 	For a detached job that has ended, report how; the exit status is 1. The notices of a
 	detached job come last (see *wait*).
 
-	The root of a family never moves; *explain* counts its children. For a child, it names the
-	root. It advises *--spread* if several processes of another job wait for a CPU while other
-	nodes have one free, unless the job has its own network, was restored, or must stay on its
-	node.
+	For a parent job, *explain* counts the children, and for a child it names the parent. It
+	advises *--spread* if several processes of another job wait for a CPU while other nodes have
+	one free, unless the job has its own network, was restored, or must stay on its node.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
-	Keep jobs on their current node, or allow them to move again. A lock also prevents
-	*migrate*.
+	Keep jobs on their node, even against *migrate*, or let them move again.
 
 *freeze*, *continue* [*-j*] _PID_|_JOB_...
-	Stop all processes of the jobs, or resume them. A frozen job keeps its memory but uses no
-	CPU. A waiting job that is frozen does not start.
+	Stop all processes of the jobs, which keep their memory, or resume them. A waiting job that
+	is frozen does not start.
 
 *park* [*-j*] _PID_|_JOB_...
 	Save the jobs to disk and free their memory. They stay parked until *continue* lets them go
@@ -244,107 +221,91 @@ filter the list of *ps*.
 	a parked job keeps its open files when they are renamed, replaced or removed.
 
 *priority* [*-j*] _N_ _PID_|_JOB_...
-	Set the priority of jobs that were started with *--queue* to _N_, from -100 to 100 (see THE
-	QUEUE in *mosix-run*(1)).
+	Change the *--priority* of jobs from the queue (see *mosix-run*(1)).
 
 *bring* [*-jqaW*] [_NODE_]
-	Move your jobs whose home is _NODE_ back to that node. With *-a*, move the jobs of all users
-	(root only).
+	Move your jobs whose home is _NODE_ back to that node.
 
 *mfs* [*-j*]
-	Show the state of the cluster file system on this node: its mounts, the share of operations
-	that did not wait for another node, the nodes whose files this node uses, and the nodes that
-	use this node's files. STATE is _up_, _down_, or _uncached_ while nothing is delegated.
-	EARLY counts the writes that were acknowledged before they reached the other node, and
-	UNSENT shows how many of their bytes are still in flight. DIRS and FILES count the current
-	delegations. The figures are up to a second old, and are reset when a file system process
-	restarts.
+	Show this node's mounts of the cluster file system, the share of operations that did not
+	wait for another node, the nodes whose files it uses, and those that use its files. STATE is
+	_up_, _down_, or _uncached_ while nothing is delegated. EARLY counts the writes that were
+	acknowledged before they reached the other node, and UNSENT shows how many of their bytes
+	are still in flight. DIRS and FILES count the current delegations. The figures are up to a
+	second old, and are reset when a file system process restarts.
 
 *metrics* [*--openmetrics*]
-	Print this node's metrics in the Prometheus text format, as read by *promtool* and the
-	textfile collector. _doc/manual/metrics.md_ lists them. Set *[metrics] listen* in
-	*mosixd.conf*(5) to let Prometheus fetch them.
+	Print this node's metrics in the Prometheus text format, ending with *# EOF*.
+	_doc/manual/metrics.md_ lists them, and says how Prometheus fetches them.
 
-	The last line is *# EOF*.
+## Setting up
+
+Only root can use *init*, *join*, *leave*, *check* and *invite*.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
 	Make this machine the first node of a new cluster. The command creates the key, starts
 	*mosixd*(8) and mounts /mfs. It also enables both at boot, /mfs through a line in
 	_/etc/fstab_. It keeps any existing key, map, seeds or fstab line, so you can run it again
-	after a failure. The other nodes reach this machine at _ADDRESS_, which defaults to the
-	address that the machine uses for outgoing traffic. Root only.
+	after a failure.
 
 *join* [*-jq*] [*--address* _ADDRESS_] [*--token*] [_USER_@]_HOST_
 	Add this machine to the cluster that _HOST_ belongs to, and set it up as *init* does. The
 	command fetches the key over *ssh*(1), either as root or as a _USER_ who can run *sudo*(8)
-	on _HOST_ without a password. With *--token*, it reads a token printed by *invite* from
-	standard input and fetches the key over the cluster's port instead. If the cluster has its
-	own port, _grace_ or map, *join* copies them to this machine. A machine that belongs to
-	another cluster must *leave* it first. Root only.
+	on _HOST_ without a password. If the cluster has its own port, _grace_ or map, *join* copies
+	them to this machine. A machine that belongs to another cluster must *leave* it first.
 
 *leave* [*-jq*] [*--force*] [_NODE_]
 	Remove this machine from its cluster permanently. The command moves the jobs of other nodes
 	away, unmounts /mfs, stops and disables *mosixd*, and deletes the key. It renames the map to
 	_mosix.map.old_. In _mosixd.conf_, it disables _seeds_, and also the port and _grace_ if
-	*join* wrote them. Root only.
+	*join* wrote them.
 
 	The command fails, and the machine remains a node, if jobs started here still run or wait,
-	if jobs of other nodes cannot leave, or if files below /mfs are in use. With *--force*, it
-	ends those jobs instead; jobs that can leave still do. No job can leave while *mosixd* is
-	not running, so start it first.
+	if jobs of other nodes cannot leave, or if files below /mfs are in use. No job can leave
+	while *mosixd* is not running, so start it first.
 
-	Anyone who was root on this machine may have a copy of the key. If that is a concern, create
-	a new key for the remaining nodes.
+	Whoever was root on this machine may have a copy of the key; *mosixd*(8) says how to change
+	it.
 
 	With _NODE_, make the cluster forget a node that is gone and cannot announce this itself.
 	You must also remove a departed node from every map that lists it (see *mosix.map*(5)). The
 	exit status is 1 if a map still lists the node.
 
 *check* [*-jq*]
-	Query all nodes, and report each problem in the cluster with its remedy. The command checks
-	that the nodes answer, that their TCP and UDP ports are reachable in both directions, and
-	that keys, clocks, user IDs and cluster-wide settings match. It also checks *criu*(8), and
-	which nodes have CPUs that let them exchange jobs. It finds firewalls that block the
-	networks of jobs, and processes that still run old code after an upgrade. Hints point out
-	things that work but may be surprising. The exit status is 1 if there is a problem. Root
-	only.
+	Report each problem in the cluster with its remedy, and exit with 1 if there is one; hints
+	do not count. The nodes must answer, reach each other by TCP and UDP in both directions, and
+	agree on keys, clocks, user IDs and cluster-wide settings. The command also checks
+	*criu*(8), which CPUs can exchange jobs, firewalls that block the networks of jobs, and
+	processes that still run old code after an upgrade.
 
 *invite* [*-jq*] [_NAME_ [_ADDRESS_]]
 	Print a token that lets one machine *join* the cluster. The token works once, and expires
 	after an hour or when *mosixd* restarts. Keep it secret: whoever uses it first gets the key,
-	and with it root access to all nodes. With *-q*, print only the token. _NAME_ and _ADDRESS_
-	identify the joining machine, if you know them. If this node is its own only seed, the
-	command adds the current nodes and the joining machine to its seeds. Root only.
+	and with it root access to all nodes. _NAME_ and _ADDRESS_ identify the joining machine, if
+	you know them. If this node is its own only seed, the command adds the current nodes and the
+	joining machine to its seeds.
 
 *invite* *--print-key* [_NAME_ [_ADDRESS_]]
-	Print, as JSON, the data that a machine needs to join the cluster: the key, node addresses
-	and a free node number. *join* runs this command over ssh. It refuses to print to a
-	terminal.
+	Print the key, node addresses and a free node number as JSON, but not to a terminal. *join*
+	runs this over ssh.
 
 *keygen* [*-f* _FILE_]
-	Create a new cluster key in _/etc/mosix/cluster.key_ or in _FILE_. The command never
-	replaces an existing file. All nodes need the same key.
+	Create a cluster key in _/etc/mosix/cluster.key_ or in _FILE_, unless that file exists.
 
 *config check* [*-j*] [_FILE_]
 	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map and the key that it names, and
-	_/etc/mosix/exports_. Each error is reported with its file and line. This command works
-	without a daemon.
-
-*help* [_COMMAND_]
-	List the commands, or explain _COMMAND_ as its *--help* option does. For an unknown command
-	or option, *mosixctl* suggests the closest match.
+	_/etc/mosix/exports_. This works without a daemon.
 
 ## Nodes
 
-Only root can use these commands. _NODE_ is a number, name or address, and defaults to this node.
-The settings persist when the daemon restarts; *expel* is a one-time action and does not.
+Only root can use these commands. _NODE_ defaults to this node. All but *expel* last beyond a
+restart of the daemon.
 
 *drain* [*-jqW*] [_NODE_]
 	Move all jobs off the node, including those started there, and accept no jobs until
-	*undrain*. Use this before maintenance or before you remove the machine. The command waits
-	until all jobs have left, and shows how many remain. If no node can currently take a job, it
-	lists the job on standard error with the obstacle on each node; the job leaves as soon as a
-	node can take it. Interrupting *mosixctl* ends only the wait, not the drain.
+	*undrain*. The command waits until all jobs have left; an interrupt ends only the wait. A
+	job that no node can take now is listed on standard error with the obstacle on each node,
+	and leaves as soon as it can.
 
 	The exit status is 1 if all remaining jobs are held, which means that they are locked, are
 	bound to the node, or have failed to move three times. It is also 1 if switching the node
@@ -353,7 +314,7 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	down; *drain* says how many there are.
 
 *undrain* [*-jq*] [_NODE_]
-	End a drain, so that the node accepts jobs again.
+	End a drain.
 
 *expel* [*-jqW*] [_NODE_]
 	Move the node's guests to other nodes or to their homes, and wait as *drain* does. No guests
@@ -361,11 +322,11 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	this command.
 
 *block*, *unblock* [*-jq*] [_NODE_]
-	Refuse new guests, or accept them again. Guests that are already on the node can stay.
+	Refuse new guests, or accept them again. Present guests can stay.
 
 *stay*, *unstay* [*-jq*] [_NODE_]
-	Stop the jobs whose home is this node from leaving it automatically, or allow that again.
-	Jobs that are already on other nodes can stay there, and *migrate* still works.
+	Keep the node's own jobs from leaving it automatically, or allow that again. Those that have
+	left can stay away, and *migrate* still works.
 
 *speed* [*-jq*] [_NODE_] _VALUE_
 	Set the speed of the node's CPUs. 10000 is the standard CPU, and 0 selects the measured
@@ -377,21 +338,24 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 
 # OPTIONS
 
+COMMANDS shows which command takes which option.
+
 *-j*, *--json*
-	Print results and errors as JSON (see JSON below).
+	Print results and errors as JSON.
 
 *-a*, *--all*
-	*ps*, *top*, *moves*, *bring*: include the jobs of all users.
+	Include the jobs of all users (root only).
 
 *-c*, *--cluster*
-	*ps*: list the jobs of all nodes.
+	List the jobs of all nodes. If one does not answer, list the others and exit with 1.
 
 *-t*, *--tree*
-	*ps*, *top*: list the children of each family below their root. In a sorted list, a family
-	takes the place of the member that would come first.
+	List child jobs below their parent. In a sorted list, a family takes the place of the member
+	that would come first.
 
 *-e*, *--ended*
-	*ps*: list detached jobs that have ended.
+	List how the detached jobs of the last week have ended. Only *-acjl*, *--name* and *--user*
+	can be combined with it.
 
 *--waiting*
 	Choose the jobs that wait in the queue for their start.
@@ -406,89 +370,87 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 	Choose the jobs of _USER_ instead of your own (root only).
 
 *-w*, *--watch*
-	*nodes*: refresh the list until you press *q*.
+	Refresh the list every second, or every _SECONDS_, until you press *q*. Without a terminal,
+	print it repeatedly.
 
 *--history*
-	*nodes --json*: add the last ten minutes of up to 1024 nodes, since this *mosixd* started.
+	With *--json*, add the last ten minutes of up to 1024 nodes, since this *mosixd* started.
 
 *--last* _N_
-	*moves*: list up to _N_ moves instead of 64, and at most 1000.
+	List up to _N_ moves instead of 64, and at most 1000.
 
 *-p*, *--port* _PORT_
-	*web*: listen on this port instead of a free one.
+	Listen on this port instead of a free one.
 
 *-d*, *--delay* _SECONDS_
-	*top*, *mon*: set the time between updates. It may have a unit, as in _500ms_ or _2m_.
+	Set the time between updates, as in _500ms_ or _2m_.
 
 *--openmetrics*
-	*metrics*: print the same samples in the format OpenMetrics 1.0.
+	Use the format OpenMetrics 1.0.
 
-*-b*, *--batch*
-	*top*: print plain text for scripts.
-
-*-n*, *--count* _N_
-	*top*: print _N_ updates.
+*-b*, *--batch*; *-n*, *--count* _N_
+	Print plain text for scripts; with *-n*, only _N_ updates.
 
 *-A*, *--ascii*
-	*nodes*, *top*, *mon*: use only ASCII characters, whatever the locale.
+	Draw with ASCII characters even in a UTF-8 locale.
 
 *-l*, *--long*
-	*nodes*, *ps*: show more columns.
+	Show more columns.
 
 *-o*, *--fields* _FIELDS_
-	*ps*, *top*: show these columns.
+	Show these columns, separated by commas.
 
 *-s*, *--sort* _FIELD_
-	*ps*, *top*: sort by this field. *-*_FIELD_ sorts in descending order.
+	Sort by this field. *-*_FIELD_ sorts in descending order.
 
 *-q*, *--quiet*
-	*migrate*, *init*, *join*, *leave*, *check* and the node commands: print nothing on success.
-	*init* and *join* still print problems of the cluster. *wait*: do not report a job's notices,
-	why it has failed, or that *mosixd* is down. *invite*, *web*: print only the token or the
-	address.
+	Print nothing on success. *init* and *join* still print problems of the cluster. *wait*: do
+	not report a job's notices, why it has failed, or that *mosixd* is down. *invite*, *web*:
+	print only the token or the address.
 
 *--verify*, *--info*
-	*checkpoint*: examine a file instead of saving a job.
+	See *checkpoint*.
 
 *--roll-back*
-	*checkpoint --verify*: assume that option of *mosix-run*(1).
+	With *--verify*, assume that option of *mosix-run*(1).
 
 *--trace*
-	*migrate*: print the duration of each step on each node.
+	Print the duration of each step on each node.
 
 *--mode* *live*|*stop*
-	*migrate*: copy the job's memory while the job runs (*live*), or only after freezing it
-	(*stop*). The default comes from _live_ in *mosixd.conf*(5).
+	Override _live_ in *mosixd.conf*(5) for this move.
 
 *-B*, *--by* _KEYS_
-	*usage*: print a row for each *user* (the default), *node*, and *hour*, *day*, *week* or
-	*month*. Separate several keys by commas.
+	Print a row for each *user* (the default), *node*, and *hour*, *day*, *week* or *month*.
+	Separate several keys by commas.
 
 *-S*, *--since* _TIME_; *-U*, *--until* _TIME_
-	*usage*: count only these hours. _TIME_ is like *2026-12*, *2026-12-31*,
-	*"2026-12-31 18:00"*, *18:00*, *today*, *yesterday*, *7d* or *"2 weeks ago"*. *--until*
-	includes the day or month that it names.
+	Count only these hours. _TIME_ is like *2026-12*, *2026-12-31*, *"2026-12-31 18:00"*,
+	*18:00*, *today*, *yesterday*, *7d* or *"2 weeks ago"*. *--until* includes the day or month
+	that it names.
 
 *-W*, *--no-wait*
-	*drain*, *expel*, *bring*: start the operation and exit without waiting.
+	Exit without waiting for the jobs.
 
 *-f*, *--file* _FILE_
-	*keygen*: write the key to _FILE_.
+	Write the key to _FILE_.
 
 *--address* _ADDRESS_
-	*init*, *join*: set the address at which the other nodes reach this machine.
+	Set the address at which the other nodes reach this machine. The default is the one that it
+	uses for outgoing traffic.
 
 *--force*
-	*leave*: end the jobs that prevent leaving, and unmount /mfs even if it is in use.
+	End the jobs that prevent leaving, and unmount /mfs even if it is in use.
 
 *--token*
-	*join*: read a token from standard input instead of using ssh.
+	Read a token of *invite* from standard input, and fetch the key over the cluster's port
+	instead of ssh.
 
 *--print-key*
-	*invite*: print the key and everything else that a new node needs.
+	See *invite*.
 
 *-?*, *--help*
-	List the commands. After a command, explain that command.
+	Like *help*.
 
 *-V*, *--version*
 	Print the version.
@@ -498,19 +460,19 @@ The settings persist when the daemon restarts; *expel* is a one-time action and 
 |[ *0*
 :< success
 |  *1*
-:  the request was refused or failed, and the reason was printed; *explain*: the job cannot move;
-   *check*: there is a problem
+:  the request was refused or failed, and the reason was printed
 |  *2*
 :  the command line is invalid
 |  *3*
 :  no daemon runs on this node
 
-*wait* exits with the status of the job, as described under COMMANDS.
+COMMANDS gives further statuses, especially for *wait*.
 
 # JSON
 
 Fields keep their names and meanings, but new fields may be added. Job numbers are strings such as
-"1.17". Sizes are in bytes, and loads are in hundredths.
+"1.17". Sizes are in bytes, and loads in hundredths. Points in time are in seconds since 1970,
+unless their name gives another unit.
 
 A command that fails prints one object with the fields _error_ (the message that it also prints on
 standard error) and _exit_status_.
@@ -520,17 +482,15 @@ either null or a node object as printed by *nodes*.
 
 *nodes* prints an array _nodes_ of objects:
 
-|[ *node*, *name*, *address*
-:< number, name, address
-|  *self*, *up*
-:  true for this node; true if the node is linked
+|[ *node*, *name*, *address*, *self*, *up*
+:< number, name, address; true for this node; true if the node is linked
 |  *state*, *incarnation*, *age_ms*
 :  state as in the table; how often the node has announced anew that it is alive; age of the figures
    (null if unknown)
 |  *problem*, *flags*
 :  why the node cannot be used, or ""; the flags that the node announces
 |  *load*, *runnable*, *speed*
-:  load in hundredths; running or runnable tasks in thousandths; CPU speed, where 10000 is the
+:  load; running or runnable tasks in thousandths; CPU speed, where 10000 is the
    standard CPU
 |  *cpus*, *memory_bytes*, *memory_free_bytes*
 :  the machine's CPUs, memory and free memory
@@ -561,32 +521,28 @@ _missing_ is as for *ps --cluster*.
 
 *ps* prints an array _jobs_ of objects:
 
-|[ *job*, *name*, *command*
-:< number, name, command line
+|[ *job*, *name*, *command*, *uid*, *user*, *cwd*, *moves*, *weight*
+:< as in the table of *ps*; _weight_ may be null
 |  *pid*
 :  process ID of the job's *mosix-run* at home, or 0 if unknown
-|  *uid*, *user*
-:  the job's owner
 |  *home*, *node*, *start_node*
-:  numbers of the home node, the current node and the node where the job started
+:  numbers of the home, the current node and the node where the job started
 |  *state*
 :  waiting or parked (_node_ is then 0), starting, running, stopped, frozen, moving, killed,
    unreachable (the job's node is not linked),
    or ended (a guest has ended, but its home does not know yet)
-|  *cpu_usec*, *rss_bytes*, *moves*
-:  total CPU time of all processes, current memory, number of moves
+|  *cpu_usec*, *rss_bytes*, *processes*
+:  total CPU time, current memory, number of processes
 |  *started*
-:  start time in seconds since 1970; for a waiting job, the time when it was queued
+:  when the job started or, if it waits, was queued
 |  *memory_declared_bytes*, *time_limit_s*
 :  the job's *--memory* and *--time-limit*, or null
 |  *cpus*, *priority*, *retries*, *after*
 :  the options of a job with *--queue*; otherwise null, and an empty array
-|  *submitted*, *tries*
-:  when such a job was queued, in seconds since 1970; how often it has started
-|  *saved*, *save_problem*
-:  the time of the last checkpoint in its series; why the last try has failed; or null
-|  *lock*, *frozen*
-:  whether the job is locked to its node; whether it is frozen
+|  *submitted*, *tries*, *saved*, *save_problem*
+:  as in the table of *ps*, which calls the last one *unsaved*; or null
+|  *lock*, *frozen*, *spread*
+:  whether the job is locked to its node, is frozen, or was started with *--spread*
 |  *used*, *demand*
 :  CPUs that the job gets; running or runnable tasks (both in thousandths)
 |  *net_bytes*, *net_rate*
@@ -596,20 +552,18 @@ _missing_ is as for *ps --cluster*.
 |  *ports*
 :  an array of the published ports, with _host_address_ (null for all addresses), _host_port_,
    _port_ (of the job) and _protocol_ (tcp or udp)
-|  *weight*
-:  weight of a replica, or null
-|  *spread*, *parent*, *children*
-:  whether the job was started with *--spread*; the job number of a child's root, or null; the number
-   of a root's living children, which follow it in the array with *--tree*
-|  *processes*, *cwd*, *memory_total_bytes*
-:  number of processes; current directory; memory of the node where the job runs
+|  *parent*, *children*
+:  a child job's parent, or null; a parent job's number of living children, which follow it in the
+   array with *--tree*
+|  *memory_total_bytes*
+:  memory of the node where the job runs
 
 With *--cluster*, an additional array _missing_ lists the nodes that did not answer. Its objects
 have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ counts all waiting jobs.
 
 *ps --ended* and *wait* print an array _jobs_ of objects:
 
-|[ *job*, *name*, *command*, *uid*, *user*
+|[ *job*, *name*, *command*, *uid*, *user*, *cpu_usec*, *moves*, *started*
 :< as above
 |  *home*, *node*
 :  numbers of the home node and of the node where the job last ran
@@ -624,19 +578,17 @@ have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ cou
 :  true if its time limit has ended the job
 |  *notices*
 :  an array of messages (see *wait*)
-|  *cpu_usec*, *moves*
-:  as above
 |  *max_rss_bytes*
 :  peak memory, or null if it is not known
-|  *started*, *ended*
-:  start and end time in seconds since 1970
+|  *ended*
+:  when the job ended
 
 A home keeps all of these fields for each user's last 1,000 jobs. For the last 200,000, *wait* still
 knows the user, the node, and when and how the job ended; the other fields are 0 or empty.
 
-*wait* adds _ok_ and _text_. _ok_ is true if the result is known, even if the job failed or was lost.
-If the result of a job is unknown, _ok_ is false and _text_ gives the
-reason. The only other fields are then _job_ (as given on the command line) and _exit_status_.
+*wait* adds _ok_, which is true if the result is known, even if the job failed or was lost, and
+_text_. For an unknown result, _text_ gives the reason, and the only other fields are _job_ (as
+given on the command line) and _exit_status_.
 
 *migrate* prints _job_, _from_ and _to_ (node numbers, or null if unknown), _downtime_usec_,
 _total_usec_, _bytes_, and an array _warnings_ if there are any.
@@ -650,26 +602,25 @@ _took_usec_ (the time since the previous step on the same node).
 objects have _check_ (seal, base, home, groups, node, job, network, memory, mounts, init or files)
 and _text_.
 
-*checkpoint --info* prints _file_, _bytes_, _format_, _saved_ (seconds since 1970), _criu_, _job_,
-_home_, _uid_, _user_, _command_, _cwd_, _base_ (a file name or null), _memory_bytes_ and the arrays
-_children_ (file names), _processes_ (names), _obstacles_ and _files_. Each file has _name_, _bytes_,
-_written_ and _kept_ (the checkpoint holds its contents).
+*checkpoint --info* prints _file_, _bytes_, _format_, _saved_, _criu_, _job_, _home_, _uid_, _user_,
+_command_, _cwd_, _base_ (a file name or null), _memory_bytes_ and the arrays _children_ (file
+names), _processes_ (names), _obstacles_ and _files_. Each file has _name_, _bytes_, _written_ and
+_kept_ (the checkpoint holds its contents).
 
 *explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
 with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, or to
-advise *--spread*, it adds the message _family_. A root has no decisions. The first decision is the
-one that would be made now, and the others are past decisions:
+advise *--spread*, it adds the message _family_. A parent job has no decisions. The first decision
+is the one that would be made now, and the others are past decisions:
 
 |[ *at*
-:< time in seconds since 1970; null for the decision that would be made now
+:< the time; null for the decision that would be made now
 |  *reason*, *stays*, *text*
 :  the reason as one word; whether the job stays; the outcome
-|  *from*, *to*
-:  node numbers
+|  *from*, *to*, *load_here*, *load_there*
+:  the two nodes and their loads
 |  *cost_here*, *cost_there*, *threshold*
-:  the saving on the current node; the cost on the other node; the value that the saving must exceed
-|  *load_here*, *load_there*
-:  loads in hundredths
+:  the saving on the current node if the job left; its cost on the best other node; the value that
+   the saving must exceed
 |  *move_ms*, *downtime_ms*
 :  expected duration of the move; the part of it in which the job would be frozen (null from an
    older node)
@@ -733,10 +684,7 @@ node is identified by its address) and _port_.
 # EXAMPLES
 
 ```
-ssh root@n4 mosixctl join n1
-mosixctl migrate 1.17 n2
 mosixctl migrate $! home
-mosixctl mon
 mosixctl drain n3 && ssh n3 reboot
 mosixctl ps --json | jq -r '.jobs[] | select(.node != .home) | .job'
 ```

@@ -12,15 +12,13 @@ mosixd - the node daemon of MOSIX
 
 # DESCRIPTION
 
-*mosixd* runs on every node of a MOSIX cluster. It exchanges liveness and load information with the
-other nodes by gossip, starts jobs for *mosix-run*(1) on this or another node, and moves them while
-they run. It also answers *mosixctl*(1) and supervises *mosix-relay*(8) and the processes of the
-cluster file system.
+*mosixd* runs on every node. It exchanges liveness and load with the other nodes, starts and moves
+jobs, answers *mosixctl*(1), and supervises *mosix-relay*(8) and the processes of the cluster file
+system.
 
-*mosixctl init* on the first machine and *mosixctl join* on the others configure the daemon, start
-it, and enable it at boot. A node needs the cluster key, and either _seeds_ (*mosixd.conf*(5)) or a
-map (*mosix.map*(5)); _doc/manual/setup.md_ shows how to set one up by hand. The key authenticates
-and encrypts all links, and anyone who has it controls the whole cluster.
+A node needs the cluster key, and either _seeds_ (*mosixd.conf*(5)) or a map (*mosix.map*(5)).
+*mosixctl init* and *mosixctl join* set that up; _doc/manual/setup.md_ shows how to do it by hand.
+The key protects all links, and anyone who has it controls the whole cluster.
 
 When it starts, *mosixd* raises the kernel settings _fs.inotify.max_user_instances_ and
 _fs.fanotify.max_user_groups_ to 32768, unless they are higher. Each job needs an inotify instance,
@@ -32,10 +30,9 @@ and each node that watches this node's files needs a fanotify group.
 	Read _FILE_ instead of _/etc/mosix/mosixd.conf_ (see *mosixd.conf*(5)).
 
 *-r*, *--reload*
-	Tell the running daemon to reload its configuration, map and key, and wait for the result.
-	If the daemon rejects them, it keeps all of its old settings, and this command prints the
-	reason and exits with status 1. *systemctl reload mosixd* runs this command. A reload
-	also replaces the helpers that run old code (see UPGRADES).
+	Make the running daemon reload its configuration, map and key, and replace old helpers (see
+	UPGRADES). If it rejects the files, it keeps all its old settings, and this command prints
+	the reason and exits with 1. *systemctl reload mosixd* runs this command.
 
 *-V*, *--version*
 	Print the version.
@@ -45,20 +42,18 @@ and each node that watches this node's files needs a fanotify group.
 
 # STOPPING AND RESTARTING
 
-The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, their connections,
-guests (jobs of other nodes that run here) and mounted file systems do not depend on it. The daemon
-records its work in progress in _/run/mosix_ and the next daemon takes over from there, so jobs lose
-nothing. While no daemon runs on a node, no job can start or move there, and the end of a job is
-reported only when the daemon returns.
+The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, their connections and
+mounted file systems lose nothing, because the next daemon takes over from the journal. Until then
+no job can start or move on that node, and no job's end is reported.
 
 When a node reboots or loses power, its jobs end if they have a terminal or a waiting *mosix-run*.
 Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
 need the node's files, and continue with their files still open when it returns. Running *mosixctl
 drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end.
 
-If a home loses power, those jobs continue but may have lost their last writes
-(*mosix-consistency*(7)). A job's next *fsync*(2) on each file or directory that it had changed then
-fails with EIO, unless the job has moved in the meantime.
+If the home has lost power, those jobs may have lost their last writes (*mosix-consistency*(7)). A
+job's next *fsync*(2) on each file or directory that it had changed then fails with EIO, unless the
+job has moved since.
 
 *systemctl stop mosixd* does not remove guests from a node. Move them away first.
 
@@ -80,8 +75,8 @@ survive that. If a replacement would harm a job, the daemon logs the reason and 
 every 30 seconds. The daemon itself gets new code only from a restart, and the *mosix-guest*(8) of a
 job only from a move. *mosixctl check* names all that still run old code.
 
-When *criu*(8) is installed, replaced or removed, the daemon reads its version again. If that has
-changed, the daemon reconnects to the other nodes, which learn of it that way.
+The daemon notices by itself when *criu*(8) is installed, replaced or removed. If the version has
+changed, it reconnects to the other nodes.
 
 # NODES THAT CANNOT BE REACHED
 
@@ -89,9 +84,9 @@ The daemon drops a link that is silent for 5 seconds, and redials until the link
 meantime, jobs on both sides keep running, and their output and signals are queued. A job is lost
 only if its home or the node where it runs is lost.
 
-A node that answers nobody becomes suspect, and within 10 seconds dead. *mosixctl nodes* shows these
-states. _grace_ in *mosixd.conf*(5) sets how long jobs outlive a dead node; detached jobs wait for a
-week. A node that comes back counts as alive at once.
+A node that answers nobody becomes suspect, and within 10 seconds dead. _grace_ in *mosixd.conf*(5)
+sets how long jobs outlive a dead node; detached jobs wait for a week. A node that comes back counts
+as alive at once.
 
 If a node loses contact with a job's home late in a move, its copy stays frozen until it learns the
 home's decision.
@@ -117,14 +112,8 @@ other requirements. Nodes must reach each other on one port, by default 7250, wi
 
 # FILES
 
-_/etc/mosix/mosixd.conf_
-	The configuration (optional).
-
-_/etc/mosix/mosix.map_
-	The list of nodes (optional if the node has seeds).
-
-_/etc/mosix/exports_
-	Limits which files other nodes may use (optional). See *mosix-exports*(5).
+_/etc/mosix/mosixd.conf_, _mosix.map_, _exports_
+	The configuration, the node map and the exports, all optional.
 
 _/etc/mosix/cluster.key_
 	The cluster key: 64 hexadecimal digits, mode 0600.
@@ -132,24 +121,15 @@ _/etc/mosix/cluster.key_
 _/run/mosix/control.sock_
 	The socket to which user commands connect.
 
-_/run/mosix/relay.sock_
-	The socket on which the daemon and *mosix-guest*(8) reach *mosix-relay*(8).
-
-_/run/mosix/gateway.lock_
-	An empty file. Its lock lets only one *mosix-gateway*(8) work at a time.
-
 _/run/mosix/jobs_, _/run/mosix/guests_
-	The journal. It records the jobs whose home is this node, and the copies of jobs that are on
-	this node.
+	The journal of the jobs whose home is this node, and of the copies of jobs that are here.
 
-_/run/mosix/incarnation_
-	Lets the next daemon announce its start to other nodes, even within the same second.
+_/run/mosix/gateway.lock_, _/run/mosix/reserved-memory_
+	Empty files, whose locks admit one *mosix-gateway*(8) at a time and reserve memory for
+	incoming moves.
 
-_/run/mosix/reserved-memory_
-	An empty file. Its locks record the memory that incoming moves have reserved.
-
-_/run/mosix/mfs_
-	The files of all nodes, under their numbers and names.
+_/run/mosix/incarnation_, _/var/lib/mosix/mfs-era_
+	Let other nodes notice that the daemon has restarted, and that this node has lost power.
 
 _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 	The next job number and the next move number. If one of these files is lost, write a number
@@ -177,11 +157,7 @@ _/var/lib/mosix/node_
 	The identity of this machine, and the node number that it uses without a map.
 
 _/var/lib/mosix/nodes_
-	The nodes that are or were in the map. The daemon uses this list to keep out nodes that were
-	removed from the map.
-
-_/var/lib/mosix/mfs-era_
-	Lets other nodes detect that this node has lost power.
+	The nodes that are or were in the map, so that removed ones stay out.
 
 _/var/lib/mosix/profiles/_
 	The system files that users' programs have needed on other nodes, so that further nodes can

@@ -12,18 +12,16 @@ _/etc/mosix/mosixd.conf_
 
 The file consists of section names in brackets and lines of the form _key_ = _value_. A *#* or *;*
 starts a comment at the beginning of a line or after a blank, except inside a quoted value. Section
-names, keys and words such as *yes* are case-insensitive. For every yes/no setting, *true*, *on* and
-*1* also mean *yes*, and *false*, *off* and *0* also mean *no*. Unknown sections and keys are
-errors, so that typing mistakes do not go unnoticed. Every setting has a default, and the file is
-optional. The maximum file size is 1 MiB.
+names, keys and words such as *yes* are case-insensitive. *true*, *on* and *1* also mean *yes*, and
+*false*, *off* and *0* mean *no*. Unknown sections and keys are errors. The file is optional, and
+may have up to 1 MiB.
 
 Sizes, times and rates may have a unit: _512M_, _16G_ or _1.5 GiB_ (all powers of 1024); _500ms_,
 _90s_, _2m_, _1h30m_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
 given below, and each value must come to a whole number of that unit.
 
-After changing the file, run *systemctl reload mosixd*. If the file contains an error, the reload
-fails, the old settings stay in effect, and *systemctl status mosixd* shows the line. Use *mosixctl
-config check* to find errors beforehand.
+After a change, run *mosixctl config check* and *systemctl reload mosixd*. After an error the old
+settings stay, and *systemctl status mosixd* shows the line.
 
 # [NODE]
 
@@ -46,11 +44,9 @@ config check* to find errors beforehand.
 
 *seeds* = _ADDRESS_[:_PORT_], ...
 	The nodes that this node asks for the members of the cluster: up to 16 IPv4 addresses or
-	names from _/etc/hosts_. With seeds, the map is optional. A node that is not in the map
-	joins with its previous number (stored in _/var/lib/mosix/node_), with *number* from above,
-	or with a free number that the seeds find. All other nodes then learn its number, address
-	and name. The first node of such a cluster lists itself as a seed. A seed without _PORT_
-	has this node's *port*. Default: none.
+	names from _/etc/hosts_. A node that is not in the map joins with its previous number, with
+	*number* from above, or with a free number that the seeds find. The first node of such a
+	cluster lists itself as a seed. A seed without _PORT_ has this node's *port*. Default: none.
 
 	Such a node uses the address from which it reaches the first seed. If that address
 	changes before the node has had a link, as it may during a boot, systemd restarts mosixd.
@@ -80,18 +76,18 @@ config check* to find errors beforehand.
 # [GUESTS]
 
 *max* = _N_
-	The maximum number of jobs of other nodes that may be on this node at a time; 0 allows none.
-	If you lower the limit, the excess guests move to other nodes or go home. Default: 100.
+	How many jobs of other nodes may be here at a time; 0 allows none. If you lower it, the
+	excess guests leave. Default: 100.
 
 *classes* = _N_ ... | *all* | *none*
 	The classes of guests (see *--class* in *mosix-run*(1)) that may come to this node
-	automatically. The value is a list of numbers from 0 to 7 and of ranges such as _0-3_,
-	separated by spaces or commas; 0 means jobs without a class. Default: *all*.
+	automatically. List numbers from 0 to 7 and ranges such as _0-3_, separated by spaces or
+	commas; 0 means jobs without a class. Default: *all*.
 
 *owner_first* = *yes* | *no*
 	With *yes*, guests leave one at a time when the programs of this node's own users have to
-	wait for a CPU, and no guests arrive while those programs use half of the CPUs. With *no*,
-	guests and local programs are treated equally. Default: *no*.
+	wait for a CPU, and no guests arrive while those programs use half of the CPUs. Default:
+	*no*.
 
 # [USERS]
 
@@ -102,24 +98,22 @@ is set, and changed values apply to those jobs immediately after a reload. The l
 refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
-	The memory limit. When the jobs exceed it, the kernel's OOM killer ends processes, as in any
-	control group. Default: 0 (no limit).
+	Beyond this much memory, the kernel's OOM killer ends processes. Default: 0 (no limit).
 
 *processes* = _N_
-	The maximum number of processes and threads. Attempts to create more fail. Each job's
-	*mosix-init* and *mosix-parent* count too. Default: 0 (no limit).
+	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
+	count too. Default: 0 (no limit).
 
 *cpus* = _PERCENT_
-	The CPU time limit, in percent of one CPU: 250 means two and a half CPUs. Default: 0 (no
-	limit).
+	CPU time in percent of one CPU. Default: 0 (no limit).
 
 # [BALANCE]
 
 *enabled* = *yes* | *no*
 	Whether the daemon places and moves jobs according to their cost. With *no*, jobs start at
 	home unless the user requests otherwise, and no job leaves because of load. Jobs still leave
-	when memory runs out or the node is drained. *mosixctl balance off* has the same effect
-	without a change to this file. Default: *yes*.
+	when memory runs out or the node is drained. *mosixctl balance off* has the same effect.
+	Default: *yes*.
 
 *home_threshold* = _LOAD_
 	New jobs stay at home while the load of this node is below this value. A load of 100 is one
@@ -149,10 +143,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 # [MOVES]
 
 *live* = *yes* | *no*
-	With *yes*, a move copies the job's memory while the job still runs, and freezes the job
-	only to send its latest changes. With *no*, the job is frozen while all of its memory is
-	sent. The setting applies to jobs whose home is this node, and *mosixctl migrate --mode*
-	overrides it for one move. Default: *yes*.
+	With *yes*, a move copies the job's memory while the job runs, and freezes it only for the
+	latest changes. With *no*, the job is frozen throughout. This applies to the jobs of this
+	home. Default: *yes*.
 
 *bandwidth* = _MBITS_
 	Limit the live copy to this many Mbit/s for each job that leaves this node. The limit counts
@@ -160,28 +153,26 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *downtime* = _MILLISECONDS_
 	The live copy ends when the remaining changed memory can be sent in this time, or when it
-	stops shrinking. The job is then frozen until that memory has been sent, its processes have
-	been saved and restored, and they have got their memory. Default: 30.
+	stops shrinking. The job's real downtime also includes saving and restoring its processes
+	and their memory. Default: 30.
 
 *late_pages* = *yes* | *no*
 	With *no*, a job that moves to this node, or is restored here, stands still until its
 	processes have all their memory. That takes about a second per GiB. With *yes*, a process
 	above 16 MiB runs at once, and gets its pages afterwards.
 
-	*With yes, a program can read zeros or old contents in place of its data, and nobody is
-	told.* That can happen in the first seconds after a move, if one thread calls *mremap*(2),
-	*munmap*(2) or *fork*(2) while another does; *realloc*(3) and *free*(3) make such calls. The
-	setting applies to the jobs of all users and homes. Default: *no*.
+	*With yes, a program with threads can read zeros or old contents in place of its data, and
+	nobody is told;* see "What a move changes" in *mosix*(7). The setting applies to the jobs of
+	all users and homes. Default: *no*.
 
 # [FILES]
 
 *guard_opens* = *yes* | *no*
-	Two programs corrupt a file if they map it on different nodes without locks. This setting is
-	for kernels and file systems that cannot refuse such a mapping to this node's programs: with
-	*yes*, opening a file for reading and writing fails with EPERM while another node has it
-	mapped, unless that is a job which can come home.
-	This also affects programs that would not map the file. The setting applies to files
-	that other nodes open after it takes effect; see MAPPINGS in *mosix-mfs*(8). Default: *no*.
+	Two programs corrupt a file if they map it on different nodes without locks. Where the
+	kernel cannot refuse such a mapping, *yes* refuses the open instead: while another node has
+	a file mapped, other than in a job that can come home, no program here can open it for
+	reading and writing (EPERM). The setting applies to files that other nodes open after it
+	takes effect; see MAPPINGS in *mosix-mfs*(8). Default: *no*.
 
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
@@ -190,9 +181,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *change_log* = *yes* | *no*
 	With *yes*, this node's new jobs on other nodes go on before their new files have arrived
-	here. That is faster, but such a job is killed if another program creates the same name, or
-	renames the file, at that moment. With *no*, jobs wait for this node when they create, close
-	or remove a file. See NEW FILES OF JOBS. Default: *no*.
+	here. That is faster, but can get the job killed; see NEW FILES OF JOBS. With *no*, jobs
+	wait for this node when they create, close or remove a file. Default: *no*.
 
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of
@@ -208,8 +198,7 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 These settings apply to the jobs whose home is this node. See SERVERS in *mosix-run*(1).
 
 *default* = *yes* | *no*
-	With *yes*, each new job gets its own network unless it is started with *--no-net*. Default:
-	*no*.
+	With *yes*, *--net* is the default for new jobs. Default: *no*.
 
 *pool* = _NETWORK_/_LENGTH_ | *off*
 	The IPv4 addresses for jobs with their own network; _LENGTH_ is from 8 to 29. The first
@@ -258,14 +247,14 @@ backend web
 # [METRICS]
 
 *listen* = _ADDRESS_:_PORT_ | *off*
-	Serve the output of *mosixctl metrics* to Prometheus over HTTP, at _/metrics_ on this IPv4
-	address and port, for example _127.0.0.1:9251_. Anyone who can reach the port can read the
-	metrics. _doc/manual/metrics.md_ lists them. Default: *off*.
+	Serve *mosixctl metrics* to Prometheus by HTTP, at _/metrics_ on this IPv4 address and port,
+	for example _127.0.0.1:9251_. Anyone who can reach the port can read the metrics. Default:
+	*off*.
 
 # [LOG]
 
 *level* = *error* | *warning* | *info* | *debug*
-	The least severe level that is logged. *err* and *warn* are accepted too. Default: *info*.
+	The least severe level to log. *err* and *warn* are accepted too. Default: *info*.
 
 # NEW FILES OF JOBS
 
