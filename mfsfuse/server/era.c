@@ -23,8 +23,8 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/mounts.h"
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define BOOT_FILE CONF_RUN "/mfs-era"

@@ -26,26 +26,26 @@
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/version.h"
-#include "mfsfuse/server/closer.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/closer.h"
+#include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/daemon_requests.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/era.h"
-#include "mfsfuse/server/event_record.h"
-#include "mfsfuse/server/exports.h"
-#include "mfsfuse/server/fleeting_files.h"
-#include "mfsfuse/server/locks/loans.h"
+#include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/inotify/event_record.h"
 #include "mfsfuse/server/locks/local_requests.h"
-#include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/locks/transfers.h"
+#include "mfsfuse/server/session/fleeting_files.h"
 #include "mfsfuse/server/sharing/local_mappings.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/sharing/running_programs.h"
 #include "mfsfuse/server/survey/survey.h"
+#include "mfsfuse/server/tracker/requests.h"
+#include "mfsfuse/server/tracker/watch.h"
 #include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
-#include "mfsfuse/server/witness/requests.h"
-#include "mfsfuse/server/witness/watch.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
@@ -300,7 +300,7 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 	return *ret_tcp < 0 ? *ret_tcp : 0;
 }
 
-static int start_witness(void)
+static int start_tracker(void)
 {
 	static struct listener listener;
 	const int fd = unix_listen(WITNESS_SOCK, 0600);
@@ -308,7 +308,7 @@ static int start_witness(void)
 	if (fd < 0)
 		return fd;
 	watch_start();
-	return start_listener(&listener, fd, witness_accept);
+	return start_listener(&listener, fd, tracker_accept);
 }
 
 static int server_start(struct err *e)
@@ -340,13 +340,13 @@ static int server_start(struct err *e)
 	if (opt.listen)
 		exports_configure(&(Mosix__MfsConfig)MOSIX__MFS_CONFIG__INIT);
 	else
-		r = start_witness();
+		r = start_tracker();
 	if (r < 0)
 		return err_sys(e, r, "cannot listen on " WITNESS_SOCK);
 	if (local_fd >= 0)
 		r = start_listener(&local, local_fd, accept_local);
 	if (r == 0 && locks_fd >= 0) {
-		loans_start();
+		lock_transfers_start();
 		r = start_listener(&locks, locks_fd, lock_requests_accept);
 	}
 	if (r == 0 && tcp_fd >= 0)

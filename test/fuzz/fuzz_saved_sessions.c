@@ -16,7 +16,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
 #define FIRST_FD 500

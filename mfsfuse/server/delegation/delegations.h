@@ -15,7 +15,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 /* local_changes.c */
 

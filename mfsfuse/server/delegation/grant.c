@@ -16,12 +16,12 @@
 
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/nfs_files.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/delegation/polling.h"
-#include "mfsfuse/server/pins/nfs_files.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
 
 /* Each object keeps an inode in the kernel's memory. */

@@ -20,9 +20,9 @@
 #include <unistd.h>
 
 #include "common/array.h"
+#include "mfsfuse/server/base/signals.h"
+#include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/gate.h"
-#include "mfsfuse/server/signals.h"
 
 /*
  * Sets the lease's signal and owner; the kernel resets both when a lease is released. Only a signal

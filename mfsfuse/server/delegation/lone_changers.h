@@ -7,7 +7,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_LONE_CHANGERS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_LONE_CHANGERS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 struct mutation;
 struct object;

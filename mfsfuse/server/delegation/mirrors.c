@@ -10,8 +10,8 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/write_behind.h"
-#include "mfsfuse/server/mounts.h"
 
 /* A tenth longer than on the client, which counts from its request. */
 #define MIRROR_MS (TEST_NUMBER("mfs/mirror-ms", MFS_MIRROR_MS) * 11 / 10)

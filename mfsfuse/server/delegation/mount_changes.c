@@ -12,8 +12,8 @@
 #include <utlist.h>
 
 #include "common/fd.h"
+#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/mounts.h"
 
 /* Both are protected by deleg.lock. Each poll() consumes the news of its descriptor. */
 static int mountinfo = -1;

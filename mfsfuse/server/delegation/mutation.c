@@ -15,9 +15,9 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/fleeting_files.h"
+#include "mfsfuse/server/session/fleeting_files.h"
 
 #define DEADLOCK_MS (RECALL_MS / 20) /* between two checks for a deadlock */
 

@@ -18,11 +18,11 @@
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "mfsfuse/server/closer.h"
+#include "mfsfuse/server/base/closer.h"
+#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/delegation/polling.h"
-#include "mfsfuse/server/mounts.h"
 #include "mfsfuse/server/sharing/running_programs.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */

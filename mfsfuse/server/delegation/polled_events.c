@@ -7,8 +7,8 @@
 #include <sys/epoll.h>
 
 #include "common/fd.h"
-#include "mfsfuse/server/closer.h"
-#include "mfsfuse/server/pins/nfs_files.h"
+#include "mfsfuse/server/base/closer.h"
+#include "mfsfuse/server/base/nfs_files.h"
 
 #define GROUPS_MAX 32 /* the kernel allows root 128 */
 #define KEY_TYPE (-1) /* no handle of the kernel has this type */

@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_POLLED_EVENTS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_POLLED_EVENTS_H
 
-#include "mfsfuse/server/fanotify.h"
+#include "mfsfuse/server/changes/fanotify.h"
 
 /* Returns a descriptor that is readable while any group has events, or a negative errno. */
 int polled_events_start(void);

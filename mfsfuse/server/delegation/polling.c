@@ -14,9 +14,9 @@
 #include "common/fd.h"
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/polled_events.h"
-#include "mfsfuse/server/pins/pins.h"
+#include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define PERIOD_MS TEST_NUMBER("mfs/poll-ms", 3000)

@@ -10,8 +10,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_POLLING_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_POLLING_H
 
+#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/mounts.h"
 
 struct polled_version {
 	uint64_t device, inode, size;

@@ -8,7 +8,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_WRITE_BEHIND_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_WRITE_BEHIND_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 void behind_start(void);
 

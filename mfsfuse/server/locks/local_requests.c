@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the offers and loans of a connection to MFS_LOCKS_SOCK for as long as they hold. */
+/* Keeps the offers and transfers of a connection to MFS_LOCKS_SOCK for as long as they hold. */
 #include "mfsfuse/server/locks/local_requests.h"
 
 #include <errno.h>
@@ -11,13 +11,13 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/locks/transfers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 struct item {
 	int offered; /* or -1 */
-	struct loan *loan;
+	struct lock_transfer *transfer;
 };
 
 enum client_state {
@@ -42,9 +42,9 @@ static enum client_state serve_request(int connection, struct item *ret)
 	if (rq.kind == MFS_LOCKS_OFFER && ret->offered >= 0)
 		rp.error = -lock_offer_make(ret->offered, -1, &rp.ticket);
 	else if (rq.kind == MFS_LOCKS_BORROW)
-		rp.error = -loan_begin(&rq, &ret->loan);
+		rp.error = -lock_transfer_begin_in(&rq, &ret->transfer);
 	else if (rq.kind == MFS_LOCKS_PLEDGE && ret->offered >= 0)
-		rp.error = -loan_pledge(&rq, ret->offered, &rp.ticket, &ret->loan);
+		rp.error = -lock_transfer_begin_out(&rq, ret->offered, &rp.ticket, &ret->transfer);
 	else
 		return CLIENT_IS_GONE;
 	if (send(connection, &rp, sizeof(rp), MSG_NOSIGNAL) != sizeof(rp))
@@ -82,12 +82,12 @@ static void *serve_connection(void *arg)
 	while (state == CLIENT_ASKS && ARRAY_RESERVE(items, size, count + 1) >= 0)
 		state = serve_request(connection, &items[count++]);
 	for (size_t i = 0; state == CLIENT_IS_BOUND && i < count; i++) {
-		if (items[i].loan)
-			state = await_holder(connection, loan_holder(items[i].loan));
+		if (items[i].transfer)
+			state = await_holder(connection, lock_transfer_holder(items[i].transfer));
 	}
 	for (size_t i = 0; i < count; i++) {
-		if (items[i].loan)
-			loan_end(items[i].loan, state == CLIENT_KEEPS);
+		if (items[i].transfer)
+			lock_transfer_end(items[i].transfer, state == CLIENT_KEEPS);
 		if (items[i].offered >= 0)
 			lock_offer_withdraw(items[i].offered);
 		fd_close(items[i].offered);

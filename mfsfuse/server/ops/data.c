@@ -17,7 +17,7 @@
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
-#include "mfsfuse/server/witness/holders.h"
+#include "mfsfuse/server/tracker/holders.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)

@@ -13,13 +13,13 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
-#include "mfsfuse/server/exports.h"
-#include "mfsfuse/server/fleeting_files.h"
-#include "mfsfuse/server/pins/pins.h"
+#include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/session/fleeting_files.h"
+#include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/server/sharing/running_programs.h"
 
 /* ------------------------------------------------------------------ finding */

@@ -26,8 +26,8 @@
 #include "common/fd.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/locks/loans.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/locks/transfers.h"
 #include "mfsfuse/server/sharing/writers.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
@@ -39,7 +39,7 @@
 #define REPORTED_CLOSE_MS TEST_NUMBER("mfs/closed-ticks", 1000)
 #define UNREPORTED_CLOSE_MS 20
 #define CANCEL_TRIES 1000
-#define LOAN_PAUSE_USEC 5000
+#define TRANSFER_PAUSE_USEC 5000
 
 struct lock_owner_key {
 	struct mfs_fh node;
@@ -367,17 +367,17 @@ static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 	return r;
 }
 
-static int wait_for_loan(struct request *rq, int fd, const struct flock *wanted)
+static int wait_for_transfer(struct request *rq, int fd, const struct flock *wanted)
 {
 	int r;
 
-	if (!loans_cover(fd, wanted))
+	if (!lock_transfers_cover(fd, wanted))
 		return 0;
 	r = lock_wait_begin(rq);
 	if (r < 0)
 		return r;
-	while (r == 0 && loans_cover(fd, wanted)) {
-		usleep(LOAN_PAUSE_USEC);
+	while (r == 0 && lock_transfers_cover(fd, wanted)) {
+		usleep(TRANSFER_PAUSE_USEC);
 		r = is_cancelled(rq) ? -EINTR : 0;
 	}
 	lock_wait_end(rq);
@@ -474,7 +474,7 @@ int op_getlk(struct request *rq, struct reply *rp)
 	if (r == 0)
 		r = get_file_to_lock(rq, &file);
 	if (r == 0)
-		r = wait_for_loan(rq, file.f->fd, NULL);
+		r = wait_for_transfer(rq, file.f->fd, NULL);
 	if (r < 0)
 		return r;
 	o = lock_owner_find(rq->s, &key);
@@ -579,7 +579,7 @@ int op_setlk(struct request *rq, struct reply *rp)
 	if (r != 0)
 		return r < 0 ? r : 0;
 	if (!is_needless_retake(rq, o))
-		r = wait_for_loan(rq, o->fd, &fl);
+		r = wait_for_transfer(rq, o->fd, &fl);
 	if (o->lost && fl.l_type != F_UNLCK)
 		r = -EIO;
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
@@ -653,7 +653,7 @@ int op_flock(struct request *rq, struct reply *rp)
 		return r;
 	if (file.f->flock_shared && rq->h.flags & MFS_FLAG_RETAKE)
 		return 0; /* see is_needless_retake() */
-	r = wait_for_loan(rq, file.f->fd, NULL);
+	r = wait_for_transfer(rq, file.f->fd, NULL);
 	if (r < 0)
 		return r;
 	r = flock(file.f->flock_fd, op | LOCK_NB) < 0 ? -errno : 0;

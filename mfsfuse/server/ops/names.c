@@ -14,8 +14,8 @@
 #include "common/fd.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/exports.h"
-#include "mfsfuse/server/pins/pins.h"
+#include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/session/pins.h"
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,

@@ -13,7 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"

@@ -15,7 +15,7 @@
 #include "common/fd.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/files/exports.h"
 
 /* ------------------------------------------------------------------ names */
 

@@ -6,19 +6,19 @@
 #include <errno.h>
 
 #include "common/scope_lock.h"
-#include "mfsfuse/server/cached_replies.h"
-#include "mfsfuse/server/credentials.h"
+#include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/exports.h"
-#include "mfsfuse/server/first_run/hashes.h"
-#include "mfsfuse/server/first_run/profiles.h"
-#include "mfsfuse/server/fleeting_files.h"
+#include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/ops/hashes.h"
+#include "mfsfuse/server/ops/profiles.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/ops/working_directories.h"
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/session/cached_replies.h"
+#include "mfsfuse/server/session/fleeting_files.h"
 #include "mfsfuse/server/sharing/mappers.h"
-#include "mfsfuse/server/witness/requests.h"
-#include "mfsfuse/server/witness/watch.h"
+#include "mfsfuse/server/tracker/requests.h"
+#include "mfsfuse/server/tracker/watch.h"
 
 enum {
 	NO_REPLY = 1,

@@ -8,7 +8,7 @@
 
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "mfsfuse/server/exports.h"
+#include "mfsfuse/server/files/exports.h"
 
 struct held_dirs {
 	size_t count;

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "mfsfuse/server/gate.h"
-#include "mfsfuse/server/gate_call.h"
+#include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/mappers.h"
 #include "mfsfuse/server/sharing/writers.h"
 

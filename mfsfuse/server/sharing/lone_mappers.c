@@ -4,10 +4,10 @@
 
 #include <sys/fanotify.h>
 
-#include "mfsfuse/server/gate.h"
-#include "mfsfuse/server/gate_call.h"
-#include "mfsfuse/server/ops/uses.h"
+#include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/questions.h"
+#include "mfsfuse/server/sharing/uses.h"
 #include "mfsfuse/server/sharing/writers.h"
 
 static bool is_lone_mapper(struct session *s, const void *arg, struct mfs_fh *ret)

@@ -11,7 +11,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_LONE_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_LONE_MAPPERS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 void lone_mappers_start(void);
 /* Returns true if the client of @f is its only writer, and will be asked before that changes. */

@@ -8,8 +8,8 @@
 #include "common/clock.h"
 #include "common/mfs_ioctl.h"
 #include "common/system/proc_files.h"
-#include "mfsfuse/server/ops/uses.h"
 #include "mfsfuse/server/sharing/questions.h"
+#include "mfsfuse/server/sharing/uses.h"
 #include "mfsfuse/server/sharing/writers.h"
 
 struct search {

@@ -7,7 +7,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 /*
  * True if a program on a node other than that of @asker shares memory through the file @fd. If this

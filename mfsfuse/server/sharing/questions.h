@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_QUESTIONS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_QUESTIONS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 /* Returns true if the session must be asked, and gives its handle of the file. */
 typedef bool question_for_fn(struct session *s, const void *arg, struct mfs_fh *ret);

@@ -10,8 +10,8 @@
 
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/gate.h"
-#include "mfsfuse/server/gate_call.h"
+#include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/questions.h"
 #include "mfsfuse/wire/kernel_features.h"
 

@@ -17,9 +17,9 @@
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/ops/uses.h"
 #include "mfsfuse/server/sharing/local_mappings.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
+#include "mfsfuse/server/sharing/uses.h"
 
 /* The time from close(2) on a busy client to the end of the open file here. */
 #define CLOSE_MS 100u

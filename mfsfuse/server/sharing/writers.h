@@ -8,7 +8,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
 
-#include "mfsfuse/server/server.h"
+#include "mfsfuse/server/base/server.h"
 
 /* A client's open file or lock owner. */
 struct writer;

@@ -19,8 +19,8 @@
 #include "common/scope_lock.h"
 #include "common/system/mountinfo.h"
 #include "common/system_trees.h"
-#include "mfsfuse/server/fanotify.h"
-#include "mfsfuse/server/mounts.h"
+#include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/changes/fanotify.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define RENEW_MS (24 * 3600 * 1000)

@@ -16,10 +16,10 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/cached_replies.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/link_paths.h"
-#include "mfsfuse/server/pins/pins.h"
+#include "mfsfuse/server/files/link_paths.h"
+#include "mfsfuse/server/session/cached_replies.h"
+#include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/server/sharing/writers.h"
 
 #define RECORD_MAX (512 + PATH_MAX)

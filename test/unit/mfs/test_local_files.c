@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests which paths of a peer the witness refuses. */
+/* Tests which paths of a peer the write tracker refuses. */
 #include <errno.h>
 #include <unistd.h>
 
-#include "mfsfuse/server/server.h"
-#include "mfsfuse/server/witness/local_files.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/tracker/local_files.h"
 #include "test/unit/harness.h"
 
 struct server server = {.root = -1, .proc = -1};

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Runs the threads of a gate (gate.h), which read fanotify permission events and answer each of
+ * them.
+ */
+#include "mfsfuse/server/changes/gate.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/fanotify.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/wire/start_thread.h"
+
+#define DECIDING_MAX 256u
+#define EVENTS_AT_ONCE 32
+#define ERRNO_SHIFT 24 /* FAN_DENY_ERRNO() of Linux 6.14 */
+
+/*
+ * ThreadSanitizer knows one table of descriptors per process. It would take a gate's descriptors
+ * for the server's with the same numbers, so with it the gates share the server's table.
+ */
+#ifdef __SANITIZE_THREAD__
+#define HAS_OWN_DESCRIPTORS false
+#else
+#define HAS_OWN_DESCRIPTORS true
+#endif
+
+static void gate_answer(const struct gate_event *event, bool allow)
+{
+	const uint32_t error = event->gate->error == EPERM ? 0 : event->gate->error << ERRNO_SHIFT;
+	const struct fanotify_response response = {event->fd, allow ? FAN_ALLOW : FAN_DENY | error};
+
+	/* ENOENT: a signal has killed the process that waited. */
+	if (write(event->gate->fan, &response, sizeof(response)) < 0 && errno != ENOENT)
+		log_warn("Cannot answer the fanotify event that blocks process %d: %s",
+			 (int)event->tid, strerror(errno));
+	close(event->fd);
+}
+
+static void *gate_decider(void *arg)
+{
+	_cleanup_free_ struct gate_event *event = arg;
+
+	gate_answer(event, event->gate->decide(event));
+	event->gate->deciding--;
+	return NULL;
+}
+
+static bool gate_start_decider(const struct gate_event *event)
+{
+	struct gate_event *copy = malloc(sizeof(*copy));
+
+	if (!copy)
+		return false;
+	*copy = *event;
+	if (event->gate->deciding++ < DECIDING_MAX && thread_start(gate_decider, copy, 0) == 0)
+		return true;
+	event->gate->deciding--;
+	free(copy);
+	return false;
+}
+
+static void gate_handle_event(struct gate *gate, const struct fanotify_event_metadata *m)
+{
+	const struct gate_event event = {gate, m->mask, m->fd, m->pid};
+	const bool own_thread = tgkill(getpid(), event.tid, 0) == 0;
+
+	if (own_thread || !gate->needs_decision(&event))
+		gate_answer(&event, true);
+	else if (!gate_start_decider(&event))
+		gate_answer(&event, !gate->error);
+}
+
+static void gate_unshare_descriptors(const struct gate *gate)
+{
+	const int last = MAX(gate->fan, server.proc);
+
+	if (close_range((unsigned int)last + 1, ~0u, CLOSE_RANGE_UNSHARE) < 0)
+		return;
+	for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
+		if (fd != gate->fan && fd != server.proc)
+			close(fd);
+	}
+}
+
+static void *gate_thread(void *arg)
+{
+	struct fanotify_event_metadata events[EVENTS_AT_ONCE];
+	struct gate *gate = arg;
+
+	if (HAS_OWN_DESCRIPTORS)
+		gate_unshare_descriptors(gate);
+	for (;;) {
+		ssize_t left = read(gate->fan, events, sizeof(events));
+
+		for (struct fanotify_event_metadata *m = events; FAN_EVENT_OK(m, left);
+		     m = FAN_EVENT_NEXT(m, left))
+			gate_handle_event(gate, m);
+	}
+	return NULL;
+}
+
+void gate_start(struct gate *gate)
+{
+	int r;
+
+	gate->fan = fanotify_init(FAN_CLASS_PRE_CONTENT | FAN_REPORT_TID | FAN_UNLIMITED_MARKS |
+					  FAN_UNLIMITED_QUEUE | FAN_CLOEXEC,
+				  O_RDONLY | O_CLOEXEC | (gate->waits_for_leases ? 0 : O_NONBLOCK));
+	r = gate->fan < 0 ? -errno : thread_start(gate_thread, gate, 0);
+	if (r == 0)
+		return;
+	log_warn("Cannot watch how local programs open files that other nodes use: %s",
+		 strerror(-r));
+	gate->fan = fd_close(gate->fan);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives an event to a write log, and adds what only a look at the file can tell: where a directory
+ * is, and whether the job has changed a file through a mapping.
+ */
+#ifndef MOSIX_MFSFUSE_SERVER_TRACKER_EVENTS_H
+#define MOSIX_MFSFUSE_SERVER_TRACKER_EVENTS_H
+
+#include "mfsfuse/server/tracker/local_files.h"
+
+/* Serves one batch of events. It would keep the disks from being unmounted if it stayed. */
+struct event_looks {
+	struct fan_groups fan;
+	struct local_files *files; /* made at the first look; the caller frees it */
+};
+
+/* Needs root's capabilities, and keeps the thread's identity. */
+enum log_news events_note(struct event_looks *looks, struct write_log *log,
+			  const struct fan_event *e, enum author author);
+
+#endif
