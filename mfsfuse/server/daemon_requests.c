@@ -14,8 +14,8 @@
 #include "common/net/channel.h"
 #include "common/net/message.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/delegation/polling.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/ops/table.h"
 #include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
@@ -54,21 +54,9 @@ static int send_barrier_reply(struct chan *c, uint64_t number)
 	return msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_BARRIER_ACK, &m.base, -1);
 }
 
-static uint64_t begin_round(void)
-{
-	LOCK_SCOPE(&deleg.lock);
-	return polling_begin_round();
-}
-
-static bool end_round(const struct pending_barrier *s)
-{
-	LOCK_SCOPE(&deleg.lock);
-	return polling_end_round(s->round, clock_ms() - s->begun_ms >= ROUND_MS);
-}
-
 int daemon_barrier_begin(struct chan *c, const Mosix__MfsBarrier *m)
 {
-	const uint64_t number = m->number, round = m->polls ? begin_round() : 0;
+	const uint64_t number = m->number, round = m->polls ? deleg_round_begin() : 0;
 	const uint64_t mark = deleg_barrier_begin();
 	struct pending_barrier *s;
 
@@ -92,7 +80,7 @@ int daemon_barrier_poll(struct chan *c)
 	int r = 0;
 
 	LL_FOREACH_SAFE (barriers, s, next) {
-		if (s->round && end_round(s)) {
+		if (s->round && deleg_round_end(s->round, clock_ms() - s->begun_ms >= ROUND_MS)) {
 			s->round = 0;
 			s->mark = deleg_barrier_begin();
 		}
@@ -114,21 +102,20 @@ int daemon_barrier_poll(struct chan *c)
 static void add_session(struct session *s, void *rows)
 {
 	Mosix__MfsPeerRow *row = status_add(rows, s->node);
+	const struct deleg_counts counts = deleg_count(s);
 
 	if (!row)
 		return;
 	row->requests = s->requests;
 	row->read_bytes = s->read_bytes;
 	row->written_bytes = s->written_bytes;
-	pthread_mutex_lock(&s->lock);
+	row->delegating = counts.delegating;
+	row->directories = counts.directories;
+	row->files = counts.files;
+	row->recalls = counts.recalls;
+	LOCK_SCOPE(&s->lock);
 	row->connected = s->conn != NULL;
 	row->open_files = HASH_COUNT(s->files);
-	pthread_mutex_unlock(&s->lock);
-	LOCK_SCOPE(&deleg.lock);
-	row->delegating = s->delegating;
-	row->directories = HASH_COUNT(s->holds);
-	row->files = HASH_COUNT(s->file_holds);
-	row->recalls = s->recall_count;
 }
 
 int daemon_send_statistics(struct chan *c)

@@ -25,6 +25,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define BOOT_FILE CONF_RUN "/mfs-era"

@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/random.h>
@@ -23,12 +22,14 @@
 #include "common/log.h"
 #include "common/mfs_events.h"
 #include "common/net/preamble.h"
+#include "common/net/stream.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/version.h"
 #include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/daemon_requests.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/era.h"
@@ -36,7 +37,11 @@
 #include "mfsfuse/server/inotify/event_record.h"
 #include "mfsfuse/server/locks/local_requests.h"
 #include "mfsfuse/server/locks/transfers.h"
+#include "mfsfuse/server/receiver.h"
+#include "mfsfuse/server/session/attributes.h"
+#include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/server/session/fleeting_files.h"
+#include "mfsfuse/server/session_end.h"
 #include "mfsfuse/server/sharing/local_mappings.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/sharing/running_programs.h"
@@ -55,8 +60,6 @@
 #define RESERVED_FDS 8192u
 #define CLEAN_UP_MS 2000
 #define OPTION_RESUME 256
-
-struct server server = {.root = -1, .proc = -1};
 
 static struct {
 	const char *listen; /* standalone: no daemon */
@@ -134,7 +137,7 @@ static void accept_peer(int fd)
 		fd_close(fd);
 	pthread_mutex_unlock(&key_lock);
 	if (r == 0)
-		r = conn_start(s, number);
+		r = receiver_start(s, number);
 	if (r < 0)
 		log_warn("Cannot serve a new connection: %s", strerror(-r));
 }
@@ -144,7 +147,7 @@ static void accept_local(int fd)
 	struct stream *s;
 
 	if (stream_new_plain(&s, fd) == 0)
-		conn_start(s, 0);
+		receiver_start(s, 0);
 }
 
 /* Reads the preamble in standalone mode, as the daemon does before it hands a connection over. */
@@ -236,7 +239,7 @@ static int server_init(struct err *e)
 {
 	int r;
 
-	lock_signal_init();
+	request_signal_init();
 	deleg_block_signals();
 	raise_limits();
 	umask(0);

@@ -17,14 +17,14 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/session.h"
+#include "mfsfuse/server/session_end.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
 #define FIRST_FD 500
 #define FDS_MAX 100
 /* The kinds of records that begin with a descriptor. */
 enum { KIND_FILE = 3, KIND_LOCK_OWNER = 4, KIND_PIN = 5, KIND_NFS_PIN = 9 };
-
-struct server server = {.root = -1, .proc = -1, .pins_max = 8};
 
 /* Overwrites the next field of @record with a new descriptor of @file, number *@next. */
 static bool give_descriptor(struct unpacker *record, int file, int *next)
@@ -112,6 +112,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	int saved, r;
 
 	log_level = LOG_ERR;
+	server.pins_max = 8;
 	fuzz_check(here >= 0 && file >= 0 && copy);
 	memcpy(copy, data, size);
 	saved = memfd_from("sessions", copy, give_descriptors(copy, size, file));

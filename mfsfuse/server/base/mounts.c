@@ -28,6 +28,7 @@
 #include "common/system/mount_attributes.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/base/closer.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/nfs_files.h"
 #include "mfsfuse/server/base/server.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/base/fds.h"
 
 int nfs_handle_of(int fd, union nfs_handle *ret)
 {

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/array.h"
+#include "mfsfuse/wire/hash_table.h"
 
 #define QUEUE_READS_MAX 256 /* more than a full queue needs */
 

@@ -7,9 +7,11 @@
 #define MOSIX_MFSFUSE_SERVER_CHANGES_FANOTIFY_H
 
 #include <fcntl.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/fanotify.h>
 
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/changes/object_key.h"
 
 /* A directory or file. */
 struct fan_object {

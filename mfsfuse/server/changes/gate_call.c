@@ -5,13 +5,15 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/changes/leases.h"
 
 /* A thread reports its event before it sleeps, but /proc shows the call only once it sleeps. */
 #define SLEEP_TRIES 5000

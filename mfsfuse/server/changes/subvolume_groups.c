@@ -8,6 +8,7 @@
 #include <sys/vfs.h>
 #include <linux/magic.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/closer.h"
 

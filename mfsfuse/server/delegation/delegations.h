@@ -15,7 +15,9 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_DELEGATIONS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "common/cleanup.h"
+#include "mfsfuse/server/changes/object_key.h"
+#include "mfsfuse/server/session/request.h"
 
 /* local_changes.c */
 
@@ -24,7 +26,7 @@ void deleg_start(void);
 /* Blocks the signals that the watch thread reads. Call this before any thread exists. */
 void deleg_block_signals(void);
 
-/* delegations.c */
+/* recalls.c */
 
 /* Returns the delegation features that HELLO may offer. */
 uint64_t deleg_features(void);
@@ -33,6 +35,9 @@ uint64_t deleg_features(void);
 void deleg_pause(struct session *s);
 /* Drops all holds and recalls of a session that has ended. */
 void deleg_end(struct session *s);
+int op_delegate(struct request *rq, struct reply *rp);
+int op_recalled(struct request *rq, struct reply *rp);
+int op_return(struct request *rq, struct reply *rp);
 
 /* The grant functions record their grants in the reply. They need the server's capabilities. */
 
@@ -85,8 +90,8 @@ void grant_end(struct session *s, const struct served_file *f);
  * clients to acknowledge.
  */
 void deleg_begin_writing(const struct request *rq, int fd);
-/* Recalls all of @fd's file, without waiting. Returns the same as object_key(). */
-int deleg_recall_file(int fd);
+/* Recalls all of a file, without waiting. */
+void deleg_recall_key(const struct object_key *key);
 /*
  * Recalls the session's MFS_GRANT_UNLEASED of a file, if any, and waits. The server then knows all
  * its opens, and the client reads afresh, as NFS promises to the holder of a new lock.
@@ -100,26 +105,6 @@ void deleg_end_unleased(struct session *s, const struct mfs_fh *fh);
 int deleg_reopen(struct session *s, const struct mfs_fh *fh);
 
 /* ------------------------------------------------------------------ changes */
-
-#define OBJECT_HANDLE_MAX MFS_FH_DATA
-
-/* object.c */
-
-/* Identifies a directory or file as fanotify does. Unused bytes are zero, as this is a hash key. */
-struct object_key {
-	uint64_t fsid;
-	int32_t type;
-	uint32_t len;
-	uint8_t data[OBJECT_HANDLE_MAX];
-};
-
-/*
- * Gets the key of @fd. Returns 0, or a negative errno if its file system does not report all
- * changes.
- */
-int object_key(int fd, struct object_key *ret);
-/* The same, but also on a polled file system (polling.h). */
-int deleg_key(int fd, struct object_key *ret);
 
 #define MUTATION_DIRS 4
 
@@ -169,7 +154,7 @@ void deleg_catch_up(const struct request *rq);
 
 /* ------------------------------------------------------------------ barrier */
 
-/* delegations.c */
+/* control.c */
 
 /*
  * Processes all queued change events. Returns 0 if no recall is outstanding, or else a mark for
@@ -180,5 +165,33 @@ uint64_t deleg_barrier_begin(void);
 bool deleg_barrier_is_done(uint64_t mark);
 /* From now on the end of each recall writes to the eventfd @fd, unless that is -1. */
 void deleg_barrier_notify(int fd);
+
+/* These ask the servers of NFS; see polling_begin_round() and polling_end_round(). */
+uint64_t deleg_round_begin(void);
+bool deleg_round_end(uint64_t round, bool is_overdue);
+
+/* ------------------------------------------------------------------ the rest of the server */
+
+/* Recalls all that lets a client use a file without asking, which leaves only files' attributes. */
+void deleg_recall_access(void);
+/* True if the client may have opened @fh under a delegation. */
+bool deleg_may_have_open(struct session *s, const struct mfs_fh *fh);
+
+struct deleg_counts {
+	bool delegating;
+	unsigned int directories, files;
+	uint64_t recalls;
+};
+struct deleg_counts deleg_count(const struct session *s);
+
+/*
+ * Recalls all contents, early writes and mirrors, and grants nothing until deleg_resume(). Returns
+ * a mark for deleg_barrier_is_done().
+ */
+uint64_t deleg_suspend(void);
+void deleg_resume(void);
+/* Get and set the logical clock of grants and recalls, which must outlast an upgrade. */
+uint64_t deleg_age(void);
+void deleg_set_age(uint64_t age);
 
 #endif

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include <linux/btrfs.h>
 #include <linux/btrfs_tree.h>
+#include <linux/fs.h>
 #include <linux/magic.h>
 
 #define FREE_KIB_MIN (256u << 10)

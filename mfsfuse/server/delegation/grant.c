@@ -7,22 +7,16 @@
  * tells the client whether that recall has overtaken the reply.
  */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <sys/ioctl.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include <linux/fs.h>
 
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/nfs_files.h"
-#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/delegation/polling.h"
-#include "mfsfuse/server/upgrade/upgrade.h"
 
 /* Each object keeps an inode in the kernel's memory. */
 #define OBJECTS_MAX 300000u
@@ -33,39 +27,11 @@
 
 /* ------------------------------------------------------------------ holds */
 
-bool has_mode(int fd, mode_t type, mode_t all, mode_t none)
-{
-	struct stat st;
-
-	return fstat(fd, &st) == 0 && (st.st_mode & S_IFMT) == type && (st.st_mode & all) == all &&
-	       !(st.st_mode & none);
-}
-
-bool has_xattr(int fd, const char *name)
-{
-	return getxattr(fd_path(fd).s, name, NULL, 0) >= 0 ||
-	       (errno != ENODATA && errno != EOPNOTSUPP);
-}
-
 bool may_have_acl(int fd, bool is_nfs)
 {
 	if (is_nfs)
 		return nfs_may_have_acl(fd);
 	return has_xattr(fd, "system.posix_acl_access");
-}
-
-bool grant_begin(const struct request *rq, struct reply *rp)
-{
-	credentials_raise();
-	pthread_mutex_lock(&deleg.lock);
-	if (!rq->s->delegating || upgrade_is_near()) {
-		pthread_mutex_unlock(&deleg.lock);
-		return false;
-	}
-	/* A reply carries the age of its first grant, which is the oldest. */
-	if (!rp->h.c)
-		rp->h.c = deleg.age;
-	return true;
 }
 
 static bool check_room_for_dir(struct session *s)
@@ -282,13 +248,6 @@ bool grant_listed(const struct request *rq, const char *name)
 }
 
 /* ------------------------------------------------------------------ directories */
-
-bool dir_ignores_case(int fd)
-{
-	int flags = 0;
-
-	return ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0 && flags & FS_CASEFOLD_FL;
-}
 
 /* Also false if it ignores case. */
 static bool is_empty_directory(int dir)

@@ -12,10 +12,10 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
-#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/object.h"
-#include "mfsfuse/server/sharing/running_programs.h"
+#include "mfsfuse/server/session/attributes.h"
 #include "mfsfuse/server/sharing/writers.h"
 
 #define OPEN_COUNT_SLOTS 16384u
@@ -92,14 +92,9 @@ void deleg_begin_writing(const struct request *rq, int fd)
 	recall_file(&key, &m);
 }
 
-int deleg_recall_file(int fd)
+void deleg_recall_key(const struct object_key *key)
 {
-	struct object_key key;
-	const int r = object_key(fd, &key);
-
-	if (r == 0)
-		recall_file(&key, NULL);
-	return r;
+	recall_file(key, NULL);
 }
 
 /* ------------------------------------------------------------------ contents */

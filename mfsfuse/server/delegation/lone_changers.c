@@ -6,7 +6,9 @@
 #include <time.h>
 
 #include "common/fd.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/session/attributes.h"
 
 void lone_changer_note(struct object *o, const struct mutation *m)
 {

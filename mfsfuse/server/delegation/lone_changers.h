@@ -7,7 +7,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_LONE_CHANGERS_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_LONE_CHANGERS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
+#include "mfsfuse/wire/wire.h"
 
 struct mutation;
 struct object;

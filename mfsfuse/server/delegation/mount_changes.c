@@ -13,6 +13,7 @@
 
 #include "common/fd.h"
 #include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/object.h"
 
 /* Both are protected by deleg.lock. Each poll() consumes the news of its descriptor. */

@@ -8,62 +8,31 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/vfs.h>
 #include <time.h>
 #include <utlist.h>
 
-#include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "mfsfuse/server/base/closer.h"
-#include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/delegation/polling.h"
-#include "mfsfuse/server/sharing/running_programs.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
 #define STAT_MS (TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * 1100u)
 #define EXPIRED_AT_ONCE 256
 
+struct deleg deleg = {
+	.lock = PTHREAD_MUTEX_INITIALIZER,
+	.fan = -1,
+	.wake_fd = -1,
+};
+
 /* ------------------------------------------------------------------ objects */
-
-/* True for local file systems that report all their changes. */
-static bool is_watchable_fs(long type)
-{
-	static const long good[] = {
-		0xef53 /* ext4 */,      0x58465342 /* xfs */,  0x01021994 /* tmpfs */,
-		0x9123683e /* btrfs */, 0xf2f52010 /* f2fs */,
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
-		if (type == good[i])
-			return true;
-	}
-	return false;
-}
-
-int object_key(int fd, struct object_key *ret)
-{
-	union kernel_handle u;
-	struct statfs f;
-	int mount_id;
-
-	if (fstatfs(fd, &f) < 0 || !is_watchable_fs((long)f.f_type))
-		return -EOPNOTSUPP;
-	u.fh.handle_bytes = OBJECT_HANDLE_MAX;
-	if (name_to_handle_at(fd, "", &u.fh, &mount_id, AT_EMPTY_PATH) < 0)
-		return -errno;
-	if (u.fh.handle_bytes > OBJECT_HANDLE_MAX)
-		return -EOVERFLOW;
-	*ret = (struct object_key){.type = u.fh.handle_type, .len = u.fh.handle_bytes};
-	memcpy(&ret->fsid, &f.f_fsid, sizeof(ret->fsid));
-	memcpy(ret->data, u.fh.f_handle, ret->len);
-	return 0;
-}
 
 int deleg_key(int fd, struct object_key *ret)
 {
@@ -347,5 +316,19 @@ bool holds_expire(uint64_t now)
 		hold_end_stat(h);
 		hold_release_unused(h);
 	}
+	return true;
+}
+
+bool grant_begin(const struct request *rq, struct reply *rp)
+{
+	credentials_raise();
+	pthread_mutex_lock(&deleg.lock);
+	if (!rq->s->delegating || deleg.is_suspended) {
+		pthread_mutex_unlock(&deleg.lock);
+		return false;
+	}
+	/* A reply carries the age of its first grant, which is the oldest. */
+	if (!rp->h.c)
+		rp->h.c = deleg.age;
 	return true;
 }

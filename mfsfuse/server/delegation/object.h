@@ -7,11 +7,18 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_OBJECT_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_OBJECT_H
 
+#include <pthread.h>
+
+#include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/lone_changers.h"
+#include "mfsfuse/server/sharing/running_programs.h"
+#include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/name_set.h"
 
 #define RECALL_MS 2000u
+/* Wakes the watch thread when a local process waits for a client's writes (write_behind.c). */
+#define WRITE_GRANT_SIGNAL (LEASE_SIGNAL + 1)
 
 struct object {
 	struct object_key key;
@@ -101,12 +108,16 @@ struct deleg {
 	struct hold *expiring;         /* holds with stat_until, the earliest first */
 	struct hold *writing;          /* holds with MFS_GRANT_WRITES */
 	bool has_local_waiters;        /* a hold has got has_local_waiter since mirrors_recall() */
+	bool is_suspended;             /* see deleg_suspend() */
+	int wake_fd;                   /* see deleg_barrier_notify() */
 	struct recall *recalls;
 	struct mutation *mutations;
 };
 extern struct deleg deleg;
 
 /* object.c */
+/* Like object_key(), but also on a polled file system (polling.h). */
+int deleg_key(int fd, struct object_key *ret);
 struct object *object_find(const struct object_key *key);
 /*
  * Gives the object a descriptor of its file. Takes ownership of *@fd unless the object already has
@@ -133,6 +144,8 @@ void hold_renew(struct hold *h);
 /* Expires a batch of attribute grants. Returns true if more may be due. */
 bool holds_expire(uint64_t now);
 
+/* If the session accepts grants, takes the lock, puts the age in the reply and returns true. */
+bool grant_begin(const struct request *rq, struct reply *rp);
 /* True if a session that is not fenced off holds the object. */
 bool object_is_used(const struct object *o);
 /*
@@ -148,7 +161,7 @@ bool is_recent_change(int64_t ctime);
 bool object_has_recent(struct object *o, const char *name);
 void object_add_recent(struct object *o, const char *name);
 
-/* delegations.c */
+/* recalls.c */
 
 /* Makes the waiting barriers look again. */
 void deleg_barrier_wake(void);
@@ -196,18 +209,12 @@ void mount_changes_check(void);
 
 /* grant.c has these helpers for the grants of both directories and files. */
 
-/* If the session accepts grants, takes the lock, puts the age in the reply and returns true. */
-bool grant_begin(const struct request *rq, struct reply *rp);
 /*
  * Returns the session's hold of @fd, whose handle is @fh; creates the hold and starts the watch if
  * needed. Drops the lock while it queries the file system. Returns NULL if nothing can be granted.
  */
 struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool dir);
 
-bool has_mode(int fd, mode_t type, mode_t all, mode_t none);
-bool has_xattr(int fd, const char *name);
-/* A client cannot tell from a listing which names such a directory has. */
-bool dir_ignores_case(int fd);
 bool may_have_acl(int fd, bool is_nfs);
 
 /* write_behind.c */
@@ -217,16 +224,6 @@ void behind_recall(void);
 
 /* lease.c */
 void lease_start(void);
-/* True for root's files in the system directories. No gate may block processes that use them. */
-bool lease_is_system_file(int fd);
-/* True if @fd, which is open for writing, is the only open file of its inode. */
-bool lease_is_alone(int fd);
-/* The same for a description that a user's process may share. It is far slower. */
-bool lease_is_alone_shared(int fd);
-/* True if any process has the file open for writing, or is opening it so. @fd must be read-only. */
-bool lease_has_writer(int fd);
-/* The opposite, except that both are false on a file system without leases. */
-bool lease_rules_out_writer(int fd);
 /*
  * Takes a read lease on the object's file. @fd is the same file in the served tree. Returns false
  * if the file has a writer.

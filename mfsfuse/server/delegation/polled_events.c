@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <sys/epoll.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/nfs_files.h"

@@ -15,6 +15,8 @@
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/wire/start_thread.h"

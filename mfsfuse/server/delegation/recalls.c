@@ -1,32 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sends recalls, tracks their acknowledgements, and fences off clients that miss the deadline. It
- * also implements the daemon's barrier. See delegations.h.
+ * Sends recalls, tracks their acknowledgements, and fences off clients that miss the deadline. See
+ * delegations.h.
  */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 #include <utlist.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/session/connection.h"
 
 #define RECALLS_MAX 4096u     /* outstanding for one hold */
 #define DISCONNECTED_MS 2000u /* a disconnected client has dropped its cache by then */
-
-struct deleg deleg = {
-	.lock = PTHREAD_MUTEX_INITIALIZER,
-	.fan = -1,
-};
-
-/* For deleg_barrier_notify(); protected by deleg.lock. */
-static int wake_fd = -1;
 
 uint64_t deleg_features(void)
 {
@@ -357,33 +347,9 @@ int op_return(struct request *rq, struct reply *rp)
 	return 0;
 }
 
-/* ------------------------------------------------------------------ barrier */
-
-uint64_t deleg_barrier_begin(void)
-{
-	if (deleg.fan < 0)
-		return 0;
-	LOCK_SCOPE(&deleg.lock);
-	local_changes_drain();
-	mount_changes_check();
-	return deleg.recalls ? deleg.age : 0;
-}
-
-bool deleg_barrier_is_done(uint64_t mark)
-{
-	LOCK_SCOPE(&deleg.lock);
-	return !deleg.recalls || deleg.recalls->number > mark;
-}
-
 void deleg_barrier_wake(void)
 {
 	/* If the eventfd is full, a wake-up is pending. */
-	if (wake_fd >= 0)
-		(void)eventfd_write(wake_fd, 1);
-}
-
-void deleg_barrier_notify(int fd)
-{
-	LOCK_SCOPE(&deleg.lock);
-	wake_fd = fd;
+	if (deleg.wake_fd >= 0)
+		(void)eventfd_write(deleg.wake_fd, 1);
 }

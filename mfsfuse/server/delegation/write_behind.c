@@ -16,12 +16,11 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
-#include "mfsfuse/server/base/signals.h"
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/delegation/disk_room.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/object.h"
 
 /* An idle grant is recalled, so that a client that fails later blocks no reader. */
 #define IDLE_MS TEST_NUMBER("mfs/writes-idle-ms", 1000)

@@ -8,7 +8,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_WRITE_BEHIND_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_WRITE_BEHIND_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
+#include "mfsfuse/wire/wire.h"
 
 void behind_start(void);
 

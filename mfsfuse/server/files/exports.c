@@ -14,8 +14,11 @@
 #include "common/config/exports.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/files/handles.h"
 #include "mfsfuse/server/files/link_paths.h"
 
 #define AWAIT_MS 2000 /* less than a client waits for the reply to its HELLO */
@@ -55,10 +58,8 @@ void exports_configure(const Mosix__MfsConfig *config)
 	has_lines = table.count || is_incomplete;
 	pthread_rwlock_unlock(&lock);
 	is_configured = true;
-	if (same)
-		return;
-	LOCK_SCOPE(&deleg.lock);
-	objects_recall(false);
+	if (!same)
+		deleg_recall_access();
 }
 
 bool exports_await(void)
@@ -260,14 +261,7 @@ static int check_link_or_rename(const struct request *rq, struct unpacker *in)
 /* True if the client has the request's inode open, or may have opened it under a delegation. */
 static bool is_open(const struct request *rq)
 {
-	const struct hold *h;
-	bool delegated;
-
-	pthread_mutex_lock(&deleg.lock);
-	h = hold_find(rq->s, &rq->h.node);
-	delegated = h && (h->contents || h->o->dir);
-	pthread_mutex_unlock(&deleg.lock);
-	return delegated || session_uses(rq->s, &rq->h.node);
+	return deleg_may_have_open(rq->s, &rq->h.node) || session_uses(rq->s, &rq->h.node);
 }
 
 /*

@@ -7,7 +7,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_FILES_EXPORTS_H
 #define MOSIX_MFSFUSE_SERVER_FILES_EXPORTS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
+#include "mfsfuse/wire/wire.h"
 #include "proto/mosix.pb-c.h"
 
 /* Installs the daemon's table of exports, and recalls the delegations if it has changed. */

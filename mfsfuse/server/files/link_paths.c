@@ -5,10 +5,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <linux/openat2.h>
 
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/wire/hash_table.h"
 
 #define PATHS_MAX 16384u
 

@@ -7,7 +7,10 @@
 #ifndef MOSIX_MFSFUSE_SERVER_FILES_LINK_PATHS_H
 #define MOSIX_MFSFUSE_SERVER_FILES_LINK_PATHS_H
 
-#include "mfsfuse/server/base/server.h"
+#include <limits.h>
+
+#include "mfsfuse/server/session/session.h"
+#include "mfsfuse/wire/wire.h"
 
 /* This is a hash key, so it must have no padding. */
 struct link_key {

@@ -6,7 +6,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_INOTIFY_EVENT_RECORD_H
 #define MOSIX_MFSFUSE_SERVER_INOTIFY_EVENT_RECORD_H
 
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/changes/object_key.h"
+#include "mfsfuse/server/session/session.h"
 
 /* Creates a new ring file. Nothing is recorded until this has succeeded. */
 int event_record_start(const char *path);

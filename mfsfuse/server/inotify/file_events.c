@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,9 +21,11 @@
 #include "common/fd.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/changes/fanotify.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/changes/subvolume_groups.h"
+#include "mfsfuse/server/files/handles.h"
 #include "mfsfuse/server/inotify/event_record.h"
+#include "mfsfuse/server/session/connection.h"
 
 #define WATCHED_MAX 100000u /* per session */
 #define THREAD_SLOTS 4096u

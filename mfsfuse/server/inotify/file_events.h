@@ -6,11 +6,13 @@
 #ifndef MOSIX_MFSFUSE_SERVER_INOTIFY_FILE_EVENTS_H
 #define MOSIX_MFSFUSE_SERVER_INOTIFY_FILE_EVENTS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 /* Records that the calling thread serves @s, so that its changes count as that client's own. */
 void events_note_worker(struct session *s);
 /* Stops the event thread of a session that has ended, and frees its watches. */
 void events_end(struct session *s);
+
+int op_events(struct request *rq, struct reply *rp);
 
 #endif

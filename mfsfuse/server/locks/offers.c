@@ -14,7 +14,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/changes/leases.h"
 
 struct offer {
 	struct offer *next;

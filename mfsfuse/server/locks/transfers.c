@@ -25,11 +25,14 @@
 #include "common/log.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/quiesce.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/delegation/object.h"
 #include "mfsfuse/server/locks/offers.h"
-#include "mfsfuse/server/upgrade/upgrade.h"
+#include "mfsfuse/server/locks/owners.h"
 
 #define TRIES 40 /* to find a moment when nobody else has the file open */
 #define PAUSE_USEC 5000
@@ -181,8 +184,13 @@ static bool is_alone(const struct lock_transfer *t)
 
 static int close_gate_if_alone(struct lock_transfer *t)
 {
-	int r = deleg_recall_file(t->fd) < 0 ? -EOPNOTSUPP : close_gate(t);
+	struct object_key key;
+	int r;
 
+	if (object_key(t->fd, &key) < 0)
+		return -EOPNOTSUPP;
+	deleg_recall_key(&key);
+	r = close_gate(t);
 	if (r == 0 && !is_alone(t)) {
 		open_gate(t);
 		r = -EBUSY;
@@ -235,7 +243,7 @@ static int transfer_new(const struct mfs_locks_request *rq, struct lock_transfer
 	if (!t)
 		return -ENOMEM;
 	/* The gate would end with this program, so an upgrade must wait. */
-	upgrade_request_begins(MFS_OP_JOIN_LOCKS);
+	quiesce_enter(MFS_OP_JOIN_LOCKS);
 	*t = (struct lock_transfer){
 		.fd = -1, .holder = -1, .heir = -1, .guest = rq->guest, .locks = rq->locks};
 	*ret = t;
@@ -247,7 +255,7 @@ static void transfer_free(struct lock_transfer *t)
 	fd_close(t->holder);
 	fd_close(t->fd);
 	free(t);
-	upgrade_request_ends();
+	quiesce_leave();
 }
 
 static int find_moment(struct lock_transfer *t, uid_t uid)

@@ -13,28 +13,20 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/files/open_files.h"
+#include "mfsfuse/server/ops/handlers.h"
 #include "mfsfuse/server/ops/records.h"
+#include "mfsfuse/server/session/attributes.h"
+#include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/tracker/holders.h"
 
 /* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)
 #define COPY_MAX (64u << 20)
-
-int request_file(struct request *rq, bool dir, struct file_ref *ret)
-{
-	int r;
-
-	ret->s = rq->s;
-	r = served_file_get(rq->s, rq->h.file, &ret->f);
-	if (r < 0)
-		return r;
-	if (ret->f->dir != dir)
-		return dir ? -ENOTDIR : -EISDIR;
-	return 0;
-}
 
 /* Limits @size to the bytes that the file has from @off on; that is 0 at or beyond its end. */
 static int clamp_to_file_size(int fd, uint64_t off, uint64_t size, size_t *ret)
@@ -70,12 +62,6 @@ static int pread_full(int fd, uint8_t *buf, size_t len, off_t off, size_t *ret)
 	}
 	*ret = done;
 	return 0;
-}
-
-/* Seeking data beyond the end takes the inode's lock, and leaves the position as it is. */
-void file_await_writes(int fd)
-{
-	(void)lseek(fd, INT64_MAX, SEEK_DATA);
 }
 
 int op_read(struct request *rq, struct reply *rp)
@@ -198,16 +184,6 @@ int op_write(struct request *rq, struct reply *rp)
 		(void)request_put_attr(rq, file.f->fd, rp);
 	records_check_room(rq, file.f->fd, rp);
 	return FAIL_POINT("mfsfuse/server/written");
-}
-
-int served_file_flush(const struct served_file *f)
-{
-	int copy;
-
-	if (!f->is_remote || (f->flags & O_ACCMODE) == O_RDONLY)
-		return 0;
-	copy = fcntl(f->fd, F_DUPFD_CLOEXEC, 0);
-	return (copy < 0 ? fdatasync(f->fd) : close(copy)) < 0 ? -errno : 0;
 }
 
 static int write_patch_runs(int fd, const struct request *rq)

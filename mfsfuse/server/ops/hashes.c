@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Implements hashes.h. It caches nothing, so a hash is as fresh as the reply to a READ. */
-#include "mfsfuse/server/ops/hashes.h"
+/*
+ * Hashes an open file for a client that may have the same bytes on its disk (doc/files.md). It
+ * caches nothing, so a hash is as fresh as the reply to a READ.
+ */
 
 #include <errno.h>
 #include <unistd.h>
 
+#include "mfsfuse/server/files/open_files.h"
+#include "mfsfuse/server/ops/handlers.h"
 #include "mfsfuse/wire/block_hash.h"
 
 int op_hashes(struct request *rq, struct reply *rp)

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -14,13 +15,16 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/files/handles.h"
+#include "mfsfuse/server/ops/handlers.h"
+#include "mfsfuse/server/session/attributes.h"
 #include "mfsfuse/server/session/fleeting_files.h"
 #include "mfsfuse/server/session/pins.h"
-#include "mfsfuse/server/sharing/running_programs.h"
 
 /* ------------------------------------------------------------------ finding */
 

@@ -1,359 +1,38 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server's operations for file locks. A flock is taken on the descriptor of the open file. A
- * record lock belongs to an owner (the processes that share a descriptor table) and an inode. Each
- * such pair (struct lock_owner) has its own descriptor here, whose open file description locks
- * represent the owner's locks.
+ * The server's operations for file locks. A flock is taken on the descriptor of the open file, a
+ * record lock on that of its owner (locks/owners.h).
  *
- * For a program's own open file description locks the owner is the open file, but the client's
- * kernel does not say so, and sends no FLUSH for it. An owner therefore also ends with the file
- * through which it locked last. A process has closed that file by then, and so holds no lock.
- *
- * During a move, both copies of a job hold one description (lock_offers.h). The end of such a file
- * or owner must not unlock it, but only close it.
+ * During a move, both copies of a job hold one description (locks/offers.h). The end of such a file
+ * must not unlock it, but only close it.
  */
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/locks/owners.h"
 #include "mfsfuse/server/locks/transfers.h"
-#include "mfsfuse/server/sharing/writers.h"
-#include "mfsfuse/server/upgrade/saved_sessions.h"
+#include "mfsfuse/server/ops/handlers.h"
 
-#define WAITING_MAX 400u /* well below the thread limit of a connection */
-/*
- * Milliseconds for which the lock of an open file may outlive a close(): if the client has reported
- * a close, and if it has not.
- */
-#define REPORTED_CLOSE_MS TEST_NUMBER("mfs/closed-ticks", 1000)
+/* Like REPORTED_CLOSE_MS, for a close() that the client has not reported. */
 #define UNREPORTED_CLOSE_MS 20
-#define CANCEL_TRIES 1000
 #define TRANSFER_PAUSE_USEC 5000
 
-struct lock_owner_key {
-	struct mfs_fh node;
-	uint64_t owner;
-};
-
-struct lock_owner {
-	struct lock_owner_key key;
-	int fd;
-	struct writer *writer;
-	atomic_bool closed; /* the file was closed during a request, perhaps finally */
-	atomic_bool shared; /* another copy of the job may hold the description too */
-	atomic_bool lost;   /* see lock_owners_lose() */
-
-	/* Protected by the session's lock. */
-	unsigned int refs;
-	struct mfs_ticket joined;
-	bool unlocked;         /* holds no lock any more: the last reference frees it */
-	uint64_t file;         /* the open file through which it locked last */
-	int64_t closing_until; /* ms until which a RELEASE may follow; 0: it may be a process */
-	enum { OWNER_LIVE, OWNER_ENDING, OWNER_OUT_OF_TABLE } state;
-	UT_hash_handle hh;
-};
-
-/* ------------------------------------------------------------------ owners */
-
-/* Never call this with the session's lock: close() blocks on a file system whose server is down. */
-static void lock_owner_free(struct lock_owner *o)
-{
-	FAIL_POINT("mfs/locks-end");
-	lock_offer_withdraw(o->fd);
-	writer_close(o->writer, o->fd);
-	free(o);
-}
-
-static void lock_owner_put(struct session *s, struct lock_owner *o)
-{
-	bool last;
-
-	pthread_mutex_lock(&s->lock);
-	last = --o->refs == 0 && (o->unlocked || o->state == OWNER_OUT_OF_TABLE);
-	if (last && o->state != OWNER_OUT_OF_TABLE)
-		HASH_DEL(s->lock_owners, o);
-	pthread_mutex_unlock(&s->lock);
-	if (last)
-		lock_owner_free(o);
-}
-
-static struct lock_owner *lock_owner_find(struct session *s, const struct lock_owner_key *key)
-{
-	struct lock_owner *o = NULL;
-
-	LOCK_SCOPE(&s->lock);
-	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
-	if (o)
-		o->refs++;
-	return o;
-}
-
-/* Takes ownership of @fd, which may be negative. */
-static int lock_owner_new(struct session *s, const struct lock_owner_key *key,
-			  const struct served_file *f, int fd, struct lock_owner **ret)
-{
-	struct lock_owner *o = calloc(1, sizeof(*o)), *other = NULL;
-	bool added;
-
-	if (!o || fd < 0) {
-		free(o);
-		fd_close(fd);
-		return -ENOLCK;
-	}
-	o->key = *key;
-	o->refs = 1;
-	o->file = f->id;
-	o->fd = fd;
-	o->writer = writer_new(s, o->fd, O_WRONLY); /* lasts until the locks end */
-	writer_note_lock(o->writer, o->fd);
-	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), other);
-	if (other)
-		other->refs++;
-	else
-		HASH_ADD(hh, s->lock_owners, key, sizeof(o->key), o);
-	added = o->hh.tbl;
-	pthread_mutex_unlock(&s->lock);
-	*ret = other ? other : o;
-	if (!added)
-		lock_owner_free(o);
-	return other || added ? 0 : -ENOLCK;
-}
-
-static void lock_owner_unlock(struct lock_owner *o)
-{
-	struct flock all = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-
-	if (o->shared) {
-		/* Let go of the description, but keep its number: other threads may use it. */
-		lock_offer_withdraw(o->fd);
-		(void)dup3(server.root, o->fd, O_CLOEXEC);
-	} else {
-		(void)fcntl(o->fd, F_OFD_SETLK, &all);
-	}
-}
-
-/* has_closing_owner() sees only the table, so an owner loses its locks before it leaves that. */
-static void lock_owner_finish_end(struct session *s, struct lock_owner *o)
-{
-	lock_owner_unlock(o);
-	pthread_mutex_lock(&s->lock);
-	assert(o->state == OWNER_ENDING);
-	HASH_DEL(s->lock_owners, o);
-	o->state = OWNER_OUT_OF_TABLE;
-	pthread_mutex_unlock(&s->lock);
-	lock_owner_put(s, o);
-}
-
-/*
- * Releases all locks of an owner. Another thread of the program may be waiting for a lock: the
- * descriptor stays open until that wait ends, and a lock granted later is kept. No thread waits on
- * a shared description (op_setlk()).
- */
-static void lock_owner_end(struct session *s, const struct lock_owner_key *key)
-{
-	struct lock_owner *o = NULL;
-	bool leaves = false;
-
-	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->lock_owners, key, sizeof(*key), o);
-	if (o) {
-		leaves = o->shared && o->state == OWNER_LIVE;
-		if (leaves)
-			o->state = OWNER_ENDING;
-		o->closed = o->refs > 0;
-		o->unlocked = true;
-		o->refs++;
-	}
-	pthread_mutex_unlock(&s->lock);
-	if (leaves) {
-		lock_owner_finish_end(s, o);
-	} else if (o) {
-		lock_owner_unlock(o);
-		lock_owner_put(s, o);
-	}
-}
-
-/* Returns a counted reference to an owner that ends with @file, or NULL. */
-static struct lock_owner *lock_owner_begin_end(struct session *s, uint64_t file)
-{
-	struct lock_owner *o;
-
-	LOCK_SCOPE(&s->lock);
-	for (o = s->lock_owners; o && (o->file != file || o->state != OWNER_LIVE);)
-		o = o->hh.next;
-	if (o) {
-		o->state = OWNER_ENDING;
-		o->refs++;
-	}
-	return o;
-}
-
-void lock_owners_release(struct session *s, uint64_t file)
-{
-	struct lock_owner *o;
-
-	while ((o = lock_owner_begin_end(s, file)))
-		lock_owner_finish_end(s, o);
-}
-
-/* Notes that a descriptor of @file was closed, perhaps the last. @owner is b of MFS_OP_FLUSH. */
-static void lock_owners_note_close(struct session *s, uint64_t file, uint64_t owner)
-{
-	LOCK_SCOPE(&s->lock);
-	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
-		if (o->file == file && (o->closing_until || (owner && o->key.owner == owner)))
-			o->closing_until = clock_ms() + REPORTED_CLOSE_MS;
-	}
-}
-
-/* True if @o stands for another open file than the request's, which may be closed already. */
-static bool is_closing(const struct lock_owner *o, const struct request *rq)
-{
-	return o->state == OWNER_ENDING || (o->file != rq->h.file && clock_ms() < o->closing_until);
-}
-
-/* The client's kernel reports the end of an open file only after close() has returned. */
-static bool has_closing_owner(const struct request *rq)
-{
-	const struct lock_owner *o;
-
-	LOCK_SCOPE(&rq->s->lock);
-	for (o = rq->s->lock_owners; o; o = o->hh.next) {
-		if (mfs_fh_equal(&o->key.node, &rq->h.node) && is_closing(o, rq))
-			break;
-	}
-	return o != NULL;
-}
-
-/*
- * Like lock_owner_find(), for an owner that will take a lock through the request's file. A new open
- * file may have the same owner number as one that was just closed, so this waits for its end.
- */
-static struct lock_owner *lock_owner_claim(const struct request *rq,
-					   const struct lock_owner_key *key)
-{
-	struct lock_owner *o;
-
-	pthread_mutex_lock(&rq->s->lock);
-	for (;;) {
-		HASH_FIND(hh, rq->s->lock_owners, key, sizeof(*key), o);
-		if (!o || !is_closing(o, rq))
-			break;
-		pthread_mutex_unlock(&rq->s->lock);
-		usleep(1000);
-		pthread_mutex_lock(&rq->s->lock);
-	}
-	if (o && o->file != rq->h.file) {
-		o->file = rq->h.file;
-		o->closing_until = 0;
-	}
-	if (o)
-		o->refs++;
-	pthread_mutex_unlock(&rq->s->lock);
-	return o;
-}
-
-void lock_owners_free(struct session *s)
-{
-	struct lock_owner *o, *next;
-
-	HASH_ITER (hh, s->lock_owners, o, next) {
-		HASH_DEL(s->lock_owners, o);
-		lock_owner_free(o);
-	}
-}
-
-void lock_owners_each(struct session *s, void (*fn)(void *arg, const struct saved_lock_owner *o),
-		      void *arg)
-{
-	for (const struct lock_owner *o = s->lock_owners; o; o = o->hh.next)
-		fn(arg, &(struct saved_lock_owner){o->key.node, o->key.owner, o->file, o->fd,
-						   o->shared});
-}
-
-int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
-{
-	struct lock_owner *o = calloc(1, sizeof(*o));
-
-	if (!o) {
-		fd_close(saved->fd);
-		return -ENOMEM;
-	}
-	o->key = (struct lock_owner_key){.node = saved->node, .owner = saved->owner};
-	o->fd = saved->fd;
-	o->file = saved->file;
-	o->shared = saved->shared;
-	o->closed = true; /* perhaps: then no FLUSH follows its last unlock */
-	o->writer = writer_new(s, o->fd, O_WRONLY);
-	writer_note_lock(o->writer, o->fd);
-	HASH_ADD(hh, s->lock_owners, key, sizeof(o->key), o);
-	if (o->hh.tbl)
-		return 0;
-	lock_owner_free(o);
-	return -ENOMEM;
-}
-
 /* ------------------------------------------------------------------ waiting */
-
-static void on_wake_signal(int sig)
-{
-}
-
-void lock_signal_init(void)
-{
-	const struct sigaction sa = {.sa_handler = on_wake_signal};
-
-	sigaction(SIGUSR1, &sa, NULL);
-}
-
-void request_cancel(struct request *rq)
-{
-	rq->cancelled = true;
-	if (rq->waiting)
-		pthread_kill(rq->thread, SIGUSR1);
-}
-
-static int lock_wait_begin(struct request *rq)
-{
-	LOCK_SCOPE(&rq->s->lock);
-	if (rq->cancelled)
-		return -EINTR;
-	if (rq->s->lock_waiters >= WAITING_MAX)
-		return -ENOLCK;
-	rq->s->lock_waiters++;
-	rq->waiting = true;
-	return 0;
-}
-
-static void lock_wait_end(struct request *rq)
-{
-	LOCK_SCOPE(&rq->s->lock);
-	rq->s->lock_waiters--;
-	rq->waiting = false;
-}
-
-static bool is_cancelled(struct request *rq)
-{
-	LOCK_SCOPE(&rq->s->lock);
-	return rq->cancelled;
-}
 
 /* Waits for the record lock @fl or, if that is NULL, for the flock @op. */
 static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 {
-	int r = lock_wait_begin(rq);
+	int r = request_wait_begin(rq);
 
 	if (r < 0)
 		return r;
@@ -362,8 +41,8 @@ static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 			r = fcntl(fd, F_OFD_SETLKW, fl) < 0 ? -errno : 0;
 		else
 			r = flock(fd, op) < 0 ? -errno : 0;
-	} while (r == -EINTR && !is_cancelled(rq));
-	lock_wait_end(rq);
+	} while (r == -EINTR && !request_is_cancelled(rq));
+	request_wait_end(rq);
 	return r;
 }
 
@@ -373,33 +52,15 @@ static int wait_for_transfer(struct request *rq, int fd, const struct flock *wan
 
 	if (!lock_transfers_cover(fd, wanted))
 		return 0;
-	r = lock_wait_begin(rq);
+	r = request_wait_begin(rq);
 	if (r < 0)
 		return r;
 	while (r == 0 && lock_transfers_cover(fd, wanted)) {
 		usleep(TRANSFER_PAUSE_USEC);
-		r = is_cancelled(rq) ? -EINTR : 0;
+		r = request_is_cancelled(rq) ? -EINTR : 0;
 	}
-	lock_wait_end(rq);
+	request_wait_end(rq);
 	return r;
-}
-
-/* The signal may arrive just before the thread blocks, so repeat it until the request has ended. */
-int op_cancel(struct request *rq, struct reply *rp)
-{
-	struct request *other;
-
-	for (int i = 0; i < CANCEL_TRIES; i++) {
-		pthread_mutex_lock(&rq->s->lock);
-		HASH_FIND(hh, rq->s->in_flight, &rq->h.a, sizeof(rq->h.a), other);
-		if (other)
-			request_cancel(other);
-		pthread_mutex_unlock(&rq->s->lock);
-		if (!other)
-			break;
-		usleep(2000);
-	}
-	return 0;
 }
 
 /* ------------------------------------------------------------------ record locks */
@@ -421,11 +82,6 @@ static int parse_record_lock(const struct request *rq, struct flock *ret)
 		.l_len = (off_t)l.len,
 	};
 	return 0;
-}
-
-static struct lock_owner_key request_lock_owner_key(const struct request *rq)
-{
-	return (struct lock_owner_key){.node = rq->h.node, .owner = rq->h.a};
 }
 
 /* Finds the request's open file, which must belong to the request's inode. */
@@ -450,7 +106,7 @@ static int record_try(const struct request *rq, int fd, int command, struct floc
 	const struct flock wanted = *fl;
 
 	for (;; usleep(1000)) {
-		const bool may_end = has_closing_owner(rq) && clock_ms() < end;
+		const bool may_end = lock_owners_has_closing(rq) && clock_ms() < end;
 		const int r = fcntl(fd, command, fl) < 0 ? -errno : 0;
 		const bool conflicts = command == F_OFD_GETLK ? r == 0 && fl->l_type != F_UNLCK
 							      : r == -EAGAIN || r == -EACCES;
@@ -464,7 +120,6 @@ static int record_try(const struct request *rq, int fd, int command, struct floc
 int op_getlk(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lock_owner_key key = request_lock_owner_key(rq);
 	struct lock_owner *o;
 	struct mfs_lock l;
 	struct flock fl;
@@ -477,8 +132,8 @@ int op_getlk(struct request *rq, struct reply *rp)
 		r = wait_for_transfer(rq, file.f->fd, NULL);
 	if (r < 0)
 		return r;
-	o = lock_owner_find(rq->s, &key);
-	r = record_try(rq, o ? o->fd : file.f->fd, F_OFD_GETLK, &fl);
+	o = lock_owner_find(rq);
+	r = record_try(rq, o ? lock_owner_fd(o) : file.f->fd, F_OFD_GETLK, &fl);
 	if (o)
 		lock_owner_put(rq->s, o);
 	if (r < 0)
@@ -508,10 +163,9 @@ static int record_lock(struct request *rq, int fd, struct flock *fl)
 static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **ret)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lock_owner_key key = request_lock_owner_key(rq);
 	int fd, r;
 
-	*ret = unlock ? lock_owner_find(rq->s, &key) : lock_owner_claim(rq, &key);
+	*ret = unlock ? lock_owner_find(rq) : lock_owner_claim(rq);
 	if (*ret)
 		return 0;
 	if (unlock)
@@ -526,45 +180,13 @@ static int lock_owner_get(struct request *rq, bool unlock, struct lock_owner **r
 	fd = reopen_fd(file.f->fd, O_RDWR);
 	if (fd < 0)
 		fd = reopen_fd(file.f->fd, file.f->flags & O_ACCMODE);
-	return lock_owner_new(rq->s, &key, file.f, fd, ret);
-}
-
-/*
- * True unless the file has no record locks. It tests through another descriptor, so the locks of
- * other owners count too.
- */
-static bool may_have_locks(const struct lock_owner *o)
-{
-	_cleanup_fd_ int fd = reopen_fd(o->fd, O_RDONLY | O_NONBLOCK);
-	struct flock fl = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-
-	return fd < 0 || fcntl(fd, F_OFD_GETLK, &fl) < 0 || fl.l_type != F_UNLCK;
-}
-
-static void lock_owner_set_unlocked(struct session *s, struct lock_owner *o, bool unlocked)
-{
-	LOCK_SCOPE(&s->lock);
-	o->unlocked = unlocked;
-}
-
-/*
- * Lets a closed owner end once it has no locks. The client's kernel releases a lock that was
- * granted after the last close(), and no FLUSH follows.
- */
-static void lock_owner_after_unlock(struct session *s, struct lock_owner *o)
-{
-	if (!o->closed)
-		return;
-	/* Set the flag before the test, so that a lock granted meanwhile clears it. */
-	lock_owner_set_unlocked(s, o, true);
-	if (may_have_locks(o))
-		lock_owner_set_unlocked(s, o, false);
+	return lock_owner_new(rq, fd, ret);
 }
 
 /* A frozen copy must not bring back a lock that the running one has released. */
 static bool is_needless_retake(const struct request *rq, const struct lock_owner *o)
 {
-	return o->shared && rq->h.flags & MFS_FLAG_RETAKE;
+	return lock_owner_is_shared(o) && rq->h.flags & MFS_FLAG_RETAKE;
 }
 
 int op_setlk(struct request *rq, struct reply *rp)
@@ -579,18 +201,16 @@ int op_setlk(struct request *rq, struct reply *rp)
 	if (r != 0)
 		return r < 0 ? r : 0;
 	if (!is_needless_retake(rq, o))
-		r = wait_for_transfer(rq, o->fd, &fl);
-	if (o->lost && fl.l_type != F_UNLCK)
+		r = wait_for_transfer(rq, lock_owner_fd(o), &fl);
+	if (lock_owner_is_lost(o) && fl.l_type != F_UNLCK)
 		r = -EIO;
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
 	if (r == 0 && rq->h.b)
-		o->shared = false;
+		lock_owner_set_shared(o, false);
 	if (r == 0 && !is_needless_retake(rq, o))
-		r = record_lock(rq, o->fd, &fl);
-	if (r == 0 && fl.l_type == F_UNLCK)
-		lock_owner_after_unlock(rq->s, o);
-	else if (r == 0)
-		lock_owner_set_unlocked(rq->s, o, false);
+		r = record_lock(rq, lock_owner_fd(o), &fl);
+	if (r == 0)
+		lock_owner_note_change(rq->s, o, fl.l_type == F_UNLCK);
 	lock_owner_put(rq->s, o);
 	if (r == 0)
 		deleg_end_unleased(rq->s, &rq->h.node);
@@ -600,13 +220,11 @@ int op_setlk(struct request *rq, struct reply *rp)
 /* POSIX: closing any descriptor of a file ends all of the process's locks on it. */
 int op_flush(struct request *rq, struct reply *rp)
 {
-	const struct lock_owner_key key = request_lock_owner_key(rq);
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	const int r =
 		served_file_get(rq->s, rq->h.file, &file.f) < 0 ? 0 : served_file_flush(file.f);
 
-	lock_owner_end(rq->s, &key);
-	lock_owners_note_close(rq->s, rq->h.file, rq->h.b);
+	lock_owners_flush(rq);
 	return r;
 }
 
@@ -681,7 +299,6 @@ static int companion(const struct served_file *f)
 int op_offer_locks(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
-	const struct lock_owner_key key = request_lock_owner_key(rq);
 	struct mfs_ticket ticket = {0};
 	struct lock_owner *o;
 	int r = rq->h.uid ? -EPERM : get_file_to_lock(rq, &file);
@@ -695,11 +312,11 @@ int op_offer_locks(struct request *rq, struct reply *rp)
 		file.f->flock_shared = true;
 		r = lock_offer_make(file.f->flock_fd, companion(file.f), &ticket);
 	} else if (rq->h.b == MFS_HOLDER_OWNER) {
-		o = lock_owner_find(rq->s, &key);
+		o = lock_owner_find(rq);
 		if (!o)
 			return -ENOLCK;
-		o->shared = true;
-		r = lock_offer_make(o->fd, companion(file.f), &ticket);
+		lock_owner_set_shared(o, true);
+		r = lock_offer_make(lock_owner_fd(o), companion(file.f), &ticket);
 		lock_owner_put(rq->s, o);
 	}
 	pack_raw(&rp->out, &ticket, sizeof(ticket));
@@ -721,22 +338,14 @@ static int join_flock(struct served_file *f, int offered)
 	return 0;
 }
 
-static int join_owner(struct request *rq, const struct served_file *f, int offered,
-		      const struct mfs_ticket *ticket)
+static int join_owner(struct request *rq, int offered, const struct mfs_ticket *ticket)
 {
-	const struct lock_owner_key key = request_lock_owner_key(rq);
-	struct lock_owner *o = lock_owner_claim(rq, &key);
-	int r = o ? 0 : lock_owner_new(rq->s, &key, f, fcntl(offered, F_DUPFD_CLOEXEC, 0), &o);
+	struct lock_owner *o = lock_owner_claim(rq);
+	int r = o ? 0 : lock_owner_new(rq, fcntl(offered, F_DUPFD_CLOEXEC, 0), &o);
 
 	if (r < 0)
 		return r;
-	/* The owner's read locks, which criu may have taken, are in the offered description too. */
-	o->shared = true;
-	r = dup3(offered, o->fd, O_CLOEXEC) < 0 ? -errno : 0;
-	pthread_mutex_lock(&rq->s->lock);
-	o->unlocked = false;
-	o->joined = *ticket;
-	pthread_mutex_unlock(&rq->s->lock);
+	r = lock_owner_join(rq->s, o, offered, ticket);
 	lock_owner_put(rq->s, o);
 	return r;
 }
@@ -758,34 +367,5 @@ int op_join_locks(struct request *rq, struct reply *rp)
 	if (offered < 0)
 		return offered;
 	return rq->h.b == MFS_HOLDER_FILE ? join_flock(file.f, offered)
-					  : join_owner(rq, file.f, offered, &ticket);
-}
-
-static void lose_joined(struct session *s, void *ticket)
-{
-	LOCK_SCOPE(&s->lock);
-	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
-		if (memcmp(&o->joined, ticket, sizeof(o->joined)) != 0)
-			continue;
-		o->lost = true;
-		if (s->conn)
-			conn_shut(s->conn);
-	}
-}
-
-void lock_owners_lose(const struct mfs_ticket *ticket)
-{
-	struct mfs_ticket wanted = *ticket;
-
-	sessions_each(lose_joined, &wanted);
-}
-
-bool lock_owners_has_lost(struct session *s)
-{
-	const struct lock_owner *o;
-
-	LOCK_SCOPE(&s->lock);
-	for (o = s->lock_owners; o && !o->lost;)
-		o = o->hh.next;
-	return o != NULL;
+					  : join_owner(rq, offered, &ticket);
 }

@@ -12,10 +12,12 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/files/exports.h"
-#include "mfsfuse/server/session/pins.h"
+#include "mfsfuse/server/files/handles.h"
+#include "mfsfuse/server/ops/handlers.h"
+#include "mfsfuse/server/session/attributes.h"
 
 /* Opens a directory whose entries will change, and adds it to the mutation. */
 static int dir_open(struct request *rq, const struct mfs_fh *fh, struct mutation *m,
@@ -226,7 +228,7 @@ static int remove_name(struct request *rq, struct reply *rp, int flags)
 	if (flags)
 		mutation_child(&m, dir.fd, name);
 	else
-		pin_await_release(rq->s, &rq->h.node, dir.fd, name);
+		served_file_await_release(rq->s, &rq->h.node, dir.fd, name);
 	grant_name(rq, dir.fd, name, rp);
 	r = change_begin(rq, &m);
 	if (r < 0)
@@ -309,7 +311,7 @@ int op_rename(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	if (!(rq->h.a & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
-		pin_await_release(rq->s, &fh2, to.fd, name2);
+		served_file_await_release(rq->s, &fh2, to.fd, name2);
 	mutation_child(&m, from.fd, name);
 	mutation_child(&m, to.fd, name2);
 	grant_name(rq, from.fd, name, rp);

@@ -14,14 +14,16 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/files/handles.h"
+#include "mfsfuse/server/locks/owners.h"
+#include "mfsfuse/server/ops/handlers.h"
 #include "mfsfuse/server/ops/records.h"
+#include "mfsfuse/server/session/attributes.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/sharing/mappers.h"
-#include "mfsfuse/server/sharing/running_programs.h"
-#include "mfsfuse/server/sharing/writers.h"
 
 /* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
 #define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
@@ -419,16 +421,6 @@ int op_tmpfile(struct request *rq, struct reply *rp)
 	return fd < 0 ? -errno
 		      : add_created_file(&(struct creation){.rq = rq, .flags = flags}, rp, dir.fd,
 					 fd);
-}
-
-int request_opendir(struct request *rq)
-{
-	_cleanup_inode_fd_ struct inode_fd node = INODE_FD_NULL;
-	int r = inode_fd_open_real(rq->s, &rq->h.node, rq->h.node.type ? -ELOOP : -ENOENT, &node);
-
-	if (r == 0)
-		r = request_become(rq);
-	return r < 0 ? r : reopen_fd(node.fd, O_RDONLY | O_DIRECTORY);
 }
 
 int op_opendir(struct request *rq, struct reply *rp)

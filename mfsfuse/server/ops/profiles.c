@@ -15,6 +15,7 @@
 #include "common/hash.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/files/exports.h"
 #include "mfsfuse/wire/profile.h"
 

@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_OPS_PROFILES_H
 #define MOSIX_MFSFUSE_SERVER_OPS_PROFILES_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 int op_get_profile(struct request *rq, struct reply *rp);
 int op_add_profile(struct request *rq, struct reply *rp);

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/openat2.h>
@@ -16,6 +17,9 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/files/handles.h"
+#include "mfsfuse/server/ops/handlers.h"
+#include "mfsfuse/server/session/attributes.h"
 
 /* ------------------------------------------------------------------ names */
 

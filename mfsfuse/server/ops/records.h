@@ -3,7 +3,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_OPS_RECORDS_H
 #define MOSIX_MFSFUSE_SERVER_OPS_RECORDS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
+#include "mfsfuse/wire/wire.h"
 
 /* Adds the grants for a log to the finished reply about the new file @fd in @dir. */
 void records_grant(const struct request *rq, int dir, int fd, const struct mfs_fh *fh,

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Dispatches the server's requests to their operations and counts them. It also has the small
- * helpers that all operations share.
- */
+/* Dispatches the server's requests to their operations, and counts them. */
+#include "mfsfuse/server/ops/table.h"
+
 #include <errno.h>
 
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/exports.h"
-#include "mfsfuse/server/ops/hashes.h"
+#include "mfsfuse/server/files/open_files.h"
+#include "mfsfuse/server/inotify/file_events.h"
+#include "mfsfuse/server/ops/handlers.h"
 #include "mfsfuse/server/ops/profiles.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/ops/working_directories.h"
 #include "mfsfuse/server/session/cached_replies.h"
 #include "mfsfuse/server/session/fleeting_files.h"
-#include "mfsfuse/server/sharing/mappers.h"
+#include "mfsfuse/server/sharing/questions.h"
 #include "mfsfuse/server/tracker/requests.h"
 #include "mfsfuse/server/tracker/watch.h"
 
@@ -169,42 +169,4 @@ const char *op_name(uint16_t op)
 uint64_t op_count(uint16_t op)
 {
 	return atomic_load_explicit(&counts[op], memory_order_relaxed);
-}
-
-int request_become(const struct request *rq)
-{
-	return credentials_become(rq->h.uid, rq->h.gid);
-}
-
-bool request_has_feature(const struct request *rq, uint64_t feature)
-{
-	return rq->s->features & feature;
-}
-
-int request_inode(struct request *rq, int empty, struct file_ref *file, struct inode_fd *node)
-{
-	int r;
-
-	file->s = rq->s;
-	if (rq->h.file && served_file_get(rq->s, rq->h.file, &file->f) == 0)
-		return file->f->fd;
-	r = inode_fd_open_real(rq->s, &rq->h.node, empty, node);
-	return r < 0 ? r : node->fd;
-}
-
-int request_put_attr(const struct request *rq, int fd, struct reply *rp)
-{
-	struct mfs_attr a;
-	int r = inode_stat(fd, &a);
-
-	if (r < 0)
-		return r;
-	a.fh = rq->h.node;
-	mfs_put_attr(&rp->out, &a);
-	return 0;
-}
-
-int request_name(const struct request *rq, char ret[MFS_NAME_MAX + 1])
-{
-	return mfs_parse_name((const char *)rq->body, rq->h.len, ret);
 }

@@ -5,10 +5,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/files/handles.h"
 
 struct held_dirs {
 	size_t count;

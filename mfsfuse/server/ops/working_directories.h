@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_OPS_WORKING_DIRECTORIES_H
 #define MOSIX_MFSFUSE_SERVER_OPS_WORKING_DIRECTORIES_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 int op_work_in(struct request *rq, struct reply *rp);
 /* Closes the directories, which may be NULL. */

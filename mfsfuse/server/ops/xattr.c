@@ -6,7 +6,10 @@
 
 #include "common/cleanup.h"
 #include "common/files/file_birth.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/files/handles.h"
+#include "mfsfuse/server/ops/handlers.h"
 
 static int xattr_name(const char *s, size_t len, char ret[XATTR_NAME_MAX + 1])
 {

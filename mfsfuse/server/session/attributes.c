@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Converts between the protocol's handles and inodes for mosix-mfsd, and reads attributes. A file
- * system with persistent handles needs no state here. Others need pins (session/pins.h).
+ * Implements attributes.h. A file system with persistent handles needs no state here. Others need
+ * pins (pins.h).
  */
+#include "mfsfuse/server/session/attributes.h"
+
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -18,89 +16,12 @@
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/base/server.h"
-#include "mfsfuse/server/session/fleeting_files.h"
 #include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/wire/kernel_features.h"
 
 #ifndef STATX_MNT_ID_UNIQUE
 #define STATX_MNT_ID_UNIQUE 0x4000U
 #endif
-
-struct fd_path fd_path(int fd)
-{
-	struct fd_path p;
-
-	snprintf(p.s, sizeof(p.s), "%d", fd);
-	return p;
-}
-
-int fd_read_path(int fd, char ret[PATH_MAX])
-{
-	const ssize_t n = readlink(fd_path(fd).s, ret, PATH_MAX - 1);
-
-	if (n < 0)
-		return -errno;
-	ret[n] = '\0';
-	return 0;
-}
-
-int reopen_fd(int fd, int flags)
-{
-	int r = open(fd_path(fd).s, flags | O_CLOEXEC);
-
-	return r < 0 ? -errno : r;
-}
-
-/* ------------------------------------------------------------------ handle to inode */
-
-int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret)
-{
-	int fd;
-
-	*ret = (struct inode_fd)INODE_FD_NULL;
-	credentials_raise();
-	switch ((enum mfs_fh_kind)fh->kind) {
-	case MFS_FH_ROOT:
-		ret->fd = server.root;
-		return 0;
-	case MFS_FH_EMPTY:
-		return 0;
-	case MFS_FH_PIN:
-		return pin_use(s, fh, ret);
-	case MFS_FH_HANDLE:
-		fd = mounts_open_handle(fh);
-		if (fd == -ESTALE)
-			fd = fleeting_open(fh);
-		if (fd < 0)
-			return fd;
-		ret->fd = fd;
-		ret->owned = true;
-		return 0;
-	case _MFS_FH_N:
-		break;
-	}
-	return -ESTALE;
-}
-
-int inode_fd_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct inode_fd *ret)
-{
-	int r = inode_fd_open(s, fh, ret);
-
-	if (r < 0)
-		return r;
-	return ret->fd < 0 ? empty : 0;
-}
-
-void inode_fd_done(struct inode_fd *n)
-{
-	if (n->owned)
-		fd_close(n->fd);
-	if (n->pin)
-		pin_put(n->s, n->pin);
-	*n = (struct inode_fd)INODE_FD_NULL;
-}
-
-/* ------------------------------------------------------------------ inode to handle */
 
 /*
  * File timestamps are as coarse as the clock tick on most file systems, and whole seconds (FAT:
@@ -291,5 +212,17 @@ int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_a
 	if (r < 0)
 		return r;
 	*ret = a;
+	return 0;
+}
+
+int request_put_attr(const struct request *rq, int fd, struct reply *rp)
+{
+	struct mfs_attr a;
+	int r = inode_stat(fd, &a);
+
+	if (r < 0)
+		return r;
+	a.fh = rq->h.node;
+	mfs_put_attr(&rp->out, &a);
 	return 0;
 }

@@ -9,7 +9,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SESSION_CACHED_REPLIES_H
 #define MOSIX_MFSFUSE_SERVER_SESSION_CACHED_REPLIES_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
+#include "mfsfuse/wire/wire.h"
 
 /* Cuts the body off after the attributes; what may follow them is optional. */
 void cached_replies_add(struct session *s, const struct mfs_hdr *h, const uint8_t *body,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The queue of frames that mosix-mfsd sends to a client unasked: recalls, events and queries about
- * mappings. Each connection has one queue and a thread that drains it (connection.c).
+ * mappings. Each connection has one queue and a thread that drains it (connection.h).
  */
 #ifndef MOSIX_MFSFUSE_SERVER_SESSION_CALLBACKS_H
 #define MOSIX_MFSFUSE_SERVER_SESSION_CALLBACKS_H

@@ -10,7 +10,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SESSION_FLEETING_FILES_H
 #define MOSIX_MFSFUSE_SERVER_SESSION_FLEETING_FILES_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/session.h"
+#include "mfsfuse/wire/wire.h"
 
 /* Notes that a request of @s has failed with ESTALE. */
 void fleeting_note_stale(struct session *s);

@@ -5,22 +5,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fd.h"
 #include "common/file_identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/closer.h"
-#include "mfsfuse/server/delegation/delegations.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/wire/hash_table.h"
 
 /* A pin's handle has the device and the inode number. The device's top bits hold the generation. */
 #define GENERATION_SHIFT 48
-#define RELEASE_MS 100
-#define CLOSE_MS 10000 /* close() waits until the server of NFS has the data */
-#define PAUSE_US 200
 
 /* This is a hash key, so it must have no padding. */
 struct pin_key {
@@ -181,46 +178,28 @@ static struct pin *pin_new(struct session *s, const struct pin_key *key, uint16_
 	return p;
 }
 
-/*
- * Returns 0 with the pin in @ret, or a negative errno. Returns 1 for a file on NFS, and copies
- * what opens it: a new file with its inode number may replace such a pin at any time.
- */
-static int pin_take(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret, int *ret_dir,
-		    union nfs_handle *ret_handle)
+int pin_open(struct session *s, const struct mfs_fh *fh, struct pin **ret_pin)
 {
-	struct pin *p;
+	struct pin_copy copy;
 
-	LOCK_SCOPE(&s->lock);
-	p = fh->len == 16 ? pin_find(s, fh) : NULL;
-	if (!p)
-		return -ESTALE;
-	if (p->handle) {
-		*ret_handle = *p->handle;
-		*ret_dir = fcntl(p->fd, F_DUPFD_CLOEXEC, 0);
-		return *ret_dir < 0 ? -errno : 1;
+	{
+		LOCK_SCOPE(&s->lock);
+		struct pin *p = fh->len == 16 ? pin_find(s, fh) : NULL;
+
+		if (!p)
+			return -ESTALE;
+		if (!p->handle) {
+			p->uses++;
+			*ret_pin = p;
+			return p->fd;
+		}
+		/* On NFS, a new file with its inode number may replace the pin at any time. */
+		copy.handle = *p->handle;
+		copy.fd = fcntl(p->fd, F_DUPFD_CLOEXEC, 0);
+		if (copy.fd < 0)
+			return -errno;
 	}
-	p->uses++;
-	*ret = (struct inode_fd){.fd = p->fd, .pin = p, .s = s};
-	return 0;
-}
-
-int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret)
-{
-	_cleanup_file_ref_ struct file_ref file = {.s = s};
-	_cleanup_fd_ int dir = -1;
-	union nfs_handle handle;
-	int r = pin_take(s, fh, ret, &dir, &handle);
-
-	if (r == 0)
-		return 0;
-	if (r > 0)
-		r = nfs_handle_open(dir, &handle);
-	if (r < 0 && served_file_get_by_node(s, fh, &file.f) == 0)
-		r = reopen_fd(file.f->fd, O_PATH);
-	if (r < 0)
-		return r;
-	*ret = (struct inode_fd){.fd = r, .owned = true};
-	return 0;
+	return pin_copy_open(&copy);
 }
 
 int pin_copy(struct session *s, const struct mfs_fh *fh, struct pin_copy *ret)
@@ -296,34 +275,18 @@ bool pin_find_nfs(struct session *s, const struct pin_target *t, struct mfs_fh *
 	return true;
 }
 
-/* An empty file that is open for reading and writing is likely to stay open, as tmpfile()'s does.
- */
-static bool expects_release(struct session *s, const struct mfs_fh *node, bool is_empty)
-{
-	_cleanup_file_ref_ struct file_ref file = {.s = s};
-
-	return served_file_get_by_node(s, node, &file.f) == 0 &&
-	       !(is_empty && (file.f->flags & O_ACCMODE) == O_RDWR);
-}
-
-void pin_await_release(struct session *s, const struct mfs_fh *fh, int dir, const char *name)
+bool pin_find_nfs_entry(struct session *s, const struct mfs_fh *fh, int dir, const char *name,
+			struct mfs_fh *ret, bool *ret_is_empty)
 {
 	const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
-	struct mfs_fh node;
 	struct statx st;
-	int64_t begin;
 
 	if (fh->kind != MFS_FH_PIN || !has_seen_nfs ||
-	    statx(dir, name, flags, STATX_INO | STATX_SIZE, &st) < 0 ||
-	    !pin_find_nfs(s, &(struct pin_target){fh->mount, file_dev(&st), st.stx_ino, -1, NULL},
-			  &node))
-		return;
-	deleg_end_unleased(s, &node);
-	begin = clock_ms();
-	while (clock_ms() - begin < RELEASE_MS && expects_release(s, &node, !st.stx_size))
-		usleep(PAUSE_US);
-	while (clock_ms() - begin < CLOSE_MS && session_is_closing(s, &node))
-		usleep(PAUSE_US);
+	    statx(dir, name, flags, STATX_INO | STATX_SIZE, &st) < 0)
+		return false;
+	*ret_is_empty = !st.stx_size;
+	return pin_find_nfs(s, &(struct pin_target){fh->mount, file_dev(&st), st.stx_ino, -1, NULL},
+			    ret);
 }
 
 void pin_forget(struct session *s, const struct mfs_fh *fh)

@@ -9,7 +9,8 @@
 #define MOSIX_MFSFUSE_SERVER_SESSION_PINS_H
 
 #include "mfsfuse/server/base/nfs_files.h"
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/session.h"
+#include "mfsfuse/wire/wire.h"
 
 struct pin_target {
 	uint64_t mount, dev, ino;
@@ -28,8 +29,11 @@ int pin_copy(struct session *s, const struct mfs_fh *fh, struct pin_copy *ret);
 /* Uses up @copy. Returns an O_PATH descriptor or a negative errno. */
 int pin_copy_open(struct pin_copy *copy);
 
-/* For inode_fd_open() and inode_fd_done(). */
-int pin_use(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret);
+/*
+ * Returns an O_PATH descriptor or a negative errno. If it sets *@ret_pin, the descriptor is
+ * borrowed until pin_put(). Otherwise the caller closes it.
+ */
+int pin_open(struct session *s, const struct mfs_fh *fh, struct pin **ret_pin);
 void pin_put(struct session *s, struct pin *p);
 /* Drops the pin, if any, of an inode that the client has forgotten. */
 void pin_forget(struct session *s, const struct mfs_fh *fh);
@@ -38,12 +42,10 @@ void pins_free(struct session *s);
 int pin_make(struct session *s, const struct pin_target *t, struct mfs_fh *ret);
 /* Returns true if the inode's pin has t->handle, or any handle if that is NULL. Ignores t->fd. */
 bool pin_find_nfs(struct session *s, const struct pin_target *t, struct mfs_fh *ret);
+/* Finds the pin of the file @name in @dir, whose handle is @fh, if that lies on NFS. */
+bool pin_find_nfs_entry(struct session *s, const struct mfs_fh *fh, int dir, const char *name,
+			struct mfs_fh *ret, bool *ret_is_empty);
 /* For saved_sessions.c, which holds the session's lock. */
 void pins_each(struct session *s, void (*fn)(void *arg, const struct pin_target *t), void *arg);
-/*
- * Call this before deleting or replacing @name in the directory @dir, whose handle is @fh. A client
- * sends RELEASE only after close() has returned, so on NFS this waits briefly for it.
- */
-void pin_await_release(struct session *s, const struct mfs_fh *fh, int dir, const char *name);
 
 #endif

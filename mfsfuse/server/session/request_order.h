@@ -7,7 +7,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SESSION_REQUEST_ORDER_H
 #define MOSIX_MFSFUSE_SERVER_SESSION_REQUEST_ORDER_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 /*
  * Requests that would wait for each other anyway form a batch, which one thread runs. The first

@@ -7,10 +7,12 @@
 #include <stdio.h>
 #include <sys/fanotify.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/log.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/mappers.h"

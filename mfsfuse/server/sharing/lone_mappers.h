@@ -11,7 +11,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_LONE_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_LONE_MAPPERS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/served_file.h"
+#include "mfsfuse/server/session/session.h"
 
 void lone_mappers_start(void);
 /* Returns true if the client of @f is its only writer, and will be asked before that changes. */

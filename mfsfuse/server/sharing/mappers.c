@@ -2,7 +2,7 @@
 /* Searches /proc, and asks each client that has the file open for writing. See mappers.h. */
 #include "mfsfuse/server/sharing/mappers.h"
 
-#include <errno.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -72,18 +72,12 @@ static enum mfs_gathering judge_neighbours(int fd)
 	return uses & MFS_USE_WRITE ? MFS_GATHER_REFUSED : MFS_GATHER_NEEDLESS;
 }
 
-int op_gather(struct request *rq, struct reply *rp)
+enum mfs_gathering mappers_gather(const struct session *asker, const struct served_file *f,
+				  uint64_t job, bool has_neighbours)
 {
-	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
-	const int r = rq->h.uid ? -EPERM : served_file_get(rq->s, rq->h.file, &file.f);
-
-	if (r < 0)
-		return r;
-	if (has_jobs_on_their_way(&file.f->node, rq->h.a))
-		rp->h.a = MFS_GATHER_WAIT;
-	else if (!writers_wait_until_mappable(file.f->fd, rq->s))
-		rp->h.a = MFS_GATHER_REFUSED;
-	else
-		rp->h.a = rq->h.b ? judge_neighbours(file.f->fd) : MFS_GATHER_DONE;
-	return 0;
+	if (has_jobs_on_their_way(&f->node, job))
+		return MFS_GATHER_WAIT;
+	if (!writers_wait_until_mappable(f->fd, asker))
+		return MFS_GATHER_REFUSED;
+	return has_neighbours ? judge_neighbours(f->fd) : MFS_GATHER_DONE;
 }

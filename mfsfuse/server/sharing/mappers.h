@@ -7,7 +7,9 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "common/mfs_ioctl.h"
+#include "mfsfuse/server/session/served_file.h"
+#include "mfsfuse/server/session/session.h"
 
 /*
  * True if a program on a node other than that of @asker shares memory through the file @fd. If this
@@ -20,6 +22,8 @@ bool mappers_exist(const struct session *asker, const struct mfs_fh *node, int f
  * this node may map it then. A gate may call this.
  */
 bool mappers_call_home(int fd);
-int op_gather(struct request *rq, struct reply *rp);
+/* Answers MFS_OP_GATHER. */
+enum mfs_gathering mappers_gather(const struct session *asker, const struct served_file *f,
+				  uint64_t job, bool has_neighbours);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/server/session/connection.h"
 
 #define ANSWER_MS 2000
 #define WRITE_BACK_MS 600000

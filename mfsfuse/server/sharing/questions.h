@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_QUESTIONS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_QUESTIONS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 /* Returns true if the session must be asked, and gives its handle of the file. */
 typedef bool question_for_fn(struct session *s, const void *arg, struct mfs_fh *ret);
@@ -13,5 +13,7 @@ typedef bool question_for_fn(struct session *s, const void *arg, struct mfs_fh *
  * (gate.h) may call this. Only MFS_ASK_HOME uses @job.
  */
 bool questions_ask(enum mfs_question kind, uint64_t job, question_for_fn *is_for, const void *arg);
+
+int op_answer(struct request *rq, struct reply *rp);
 
 #endif

@@ -9,7 +9,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_RUNNING_PROGRAMS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_RUNNING_PROGRAMS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/session.h"
 
 /* Stands for a client that has a file open, or may open it without the server. */
 struct program_use;

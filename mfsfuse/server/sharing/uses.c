@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The server's operation USES, which tells a client whether other clients or processes of this node
- * have one of its files open.
- */
+/* Searches the sessions and /proc, within a budget of CPU time; see uses.h. */
 #include "mfsfuse/server/sharing/uses.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 
 #include "common/fd.h"
@@ -15,8 +13,8 @@
 #include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "common/time_budget.h"
-#include "mfsfuse/server/base/server.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/changes/leases.h"
 
 #define WRITERS_SHARE 5 /* searches for writers take at most this fraction of a CPU */
 #define SEARCHES_MAX 16 /* at a time; a process that hangs can hold them up */
@@ -121,26 +119,20 @@ bool uses_may_have_local_writer(int fd)
 	return uses_find_local_writers(fd) & MFS_USE_WRITE;
 }
 
-int op_uses(struct request *rq, struct reply *rp)
+int uses_find(const struct session *asker, const struct served_file *f, bool only_writers,
+	      uint64_t *ret)
 {
-	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
-	struct use_search search = {.asker = rq->s};
+	struct use_search search = {.asker = asker, .node = &f->node};
 	int r;
 
-	if (rq->h.uid != 0)
-		return -EPERM;
-	r = served_file_get(rq->s, rq->h.file, &file.f);
-	if (r < 0 || (rq->h.a && !may_have_writer(file.f->fd)))
-		return r;
-	r = identify(&search, file.f->fd);
+	if (only_writers && !may_have_writer(f->fd))
+		return 0;
+	r = identify(&search, f->fd);
 	if (r < 0)
 		return r;
-	search.node = &file.f->node;
 	sessions_each(add_session_uses, &search);
-	if (rq->h.a)
-		r = add_local_writers(&search);
-	else
-		r = proc_files_of_others(add_local_use, &search);
-	rp->h.a = search.uses;
+	r = only_writers ? add_local_writers(&search)
+			 : proc_files_of_others(add_local_use, &search);
+	*ret |= search.uses;
 	return r;
 }

@@ -8,7 +8,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_WRITERS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "common/cleanup.h"
+#include "mfsfuse/server/session/session.h"
 
 /* A client's open file or lock owner. */
 struct writer;

@@ -12,13 +12,16 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/fanotify.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <linux/openat2.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/changes/object_key.h"
 
 /* Each mark keeps an inode in the kernel's memory. */
 #define DIRECTORIES_MAX 50000

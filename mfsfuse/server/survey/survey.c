@@ -19,7 +19,9 @@
 #include "common/scope_lock.h"
 #include "common/system/mountinfo.h"
 #include "common/system_trees.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/fanotify.h"
 #include "mfsfuse/wire/start_thread.h"
 

@@ -12,6 +12,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/fanotify.h"
 #include "mfsfuse/server/tracker/local_files.h"

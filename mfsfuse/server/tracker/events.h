@@ -7,6 +7,7 @@
 #define MOSIX_MFSFUSE_SERVER_TRACKER_EVENTS_H
 
 #include "mfsfuse/server/tracker/local_files.h"
+#include "mfsfuse/server/tracker/write_log.h"
 
 /* Serves one batch of events. It would keep the disks from being unmounted if it stayed. */
 struct event_looks {

@@ -7,6 +7,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_HOLDERS_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_HOLDERS_H
 
+#include <pthread.h>
+
 #include "mfsfuse/server/tracker/plan.h"
 
 /*

@@ -6,6 +6,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_LENGTHS_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_LENGTHS_H
 
+#include "common/witness/request.h"
 #include "mfsfuse/server/tracker/watch.h"
 
 /* Serves WITNESS_WATCH: finds and measures such files, so that little is left for the freeze. */

@@ -16,8 +16,8 @@
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
-#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/wire/block_hash.h"
 
 #define EVENTS (FAN_MODIFY | FAN_CLOSE_WRITE | TRACKER_NAME_EVENTS | FAN_ONDIR)

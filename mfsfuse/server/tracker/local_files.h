@@ -7,9 +7,13 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_LOCAL_FILES_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_LOCAL_FILES_H
 
+#include <limits.h>
+#include <sys/fanotify.h>
 #include <sys/stat.h>
 
-#include "mfsfuse/server/tracker/write_log.h"
+#include "common/cleanup.h"
+#include "common/witness/request.h"
+#include "mfsfuse/server/changes/object_key.h"
 
 #define TRACKER_NAME_EVENTS (FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF)
 

@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_PLAN_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_PLAN_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 #include "mfsfuse/server/tracker/path_set.h"
 #include "mfsfuse/server/tracker/watch.h"
 

@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_REQUESTS_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_REQUESTS_H
 
-#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/session/request.h"
 
 /* Takes a connection to WITNESS_SOCK. */
 void tracker_accept(int connection);

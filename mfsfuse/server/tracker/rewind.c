@@ -9,9 +9,9 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/sparse_copy.h"
-#include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/tracker/copies.h"
 #include "mfsfuse/server/tracker/holders.h"
 
@@ -114,17 +114,6 @@ static void undo(const struct plan *p, const struct step *s)
 		(void)unlinkat(file.dir, side.s, 0);
 }
 
-/* A client's mirror would outlast a change that one of our own threads has made. */
-static void recall(const struct object_key *key)
-{
-	struct object *o;
-
-	LOCK_SCOPE(&deleg.lock);
-	o = object_find(key);
-	if (o)
-		object_recall(o, NULL);
-}
-
 /* Linux cannot make a truncation depend on the size, so look just before it and again after it. */
 static enum verdict cut(const struct plan *p, const struct step *s, int fd)
 {
@@ -186,9 +175,10 @@ static void cut_batch(const struct plan *p, const struct witness_request *m,
 			steps[i]->verdict = cut(p, steps[i], fds[i]);
 	fd_close(gate);
 	for (size_t i = 0; i < count; i++) {
+		/* A client's mirror would outlast a change that one of our own threads has made. */
 		if (steps[i]->verdict != VERDICT_SHARED && steps[i]->verdict != VERDICT_DENIED &&
 		    steps[i]->verdict != VERDICT_HELD)
-			recall(&steps[i]->facts.key);
+			deleg_recall_key(&steps[i]->facts.key);
 		else if (steps[i]->keep != KEEP_TAIL)
 			undo(p, steps[i]);
 		fd_close(fds[i]);

@@ -2,6 +2,7 @@
 /* Keeps and packs a write log; see write_log.h. */
 #include "mfsfuse/server/tracker/write_log.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>

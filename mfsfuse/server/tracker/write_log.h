@@ -18,6 +18,7 @@
 
 #include "common/witness/request.h"
 #include "mfsfuse/server/changes/fanotify.h"
+#include "mfsfuse/wire/hash_table.h"
 
 #define WRITE_LOG_FILES_MAX 16384u
 #define WRITE_LOG_MARKS_MAX 64u

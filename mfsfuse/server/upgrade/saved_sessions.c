@@ -10,17 +10,19 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/link_paths.h"
+#include "mfsfuse/server/files/open_files.h"
+#include "mfsfuse/server/locks/owners.h"
 #include "mfsfuse/server/session/cached_replies.h"
 #include "mfsfuse/server/session/pins.h"
-#include "mfsfuse/server/sharing/writers.h"
 
 #define RECORD_MAX (512 + PATH_MAX)
 /* Recalls go on until execve(), and clients ignore grants that are older than their last recall. */
@@ -192,8 +194,7 @@ static int get_fd(struct unpacker *in)
 static int restore_server(struct unpacker *in)
 {
 	server.epoch = unpack_u64(in);
-	LOCK_SCOPE(&deleg.lock);
-	deleg.age = unpack_u64(in) + AGE_MARGIN;
+	deleg_set_age(unpack_u64(in) + AGE_MARGIN);
 	return 0;
 }
 

@@ -5,14 +5,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
-#include <utlist.h>
 
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/scope_lock.h"
-#include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/object.h"
+#include "mfsfuse/server/base/quiesce.h"
+#include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
 #define RECALLED_MS 1000
@@ -22,45 +21,6 @@
  */
 #define DRAIN_MS 500
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `closed` and `running` */
-static pthread_cond_t reopened = PTHREAD_COND_INITIALIZER;
-static bool closed; /* new requests must wait */
-static unsigned int running;
-static bool near; /* protected by deleg.lock */
-
-/* True for the operations that a running request may be waiting for. */
-static bool is_awaited(uint16_t op)
-{
-	return op == MFS_OP_RELEASE || op == MFS_OP_RECALLED || op == MFS_OP_ANSWER ||
-	       op == MFS_OP_CANCEL;
-}
-
-void upgrade_request_begins(uint16_t op)
-{
-	LOCK_SCOPE(&lock);
-	while (closed && !is_awaited(op))
-		pthread_cond_wait(&reopened, &lock);
-	running++;
-}
-
-void upgrade_request_ends(void)
-{
-	LOCK_SCOPE(&lock);
-	running--;
-}
-
-bool upgrade_is_near(void)
-{
-	return near;
-}
-
-static void set_closed(bool value)
-{
-	LOCK_SCOPE(&lock);
-	closed = value;
-	pthread_cond_broadcast(&reopened);
-}
-
 /*
  * The gates and leases end with this program. So clients must first send the writes that they have
  * answered early, and open the files that they have opened without us.
@@ -68,21 +28,8 @@ static void set_closed(bool value)
 static int recall_contents(struct err *e)
 {
 	const int64_t end = clock_ms() + RECALLED_MS;
-	struct object *o, *next;
-	struct hold *h;
-	uint64_t mark;
+	const uint64_t mark = deleg_suspend();
 
-	pthread_mutex_lock(&deleg.lock);
-	near = true;
-	HASH_ITER (by_fd, deleg.by_fd, o, next)
-		object_recall(o, NULL);
-	DL_FOREACH2(deleg.writing, h, write_next)
-	{
-		recall_all(h, NULL);
-	}
-	mirrors_recall(true);
-	mark = deleg.age;
-	pthread_mutex_unlock(&deleg.lock);
 	while (!deleg_barrier_is_done(mark)) {
 		if (clock_ms() >= end)
 			return err_set(e, -EBUSY, "a node is slow to return the files it caches");
@@ -122,11 +69,11 @@ static int save_and_execute(const struct session_list *l, uint64_t age, struct e
 static int execute_if_drained(uint64_t age, struct err *e)
 {
 	struct session_list l = {0};
-	unsigned int waiters = 0;
+	unsigned int waiters = 0, running;
 	int r = -EAGAIN;
 
 	/* A request that adds a session meanwhile cannot end, and so prevents the upgrade. */
-	pthread_mutex_lock(&lock);
+	running = quiesce_lock();
 	sessions_each(list_session, &l);
 	for (size_t i = 0; i < l.count; i++) {
 		pthread_mutex_lock(&l.v[i]->lock);
@@ -136,7 +83,7 @@ static int execute_if_drained(uint64_t age, struct err *e)
 		r = save_and_execute(&l, age, e);
 	for (size_t i = 0; i < l.count; i++)
 		pthread_mutex_unlock(&l.v[i]->lock);
-	pthread_mutex_unlock(&lock);
+	quiesce_unlock();
 	free(l.v);
 	return r;
 }
@@ -144,12 +91,9 @@ static int execute_if_drained(uint64_t age, struct err *e)
 static int drain_and_execute(struct err *e)
 {
 	const int64_t end = clock_ms() + DRAIN_MS;
-	uint64_t age;
+	const uint64_t age = deleg_age();
 	int r;
 
-	pthread_mutex_lock(&deleg.lock);
-	age = deleg.age;
-	pthread_mutex_unlock(&deleg.lock);
 	while ((r = execute_if_drained(age, e)) == -EAGAIN && clock_ms() < end)
 		usleep(1000);
 	return r == -EAGAIN ? err_set(e, -EBUSY, "a request takes long, perhaps on a slow disk")
@@ -164,12 +108,11 @@ int server_upgrade(struct err *e)
 		return err_set(e, -ESHUTDOWN, "the node is shutting down");
 	r = recall_contents(e);
 	if (r == 0) {
-		set_closed(true);
+		quiesce_hold(true);
 		FAIL_POINT("mfs/server-closed");
 		r = drain_and_execute(e);
-		set_closed(false);
+		quiesce_hold(false);
 	}
-	LOCK_SCOPE(&deleg.lock);
-	near = false;
+	deleg_resume();
 	return r;
 }

@@ -3,11 +3,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/tracker/local_files.h"
 #include "test/unit/harness.h"
-
-struct server server = {.root = -1, .proc = -1};
 
 static void test_path_may_not_lead_upwards(void **state)
 {

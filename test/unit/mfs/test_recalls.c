@@ -9,8 +9,6 @@
 #include "mfsfuse/server/delegation/object.h"
 #include "test/unit/harness.h"
 
-struct server server = {.root = -1, .proc = -1};
-
 static const struct mfs_fh dir_fh = {.kind = MFS_FH_HANDLE, .len = 1, .data = {1}};
 static const struct mfs_fh file_fh = {.kind = MFS_FH_HANDLE, .len = 1, .data = {2}};
 static const struct object_key dir_key = {.fsid = 1}, file_key = {.fsid = 2};
