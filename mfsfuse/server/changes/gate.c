@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/fanotify.h>
@@ -17,8 +16,14 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/wire/start_thread.h"
+
+#ifndef FAN_PRE_ACCESS
+#define FAN_PRE_ACCESS 0x00100000
+#endif
 
 #define DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32
@@ -71,10 +76,9 @@ static bool gate_start_decider(const struct gate_event *event)
 
 static void gate_handle_event(struct gate *gate, const struct fanotify_event_metadata *m)
 {
-	const struct gate_event event = {gate, m->mask, m->fd, m->pid};
-	const bool own_thread = tgkill(getpid(), event.tid, 0) == 0;
+	const struct gate_event event = {gate, m->mask & FAN_OPEN_PERM, m->fd, m->pid};
 
-	if (own_thread || !gate->needs_decision(&event))
+	if (thread_is_ours(event.tid) || !gate->needs_decision(&event))
 		gate_answer(&event, true);
 	else if (!gate_start_decider(&event))
 		gate_answer(&event, !gate->error);
@@ -122,4 +126,48 @@ void gate_start(struct gate *gate)
 	log_warn("Cannot watch how local programs open files that other nodes use: %s",
 		 strerror(-r));
 	gate->fan = fd_close(gate->fan);
+}
+
+void gate_start_closed(struct gate *gate)
+{
+	gate->fan = fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY);
+}
+
+static bool add_mark(const struct gate *gate, unsigned int flags, uint64_t mask, int fd)
+{
+	flags |= FAN_MARK_ADD | (gate->is_evictable ? FAN_MARK_EVICTABLE : 0);
+	return fanotify_mark(gate->fan, flags, mask, fd, NULL) == 0;
+}
+
+bool gate_watch(const struct gate *gate, int fd)
+{
+	return add_mark(gate, 0, FAN_OPEN_PERM, fd);
+}
+
+/* The path would name the wrong file in a gate's own threads, but those have no O_PATH. */
+void gate_unwatch(const struct gate *gate, int fd)
+{
+	if (fanotify_mark(gate->fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL) < 0 &&
+	    errno == EBADF)
+		(void)fanotify_mark(gate->fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, AT_FDCWD,
+				    fd_path(fd).s);
+}
+
+bool gate_watch_access(const struct gate *gate, int fd)
+{
+	return add_mark(gate, FAN_MARK_IGNORED_MASK | FAN_MARK_IGNORED_SURV_MODIFY, FAN_PRE_ACCESS,
+			fd) &&
+	       add_mark(gate, 0, FAN_OPEN_PERM | FAN_PRE_ACCESS, fd);
+}
+
+void gate_heed_access(const struct gate *gate, int fd)
+{
+	(void)fanotify_mark(gate->fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK, FAN_PRE_ACCESS, fd,
+			    NULL);
+}
+
+void gate_unwatch_access(const struct gate *gate, int fd)
+{
+	(void)fanotify_mark(gate->fan, FAN_MARK_REMOVE, FAN_OPEN_PERM | FAN_PRE_ACCESS, fd, NULL);
+	gate_heed_access(gate, fd);
 }

@@ -18,9 +18,9 @@
 
 struct gate_event {
 	struct gate *gate;
-	uint64_t mask;
-	int fd;    /* the file, open for reading */
-	pid_t tid; /* the thread that waits; 0: it is outside of the server's PID namespace */
+	bool is_open; /* or else a read, write or mmap */
+	int fd;       /* the file, open for reading */
+	pid_t tid;    /* the thread that waits; 0: it is outside of the server's PID namespace */
 };
 
 struct gate {
@@ -40,10 +40,29 @@ struct gate {
 	 * the kernel refuse the call.
 	 */
 	bool waits_for_leases;
-	int fan; /* for fanotify_mark(); -1: the gate does not run */
+	/* If set, its marks end when the kernel drops the inode, and keep no deleted file alive. */
+	bool is_evictable;
+
+	int fan; /* -1: the gate does not run */
 	atomic_uint deciding;
 };
 
 void gate_start(struct gate *gate);
+
+/* Starts a gate that decides nothing: it blocks even our own threads, until gate->fan is closed. */
+void gate_start_closed(struct gate *gate);
+
+/* Stops the opens of the file @fd from now on. Returns false if it cannot. */
+bool gate_watch(const struct gate *gate, int fd);
+/* Here @fd may have O_PATH. */
+void gate_unwatch(const struct gate *gate, int fd);
+
+/*
+ * Like gate_watch(), and after gate_heed_access() it also stops reads, writes and mappings through
+ * the descriptors that are opened from now on. This needs Linux 6.14.
+ */
+bool gate_watch_access(const struct gate *gate, int fd);
+void gate_heed_access(const struct gate *gate, int fd);
+void gate_unwatch_access(const struct gate *gate, int fd);
 
 #endif

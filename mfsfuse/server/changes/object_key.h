@@ -3,6 +3,8 @@
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_OBJECT_KEY_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_OBJECT_KEY_H
 
+#include <fcntl.h>
+
 #include "mfsfuse/wire/wire.h"
 
 #define OBJECT_HANDLE_MAX MFS_FH_DATA
@@ -20,5 +22,17 @@ struct object_key {
  * changes.
  */
 int object_key(int fd, struct object_key *ret);
+
+/* Opens the result of object_key() through @mount. Needs root. Returns a descriptor or -1. */
+int object_key_open(int mount, const struct object_key *key, int flags);
+/* Returns the key of a handle, without its fsid. The key of a long handle is a hash. */
+struct object_key object_key_of_handle(const struct file_handle *fh);
+
+/*
+ * NFS has no file system ID, and two overlays may have the same. So the keys of such a file system
+ * hold its @device (struct mount_info) instead. The first returns 0 or a negative errno.
+ */
+int object_key_on_device(uint32_t device, int fd, struct object_key *ret);
+void object_key_set_device(struct object_key *key, uint32_t device);
 
 #endif

@@ -6,7 +6,7 @@
 
 uint64_t deleg_barrier_begin(void)
 {
-	if (deleg.fan < 0)
+	if (!deleg.is_available)
 		return 0;
 	LOCK_SCOPE(&deleg.lock);
 	local_changes_drain();

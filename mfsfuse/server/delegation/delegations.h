@@ -19,7 +19,7 @@
 #include "mfsfuse/server/changes/object_key.h"
 #include "mfsfuse/server/session/request.h"
 
-/* local_changes.c */
+/* watch_thread.c */
 
 /* Starts the watch thread. If this node cannot watch files, it logs that and delegates nothing. */
 void deleg_start(void);

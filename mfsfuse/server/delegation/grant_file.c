@@ -86,7 +86,7 @@ void deleg_begin_writing(const struct request *rq, int fd)
 	_cleanup_mutation_ struct mutation m = {.is_mirrored = rq->h.flags & MFS_FLAG_MIRRORED};
 	struct object_key key;
 
-	if (deleg.fan < 0 || deleg_key(fd, &key) < 0)
+	if (!deleg.is_available || deleg_key(fd, &key) < 0)
 		return;
 	(void)mutation_begin(&m, rq, false);
 	recall_file(&key, &m);

@@ -10,7 +10,6 @@
  */
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/fanotify.h>
 #include <unistd.h>
 
 #include "mfsfuse/server/base/server.h"
@@ -48,7 +47,7 @@ void lease_start(void)
 bool lease_take(struct object *o, int fd)
 {
 	if (!lease_is_system_file(fd))
-		fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, o->fd, NULL);
+		(void)gate_watch(&gate, o->fd);
 	o->leased = lease_take_read(o->fd);
 	if (!o->leased)
 		lease_drop(o);
@@ -58,7 +57,7 @@ bool lease_take(struct object *o, int fd)
 void lease_drop(struct object *o)
 {
 	fcntl(o->fd, F_SETLEASE, F_UNLCK);
-	fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, o->fd, NULL);
+	gate_unwatch(&gate, o->fd);
 	o->leased = false;
 }
 

@@ -23,7 +23,7 @@
 
 void mutation_dir(struct mutation *m, int fd)
 {
-	if (m->dir_count == MUTATION_DIRS || deleg.fan < 0)
+	if (m->dir_count == MUTATION_DIRS || !deleg.is_available)
 		return;
 	if (deleg_key(fd, &m->dirs[m->dir_count]) == 0)
 		m->dir_count++;
@@ -35,7 +35,7 @@ void mutation_child(struct mutation *m, int dir, const char *name)
 	struct statx x, y;
 
 	/* Skip a mount point: the mounted file system does not change, and may not respond. */
-	if (fd < 0 || deleg.fan < 0 ||
+	if (fd < 0 || !deleg.is_available ||
 	    statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_MNT_ID, &x) < 0 ||
 	    statx(dir, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &y) < 0)
 		return;
@@ -94,7 +94,7 @@ static bool try_send_back(const struct mutation *m)
 int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 {
 	assert(!m->begun);
-	if (deleg.fan < 0)
+	if (!deleg.is_available)
 		return 0;
 	m->s = rq->s;
 	m->node = &rq->h.node;
@@ -217,7 +217,7 @@ void mutation_end(struct mutation *m)
 /* No program learns anything from the reply to a request that it does not wait for. */
 void deleg_catch_up(const struct request *rq)
 {
-	if (deleg.fan < 0 || !request_has_feature(rq, MFS_FEATURE_LOG) ||
+	if (!deleg.is_available || !request_has_feature(rq, MFS_FEATURE_LOG) ||
 	    rq->h.flags & MFS_FLAG_BEHIND)
 		return;
 	credentials_raise();

@@ -19,7 +19,6 @@
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/delegation/polling.h"
 
 /* A tenth longer than on the client, which counts from its request or its release of the file. */
@@ -28,7 +27,6 @@
 
 struct deleg deleg = {
 	.lock = PTHREAD_MUTEX_INITIALIZER,
-	.fan = -1,
 	.wake_fd = -1,
 };
 
@@ -39,7 +37,7 @@ int deleg_key(int fd, struct object_key *ret)
 	struct mount_info mount = {0};
 
 	if (mounts_find_fd(fd, &mount) == 0 && mount.is_polled)
-		return polled_events_key(mount.device, fd, ret);
+		return object_key_on_device(mount.device, fd, ret);
 	return mount.remote ? -EOPNOTSUPP : object_key(fd, ret);
 }
 

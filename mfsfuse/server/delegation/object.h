@@ -10,6 +10,7 @@
 #include <pthread.h>
 
 #include "mfsfuse/server/changes/leases.h"
+#include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/lone_changers.h"
 #include "mfsfuse/server/sharing/running_programs.h"
@@ -100,8 +101,9 @@ struct recall {
 struct deleg {
 	pthread_mutex_t lock;
 	pthread_cond_t cond; /* signals the end of a recall, mutation or write grant */
-	int fan;             /* -1: nothing is delegated */
-	uint64_t age;        /* logical clock: advances with each change and recall */
+	bool is_available;   /* the watch thread runs; or else nothing is delegated */
+	struct change_queue *changes;
+	uint64_t age; /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
 	unsigned int sole_files;       /* holds with is_sole */
@@ -197,8 +199,8 @@ void deleg_drop_disconnected(void);
 
 /* Reads and handles all queued fanotify events. */
 void local_changes_drain(void);
-/* Adds a mark to the fanotify group @fan. Needs no lock. */
-bool local_changes_mark(int fan, int fd, bool dir);
+/* Returns the events for which a directory or file is watched. */
+uint64_t local_changes_mask(bool dir);
 bool local_changes_watch(struct object *o, int fd);
 void local_changes_unwatch(struct object *o);
 

@@ -2,7 +2,6 @@
 /* Keeps a queue of objects for each polled file system, and checks them in turn; see polling.h. */
 #include "mfsfuse/server/delegation/polling.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/fsuid.h>
@@ -17,7 +16,6 @@
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
-#include "mfsfuse/server/delegation/polled_events.h"
 #include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -37,7 +35,7 @@
 struct polled_fs {
 	uint32_t device;
 	bool is_shared; /* as in struct mount_info */
-	int group;
+	struct change_group *group;
 	unsigned int objects, marks;
 	unsigned int checkers, markers; /* threads that use it without the lock */
 	unsigned int allowance;         /* checks outside of rounds until the next tick */
@@ -114,9 +112,9 @@ static struct polled_fs *fs_get(const struct mount_info *mount)
 	*fs = (struct polled_fs){
 		.device = mount->device,
 		.is_shared = mount->is_shared,
-		.group = polled_events_open(mount->device),
+		.group = change_queue_add_device(deleg.changes, mount->device),
 	};
-	if (fs->group < 0) {
+	if (!fs->group) {
 		free(fs);
 		return NULL;
 	}
@@ -187,7 +185,8 @@ bool polling_watch(struct hold *h, int fd, const struct mount_info *mount,
 		return false;
 	fs->markers++;
 	pthread_mutex_unlock(&deleg.lock);
-	is_marked = local_changes_mark(fs->group, fd, S_ISDIR(version->mode));
+	is_marked =
+		change_group_watch(fs->group, local_changes_mask(S_ISDIR(version->mode)), fd) == 0;
 	pthread_mutex_lock(&deleg.lock);
 	fs->markers--;
 	return is_marked;
@@ -341,7 +340,7 @@ void polling_tick(void)
 		if (fs->queue || fs->checkers || fs->markers)
 			continue;
 		LL_DELETE(file_systems, fs);
-		polled_events_close(fs->group);
+		change_queue_remove_group(deleg.changes, fs->group);
 		free(fs);
 	}
 	deleg_barrier_wake(); /* a round may be overdue */

@@ -20,7 +20,7 @@
 
 uint64_t deleg_features(void)
 {
-	if (deleg.fan < 0)
+	if (!deleg.is_available)
 		return 0;
 	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
 	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR | MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED;
@@ -315,7 +315,7 @@ void deleg_drop_disconnected(void)
 
 int op_delegate(struct request *rq, struct reply *rp)
 {
-	if (deleg.fan < 0)
+	if (!deleg.is_available)
 		return -EOPNOTSUPP;
 	LOCK_SCOPE(&deleg.lock);
 	session_drop_holds(rq->s, true);

@@ -8,7 +8,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/fanotify.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -16,7 +15,6 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
-#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/delegation/disk_room.h"
@@ -83,7 +81,7 @@ static bool behind_decide(const struct gate_event *event)
 	LOCK_SCOPE(&deleg.lock);
 	while (request_write_recall(&key))
 		pthread_cond_wait(&deleg.cond, &deleg.lock);
-	fanotify_mark(event->gate->fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, event->fd, NULL);
+	gate_unwatch(event->gate, event->fd);
 	return true;
 }
 
@@ -104,7 +102,7 @@ void behind_ungate_locked(int fd)
 	struct object_key key;
 
 	if (object_key(fd, &key) < 0 || !find_gated_hold(&key))
-		fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, AT_FDCWD, fd_path(fd).s);
+		gate_unwatch(&gate, fd);
 }
 
 void behind_ungate(int fd)
@@ -186,8 +184,7 @@ static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *
 	struct object_key key;
 
 	if (mounts_find_fd(fd, &mount) < 0 || object_key(fd, &key) < 0 ||
-	    !is_free_for_writes(&key, h) ||
-	    fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) < 0)
+	    !is_free_for_writes(&key, h) || !gate_watch(&gate, fd))
 		return NULL;
 	if (!lease_is_alone(fd))
 		h = NULL;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements MFS_OP_EVENTS and sends the events (file_events.h). Each session whose client watches
- * a file has its own fanotify group and thread. The event bits are the same in inotify, in fanotify
- * and on the wire. For a job that has just moved, it guesses the missed events from timestamps.
+ * a file has its own queue of changes and thread. The event bits are the same in inotify, in
+ * fanotify and on the wire. For a job that has just moved, it guesses the missed events from
+ * timestamps.
  */
 #include "mfsfuse/server/inotify/file_events.h"
 
@@ -11,6 +12,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/fanotify.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -22,7 +24,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/changes/subvolume_groups.h"
+#include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/server/files/handles.h"
 #include "mfsfuse/server/inotify/event_record.h"
 #include "mfsfuse/server/session/connection.h"
@@ -54,14 +56,13 @@ struct watched_object {
 
 struct events {
 	struct session *s;
-	int fan, stop; /* the fanotify group; an eventfd that ends the thread */
+	int stop; /* an eventfd that ends the thread */
 	pthread_t thread;
 	pthread_mutex_t lock; /* protects the rest */
-	struct subvolume_groups *subvolumes;
+	struct change_queue *changes;
 	uint64_t last_move; /* last number that paired the halves of a rename */
 	struct watched_object *watched;
 	struct watched_handle *handles;
-	struct fan_buffer buffer;
 };
 
 /* ------------------------------------------------------------------ origin of changes */
@@ -91,7 +92,7 @@ void events_note_worker(struct session *s)
 /* True if @tid belongs to another process, which may have reused the id of an exited thread. */
 static bool is_foreign_thread(pid_t tid)
 {
-	return syscall(SYS_tkill, tid, 0) == 0 && syscall(SYS_tgkill, getpid(), tid, 0) < 0;
+	return syscall(SYS_tkill, tid, 0) == 0 && !thread_is_ours(tid);
 }
 
 static bool is_worker_of(pid_t tid, const struct session *s)
@@ -139,7 +140,7 @@ static void report_event(const struct events *ev, const struct watched_object *w
 		send_event(ev, h, mask, 0, name);
 }
 
-static struct watched_object *find_watched(const struct events *ev, const struct fan_object *o)
+static struct watched_object *find_watched(const struct events *ev, const struct change_object *o)
 {
 	struct watched_object *w = NULL;
 
@@ -148,7 +149,7 @@ static struct watched_object *find_watched(const struct events *ev, const struct
 	return w;
 }
 
-static const char *entry_name(const struct fan_object *dir)
+static const char *entry_name(const struct change_object *dir)
 {
 	return dir->name && *dir->name && strcmp(dir->name, ".") != 0 ? dir->name : NULL;
 }
@@ -171,7 +172,7 @@ static const struct watched_handle *find_other_half(const struct watched_handle 
 }
 
 /* Sends both halves of a rename back to back, because the client pairs consecutive events. */
-static void send_rename_events(struct events *ev, const struct fan_event *e,
+static void send_rename_events(struct events *ev, const struct change_event *e,
 			       const struct watched_object *from, const struct watched_object *to)
 {
 	const uint64_t dir = e->mask & FAN_ONDIR;
@@ -189,7 +190,7 @@ static void send_rename_events(struct events *ev, const struct fan_event *e,
 	}
 }
 
-static void report_rename(struct events *ev, const struct fan_event *e, bool own)
+static void report_rename(struct events *ev, const struct change_event *e, bool own)
 {
 	const struct watched_object *from = find_watched(ev, &e->dir),
 				    *to = find_watched(ev, &e->new_dir);
@@ -220,7 +221,7 @@ static uint64_t events_by_name(const struct watched_object *dir)
  * A change that a directory's watch asks for is reported with the entry's name. On the client that
  * also notifies programs that watch the file itself.
  */
-static void handle_watch_event(const struct fan_event *e, void *arg)
+static void handle_watch_event(const struct change_event *e, void *arg)
 {
 	struct events *ev = arg;
 	const struct watched_object *dir = entry_name(&e->dir) ? find_watched(ev, &e->dir) : NULL;
@@ -250,19 +251,16 @@ static void *event_thread(void *arg)
 {
 	struct events *ev = arg;
 	struct pollfd fds[] = {
-		{.fd = ev->fan, .events = POLLIN},
+		{.fd = change_queue_fd(ev->changes), .events = POLLIN},
 		{.fd = ev->stop, .events = POLLIN},
-		{.fd = subvolume_groups_fd(ev->subvolumes), .events = POLLIN},
 	};
 
 	while (!fds[1].revents) {
-		if (poll(fds, 3, -1) <= 0 || fds[1].revents)
+		if (poll(fds, 2, -1) <= 0 || fds[1].revents)
 			continue;
 		usleep(GATHER_MS * 1000);
-		pthread_mutex_lock(&ev->lock);
-		fan_read(ev->fan, &ev->buffer, handle_watch_event, ev);
-		subvolume_groups_read(ev->subvolumes, &ev->buffer, handle_watch_event, ev);
-		pthread_mutex_unlock(&ev->lock);
+		LOCK_SCOPE(&ev->lock);
+		change_queue_read(ev->changes, handle_watch_event, ev);
 	}
 	return NULL;
 }
@@ -286,8 +284,7 @@ static void events_free(struct events *ev)
 {
 	while (ev->handles)
 		handle_free(ev, ev->handles);
-	subvolume_groups_free(ev->subvolumes);
-	fd_close(ev->fan);
+	change_queue_free(ev->changes);
 	fd_close(ev->stop);
 	pthread_mutex_destroy(&ev->lock);
 	free(ev);
@@ -313,9 +310,8 @@ static int events_new(struct session *s, struct events **ret)
 	ev->s = s;
 	pthread_mutex_init(&ev->lock, NULL);
 	ev->stop = eventfd(0, EFD_CLOEXEC);
-	ev->fan = fan_open();
-	ev->subvolumes = subvolume_groups_new();
-	r = ev->stop < 0 || ev->fan < 0 || !ev->subvolumes ? -errno : 0;
+	ev->changes = change_queue_new(CHANGES_ON_SUBVOLUMES);
+	r = ev->stop < 0 || !ev->changes ? -errno : 0;
 	if (r == 0)
 		r = -pthread_create(&ev->thread, NULL, event_thread, ev);
 	if (r < 0)
@@ -338,9 +334,8 @@ static int events_get(struct session *s, struct events **ret)
 
 /* ------------------------------------------------------------------ watches */
 
-static int update_mark(const struct events *ev, unsigned int how, int fd, uint64_t mask)
+static int update_mark(const struct events *ev, bool adds, int fd, uint64_t mask)
 {
-	const int fan = subvolume_groups_choose(ev->subvolumes, ev->fan, fd);
 	struct stat st;
 
 	if (fstat(fd, &st) < 0)
@@ -353,7 +348,10 @@ static int update_mark(const struct events *ev, unsigned int how, int fd, uint64
 		mask &= FILE_EVENTS | SELF_EVENTS;
 	}
 	mask &= ~(uint64_t)RENAME_EVENTS;
-	return fanotify_mark(fan, how, mask, AT_FDCWD, fd_path(fd).s) < 0 ? -errno : 0;
+	if (adds)
+		return change_queue_watch(ev->changes, FAN_MARK_INODE, mask, fd);
+	change_queue_unwatch(ev->changes, mask, fd);
+	return 0;
 }
 
 static struct watched_handle *find_handle(const struct events *ev, const struct mfs_fh *fh)
@@ -412,7 +410,7 @@ static int watch_add(struct events *ev, const struct request *rq, int fd)
 		return -ENOSPC;
 	h->mask |= mask;
 	h->w->mask |= mask;
-	return update_mark(ev, FAN_MARK_ADD, fd, mask);
+	return update_mark(ev, true, fd, mask);
 }
 
 static void watch_remove(struct events *ev, const struct mfs_fh *fh, int fd)
@@ -422,7 +420,7 @@ static void watch_remove(struct events *ev, const struct mfs_fh *fh, int fd)
 	LOCK_SCOPE(&ev->lock);
 	h = find_handle(ev, fh);
 	if (h && fd >= 0 && h->w->handles == h && !h->next)
-		(void)update_mark(ev, FAN_MARK_REMOVE, fd, h->w->mask);
+		(void)update_mark(ev, false, fd, h->w->mask);
 	if (h)
 		handle_free(ev, h);
 }

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/fanotify.h>
 #include <sys/file.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -161,7 +160,7 @@ static int close_gate(struct lock_transfer *t)
 	LOCK_SCOPE(&lock);
 	if (find_transfer(t->device, t->inode))
 		return -EBUSY;
-	if (fanotify_mark(gate.fan, FAN_MARK_ADD, FAN_OPEN_PERM, t->fd, NULL) < 0)
+	if (!gate_watch(&gate, t->fd))
 		return -EOPNOTSUPP;
 	LL_PREPEND(transfers, t);
 	return 0;
@@ -170,7 +169,7 @@ static int close_gate(struct lock_transfer *t)
 static void open_gate(struct lock_transfer *t)
 {
 	LOCK_SCOPE(&lock);
-	fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, t->fd, NULL);
+	gate_unwatch(&gate, t->fd);
 	LL_DELETE(transfers, t);
 	pthread_cond_broadcast(&ended);
 }

@@ -5,11 +5,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/fanotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <unistd.h>
 
 #include "common/log.h"
 #include "mfsfuse/server/base/server.h"
@@ -18,10 +16,6 @@
 #include "mfsfuse/server/sharing/mappers.h"
 #include "mfsfuse/server/sharing/writers.h"
 
-#ifndef FAN_PRE_ACCESS
-#define FAN_PRE_ACCESS 0x00100000
-#endif
-#define GUARD_EVENTS (FAN_OPEN_PERM | FAN_PRE_ACCESS)
 #define SYS_MMAP2_I386 192
 
 static bool may_open_to_map(const struct gate_call *c)
@@ -49,12 +43,11 @@ static bool local_maps_needs_decision(const struct gate_event *event)
 {
 	const struct gate_call c = gate_call_read(event->tid);
 
-	if (!(event->mask & FAN_OPEN_PERM))
+	if (!event->is_open)
 		return is_shared_writable_mapping(event->tid, &c) &&
 		       !gate_call_is_restore(event->tid);
 	if (may_open_to_map(&c))
-		fanotify_mark(event->gate->fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK,
-			      FAN_PRE_ACCESS, event->fd, NULL);
+		gate_heed_access(event->gate, event->fd);
 	return false;
 }
 
@@ -71,6 +64,7 @@ static struct gate gate = {
 	.needs_decision = local_maps_needs_decision,
 	.decide = local_maps_decide,
 	.error = EBUSY,
+	.is_evictable = true,
 	.fan = -1,
 };
 
@@ -98,6 +92,7 @@ static struct gate open_gate = {
 	.needs_decision = local_open_needs_decision,
 	.decide = local_open_decide,
 	.error = EPERM,
+	.is_evictable = true,
 	.fan = -1,
 };
 
@@ -114,22 +109,14 @@ void local_maps_guard_opens(bool on)
 	guards_opens = on;
 }
 
-/* The marks are evictable, so that they keep no deleted file alive. */
 void local_maps_guard(int fd)
 {
-	const unsigned int add = FAN_MARK_ADD | FAN_MARK_EVICTABLE;
-
-	if (fanotify_mark(gate.fan, add | FAN_MARK_IGNORED_MASK | FAN_MARK_IGNORED_SURV_MODIFY,
-			  FAN_PRE_ACCESS, fd, NULL) == 0 &&
-	    fanotify_mark(gate.fan, add, GUARD_EVENTS, fd, NULL) == 0)
-		return;
-	if (guards_opens)
-		fanotify_mark(open_gate.fan, add, FAN_OPEN_PERM, fd, NULL);
+	if (!gate_watch_access(&gate, fd) && guards_opens)
+		(void)gate_watch(&open_gate, fd);
 }
 
 void local_maps_release(int fd)
 {
-	fanotify_mark(open_gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
-	fanotify_mark(gate.fan, FAN_MARK_REMOVE, GUARD_EVENTS, fd, NULL);
-	fanotify_mark(gate.fan, FAN_MARK_REMOVE | FAN_MARK_IGNORED_MASK, FAN_PRE_ACCESS, fd, NULL);
+	gate_unwatch(&open_gate, fd);
+	gate_unwatch_access(&gate, fd);
 }

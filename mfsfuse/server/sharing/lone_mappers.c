@@ -2,8 +2,6 @@
 /* Stops local writers at a gate, and asks the lone mapper to share; see lone_mappers.h. */
 #include "mfsfuse/server/sharing/lone_mappers.h"
 
-#include <sys/fanotify.h>
-
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/questions.h"
@@ -43,6 +41,7 @@ static struct gate gate = {
 	.needs_decision = needs_decision,
 	.decide = decide,
 	.waits_for_leases = true, /* for the brief lease of lease_is_alone() */
+	.is_evictable = true,
 	.fan = -1,
 };
 
@@ -53,7 +52,7 @@ void lone_mappers_start(void)
 
 void lone_mappers_release(int fd)
 {
-	(void)fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+	gate_unwatch(&gate, fd);
 }
 
 /* The search comes last: it finds the writers that have passed before the gate was there. */
@@ -64,7 +63,6 @@ bool lone_mapper_begin(const struct served_file *f)
 
 	if (claim != LONE_CLAIMED)
 		return claim == LONE_HELD;
-	is_gated = f->is_remote || fanotify_mark(gate.fan, FAN_MARK_ADD | FAN_MARK_EVICTABLE,
-						 FAN_OPEN_PERM, f->fd, NULL) == 0;
+	is_gated = f->is_remote || gate_watch(&gate, f->fd);
 	return writer_confirm_lone(f->writer, is_gated && !uses_may_have_local_writer(f->fd));
 }

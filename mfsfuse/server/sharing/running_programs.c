@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <sys/fanotify.h>
 #include <utlist.h>
 
 #include "common/file_identity.h"
@@ -103,6 +102,7 @@ static struct gate gate = {
 	.needs_decision = needs_decision,
 	.decide = decide,
 	.waits_for_leases = true, /* for the brief lease of lease_is_alone() */
+	.is_evictable = true,
 	.fan = -1,
 };
 
@@ -129,8 +129,7 @@ struct program_use *program_use_new(const struct session *s, const struct mfs_fh
 		return NULL;
 	}
 	if (!u->program->uses && !is_remote)
-		(void)fanotify_mark(gate.fan, FAN_MARK_ADD | FAN_MARK_EVICTABLE, FAN_OPEN_PERM, fd,
-				    NULL);
+		(void)gate_watch(&gate, fd);
 	DL_APPEND(u->program->uses, u);
 	return u;
 }
@@ -142,7 +141,7 @@ void program_use_free(struct program_use *u, int fd)
 	LOCK_SCOPE(&lock);
 	DL_DELETE(u->program->uses, u);
 	if (!u->program->uses) {
-		(void)fanotify_mark(gate.fan, FAN_MARK_REMOVE, FAN_OPEN_PERM, fd, NULL);
+		gate_unwatch(&gate, fd);
 		HASH_DEL(programs, u->program);
 		free(u->program);
 	}

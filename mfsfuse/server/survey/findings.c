@@ -21,7 +21,6 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/changes/object_key.h"
 
 /* Each mark keeps an inode in the kernel's memory. */
 #define DIRECTORIES_MAX 50000
@@ -29,7 +28,7 @@
 
 struct walk {
 	struct findings *f;
-	int fan;
+	struct change_queue *changes;
 	char path[PATH_MAX];
 	unsigned int depth;
 	struct level {
@@ -91,12 +90,12 @@ static void add_writers(struct walk *w, int dir, const char *name, const struct 
 
 /* ------------------------------------------------------------------ the walk */
 
-bool findings_watch(int fan, int dir)
+bool findings_watch(struct change_queue *changes, int dir)
 {
-	return fanotify_mark(fan, FAN_MARK_ADD,
-			     FAN_CREATE | FAN_MOVED_TO | FAN_ATTRIB | FAN_ONDIR |
-				     FAN_EVENT_ON_CHILD,
-			     AT_FDCWD, fd_path(dir).s) == 0;
+	const uint64_t mask =
+		FAN_CREATE | FAN_MOVED_TO | FAN_ATTRIB | FAN_ONDIR | FAN_EVENT_ON_CHILD;
+
+	return change_queue_watch(changes, FAN_MARK_INODE, mask, dir) == 0;
 }
 
 static bool is_top(const char *path)
@@ -129,7 +128,7 @@ static void descend(struct walk *w, int dir, const char *name)
 		findings_unseal(w->f, w->path, "lies in too large a tree");
 	else if (is_top(w->path) && !is_suitable_mount(fd))
 		findings_unseal(w->f, w->path, "has an unsuitable file system");
-	else if (fd < 0 || !findings_watch(w->fan, fd) || fd_opendir(fd, ".", &entries) < 0)
+	else if (fd < 0 || !findings_watch(w->changes, fd) || fd_opendir(fd, ".", &entries) < 0)
 		findings_unseal(w->f, w->path, "cannot be watched");
 	else
 		w->levels[w->depth++] = (struct level){entries, strlen(w->path)};
@@ -161,13 +160,14 @@ static void examine(struct walk *w, int dir, size_t len, const char *name)
 	if (st.stx_attributes & STATX_ATTR_MOUNT_ROOT && !is_top(w->path) && strcmp(name, ".") != 0)
 		return;
 	add_writers(w, dir, name, &st);
-	if (S_ISDIR(st.stx_mode) && w->fan >= 0)
+	if (S_ISDIR(st.stx_mode) && w->changes)
 		descend(w, dir, name);
 }
 
-void findings_add(struct findings *f, int dir, const char *dir_path, const char *name, int fan)
+void findings_add(struct findings *f, int dir, const char *dir_path, const char *name,
+		  struct change_queue *changes)
 {
-	struct walk w = {.f = f, .fan = fan};
+	struct walk w = {.f = f, .changes = changes};
 
 	strlcpy(w.path, dir_path[1] ? dir_path : "", sizeof(w.path));
 	examine(&w, dir, strlen(w.path), name);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "common/system_trees.h"
+#include "mfsfuse/server/changes/queue.h"
 
 #define FINDINGS_WRITERS_MAX 64
 
@@ -25,11 +26,12 @@ struct findings {
 /* Gives up the trees around @path. The log gives the @reason, of which the path is the subject. */
 void findings_unseal(struct findings *f, const char *path, const char *reason);
 /*
- * Examines @name in @dir, whose path is @dir_path. If @fan is a fanotify group and not -1, also
+ * Examines @name in @dir, whose path is @dir_path. Unless @changes is NULL, also
  * examines all that lies below, and marks each directory before it reads it.
  */
-void findings_add(struct findings *f, int dir, const char *dir_path, const char *name, int fan);
+void findings_add(struct findings *f, int dir, const char *dir_path, const char *name,
+		  struct change_queue *changes);
 /* Marks @dir for the events that can give somebody a right in it. */
-bool findings_watch(int fan, int dir);
+bool findings_watch(struct change_queue *changes, int dir);
 
 #endif

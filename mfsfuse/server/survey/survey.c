@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/fanotify.h>
 #include <unistd.h>
 
 #include "common/array.h"
@@ -20,9 +21,7 @@
 #include "common/system/mountinfo.h"
 #include "common/system_trees.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/base/server.h"
-#include "mfsfuse/server/changes/fanotify.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define RENEW_MS (24 * 3600 * 1000)
@@ -30,7 +29,8 @@
 
 static const char *const tops[] = {"usr", "etc", "opt"};
 
-static int fan = -1, wake = -1, mountinfo = -1;
+static struct change_queue *changes;
+static int wake = -1, mountinfo = -1;
 static atomic_bool is_enabled;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the next three */
@@ -44,7 +44,6 @@ struct survey {
 	int64_t renew_ms;
 	uint64_t mount_sum;
 	bool has_overflowed;
-	struct fan_buffer buffer;
 };
 
 /* ------------------------------------------------------------------ events */
@@ -54,17 +53,15 @@ static int open_through(const char *top, const struct object_key *key)
 {
 	_cleanup_fd_ int mount =
 		openat(server.root, top, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	union kernel_handle u = {.fh = {.handle_bytes = key->len, .handle_type = key->type}};
 	struct object_key of_top;
 
 	if (mount < 0 || object_key(mount, &of_top) < 0 || of_top.fsid != key->fsid)
 		return -1;
-	memcpy(u.fh.f_handle, key->data, key->len);
-	return open_by_handle_at(mount, &u.fh, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return object_key_open(mount, key, O_PATH | O_DIRECTORY);
 }
 
 /* Returns false if @top does not lead to the event's directory. */
-static bool examine_through(struct survey *s, const char *top, const struct fan_event *e)
+static bool examine_through(struct survey *s, const char *top, const struct change_event *e)
 {
 	_cleanup_fd_ int dir = open_through(top, &e->dir.key);
 	char path[PATH_MAX] = "";
@@ -73,11 +70,11 @@ static bool examine_through(struct survey *s, const char *top, const struct fan_
 	    !system_trees_around(path))
 		return false;
 	findings_add(&s->found, dir, path, e->dir.name,
-		     e->mask & (FAN_CREATE | FAN_MOVED_TO) ? fan : -1);
+		     e->mask & (FAN_CREATE | FAN_MOVED_TO) ? changes : NULL);
 	return true;
 }
 
-static void take_event(const struct fan_event *e, void *survey)
+static void take_event(const struct change_event *e, void *survey)
 {
 	struct survey *s = survey;
 	struct object_key root;
@@ -86,7 +83,7 @@ static void take_event(const struct fan_event *e, void *survey)
 		s->has_overflowed |= e->mask & FAN_Q_OVERFLOW;
 	} else if (object_key(server.root, &root) == 0 &&
 		   !memcmp(&root, &e->dir.key, sizeof(root))) {
-		findings_add(&s->found, server.root, "/", e->dir.name, fan);
+		findings_add(&s->found, server.root, "/", e->dir.name, changes);
 	} else {
 		for (size_t i = 0; i < ARRAY_SIZE(tops) && !examine_through(s, tops[i], e); i++)
 			;
@@ -120,7 +117,7 @@ static uint64_t examine_mounts(struct findings *f)
 
 static void renew(struct survey *s)
 {
-	(void)fanotify_mark(fan, FAN_MARK_FLUSH, 0, AT_FDCWD, NULL);
+	change_queue_unwatch_all(changes, FAN_MARK_INODE);
 	/* A user who may write in a tree must not keep root walking. */
 	if (s->has_overflowed)
 		sleep(OVERFLOW_REST_SECONDS);
@@ -130,15 +127,16 @@ static void renew(struct survey *s)
 	if (!is_enabled)
 		return;
 	s->mount_sum = examine_mounts(&s->found);
-	(void)findings_watch(fan, server.root);
+	(void)findings_watch(changes, server.root);
 	for (size_t i = 0; i < ARRAY_SIZE(tops); i++)
-		findings_add(&s->found, server.root, "/", tops[i], fan);
+		findings_add(&s->found, server.root, "/", tops[i], changes);
 }
 
 /* Returns true if there is work. */
 static bool await_change(struct survey *s)
 {
-	struct pollfd fds[] = {{fan, POLLIN, 0}, {wake, POLLIN, 0}, {mountinfo, POLLPRI, 0}};
+	struct pollfd fds[] = {
+		{change_queue_fd(changes), POLLIN, 0}, {wake, POLLIN, 0}, {mountinfo, POLLPRI, 0}};
 	const int64_t left = s->renew_ms - clock_ms();
 	eventfd_t count;
 
@@ -160,7 +158,7 @@ static void *survey_thread(void *unused)
 		is_busy = true;
 		pthread_mutex_unlock(&lock);
 		FAIL_POINT("mfs/survey");
-		fan_read(fan, &s.buffer, take_event, &s);
+		change_queue_read(changes, take_event, &s);
 		if (s.has_overflowed || s.renew_ms <= clock_ms())
 			renew(&s);
 		LOCK_SCOPE(&lock);
@@ -175,8 +173,9 @@ static int start_survey(void)
 {
 	wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	mountinfo = openat(server.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
-	fan = fan_open();
-	return wake < 0 || mountinfo < 0 || fan < 0 ? -errno : thread_start(survey_thread, NULL, 0);
+	changes = change_queue_new(0);
+	return wake < 0 || mountinfo < 0 || !changes ? -errno
+						     : thread_start(survey_thread, NULL, 0);
 }
 
 void survey_enable(bool on)
@@ -200,7 +199,7 @@ void survey_describe(struct survey_message *ret)
 	ret->version = version;
 	m->has_trees = m->has_is_behind = true;
 	m->trees = published.filled & ~published.unsealed;
-	m->is_behind = is_busy || fd_poll(fan, POLLIN, 0);
+	m->is_behind = is_busy || fd_poll(change_queue_fd(changes), POLLIN, 0);
 	m->n_writers = published.writer_count;
 	m->writers = ret->list;
 	for (size_t i = 0; i < m->n_writers; i++) {

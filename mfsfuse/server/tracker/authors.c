@@ -12,9 +12,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"
-#include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
-#include "mfsfuse/server/changes/fanotify.h"
 #include "mfsfuse/server/tracker/local_files.h"
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/job_groups.h"
@@ -38,7 +36,7 @@ static struct thread *known;
 static struct thread *members; /* count only once they are gone */
 static struct group {
 	uint32_t job;
-	int fan;
+	struct change_queue *changes;
 } groups[GROUPS_MAX];
 
 void authors_init(void)
@@ -71,18 +69,16 @@ static void remember(struct thread **table, pid_t tid, uint32_t job, int64_t unt
 	t->is_gone = false;
 }
 
-static void note_member(const struct fan_event *e, void *group)
+static void note_member(const struct change_event *e, void *group)
 {
 	remember(&members, e->tid, ((struct group *)group)->job, clock_ms() + MEMBER_MS);
 }
 
 static void read_groups(void)
 {
-	static struct fan_buffer buffer;
-
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++)
 		if (groups[i].job)
-			fan_read_queued(groups[i].fan, &buffer, note_member, &groups[i]);
+			change_queue_read(groups[i].changes, note_member, &groups[i]);
 }
 
 /* Returns false if the thread is gone. */
@@ -180,7 +176,7 @@ void authors_set_thread(pid_t tid, uint32_t job)
 	remember(&known, tid, job, job ? INT64_MAX : 0);
 }
 
-bool authors_is_own_thread(pid_t tid)
+bool authors_is_working_for_job(pid_t tid)
 {
 	const struct thread *t = find_thread(known, tid);
 
@@ -212,27 +208,28 @@ void authors_add_members(pid_t init, uint32_t job)
 	(void)add_descendants(&(struct descent){job, 0}, init);
 }
 
-int authors_open_group(pid_t init)
+struct change_queue *authors_open_queue(pid_t init)
 {
 	_cleanup_(mount_table_done) struct mount_table mounts = {0};
 	_cleanup_fd_ int root = open(proc_path(init, "root").s, O_PATH | O_CLOEXEC);
-	const int fan = root < 0 || mount_table_read(&mounts, init) < 0 ? -1 : fan_open();
+	struct change_queue *changes = NULL;
 
-	for (size_t i = 0; fan >= 0 && i < mounts.count; i++) {
+	if (root >= 0 && mount_table_read(&mounts, init) >= 0)
+		changes = change_queue_new(CHANGES_BOUNDED);
+	for (size_t i = 0; changes && i < mounts.count; i++) {
 		_cleanup_fd_ int top = -1;
 
 		if (local_files_is_local(mounts.lines[i].type))
 			top = open_resolved(root, mounts.lines[i].point, O_PATH,
 					    RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS);
 		if (top >= 0)
-			(void)fanotify_mark(fan, FAN_MARK_ADD | FAN_MARK_MOUNT,
-					    FAN_OPEN_EXEC | FAN_MODIFY | FAN_CLOSE_WRITE, AT_FDCWD,
-					    fd_path(top).s);
+			(void)change_queue_watch(changes, FAN_MARK_MOUNT,
+						 FAN_OPEN_EXEC | FAN_MODIFY | FAN_CLOSE_WRITE, top);
 	}
-	return fan;
+	return changes;
 }
 
-bool authors_has_group(uint32_t job)
+bool authors_has_queue(uint32_t job)
 {
 	for (size_t i = 0; job && i < ARRAY_SIZE(groups); i++)
 		if (groups[i].job == job)
@@ -240,18 +237,18 @@ bool authors_has_group(uint32_t job)
 	return false;
 }
 
-int authors_swap_group(uint32_t job, int group)
+struct change_queue *authors_swap_queue(uint32_t job, struct change_queue *queue)
 {
+	struct change_queue *former;
 	struct group *place = NULL;
-	int former;
 
 	read_groups();
 	for (struct group *g = groups; job && g < groups + ARRAY_SIZE(groups); g++)
 		if (g->job == job || (!g->job && !place))
 			place = g;
 	if (!place)
-		return group;
-	former = place->job ? place->fan : -1;
-	*place = (struct group){group < 0 ? 0 : job, group};
+		return queue;
+	former = place->changes;
+	*place = (struct group){queue ? job : 0, queue};
 	return former;
 }

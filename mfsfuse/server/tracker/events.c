@@ -12,7 +12,7 @@
 static const struct local_files *files_of(struct event_looks *looks)
 {
 	if (!looks->files)
-		looks->files = local_files_new(looks->fan, 0, 0);
+		looks->files = local_files_new(looks->queues, 0, 0);
 	return looks->files;
 }
 
@@ -38,7 +38,7 @@ static bool was_changed_unseen(struct event_looks *looks, const struct write_log
 
 /* A directory that the job has just made is found by its name. */
 static void place_directory(struct event_looks *looks, struct write_log *log,
-			    const struct fan_object *dir)
+			    const struct change_object *dir)
 {
 	struct logged_file *d = write_log_find(log, &dir->key);
 	char path[PATH_MAX];
@@ -52,7 +52,7 @@ static void place_directory(struct event_looks *looks, struct write_log *log,
 		d->placed_ms = log->placed_ms = clock_ms();
 }
 
-static bool find_name(struct event_looks *looks, const struct fan_object *o, char ret[PATH_MAX])
+static bool find_name(struct event_looks *looks, const struct change_object *o, char ret[PATH_MAX])
 {
 	char dir[PATH_MAX];
 
@@ -61,7 +61,8 @@ static bool find_name(struct event_looks *looks, const struct fan_object *o, cha
 }
 
 /* A look that has come after this rename has found a path that the job has not used. */
-static void undo_rename(struct event_looks *looks, struct write_log *log, const struct fan_event *e)
+static void undo_rename(struct event_looks *looks, struct write_log *log,
+			const struct change_event *e)
 {
 	const int64_t since_ms = clock_ms() - LATE_MS;
 	char from[PATH_MAX], to[PATH_MAX];
@@ -85,7 +86,7 @@ static void undo_rename(struct event_looks *looks, struct write_log *log, const 
 
 /* A directory that the job has made goes by its name, which is about to change or mislead. */
 static void keep_old_path(struct event_looks *looks, struct write_log *log,
-			  const struct fan_event *e, enum author author)
+			  const struct change_event *e, enum author author)
 {
 	const struct logged_file *d = e->self.known ? write_log_find(log, &e->self.key) : NULL;
 	char from[PATH_MAX];
@@ -100,9 +101,9 @@ static void keep_old_path(struct event_looks *looks, struct write_log *log,
 }
 
 enum log_news events_note(struct event_looks *looks, struct write_log *log,
-			  const struct fan_event *e, enum author author)
+			  const struct change_event *e, enum author author)
 {
-	struct fan_event change = *e;
+	struct change_event change = *e;
 	enum log_news news;
 
 	if (e->mask & FAN_RENAME && e->mask & FAN_ONDIR) {

@@ -11,12 +11,12 @@
 
 /* Serves one batch of events. It would keep the disks from being unmounted if it stayed. */
 struct event_looks {
-	struct fan_groups fan;
+	struct tracker_queues queues;
 	struct local_files *files; /* made at the first look; the caller frees it */
 };
 
 /* Needs root's capabilities, and keeps the thread's identity. */
 enum log_news events_note(struct event_looks *looks, struct write_log *log,
-			  const struct fan_event *e, enum author author);
+			  const struct change_event *e, enum author author);
 
 #endif

@@ -17,7 +17,6 @@
 #include "common/system/proc.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/wire/block_hash.h"
 
 #define EVENTS (FAN_MODIFY | FAN_CLOSE_WRITE | TRACKER_NAME_EVENTS | FAN_ONDIR)
@@ -53,7 +52,8 @@ static bool is_below(const char *path, const char *dir)
 	return strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
 }
 
-static void add_mount(struct local_files *all, struct fan_groups fan, const struct mountinfo *m)
+static void add_mount(struct local_files *all, struct tracker_queues queues,
+		      const struct mountinfo *m)
 {
 	_cleanup_fd_ int fd = -1;
 	struct object_key key;
@@ -64,14 +64,14 @@ static void add_mount(struct local_files *all, struct fan_groups fan, const stru
 		return;
 	fd = open_resolved(AT_FDCWD, m->point, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
 	if (fd < 0 || object_key(fd, &key) < 0 || !key.fsid ||
-	    fanotify_mark(fan.threads, FAN_MARK_ADD | FAN_MARK_FILESYSTEM, EVENTS, fd, NULL) < 0)
+	    change_queue_watch(queues.threads, FAN_MARK_FILESYSTEM, EVENTS, fd) < 0)
 		return;
-	(void)fanotify_mark(fan.processes, FAN_MARK_ADD | FAN_MARK_FILESYSTEM,
-			    TRACKER_NAME_EVENTS | FAN_ONDIR, fd, NULL);
+	(void)change_queue_watch(queues.processes, FAN_MARK_FILESYSTEM,
+				 TRACKER_NAME_EVENTS | FAN_ONDIR, fd);
 	all->tops[all->count++] = (struct top){key.fsid, steal_fd(&fd)};
 }
 
-struct local_files *local_files_new(struct fan_groups fan, uid_t uid, gid_t gid)
+struct local_files *local_files_new(struct tracker_queues queues, uid_t uid, gid_t gid)
 {
 	_cleanup_(mount_table_done) struct mount_table mounts = {0};
 	struct local_files *all = mount_table_read(&mounts, 0) < 0 ? NULL : calloc(1, sizeof(*all));
@@ -81,7 +81,7 @@ struct local_files *local_files_new(struct fan_groups fan, uid_t uid, gid_t gid)
 	all->uid = uid;
 	all->gid = gid;
 	for (size_t i = 0; i < mounts.count && all->count < TOPS_MAX; i++)
-		add_mount(all, fan, &mounts.lines[i]);
+		add_mount(all, queues, &mounts.lines[i]);
 	return all;
 }
 
@@ -110,15 +110,10 @@ void local_file_done(struct local_file *f)
 
 static int open_handle(const struct top *top, const struct object_key *key)
 {
-	union kernel_handle u;
-
 	if (top->fsid != key->fsid)
 		return -1;
-	u.fh.handle_type = key->type;
-	u.fh.handle_bytes = key->len;
-	memcpy(u.fh.f_handle, key->data, key->len);
 	credentials_raise();
-	return open_by_handle_at(top->fd, &u.fh, O_PATH | O_CLOEXEC);
+	return object_key_open(top->fd, key, O_PATH);
 }
 
 bool local_files_stat(const struct local_files *all, const struct object_key *key, struct stat *ret)

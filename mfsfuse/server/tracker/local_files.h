@@ -13,13 +13,13 @@
 
 #include "common/cleanup.h"
 #include "common/witness/request.h"
-#include "mfsfuse/server/changes/object_key.h"
+#include "mfsfuse/server/changes/queue.h"
 
 #define TRACKER_NAME_EVENTS (FAN_CREATE | FAN_RENAME | FAN_DELETE | FAN_DELETE_SELF)
 
-struct fan_groups {
-	int threads;
-	int processes; /* see short_threads.h */
+struct tracker_queues {
+	struct change_queue *threads;
+	struct change_queue *processes; /* see short_threads.h */
 };
 
 struct local_files;
@@ -38,8 +38,8 @@ void local_file_done(struct local_file *f);
 /* @type is as in mountinfo. */
 bool local_files_is_local(const char *type);
 
-/* Also makes the groups report the changes on these file systems. Returns NULL on failure. */
-struct local_files *local_files_new(struct fan_groups fan, uid_t uid, gid_t gid);
+/* Also makes the queues report the changes on these file systems. Returns NULL on failure. */
+struct local_files *local_files_new(struct tracker_queues queues, uid_t uid, gid_t gid);
 void local_files_free(struct local_files *all);
 uid_t local_files_user(const struct local_files *all);
 /* Gives the thread the user's rights. Returns 0 or a negative errno. */

@@ -24,11 +24,6 @@ static bool is_copied(const struct plan *p, const struct step *s)
 	return s->keep == KEEP_WHOLE;
 }
 
-static bool goes_aside(const struct plan *p, const struct step *s)
-{
-	return s->verdict == VERDICT_SET_ASIDE || (s->verdict == VERDICT_INSIDE && p->rolls_back);
-}
-
 static int list_steps(const struct plan *p,
 		      bool (*matches)(const struct plan *p, const struct step *s),
 		      struct path_set *ret)
@@ -112,7 +107,7 @@ int other_files_add(struct plan *p)
 	if (r == 0)
 		r = list_steps(p, is_copied, &k.copied);
 	if (r == 0)
-		r = list_steps(p, goes_aside, &k.aside);
+		r = list_steps(p, plan_sets_aside, &k.aside);
 	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			add_scratch_file(&k, &f);

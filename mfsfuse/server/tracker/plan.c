@@ -370,7 +370,7 @@ static enum keep choose_keep(const struct plan *p, const struct step *s, enum ve
 	return KEEP_WHOLE;
 }
 
-static bool goes_aside(const struct plan *p, const struct step *s)
+bool plan_sets_aside(const struct plan *p, const struct step *s)
 {
 	for (int depth = 0; s && s->verdict == VERDICT_INSIDE && depth < DEPTH_MAX; depth++)
 		s = find_step(p, &s->facts.dir);
@@ -448,7 +448,7 @@ static void judge(struct plan *p, struct step *s)
 	else
 		verdict = VERDICT_NONE;
 	s->verdict = weaken(p, s, verdict, &file);
-	if (r < 0 || goes_aside(p, s))
+	if (r < 0 || plan_sets_aside(p, s))
 		return;
 	s->keep = choose_keep(p, s, verdict, &file);
 	/* A job that makes or renames a directory often runs "rm -rf" first, which may not show. */

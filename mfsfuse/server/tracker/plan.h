@@ -77,6 +77,8 @@ int plan_make(struct plan *p);
 /* Adds a file that the write log does not have. All from @offset on may be newer. */
 void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *file,
 		   enum verdict verdict, enum keep keep);
+/* True if the restore renames the file of @s, or a new directory around it. */
+bool plan_sets_aside(const struct plan *p, const struct step *s);
 /* True if the restore puts a saved file at @path. */
 bool plan_comes_back(const struct plan *p, const char *path);
 /* Like local_files_open(), but the job follows a symbolic link that is not its own. */

@@ -11,6 +11,7 @@
 #include "common/files/sparse_copy.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/tracker/copies.h"
 #include "mfsfuse/server/tracker/holders.h"
@@ -140,12 +141,12 @@ static int open_for_cut(const struct plan *p, const struct step *s)
 }
 
 /* The gate delays everybody, which only the file's owner may cause. */
-static bool guard_file(const struct plan *p, int gate, int fd)
+static bool guard_file(const struct plan *p, const struct gate *gate, int fd)
 {
 	struct stat st;
 
 	return fstat(fd, &st) == 0 && st.st_uid == local_files_user(watch_files(p->w)) &&
-	       fanotify_mark(gate, FAN_MARK_ADD, FAN_OPEN_PERM, fd, NULL) == 0;
+	       gate_watch(gate, fd);
 }
 
 /*
@@ -155,14 +156,15 @@ static bool guard_file(const struct plan *p, int gate, int fd)
 static void cut_batch(const struct plan *p, const struct witness_request *m,
 		      struct step *const *steps, size_t count)
 {
-	int fds[BATCH_MAX] = {0}, gate;
+	int fds[BATCH_MAX] = {0};
+	struct gate gate = {0};
 
 	credentials_raise();
-	gate = fanotify_init(FAN_CLASS_CONTENT | FAN_CLOEXEC, O_RDONLY);
+	gate_start_closed(&gate);
 	for (size_t i = 0; i < count; i++)
 		fds[i] = open_for_cut(p, steps[i]);
 	for (size_t i = 0; i < count; i++) {
-		if (fds[i] >= 0 && !guard_file(p, gate, fds[i])) {
+		if (fds[i] >= 0 && !guard_file(p, &gate, fds[i])) {
 			close(fds[i]);
 			fds[i] = -ENOENT;
 		}
@@ -173,7 +175,7 @@ static void cut_batch(const struct plan *p, const struct witness_request *m,
 	for (size_t i = 0; i < count; i++)
 		if (steps[i]->verdict == VERDICT_CUT)
 			steps[i]->verdict = cut(p, steps[i], fds[i]);
-	fd_close(gate);
+	fd_close(gate.fan);
 	for (size_t i = 0; i < count; i++) {
 		/* A client's mirror would outlast a change that one of our own threads has made. */
 		if (steps[i]->verdict != VERDICT_SHARED && steps[i]->verdict != VERDICT_DENIED &&

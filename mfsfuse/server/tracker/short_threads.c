@@ -20,9 +20,9 @@ struct change {
 static struct change *changes;
 static unsigned int this_round;
 
-static uint64_t hash_event(const struct fan_event *e)
+static uint64_t hash_event(const struct change_event *e)
 {
-	const struct fan_object *const all[] = {&e->self, &e->dir, &e->new_dir};
+	const struct change_object *const all[] = {&e->self, &e->dir, &e->new_dir};
 	uint64_t hash = HASH_START;
 
 	for (size_t i = 0; i < ARRAY_SIZE(all); i++) {
@@ -42,13 +42,13 @@ static struct change *find_change(uint64_t hash)
 	return c;
 }
 
-static void note_change(const struct fan_event *e, void *unused)
+static void note_change(const struct change_event *e, void *unused)
 {
 	const uint32_t job = authors_find(e->tid);
 	const uint64_t hash = hash_event(e);
 	struct change *c = find_change(hash);
 
-	if (!authors_has_group(job))
+	if (!authors_has_queue(job))
 		return;
 	if (!c && HASH_COUNT(changes) < CHANGES_MAX)
 		HASH_ADD_NEW(changes, hash, hash, c);
@@ -59,25 +59,18 @@ static void note_change(const struct fan_event *e, void *unused)
 	c->round = this_round;
 }
 
-static void read_group(int group)
-{
-	static struct fan_buffer buffer;
-
-	fan_read_queued(group, &buffer, note_change, NULL);
-}
-
-uint32_t short_threads_find(int group, const struct fan_event *e)
+uint32_t short_threads_find(struct change_queue *queue, const struct change_event *e)
 {
 	const struct change *c;
 
 	if (!(e->mask & TRACKER_NAME_EVENTS))
 		return AUTHORS_UNKNOWN;
-	read_group(group);
+	change_queue_read(queue, note_change, NULL);
 	c = find_change(hash_event(e));
 	return c && c->mask & e->mask & TRACKER_NAME_EVENTS ? c->job : AUTHORS_UNKNOWN;
 }
 
-void short_threads_expire(int group)
+void short_threads_expire(struct change_queue *queue)
 {
 	struct change *c, *next;
 
@@ -88,5 +81,5 @@ void short_threads_expire(int group)
 		}
 	}
 	this_round++;
-	read_group(group);
+	change_queue_read(queue, note_change, NULL);
 }

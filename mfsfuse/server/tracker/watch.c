@@ -42,7 +42,7 @@ struct watch {
 	struct watch *prev, *next;
 };
 
-static struct fan_groups fan = {-1, -1};
+static struct tracker_queues queues;
 static int64_t start_nsec;
 static pthread_key_t thread_job;
 static atomic_uint count; /* of @watches */
@@ -66,7 +66,7 @@ static void add_news(struct watch *w, enum log_news news)
 
 /* ------------------------------------------------------------------ events */
 
-static enum author author_for(const struct watch *w, const struct fan_event *e, uint32_t job)
+static enum author author_for(const struct watch *w, const struct change_event *e, uint32_t job)
 {
 	const pid_t tid = e->tid;
 
@@ -75,13 +75,13 @@ static enum author author_for(const struct watch *w, const struct fan_event *e, 
 	if ((tid && tid == w->log.deputy) || (job && job == jobid_seq(w->log.job)))
 		return AUTHOR_JOB;
 	if (job == AUTHORS_UNKNOWN && e->mask & TRACKER_NAME_EVENTS &&
-	    authors_has_group(jobid_seq(w->log.job)) && watch_is_alive(w->log.job))
+	    authors_has_queue(jobid_seq(w->log.job)) && watch_is_alive(w->log.job))
 		return AUTHOR_UNKNOWN;
 	return AUTHOR_OTHER;
 }
 
 /* Many jobs may work in one directory, and need no copies of each other's files. */
-static void leave_to_other_job(struct write_log *log, const struct fan_event *e)
+static void leave_to_other_job(struct write_log *log, const struct change_event *e)
 {
 	struct logged_file *f = e->self.known ? write_log_find(log, &e->self.key) : NULL;
 
@@ -89,13 +89,13 @@ static void leave_to_other_job(struct write_log *log, const struct fan_event *e)
 		f->facts.written = 0;
 }
 
-static void take_event(const struct fan_event *e, void *looks)
+static void take_event(const struct change_event *e, void *looks)
 {
 	uint32_t job = authors_find(e->tid);
 
 	if (job == AUTHORS_UNKNOWN)
-		job = short_threads_find(fan.processes, e);
-	if (e->mask == FAN_CLOSE_WRITE && authors_is_own_thread(e->tid))
+		job = short_threads_find(queues.processes, e);
+	if (e->mask == FAN_CLOSE_WRITE && authors_is_working_for_job(e->tid))
 		return;
 	for (struct watch *w = watches; w; w = w->next) {
 		const enum author author = author_for(w, e, job);
@@ -109,10 +109,9 @@ static void take_event(const struct fan_event *e, void *looks)
 
 static void read_queue(void)
 {
-	static struct fan_buffer buffer;
-	struct event_looks looks = {.fan = fan};
+	struct event_looks looks = {.queues = queues};
 
-	fan_read_queued(fan.threads, &buffer, take_event, &looks);
+	change_queue_read(queues.threads, take_event, &looks);
 	local_files_free(looks.files);
 }
 
@@ -125,11 +124,11 @@ static void read_events(void)
 static void *reader_thread(void *arg)
 {
 	for (;;) {
-		(void)fd_poll(fan.threads, POLLIN, count ? 250 : -1);
+		(void)fd_poll(change_queue_fd(queues.threads), POLLIN, count ? 250 : -1);
 		usleep(BATCH_USEC);
 		LOCK_SCOPE(&lock);
 		read_events();
-		short_threads_expire(fan.processes);
+		short_threads_expire(queues.processes);
 		authors_expire();
 	}
 	return arg;
@@ -159,7 +158,7 @@ static void on_thread_end(void *job)
 
 void watch_work_for(uint32_t job)
 {
-	const uintptr_t former = fan.threads < 0 ? 0 : (uintptr_t)pthread_getspecific(thread_job);
+	const uintptr_t former = !queues.threads ? 0 : (uintptr_t)pthread_getspecific(thread_job);
 
 	if (job == former || (!former && !count))
 		return;
@@ -174,20 +173,21 @@ void watch_work_for(uint32_t job)
 		switch_thread(0);
 }
 
-/* Returns a descriptor to close without the lock, since that waits for the kernel. */
-static int take_group(uint32_t job, pid_t init, int group)
+/* Returns a queue to free without the lock, since that waits for the kernel. */
+static struct change_queue *take_queue(uint32_t job, pid_t init, struct change_queue *queue)
 {
 	LOCK_SCOPE(&lock);
 	if (!is_followed(job))
-		return group;
+		return queue;
 	if (init > 0)
 		authors_add_members(init, job);
-	return authors_swap_group(job, group);
+	return authors_swap_queue(job, queue);
 }
 
 void watch_note_arrival(uint64_t job, pid_t init)
 {
-	fd_close(take_group(jobid_seq(job), init, init > 0 ? authors_open_group(init) : -1));
+	change_queue_free(
+		take_queue(jobid_seq(job), init, init > 0 ? authors_open_queue(init) : NULL));
 }
 
 void watch_note_speaker(uint64_t job, pid_t pid)
@@ -291,10 +291,10 @@ static struct watch *take_watch(const struct log_name *name)
 
 struct watch *watch_begin(const struct log_name *name, uid_t uid, gid_t gid)
 {
-	_cleanup_(watch_endp) struct watch *w = fan.threads < 0 ? NULL : take_watch(name);
+	_cleanup_(watch_endp) struct watch *w = !queues.threads ? NULL : take_watch(name);
 
 	if (w)
-		w->files = local_files_new(fan, uid, gid);
+		w->files = local_files_new(queues, uid, gid);
 	if (!w || !w->files)
 		return NULL;
 	if (!w->log.epoch) /* only this thread changes it */
@@ -342,26 +342,26 @@ bool watch_is_alive(uint64_t job)
 	return stat(path, &st) == 0 || errno != ENOENT;
 }
 
-/* Returns a descriptor to close without the lock. */
-static int stop_following(uint64_t job)
+/* Returns a queue to free without the lock. */
+static struct change_queue *stop_following(uint64_t job)
 {
 	log_store_list(job, NULL);
-	return authors_swap_group(jobid_seq(job), -1);
+	return authors_swap_queue(jobid_seq(job), NULL);
 }
 
 void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
 {
 	struct write_log *log = watch_lock(w);
-	int group = -1;
+	struct change_queue *queue = NULL;
 
 	if (log->job != job)
-		group = stop_following(log->job);
+		queue = stop_following(log->job);
 	log_store_list(job, &w->name);
 	log->job = job;
 	log->deputy = deputy;
 	w->has_rebooted = false;
 	watch_unlockp(&log);
-	fd_close(group);
+	change_queue_free(queue);
 }
 
 void watch_sync(int fd)
@@ -403,19 +403,17 @@ static void save_log(struct watch *w, bool has_ended)
 static void remove_watch(struct watch *w)
 {
 	static int64_t prune_ms;
-	const int group = stop_following(w->log.job);
+	struct change_queue *queue = stop_following(w->log.job);
 
 	DL_DELETE(watches, w);
 	write_log_done(&w->log);
 	free(w);
 	if (--count == 0) {
-		(void)fanotify_mark(fan.threads, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD,
-				    NULL);
-		(void)fanotify_mark(fan.processes, FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0,
-				    AT_FDCWD, NULL);
+		change_queue_unwatch_all(queues.threads, FAN_MARK_FILESYSTEM);
+		change_queue_unwatch_all(queues.processes, FAN_MARK_FILESYSTEM);
 	}
 	pthread_mutex_unlock(&lock);
-	fd_close(group);
+	change_queue_free(queue);
 	if (clock_ms() >= prune_ms) {
 		prune_ms = clock_ms() + PRUNE_MS;
 		log_store_prune();
@@ -480,16 +478,16 @@ static void *sync_thread(void *arg)
 
 void watch_start(void)
 {
-	const unsigned int flags =
-		FAN_CLASS_NOTIF | FAN_REPORT_DFID_NAME_TARGET | FAN_NONBLOCK | FAN_CLOEXEC;
+	const unsigned int flags = CHANGES_WITH_TARGET | CHANGES_BOUNDED;
 	int r = -pthread_key_create(&thread_job, on_thread_end);
 
 	start_nsec = clock_read_nsec(CLOCK_REALTIME);
 	authors_init();
 	if (r == 0) {
-		fan.threads = fanotify_init(flags | FAN_REPORT_TID, O_RDONLY);
-		fan.processes = fan.threads < 0 ? -1 : fanotify_init(flags, O_RDONLY);
-		r = fan.processes < 0 ? -errno : thread_start(reader_thread, NULL, 0);
+		queues.threads = change_queue_new(flags);
+		queues.processes =
+			queues.threads ? change_queue_new(flags | CHANGES_BY_PROCESS) : NULL;
+		r = queues.processes ? thread_start(reader_thread, NULL, 0) : -errno;
 	}
 	if (r == 0)
 		r = thread_start(sync_thread, NULL, 0);
@@ -499,5 +497,5 @@ void watch_start(void)
 		return;
 	log_warn("Cannot watch what saved jobs write, so a restore will cut nothing: %s",
 		 strerror(-r));
-	fan.threads = -1;
+	queues.threads = NULL;
 }

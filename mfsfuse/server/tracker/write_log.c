@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/fanotify.h>
 #include <sys/param.h>
 
 #include "common/hash.h"
@@ -178,7 +179,7 @@ static void add_passing_name(struct write_log *log, const struct object_key *dir
 }
 
 static enum log_news note_end(struct write_log *log, struct logged_file *f,
-			      const struct fan_event *e, enum author author)
+			      const struct change_event *e, enum author author)
 {
 	const struct file_facts facts = f->facts;
 
@@ -218,7 +219,7 @@ static void note_replaced(struct write_log *log, const struct logged_file *ended
 }
 
 static enum log_news note_removal(struct write_log *log, struct logged_file *f,
-				  const struct fan_event *e)
+				  const struct change_event *e)
 {
 	add_passing_name(log, &e->dir.key, e->dir.name);
 	for (unsigned int i = 0; i < WRITE_LOG_GONE_MAX; i++)
@@ -239,9 +240,9 @@ static enum log_news note_removal(struct write_log *log, struct logged_file *f,
 }
 
 static enum log_news note_change(struct write_log *log, struct logged_file *f,
-				 const struct fan_event *e, enum author author, int64_t now_nsec)
+				 const struct change_event *e, enum author author, int64_t now_nsec)
 {
-	const struct fan_object *place = e->new_dir.name ? &e->new_dir : &e->dir;
+	const struct change_object *place = e->new_dir.name ? &e->new_dir : &e->dir;
 	const bool is_new = !f;
 	const bool is_link = f && (e->mask & ~(uint64_t)FAN_DELETE) == FAN_CREATE;
 
@@ -274,8 +275,8 @@ static enum log_news note_change(struct write_log *log, struct logged_file *f,
 }
 
 /* One event may report several things. */
-enum log_news write_log_note(struct write_log *log, const struct fan_event *e, enum author author,
-			     int64_t now_nsec)
+enum log_news write_log_note(struct write_log *log, const struct change_event *e,
+			     enum author author, int64_t now_nsec)
 {
 	const struct object_key *key = e->self.known ? &e->self.key : &e->dir.key;
 	enum log_news news = NEWS_NONE, more = NEWS_NONE;

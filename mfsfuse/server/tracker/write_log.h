@@ -17,7 +17,7 @@
 #include <limits.h>
 
 #include "common/witness/request.h"
-#include "mfsfuse/server/changes/fanotify.h"
+#include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/wire/hash_table.h"
 
 #define WRITE_LOG_FILES_MAX 16384u
@@ -108,8 +108,8 @@ void write_log_keep_place(struct write_log *log, const struct object_key *dir, c
 void write_log_drop(struct write_log *log, struct logged_file *f);
 /* If room gets short, drops the entries that the job has not touched in this epoch. */
 void write_log_make_room(struct write_log *log);
-enum log_news write_log_note(struct write_log *log, const struct fan_event *e, enum author author,
-			     int64_t now_nsec);
+enum log_news write_log_note(struct write_log *log, const struct change_event *e,
+			     enum author author, int64_t now_nsec);
 
 /* Ties the present epoch, and the lengths of the measured files, to @checkpoint. */
 void write_log_mark(struct write_log *log, const uint8_t *checkpoint);

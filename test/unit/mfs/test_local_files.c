@@ -8,7 +8,7 @@
 
 static void test_path_may_not_lead_upwards(void **state)
 {
-	struct local_files *all = local_files_new((struct fan_groups){-1, -1}, getuid(), getgid());
+	struct local_files *all = local_files_new((struct tracker_queues){0}, getuid(), getgid());
 	LOCAL_FILE(file);
 
 	assert_non_null(all);

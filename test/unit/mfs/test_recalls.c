@@ -25,12 +25,9 @@ static void start_delegating(struct session *s)
 static int start_server(void **state)
 {
 	bool resumed;
-	int fds[2];
 
 	log_level = LOG_ERR;
-	/* An empty pipe stands in for a queue of fanotify without events. */
-	assert_int_equal(pipe2(fds, O_CLOEXEC | O_NONBLOCK), 0);
-	deleg.fan = fds[0];
+	deleg.is_available = true;
 	assert_int_equal(session_get((uint8_t[MFS_SESSION_SIZE]){1}, &one, &resumed), 0);
 	assert_int_equal(session_get((uint8_t[MFS_SESSION_SIZE]){2}, &two, &resumed), 0);
 	return 0;
