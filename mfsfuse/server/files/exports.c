@@ -362,9 +362,6 @@ int exports_check(const struct request *rq)
 	case MFS_OP_FLOCK:
 	case MFS_OP_OFFER_LOCKS:
 	case MFS_OP_JOIN_LOCKS:
-	/* A node gets only those entries of a profile that exports_show() allows. */
-	case MFS_OP_GET_PROFILE:
-	case MFS_OP_ADD_PROFILE:
 	/* These check each path that they name or change. */
 	case MFS_OP_WITNESS:
 	case MFS_OP_WORK_IN:
@@ -377,6 +374,9 @@ int exports_check(const struct request *rq)
 	case MFS_OP_RECALLED:
 	case MFS_OP_RETURN:
 		return 0;
+	/* The server keeps no profiles. Older clients get ENOSYS, and do without. */
+	case MFS_OP_GET_PROFILE:
+	case MFS_OP_ADD_PROFILE:
 	/* These are not requests of a session. */
 	case MFS_OP_NONE:
 	case MFS_OP_HELLO:

@@ -11,7 +11,6 @@
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/inotify/file_events.h"
 #include "mfsfuse/server/ops/handlers.h"
-#include "mfsfuse/server/ops/profiles.h"
 #include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/ops/working_directories.h"
 #include "mfsfuse/server/session/cached_replies.h"
@@ -85,8 +84,6 @@ static const struct {
 	[MFS_OP_RECALLED] = {"recalled", op_recalled, NO_REPLY},
 	[MFS_OP_RETURN] = {"return", op_return, NO_REPLY},
 	[MFS_OP_EVENTS] = {"events", op_events, 0},
-	[MFS_OP_GET_PROFILE] = {"get_profile", op_get_profile, NO_USER},
-	[MFS_OP_ADD_PROFILE] = {"add_profile", op_add_profile, NO_USER},
 	[MFS_OP_HASHES] = {"hashes", op_hashes, 0},
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
 	[MFS_OP_SETLK] = {"setlk", op_setlk, 0},
