@@ -12,7 +12,7 @@ unbalanced
 needs_fail_points
 
 # script [ARGUMENT...]: runs the bash script on standard input as alice, in the step's directory, and prints all its
-# output but the account of a restore. A job stops at "gate N" until "pass N". The gates lie where the witness does not look.
+# output but the account of a restore. A job stops at "gate N" until "pass N". The gates lie where the tracker does not look.
 script() {
 	lab sh -u alice n1 timeout 250 bash -ec 'mkdir -p "$1"; cd "$1"; export gates=/run/lock/${1##*/}; shift
 		gate() { : >"$gates.at$1"; until [ -e "$gates.go$1" ]; do sleep 0.1; done; }
@@ -87,6 +87,33 @@ no_room_for_copy() {
 	lab sh n1 umount -l "$(directory)"
 }
 try "without room for a copy the restore is refused, and --overwrite goes on" no_room_for_copy
+
+# The write tracker looks for the new file's directory on all local disks, while writes through /mfs wait.
+disk_below_dead_server() {
+	local job
+	lab push n1 "$test_dir/mfs/no_root.c" /root/no_root.c
+	trap 'lab sh n1 sh -c "systemctl kill -s CONT far; umount -l /srv/far; systemctl stop far; rm -rf /srv/far* /root/no_root*"' EXIT
+	lab sh n1 sh -ec 'gcc -D_GNU_SOURCE -o /root/no_root /root/no_root.c -lfuse3; mkdir -p /srv/far /srv/far.disk/below
+		systemd-run -q --collect --unit far /root/no_root /srv/far.disk /srv/far'
+	wait_for 10 lab sh n1 mountpoint -q /srv/far
+	lab sh n1 mount -t tmpfs below /srv/far/below
+	job=$(script <<-'SH'
+		mkdir .unseen
+		job=$(mosix-run -d -L -n n2 bash -c 'gate 1; echo 1 >.unseen/new; sync .unseen/new; gate 2')
+		mosix-run -d -L -n n2 bash -c 'gate 3; for n in {1..50}; do echo $n >other; sync other; done' >/dev/null
+		await 1; await 3; save "$job" saved; echo "$job"
+	SH
+	)
+	lab sh n1 systemctl kill -s STOP far
+	script <<<'pass 1'
+	wait_for 20 lab sh n1 test -s "$(directory)/.unseen/new"
+	script <<<'pass 3'
+	wait_for 20 lab sh n1 grep -qx 50 "$(directory)/other"
+	lab sh n1 systemctl kill -s CONT far
+	script "$job" <<<'pass 2; mosixctl wait "$1"'
+	assert_eq "$(script <<<'mosix-run -n n2 --roll-back --restore saved; show .unseen/.new.later-1')" ".unseen/.new.later-1: 1"
+}
+try "a local disk below a dead file server holds up no write through /mfs" disk_below_dead_server
 
 not_own() {
 	lab sh -u alice n1 mkdir "$(directory)"
@@ -712,7 +739,7 @@ last_moment() {
 if campaign; then
 	try "a busy writer loses and repeats nothing through its deputy" busy n2 --pipe-output
 	try "nor does a busy writer at home" busy n1 -L
-	try "moves and newer checkpoints do not break the trail, and --verify only tells" moved
+	try "moves and newer checkpoints do not break the write log, and --verify only tells" moved
 	try "a restore into another file leaves the first, and can be repeated" new_output
 	try "make -j builds a half-written file again" built n1
 	try "the writes of children count as their root's" family

@@ -9,17 +9,19 @@
 
 #define LATE_MS 1000 /* a look may have come after the events that are read within this time */
 
-static const struct local_files *files_of(struct event_looks *looks)
+/* Notes if @key cannot be looked at. */
+static const struct local_files *files_for(struct event_looks *looks, const struct object_key *key)
 {
 	if (!looks->files)
-		looks->files = local_files_new(looks->queues, 0, 0);
+		looks->files = local_files_new_soon(looks->queues);
+	looks->has_missed |= looks->files && local_files_is_out_of_reach(looks->files, key);
 	return looks->files;
 }
 
 static bool find_directory(struct event_looks *looks, const struct object_key *dir,
 			   char ret[PATH_MAX])
 {
-	return files_of(looks) && local_files_path_of(looks->files, dir, ret);
+	return files_for(looks, dir) && local_files_path_of(looks->files, dir, ret);
 }
 
 /* Linux reports no write through a mapping, but it moves the mtime. */
@@ -32,7 +34,7 @@ static bool was_changed_unseen(struct event_looks *looks, const struct write_log
 
 	if (f && f->facts.written == log->epoch && f->state == FILE_CHANGED)
 		return false;
-	return files_of(looks) && local_files_stat(looks->files, key, &st) && st.st_nlink &&
+	return files_for(looks, key) && local_files_stat(looks->files, key, &st) && st.st_nlink &&
 	       S_ISREG(st.st_mode) && file_time_nsec(st.st_mtim) > seen_nsec;
 }
 
@@ -119,5 +121,9 @@ enum log_news events_note(struct event_looks *looks, struct write_log *log,
 		place_directory(looks, log, &e->dir);
 		place_directory(looks, log, &e->new_dir);
 	}
-	return news;
+	if (!looks->has_missed)
+		return news;
+	looks->has_missed = false;
+	log->gap = log->epoch;
+	return news ? news : NEWS_PLAIN;
 }

@@ -13,6 +13,7 @@
 struct event_looks {
 	struct tracker_queues queues;
 	struct local_files *files; /* made at the first look; the caller frees it */
+	bool has_missed; /* a look for the present event, which leaves a gap in the write log */
 };
 
 /* Needs root's capabilities, and keeps the thread's identity. */

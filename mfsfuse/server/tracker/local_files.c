@@ -17,6 +17,7 @@
 #include "common/system/proc.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/tracker/mount_points.h"
 #include "mfsfuse/wire/block_hash.h"
 
 #define EVENTS (FAN_MODIFY | FAN_CLOSE_WRITE | TRACKER_NAME_EVENTS | FAN_ONDIR)
@@ -32,6 +33,7 @@ struct local_files {
 		int fd;
 	} tops[TOPS_MAX];
 	size_t count;
+	bool is_partial; /* a disk was out of reach */
 };
 
 bool local_files_is_local(const char *type)
@@ -52,17 +54,32 @@ static bool is_below(const char *path, const char *dir)
 	return strncmp(path, dir, len) == 0 && (!path[len] || path[len] == '/');
 }
 
-static void add_mount(struct local_files *all, struct tracker_queues queues,
-		      const struct mountinfo *m)
+/* A job has its own /run, /dev and /sys. */
+static bool may_job_write(const struct mountinfo *m)
 {
-	_cleanup_fd_ int fd = -1;
+	return local_files_is_local(m->type) && strncmp(m->mount_options, "rw", 2) == 0 &&
+	       !is_below(m->point, "/run") && !is_below(m->point, "/dev") &&
+	       !is_below(m->point, "/sys");
+}
+
+/* A network file system may cover the mount that @fd was meant to lead to. */
+static bool is_on_local_mount(const struct mount_table *mounts, int fd)
+{
+	struct statx st;
+
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_MNT_ID, &st) < 0)
+		return false;
+	for (size_t i = 0; i < mounts->count; i++)
+		if (mounts->lines[i].id == st.stx_mnt_id)
+			return local_files_is_local(mounts->lines[i].type);
+	return false;
+}
+
+static void add_top(struct local_files *all, struct tracker_queues queues, int point)
+{
+	_cleanup_fd_ int fd = openat(point, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct object_key key;
 
-	/* A job has its own /run, /dev and /sys. */
-	if (!local_files_is_local(m->type) || strncmp(m->mount_options, "rw", 2) != 0 ||
-	    is_below(m->point, "/run") || is_below(m->point, "/dev") || is_below(m->point, "/sys"))
-		return;
-	fd = open_resolved(AT_FDCWD, m->point, O_RDONLY | O_DIRECTORY, RESOLVE_NO_SYMLINKS);
 	if (fd < 0 || object_key(fd, &key) < 0 || !key.fsid ||
 	    change_queue_watch(queues.threads, FAN_MARK_FILESYSTEM, EVENTS, fd) < 0)
 		return;
@@ -71,18 +88,48 @@ static void add_mount(struct local_files *all, struct tracker_queues queues,
 	all->tops[all->count++] = (struct top){key.fsid, steal_fd(&fd)};
 }
 
-struct local_files *local_files_new(struct tracker_queues queues, uid_t uid, gid_t gid)
+static struct local_files *find_tops(struct tracker_queues queues, bool may_wait)
 {
 	_cleanup_(mount_table_done) struct mount_table mounts = {0};
 	struct local_files *all = mount_table_read(&mounts, 0) < 0 ? NULL : calloc(1, sizeof(*all));
 
-	if (!all)
-		return NULL;
-	all->uid = uid;
-	all->gid = gid;
-	for (size_t i = 0; i < mounts.count && all->count < TOPS_MAX; i++)
-		add_mount(all, queues, &mounts.lines[i]);
+	for (size_t i = 0; all && i < mounts.count && all->count < TOPS_MAX; i++) {
+		const char *path = mounts.lines[i].point;
+		_cleanup_fd_ int point = -1;
+
+		if (!may_job_write(&mounts.lines[i]))
+			continue;
+		point = may_wait ? open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_SYMLINKS)
+				 : mount_point_open_soon(path);
+		all->is_partial |= point == -ETIMEDOUT;
+		if (point >= 0 && is_on_local_mount(&mounts, point))
+			add_top(all, queues, point);
+	}
 	return all;
+}
+
+struct local_files *local_files_new(struct tracker_queues queues, uid_t uid, gid_t gid)
+{
+	struct local_files *all = find_tops(queues, true);
+
+	if (all) {
+		all->uid = uid;
+		all->gid = gid;
+	}
+	return all;
+}
+
+struct local_files *local_files_new_soon(struct tracker_queues queues)
+{
+	return find_tops(queues, false);
+}
+
+bool local_files_is_out_of_reach(const struct local_files *all, const struct object_key *key)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (all->tops[i].fsid == key->fsid)
+			return false;
+	return all->is_partial && key->fsid;
 }
 
 uid_t local_files_user(const struct local_files *all)
@@ -175,6 +222,15 @@ int local_files_follow(const struct local_files *all, const char *path, struct l
 	return local_files_open(all, found, ret);
 }
 
+/* A bind mount opens handles outside of its tree too, but finds no ".." there. */
+static bool is_within_mount(int dir)
+{
+	/* Do not leave the mount: the server of the one above may be down. */
+	_cleanup_fd_ int up = open_resolved(dir, "..", O_PATH, RESOLVE_NO_XDEV);
+
+	return up >= 0 || up == -EXDEV;
+}
+
 bool local_files_path_of(const struct local_files *all, const struct object_key *dir,
 			 char ret[PATH_MAX])
 {
@@ -182,9 +238,8 @@ bool local_files_path_of(const struct local_files *all, const struct object_key 
 		_cleanup_fd_ int fd = open_handle(&all->tops[i], dir);
 		struct stat st;
 
-		/* A bind mount opens handles outside of its tree too, but finds no ".." there. */
-		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink &&
-		    fstatat(fd, "..", &st, 0) == 0 && fd_read_path(fd, ret) >= 0 && *ret == '/')
+		if (fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink && is_within_mount(fd) &&
+		    fd_read_path(fd, ret) >= 0 && *ret == '/')
 			return true;
 	}
 	return false;

@@ -40,6 +40,10 @@ bool local_files_is_local(const char *type);
 
 /* Also makes the queues report the changes on these file systems. Returns NULL on failure. */
 struct local_files *local_files_new(struct tracker_queues queues, uid_t uid, gid_t gid);
+/* The same for root, but it leaves out the disks below a file server that does not answer. */
+struct local_files *local_files_new_soon(struct tracker_queues queues);
+/* True if @key may lie on such a disk. */
+bool local_files_is_out_of_reach(const struct local_files *all, const struct object_key *key);
 void local_files_free(struct local_files *all);
 uid_t local_files_user(const struct local_files *all);
 /* Gives the thread the user's rights. Returns 0 or a negative errno. */
