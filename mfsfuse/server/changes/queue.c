@@ -194,7 +194,7 @@ void change_queue_unwatch_all(struct change_queue *q, unsigned int scope)
 static void read_object(const void *record, bool named, struct change_object *ret)
 {
 	const struct fanotify_event_info_fid *info = record;
-	const struct file_handle *fh = (const struct file_handle *)(const void *)info->handle;
+	const struct file_handle *fh = (const void *)info->handle;
 
 	ret->known = true;
 	ret->key = object_key_of_handle(fh);

@@ -4,8 +4,7 @@
  * queue of its own, so that an overflow harms no other.
  *
  * The caller serialises the calls for a queue. Only change_group_watch() needs no lock, and so do
- * the marks of a queue without CHANGES_ON_SUBVOLUMES. Each call accepts NULL for a queue that
- * watches nothing.
+ * the marks of a queue without CHANGES_ON_SUBVOLUMES. NULL is a queue that watches nothing.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_QUEUE_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_QUEUE_H

@@ -209,7 +209,7 @@ int mount_changes_start(void);
 /* Sends the recalls for any changes of the mount table since the last call. */
 void mount_changes_check(void);
 
-/* grant.c has these helpers for the grants of both directories and files. */
+/* grant.c */
 
 /*
  * Returns the session's hold of @fd, whose handle is @fh; creates the hold and starts the watch if

@@ -26,6 +26,7 @@ static void handle_lease_signals(void)
 {
 	struct signalfd_siginfo s;
 
+	/* NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): it has SFD_NONBLOCK */
 	while (read(signals, &s, sizeof(s)) == sizeof(s)) {
 		if (s.ssi_signo != (uint32_t)WRITE_GRANT_SIGNAL)
 			lease_broken(s.ssi_signo == (uint32_t)LEASE_SIGNAL ? s.ssi_fd : -1);

@@ -17,8 +17,7 @@ struct inode_fd {
 #define INODE_FD_NULL {.fd = -1}
 
 int inode_fd_open(struct session *s, const struct mfs_fh *fh, struct inode_fd *ret);
-/* Like inode_fd_open(), but returns @empty (a negative errno) for a directory that is shown empty.
- */
+/* The same, but returns @empty (a negative errno) for a directory that is shown empty. */
 int inode_fd_open_real(struct session *s, const struct mfs_fh *fh, int empty, struct inode_fd *ret);
 void inode_fd_done(struct inode_fd *n);
 #define _cleanup_inode_fd_ _cleanup_(inode_fd_done)

@@ -78,7 +78,9 @@ static int wait_writable(int fd)
 	do
 		n = poll(&p, 1, SEND_MS);
 	while (n < 0 && errno == EINTR);
-	return n < 0 ? -errno : n == 0 ? -ETIMEDOUT : 0;
+	if (n < 0)
+		return -errno;
+	return n == 0 ? -ETIMEDOUT : 0;
 }
 
 static int send_file(struct conn *c, struct reply *rp)
