@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reports the changes that this node's processes make to files, by fanotify(7). Each user has a
+ * Reports the changes that this node's processes make to files, by fanotify(7). Each module has a
  * queue of its own, so that an overflow harms no other.
  *
  * The caller serialises the calls for a queue. Only change_group_watch() needs no lock, and so do
