@@ -33,7 +33,6 @@
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"
 #include "daemon/home/user_settings.h"
@@ -419,7 +418,7 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
 	} else if (m->request->op == MOSIX__REQUEST_OP__OP_ABANDON) {
-		former_job_on_abandon(d, from, m->request, m->uid);
+		jobs_on_abandon(d, from, m->request, m->uid);
 	} else {
 		request_fail(d, &who, ENOTSUP, "This mosixd does not know the request");
 	}

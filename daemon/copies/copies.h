@@ -107,7 +107,7 @@ void copies_free(struct mosixd *d);
 /* Sends all homes their lists, once, as soon as every inherited copy is accounted for. */
 void copies_check_all_known(struct mosixd *d);
 
-/* copies.c */
+/* copies.c and creation.c */
 
 struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen);
 struct copy *copies_first(struct mosixd *d);

@@ -40,7 +40,7 @@ struct copies {
 	uint64_t jobs_usec; /* CPU time of all jobs at the last sample */
 };
 
-/* copies.c */
+/* creation.c */
 struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen);
 /* Removes the copy from the table and frees it, but leaves its record, cgroup and process. */
 void copy_drop(struct copy *c);
@@ -48,6 +48,9 @@ void copy_drop(struct copy *c);
 void copy_watch_guest(struct copy *c);
 /* Removes the record of a copy that has ended for good, and frees it. Returns NULL. */
 struct copy *copy_free(struct copy *c);
+
+/* copies.c */
+bool copy_is_live_and_foreign(const struct copy *c);
 /* Returns "HOME.SEQ.GEN", such as "1.17.2", in a static buffer. */
 const char *copy_title(const struct copy *c);
 void copy_cgroup(const struct copy *c, char *ret, size_t size);

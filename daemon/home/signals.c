@@ -13,10 +13,13 @@
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/saved/former_job.h"
 #include "daemon/mfs/barrier.h"
 
 static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
@@ -156,4 +159,19 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 	/* No journal write is needed: the copy ignores a signal that the next daemon repeats. */
 	drop_signals(j, (unsigned int)(m->seq - first + 1));
 	return 0;
+}
+
+void jobs_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request *m, uint32_t uid)
+{
+	static const char why[] = "its user has restored it on another node, with --new-home";
+	struct job *j;
+	struct err e;
+
+	copies_abandon(d, m->job, uid);
+	j = former_job_find_meant(d, from, m, uid);
+	if (!j)
+		return;
+	err_set(&e, 0, "job %s is killed: %s", jobid_str(j->id).s, why);
+	deputy_send_notice(j, e.text);
+	job_kill(j, why);
 }

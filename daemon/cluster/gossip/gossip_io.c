@@ -118,6 +118,14 @@ static void ping_seeds(struct gossip_io *io)
 	}
 }
 
+static bool has_link(struct mosixd *d)
+{
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (n->peer && !n->self)
+			return true;
+	return false;
+}
+
 static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct gossip_io *io = w->data;
@@ -127,7 +135,7 @@ static void gossip_io_on_tick(struct ev_loop *loop, struct ev_timer *w, int reve
 	gossip_set_facts(io->g, &own);
 	gossip_tick(io->g, clock_ms());
 	if (io->ticks % SEEDS_ALONE == 0)
-		gossip_check_address(io);
+		gossip_check_address(io, has_link(io->d));
 	ping_seeds(io);
 	handle_all_news(io);
 	card_request_versions(io);

@@ -54,7 +54,7 @@ void gossip_io_add_node(struct gossip_io *io, uint32_t number, const struct sock
  * Restarts mosixd if this node has guessed its address, has had no link yet, and now knows better.
  * Without a service manager, it only asks for the restart in the log.
  */
-void gossip_check_address(struct gossip_io *io);
+void gossip_check_address(struct gossip_io *io, bool has_link);
 
 /* gossip_card.c */
 void card_send(struct gossip_io *io, uint32_t to);

@@ -176,28 +176,19 @@ int gossip_join(const struct config *c, uint32_t *ret_number, struct in_addr *re
 
 /* ------------------------------------------------------------------ a late address */
 
-static bool has_link(struct mosixd *d)
-{
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (n->peer && !n->self)
-			return true;
-	return false;
-}
-
 /*
  * At boot, mosixd may start before the cluster's network card has its address, and take another
  * card's. No node could then reach it. The first link proves that the address is right.
  */
-void gossip_check_address(struct gossip_io *io)
+void gossip_check_address(struct gossip_io *io, bool has_link)
 {
 	struct mosixd *d = io->d;
 	const struct config *c = &d->config;
 	const in_addr_t guessed = c->own_node.addr.s_addr;
 	struct in_addr now;
 
-	io->has_checked_address |=
-		(c->in_map && !c->own_node.here) ||
-		(guessed && !address_is_loopback(c->own_node.addr) && has_link(d));
+	io->has_checked_address |= (c->in_map && !c->own_node.here) ||
+				   (guessed && !address_is_loopback(c->own_node.addr) && has_link);
 	if (io->has_checked_address)
 		return;
 	now = c->in_map ? node_config_guess_address(&c->map) : own_address(&c->conf);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Picks the variables for an --on-end command, and makes its job; see on_end.h. */
+/* Makes the job of an --on-end command; see on_end.h. */
 #include "daemon/home/ended/on_end.h"
 
+#include <errno.h>
 #include <stdio.h>
 
-#include "common/array.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
@@ -16,53 +16,6 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
 #include "daemon/home/start/start_order.h"
-
-#define KEPT_BYTES_MAX 16384u
-
-static const char *const kept[] = {"PATH=",
-				   "HOME=",
-				   "USER=",
-				   "LOGNAME=",
-				   "LANG=",
-				   "TZ=",
-				   "XDG_RUNTIME_DIR=",
-				   "DBUS_SESSION_BUS_ADDRESS="};
-
-static const ProtobufCBinaryData *find_variable(const Mosix__JobSpec *s, const char *start)
-{
-	const size_t len = strlen(start);
-
-	for (size_t i = 0; i < s->n_envp; i++)
-		if (s->envp[i].len >= len && !memcmp(s->envp[i].data, start, len))
-			return &s->envp[i];
-	return NULL;
-}
-
-int on_end_prepare(Mosix__JobSpec *s, struct err *e)
-{
-	size_t bytes = 0, capacity = 0;
-
-	if (s->ended_job || s->n_on_end_env)
-		return err_set(e, -EINVAL, "the job's options for --on-end are not valid");
-	for (size_t i = 0; s->on_end && i < ARRAY_SIZE(kept); i++) {
-		const ProtobufCBinaryData *v = find_variable(s, kept[i]);
-		char *copy;
-
-		if (!v)
-			continue;
-		bytes += v->len;
-		if (bytes > KEPT_BYTES_MAX)
-			return err_set(e, -E2BIG,
-				       "PATH and the other variables for --on-end exceed %u bytes",
-				       KEPT_BYTES_MAX);
-		copy = strndup((char *)v->data, v->len);
-		if (!copy || ARRAY_APPEND(s->on_end_env, capacity, s->n_on_end_env, copy) < 0) {
-			free(copy);
-			return err_sys(e, -ENOMEM, "cannot describe the job");
-		}
-	}
-	return 0;
-}
 
 static struct job *create_job(struct mosixd *d, Mosix__JobStart *m, struct err *e)
 {

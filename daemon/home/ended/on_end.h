@@ -6,12 +6,7 @@
 #include "daemon/home/jobs.h"
 
 /*
- * Keeps the few variables of the job's environment that the command gets, because home drops the
- * rest at the start. Refuses a spec with fields that only home may set.
- */
-int on_end_prepare(Mosix__JobSpec *s, struct err *e);
-/*
- * Records the job that runs a command at home; job_begin() starts it. Trusts the @packed JobSpec,
+ * Records the job that runs a command at home; LIFE_ON_BEGIN starts it. Trusts the @packed JobSpec,
  * whose last argument is the command. Returns NULL with @e set if home takes no job now.
  */
 struct job *on_end_add_job(struct mosixd *d, ProtobufCBinaryData packed, struct err *e);

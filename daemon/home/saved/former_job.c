@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends and serves OP_ABANDON, which has no answer; see former_job.h. */
+/* Sends and checks OP_ABANDON, which has no answer; see former_job.h. */
 #include "daemon/home/saved/former_job.h"
 
 #include <errno.h>
 
 #include "common/array.h"
 #include "common/job_id.h"
+#include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
-#include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 
 static size_t count_replaced(const Mosix__JobSpec *spec)
@@ -151,18 +150,13 @@ static bool is_namesake_meant(const struct job *j, uint32_t from)
 	return false;
 }
 
-void former_job_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request *m, uint32_t uid)
+struct job *former_job_find_meant(struct mosixd *d, uint32_t from, const Mosix__Request *m,
+				  uint32_t uid)
 {
-	static const char why[] = "its user has restored it on another node, with --new-home";
-	struct job *j;
-	struct err e;
+	struct job *j = jobs_find(d, m->job);
 
-	copies_abandon(d, m->job, uid);
-	j = jobs_find(d, m->job);
 	if (!j || j->life.is_killed || j->spec->uid != uid || !m->has_value ||
 	    m->value != start_stamp(j) || is_namesake_meant(j, from))
-		return;
-	err_set(&e, 0, "job %s is killed: %s", jobid_str(j->id).s, why);
-	deputy_send_notice(j, e.text);
-	job_kill(j, why);
+		return NULL;
+	return j;
 }

@@ -23,7 +23,8 @@ void former_job_on_link_ready(struct node *n);
 void former_job_catch_up(const struct job *j);
 /* Call it when the copy of @j shows that it runs. Until then the former job is spared. */
 void former_job_note_running(struct job *j);
-/* Serves OP_ABANDON, at the former home and on any other node. */
-void former_job_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request *m, uint32_t uid);
+/* Returns the job of this home that OP_ABANDON of user @uid means, or NULL. */
+struct job *former_job_find_meant(struct mosixd *d, uint32_t from, const Mosix__Request *m,
+				  uint32_t uid);
 
 #endif

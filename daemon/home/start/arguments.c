@@ -2,10 +2,12 @@
 /* Counts and frees a job's arguments; see arguments.h. */
 #include "daemon/home/start/arguments.h"
 
+#include <errno.h>
 #include <ev.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/utsname.h>
 #include <termios.h>
@@ -13,6 +15,7 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "daemon/base/clients.h"
@@ -26,6 +29,7 @@
 
 /* Overhead of each argument: its entry in the list and the header of malloc(). */
 #define STRING_BYTES 48
+#define KEPT_BYTES_MAX 16384u /* of the variables for --on-end */
 
 static void free_list(ProtobufCBinaryData **list, size_t *count)
 {
@@ -93,4 +97,49 @@ void job_fit_descriptors(struct job *j)
 	j->spec->has_pid = j->spec->has_parent_pid = false;
 	j->spec->pid = j->spec->parent_pid = 0;
 	msg_free(steal_ptr(j->spec->pids));
+}
+
+static const char *const kept[] = {"PATH=",
+				   "HOME=",
+				   "USER=",
+				   "LOGNAME=",
+				   "LANG=",
+				   "TZ=",
+				   "XDG_RUNTIME_DIR=",
+				   "DBUS_SESSION_BUS_ADDRESS="};
+
+static const ProtobufCBinaryData *find_variable(const Mosix__JobSpec *s, const char *start)
+{
+	const size_t len = strlen(start);
+
+	for (size_t i = 0; i < s->n_envp; i++)
+		if (s->envp[i].len >= len && !memcmp(s->envp[i].data, start, len))
+			return &s->envp[i];
+	return NULL;
+}
+
+int job_keep_on_end_variables(Mosix__JobSpec *s, struct err *e)
+{
+	size_t bytes = 0, capacity = 0;
+
+	if (s->ended_job || s->n_on_end_env)
+		return err_set(e, -EINVAL, "the job's options for --on-end are not valid");
+	for (size_t i = 0; s->on_end && i < ARRAY_SIZE(kept); i++) {
+		const ProtobufCBinaryData *v = find_variable(s, kept[i]);
+		char *copy;
+
+		if (!v)
+			continue;
+		bytes += v->len;
+		if (bytes > KEPT_BYTES_MAX)
+			return err_set(e, -E2BIG,
+				       "PATH and the other variables for --on-end exceed %u bytes",
+				       KEPT_BYTES_MAX);
+		copy = strndup((char *)v->data, v->len);
+		if (!copy || ARRAY_APPEND(s->on_end_env, capacity, s->n_on_end_env, copy) < 0) {
+			free(copy);
+			return err_sys(e, -ENOMEM, "cannot describe the job");
+		}
+	}
+	return 0;
 }

@@ -16,5 +16,10 @@ void job_drop_arguments(struct job *j);
 void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd);
 /* Drops the descriptors and PIDs of a job that starts on a node which is too old for them. */
 void job_fit_descriptors(struct job *j);
+/*
+ * Keeps the few variables of the job's environment that its --on-end command gets, because home
+ * drops the rest at the start. Refuses a spec with fields that only home may set.
+ */
+int job_keep_on_end_variables(Mosix__JobSpec *s, struct err *e);
 
 #endif

@@ -24,7 +24,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/own_nfs.h"
-#include "daemon/home/ended/on_end.h"
+#include "daemon/home/start/arguments.h"
 #include "daemon/home/start/caller_limits.h"
 #include "daemon/home/user_names.h"
 #include "daemon/mfs/sealed_trees.h"
@@ -340,7 +340,7 @@ int job_spec_check(const struct client *c, Mosix__JobSpec *s, struct err *e)
 	if (r == 0)
 		r = check_strings(s, e);
 	if (r == 0)
-		r = on_end_prepare(s, e);
+		r = job_keep_on_end_variables(s, e);
 	if (r == 0)
 		r = check_numbers(s, e);
 	if (r == 0)
