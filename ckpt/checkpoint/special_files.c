@@ -12,12 +12,12 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/criu/leftover_files.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/mount_point.h"
 #include "common/net/message.h"
-#include "common/system/proc_files.h"
 
 #define CANNOT_HOLD "A checkpoint cannot hold "
 #define CANNOT_PARK "A parked job cannot keep "
@@ -132,22 +132,17 @@ static int find_other_name(struct reading *g, const char *link, struct stat *ret
 	return 0;
 }
 
-static int match_writer(void *arg, const struct proc_file *file)
+static bool may_be_written(const struct saved_job *job, const struct stat *file)
 {
-	const struct stat *st = arg;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->dump->cgroup);
+	struct statx st;
 
-	return file->writable && file->dev == st->st_dev && file->ino == st->st_ino;
-}
-
-static bool may_be_written(const struct saved_job *job, struct stat *st)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(job->dump->cgroup, &pids);
-
-	for (int i = 0; i < n; i++)
-		if (proc_files_of(pids[i], match_writer, st))
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR | HOLDS_MAPPING, &h);)
+		if ((!h->mapping || h->mapping->shared) && holding_access(h) & W_OK &&
+		    holding_stat(h, &st) && file_dev(&st) == file->st_dev &&
+		    st.stx_ino == file->st_ino)
 			return true;
-	return n < 0;
+	return snapshot_error(s) < 0;
 }
 
 /* A restore links the two names again. Without the other name it makes a copy, fit for readers. */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -76,23 +77,21 @@ static void remove_links_in(int dir, const struct stat *st)
 }
 
 /* Removes criu's links to an open or mapped file that has lost the name by which it was opened. */
-static void remove_links_to_file(pid_t pid, int files, const char *name, int root)
+static void remove_links_to_file(struct holding *h, int root)
 {
-	char path[PATH_MAX + 1] = ".";
+	char path[PATH_MAX + 1];
 	_cleanup_fd_ int file = -1, dir = -1;
 	struct stat st;
-	ssize_t n;
 	char *last;
 
-	n = readlinkat(files, name, path + 1, sizeof(path) - 2);
-	if (n <= 0 || path[1] != '/')
+	if (!holding_is(h, "/"))
 		return;
-	path[n + 1] = '\0';
-	file = openat(files, name, O_PATH | O_CLOEXEC);
+	snprintf(path, sizeof(path), ".%s", holding_name(h));
+	file = open(holding_link(h).s, O_PATH | O_CLOEXEC);
 	path[proc_name_length(path)] = '\0';
 	last = strrchr(path, '/');
 	*last++ = '\0';
-	if (file >= 0 && tasks_become_user_of(pid) == 0 && fstat(file, &st) == 0 &&
+	if (file >= 0 && tasks_become_user_of(h->pid) == 0 && fstat(file, &st) == 0 &&
 	    S_ISREG(st.st_mode) && st.st_nlink)
 		dir = leftover_open_dir(root, path);
 	if (dir >= 0 && !is_same_file(dir, last, &st))
@@ -100,24 +99,12 @@ static void remove_links_to_file(pid_t pid, int files, const char *name, int roo
 	(void)file_user_become_root();
 }
 
-static void remove_links_of_process(pid_t pid, const char *kind, int root)
-{
-	_cleanup_dir_ DIR *d = opendir(proc_path(pid, "%s", kind).s);
-	struct dirent *e;
-
-	while (d && (e = readdir(d)))
-		if (e->d_name[0] != '.')
-			remove_links_to_file(pid, dirfd(d), e->d_name, root);
-}
-
 void leftover_remove_links(pid_t init, const char *cgroup)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	int n = tasks_list(cgroup, &pids);
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(cgroup);
 	_cleanup_fd_ int root = leftover_open_root(init);
 
-	for (int i = 0; root >= 0 && i < n; i++) {
-		remove_links_of_process(pids[i], "fd", root);
-		remove_links_of_process(pids[i], "map_files", root);
-	}
+	for (struct holding *h = NULL;
+	     root >= 0 && snapshot_next(s, HOLDS_DESCRIPTOR | HOLDS_MAPPING, &h);)
+		remove_links_to_file(h, root);
 }

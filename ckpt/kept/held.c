@@ -3,66 +3,65 @@
 #include "ckpt/kept/held.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
-#include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
 #include "common/mount_point.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
-struct walk {
-	Kept__List *list;
-	const struct open_files_job *job;
-	const struct file_places *places;
-	bool is_init;
-};
-
-static bool is_output(const struct walk *w, uint64_t place)
+static bool is_output(struct holding *h)
 {
+	struct holding *out = process_find(h->process, HOLDS_DESCRIPTOR, STDOUT_FILENO);
 	struct statx st;
 
-	return w->is_init && place == STDERR_FILENO &&
-	       file_places_stat(w->places, STDOUT_FILENO, &st) == 0 && S_ISFIFO(st.stx_mode);
+	return h->kind == HOLDS_DESCRIPTOR && h->number == STDERR_FILENO && out &&
+	       holding_stat(out, &st) && S_ISFIFO(st.stx_mode);
 }
 
-static unsigned int uses_of(const struct walk *w, uint64_t place)
+static bool is_appending(struct holding *h)
 {
-	const enum place_mapping mapping = file_places_mapping(w->places, place);
-	const int access = file_places_access(w->places, place);
-	unsigned int uses = access & R_OK ? KEPT_READS : 0;
+	const char *info = holding_info(h);
 
-	if (file_places_is_executable(place))
-		uses |= KEPT_EXECUTES;
-	if (mapping == PLACE_MAPS_PRIVATELY)
-		return uses | KEPT_MAPS | KEPT_RUNS | (w->is_init ? KEPT_INIT : 0);
-	if (mapping == PLACE_MAPS_SHARED)
+	return info && number_after(info, "flags:", 8) & O_APPEND;
+}
+
+static unsigned int uses_of(struct holding *h, bool is_init)
+{
+	const bool is_program = h->kind == HOLDS_LINK && h->number == HELD_PROGRAM;
+	const int access = holding_access(h);
+	unsigned int uses = (access & R_OK ? KEPT_READS : 0) | (is_program ? KEPT_EXECUTES : 0);
+
+	if (h->mapping && h->mapping->shared)
 		return uses | KEPT_MAPS | (access & W_OK ? KEPT_OVERWRITES : 0);
+	if (h->mapping || is_program)
+		return uses | KEPT_MAPS | KEPT_RUNS | (is_init ? KEPT_INIT : 0);
 	if (access & W_OK)
-		uses |= file_places_is_appending(w->places, place) ? KEPT_APPENDS : KEPT_OVERWRITES;
-	return uses | (is_output(w, place) ? KEPT_OUTPUT : 0);
+		uses |= is_appending(h) ? KEPT_APPENDS : KEPT_OVERWRITES;
+	return uses | (is_init && is_output(h) ? KEPT_OUTPUT : 0);
 }
 
-static int add_place(void *arg, uint64_t place)
+static int add_place(Kept__List *list, const struct open_files_job *job, struct holding *h)
 {
-	const struct walk *w = arg;
-	const struct place_name name = file_places_name(w->places, place);
+	const char *name = holding_name(h);
 	unsigned int uses = KEPT_HELD;
 	struct statx st;
 	Kept__File *f;
 	int r;
 
-	if (*name.s != '/' || path_is_within(name.s, "/proc") || name.s[proc_name_length(name.s)] ||
-	    file_places_stat(w->places, place, &st) < 0 || !st.stx_nlink)
+	if (!name || *name != '/' || path_is_within(name, "/proc") ||
+	    name[proc_name_length(name)] || !file_places_stat(h, &st) || !st.stx_nlink)
 		return 0;
 	if (S_ISREG(st.stx_mode))
-		uses |= uses_of(w, place);
-	if (!open_files_covers(w->job, name.s))
+		uses |= uses_of(h, h->pid == job->init);
+	if (!open_files_covers(job, name))
 		uses |= KEPT_OF_NODE;
 	if (uses & KEPT_OF_NODE && !(uses & (KEPT_MAPS | KEPT_WRITES)))
 		return 0;
-	r = kept_list_add(w->list, name.s, uses, &f);
+	r = kept_list_add(list, name, uses, &f);
 	if (r == 0)
 		f->inode = file_inode(st.stx_ino);
 	return r == -ENOMEM ? r : 0;
@@ -70,19 +69,16 @@ static int add_place(void *arg, uint64_t place)
 
 int kept_add_held(Kept__List *list, const struct open_files_job *job)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(job->cgroup, &pids);
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->cgroup);
 
 	list->init = job->init;
-	for (int i = 0; i < n; i++) {
-		_cleanup_(file_places_freep) struct file_places *places = NULL;
-		int r = file_places_open(&places, pids[i]);
-		struct walk w = {list, job, places, pids[i] == job->init};
+	for (struct job_process *p = NULL; snapshot_next_process(s, &p);) {
+		int r = process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);
 
-		if (r == 0)
-			r = file_places_each(places, add_place, &w);
-		if (r < 0 && (w.is_init || !file_places_is_process_gone(r)))
+		for (struct holding *h = NULL; r == 0 && file_places_next(p, &h);)
+			r = add_place(list, job, h);
+		if (r < 0 && (process_pid(p) == job->init || !file_places_is_process_gone(r)))
 			return r;
 	}
-	return n < 0 ? n : 0;
+	return snapshot_error(s);
 }

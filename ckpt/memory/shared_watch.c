@@ -23,6 +23,7 @@
 #include "ckpt/memory/parallel.h"
 #include "ckpt/memory/shared_memory.h"
 #include "ckpt/process/pagemap.h"
+#include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -270,18 +271,15 @@ static int add_mapping(void *arg, const struct proc_mapping *m)
 /* A job can give a memfd of its own the name of anonymous memory. */
 static bool may_have_descriptor(pid_t pid)
 {
-	_cleanup_dir_ DIR *fds = opendir(proc_path(pid, "fd").s);
-	const int dir = fds ? dirfd(fds) : -1;
-	const struct dirent *e;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+	struct job_process *p = NULL;
 
-	while (dir >= 0 && (e = readdir(fds))) {
-		char name[sizeof(SHARED_RESTORED_NAME)] = "";
-
-		if (readlinkat(dir, e->d_name, name, sizeof(name) - 1) > 0 &&
-		    strcmp(name, SHARED_RESTORED_NAME) == 0)
+	if (!snapshot_next_process(s, &p) || process_list(p, HOLDS_DESCRIPTOR) < 0)
+		return true;
+	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, SHARED_RESTORED_NAME))
 			return true;
-	}
-	return dir < 0;
+	return snapshot_error(s) < 0;
 }
 
 static bool protect(int uffd, uint64_t start, uint64_t end)

@@ -11,6 +11,7 @@
 #include <sys/un.h>
 
 #include "ckpt/process/interrupted_calls.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -87,6 +88,6 @@ void name_service_disconnect(const char *cgroup)
 {
 	int64_t until = clock_ms() + HANGUP_MS;
 
-	(void)tasks_each_socket(cgroup, shut_down_connection, NULL);
-	(void)tasks_each_socket(cgroup, wait_for_hangup, &until);
+	(void)snapshot_each_socket(cgroup, shut_down_connection, NULL);
+	(void)snapshot_each_socket(cgroup, wait_for_hangup, &until);
 }

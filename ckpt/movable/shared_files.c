@@ -21,6 +21,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/file_identity.h"
 #include "common/mfs_ioctl.h"
 #include "common/mount_point.h"
 #include "common/system/proc.h"
@@ -70,6 +71,24 @@ static void read_name(const struct proc_file *file, char ret[NAME_SHOWN])
 }
 
 /* ------------------------------------------------------------------ the job's files */
+
+bool shared_files_describe(struct holding *h, struct proc_file *ret)
+{
+	struct statx st;
+
+	if ((h->mapping && !h->mapping->shared) || !holding_stat(h, &st) ||
+	    !(S_ISREG(st.stx_mode) || S_ISFIFO(st.stx_mode)) || !holding_access(h))
+		return false;
+	*ret = (struct proc_file){.pid = h->pid,
+				  .dev = file_dev(&st),
+				  .ino = st.stx_ino,
+				  .mapped = h->mapping,
+				  .is_pipe = S_ISFIFO(st.stx_mode),
+				  .writable = holding_access(h) & W_OK,
+				  .readable = holding_access(h) & R_OK};
+	snprintf(ret->link, sizeof(ret->link), "%.*s", PROC_MAPS_LINK_MAX - 1, holding_link(h).s);
+	return true;
+}
 
 /* True for memory that only the job can reach. Leaving it out avoids most searches. */
 static bool is_job_memory(const struct proc_file *file)

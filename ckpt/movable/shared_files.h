@@ -13,6 +13,7 @@
 
 #include <sys/types.h>
 
+#include "ckpt/process/snapshot.h"
 #include "common/err.h"
 #include "common/system/proc_files.h"
 
@@ -36,6 +37,8 @@ bool shared_files_has_named_pipe(const char *cgroup);
  * Its name goes to @ret.
  */
 bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret);
+/* As proc_file_describe(), for a descriptor or a shared mapping. */
+bool shared_files_describe(struct holding *h, struct proc_file *ret);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
 /* Makes an ioctl of common/mfs_ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lists the processes, threads and sockets of a cgroup through /proc. See tasks.h. */
+/* Lists the processes and threads of a cgroup through /proc. See tasks.h. */
 #include "ckpt/process/tasks.h"
 
 #include <dirent.h>
@@ -104,34 +104,6 @@ bool tasks_is_socket(int fds, const char *name)
 	char link[16];
 
 	return readlinkat(fds, name, link, sizeof(link)) > 7 && memcmp(link, "socket:", 7) == 0;
-}
-
-static int each_socket_of(pid_t pid, int (*fn)(void *arg, pid_t pid, int number, int fd), void *arg)
-{
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	int r = 0;
-
-	(void)proc_fds_open(&f, pid);
-	while (r == 0 && proc_fds_next(&f)) {
-		_cleanup_fd_ int fd =
-			tasks_is_socket(f.dir, f.name) ? tasks_copy_fd(pid, f.number) : -1;
-
-		if (fd >= 0)
-			r = fn(arg, pid, f.number, fd);
-	}
-	return r;
-}
-
-int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
-		      void *arg)
-{
-	_cleanup_free_ pid_t *list = NULL;
-	int n, r = 0;
-
-	n = tasks_list(cgroup, &list);
-	for (int i = 0; r == 0 && i < n; i++)
-		r = each_socket_of(list[i], fn, arg);
-	return n < 0 ? n : r;
 }
 
 ino_t tasks_namespace(pid_t pid, const char *name)

@@ -26,12 +26,6 @@ int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), 
 bool tasks_is_socket(int fds, const char *name);
 /* True if @name, as /proc shows it, is a file that the kernel made to hold a process's memory. */
 bool tasks_is_kernel_file(const char *name);
-/*
- * Calls @fn for each socket that a process in the cgroup has open, until it returns non-zero, and
- * returns that value. @number is the process's descriptor; @fd is a copy, closed after the call.
- */
-int tasks_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
-		      void *arg);
 /* True if two tasks use the same memory, as a vfork() child and its parent do until execve(). */
 bool tasks_is_memory_shared(pid_t a, pid_t b);
 /* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */

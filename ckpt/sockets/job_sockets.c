@@ -5,7 +5,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/sockets/sockets_priv.h"
 #include "ckpt/sockets/unread_input.h"
 #include "common/array.h"
@@ -175,7 +175,7 @@ static int compare_inodes(const void *a, const void *b)
 static int open_sockets(struct job_sockets *s, const char *cgroup, bool with_unix)
 {
 	struct collector c = {.sockets = s, .with_unix = with_unix};
-	const int r = tasks_each_socket(cgroup, collect_socket, &c);
+	const int r = snapshot_each_socket(cgroup, collect_socket, &c);
 	size_t kept = 0;
 
 	if (r < 0 || !s->count)

@@ -16,7 +16,6 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/pid_cursor.h"
-#include "ckpt/process/tasks.h"
 #include "ckpt/state/cpu_clocks.h"
 #include "ckpt/state/lock_handover.h"
 #include "ckpt/state/remote_locks.h"
@@ -33,17 +32,6 @@
 #define LOCKS_IMAGE "filelocks.img"
 
 /* ------------------------------------------------------------------ locks */
-
-static int save_locks(Worker__Extra *extra, const char *cgroup)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	struct remote_locks l = {0};
-	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
-
-	for (int i = 0; r == 0 && i < n; i++)
-		r = remote_locks_each(&l, pids[i], lock_handover_list, extra);
-	return r;
-}
 
 int extra_add_locks(int images, const Worker__Extra *extra)
 {
@@ -68,6 +56,7 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	       ProtobufCBinaryData *ret)
 {
 	_cleanup_(msg_freep) Worker__Extra *extra = malloc(sizeof(*extra));
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->cgroup);
 	uint32_t pid;
 	int r;
 
@@ -85,11 +74,11 @@ int extra_save(const struct open_files_job *job, const struct extra_time *time,
 	if (r == 0 && criu_version < CRIU_KEEPS_WIPED_AREAS)
 		r = wiped_areas_save(job->cgroup, extra);
 	if (r == 0)
-		r = save_locks(extra, job->cgroup);
+		r = remote_locks_each(s, lock_handover_list, extra);
 	if (r == 0)
-		r = lock_handover_offer(job->cgroup, extra, lock_offers);
+		r = lock_handover_offer(s, extra, lock_offers);
 	if (r == 0)
-		r = open_files_record(job, extra);
+		r = open_files_record(job, s, extra);
 	if (r == 0 && time->clocks)
 		r = job_clocks_save(time->clocks, job->init, job->cgroup, extra);
 	if (r < 0)

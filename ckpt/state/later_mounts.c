@@ -16,6 +16,7 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -256,22 +257,18 @@ int later_mounts_update(const struct later_mounts_job *job)
 /* The library in criu leaves a descriptor of it open (ckpt/preload/path_calls.c). */
 int later_mounts_open_restored(pid_t init)
 {
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&init, 1);
 	const ino_t of_criu = tasks_namespace(init, "mnt");
-	const int r = proc_fds_open(&f, init);
-	char link[sizeof("mnt:")];
-	struct stat st;
+	struct statx st;
 
-	while (r == 0 && proc_fds_next(&f)) {
-		if (readlinkat(f.dir, f.name, link, sizeof(link)) == sizeof(link) &&
-		    !memcmp(link, "mnt:[", sizeof(link)) && fstatat(f.dir, f.name, &st, 0) == 0 &&
-		    st.st_ino != of_criu) {
-			const int fd = openat(f.dir, f.name, O_RDONLY | O_CLOEXEC);
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		if (holding_is(h, "mnt:[") && holding_stat(h, &st) && st.stx_ino != of_criu) {
+			const int fd = open(holding_link(h).s, O_RDONLY | O_CLOEXEC);
 
 			return fd < 0 ? -errno : fd;
 		}
 	}
-	return r < 0 ? r : -ENOENT;
+	return snapshot_error(s) < 0 ? snapshot_error(s) : -ENOENT;
 }
 
 uint64_t later_mounts_holder(const struct mount_table *job, uint64_t id)

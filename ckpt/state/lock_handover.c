@@ -146,8 +146,7 @@ struct holder {
 struct offering {
 	Worker__Extra *extra;
 	struct lock_offers *offers;
-	const pid_t *pids; /* the job's processes */
-	int pid_count;
+	const struct snapshot *job;
 	struct holder *holders; /* whose locks are on offer */
 	size_t count, size;
 };
@@ -165,33 +164,26 @@ static const struct holder *find_holder(const struct offering *o, struct holder 
 	return NULL;
 }
 
-static bool is_outsider(const struct offering *o, pid_t pid)
-{
-	for (int i = 0; i < o->pid_count; i++)
-		if (o->pids[i] == pid)
-			return false;
-	return pid > 0 && pid != getpid();
-}
-
 /*
  * Returns -EBUSY if a process outside the job shares the holder's open file description. It could
  * take a POSIX lock without passing the gate, and the server counts only descriptions.
  */
 static int check_outsiders(const struct offering *o, struct holder h)
 {
-	_cleanup_dir_ DIR *d = NULL;
+	_cleanup_dir_ DIR *dir = NULL;
 	const struct dirent *entry;
-	const int r = fd_opendir(AT_FDCWD, "/proc", &d);
+	int r = fd_opendir(AT_FDCWD, "/proc", &dir);
 
-	while (r == 0 && (entry = readdir(d))) {
+	while (r == 0 && (entry = readdir(dir))) {
 		const pid_t pid = (pid_t)number_parse(entry->d_name, 1, INT32_MAX);
-		_cleanup_(proc_fds_done) struct proc_fds f = {0};
+		const bool is_outsider =
+			pid > 0 && pid != getpid() && !snapshot_has_process(o->job, pid);
+		_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, is_outsider);
 
-		if (!is_outsider(o, pid) || proc_fds_open(&f, pid) < 0)
-			continue;
-		while (proc_fds_next(&f))
-			if (syscall(SYS_kcmp, pid, h.pid, KCMP_FILE, f.number, h.fd) == 0)
+		for (struct holding *d = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &d);)
+			if (syscall(SYS_kcmp, pid, h.pid, KCMP_FILE, d->number, h.fd) == 0)
 				return -EBUSY;
+		r = snapshot_error(s);
 	}
 	return r;
 }
@@ -303,31 +295,24 @@ static int list_posix_locks(Worker__Extra *extra, pid_t pid, int fd, const char 
 	return r;
 }
 
-int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_offers *offers)
+int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_offers *offers)
 {
-	_cleanup_free_ pid_t *pids = NULL;
+	struct offering o = {.extra = extra, .offers = offers, .job = s};
 	struct remote_locks remote = {0};
-	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
-	struct offering o = {.extra = extra, .offers = offers, .pids = pids, .pid_count = n};
+	int r = 0;
 
-	for (int i = 0; r == 0 && i < n; i++) {
-		_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	for (struct holding *h = NULL; r == 0 && snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = holding_info(h);
+		struct descriptor_locks l;
 
-		(void)proc_fds_open(&f, pids[i]);
-		while (r == 0 && proc_fds_next(&f)) {
-			_cleanup_free_ char *info = descriptor_info(&f);
-			struct descriptor_locks l;
-
-			if (!info)
-				continue;
-			r = list_posix_locks(extra, pids[i], f.number, info);
-			if (r == 0 && offers &&
-			    descriptor_locks_get(&remote, pids[i], f.number, info, &l))
-				r = offer_descriptor(&o, pids[i], f.number, &l);
-		}
+		if (!info)
+			continue;
+		r = list_posix_locks(extra, h->pid, h->number, info);
+		if (r == 0 && offers && descriptor_locks_get(&remote, h->pid, h->number, info, &l))
+			r = offer_descriptor(&o, h->pid, h->number, &l);
 	}
 	free(o.holders);
-	return r;
+	return r < 0 ? r : snapshot_error(s);
 }
 
 /* ------------------------------------------------------------------ the destination */

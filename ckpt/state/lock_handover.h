@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
@@ -30,7 +31,7 @@ int lock_handover_list(void *arg, const Image__FileLock *lock);
  * Lists the frozen job's POSIX locks in @extra. Also offers and lists its write locks, unless
  * @offers is NULL, as for a checkpoint. Returns 0 or a negative errno.
  */
-int lock_handover_offer(const char *cgroup, Worker__Extra *extra, struct lock_offers *offers);
+int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_offers *offers);
 /*
  * At home: has the server free the locks on its files for criu, a descendant of @guest, and notes
  * that in @extra. The server takes them back if *@connection, at first -1, ends without

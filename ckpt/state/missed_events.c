@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/inotify_queue.h"
 #include "common/array.h"
@@ -193,18 +194,6 @@ static int add_instance(struct instances *l, pid_t pid, int number)
 			 (struct instance){.fd = steal_fd(&fd)}) < 0)
 		return -ENOMEM;
 	return read_watches(&l->v[l->count - 1]);
-}
-
-static int find_instances(pid_t pid, struct instances *ret)
-{
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	int r = proc_fds_open(&f, pid);
-
-	while (r == 0 && proc_fds_next(&f)) {
-		if (proc_fds_is(&f, "anon_inode:inotify"))
-			r = add_instance(ret, pid, f.number);
-	}
-	return r;
 }
 
 /* ------------------------------------------------------------------ finding missed events */
@@ -455,15 +444,18 @@ int missed_events_deliver(const struct missed_job *job, struct err *e)
 {
 	const struct mfs_events_pause pause = {job->frozen_at_ms, clock_ms()};
 	_cleanup_(instances_done) struct instances l = {0};
-	_cleanup_free_ pid_t *pids = NULL;
-	int n = tasks_list(job->cgroup, &pids), r = n < 0 ? n : 0;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->cgroup);
+	int r = 0;
 
 	(void)setxattr(job->cgroup, MFS_EVENTS_PAUSE, &pause, sizeof(pause), 0);
-	for (int i = 0; r == 0 && i < n; i++) {
-		r = find_instances(pids[i], &l);
+	for (struct holding *h = NULL; r == 0 && snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		if (holding_is(h, "anon_inode:inotify"))
+			r = add_instance(&l, h->pid, h->number);
 		if (r == -ENOENT || r == -ESRCH || r == -EACCES)
 			r = 0; /* the process has exited, or has closed its files */
 	}
+	if (r == 0)
+		r = snapshot_error(s);
 	if (r == 0)
 		r = deliver_to_all(job, &l);
 	return r < 0 ? err_sys(e, r, "Cannot tell the job which watched files have changed") : 0;

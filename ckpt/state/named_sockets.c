@@ -25,6 +25,7 @@
 
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/process/file_user.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -218,7 +219,7 @@ static void change_sockets(pid_t init, const char *cgroup, void (*fn)(struct nam
 	struct name_change change = {root, fn};
 
 	if (root >= 0)
-		(void)tasks_each_socket(cgroup, change_socket, &change);
+		(void)snapshot_each_socket(cgroup, change_socket, &change);
 }
 
 void named_sockets_move_aside(pid_t init, const char *cgroup)

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "ckpt/process/job_tree.h"
-#include "ckpt/process/tasks.h"
 #include "ckpt/state/file_places.h"
 #include "ckpt/state/former_init.h"
 #include "ckpt/state/later_mounts.h"
@@ -55,7 +54,7 @@ static void add_home_mount(struct home_mounts *m, const char *point, const char 
 {
 	struct statx st = {0};
 
-	(void)file_places_stat_at(AT_FDCWD, source, &st);
+	(void)file_places_stat_path(source, &st);
 	m->list[m->count++] = (struct home_mount){point, 0, file_dev(&st), file_mark(&st), 0};
 }
 
@@ -129,8 +128,8 @@ struct record {
 	const struct open_files_job *job;
 	const struct home_mounts *mounts;
 	Worker__Extra *extra;
-	const struct file_places *places;
 	Worker__OpenFiles *files;
+	size_t *files_size; /* of extra->files */
 	size_t places_size, inodes_size, details_size, devices_size;
 };
 
@@ -145,18 +144,17 @@ static int number_mount(Worker__Extra *extra, struct home_mount *m)
 	return 0;
 }
 
-static int add_place(void *arg, uint64_t place)
+static int add_place(struct record *rec, struct holding *h)
 {
-	struct record *rec = arg;
 	Worker__OpenFiles *f = rec->files;
 	struct home_mount *mount;
 	struct held_file held;
 	struct statx st;
 
-	if (file_places_stat(rec->places, place, &st) < 0)
+	if (!file_places_stat(h, &st))
 		return 0;
 	held = (struct held_file){file_inode(st.stx_ino), file_dev(&st), file_mark(&st),
-				  (uint16_t)file_places_access(rec->places, place)};
+				  (uint16_t)holding_access(h)};
 	briefing_add_held(rec->job->briefing, &held);
 	mount = mount_by_id(rec->mounts, st.stx_mnt_id);
 	if (!st.stx_nlink || !mount)
@@ -167,7 +165,7 @@ static int add_place(void *arg, uint64_t place)
 	    ARRAY_RESERVE(f->devices, rec->devices_size, f->n_devices + 1) < 0 ||
 	    number_mount(rec->extra, mount) < 0)
 		return -ENOMEM;
-	f->places[f->n_places++] = place;
+	f->places[f->n_places++] = file_places_of(h);
 	f->inodes[f->n_inodes++] = held.inode;
 	f->devices[f->n_devices++] = file_dev(&st);
 	f->details[f->n_details++] = details_pack(
@@ -175,83 +173,78 @@ static int add_place(void *arg, uint64_t place)
 	return 0;
 }
 
-static int record_process(struct record rec, pid_t pid)
+static int record_process(struct record rec, struct job_process *p)
 {
-	_cleanup_(file_places_freep) struct file_places *places = NULL;
 	int r;
 
+	if (ARRAY_RESERVE(rec.extra->files, *rec.files_size, rec.extra->n_files + 1) < 0)
+		return -ENOMEM;
 	rec.files = malloc(sizeof(*rec.files));
 	if (!rec.files)
 		return -ENOMEM;
 	worker__open_files__init(rec.files);
 	rec.extra->files[rec.extra->n_files++] = rec.files;
 	rec.files->has_pid = true;
-	r = proc_ns_pid(pid, &rec.files->pid);
+	r = process_inner_pid(p, &rec.files->pid);
 	if (r == 0)
-		r = file_places_open(&places, pid);
-	rec.places = places;
-	if (r == 0)
-		r = file_places_each(places, add_place, &rec);
+		r = process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);
+	for (struct holding *h = NULL; r == 0 && file_places_next(p, &h);)
+		r = add_place(&rec, h);
 	return file_places_is_process_gone(r) ? 0 : r;
 }
 
-int open_files_record(const struct open_files_job *job, Worker__Extra *extra)
+int open_files_record(const struct open_files_job *job, struct snapshot *s, Worker__Extra *extra)
 {
 	_cleanup_(home_mounts_done) struct home_mounts mounts = {0};
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(job->cgroup, &pids);
-	int r = n < 0 ? n : find_home_mounts(job, &mounts);
+	size_t size = 0;
+	const struct record empty = {
+		.job = job, .mounts = &mounts, .extra = extra, .files_size = &size};
+	int r = find_home_mounts(job, &mounts);
 
 	if (r < 0)
 		return r;
-	extra->files = calloc((size_t)n + 1, sizeof(*extra->files));
 	extra->mount_points = calloc(mounts.count, sizeof(*extra->mount_points));
-	if (!extra->files || !extra->mount_points)
+	if (!extra->mount_points)
 		return -ENOMEM;
-	for (int i = 0; r == 0 && i < n; i++)
-		r = record_process((struct record){.job = job, .mounts = &mounts, .extra = extra},
-				   pids[i]);
-	return r;
+	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);)
+		r = record_process(empty, p);
+	return r < 0 ? r : snapshot_error(s);
 }
 
-struct inode_search {
-	uint32_t inode; /* criu prints only these bits */
-	const struct file_places *places;
-	struct place_name name;
-};
-
-static int match_inode(void *arg, uint64_t place)
+static const char *name_of(struct holding *h)
 {
-	struct inode_search *s = arg;
+	const char *name = h ? holding_name(h) : NULL;
+
+	return name ? name : "A file of the job";
+}
+
+/* criu prints only 32 bits of an inode number. */
+static struct holding *find_inode(struct job_process *p, uint32_t inode)
+{
 	struct statx st;
 
-	if (file_places_stat(s->places, place, &st) < 0 || (uint32_t)st.stx_ino != s->inode)
-		return 0;
-	s->name = file_places_name(s->places, place);
-	return 1;
+	for (struct holding *h = NULL; file_places_next(p, &h);)
+		if (file_places_stat(h, &st) && (uint32_t)st.stx_ino == inode)
+			return h;
+	return NULL;
 }
 
 /* criu says "Unaccessible path opened DEVICE:INODE, need DEVICE:INODE". */
 void open_files_explain(const char *cgroup, struct err *e)
 {
 	const char *need = strstr(e->text, "Unaccessible path") ? strstr(e->text, "need ") : NULL;
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = need ? tasks_list(cgroup, &pids) : 0;
+	_cleanup_snapshot_ struct snapshot *s = need ? snapshot_take(cgroup) : NULL;
 
-	for (int i = 0; i < n; i++) {
-		_cleanup_(file_places_freep) struct file_places *places = NULL;
-		struct inode_search s = {.inode = (uint32_t)number_after(need, ":", 10)};
+	for (struct job_process *p = NULL; snapshot_next_process(s, &p);) {
+		struct holding *h = find_inode(p, (uint32_t)number_after(need, ":", 10));
 		pid_t inner;
 
-		if (proc_ns_pid(pids[i], &inner) < 0 || file_places_open(&places, pids[i]) < 0)
-			continue;
-		s.places = places;
-		if (file_places_each(places, match_inode, &s) <= 0)
+		if (!h || process_inner_pid(p, &inner) < 0)
 			continue;
 		err_set(e, 0,
 			"process %d uses %.*s, whose name now belongs to another file; try again "
 			"when it has closed the file",
-			(int)inner, (int)proc_name_length(s.name.s), s.name.s);
+			(int)inner, (int)proc_name_length(name_of(h)), name_of(h));
 		return;
 	}
 }
@@ -328,27 +321,27 @@ static bool is_from_checkpoint(const struct comparison *c, const char *name, con
 	return c->job->is_approved(c->job->arg, is_deleted ? NULL : name, file_inode(st->stx_ino));
 }
 
-static int compare_place(const struct comparison *c, const struct file_places *places,
+static int compare_place(const struct comparison *c, struct job_process *p,
 			 const Worker__OpenFiles *f, size_t i)
 {
-	struct place_name name;
+	struct holding *h = file_places_find(p, f->places[i]);
 	struct statx st = {0};
+	const char *name;
 
-	if (file_places_stat(places, f->places[i], &st) == 0 &&
-	    file_inode(st.stx_ino) == f->inodes[i] &&
+	if (h && file_places_stat(h, &st) && file_inode(st.stx_ino) == f->inodes[i] &&
 	    (!f->n_details || is_on_recorded_device(c, &st, details_unpack(f->details[i]))))
 		return 0;
 	/* The file may have been deleted between the record and the dump, and so be a copy now. */
-	name = file_places_name(places, f->places[i]);
-	if (name.s[proc_name_length(name.s)] &&
+	name = name_of(h);
+	if (name[proc_name_length(name)] &&
 	    ghost_files_has(c->ghosts, f->n_devices ? f->devices[i] : 0, f->inodes[i]))
 		return 0;
-	if (c->job->is_approved && is_from_checkpoint(c, name.s, &st))
+	if (c->job->is_approved && is_from_checkpoint(c, name, &st))
 		return 0;
-	if (c->job->checkpoint && is_former_init(name.s))
+	if (c->job->checkpoint && is_former_init(name))
 		return 0;
 	return err_set(c->e, -ESTALE, "%s was replaced by another file %s. Process %d uses it.%s",
-		       name.s, c->job->checkpoint ? "after the checkpoint" : "while the job moved",
+		       name, c->job->checkpoint ? "after the checkpoint" : "while the job moved",
 		       f->pid, c->job->checkpoint ? "" : " Try again.");
 }
 
@@ -361,22 +354,21 @@ static const Worker__OpenFiles *find_files(const Worker__Extra *extra, pid_t pid
 	return NULL;
 }
 
-static int compare_process(const struct comparison *c, pid_t pid)
+static int compare_process(const struct comparison *c, struct job_process *p)
 {
-	_cleanup_(file_places_freep) struct file_places *places = NULL;
 	const Worker__OpenFiles *f;
 	pid_t inner;
 	int r;
 
-	r = proc_ns_pid(pid, &inner);
+	r = process_inner_pid(p, &inner);
 	if (r < 0)
 		return r;
 	f = find_files(c->extra, inner);
 	if (!f || !is_valid(f))
 		return f ? -EBADMSG : 0;
-	r = file_places_open(&places, pid);
+	r = process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);
 	for (size_t i = 0; r == 0 && i < f->n_places; i++)
-		r = compare_place(c, places, f, i);
+		r = compare_place(c, p, f, i);
 	return r;
 }
 
@@ -384,20 +376,20 @@ int open_files_compare(const struct open_files_job *job, const Worker__Extra *ex
 		       const struct ghost_files *ghosts, struct err *e)
 {
 	struct comparison c = {job, extra, ghosts, {0}, e};
-	_cleanup_free_ pid_t *pids = NULL;
-	int n, r;
+	_cleanup_snapshot_ struct snapshot *s = NULL;
+	int r;
 
 	if (!extra->n_files)
 		return 0; /* an older source sends no list */
-	n = tasks_list(job->cgroup, &pids);
-	r = n < 0 ? n : find_home_mounts(job, &c.mounts);
-	for (int i = 0; r == 0 && i < n; i++) {
-		r = compare_process(&c, pids[i]);
+	s = snapshot_take(job->cgroup);
+	r = find_home_mounts(job, &c.mounts);
+	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);) {
+		r = compare_process(&c, p);
 		if (file_places_is_process_gone(r))
 			r = 0;
 	}
 	home_mounts_done(&c.mounts);
-	return r;
+	return r < 0 ? r : snapshot_error(s);
 }
 
 /* ------------------------------------------------------------------ single descriptors */

@@ -20,6 +20,7 @@
 
 #include "ckpt/criu/briefing.h"
 #include "ckpt/criu/ghost_files.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
@@ -39,7 +40,7 @@ struct open_files_job {
 /*
  * Records the files of all processes in @extra and in the briefing. Returns 0 or a negative errno.
  */
-int open_files_record(const struct open_files_job *job, Worker__Extra *extra);
+int open_files_record(const struct open_files_job *job, struct snapshot *s, Worker__Extra *extra);
 /*
  * If @e holds criu's complaint that a name leads to another file, which gives only inode numbers,
  * replaces it by a message that names the file and the process.

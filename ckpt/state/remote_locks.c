@@ -152,21 +152,29 @@ static int report_file_locks(const struct lock_visitor *e, int fd, int copy,
 	return r;
 }
 
-int remote_locks_each(struct remote_locks *l, pid_t pid,
-		      int (*fn)(void *arg, const Image__FileLock *lock), void *arg)
+static int report_process(struct remote_locks *l, struct job_process *p, struct lock_visitor each)
 {
-	struct lock_visitor each = {.pid = pid, .fn = fn, .arg = arg};
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 	struct mfs_locks locks;
-	int r = proc_fds_open(&f, pid);
+	int r = process_list(p, HOLDS_DESCRIPTOR);
 
 	if (r == 0)
-		r = proc_ns_pid(pid, &each.inner);
-	while (r == 0 && proc_fds_next(&f) && !l->mfs_has_none) {
-		_cleanup_fd_ int copy = query_locks(l, pid, f.number, &locks);
+		r = process_inner_pid(p, &each.inner);
+	for (struct holding *h = NULL; r == 0 && process_next(p, HOLDS_DESCRIPTOR, &h);) {
+		_cleanup_fd_ int copy = query_locks(l, h->pid, h->number, &locks);
 
 		if (copy >= 0)
-			r = report_file_locks(&each, f.number, copy, &locks);
+			r = report_file_locks(&each, h->number, copy, &locks);
 	}
 	return r == -ESRCH ? 0 : r;
+}
+
+int remote_locks_each(struct snapshot *s, int (*fn)(void *arg, const Image__FileLock *lock),
+		      void *arg)
+{
+	struct remote_locks l = {0};
+	int r = 0;
+
+	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);)
+		r = report_process(&l, p, (struct lock_visitor){process_pid(p), 0, fn, arg});
+	return r ? r : snapshot_error(s);
 }

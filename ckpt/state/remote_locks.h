@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/snapshot.h"
 #include "common/mfs_ioctl.h"
 
 /* State of a query over many processes. It stops asking once mosix-mfs reports no locks at all. */
@@ -42,10 +43,10 @@ void remote_locks_get(struct remote_locks *l, pid_t pid, int fd, struct descript
 /* True if mosix-mfs and the server of that file can hand locks to another copy. */
 bool remote_locks_can_offer(pid_t pid, int fd);
 /*
- * Calls @fn for each lock that a process holds, in criu's format, until it returns non-zero, and
+ * Calls @fn for each lock that the job holds, in criu's format, until it returns non-zero, and
  * returns that value. Returns -E2BIG if a file has too many locks to list.
  */
-int remote_locks_each(struct remote_locks *l, pid_t pid,
-		      int (*fn)(void *arg, const Image__FileLock *lock), void *arg);
+int remote_locks_each(struct snapshot *s, int (*fn)(void *arg, const Image__FileLock *lock),
+		      void *arg);
 
 #endif

@@ -10,14 +10,13 @@
 
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/process/job_tree.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
-#include "common/system/proc_maps.h"
 
 #define PROCESSES_MAX 32 /* further ones mostly run the same programs */
 #define FILES_MAX 256
@@ -57,15 +56,14 @@ static struct mapped_file *find_or_add_file(struct survey *s, const struct proc_
 
 static bool is_worth_fetching(const struct survey *s, const struct proc_mapping *m)
 {
-	return m->dev && m->name[0] == '/' && !(m->shared && m->writable) &&
+	return m->name && m->name[0] == '/' && !(m->shared && m->writable) &&
 	       m->offset < OFFSET_MAX && m->end - m->start <= OFFSET_MAX - m->offset &&
 	       !m->name[proc_name_length(m->name)] && open_files_covers(s->job, m->name);
 }
 
-static int add_mapping(void *arg, const struct proc_mapping *m)
+static int add_mapping(struct survey *s, const struct proc_mapping *m)
 {
 	_cleanup_(ranges_done) struct ranges pages = {0};
-	struct survey *s = arg;
 	struct mapped_file *f = is_worth_fetching(s, m) ? find_or_add_file(s, m) : NULL;
 	int r = f ? memory_pages(s->pagemap, m->start, m->end, &pages) : 0;
 
@@ -75,13 +73,18 @@ static int add_mapping(void *arg, const struct proc_mapping *m)
 	return r;
 }
 
-static void add_process(struct survey *s, pid_t pid)
+static void add_process(struct survey *s, struct job_process *p)
 {
-	_cleanup_fd_ int pagemap = proc_open(pid, "pagemap");
+	_cleanup_fd_ int pagemap = proc_open(process_pid(p), "pagemap");
+	int r = pagemap < 0 ? pagemap : 0;
 
 	s->pagemap = pagemap;
-	if (pagemap >= 0)
-		(void)proc_maps_each(pid, add_mapping, s);
+	for (struct holding *h = NULL; r == 0 && process_next(p, HOLDS_MAPPING, &h);) {
+		struct proc_mapping named = *h->mapping;
+
+		named.name = holding_name(h);
+		r = add_mapping(s, &named);
+	}
 }
 
 static void append_file(Worker__MappedFiles *to, struct mapped_file *f)
@@ -103,12 +106,12 @@ Worker__MappedFiles *mapped_files_list(const struct open_files_job *job)
 {
 	const Worker__MappedFiles empty = WORKER__MAPPED_FILES__INIT;
 	Worker__MappedFiles *list = msg_copy(&empty.base);
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(job->cgroup, &pids);
+	_cleanup_snapshot_ struct snapshot *all = snapshot_take(job->cgroup);
 	struct survey s = {.job = job};
+	struct job_process *p = NULL;
 
-	for (int i = 0; list && i < n && i < PROCESSES_MAX; i++)
-		add_process(&s, pids[i]);
+	for (int i = 0; list && i < PROCESSES_MAX && snapshot_next_process(all, &p); i++)
+		add_process(&s, p);
 	for (size_t i = 0; i < s.count; i++) {
 		append_file(list, &s.files[i]);
 		free(s.files[i].name);

@@ -14,7 +14,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/process/inject.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/state/remote_locks.h"
 #include "ckpt/worker/destination.h"
@@ -22,7 +22,6 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/system/proc.h"
-#include "common/system/proc_maps.h"
 
 struct posix_lock {
 	pid_t inner;
@@ -63,43 +62,43 @@ static int inject_lock(struct injection *in, uint64_t at, struct posix_lock l)
 	return r < 0 ? r : e;
 }
 
-static int maps_inode(void *arg, const struct proc_mapping *m)
+static bool maps_inode(struct job_process *p, uint64_t inode)
 {
-	return m->dev && m->inode == *(const uint64_t *)arg;
+	for (struct holding *h = NULL; process_next(p, HOLDS_MAPPING, &h);)
+		if (h->mapping->inode == inode)
+			return true;
+	return false;
 }
 
 /* For a process that takes no injected calls: notes whether one of its @count locks has ended. */
-static int note_lost(struct posix_locks *all, pid_t pid, const struct posix_lock *l, size_t count)
+static int note_lost(struct posix_locks *all, struct job_process *p, const struct posix_lock *l,
+		     size_t count)
 {
 	for (size_t i = 0; !all->lost && i < count; i++) {
+		struct holding *h = process_find(p, HOLDS_DESCRIPTOR, (uint64_t)l[i].fd);
 		struct statx st;
-		uint64_t inode;
-		int r;
 
 		if (i && l[i].fd == l[i - 1].fd)
 			continue;
 		if (clock_ms() > all->deadline_ms)
 			return -ETIMEDOUT;
-		if (statx(AT_FDCWD, proc_path(pid, "fd/%d", l[i].fd).s, AT_STATX_DONT_SYNC,
-			  STATX_INO, &st) < 0)
-			return -errno;
-		inode = st.stx_ino;
-		r = proc_maps_each(pid, maps_inode, &inode);
-		if (r < 0)
-			return r;
-		all->lost = r > 0;
+		if (!h || !holding_stat(h, &st))
+			return h ? -errno : -ENOENT;
+		all->lost = maps_inode(p, st.stx_ino);
 	}
-	return 0;
+	return process_list(p, HOLDS_MAPPING);
 }
 
-static int retake(struct posix_locks *all, pid_t pid, const struct posix_lock *l, size_t count)
+static int retake(struct posix_locks *all, struct job_process *p, const struct posix_lock *l,
+		  size_t count)
 {
+	const pid_t pid = process_pid(p);
 	struct injection in;
 	uint64_t at;
 	int r = inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), e;
 
 	if (r < 0)
-		return r == -ENOTSUP ? note_lost(all, pid, l, count) : r;
+		return r == -ENOTSUP ? note_lost(all, p, l, count) : r;
 	at = inject_find_room(&in, pid, sizeof(l->range));
 	r = at ? 0 : -EFAULT;
 	for (size_t i = 0; r == 0 && i < count; i++)
@@ -136,22 +135,21 @@ static size_t first_lock_from(const struct posix_locks *all, pid_t inner)
 static int retake_all(void *arg)
 {
 	struct posix_locks *all = arg;
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(all->cgroup, &pids);
-	int r = count < 0 ? count : 0;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(all->cgroup);
+	int r = snapshot_error(s);
 
 	qsort(all->list, all->count, sizeof(*all->list), by_holder);
-	for (int i = 0; r == 0 && i < count; i++) {
+	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);) {
 		size_t first, end;
 		pid_t inner;
 
-		r = proc_ns_pid(pids[i], &inner);
+		r = process_inner_pid(p, &inner);
 		if (r < 0)
 			break;
 		first = first_lock_from(all, inner);
 		end = first_lock_from(all, inner + 1);
 		if (end > first)
-			r = retake(all, pids[i], &all->list[first], end - first);
+			r = retake(all, p, &all->list[first], end - first);
 	}
 	return r;
 }

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/state/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -75,7 +75,7 @@ static int has_path(void *arg, pid_t pid, int number, int fd)
 /* The source removes the second names too, but by then the job may have tried an rmdir(). */
 void socket_names_arrive(struct socket_names *s)
 {
-	if (tasks_each_socket(s->copy->cgroup, has_path, NULL) <= 0)
+	if (snapshot_each_socket(s->copy->cgroup, has_path, NULL) <= 0)
 		return;
 	fork_renamer(s);
 	if (s->pid)

@@ -11,7 +11,7 @@
 #include <utlist.h>
 
 #include "ckpt/movable/name_service.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/fd.h"
 #include "common/system/child.h"
 #include "job/guest/event_loop.h"
@@ -133,7 +133,7 @@ static int block_socket(void *arg, pid_t pid, int number, int fd)
 
 static int block_sockets(void *cgroup)
 {
-	return tasks_each_socket(cgroup, block_socket, NULL);
+	return snapshot_each_socket(cgroup, block_socket, NULL);
 }
 
 static bool is_late(const struct lookup *l)

@@ -8,16 +8,17 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/hash.h"
 #include "common/system/proc.h"
 
-/* The ends of a pipe are S_IRUSR and S_IWUSR, as in the modes of the links in /proc. */
-#define BOTH_ENDS (S_IRUSR | S_IWUSR)
+/* The ends of a pipe are R_OK and W_OK, as in holding_access(). */
+#define BOTH_ENDS (R_OK | W_OK)
 
 struct holders {
-	mode_t own, parent, others; /* for a file, 0 unless they have the same open file */
+	int own, parent, others; /* for a file, 0 unless they have the same open file */
 };
 
 struct planner {
@@ -43,35 +44,34 @@ static bool is_same_file(pid_t a, int fd_a, pid_t b, int fd_b)
 	return syscall(SYS_kcmp, a, b, KCMP_FILE, fd_a, fd_b) <= 0;
 }
 
-static void note_holder(struct planner *p, pid_t holder)
+static void note_holder(struct planner *p, struct holding *held)
 {
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	struct stat link;
+	const uint64_t name = ties_name(held);
 
-	(void)proc_fds_open(&f, holder);
-	while (proc_fds_next(&f)) {
-		const uint64_t name = ties_name(f.dir, f.name);
+	for (size_t i = 0; i < p->ties->mapped_count; i++)
+		p->maps_written_file |= p->ties->mapped[i] == name && holding_access(held) & W_OK;
+	for (size_t i = 0; i < p->ties->fd_count; i++) {
+		const struct tied_fd *fd = &p->ties->fds[i];
+		struct holders *h = &p->holders[i];
 
-		for (size_t i = 0; i < p->ties->mapped_count; i++)
-			p->maps_written_file |=
-				p->ties->mapped[i] == name &&
-				fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
-				link.st_mode & S_IWUSR;
-		for (size_t i = 0; i < p->ties->fd_count; i++) {
-			const struct tied_fd *fd = &p->ties->fds[i];
-			struct holders *h = &p->holders[i];
-
-			if (fd->name != name ||
-			    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) < 0 ||
-			    (fd->kind != TIED_PIPE && fd->kind != TIED_DELETED &&
-			     !is_same_file(p->pid, fd->number, holder, f.number)))
-				continue;
-			*(tree_has(p->tree, holder) ? &h->own : &h->others) |=
-				link.st_mode & BOTH_ENDS;
-			if (holder == p->ties->parent)
-				h->parent |= link.st_mode & BOTH_ENDS;
-		}
+		if (fd->name != name ||
+		    (fd->kind != TIED_PIPE && fd->kind != TIED_DELETED &&
+		     !is_same_file(p->pid, fd->number, held->pid, held->number)))
+			continue;
+		*(tree_has(p->tree, held->pid) ? &h->own : &h->others) |= holding_access(held);
+		if (held->pid == p->ties->parent)
+			h->parent |= holding_access(held);
 	}
+}
+
+/* Returns false if the process has to stay. */
+static bool note_holders(struct planner *p, const pid_t *family, size_t count)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
+
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		note_holder(p, h);
+	return snapshot_error(s) == 0 && !p->maps_written_file;
 }
 
 static bool is_stream(const struct tied_fd *fd, const struct holders *h)
@@ -163,7 +163,7 @@ static bool has_stream(const struct planner *p, const struct tied_fd *fd)
 
 static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const struct holders *h)
 {
-	const bool on_demand = is_input(fd) && h->others & S_IRUSR;
+	const bool on_demand = is_input(fd) && h->others & R_OK;
 
 	if (fd->kind == TIED_OBJECT || fd->kind == TIED_DELETED)
 		return !h->others;
@@ -197,9 +197,7 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
 {
 	struct planner p = {.plan = ret, .pid = pid, .ties = t, .tree = &t->tree};
 
-	for (size_t i = 0; i < count; i++)
-		note_holder(&p, family[i]);
-	if (p.maps_written_file)
+	if (!note_holders(&p, family, count))
 		return false;
 	if (plan_all(&p))
 		return true;
@@ -229,15 +227,13 @@ bool plan_admits(const struct ties *t, const struct ties *of_descendant, const p
 	const struct ties *d = of_descendant;
 	struct planner p = {.pid = d->tree.pids[0], .ties = d, .tree = &t->tree};
 
-	if (d->semaphore_count || d->group != t->group)
+	if (d->semaphore_count || d->group != t->group || !note_holders(&p, family, count))
 		return false;
-	for (size_t i = 0; i < count; i++)
-		note_holder(&p, family[i]);
 	for (size_t i = 0; i < d->fd_count; i++)
 		if (!is_private(&d->fds[i], &p.holders[i]) &&
 		    (d->fds[i].is_watched || !has_same_file(t, p.pid, &d->fds[i])))
 			return false;
-	return !p.maps_written_file;
+	return true;
 }
 
 uint64_t plan_digest(const struct plan *p, const struct ties *t)

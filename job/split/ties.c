@@ -15,7 +15,6 @@
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/fortran_files.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/descriptor_locks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/hash.h"
@@ -24,12 +23,11 @@
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
-uint64_t ties_name(int dir, const char *name)
+uint64_t ties_name(struct holding *h)
 {
-	char target[PATH_MAX];
-	const ssize_t len = readlinkat(dir, name, target, sizeof(target));
+	const char *name = holding_name(h);
 
-	return len < 0 ? 0 : hash_more(HASH_START, target, (size_t)len);
+	return name ? hash_more(HASH_START, name, strlen(name)) : 0;
 }
 
 static bool find_kind(const struct statx *st, const char *target, dev_t terminal,
@@ -47,7 +45,7 @@ static bool find_kind(const struct statx *st, const char *target, dev_t terminal
 	else if (!S_ISDIR(st->stx_mode) &&
 		 !(S_ISCHR(st->stx_mode) && st->stx_rdev_major == MEM_MAJOR))
 		return false;
-	return !path_is_within(target, "/proc") && !strstr(target, "pidfd") &&
+	return !path_is_within(target, "/proc") && (*target == '/' || !strstr(target, "pidfd")) &&
 	       !(fd->flags & (O_ASYNC | O_DIRECT));
 }
 
@@ -59,32 +57,26 @@ static void note_watched(struct ties *t, const char *info)
 				number_after(info, ":", 10) == (uint64_t)t->fds[i].number;
 }
 
-static bool read_descriptors(pid_t pid, dev_t terminal, struct ties *t)
+static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties *t)
 {
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-
-	if (proc_fds_open(&f, pid) < 0)
+	if (process_list(p, HOLDS_DESCRIPTOR) < 0)
 		return false;
-	while (proc_fds_next(&f)) {
-		_cleanup_free_ char *info = descriptor_info(&f);
-		struct tied_fd fd = {.number = f.number, .name = ties_name(f.dir, f.name)};
-		char target[32] = "";
+	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = holding_info(h), *name = holding_name(h);
+		struct tied_fd fd = {.number = h->number, .name = ties_name(h)};
 		struct statx st;
 
-		if (!info || t->fd_count == TIES_FDS_MAX || strstr(info, "\nlock:") ||
-		    readlinkat(f.dir, f.name, target, sizeof(target) - 1) < 0 ||
-		    statx(f.dir, f.name, AT_STATX_DONT_SYNC, STATX_BASIC_STATS, &st) < 0)
+		if (!info || !name || t->fd_count == TIES_FDS_MAX || strstr(info, "\nlock:") ||
+		    !holding_stat(h, &st))
 			return false;
 		fd.flags = (int)number_after(info, "\nflags:", 8);
 		fd.is_at_end = number_after(info, "pos:", 10) >= st.stx_size;
-		if (!find_kind(&st, target, terminal, &fd))
+		if (!find_kind(&st, name, terminal, &fd))
 			return false;
 		t->fds[t->fd_count++] = fd;
 	}
-	rewinddir(f.stream);
-	while (proc_fds_next(&f)) {
-		_cleanup_free_ char *info =
-			proc_fds_is(&f, "anon_inode:[eventpoll]") ? descriptor_info(&f) : NULL;
+	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = holding_is(h, "anon_inode:[eventpoll]") ? holding_info(h) : NULL;
 
 		if (info)
 			note_watched(t, info);
@@ -142,10 +134,12 @@ static int check_mapping(void *arg, const struct proc_mapping *m)
 
 bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret)
 {
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+	struct job_process *p = NULL;
 	struct proc_stat st;
 
 	ret->obstacle = NULL;
-	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
+	if (!snapshot_next_process(s, &p) || proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
 		return false;
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
 	if (!tree_list(pid, &ret->tree))
@@ -155,7 +149,7 @@ bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret)
 	else if (!may_renumber && fortran_files_is_any_open(pid))
 		ret->obstacle =
 			"writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")";
-	else if (!read_descriptors(pid, terminal, ret))
+	else if (!read_descriptors(p, terminal, ret))
 		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
 	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||
 		 (ret->semaphore_count && !ret->library))

@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "ckpt/process/snapshot.h"
 #include "job/init/init.h"
 #include "job/split/tree.h"
 
@@ -50,8 +51,8 @@ struct ties {
  * is the device of its job's terminal, or 0.
  */
 bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret);
-/* Returns a hash of the link @name in the directory @dir of /proc, or 0. */
-uint64_t ties_name(int dir, const char *name);
+/* Returns a hash of holding_name(), or 0. */
+uint64_t ties_name(struct holding *h);
 /*
  * Returns a hash of all that a plan (plan.h) relies on. Of the files only @shared count, so that
  * the process may open and close others until it is frozen. With @only_shared that holds for all

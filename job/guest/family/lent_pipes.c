@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/file_user.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
@@ -36,24 +36,17 @@ static struct {
 /* Runs in an inspector, and gives the streams whose pipes a process holds. */
 static int find_held(const struct job_copy *c, const void *question, void *answer)
 {
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(c->cgroup);
 	const struct lent *lent = question;
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(c->cgroup, &pids);
 	bool *is_held = answer;
 
-	for (int i = 0; i < count; i++) {
-		_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
+		const char *name = holding_name(h);
 
-		(void)proc_fds_open(&fds, pids[i]);
-		while (proc_fds_next(&fds)) {
-			char name[STDIO_KEY_MAX] = "";
-
-			(void)!readlinkat(fds.dir, fds.name, name, sizeof(name) - 1);
-			for (unsigned int s = 0; s < LINK_STREAM_END; s++)
-				is_held[s] |= strcmp(name, lent->keys[s]) == 0;
-		}
+		for (unsigned int s = 0; name && s < LINK_STREAM_END; s++)
+			is_held[s] |= strcmp(name, lent->keys[s]) == 0;
 	}
-	return count < 0 ? count : 0;
+	return snapshot_error(job);
 }
 
 static void on_searched(void *arg, void *answer)

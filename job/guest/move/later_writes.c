@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -54,59 +55,49 @@ static struct {
 
 /* ------------------------------------------------------------------ in a child */
 
-static void add_link(struct witness_request *m, int dir, const char *link, struct witness_file f)
+static void add_name(struct witness_request *m, struct holding *h, struct witness_file f)
 {
-	char path[PATH_MAX] = "";
-
-	f.path = path;
-	if (readlinkat(dir, link, path, sizeof(path) - 1) > 0 && path[0] == '/' &&
-	    strncmp(path, "/dev/", 5) != 0 && strncmp(path, "/proc/", 6) != 0)
+	f.path = holding_name(h);
+	if (f.path && *f.path == '/' && !holding_is(h, "/dev/") && !holding_is(h, "/proc/"))
 		witness_add_file(m, &f);
 }
 
-static int add_descriptor(const struct job_copy *c, struct witness_request *m, pid_t pid,
-			  const struct proc_fds *fds)
+static int add_descriptor(const struct job_copy *c, struct witness_request *m, struct holding *h)
 {
-	_cleanup_free_ char *info = NULL;
 	struct witness_file f = {.use = WITNESS_APPENDS};
+	const char *info;
 	struct statx st;
 	uint64_t flags;
 	int copy;
 
-	if (statx(fds->dir, fds->name, AT_SYMLINK_NOFOLLOW, STATX_MODE, &st) < 0 ||
-	    !(st.stx_mode & S_IWUSR) ||
-	    statx(fds->dir, fds->name, AT_STATX_DONT_SYNC, 0, &st) < 0 || !S_ISREG(st.stx_mode) ||
-	    file_read_at(AT_FDCWD, proc_path(pid, "fdinfo/%d", fds->number).s, 1 << 20, &info,
-			 NULL) < 0)
+	if (!(holding_access(h) & W_OK) || !holding_stat(h, &st) || !S_ISREG(st.stx_mode) ||
+	    !(info = holding_info(h)))
 		return 0;
 	f.offset = number_after(info, "pos:", 10);
 	flags = number_after(info, "flags:", 8);
 	if (!(flags & O_APPEND))
 		f.use = flags & O_RDWR ? WITNESS_UPDATES : WITNESS_WRITES;
-	add_link(m, fds->dir, fds->name, f);
+	add_name(m, h, f);
 	if (m->kind != WITNESS_MARK || job_copy_is_at_home(c))
 		return 0;
 	/* In /mfs, a close waits until home has the writes that were answered early. */
-	copy = tasks_copy_fd(pid, fds->number);
+	copy = tasks_copy_fd(h->pid, h->number);
 	return copy < 0 || close(copy) < 0 ? -EIO : 0;
 }
 
 static int add_files(const struct job_copy *c, struct witness_request *m)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(c->cgroup, &pids);
-	int r = count < 0 ? count : 0;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(c->cgroup);
+	int r = 0;
 
-	for (int i = 0; r == 0 && i < count; i++) {
-		_cleanup_(proc_fds_done) struct proc_fds fds = {0};
-
-		add_link(m, AT_FDCWD, proc_path(pids[i], "cwd").s,
-			 (struct witness_file){.use = WITNESS_WORKS_IN});
-		(void)proc_fds_open(&fds, pids[i]);
-		while (r == 0 && proc_fds_next(&fds))
-			r = add_descriptor(c, m, pids[i], &fds);
+	for (struct holding *h = NULL;
+	     r == 0 && snapshot_next(s, HOLDS_LINK | HOLDS_DESCRIPTOR, &h);) {
+		if (h->kind == HOLDS_DESCRIPTOR)
+			r = add_descriptor(c, m, h);
+		else if (h->number == HELD_CWD)
+			add_name(m, h, (struct witness_file){.use = WITNESS_WORKS_IN});
 	}
-	return r;
+	return r < 0 ? r : snapshot_error(s);
 }
 
 /* Returns -ENOTTY if the request has certainly ended without a reply. */

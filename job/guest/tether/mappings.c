@@ -10,7 +10,7 @@
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/file_reader.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/mfs/job_marks.h"
@@ -22,11 +22,6 @@
 #define NAME_SHOWN (PULL_TEXT_MAX - 48)
 
 typedef bool writer_fn(const struct proc_file *file);
-
-struct search {
-	writer_fn *has_writer;
-	char *text;
-};
 
 /* Puts the file's name into @ret, which must be zeroed. */
 static bool is_harmless(const struct proc_file *file, char ret[NAME_SHOWN])
@@ -134,31 +129,26 @@ void mapping_judge(const struct job_copy *c, const struct held_call *call, struc
 		describe(&file, ret->text);
 }
 
-static int check_mapping(void *arg, const struct proc_mapping *m)
+/* Fills @ret with the file of a mapping that only reads. */
+static bool is_read_mapping(struct holding *h, struct proc_file *ret)
 {
-	const struct search *s = arg;
-	struct proc_file file = {.pid = m->pid};
+	const char *name = h->mapping->shared ? holding_name(h) : NULL;
 
-	if (!m->shared || !shared_files_may_change(m->name))
-		return false;
-	proc_maps_link(m, file.link);
-	if (!proc_file_describe(&file) || file.writable || !needs_home(&file, s->has_writer))
-		return false;
-	describe(&file, s->text);
-	return true;
+	return name && shared_files_may_change(name) && shared_files_describe(h, ret) &&
+	       !ret->writable;
 }
 
 void mappings_search(const struct job_copy *c, char ret[PULL_TEXT_MAX])
 {
 	const struct file_user user = job_spec_user(c->spec);
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(c->cgroup, &pids);
-	struct search s = {c->spec->automatic ? shared_files_has_remote_writer
-					      : shared_files_has_unlocked_writer,
-			   ret};
+	writer_fn *has_writer = c->spec->automatic ? shared_files_has_remote_writer
+						   : shared_files_has_unlocked_writer;
+	_cleanup_snapshot_ struct snapshot *s =
+		file_reader_become(&user) == 0 ? snapshot_take(c->cgroup) : NULL;
+	struct proc_file file;
 
-	if (file_reader_become(&user) == 0)
-		for (int i = 0; i < count && !*ret; i++)
-			(void)proc_maps_each(pids[i], check_mapping, &s);
+	for (struct holding *h = NULL; !*ret && snapshot_next(s, HOLDS_MAPPING, &h);)
+		if (is_read_mapping(h, &file) && needs_home(&file, has_writer))
+			describe(&file, ret);
 	file_user_become_root();
 }

@@ -9,6 +9,7 @@
 #include <sys/vfs.h>
 #include <linux/magic.h>
 
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -33,13 +34,11 @@ bool tail_follows_name(pid_t pid, const char *info)
 
 static bool has_chosen_inotify(pid_t pid)
 {
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
 
-	(void)proc_fds_open(&f, pid);
-	while (proc_fds_next(&f)) {
-		if (proc_fds_is(&f, "anon_inode:inotify"))
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, "anon_inode:inotify"))
 			return true;
-	}
 	return false;
 }
 

@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A snapshot lists a job's processes and what each of them holds: descriptors, mapped files, and
+ * its working directory, root directory and program. Take one for each look at a job, and a new one
+ * after a freeze or restore.
+ *
+ * The job decides how much there is to read. So a snapshot reads each list and each fact from /proc
+ * only when it is first asked for, and then remembers it. In a running job two facts of one
+ * descriptor may therefore belong to different files.
+ *
+ * A snapshot never keeps one of the job's files open. It reads with the caller's rights (see
+ * file_reader.h), and only holding_stat_now() can wait for a file server.
+ */
+#ifndef MOSIX_CKPT_PROCESS_SNAPSHOT_H
+#define MOSIX_CKPT_PROCESS_SNAPSHOT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include "common/cleanup.h"
+#include "common/system/proc.h"
+#include "common/system/proc_maps.h"
+
+#define _cleanup_snapshot_ _cleanup_(snapshot_freep)
+
+struct snapshot;
+struct job_process;
+
+/* A walk yields the kinds in this order, and each kind by ascending number or address. */
+enum holding_kind {
+	HOLDS_LINK = 1,
+	HOLDS_DESCRIPTOR = 2,
+	HOLDS_MAPPING = 4, /* of a file, which the kernel may have made for shared memory */
+};
+
+/* Checkpoints store these numbers. */
+enum held_link { HELD_CWD, HELD_ROOT, HELD_PROGRAM, HELD_LINKS };
+
+/* One thing that a process holds. It lives as long as its snapshot. */
+struct holding {
+	struct job_process *process;
+	const struct proc_mapping *mapping; /* without its name; NULL for the other kinds */
+	pid_t pid;
+	enum holding_kind kind;
+	int number; /* the descriptor, or enum held_link */
+
+	/* private */
+	bool has_access, is_stat_fresh;
+	uint8_t access;
+	char *name;
+	struct statx *stat;
+};
+
+/* ------------------------------------------------------------------ the job */
+
+/* These may return NULL, which all functions take for a snapshot that lacked memory. */
+struct snapshot *snapshot_take(const char *cgroup);
+struct snapshot *snapshot_take_of(const pid_t *pids, size_t count);
+void snapshot_freep(struct snapshot **s);
+
+/*
+ * Returns a negative errno if the walks so far have missed something: the cgroup could not be
+ * listed, or we lacked memory or descriptors. A process that has exited just holds nothing.
+ */
+int snapshot_error(const struct snapshot *s);
+bool snapshot_has_process(const struct snapshot *s, pid_t pid);
+
+/* A walk begins with NULL: `for (struct holding *h = NULL; snapshot_next(s, kinds, &h);)`. */
+bool snapshot_next_process(struct snapshot *s, struct job_process **p);
+bool snapshot_next(struct snapshot *s, unsigned int kinds, struct holding **h);
+
+/*
+ * Takes a snapshot of @cgroup, and calls @fn for each socket until it returns non-zero. Returns
+ * that value or a negative errno. @number is the process's descriptor, and @fd a borrowed copy.
+ */
+int snapshot_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
+			 void *arg);
+
+/* ------------------------------------------------------------------ one process */
+
+pid_t process_pid(const struct job_process *p);
+/* As proc_ns_pid(). */
+int process_inner_pid(struct job_process *p, pid_t *ret);
+/* Returns 0 if the lists of these @kinds are complete, or a negative errno: -ESRCH if it is gone.
+ */
+int process_list(struct job_process *p, unsigned int kinds);
+bool process_next(struct job_process *p, unsigned int kinds, struct holding **h);
+/* Finds a link or descriptor by its number, or a mapping by an address in it. May return NULL. */
+struct holding *process_find(struct job_process *p, enum holding_kind kind, uint64_t key);
+
+/* ------------------------------------------------------------------ one holding */
+
+/* Returns its link in /proc, which leads to the file whatever has become of the name. */
+struct proc_path holding_link(const struct holding *h);
+/*
+ * These return the target of that link, and a descriptor's fdinfo; or NULL with errno set. A text
+ * is valid until the same function is called for another holding of the snapshot.
+ */
+const char *holding_name(struct holding *h);
+const char *holding_info(struct holding *h);
+/* True if the name begins with @prefix, such as "socket:[" or "anon_inode:inotify". */
+bool holding_is(struct holding *h, const char *prefix);
+/* Returns R_OK and W_OK as the file was opened; 0 for O_PATH, or if it has been closed. */
+int holding_access(struct holding *h);
+/* Get the basic attributes and the mount: from the kernel's cache, or as stat() does. */
+bool holding_stat(struct holding *h, struct statx *ret);
+bool holding_stat_now(struct holding *h, struct statx *ret);
+
+#endif
