@@ -37,6 +37,7 @@
 #include "ckpt/process/amx_permission.h"
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
+#include "ckpt/process/job_mount.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"
 #include "common/err.h"
@@ -64,25 +65,6 @@ struct engine_event {
 	const uint8_t *data; /* valid until the next engine call */
 	size_t data_len;
 	struct steps steps; /* the worker's steps since the previous event */
-};
-
-/* Whether a restored job may write to a mount. */
-enum engine_access {
-	ENGINE_ACCESS_AS_DUMPED,
-	ENGINE_ACCESS_READ,
-	ENGINE_ACCESS_WRITE,
-};
-
-/*
- * A mount of the container that is external to criu. A dump identifies it by its mount point, a
- * restore by the path that is bound there.
- */
-struct engine_mount {
-	const char *key;        /* unique name, the same at both ends */
-	const char *mountpoint; /* in the job */
-	const char *source;     /* destination: path in the guest's mount namespace */
-	bool of_home;           /* it holds the home node's own files at both ends */
-	enum engine_access access;
 };
 
 /* A descriptor of the job whose other end is outside it: a stdio pipe or the terminal's slave. */

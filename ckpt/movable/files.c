@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
-#include "ckpt/movable/movable_priv.h"
+#include "ckpt/movable/look.h"
 #include "ckpt/movable/user_rights.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/later_mounts.h"

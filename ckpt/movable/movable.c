@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/movable/movable_priv.h"
+#include "ckpt/movable/look.h"
 #include "ckpt/movable/shared_files.h"
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"

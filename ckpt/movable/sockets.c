@@ -22,7 +22,7 @@
 #include <linux/tcp.h>
 #include <linux/unix_diag.h>
 
-#include "ckpt/movable/movable_priv.h"
+#include "ckpt/movable/look.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/process/tasks.h"

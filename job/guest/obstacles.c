@@ -18,6 +18,7 @@
 #include "ckpt/movable/name_service.h"
 #include "ckpt/movable/polled_files.h"
 #include "ckpt/movable/shared_files.h"
+#include "ckpt/movable/tree_walks.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
@@ -33,7 +34,6 @@
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/save_check.h"
 #include "job/guest/tether/tail.h"
-#include "job/guest/tree_walks.h"
 
 /* Less than home waits for a reply to explain, and for progress of a move. */
 #define RUNNING_SECONDS TEST_NUMBER("guest/inspect-seconds", 18)

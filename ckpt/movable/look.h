@@ -3,8 +3,8 @@
  * The state and helpers that movable.c, files.c, sessions.c and sockets.c share while
  * movable_check() scans a job.
  */
-#ifndef MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
-#define MOSIX_CKPT_MOVABLE_MOVABLE_PRIV_H
+#ifndef MOSIX_CKPT_MOVABLE_LOOK_H
+#define MOSIX_CKPT_MOVABLE_LOOK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Detects walks through directory trees, during which a job must not move; see tree_walks.c. */
-#ifndef MOSIX_JOB_GUEST_TREE_WALKS_H
-#define MOSIX_JOB_GUEST_TREE_WALKS_H
+#ifndef MOSIX_CKPT_MOVABLE_TREE_WALKS_H
+#define MOSIX_CKPT_MOVABLE_TREE_WALKS_H
 
 #include <stdbool.h>
 #include <sys/types.h>

@@ -17,7 +17,7 @@
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
  * directory.
  */
-#include "job/guest/tree_walks.h"
+#include "ckpt/movable/tree_walks.h"
 
 #include <dirent.h>
 #include <errno.h>
