@@ -67,10 +67,8 @@ static int add_place(Kept__List *list, const struct open_files_job *job, struct 
 	return r == -ENOMEM ? r : 0;
 }
 
-int kept_add_held(Kept__List *list, const struct open_files_job *job)
+int kept_add_held(Kept__List *list, const struct open_files_job *job, struct snapshot *s)
 {
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->cgroup);
-
 	list->init = job->init;
 	for (struct job_process *p = NULL; snapshot_next_process(s, &p);) {
 		int r = process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);

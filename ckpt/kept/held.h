@@ -10,6 +10,6 @@
  * Adds them with their uses and inode numbers. Skips the deleted ones, which criu saves. Returns 0
  * or a negative errno.
  */
-int kept_add_held(Kept__List *list, const struct open_files_job *job);
+int kept_add_held(Kept__List *list, const struct open_files_job *job, struct snapshot *s);
 
 #endif

@@ -49,11 +49,11 @@ static bool is_made_up(const char *name)
 	       tasks_is_kernel_file(name);
 }
 
-static bool is_regular(int dir, const char *name)
+static bool is_regular(int fd)
 {
 	struct statx st;
 
-	return statx(dir, name, AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
+	return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
 	       S_ISREG(st.stx_mode);
 }
 
@@ -61,25 +61,26 @@ static bool is_regular(int dir, const char *name)
  * Returns a copy of the descriptor and fills in the name, or returns -ENOENT unless it leads to an
  * ordinary file. A running process may reuse the number at any time, so only the copy counts.
  */
-static int copy_ordinary_file(struct numbered_file *db)
+static int copy_ordinary_file(struct holding *h, struct numbered_file *db)
 {
 	_cleanup_fd_ int fd = -1;
+	struct statx st;
 	ssize_t len;
 
-	if (!is_regular(AT_FDCWD, proc_path(db->pid, "fd/%d", db->fd).s))
+	if (!holding_stat(h, &st) || !S_ISREG(st.stx_mode))
 		return -ENOENT;
-	fd = tasks_copy_fd(db->pid, db->fd);
+	fd = tasks_copy_fd(h->pid, h->number);
 	if (fd < 0)
 		return fd == -EBADF || fd == -ESRCH ? -ENOENT : fd;
 	len = readlink(fd_link(fd).s, db->name, sizeof(db->name) - 1);
 	db->name[len < 0 ? 0 : len] = '\0';
-	if (!is_regular(fd, "") || (len >= 0 && is_made_up(db->name)))
+	if (!is_regular(fd) || (len >= 0 && is_made_up(db->name)))
 		return -ENOENT;
 	return steal_fd(&fd);
 }
 
 /* Returns 1 if @fd is a database, 0 if not, or a negative errno. */
-static int recognise(struct numbered_file *db, int fd)
+static int recognise(struct job_process *p, struct numbered_file *db, int fd)
 {
 	const int flags = fcntl(fd, F_GETFL);
 	const bool writes = (flags & O_ACCMODE) == O_RDWR;
@@ -97,21 +98,21 @@ static int recognise(struct numbered_file *db, int fd)
 		return errno == ESPIPE || errno == EINVAL || errno == EBADF ? 0 : -errno;
 	/* A program such as gzip reads a database like any other file. */
 	if (len == sizeof(first) && memcmp(first, HEADER, sizeof(first)) == 0)
-		return writes || sqlite_code_may_have_opened(db->pid, flags);
+		return writes || sqlite_code_may_have_opened(p, flags);
 	if (!writes)
 		return 0;
 	if (len)
 		return has_lock_within(fd, LOCK_BYTES_START, LOCK_BYTES);
 	db->is_empty = true;
 	/* Nobody can write a database that has lost its name before its first commit. */
-	return !db->name[proc_name_length(db->name)] && sqlite_code_may_have_opened(db->pid, flags);
+	return !db->name[proc_name_length(db->name)] && sqlite_code_may_have_opened(p, flags);
 }
 
-/* Takes pid and fd in @db. Returns 1 if that is a database, 0 if not, or a negative errno. */
-static int describe(struct numbered_file *db)
+/* Returns 1 if @h is a database, 0 if not, or a negative errno. */
+static int describe(struct holding *h, struct numbered_file *db)
 {
-	_cleanup_fd_ int fd = copy_ordinary_file(db);
-	const int r = fd < 0 ? fd : recognise(db, fd);
+	_cleanup_fd_ int fd = copy_ordinary_file(h, db);
+	const int r = fd < 0 ? fd : recognise(h->process, db, fd);
 	struct stat st;
 
 	if (r <= 0)
@@ -121,34 +122,31 @@ static int describe(struct numbered_file *db)
 	db->dev = st.st_dev;
 	db->inode = st.st_ino;
 	db->is_deleted = !st.st_nlink;
-	(void)proc_ns_pid(db->pid, &db->inner_pid);
+	(void)process_inner_pid(h->process, &db->inner_pid);
 	return 1;
 }
 
-static int each_of_process(pid_t pid, numbered_file_fn *fn, void *arg)
+static int each_of_process(struct job_process *p, numbered_file_fn *fn, void *arg)
 {
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	int r = proc_fds_open(&f, pid);
+	int r = process_list(p, HOLDS_DESCRIPTOR);
 
-	while (r == 0 && proc_fds_next(&f)) {
-		struct numbered_file db = {.pid = pid, .fd = f.number};
+	for (struct holding *h = NULL; r == 0 && process_next(p, HOLDS_DESCRIPTOR, &h);) {
+		struct numbered_file db = {.pid = h->pid, .fd = h->number};
 
-		r = describe(&db);
+		r = describe(h, &db);
 		if (r > 0)
 			r = fn(arg, &db);
 	}
 	return r == -ESRCH ? 0 : r;
 }
 
-int databases_each(const char *cgroup, numbered_file_fn *fn, void *arg)
+int databases_each(struct snapshot *s, numbered_file_fn *fn, void *arg)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(cgroup, &pids);
-	int r = count < 0 ? count : 0;
+	int r = 0;
 
-	for (int i = 0; r == 0 && i < count; i++)
-		r = each_of_process(pids[i], fn, arg);
-	return r;
+	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);)
+		r = each_of_process(p, fn, arg);
+	return r ? r : snapshot_error(s);
 }
 
 static int take_first(void *ret, const struct numbered_file *db)
@@ -157,10 +155,10 @@ static int take_first(void *ret, const struct numbered_file *db)
 	return 1;
 }
 
-int databases_check(const char *cgroup, struct err *e)
+int databases_check(struct snapshot *s, struct err *e)
 {
-	struct numbered_file db;
-	const int r = databases_each(cgroup, take_first, &db);
+	struct numbered_file db = {0};
+	const int r = databases_each(s, take_first, &db);
 
 	if (r <= 0)
 		return r < 0 ? err_sys(e, r, "cannot look for the job's databases") : 0;
@@ -174,25 +172,25 @@ int databases_check(const char *cgroup, struct err *e)
 		(int)db.inner_pid, db.name, DATABASE_MISMATCH, RENUMBER_ADVICE);
 }
 
-bool databases_is_any_open(pid_t pid)
-{
-	return each_of_process(pid, take_first, &(struct numbered_file){0}) != 0;
-}
-
 bool databases_is_shared_file(pid_t tid, int fd)
 {
+	_cleanup_snapshot_ struct snapshot *s = NULL;
 	_cleanup_free_ char *status = NULL;
 	_cleanup_fd_ int copy = -1;
-	struct numbered_file db = {.fd = fd};
+	struct numbered_file db = {0};
+	struct job_process *p = NULL;
+	struct holding *h;
 
 	if (proc_read(tid, "status", &status) < 0)
 		return false;
 	db.pid = (pid_t)number_after(status, "\nTgid:", 10);
-	copy = copy_ordinary_file(&db);
+	s = snapshot_take_of(&db.pid, 1);
+	h = snapshot_next_process(s, &p) ? process_find(p, HOLDS_DESCRIPTOR, (uint64_t)fd) : NULL;
+	copy = h ? copy_ordinary_file(h, &db) : -1;
 	if (copy < 0)
 		return false;
-	if (recognise(&db, copy) > 0)
+	if (recognise(p, &db, copy) > 0)
 		return !db.is_empty;
 	return has_lock_within(copy, INDEX_LOCK_BYTES_START, INDEX_LOCK_BYTES) &&
-	       databases_is_any_open(db.pid);
+	       databases_each(s, take_first, &db) != 0;
 }

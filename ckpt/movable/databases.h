@@ -16,17 +16,16 @@
 #include <sys/types.h>
 
 #include "ckpt/movable/numbered_file.h"
+#include "ckpt/process/snapshot.h"
 #include "common/err.h"
 
 /* Home knows by these words that a restore may succeed on another node. */
 #define DATABASE_MISMATCH "SQLite would lose data under other device or inode numbers"
 
-/* Calls @fn for each descriptor of a database in @cgroup. May also return a negative errno. */
-int databases_each(const char *cgroup, numbered_file_fn *fn, void *arg);
+/* Calls @fn for each descriptor of a database in @s. May also return a negative errno. */
+int databases_each(struct snapshot *s, numbered_file_fn *fn, void *arg);
 /* Returns 0; -EBUSY with a sentence that names the first database; or another negative errno. */
-int databases_check(const char *cgroup, struct err *e);
-/* True if the process has a database open, or if one of its files cannot be read. */
-bool databases_is_any_open(pid_t pid);
+int databases_check(struct snapshot *s, struct err *e);
 /*
  * True if descriptor @fd of thread @tid is a database or the index of a write-ahead log. SQLite
  * locks these files, so its mappings of them work on any node.

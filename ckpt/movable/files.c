@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The part of movable_check() that checks a process's descriptors and mappings. It also collects
- * the sockets and pipes for sockets.c.
- */
+/* Judges each file by its name, mount and attributes; see files.h. */
+#include "ckpt/movable/files.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -14,18 +13,13 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
-#include "ckpt/movable/look.h"
 #include "ckpt/movable/user_rights.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/later_mounts.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
-#include "common/system/proc.h"
-#include "common/system/proc_maps.h"
 
-#define LINK_MAX_LEN 400
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 #define READ_MS 200              /* how long a program may take to read its inotify events */
 
@@ -78,36 +72,29 @@ static int stat_file(const char *path, struct statx *ret)
 	return readlink(fd_link(fd).s, &first, 1) == 1 && first != '/' ? -ESRCH : 0;
 }
 
-int scan_path(struct scan *scan, const struct scan_proc *p, const char *path, const char *name,
-	      const char *what)
+/* Returns -ESRCH if the process no longer holds the file. */
+static int check_path(struct look *l, struct holding *h, const char *name)
 {
+	const struct proc_path link = holding_link(h);
 	const char *lacking;
 	struct statx st;
-	const int r = stat_file(path, &st);
+	const int r = stat_file(link.s, &st);
 
 	if (r < 0)
 		return r == -ESRCH ? r : 0;
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
-		scan_add_reason(scan, p, "uses the device %s %s: devices cannot move, close it.",
-				name, what);
-	else if (!is_terminal(&st) && !mount_table_by_id(&scan->mounts, st.stx_mnt_id))
-		scan_add_reason(scan, p, "has %s %s, which is not on a mount of the job: close it.",
-				name, what);
+		look_report(l, RESOURCE_DEVICE, h, NULL);
+	else if (!is_terminal(&st) && !mount_table_by_id(&l->mounts, st.stx_mnt_id))
+		look_report(l, RESOURCE_FOREIGN_MOUNT, h, NULL);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
-		scan_add_reason(
-			scan, p,
-			"has the deleted file %s %s, which takes more than 1 GiB: close it.", name,
-			what);
+		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);
 	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, PROC_DELETED))
-		scan_add_reason(scan, p,
-				"has %s %s: deleted directories cannot move, stop using it.", name,
-				what);
+		look_report(l, RESOURCE_DELETED_DIRECTORY, h, NULL);
 	else if (has_prefix(name, "/proc/") && strstr(name, "/task/"))
-		scan_add_reason(scan, p, "has %s %s: files of threads cannot move, close it.", name,
-				what);
-	else if ((lacking = user_rights_lacking(p->pid, path, name, &st)))
-		scan_add_reason(scan, p, "has %s %s, %s: close it.", name, what, lacking);
+		look_report(l, RESOURCE_THREAD_FILE, h, NULL);
+	else if ((lacking = user_rights_lacking(h->pid, link.s, name, &st)))
+		look_report(l, RESOURCE_FORBIDDEN_FILE, h, lacking);
 	return 0;
 }
 
@@ -131,220 +118,143 @@ static const struct {
 	{"kvm", "a virtual machine"},
 };
 
-/* Returns the text of /proc/PID/fdinfo/@fd, which the caller frees, or NULL. */
-static char *read_fdinfo(const struct scan_proc *p, int fd)
-{
-	char name[32], *text;
-
-	snprintf(name, sizeof(name), "fdinfo/%d", fd);
-	return proc_read(p->pid, name, &text) < 0 ? NULL : text;
-}
-
 /* The flag PIDFD_THREAD has the value of O_EXCL. */
-static void check_pidfd(struct scan *scan, const struct scan_proc *p, int fd)
+static void check_pidfd(struct look *l, struct holding *h)
 {
-	_cleanup_free_ char *info = read_fdinfo(p, fd);
+	const char *info = holding_info(h);
 
 	if (info && number_after(info, "\nflags:", 8) & O_EXCL)
-		scan_add_reason(scan, p,
-				"has a pidfd of a single thread (descriptor %d): this cannot move, "
-				"close it.",
-				fd);
+		look_report(l, RESOURCE_THREAD_PIDFD, h, NULL);
 }
 
 /*
  * criu breaks such a lease again with an open(), which waits for the lease of the frozen job. The
  * line in fdinfo reads "lock:\t1: LEASE  BREAKING  UNLCK 359 00:13:11691 0 EOF".
  */
-static void check_lease(struct scan *scan, const struct scan_proc *p, int fd)
+static void check_lease(struct look *l, struct holding *h)
 {
-	_cleanup_free_ char *info = read_fdinfo(p, fd);
+	const char *info = holding_info(h);
 
 	if (info && strstr(info, " BREAKING "))
-		scan_add_reason(
-			scan, p,
-			"has a lease that it was asked to give up (descriptor %d): try again "
-			"when it has done so.",
-			fd);
+		look_report(l, RESOURCE_BREAKING_LEASE, h, NULL);
 }
 
 /*
  * criu drops unread events, and a move repeats only the most recent ones. So the program must be
  * reading them: its queue is empty, or shrinks soon.
  */
-static void check_inotify(struct scan *scan, const struct scan_proc *p, int fd)
+static void check_inotify(struct look *l, struct holding *h)
 {
-	_cleanup_fd_ int copy = tasks_copy_fd(p->pid, fd);
+	_cleanup_fd_ int copy = tasks_copy_fd(h->pid, h->number);
+	char name[sizeof("anon_inode:inotify")] = "";
 	int before = 0, now;
 
+	/* The process may have reused the number, and other files answer FIONREAD too. */
+	if (copy < 0 || readlink(fd_link(copy).s, name, sizeof(name) - 1) < 0 ||
+	    strcmp(name, "anon_inode:inotify") != 0)
+		return;
 	for (int ms = 0; ms <= READ_MS; ms++, before = now) {
-		if (copy < 0 || ioctl(copy, FIONREAD, &now) < 0 || !now || now < before)
+		if (ioctl(copy, FIONREAD, &now) < 0 || !now || now < before)
 			return;
-		if (scan->result->count)
+		if (l->result->count)
 			break; /* the job stays anyway */
 		(void)poll(NULL, 0, 1);
 	}
-	scan_add_reason(scan, p, "has unread inotify events (descriptor %d): try again.", fd);
+	look_report(l, RESOURCE_STUCK_EVENTS, h, NULL);
 }
 
 /* criu finds a watched file through a mount of its device, but does not see later mounts. */
-static void check_watches(struct scan *scan, const struct scan_proc *p, int fd)
+static void check_watches(struct look *l, struct holding *h)
 {
-	_cleanup_free_ char *info = read_fdinfo(p, fd);
-	const struct mountinfo *m = info ? later_mounts_watched(&scan->mounts, info) : NULL;
+	const char *info = holding_info(h);
+	const struct mountinfo *m = info ? later_mounts_watched(&l->mounts, info) : NULL;
 
 	if (m)
-		scan_add_reason(scan, p,
-				"watches a file in %s (descriptor %d), which was automounted or "
-				"mounted after the job's start: close the descriptor.",
-				m->point, fd);
+		look_report(l, RESOURCE_LATER_WATCH, h, m->point);
 }
 
-static void check_anon_inode(struct scan *scan, const struct scan_proc *p, int fd, const char *name)
+static void check_anon_inode(struct look *l, struct holding *h, const char *name)
 {
 	if (has_prefix(name, "[pidfd]"))
-		check_pidfd(scan, p, fd);
+		check_pidfd(l, h);
 	if (has_prefix(name, "inotify")) {
-		check_watches(scan, p, fd);
-		check_inotify(scan, p, fd);
+		check_watches(l, h);
+		check_inotify(l, h);
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(anon_inode_kinds); i++) {
 		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;
 		if (anon_inode_kinds[i].word)
-			scan_add_reason(scan, p,
-					"uses %s (descriptor %d): this cannot move, close it.",
-					anon_inode_kinds[i].word, fd);
+			look_report(l, RESOURCE_KNOWN_OBJECT, h, anon_inode_kinds[i].word);
 		return;
 	}
-	scan_add_reason(scan, p,
-			"uses a kernel object \"%s\" (descriptor %d) that cannot move: close it.",
-			name, fd);
+	look_report(l, RESOURCE_UNKNOWN_OBJECT, h, name);
 }
 
-static int add_endpoint(struct scan_end_list *e, const struct scan_proc *p, int fd, uint64_t ino,
-			const char *path)
+static void check_descriptor(struct look *l, struct holding *h, const char *name)
 {
-	struct scan_end *x;
-	struct stat st;
-
-	if (ARRAY_RESERVE(e->list, e->size, e->count + 1) < 0)
-		return -ENOMEM;
-	/* The mode of the /proc link shows whether it is open for reading or writing. */
-	if (lstat(path, &st) < 0)
-		return 0;
-	x = &e->list[e->count++];
-	*x = (struct scan_end){.ino = ino, .proc = *p, .fd = fd};
-	x->readable = st.st_mode & S_IRUSR;
-	x->writable = st.st_mode & S_IWUSR;
-	return 0;
-}
-
-static int check_file(struct scan *scan, const struct scan_proc *p, int fd, const char *path,
-		      const char *name)
-{
-	char what[40];
-
-	if (has_prefix(name, "/secretmem")) {
-		scan_add_reason(scan, p, "uses secret memory (descriptor %d): this cannot move.",
-				fd);
-		return 0;
-	}
-	if (is_on_hugetlb(path)) {
-		scan_add_reason(scan, p, "has huge pages (descriptor %d): these cannot move.", fd);
-		return 0;
-	}
-	if (tasks_is_kernel_file(name))
-		return 0;
-	check_lease(scan, p, fd);
-	snprintf(what, sizeof(what), "open (descriptor %d)", fd);
-	return scan_path(scan, p, path, name, what);
-}
-
-static int check_fd(struct scan *scan, const struct scan_proc *p, int fd)
-{
-	const struct proc_path path = proc_path(p->pid, "fd/%d", fd);
-	char name[LINK_MAX_LEN];
-	const ssize_t n = readlink(path.s, name, sizeof(name) - 1);
-
-	if (n < 0)
-		return 0; /* closed meanwhile */
-	name[n] = '\0';
-	if (has_prefix(name, "socket:["))
-		return add_endpoint(&scan->sockets, p, fd, number_after(name, "[", 10), path.s);
-	if (has_prefix(name, "pipe:["))
-		return add_endpoint(&scan->pipes, p, fd, number_after(name, "[", 10), path.s);
 	if (has_prefix(name, "anon_inode:"))
-		check_anon_inode(scan, p, fd, name + strlen("anon_inode:"));
-	else if (*name == '/')
-		return check_file(scan, p, fd, path.s, name);
-	return 0;
-}
-
-int scan_fds(struct scan *scan, const struct scan_proc *p)
-{
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	int r = proc_fds_open(&f, p->pid);
-
-	if (r < 0)
-		return r;
-	/* -ESRCH: the process has just closed that descriptor. */
-	while ((r == 0 || r == -ESRCH) && proc_fds_next(&f))
-		r = check_fd(scan, p, f.number);
-	return r == -ESRCH ? 0 : r;
+		check_anon_inode(l, h, name + strlen("anon_inode:"));
+	if (*name != '/')
+		return;
+	if (has_prefix(name, "/secretmem")) {
+		look_report(l, RESOURCE_SECRET_FILE, h, NULL);
+	} else if (is_on_hugetlb(holding_link(h).s)) {
+		look_report(l, RESOURCE_HUGE_FILE, h, NULL);
+	} else if (!tasks_is_kernel_file(name)) {
+		check_lease(l, h);
+		(void)check_path(l, h, name);
+	}
 }
 
 /* ------------------------------------------------------------------ mappings */
 
-static int check_mapping(struct scan *scan, const struct scan_proc *p, const struct proc_mapping *m,
-			 const char *name)
+static void check_mapping(struct look *l, struct holding *h, const char *name)
 {
-	char path[PROC_MAPS_LINK_MAX];
-
 	if (has_prefix(name, "anon_inode:[io_uring]") ||
-	    has_prefix(name, "anon_inode:[perf_event]")) {
-		scan_add_reason(scan, p, "uses %s: this cannot move.",
-				name + strlen("anon_inode:"));
-		return 0;
-	}
-	if (has_prefix(name, "/secretmem")) {
-		scan_add_reason(scan, p, "uses secret memory: this cannot move.");
-		return 0;
-	}
+	    has_prefix(name, "anon_inode:[perf_event]"))
+		look_report(l, RESOURCE_MAPPED_OBJECT, h, name + strlen("anon_inode:"));
 	if (*name != '/')
-		return 0;
-	proc_maps_link(m, path);
-	if (has_prefix(name, "/anon_hugepage") || is_on_hugetlb(path)) {
-		scan_add_reason(scan, p, "uses huge pages (hugetlb): these cannot move.");
-		return 0;
+		return;
+	if (has_prefix(name, "/secretmem"))
+		look_report(l, RESOURCE_MAPPED_OBJECT, h, "secret memory");
+	else if (has_prefix(name, "/anon_hugepage") || is_on_hugetlb(holding_link(h).s))
+		look_report(l, RESOURCE_HUGE_MAPPING, h, NULL);
+	else if (!tasks_is_kernel_file(name))
+		(void)check_path(l, h, name);
+}
+
+/* A library is mapped in several pieces. Objects of the kernel may share one inode. */
+static void check_mappings(struct look *l, struct job_process *p)
+{
+	const struct proc_mapping *file = NULL;
+
+	for (struct holding *h = NULL; process_next(p, HOLDS_MAPPING, &h);) {
+		const bool repeats =
+			file && file->dev == h->mapping->dev && file->inode == h->mapping->inode;
+		const char *name = repeats ? NULL : holding_name(h);
+
+		if (!name)
+			continue;
+		file = *name == '/' ? h->mapping : NULL;
+		check_mapping(l, h, name);
 	}
-	return tasks_is_kernel_file(name)
-		       ? 0
-		       : scan_path(scan, p, path, name, "mapped into its memory");
 }
 
-struct mapping_scan {
-	struct scan *scan;
-	const struct scan_proc *process;
-	char last[LINK_MAX_LEN]; /* the name of the previous mapping */
-};
-
-static int visit_mapping(void *arg, const struct proc_mapping *m)
+int files_check(struct look *l, struct job_process *p)
 {
-	struct mapping_scan *ms = arg;
-	int r;
-
-	/* Skip repeated names: a library is mapped in several pieces. */
-	if (!*m->name || *m->name == '[' || strcmp(m->name, ms->last) == 0)
+	if (!look_wants_any(l, RESOURCE_DEVICE, RESOURCE_HUGE_MAPPING))
 		return 0;
-	snprintf(ms->last, sizeof(ms->last), "%s", m->name);
-	r = check_mapping(ms->scan, ms->process, m, ms->last);
-	return r == -ESRCH ? 0 : r;
-}
+	for (struct holding *h = NULL; process_next(p, HOLDS_LINK | HOLDS_DESCRIPTOR, &h);) {
+		const char *name = holding_name(h);
 
-int scan_maps(struct scan *scan, const struct scan_proc *p)
-{
-	struct mapping_scan ms = {.scan = scan, .process = p};
-
-	return proc_maps_each(p->pid, visit_mapping, &ms);
+		if (h->kind == HOLDS_LINK && !name)
+			return errno == ENOENT ? -ESRCH : -errno;
+		if (h->kind == HOLDS_LINK && check_path(l, h, name) < 0)
+			return -ESRCH;
+		if (h->kind == HOLDS_DESCRIPTOR && name)
+			check_descriptor(l, h, name);
+	}
+	check_mappings(l, p);
+	return process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);
 }

@@ -12,15 +12,14 @@
 #define MOSIX_CKPT_MOVABLE_FORTRAN_FILES_H
 
 #include "ckpt/movable/numbered_file.h"
-#include "common/err.h"
+#include "ckpt/process/snapshot.h"
 
 #define FORTRAN_MISMATCH \
 	"Fortran's INQUIRE would call the file closed, and a second OPEN would overwrite it"
 
-/* Calls @fn for each such descriptor in @cgroup. */
-int fortran_files_each(const char *cgroup, numbered_file_fn *fn, void *arg);
-/* Returns true if the job has one. Then @e, which may be NULL, says why balancing leaves it. */
-bool fortran_files_find(const char *cgroup, struct err *e);
-bool fortran_files_is_any_open(pid_t pid);
+/* Calls @fn for each such descriptor in @s. */
+int fortran_files_each(struct snapshot *s, numbered_file_fn *fn, void *arg);
+/* Returns the first one, or NULL. */
+struct holding *fortran_files_find(struct snapshot *s);
 
 #endif

@@ -1,44 +1,69 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds out why a job cannot move, without disturbing it. Each reason is one sentence for the user
- * that names the process and the descriptor or mapping. The guest calls this before a move.
+ * Finds out what stands in the way of a job's move, checkpoint or parking, or of a process's split,
+ * without disturbing the job. resources.h says what counts for which purpose. Each reason is a text
+ * for the user.
+ *
+ * A search may wait for a file server. Run it after file_reader_become(), in a process whose time
+ * is limited.
  */
 #ifndef MOSIX_CKPT_MOVABLE_MOVABLE_H
 #define MOSIX_CKPT_MOVABLE_MOVABLE_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <sys/types.h>
+#include "ckpt/movable/resources.h"
+#include "ckpt/process/job_mount.h"
+#include "ckpt/process/snapshot.h"
+#include "ckpt/sockets/listening.h"
+#include "common/err.h"
 
 #define MOVABLE_REASONS_MAX 16
+
+/* What a search must know beyond /proc. A veto of a split needs only the first three fields. */
+struct movable_job {
+	enum purpose purpose;
+	bool may_renumber; /* its user accepts other device and inode numbers */
+	dev_t terminal;    /* the device that may leave in a split, or 0 */
+
+	pid_t init; /* its pid 1, as this node sees it */
+	const char *cgroup;
+	uid_t uid;
+	const struct engine_mount *mounts;
+	size_t mount_count;
+	const ino_t *stdio; /* the pipes whose other end the guest holds */
+	size_t stdio_count;
+	uint64_t parked_bytes_max; /* the most memory for which it may wait while parked */
+	bool is_at_home, is_frozen, has_network;
+	bool is_in_family, is_automatic_child;
+	bool takes_locks; /* the destination knows offers of locks */
+};
 
 struct movable {
 	char *reasons[MOVABLE_REASONS_MAX];
 	size_t count;
-};
+	enum resource first; /* the kind of the first reason */
 
-/* movable.c, with the checks in files.c, sessions.c and sockets.c */
+	/* A search for DISCOURAGES also learns these, even if they are no reason here. */
+	struct listening listening;
+	struct err pipe; /* the name of one at which the job expects others at home, or empty */
+	bool has_fortran_files;
+	bool follows_name; /* it runs tail -F */
+
+	/* A search for DELAYS learns these. */
+	bool is_walking;   /* through a directory tree */
+	bool offers_lock;  /* it holds a write lock, which it may be about to release */
+	bool pledges_lock; /* one of them is a POSIX lock that leaves home */
+	uint64_t faults;   /* how often its processes have waited for a page */
+};
 
 /*
- * Checks every process in @cgroup, which may be running or frozen. @init is the job's pid 1 as this
- * node sees it. @stdio_inodes are the pipes whose other end the guest holds. Returns 0 if the check
- * ran, whether or not it found reasons, or a negative errno.
+ * Looks in @s for the resources that have this @verdict. Returns 0 if the search ran, whether or
+ * not it found reasons, or a negative errno. After 0 the caller calls movable_done().
  */
+int movable_find(struct movable *ret, const struct movable_job *job, struct snapshot *s,
+		 enum resource_verdict verdict);
+/* Finds what REFUSES a move of the job in @cgroup, which no guest holds. Ignores its databases. */
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count);
-/* The same for a process that leaves its family. The caller deals with all that it shares. */
-int movable_check_grafted(struct movable *ret, pid_t init, const char *cgroup);
 void movable_done(struct movable *m);
-
-/* sockets.c */
-
-enum movable_waiting {
-	MOVABLE_NOTHING,
-	MOVABLE_DATAGRAM,   /* on an internet socket; criu would lose it */
-	MOVABLE_CONNECTION, /* on a unix socket; criu saves it but may fail to restore it */
-};
-
-/* Reports whether an unread datagram or an unaccepted connection waits on socket @fd of @pid. */
-enum movable_waiting movable_waiting(pid_t pid, int fd);
 
 #endif

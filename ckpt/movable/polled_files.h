@@ -8,11 +8,9 @@
 #ifndef MOSIX_CKPT_MOVABLE_POLLED_FILES_H
 #define MOSIX_CKPT_MOVABLE_POLLED_FILES_H
 
-#include <stdbool.h>
+#include "ckpt/process/snapshot.h"
 
-#include "common/err.h"
-
-/* Returns true, with a sentence in @e, if the job has one. Call it after file_reader_become(). */
-bool polled_files_find(const char *cgroup, struct err *e);
+/* Returns such a descriptor that the epoll @instance watches, or NULL. */
+struct holding *polled_files_find(struct holding *instance);
 
 #endif

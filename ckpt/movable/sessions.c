@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The part of movable_check() that checks whether criu can rebuild the job's sessions and process
- * groups. A process can only inherit a session or found one. criu forks each process from its
+ * A process can only inherit a session or found one. criu forks each process from its
  * parent, before or after that parent founds its own session, and has a way of its own only for
  * orphans that the job's pid 1 has adopted. So it fails on some orphans that a subreaper has
  * adopted, and on some children of clone(CLONE_PARENT).
  */
+#include "ckpt/movable/sessions.h"
+
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "ckpt/movable/look.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -108,23 +108,19 @@ static bool has_lost_leader(const struct family *f, const struct member *m)
 	return leader && leader->group != m->group;
 }
 
-int scan_sessions(struct scan *scan)
+int sessions_check(struct look *l)
 {
 	_cleanup_(family_done) struct family f = {0};
-	const int r = family_read(&f, scan->init.pid);
-	const struct member *init = f.count ? find(&f, scan->init.pid) : NULL;
+	const int r = family_read(&f, l->job->init);
+	const struct member *init = f.count ? find(&f, l->job->init) : NULL;
 
 	for (size_t i = 0; r == 0 && init && i < f.count; i++) {
 		const struct member *m = &f.list[i];
-		const char *reason = NULL;
-		struct scan_proc p;
 
 		if (!claim_session(&f, m, init))
-			reason = "is in a session that its present parent cannot have passed on";
+			look_report_process(l, RESOURCE_LOST_SESSION, m->pid, NULL);
 		else if (has_lost_leader(&f, m))
-			reason = "is in a process group that its leader has left";
-		if (reason && scan_read_process(m->pid, scan->init.pid_ns_depth, &p) == 0)
-			scan_add_reason(scan, &p, "%s: this cannot move, end it.", reason);
+			look_report_process(l, RESOURCE_LOST_GROUP, m->pid, NULL);
 	}
 	return r;
 }

@@ -130,9 +130,8 @@ static unsigned int classify_file(const struct proc_file *file)
 	return shared_files_may_change(name) ? SHARED_READ_MAPPING : 0;
 }
 
-static int add_candidate(void *arg, const struct proc_file *file)
+static int add_candidate(struct search *s, const struct proc_file *file)
 {
-	struct search *s = arg;
 	struct candidate *c = find_candidate(s, file);
 	unsigned int kind;
 
@@ -157,20 +156,17 @@ static int add_candidate(void *arg, const struct proc_file *file)
 	return -ENOMEM;
 }
 
-static int find_named_pipe(void *arg, const struct proc_file *file)
+static bool next_named_pipe(struct snapshot *job, struct holding **h, struct proc_file *ret)
 {
-	return file->is_pipe && classify_file(file) ? -EBUSY : 0;
-}
-
-bool shared_files_has_named_pipe(const char *cgroup)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(cgroup, &pids);
-
-	for (int i = 0; i < n; i++)
-		if (proc_files_of(pids[i], find_named_pipe, NULL) == -EBUSY)
+	while (snapshot_next(job, HOLDS_DESCRIPTOR, h))
+		if (shared_files_describe(*h, ret) && ret->is_pipe && holding_is(*h, "/"))
 			return true;
 	return false;
+}
+
+bool shared_files_has_named_pipe(struct snapshot *job)
+{
+	return next_named_pipe(job, &(struct holding *){NULL}, &(struct proc_file){0});
 }
 
 struct pipes {
@@ -181,35 +177,31 @@ struct pipes {
 	size_t count;
 };
 
-static int note_pipe_end(void *arg, const struct proc_file *file)
+static void note_pipe_end(struct pipes *all, const struct proc_file *file)
 {
-	struct pipes *all = arg;
 	struct pipe_ends *p = all->list;
 	struct stat st;
 
-	if (!file->is_pipe || !classify_file(file) || is_job_memory(file) ||
-	    stat(file->link, &st) < 0 || !st.st_nlink)
-		return 0;
+	if (is_job_memory(file) || stat(file->link, &st) < 0 || !st.st_nlink)
+		return;
 	while (p < all->list + all->count && (p->file.dev != file->dev || p->file.ino != file->ino))
 		p++;
 	if (p == all->list + PIPES_MAX)
-		return 0;
+		return;
 	if (p == all->list + all->count)
 		all->list[all->count++] = (struct pipe_ends){.file = *file};
 	p->only_reads |= !file->writable;
 	p->only_writes |= !file->readable;
-	return 0;
 }
 
-bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret)
+bool shared_files_expects_at_pipe(struct snapshot *job, struct err *ret)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(cgroup, &pids);
+	struct proc_file file;
 	struct pipes all = {0};
 	char name[NAME_SHOWN];
 
-	for (int i = 0; i < n; i++)
-		(void)proc_files_of(pids[i], note_pipe_end, &all);
+	for (struct holding *h = NULL; next_named_pipe(job, &h, &file);)
+		note_pipe_end(&all, &file);
 	for (const struct pipe_ends *p = all.list; p < all.list + all.count; p++) {
 		if (p->only_reads && p->only_writes)
 			continue;
@@ -348,15 +340,19 @@ static int check_remote_users(const struct search *s, const struct candidate *c)
 	return uses & MFS_USE_WRITE || (uses && c->use.writable) ? report_shared(s, c) : 0;
 }
 
-int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e)
+int shared_files_check(pid_t init, struct snapshot *job, unsigned int kinds, struct err *e)
 {
 	struct search s = {kinds, init, tasks_namespace(init, "pid"), NULL, e};
-	_cleanup_free_ pid_t *pids = NULL;
 	struct candidate *c, *next;
-	int n = tasks_list(cgroup, &pids), r = n < 0 ? n : 0;
+	struct proc_file file;
+	int r = 0;
 
-	for (int i = 0; r == 0 && i < n; i++)
-		r = proc_files_of(pids[i], add_candidate, &s);
+	for (struct holding *h = NULL;
+	     r == 0 && snapshot_next(job, HOLDS_DESCRIPTOR | HOLDS_MAPPING, &h);)
+		if (shared_files_describe(h, &file))
+			r = add_candidate(&s, &file);
+	if (r == 0)
+		r = snapshot_error(job);
 	if (r == 0 && s.candidates)
 		r = proc_files_of_others(check_local_user, &s);
 	HASH_ITER (hh, s.candidates, c, next) {

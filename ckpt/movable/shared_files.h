@@ -29,14 +29,14 @@ enum shared_kind {
  * Looks for files of the given @kinds. Returns 0 if the job has none; -EBUSY, with a message that
  * names the first one; or another negative errno. Call it after file_reader_become().
  */
-int shared_files_check(pid_t init, const char *cgroup, unsigned int kinds, struct err *e);
-/* True if a process in @cgroup has a named pipe open. */
-bool shared_files_has_named_pipe(const char *cgroup);
+int shared_files_check(pid_t init, struct snapshot *job, unsigned int kinds, struct err *e);
+/* True if the job has a named pipe open. */
+bool shared_files_has_named_pipe(struct snapshot *job);
 /*
  * True if the job may expect others at a named pipe, because it does not hold both ends apart.
  * Its name goes to @ret.
  */
-bool shared_files_expects_at_pipe(const char *cgroup, struct err *ret);
+bool shared_files_expects_at_pipe(struct snapshot *job, struct err *ret);
 /* As proc_file_describe(), for a descriptor or a shared mapping. */
 bool shared_files_describe(struct holding *h, struct proc_file *ret);
 /* False for the system's files, which users' programs do not write. Never blocks. */

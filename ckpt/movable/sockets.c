@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * The part of movable_check() that checks sockets and pipes. Refuses those whose other end is
- * outside the job. Unless the job has its own network, also refuses TCP connections to others,
- * sockets bound to an address that other nodes lack, and sockets with waiting datagrams or
- * connections. Also implements movable_waiting().
- */
+/* Asks each socket for its state, and sock_diag for its peer; see sockets.h. */
+#include "ckpt/movable/sockets.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -22,10 +19,9 @@
 #include <linux/tcp.h>
 #include <linux/unix_diag.h>
 
-#include "ckpt/movable/look.h"
+#include "ckpt/movable/ends.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/family_helpers.h"
-#include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/named_sockets.h"
@@ -38,9 +34,25 @@
 #include "common/system/sock_diag.h"
 
 #define QUEUED_CLIENTS_MAX 4096
-#define NET_ADVICE ", or start the job with mosix-run --net."
 #define STATE_CLOSE 7
 #define STATE_LISTEN 10
+
+struct scan {
+	struct look *look;
+	struct ends sockets;
+	size_t unread_bytes; /* of the TCP connections whose input the move carries */
+};
+
+static void note(const struct scan *scan, enum resource kind, const struct end *e,
+		 const char *detail)
+{
+	look_report(scan->look, kind, e->holding, detail);
+}
+
+static bool is_in_job(const struct scan *scan, uint64_t inode)
+{
+	return ends_has_socket(scan->look, &scan->sockets, inode);
+}
 
 /* ------------------------------------------------------------------ IP */
 
@@ -67,37 +79,27 @@ static bool is_on_every_node(const union socket_address *a)
 					 : IN6_IS_ADDR_MULTICAST(&ip);
 }
 
-static void check_bound(struct scan *scan, const struct scan_end *e, int fd, const char *kind)
+static void check_bound(struct scan *scan, const struct end *e, int fd, const char *kind)
 {
 	union socket_address a = {0};
 	socklen_t len = sizeof(a);
+	struct err what;
 	char text[64];
 
 	if (getsockname(fd, &a.sa, &len) < 0 || is_on_every_node(&a))
 		return;
 	address_text(&a, text, sizeof(text));
-	scan_add_reason(
-		scan, &e->proc,
-		"has a %s socket at this node's address %s (descriptor %d): other nodes lack "
-		"that address; close it" NET_ADVICE,
-		kind, text, e->fd);
+	err_set(&what, 0, "%s socket at this node's address %s", kind, text);
+	note(scan, RESOURCE_NODE_ADDRESS, e, what.text);
 }
 
-static void check_ended(struct scan *scan, const struct scan_end *e, int fd)
+static void check_ended(struct scan *scan, const struct end *e, int fd)
 {
 	const size_t unread = socket_unread_bytes(fd);
 
 	scan->unread_bytes += unread;
 	if (unread && scan->unread_bytes > UNREAD_INPUT_MAX)
-		scan_add_reason(scan, &e->proc,
-				"has more than 1 MiB left to read from TCP connections that have "
-				"ended (descriptor %d): try again" NET_ADVICE,
-				e->fd);
-}
-
-static bool is_in_job(const struct scan *scan, uint64_t ino)
-{
-	return endpoint_find(&scan->sockets, ino) || scan_is_held(scan, "socket", ino, 0);
+		note(scan, RESOURCE_ENDED_INPUT, e, NULL);
 }
 
 static bool is_inner_connection(const struct scan *scan, int fd)
@@ -108,7 +110,7 @@ static bool is_inner_connection(const struct scan *scan, int fd)
 }
 
 /* The move can carry only data that has reached the reader's buffer. */
-static void check_inner(struct scan *scan, const struct scan_end *e, int fd)
+static void check_inner(struct scan *scan, const struct end *e, int fd)
 {
 	const size_t unread = socket_unread_bytes(fd);
 	int unsent = 0;
@@ -116,13 +118,10 @@ static void check_inner(struct scan *scan, const struct scan_end *e, int fd)
 	scan->unread_bytes += unread;
 	if ((ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent) ||
 	    (unread && scan->unread_bytes > UNREAD_INPUT_MAX))
-		scan_add_reason(scan, &e->proc,
-				"has too much unread data in a TCP connection within the job "
-				"(descriptor %d): try again" NET_ADVICE,
-				e->fd);
+		note(scan, RESOURCE_INNER_INPUT, e, NULL);
 }
 
-static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
+static void check_tcp(struct scan *scan, const struct end *e, int fd)
 {
 	struct tcp_info info = {0};
 	socklen_t len = sizeof(info);
@@ -132,10 +131,8 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) < 0)
 		return;
 	if (info.tcpi_state == STATE_LISTEN && info.tcpi_unacked) {
-		scan_add_reason(scan, &e->proc,
-				"has %u connections that wait to be accepted (descriptor %d): try "
-				"again" NET_ADVICE,
-				info.tcpi_unacked, e->fd);
+		snprintf(text, sizeof(text), "%u", info.tcpi_unacked);
+		note(scan, RESOURCE_TCP_QUEUE, e, text);
 	} else if (connection_has_ended(fd)) {
 		check_ended(scan, e, fd);
 	} else if (info.tcpi_state == STATE_LISTEN || info.tcpi_state == STATE_CLOSE) {
@@ -146,11 +143,7 @@ static void check_tcp(struct scan *scan, const struct scan_end *e, int fd)
 		len = sizeof(a);
 		if (getpeername(fd, &a.sa, &len) == 0)
 			address_text(&a, text, sizeof(text));
-		scan_add_reason(
-			scan, &e->proc,
-			"has a TCP connection to %s (descriptor %d): close it or wait until it "
-			"ends" NET_ADVICE,
-			text, e->fd);
+		note(scan, RESOURCE_TCP_CONNECTION, e, text);
 	}
 }
 
@@ -159,56 +152,34 @@ static bool has_input(int fd)
 	return fd_poll(fd, POLLIN, 0) & POLLIN;
 }
 
-enum movable_waiting movable_waiting(pid_t pid, int fd)
-{
-	_cleanup_fd_ int copy = tasks_copy_fd(pid, fd);
-	int domain = socket_get_int(copy, SOL_SOCKET, SO_DOMAIN);
-
-	if (copy < 0 || !has_input(copy))
-		return MOVABLE_NOTHING;
-	if (domain == AF_UNIX && socket_get_int(copy, SOL_SOCKET, SO_ACCEPTCONN) == 1)
-		return MOVABLE_CONNECTION;
-	if ((domain == AF_INET || domain == AF_INET6) &&
-	    socket_get_int(copy, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM)
-		return MOVABLE_DATAGRAM;
-	return MOVABLE_NOTHING;
-}
-
 /* Refuses a socket with unread datagrams, because criu does not save them. */
-static void check_udp(struct scan *scan, const struct scan_end *e, int fd)
+static void check_udp(struct scan *scan, const struct end *e, int fd)
 {
 	if (has_input(fd))
-		scan_add_reason(scan, &e->proc,
-				"has unread datagrams on a UDP socket (descriptor %d): try "
-				"again" NET_ADVICE,
-				e->fd);
+		note(scan, RESOURCE_UDP_INPUT, e, NULL);
 	else
 		check_bound(scan, e, fd, "UDP");
 }
 
-static void check_ip(struct scan *scan, const struct scan_end *e, int fd)
+static void check_ip(struct scan *scan, const struct end *e, int fd)
 {
 	int type = socket_get_int(fd, SOL_SOCKET, SO_TYPE),
 	    protocol = socket_get_int(fd, SOL_SOCKET, SO_PROTOCOL);
+	char other[48];
 
+	snprintf(other, sizeof(other), "a socket of protocol %d", protocol);
 	if (type == SOCK_DGRAM && socket_get_int(fd, IPPROTO_UDP, UDP_CORK) > 0)
-		scan_add_reason(scan, &e->proc,
-				"has a UDP socket with the option UDP_CORK (descriptor %d): try "
-				"again when that is off.",
-				e->fd);
-	if (scan->own_network && (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP))
+		note(scan, RESOURCE_UDP_CORK, e, NULL);
+	if (scan->look->has_own_network && (protocol == IPPROTO_TCP || protocol == IPPROTO_UDP))
 		return;
 	if (type == SOCK_STREAM && protocol == IPPROTO_TCP)
 		check_tcp(scan, e, fd);
 	else if (type == SOCK_STREAM && protocol == IPPROTO_MPTCP)
-		scan_add_reason(scan, &e->proc,
-				"has an MPTCP socket (descriptor %d): this cannot move.", e->fd);
+		note(scan, RESOURCE_OTHER_PROTOCOL, e, "an MPTCP socket");
 	else if (type == SOCK_DGRAM && (protocol == IPPROTO_UDP || protocol == IPPROTO_UDPLITE))
 		check_udp(scan, e, fd);
 	else if (type != SOCK_RAW)
-		scan_add_reason(scan, &e->proc,
-				"has a socket of protocol %d (descriptor %d): this cannot move.",
-				protocol, e->fd);
+		note(scan, RESOURCE_OTHER_PROTOCOL, e, other);
 }
 
 /* ------------------------------------------------------------------ unix */
@@ -227,10 +198,11 @@ struct unix_state {
 /* Opens a sock_diag socket in the job's network namespace, which may differ from ours. */
 static int diag_open(const struct scan *scan)
 {
-	_cleanup_fd_ int job = scan->own_network ? proc_open(scan->init.pid, "ns/net") : -1;
+	_cleanup_fd_ int job =
+		scan->look->has_own_network ? proc_open(scan->look->job->init, "ns/net") : -1;
 	_cleanup_(netns_leave) int former = job < 0 ? job : netns_enter(job);
 
-	return scan->own_network && former < 0 ? former : sock_diag_open(0);
+	return scan->look->has_own_network && former < 0 ? former : sock_diag_open(0);
 }
 
 static void add_queued_clients(struct diag *d, const struct sock_diag_report *report)
@@ -287,46 +259,37 @@ static bool is_queued_at_own_listener(const struct diag *d, uint64_t ino)
 	return false;
 }
 
-static void refuse_outside_peer(struct scan *scan, const struct scan_end *e)
-{
-	scan_add_reason(
-		scan, &e->proc,
-		"is connected to a process outside of the job by a unix socket (descriptor %d): "
-		"close it.",
-		e->fd);
-}
-
-static void check_unix(struct scan *scan, struct diag *d, const struct scan_end *e)
+static void check_unix(struct scan *scan, struct diag *d, const struct end *e)
 {
 	struct unix_state st;
 	size_t before = d->client_count;
 
-	if (diag_read(d, (uint32_t)e->ino, &st) < 0) {
+	if (diag_read(d, (uint32_t)e->inode, &st) < 0) {
 		/* An accepted socket belongs to the network namespace of its client. */
-		if (scan->own_network)
-			refuse_outside_peer(scan, e);
+		if (scan->look->has_own_network)
+			note(scan, RESOURCE_UNIX_PEER, e, NULL);
 		return;
 	}
 	for (size_t i = before; i < d->client_count; i++) {
 		if (!is_in_job(scan, d->clients[i]))
-			scan_add_reason(scan, &e->proc,
-					"has a connection from outside of the job that waits to be "
-					"accepted (descriptor %d): try again.",
-					e->fd);
+			note(scan, RESOURCE_UNIX_QUEUE, e, NULL);
 	}
-	if (st.peer && !is_in_job(scan, st.peer) && !is_queued_at_own_listener(d, e->ino))
-		refuse_outside_peer(scan, e);
+	if (st.peer && !is_in_job(scan, st.peer) && !is_queued_at_own_listener(d, e->inode))
+		note(scan, RESOURCE_UNIX_PEER, e, NULL);
 }
 
-static void check_unix_input(struct scan *scan, const struct scan_end *e, int fd)
+static void check_unix_input(struct scan *scan, const struct end *e, int fd)
 {
-	const char *what = unix_datagrams_obstacle(scan->cgroup, fd);
+	const char *what = unix_datagrams_obstacle(scan->look->job->cgroup, fd);
+	struct err reason;
 
 	/* criu refuses all control messages but descriptors. */
 	if (socket_get_int(fd, SOL_SOCKET, SO_PASSCRED) == 1 && socket_unread_bytes(fd))
 		what = UNIX_CREDENTIALS_OBSTACLE;
-	if (what)
-		scan_add_reason(scan, &e->proc, UNIX_DATAGRAM_REASON, what, e->fd);
+	if (!what)
+		return;
+	err_set(&reason, 0, UNIX_DATAGRAM_REASON, what, e->holding->number);
+	note(scan, RESOURCE_UNIX_INPUT, e, reason.text);
 }
 
 /* ------------------------------------------------------------------ all sockets */
@@ -351,20 +314,20 @@ static const char *family_name(int domain)
  * Checks the socket if its being a listener matches @listeners. Listeners must be checked first:
  * their queues show which clients belong to the job.
  */
-static int check_socket(struct scan *scan, struct diag *d, const struct scan_end *e, bool listeners)
+static int check_socket(struct scan *scan, struct diag *d, const struct end *e, bool listeners)
 {
-	_cleanup_fd_ int fd = endpoint_copy_fd(e);
+	_cleanup_fd_ int fd = ends_copy(&scan->sockets, &e);
 	int domain;
 
 	if (fd < 0)
-		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
+		return fd == -ESRCH ? 0 : fd;
 	domain = socket_get_int(fd, SOL_SOCKET, SO_DOMAIN);
 	if ((socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 1) != listeners)
 		return 0;
 	switch (domain) {
 	case AF_UNIX:
 		/* Home closes the connections of deputies before their root is saved. */
-		if (!name_service_is_connection(fd) && !family_helper_is_deputy(e->proc.pid))
+		if (!name_service_is_connection(fd) && !family_helper_is_deputy(e->holding->pid))
 			check_unix(scan, d, e);
 		check_unix_input(scan, e, fd);
 		/*
@@ -372,11 +335,7 @@ static int check_socket(struct scan *scan, struct diag *d, const struct scan_end
 		 * now.
 		 */
 		if (listeners && named_sockets_is_nameless(fd))
-			scan_add_reason(
-				scan, &e->proc,
-				"listens at a unix socket whose name was removed (descriptor %d): "
-				"close it.",
-				e->fd);
+			note(scan, RESOURCE_NAMELESS_LISTENER, e, NULL);
 		break;
 	case AF_INET:
 	case AF_INET6:
@@ -385,92 +344,37 @@ static int check_socket(struct scan *scan, struct diag *d, const struct scan_end
 	case AF_NETLINK:
 		break;
 	default:
-		scan_add_reason(scan, &e->proc,
-				"has %s (descriptor %d): this cannot move, close it.",
-				family_name(domain), e->fd);
+		note(scan, RESOURCE_OTHER_FAMILY, e, family_name(domain));
 	}
 	return 0;
 }
 
+/* Checks a socket only once, even if several processes have inherited it. */
 static int check_sockets(struct scan *scan, struct diag *d, bool listeners)
 {
+	const struct ends *all = &scan->sockets;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < scan->sockets.count; i++) {
-		const struct scan_end *e = &scan->sockets.list[i];
-
-		/* Check a socket only once, even if several processes have inherited it. */
-		if (i && e[-1].ino == e->ino)
-			continue;
+	for (const struct end *e = all->list; r == 0 && e < all->list + all->count;
+	     e = ends_next(all, e))
 		r = check_socket(scan, d, e, listeners);
-	}
 	return r;
 }
 
-int scan_sockets(struct scan *scan)
+int sockets_check(struct look *l)
 {
-	struct diag d = {0};
-	int r;
+	struct scan scan = {.look = l};
+	struct diag d = {.fd = -1};
+	int r = ends_list(&scan.sockets, l->snapshot, "socket:[");
 
-	if (!scan->sockets.count)
-		return 0;
-	d.fd = diag_open(scan);
-	if (d.fd < 0)
-		return d.fd;
-	r = check_sockets(scan, &d, true);
-	if (r == 0)
-		r = check_sockets(scan, &d, false);
+	if (r == 0 && scan.sockets.count) {
+		d.fd = diag_open(&scan);
+		r = d.fd < 0 ? d.fd : check_sockets(&scan, &d, true);
+		if (r == 0)
+			r = check_sockets(&scan, &d, false);
+	}
 	fd_close(d.fd);
 	free(d.clients);
-	return r;
-}
-
-/* ------------------------------------------------------------------ pipes */
-
-/* How long an exiting process may take to close its pipes after they have vanished from /proc. */
-#define EXIT_MS 20
-
-/* True if the pipe's other end is closed, or is closed within @wait_ms. */
-static bool is_other_end_closed(int fd, int wait_ms)
-{
-	return fd_poll(fd, 0, wait_ms) & (POLLERR | POLLHUP);
-}
-
-/*
- * Checks a pipe of which the scan found only one end in the job. The other end may be closed, or
- * held by a process that has just started or is exiting. Does not wait for such an exit if the job
- * has another reason to stay.
- */
-static int check_pipe(struct scan *scan, const struct scan_end *e)
-{
-	_cleanup_fd_ int fd = endpoint_copy_fd(e);
-
-	if (fd < 0)
-		return fd == -ESRCH || fd == -EBADF ? 0 : fd;
-	if (!is_other_end_closed(fd, 0) &&
-	    !scan_is_held(scan, "pipe", e->ino, e->readable ? S_IWUSR : S_IRUSR) &&
-	    !is_other_end_closed(fd, scan->result->count ? 0 : EXIT_MS))
-		scan_add_reason(
-			scan, &e->proc,
-			"has a pipe to a process outside of the job (descriptor %d): close it.",
-			e->fd);
-	return 0;
-}
-
-int scan_pipes(struct scan *scan)
-{
-	const struct scan_end_list *p = &scan->pipes;
-	int r = 0;
-
-	for (size_t i = 0, k; r == 0 && i < p->count; i = k) {
-		bool rd = false, wr = false;
-
-		for (k = i; k < p->count && p->list[k].ino == p->list[i].ino; k++) {
-			rd |= p->list[k].readable;
-			wr |= p->list[k].writable;
-		}
-		if (rd != wr && !scan_is_stdio(scan, p->list[i].ino))
-			r = check_pipe(scan, &p->list[i]);
-	}
+	ends_done(&scan.sockets);
 	return r;
 }

@@ -48,17 +48,16 @@ static int search_file(int fd)
 	return has_name && has_prefix ? CODE_OLD : CODE_NONE;
 }
 
-static int check_mapping(void *flags, const struct proc_mapping *m)
+bool sqlite_code_may_have_opened(struct job_process *p, int flags)
 {
 	static struct code_search search;
-	const int code = code_search_mapping(&search, m, search_file);
+	const int r = process_list(p, HOLDS_MAPPING);
 
-	return code == CODE_OLD || (code != CODE_NONE && *(const int *)flags & O_NOFOLLOW);
-}
+	for (struct holding *h = NULL; process_next(p, HOLDS_MAPPING, &h);) {
+		const int code = code_search_mapping(&search, h->mapping, search_file);
 
-bool sqlite_code_may_have_opened(pid_t pid, int flags)
-{
-	const int r = proc_maps_each(pid, check_mapping, &flags);
-
+		if (code == CODE_OLD || (code != CODE_NONE && flags & O_NOFOLLOW))
+			return true;
+	}
 	return r != 0 && r != -ESRCH;
 }

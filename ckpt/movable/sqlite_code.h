@@ -3,13 +3,12 @@
 #ifndef MOSIX_CKPT_MOVABLE_SQLITE_CODE_H
 #define MOSIX_CKPT_MOVABLE_SQLITE_CODE_H
 
-#include <stdbool.h>
-#include <sys/types.h>
+#include "ckpt/process/snapshot.h"
 
 /*
  * False if the process contains no SQLite that would open a database with these @flags. Call it
  * after file_reader_become().
  */
-bool sqlite_code_may_have_opened(pid_t pid, int flags);
+bool sqlite_code_may_have_opened(struct job_process *p, int flags);
 
 #endif

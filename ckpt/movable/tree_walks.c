@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects whether a job is walking a directory tree, for obstacles.c. Programs that walk (find, rm
+ * Detects whether a job is walking a directory tree, for a move. Programs that walk (find, rm
  * -r, du, fts(3), Python's rmtree) compare a directory's device number with the one that they saw
  * before, and give up if it has changed. Device numbers differ by node, so a job must not move
  * during a walk.
@@ -32,6 +32,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
@@ -48,22 +49,19 @@
  * Counts only directories in trees from the home node. Per-node trees and the job's own are not
  * expected to stay the same.
  */
-bool walk_is_open(int fds, const char *name, const char *info, char *path)
+bool walk_is_open(struct holding *h, const char *info, struct err *ret)
 {
 	const uint64_t flags = number_after(info, "flags:", 8);
-	struct stat st;
-	ssize_t n;
+	const char *path;
 
-	if (fstatat(fds, name, &st, 0) < 0 || !S_ISDIR(st.st_mode) || (flags & O_PATH))
+	if (flags & O_PATH || (!(flags & O_NONBLOCK) && number_after(info, "pos:", 10) == 0))
 		return false;
-	if (!(flags & O_NONBLOCK) && number_after(info, "pos:", 10) == 0)
+	path = holding_name(h);
+	if (!path && errno == ENAMETOOLONG)
+		path = "at the end of a very long path";
+	if (!path)
 		return false;
-	n = readlinkat(fds, name, path, PATH_MAX - 1);
-	if (n < 0 && errno == ENAMETOOLONG)
-		n = snprintf(path, PATH_MAX, "at the end of a very long path");
-	if (n <= 0)
-		return false;
-	path[n] = '\0';
+	err_set(ret, 0, "%.200s", path);
 	return !path_is_of_node(path) || path_is_within(path, "/run/lock") ||
 	       path_is_within(path, "/run/user");
 }
@@ -82,12 +80,11 @@ static bool is_recursive_option(const char *word)
 
 bool walk_is_recursive_copy(pid_t pid)
 {
-	_cleanup_free_ char *name = NULL, *words = NULL;
+	_cleanup_free_ char *words = NULL;
 	size_t len;
 
-	if (proc_read(pid, "comm", &name) < 0 || strcmp(name, "cp\n") != 0 ||
-	    file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s, WALKER_COMMAND_MAX, &words, &len) <
-		    0)
+	if (!tasks_has_name(pid, "cp") || file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s,
+						       WALKER_COMMAND_MAX, &words, &len) < 0)
 		return false;
 	for (const char *word = words; word < words + len; word += strlen(word) + 1)
 		if (is_recursive_option(word))

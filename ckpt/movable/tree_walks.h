@@ -6,11 +6,11 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/*
- * Returns true if descriptor @name in @fds (/proc/PID/fd) is a directory that is being read, and
- * stores its path in @path (PATH_MAX bytes). @info is the descriptor's fdinfo.
- */
-bool walk_is_open(int fds, const char *name, const char *info, char *path);
+#include "ckpt/process/snapshot.h"
+#include "common/err.h"
+
+/* True if the directory @h, whose fdinfo is @info, is being read. @ret then gets its name. */
+bool walk_is_open(struct holding *h, const char *info, struct err *ret);
 
 /* Returns true if the process is cp(1) with an option that makes it copy directories. */
 bool walk_is_recursive_copy(pid_t pid);

@@ -14,7 +14,7 @@
 #include <linux/sock_diag.h>
 #include <linux/unix_diag.h>
 
-#include "ckpt/process/tasks.h"
+#include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -42,25 +42,6 @@ static int compare_inodes(const void *a, const void *b)
 	const struct held_socket *x = a, *y = b;
 
 	return (x->inode > y->inode) - (x->inode < y->inode);
-}
-
-static void add_sockets_of(struct search *s, pid_t pid)
-{
-	static const char prefix[] = "socket:[";
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-
-	(void)proc_fds_open(&f, pid);
-	while (proc_fds_next(&f)) {
-		struct held_socket held = {.pid = pid};
-		char link[32] = "";
-
-		if (readlinkat(f.dir, f.name, link, sizeof(link) - 1) < 0 ||
-		    strncmp(link, prefix, strlen(prefix)) != 0)
-			continue;
-		held.inode = number_after(link, prefix, 10);
-		if (ARRAY_APPEND(s->list, s->capacity, s->count, held) < 0)
-			return;
-	}
 }
 
 /* Returns the job's own number for a process that holds the socket, or 0 if the job has none. */
@@ -200,24 +181,25 @@ static void search_lists(struct search *s)
 		search_unix(s, diag);
 }
 
-static void list_sockets_of_job(struct search *s, const char *cgroup)
+static void list_sockets_of_job(struct search *s, struct snapshot *job)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int n = tasks_list(cgroup, &pids);
-
-	for (int i = 0; i < n; i++)
-		add_sockets_of(s, pids[i]);
+	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, "socket:[") &&
+		    ARRAY_APPEND(s->list, s->capacity, s->count,
+				 (struct held_socket){number_after(holding_name(h), "[", 10),
+						      h->pid}) < 0)
+			break;
 	if (s->count)
 		qsort(s->list, s->count, sizeof(*s->list), compare_inodes);
 }
 
-bool listening_find(const char *cgroup, struct listening *ret)
+bool listening_find(struct snapshot *job, struct listening *ret)
 {
 	struct search s = {.result = ret};
 
 	ret->text[0] = '\0';
 	ret->on_tcp = false;
-	list_sockets_of_job(&s, cgroup);
+	list_sockets_of_job(&s, job);
 	if (s.count)
 		search_lists(&s);
 	free(s.list);
@@ -242,6 +224,7 @@ static bool has_address(const struct service *what)
 enum service_owner listening_owner(const struct service *what, const char *cgroup)
 {
 	struct search s = {.wanted = what};
+	_cleanup_snapshot_ struct snapshot *job = NULL;
 	_cleanup_fd_ int diag = -1;
 	bool is_own;
 
@@ -256,8 +239,8 @@ enum service_owner listening_owner(const struct service *what, const char *cgrou
 	}
 	if (!s.found_inode)
 		return SERVICE_ABSENT;
-	if (cgroup)
-		list_sockets_of_job(&s, cgroup);
+	job = cgroup ? snapshot_take(cgroup) : NULL;
+	list_sockets_of_job(&s, job);
 	is_own = s.count && find_holder(&s, s.found_inode);
 	free(s.list);
 	return is_own ? SERVICE_OF_JOB : SERVICE_OF_NODE;

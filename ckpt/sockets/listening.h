@@ -13,16 +13,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct snapshot;
+
 struct listening {
 	char text[224]; /* "Process 12 listens at TCP port 80"; empty if no process listens */
 	bool on_tcp;    /* the job has a TCP listener, and @text names one */
 };
 
 /*
- * Looks at the job in @cgroup, which shares the caller's network namespace, and describes one such
+ * Looks at the @job, which shares the caller's network namespace, and describes one such
  * socket in *@ret. Returns false if it finds none.
  */
-bool listening_find(const char *cgroup, struct listening *ret);
+bool listening_find(struct snapshot *job, struct listening *ret);
 
 /* Something that a program looks for on "this machine". The numbers of the kinds are on the wire.
  */

@@ -8,18 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "common/fd.h"
 #include "common/number.h"
-
-#define FDINFO_MAX (16u << 20)
-
-char *descriptor_info(const struct proc_fds *f)
-{
-	char path[32], *info;
-
-	snprintf(path, sizeof(path), "../fdinfo/%d", f->number);
-	return file_read_at(f->dir, path, FDINFO_MAX, &info, NULL) < 0 ? NULL : info;
-}
 
 struct descriptor_name descriptor_name(pid_t pid, int fd)
 {

@@ -13,8 +13,6 @@ struct descriptor_name {
 	char s[200];
 };
 
-/* Returns the fdinfo of the current descriptor, which the caller frees, or NULL. */
-char *descriptor_info(const struct proc_fds *f);
 /* Returns the name of the open file for a message. */
 struct descriptor_name descriptor_name(pid_t pid, int fd);
 /* Gets the next POSIX lock in the fdinfo *@info, and advances that. Returns false at the end. */

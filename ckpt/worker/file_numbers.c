@@ -14,7 +14,6 @@
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/fortran_files.h"
 #include "ckpt/process/file_reader.h"
-#include "ckpt/process/tasks.h"
 #include "ckpt/worker/destination.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
@@ -88,14 +87,15 @@ static int note_fortran_file(void *arg, const struct numbered_file *file)
 static int note_all(struct source *s)
 {
 	const Worker__Dump *c = s->cmd;
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(c->cgroup);
 	int r;
 
 	if (c->renumber_files || (c->checkpoint && !c->parks))
-		r = databases_each(c->cgroup, note_database, s);
+		r = databases_each(job, note_database, s);
 	else
-		r = databases_check(c->cgroup, &s->err);
+		r = databases_check(job, &s->err);
 	if (r == 0 && !c->lacks_fortran)
-		r = fortran_files_each(c->cgroup, note_fortran_file, s);
+		r = fortran_files_each(job, note_fortran_file, s);
 	if (r == 0 && c->warns_of_numbers && s->numbers->n_databases)
 		r = warn(s->w, s->numbers->databases[0]->name, true);
 	if (r >= 0 && c->warns_of_numbers && s->numbers->n_fortran_files)
@@ -177,20 +177,19 @@ static int compare_note(struct destination *d, pid_t pid, const Worker__Numbered
 	return r < 0 ? r : refuse_noted(d, note, st.st_ino);
 }
 
-static int compare_notes(struct destination *d, Worker__NumberedFile **notes, size_t note_count,
-			 bool is_database)
+static int compare_notes(struct destination *d, struct snapshot *job, Worker__NumberedFile **notes,
+			 size_t note_count, bool is_database)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = note_count ? tasks_list(d->w->cgroup, &pids) : 0;
-	int r = count < 0 ? count : 0;
+	int r = note_count ? snapshot_error(job) : 0;
 
-	for (int i = 0; r == 0 && i < count; i++) {
+	for (struct job_process *p = NULL;
+	     r == 0 && note_count && snapshot_next_process(job, &p);) {
 		pid_t inner;
 
-		r = proc_ns_pid(pids[i], &inner);
+		r = process_inner_pid(p, &inner);
 		for (size_t k = 0; r == 0 && k < note_count; k++)
 			if (notes[k]->pid == inner)
-				r = compare_note(d, pids[i], notes[k], is_database);
+				r = compare_note(d, process_pid(p), notes[k], is_database);
 	}
 	return r;
 }
@@ -252,15 +251,17 @@ static int compare_found_fortran_file(void *arg, const struct numbered_file *fil
 
 static int compare_all(struct destination *d)
 {
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(d->w->cgroup);
 	const Worker__FileNumbers *n = d->extra->numbers;
 	int r;
 
 	if (n) {
-		r = compare_notes(d, n->databases, n->n_databases, true);
-		return r < 0 ? r : compare_notes(d, n->fortran_files, n->n_fortran_files, false);
+		r = compare_notes(d, job, n->databases, n->n_databases, true);
+		return r < 0 ? r
+			     : compare_notes(d, job, n->fortran_files, n->n_fortran_files, false);
 	}
-	r = databases_each(d->w->cgroup, compare_found_database, d);
-	return r < 0 ? r : fortran_files_each(d->w->cgroup, compare_found_fortran_file, d);
+	r = databases_each(job, compare_found_database, d);
+	return r < 0 ? r : fortran_files_each(job, compare_found_fortran_file, d);
 }
 
 int destination_compare_numbers(struct destination *d)

@@ -31,14 +31,14 @@ static bool may_use_ipc_of_home(const struct source *s)
 }
 
 /* A restore repeats these warnings. */
-static void warn_of_shared(const struct source *s, Kept__List *list)
+static void warn_of_shared(const struct source *s, struct snapshot *held, Kept__List *list)
 {
 	struct err pipe;
 
 	if (may_use_ipc_of_home(s))
 		kept_list_warn(list, "the checkpoint does not hold " IPC_OF_HOME
 				     "; with --home, --own-ipc gives a job its own");
-	if (shared_files_expects_at_pipe(s->cmd->cgroup, &pipe))
+	if (shared_files_expects_at_pipe(held, &pipe))
 		kept_list_warn(list,
 			       "a restored job does not get again what others have sent to its "
 			       "named pipe %.300s since the checkpoint",
@@ -52,6 +52,7 @@ int source_send_files(struct source *s)
 					   .mounts = s->cmd->mounts,
 					   .mount_count = s->cmd->n_mounts};
 	_cleanup_(msg_freep) Kept__List *list = kept_list_new();
+	_cleanup_snapshot_ struct snapshot *held = snapshot_take(s->cmd->cgroup);
 	_cleanup_free_ uint8_t *data = NULL;
 	_cleanup_fd_ int root = leftover_open_root(s->cmd->init);
 	const struct saved_job saved = {s->cmd, &s->user, root, list};
@@ -59,7 +60,7 @@ int source_send_files(struct source *s)
 	int r;
 
 	FAIL_POINT("ckpt/list-files");
-	r = list ? kept_add_held(list, &job) : -ENOMEM;
+	r = list ? kept_add_held(list, &job, held) : -ENOMEM;
 	if (root < 0)
 		r = root;
 	if (r == 0)
@@ -67,7 +68,7 @@ int source_send_files(struct source *s)
 	if (r == 0 && s->cmd->parks && may_use_ipc_of_home(s))
 		return err_set(&s->err, -ENOTSUP, "The job may be using " IPC_OF_HOME ".");
 	if (r == 0 && !s->cmd->parks)
-		warn_of_shared(s, list);
+		warn_of_shared(s, held, list);
 	if (r == 0 && special_files_add(&saved, s->images_fd, &s->err) < 0)
 		return -ENOTSUP;
 	if (r == 0 && s->cmd->parks && renamed_check_list(s->images_fd, list, &job, &s->err) < 0)

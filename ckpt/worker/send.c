@@ -262,10 +262,11 @@ static int check_shared_files(struct source *s)
 {
 	/* The semaphores of a grafted process stay behind, and the guest has checked the rest. */
 	const unsigned int kinds = getenv(GRAFT_ENV) ? 0 : SHARED_DELETED | SHARED_PIPE;
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(s->cmd->cgroup);
 	int r = file_reader_become(&s->user);
 
 	if (r == 0)
-		r = shared_files_check(s->cmd->init, s->cmd->cgroup, kinds, &s->err);
+		r = shared_files_check(s->cmd->init, job, kinds, &s->err);
 	else
 		err_sys(&s->err, r, "Cannot check the job's files as its user");
 	(void)file_user_become_root();

@@ -60,7 +60,6 @@ static void on_found(void *arg, void *answer)
 	struct explain *x = arg;
 	struct obstacles *o = obstacles_from(answer);
 	char *reasons[MOVABLE_REASONS_MAX + 2];
-	struct err note;
 	size_t count;
 	bool movable;
 
@@ -74,18 +73,8 @@ static void on_found(void *arg, void *answer)
 	if (!count && o->moment.kind != MOMENT_GOOD && o->moment.kind != MOMENT_VFORK)
 		reasons[count++] = o->moment.why.text;
 	movable = !count;
-	if (movable && o->listening.text[0]) {
-		err_set(&note, 0, "%s, so balancing leaves the job where its clients find it.",
-			o->listening.text);
-		reasons[count++] = note.text;
-	} else if (movable && o->fortran.text[0] && !x->copy->spec->renumber_files) {
-		reasons[count++] = o->fortran.text;
-	} else if (movable && o->pipe.text[0]) {
-		err_set(&note, 0, OBSTACLES_PIPE, o->pipe.text);
-		reasons[count++] = note.text;
-	} else if (movable && o->moment.follows_name && job_copy_is_at_home(x->inspector.copy)) {
-		reasons[count++] = (char *)OBSTACLES_TAIL;
-	}
+	if (movable && o->harm.text[0])
+		reasons[count++] = o->harm.text;
 	if (o->stays_away.text[0])
 		reasons[count++] = o->stays_away.text;
 	for (size_t i = 0; i < x->served; i++)

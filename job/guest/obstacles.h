@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Has an inspector (inspector.h) find out what keeps the job from moving, for a move and for
- * mosixctl explain: lasting obstacles (ckpt/movable/movable.h) and short-lived ones.
+ * mosixctl explain. Both make the same searches (ckpt/movable/movable.h), and get the same answer.
  */
 #ifndef MOSIX_JOB_GUEST_OBSTACLES_H
 #define MOSIX_JOB_GUEST_OBSTACLES_H
@@ -9,7 +9,6 @@
 #include <stdint.h>
 
 #include "ckpt/movable/movable.h"
-#include "ckpt/sockets/listening.h"
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
@@ -17,12 +16,6 @@
 
 /* Tells the user that a search had no answer. */
 #define OBSTACLES_UNKNOWN "its processes cannot be inspected now; try again"
-#define OBSTACLES_TAIL                                                                         \
-	"Its tail -F might print its file again after a move, so balancing leaves the job at " \
-	"home."
-
-#define OBSTACLES_PIPE_AT_HOME "Programs at home can reach its named pipe %s only there"
-#define OBSTACLES_PIPE OBSTACLES_PIPE_AT_HOME ", so balancing leaves the job at home."
 
 enum obstacle_search {
 	SEARCH_TO_EXPLAIN,  /* lasting obstacles, or else the moment */
@@ -35,14 +28,13 @@ enum obstacle_search {
 struct moment {
 	enum {
 		MOMENT_GOOD,
-		MOMENT_DOUBT, /* a thread may be beginning a walk (tree_walks.c) */
+		MOMENT_DOUBT, /* a thread may be beginning a walk (ckpt/movable/tree_walks.c) */
 		MOMENT_FILE,  /* a thread may be about to compare a file's device numbers */
 		MOMENT_WALK,
 		MOMENT_VFORK,
 		MOMENT_BAD, /* for another reason */
 	} kind;
 	bool walks;        /* the job is in a walk, or has certainly begun one */
-	bool follows_name; /* the job runs tail -F (tether/tail.h) */
 	bool offers_lock;  /* the job holds a write lock that can move */
 	bool pledges_lock; /* one of them is a POSIX lock that leaves home */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
@@ -53,8 +45,10 @@ struct obstacles {
 	struct moment moment;
 	struct listening listening; /* of a job without its own network; no obstacle by itself */
 	struct err stays_away;      /* why a running job cannot come home, or empty */
-	struct err fortran;         /* why it should not move without need, or empty */
-	struct err pipe; /* the name of one at which it expects others at home, or empty */
+	struct err harm;            /* why balancing must leave it where it is, or empty */
+	bool has_fortran_files;
+	bool follows_name; /* it runs tail -F (tether/tail.h) */
+	struct err pipe;   /* the name of one at which it expects others at home, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */

@@ -1,27 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Goes through the descriptors and mappings of a process in /proc; see ties.h. */
+/* Describes the descriptors and mappings of a process that no resource vetoes; see ties.h. */
 #include "job/split/ties.h"
 
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <unistd.h>
-#include <linux/major.h>
 
-#include "ckpt/movable/databases.h"
-#include "ckpt/movable/fortran_files.h"
-#include "ckpt/process/tasks.h"
+#include "ckpt/movable/descriptors.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/hash.h"
-#include "common/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "common/system/proc_maps.h"
 
 uint64_t ties_name(struct holding *h)
 {
@@ -30,23 +23,17 @@ uint64_t ties_name(struct holding *h)
 	return name ? hash_more(HASH_START, name, strlen(name)) : 0;
 }
 
-static bool find_kind(const struct statx *st, const char *target, dev_t terminal,
-		      struct tied_fd *fd)
+static void find_kind(struct holding *h, const struct statx *st, dev_t terminal, struct tied_fd *fd)
 {
-	if (strncmp(target, "anon_inode:", strlen("anon_inode:")) == 0)
+	if (holding_is(h, "anon_inode:"))
 		fd->kind = TIED_OBJECT;
-	else if (S_ISFIFO(st->stx_mode) && *target != '/' && (fd->flags & O_ACCMODE) != O_RDWR)
+	else if (S_ISFIFO(st->stx_mode))
 		fd->kind = TIED_PIPE;
 	else if (S_ISCHR(st->stx_mode) &&
 		 makedev(st->stx_rdev_major, st->stx_rdev_minor) == terminal)
 		fd->kind = TIED_TERMINAL;
 	else if (S_ISREG(st->stx_mode))
 		fd->kind = st->stx_nlink ? TIED_FILE : TIED_DELETED;
-	else if (!S_ISDIR(st->stx_mode) &&
-		 !(S_ISCHR(st->stx_mode) && st->stx_rdev_major == MEM_MAJOR))
-		return false;
-	return !path_is_within(target, "/proc") && (*target == '/' || !strstr(target, "pidfd")) &&
-	       !(fd->flags & (O_ASYNC | O_DIRECT));
 }
 
 static void note_watched(struct ties *t, const char *info)
@@ -62,17 +49,15 @@ static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties 
 	if (process_list(p, HOLDS_DESCRIPTOR) < 0)
 		return false;
 	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);) {
-		const char *info = holding_info(h), *name = holding_name(h);
+		const char *info = holding_info(h);
 		struct tied_fd fd = {.number = h->number, .name = ties_name(h)};
 		struct statx st;
 
-		if (!info || !name || t->fd_count == TIES_FDS_MAX || strstr(info, "\nlock:") ||
-		    !holding_stat(h, &st))
+		if (!info || !fd.name || t->fd_count == TIES_FDS_MAX || !holding_stat(h, &st))
 			return false;
 		fd.flags = (int)number_after(info, "\nflags:", 8);
 		fd.is_at_end = number_after(info, "pos:", 10) >= st.stx_size;
-		if (!find_kind(&st, name, terminal, &fd))
-			return false;
+		find_kind(h, &st, terminal, &fd);
 		t->fds[t->fd_count++] = fd;
 	}
 	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);) {
@@ -102,58 +87,52 @@ static void read_library(const struct proc_mapping *m, struct ties *t)
 	}
 }
 
-/* mprotect() can make a mapping writable if its file was opened for writing. */
-static bool is_read_only(const struct proc_mapping *m)
+static bool read_mappings(struct job_process *p, struct ties *t)
 {
-	char link[PROC_MAPS_LINK_MAX];
-	struct stat st;
+	for (struct holding *h = NULL; process_next(p, HOLDS_MAPPING, &h);) {
+		const enum sharing sharing = descriptors_sharing(h);
+		const char *name = h->mapping->writable ? holding_name(h) : NULL;
 
-	proc_maps_link(m, link);
-	return !m->writable && lstat(link, &st) == 0 && !(st.st_mode & S_IWUSR);
+		if (name && strcmp(name, FAR_LIBRARY) == 0)
+			read_library(h->mapping, t);
+		if (sharing == SHARES_READ_FILE && t->mapped_count < TIES_MAPPED_MAX)
+			t->mapped[t->mapped_count++] = ties_name(h);
+		else if (sharing == SHARES_SEMAPHORE && t->semaphore_count < FAR_SEMAPHORES_MAX)
+			t->semaphores[t->semaphore_count++] = h->mapping->start;
+		else if (sharing != SHARES_NOTHING)
+			return false;
+	}
+	return process_list(p, HOLDS_MAPPING) == 0 && (!t->semaphore_count || t->library);
 }
 
-/* Returns true for memory that others may change, or may see changed. */
-static int check_mapping(void *arg, const struct proc_mapping *m)
+/* Fills @t, unless it returns an obstacle. */
+static const char *read_holdings(pid_t pid, const struct movable_job *job, struct ties *t)
 {
-	struct ties *t = arg;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+	_cleanup_(movable_done) struct movable m = {0};
+	struct job_process *p = NULL;
 
-	if (m->writable && strcmp(m->name, FAR_LIBRARY) == 0)
-		read_library(m, t);
-	if (!m->shared)
-		return false;
-	if (is_read_only(m) && t->mapped_count < TIES_MAPPED_MAX) {
-		t->mapped[t->mapped_count++] = hash_more(HASH_START, m->name, strlen(m->name));
-		return m->name[proc_name_length(m->name)] || tasks_is_kernel_file(m->name);
-	}
-	if (strncmp(m->name, FAR_FILE_PREFIX, strlen(FAR_FILE_PREFIX)) != 0 ||
-	    m->end - m->start != FAR_PAGE_BYTES || t->semaphore_count == FAR_SEMAPHORES_MAX)
-		return true;
-	t->semaphores[t->semaphore_count++] = m->start;
-	return false;
+	if (movable_find(&m, job, s, VETOES) < 0 || !snapshot_next_process(s, &p))
+		return RESOURCE_TIED_DESCRIPTOR;
+	if (m.count && m.first != RESOURCE_SHARED_MEMORY)
+		return resource_message(m.first, PURPOSE_SPLIT, VETOES);
+	if (!read_descriptors(p, job->terminal, t))
+		return RESOURCE_TIED_DESCRIPTOR;
+	return m.count || !read_mappings(p, t) ? RESOURCE_TIED_MEMORY : NULL;
 }
 
 bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret)
 {
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
-	struct job_process *p = NULL;
+	const struct movable_job job = {
+		.purpose = PURPOSE_SPLIT, .may_renumber = may_renumber, .terminal = terminal};
 	struct proc_stat st;
 
 	ret->obstacle = NULL;
-	if (!snapshot_next_process(s, &p) || proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
+	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
 		return false;
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
-	if (!tree_list(pid, &ret->tree))
-		ret->obstacle = "has too many descendants";
-	else if (!may_renumber && databases_is_any_open(pid))
-		ret->obstacle = "has an SQLite database open (see " RENUMBER_OPTION ")";
-	else if (!may_renumber && fortran_files_is_any_open(pid))
-		ret->obstacle =
-			"writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")";
-	else if (!read_descriptors(p, terminal, ret))
-		ret->obstacle = "has a socket, device, named pipe or lock, or too many descriptors";
-	else if (proc_maps_each(pid, check_mapping, ret) != 0 ||
-		 (ret->semaphore_count && !ret->library))
-		ret->obstacle = "shares memory";
+	ret->obstacle = tree_list(pid, &ret->tree) ? read_holdings(pid, &job, ret)
+						   : "has too many descendants";
 	return !ret->obstacle;
 }
 

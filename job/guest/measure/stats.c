@@ -72,13 +72,15 @@ static bool is_listening(const struct job_copy *c)
 {
 	static int64_t next_usec;
 	static bool listens;
+	_cleanup_snapshot_ struct snapshot *s = NULL;
 	struct listening found;
 	int64_t cpu_nsec;
 
 	if (c->spec->network || clock_usec() < next_usec)
 		return listens;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
-	listens = listening_find(c->cgroup, &found);
+	s = snapshot_take(c->cgroup);
+	listens = listening_find(s, &found);
 	next_usec = next_search_usec(cpu_nsec);
 	return listens;
 }
@@ -88,6 +90,7 @@ static bool is_inquiring(const struct job_copy *c)
 {
 	static int64_t next_usec;
 	static bool inquires;
+	_cleanup_snapshot_ struct snapshot *s = NULL;
 	const struct file_user user = job_spec_user(c->spec);
 	int64_t cpu_nsec;
 
@@ -96,7 +99,8 @@ static bool is_inquiring(const struct job_copy *c)
 	if (c->spec->renumber_files || clock_usec() < next_usec)
 		return inquires;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
-	inquires = file_reader_become(&user) == 0 && fortran_files_find(c->cgroup, NULL);
+	s = snapshot_take(c->cgroup);
+	inquires = file_reader_become(&user) == 0 && fortran_files_find(s);
 	file_user_become_root();
 	next_usec = next_search_usec(cpu_nsec);
 	return inquires;

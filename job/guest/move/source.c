@@ -170,21 +170,9 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
  */
 static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 {
-	const bool tail_leaves = o->moment.follows_name && job_copy_is_at_home(&g->copy);
-	const bool inquires = o->fortran.text[0] && !g->copy.spec->renumber_files;
-	struct err e;
-
-	if (!source.to.unless_listening ||
-	    (!o->listening.text[0] && !o->pipe.text[0] && !tail_leaves && !inquires))
+	if (!source.to.unless_listening || !o->harm.text[0])
 		return false;
-	if (o->listening.text[0])
-		err_set(&e, 0, "%s, so balancing leaves the job where its clients find it.",
-			o->listening.text);
-	else if (o->pipe.text[0])
-		err_set(&e, 0, OBSTACLES_PIPE, o->pipe.text);
-	else
-		err_set(&e, 0, "%s", inquires ? o->fortran.text : OBSTACLES_TAIL);
-	GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+	GUEST_STEP(g, FAILED, .refused = true, .text = o->harm.text);
 	return true;
 }
 
@@ -193,7 +181,8 @@ static void warn_of_clients(struct guest *g, const struct obstacles *o)
 	struct err e;
 
 	if (o->pipe.text[0]) {
-		err_set(&e, 0, OBSTACLES_PIPE_AT_HOME ", so they will miss the job or wait for it.",
+		err_set(&e, 0,
+			MOVABLE_PIPE_AT_HOME("%s") ", so they will miss the job or wait for it.",
 			o->pipe.text);
 		move_warn_of_harm(g, e.text);
 	}
@@ -649,8 +638,8 @@ static void on_frozen_search(void *arg, void *answer)
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
-	source.lacks_fortran = !o->fortran.text[0];
-	g->copy.follows_name = o->moment.follows_name;
+	source.lacks_fortran = !o->has_fortran_files;
+	g->copy.follows_name = o->follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
 	    (!g->copy.spec->tethered || source.to.stream_version < 4))
 		move_warn_of_harm(g, "tail -F will give its file up at the next rotation; use "

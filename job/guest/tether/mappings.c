@@ -85,9 +85,9 @@ bool mapping_may_write(const struct held_call *call)
  */
 static bool shuns_neighbours(const struct job_copy *c)
 {
-	struct err e;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(c->cgroup);
 
-	return !c->spec->user_placed && !c->spec->lock && databases_check(c->cgroup, &e) == 0;
+	return !c->spec->user_placed && !c->spec->lock && databases_check(s, NULL) == 0;
 }
 
 static enum mfs_gathering gather(const struct job_copy *c, const struct proc_file *file)

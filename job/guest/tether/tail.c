@@ -4,7 +4,6 @@
 
 #include <fcntl.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <linux/magic.h>
@@ -13,24 +12,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/number.h"
 #include "common/system/proc.h"
-
-static bool is_tail(pid_t pid)
-{
-	_cleanup_free_ char *comm = NULL;
-
-	return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, "tail\n") == 0;
-}
-
-bool tail_follows_name(pid_t pid, const char *info)
-{
-	for (const char *p = info; (p = strstr(p, "\ninotify wd:")); p++) {
-		if (number_after(p, " mask:", 16) & IN_CREATE)
-			return is_tail(pid);
-	}
-	return false;
-}
 
 static bool has_chosen_inotify(pid_t pid)
 {
@@ -57,7 +39,7 @@ bool tail_answer_statfs(const struct job_copy *c, const struct held_call *call)
 	_cleanup_fd_ int process = proc_open(call->tid, "."), memory = -1;
 	struct statfs fs;
 
-	if (process < 0 || !is_tail(call->tid) || !has_chosen_inotify(call->tid) ||
+	if (process < 0 || !tasks_has_name(call->tid, "tail") || !has_chosen_inotify(call->tid) ||
 	    statfs(proc_path(call->tid, "fd/%d", (int)call->args[0]).s, &fs) < 0 ||
 	    fs.f_type != FUSE_SUPER_MAGIC)
 		return false;

@@ -4,15 +4,13 @@
  * After each rotation it calls fstatfs(), and gives up a file on FUSE, although mosix-mfs delivers
  * the events. Linux lets no FUSE file system hide its type, so the tether answers that call.
  *
- * These functions run in an inspector, after file_reader_become().
+ * This runs in an inspector, after file_reader_become().
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_TAIL_H
 #define MOSIX_JOB_GUEST_TETHER_TAIL_H
 
 #include "job/guest/tether/judge.h"
 
-/* True if process @pid is such a tail, judged by @info, the fdinfo of one of its descriptors. */
-bool tail_follows_name(pid_t pid, const char *info);
 /* Carries out the fstatfs() of such a tail. Returns false if the kernel is to make the call. */
 bool tail_answer_statfs(const struct job_copy *c, const struct held_call *call);
 

@@ -16,8 +16,10 @@ unit_tests += {
   'ckpt_page_batch': [[], [dep_ckpt_worker]],
   'ckpt_pages': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],
+  'ckpt_resources': [[], [dep_ckpt]],
   'ckpt_shared_memory': [[], [dep_ckpt_worker]],
   'ckpt_shared_watch': [[], [dep_ckpt_worker]],
+  'ckpt_snapshot': [[], [dep_ckpt]],
   'ckpt_transfer': [[], [dep_ckpt_worker]],
   'ckpt_written_pages': [[], [dep_ckpt_worker]],
 }

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Recognises the states of descriptors that stand in the way, such as waiting input, and what ties
+ * a process to its family.
+ */
+#ifndef MOSIX_CKPT_MOVABLE_DESCRIPTORS_H
+#define MOSIX_CKPT_MOVABLE_DESCRIPTORS_H
+
+#include "ckpt/movable/look.h"
+#include "ckpt/state/remote_locks.h"
+
+/* What a mapping of a file means for a split. */
+enum sharing {
+	SHARES_NOTHING,
+	SHARES_READ_FILE, /* it can leave unless a relative writes the file */
+	SHARES_SEMAPHORE, /* it can leave with mosix-far.so (far_semaphore.h) */
+	SHARES_MEMORY,
+};
+
+/* Checks the descriptors of @p with their locks, and its shared mappings. */
+void descriptors_check(struct look *l, struct remote_locks *remote, struct job_process *p);
+enum sharing descriptors_sharing(struct holding *mapping);
+
+#endif

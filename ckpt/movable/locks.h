@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Recognises the locks that cannot go with a job. */
+#ifndef MOSIX_CKPT_MOVABLE_LOCKS_H
+#define MOSIX_CKPT_MOVABLE_LOCKS_H
+
+#include "ckpt/movable/look.h"
+#include "ckpt/state/remote_locks.h"
+
+/* Starts with what mosix-mfs is known not to have. */
+struct remote_locks locks_begin(const struct look *l);
+/* Checks the descriptor @h, whose fdinfo is @info. */
+void locks_check(struct look *l, struct remote_locks *remote, struct holding *h, const char *info);
+
+#endif

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The table of resources; see resources.h. */
+#include "ckpt/movable/resources.h"
+
+#include <stdint.h>
+
+#include "ckpt/movable/fortran_files.h"
+
+#define NET_ADVICE ", or start the job with mosix-run --net."
+#define SOON "; try again in a moment"
+
+/* clang-format off */
+#define FOR(move, checkpoint, parking, split) .verdicts = {move, checkpoint, parking, split}
+#define ALWAYS(verdict) FOR(verdict, verdict, verdict, verdict)
+
+static const struct {
+	uint8_t verdicts[PURPOSES];
+	const char *message;
+	const char *veto; /* takes its place in a veto of parking; or NULL */
+	const char *tie;  /* takes its place in a veto of a split */
+} rows[RESOURCE_KINDS] = {
+	/* the job as a whole */
+	[RESOURCE_LOST_SESSION] = {ALWAYS(REFUSES),
+		"{process} is in a session that its present parent cannot have passed on: this "
+		"cannot move, end it."},
+	[RESOURCE_LOST_GROUP] = {ALWAYS(REFUSES),
+		"{process} is in a process group that its leader has left: this cannot move, "
+		"end it."},
+	[RESOURCE_LISTENER] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES | VETOES, DISCOURAGES),
+		"{detail}, so balancing leaves the job where its clients find it.",
+		.veto = "{detail}, and its clients would not find it"},
+	[RESOURCE_AWAITED_PIPE] = {FOR(DISCOURAGES, 0, 0, 0),
+		MOVABLE_PIPE_AT_HOME("{detail}") ", so balancing leaves the job at home."},
+	[RESOURCE_FORTRAN_FILE] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, DISCOURAGES | VETOES),
+		"Process {pid} writes {file}: on another node " FORTRAN_MISMATCH ", so "
+		"balancing leaves the job where it is; " RENUMBER_ADVICE ".",
+		.tie = "writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")"},
+	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
+	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES, 0, 0, 0),
+		"It has a named pipe open, at which its relatives meet it at home."},
+	[RESOURCE_FAMILY_WORK] = {FOR(FAMILY_DELAYS, 0, 0, 0), MOVABLE_BUSY_FAMILY},
+	/* A checkpoint notes the numbers of a database, but a parked job may resume on any node. */
+	[RESOURCE_DATABASE] = {FOR(REFUSES, 0, REFUSES, REFUSES | VETOES),
+		"{detail}",
+		.tie = "has an SQLite database open (see " RENUMBER_OPTION ")"},
+	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
+
+	/* processes */
+	[RESOURCE_TRACER] = {ALWAYS(REFUSES),
+		"{process} is traced by process {detail}: end the debugger or strace."},
+	[RESOURCE_OUTSIDER] = {ALWAYS(REFUSES),
+		"{process} was put into the job from outside: end it."},
+	[RESOURCE_LONE_THREADS] = {ALWAYS(REFUSES),
+		"{process} still has threads after its main thread exited: this cannot move."},
+	[RESOURCE_NAMESPACE] = {ALWAYS(REFUSES),
+		"{process} has a {detail} namespace of its own: containers inside a job cannot "
+		"move."},
+	[RESOURCE_PERSONALITY] = {ALWAYS(REFUSES),
+		"{process} runs under linux32 or setarch: start it without that command."},
+	[RESOURCE_ORPHAN_TIMER] = {ALWAYS(REFUSES),
+		"{process} has a timer that signals a thread which has ended: this cannot move."},
+	[RESOURCE_PENDING_TRAP] = {ALWAYS(REFUSES),
+		"{process} has a SIGTRAP pending: try again when it has taken the signal."},
+	[RESOURCE_SLOW_VFORK] = {ALWAYS(REFUSES),
+		"{process} shares its parent's memory (vfork): try again when it has executed a "
+		"program."},
+	[RESOURCE_VFORK] = {ALWAYS(DELAYS),
+		"one of its processes waits for a child that has not executed its program yet "
+		"(vfork){in}" SOON},
+	[RESOURCE_WATCHED_START] = {FOR(0, FAMILY_DELAYS, FAMILY_DELAYS, 0),
+		"it keeps starting programs; try again"},
+	[RESOURCE_TREE_COPY] = {ALWAYS(DELAYS),
+		"it runs a recursive cp, and device numbers differ on another node{in}; try "
+		"again when that is done"},
+	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS), "it is about to read a directory{in}" SOON},
+	[RESOURCE_WALK_AT_FILE] = {ALWAYS(DELAYS),
+		"it is about to open a file that it has looked at{in}" SOON},
+	[RESOURCE_WALK_DOUBT] = {ALWAYS(DELAYS), "it is about to read a directory{in}" SOON},
+
+	/* files, however a process holds them */
+	[RESOURCE_DEVICE] = {ALWAYS(REFUSES),
+		"{process} uses the device {file} {use}: devices cannot move, close it."},
+	[RESOURCE_FOREIGN_MOUNT] = {ALWAYS(REFUSES),
+		"{process} has {file} {use}, which is not on a mount of the job: close it."},
+	[RESOURCE_LARGE_DELETED] = {ALWAYS(REFUSES),
+		"{process} has the deleted file {file} {use}, which takes more than 1 GiB: "
+		"close it."},
+	[RESOURCE_DELETED_DIRECTORY] = {ALWAYS(REFUSES),
+		"{process} has {file} {use}: deleted directories cannot move, stop using it."},
+	[RESOURCE_THREAD_FILE] = {ALWAYS(REFUSES),
+		"{process} has {file} {use}: files of threads cannot move, close it."},
+	[RESOURCE_FORBIDDEN_FILE] = {ALWAYS(REFUSES),
+		"{process} has {file} {use}, {detail}: close it."},
+	[RESOURCE_THREAD_PIDFD] = {ALWAYS(REFUSES),
+		"{process} has a pidfd of a single thread (descriptor {fd}): this cannot move, "
+		"close it."},
+	[RESOURCE_LATER_WATCH] = {ALWAYS(REFUSES),
+		"{process} watches a file in {detail} (descriptor {fd}), which was automounted "
+		"or mounted after the job's start: close the descriptor."},
+	[RESOURCE_STUCK_EVENTS] = {ALWAYS(REFUSES),
+		"{process} has unread inotify events (descriptor {fd}): try again."},
+	[RESOURCE_KNOWN_OBJECT] = {ALWAYS(REFUSES),
+		"{process} uses {detail} (descriptor {fd}): this cannot move, close it."},
+	[RESOURCE_UNKNOWN_OBJECT] = {ALWAYS(REFUSES),
+		"{process} uses a kernel object \"{detail}\" (descriptor {fd}) that cannot "
+		"move: close it."},
+	[RESOURCE_SECRET_FILE] = {ALWAYS(REFUSES),
+		"{process} uses secret memory (descriptor {fd}): this cannot move."},
+	[RESOURCE_HUGE_FILE] = {ALWAYS(REFUSES),
+		"{process} has huge pages (descriptor {fd}): these cannot move."},
+	[RESOURCE_BREAKING_LEASE] = {ALWAYS(REFUSES),
+		"{process} has a lease that it was asked to give up (descriptor {fd}): try "
+		"again when it has done so."},
+	[RESOURCE_MAPPED_OBJECT] = {ALWAYS(REFUSES),
+		"{process} uses {detail}: this cannot move."},
+	[RESOURCE_HUGE_MAPPING] = {ALWAYS(REFUSES),
+		"{process} uses huge pages (hugetlb): these cannot move."},
+
+	/* locks */
+	[RESOURCE_WRITE_LOCK] = {FOR(DELAYS, 0, 0, DELAYS),
+		"it holds a file locked for writing, {file}, {detail}{in}; try again when it "
+		"does not"},
+	[RESOURCE_DIRECTORY_LOCK] = {FOR(DELAYS, 0, 0, DELAYS),
+		"it holds a lock on the directory {file}{in}; try again when it does not"},
+	[RESOURCE_ANY_LOCK] = {FOR(0, 0, VETOES, VETOES),
+		"it holds a lock on {file}, which others could take",
+		.tie = RESOURCE_TIED_DESCRIPTOR},
+
+	/* the state of a descriptor */
+	[RESOURCE_WAITING_CONNECTION] = {ALWAYS(DELAYS),
+		"it has not accepted a connection to one of its unix sockets yet{in}" SOON},
+	[RESOURCE_WAITING_DATAGRAM] = {ALWAYS(DELAYS),
+		"it has unread datagrams on a UDP socket{in}" SOON ", or start it with "
+		"mosix-run --net"},
+	[RESOURCE_FD_IN_FLIGHT] = {ALWAYS(DELAYS),
+		"a descriptor waits in one of its unix sockets{in}; try again when it has been "
+		"received"},
+	[RESOURCE_NAME_LOOKUP] = {ALWAYS(DELAYS),
+		"it waits for a reply from the name service{in}" SOON},
+	[RESOURCE_NETWORK_SOCKET] = {FOR(0, 0, VETOES, 0),
+		"it has network sockets, whose peers would not wait"},
+	/* Only a move repeats them. */
+	[RESOURCE_UNREAD_EVENTS] = {FOR(0, DELAYS, DELAYS, 0),
+		"it has unread inotify events{in}" SOON},
+	[RESOURCE_OWN_TERMINAL] = {ALWAYS(DELAYS),
+		"it has /dev/tty open{in}; try again when that is closed"},
+	[RESOURCE_OPEN_WALK] = {ALWAYS(DELAYS),
+		"it is reading the directory {detail}, whose device differs on another "
+		"node{in}" SOON},
+	[RESOURCE_CLOSED_FILE] = {FOR(0, 0, VETOES, 0),
+		"it has {file} open, which its user may not open again"},
+
+	/* what ties a process to its family */
+	[RESOURCE_ANY_SOCKET] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
+	[RESOURCE_NAMED_PIPE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
+	[RESOURCE_ANY_DEVICE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
+	[RESOURCE_PROCESS_FILE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
+	[RESOURCE_SPECIAL_IO] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
+	[RESOURCE_SHARED_MEMORY] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_MEMORY},
+
+	/* watches */
+	[RESOURCE_FOLLOWED_NAME] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),
+		"Its tail -F might print its file again after a move, so balancing leaves the "
+		"job at home."},
+	[RESOURCE_POLLED_FILE] = {ALWAYS(KEEPS_AWAY),
+		"Process {pid} waits for the file {file} with epoll, which a local disk does "
+		"not allow: the job cannot come home until it has closed the file."},
+
+	/* sockets and pipes, by their other ends */
+	[RESOURCE_NODE_ADDRESS] = {ALWAYS(REFUSES),
+		"{process} has a {detail} (descriptor {fd}): other nodes lack that address; "
+		"close it" NET_ADVICE},
+	[RESOURCE_ENDED_INPUT] = {ALWAYS(REFUSES),
+		"{process} has more than 1 MiB left to read from TCP connections that have "
+		"ended (descriptor {fd}): try again" NET_ADVICE},
+	[RESOURCE_INNER_INPUT] = {ALWAYS(REFUSES),
+		"{process} has too much unread data in a TCP connection within the job "
+		"(descriptor {fd}): try again" NET_ADVICE},
+	[RESOURCE_TCP_QUEUE] = {ALWAYS(REFUSES),
+		"{process} has {detail} connections that wait to be accepted (descriptor {fd}): "
+		"try again" NET_ADVICE},
+	[RESOURCE_TCP_CONNECTION] = {ALWAYS(REFUSES),
+		"{process} has a TCP connection to {detail} (descriptor {fd}): close it or wait "
+		"until it ends" NET_ADVICE},
+	[RESOURCE_UDP_INPUT] = {ALWAYS(REFUSES),
+		"{process} has unread datagrams on a UDP socket (descriptor {fd}): try "
+		"again" NET_ADVICE},
+	[RESOURCE_UDP_CORK] = {ALWAYS(REFUSES),
+		"{process} has a UDP socket with the option UDP_CORK (descriptor {fd}): try "
+		"again when that is off."},
+	[RESOURCE_OTHER_PROTOCOL] = {ALWAYS(REFUSES),
+		"{process} has {detail} (descriptor {fd}): this cannot move."},
+	[RESOURCE_OTHER_FAMILY] = {ALWAYS(REFUSES),
+		"{process} has {detail} (descriptor {fd}): this cannot move, close it."},
+	[RESOURCE_UNIX_PEER] = {ALWAYS(REFUSES),
+		"{process} is connected to a process outside of the job by a unix socket "
+		"(descriptor {fd}): close it."},
+	[RESOURCE_UNIX_QUEUE] = {ALWAYS(REFUSES),
+		"{process} has a connection from outside of the job that waits to be accepted "
+		"(descriptor {fd}): try again."},
+	[RESOURCE_UNIX_INPUT] = {ALWAYS(REFUSES), "{process} {detail}"},
+	[RESOURCE_NAMELESS_LISTENER] = {ALWAYS(REFUSES),
+		"{process} listens at a unix socket whose name was removed (descriptor {fd}): "
+		"close it."},
+	/* The plan of a split makes a stream of it. */
+	[RESOURCE_OUTSIDE_PIPE] = {FOR(REFUSES, REFUSES, REFUSES, 0),
+		"{process} has a pipe to a process outside of the job (descriptor {fd}): close "
+		"it."},
+};
+/* clang-format on */
+
+unsigned int resource_verdicts(enum resource kind, enum purpose purpose)
+{
+	return rows[kind].verdicts[purpose];
+}
+
+const char *resource_message(enum resource kind, enum purpose purpose,
+			     enum resource_verdict verdict)
+{
+	if (verdict == VETOES && purpose == PURPOSE_SPLIT)
+		return rows[kind].tie;
+	return verdict == VETOES && rows[kind].veto ? rows[kind].veto : rows[kind].message;
+}

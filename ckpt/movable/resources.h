@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The kinds of resource that can stand in a job's way, with one row for each: its verdict for each
+ * purpose, and its message. The other modules of this folder only recognise the kinds. To add one,
+ * give it a row, and a test that calls look_report().
+ */
+#ifndef MOSIX_CKPT_MOVABLE_RESOURCES_H
+#define MOSIX_CKPT_MOVABLE_RESOURCES_H
+
+enum purpose { PURPOSE_MOVE, PURPOSE_CHECKPOINT, PURPOSE_PARKING, PURPOSE_SPLIT, PURPOSES };
+
+/* A search looks for one verdict. It ends at its first finding, unless its verdict says "all". */
+enum resource_verdict {
+	/* The job cannot go on, and the user gets all reasons. Sought while the job runs. */
+	REFUSES = 1,
+	/* It must not be frozen just now, but the guest tries again. */
+	DELAYS = 2,
+	/* The same for a frozen member of a family, whatever else delays it. */
+	FAMILY_DELAYS = 4,
+	/* It is not parked, or the process is not split off. Sought first, and again when frozen.
+	 */
+	VETOES = 8,
+	/* Balancing leaves it where it is. All are sought, for struct movable. */
+	DISCOURAGES = 16,
+	/* It can go anywhere but home. */
+	KEEPS_AWAY = 32,
+};
+
+enum resource {
+	RESOURCE_NONE,
+
+	/* the job as a whole */
+	RESOURCE_LOST_SESSION,
+	RESOURCE_LOST_GROUP,
+	RESOURCE_LISTENER,
+	RESOURCE_AWAITED_PIPE,
+	RESOURCE_FORTRAN_FILE,
+	RESOURCE_SHARED_FILE,
+	RESOURCE_FAMILY_PIPE,
+	RESOURCE_FAMILY_WORK,
+	RESOURCE_DATABASE,
+	RESOURCE_LARGE_IMAGE,
+
+	/* processes */
+	RESOURCE_TRACER,
+	RESOURCE_OUTSIDER,
+	RESOURCE_LONE_THREADS,
+	RESOURCE_NAMESPACE,
+	RESOURCE_PERSONALITY,
+	RESOURCE_ORPHAN_TIMER,
+	RESOURCE_PENDING_TRAP,
+	RESOURCE_SLOW_VFORK,
+	RESOURCE_VFORK,
+	RESOURCE_WATCHED_START,
+	RESOURCE_TREE_COPY,
+	RESOURCE_WALK_BEGUN,
+	RESOURCE_WALK_AT_FILE,
+	RESOURCE_WALK_DOUBT,
+
+	/* files, however a process holds them */
+	RESOURCE_DEVICE,
+	RESOURCE_FOREIGN_MOUNT,
+	RESOURCE_LARGE_DELETED,
+	RESOURCE_DELETED_DIRECTORY,
+	RESOURCE_THREAD_FILE,
+	RESOURCE_FORBIDDEN_FILE,
+	RESOURCE_THREAD_PIDFD,
+	RESOURCE_LATER_WATCH,
+	RESOURCE_STUCK_EVENTS,
+	RESOURCE_KNOWN_OBJECT,
+	RESOURCE_UNKNOWN_OBJECT,
+	RESOURCE_SECRET_FILE,
+	RESOURCE_HUGE_FILE,
+	RESOURCE_BREAKING_LEASE,
+	RESOURCE_MAPPED_OBJECT,
+	RESOURCE_HUGE_MAPPING,
+
+	/* locks */
+	RESOURCE_WRITE_LOCK,
+	RESOURCE_DIRECTORY_LOCK,
+	RESOURCE_ANY_LOCK,
+
+	/* the state of a descriptor */
+	RESOURCE_WAITING_CONNECTION,
+	RESOURCE_WAITING_DATAGRAM,
+	RESOURCE_FD_IN_FLIGHT,
+	RESOURCE_NAME_LOOKUP,
+	RESOURCE_NETWORK_SOCKET,
+	RESOURCE_UNREAD_EVENTS,
+	RESOURCE_OWN_TERMINAL,
+	RESOURCE_OPEN_WALK,
+	RESOURCE_CLOSED_FILE,
+
+	/* what ties a process to its family */
+	RESOURCE_ANY_SOCKET,
+	RESOURCE_NAMED_PIPE,
+	RESOURCE_ANY_DEVICE,
+	RESOURCE_PROCESS_FILE,
+	RESOURCE_SPECIAL_IO,
+	RESOURCE_SHARED_MEMORY,
+
+	/* watches */
+	RESOURCE_FOLLOWED_NAME,
+	RESOURCE_POLLED_FILE,
+
+	/* sockets and pipes, by their other ends */
+	RESOURCE_NODE_ADDRESS,
+	RESOURCE_ENDED_INPUT,
+	RESOURCE_INNER_INPUT,
+	RESOURCE_TCP_QUEUE,
+	RESOURCE_TCP_CONNECTION,
+	RESOURCE_UDP_INPUT,
+	RESOURCE_UDP_CORK,
+	RESOURCE_OTHER_PROTOCOL,
+	RESOURCE_OTHER_FAMILY,
+	RESOURCE_UNIX_PEER,
+	RESOURCE_UNIX_QUEUE,
+	RESOURCE_UNIX_INPUT,
+	RESOURCE_NAMELESS_LISTENER,
+	RESOURCE_OUTSIDE_PIPE,
+
+	RESOURCE_KINDS,
+};
+
+/* The guest and the plan of a split find further cases of these. */
+#define MOVABLE_PIPE_AT_HOME(name) "Programs at home can reach its named pipe " name " only there"
+#define MOVABLE_BUSY_FAMILY "the process is busy with its family"
+#define RESOURCE_TIED_DESCRIPTOR "has a socket, device, named pipe or lock, or too many descriptors"
+#define RESOURCE_TIED_MEMORY "shares memory"
+
+/* Returns flags of enum resource_verdict; 0 if the resource is no obstacle. */
+unsigned int resource_verdicts(enum resource kind, enum purpose purpose);
+/*
+ * Returns the message, with the placeholders of look.c. That of a veto for a split has none, and
+ * follows the words "because it".
+ */
+const char *resource_message(enum resource kind, enum purpose purpose,
+			     enum resource_verdict verdict);
+
+#endif
