@@ -193,6 +193,7 @@ lib_ckpt_worker = static_library('ckpt-worker',
   'worker/shared_setup.c',
   'worker/source.c',
   'worker/tether_setup.c',
+  'worker/worker.c',
   c_args: ['-DMOSIX_LIBEXECDIR="' + libexecdir + '"'],
   dependencies: [dep_ckpt, dep_tls, dependency('threads'), dependency('libxxhash').as_system(),
                  dependency('liblz4').as_system(), dependency('libzstd').as_system()],
@@ -202,7 +203,7 @@ dep_ckpt_worker = declare_dependency(
   dependencies: [dep_ckpt, dep_tls],
 )
 
-executable('mosix-ckpt', 'worker/worker.c',
+executable('mosix-ckpt', 'worker/main.c',
   dependencies: dep_ckpt_worker,
   install: true,
   install_dir: libexecdir,
