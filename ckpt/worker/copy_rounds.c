@@ -343,7 +343,7 @@ static int wait_paused(struct source *s, pid_t unwatched)
 	if (r < 0)
 		return r;
 	if (f.type == WORKER_DECIDE)
-		return source_take_abort(s, &f);
+		return worker_take_abort(&f, &s->err);
 	if (f.type == WORKER_PAUSED)
 		m = msg_unpack(&worker__paused__descriptor, f.body, f.len);
 	return m ? m->ok : -EPROTO;

@@ -290,8 +290,7 @@ static int on_confirmed(struct source *s)
 	s->phase = SOURCE_AWAITS_DECISION;
 	steps_add(&s->w->steps, "confirmed");
 	s->net_events = 0;
-	return worker_tell(s->w, ENGINE_DUMPED,
-			   copier_bytes(s->copier) + xfer_sender_bytes(s->sender), 0);
+	return 1;
 }
 
 int source_on_net(struct source *s)

@@ -83,11 +83,6 @@ static int request_dump(struct source *s)
 	return r < 0 ? err_sys(&s->err, r, "Cannot ask criu to save the job") : 0;
 }
 
-const char *source_shm_path(const struct source *s)
-{
-	return worker_mount_source(s->cmd->mounts, s->cmd->n_mounts, ENGINE_SHM_KEY);
-}
-
 static struct shm_job shm_of(const struct source *s)
 {
 	return (struct shm_job){source_shm_path(s), s->images_fd, s->w->briefing,
@@ -343,6 +338,16 @@ static int on_guest(struct source *s)
 
 enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
 
+static int on_net(struct source *s)
+{
+	const int r = source_on_net(s);
+
+	if (r <= 0)
+		return r;
+	return worker_tell(s->w, ENGINE_DUMPED,
+			   copier_bytes(s->copier) + xfer_sender_bytes(s->sender), 0);
+}
+
 /* True while the worker must poll the images: no event says that criu has written pages. */
 static bool must_poll_images(const struct source *s)
 {
@@ -402,7 +407,7 @@ static int source_step(struct source *s)
 	if (r == 0 && p[POLL_CRIU].revents)
 		r = on_criu(s);
 	if (r == 0 && p[POLL_NET].revents)
-		r = source_on_net(s);
+		r = on_net(s);
 	if (r == 0 && must_poll_images(s))
 		r = source_poll_images(s);
 	return r;
@@ -545,14 +550,6 @@ static int run_copy(struct source *s)
 	return r < 0 ? r : worker_tell_copied(s->w, copier_bytes(s->copier), &s->warning);
 }
 
-int source_take_abort(struct source *s, const struct chan_frame *f)
-{
-	_cleanup_(msg_freep) Worker__Decide *d =
-		msg_unpack(&worker__decide__descriptor, f->body, f->len);
-
-	return err_set(&s->err, -ECANCELED, "%s", d && d->text ? d->text : "The move was given up");
-}
-
 /*
  * Handles the guest's commands until WORKER_DUMP, which comes when the job is frozen. Returns 1
  * then, 0 if the move has failed, or a negative errno if the guest is gone.
@@ -571,7 +568,7 @@ static int wait_command(struct source *s)
 			 * Pass the reason on. Otherwise the destination would report a broken
 			 * connection, and its report might arrive first.
 			 */
-			(void)source_take_abort(s, &f);
+			(void)worker_take_abort(&f, &s->err);
 			tell_destination(s);
 			return 0;
 		}

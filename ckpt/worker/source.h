@@ -55,6 +55,12 @@ struct source {
 	struct err err;
 };
 
+/* Returns the path of the job's /dev/shm as the worker sees it, or NULL if the job has none. */
+static inline const char *source_shm_path(const struct source *s)
+{
+	return worker_mount_source(s->cmd->mounts, s->cmd->n_mounts, ENGINE_SHM_KEY);
+}
+
 /*
  * The source_*() functions that return int return 0, or a negative errno with a message in s->err.
  */
@@ -83,7 +89,7 @@ int source_send_state(struct source *s);
 int source_queue_extra(struct source *s);
 /* Starts sending images. Call it after the last round. */
 int source_start_sending(struct source *s);
-/* Handles an event on the image connection. */
+/* Handles an event on the image connection. Returns 1 when the dump is complete and confirmed. */
 int source_on_net(struct source *s);
 /* Sends queued image data until the connection would block. */
 int source_send(struct source *s);
@@ -103,14 +109,6 @@ void source_warn_of_databases(const struct source *s, Kept__List *list);
 
 /* Queues the list of the files that a checkpoint should keep. Call it when criu has finished. */
 int source_send_files(struct source *s);
-
-/* source.c */
-
-/* Returns the path of the job's /dev/shm as the worker sees it, or NULL if the job has none. */
-const char *source_shm_path(const struct source *s);
-
-/* Takes the guest's reason for aborting the move from a WORKER_DECIDE frame. Returns -ECANCELED. */
-int source_take_abort(struct source *s, const struct chan_frame *f);
 
 /* copy_rounds.c */
 

@@ -5,6 +5,7 @@
  */
 #include "ckpt/worker/worker.h"
 
+#include <errno.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,6 +184,14 @@ int worker_tell_criu(struct worker *w, struct criu *c)
 	ev.has_pid = true;
 	ev.pid = criu_pid(c);
 	return send_event(w, &ev, criu_pidfd(c));
+}
+
+int worker_take_abort(const struct chan_frame *f, struct err *e)
+{
+	_cleanup_(msg_freep) Worker__Decide *d =
+		msg_unpack(&worker__decide__descriptor, f->body, f->len);
+
+	return err_set(e, -ECANCELED, "%s", d && d->text ? d->text : "The move was given up");
 }
 
 void worker_hurry(bool on)

@@ -71,6 +71,9 @@ int worker_tell_loans(struct worker *w, int connection);
 /* Sends criu's pidfd, so that the guest can watch criu if the worker dies. */
 int worker_tell_criu(struct worker *w, struct criu *c);
 
+/* Takes the guest's reason for aborting the move from a WORKER_DECIDE frame. Returns -ECANCELED. */
+int worker_take_abort(const struct chan_frame *f, struct err *e);
+
 /* Sets the criu options that dump and restore share. */
 void worker_criu_opts(CriuOpts *o, int images, bool own_network);
 /* Checks that criu works and has loaded our library, before the job is disturbed. */
