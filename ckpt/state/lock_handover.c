@@ -13,6 +13,7 @@
 #include <linux/kcmp.h>
 
 #include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/descriptor_locks.h"
@@ -24,6 +25,7 @@
 #include "common/safe_text.h"
 #include "common/system/proc.h"
 
+#define LOCKS_IMAGE "filelocks.img"
 #define SERVER_MS 10000
 #define BORROWED 0 /* as the kind of an offer: criu takes these locks itself */
 
@@ -331,6 +333,21 @@ static int parse_offer(const Worker__LockOffer *o, struct mfs_join *ret)
 	return 0;
 }
 
+int lock_handover_add_to_image(int images, const Worker__Extra *extra)
+{
+	_cleanup_free_ uint8_t *img = NULL, *more = NULL;
+	size_t img_len = 0, more_len;
+	int r;
+
+	if (!extra->n_locks)
+		return 0;
+	r = images_read(images, LOCKS_IMAGE, IMAGE_FIX_MAX, &img, &img_len);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	r = image_add_locks(img, img_len, extra->locks, extra->n_locks, &more, &more_len);
+	return r < 0 ? r : images_write(images, LOCKS_IMAGE, more, more_len);
+}
+
 int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
 			 struct err *e)
 {
@@ -382,7 +399,7 @@ int lock_handover_edit_image(int images, const Worker__Extra *extra)
 		return 0;
 	if (extra->n_lock_offers > MFS_LOCK_MARKERS)
 		return -E2BIG;
-	return image_edit(images, "filelocks.img", IMAGE_MAGIC_FILE_LOCKS,
+	return image_edit(images, LOCKS_IMAGE, IMAGE_MAGIC_FILE_LOCKS,
 			  &image__file_lock__descriptor, edit_lock, (void *)(uintptr_t)extra);
 }
 

@@ -32,6 +32,8 @@ int lock_handover_list(void *arg, const Image__FileLock *lock);
  * @offers is NULL, as for a checkpoint. Returns 0 or a negative errno.
  */
 int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_offers *offers);
+/* Adds the listed locks to the images, so that criu restores them. Returns the same. */
+int lock_handover_add_to_image(int images, const Worker__Extra *extra);
 /*
  * At home: has the server free the locks on its files for criu, a descendant of @guest, and notes
  * that in @extra. The server takes them back if *@connection, at first -1, ends without
@@ -39,7 +41,7 @@ int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_of
  */
 int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
 			 struct err *e);
-/* Keeps criu from taking the other offered locks. Call it after extra_add_locks(). */
+/* Keeps criu from taking the other offered locks. Call it after lock_handover_add_to_image(). */
 int lock_handover_edit_image(int images, const Worker__Extra *extra);
 /* Gives the restored job its locks. Returns 0, or a negative errno with a message in @e. */
 int lock_handover_join(const char *cgroup, const Worker__Extra *extra, struct err *e);

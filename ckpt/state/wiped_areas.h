@@ -11,9 +11,6 @@
 
 #include "ckpt/worker.pb-c.h"
 
-/* From this version on, criu keeps the mark itself. */
-#define CRIU_KEEPS_WIPED_AREAS 40200u
-
 /* Records the areas of the frozen job in @cgroup. Returns 0 or a negative errno. */
 int wiped_areas_save(const char *cgroup, Worker__Extra *extra);
 /*

@@ -2,7 +2,7 @@
 /*
  * The main loop of the worker at the destination of a move. It receives the images, has criu
  * restore them inside the new cgroup, and freezes that cgroup before criu releases the processes.
- * It then adds the pre-copied memory and the state that criu does not carry (ckpt/state/), and
+ * It then adds the pre-copied memory and the state that criu does not carry (extra_state.h), and
  * verifies the job's open files. After a failure it kills the copy and removes criu's temporary
  * files.
  */
@@ -21,14 +21,10 @@
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
-#include "ckpt/process/amx_permission.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/sockets/unread_input.h"
-#include "ckpt/state/extra_state.h"
-#include "ckpt/state/lock_handover.h"
-#include "ckpt/state/missed_events.h"
-#include "ckpt/state/symlinks.h"
+#include "ckpt/worker/extra_state.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -200,33 +196,6 @@ static int on_pre_resume(struct destination *d)
 	return r < 0 ? err_sys(&d->err, r, "Cannot freeze the restored job") : 0;
 }
 
-static int put_back_extra(struct destination *d)
-{
-	int r = extra_restore(d->init, d->w->cgroup, d->extra);
-
-	if (r < 0)
-		return err_sys(&d->err, r, "Cannot restore process numbers and priorities");
-	r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
-	if (r == -EADDRINUSE)
-		return err_set(
-			&d->err, r,
-			"the job has a TCP connection to itself, and one of its ports is in use on "
-			"the destination; choose another node, or try again in a minute");
-	if (r < 0)
-		return err_sys(&d->err, r, "Cannot restore what waited at the job's sockets");
-	if (r & UNREAD_LATE_DATAGRAM && !d->checkpoint)
-		return err_set(&d->err, -EAGAIN,
-			       "a datagram reached the job while it was saved: try again");
-	if (r & UNREAD_LATE_DATAGRAM)
-		(void)worker_warn(d->w, "The unread datagrams of a unix socket have lost their "
-					"senders, because one came during the checkpoint.");
-	if (r & UNREAD_OTHER_ADDRESS)
-		(void)worker_warn(d->w, "A TCP connection that has ended now reports loopback "
-					"addresses, and ECONNRESET or ECONNREFUSED for any error.");
-	r = symlinks_follow(d->init);
-	return r < 0 ? err_sys(&d->err, r, "Cannot complete the job's mounts") : 0;
-}
-
 /* Reports progress while pages are copied in, so that the move does not time out. */
 static int tell_filled(void *arg, uint64_t bytes)
 {
@@ -276,81 +245,14 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 	if (r == 0)
 		r = criu_continue(d->criu, &d->err);
 	/* Restore the extra state while criu detaches. */
-	return r < 0 ? r : put_back_extra(d);
+	if (r == 0)
+		r = extra_restore(d, EXTRA_PROCESSES);
+	return r < 0 ? r : extra_restore(d, EXTRA_OBJECTS);
 }
 
-static int shorten_waits(struct destination *d)
+static int complete_threads(void *d)
 {
-	int r = extra_shorten_waits(d->w->cgroup, d->extra);
-
-	return r < 0 ? err_sys(&d->err, r, "Cannot set the remaining time of the job's time-outs")
-		     : 0;
-}
-
-static int tell_missed_events(struct destination *d)
-{
-	/*
-	 * The source has delivered the events up to the freeze. An older source does not say how
-	 * long ago that was, so assume a second.
-	 */
-	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
-	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};
-	struct missed_job job = {d->w->cgroup, paths, 1, d->begun_ms - before};
-
-	for (size_t i = 0; i < d->cmd->n_mounts && i < ENGINE_MOUNTS_MAX; i++)
-		paths[job.path_count++] = d->cmd->mounts[i]->source;
-	return missed_events_deliver(&job, &d->err);
-}
-
-static int register_rseq_areas(struct destination *d)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = tasks_list(d->w->cgroup, &pids);
-	int r = count < 0 ? count : 0;
-	bool is_incomplete = false;
-
-	for (int i = 0; r >= 0 && i < count; i++) {
-		r = rseq_register(&d->rseq, pids[i]);
-		is_incomplete |= r > 0;
-	}
-	if (r < 0 || !is_incomplete)
-		return r;
-	return worker_warn(d->w,
-			   "A process without a vDSO has lost its restartable sequences (rseq).");
-}
-
-static int permit_amx(struct destination *d)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = d->extra->n_amx_holders ? tasks_list(d->w->cgroup, &pids) : 0;
-	int r = count < 0 ? count : 0;
-	pid_t inner;
-
-	for (int i = 0; r == 0 && i < count; i++) {
-		r = proc_ns_pid(pids[i], &inner);
-		for (size_t k = 0; r == 0 && k < d->extra->n_amx_holders; k++)
-			if (d->extra->amx_holders[k] == inner)
-				r = amx_permission_request(pids[i]);
-	}
-	return r;
-}
-
-/* The rseq areas come last, because the job could use them to divert the other injected calls. */
-static int complete_threads(void *arg)
-{
-	struct destination *d = arg;
-	int r = destination_tether(d);
-
-	if (r < 0)
-		return err_sys(&d->err, r, "Cannot tie the job to its home");
-	r = permit_amx(d);
-	if (r < 0)
-		return err_sys(&d->err, r, "this node does not permit the job to use AMX");
-	r = destination_hand_over_pages(d);
-	if (r < 0)
-		return err_sys(&d->err, r, "Cannot restore the memory of the job");
-	r = register_rseq_areas(d);
-	return r < 0 ? err_sys(&d->err, r, "cannot register the job's restartable sequences") : 0;
+	return extra_restore(d, EXTRA_INJECTED);
 }
 
 /*
@@ -369,21 +271,15 @@ static int complete_restore(struct destination *d)
 	if (r < 0 || st.state == 'Z' || st.state == 'X')
 		return err_set(&d->err, -ESRCH, "The restored job's first process has ended.");
 	steps_add(&d->w->steps, "criu has ended");
-	r = destination_retake_locks(d);
+	r = extra_restore(d, EXTRA_DETACHED);
 	if (r < 0)
 		return r;
 	r = thread_stops_call(d->w->cgroup, WORKER_FREEZE_MS, complete_threads, d);
 	if (r < 0)
 		return *d->err.text ? r
 				    : err_sys(&d->err, r, "cannot stop the restored job's threads");
-	r = destination_compare_files(d);
-	if (r == 0)
-		r = destination_compare_numbers(d);
-	if (r == 0)
-		r = lock_handover_join(d->w->cgroup, d->extra, &d->err);
-	if (r == 0 && d->content & IMAGE_HAS_INOTIFY)
-		r = tell_missed_events(d);
-	return r < 0 ? r : shorten_waits(d);
+	r = extra_restore(d, EXTRA_COMPARED);
+	return r < 0 ? r : extra_restore(d, EXTRA_LAST);
 }
 
 /* Tells the user what the job can see of this move, beyond what every move changes. */

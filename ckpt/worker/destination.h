@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The state and internal functions of the worker at the destination of a move. destination.c runs
- * the main loop, and calls receive.c, prepare_images.c, restore_files.c, posix_locks.c,
- * tether_setup.c and late_setup.c.
+ * the main loop, and calls receive.c, prepare_images.c and restore_files.c. The rows of
+ * extra_state.c call the others.
  */
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H

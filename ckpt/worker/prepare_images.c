@@ -14,9 +14,9 @@
 #include "ckpt/criu/saved_vdso.h"
 #include "ckpt/criu/vast_mappings.h"
 #include "ckpt/kept/outcome.h"
-#include "ckpt/state/extra_state.h"
 #include "ckpt/state/grafted.h"
 #include "ckpt/state/lock_handover.h"
+#include "ckpt/state/open_files.h"
 #include "ckpt/state/saved_output.h"
 #include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
@@ -114,7 +114,7 @@ int destination_fix_images(struct destination *d)
 	if (r == 0 && d->checkpoint && !d->cmd->keeps_output && !d->cmd->was_parked)
 		r = saved_output_redirect(d->images_fd, d->extra);
 	if (r == 0)
-		r = extra_add_locks(d->images_fd, d->extra);
+		r = lock_handover_add_to_image(d->images_fd, d->extra);
 	if (r == 0 && d->cmd->at_home &&
 	    lock_handover_borrow(d->extra, getppid(), d->user.uid, &d->loans, &d->err) < 0)
 		return -ENOLCK;

@@ -23,8 +23,6 @@
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/sockets/unread_input.h"
-#include "ckpt/state/extra_state.h"
 #include "ckpt/worker/mapped_files.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
@@ -130,7 +128,7 @@ int source_reserve(struct source *s)
 	return xfer_ask_memory(s->net, bytes, WORKER_STALL_MS, &s->err);
 }
 
-static struct open_files_job job_of(const struct source *s)
+struct open_files_job source_job(const struct source *s)
 {
 	return (struct open_files_job){.init = s->cmd->init,
 				       .cgroup = s->cmd->cgroup,
@@ -141,7 +139,7 @@ static struct open_files_job job_of(const struct source *s)
 
 int source_announce_programs(struct source *s)
 {
-	const struct open_files_job job = job_of(s);
+	const struct open_files_job job = source_job(s);
 	_cleanup_(msg_freep) Worker__MappedFiles *files = mapped_files_list(&job);
 	_cleanup_free_ uint8_t *list = NULL;
 	size_t len;
@@ -160,40 +158,6 @@ double source_link_speed(const struct source *s)
 	    info.tcpi_bytes_acked < MEASURED_BYTES || !info.tcpi_delivery_rate)
 		return HUGE_VAL;
 	return (double)info.tcpi_delivery_rate;
-}
-
-int source_queue_extra(struct source *s)
-{
-	const struct open_files_job job = job_of(s);
-	const struct extra_time time = {
-		.waits = s->cmd->waits,
-		.wait_count = s->cmd->n_waits,
-		.frozen_ms = (uint64_t)(clock_ms() - s->begun_ms),
-		.clocks = s->cmd->checkpoint ? NULL : &s->clocks,
-	};
-	const struct amx_holders amx = {s->cmd->amx_holders, s->cmd->n_amx_holders};
-	ProtobufCBinaryData input, extra = {0};
-	int r;
-
-	r = xfer_sender_new(&s->sender, s->net, s->images_fd);
-	if (r < 0)
-		return err_sys(&s->err, r, "Cannot send the job's images");
-	r = unread_input_save(s->cmd->cgroup, s->cmd->own_network, &input, &s->err);
-	if (r < 0)
-		return r;
-	s->lock_offers.guest = getppid();
-	s->lock_offers.uid = s->user.uid;
-	r = extra_save(&job, &time, &input, s->cmd->checkpoint ? NULL : &s->lock_offers, s->numbers,
-		       criu_probed_version(s->criu), &amx, &extra);
-	free(input.data);
-	if (r < 0 && s->lock_offers.refusal.text[0])
-		return err_set(&s->err, -ENOTSUP, "%s", s->lock_offers.refusal.text);
-	if (r == 0 && s->lock_offers.has_pledges)
-		r = worker_tell_loans(s->w, s->lock_offers.connection);
-	if (r == 0)
-		r = xfer_sender_blob(s->sender, XFER_EXTRA, extra.data, extra.len);
-	free(extra.data);
-	return r < 0 ? err_sys(&s->err, r, "Cannot read the job's processes") : 0;
 }
 
 int source_write(struct source *s, const void *data, size_t len)

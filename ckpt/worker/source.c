@@ -20,8 +20,6 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/criu/saved_rights.h"
-#include "ckpt/movable/amx.h"
-#include "ckpt/movable/call_dispatch.h"
 #include "ckpt/movable/name_service.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
@@ -29,6 +27,7 @@
 #include "ckpt/state/named_sockets.h"
 #include "ckpt/state/open_files.h"
 #include "ckpt/transfer/transfer.h"
+#include "ckpt/worker/extra_state.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -467,11 +466,6 @@ static int start_dump(struct source *s)
 	r = check_command(s->cmd);
 	if (r < 0)
 		return err_sys(&s->err, r, "The guest sent an invalid dump command");
-	r = amx_check(s->cmd->cgroup, &s->err);
-	if (r == 0)
-		r = call_dispatch_check(s->cmd->cgroup, &s->err);
-	if (r < 0)
-		return r;
 	s->images_budget = images_memory_budget();
 	if (s->cmd->parks && s->images_budget < PARKING_BUDGET)
 		s->images_budget = PARKING_BUDGET;
@@ -480,7 +474,7 @@ static int start_dump(struct source *s)
 		return err_sys(&s->err, s->images_fd, "Cannot make a file system for images");
 	r = brief_criu(s);
 	if (r == 0)
-		r = source_note_numbers(s);
+		r = extra_check(s);
 	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
 	if (r == 0 && !s->net)
 		r = source_connect(s);
@@ -492,7 +486,7 @@ static int start_dump(struct source *s)
 	name_service_disconnect(s->cmd->cgroup);
 	r = request_dump(s);
 	if (r == 0)
-		r = source_queue_extra(s);
+		r = extra_save(s);
 	if (r == 0)
 		copier_save_smaps(s->copier, s->images_fd);
 	return r;

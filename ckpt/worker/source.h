@@ -13,6 +13,7 @@
 #include "ckpt/kept.pb-c.h"
 #include "ckpt/state/job_clocks.h"
 #include "ckpt/state/lock_handover.h"
+#include "ckpt/state/open_files.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 
@@ -67,6 +68,7 @@ static inline const char *source_shm_path(const struct source *s)
 
 /* send.c */
 
+struct open_files_job source_job(const struct source *s);
 /* Opens the image connection and waits for the TLS handshake. */
 int source_connect(struct source *s);
 /* Takes the socket to mosix-store as the image connection. */
@@ -85,8 +87,6 @@ int source_write(struct source *s, const void *data, size_t len);
  * Sends the guest's blob once the job is frozen, so that the destination can prepare the restore.
  */
 int source_send_state(struct source *s);
-/* Reads and queues the state that criu does not save. Call it before criu touches the job. */
-int source_queue_extra(struct source *s);
 /* Starts sending images. Call it after the last round. */
 int source_start_sending(struct source *s);
 /* Handles an event on the image connection. Returns 1 when the dump is complete and confirmed. */
