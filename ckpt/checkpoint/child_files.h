@@ -25,7 +25,7 @@ static inline uint64_t member_output_inode(const Mosix__JobSpec *spec)
 	return 0;
 }
 
-/* A restore leads only the root's output file elsewhere (ckpt/state/saved_output.h). */
+/* A restore leads only the root's output file elsewhere (ckpt/files/saved_output.h). */
 static inline bool child_keeps_output(const Mosix__JobSpec *child, const Mosix__JobSpec *root)
 {
 	return !member_output_inode(root) ||

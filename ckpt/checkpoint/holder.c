@@ -230,7 +230,7 @@ static void as_user(struct holder *h, void (*fn)(struct holder *h))
 
 /* ------------------------------------------------------------------ the process */
 
-/* A stand-in would be the user's, so mosix-init gets none; see ckpt/state/former_init.h. */
+/* A stand-in would be the user's, so mosix-init gets none; see ckpt/files/former_init.h. */
 static void drop_others(const struct holder *h)
 {
 	Kept__List *list = h->list;

@@ -56,7 +56,7 @@ bool special_files_socket_path(const Image__UnixSocket *s, char ret[PATH_MAX])
 	return true;
 }
 
-/* criu follows no link when it binds the socket again (ckpt/state/symlinks.h). */
+/* criu follows no link when it binds the socket again (ckpt/files/symlinks.h). */
 static int add_socket(const struct reading *g, const char *path)
 {
 	char given[PATH_MAX], plain[PATH_MAX];

@@ -15,7 +15,7 @@
 
 #define IMAGE_NAME_MAX 48
 #define IMAGES_LOG "criu.log"
-/* The contents of /dev/shm (ckpt/state/dev_shm.h) travel among criu's images. */
+/* The contents of /dev/shm (ckpt/files/dev_shm.h) travel among criu's images. */
 #define SHM_IMAGE "shm.tar"
 #define SHM_LINKS_IMAGE "shm-links.tar"
 

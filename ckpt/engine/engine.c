@@ -24,7 +24,7 @@
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/engine/engine_priv.h"
 #include "ckpt/process/program_paths.h"
-#include "ckpt/state/named_sockets.h"
+#include "ckpt/sockets/named_sockets.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"

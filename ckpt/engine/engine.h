@@ -107,7 +107,7 @@ struct engine_dump {
 	bool warns_of_numbers; /* because the destination is too old for that */
 };
 
-/* The caller's descriptors of mosixd's mount namespace (ckpt/state/later_mounts.h). */
+/* The caller's descriptors of mosixd's mount namespace (ckpt/files/later_mounts.h). */
 struct engine_home {
 	int ns, mountinfo;
 };
@@ -134,8 +134,8 @@ struct engine_restore {
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
 	bool needs_tether;           /* the restore fails if a process cannot get it */
-	bool keeps_cpu_clocks;       /* see ckpt/state/cpu_clocks.h */
-	bool keeps_output;           /* see ckpt/state/saved_output.h */
+	bool keeps_cpu_clocks;       /* see ckpt/time/cpu_clocks.h */
+	bool keeps_output;           /* see ckpt/files/saved_output.h */
 	bool renumber_files;         /* as in the job's spec */
 	struct Worker__Graft *graft; /* NULL unless the job is just leaving its family */
 	/* The engine passes each listener of that filter to this function, which then owns it. */

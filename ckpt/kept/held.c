@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Walks the places of each process (ckpt/state/file_places.h); see held.h. */
+/* Walks the places of each process (ckpt/files/file_places.h); see held.h. */
 #include "ckpt/kept/held.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "ckpt/state/file_places.h"
+#include "ckpt/files/file_places.h"
 #include "common/cleanup.h"
 #include "common/file_identity.h"
 #include "common/mount_point.h"

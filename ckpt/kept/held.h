@@ -3,8 +3,8 @@
 #ifndef MOSIX_CKPT_KEPT_HELD_H
 #define MOSIX_CKPT_KEPT_HELD_H
 
+#include "ckpt/files/open_files.h"
 #include "ckpt/kept/list.h"
-#include "ckpt/state/open_files.h"
 
 /*
  * Adds them with their uses and inode numbers. Skips the deleted ones, which criu saves. Returns 0

@@ -35,7 +35,7 @@ enum kept_use {
 	KEPT_MAPS = 1 << 4,
 	KEPT_RUNS = 1 << 5,      /* it is the executable, or mapped privately, like a library */
 	KEPT_INIT = 1 << 6,      /* mosix-init maps it */
-	KEPT_OUTPUT = 1 << 7,    /* the job's standard output (ckpt/state/saved_output.h) */
+	KEPT_OUTPUT = 1 << 7,    /* the job's standard output (ckpt/files/saved_output.h) */
 	KEPT_OF_NODE = 1 << 8,   /* it is no file of home */
 	KEPT_SCRATCH = 1 << 9,   /* the job has made it, and may use it again by name */
 	KEPT_FOREIGN = 1 << 10,  /* a restore cannot reach it through the tree of home */

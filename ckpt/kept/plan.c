@@ -437,7 +437,7 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 		return KEPT_SKIP;
 	if (f->state == KEPT_SAME || f->state == KEPT_GROWN)
 		return KEPT_USE;
-	/* A copy would be the user's. See ckpt/state/former_init.h instead. */
+	/* A copy would be the user's. See ckpt/files/former_init.h instead. */
 	if (f->uses & KEPT_INIT)
 		return KEPT_SKIP;
 	if (restore->only_copies || f->uses & KEPT_OF_NODE)

@@ -8,9 +8,9 @@
 #ifndef MOSIX_CKPT_KEPT_RENAMED_H
 #define MOSIX_CKPT_KEPT_RENAMED_H
 
+#include "ckpt/files/open_files.h"
 #include "ckpt/kept/list.h"
 #include "ckpt/process/job_tree.h"
-#include "ckpt/state/open_files.h"
 
 #define RENAMED_IMAGE "renamed.img"
 

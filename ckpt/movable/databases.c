@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/movable/shared_files.h"
+#include "ckpt/files/shared_files.h"
 #include "ckpt/movable/sqlite_code.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"

@@ -12,13 +12,13 @@
 #include <unistd.h>
 #include <linux/major.h>
 
+#include "ckpt/files/polled_files.h"
 #include "ckpt/movable/locks.h"
-#include "ckpt/movable/name_service.h"
-#include "ckpt/movable/polled_files.h"
 #include "ckpt/movable/tree_walks.h"
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/name_service.h"
 #include "common/fd.h"
 #include "common/mount_point.h"
 #include "common/number.h"

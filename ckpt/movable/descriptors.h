@@ -6,8 +6,8 @@
 #ifndef MOSIX_CKPT_MOVABLE_DESCRIPTORS_H
 #define MOSIX_CKPT_MOVABLE_DESCRIPTORS_H
 
+#include "ckpt/locks/remote_locks.h"
 #include "ckpt/movable/look.h"
-#include "ckpt/state/remote_locks.h"
 
 /* What a mapping of a file means for a split. */
 enum sharing {

@@ -13,9 +13,9 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
-#include "ckpt/movable/user_rights.h"
+#include "ckpt/files/later_mounts.h"
+#include "ckpt/files/user_rights.h"
 #include "ckpt/process/tasks.h"
-#include "ckpt/state/later_mounts.h"
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/number.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
-#include "ckpt/state/descriptor_locks.h"
+#include "ckpt/locks/descriptor_locks.h"
 #include "common/file_identity.h"
 #include "common/mount_point.h"
 

@@ -3,8 +3,8 @@
 #ifndef MOSIX_CKPT_MOVABLE_LOCKS_H
 #define MOSIX_CKPT_MOVABLE_LOCKS_H
 
+#include "ckpt/locks/remote_locks.h"
 #include "ckpt/movable/look.h"
-#include "ckpt/state/remote_locks.h"
 
 /* Starts with what mosix-mfs is known not to have. */
 struct remote_locks locks_begin(const struct look *l);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 
+#include "ckpt/files/shared_files.h"
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/ends.h"
@@ -15,7 +16,6 @@
 #include "ckpt/movable/locks.h"
 #include "ckpt/movable/processes.h"
 #include "ckpt/movable/sessions.h"
-#include "ckpt/movable/shared_files.h"
 #include "ckpt/movable/sockets.h"
 #include "common/fail_point.h"
 #include "common/safe_text.h"

@@ -20,11 +20,11 @@
 #include <linux/unix_diag.h>
 
 #include "ckpt/movable/ends.h"
-#include "ckpt/movable/name_service.h"
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/sockets/inner_connections.h"
+#include "ckpt/sockets/name_service.h"
+#include "ckpt/sockets/named_sockets.h"
 #include "ckpt/sockets/unread_input.h"
-#include "ckpt/state/named_sockets.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

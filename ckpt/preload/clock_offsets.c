@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Preloaded into criu when it restores a job: replaces the offsets of the job's new time namespace
- * by those that the worker has chosen (ckpt/state/job_clocks.h). The kernel allows that until the
+ * by those that the worker has chosen (ckpt/time/job_clocks.h). The kernel allows that until the
  * first process enters the namespace. A changed image would not do: criu computes the offsets from
  * the time at which it happens to read the image.
  */

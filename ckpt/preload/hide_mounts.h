@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Hides a job's later mounts (ckpt/state/later_mounts.h) from a dump. criu finds them neither in
+ * Hides a job's later mounts (ckpt/files/later_mounts.h) from a dump. criu finds them neither in
  * mountinfo nor in fdinfo, and takes their files for files of the container's mount above. The
  * images are then the same as if the job ran on another node.
  */

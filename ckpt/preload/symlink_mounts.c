@@ -2,7 +2,7 @@
 /*
  * Preloaded into criu when it restores a job: keeps the "nosymfollow" flag when criu remounts the
  * job's mounts to set other flags. The guest sets that flag so that no symbolic link can redirect
- * criu (ckpt/state/symlinks.h).
+ * criu (ckpt/files/symlinks.h).
  */
 #include <sys/mount.h>
 #include <sys/syscall.h>

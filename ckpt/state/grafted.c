@@ -14,11 +14,11 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/files/file_places.h"
+#include "ckpt/files/open_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/inject.h"
-#include "ckpt/state/file_places.h"
-#include "ckpt/state/open_files.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 

@@ -27,7 +27,7 @@
  *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers
  *OK. To mosix-store, in any version: body = kept.List; before DONE, without an answer
  *
- * In version 4, EXTRA may offer write locks (ckpt/state/lock_handover.h).
+ * In version 4, EXTRA may offer write locks (ckpt/locks/lock_handover.h).
  *
  * Version 5 adds stashes, which hold the pages that processes share since a
  * fork. In PAGES and REPEAT, XFER_STASH(k) takes the place of the process and the zero. A MAP of

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/files/open_files.h"
 #include "ckpt/movable/databases.h"
-#include "ckpt/state/open_files.h"
 #include "common/file_identity.h"
 
 void databases_report(const struct named_files *job, bool may_renumber)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The files that criu would open by name. A real restore leaves their checks to criu, and compares
- * them once the job has them open (ckpt/state/open_files.h); here there is no job.
+ * them once the job has them open (ckpt/files/open_files.h); here there is no job.
  */
 #ifndef MOSIX_CKPT_VERIFY_NAMED_FILES_H
 #define MOSIX_CKPT_VERIFY_NAMED_FILES_H

@@ -15,7 +15,7 @@
 #include "ckpt/kept/list.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
-#include "ckpt/state/job_clocks.h"
+#include "ckpt/time/job_clocks.h"
 #include "ckpt/transfer/page_store.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/shared_setup.h"

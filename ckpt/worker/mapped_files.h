@@ -9,7 +9,7 @@
 #ifndef MOSIX_CKPT_WORKER_MAPPED_FILES_H
 #define MOSIX_CKPT_WORKER_MAPPED_FILES_H
 
-#include "ckpt/state/open_files.h"
+#include "ckpt/files/open_files.h"
 
 /* Source: lists the pages of home's files that the job has mapped and touched, or returns NULL. */
 Worker__MappedFiles *mapped_files_list(const struct open_files_job *job);

@@ -13,10 +13,10 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/locks/remote_locks.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/thread_stop.h"
-#include "ckpt/state/remote_locks.h"
 #include "ckpt/worker/destination.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -37,7 +37,7 @@ struct posix_locks {
 	bool lost;           /* a process could not take one again */
 };
 
-/* Locks that have become markers are joined later (ckpt/state/lock_handover.h). */
+/* Locks that have become markers are joined later (ckpt/locks/lock_handover.h). */
 static int note_lock(ProtobufCMessage *m, void *arg)
 {
 	const Image__FileLock *l = (Image__FileLock *)m;

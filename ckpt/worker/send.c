@@ -18,8 +18,8 @@
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/files/shared_files.h"
 #include "ckpt/memory/private_memory.h"
-#include "ckpt/movable/shared_files.h"
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"

@@ -10,10 +10,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/files/open_files.h"
 #include "ckpt/kept.pb-c.h"
-#include "ckpt/state/job_clocks.h"
-#include "ckpt/state/lock_handover.h"
-#include "ckpt/state/open_files.h"
+#include "ckpt/locks/lock_handover.h"
+#include "ckpt/time/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
 

@@ -13,13 +13,13 @@
 #include <sys/syscall.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/memory/locked_areas.h"
+#include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/tether_mark.h"
-#include "ckpt/state/cpu_clocks.h"
 #include "ckpt/state/grafted.h"
-#include "ckpt/state/locked_areas.h"
-#include "ckpt/state/wiped_areas.h"
+#include "ckpt/time/cpu_clocks.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

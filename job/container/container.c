@@ -95,7 +95,7 @@ static int make_target(const char *path, bool dir)
  *
  * Symbolic links are followed neither in the path of @source nor on the new mount: root uses these
  * paths, and a user may have replaced a mount point by a link since the job started. The job's own
- * mount namespace does follow links (namespaces_enter(), ckpt/state/symlinks.h).
+ * mount namespace does follow links (namespaces_enter(), ckpt/files/symlinks.h).
  *
  * Linux cannot bind a mount whose own source has been deleted. That gives -EIDRM for a directory,
  * and -ENODATA for a file.

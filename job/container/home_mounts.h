@@ -3,7 +3,7 @@
  * Lists the home node's file systems that make up a job's tree; the home daemon puts them into the
  * JobSpec. The tree is "/" and the mounts below it, except those that each node provides itself
  * (/proc, /sys, /dev, /run), MOSIX's own, and automounters with the mounts in their directories
- * (ckpt/state/later_mounts.h).
+ * (ckpt/files/later_mounts.h).
  */
 #ifndef MOSIX_JOB_CONTAINER_HOME_MOUNTS_H
 #define MOSIX_JOB_CONTAINER_HOME_MOUNTS_H

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "ckpt/state/later_mounts.h"
+#include "ckpt/files/later_mounts.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/snapshot.h"
-#include "ckpt/state/named_sockets.h"
+#include "ckpt/sockets/named_sockets.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/child.h"

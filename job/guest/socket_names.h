@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * After an aborted move each of the job's named sockets keeps a second name until the other copy
- * can no longer remove the first (ckpt/state/named_sockets.h). This module then restores the single
- * name. A child process does that, because home's files may hang and the guest must not.
+ * can no longer remove the first (ckpt/sockets/named_sockets.h). This module then restores the
+ * single name. A child process does that, because home's files may hang and the guest must not.
  */
 #ifndef MOSIX_JOB_GUEST_SOCKET_NAMES_H
 #define MOSIX_JOB_GUEST_SOCKET_NAMES_H

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <utlist.h>
 
-#include "ckpt/movable/name_service.h"
 #include "ckpt/process/snapshot.h"
+#include "ckpt/sockets/name_service.h"
 #include "common/fd.h"
 #include "common/system/child.h"
 #include "job/guest/event_loop.h"

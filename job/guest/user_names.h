@@ -5,7 +5,7 @@
  * comes. It closes the connection of any other request, and the library then uses its own modules.
  *
  * A move carries nothing of this module. It waits for a moment at which every lookup has its
- * answer (ckpt/movable/name_service.h).
+ * answer (ckpt/sockets/name_service.h).
  */
 #ifndef MOSIX_JOB_GUEST_USER_NAMES_H
 #define MOSIX_JOB_GUEST_USER_NAMES_H

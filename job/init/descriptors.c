@@ -23,7 +23,7 @@ static struct {
 	uint32_t stream;
 } files[INIT_FILES_MAX];
 static size_t file_count;
-/* The pipe that a file on standard output has replaced, for ckpt/state/saved_output.h; or -1. */
+/* The pipe that a file on standard output has replaced, for ckpt/files/saved_output.h; or -1. */
 static int output_pipe = -1;
 
 /* Does not ask a file server, which may refuse root. */

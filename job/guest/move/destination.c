@@ -14,9 +14,9 @@
 #include <linux/openat2.h>
 
 #include "ckpt/checkpoint/parked_image.h"
+#include "ckpt/locks/lock_outcome.h"
 #include "ckpt/preload/environment.h"
 #include "ckpt/state/bound_names.h"
-#include "ckpt/state/lock_outcome.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"

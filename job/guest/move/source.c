@@ -13,7 +13,7 @@
 #include <termios.h>
 
 #include "ckpt/engine/write_watch.h"
-#include "ckpt/state/lock_outcome.h"
+#include "ckpt/locks/lock_outcome.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

@@ -8,7 +8,7 @@
 #include <sys/vfs.h>
 #include <linux/magic.h>
 
-#include "ckpt/state/descriptor_locks.h"
+#include "ckpt/locks/descriptor_locks.h"
 #include "common/system/proc.h"
 
 static struct proc_path link_of(const struct held_call *call)

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/files/shared_files.h"
 #include "ckpt/movable/databases.h"
-#include "ckpt/movable/shared_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"

@@ -7,8 +7,8 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
-#include "ckpt/movable/amx.h"
 #include "ckpt/process/cpu_features.h"
+#include "ckpt/state/amx.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 #include "test/unit/harness.h"

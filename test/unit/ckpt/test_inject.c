@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 
 #include "ckpt/memory/private_memory.h"
+#include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/thread_stop.h"
-#include "ckpt/state/wiped_areas.h"
 #include "test/unit/harness.h"
 
 static pid_t start(void)

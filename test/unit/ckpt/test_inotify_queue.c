@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/state/inotify_queue.h"
+#include "ckpt/files/inotify_queue.h"
 #include "common/array.h"
 #include "test/unit/harness.h"
 

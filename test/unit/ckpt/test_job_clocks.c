@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the choice of a job's clock offsets from the readings of two kernels with different clocks.
  */
-#include "ckpt/state/job_clocks.h"
+#include "ckpt/time/job_clocks.h"
 #include "test/unit/harness.h"
 
 #define HERE 7

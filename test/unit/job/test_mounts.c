@@ -2,7 +2,7 @@
 /* Tests which of a node's mounts belong to a job's tree. */
 #include <sys/stat.h>
 
-#include "ckpt/state/later_mounts.h"
+#include "ckpt/files/later_mounts.h"
 #include "common/array.h"
 #include "common/mount_point.h"
 #include "job/container/home_mounts.h"

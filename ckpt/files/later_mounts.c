@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares a job's mounts with its home's, and adds and removes mounts; see later_mounts.h. */
+#include "ckpt/files/later_mounts.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/pidfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <linux/openat2.h>
+
+#include "ckpt/process/snapshot.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/log.h"
+#include "common/mount_point.h"
+#include "common/system/child.h"
+#include "common/system/proc.h"
+
+#define HANG_SECONDS 10
+
+/* ------------------------------------------------------------------ comparing */
+
+static bool is_automounter(const struct mountinfo *m)
+{
+	return strcmp(m->type, MOUNT_TYPE_AUTOFS) == 0;
+}
+
+/* An administrator may restrict a mount just after making it, as "mount -o bind,ro" does. */
+static bool has_same_access(const struct mountinfo *a, const struct mountinfo *b)
+{
+	return strncmp(a->mount_options, b->mount_options, strlen("ro")) == 0 &&
+	       !strstr(a->mount_options, "noexec") == !strstr(b->mount_options, "noexec");
+}
+
+/*
+ * Compares two mounts at the same point. Where home has an automounter, the job may keep what that
+ * has mounted on top of itself.
+ */
+static bool is_equal(const struct mountinfo *of_home, const struct mountinfo *of_job)
+{
+	if (is_automounter(of_home))
+		return true;
+	return of_home->device == of_job->device && strcmp(of_home->root, of_job->root) == 0 &&
+	       (!of_job->shared || has_same_access(of_home, of_job));
+}
+
+/* True if @table has @m, which is a mount of home if @of_home is set, and else one of the job. */
+static bool has_equal(const struct mount_table *table, const struct mountinfo *m, bool of_home)
+{
+	for (const struct mountinfo *t = mount_table_at(table, m->point);
+	     t && t < table->lines + table->count && !strcmp(t->point, m->point); t++) {
+		if (of_home ? is_equal(m, t) : is_equal(t, m))
+			return true;
+	}
+	return false;
+}
+
+static bool is_missing(const struct mount_table *job, const struct mountinfo *of_home)
+{
+	return mount_point_is_valid(of_home->point) && mount_type_has_user_files(of_home->type) &&
+	       strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, of_home, true);
+}
+
+static bool is_stale(const struct mount_table *home, const struct mountinfo *of_job)
+{
+	return of_job->shared && !has_equal(home, of_job, false);
+}
+
+unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job)
+{
+	unsigned int found = 0;
+
+	for (size_t i = 0; i < home->count; i++)
+		found |= is_missing(job, &home->lines[i]) ? LATER_MOUNTS_MISSING : 0;
+	for (size_t i = 0; i < job->count; i++)
+		found |= is_stale(home, &job->lines[i]) ? LATER_MOUNTS_STALE : 0;
+	return found;
+}
+
+/* ------------------------------------------------------------------ the child */
+
+/*
+ * The kernel passes an automounter's mounts on at any time. So a mount is missing only if home had
+ * it before the job's list was read, and stale only if home lacks it afterwards.
+ */
+struct update {
+	const struct later_mounts_job *job;
+	struct mount_table home_before, of_job, home_after;
+};
+
+static void update_done(struct update *u)
+{
+	mount_table_done(&u->home_before);
+	mount_table_done(&u->of_job);
+	mount_table_done(&u->home_after);
+}
+
+/* Opens @path in the mount namespace @ns, and stays there. Starts no automounter for @path. */
+static int open_in(int ns, const char *path)
+{
+	return setns(ns, CLONE_NEWNS) < 0
+		       ? -errno
+		       : open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_SYMLINKS);
+}
+
+/* Asks for no attribute, because a user's FUSE mount gives them to none but that user. */
+static bool is_directory_of(int dir, const char *name, const struct mountinfo *m)
+{
+	const int flags =
+		AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC;
+	struct statx st;
+
+	return statx(dir, name, flags, 0, &st) == 0 && st.stx_mnt_id == m->id &&
+	       (!(st.stx_mask & STATX_TYPE) || S_ISDIR(st.stx_mode));
+}
+
+static int set_attributes(const struct update *u, int tree, uint64_t propagation)
+{
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV |
+					      (u->job->in_restore ? MOUNT_ATTR_NOSYMFOLLOW : 0),
+				  .propagation = propagation};
+
+	return mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr));
+}
+
+/*
+ * Adds @m, and an automounter with all that it has mounted. Returns 1, 0 if the user cannot see @m,
+ * or a negative errno.
+ */
+static int add_mount(const struct update *u, const struct mountinfo *m)
+{
+	const unsigned int by_descriptors = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
+	const unsigned int depth = is_automounter(m) ? AT_RECURSIVE : 0;
+	_cleanup_fd_ int source = open_in(u->job->home_ns, m->point), tree = -1, target = -1;
+
+	if (source < 0 || !is_directory_of(source, "", m))
+		return 0;
+	tree = open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
+	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
+	    set_attributes(u, tree, MS_SHARED) < 0)
+		return -errno;
+	target = open_in(u->job->ns, m->point);
+	if (target < 0)
+		return target;
+	return move_mount(tree, "", target, "", by_descriptors) < 0 ? -errno : 1;
+}
+
+static void add_missing(const struct update *u)
+{
+	const char *added = NULL;
+
+	for (size_t i = 0; i < u->home_before.count; i++) {
+		const struct mountinfo *m = &u->home_before.lines[i];
+		int r;
+
+		if (!is_missing(&u->of_job, m) || (added && path_is_within(m->point, added)))
+			continue;
+		r = add_mount(u, m);
+		if (r > 0 && is_automounter(m))
+			added = m->point;
+		else if (r < 0)
+			log_warn("Cannot mount %s in a job: %s", m->point, strerror(-r));
+	}
+}
+
+/* Leaves a mount that the job uses: a lazy unmount would cut its directories off from "/". */
+static void remove_mount(const struct update *u, const struct mountinfo *m)
+{
+	const char *name = strrchr(m->point, '/') + 1;
+	_cleanup_free_ char *parent = strndup(m->point, (size_t)(name - m->point));
+	_cleanup_fd_ int dir = parent ? open_in(u->job->ns, parent) : -1;
+
+	if (dir >= 0 && is_directory_of(dir, name, m) && fchdir(dir) == 0)
+		(void)umount2(name, UMOUNT_NOFOLLOW);
+}
+
+/* Reads the mounts of the namespace @ns. @self is the caller's directory in /proc. */
+static int read_table(struct mount_table *ret, int self, int ns)
+{
+	_cleanup_fd_ int fd = setns(ns, CLONE_NEWNS) < 0 ? -1 : openat(self, "mountinfo", O_RDONLY);
+
+	return fd < 0 ? -errno : mount_table_read_fd(ret, fd);
+}
+
+static int update_mounts(const struct later_mounts_job *job)
+{
+	_cleanup_(update_done) struct update u = {.job = job};
+	_cleanup_fd_ int self = open("/proc/self", O_PATH | O_CLOEXEC);
+	int r = self < 0 ? -errno : read_table(&u.home_before, self, job->home_ns);
+
+	if (r == 0)
+		r = read_table(&u.of_job, self, job->ns);
+	if (r == 0)
+		r = read_table(&u.home_after, self, job->home_ns);
+	if (r == 0)
+		r = file_user_become(&job->user);
+	if (r < 0)
+		return r;
+	for (size_t i = u.of_job.count; i-- > 0;)
+		if (is_stale(&u.home_after, &u.of_job.lines[i]))
+			remove_mount(&u, &u.of_job.lines[i]);
+	add_missing(&u);
+	return 0;
+}
+
+int later_mounts_start_update(const struct later_mounts_job *job)
+{
+	const struct child_setup setup = {.name = "mosix-mounts",
+					  .unblock_signals = true,
+					  .close_fds = true,
+					  .keep = {job->home_ns, job->ns}};
+	const pid_t pid = child_fork(&setup, NULL);
+	int r;
+
+	if (pid < 0)
+		return pid;
+	if (pid > 0) {
+		r = pidfd_open(pid, 0);
+		return r < 0 ? -errno : r;
+	}
+	signal(SIGALRM, SIG_DFL);
+	alarm(HANG_SECONDS);
+	r = update_mounts(job);
+	if (r < 0)
+		log_warn("Cannot give a job the mounts of its home: %s", strerror(-r));
+	_exit(0);
+}
+
+int later_mounts_update(const struct later_mounts_job *job)
+{
+	_cleanup_fd_ int pidfd = later_mounts_start_update(job);
+	siginfo_t end = {0};
+
+	if (pidfd < 0)
+		return pidfd;
+	(void)fd_poll(pidfd, POLLIN, HANG_SECONDS * 1000);
+	(void)waitid(P_PIDFD, (id_t)pidfd, &end, WEXITED | WNOHANG);
+	if (end.si_code != CLD_EXITED) {
+		(void)pidfd_send_signal(pidfd, SIGKILL, NULL, 0);
+		log_warn(
+			"A job may lack mounts of its home, because a file system does not answer");
+	}
+	return 0;
+}
+
+/* ------------------------------------------------------------------ moves */
+
+/* The library in criu leaves a descriptor of it open (ckpt/preload/path_calls.c). */
+int later_mounts_open_restored(pid_t init)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&init, 1);
+	const ino_t of_criu = tasks_namespace(init, "mnt");
+	struct statx st;
+
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		if (holding_is(h, "mnt:[") && holding_stat(h, &st) && st.stx_ino != of_criu) {
+			const int fd = open(holding_link(h).s, O_RDONLY | O_CLOEXEC);
+
+			return fd < 0 ? -errno : fd;
+		}
+	}
+	return snapshot_error(s) < 0 ? snapshot_error(s) : -ENOENT;
+}
+
+uint64_t later_mounts_holder(const struct mount_table *job, uint64_t id)
+{
+	const struct mountinfo *m;
+
+	/* The kernel's list has no cycle, but it may have changed while it was read. */
+	for (size_t steps = 0; steps < job->count && (m = mount_table_by_id(job, id)) && m->shared;
+	     steps++)
+		id = m->parent;
+	return id;
+}
+
+static bool is_on_container_mount(const struct mount_table *job, uint32_t device)
+{
+	for (size_t i = 0; i < job->count; i++)
+		if (!job->lines[i].shared && job->lines[i].device == device)
+			return true;
+	return false;
+}
+
+const struct mountinfo *later_mounts_watched(const struct mount_table *job, const char *fdinfo)
+{
+	for (size_t i = 0; i < job->count; i++) {
+		const struct mountinfo *m = &job->lines[i];
+		char field[32];
+
+		snprintf(field, sizeof(field), " sdev:%x ", m->device);
+		if (m->shared && strstr(fdinfo, field) && !is_on_container_mount(job, m->device))
+			return m;
+	}
+	return NULL;
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives a job at home the "later mounts": those of home that its container was not built with,
+ * because home mounted them afterwards, or because an automounter provides them. Away from home the
+ * job needs none, as /mfs crosses home's mount points.
+ *
+ * A later mount is marked as shared, which tells it from the container's mounts, as those are
+ * private. It has no peers. Only an automounter is a slave of home's, so that the kernel passes on
+ * what it mounts. In a move, a later mount counts as a part of the container's mount above it
+ * (ckpt/preload/hide_mounts.h).
+ */
+#ifndef MOSIX_CKPT_FILES_LATER_MOUNTS_H
+#define MOSIX_CKPT_FILES_LATER_MOUNTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "ckpt/process/file_user.h"
+#include "common/system/mountinfo.h"
+
+enum later_mounts_difference {
+	LATER_MOUNTS_MISSING = 1, /* the job lacks a mount of home */
+	LATER_MOUNTS_STALE = 2,   /* it has a later mount that home has unmounted */
+};
+
+/* Returns the flags of enum later_mounts_difference. */
+unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job);
+
+struct later_mounts_job {
+	int home_ns, ns; /* descriptors of the mount namespaces of mosixd and of the job */
+	struct file_user user;
+	bool in_restore; /* the mounts must follow no symbolic links yet (symlinks.h) */
+};
+
+/*
+ * Starts a child that adds the missing mounts which the user can reach, and removes the stale ones
+ * which the job does not use. The child logs its failures, and gives up after ten seconds. Returns
+ * a pidfd or a negative errno.
+ */
+int later_mounts_start_update(const struct later_mounts_job *job);
+/* The same, but waits for the child, for that time at most. Returns 0 or a negative errno. */
+int later_mounts_update(const struct later_mounts_job *job);
+
+/*
+ * Opens the job's mount namespace while criu waits at "post-setup-namespaces", when no process is
+ * in it. Returns the descriptor or a negative errno.
+ */
+int later_mounts_open_restored(pid_t init);
+
+/* Returns the id of the container's mount that holds the job's mount @id, or is that mount. */
+uint64_t later_mounts_holder(const struct mount_table *job, uint64_t id);
+/*
+ * Returns a later mount on which an inotify instance watches a file, or NULL. @fdinfo is the
+ * instance's text in /proc.
+ */
+const struct mountinfo *later_mounts_watched(const struct mount_table *job, const char *fdinfo);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Lets the worker enable symbolic links again after a restore. While criu restores a job, the job's
+ * mounts are "nosymfollow": the job's user could have replaced a directory with a link since the
+ * dump, and criu builds the mounts as root.
+ */
+#ifndef MOSIX_CKPT_FILES_SYMLINKS_H
+#define MOSIX_CKPT_FILES_SYMLINKS_H
+
+#include <sys/types.h>
+
+/* Enables symbolic links in the mount namespace of process @init. Returns 0 or a negative errno. */
+int symlinks_follow(pid_t init);
+
+#endif

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares the pending signals of a job with its images. See expired_timers.h. */
+#include "ckpt/time/expired_timers.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ckpt/criu/criu_image.h"
+#include "ckpt/criu/image_directory.h"
+#include "ckpt/criu/image_fix.h"
+#include "ckpt/images.pb-c.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+
+#define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal) - 1))
+
+/* The signals of a process, or of one thread. */
+struct queue {
+	int images;
+	int64_t begun_ms;
+	pid_t thread;     /* in the job's namespace; 0: the process */
+	uint64_t unsaved; /* pending, but not in the image */
+};
+
+static int drop_saved_signals(ProtobufCMessage *entry, void *arg)
+{
+	const Image__Core *core = (const Image__Core *)entry;
+	const Image__SignalQueue *saved = NULL;
+	struct queue *q = arg;
+	int signal;
+
+	if (q->thread && core->thread_core)
+		saved = core->thread_core->signals_p;
+	else if (!q->thread && core->tc)
+		saved = core->tc->signals_s;
+	for (size_t i = 0; saved && i < saved->n_signals; i++) {
+		if (saved->signals[i]->siginfo.len < sizeof(signal))
+			return -EBADMSG;
+		memcpy(&signal, saved->signals[i]->siginfo.data, sizeof(signal));
+		if (signal > 0 && signal < NSIG)
+			q->unsaved &= ~SIGNAL_BIT(signal);
+	}
+	return 0;
+}
+
+static double seconds_of(uint64_t seconds, uint64_t nanoseconds)
+{
+	return (double)seconds + (double)nanoseconds / 1e9;
+}
+
+static bool is_within_dump(const struct queue *q, double seconds)
+{
+	return seconds * 1000 <= (double)(clock_ms() - q->begun_ms + 1);
+}
+
+/* True if a timer may have expired after criu saved it. It then expires again by itself. */
+static bool is_due(const struct queue *q, double left)
+{
+	return left > 0 && is_within_dump(q, left);
+}
+
+/* True if a timer has run out, or has just begun another period. */
+static bool is_spent(const struct queue *q, const Image__PosixTimer *t)
+{
+	const double left = seconds_of(t->vsec, t->vnsec), period = seconds_of(t->isec, t->insec);
+
+	return left <= 0 || (left <= period && is_within_dump(q, period - left));
+}
+
+/* Returns 1 if it has changed a timer, 0, or -EAGAIN. */
+static int rearm_sender(const struct queue *q, Image__Timers *timers, uint32_t signal)
+{
+	Image__Itimer *real = signal == SIGALRM && !q->thread ? timers->real : NULL;
+	Image__PosixTimer *spent = NULL;
+	bool is_ambiguous = false;
+
+	if (real && is_due(q, seconds_of(real->vsec, real->vusec * 1000)))
+		return 0;
+	for (size_t i = 0; i < timers->n_posix; i++) {
+		Image__PosixTimer *t = timers->posix[i];
+
+		if (t->signal != signal || t->thread != q->thread || t->notify == SIGEV_NONE)
+			continue;
+		if (is_due(q, seconds_of(t->vsec, t->vnsec)))
+			return 0;
+		if (is_spent(q, t)) {
+			is_ambiguous = spent;
+			spent = t;
+		}
+	}
+	if (spent) {
+		spent->vsec = 0;
+		spent->vnsec = 1;
+		return is_ambiguous ? -EAGAIN : 1;
+	}
+	if (!real || real->vsec || real->vusec)
+		return 0;
+	real->vusec = 1;
+	return 1;
+}
+
+static int rearm_senders(ProtobufCMessage *entry, void *arg)
+{
+	const Image__TaskCore *task = ((Image__Core *)entry)->tc;
+	const struct queue *q = arg;
+	int changed = 0;
+
+	for (uint32_t signal = 1; task && task->timers && signal < NSIG; signal++) {
+		const int r =
+			q->unsaved & SIGNAL_BIT(signal) ? rearm_sender(q, task->timers, signal) : 0;
+
+		if (r < 0)
+			return r;
+		changed |= r;
+	}
+	return changed;
+}
+
+static int edit_core(struct queue *q, pid_t tid, image_editor *fn)
+{
+	char name[IMAGE_NAME_MAX];
+	pid_t inner;
+	int r;
+
+	if (!q->unsaved || proc_ns_pid(tid, &inner) < 0)
+		return 0;
+	snprintf(name, sizeof(name), "core-%d.img", (int)inner);
+	r = image_edit(q->images, name, IMAGE_MAGIC_CORE, &image__core__descriptor, fn, q);
+	return r == -ENOENT ? 0 : r; /* a split saves its mosix-init under another number */
+}
+
+static int check_queue(struct queue *q, pid_t pid, pid_t tid)
+{
+	const int r = edit_core(q, tid, drop_saved_signals);
+
+	return r < 0 ? r : edit_core(q, pid, rearm_senders);
+}
+
+static int check_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct queue shared = *(const struct queue *)arg, own = shared;
+	_cleanup_free_ char *status = NULL;
+	int r = 0;
+
+	if (proc_read(tid, "status", &status) < 0)
+		return 0;
+	own.unsaved = number_after(status, "\nSigPnd:", 16);
+	shared.unsaved = number_after(status, "\nShdPnd:", 16);
+	if (own.unsaved && proc_ns_pid(tid, &own.thread) == 0)
+		r = check_queue(&own, pid, tid);
+	return r == 0 && tid == pid ? check_queue(&shared, pid, tid) : r;
+}
+
+int expired_timers_rearm(const char *cgroup, int images, int64_t begun_ms, struct err *e)
+{
+	struct queue q = {.images = images, .begun_ms = begun_ms};
+	const int r = tasks_each_thread(cgroup, check_thread, &q);
+
+	if (r == -EAGAIN)
+		return err_set(e, r, "A timer of the job expired while criu saved it: try again.");
+	return r < 0 ? err_sys(e, r, "Cannot check the job's timers") : 0;
+}
