@@ -64,8 +64,8 @@ int criu_add_external(CriuOpts *o, const char *fmt, ...) __attribute__((format(p
 void criu_opts_done(CriuOpts *o);
 
 /*
- * Gives a copy of @fd to a criu that is about to restore (ckpt/preload/late_descriptors.c). Returns
- * its number there, or a negative errno.
+ * Gives a copy of @fd to a criu that is about to restore (ckpt/preload/restore/late_descriptors.c).
+ * Returns its number there, or a negative errno.
  */
 int criu_give_fd(struct criu *c, int fd);
 int criu_request(struct criu *c, const CriuReq *req);

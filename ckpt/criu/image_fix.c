@@ -19,7 +19,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/preload/zombie_status.h"
+#include "ckpt/preload/restore/zombie_status.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"

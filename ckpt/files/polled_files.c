@@ -7,7 +7,7 @@
 #include <sys/vfs.h>
 #include <linux/magic.h>
 
-#include "ckpt/preload/file_watches.h"
+#include "ckpt/preload/restore/file_watches.h"
 #include "common/mount_point.h"
 #include "common/number.h"
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "ckpt/memory/private_memory.h"
-#include "ckpt/preload/prepared_memory.h"
+#include "ckpt/preload/restore/prepared_memory.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

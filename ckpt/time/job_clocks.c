@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "ckpt/preload/clock_offsets.h"
+#include "ckpt/preload/restore/clock_offsets.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

@@ -51,7 +51,8 @@ int job_clocks_save(const struct clock_readings *sent, pid_t init, const char *c
 
 /*
  * Destination, before criu restores the job into @cgroup: leaves the offsets for
- * ckpt/preload/clock_offsets.c. Does nothing if @clocks is NULL. Returns 0 or a negative errno.
+ * ckpt/preload/restore/clock_offsets.c. Does nothing if @clocks is NULL. Returns 0 or a negative
+ * errno.
  */
 int job_clocks_prepare(const struct clock_readings *arrived, const Worker__Clocks *clocks,
 		       const char *cgroup);

@@ -17,7 +17,7 @@
 
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/memory/private_memory.h"
-#include "ckpt/preload/forked_plan.h"
+#include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/transfer/shared_store.h"
 #include "ckpt/transfer/transfer.h"

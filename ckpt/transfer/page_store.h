@@ -57,8 +57,8 @@ const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owne
  */
 int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes);
 /*
- * Copies @pages of stash @k, which is file k + 1 of ckpt/preload/forked_plan.h, into file @number.
- * Returns 0 or a negative errno such as -ENOSPC.
+ * Copies @pages of stash @k, which is file k + 1 of ckpt/preload/restore/forked_plan.h, into file
+ * @number. Returns 0 or a negative errno such as -ENOSPC.
  */
 int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct ranges *pages,
 			    unsigned int number);

@@ -21,7 +21,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/preload/forked_plan.h"
+#include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
 #include "common/cleanup.h"

@@ -2,7 +2,8 @@
 /*
  * Makes the restored processes share the pages of the stashes (ckpt/transfer/transfer.h) again.
  * Only fork() can share private pages, so they must be in the parent before criu forks its
- * children. The destination's worker plans that, and ckpt/preload/forked_areas.c carries it out.
+ * children. The destination's worker plans that, and ckpt/preload/restore/forked_areas.c carries it
+ * out.
  */
 #ifndef MOSIX_WORKER_FORKED_RESTORE_H
 #define MOSIX_WORKER_FORKED_RESTORE_H

@@ -16,7 +16,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/memory/shared_memory.h"
-#include "ckpt/preload/prepared_memory.h"
+#include "ckpt/preload/restore/prepared_memory.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/worker/worker.h"
 #include "common/array.h"

@@ -4,7 +4,7 @@
  * worker:
  *
  * - criu's library fetches a memfd, and starts the job in the namespace that holds the segments
- *   (ckpt/preload/prepared_memory.h).
+ *   (ckpt/preload/restore/prepared_memory.h).
  * - A file in /dev/shm replaces the nearly empty one that tar has unpacked.
  * - A deleted file gets the name under which criu is about to create it.
  *

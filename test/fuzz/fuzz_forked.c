@@ -15,7 +15,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/saved_vdso.h"
 #include "ckpt/memory/locked_areas.h"
-#include "ckpt/preload/forked_plan.h"
+#include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/forked_restore.h"
 #include "common/array.h"

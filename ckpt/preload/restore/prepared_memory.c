@@ -4,7 +4,7 @@
  * segment, it gets the one that the worker has filled (prepared_memory.h). criu then sets its size,
  * owner and seals, and adds the pages that are in the images, as it would for its own.
  */
-#include "ckpt/preload/prepared_memory.h"
+#include "ckpt/preload/restore/prepared_memory.h"
 
 #include <dlfcn.h>
 #include <errno.h>

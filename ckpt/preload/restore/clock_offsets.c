@@ -5,7 +5,7 @@
  * first process enters the namespace. A changed image would not do: criu computes the offsets from
  * the time at which it happens to read the image.
  */
-#include "ckpt/preload/clock_offsets.h"
+#include "ckpt/preload/restore/clock_offsets.h"
 
 #include <fcntl.h>
 #include <sched.h>

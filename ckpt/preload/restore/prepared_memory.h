@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How the worker (ckpt/worker/shared_setup.h) offers prepared shared memory to criu's library. */
-#ifndef MOSIX_CKPT_PRELOAD_PREPARED_MEMORY_H
-#define MOSIX_CKPT_PRELOAD_PREPARED_MEMORY_H
+#ifndef MOSIX_CKPT_PRELOAD_RESTORE_PREPARED_MEMORY_H
+#define MOSIX_CKPT_PRELOAD_RESTORE_PREPARED_MEMORY_H
 
 /*
  * A memfd whose name in the images begins like this is prepared. The name is the path of a socket

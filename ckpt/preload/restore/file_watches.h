@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tells which watches of regular files a restore may leave out of an epoll instance. */
-#ifndef MOSIX_CKPT_PRELOAD_FILE_WATCHES_H
-#define MOSIX_CKPT_PRELOAD_FILE_WATCHES_H
+#ifndef MOSIX_CKPT_PRELOAD_RESTORE_FILE_WATCHES_H
+#define MOSIX_CKPT_PRELOAD_RESTORE_FILE_WATCHES_H
 
 #include <stdbool.h>
 #include <stdint.h>

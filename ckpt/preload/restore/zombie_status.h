@@ -9,8 +9,8 @@
  *
  * WCOREDUMP is lost: only a real dump sets it, and that would be one of root's criu.
  */
-#ifndef MOSIX_CKPT_PRELOAD_ZOMBIE_STATUS_H
-#define MOSIX_CKPT_PRELOAD_ZOMBIE_STATUS_H
+#ifndef MOSIX_CKPT_PRELOAD_RESTORE_ZOMBIE_STATUS_H
+#define MOSIX_CKPT_PRELOAD_RESTORE_ZOMBIE_STATUS_H
 
 #define ZOMBIE_MARK "zombie with status " /* a decimal number, a space and the name follow */
 

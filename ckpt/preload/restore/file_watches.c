@@ -4,7 +4,7 @@
  * not on a local disk or a tmpfs. Go offers it each file that it opens, so a job that has been away
  * has watches which cannot exist at home, or for the copy of a deleted file.
  */
-#include "ckpt/preload/file_watches.h"
+#include "ckpt/preload/restore/file_watches.h"
 
 #include <errno.h>
 #include <sys/syscall.h>

@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/preload/forked_plan.h"
+#include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/cleanup.h"
 #include "common/fd.h"

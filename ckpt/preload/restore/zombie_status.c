@@ -3,7 +3,7 @@
  * Preloaded into criu when it restores a job; see zombie_status.h. A process that is to become a
  * zombie sets its name, and then exits or kills itself.
  */
-#include "ckpt/preload/zombie_status.h"
+#include "ckpt/preload/restore/zombie_status.h"
 
 #include <dlfcn.h>
 #include <signal.h>
