@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Gives a restored job its memory while it already runs; the destination's guest calls this
- * (job/guest/late_memory.c). The pages reached this node before the job and wait in files. A page
- * that the job touches is copied at once, and the others follow in the background.
+ * (job/guest/move/late_memory.c). The pages reached this node before the job and wait in files. A
+ * page that the job touches is copied at once, and the others follow in the background.
  *
  * The kernel reports each fault through userfaultfd(2). Once the last copy of a process's
  * userfaultfd is closed, its missing pages read as zeros, so the serving process must not be the

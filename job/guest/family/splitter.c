@@ -25,8 +25,8 @@
 #include "common/system/proc_maps.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/family/request.h"
 #include "job/split/convert.h"
-#include "job/split/request.h"
 #include "job/watcher/deputy_call.h"
 
 #define SEARCH_SECONDS 0.2

@@ -8,7 +8,7 @@
 #define MOSIX_JOB_GUEST_MEASURE_PROBES_H
 
 #include "job/container/usage.h"
-#include "job/guest/late_memory.h"
+#include "job/guest/move/late_memory.h"
 
 struct probes;
 

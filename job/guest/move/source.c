@@ -31,7 +31,7 @@
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
-#include "job/guest/obstacles.h"
+#include "job/guest/move/obstacles.h"
 
 #define GIVE_UP_SECONDS 2.0
 #define CROWD_SECONDS 8.0 /* more after doubts; see retry_or_give_up() */

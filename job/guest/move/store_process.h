@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts mosix-store (ckpt/checkpoint/store.h) as a child of the guest and collects its result. */
-#ifndef MOSIX_JOB_GUEST_STORE_PROCESS_H
-#define MOSIX_JOB_GUEST_STORE_PROCESS_H
+#ifndef MOSIX_JOB_GUEST_MOVE_STORE_PROCESS_H
+#define MOSIX_JOB_GUEST_MOVE_STORE_PROCESS_H
 
 #include "common/err.h"
 #include "job/guest/job_copy.h"

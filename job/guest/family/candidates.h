@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Searches the root of a family for a busy process that is worth a split. */
-#ifndef MOSIX_JOB_SPLIT_CANDIDATES_H
-#define MOSIX_JOB_SPLIT_CANDIDATES_H
+#ifndef MOSIX_JOB_GUEST_FAMILY_CANDIDATES_H
+#define MOSIX_JOB_GUEST_FAMILY_CANDIDATES_H
 
 #include "job/guest/inspector.h"
 #include "job/split/plan.h"

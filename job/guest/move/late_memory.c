@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Supplies late pages; see late_memory.h. */
-#include "job/guest/late_memory.h"
+#include "job/guest/move/late_memory.h"
 
 #include <stdlib.h>
 #include <string.h>

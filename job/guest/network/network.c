@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Takes the job's own network through its moves; see network.h. */
-#include "job/guest/network.h"
+#include "job/guest/network/network.h"
 
 #include <errno.h>
 #include <string.h>
@@ -20,7 +20,7 @@
 #include "job/container/network.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/measure/serving.h"
-#include "job/guest/relay_connection.h"
+#include "job/guest/network/relay_connection.h"
 
 #define SETTLE_SECONDS 2.0
 #define CLOSING_MAX 65536 /* as many as the relay keeps */

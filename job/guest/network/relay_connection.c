@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Keeps mosix-relay informed; see relay_connection.h. */
-#include "job/guest/relay_connection.h"
+#include "job/guest/network/relay_connection.h"
 
 #include <errno.h>
 #include <stdlib.h>

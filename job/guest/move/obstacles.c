@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Chooses the searches for a question; see obstacles.h. All but the last part runs in an inspector.
  */
-#include "job/guest/obstacles.h"
+#include "job/guest/move/obstacles.h"
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * The guest's connection to mosix-relay. Each message holds the copy's whole state, and the guest
  * keeps the device open, so a new relay carries on where a killed one stopped.
  */
-#ifndef MOSIX_JOB_GUEST_RELAY_CONNECTION_H
-#define MOSIX_JOB_GUEST_RELAY_CONNECTION_H
+#ifndef MOSIX_JOB_GUEST_NETWORK_RELAY_CONNECTION_H
+#define MOSIX_JOB_GUEST_NETWORK_RELAY_CONNECTION_H
 
 #include "common/net/flow.h"
 #include "job/guest/job_copy.h"

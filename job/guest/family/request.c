@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Builds a JobStart on the stack, from the root's JobSpec and a candidate; see request.h. */
-#include "job/split/request.h"
+#include "job/guest/family/request.h"
 
 #include <string.h>
 #include <sys/stat.h>

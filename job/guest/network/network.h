@@ -9,8 +9,8 @@
  * The guest takes and restores the sockets itself, because the worker may be killed at any time.
  * Except for network_leave(), these functions do nothing for a job that shares the node's network.
  */
-#ifndef MOSIX_JOB_GUEST_NETWORK_H
-#define MOSIX_JOB_GUEST_NETWORK_H
+#ifndef MOSIX_JOB_GUEST_NETWORK_NETWORK_H
+#define MOSIX_JOB_GUEST_NETWORK_NETWORK_H
 
 #include "common/err.h"
 #include "common/pack.h"

@@ -3,8 +3,8 @@
  * Tells mosixctl explain why the job cannot move. One search runs at a time. It serves the requests
  * that came before it began, so no answer is older than its request.
  */
-#ifndef MOSIX_JOB_GUEST_EXPLAIN_H
-#define MOSIX_JOB_GUEST_EXPLAIN_H
+#ifndef MOSIX_JOB_GUEST_MOVE_EXPLAIN_H
+#define MOSIX_JOB_GUEST_MOVE_EXPLAIN_H
 
 #include "job/container/stdio_ends.h"
 #include "job/guest/daemon_connection.h"

@@ -3,8 +3,8 @@
  * Has an inspector (inspector.h) find out what keeps the job from moving, for a move and for
  * mosixctl explain. Both make the same searches (ckpt/movable/movable.h), and get the same answer.
  */
-#ifndef MOSIX_JOB_GUEST_OBSTACLES_H
-#define MOSIX_JOB_GUEST_OBSTACLES_H
+#ifndef MOSIX_JOB_GUEST_MOVE_OBSTACLES_H
+#define MOSIX_JOB_GUEST_MOVE_OBSTACLES_H
 
 #include <stdint.h>
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Answers the requests of mosixctl explain; see explain.h. */
-#include "job/guest/explain.h"
+#include "job/guest/move/explain.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/array.h"
-#include "job/guest/obstacles.h"
+#include "job/guest/move/obstacles.h"
 
 #define NOT_RUNNING "the job is not running here at the moment"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Remembers what the busy processes of a root have used, in an inspector; see candidates.h. */
-#include "job/split/candidates.h"
+#include "job/guest/family/candidates.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores the names of the job's unix sockets; see socket_names.h. */
-#include "job/guest/socket_names.h"
+#include "job/guest/network/socket_names.h"
 
 #include <poll.h>
 #include <signal.h>

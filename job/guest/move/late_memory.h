@@ -4,8 +4,8 @@
  * the guest died before the last page, the job would read zeros, so a keeper (keeper.h) holds the
  * userfaultfds as well.
  */
-#ifndef MOSIX_JOB_GUEST_LATE_MEMORY_H
-#define MOSIX_JOB_GUEST_LATE_MEMORY_H
+#ifndef MOSIX_JOB_GUEST_MOVE_LATE_MEMORY_H
+#define MOSIX_JOB_GUEST_MOVE_LATE_MEMORY_H
 
 #include "ckpt/engine/engine.h"
 #include "job/guest/job_copy.h"

@@ -4,8 +4,8 @@
  * can no longer remove the first (ckpt/sockets/named_sockets.h). This module then restores the
  * single name. A child process does that, because home's files may hang and the guest must not.
  */
-#ifndef MOSIX_JOB_GUEST_SOCKET_NAMES_H
-#define MOSIX_JOB_GUEST_SOCKET_NAMES_H
+#ifndef MOSIX_JOB_GUEST_NETWORK_SOCKET_NAMES_H
+#define MOSIX_JOB_GUEST_NETWORK_SOCKET_NAMES_H
 
 #include "job/guest/job_copy.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs mosix-store; see store_process.h. */
-#include "job/guest/store_process.h"
+#include "job/guest/move/store_process.h"
 
 #include <errno.h>
 #include <fcntl.h>
