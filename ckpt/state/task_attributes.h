@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Saves and restores, for extra_state.c, the attributes of processes and threads that criu does not
+ * Saves and restores, for the worker, the attributes of processes and threads that criu does not
  * restore: CPU affinity, priorities, timer slack and the core dump filter. Only values that differ
  * from Linux's defaults are saved, since restored processes start with the defaults.
  */
