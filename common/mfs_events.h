@@ -2,7 +2,7 @@
 /*
  * The log of recent changes to those files of this node that programs on other nodes watch. A job
  * receives no inotify events while it moves, so a job that comes home gets the missed ones from
- * this log before it resumes (ckpt/state/missed_events.c).
+ * this log before it resumes (ckpt/files/missed_events.c).
  *
  * The file is a ring of records in shared memory. mosix-mfsd writes it, and only root may read it.
  */

@@ -3,7 +3,7 @@
  * Leads a job from a checkpoint to the standard output of its new mosix-run. If the saved job wrote
  * a file itself, mosix-init has kept the unused pipe to the guest as its descriptor 1, and the file
  * as 2; otherwise both are /dev/null. The restored processes get the pipe wherever they had the
- * file open for writing, or with O_PATH like the deputy of a child (cli/run/output_file.h).
+ * file open for writing, or with O_PATH like the deputy of a child (cli/run/user/output_file.h).
  */
 #ifndef MOSIX_CKPT_FILES_SAVED_OUTPUT_H
 #define MOSIX_CKPT_FILES_SAVED_OUTPUT_H

@@ -62,7 +62,7 @@
  *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
  *   deputy treats the input like any other from then on.
  * - FLUSH: the job has written its output arg up to the u64 in the body. Later messages wait for
- *   that; cli/run/deputy_family.c has the exceptions.
+ *   that; cli/run/deputy/child_job.c has the exceptions.
  * - CALL: make the enum link_call arg. The body is three u64: a semaphore or a stream, and two
  *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
  *   negative errno. The guest waits for that as for KILLED.
