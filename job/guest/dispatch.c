@@ -243,7 +243,7 @@ static void on_lost(void *arg)
 	GUEST_STEP(g, CANCEL, .text = "mosixd has ended");
 	streams_daemon_lost(g->streams);
 	/* Without a job spec there is nothing to keep: the next daemon will not ask for us. */
-	if (!g->copy.spec || family_steps_is_loaded())
+	if (!g->copy.spec || g->copy.machine.state == GUEST_LOADED)
 		daemon_quit(g->daemon);
 }
 

@@ -98,6 +98,7 @@ const char *guest_event_name(enum guest_event_kind kind)
 		[GUEST_ON_SIGKILL] = "SIGKILL",
 		[GUEST_ON_LEASE_LOST] = "lease lost",
 		[GUEST_ON_INIT_GONE] = "init gone",
+		[GUEST_ON_FAMILY_ORDER] = "the family goes on",
 		[GUEST_ON_WORKER_READY] = "worker ready",
 		[GUEST_ON_PAUSE] = "pause",
 		[GUEST_ON_GO_ON] = "go on",
@@ -115,6 +116,7 @@ const char *guest_event_name(enum guest_event_kind kind)
 		[GUEST_ON_PACKED] = "state packed",
 		[GUEST_ON_PARKED] = "image on disk",
 		[GUEST_ON_RESTORED] = "restored",
+		[GUEST_ON_FAMILY_STEP] = "step of a family",
 		[GUEST_ON_KILLED] = "copy killed",
 		[GUEST_ON_SURVIVED] = "copy not killed",
 	};

@@ -16,6 +16,7 @@
  *   give it at once or later, but never after GUEST_DO_RELEASE, GUEST_DO_DISMISS or GUEST_DO_END.
  * - When it loses its daemon, it gives GUEST_ON_CANCEL before it says hello to the next one, which
  *   knows of no checkpoint.
+ * - It exits if it loses its daemon in GUEST_LOADED, because the next one would never let it run.
  * - It passes no I/O and no signal to the job while guest_machine_is_frozen() is true.
  */
 #ifndef MOSIX_POLICY_HANDOVER_GUEST_MACHINE_H
@@ -50,6 +51,10 @@ enum guest_state {
 	GUEST_RESTORING,
 	GUEST_READY,
 	GUEST_LOADING,
+	/* a member of a family, which waits for home's order to take its next step */
+	GUEST_HELD,
+	GUEST_DUMP_HELD,
+	GUEST_LOADED,
 	GUEST_STATES,
 };
 
@@ -67,6 +72,7 @@ enum guest_event_kind {
 	GUEST_ON_SIGKILL, /* home wants to send it to the job */
 	GUEST_ON_LEASE_LOST, /* see job/guest/lease.h */
 	GUEST_ON_INIT_GONE,
+	GUEST_ON_FAMILY_ORDER, /* all members have taken the step for which this one waits */
 	/* the worker's events: see enum engine_event_kind */
 	GUEST_ON_WORKER_READY,
 	GUEST_ON_PAUSE,
@@ -88,6 +94,7 @@ enum guest_event_kind {
 	GUEST_ON_PARKED,   /* in place of DUMPED: the image of a job that is to be parked is on disk
 			    */
 	GUEST_ON_RESTORED, /* the copy is complete and frozen, and the worker is gone */
+	GUEST_ON_FAMILY_STEP, /* a member is about to give PACKED, DUMPED or RESTORED */
 	GUEST_ON_KILLED,
 	GUEST_ON_SURVIVED, /* some process of the copy could still run */
 	GUEST_EVENTS,
@@ -143,6 +150,8 @@ enum guest_action {
 	GUEST_DO_AWAIT_STORE, /* → STORED, at once if that has come before */
 	GUEST_DO_SEND_SAVED,
 	GUEST_DO_PARK, /* kills the copy, and reports its end */
+	GUEST_DO_REPORT_STEP,
+	GUEST_DO_TAKE_STEP, /* → the outcome that has waited, or FAILED */
 	/* destination */
 	GUEST_DO_PREPARE, /* → WORKER_READY, FAILED */
 	GUEST_DO_SEND_PREPARED,

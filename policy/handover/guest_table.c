@@ -36,12 +36,18 @@ static const struct guest_state_info states[GUEST_STATES] = {
 	STATE(RESTORING, RESTORING, true, "The worker receives the job and restores it frozen."),
 	STATE(READY, READY, true, "The destination has voted, and has no worker any more."),
 	STATE(LOADING, STARTING, true, "The worker restores the job from a checkpoint."),
+
+	STATE(HELD, DUMPING, true, "Like FROZEN; it waits until its whole family stands still."),
+	STATE(DUMP_HELD, DUMPING, true, "Like DUMPING; it waits until all are dumped."),
+	STATE(LOADED, STARTING, true, "Like LOADING; it waits until all are restored."),
 };
 
 #define ROW GUEST_ROW
 
 #define STILL_RUNS (AT(SEARCHING) | AT(COPYING) | AT(WAITING))
-#define UNVOTED (STILL_RUNS | AT(PAUSED) | AT(FROZEN) | AT(DUMPING))
+#define STANDS (AT(FROZEN) | AT(HELD))
+#define DUMPS (AT(DUMPING) | AT(DUMP_HELD))
+#define UNVOTED (STILL_RUNS | AT(PAUSED) | STANDS | DUMPS)
 #define STORES (AT(STORING) | AT(ENDED_STORING))
 
 #define DECISION (GOT(COMMIT) | GOT(ABORT))
@@ -87,12 +93,12 @@ static const struct guest_row rows[] = {
 	/* It fails. Once criu may hold the job, the worker must be gone before the thaw. */
 	ROW(STILL_RUNS, FAILS, ANY, RUNNING, DO(DISMISS), DO(SEND_FAILED), DO(END)),
 	ROW(AT(PAUSED), FAILS, ANY, RUNNING, DO(UNPAUSE), DO(DISMISS), DO(SEND_FAILED), DO(END)),
-	ROW(AT(FROZEN), GOT(WORKER_DIED), ANY, RUNNING, DO(TIDY), DO(THAW), DO(DISMISS),
+	ROW(STANDS, GOT(WORKER_DIED), ANY, RUNNING, DO(TIDY), DO(THAW), DO(DISMISS),
 	    DO(SEND_FAILED), DO(END)),
-	ROW(AT(FROZEN), FAILS, ANY, RUNNING, DO(THAW), DO(DISMISS), DO(SEND_FAILED), DO(END)),
-	ROW(AT(DUMPING), GOT(WORKER_DIED), ANY, RUNNING, DO(RELEASE), DO(TIDY), DO(THAW),
-	    DO(SEND_FAILED), DO(END)),
-	ROW(AT(DUMPING), FAILS, ANY, RUNNING, DO(RELEASE), DO(THAW), DO(SEND_FAILED), DO(END)),
+	ROW(STANDS, FAILS, ANY, RUNNING, DO(THAW), DO(DISMISS), DO(SEND_FAILED), DO(END)),
+	ROW(DUMPS, GOT(WORKER_DIED), ANY, RUNNING, DO(RELEASE), DO(TIDY), DO(THAW), DO(SEND_FAILED),
+	    DO(END)),
+	ROW(DUMPS, FAILS, ANY, RUNNING, DO(RELEASE), DO(THAW), DO(SEND_FAILED), DO(END)),
 
 	/* It has voted. The destination may need the dead worker's files, so they stay for now. */
 	ROW(AT(DUMPED), GOT(WORKER_DIED), ANY, UNTIDY, DO(RELEASE), DO(HOLD)),
@@ -128,6 +134,14 @@ static const struct guest_row rows[] = {
 	ROW(AT(ENDED_STORING), GOT(STORED), ANY, ENDED, DO(SEND_SAVED)),
 	ROW(AT(ENDED_STORING), GOT(CANCEL), ANY, ENDED, DO(SEND_FAILED)),
 
+	/* The members of a family are saved and restored in step. */
+	ROW(AT(FROZEN), GOT(FAMILY_STEP), ANY, HELD, DO(REPORT_STEP)),
+	ROW(AT(HELD), GOT(FAMILY_ORDER), ANY, FROZEN, DO(TAKE_STEP)),
+	ROW(AT(DUMPING), GOT(FAMILY_STEP), ANY, DUMP_HELD, DO(REPORT_STEP)),
+	ROW(AT(DUMP_HELD), GOT(FAMILY_ORDER), ANY, DUMPING, DO(TAKE_STEP)),
+	ROW(AT(LOADING), GOT(FAMILY_STEP), ANY, LOADED, DO(REPORT_STEP)),
+	ROW(AT(LOADED), GOT(FAMILY_ORDER), ANY, LOADING, DO(TAKE_STEP)),
+
 	/* The destination of a move, and the start from a checkpoint. */
 	ROW(AT(STARTING), GOT(PREPARE), ANY, RESTORING, DO(PREPARE)),
 	ROW(AT(RESTORING), GOT(WORKER_READY), ANY, SAME, DO(SEND_PREPARED)),
@@ -138,7 +152,7 @@ static const struct guest_row rows[] = {
 	ROW(AT(LOADING), GOT(WORKER_READY), ANY, SAME, DO(READ_STORE)),
 	ROW(AT(LOADING), GOT(RESTORED), ANY, RUNNING, DO(RUN), DO(SEND_STARTED), DO(END),
 	    DO(SETTLE)),
-	ROW(AT(RESTORING) | AT(LOADING), BREAKS, ANY, GONE, DO(RELEASE), DO(DISCARD),
+	ROW(AT(RESTORING) | AT(LOADING) | AT(LOADED), BREAKS, ANY, GONE, DO(RELEASE), DO(DISCARD),
 	    DO(LEAVE_FAILED)),
 };
 

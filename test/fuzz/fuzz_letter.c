@@ -10,9 +10,6 @@
 
 #include "cli/ctl/setup/letter.h"
 
-/* A stub: mosixctl defines this table in its main file, not in the library. */
-const struct subcommand ctl_subcommands[] = {{0}};
-
 static void write_and_read(const struct letter *l)
 {
 	json_t *o = letter_to_json(l);

@@ -439,6 +439,8 @@ static bool perform(struct world *w, struct act act)
 		return spend_on_guest(w, guest_store_fails, &w->budget.faults, act);
 	case ACT_DETOUR:
 		return spend_on_guest(w, guest_detour, &w->budget.noise, act);
+	case ACT_FAMILY:
+		return spend_on_guest(w, guest_await_family, &w->budget.noise, act);
 	case ACT_WORKER_DIES:
 		return spend_on_guest(w, guest_worker_dies, &w->budget.faults, act);
 	case ACT_LEASE:
@@ -545,6 +547,7 @@ static const struct {
 	[ACT_CANCEL] = {"the checkpoint is cancelled:", EACH_SLOT, 1},
 	[ACT_STORE_FAILS] = {"mosix-store fails:", EACH_SLOT, 1},
 	[ACT_DETOUR] = {"guest pauses the job or waits:", EACH_SLOT, 1},
+	[ACT_FAMILY] = {"guest waits for its family:", EACH_SLOT, 1},
 	[ACT_WORKER_DIES] = {"worker is killed:", EACH_SLOT, 1},
 	[ACT_LEASE] = {"lease ends:", EACH_SLOT, 1},
 	[ACT_SIGNAL] = {"SIGKILL reaches the guest:", EACH_SLOT, 1},

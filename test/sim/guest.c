@@ -46,6 +46,11 @@ static bool has_processes(const struct copy *c)
 	return c->body == BODY_THAWED || c->body == BODY_FROZEN;
 }
 
+static bool is_loading(const struct copy *c)
+{
+	return c->guest.state == GUEST_LOADING || c->guest.state == GUEST_LOADED;
+}
+
 static bool has_store(const struct copy *c)
 {
 	return c->guest.store != STORE_NONE && c->guest.store != STORE_DONE;
@@ -54,7 +59,7 @@ static bool has_store(const struct copy *c)
 /* True if the job depends on this copy, or may soon. */
 bool guest_matters(const struct copy *c)
 {
-	return has_processes(c) || c->guest.state == GUEST_LOADING;
+	return has_processes(c) || is_loading(c);
 }
 
 /* ------------------------------------------------------------------------------- actions */
@@ -263,6 +268,14 @@ static void perform(struct copy *c, enum guest_action action, const struct guest
 		c->body = BODY_EXITED;
 		send_event(c, HANDOVER_GUEST_ENDED, 0);
 		break;
+	case GUEST_DO_REPORT_STEP:
+		g->work = WORK_FAMILY;
+		break;
+	case GUEST_DO_TAKE_STEP:
+		g->work = g->state == GUEST_FROZEN ? WORK_SEARCH_FROZEN : WORK_END_DUMP;
+		if (g->state == GUEST_LOADING)
+			g->work = WORK_RESTORE;
+		break;
 	case GUEST_DO_PREPARE:
 		start_worker(c, WORK_PREPARE);
 		break;
@@ -341,7 +354,7 @@ static void complete_work(struct copy *c)
 		[WORK_PAUSE] = GUEST_ON_GO_ON,          [WORK_END_DUMP] = GUEST_ON_DUMPED,
 		[WORK_COMMIT] = GUEST_ON_WORKER_ENDED,  [WORK_ABORT] = GUEST_ON_WORKER_ENDED,
 		[WORK_PREPARE] = GUEST_ON_WORKER_READY, [WORK_RESTORE] = GUEST_ON_RESTORED,
-		[WORK_BORROW] = GUEST_ON_STARTED,
+		[WORK_BORROW] = GUEST_ON_STARTED,       [WORK_FAMILY] = GUEST_ON_FAMILY_ORDER,
 	};
 	const enum work work = c->guest.work;
 	struct guest_event ev = {.kind = events[work]};
@@ -384,7 +397,8 @@ static bool advance(struct world *w, struct copy *c)
 		STEP(c, EXITED);
 		return true;
 	}
-	if (work == WORK_NONE || (work == WORK_RESTORE && !c->got))
+	if (work == WORK_NONE || (work == WORK_RESTORE && !c->got) ||
+	    (work == WORK_FAMILY && !c->connected))
 		return false;
 	if (work == WORK_RESTORE && c->origin == FROM_IMAGE && take_image(w, c))
 		return true;
@@ -474,6 +488,18 @@ bool guest_detour(struct world *w, unsigned int node, unsigned int slot)
 	return true;
 }
 
+bool guest_await_family(struct world *w, unsigned int node, unsigned int slot)
+{
+	struct copy *c = copy_at(w, node, slot);
+	const enum work work = c->guest.work;
+
+	if (c->guest.in_move ||
+	    (work != WORK_SEARCH_FROZEN && work != WORK_END_DUMP && work != WORK_RESTORE))
+		return false;
+	STEP(c, FAMILY_STEP);
+	return true;
+}
+
 bool guest_store_ends(struct world *w, unsigned int node, unsigned int slot)
 {
 	struct copy *c = copy_at(w, node, slot);
@@ -516,7 +542,12 @@ bool guest_hello(struct world *w, unsigned int node, unsigned int slot)
 
 	if (!w->nodes[node].up || c->connected || c->body == BODY_FREE)
 		return false;
+	if (c->guest.state == GUEST_LOADED)
+		return guest_die(w, node, slot);
 	STEP(c, CANCEL);
+	/* The new daemon knows of no family that waits. */
+	if (c->guest.work == WORK_FAMILY)
+		c->guest.work = WORK_NONE;
 	c->connected = 1;
 	memset(&c->down, 0, sizeof(c->down));
 	pipe_push(&c->up, (struct word){
@@ -579,10 +610,9 @@ bool guest_fail(struct world *w, unsigned int node, unsigned int slot)
 		return guest_die(w, node, slot);
 	if (c->guest.work == WORK_NONE && (c->guest.worker == WORKER_NONE || !w->close_up))
 		return false;
-	w->excused |= c->guest.state == GUEST_LOADING && !c->origin;
+	w->excused |= is_loading(c) && !c->origin;
 	/* After a reboot, home cannot learn that a taken image has not run. */
-	w->excused |=
-		c->guest.state == GUEST_LOADING && c->has_image && w->nodes[w->home].journal > 1;
+	w->excused |= is_loading(c) && c->has_image && w->nodes[w->home].journal > 1;
 	if (c->guest.worker == WORKER_NONE)
 		STEP(c, FAILED);
 	else
@@ -596,7 +626,7 @@ bool guest_worker_dies(struct world *w, unsigned int node, unsigned int slot)
 
 	if (c->guest.worker == WORKER_NONE)
 		return false;
-	w->excused |= c->guest.state == GUEST_LOADING && !c->origin;
+	w->excused |= is_loading(c) && !c->origin;
 	c->guest.untidy = c->guest.worker == WORKER_HOLDS_JOB;
 	STEP(c, WORKER_DIED);
 	return true;

@@ -77,7 +77,11 @@ static const struct guest_scene {
 	{"guest moves", GUEST_SEARCHING, true, {.faults = 1, .noise = 1}},
 	{"a checkpoint meets a move", GUEST_RUNNING, false, {.moves = 1, .saves = 1}},
 	{"checkpoint is dumped", GUEST_SAVED, false, {.faults = 1, .moves = 1, .ends = 1}},
-	{"start from a checkpoint", GUEST_LOADING, false, {.faults = 1, .ends = 1, .saves = 1}},
+	{"start from a checkpoint",
+	 GUEST_LOADING,
+	 false,
+	 {.faults = 1, .ends = 1, .noise = 1, .saves = 1}},
+	{"checkpoint of a family", GUEST_FROZEN, false, {.faults = 1, .ends = 1, .noise = 2}},
 };
 
 static const struct split_scene {

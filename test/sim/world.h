@@ -85,6 +85,7 @@ enum work {
 	WORK_PREPARE,
 	WORK_RESTORE,
 	WORK_BORROW,
+	WORK_FAMILY, /* home orders the next step */
 };
 
 /* mosix-store, for a checkpoint. It does not run in NONE and DONE. */
@@ -335,6 +336,7 @@ bool guest_exit(struct world *w, unsigned int node, unsigned int slot);
 bool guest_die(struct world *w, unsigned int node, unsigned int slot);
 bool guest_store_ends(struct world *w, unsigned int node, unsigned int slot);
 bool guest_signal(struct world *w, unsigned int node, unsigned int slot);
+bool guest_await_family(struct world *w, unsigned int node, unsigned int slot);
 bool guest_park(struct world *w, unsigned int node, unsigned int slot);
 bool guest_save(struct world *w, unsigned int node, unsigned int slot);
 bool guest_detour(struct world *w, unsigned int node, unsigned int slot);
@@ -394,6 +396,7 @@ enum act_kind {
 	ACT_CANCEL,        /* node, slot: home cancels it */
 	ACT_STORE_FAILS,   /* node, slot */
 	ACT_DETOUR,        /* node, slot: the worker pauses the job, or the moment is bad */
+	ACT_FAMILY,        /* node, slot: the copy waits for the others of its family */
 	ACT_WORKER_DIES,   /* node, slot */
 	ACT_LEASE,         /* node, slot: the lease ends */
 	ACT_SIGNAL,        /* node, slot: the user's SIGKILL reaches the guest; no fault */

@@ -11,7 +11,8 @@
 #include "cli/run/user/user_descriptors.h"
 
 #define READ_SIZE (128u << 10)
-/* Home holds input back now and then (daemon/home/deputy/input_relay.h), and has room for this much. */
+/* Home holds input back now and then (daemon/home/deputy/input_relay.h), and has room for this
+ * much. */
 #define SHARED_WINDOW (2 * (size_t)LINK_WINDOW)
 
 struct input {

@@ -160,7 +160,11 @@ static void send_saved(struct guest *g, const struct guest_event *ev)
 }
 
 guest_action_fn *const guest_save_actions[GUEST_ACTIONS] = {
-	[GUEST_DO_REFUSE_SAVE] = refuse_save, [GUEST_DO_START_STORE] = start_store,
-	[GUEST_DO_YIELD] = yield_to_move,     [GUEST_DO_AWAIT_STORE] = await_store,
+	[GUEST_DO_REPORT_STEP] = family_steps_report,
+	[GUEST_DO_TAKE_STEP] = family_steps_take_next,
+	[GUEST_DO_REFUSE_SAVE] = refuse_save,
+	[GUEST_DO_START_STORE] = start_store,
+	[GUEST_DO_YIELD] = yield_to_move,
+	[GUEST_DO_AWAIT_STORE] = await_store,
 	[GUEST_DO_SEND_SAVED] = send_saved,
 };

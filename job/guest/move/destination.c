@@ -246,7 +246,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	if (r < 0)
 		GUEST_STEP(g, FAILED, .text = e.text);
 	else if (ev->kind == ENGINE_RESTORED)
-		family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_LOAD, finish_restore);
+		family_steps_reach(g, finish_restore);
 }
 
 /* ----------------------------------------------------------------------- the preparation */

@@ -16,10 +16,19 @@
 #define STEP(name) MOSIX__FAMILY_STEP__FAMILY_##name
 
 static struct {
-	Mosix__FamilyStep reached; /* STEP(NONE) unless the copy waits */
 	family_step_fn *next;
 	Mosix__SavedFamily *family;
 } steps;
+
+/* Returns the step after which the copy waits, or STEP(NONE). */
+static Mosix__FamilyStep reached(const struct guest *g)
+{
+	if (g->copy.machine.state == GUEST_HELD)
+		return STEP(HOLD);
+	if (g->copy.machine.state == GUEST_DUMP_HELD)
+		return STEP(DUMP);
+	return g->copy.machine.state == GUEST_LOADED ? STEP(LOAD) : STEP(NONE);
+}
 
 static void report(struct guest *g, Mosix__FamilyStep step)
 {
@@ -38,14 +47,20 @@ static void let_go_of_deputies(struct guest *g)
 		streams_link_down(g->streams);
 }
 
-void family_steps_reach(struct guest *g, Mosix__FamilyStep step, family_step_fn *next)
+void family_steps_reach(struct guest *g, family_step_fn *next)
 {
 	if (g->copy.machine.move || !job_spec_is_in_family(g->copy.spec)) {
 		next(g);
 		return;
 	}
-	steps.reached = step;
 	steps.next = next;
+	GUEST_STEP(g, FAMILY_STEP);
+}
+
+void family_steps_report(struct guest *g, const struct guest_event *ev)
+{
+	const Mosix__FamilyStep step = reached(g);
+
 	if (step == STEP(HOLD))
 		let_go_of_deputies(g);
 	if (step == STEP(LOAD) && !daemon_chan(g->daemon))
@@ -57,13 +72,13 @@ void family_steps_reach(struct guest *g, Mosix__FamilyStep step, family_step_fn 
 
 void family_steps_note_stored(struct guest *g)
 {
-	if (steps.reached == STEP(DUMP))
+	if (reached(g) == STEP(DUMP))
 		report(g, STEP(DUMP));
 }
 
 void family_steps_note_link(struct guest *g)
 {
-	if (steps.reached == STEP(HOLD) && job_copy_is_at_home(&g->copy))
+	if (reached(g) == STEP(HOLD) && job_copy_is_at_home(&g->copy))
 		let_go_of_deputies(g);
 }
 
@@ -71,24 +86,24 @@ void family_steps_obey(struct guest *g, const Mosix__CheckpointRequest *m)
 {
 	if (m->family_step == STEP(PUBLISH))
 		store_process_let_publish(g->store);
-	if (!steps.reached ||
-	    m->family_step != (steps.reached == STEP(HOLD) ? STEP(DUMP) : STEP(RUN)))
+	if (m->family_step != (reached(g) == STEP(HOLD) ? STEP(DUMP) : STEP(RUN)))
 		return;
-	if (steps.reached == STEP(DUMP))
+	if (reached(g) == STEP(DUMP))
 		report(g, STEP(RUN));
+	GUEST_STEP(g, FAMILY_ORDER, .detail = m);
+}
+
+void family_steps_take_next(struct guest *g, const struct guest_event *ev)
+{
+	const Mosix__CheckpointRequest *m = ev->detail;
+
 	family_steps_release();
 	steps.family = m->family ? msg_copy(&m->family->base) : NULL;
 	steps.next(g);
 }
 
-bool family_steps_is_loaded(void)
-{
-	return steps.reached == STEP(LOAD);
-}
-
 void family_steps_release(void)
 {
-	steps.reached = STEP(NONE);
 	msg_free(steal_ptr(steps.family));
 }
 

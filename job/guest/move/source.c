@@ -339,7 +339,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		GUEST_STEP(g, PARKED);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
-		family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_DUMP, vote_if_safe);
+		family_steps_reach(g, vote_if_safe);
 	}
 }
 
@@ -615,7 +615,7 @@ static void mark_files(struct guest *g)
 
 static void await_family(struct guest *g)
 {
-	family_steps_reach(g, MOSIX__FAMILY_STEP__FAMILY_HOLD, mark_files);
+	family_steps_reach(g, mark_files);
 }
 
 static void on_frozen_search(void *arg, void *answer)
@@ -873,7 +873,8 @@ void source_forget(void)
 /* The gate of a pledged lock admits only the descendants of the guest that has died. */
 void guest_source_take_over(struct guest *g)
 {
-	if (g->copy.machine.state == GUEST_DUMPING && source.pledges_lock)
+	if ((g->copy.machine.state == GUEST_DUMPING || g->copy.machine.state == GUEST_DUMP_HELD) &&
+	    source.pledges_lock)
 		GUEST_STEP(g, FAILED, .text = "the job's guest process was killed");
 }
 
