@@ -110,7 +110,6 @@ struct peer {
 		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
 		atomic_uint_fast64_t read_bytes, written_bytes;
 	} counts;
-	atomic_uint prefetches; /* under way (first_run/prefetch.c) */
 	struct workers workers[TASK_KINDS];
 
 	/* Protected by the lock of peer/node_table.c. */
@@ -379,8 +378,6 @@ void inode_forget(fuse_ino_t id, uint64_t count);
  * none.
  */
 struct inode *inode_at(uint64_t parent, const char *name);
-/* Records that the inode was found as @name in @parent. */
-void inode_note_place(struct inode *i, uint64_t parent, const char *name);
 /* Records that we have removed or replaced @name in @parent. */
 void inode_name_deleted(uint64_t parent, const char *name);
 /*
@@ -607,9 +604,7 @@ struct call {
 	bool is_append;          /* to that mirror */
 	struct write_rec *rec;   /* a write that was answered early */
 	uint64_t parked_xid;     /* xid of a parked call that waits for this one; 0: none */
-
-	struct prefetch *prefetch; /* that waits for it (first_run/prefetch.c) */
-	uint64_t piece_version;    /* see pieces_call() */
+	uint64_t piece_version;  /* see pieces_call() */
 
 	UT_hash_handle hh;
 	struct call *prev, *next; /* in peer->queue */

@@ -445,12 +445,6 @@ struct inode *inode_at(uint64_t parent, const char *name)
 	return i && i->nlookup ? counted(i) : NULL;
 }
 
-void inode_note_place(struct inode *i, uint64_t parent, const char *name)
-{
-	LOCK_SCOPE(&lock);
-	place_set(i, parent, name);
-}
-
 void inode_name_deleted(uint64_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *i = inode_at(parent, name);

@@ -24,7 +24,6 @@
 #include "common/version.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/closes.h"
-#include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/first_run/pieces.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
@@ -262,7 +261,6 @@ static int tick(struct chan *c)
 {
 	const int r = closes_tick(c);
 
-	learning_report();
 	pieces_expire();
 	return r < 0 ? r : usage_report(c);
 }

@@ -152,9 +152,10 @@ enum mfs_op {
 	 */
 	MFS_OP_EVENTS = 73,
 
-	/* See profile.h. Older servers return ENOSYS for these three. */
+	/* Only older clients send these two, and go on after any error. */
 	MFS_OP_GET_PROFILE = 74, /* a: the user's program, as in struct mfs_start -> profile */
 	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
+	/* Older servers return ENOSYS. */
 	MFS_OP_HASHES = 76, /* file, a: offset -> the hash of each block in MFS_HASH_SPAN bytes */
 
 	/* Only root may send it; older servers return ENOSYS. struct witness_request -> the same */

@@ -3,6 +3,8 @@
 #include "mfsfuse/client/first_run/local_reads.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 #include <utlist.h>
 
@@ -11,9 +13,10 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/first_run/duplicates.h"
-#include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/first_run/pieces.h"
 #include "mfsfuse/client/ops/operations.h"
+
+#define PATH_BYTES 512u /* a file with a longer path is read from home */
 
 struct local_read {
 	struct task task;
@@ -31,16 +34,6 @@ static void answer(const struct local_read *l, const uint8_t *data)
 	}
 	done_read(l->call, &(struct result){.in = {.data = data, .len = l->len}});
 	call_free(l->call);
-}
-
-static bool try_pieces(const struct local_read *l)
-{
-	_cleanup_free_ uint8_t *data = malloc(l->len);
-
-	if (!data || pieces_copy(l->call->inode, PIECE_DATA, l->call->h.a, l->len, data) < l->len)
-		return false;
-	answer(l, data);
-	return true;
 }
 
 /* ------------------------------------------------------------------ hashes */
@@ -121,7 +114,7 @@ static void done_hashes(struct call *c, struct result *r)
 static bool await_hashes(struct call *unsent, uint64_t offset)
 {
 	_cleanup_free_ struct waiter *w = malloc(sizeof(*w));
-	struct call *c = w ? pieces_call(unsent->file, PIECE_HASHES, offset) : NULL;
+	struct call *c = w ? pieces_call(unsent->file, offset) : NULL;
 
 	if (!c)
 		return false;
@@ -138,6 +131,31 @@ static bool await_hashes(struct call *unsent, uint64_t offset)
 
 /* ------------------------------------------------------------------ duplicates */
 
+static bool prepend(char path[PATH_BYTES], const char *name)
+{
+	char rest[PATH_BYTES];
+
+	strlcpy(rest, path, sizeof(rest));
+	return snprintf(path, PATH_BYTES, "/%s%s", name, rest) < (int)PATH_BYTES;
+}
+
+/* Gets the path at home by which @i was last found. */
+static bool find_path(struct inode *i, char ret[PATH_BYTES])
+{
+	_cleanup_inode_ struct inode *at = inode_get(i->id);
+
+	ret[0] = '\0';
+	while (at->fh.kind != MFS_FH_ROOT) {
+		_cleanup_inode_ struct inode *child = at;
+		char step[MFS_NAME_MAX + 1];
+
+		at = inode_place(child, step);
+		if (!at || !prepend(ret, step))
+			return false;
+	}
+	return true;
+}
+
 /* The answer comes from the buffer that was hashed, so the duplicate may change at any time. */
 static bool try_duplicate(const struct local_read *l, int fd)
 {
@@ -149,8 +167,7 @@ static bool try_duplicate(const struct local_read *l, int fd)
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t known;
 
-	known = pieces_copy(c->inode, PIECE_HASHES, block * MFS_HASH_SIZE, blocks * MFS_HASH_SIZE,
-			    hashes);
+	known = pieces_copy(c->inode, block * MFS_HASH_SIZE, blocks * MFS_HASH_SIZE, hashes);
 	if (known < blocks * MFS_HASH_SIZE)
 		return await_hashes(c, start + known / MFS_HASH_SIZE * MFS_HASH_BLOCK);
 	data = malloc(len);
@@ -163,10 +180,10 @@ static bool try_duplicate(const struct local_read *l, int fd)
 static void run_read(struct task *task)
 {
 	_cleanup_free_ struct local_read *l = (struct local_read *)task;
-	char path[PROFILE_PATH_MAX];
+	char path[PATH_BYTES];
 	_cleanup_fd_ int fd = -1;
 
-	if (learning_path(l->call->inode, NULL, path))
+	if (find_path(l->call->inode, path))
 		fd = duplicate_open(path, l->file_size);
 	if (fd >= 0 && try_duplicate(l, fd))
 		return;
@@ -184,8 +201,6 @@ bool local_reads_take(struct call *c)
 		return false;
 	l.file_size = a.size;
 	l.len = MIN(c->size, a.size - c->h.a);
-	if (try_pieces(&l))
-		return true;
 	if (a.size <= MFS_FIRST_BYTES_MAX || pieces_has_mark(c->inode, PIECE_NO_DUPLICATE))
 		return false;
 	queued = malloc(sizeof(*queued));

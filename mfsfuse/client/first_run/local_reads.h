@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers READs on the sealed mount from prefetched pieces, or from a duplicate (duplicates.h). */
+/* Answers READs on the sealed mount from a duplicate (duplicates.h). */
 #ifndef MOSIX_MFSFUSE_CLIENT_FIRST_RUN_LOCAL_READS_H
 #define MOSIX_MFSFUSE_CLIENT_FIRST_RUN_LOCAL_READS_H
 

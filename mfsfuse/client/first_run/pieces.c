@@ -40,15 +40,10 @@ uint64_t pieces_version(struct inode *i)
 	return (i->grant << 48) + i->last_recall;
 }
 
-uint64_t pieces_span(enum piece_kind kind)
+/* Returns the length of the hashes of @span bytes. */
+static uint64_t length_of(uint64_t span)
 {
-	return kind == PIECE_DATA ? MFS_DATA_MAX : MFS_HASH_SPAN;
-}
-
-/* Returns the length of a piece that stands for @span bytes. */
-static uint64_t length_of(enum piece_kind kind, uint64_t span)
-{
-	return kind == PIECE_DATA ? span : howmany(span, MFS_HASH_BLOCK) * MFS_HASH_SIZE;
+	return howmany(span, MFS_HASH_BLOCK) * MFS_HASH_SIZE;
 }
 
 /* Needs the lock. */
@@ -128,38 +123,36 @@ bool pieces_has_mark(struct inode *i, enum piece_kind kind)
 	return has_piece(&(struct piece_key){i, pieces_version(i), kind, 0});
 }
 
-struct call *pieces_call(struct file *reader, enum piece_kind kind, uint64_t offset)
+struct call *pieces_call(struct file *reader, uint64_t offset)
 {
-	struct call *c =
-		call_new(NULL, kind == PIECE_DATA ? MFS_OP_READ : MFS_OP_HASHES, reader->inode, 0);
+	struct call *c = call_new(NULL, MFS_OP_HASHES, reader->inode, 0);
 
 	if (!c)
 		return NULL;
 	call_set_file(c, reader);
-	c->h.a = offset - offset % pieces_span(kind);
-	c->h.b = kind == PIECE_DATA ? MFS_DATA_MAX : 0;
+	c->h.a = offset - offset % MFS_HASH_SPAN;
 	c->piece_version = pieces_version(c->inode);
 	return c;
 }
 
 bool pieces_take(const struct call *c, const struct result *r)
 {
-	const enum piece_kind kind = c->h.op == MFS_OP_READ ? PIECE_DATA : PIECE_HASHES;
-	const struct piece_key key = {c->inode, c->piece_version, kind, c->h.a / pieces_span(kind)};
+	const struct piece_key key = {c->inode, c->piece_version, PIECE_HASHES,
+				      c->h.a / MFS_HASH_SPAN};
 	struct mfs_attr a;
 
 	if (r->err || deleg_attr(c->inode, &a) <= 0 || !key.version ||
 	    key.version != pieces_version(c->inode) || c->h.a >= a.size ||
-	    r->in.len != length_of(kind, MIN(a.size - c->h.a, pieces_span(kind))))
+	    r->in.len != length_of(MIN(a.size - c->h.a, MFS_HASH_SPAN)))
 		return false;
 	add_piece(&key, r->in.data, r->in.len);
 	return has_piece(&key);
 }
 
-size_t pieces_copy(struct inode *i, enum piece_kind kind, uint64_t offset, size_t len, uint8_t *ret)
+size_t pieces_copy(struct inode *i, uint64_t offset, size_t len, uint8_t *ret)
 {
-	const uint64_t whole = length_of(kind, pieces_span(kind));
-	struct piece_key key = {i, pieces_version(i), kind, offset / whole};
+	const uint64_t whole = length_of(MFS_HASH_SPAN);
+	struct piece_key key = {i, pieces_version(i), PIECE_HASHES, offset / whole};
 	size_t done = 0;
 
 	LOCK_SCOPE(&lock);

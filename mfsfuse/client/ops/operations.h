@@ -43,10 +43,6 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 void client_access(fuse_req_t req, fuse_ino_t ino, int mask);
 void client_statfs(fuse_req_t req, fuse_ino_t ino);
 
-/* symlink.c */
-/* True for a symbolic link whose target could be cached, but is not. */
-bool lacks_link_target(struct inode *i);
-void done_readlink(struct call *c, struct result *r);
 void client_readlink(fuse_req_t req, fuse_ino_t ino);
 /*
  * Sends a call that removes or replaces @name in @dir. If that is a symbolic link, it reads the

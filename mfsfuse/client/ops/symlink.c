@@ -71,7 +71,7 @@ static void take_link_target(struct call *c, struct result *r, char ret[MFS_TARG
 	cache_link_target(c->inode, ret);
 }
 
-void done_readlink(struct call *c, struct result *r)
+static void done_readlink(struct call *c, struct result *r)
 {
 	char target[MFS_TARGET_MAX + 1];
 
@@ -90,7 +90,8 @@ static void done_last_readlink(struct call *c, struct result *r)
 	call_unpark(c->peer, c->parked_xid, 0);
 }
 
-bool lacks_link_target(struct inode *i)
+/* True for a symbolic link whose target could be cached, but is not. */
+static bool lacks_link_target(struct inode *i)
 {
 	bool lacks;
 

@@ -14,7 +14,6 @@
 #include "common/system/proc.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/job_usage.h"
 #include "mfsfuse/client/log/records.h"
 
@@ -364,10 +363,8 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 		return;
 	if (err == ESTALE && c->inode)
 		name_cache_doubt(c->inode);
-	if (h && c->req) {
+	if (h && c->req)
 		usage_count_request(c->pid, c->peer);
-		learning_note_call(c, h);
-	}
 	deleg_call_ends(c);
 	mirror_call_ends(c, &r);
 	if (!err)

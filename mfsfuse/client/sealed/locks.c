@@ -8,11 +8,9 @@
 
 #include "common/cleanup.h"
 #include "common/mfs_ioctl.h"
-#include "mfsfuse/client/first_run/prefetch.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/sealed/descriptions.h"
 #include "mfsfuse/client/sealed/readers.h"
-#include "mfsfuse/client/sealed/top.h"
 
 struct lock_request {
 	struct task task;
@@ -92,7 +90,7 @@ void sealed_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, int
 	queue_request(req, ino, &(struct lock_request){.fi = *fi, .kind = FLOCK, .how = op});
 }
 
-/* Only a start or a move sends requests that we know. */
+/* Only a move sends requests that we know. */
 void sealed_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
 		  size_t out_len)
@@ -103,10 +101,6 @@ void sealed_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 	if (fuse_req_ctx(req)->uid != 0 || flags & FUSE_IOCTL_DIR || in_len > sizeof(q.in) ||
 	    _IOC_TYPE(cmd) != _IOC_TYPE(MFS_IOC_JOIN)) {
 		fuse_reply_err(req, ENOTTY);
-		return;
-	}
-	if (cmd == MFS_IOC_START && ino == TOP_INO_PRIMER && in_len == sizeof(struct mfs_start)) {
-		prefetch_start(req, in);
 		return;
 	}
 	if (in_len)

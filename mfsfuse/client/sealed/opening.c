@@ -126,7 +126,7 @@ static bool list_reader(struct file *f)
 }
 
 /* A user who may not read the file may still execute it or read its ACL; the kernel decides. */
-void opening_done(struct call *c, struct result *r)
+static void opening_done(struct call *c, struct result *r)
 {
 	const bool may_be_open = !r->err || (!r->h && c->sent_once);
 	bool has_valid_pages = true;
@@ -169,7 +169,7 @@ static struct file *new_reader(struct inode *i)
 	return f;
 }
 
-struct call *opening_call(fuse_req_t req, struct inode *i)
+static struct call *opening_call(fuse_req_t req, struct inode *i)
 {
 	struct call *c = call_new(req, MFS_OP_OPEN, i, 0);
 

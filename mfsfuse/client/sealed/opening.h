@@ -17,9 +17,6 @@
 void opening_answer_acl(fuse_req_t req, struct inode *i, size_t size);
 /* Opens a file for which the kernel has needed no ACL, unless it is delegated. Does not wait. */
 void opening_catch_up(struct inode *i);
-/* Makes an OPEN, whose result opening_done() must get. Fails like call_new(). */
-struct call *opening_call(fuse_req_t req, struct inode *i);
-void opening_done(struct call *c, struct result *r);
 /* Drops the pages soon. Any lock may be held. */
 void opening_drop_pages(const struct inode *i);
 /* Drops the pages soon if only the ctime has changed, for root's opens. Any lock may be held. */

@@ -11,7 +11,6 @@
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/denied_names.h"
-#include "mfsfuse/client/first_run/learning.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/ops/operations.h"
@@ -105,10 +104,8 @@ static void sealed_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 {
 	_cleanup_pin_ struct file *f = reader_of(ino);
 
-	if (!imply(req, fi, f))
-		return;
-	learning_note_read(fuse_req_ctx(req)->pid, f->inode, (uint64_t)off, size);
-	client_read(req, ino, size, off, fi);
+	if (imply(req, fi, f))
+		client_read(req, ino, size, off, fi);
 }
 
 static void sealed_lseek(fuse_req_t req, fuse_ino_t ino, off_t off, int whence,
