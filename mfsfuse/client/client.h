@@ -6,13 +6,13 @@
  * request. Each peer (another node, or this one) has a thread that connects, receives replies and
  * answers the kernel. When a connection breaks, calls wait for the next one and are sent again; if
  * none comes in time, they fail with EHOSTUNREACH. A watchdog thread ends calls that time out or
- * whose caller was killed (peer/watchdog.c).
+ * whose caller was killed (session/watchdog.c).
  *
  * Lock order. A thread may take a lock only while it holds none of the same or a later line:
  *
  *  1. the lock of wire/upgrade.c, which the main thread holds during an upgrade
  *  2. peer->grants_lock, and the lock of sealed/descriptions.c
- *  3. the locks of cache/cached_names.c, peer/node_table.c and inotify/subscriptions.c
+ *  3. the locks of cache/cached_names.c, transport/peers.c and inotify/subscriptions.c
  *  4. peer->lock
  *  5. the lock of inodes.c
  *  6. every other lock, except:
@@ -36,12 +36,12 @@
 #include <stdint.h>
 
 #include "common/net/stream.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/writable_dirs.h"
-#include "mfsfuse/client/cache/write_behind.h"
-#include "mfsfuse/client/saved_state.h"
-#include "mfsfuse/client/unsynced.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/wire/hash_table.h"
 
 #define NODE_MAX 65535u
@@ -83,7 +83,7 @@ enum task_kind {
 	TASK_RECOVER,     /* looks up inodes that the server has lost */
 	TASK_QUESTIONS,   /* see questions.h */
 	TASK_LOCKS,       /* see sealed/locks.h */
-	TASK_DUPLICATES,  /* see first_run/duplicates.h */
+	TASK_DUPLICATES,  /* see ops/duplicates.h */
 	TASK_SIZES,       /* see cache/kernel_size.h */
 	TASK_KINDS,
 };
@@ -112,7 +112,7 @@ struct peer {
 	} counts;
 	struct workers workers[TASK_KINDS];
 
-	/* Protected by the lock of peer/node_table.c. */
+	/* Protected by the lock of transport/peers.c. */
 	struct peer *next_view; /* next view of the same node; view 0 heads the list */
 	bool listed;            /* still in the table of nodes */
 
@@ -163,7 +163,7 @@ struct peer {
 	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
 	uint64_t dir_changed_ms; /* when the last one ended, or a lookup prolonged its burst */
 	struct write_window write_window;
-	unsigned int records; /* under way (log/records.h) */
+	unsigned int records; /* under way (dispatch/records.h) */
 	size_t record_bytes;
 	pthread_cond_t record_ended;
 	struct mirrors mirrors;
@@ -191,14 +191,14 @@ static inline struct fuse_session *peer_session(const struct peer *p)
 	return peer_is_sealed(p) ? client.sealed_se : client.se;
 }
 
-/* peer/thread.c */
+/* session/thread.c */
 
 /* Sends a message that has no reply: op, node, a and b of @h. Drops it if memory is short. */
 void peer_notify(struct peer *p, const struct mfs_hdr *h);
 /* The same for a caller that holds the peer's lock. */
 void peer_notify_locked(struct peer *p, const struct mfs_hdr *h);
 
-/* peer/node_table.c */
+/* transport/peers.c */
 
 /* Queues the task for one of the peer's threads. */
 void peer_work(struct peer *p, enum task_kind kind, struct task *t);
@@ -236,7 +236,7 @@ void peers_sweep(void);
 void peers_set_key(const uint8_t key[32]);
 bool peers_key(uint8_t ret[32]);
 
-/* peer/thread.c */
+/* session/thread.c */
 
 /* Sends or queues the call; without a connection, requests one. Needs the peer's lock. */
 void peer_send(struct peer *p, struct call *c);
@@ -266,7 +266,7 @@ struct inode {
 
 	_Atomic uint64_t kernel_size; /* see cache/kernel_size.h */
 	_Atomic int64_t appended_ms;  /* when a program here last did so; 0: never */
-	atomic_bool writes_alone;     /* see cache/shared_pages.h */
+	atomic_bool writes_alone;     /* see ops/shared_pages.h */
 	uint64_t shared_ms;           /* when the server last ended that; peer's thread only */
 
 	_Atomic uint64_t page_doubt, ended_page_doubt; /* see cache/kept_pages.c */
@@ -319,7 +319,7 @@ struct inode {
 	struct file *reader;         /* see sealed/readers.h; or NULL */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 
-	/* Protected by the lock of cache/shared_pages.c. */
+	/* Protected by the lock of ops/shared_pages.c. */
 	unsigned int page_drops; /* page drops, queued or running */
 	bool dropping_pages;     /* a drop is running; next_drops wait for it */
 	struct task *next_drops;
@@ -427,7 +427,7 @@ void inode_locks_over(struct inode *i, unsigned int locks);
 void inode_ref_kernel(struct inode *i);
 /* Returns the peer's "/", with references as in inode_learn(). */
 struct inode *inode_of_peer(struct peer *p);
-/* An unborn file (log/new_files.h) has such a handle, which names nothing at the server. */
+/* An unborn file (ops/new_files.h) has such a handle, which names nothing at the server. */
 struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file);
 bool inode_handle_is_unborn(const struct mfs_fh *fh);
 /* Gives it its real one. False if another inode has that too; this one then caches nothing. */
@@ -469,7 +469,7 @@ enum file_role {
 	FILE_READER,      /* stands for all programs that have the inode open */
 	FILE_WRITER,      /* serves a burst of writes */
 	FILE_DESCRIPTION, /* holds the locks of one open file description */
-	/* The kernel holds one pin of such a file, which ends with its last (log/new_files.h). */
+	/* The kernel holds one pin of such a file, which ends with its last (ops/new_files.h). */
 	FILE_LOGGED,
 	FILE_LOGGED_CLOSED, /* only in its record: the kernel has released it */
 	FILE_LISTER,        /* see sealed/listers.h */
@@ -510,7 +510,7 @@ struct file {
 	pid_t lister;                    /* the thread whose lister it is */
 	bool is_listing_granted;         /* a recall would drop all that it has listed */
 	bool closing;                    /* implied_close_if() has it in its list */
-	bool is_unborn;                  /* see log/new_files.h */
+	bool is_unborn;                  /* see ops/new_files.h */
 	uint64_t logged_size;            /* valid while it is inode->logged */
 	bool was_missed;                 /* the last check found no user */
 	struct file *next_closing;
@@ -610,7 +610,7 @@ struct call {
 	struct call *prev, *next; /* in peer->queue */
 };
 
-/* peer/call.c */
+/* dispatch/sending.c */
 
 /*
  * Creates a call about @i for the kernel's request @req (may be NULL), with @room bytes for the
@@ -633,7 +633,7 @@ bool request_is_resent(void);
 uint64_t request_context(void);
 void request_adopt(uint64_t context);
 
-/* peer/call.c */
+/* dispatch/sending.c */
 
 /* Like call_new(), but without a kernel request or an inode. */
 struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh,
@@ -695,7 +695,7 @@ bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret);
 /* Answers the kernel with r->err, which may be 0. */
 void done_err(struct call *c, struct result *r);
 
-/* peer/recover_inodes.c */
+/* dispatch/recover_inodes.c */
 
 /* Returns true if it takes over a call that failed with ESTALE, to retry it after recovery. */
 bool recover_take(struct call *c);
@@ -705,7 +705,7 @@ typedef int lookup_fn(void *data, const struct inode *dir, const char *name, uin
 /* Looks the inode up again with @fn. Returns false if its name no longer leads to it. */
 bool recover_inode(struct inode *i, lookup_fn *fn, void *data);
 
-/* peer/watchdog.c */
+/* session/watchdog.c */
 
 /* Starts the watchdog thread. */
 int watchdog_start(void);

@@ -21,8 +21,8 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/system/proc_files.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/kernel_session.h"
-#include "mfsfuse/client/saved_state.h"
 #include "mfsfuse/wire/kernel_features.h"
 
 /* Mounts the kernel's list of FUSE connections for this process alone: a node may not have it. */

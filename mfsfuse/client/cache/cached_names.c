@@ -15,7 +15,7 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /* How long the kernel may take to apply an answer that it has received: see cached_names.h. */

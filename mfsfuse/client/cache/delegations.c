@@ -19,7 +19,7 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/granted_rights.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/sealed/readers.h"
 
 /* A task that makes the kernel drop something from its caches. */

@@ -4,7 +4,7 @@
 
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
 struct listed_at listed_at_of(const struct call *c, const struct result *r)

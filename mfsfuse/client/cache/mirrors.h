@@ -48,7 +48,7 @@ void mirror_write_is_ordered(struct call *c);
 double mirror_attr(struct inode *i, struct mfs_attr *ret);
 void mirror_free(struct inode *i);
 
-/* True if the file is the job's own (log/own_files.h). @ret_size may be NULL. */
+/* True if the file is the job's own (ops/own_files.h). @ret_size may be NULL. */
 bool mirror_is_own(const struct inode *i, uint64_t job, uint64_t *ret_size);
 void mirror_disown(struct inode *i);
 /* True if home is known to allow that for an own file. */

@@ -11,14 +11,14 @@
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/page_copies.h"
-#include "mfsfuse/client/cache/shared_pages.h"
-#include "mfsfuse/client/first_run/local_reads.h"
-#include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/log/own_files.h"
+#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/inodes/write_errors.h"
+#include "mfsfuse/client/ops/duplicate_reads.h"
 #include "mfsfuse/client/ops/operations.h"
-#include "mfsfuse/client/write_errors.h"
+#include "mfsfuse/client/ops/own_files.h"
+#include "mfsfuse/client/ops/shared_pages.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)

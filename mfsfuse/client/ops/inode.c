@@ -19,13 +19,13 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/cache/stat_ahead.h"
-#include "mfsfuse/client/denied_names.h"
-#include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/log/job_logs.h"
-#include "mfsfuse/client/log/own_files.h"
+#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/own_files.h"
+#include "mfsfuse/client/ops/stat_ahead.h"
 #include "mfsfuse/client/sealed/opening.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 /* The timeout for the few directories that are always empty. */
 #define FIXED_SECONDS 3600.0

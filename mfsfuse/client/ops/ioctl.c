@@ -11,11 +11,11 @@
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "common/witness/request.h"
-#include "mfsfuse/client/cache/local_opens.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/cache/shared_pages.h"
-#include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/shared_pages.h"
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {

@@ -3,7 +3,7 @@
  * FUSE operations of mosix-mfs on locks, and flush. The server holds all locks, so they exclude
  * processes on every node, including the file's own. A lock that is granted after its caller
  * stopped waiting is undone. Mapped pages are written back before an exclusive lock is released
- * (cache/shared_pages.h).
+ * (ops/shared_pages.h).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -11,12 +11,12 @@
 #include <sys/param.h>
 
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/local_opens.h"
-#include "mfsfuse/client/cache/shared_pages.h"
-#include "mfsfuse/client/closes.h"
-#include "mfsfuse/client/lock_table.h"
+#include "mfsfuse/client/dispatch/closes.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/inodes/lock_table.h"
+#include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/operations.h"
-#include "mfsfuse/client/write_errors.h"
+#include "mfsfuse/client/ops/shared_pages.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {

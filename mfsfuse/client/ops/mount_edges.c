@@ -19,8 +19,8 @@
 #include "common/system/proc.h"
 #include "common/system/walkers.h"
 #include "common/user_count.h"
-#include "mfsfuse/client/job_usage.h"
-#include "mfsfuse/client/lock_notices.h"
+#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/wire/start_thread.h"
 

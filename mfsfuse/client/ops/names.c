@@ -6,9 +6,9 @@
 
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/denied_names.h"
-#include "mfsfuse/client/log/own_files.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/own_files.h"
 
 /* Creates a call about a name in a peer's directory. On failure, answers @req and returns NULL. */
 static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, const char *name,

@@ -14,9 +14,9 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
-#include "mfsfuse/client/cache/local_opens.h"
-#include "mfsfuse/client/cache/stat_ahead.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/stat_ahead.h"
 
 #define BATCH_MIN 1024u /* holds the longest entry */
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * FUSE operations of mosix-mfs that read directories. The server sends a few hundred entries at a
- * time, with attributes if it delegates the names and programs use them (cache/stat_ahead.h). The
+ * time, with attributes if it delegates the names and programs use them (ops/stat_ahead.h). The
  * kernel reads them in smaller pieces and then needs no lookup for those names.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_READDIR_H

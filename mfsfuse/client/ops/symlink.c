@@ -5,7 +5,7 @@
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
 /*

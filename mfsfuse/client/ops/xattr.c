@@ -7,7 +7,7 @@
 
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/operations.h"
 
 static struct call *xattr_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, size_t room)

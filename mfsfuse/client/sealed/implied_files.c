@@ -5,7 +5,7 @@
 #include <utlist.h>
 
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
 
 struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_role role)
 {

@@ -2,7 +2,7 @@
 /*
  * On the sealed mount the kernel reports neither open() nor close(). So mosix-mfs makes up the open
  * files that its requests imply, and closes them when it finds that nobody needs them. Each begins
- * as a local open (cache/local_opens.h).
+ * as a local open (dispatch/local_opens.h).
  *
  * Functions that return a file have pinned it, and return NULL if there is no room.
  */

@@ -10,9 +10,9 @@
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/denied_names.h"
+#include "mfsfuse/client/inodes/denied_names.h"
+#include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
-#include "mfsfuse/client/lock_notices.h"
 #include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/sealed/descriptions.h"
@@ -200,7 +200,7 @@ static void sealed_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t
 {
 	_cleanup_pin_ struct file *f = writer_of(req, ino, fi->writepage ? 0 : fi->flags);
 
-	fi->writepage = false; /* cache/shared_pages.c would use the file without a pin */
+	fi->writepage = false; /* ops/shared_pages.c would use the file without a pin */
 	if (imply(req, fi, f))
 		client_write(req, ino, buf, size, off, fi);
 }

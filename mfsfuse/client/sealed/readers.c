@@ -11,7 +11,7 @@
 #include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/local_opens.h"
+#include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/sealed/sweeper.h"
 
 /* A program asks for permission some time before its descriptor appears in /proc. */

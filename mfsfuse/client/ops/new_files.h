@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Creates the files of jobs with a log. While a job fills its own new directories, a creation is a
+ * record (records.h). Such a file has no mirror, but its first writes, its mode and its times are
+ * records too, until it is closed or used in another way.
+ *
+ * It is *unborn* until home's reply brings its handle. The kernel must not cache its made-up
+ * attributes, so a program that asks for the inode number or the times waits, and gets home's.
+ */
+#ifndef MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
+#define MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
+
+#include "mfsfuse/client/client.h"
+
+/* Takes over the CREATE, which is ready to be sent, if it returns true. */
+bool new_file_create(struct call *c);
+/*
+ * Returns true, with c->file set, if the WRITE or SETATTR @c may become a record about such a file.
+ * @ret_size may be NULL.
+ */
+bool new_file_prepare(struct call *c, const struct job_log *l, uint64_t *ret_size);
+/* Answers a CREATE that an earlier process has made a record of, and returns true then. */
+bool new_file_create_again(fuse_req_t req, fuse_ino_t parent, const struct fuse_file_info *fi);
+/* Takes the grant from the reply to an ordinary CREATE, before the kernel gets its answer. */
+void new_file_created(const struct call *c, const struct result *r);
+/* Drops the kernel's pin of a file in the role FILE_LOGGED. */
+void new_file_release(struct file *f);
+
+/* Sends a record that an earlier process has left. */
+void new_file_restore_record(struct call *c);
+/* Closes the restored files that neither the kernel nor a record needs. */
+void new_files_sweep(void);
+
+/* The rest needs the peer's lock. */
+
+/* True if @c may become a record. */
+bool new_file_allows(const struct call *c);
+/* Ends the records about a file, because @c opens or changes it in another way. */
+void new_file_note_other_call(const struct call *c);
+/* Returns false while @c is about an unborn file, and cannot name it by its number. */
+bool new_file_address(struct call *c);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A file that a job has created is its *own* while its mirror has MFS_GRANT_SOLE and all of its
+ * contents (cache/mirrors.h). Nobody else has such a file open, so we know what home will answer.
+ * The job opens it without waiting, and its writes, O_TRUNC, mode, times and removal are records.
+ */
+#ifndef MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
+#define MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
+
+#include "mfsfuse/client/client.h"
+
+/* Answers an OPEN, now or later, if it returns true. */
+bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info *fi);
+/* Completes and answers that OPEN, which may have come to an earlier process first. */
+void own_file_finish_open(fuse_req_t req, struct file *f, const struct fuse_file_info *fi);
+/*
+ * These take over the call if they return true. The first two also serve the files of new_files.h.
+ * An UNLINK must have no body yet.
+ */
+bool own_file_write(struct call *c, int flags, call_fn *done);
+bool own_file_setattr(struct call *c, const struct mfs_setattr *s);
+bool own_file_unlink(struct call *c, call_fn *done);
+bool file_is_own(const struct file *f);
+/* Call this for every call that is about to be sent. Needs the peer's lock. */
+void own_file_note_call(struct call *c);
+
+#endif

@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The watchdog thread of mosix-mfs ends calls that wait too long for a connection, and calls whose
+ * caller was killed.
+ *
+ * The kernel reports only the first signal to a waiting caller, and a file operation must not fail
+ * with EINTR for a signal that the caller handles. So once a caller is interrupted, the watchdog
+ * polls its pending signals for SIGKILL. Any signal ends a wait for a lock.
+ */
+#include <errno.h>
+#include <signal.h>
+
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/scope_lock.h"
+#include "common/system/proc.h"
+#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/dispatch/records.h"
+#include "mfsfuse/client/inodes/lock_notices.h"
+#include "mfsfuse/wire/start_thread.h"
+
+#define TICK_MS 100
+#define CHANGE_MS 1000 /* for which a killed process waits for its change */
+#define STATUS_MAX 16384
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `kicked` */
+static pthread_cond_t cond = PTHREAD_COND_INITIALIZER;
+static bool kicked;
+
+/* Set by a tick that leaves calls to check at the next one. */
+static bool pending;
+
+void watchdog_kick(void)
+{
+	LOCK_SCOPE(&lock);
+	kicked = true;
+	pthread_cond_signal(&cond);
+}
+
+/* ------------------------------------------------------------------ killed callers */
+
+static bool has_sigkill(const char *status, const char *field)
+{
+	return number_after(status, field, 16) & 1ull << (SIGKILL - 1);
+}
+
+static bool was_killed(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	if (file_read_at(AT_FDCWD, proc_path(pid, "status").s, STATUS_MAX, &text, NULL) < 0)
+		return true; /* the process is gone */
+	return has_sigkill(text, "\nSigPnd:") || has_sigkill(text, "\nShdPnd:");
+}
+
+static void send_cancel(struct peer *p, const struct call *c)
+{
+	peer_notify_locked(
+		p, &(struct mfs_hdr){.op = MFS_OP_CANCEL, .node = c->h.node, .a = c->h.xid});
+}
+
+/* Whoever has waited for a killed process expects that it changes no file any more. */
+static bool is_changing(const struct peer *p, const struct call *c)
+{
+	return p->stream && mfs_op_is_change(c->h.op) &&
+	       (uint64_t)clock_ms() < c->start + CHANGE_MS;
+}
+
+/*
+ * Returns true if the caller must get EINTR now; cancels a wait for a lock at the server. Needs the
+ * peer's lock.
+ */
+static bool handle_interrupt(struct peer *p, struct call *c)
+{
+	if (!c->changes_locks)
+		return !is_changing(p, c) && was_killed(c->pid);
+	/*
+	 * The kernel closes the file as soon as it has an answer. That must not overtake a lock
+	 * call in flight, or the server would keep the lock of a dead process.
+	 */
+	if (!p->stream || c->parked || c->awaits_turn)
+		return c->waits_for_lock || was_killed(c->pid);
+	/* Cancel at each tick: the server ignores a CANCEL that overtakes the call. */
+	if (c->waits_for_lock)
+		send_cancel(p, c);
+	return false;
+}
+
+void watchdog_interrupt(uint64_t xid)
+{
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		struct call *c;
+
+		LOCK_SCOPE(&p->lock);
+		c = call_find(p, xid);
+		if (c)
+			c->interrupted = true;
+	}
+	watchdog_kick();
+}
+
+/* ------------------------------------------------------------------ ticks */
+
+/* The most calls of a peer that one tick ends. */
+
+#define BATCH 64
+
+struct ended_calls {
+	struct {
+		struct call *call; /* NULL: the call stays; only its request is answered */
+		fuse_req_t req;
+		int err;
+	} list[BATCH];
+	unsigned int count;
+};
+
+/*
+ * Returns true if the call must stay in the table: it must reach the server in any case, or the
+ * server may be carrying it out and the result must be undone.
+ */
+static bool must_stay(const struct call *c, int err)
+{
+	const bool sent = c->sent_once || c->queued;
+
+	return c->must_arrive || (sent && (err == EINTR || c->changes_locks));
+}
+
+static void give_up(struct call *c, int err, struct ended_calls *e)
+{
+	const unsigned int n = e->count++;
+
+	e->list[n].err = err;
+	if (must_stay(c, err)) {
+		e->list[n].req = c->req;
+		c->req = NULL;
+	} else {
+		call_remove(c);
+		e->list[n].call = c;
+	}
+}
+
+/*
+ * Cancels an abandoned lock wait at each tick until it ends, because the server may not have seen
+ * the call yet and could grant a lock that nobody wants.
+ */
+static void cancel_abandoned(struct peer *p, const struct call *c)
+{
+	if (!p->stream || !c->waits_for_lock)
+		return;
+	send_cancel(p, c);
+	pending = true;
+}
+
+static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended_calls *e)
+{
+	const uint64_t deadline = peer_deadline(p, c);
+	int err = 0;
+
+	if (c->busy)
+		return;
+	if (call_is_abandoned(c)) {
+		cancel_abandoned(p, c);
+		return;
+	}
+	if (c->interrupted && c->req && handle_interrupt(p, c))
+		err = EINTR;
+	else if (records_refuse(c))
+		err = EIO;
+	else if (deadline && deadline <= now && !usage_is_at_home(c->pid, p->number))
+		err = EHOSTUNREACH;
+	if (err && e->count < BATCH)
+		give_up(c, err, e);
+	else if (deadline || (c->interrupted && c->req))
+		pending = true;
+}
+
+static void check_peer(struct peer *p)
+{
+	struct ended_calls e = {.count = 0};
+	struct call *c, *next;
+	uint64_t now = (uint64_t)clock_ms();
+
+	pthread_mutex_lock(&p->lock);
+	HASH_ITER (hh, p->calls, c, next)
+		check_call(p, c, now, &e);
+	if (p->stream)
+		calls_send_waiting(p);
+	pthread_mutex_unlock(&p->lock);
+	for (unsigned int i = 0; i < e.count; i++) {
+		if (e.list[i].call)
+			call_finish(e.list[i].call, e.list[i].err, NULL, NULL, 0);
+		else
+			fuse_reply_err(e.list[i].req, e.list[i].err);
+	}
+	if (lock_notices_check(p) || e.count == BATCH)
+		pending = true;
+}
+
+static void sleep_until_needed(bool tick)
+{
+	const struct timespec t = clock_deadline(TICK_MS);
+
+	LOCK_SCOPE(&lock);
+	while (!kicked) {
+		if (!tick)
+			pthread_cond_wait(&cond, &lock);
+		else if (pthread_cond_clockwait(&cond, &lock, CLOCK_MONOTONIC, &t) == ETIMEDOUT)
+			break;
+	}
+	kicked = false;
+}
+
+static void *watchdog_thread(void *arg)
+{
+	for (;;) {
+		sleep_until_needed(pending);
+		pending = false;
+		for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
+			check_peer(p);
+	}
+	return NULL;
+}
+
+int watchdog_start(void)
+{
+	return thread_start(watchdog_thread, NULL, 0);
+}
