@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -25,14 +26,18 @@
 #include "common/file_identity.h"
 #include "common/log.h"
 #include "common/mount_point.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/open_requests.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/restore.h"
 #include "mfsfuse/client/saved_copies.h"
 #include "mfsfuse/client/sealed/operations.h"
 #include "mfsfuse/client/sealed/top.h"
+#include "mfsfuse/client/session/recalls.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/start_thread.h"
@@ -55,32 +60,11 @@ static struct connection ordinary = {.fd = -1, .options = "", .se = &client.se};
 static struct connection sealed = {
 	-1, CONF_MFS_SEALED, ",default_permissions", &client.sealed_se, UINT64_C(1) << 62, 0};
 static bool has_daemon_fds; /* the daemon keeps our descriptors */
-static _Thread_local uint64_t unique;
 
 /* The length of the INIT request while it is received but unanswered; otherwise 0. */
 static _Thread_local uint32_t init_pending;
 /* Set while the saved INIT is replayed, to discard libfuse's reply. */
 static _Thread_local bool mute;
-
-uint64_t request_number(void)
-{
-	return unique & ~FUSE_UNIQUE_RESEND;
-}
-
-bool request_is_resent(void)
-{
-	return unique & FUSE_UNIQUE_RESEND;
-}
-
-uint64_t request_context(void)
-{
-	return unique;
-}
-
-void request_adopt(uint64_t context)
-{
-	unique = context;
-}
 
 uint64_t session_fetched(bool of_sealed)
 {
@@ -116,7 +100,7 @@ static ssize_t io_read(int fd, void *buf, size_t len, void *data)
 	n = open_requests_read(fd, c->tag, buf, len);
 	if (n < (ssize_t)sizeof(*h))
 		return n;
-	unique = h->unique | c->tag;
+	request_adopt(h->unique | c->tag);
 	atomic_fetch_add_explicit(&c->fetched, 1, memory_order_relaxed);
 	if (h->opcode == FUSE_INIT && n <= STATE_INIT_MAX) {
 		if (c == &ordinary)
@@ -308,7 +292,7 @@ static void restart_lock_waits(void)
 		const struct fuse_buf buf = {.size = h->len, .mem = w->request};
 		const struct connection *c = w->unique & sealed.tag ? &sealed : &ordinary;
 
-		unique = w->unique | FUSE_UNIQUE_RESEND;
+		request_adopt(w->unique | FUSE_UNIQUE_RESEND);
 		open_requests_inherit(c->tag, buf.mem, buf.size);
 		fuse_session_process_buf(*c->se, &buf);
 	}
@@ -365,14 +349,15 @@ static int start_afresh(struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 
-int session_start(const char *mountpoint, int copies, struct err *e)
+int session_start(const char *mountpoint, const struct fuse_lowlevel_ops *ops, int copies,
+		  struct err *e)
 {
 	const bool resumed = session_is_resumed();
 	int r;
 
-	ordinary.path = mountpoint;
-	if (!make_session(&ordinary, client_fuse_ops) ||
-	    (sealed.fd >= 0 && !make_session(&sealed, sealed_operations())))
+	ordinary.path = client.mountpoint = mountpoint;
+	if (!make_session(&ordinary, *ops) ||
+	    (sealed.fd >= 0 && !make_session(&sealed, sealed_operations(ops))))
 		return err_set(e, -EIO, "cannot make a FUSE session");
 	r = resumed ? 0 : mount_new(&ordinary, e);
 	if (r < 0)
@@ -389,11 +374,6 @@ int session_start(const char *mountpoint, int copies, struct err *e)
 		umount2(sealed.path, MNT_FORCE | MNT_DETACH);
 	umount2(mountpoint, MNT_FORCE | MNT_DETACH);
 	return r;
-}
-
-const char *session_mountpoint(void)
-{
-	return ordinary.path;
 }
 
 static int serve(const struct connection *c)

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "mfsfuse/client/base/mounts.h"
 
 #define DAEMON_FUSE_FD 4
 #define DAEMON_STATE_FD 5
@@ -27,8 +28,8 @@ bool session_is_resumed(void);
  * Mounts on @mountpoint, or resumes the existing mount. To resume, the nodes must be configured.
  * Takes @copies, which is the file of saved_copies.h or -1.
  */
-int session_start(const char *mountpoint, int copies, struct err *e);
-const char *session_mountpoint(void);
+int session_start(const char *mountpoint, const struct fuse_lowlevel_ops *ops, int copies,
+		  struct err *e);
 /* Serves requests until the file system is unmounted. Returns 0 or a negative errno. */
 int session_run(void);
 /* Executes the installed program, which resumes the mount. See upgrade_fn in wire/upgrade.h. */

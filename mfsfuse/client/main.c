@@ -8,34 +8,48 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/array.h"
-#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/err.h"
 #include "common/log.h"
+#include "common/net/cluster_key.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/system/child.h"
 #include "common/version.h"
-#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/cache/pieces.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/client/ops/data.h"
+#include "mfsfuse/client/ops/init.h"
+#include "mfsfuse/client/ops/inode.h"
+#include "mfsfuse/client/ops/ioctl.h"
+#include "mfsfuse/client/ops/lock.h"
+#include "mfsfuse/client/ops/lookup.h"
 #include "mfsfuse/client/ops/mount_edges.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/names.h"
+#include "mfsfuse/client/ops/open.h"
 #include "mfsfuse/client/ops/readdir.h"
+#include "mfsfuse/client/ops/symlink.h"
+#include "mfsfuse/client/ops/xattr.h"
 #include "mfsfuse/client/retire.h"
+#include "mfsfuse/client/session/forgetting.h"
+#include "mfsfuse/client/session/thread.h"
+#include "mfsfuse/client/session/watchdog.h"
 #include "mfsfuse/client/session/working_directories.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/daemon_link.h"
-#include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/program.h"
 #include "mfsfuse/wire/sockets.h"
 #include "mfsfuse/wire/start_thread.h"
@@ -44,10 +58,7 @@
 #define CONFIG_SECONDS 5
 #define REAP_MS 1000
 #define OPTION_RESUME 256
-#define TIMEOUT_MS 10000u
 #define TIMEOUT_MIN_MS 6000u
-
-struct client client = {.timeout_ms = TIMEOUT_MS, .server_sock = MFS_SERVER_SOCK};
 
 static struct {
 	const char *mountpoint;
@@ -64,43 +75,7 @@ static bool configured;
 
 /* ------------------------------------------------------------------ FUSE */
 
-static void client_init(void *data, struct fuse_conn_info *conn)
-{
-	static const uint64_t wanted[] = {
-		FUSE_CAP_ASYNC_READ,           FUSE_CAP_ATOMIC_O_TRUNC,
-		FUSE_CAP_POSIX_LOCKS,          FUSE_CAP_FLOCK_LOCKS,
-		FUSE_CAP_EXPORT_SUPPORT,       FUSE_CAP_DONT_MASK,
-		FUSE_CAP_AUTO_INVAL_DATA,      FUSE_CAP_PARALLEL_DIROPS,
-		FUSE_CAP_HANDLE_KILLPRIV_V2,   FUSE_CAP_ASYNC_DIO,
-		FUSE_CAP_DIRECT_IO_ALLOW_MMAP, FUSE_CAP_READDIRPLUS,
-	};
-	/* Write-back caching in the kernel would lose what others append. */
-	static const uint64_t unwanted[] = {
-		FUSE_CAP_WRITEBACK_CACHE, FUSE_CAP_READDIRPLUS_AUTO, FUSE_CAP_SPLICE_READ,
-		FUSE_CAP_HANDLE_KILLPRIV, FUSE_CAP_CACHE_SYMLINKS,
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
-		fuse_set_feature_flag(conn, wanted[i]);
-	for (size_t i = 0; i < ARRAY_SIZE(unwanted); i++)
-		fuse_unset_feature_flag(conn, unwanted[i]);
-	if (kernel_keeps_whole_links(kernel_number()))
-		fuse_set_feature_flag(conn, FUSE_CAP_CACHE_SYMLINKS);
-	/* Without it the kernel can only remove names, which unmounts what is mounted there. */
-	deleg_allow(conn->capable & FUSE_CAP_EXPIRE_ONLY);
-	client.expires_absence = kernel_expires_absence(kernel_number());
-	conn->max_read = conn->max_write = MFS_DATA_MAX;
-	conn->max_readahead = 8 * MFS_DATA_MAX;
-	/* Passthrough lets us refuse mappings (cache/refused_mappings.h). */
-	if (fuse_set_feature_flag(conn, FUSE_CAP_PASSTHROUGH))
-		conn->max_backing_stack_depth = 1;
-	conn->max_background = 64;
-	conn->congestion_threshold = 48;
-	/* Do not round times: the server's file system does that. */
-	conn->time_gran = 1;
-}
-
-const struct fuse_lowlevel_ops client_fuse_ops = {
+static const struct fuse_lowlevel_ops operations = {
 	.init = client_init,
 	.lookup = replay_lookup,
 	.forget = client_forget_one,
@@ -262,7 +237,8 @@ static int tick(struct chan *c)
 	const int r = closes_tick(c);
 
 	pieces_expire();
-	return r < 0 ? r : usage_report(c);
+	callers_expire();
+	return r < 0 ? r : usage_report(c, session_fetched(false), session_fetched(true));
 }
 
 static int start_client(struct err *e)
@@ -290,7 +266,7 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return r;
 	if (!opt.standalone) {
-		usage_init();
+		callers_init();
 		ops.wake_fd = closes_open_wake_fd();
 		r = dlink_start(&ops);
 		if (r < 0)
@@ -300,7 +276,7 @@ static int start_client(struct err *e)
 	/* Requests about the kernel's existing inodes must not fail for lack of node addresses. */
 	if (!opt.standalone && resumed)
 		wait_for_config();
-	r = session_start(opt.mountpoint, opt.copies_fd, e);
+	r = session_start(opt.mountpoint, &operations, opt.copies_fd, e);
 	if (r == 0)
 		r = subscriptions_start(opt.mountpoint);
 	if (r == 0 && !opt.standalone && !resumed)
@@ -383,6 +359,8 @@ int main(int argc, char **argv)
 	int status;
 
 	block_signals();
+	peers_on_first_use(peer_thread);
+	inodes_on_free(forget_inode);
 	status = program_start(&program, argc, argv);
 	if (status != EXIT_SUCCESS)
 		return status;

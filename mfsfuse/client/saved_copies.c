@@ -9,6 +9,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* The next version reads this: see UPGRADE_FORMAT. */
 struct saved_copy {

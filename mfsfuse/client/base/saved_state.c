@@ -14,7 +14,6 @@
 
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/inodes/lock_table.h"
 
 #define MAGIC 0x315354415453464dull
 #define HEAD_SIZE 4096u

@@ -9,6 +9,10 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_BASE_SAVED_STATE_H
 #define MOSIX_MFSFUSE_CLIENT_BASE_SAVED_STATE_H
 
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "mfsfuse/wire/wire.h"
 
 #define STATE_INIT_MAX 256
@@ -64,6 +68,16 @@ struct file_rec {
 	uint8_t role;           /* as in struct file */
 	uint32_t slot;          /* see sealed/descriptions.c */
 	uint64_t job;           /* whose process opened it; 0: none, or not known */
+};
+
+/* A record lock in STATE_LOCKS. It belongs to the file through which it was taken. */
+struct held_lock {
+	uint64_t file; /* the file's number; first, as every record's id */
+	struct held_lock *next;
+	uint64_t record; /* index of the file's record in STATE_FILES */
+	uint64_t owner;
+	uint32_t type, pid;
+	uint64_t start, end; /* end is exclusive, or UINT64_MAX */
 };
 
 /* A write that was answered before the server had it. */

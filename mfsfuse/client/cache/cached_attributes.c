@@ -10,7 +10,11 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 uint64_t attr_cache_ms(void)
 {
@@ -64,17 +68,6 @@ bool attr_cache_has_no_xattrs(struct inode *i)
 
 /* ------------------------------------------------------------------ open files */
 
-static void drop_attributes(const struct inode *i)
-{
-	fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, -1, 0);
-}
-
-void attr_cache_open(struct file *f)
-{
-	LOCK_SCOPE(&f->peer->lock);
-	f->inode->stat_grant.opens++;
-}
-
 /*
  * Compares the versions because a local process at the server may have just written the file, and
  * the recall may still be in flight.
@@ -97,7 +90,7 @@ void attr_cache_opened(struct file *f, const struct mfs_attr *a, uint64_t grants
 	}
 	pthread_mutex_unlock(&f->peer->lock);
 	if (drop)
-		drop_attributes(i);
+		kernel_drop_attr(i);
 }
 
 void attr_cache_close(struct file *f)
@@ -117,5 +110,5 @@ void attr_cache_close(struct file *f)
 		s->generation = 0;
 	pthread_mutex_unlock(&f->peer->lock);
 	if (drop)
-		drop_attributes(f->inode);
+		kernel_drop_attr(f->inode);
 }

@@ -17,16 +17,6 @@ struct file;
 struct inode;
 struct mfs_attr;
 
-/* Protected by the peer's lock. The attributes themselves are in inode->grant_attr. */
-struct attr_grant {
-	uint64_t generation;   /* peer->deleg_generation + 1 when granted; 0: not granted */
-	uint64_t until;        /* milliseconds */
-	uint64_t while_open;   /* the open file for which the server has a lease; 0: none */
-	bool renew_on_release; /* the grant restarts when that file is released */
-	bool no_xattrs;
-	unsigned int opens; /* number of open files */
-};
-
 /* Returns the duration of a grant in milliseconds. */
 uint64_t attr_cache_ms(void);
 /* Stores a grant that was requested at @asked_ms. */
@@ -35,8 +25,6 @@ void attr_cache_take(struct inode *i, const struct mfs_attr *a, uint64_t asked_m
 double attr_cache_seconds(const struct inode *i);
 bool attr_cache_has_no_xattrs(struct inode *i);
 
-/* Counts an open file. */
-void attr_cache_open(struct file *f);
 /*
  * Stores the attributes and grants from the server's reply to an open. Call it before answering the
  * kernel.

@@ -7,16 +7,22 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* How long the kernel may take to apply an answer that it has received: see cached_names.h. */
 #define KERNEL_APPLY_MS 10
@@ -335,8 +341,11 @@ bool name_cache_answer(fuse_req_t req, struct inode *dir, const char *name)
 		reply_absent(req, k->user_until ? 0.0 : CACHED_SECONDS);
 		return true;
 	}
-	if (!inode_for_lookup(k->child, &a, &i, &known))
+	i = inode_get_with_attr(k->child, &a, &known);
+	/* The kernel would trust the size in the answer, so a file's must be delegated. */
+	if (!i || (!S_ISDIR(a.mode) && !S_ISLNK(a.mode) && deleg_attr(i, &a) <= 0))
 		return false;
+	inode_ref_kernel(i);
 	attr_seconds = deleg_attr(i, &a);
 	if (known) {
 		k->known_until = (uint64_t)clock_ms() + 1000;

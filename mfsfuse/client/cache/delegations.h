@@ -1,30 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The client's side of delegations (doc/files.md): mosix-mfs tracks what servers have granted, and
- * gives it back on recall. Separate threads invalidate the kernel's caches, because an invalidation
- * may wait for one of our own answers.
- *
- * Some functions may be called only from the peer's thread, which receives grants and recalls in
- * order.
+ * Tracks what servers have granted (doc/files.md). Some functions may be called only from the
+ * peer's thread, which receives grants and recalls in order.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 
-#include "mfsfuse/client/client.h"
-
-/* Says whether the kernel has the features that delegations need. */
-void deleg_allow(bool allowed);
-/* Drops what the kernel caches from an earlier process, then enables delegations. */
-void deleg_take_over(void);
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/wire/wire.h"
 
 /* For the peer's thread only. */
-
-/* Asks for delegations on a new connection, if the server's @features include them. */
-void deleg_connected(struct peer *p, uint64_t features);
-/* Ends all delegations because the server is silent or gone. Call it without the peer's lock. */
-void deleg_lost(struct peer *p);
-/* Processes an MFS_OP_RECALL. Returns 0, -EPROTO or -ENOMEM. */
-int deleg_recall(struct peer *p, const struct mfs_hdr *h, const uint8_t *body);
 
 /*
  * Returns true if grants of that age are still valid for @i. Other threads may call this while they
@@ -37,13 +24,6 @@ bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
 void deleg_keep(struct inode *i);
 /* Records that everybody may search or read the directory, if @grants say so. */
 void deleg_open_dir(struct inode *dir, uint64_t grants);
-/*
- * Records that the call's name is @child, or absent if @child is 0. Returns how long the kernel may
- * cache that. For @known see cached_names.h.
- */
-double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known);
-/* Records that the kernel must not cache this answer about the call's name. */
-void deleg_refuse_name(const struct call *c);
 /* Records that the directory may be opened without the server, if the reply grants that. */
 void deleg_take_dir(const struct result *r, struct inode *dir);
 /* Stores the reply's grant of @i's attributes and returns how long the kernel may cache them. */
@@ -53,6 +33,9 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 bool deleg_take_parent(const struct call *c, struct result r);
 /* Stores the grants in the reply to an OPEN. */
 void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a);
+
+/* Ends the grants that a recall names. Returns false if the kernel caches nothing of them. */
+bool deleg_revoke(struct inode *i, const struct mfs_hdr *h, const char *name);
 
 /* For any thread. */
 
@@ -87,19 +70,7 @@ bool deleg_may_access(const struct inode *i, uint32_t uid, int mask);
  */
 void deleg_call_begins(struct call *c);
 void deleg_call_ends(struct call *c);
-/*
- * Expires a name that the server has created although its caller got an error. The kernel may still
- * cache the name as absent.
- */
-void deleg_expire_created(struct inode *dir, const char *name);
-/* Updates the cached names after a rename. The kernel moves its entry together with the timeout. */
-void deleg_renamed(const struct call *c, const struct result *r, const char *name2);
-/* Makes the kernel drop the target of a symbolic link soon. */
-void deleg_drop_link(struct inode *i);
 /* Gives up the grants of an inode that the kernel has forgotten. */
 void deleg_forget(struct inode *i);
-
-/* Asks the server for delegations, once nothing is left of the previous ones. */
-void deleg_ask(struct peer *p);
 
 #endif

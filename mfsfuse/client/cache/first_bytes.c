@@ -11,6 +11,11 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kept_pages.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /*
  * The contents expire because a mapping reads pages without checking the attributes, and must not

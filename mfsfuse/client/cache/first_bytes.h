@@ -7,7 +7,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_FIRST_BYTES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_FIRST_BYTES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/open_files.h"
 
 /* Requests the contents in an OPEN, unless the kernel may already cache the file's pages. */
 void first_bytes_ask(struct call *c);

@@ -11,7 +11,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_KEPT_PAGES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_KEPT_PAGES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/open_files.h"
 
 /* Distrusts the inode's pages. Call it before you store the grants that came with opening @f. */
 void kept_pages_doubt(const struct file *f);

@@ -5,24 +5,21 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "mfsfuse/client/kernel_session.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define REFRESH_MS 2000
 #define FUSE_HANDLE_TYPE 0x81 /* two halves of the node's number, and its generation */
-
-struct delayed_open {
-	struct task task;
-	fuse_req_t req;
-	struct fuse_file_info fi;
-	struct file *file;
-	uint64_t size;
-};
 
 void kernel_size_raise(struct inode *i, uint64_t end)
 {
@@ -47,7 +44,7 @@ bool kernel_size_lags(const struct inode *i, uint64_t size)
 
 static int open_inode(const struct inode *i)
 {
-	_cleanup_fd_ int top = open(session_mountpoint(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	_cleanup_fd_ int top = open(client.mountpoint, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const uint32_t words[] = {(uint32_t)(i->id >> 32), (uint32_t)i->id, 1};
 	_cleanup_free_ struct file_handle *h = malloc(sizeof(*h) + sizeof(words));
 
@@ -67,7 +64,7 @@ bool kernel_size_stat(const struct inode *i)
 	return fd >= 0 && statx(fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_SIZE, &st) == 0;
 }
 
-static void refresh(struct inode *i, uint64_t size)
+void kernel_size_refresh(struct inode *i, uint64_t size)
 {
 	const int64_t end_ms = clock_ms() + REFRESH_MS;
 	_cleanup_fd_ int fd = open_inode(i);
@@ -83,28 +80,4 @@ static void refresh(struct inode *i, uint64_t size)
 			return;
 		size = MIN(size, st.stx_size);
 	}
-}
-
-static void finish_open(struct task *task)
-{
-	struct delayed_open *o = (struct delayed_open *)task;
-
-	refresh(o->file->inode, o->size);
-	if (fuse_reply_open(o->req, &o->fi) == -ENOENT)
-		file_free(o->file, true);
-	free(o);
-}
-
-bool kernel_size_delays_open(struct call *c, uint64_t size)
-{
-	struct delayed_open *o;
-
-	if (!c->req || (c->fi.flags & O_ACCMODE) == O_WRONLY || c->fi.flags & O_TRUNC ||
-	    !kernel_size_lags(c->inode, size) || !(o = malloc(sizeof(*o))))
-		return false;
-	*o = (struct delayed_open){.task.run = finish_open, .fi = c->fi, .size = size};
-	o->req = steal_ptr(c->req);
-	o->file = steal_ptr(c->file);
-	peer_work(c->peer, TASK_SIZES, &o->task);
-	return true;
 }

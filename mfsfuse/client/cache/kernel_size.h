@@ -10,7 +10,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_KERNEL_SIZE_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_KERNEL_SIZE_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 /* Notes that the kernel writes up to @end. */
 void kernel_size_raise(struct inode *i, uint64_t end);
@@ -20,7 +20,7 @@ void kernel_size_lower(struct inode *i, uint64_t size);
 bool kernel_size_lags(const struct inode *i, uint64_t size);
 /* Makes the kernel ask for the attributes. For a TASK_SIZES thread. Returns false on failure. */
 bool kernel_size_stat(const struct inode *i);
-/* Returns true if the OPEN @c has found a larger @size. It then takes its request and its file. */
-bool kernel_size_delays_open(struct call *c, uint64_t size);
+/* Repeats that until the kernel knows @size, or a smaller one that is true, for two seconds. */
+void kernel_size_refresh(struct inode *i, uint64_t size);
 
 #endif

@@ -9,6 +9,9 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/name_set.h"
 
 /*
@@ -70,7 +73,7 @@ void known_dir_free(struct inode *dir)
 
 /* ------------------------------------------------------------------ listing */
 
-static void done_listing(struct call *c, struct result *r)
+void known_dir_take_listing(struct call *c, struct result *r)
 {
 	char name[MFS_NAME_MAX + 1];
 	struct known_dir *k;
@@ -106,16 +109,16 @@ static struct call *count_creation(const struct call *c)
 	return listing;
 }
 
-void known_dir_count(const struct call *c)
+struct call *known_dir_count(const struct call *c)
 {
 	struct call *listing = count_creation(c);
 
 	if (!listing)
-		return;
+		return NULL;
 	listing->h.uid = c->h.uid;
 	listing->h.gid = c->h.gid;
 	listing->h.b = LISTING_BYTES_MAX;
-	call_send(listing, done_listing);
+	return listing;
 }
 
 /* ------------------------------------------------------------------ answers */

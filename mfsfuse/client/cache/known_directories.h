@@ -7,12 +7,17 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_KNOWN_DIRECTORIES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_KNOWN_DIRECTORIES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 /* Starts tracking an empty directory that user @uid has just created. */
 void known_dir_begin(struct inode *dir, uint32_t uid);
-/* Counts a creation whose reply has delegated its directory's attributes, and may list that. */
-void known_dir_count(const struct call *c);
+/*
+ * Counts a creation whose reply has delegated its directory's attributes. Returns a call that lists
+ * the directory if that is due, or NULL. Send it with known_dir_take_listing().
+ */
+struct call *known_dir_count(const struct call *c);
+void known_dir_take_listing(struct call *c, struct result *r);
 /* Returns true if such a caller may be told that the name is absent. */
 bool known_dir_rules_out(struct inode *dir, const char *name, uint32_t uid, bool has_log);
 

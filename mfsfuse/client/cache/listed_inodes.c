@@ -2,10 +2,20 @@
 /* Implements listed_inodes.h. */
 #include "mfsfuse/client/cache/listed_inodes.h"
 
+#include <stdlib.h>
+
+#include "common/cleanup.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/cached_attributes.h"
+#include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/entries.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 struct listed_at listed_at_of(const struct call *c, const struct result *r)
 {
@@ -53,4 +63,11 @@ struct inode *listed_learn(const struct listed_at *at, struct inode *dir, struct
 		attr_seconds = deleg_attr(i, &e->attr);
 	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
 	return i;
+}
+
+void listing_free(struct file *f)
+{
+	if (f->listing)
+		free(f->listing->batch);
+	free(steal_ptr(f->listing));
 }

@@ -3,7 +3,12 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_LISTED_INODES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_LISTED_INODES_H
 
+#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/wire/wire.h"
 
 #define LISTED_BATCH_BYTES 16384u /* of entries without their attributes */
 
@@ -15,6 +20,19 @@ struct listed_at {
 	struct name_user user;
 };
 
+/* The fetched entries of an open directory. */
+struct listing {
+	uint8_t *batch;       /* NULL: none */
+	struct unpacker rest; /* from the first entry that the kernel may ask for again */
+	uint64_t offset;      /* of that entry */
+	bool last;            /* no entry follows the batch */
+	bool with_attrs;
+	struct listed_at at;
+	uint64_t end;    /* the offset at which the directory ended; 0: unknown */
+	bool went_stale; /* a batch went stale before the kernel had read it */
+};
+
+void listing_free(struct file *f);
 /* Describes the reply to a READDIR or LIST. For the peer's thread only. */
 struct listed_at listed_at_of(const struct call *c, const struct result *r);
 

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 #include <utlist.h>
@@ -14,6 +15,12 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define MIRROR_MS TEST_NUMBER("mfs/mirror-ms", MFS_MIRROR_MS)
 #define PEER_BYTES_MAX (32u << 20)
@@ -249,7 +256,7 @@ void mirror_call_ends(struct call *c, const struct result *r)
 
 	if (c->mirror_version &&
 	    ((!follow_call(c, *r) && c->h.op == MFS_OP_OPEN) || r->err || was_abandoned))
-		fuse_lowlevel_notify_inval_inode(peer_session(c->peer), c->inode->id, -1, 0);
+		kernel_drop_attr(c->inode);
 }
 
 /* ------------------------------------------------------------------ answers */

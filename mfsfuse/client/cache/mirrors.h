@@ -20,12 +20,6 @@ struct mfs_attr;
 struct peer;
 struct result;
 
-/* A peer's mirrors. Needs the peer's lock. */
-struct mirrors {
-	struct mirror *list; /* the first to expire comes first */
-	size_t bytes;
-};
-
 /* Takes the grant from the reply to a CREATE, if the inode is new to the kernel. */
 void mirror_take(const struct call *c, const struct result *r, struct inode *i,
 		 const struct mfs_attr *a);

@@ -9,7 +9,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_PAGE_COPIES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 #define PAGE 4096u
 /* The most bytes that page_copies_patch() needs for one page. */

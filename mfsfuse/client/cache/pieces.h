@@ -7,7 +7,9 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_PIECES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_PIECES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 
 enum piece_kind {
 	PIECE_HASHES,       /* the reply to a HASHES */

@@ -8,18 +8,10 @@
 #define MOSIX_MFSFUSE_CLIENT_CACHE_WRITABLE_DIRS_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 struct call;
 struct inode;
 struct result;
-
-/* Part of a directory's inode. The peer's lock protects it. */
-struct dir_writer {
-	uint32_t uid, gid;
-	uint64_t generation; /* peer->deleg_generation */
-	uint64_t until;      /* milliseconds */
-};
 
 /* Call this with the reply to a CREATE. */
 void writable_dir_take(const struct call *c, const struct result *r);

@@ -3,6 +3,7 @@
 #include "mfsfuse/client/dispatch/closes.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <utlist.h>
 
@@ -11,8 +12,12 @@
 #include "common/mfs/job_marks.h"
 #include "common/net/message.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/dispatch/open_requests.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -224,7 +229,7 @@ bool closes_put_aside(const struct fuse_in_header *h, size_t len, uint64_t mark)
 
 	if (tells_nobody(h->opcode) || (!is_release && !h->pid))
 		return false;
-	job = is_release ? 0 : usage_job_of((pid_t)h->pid);
+	job = is_release ? 0 : caller_job((pid_t)h->pid);
 	LOCK_SCOPE(&lock);
 	/* A release has no caller, and belongs to the job of its file. */
 	c = is_release ? find_close(((const struct fuse_release_in *)(h + 1))->fh) : NULL;

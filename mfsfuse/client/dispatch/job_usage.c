@@ -1,41 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Maps callers to jobs by their cgroup, and counts their bytes and requests per node. See
- * job_usage.h.
- */
+/* Counts the bytes and requests of each job and node; see job_usage.h. */
 #include "mfsfuse/client/dispatch/job_usage.h"
 
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/job_id.h"
 #include "common/net/message.h"
 #include "common/scope_lock.h"
-#include "common/system/cgroup.h"
-#include "mfsfuse/client/client.h"
-#include "mfsfuse/client/kernel_session.h"
-#include "mfsfuse/wire/job_groups.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 
-#define ROWS_MAX 768u        /* fits one message; further rows are not counted */
-#define CALLERS_MAX 4096     /* the cache of callers is flushed at this size */
-#define CALLER_CACHE_MS 2000 /* how long a pid is trusted to mean the same process */
-
-/* A process and the copy of a job that it belongs to; job 0: none. */
-struct caller {
-	pid_t pid;
-	uint32_t gen;
-	uint64_t job, until_ms;
-	UT_hash_handle hh;
-};
+#define ROWS_MAX 768u /* fits one message; further rows are not counted */
 
 struct row_key {
 	uint64_t job;
@@ -48,87 +31,30 @@ struct row {
 	UT_hash_handle hh;
 };
 
-static struct {
-	char jobs[512];       /* prefix of the names of jobs' cgroups; "": do not count */
-	char path[512];       /* the same as a path in the cgroup file system */
-	pthread_mutex_t lock; /* protects the two tables */
-	struct caller *callers;
-	struct row *rows;
-} usage = {.lock = PTHREAD_MUTEX_INITIALIZER};
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
+static struct row *table;
 
-void usage_init(void)
+static struct row *row_of(struct row_key key)
 {
-	if (cgroup_name_of(getpid(), usage.jobs, sizeof(usage.jobs)) < 0 ||
-	    cgroup_self(usage.path, sizeof(usage.path)) < 0 ||
-	    job_groups_from_own(usage.jobs, sizeof(usage.jobs)) < 0 ||
-	    job_groups_from_own(usage.path, sizeof(usage.path)) < 0)
-		usage.jobs[0] = '\0';
-}
-
-static void find_job(struct caller *c)
-{
-	size_t len = strlen(usage.jobs);
-	char name[512];
-
-	if (cgroup_name_of(c->pid, name, sizeof(name)) < 0 || strncmp(name, usage.jobs, len) != 0 ||
-	    !jobid_from_group(name + len, &c->job, &c->gen))
-		c->job = 0;
-}
-
-static void forget_callers(uint64_t now, bool all)
-{
-	struct caller *c, *next;
-
-	HASH_ITER (hh, usage.callers, c, next) {
-		if (!all && c->until_ms > now)
-			continue;
-		HASH_DEL(usage.callers, c);
-		free(c);
-	}
-}
-
-static struct caller *caller_of(pid_t pid)
-{
-	uint64_t now = (uint64_t)clock_ms();
-	struct caller *c;
-
-	HASH_FIND(hh, usage.callers, &pid, sizeof(pid), c);
-	if (c && c->until_ms > now)
-		return c;
-	if (!c) {
-		if (HASH_COUNT(usage.callers) >= CALLERS_MAX)
-			forget_callers(now, true);
-		HASH_ADD_NEW(usage.callers, pid, pid, c);
-		if (!c)
-			return NULL;
-	}
-	c->until_ms = now + CALLER_CACHE_MS;
-	find_job(c);
-	return c;
-}
-
-static struct row *row_of(const struct caller *c, uint32_t node)
-{
-	const struct row_key key = {.job = c->job, .gen = c->gen, .node = node};
 	struct row *r;
 
-	HASH_FIND(hh, usage.rows, &key, sizeof(key), r);
-	if (!r && HASH_COUNT(usage.rows) < ROWS_MAX)
-		HASH_ADD_NEW(usage.rows, key, key, r);
+	HASH_FIND(hh, table, &key, sizeof(key), r);
+	if (!r && HASH_COUNT(table) < ROWS_MAX)
+		HASH_ADD_NEW(table, key, key, r);
 	return r;
 }
 
 static void usage_add(pid_t pid, uint32_t node, uint64_t bytes_read, uint64_t bytes_written,
 		      uint64_t requests)
 {
-	struct caller *c;
+	struct row_key key = {.node = node};
 	struct row *r;
 
-	if (!usage.jobs[0] || pid <= 0 || !node)
+	key.job = caller_copy(pid, &key.gen);
+	if (!key.job || !node)
 		return;
-	LOCK_SCOPE(&usage.lock);
-	c = caller_of(pid);
-	r = c && c->job ? row_of(c, node) : NULL;
+	LOCK_SCOPE(&lock);
+	r = row_of(key);
 	if (r) {
 		r->in += bytes_read;
 		r->out += bytes_written;
@@ -149,62 +75,11 @@ void usage_count_request(pid_t pid, struct peer *p)
 	usage_add(pid, p->number, 0, 0, 1);
 }
 
-bool usage_job_is_new(pid_t pid, int seconds)
-{
-	const size_t len = strlen(usage.jobs);
-	char name[512], path[sizeof(usage.path) + sizeof(name)];
-	struct stat st;
-
-	if (!len || cgroup_name_of(pid, name, sizeof(name)) < 0 ||
-	    strncmp(name, usage.jobs, len) != 0)
-		return false;
-	snprintf(path, sizeof(path), "%s%.*s", usage.path, (int)strcspn(name + len, "/"),
-		 name + len);
-	return stat(path, &st) == 0 && llabs(time(NULL) - st.st_mtime) < seconds;
-}
-
-uint64_t usage_job_of(pid_t pid)
-{
-	const struct caller *c;
-
-	if (!usage.jobs[0] || pid <= 0)
-		return 0;
-	LOCK_SCOPE(&usage.lock);
-	c = caller_of(pid);
-	return c ? c->job : 0;
-}
-
-void usage_each_job(bool (*take)(const char *cgroup, uint64_t job, void *unused))
-{
-	if (usage.jobs[0])
-		(void)job_groups_each(usage.path, take, NULL);
-}
-
-static bool is_home_of(const char *path, uint64_t job, void *node)
-{
-	return jobid_home(job) == *(const uint32_t *)node;
-}
-
-bool usage_is_at_home(pid_t pid, uint32_t node)
-{
-	struct caller *c;
-
-	if (!usage.jobs[0])
-		return false;
-	/* The kernel itself is writing pages back, perhaps those of a job. */
-	if (pid <= 0)
-		return job_groups_each(usage.path, is_home_of, &node);
-	LOCK_SCOPE(&usage.lock);
-	c = caller_of(pid);
-	return c && c->job && jobid_home(c->job) == node;
-}
-
 /* Returns the rows and leaves the table empty. */
 static struct row *take_rows(void)
 {
-	LOCK_SCOPE(&usage.lock);
-	forget_callers((uint64_t)clock_ms(), false);
-	return steal_ptr(usage.rows);
+	LOCK_SCOPE(&lock);
+	return steal_ptr(table);
 }
 
 static void fill_row_message(Mosix__MfsUseRow *m, const struct row *r)
@@ -239,7 +114,7 @@ static void collect_peer(struct status_rows *rows, struct peer *p)
 	}
 }
 
-int usage_report(struct chan *c)
+int usage_report(struct chan *c, uint64_t fetched, uint64_t sealed_fetched)
 {
 	static struct status_rows status;
 	static uint64_t sent_fetched;
@@ -258,8 +133,8 @@ int usage_report(struct chan *c)
 		HASH_DEL(rows, r);
 		free(r);
 	}
-	m.sealed_fetched = session_fetched(true);
-	m.fetched = session_fetched(false) + m.sealed_fetched;
+	m.sealed_fetched = sealed_fetched;
+	m.fetched = fetched + m.sealed_fetched;
 	m.has_fetched = m.has_sealed_fetched = m.fetched != sent_fetched;
 	status.count = 0;
 	for (struct peer *p = peer_next(NULL); p; p = peer_next(p))

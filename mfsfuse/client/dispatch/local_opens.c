@@ -5,14 +5,23 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/dispatch/delegating.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* With so many REOPENs under way, an open that would add one waits for the server instead. */
 #define REOPENS_AHEAD_MAX 64u
@@ -32,7 +41,7 @@ static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 {
 	const bool needs_reopen = is_unleased(i);
 
-	if (needs_reopen && !usage_job_is_new(fuse_req_ctx(req)->pid, UNLEASED_OPEN_SECONDS))
+	if (needs_reopen && !caller_job_is_new(fuse_req_ctx(req)->pid, UNLEASED_OPEN_SECONDS))
 		return false;
 	LOCK_SCOPE(&i->peer->lock);
 	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
@@ -101,34 +110,6 @@ bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
 	return may_open(req, i, fi->flags) && answer_locally(req, i, fi, true);
-}
-
-bool file_is_local(const struct file *f)
-{
-	LOCK_SCOPE(&f->peer->lock);
-	return f->local;
-}
-
-bool local_release(struct file *f)
-{
-	struct peer *p = f->peer;
-	bool local, opening;
-
-	pthread_mutex_lock(&p->lock);
-	local = f->local;
-	opening = f->opening;
-	f->released = true;
-	/* The release must reach the server after the REOPEN. */
-	if (opening)
-		f->rec->released = true;
-	pthread_mutex_unlock(&p->lock);
-	if (opening)
-		return true;
-	if (local) {
-		FAIL_POINT("mfs/release");
-		file_free(f, false);
-	}
-	return local;
 }
 
 /* ------------------------------------------------------------------ the server */

@@ -10,17 +10,13 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_LOCAL_OPENS_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_LOCAL_OPENS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 /* Answer an open without the server if a grant allows that. Return true if they have answered. */
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
 bool local_opendir(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);
-bool file_is_local(const struct file *f);
-/*
- * Returns true if the server does not know the file yet; the file is then freed now, or when the
- * REOPEN in flight ends. On false the caller must free it.
- */
-bool local_release(struct file *f);
 /*
  * Sends a call about an open file, after opening the file at the server if it was opened locally.
  */

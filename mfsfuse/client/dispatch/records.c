@@ -5,21 +5,83 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "common/change_log/rules.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
-#include "mfsfuse/client/ops/new_files.h"
-#include "mfsfuse/client/ops/own_files.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 /* A recall waits for all records under way. */
 #define RECORDS_MAX (STATE_WRITES_MAX * 3 / 4)
 #define RECORD_BYTES_MAX (1u << 20)
 #define ROOM_WAIT_MS TEST_NUMBER("mfs/room-wait-ms", 5)
+
+static bool new_file_allows(const struct call *c)
+{
+	const struct file *f = c->file;
+
+	return f && f->inode->logged == f && !f->err && (f->is_unborn || behind_is_granted(f));
+}
+
+static void new_file_note_other_call(const struct call *c)
+{
+	if (c->inode)
+		c->inode->logged = NULL;
+	if (c->inode2)
+		c->inode2->logged = NULL;
+}
+
+static bool new_file_address(struct call *c)
+{
+	struct inode *i = c->h.op == MFS_OP_LINK || c->h.op == MFS_OP_COPY ? c->inode2 : c->inode;
+	struct file *f;
+
+	if (!i || !inode_handle_is_unborn(&c->h.node))
+		return true;
+	f = i->files && i->files->is_unborn ? i->files : NULL;
+	if (f && c->h.op != MFS_OP_GETATTR)
+		return false;
+	if (!f)
+		c->h.node = inode_handle(i);
+	else if (!c->pinned)
+		call_set_file(c, f);
+	mfs_hdr_pack(&c->h, c->frame.bytes);
+	return true;
+}
+
+/*
+ * After an ordinary OPEN home may lease the file. A REOPEN that waits for that lease must not hold
+ * up our answer to the recall, so it goes ahead of later requests only while the file is own.
+ */
+static void own_file_note_call(struct call *c)
+{
+	if (c->h.op == MFS_OP_OPEN && c->inode)
+		mirror_disown(c->inode);
+	if (c->h.op == MFS_OP_REMOVE && c->inode2)
+		mirror_free(c->inode2);
+	if (c->h.op != MFS_OP_REOPEN || !c->file || !c->file->log)
+		return;
+	c->must_arrive = true;
+	if (mirror_is_own(c->file->inode, c->file->job, NULL))
+		c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_MIRRORED;
+	mfs_hdr_pack(&c->h, c->frame.bytes);
+}
 
 /* ------------------------------------------------------------------ issuing */
 
@@ -28,7 +90,7 @@ static void count_record(struct call *c, int change)
 {
 	c->peer->records += (unsigned int)change;
 	c->peer->record_bytes += (size_t)change * c->h.len;
-	c->must_arrive = c->may_linger = true;
+	c->must_arrive = c->frame.may_linger = true;
 	job_logs_count_record(change);
 }
 
@@ -69,12 +131,12 @@ static bool try_issue(struct call *c)
 	c->log->mount = c->h.node.mount;
 	c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_RECORD;
 	c->h.err = jobid_seq(c->log->job);
-	mfs_hdr_pack(&c->h, c->msg);
+	mfs_hdr_pack(&c->h, c->frame.bytes);
 	c->rec = behind_save(c);
 	if (!c->rec || !change_log_confirm(shared, change_log_announce(shared, c->rec->id))) {
 		state_put(STATE_WRITES, steal_ptr(c->rec));
 		c->h = plain;
-		mfs_hdr_pack(&c->h, c->msg);
+		mfs_hdr_pack(&c->h, c->frame.bytes);
 		watchdog_kick(); /* a call may have taken its mark */
 		return false;
 	}
@@ -170,7 +232,7 @@ void records_call_begins(struct call *c)
 	bool is_for_home;
 
 	if (!c->log && !c->rec && job_logs_are_busy())
-		c->log = job_log_find(c->pid ? usage_job_of(c->pid) : c->job);
+		c->log = job_log_find(c->pid ? caller_job(c->pid) : c->job);
 	if (!c->log || c->rec)
 		return;
 	is_for_home = !c->peer->view && c->peer->number == jobid_home(c->log->job);

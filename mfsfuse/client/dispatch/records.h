@@ -7,6 +7,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_RECORDS_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_RECORDS_H
 
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
 /* A program that opens a file with these flags wants to wait. */

@@ -7,12 +7,18 @@
  * separate thread looks the inodes up again by their last names, starting at the nearest directory
  * that the server still knows, and retries the calls.
  */
+#include "mfsfuse/client/dispatch/recover_inodes.h"
+
 #include <errno.h>
 #include <semaphore.h>
 #include <stdlib.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define DEPTH_MAX 200u
 

@@ -1,174 +1,36 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The life of a call in mosix-mfs: built from the kernel's request, sent or parked, and finished by
- * the server's reply or an error.
+ * Follows each call from its table entry to its end, and shows it to the caches on the way; see
+ * sending.h.
  */
+#include "mfsfuse/client/dispatch/sending.h"
+
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/job_id.h"
 #include "common/scope_lock.h"
-#include "common/system/proc.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/records.h"
-
-/* Our own calls have odd xids; calls for the kernel use its request numbers, which are even. */
-static atomic_uint_fast64_t last_xid;
-
-uint64_t call_next_xid(void)
-{
-	uint64_t none = 0;
-
-	/* Start from the clock, to avoid the xids of an earlier process. */
-	if (!atomic_load(&last_xid))
-		atomic_compare_exchange_strong(&last_xid, &none, (uint64_t)clock_nsec() << 1 | 1);
-	return atomic_fetch_add(&last_xid, 2) + 2;
-}
-
-bool request_is_from_criu(fuse_req_t req)
-{
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-	_cleanup_free_ char *name = NULL;
-	uid_t real;
-
-	/* criu accesses files with the IDs of the job's user, but its real user is root. */
-	return proc_read(ctx->pid, "comm", &name) == 0 && strcmp(name, "criu\n") == 0 &&
-	       proc_uid(ctx->pid, &real) == 0 && real == 0;
-}
-
-/* ------------------------------------------------------------------ creating */
-
-struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
-{
-	struct call *c = calloc(1, sizeof(*c));
-
-	if (!c)
-		return NULL;
-	c->msg = malloc(MFS_HDR_SIZE + room);
-	if (!c->msg) {
-		free(c);
-		return NULL;
-	}
-	c->peer = p;
-	c->h.op = (uint16_t)op;
-	c->h.xid = call_next_xid();
-	c->h.node = *fh;
-	c->out = packer_on(c->msg + MFS_HDR_SIZE, room);
-	return c;
-}
-
-static void name_job(struct call *c, uint64_t job)
-{
-	c->h.err = jobid_home(job) == c->peer->number ? jobid_seq(job) : 0;
-}
-
-struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
-{
-	const struct mfs_fh fh = inode_handle(i);
-	struct call *c = call_new_internal(i->peer, op, &fh, room);
-
-	if (!c) {
-		if (req)
-			fuse_reply_err(req, ENOMEM);
-		return NULL;
-	}
-	inode_ref(i);
-	c->inode = i;
-	c->req = req;
-	if (req) {
-		const struct fuse_ctx *ctx = fuse_req_ctx(req);
-
-		c->pid = ctx->pid;
-		c->h.uid = ctx->uid;
-		c->h.gid = ctx->gid;
-		c->h.umask = ctx->umask;
-		c->h.xid = request_number();
-		if (mfs_op_is_change(op))
-			name_job(c, usage_job_of(c->pid));
-		if (request_is_resent()) {
-			c->sent_once = true;
-			c->h.flags = MFS_FLAG_RESENT;
-		}
-	}
-	return c;
-}
-
-void call_set_file(struct call *c, struct file *f)
-{
-	c->file = f;
-	c->h.file = f->id;
-	if (f->role) {
-		c->pinned = f;
-		f->pins++;
-	}
-	/* The kernel's own write-back has no caller: act as the user who opened the file. */
-	if (c->pid == 0) {
-		c->job = f->rec->job;
-		if (mfs_op_is_change(c->h.op))
-			name_job(c, c->job);
-		c->h.uid = f->uid;
-		c->h.gid = f->gid;
-	}
-}
-
-struct call *call_new_file(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi,
-			   size_t room)
-{
-	struct file *f = file_of(fi);
-	struct call *c;
-
-	if (!f || f->err) {
-		fuse_reply_err(req, f ? f->err : EBADF);
-		return NULL;
-	}
-	c = call_new(req, op, f->inode, room);
-	if (c)
-		call_set_file(c, f);
-	return c;
-}
-
-struct call *call_new_named(fuse_req_t req, enum mfs_op op, struct inode *dir, const char *name,
-			    size_t room)
-{
-	struct call *c = call_new(req, op, dir, room);
-
-	if (!c)
-		return NULL;
-	c->name = strdup(name);
-	if (c->name)
-		return c;
-	call_refuse(c, ENOMEM);
-	return NULL;
-}
+#include "mfsfuse/client/dispatch/recover_inodes.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/unsynced.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 void call_refuse(struct call *c, int err)
 {
 	if (c->req)
 		fuse_reply_err(c->req, err);
 	call_free(c);
-}
-
-/* Copies no body, because none of the retried calls has one. */
-struct call *call_again(struct call *c)
-{
-	struct call *n = call_new_internal(c->peer, (enum mfs_op)c->h.op, &c->h.node, 0);
-
-	if (!n)
-		return NULL;
-	inode_ref(c->inode);
-	n->inode = c->inode;
-	n->h.uid = c->h.uid;
-	n->h.gid = c->h.gid;
-	n->h.err = c->h.err;
-	n->pid = c->pid;
-	n->req = c->req;
-	c->req = NULL;
-	return n;
 }
 
 void call_free(struct call *c)
@@ -178,7 +40,7 @@ void call_free(struct call *c)
 	inode_put(c->inode);
 	inode_put(c->inode2);
 	free(c->name);
-	free(c->msg);
+	free(c->frame.bytes);
 	free(c);
 }
 
@@ -187,7 +49,17 @@ void call_free(struct call *c)
 /* libfuse may call this at once, before the call is sent. The watchdog does the rest. */
 static void on_interrupt(fuse_req_t req, void *data)
 {
-	watchdog_interrupt((uint64_t)(uintptr_t)data);
+	const uint64_t xid = (uint64_t)(uintptr_t)data;
+
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		struct call *c;
+
+		LOCK_SCOPE(&p->lock);
+		c = call_find(p, xid);
+		if (c)
+			c->interrupted = true;
+	}
+	watchdog_kick();
 }
 
 static bool table_add(struct peer *p, struct call *c)
@@ -198,12 +70,48 @@ static bool table_add(struct peer *p, struct call *c)
 	return c->in_calls;
 }
 
+static bool is_about_flock(const struct call *c)
+{
+	return c->h.op == MFS_OP_FLOCK ||
+	       (c->h.op == MFS_OP_OFFER_LOCKS && c->h.b == MFS_HOLDER_FILE);
+}
+
+/* Returns true if both calls concern one owner's record locks, or one open file's flock. */
+static bool are_same_locks(const struct call *a, const struct call *b)
+{
+	const bool is_flock = is_about_flock(a);
+
+	if (!a->changes_locks || !b->changes_locks || is_flock != is_about_flock(b))
+		return false;
+	return is_flock ? a->h.file == b->h.file : a->inode == b->inode && a->h.a == b->h.a;
+}
+
+/*
+ * Returns true if @c must wait for abandoned calls about the same locks to end or be undone,
+ * because the server carries out concurrent requests in any order. Needs the peer's lock.
+ */
+static bool lock_must_wait(const struct peer *p, const struct call *c)
+{
+	const struct call *other;
+	bool older = true;
+
+	if (!c->changes_locks || c->is_undo)
+		return false;
+	for (other = p->calls; other; other = other->hh.next) {
+		if (other == c)
+			older = false;
+		else if (!other->req && (older || !other->awaits_turn) && are_same_locks(other, c))
+			return true;
+	}
+	return false;
+}
+
 /* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
 	c->awaits_turn = lock_must_wait(p, c) || !records_admit(c);
 	if (!c->awaits_turn)
-		peer_send(p, c);
+		peer_send(p, &c->frame);
 	else if (!p->stream)
 		peer_want(p);
 }
@@ -213,7 +121,7 @@ static void submit_call(struct call *c)
 {
 	struct peer *p = c->peer;
 
-	mfs_hdr_pack(&c->h, c->msg);
+	mfs_hdr_pack(&c->h, c->frame.bytes);
 	c->busy = true;
 	if (!table_add(p, c)) {
 		call_finish(c, ENOMEM, NULL, NULL, 0);
@@ -244,7 +152,7 @@ void call_send(struct call *c, call_fn *done)
 		return;
 	}
 	c->h.len = (uint32_t)c->out.len;
-	c->len = MFS_HDR_SIZE + c->out.len;
+	c->frame.len = MFS_HDR_SIZE + c->out.len;
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	mirror_call_begins(c);
@@ -263,27 +171,19 @@ uint64_t call_park(struct call *c, call_fn *done)
 
 uint64_t call_park_again(struct call *c)
 {
-	const uint64_t xid = call_next_xid();
+	const uint64_t xid = xid_next();
 
 	pthread_mutex_lock(&c->peer->lock);
 	call_remove(c);
 	pthread_mutex_unlock(&c->peer->lock);
 	c->stale_retried = true;
 	c->parked = true;
-	c->sent = 0;
+	c->frame.sent = 0;
 	/* A resent call stays marked as resent: the previous server may have carried it out. */
-	c->sent_once = c->h.flags & MFS_FLAG_RESENT;
+	c->frame.was_sent = c->h.flags & MFS_FLAG_RESENT;
 	c->h.xid = xid;
 	submit_call(c);
 	return xid;
-}
-
-struct call *call_find(struct peer *p, uint64_t xid)
-{
-	struct call *c = NULL;
-
-	HASH_FIND(hh, p->calls, &xid, sizeof(xid), c);
-	return c;
 }
 
 /* A call that was held back has waited for another one's round trip. Needs the peer's lock. */
@@ -314,20 +214,6 @@ void call_unpark(struct peer *p, uint64_t xid, int err)
 }
 
 /* ------------------------------------------------------------------ ending */
-
-void call_remove(struct call *c)
-{
-	struct peer *p = c->peer;
-
-	if (c->in_calls)
-		HASH_DEL(p->calls, c);
-	c->in_calls = false;
-}
-
-bool call_is_abandoned(const struct call *c)
-{
-	return !c->req && (c->must_arrive || (c->changes_locks && c->sent_once));
-}
 
 void calls_send_waiting(struct peer *p)
 {
@@ -372,16 +258,6 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	c->done(c, &r);
 	records_call_ends(c, &r);
 	retire_call(c);
-}
-
-bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret)
-{
-	if (r->err)
-		return false;
-	attr_get(c->peer, &r->in, ret);
-	if (r->in.failed)
-		r->err = EIO;
-	return r->err == 0;
 }
 
 void done_err(struct call *c, struct result *r)

@@ -8,19 +8,26 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/ops/new_files.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */
 #define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
@@ -67,13 +74,6 @@ void behind_take(struct file *f, const struct result *r)
 	f->wrote_ms = (uint64_t)clock_ms();
 }
 
-void behind_close(struct file *f)
-{
-	LOCK_SCOPE(&f->peer->lock);
-	if (f->rec && f->rec->write_error)
-		f->inode->write_grant.failed = false;
-}
-
 /* ------------------------------------------------------------------ writes */
 
 bool behind_has_request(struct peer *p)
@@ -102,15 +102,14 @@ struct write_rec *behind_save(const struct call *c)
 
 	if (!rec)
 		return NULL;
-	memcpy(rec->frame, c->msg, c->len);
+	memcpy(rec->frame, c->frame.bytes, c->frame.len);
 	rec->inode = c->inode->id;
 	atomic_signal_fence(memory_order_release);
-	rec->id = call_next_xid();
+	rec->id = xid_next();
 	return rec;
 }
 
-/* Needs the peer's lock. */
-static void enter_window(struct call *c, struct write_rec *rec, struct file *f)
+void behind_enter_window(struct call *c, struct write_rec *rec, struct file *f)
 {
 	struct write_window *w = &c->peer->write_window;
 
@@ -138,7 +137,7 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	rec = behind_save(c);
 	if (!rec)
 		return NULL;
-	enter_window(c, rec, c->file);
+	behind_enter_window(c, rec, c->file);
 	mirror_write_is_ordered(c);
 	c->file->wrote_ms = (uint64_t)clock_ms();
 	w->total++;
@@ -268,57 +267,4 @@ void behind_flush(fuse_req_t req, struct file *f)
 	pthread_mutex_unlock(&p->lock);
 	if (!waits)
 		call_unpark(p, xid, 0);
-}
-
-/* ------------------------------------------------------------------ after a restart */
-
-static void restore_write(struct write_rec *rec)
-{
-	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
-	struct call *c = NULL;
-	struct mfs_hdr h;
-
-	if (i && i->peer && mfs_hdr_unpack(rec->frame, &h) == 0 && h.len <= MFS_DATA_MAX)
-		c = call_new(NULL, MFS_OP_WRITE, i, h.len);
-	if (!c) {
-		log_err("Cannot resend a write that an earlier mosix-mfs reported as done; its "
-			"data may be lost");
-		state_put(STATE_WRITES, rec);
-		return;
-	}
-	c->h = h;
-	c->h.flags |= MFS_FLAG_RESENT;
-	c->sent_once = true;
-	c->size = h.len;
-	pack_raw(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
-	if (h.flags & MFS_FLAG_RECORD) {
-		c->rec = rec;
-		new_file_restore_record(c);
-		return;
-	}
-	pthread_mutex_lock(&c->peer->lock);
-	enter_window(c, rec, file_find(c->peer, h.file));
-	pthread_mutex_unlock(&c->peer->lock);
-	call_send(c, behind_written);
-}
-
-static int compare_ids(const void *a, const void *b)
-{
-	const struct write_rec *const *x = a, *const *y = b;
-
-	return (*x)->id<(*y)->id ? -1 : (*x)->id>(*y)->id;
-}
-
-void behind_restore(void)
-{
-	struct write_rec *list[STATE_WRITES_MAX] = {NULL}, *rec;
-	size_t count = 0;
-
-	for (uint64_t n = 0; (rec = state_at(STATE_WRITES, n)); n++) {
-		if (rec->id)
-			list[count++] = rec;
-	}
-	qsort(list, count, sizeof(*list), compare_ids);
-	for (size_t n = 0; n < count; n++)
-		restore_write(list[n]);
 }

@@ -8,10 +8,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_WRITE_BEHIND_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_WRITE_BEHIND_H
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 struct call;
 struct file;
@@ -19,21 +17,6 @@ struct fuse_req;
 struct peer;
 struct result;
 struct write_rec;
-
-/* An inode's write grant. The peer's lock protects it. */
-struct write_grant {
-	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
-	uint64_t file;       /* the open file that has the grant */
-	atomic_bool failed;  /* an open file has an unreported write error */
-};
-
-/* A peer's writes that were answered early and are still in flight. Needs the peer's lock. */
-struct write_window {
-	unsigned int count;
-	size_t bytes;
-	size_t bytes_max; /* follows the speed of the link */
-	uint64_t total;   /* counts all writes ever answered early */
-};
 
 /* Requests the grant in a CREATE or WRITE, if the open flags @flags allow it. */
 void behind_ask(struct call *c, int flags);
@@ -58,9 +41,7 @@ void behind_written(struct call *c, struct result *r);
 
 /* Answers a FLUSH once the server has the file's writes. */
 void behind_flush(struct fuse_req *req, struct file *f);
-void behind_close(struct file *f);
-
-/* Resends the calls that an earlier process answered early. Call it after restoring the files. */
-void behind_restore(void);
+/* Counts a saved write. Needs the peer's lock. */
+void behind_enter_window(struct call *c, struct write_rec *rec, struct file *f);
 
 #endif

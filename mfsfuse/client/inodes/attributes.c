@@ -3,8 +3,11 @@
  * Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
  * compares them.
  */
+#include "mfsfuse/client/inodes/attributes.h"
+
 #include "common/file_identity.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Programs read and write in pieces of this size. Larger is better, because each read asks the

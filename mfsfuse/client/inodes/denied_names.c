@@ -17,6 +17,9 @@
 #include "common/scope_lock.h"
 #include "common/system/proc.h"
 #include "common/user_count.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define USER_MAX 100000u
 #define DESCRIPTORS_MAX 4096 /* of a caller, to search for an open file */
@@ -218,47 +221,17 @@ bool denied_answer_unless_open(fuse_req_t req, fuse_ino_t ino)
 
 /* ------------------------------------------------------------------ deferred checks */
 
-/* Processes the reply to a lookup of the name under which the inode was last found. */
-static void done_recheck(struct call *c, struct result *r)
+void denied_confirm(uint32_t uid, struct inode *i)
 {
-	struct mfs_attr a;
 	struct denied *d;
 
-	if (r->err == EHOSTUNREACH)
-		return;
-	if (r->err == 0)
-		attr_get(c->peer, &r->in, &a);
-	if (r->err == 0 && !r->in.failed && mfs_fh_equal(&a.fh, &c->inode->fh)) {
-		denied_remove(c->h.uid, c->inode);
-		return;
-	}
 	LOCK_SCOPE(&lock);
-	d = find_denial(c->h.uid, c->inode);
+	d = find_denial(uid, i);
 	if (d)
 		set_error(d, EACCES);
 }
 
-static void send_recheck(struct inode *i, uint32_t uid, uint32_t gid)
-{
-	_cleanup_inode_ struct inode *dir = NULL;
-	char name[MFS_NAME_MAX + 1];
-	struct call *c = NULL;
-
-	dir = inode_place(i, name);
-	if (dir && dir->peer == i->peer)
-		c = call_new_internal(i->peer, MFS_OP_LOOKUP, &dir->fh, MFS_NAME_MAX);
-	if (!c)
-		return;
-	inode_ref(i);
-	c->inode = i;
-	c->h.uid = uid;
-	c->h.gid = gid;
-	pack_raw(&c->out, name, strlen(name));
-	call_send(c, done_recheck);
-}
-
-/* Copies the next deferred check of @p. The user is refused until the server replies. */
-static bool next_recheck(const struct peer *p, struct denied_rec *ret)
+bool denied_take_recheck(const struct peer *p, struct denied_rec *ret)
 {
 	struct denied *d;
 
@@ -269,18 +242,6 @@ static bool next_recheck(const struct peer *p, struct denied_rec *ret)
 		set_error(d, EACCES);
 	}
 	return d;
-}
-
-void denied_recheck(struct peer *p)
-{
-	struct denied_rec rec;
-
-	while (next_recheck(p, &rec)) {
-		_cleanup_inode_ struct inode *i = inode_get(rec.inode);
-
-		if (i)
-			send_recheck(i, rec.uid, rec.gid);
-	}
 }
 
 /* ------------------------------------------------------------------ after a restart */

@@ -11,7 +11,10 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_DENIED_NAMES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_DENIED_NAMES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Denies the inode to the user with @err, a positive errno. EHOSTUNREACH means that the permission
@@ -41,8 +44,10 @@ bool denied_answer(fuse_req_t req, fuse_ino_t ino);
  */
 bool denied_answer_unless_open(fuse_req_t req, fuse_ino_t ino);
 
-/* Sends the deferred permission checks once the peer is connected again. */
-void denied_recheck(struct peer *p);
+/* Copies the next deferred check of @p. The user is refused until the server replies. */
+bool denied_take_recheck(const struct peer *p, struct denied_rec *ret);
+/* Notes that the server has refused the user in such a check. */
+void denied_confirm(uint32_t uid, struct inode *i);
 /* Restores the denials that an earlier process left. Call it after restoring the inodes. */
 int denied_restore(void);
 

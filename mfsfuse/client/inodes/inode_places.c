@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/inodes/inodes.h"
+
 static struct inode *by_place;
 
 static size_t place_size(const char *name)

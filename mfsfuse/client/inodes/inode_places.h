@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_INODE_PLACES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_INODE_PLACES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 /* A name in a directory. */
 struct place {

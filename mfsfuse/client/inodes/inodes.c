@@ -1,26 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The table of inodes that the kernel knows from mosix-mfs, with their references, last attributes
- * and last names. Each inode of a server is one inode here, however many names it has. The table
- * also tracks whether the kernel's cached pages still match the file, and is rebuilt from the saved
+ * Keeps the table of inodes with their references, last attributes and last names. The table also
+ * tracks whether the kernel's cached pages still match the file, and is rebuilt from the saved
  * state after a restart.
  */
+#include "mfsfuse/client/inodes/inodes.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/page_copies.h"
-#include "mfsfuse/client/inodes/denied_names.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/inode_places.h"
-#include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/sealed/opening.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define ARRIVING_MS 1500u
 #define UNBORN_TYPE 0xff /* FILEID_INVALID of the kernel */
@@ -37,6 +38,7 @@ static_assert(offsetof(struct inode, fh) == offsetof(struct inode, peer) + sizeo
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the tables; see struct inode */
 static struct inode *by_id, *by_key;
+static void (*on_free)(struct inode *i);
 
 /* Stands for the root and the names in it; it has neither a peer nor a handle. */
 static struct inode root = {.id = FUSE_ROOT_ID, .refs = 1, .nlookup = 1};
@@ -131,25 +133,15 @@ static void count_lookups(struct inode *i, uint64_t n)
 	i->rec->nlookup = i->nlookup;
 }
 
-static void forget_pin(struct inode *i)
+void inodes_on_free(void (*fn)(struct inode *i))
 {
-	struct call *c = call_new_internal(i->peer, MFS_OP_FORGET, &i->fh, MFS_FH_SIZE);
-
-	if (!c)
-		return;
-	mfs_put_fh(&c->out, &i->fh);
-	call_send(c, done_err);
+	on_free = fn;
 }
 
 /* The inode must be out of the tables and have no references. */
 static void inode_free(struct inode *i)
 {
-	deleg_forget(i);
-	page_copies_free(i, UINT64_MAX);
-	denied_forget(i);
-	stat_ahead_forget(i);
-	if (i->fh.kind == MFS_FH_PIN)
-		forget_pin(i);
+	on_free(i);
 	inode_destroy(i);
 }
 
@@ -233,6 +225,13 @@ void inode_forget(fuse_ino_t id, uint64_t count)
 
 /* ------------------------------------------------------------------ names and attributes */
 
+static bool has_only_new_ctime(const struct mfs_attr *old, const struct mfs_attr *now)
+{
+	return !stamp_is_same_version(stamp_of(old), stamp_of(now)) &&
+	       stamp_is_same_data(stamp_of(old), stamp_of(now)) && old->mode == now->mode &&
+	       old->uid == now->uid && old->gid == now->gid;
+}
+
 /*
  * The kernel drops its pages by itself when it sees another size or mtime. This also compares the
  * ctime, which cannot be set back. @dropped says that the caller makes the
@@ -244,8 +243,12 @@ static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool o
 	bool keep = !i->racy;
 
 	i->has_new_ctime |= stamp_is_same_data(before, s) && !stamp_is_same_version(before, s);
-	if (peer_is_sealed(i->peer))
-		opening_compare(i, &i->attr, a);
+	/*
+	 * Root's opens on the sealed mount send no request. The kernel notices any other change by
+	 * itself, and a drop could make it ignore @a.
+	 */
+	if (peer_is_sealed(i->peer) && i->has_pages && has_only_new_ctime(&i->attr, a))
+		(void)kernel_drop_pages_soon(i, TASK_PAGES, NULL, NULL);
 	if (opened && keep)
 		keep = i->stamp_known && stamp_is_same_version(i->stamp, s);
 	i->racy = a->flags & MFS_ATTR_RECENT || (i->racy && !dropped);
@@ -349,29 +352,17 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 	return i;
 }
 
-/*
- * The attributes of a file that is not delegated may be stale, and the kernel would trust the size
- * in a lookup's answer.
- */
-bool inode_for_lookup(uint64_t id, struct mfs_attr *ret, struct inode **ret_inode, bool *ret_known)
+struct inode *inode_get_with_attr(uint64_t id, struct mfs_attr *ret, bool *ret_known)
 {
 	struct inode *i;
 
-	pthread_mutex_lock(&lock);
+	LOCK_SCOPE(&lock);
 	i = find_id(id);
-	if (i && (i == &root || !i->attr_known))
-		i = NULL;
-	if (i) {
-		*ret = i->attr;
-		*ret_known = i->nlookup > 0;
-		i->refs++;
-	}
-	pthread_mutex_unlock(&lock);
-	*ret_inode = i;
-	if (!i || (!S_ISDIR(ret->mode) && !S_ISLNK(ret->mode) && deleg_attr(i, ret) <= 0))
-		return false;
-	inode_ref_kernel(i);
-	return true;
+	if (!i || i == &root || !i->attr_known)
+		return NULL;
+	*ret = i->attr;
+	*ret_known = i->nlookup > 0;
+	return counted(i);
 }
 
 struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t number)

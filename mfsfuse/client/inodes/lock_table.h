@@ -6,17 +6,9 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_LOCK_TABLE_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_LOCK_TABLE_H
 
-#include "mfsfuse/client/client.h"
-
-/* A record lock in STATE_LOCKS. It belongs to the file through which it was taken. */
-struct held_lock {
-	uint64_t file; /* the file's number; first, as every record's id */
-	struct held_lock *next;
-	uint64_t record; /* index of the file's record in STATE_FILES */
-	uint64_t owner;
-	uint32_t type, pid;
-	uint64_t start, end; /* end is exclusive, or UINT64_MAX */
-};
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/wire/wire.h"
 
 /* Records that @owner now holds a lock of that type on the range, or none with F_UNLCK. */
 void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l);

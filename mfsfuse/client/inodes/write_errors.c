@@ -6,14 +6,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "common/mfs/lost_writes.h"
 #include "common/scope_lock.h"
 #include "common/system/proc.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 
 static struct err describe(const struct call *c, int err)
 {
@@ -69,7 +72,7 @@ static bool is_exiting(pid_t pid)
 /* criu and the guest close copies of a job's descriptors too. */
 void write_error_at_close(const struct call *c, int err)
 {
-	if (!c->req || usage_job_of(c->pid) != c->file->rec->job || is_exiting(c->pid))
+	if (!c->req || caller_job(c->pid) != c->file->rec->job || is_exiting(c->pid))
 		write_error_keep(c, err);
 }
 
@@ -103,4 +106,11 @@ int write_error_take(struct file *f)
 	f->inode->write_grant.failed = false;
 	lost_writes_remove(f->rec->job, f->id);
 	return err;
+}
+
+void write_error_forget(struct file *f)
+{
+	LOCK_SCOPE(&f->peer->lock);
+	if (f->rec && f->rec->write_error)
+		f->inode->write_grant.failed = false;
 }

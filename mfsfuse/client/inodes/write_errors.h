@@ -7,7 +7,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_WRITE_ERRORS_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_WRITE_ERRORS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/open_files.h"
 
 /* These take a positive errno, and need no lock to be held. */
 
@@ -24,5 +25,7 @@ void write_error_of_pages(const struct call *c, int err);
  */
 int write_error_peek(struct file *f);
 int write_error_take(struct file *f);
+/* Call it when the file ends. */
+void write_error_forget(struct file *f);
 
 #endif

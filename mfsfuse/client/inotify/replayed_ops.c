@@ -9,9 +9,17 @@
 
 #include "common/cleanup.h"
 #include "common/number.h"
+#include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inotify/replay.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/inode.h"
+#include "mfsfuse/client/ops/lookup.h"
+#include "mfsfuse/client/ops/names.h"
+#include "mfsfuse/client/ops/open.h"
 
 bool request_is_replay(fuse_req_t req)
 {

@@ -2,12 +2,12 @@
 /*
  * The FUSE operations of mosix-mfs that may belong to a replayed change (replay.h). These functions
  * answer the replay user's requests and pass all others to the client_ functions of the same name
- * in client.h.
+ * in ops/.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_INOTIFY_REPLAYED_OPS_H
 #define MOSIX_MFSFUSE_CLIENT_INOTIFY_REPLAYED_OPS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
 
 bool request_is_replay(fuse_req_t req);
 

@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INOTIFY_SUBSCRIPTIONS_H
 #define MOSIX_MFSFUSE_CLIENT_INOTIFY_SUBSCRIPTIONS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* Starts mosix-mfs-inotify. Call it once the file system is mounted. */
 int subscriptions_start(const char *mountpoint);

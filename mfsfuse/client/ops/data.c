@@ -3,6 +3,8 @@
  * FUSE operations of mosix-mfs on the contents of open files: read, write, fsync, fallocate, lseek
  * and copy_file_range.
  */
+#include "mfsfuse/client/ops/data.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -11,12 +13,18 @@
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
+#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/duplicate_reads.h"
-#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 

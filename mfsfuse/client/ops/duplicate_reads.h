@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_DUPLICATE_READS_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_DUPLICATE_READS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/calls.h"
 
 /* Returns true if it takes over the unsent READ, which may still go to the server later. */
 bool local_reads_take(struct call *c);

@@ -1,158 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * FUSE operations of mosix-mfs on one inode: lookup, getattr, setattr, access, statfs.
- *
- * By default names and attributes have a timeout of 0, so every step of a path goes to the server,
- * which checks it for the caller. If the server has delegated them, the kernel caches them or we
- * answer. The kernel caches names only in directories that everybody may search.
- */
+/* FUSE operations of mosix-mfs on one inode: getattr, setattr, access and statfs. */
+#include "mfsfuse/client/ops/inode.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/mfs/job_marks.h"
-#include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/cache/writable_dirs.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/own_files.h"
-#include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/sealed/opening.h"
-#include "mfsfuse/client/write_back/job_logs.h"
-
-/* The timeout for the few directories that are always empty. */
-#define FIXED_SECONDS 3600.0
+#include "mfsfuse/client/ops/root.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* ------------------------------------------------------------------ answers */
-
-struct fuse_entry_param entry_of(struct inode *i, const struct mfs_attr *a, double entry_seconds,
-				 double attr_seconds)
-{
-	const bool ask = denied_any(i);
-	struct fuse_entry_param e = {
-		.ino = i->id,
-		.generation = 1,
-		.entry_timeout = ask ? 0.0 : entry_seconds,
-		.attr_timeout = ask ? 0.0 : opening_limit_seconds(i, attr_seconds),
-	};
-
-	attr_to_stat(a, &e.attr);
-	kernel_size_lower(i, a->size);
-	/* The kernel reads a cached link for anybody, so only its lookup can refuse a user. */
-	if (S_ISLNK(a->mode) && !deleg_may_reach(i))
-		e.entry_timeout = 0.0;
-	if (a->flags & MFS_ATTR_FIXED)
-		e.entry_timeout = e.attr_timeout = FIXED_SECONDS;
-	return e;
-}
-
-void reply_entry_cached(fuse_req_t req, struct inode *i, const struct mfs_attr *a,
-			double entry_seconds, double attr_seconds)
-{
-	const struct fuse_entry_param e = entry_of(i, a, entry_seconds, attr_seconds);
-
-	if (fuse_reply_entry(req, &e) == -ENOENT)
-		inode_forget(i->id, 1); /* the kernel did not take the reference */
-}
-
-void reply_absent(fuse_req_t req, double seconds)
-{
-	if (seconds > 0)
-		fuse_reply_entry(req, &(struct fuse_entry_param){.entry_timeout = seconds});
-	else
-		fuse_reply_err(req, ENOENT);
-}
-
-void reply_entry(fuse_req_t req, struct inode *i, const struct mfs_attr *a)
-{
-	reply_entry_cached(req, i, a, 0.0, 0.0);
-}
-
-/*
- * Fifos and sockets are local to the node where they are used: the kernel opens them without asking
- * us, whatever their mode. So a user without permission gets a separate inode, which connects to no
- * permitted user, and each use of the name asks the server for the permission.
- */
-static bool is_fifo_or_socket(uint32_t mode)
-{
-	return S_ISFIFO(mode) || S_ISSOCK(mode);
-}
-
-/*
- * Returns how long the kernel may cache the call's name. @known: the kernel may be revalidating a
- * name that it already knows.
- */
-static double name_seconds(struct call *c, const struct result *r, const struct mfs_attr *child,
-			   uint64_t id, bool known)
-{
-	if (!c->name)
-		return 0.0;
-	if (!is_fifo_or_socket(child->mode))
-		return deleg_take_name(c, r, id, known);
-	deleg_refuse_name(c);
-	return 0.0;
-}
-
-static bool makes_name(const struct call *c)
-{
-	return c->h.op == MFS_OP_MKNOD || c->h.op == MFS_OP_MKDIR || c->h.op == MFS_OP_SYMLINK ||
-	       c->h.op == MFS_OP_LINK;
-}
-
-/*
- * Two jobs that met in this node's copy of a fifo would miss those who use it elsewhere. With an
- * inode for each they wait, and the tether brings them home. Returns a value for fh.barred.
- */
-static uint32_t find_pipe_owner(const struct call *c, const struct mfs_attr *a)
-{
-	const uint64_t job =
-		S_ISFIFO(a->mode) && c->req ? usage_job_of(fuse_req_ctx(c->req)->pid) : 0;
-
-	if (!job || !job_mark_is_set(job, JOB_MARK_OWN_PIPES))
-		return 0;
-	return (uint32_t)job | UINT32_C(1) << 31;
-}
-
-void done_entry(struct call *c, struct result *r)
-{
-	const bool made = r->err == 0 && makes_name(c);
-	_cleanup_inode_ struct inode *i = NULL;
-	struct mfs_attr a;
-	bool known;
-	double seconds;
-
-	if (result_attr(c, r, &a)) {
-		a.fh.barred = a.flags & MFS_ATTR_BARRED ? MFS_ATTR_BARRED : find_pipe_owner(c, &a);
-		i = inode_learn(c->peer, &a, c->inode->id, c->name, &known);
-		if (!i)
-			r->err = ENOMEM;
-	}
-	if (made && (r->err || !c->req))
-		deleg_expire_created(c->inode, c->name);
-	if (r->err) {
-		done_err(c, r);
-		return;
-	}
-	if (!c->req) {
-		inode_forget(i->id, 1);
-		return;
-	}
-	if (!S_ISDIR(a.mode))
-		stat_ahead_count(c->inode);
-	denied_remove(c->h.uid, i);
-	i->rec->finder = c->h.uid + 1;
-	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
-	if (deleg_granted(r, i, MFS_GRANT_EMPTY))
-		known_dir_begin(i, c->h.uid);
-	reply_entry_cached(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
-}
 
 /*
  * Answers with a shifted mtime, to make the kernel drop pages whose validity the real mtime cannot
@@ -252,152 +127,7 @@ void done_attr(struct call *c, struct result *r)
 		reply_attr(c->req, &a, 0.0);
 	else
 		reply_attr(c->req, &a,
-			   opening_limit_seconds(c->inode, deleg_attr_seconds(c, r, c->inode, &a)));
-}
-
-/* ------------------------------------------------------------------ lookup */
-
-struct inode *inode_remembered(uint64_t parent, const char *name)
-{
-	struct inode *i = inode_at(parent, name);
-
-	if (i)
-		inode_ref_kernel(i);
-	return i;
-}
-
-/*
- * Decides without the server: the user has found the inode before, or everybody could search the
- * directory when the server last answered.
- */
-static bool may_know(uint32_t uid, const struct inode *dir, const struct inode *i)
-{
-	return uid == 0 || deleg_was_searchable(dir) || i->rec->finder == uid + 1;
-}
-
-/* False if the kernel uses such an inode without asking us, as it reads a cached link. */
-static bool can_be_denied(uint32_t mode)
-{
-	return !is_fifo_or_socket(mode) && !S_ISLNK(mode);
-}
-
-/*
- * Answers a failed lookup: the server is unreachable, or has refused the user (@refused). An error
- * would make the kernel unmount everything below the name, and show it as deleted to all who have
- * it open or as their working directory. So answer with the last known inode; using it will fail.
- */
-static void reply_failed_lookup(fuse_req_t req, struct inode *dir, const char *name, int err,
-				bool refused)
-{
-	const uint32_t uid = fuse_req_ctx(req)->uid;
-	_cleanup_inode_ struct inode *i = NULL;
-	struct mfs_attr a;
-
-	if (refused ? err != ESTALE && err != ENOTDIR : err == EHOSTUNREACH)
-		i = inode_remembered(dir->id, name);
-	if (!i) {
-		fuse_reply_err(req, err);
-		return;
-	}
-	a = inode_attr(i);
-	if ((!refused && !is_fifo_or_socket(a.mode) && may_know(uid, dir, i)) ||
-	    (can_be_denied(a.mode) && denied_add(fuse_req_ctx(req), i, err))) {
-		reply_entry(req, i, &a);
-		return;
-	}
-	inode_forget(i->id, 1);
-	/* ENOMEM is the only error on which the kernel keeps the name. */
-	fuse_reply_err(req, can_be_denied(a.mode) ? ENOMEM : err);
-}
-
-static void done_lookup(struct call *c, struct result *r)
-{
-	if (r->err == ENOENT && r->h && c->req) {
-		reply_absent(c->req, deleg_take_name(c, r, 0, false));
-		return;
-	}
-	if (!r->err || !c->req) {
-		done_entry(c, r);
-		return;
-	}
-	reply_failed_lookup(c->req, c->inode, c->name, r->err, r->h);
-}
-
-/*
- * Answers "." and "..", which NFS servers and open_by_handle_at() look up. Returns false for other
- * names.
- */
-static bool lookup_dots(fuse_req_t req, struct inode *dir, const char *name)
-{
-	struct call *c;
-
-	if (strcmp(name, ".") == 0) {
-		const struct mfs_attr a = inode_attr(dir);
-
-		inode_ref_kernel(dir);
-		reply_entry(req, dir, &a);
-		return true;
-	}
-	if (strcmp(name, "..") != 0)
-		return false;
-	c = call_new(req, MFS_OP_PARENT, dir, 0);
-	if (c)
-		call_send(c, done_entry);
-	return true;
-}
-
-void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
-{
-	_cleanup_inode_ struct inode *dir = inode_get(parent);
-	_cleanup_log_ struct job_log *log = NULL;
-	struct call *c;
-	int err;
-
-	if (!dir) {
-		fuse_reply_err(req, ESTALE);
-		return;
-	}
-	if (!dir->peer) {
-		root_lookup(req, parent, name);
-		return;
-	}
-	err = denied_error(req, dir);
-	if (err) {
-		reply_failed_lookup(req, dir, name, err, err != EHOSTUNREACH);
-		return;
-	}
-	if (strlen(name) > MFS_NAME_MAX) {
-		fuse_reply_err(req, ENAMETOOLONG);
-		return;
-	}
-	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
-		return;
-	log = job_log_of_caller(req, dir->peer);
-	if ((dir->fh.kind == MFS_FH_EMPTY && !dir->fh.type && !mfs_may_be_in_empty(name)) ||
-	    known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid, log)) {
-		fuse_reply_err(req, ENOENT);
-		return;
-	}
-	c = call_new_named(req, MFS_OP_LOOKUP, dir, name, MFS_NAME_MAX);
-	if (!c)
-		return;
-	pack_raw(&c->out, name, strlen(name));
-	if (log)
-		c->h.flags |= MFS_FLAG_HAS_LOG;
-	stat_ahead_send(c, done_lookup);
-}
-
-void client_forget_one(fuse_req_t req, fuse_ino_t ino, uint64_t n)
-{
-	inode_forget(ino, n);
-	fuse_reply_none(req);
-}
-
-void client_forget_multi(fuse_req_t req, size_t count, struct fuse_forget_data *f)
-{
-	for (size_t i = 0; i < count; i++)
-		inode_forget(f[i].ino, f[i].nlookup);
-	fuse_reply_none(req);
+			   entry_limit_seconds(c->inode, deleg_attr_seconds(c, r, c->inode, &a)));
 }
 
 /* ------------------------------------------------------------------ attributes */
@@ -451,7 +181,7 @@ static bool answer_cached_attr(fuse_req_t req, struct inode *i)
 	if (seconds <= 0)
 		return false;
 	kernel_size_lower(i, a.size);
-	reply_attr(req, &a, opening_limit_seconds(i, seconds));
+	reply_attr(req, &a, entry_limit_seconds(i, seconds));
 	return true;
 }
 

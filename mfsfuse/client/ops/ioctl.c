@@ -3,6 +3,8 @@
  * Answers, in mosix-mfs, the ioctls of common/mfs_ioctl.h, with which a move inspects the files of
  * a job and hands over its locks. Also passes on requests to a witness.
  */
+#include "mfsfuse/client/ops/ioctl.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -11,11 +13,16 @@
 #include "common/mfs_ioctl.h"
 #include "common/scope_lock.h"
 #include "common/witness/request.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+#include "mfsfuse/client/transport/peers.h"
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {

@@ -5,6 +5,8 @@
  * stopped waiting is undone. Mapped pages are written back before an exclusive lock is released
  * (ops/shared_pages.h).
  */
+#include "mfsfuse/client/ops/lock.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -13,10 +15,16 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+#include "mfsfuse/client/transport/peers.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {
@@ -45,7 +53,7 @@ static void put_lock(struct call *c, const struct flock *l)
 /* Returns the lock that the call requested. */
 static struct mfs_lock requested_lock(const struct call *c)
 {
-	struct unpacker in = {.data = c->msg + MFS_HDR_SIZE, .len = c->h.len};
+	struct unpacker in = {.data = c->frame.bytes + MFS_HDR_SIZE, .len = c->h.len};
 	struct mfs_lock l;
 
 	mfs_get_lock(&in, &l);
@@ -102,38 +110,6 @@ void client_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, str
 		return;
 	put_lock(c, lock);
 	local_call(c, done_getlk);
-}
-
-static bool is_about_flock(const struct call *c)
-{
-	return c->h.op == MFS_OP_FLOCK ||
-	       (c->h.op == MFS_OP_OFFER_LOCKS && c->h.b == MFS_HOLDER_FILE);
-}
-
-/* Returns true if both calls concern one owner's record locks, or one open file's flock. */
-static bool are_same_locks(const struct call *a, const struct call *b)
-{
-	const bool is_flock = is_about_flock(a);
-
-	if (!a->changes_locks || !b->changes_locks || is_flock != is_about_flock(b))
-		return false;
-	return is_flock ? a->h.file == b->h.file : a->inode == b->inode && a->h.a == b->h.a;
-}
-
-bool lock_must_wait(const struct peer *p, const struct call *c)
-{
-	const struct call *other;
-	bool older = true;
-
-	if (!c->changes_locks || c->is_undo)
-		return false;
-	for (other = p->calls; other; other = other->hh.next) {
-		if (other == c)
-			older = false;
-		else if (!other->req && (older || !other->awaits_turn) && are_same_locks(other, c))
-			return true;
-	}
-	return false;
 }
 
 /* Creates a call that resets the server's locks to those that the owner believes it holds. */

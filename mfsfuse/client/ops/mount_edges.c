@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -19,9 +20,12 @@
 #include "common/system/proc.h"
 #include "common/system/walkers.h"
 #include "common/user_count.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/open.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define USER_THREADS_MAX 128u
@@ -118,7 +122,7 @@ static bool is_top_of_walk(pid_t tid, const struct walker_command *command)
 static int judge(const struct edge_request *q)
 {
 	const struct fuse_ctx *caller = fuse_req_ctx(q->req);
-	const uint64_t job = usage_job_of(caller->pid);
+	const uint64_t job = caller_job(caller->pid);
 	struct walker_command command = {.walker = q->walker};
 	_cleanup_free_ char *words = NULL;
 	const int r = file_read_at(AT_FDCWD, proc_path(caller->pid, "cmdline").s,

@@ -10,7 +10,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_MOUNT_EDGES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_MOUNT_EDGES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
 
 /* Refuses with EXDEV and tells the job's user, or calls client_opendir(). */
 void mount_edges_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);

@@ -1,14 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* FUSE operations of mosix-mfs that create, remove and rename names. */
+#include "mfsfuse/client/ops/names.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/name_grants.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/lookup.h"
 #include "mfsfuse/client/ops/own_files.h"
+#include "mfsfuse/client/ops/symlink.h"
 
 /* Creates a call about a name in a peer's directory. On failure, answers @req and returns NULL. */
 static struct call *dir_call(fuse_req_t req, enum mfs_op op, fuse_ino_t parent, const char *name,
@@ -118,11 +127,6 @@ void client_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *
 	mfs_put_fh(&c->out, &dir->fh);
 	mfs_put_string(&c->out, name, strlen(name));
 	call_send(c, done_entry);
-}
-
-const char *call_second_name(const struct call *c)
-{
-	return c->name + strlen(c->name) + 1;
 }
 
 /*

@@ -5,17 +5,29 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/cache/known_directories.h"
+#include "mfsfuse/client/cache/name_grants.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/records.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 /* The errors of later writes reach the program itself, and a close hardly counts beside them. */
 #define LOGGED_BYTES (1u << 20)
@@ -62,30 +74,6 @@ void new_file_created(const struct call *c, const struct result *r)
 		attach_log(c->file, steal_ptr(l));
 }
 
-void new_file_release(struct file *f)
-{
-	pthread_mutex_lock(&f->peer->lock);
-	f->rec->role = FILE_LOGGED_CLOSED;
-	f->inode->logged = NULL;
-	pthread_mutex_unlock(&f->peer->lock);
-	file_unpinp(&f);
-}
-
-bool new_file_allows(const struct call *c)
-{
-	const struct file *f = c->file;
-
-	return f && f->inode->logged == f && !f->err && (f->is_unborn || behind_is_granted(f));
-}
-
-void new_file_note_other_call(const struct call *c)
-{
-	if (c->inode)
-		c->inode->logged = NULL;
-	if (c->inode2)
-		c->inode2->logged = NULL;
-}
-
 bool new_file_prepare(struct call *c, const struct job_log *l, uint64_t *ret_size)
 {
 	const uint64_t end = c->h.op == MFS_OP_WRITE ? c->h.a + c->size : 0;
@@ -109,7 +97,7 @@ static bool may_create_early(const struct call *c, const struct job_log *l)
 {
 	const struct mfs_attr dir = inode_attr(c->inode);
 
-	if ((c->file->flags & (O_ACCMODE | O_APPEND)) != O_WRONLY || c->sent_once ||
+	if ((c->file->flags & (O_ACCMODE | O_APPEND)) != O_WRONLY || c->frame.was_sent ||
 	    dir.uid != c->h.uid || (dir.mode & (S_IWUSR | S_IXUSR)) != (S_IWUSR | S_IXUSR) ||
 	    c->h.b & (S_ISUID | S_ISGID))
 		return false;
@@ -221,24 +209,6 @@ bool new_file_create(struct call *c)
 	req = record_send(c, f->log, done_birth);
 	if (req)
 		answer_create(req, f, fi);
-	return true;
-}
-
-bool new_file_address(struct call *c)
-{
-	struct inode *i = c->h.op == MFS_OP_LINK || c->h.op == MFS_OP_COPY ? c->inode2 : c->inode;
-	struct file *f;
-
-	if (!i || !inode_handle_is_unborn(&c->h.node))
-		return true;
-	f = i->files && i->files->is_unborn ? i->files : NULL;
-	if (f && c->h.op != MFS_OP_GETATTR)
-		return false;
-	if (!f)
-		c->h.node = inode_handle(i);
-	else if (!c->pinned)
-		call_set_file(c, f);
-	mfs_hdr_pack(&c->h, c->msg);
 	return true;
 }
 

@@ -10,7 +10,9 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 /* Takes over the CREATE, which is ready to be sent, if it returns true. */
 bool new_file_create(struct call *c);
@@ -23,21 +25,10 @@ bool new_file_prepare(struct call *c, const struct job_log *l, uint64_t *ret_siz
 bool new_file_create_again(fuse_req_t req, fuse_ino_t parent, const struct fuse_file_info *fi);
 /* Takes the grant from the reply to an ordinary CREATE, before the kernel gets its answer. */
 void new_file_created(const struct call *c, const struct result *r);
-/* Drops the kernel's pin of a file in the role FILE_LOGGED. */
-void new_file_release(struct file *f);
 
 /* Sends a record that an earlier process has left. */
 void new_file_restore_record(struct call *c);
 /* Closes the restored files that neither the kernel nor a record needs. */
 void new_files_sweep(void);
-
-/* The rest needs the peer's lock. */
-
-/* True if @c may become a record. */
-bool new_file_allows(const struct call *c);
-/* Ends the records about a file, because @c opens or changes it in another way. */
-void new_file_note_other_call(const struct call *c);
-/* Returns false while @c is about an unborn file, and cannot name it by its number. */
-bool new_file_address(struct call *c);
 
 #endif

@@ -1,277 +1,45 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * FUSE operations of mosix-mfs that open and release files and directories, and the table of open
- * files. An open decides whether the file uses the kernel's page cache. After a restart, this file
- * restores the open files from the saved state.
+ * FUSE operations of mosix-mfs that open and release files and directories. An open decides whether
+ * the file uses the kernel's page cache.
  */
+#include "mfsfuse/client/ops/open.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <utlist.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/dispatch/closes.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/cache/writable_dirs.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/lock_table.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/new_files.h"
-#include "mfsfuse/client/ops/operations.h"
 #include "mfsfuse/client/ops/own_files.h"
-#include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/write_back/job_logs.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define APPENDER_RETURNS_MS 60000 /* as ">>log" in a loop does */
-
-/* ------------------------------------------------------------------ files */
-
-/*
- * A file takes the number of the request that opens it, so a request that is resent to the next
- * process names the same file.
- */
-struct file *file_new(fuse_req_t req, struct inode *i, int flags, bool dir)
-{
-	struct file *f = calloc(1, sizeof(*f));
-
-	if (!f)
-		return NULL;
-	f->id = req ? request_number() : call_next_xid();
-	f->peer = i->peer;
-	f->flags = flags;
-	f->dir = dir;
-	if (!req)
-		return f;
-	f->uid = fuse_req_ctx(req)->uid;
-	f->gid = fuse_req_ctx(req)->gid;
-	f->job = dir ? 0 : usage_job_of(fuse_req_ctx(req)->pid);
-	return f;
-}
-
-static void fill_record(struct file *f)
-{
-	f->rec->file = f;
-	f->rec->inode = f->inode->id;
-	f->rec->flags = f->flags;
-	f->rec->uid = f->uid;
-	f->rec->gid = f->gid;
-	f->rec->peer = peer_record(f->peer);
-	f->rec->job = f->job;
-	f->rec->dir = f->dir;
-	f->rec->role = f->role;
-	f->rec->local = f->local;
-	f->rec->id = f->id;
-}
-
-struct file *file_find(struct peer *p, uint64_t id)
-{
-	struct file *f = NULL;
-
-	HASH_FIND(hh, p->files, &id, sizeof(id), f);
-	return f;
-}
-
-static struct file *lock_and_find_file(struct peer *p, uint64_t id)
-{
-	LOCK_SCOPE(&p->lock);
-	return file_find(p, id);
-}
-
-bool file_record(struct file *f, struct inode *i)
-{
-	inode_ref(i);
-	f->inode = i;
-	unsynced_open(f);
-	attr_cache_open(f);
-	f->rec = state_take(STATE_FILES);
-	if (!f->rec)
-		return false;
-	fill_record(f);
-	return true;
-}
-
-bool file_list(struct file *f)
-{
-	HASH_ADD(hh, f->peer->files, id, sizeof(f->id), f);
-	if (f->hh.tbl)
-		DL_APPEND(f->inode->files, f);
-	return f->hh.tbl;
-}
-
-bool file_add(struct file *f, struct inode *i)
-{
-	struct file *old = lock_and_find_file(f->peer, f->id);
-
-	/* An earlier process opened it but died before answering the kernel. */
-	if (old)
-		file_free(old, false);
-	if (!file_record(f, i))
-		return false;
-	LOCK_SCOPE(&f->peer->lock);
-	return file_list(f);
-}
-
-/*
- * The handle has the record's index and part of the file's number, so that a later file in the same
- * record is not mistaken for this one.
- */
-static uint64_t handle_of(uint64_t id, const struct file_rec *rec)
-{
-	return (id >> 1) << 32 | (uint32_t)(state_number(STATE_FILES, rec) + 1);
-}
-
-uint64_t file_handle(const struct file *f)
-{
-	return handle_of(f->id, f->rec);
-}
-
-static struct file *file_by_handle(uint64_t handle)
-{
-	const uint32_t number = (uint32_t)handle;
-	const struct file_rec *rec = number ? state_at(STATE_FILES, number - 1) : NULL;
-
-	if (!rec || rec->released || rec->role == FILE_LOGGED_CLOSED || !rec->id ||
-	    (uint32_t)(rec->id >> 1) != handle >> 32)
-		return NULL;
-	return rec->file;
-}
-
-struct file *file_of(const struct fuse_file_info *fi)
-{
-	return fi ? file_by_handle(fi->fh) : NULL;
-}
-
-static struct call *release_call(struct peer *p, uint64_t id)
-{
-	struct call *c = call_new_internal(p, MFS_OP_RELEASE, &(struct mfs_fh){0}, 0);
-
-	if (c) {
-		c->h.file = id;
-		c->must_arrive = true;
-	}
-	return c;
-}
-
-void file_release_number(struct peer *p, uint64_t id)
-{
-	struct call *c = release_call(p, id);
-
-	if (c)
-		call_send(c, done_err);
-}
-
-static void put_record(struct file_rec *rec)
-{
-	if (rec)
-		closes_end(handle_of(rec->id, rec));
-	state_put(STATE_FILES, rec);
-}
-
-/* Frees the record: the server has received the release, or never will. */
-static void done_release(struct call *c, struct result *r)
-{
-	struct file_rec *rec = state_at(STATE_FILES, c->off);
-	_cleanup_inode_ struct inode *i = rec->flock ? inode_get(rec->inode) : NULL;
-
-	if (i) {
-		pthread_mutex_lock(&c->peer->lock);
-		/* The count does not survive a restart. */
-		if (i->flocks_closing)
-			i->flocks_closing--;
-		pthread_mutex_unlock(&c->peer->lock);
-	}
-	put_record(rec);
-}
-
-/* @f is NULL if an earlier process has released the file. */
-static void send_release(struct peer *p, struct file_rec *rec, const struct file *f)
-{
-	const bool may_unlock = !f || f->inode->was_locked || f->inode->locks || rec->flock;
-	struct call *c = release_call(p, rec->id);
-
-	if (!c) {
-		put_record(rec);
-		return;
-	}
-	c->job = may_unlock ? rec->job : 0;
-	/* Home cannot execute a file while it has it open for writing. */
-	c->may_linger = !may_unlock && f->log && !(inode_attr(f->inode).mode & 0111);
-	if (c->may_linger)
-		c->h.node = inode_handle(f->inode);
-	c->off = state_number(STATE_FILES, rec);
-	call_send(c, done_release);
-}
-
-void file_free(struct file *f, bool at_server)
-{
-	const uint64_t age = page_copies_age();
-
-	maps_close(f);
-	first_bytes_free(f);
-	listing_free(f);
-	if (f->inode && !f->inode->mappable_rw && !f->inode->locks)
-		page_copies_free(f->inode, age);
-	if (f->inode) {
-		attr_cache_close(f);
-		behind_close(f);
-	}
-	if (f->inode && f->hh.tbl) {
-		pthread_mutex_lock(&f->peer->lock);
-		HASH_DEL(f->peer->files, f);
-		DL_DELETE(f->inode->files, f);
-		if (f->inode->logged == f)
-			f->inode->logged = NULL;
-		lock_table_free(f);
-		if (at_server && f->rec && f->rec->flock)
-			f->inode->flocks_closing++;
-		pthread_mutex_unlock(&f->peer->lock);
-	}
-	if (at_server && !f->rec) {
-		file_release_number(f->peer, f->id);
-	} else if (at_server) {
-		f->rec->released = true;
-		send_release(f->peer, f->rec, f);
-	} else {
-		put_record(f->rec);
-	}
-	job_log_putp(&f->log);
-	inode_put(f->inode);
-	free(f);
-}
-
-void file_close(struct file *f)
-{
-	if (!local_release(f))
-		file_free(f, true);
-}
-
-void file_unpinp(struct file **pinned)
-{
-	struct file *f = steal_ptr(*pinned);
-	const bool is_counted = f && f->role == FILE_LOGGED;
-
-	if (f && --f->pins == 0 && is_counted)
-		file_close(f);
-}
-
-uint64_t file_hint(struct inode *i)
-{
-	LOCK_SCOPE(&i->peer->lock);
-	for (const struct file *f = i->files; f; f = f->next) {
-		if (!f->dir && !f->err && !f->local)
-			return f->id;
-	}
-	return 0;
-}
 
 /* ------------------------------------------------------------------ answers */
 
@@ -337,7 +105,7 @@ static void drop_file(struct call *c, bool opened)
 /* Returns true if the server has opened the file, or may have before the connection broke. */
 static bool may_be_open(const struct call *c, const struct result *r)
 {
-	return r->err == 0 || (!r->h && c->sent_once);
+	return r->err == 0 || (!r->h && c->frame.was_sent);
 }
 
 static bool note_opened(struct call *c, struct inode *i, struct result *r)
@@ -345,6 +113,39 @@ static bool note_opened(struct call *c, struct inode *i, struct result *r)
 	if (!file_add(c->file, i))
 		r->err = ENFILE;
 	return r->err == 0;
+}
+
+struct delayed_open {
+	struct task task;
+	fuse_req_t req;
+	struct fuse_file_info fi;
+	struct file *file;
+	uint64_t size;
+};
+
+static void finish_open(struct task *task)
+{
+	struct delayed_open *o = (struct delayed_open *)task;
+
+	kernel_size_refresh(o->file->inode, o->size);
+	if (fuse_reply_open(o->req, &o->fi) == -ENOENT)
+		file_free(o->file, true);
+	free(o);
+}
+
+/* Returns true if the OPEN @c has found a larger @size. It then takes its request and its file. */
+static bool delay_for_size(struct call *c, uint64_t size)
+{
+	struct delayed_open *o;
+
+	if (!c->req || (c->fi.flags & O_ACCMODE) == O_WRONLY || c->fi.flags & O_TRUNC ||
+	    !kernel_size_lags(c->inode, size) || !(o = malloc(sizeof(*o))))
+		return false;
+	*o = (struct delayed_open){.task.run = finish_open, .fi = c->fi, .size = size};
+	o->req = steal_ptr(c->req);
+	o->file = steal_ptr(c->file);
+	peer_work(c->peer, TASK_SIZES, &o->task);
+	return true;
 }
 
 static void done_open(struct call *c, struct result *r)
@@ -366,7 +167,7 @@ static void done_open(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	if (kernel_size_delays_open(c, a.size))
+	if (delay_for_size(c, a.size))
 		return;
 	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
 		drop_file(c, true);
@@ -411,6 +212,7 @@ static void done_create(struct call *c, struct result *r)
 	_cleanup_inode_ struct inode *i = NULL;
 	struct fuse_entry_param e = {.generation = 1};
 	struct mfs_attr a;
+	struct call *listing;
 	bool known = false;
 
 	/* On an error, the kernel's cached entry for the name stays as it is. */
@@ -439,8 +241,9 @@ static void done_create(struct call *c, struct result *r)
 		new_file_created(c, r);
 	}
 	writable_dir_take(c, r);
-	if (deleg_take_parent(c, *r))
-		known_dir_count(c);
+	listing = deleg_take_parent(c, *r) ? known_dir_count(c) : NULL;
+	if (listing)
+		call_send(listing, known_dir_take_listing);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
 	kernel_size_lower(i, a.size);
@@ -479,14 +282,6 @@ static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, co
 	return c;
 }
 
-static void release_file(struct file *f)
-{
-	if (f->role == FILE_LOGGED)
-		new_file_release(f);
-	else
-		file_close(f);
-}
-
 void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
 {
 	fi.fh = file_handle(f);
@@ -496,7 +291,7 @@ void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
 		maps_open_again(f, &fi);
 	}
 	if (fuse_reply_open(req, &fi) == -ENOENT)
-		release_file(f);
+		file_release(f);
 }
 
 /*
@@ -505,7 +300,7 @@ void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
  */
 static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_info *fi)
 {
-	struct file *f = request_is_resent() ? lock_and_find_file(i->peer, request_number()) : NULL;
+	struct file *f = request_is_resent() ? file_lock_and_find(i->peer, request_number()) : NULL;
 
 	if (!f || f->inode != i)
 		return false;
@@ -603,84 +398,9 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (f) {
 		kept_pages_opened(f);
-		release_file(f);
+		file_release(f);
 	} else {
 		maps_close_plain(ino, fi);
 	}
 	fuse_reply_err(req, 0);
-}
-
-/* ------------------------------------------------------------------ after a restart */
-
-static int restore_file(void *data)
-{
-	struct file_rec *rec = data;
-	struct inode *i;
-	struct file *f;
-
-	if (rec->released)
-		return 0;
-	rec->file = NULL; /* it points into the earlier process */
-	f = calloc(1, sizeof(*f));
-	if (!f)
-		return -ENOMEM;
-	i = inode_get(rec->inode);
-	if (!i || !i->peer || peer_record(i->peer) != rec->peer) {
-		inode_put(i);
-		free(f);
-		return -EINVAL;
-	}
-	f->id = rec->id;
-	f->inode = i;
-	f->peer = i->peer;
-	f->flags = rec->flags;
-	f->uid = rec->uid;
-	f->gid = rec->gid;
-	f->dir = rec->dir;
-	f->role = rec->role == FILE_LOGGED_CLOSED ? FILE_LOGGED : rec->role;
-	f->pins = f->role == FILE_LOGGED;
-	f->is_unborn = inode_handle_is_unborn(&i->fh);
-	f->local = rec->local;
-	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
-	f->rec = rec;
-	rec->file = f;
-	unsynced_open(f);
-	attr_cache_open(f);
-	if (rec->write_error)
-		i->write_grant.failed = true;
-	if (!f->dir)
-		maps_restore(f);
-	if (rec->flock)
-		closes_expect(f);
-	return file_list(f) ? 0 : -ENOMEM;
-}
-
-static int restore_released(void *data)
-{
-	struct file_rec *rec = data;
-	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
-
-	if (p)
-		send_release(p, rec, NULL);
-	return 0;
-}
-
-/* Connects last, when everything that must be reopened has been restored. */
-int files_restore(void)
-{
-	const int r = state_each(STATE_FILES, restore_file);
-
-	state_each(STATE_LOCKS, lock_table_restore);
-	peers_hold_connections(true);
-	behind_restore();
-	job_logs_take_over();
-	state_each(STATE_FILES, restore_released);
-	new_files_sweep();
-	peers_hold_connections(false);
-	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
-		LOCK_SCOPE(&p->lock);
-		if (p->files)
-			peer_want(p);
-	}
-	return r;
 }

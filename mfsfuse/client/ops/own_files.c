@@ -4,18 +4,34 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/kernel_size.h"
+#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/cache/writable_dirs.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/records.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/dispatch/write_behind.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/inode.h"
 #include "mfsfuse/client/ops/new_files.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/open.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 
 static bool is_own(const struct inode *i, const struct job_log *l, uint64_t *ret_size)
 {
@@ -115,24 +131,6 @@ bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info 
 	return true;
 }
 
-/*
- * After an ordinary OPEN home may lease the file. A REOPEN that waits for that lease must not hold
- * up our answer to the recall, so it goes ahead of later requests only while the file is own.
- */
-void own_file_note_call(struct call *c)
-{
-	if (c->h.op == MFS_OP_OPEN && c->inode)
-		mirror_disown(c->inode);
-	if (c->h.op == MFS_OP_REMOVE && c->inode2)
-		mirror_free(c->inode2);
-	if (c->h.op != MFS_OP_REOPEN || !c->file || !c->file->log)
-		return;
-	c->must_arrive = true;
-	if (mirror_is_own(c->file->inode, c->file->job, NULL))
-		c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_MIRRORED;
-	mfs_hdr_pack(&c->h, c->msg);
-}
-
 /* ------------------------------------------------------------------ changes */
 
 static bool has_write_grant(const struct file *f)
@@ -190,7 +188,7 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 		return false;
 	kernel_size_lower(c->inode, a.size);
 	/* If the kernel resends the request, it becomes a second call. */
-	c->h.xid = call_next_xid();
+	c->h.xid = xid_next();
 	req = record_send(c, l, done_logged_attr);
 	attr_to_stat(&a, &st);
 	if (sets_mode)

@@ -7,7 +7,11 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/wire/wire.h"
 
 /* Answers an OPEN, now or later, if it returns true. */
 bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info *fi);
@@ -21,7 +25,5 @@ bool own_file_write(struct call *c, int flags, call_fn *done);
 bool own_file_setattr(struct call *c, const struct mfs_setattr *s);
 bool own_file_unlink(struct call *c, call_fn *done);
 bool file_is_own(const struct file *f);
-/* Call this for every call that is about to be sent. Needs the peer's lock. */
-void own_file_note_call(struct call *c);
 
 #endif

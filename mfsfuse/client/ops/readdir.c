@@ -7,16 +7,25 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/cached_attributes.h"
+#include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
-#include "mfsfuse/client/dispatch/local_opens.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/root.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define BATCH_MIN 1024u /* holds the longest entry */
 /*
@@ -25,17 +34,6 @@
  */
 #define BATCH_MS 900u
 #define PLUS_ENTRY_MIN 160u /* bytes in the kernel's format */
-
-struct listing {
-	uint8_t *batch;       /* NULL: none */
-	struct unpacker rest; /* from the first entry that the kernel may ask for again */
-	uint64_t offset;      /* of that entry */
-	bool last;            /* no entry follows the batch */
-	bool with_attrs;
-	struct listed_at at;
-	uint64_t end;    /* the offset at which the directory ended; 0: unknown */
-	bool went_stale; /* a batch went stale before the kernel had read it */
-};
 
 /* A reply to the kernel, and the inodes whose references it gives to the kernel. */
 struct readdir_reply {
@@ -60,13 +58,6 @@ bool entries_add(struct entries *out, const char *name, const struct fuse_entry_
 static void drop_batch(struct listing *l)
 {
 	free(steal_ptr(l->batch));
-}
-
-void listing_free(struct file *f)
-{
-	if (f->listing)
-		drop_batch(f->listing);
-	free(steal_ptr(f->listing));
 }
 
 static bool next_entry(const struct listing *l, struct unpacker *in, struct mfs_listed *ret)

@@ -7,7 +7,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_READDIR_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_READDIR_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
 
 /* An answer to the kernel that is being filled. */
 struct entries {
@@ -28,6 +28,5 @@ void client_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		    struct fuse_file_info *fi);
 void client_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 			struct fuse_file_info *fi);
-void listing_free(struct file *f);
 
 #endif

@@ -8,6 +8,8 @@
  * name on its own node, with another device number, and cp(1) or mv(1) would destroy it when given
  * both names.
  */
+#include "mfsfuse/client/ops/root.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,8 +17,11 @@
 
 #include "common/cleanup.h"
 #include "common/number.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/cache/entries.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/readdir.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define HOME ".home"
 

@@ -1,12 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and caches the targets of symbolic links for mosix-mfs. The kernel caches them too. */
+#include "mfsfuse/client/ops/symlink.h"
+
 #include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/ops/root.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Returns false if the link's target may not be cached now. A link never changes, but a new one may
@@ -56,7 +67,7 @@ static void answer_link(fuse_req_t req, struct inode *i, const char *target)
 	}
 	deleg_keep(i);
 	fuse_reply_readlink(req, target);
-	deleg_drop_link(i);
+	(void)kernel_drop_pages_soon(i, TASK_DELEG, NULL, NULL);
 }
 
 /* Copies the target from the reply, and caches it. Sets r->err if there is none. */

@@ -3,12 +3,18 @@
  * FUSE operations of mosix-mfs on extended attributes. Answers without the server where a
  * delegation shows that the attribute is absent.
  */
+#include "mfsfuse/client/ops/xattr.h"
+
 #include <errno.h>
 
 #include "common/cleanup.h"
+#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 static struct call *xattr_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, size_t room)
 {

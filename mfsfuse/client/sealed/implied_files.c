@@ -5,7 +5,11 @@
 #include <utlist.h>
 
 #include "common/scope_lock.h"
-#include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_role role)
 {
@@ -13,7 +17,7 @@ struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_r
 
 	if (!f)
 		return NULL;
-	f->id = call_next_xid();
+	f->id = xid_next();
 	f->role = (uint8_t)role;
 	f->local = true;
 	f->pins = 1;

@@ -7,9 +7,12 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/sealed/implied_files.h"
-#include "mfsfuse/client/sealed/opening.h"
 #include "mfsfuse/client/sealed/sweeper.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define IDLE_MS 20
 
@@ -18,7 +21,7 @@ static bool check_idle(struct file *f, void *unused)
 	if (f->check_ms > clock_ms())
 		return false;
 	if (!f->is_listing_granted)
-		opening_drop_pages(f->inode);
+		(void)kernel_drop_pages_soon(f->inode, TASK_PAGES, NULL, NULL);
 	return true;
 }
 

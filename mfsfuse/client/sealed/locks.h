@@ -6,7 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_LOCKS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_LOCKS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
 
 void sealed_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock);
 void sealed_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,

@@ -4,22 +4,23 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 
-#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/xattr.h"
 #include "mfsfuse/client/sealed/readers.h"
-
-struct page_drop {
-	struct task task;
-	struct peer *peer;
-	uint64_t inode;
-	struct call *acl; /* is sent afterwards; or NULL */
-};
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* ------------------------------------------------------------------ the ACL */
 
@@ -29,7 +30,7 @@ static struct call *acl_call(fuse_req_t req, struct inode *i, size_t size)
 	struct call *c = call_new(req, MFS_OP_GETXATTR, i, strlen(ACL_XATTR));
 
 	if (c) {
-		c->h.xid = call_next_xid(); /* an OPEN may have had the request's number */
+		c->h.xid = xid_next(); /* an OPEN may have had the request's number */
 		c->h.a = c->size = size;
 		pack_raw(&c->out, ACL_XATTR, strlen(ACL_XATTR));
 	}
@@ -48,60 +49,19 @@ static void done_acl(struct call *c, struct result *r)
  * An invalidation makes the kernel ignore the attributes that are on their way to it, so a user
  * must not be able to repeat it.
  */
-static void send_acl_call(struct call *c)
+static void send_acl_call(void *call)
 {
+	struct call *c = call;
 	struct inode *i = c->inode;
 	const bool has_none = deleg_rules_out_acl(i), is_loose = !has_none && !deleg_holds(i);
 
 	deleg_keep(i);
 	if (!atomic_exchange(&i->has_loose_acl, is_loose) && is_loose && !inode_is_dir(i))
-		fuse_lowlevel_notify_inval_inode(peer_session(i->peer), i->id, -1, 0);
+		kernel_drop_attr(i);
 	if (has_none)
 		call_refuse(c, ENODATA);
 	else
 		call_send(c, done_acl);
-}
-
-double opening_limit_seconds(const struct inode *i, double seconds)
-{
-	return i->has_loose_acl ? 0.0 : seconds;
-}
-
-/* ------------------------------------------------------------------ pages */
-
-static void run_page_drop(struct task *task)
-{
-	_cleanup_free_ struct page_drop *d = (struct page_drop *)task;
-
-	fuse_lowlevel_notify_inval_inode(peer_session(d->peer), d->inode, 0, 0);
-	if (d->acl)
-		send_acl_call(d->acl);
-}
-
-static void drop_pages_then(const struct inode *i, struct call *acl)
-{
-	struct page_drop *d = malloc(sizeof(*d));
-
-	if (d) {
-		*d = (struct page_drop){{.run = run_page_drop}, i->peer, i->id, acl};
-		peer_work(i->peer, TASK_PAGES, &d->task);
-	} else if (acl) {
-		call_refuse(acl, ENOMEM);
-	}
-}
-
-void opening_drop_pages(const struct inode *i)
-{
-	drop_pages_then(i, NULL);
-}
-
-/* The kernel notices any other change by itself, and a drop could make it ignore @now. */
-void opening_compare(const struct inode *i, const struct mfs_attr *old, const struct mfs_attr *now)
-{
-	if (i->has_pages && !stamp_is_same_version(stamp_of(old), stamp_of(now)) &&
-	    stamp_is_same_data(stamp_of(old), stamp_of(now)) && old->mode == now->mode &&
-	    old->uid == now->uid && old->gid == now->gid)
-		opening_drop_pages(i);
 }
 
 /* ------------------------------------------------------------------ the OPEN */
@@ -128,7 +88,7 @@ static bool list_reader(struct file *f)
 /* A user who may not read the file may still execute it or read its ACL; the kernel decides. */
 static void opening_done(struct call *c, struct result *r)
 {
-	const bool may_be_open = !r->err || (!r->h && c->sent_once);
+	const bool may_be_open = !r->err || (!r->h && c->frame.was_sent);
 	bool has_valid_pages = true;
 	struct call *acl = NULL;
 	struct mfs_attr a;
@@ -146,10 +106,13 @@ static void opening_done(struct call *c, struct result *r)
 		done_err(c, r);
 	if (acl)
 		acl->off = r->err == EACCES;
-	if (!has_valid_pages)
-		drop_pages_then(c->inode, acl);
-	else if (acl)
-		send_acl_call(acl);
+	if (has_valid_pages) {
+		if (acl)
+			send_acl_call(acl);
+	} else if (!kernel_drop_pages_soon(c->inode, TASK_PAGES, acl ? send_acl_call : NULL, acl)) {
+		if (acl)
+			call_refuse(acl, ENOMEM);
+	}
 }
 
 /* Until the reply its record counts as released, so the next mosix-mfs would close the file. */

@@ -9,7 +9,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_OPENING_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_OPENING_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/inodes.h"
 
 #define ACL_XATTR "system.posix_acl_access"
 
@@ -17,14 +18,5 @@
 void opening_answer_acl(fuse_req_t req, struct inode *i, size_t size);
 /* Opens a file for which the kernel has needed no ACL, unless it is delegated. Does not wait. */
 void opening_catch_up(struct inode *i);
-/* Drops the pages soon. Any lock may be held. */
-void opening_drop_pages(const struct inode *i);
-/* Drops the pages soon if only the ctime has changed, for root's opens. Any lock may be held. */
-void opening_compare(const struct inode *i, const struct mfs_attr *old, const struct mfs_attr *now);
-/*
- * Returns how long the kernel may cache attributes that are granted for @seconds. It keeps an ACL
- * for as long, so that is 0 while it has one that no recall would reach.
- */
-double opening_limit_seconds(const struct inode *i, double seconds);
 
 #endif

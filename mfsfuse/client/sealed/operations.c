@@ -7,21 +7,29 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/inodes/denied_names.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/ops/data.h"
+#include "mfsfuse/client/ops/init.h"
 #include "mfsfuse/client/ops/readdir.h"
+#include "mfsfuse/client/ops/xattr.h"
 #include "mfsfuse/client/sealed/descriptions.h"
+#include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/listers.h"
 #include "mfsfuse/client/sealed/locks.h"
 #include "mfsfuse/client/sealed/opening.h"
 #include "mfsfuse/client/sealed/readers.h"
 #include "mfsfuse/client/sealed/sweeper.h"
 #include "mfsfuse/client/sealed/top.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define NOBODY 65534
 
@@ -47,7 +55,7 @@ static bool imply(fuse_req_t req, struct fuse_file_info *fi, const struct file *
 
 static void sealed_init(void *data, struct fuse_conn_info *conn)
 {
-	client_fuse_ops.init(data, conn);
+	client_init(data, conn);
 	fuse_set_feature_flag(conn, FUSE_CAP_POSIX_ACL);
 	fuse_unset_feature_flag(conn, FUSE_CAP_ATOMIC_O_TRUNC);
 	fuse_unset_feature_flag(conn, FUSE_CAP_PASSTHROUGH);
@@ -216,9 +224,9 @@ static void sealed_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off
 
 /* ------------------------------------------------------------------ the table */
 
-struct fuse_lowlevel_ops sealed_operations(void)
+struct fuse_lowlevel_ops sealed_operations(const struct fuse_lowlevel_ops *ordinary)
 {
-	struct fuse_lowlevel_ops ops = client_fuse_ops;
+	struct fuse_lowlevel_ops ops = *ordinary;
 
 	ops.init = sealed_init;
 	ops.lookup = sealed_lookup;

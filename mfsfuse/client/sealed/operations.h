@@ -6,10 +6,10 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_OPERATIONS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
 
-/* Returns the table of client_fuse_ops, with the operations that differ on this mount. */
-struct fuse_lowlevel_ops sealed_operations(void);
+/* Returns the table of the ordinary mount, with the operations that differ on this mount. */
+struct fuse_lowlevel_ops sealed_operations(const struct fuse_lowlevel_ops *ordinary);
 /* Call it once the files of an earlier process are restored. Returns 0 or a negative errno. */
 int sealed_start(int epoll_fd);
 

@@ -12,8 +12,11 @@
 #include "common/mfs_ioctl.h"
 #include "common/number.h"
 #include "common/system/child.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/ops/root.h"
+#include "mfsfuse/client/transport/peers.h"
 
 static struct stat stat_of(fuse_ino_t ino)
 {

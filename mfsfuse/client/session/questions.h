@@ -3,7 +3,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SESSION_QUESTIONS_H
 #define MOSIX_MFSFUSE_CLIENT_SESSION_QUESTIONS_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* Both are for the peer's thread. */
 

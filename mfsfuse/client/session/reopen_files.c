@@ -5,9 +5,12 @@
  * they hold. After any other interruption, it opens only the files that the server never knew
  * (dispatch/local_opens.h), because their delegations have ended.
  */
+#include "mfsfuse/client/session/reopen_files.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <utlist.h>
 
@@ -15,10 +18,17 @@
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
+#include "mfsfuse/client/dispatch/recover_inodes.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
-#include "mfsfuse/client/inodes/lock_table.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/transport/connect.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* A snapshot of an open file, which may be closed while it is being reopened. */
 struct file_snapshot {
@@ -124,7 +134,7 @@ static int call_server(struct sync_link *w, struct mfs_hdr *h, const struct pack
 
 	if (w->err < 0)
 		return w->err;
-	h->xid = call_next_xid();
+	h->xid = xid_next();
 	r = call_sync(w->s, h, out, &reply, body, room);
 	if (r < 0) {
 		w->err = r;

@@ -1,225 +1,53 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The peer's thread in mosix-mfs: connects on demand, flushes the send queue, dispatches replies
- * and callbacks, and detects a dead connection.
+ * The peer's thread: connects on demand, hands replies and callbacks to their modules, and detects
+ * a dead connection.
  */
+#include "mfsfuse/client/session/thread.h"
+
 #include <assert.h>
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
-#include <utlist.h>
-#include <linux/sockios.h>
 
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "common/log.h"
-#include "common/net/tls_record.h"
+#include "common/net/stream.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
+#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/records.h"
-#include "mfsfuse/client/inodes/denied_names.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
+#include "mfsfuse/client/session/denial_checks.h"
 #include "mfsfuse/client/session/questions.h"
+#include "mfsfuse/client/session/recalls.h"
+#include "mfsfuse/client/session/reopen_files.h"
 #include "mfsfuse/client/transport/connect.h"
-#include "mfsfuse/wire/sockets.h"
-#include "mfsfuse/wire/start_thread.h"
+#include "mfsfuse/client/transport/inbox.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 
 #define PING_MS 1500u
 #define RETRY_MS 500u
 /* Delegations survive silence for half the time that the server waits for us (RECALL_MS). */
 #define DELEG_SILENCE_MS 1000u
 #define DELEG_PING_MS 300u
-/*
- * For a node that has long been dead, a failed attempt to connect counts for calls that start
- * within this time.
- */
-#define RECENT_ATTEMPT_MS 1000u
-/* The time that a node needs to restart its mosixd. */
-#define RESTART_MS 3000u
 /* After this long without a connection, the server has certainly ended our session. */
 #define SESSION_EXPIRED_MS 120000u
 #define IDLE_MS 60000u
-/* With so many records under way, further ones leave in batches, or when a reply comes. */
-#define GATHER_FROM_RECORDS 4
-#define GATHERED_MAX 12
-#define CONFIRMED_AT_ONCE 256u
-
-/* The calls whose replies the server still keeps (MFS_FEATURE_CONFIRMS), oldest first. */
-struct answered_calls {
-	uint64_t xids[2 * CONFIRMED_AT_ONCE];
-	unsigned int count;
-};
-
-/* The state of a connection's receiving side. */
-struct receiver {
-	uint8_t head[MFS_HDR_SIZE];
-	uint8_t *body;
-	struct answered_calls *answered; /* they outlast the connection */
-	struct mfs_hdr h;
-	size_t have;                     /* bytes received of header and body together */
-	uint64_t received_ms, pinged_ms; /* when bytes last arrived; when we last sent PING */
-	uint64_t used_ms;                /* when a call, file or watch last needed the connection */
-	int unsent;                      /* bytes in TCP's send queue at the last check */
-};
 
 static atomic_bool connections_are_held;
 
-/* ------------------------------------------------------------------ sending */
-
-void peer_kick(struct peer *p)
-{
-	/* If the eventfd is full, the thread will wake up anyway. */
-	(void)eventfd_write(p->wake_fd, 1);
-}
-
-static void mark_sent(struct call *c)
-{
-	if (!c->sent_once)
-		c->first_session = c->peer->session_count;
-	c->sent_once = true;
-	if (c->no_reply)
-		call_free(c);
-}
-
-/* Writes as much of the call as the socket takes. Returns true if all of it is sent. */
-static bool write_call(struct peer *p, struct call *c)
-{
-	while (c->sent < c->len) {
-		ssize_t n = stream_write(p->stream, c->msg + c->sent, c->len - c->sent);
-
-		if (n < 0) {
-			if (n != -EAGAIN)
-				p->broken = true;
-			return false;
-		}
-		c->sent += (size_t)n;
-	}
-	return true;
-}
-
-static void *peer_thread(void *arg);
-
-/* The first call starts the thread, because most nodes of a large cluster are never used. */
-static int start_thread(struct peer *p)
-{
-	int r;
-
-	p->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (p->wake_fd < 0)
-		return -errno;
-	r = thread_start(peer_thread, p, 0);
-	if (r < 0)
-		p->wake_fd = fd_close(p->wake_fd);
-	return r;
-}
-
-void peer_want(struct peer *p)
-{
-	int r = p->wake_fd < 0 ? start_thread(p) : 0;
-
-	if (r < 0)
-		log_err("cannot connect to node %u: %s", p->number, strerror(-r));
-	p->wanted = true;
-	pthread_cond_signal(&p->cond);
-	watchdog_kick();
-}
-
-static void send_gathered(struct peer *p)
-{
-	p->gathered = 0;
-	socket_cork(stream_fd(p->stream), &p->is_corked, false);
-}
-
-/*
- * Like write_call(). A packet costs both nodes more than a small record does. The server would
- * begin to read a larger one, and then wait for its corked end.
- */
-static bool write_or_gather(struct peer *p, struct call *c)
-{
-	const bool gathers = c->may_linger && c->len <= TLS_CONTENT_MAX &&
-			     (p->is_corked || p->records >= GATHER_FROM_RECORDS);
-	bool is_written;
-
-	if (gathers)
-		socket_cork(stream_fd(p->stream), &p->is_corked, true);
-	is_written = write_call(p, c);
-	if (!gathers || ++p->gathered == GATHERED_MAX)
-		send_gathered(p);
-	return is_written;
-}
-
-void peer_send(struct peer *p, struct call *c)
-{
-	if (!p->stream) {
-		peer_want(p);
-		if (c->no_reply)
-			call_free(c);
-		return;
-	}
-	if (!p->queue && write_or_gather(p, c)) {
-		mark_sent(c);
-		return;
-	}
-	c->queued = true;
-	DL_APPEND(p->queue, c);
-	peer_kick(p);
-}
-
-static void flush_queue(struct peer *p)
-{
-	while (p->queue && !p->broken) {
-		struct call *c = p->queue;
-
-		if (!write_call(p, c))
-			return;
-		DL_DELETE(p->queue, c);
-		c->queued = false;
-		mark_sent(c);
-	}
-}
-
-/* Sends a call for which nobody expects a reply. Needs the peer's lock. */
-static void send_notice(struct peer *p, struct call *c)
-{
-	c->no_reply = true;
-	c->h.len = (uint32_t)c->out.len;
-	c->len = MFS_HDR_SIZE + c->out.len;
-	mfs_hdr_pack(&c->h, c->msg);
-	peer_send(p, c);
-}
-
 /* ------------------------------------------------------------------ receiving */
-
-/*
- * Confirms only the older half. Another thread may still be answering the kernel for a recent call,
- * which the kernel would resend if we died now.
- */
-static void confirm_reply(struct peer *p, struct answered_calls *a, uint64_t xid)
-{
-	const size_t half = sizeof(a->xids) / 2;
-	struct call *c;
-
-	if (!(p->features & MFS_FEATURE_CONFIRMS))
-		return;
-	a->xids[a->count++] = xid;
-	if (a->count < ARRAY_SIZE(a->xids))
-		return;
-	c = call_new_internal(p, MFS_OP_PING, &(struct mfs_fh){0}, half);
-	for (unsigned int i = 0; c && i < CONFIRMED_AT_ONCE; i++)
-		pack_u64(&c->out, a->xids[i]);
-	memcpy(a->xids, a->xids + CONFIRMED_AT_ONCE, half);
-	a->count = CONFIRMED_AT_ONCE;
-	LOCK_SCOPE(&p->lock);
-	if (c)
-		send_notice(p, c);
-}
 
 static void deliver_reply(struct peer *p, struct receiver *rx)
 {
@@ -227,7 +55,7 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 
 	pthread_mutex_lock(&p->lock);
 	c = call_find(p, rx->h.xid);
-	if (c && (c->queued || c->busy || c->parked || c->awaits_turn))
+	if (c && (c->frame.is_queued || c->busy || c->parked || c->awaits_turn))
 		c = NULL; /* not sent yet, so this is not its reply */
 	/* A lock call stays in the table, so that others wait until any undo is sent. */
 	if (c && c->changes_locks)
@@ -239,44 +67,14 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 	if (!c)
 		return;
 	call_finish(c, (int)rx->h.err, &rx->h, rx->body, rx->h.len);
-	confirm_reply(p, rx->answered, rx->h.xid);
-}
-
-/* Returns 1 if a whole frame has arrived, 0 if not yet, or a negative errno. */
-static int receive_frame(struct peer *p, struct receiver *rx)
-{
-	for (;;) {
-		size_t want = MFS_HDR_SIZE - rx->have;
-		uint8_t *to = rx->head + rx->have;
-		ssize_t n;
-
-		if (rx->have >= MFS_HDR_SIZE) {
-			want = MFS_HDR_SIZE + rx->h.len - rx->have;
-			to = rx->body + (rx->have - MFS_HDR_SIZE);
-		}
-		if (want == 0)
-			return 1;
-		n = stream_read(p->stream, to, want);
-		if (n == -EAGAIN)
-			return 0;
-		if (n <= 0)
-			return n < 0 ? (int)n : -ECONNRESET;
-		rx->received_ms = (uint64_t)clock_ms();
-		rx->have += (size_t)n;
-		if (rx->have != MFS_HDR_SIZE)
-			continue;
-		if (mfs_hdr_unpack(rx->head, &rx->h) < 0 ||
-		    (!(rx->h.flags & MFS_FLAG_REPLY) && rx->h.op != MFS_OP_RECALL &&
-		     rx->h.op != MFS_OP_EVENT && rx->h.op != MFS_OP_ASK))
-			return -EPROTO;
-	}
+	inbox_confirm(p, rx->answered, rx->h.xid);
 }
 
 static int receive_all(struct peer *p, struct receiver *rx)
 {
 	int r;
 
-	while ((r = receive_frame(p, rx)) > 0) {
+	while ((r = inbox_receive(p, rx)) > 0) {
 		rx->have = 0;
 		if (rx->h.flags & MFS_FLAG_REPLY)
 			deliver_reply(p, rx);
@@ -292,43 +90,12 @@ static int receive_all(struct peer *p, struct receiver *rx)
 	return r;
 }
 
-void peer_notify_locked(struct peer *p, const struct mfs_hdr *h)
-{
-	struct call *c = call_new_internal(p, h->op, &h->node, 0);
-
-	if (!c)
-		return;
-	c->h.a = h->a;
-	c->h.b = h->b;
-	send_notice(p, c);
-}
-
-void peer_notify(struct peer *p, const struct mfs_hdr *h)
-{
-	LOCK_SCOPE(&p->lock);
-	peer_notify_locked(p, h);
-}
-
-/*
- * Returns true if TCP's send queue is shrinking. On a slow link a ping may wait behind much unsent
- * data.
- */
-static bool is_sending(struct peer *p, struct receiver *rx)
-{
-	int unsent = 0, before = rx->unsent;
-
-	if (ioctl(stream_fd(p->stream), SIOCOUTQ, &unsent) < 0)
-		return false;
-	rx->unsent = unsent;
-	return unsent < before;
-}
-
 static int check_liveness(struct peer *p, struct receiver *rx)
 {
 	const uint64_t now = (uint64_t)clock_ms(),
 		       silence = p->deleg_supported ? DELEG_PING_MS : PING_MS;
 
-	if (now - rx->received_ms > PEER_SILENCE_MS / 2 && is_sending(p, rx))
+	if (now - rx->received_ms > PEER_SILENCE_MS / 2 && inbox_check_sending(p, rx))
 		rx->received_ms = now;
 	if (now - rx->received_ms > PEER_SILENCE_MS)
 		return -ETIMEDOUT;
@@ -340,32 +107,6 @@ static int check_liveness(struct peer *p, struct receiver *rx)
 		rx->pinged_ms = now;
 		peer_notify(p, &(struct mfs_hdr){.op = MFS_OP_PING});
 	}
-	return 0;
-}
-
-static int wait_event(struct peer *p)
-{
-	struct pollfd fds[2] = {
-		{.fd = stream_fd(p->stream), .events = POLLIN},
-		{.fd = p->wake_fd, .events = POLLIN},
-	};
-	uint64_t drop;
-	bool broken;
-
-	pthread_mutex_lock(&p->lock);
-	flush_queue(p);
-	send_gathered(p);
-	broken = p->broken;
-	if (p->queue)
-		fds[0].events |= POLLOUT;
-	pthread_mutex_unlock(&p->lock);
-	if (broken)
-		return -ECONNRESET;
-	if (poll(fds, 2, (int)(p->deleg_supported ? DELEG_PING_MS : PING_MS) / 2) < 0 &&
-	    errno != EINTR)
-		return -errno;
-	if (fds[1].revents & POLLIN)
-		(void)eventfd_read(p->wake_fd, &drop);
 	return 0;
 }
 
@@ -409,7 +150,7 @@ static int serve_connection(struct peer *p, uint8_t *body, struct answered_calls
 		if (r == 0)
 			r = check_liveness(p, &rx);
 		if (r == 0)
-			r = wait_event(p);
+			r = inbox_wait(p, (p->deleg_supported ? DELEG_PING_MS : PING_MS) / 2);
 	} while (r == 0 && !is_idle(p, &rx));
 	return r;
 }
@@ -419,10 +160,10 @@ static int serve_connection(struct peer *p, uint8_t *body, struct answered_calls
 static void mark_resent(struct call *c)
 {
 	c->h.flags |= MFS_FLAG_RESENT | MFS_FLAG_SAME_SESSION;
-	if (c->first_session != c->peer->session_count)
+	if (c->frame.first_session != c->peer->session_count)
 		c->h.flags &= (uint16_t)~MFS_FLAG_SAME_SESSION;
 	record_prepare_resend(c);
-	mfs_hdr_pack(&c->h, c->msg);
+	mfs_hdr_pack(&c->h, c->frame.bytes);
 }
 
 /* Installs the new connection and resends the calls that were in flight when the last one broke. */
@@ -438,10 +179,10 @@ static void connection_up(struct peer *p, struct stream *s)
 	HASH_ITER (hh, p->calls, c, next) {
 		if (c->busy || c->parked || c->awaits_turn)
 			continue;
-		c->sent = 0;
-		if (c->sent_once)
+		c->frame.sent = 0;
+		if (c->frame.was_sent)
 			mark_resent(c);
-		peer_send(p, c);
+		peer_send(p, &c->frame);
 	}
 	pthread_mutex_unlock(&p->lock);
 	watchdog_kick();
@@ -471,12 +212,7 @@ static void connection_down(struct peer *p)
 	p->stream = NULL;
 	p->down_since = (uint64_t)clock_ms();
 	p->wanted = is_wanted(p);
-	DL_FOREACH_SAFE (p->queue, c, next) {
-		DL_DELETE(p->queue, c);
-		c->queued = false;
-		if (c->no_reply)
-			call_free(c);
-	}
+	outbox_clear(p);
 	/* deleg_ask() asks again on the next connection, at the right time. */
 	HASH_ITER (hh, p->calls, c, next) {
 		if (c->h.op == MFS_OP_DELEGATE && !c->busy) {
@@ -488,26 +224,6 @@ static void connection_down(struct peer *p)
 	deleg_lost(p);
 	stream_free(s);
 	watchdog_kick();
-}
-
-uint64_t peer_deadline(const struct peer *p, const struct call *c)
-{
-	const unsigned int patience = TEST_NUMBER("mfs/patience-ms", client.timeout_ms);
-
-	if (p->stream)
-		return 0;
-	if (c->start < p->down_since)
-		return p->down_since + client.timeout_ms - PEER_SILENCE_MS;
-	/*
-	 * The node has long been down: give up soon after one failed attempt. Allow RESTART_MS,
-	 * because the connection may merely have been unused and the node's mosixd may be
-	 * restarting.
-	 */
-	if (c->start - p->down_since > client.timeout_ms &&
-	    p->last_connect_ms + RECENT_ATTEMPT_MS >= c->start)
-		return p->connect_failed ? p->connect_failed_since + RESTART_MS
-					 : c->start + RESTART_MS;
-	return c->start + patience;
 }
 
 void peers_hold_connections(bool on)
@@ -525,7 +241,7 @@ static void wait_wanted(struct peer *p)
 static void note_failure(struct peer *p, int r)
 {
 	pthread_mutex_lock(&p->lock);
-	if (!p->connect_failed || (uint64_t)clock_ms() - p->last_connect_ms > RESTART_MS)
+	if (!p->connect_failed || (uint64_t)clock_ms() - p->last_connect_ms > PEER_RESTART_MS)
 		p->connect_failed_since = (uint64_t)clock_ms();
 	p->last_connect_ms = (uint64_t)clock_ms();
 	p->wanted = is_wanted(p);
@@ -537,8 +253,28 @@ static void note_failure(struct peer *p, int r)
 	usleep(RETRY_MS * 1000);
 }
 
-/* Runs the peer's thread; @arg is the peer. */
-static void *peer_thread(void *arg)
+/* Connects, and restores at the server what it has lost. Returns 0 or a negative errno. */
+static int open_session(struct peer *p, struct stream **ret)
+{
+	_cleanup_(stream_freep) struct stream *s = NULL;
+	struct server_news news;
+	int r = peer_connect(p, &s, &news);
+
+	if (r < 0)
+		return r;
+	if (news.has_restarted)
+		inodes_forget_recalls(p);
+	if (news.has_lost_power)
+		unsynced_lost(p);
+	r = reopen_files(p, s);
+	if (r < 0)
+		return r;
+	p->needs_reopen = p->has_lost_locks = false;
+	*ret = steal_ptr(s);
+	return 0;
+}
+
+void *peer_thread(void *arg)
 {
 	struct peer *p = arg;
 	_cleanup_free_ uint8_t *body = NULL;
@@ -553,7 +289,7 @@ static void *peer_thread(void *arg)
 			usleep(1000);
 		if (!body)
 			body = malloc(MFS_BODY_MAX);
-		r = body ? peer_connect(p, &s) : -ENOMEM;
+		r = body ? open_session(p, &s) : -ENOMEM;
 		if (r < 0) {
 			note_failure(p, r);
 			continue;

@@ -7,38 +7,39 @@
  * with EINTR for a signal that the caller handles. So once a caller is interrupted, the watchdog
  * polls its pending signals for SIGKILL. Any signal ends a wait for a lock.
  */
+#include "mfsfuse/client/session/watchdog.h"
+
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
-#include "common/scope_lock.h"
 #include "common/system/proc.h"
-#include "mfsfuse/client/client.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/dispatch/records.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
+#include "mfsfuse/client/transport/outbox.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
-#define TICK_MS 100
 #define CHANGE_MS 1000 /* for which a killed process waits for its change */
 #define STATUS_MAX 16384
-
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `kicked` */
-static pthread_cond_t cond = PTHREAD_COND_INITIALIZER;
-static bool kicked;
+/*
+ * For a node that has long been dead, a failed attempt to connect counts for calls that start
+ * within this time.
+ */
+#define RECENT_ATTEMPT_MS 1000u
 
 /* Set by a tick that leaves calls to check at the next one. */
 static bool pending;
-
-void watchdog_kick(void)
-{
-	LOCK_SCOPE(&lock);
-	kicked = true;
-	pthread_cond_signal(&cond);
-}
 
 /* ------------------------------------------------------------------ killed callers */
 
@@ -89,19 +90,6 @@ static bool handle_interrupt(struct peer *p, struct call *c)
 	return false;
 }
 
-void watchdog_interrupt(uint64_t xid)
-{
-	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
-		struct call *c;
-
-		LOCK_SCOPE(&p->lock);
-		c = call_find(p, xid);
-		if (c)
-			c->interrupted = true;
-	}
-	watchdog_kick();
-}
-
 /* ------------------------------------------------------------------ ticks */
 
 /* The most calls of a peer that one tick ends. */
@@ -123,7 +111,7 @@ struct ended_calls {
  */
 static bool must_stay(const struct call *c, int err)
 {
-	const bool sent = c->sent_once || c->queued;
+	const bool sent = c->frame.was_sent || c->frame.is_queued;
 
 	return c->must_arrive || (sent && (err == EINTR || c->changes_locks));
 }
@@ -154,6 +142,27 @@ static void cancel_abandoned(struct peer *p, const struct call *c)
 	pending = true;
 }
 
+/* Returns the time at which the call stops waiting for a connection; 0 while connected. */
+static uint64_t peer_deadline(const struct peer *p, const struct call *c)
+{
+	const unsigned int patience = TEST_NUMBER("mfs/patience-ms", client.timeout_ms);
+
+	if (p->stream)
+		return 0;
+	if (c->start < p->down_since)
+		return p->down_since + client.timeout_ms - PEER_SILENCE_MS;
+	/*
+	 * The node has long been down: give up soon after one failed attempt. Allow for a restart,
+	 * because the connection may merely have been unused and the node's mosixd may be
+	 * restarting.
+	 */
+	if (c->start - p->down_since > client.timeout_ms &&
+	    p->last_connect_ms + RECENT_ATTEMPT_MS >= c->start)
+		return p->connect_failed ? p->connect_failed_since + PEER_RESTART_MS
+					 : c->start + PEER_RESTART_MS;
+	return c->start + patience;
+}
+
 static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended_calls *e)
 {
 	const uint64_t deadline = peer_deadline(p, c);
@@ -169,7 +178,7 @@ static void check_call(struct peer *p, struct call *c, uint64_t now, struct ende
 		err = EINTR;
 	else if (records_refuse(c))
 		err = EIO;
-	else if (deadline && deadline <= now && !usage_is_at_home(c->pid, p->number))
+	else if (deadline && deadline <= now && !caller_is_at_home(c->pid, p->number))
 		err = EHOSTUNREACH;
 	if (err && e->count < BATCH)
 		give_up(c, err, e);
@@ -199,24 +208,10 @@ static void check_peer(struct peer *p)
 		pending = true;
 }
 
-static void sleep_until_needed(bool tick)
-{
-	const struct timespec t = clock_deadline(TICK_MS);
-
-	LOCK_SCOPE(&lock);
-	while (!kicked) {
-		if (!tick)
-			pthread_cond_wait(&cond, &lock);
-		else if (pthread_cond_clockwait(&cond, &lock, CLOCK_MONOTONIC, &t) == ETIMEDOUT)
-			break;
-	}
-	kicked = false;
-}
-
 static void *watchdog_thread(void *arg)
 {
 	for (;;) {
-		sleep_until_needed(pending);
+		watchdog_sleep(pending);
 		pending = false;
 		for (struct peer *p = peer_next(NULL); p; p = peer_next(p))
 			check_peer(p);

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/fsuid.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -24,8 +25,14 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
-#include "mfsfuse/client/client.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define PAUSE_US 250000
@@ -259,7 +266,7 @@ static void search(void)
 			add_server(p);
 	LL_FOREACH (servers, s)
 		s->is_listed = !atomic_exchange(&s->is_busy, true);
-	usage_each_job(add_job);
+	callers_each_job(add_job);
 	LL_FOREACH (servers, s)
 		if (s->is_listed)
 			tell_server(s);

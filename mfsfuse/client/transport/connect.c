@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Connects mosix-mfs to a peer: socket, preamble, TLS, HELLO, and then reopen_files(). Runs in the
- * peer's thread.
- */
+/* Connects mosix-mfs to a peer: socket, preamble, TLS and HELLO. See connect.h. */
 #include "mfsfuse/client/transport/connect.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/net/cluster_key.h"
 #include "common/net/preamble.h"
+#include "common/net/stream.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/sockets.h"
 
 #define CONNECT_MS 2000
@@ -138,7 +141,7 @@ int call_sync(struct stream *s, struct mfs_hdr *h, const struct packer *out, str
 	return r;
 }
 
-static int exchange_hello(struct peer *p, struct stream *s)
+static int exchange_hello(struct peer *p, struct stream *s, struct server_news *ret)
 {
 	struct mfs_hello h = {
 		.version_min = MFS_VERSION_MIN,
@@ -186,17 +189,15 @@ static int exchange_hello(struct peer *p, struct stream *s)
 		p->has_lost_locks = true;
 	if (h.must_retake)
 		p->needs_reopen = true;
-	if (h.epoch != p->epoch)
-		inodes_forget_recalls(p);
+	ret->has_restarted = h.epoch != p->epoch;
 	p->epoch = h.epoch;
-	if (p->era && h.era && h.era != p->era)
-		unsynced_lost(p);
+	ret->has_lost_power = p->era && h.era && h.era != p->era;
 	p->era = h.era;
 	p->features = h.features;
 	return 0;
 }
 
-int peer_connect(struct peer *p, struct stream **ret)
+int peer_connect(struct peer *p, struct stream **ret, struct server_news *ret_news)
 {
 	_cleanup_(stream_freep) struct stream *s = NULL;
 	struct sockaddr_in addr;
@@ -211,12 +212,9 @@ int peer_connect(struct peer *p, struct stream **ret)
 	if (r == 0)
 		r = stream_handshake_full(s, REPLY_MS);
 	if (r == 0)
-		r = exchange_hello(p, s);
-	if (r == 0)
-		r = reopen_files(p, s);
+		r = exchange_hello(p, s, ret_news);
 	if (r < 0)
 		return r;
-	p->needs_reopen = p->has_lost_locks = false;
 	*ret = steal_ptr(s);
 	return 0;
 }

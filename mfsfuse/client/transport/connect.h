@@ -1,35 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sets up a connection of mosix-mfs to a peer (connect.c) and restores the open files on it
- * (reopen_files.c). All of this runs in the peer's thread (thread.c), before other threads can send
- * calls on the connection.
+ * Sets up a connection to a peer. This runs in the peer's thread, before other threads can use the
+ * connection.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_TRANSPORT_CONNECT_H
 #define MOSIX_MFSFUSE_CLIENT_TRANSPORT_CONNECT_H
 
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/wire/wire.h"
+
+/* What has happened to the server since our last connection. */
+struct server_news {
+	bool has_restarted;  /* it numbers its recalls from the beginning */
+	bool has_lost_power; /* changes that were not on disk may be gone */
+};
+
+/* Connects, blocking for a few seconds at most. Returns 0 or a negative errno. */
+int peer_connect(struct peer *p, struct stream **ret, struct server_news *ret_news);
 
 /*
- * Connects, blocking for a few seconds at most; *ret is then ready for calls. Returns 0 or a
- * negative errno.
- */
-int peer_connect(struct peer *p, struct stream **ret);
-
-/*
- * Sends a request and waits for its reply. connect.c and reopen_files.c use this while no other
- * thread knows the stream. Stores the reply's header in @ret and its body, at most @room bytes, in
+ * Sends a request and waits for its reply. Use it only while no other thread knows the
+ * stream. Stores the reply's header in @ret and its body, at most @room bytes, in
  * @body. Returns 0, or a negative errno if the connection is broken.
  */
 int call_sync(struct stream *s, struct mfs_hdr *h, const struct packer *out, struct mfs_hdr *ret,
 	      uint8_t *body, size_t room);
-
-/*
- * Makes the server open the files that programs have open here and that it does not know. These are
- * the files opened under a delegation (dispatch/local_opens.h), which ended with the old
- * connection. If the server has lost our session, they are all files, and their locks are taken
- * again. Files that cannot be restored give errors from now on. Returns 0, or a negative errno if
- * the connection is broken.
- */
-int reopen_files(struct peer *p, struct stream *s);
 
 #endif

@@ -3,19 +3,23 @@
  * The table of peers in mosix-mfs, with their views, the cluster key, and each peer's thread pools.
  * main.c fills it from the daemon's configuration.
  */
+#include "mfsfuse/client/transport/peers.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <utlist.h>
+#include <string.h>
+#include <sys/eventfd.h>
 
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/log.h"
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
+#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/wire/start_thread.h"
-
-#define IDLE_SECONDS 10
 
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER; /* protects the table and the key */
 static struct peer *peers[NODE_MAX + 1];
@@ -106,55 +110,10 @@ static const unsigned int threads_max[TASK_KINDS] = {
 	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_DUPLICATES] = 8,  [TASK_SIZES] = 8,
 };
 
-/* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
-static struct task *take_task(struct workers *w)
-{
-	const struct timespec end = clock_deadline(IDLE_SECONDS * 1000);
-	struct task *t;
-	int r = 0;
-
-	w->idle++;
-	while (!w->tasks && r != ETIMEDOUT)
-		r = pthread_cond_clockwait(&w->cond, &w->lock, CLOCK_MONOTONIC, &end);
-	w->idle--;
-	t = w->tasks;
-	if (t) {
-		DL_DELETE(w->tasks, t);
-		w->waiting--;
-	}
-	return t;
-}
-
-static void *worker_thread(void *arg)
-{
-	struct workers *w = arg;
-	struct task *t;
-
-	pthread_mutex_lock(&w->lock);
-	while ((t = take_task(w))) {
-		pthread_mutex_unlock(&w->lock);
-		t->run(t);
-		pthread_mutex_lock(&w->lock);
-	}
-	w->threads--;
-	pthread_mutex_unlock(&w->lock);
-	return NULL;
-}
-
 void peer_work(struct peer *p, enum task_kind kind, struct task *t)
 {
-	struct workers *w = &p->workers[kind];
-	int r = 0;
+	const int r = workers_add(&p->workers[kind], t, threads_max[kind]);
 
-	pthread_mutex_lock(&w->lock);
-	DL_APPEND(w->tasks, t);
-	w->waiting++;
-	if (w->waiting > w->idle && w->threads < threads_max[kind]) {
-		r = thread_start(worker_thread, w, 0);
-		w->threads += r == 0;
-	}
-	pthread_cond_signal(&w->cond);
-	pthread_mutex_unlock(&w->lock);
 	if (r < 0)
 		log_err("cannot start a thread for node %u: %s", p->number, strerror(-r));
 }
@@ -167,10 +126,8 @@ static struct peer *peer_new(uint32_t number)
 
 	if (!p)
 		return NULL;
-	for (int k = 0; k < TASK_KINDS; k++) {
-		pthread_mutex_init(&p->workers[k].lock, NULL);
-		pthread_cond_init(&p->workers[k].cond, NULL);
-	}
+	for (int k = 0; k < TASK_KINDS; k++)
+		workers_init(&p->workers[k]);
 	p->number = number;
 	p->down_since = (uint64_t)clock_ms();
 	pthread_mutex_init(&p->lock, NULL);
@@ -325,4 +282,44 @@ bool peers_key(uint8_t ret[KEY_SIZE])
 	have = have_key;
 	pthread_rwlock_unlock(&lock);
 	return have;
+}
+
+/* ------------------------------------------------------------------ the peer's thread */
+
+static void *(*thread_main)(void *peer);
+
+void peers_on_first_use(void *(*thread)(void *peer))
+{
+	thread_main = thread;
+}
+
+void peer_kick(struct peer *p)
+{
+	/* If the eventfd is full, the thread will wake up anyway. */
+	(void)eventfd_write(p->wake_fd, 1);
+}
+
+/* The first call starts the thread, because most nodes of a large cluster are never used. */
+static int start_thread(struct peer *p)
+{
+	int r;
+
+	p->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (p->wake_fd < 0)
+		return -errno;
+	r = thread_start(thread_main, p, 0);
+	if (r < 0)
+		p->wake_fd = fd_close(p->wake_fd);
+	return r;
+}
+
+void peer_want(struct peer *p)
+{
+	int r = p->wake_fd < 0 ? start_thread(p) : 0;
+
+	if (r < 0)
+		log_err("cannot connect to node %u: %s", p->number, strerror(-r));
+	p->wanted = true;
+	pthread_cond_signal(&p->cond);
+	watchdog_kick();
 }

@@ -4,14 +4,18 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/change_log/file.h"
+#include "common/change_log/rules.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/watchdog_sleep.h"
+#include "mfsfuse/client/transport/peers.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
 static struct job_log *table;
@@ -77,7 +81,7 @@ struct job_log *job_log_of_caller(fuse_req_t req, const struct peer *p)
 {
 	const struct fuse_ctx *caller = fuse_req_ctx(req);
 	const uint64_t job =
-		p->view || !(p->features & MFS_FEATURE_LOG) ? 0 : usage_job_of(caller->pid);
+		p->view || !(p->features & MFS_FEATURE_LOG) ? 0 : caller_job(caller->pid);
 	_cleanup_log_ struct job_log *l = jobid_home(job) == p->number ? job_log_get(job) : NULL;
 
 	return l && l->shared->is_open && l->shared->uid == caller->uid ? steal_ptr(l) : NULL;

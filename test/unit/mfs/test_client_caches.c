@@ -10,18 +10,28 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/stream.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/kernel_session.h"
-#include "mfsfuse/client/ops/operations.h"
+#include "mfsfuse/client/dispatch/delegating.h"
+#include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/ops/inode.h"
+#include "mfsfuse/client/ops/lookup.h"
+#include "mfsfuse/client/ops/names.h"
+#include "mfsfuse/client/session/forgetting.h"
+#include "mfsfuse/client/session/recalls.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "test/unit/harness.h"
 
 #define ALICE 1001
 #define BOB 1002
 #define FIRST_AGE 100 /* of the reply to MFS_OP_DELEGATE */
 
-struct client client = {.expires_absence = true};
-const struct fuse_lowlevel_ops client_fuse_ops = {
+static const struct fuse_lowlevel_ops operations = {
 	.lookup = client_lookup,
 	.getattr = client_getattr,
 	.mkdir = client_mkdir,
@@ -223,10 +233,12 @@ static int start_client(void **state)
 	struct fuse_args args = FUSE_ARGS_INIT(1, argv);
 	int fds[2];
 
+	client.expires_absence = true;
+	inodes_on_free(forget_inode);
 	assert_int_equal(state_open(memfd_create("state", MFD_CLOEXEC)), 0);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds), 0);
 	kernel_fd = fds[0];
-	client.se = fuse_session_new(&args, &client_fuse_ops, sizeof(client_fuse_ops), NULL);
+	client.se = fuse_session_new(&args, &operations, sizeof(operations), NULL);
 	fuse_opt_free_args(&args);
 	assert_non_null(client.se);
 	assert_int_equal(fuse_session_custom_io(client.se, &io, sizeof(io), fds[1]), 0);

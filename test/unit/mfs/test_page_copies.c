@@ -4,7 +4,8 @@
  * patch to a file that another node has changed meanwhile.
  */
 #include "mfsfuse/client/cache/page_copies.h"
-#include "mfsfuse/client/client.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
 #include "test/unit/harness.h"
 
 #define SIZE ((size_t)3 * PAGE)

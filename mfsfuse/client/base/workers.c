@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts, feeds and ends the threads of a pool; see workers.h. */
+#include "mfsfuse/client/base/workers.h"
+
+#include <errno.h>
+#include <utlist.h>
+
+#include "common/clock.h"
+#include "common/scope_lock.h"
+#include "mfsfuse/wire/start_thread.h"
+#define IDLE_SECONDS 10
+
+/* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
+static struct task *take_task(struct workers *w)
+{
+	const struct timespec end = clock_deadline(IDLE_SECONDS * 1000);
+	struct task *t;
+	int r = 0;
+
+	w->idle++;
+	while (!w->tasks && r != ETIMEDOUT)
+		r = pthread_cond_clockwait(&w->cond, &w->lock, CLOCK_MONOTONIC, &end);
+	w->idle--;
+	t = w->tasks;
+	if (t) {
+		DL_DELETE(w->tasks, t);
+		w->waiting--;
+	}
+	return t;
+}
+
+static void *worker_thread(void *arg)
+{
+	struct workers *w = arg;
+	struct task *t;
+
+	pthread_mutex_lock(&w->lock);
+	while ((t = take_task(w))) {
+		pthread_mutex_unlock(&w->lock);
+		t->run(t);
+		pthread_mutex_lock(&w->lock);
+	}
+	w->threads--;
+	pthread_mutex_unlock(&w->lock);
+	return NULL;
+}
+
+void workers_init(struct workers *w)
+{
+	pthread_mutex_init(&w->lock, NULL);
+	pthread_cond_init(&w->cond, NULL);
+}
+
+int workers_add(struct workers *w, struct task *t, unsigned int threads_max)
+{
+	int r = 0;
+
+	LOCK_SCOPE(&w->lock);
+	DL_APPEND(w->tasks, t);
+	w->waiting++;
+	if (w->waiting > w->idle && w->threads < threads_max) {
+		r = thread_start(worker_thread, w, 0);
+		w->threads += r == 0;
+	}
+	pthread_cond_signal(&w->cond);
+	return r;
+}

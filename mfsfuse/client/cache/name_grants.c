@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Implements name_grants.h. */
+#include "mfsfuse/client/cache/name_grants.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/cleanup.h"
+#include "common/scope_lock.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/transport/peers.h"
+
+/* A task that expires a name in the kernel. */
+struct late_expiry {
+	struct task task;
+	struct inode *dir;
+	char name[MFS_NAME_MAX + 1];
+};
+
+/*
+ * The kernel revalidates a name without the directory's lock, so a lookup can overlap one of our
+ * own changes, for which the server sends no recall.
+ */
+static bool may_predate_own_change(const struct call *c)
+{
+	LOCK_SCOPE(&c->peer->lock);
+	return c->h.op == MFS_OP_LOOKUP && c->inode->dir_changes > c->dir_changes;
+}
+
+void deleg_refuse_name(const struct call *c)
+{
+	/* Lookups overlap, so the kernel may cache the name from the answer to another one. */
+	if (c->h.op == MFS_OP_LOOKUP)
+		name_cache_revoke(c->inode, c->name);
+	else
+		name_cache_remove(c->inode, c->name);
+}
+
+double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known)
+{
+	const struct name_user user = {c->h.uid, c->h.gid};
+
+	if ((!child && !client.expires_absence) || may_predate_own_change(c) ||
+	    !deleg_granted(r, c->inode, MFS_GRANT_NAME | MFS_GRANT_OWN)) {
+		deleg_refuse_name(c);
+		return 0.0;
+	}
+	deleg_open_dir(c->inode, r->h->b);
+	name_cache_make_room();
+	return name_cache_add(c->inode, c->name, child, known,
+			      r->h->b & MFS_GRANT_OWN ? &user : NULL);
+}
+
+static void run_expiry(struct task *task)
+{
+	_cleanup_free_ struct late_expiry *e = (struct late_expiry *)task;
+
+	name_cache_expire(e->dir, e->name);
+	inode_put(e->dir);
+}
+
+static void expire_later(struct inode *dir, const char *name)
+{
+	struct late_expiry *e = malloc(sizeof(*e));
+
+	deleg_keep(dir);
+	name_cache_add(dir, name, 0, false, NULL);
+	name_cache_revoke(dir, name);
+	if (!e)
+		return;
+	inode_ref(dir);
+	*e = (struct late_expiry){.task.run = run_expiry, .dir = dir};
+	strlcpy(e->name, name, sizeof(e->name));
+	peer_work(dir->peer, TASK_DELEG, &e->task);
+}
+
+void deleg_expire_created(struct inode *dir, const char *name)
+{
+	if (name_cache_revoke(dir, name))
+		expire_later(dir, name);
+}
+
+/*
+ * Returns true if the server has granted both names, so that the kernel may cache the new name for
+ * as long as it would have cached the old one.
+ */
+static bool take_rename(const struct call *c, const struct result *r, const char *name2)
+{
+	const uint64_t grant = r->h->b & (MFS_GRANT_NAME | MFS_GRANT_OWN);
+
+	if (!c->req || c->h.a & ~(uint64_t)RENAME_NOREPLACE || !deleg_granted(r, c->inode, grant) ||
+	    !(r->h->a & grant) || !deleg_is_current(c->inode2, r->h->c))
+		return false;
+	deleg_keep(c->inode2);
+	if (!name_cache_move(c->inode, c->name, c->inode2, name2))
+		return false;
+	deleg_take_name(c, r, 0, false);
+	return true;
+}
+
+void deleg_renamed(const struct call *c, const struct result *r, const char *name2)
+{
+	bool cached, cached2;
+
+	if (take_rename(c, r, name2))
+		return;
+	cached = name_cache_revoke(c->inode, c->name);
+	cached2 = name_cache_revoke(c->inode2, name2);
+	if (!cached && !cached2)
+		return;
+	expire_later(c->inode, c->name);
+	expire_later(c->inode2, name2);
+}

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The inodes that the kernel knows. Each inode of a server is one inode here, however many names it
+ * has.
+ */
+#ifndef MOSIX_MFSFUSE_CLIENT_INODES_INODES_H
+#define MOSIX_MFSFUSE_CLIENT_INODES_INODES_H
+
+#include "common/cleanup.h"
+#include "mfsfuse/client/base/mounts.h"
+#include "mfsfuse/client/inodes/attributes.h"
+#include "mfsfuse/client/inodes/unsynced.h"
+#include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/wire/hash_table.h"
+#include "mfsfuse/wire/wire.h"
+
+/* Numbers of the inodes that the client makes up. Those of files begin at CLIENT_INO_FIRST. */
+#define CLIENT_INO_PEER 0x10000u      /* + node: the node's "/" */
+#define CLIENT_INO_LINK 0x20000u      /* + node: the symlink with the node's name; + 0: to "/" */
+#define CLIENT_INO_ELSEWHERE 0x30000u /* REPLAY_ELSEWHERE, see inotify/replay.h */
+#define CLIENT_INO_HOME 0x30000u      /* + node: the root as that node and its jobs see it */
+#define CLIENT_INO_FIRST 0x40000u
+
+/* Protected by the peer's lock. The attributes themselves are in inode->grant_attr. */
+struct attr_grant {
+	uint64_t generation;   /* peer->deleg_generation + 1 when granted; 0: not granted */
+	uint64_t until;        /* milliseconds */
+	uint64_t while_open;   /* the open file for which the server has a lease; 0: none */
+	bool renew_on_release; /* the grant restarts when that file is released */
+	bool no_xattrs;
+	unsigned int opens; /* number of open files */
+};
+
+/* An inode's write grant. The peer's lock protects it. */
+struct write_grant {
+	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
+	uint64_t file;       /* the open file that has the grant */
+	atomic_bool failed;  /* an open file has an unreported write error */
+};
+
+/* Part of a directory's inode. The peer's lock protects it. */
+struct dir_writer {
+	uint32_t uid, gid;
+	uint64_t generation; /* peer->deleg_generation */
+	uint64_t until;      /* milliseconds */
+};
+
+struct inode {
+	uint64_t id;
+	struct peer *peer; /* NULL: the root. Forms a hash key together with fh */
+	struct mfs_fh fh;
+	struct inode_rec *rec; /* its record in the saved state */
+	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
+	atomic_bool was_locked;    /* a program here has ever locked it */
+	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
+	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
+	atomic_bool has_loose_acl; /* see entry_limit_seconds() */
+	atomic_bool is_twin;       /* see inode_give_handle() */
+	struct unsynced unsynced;  /* our changes that a power cut may lose */
+
+	_Atomic uint64_t kernel_size; /* see cache/kernel_size.h */
+	_Atomic int64_t appended_ms;  /* when a program here last did so; 0: never */
+	atomic_bool writes_alone;     /* see ops/shared_pages.h */
+	uint64_t shared_ms;           /* when the server last ended that; peer's thread only */
+
+	_Atomic uint64_t page_doubt, ended_page_doubt; /* see cache/kept_pages.c */
+
+	/* Protected by the lock of inodes.c. */
+	uint64_t nlookup;       /* the kernel's references */
+	unsigned int refs;      /* references of calls and files */
+	uint64_t referenced_ms; /* when the kernel was last given a reference */
+	struct mfs_attr attr;   /* as last seen */
+	bool attr_known;
+	bool racy;            /* cached pages may date from an MFS_ATTR_RECENT moment */
+	bool has_new_ctime;   /* see inode_take_new_ctime() */
+	uint8_t mtime_shifts; /* see inode_shift_time() */
+	bool stamp_known;     /* the kernel's pages match `stamp` */
+	struct stamp stamp;
+	struct place *place;       /* where it was last found; NULL: unknown */
+	struct inode *next_cached; /* for temporary lists */
+	UT_hash_handle by_id, by_key, by_place;
+
+	/* The peer's thread sets it under that lock and peer->grants_lock; others need either. */
+	uint64_t last_recall; /* the number of the last recall */
+
+	/*
+	 * Protected by the peer's lock. A grant is stored as peer->deleg_generation + 1, so it
+	 * lapses when delegations are lost.
+	 */
+	uint64_t grant;             /* grant of a file, or of a directory's attributes */
+	uint64_t open_grants;       /* what came with that grant: enum mfs_grant */
+	uint64_t search_grant;      /* grant: everybody may search the directory */
+	bool grant_list;            /* everybody may also read the directory */
+	struct mfs_attr grant_attr; /* the attributes that the grants cover */
+	struct attr_grant stat_grant;
+	struct write_grant write_grant;
+	struct mirror *mirror; /* or NULL */
+	uint64_t dir_changes;  /* counts starts and ends of our own changes in this directory */
+	uint64_t grant_count;  /* counts new grants of the directory's attributes */
+	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
+	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
+	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
+	struct known_dir *known_dir; /* see cache/known_directories.h; or NULL */
+	struct dir_writer writer;
+	char *target;                /* of a symbolic link */
+	struct stamp target_stamp;   /* of a pinned link, when it had that target */
+	struct file *files;          /* those in the peer's table */
+	struct file *logged;         /* the file whose records are all of its changes; or NULL */
+	struct file *reader;         /* see sealed/readers.h; or NULL */
+	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
+
+	/* Protected by the lock of ops/shared_pages.c. */
+	unsigned int page_drops; /* page drops, queued or running */
+	bool dropping_pages;     /* a drop is running; next_drops wait for it */
+	struct task *next_drops;
+	bool first_page_waits; /* the first page must be sent after the others */
+
+	/* Protected by the lock of cache/refused_mappings.c. */
+	unsigned int unmappable; /* open files that must not be mapped */
+	unsigned int mappable;   /* open files that may be mapped */
+	atomic_uint mappable_rw; /* mappable files that are open for writing */
+	unsigned int rivalled;   /* those of them that only the tether keeps from being mapped */
+	uint64_t job_arrived_ms; /* ms when a job that has it open moved here; 0: never */
+
+	/* Protected by the lock of inotify/subscriptions.c. */
+	atomic_uint watchers;         /* users who watch it with inotify */
+	unsigned int denied_watchers; /* watching users who may not read it */
+
+	/* Each is protected by the lock of the file that it names. */
+	struct page_copy *page_copies;    /* copies of pages that may be mapped (page_copies.c) */
+	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
+	struct denied *denied;            /* users who may not use it (denied_names.c) */
+};
+
+/* Names the function that is told, with no lock held, of each inode that is about to be freed. */
+void inodes_on_free(void (*fn)(struct inode *i));
+/* Returns a counted reference, or NULL. */
+struct inode *inode_get(fuse_ino_t id);
+void inode_ref(struct inode *i);
+void inode_put(struct inode *i);
+void inode_putp(struct inode **i);
+#define _cleanup_inode_ _cleanup_(inode_putp)
+/*
+ * Returns the inode that a reply describes, creating it if necessary, with one reference for the
+ * kernel and one for the caller. Sets *ret_known (may be NULL) if the kernel already knew it.
+ */
+struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t parent,
+			  const char *name, bool *ret_known);
+/* Like inode_get(), with the attributes as last seen and *ret_known as above. */
+struct inode *inode_get_with_attr(uint64_t id, struct mfs_attr *ret, bool *ret_known);
+/* Returns a counted reference, or NULL. */
+struct inode *inode_find(struct peer *p, const struct mfs_fh *fh);
+/* Like inode_find(), and records the recall's number, even if we learn of the inode only later. */
+struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t number);
+/* Resets the recall numbers, because a new server counts from the beginning. */
+void inodes_forget_recalls(struct peer *p);
+/* Calls @fn for each inode of @p that the kernel may cache. @fn must put the reference. */
+void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i));
+/* Calls @fn for each inode of @p, with the table's lock held. */
+void inodes_each(struct peer *p, void (*fn)(struct inode *i));
+void inode_forget(fuse_ino_t id, uint64_t count);
+/*
+ * Returns a counted reference to the inode last found as @name in @parent; NULL if the kernel knows
+ * none.
+ */
+struct inode *inode_at(uint64_t parent, const char *name);
+/* Records that we have removed or replaced @name in @parent. */
+void inode_name_deleted(uint64_t parent, const char *name);
+/*
+ * Gets the attributes of an inode that the server no longer finds. Returns false if the kernel must
+ * get ESTALE instead.
+ */
+bool inode_deleted_attr(struct inode *i, struct mfs_attr *ret);
+/* Returns true if the kernel knows the inode and last found it as @name in @parent. */
+bool inode_is_at(struct inode *i, uint64_t parent, const char *name);
+/* Returns a number that no inode has or ever will have. */
+uint64_t inode_unused_id(void);
+/* Returns a counted reference to the directory where the inode was last found, or NULL. */
+struct inode *inode_parent(struct inode *i);
+/* True if @test passes for each directory from there up to the peer's "/". It may take no lock. */
+bool inode_all_above(const struct inode *i, bool (*test)(const struct inode *dir));
+/* Like inode_parent(), and copies the name under which the inode was last found. */
+struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1]);
+/*
+ * Stores new attributes; @opened says that the file is being opened. Returns false if the caller
+ * must make the kernel drop its pages, true if the kernel's own check of size and mtime is enough.
+ */
+bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened);
+/* Stores attributes that the kernel does not get. */
+void inode_note(struct inode *i, const struct mfs_attr *a);
+/* Returns true, once, if only the ctime has changed: a writer may have set the mtime back. */
+bool inode_take_new_ctime(struct inode *i);
+/* True if the next inode_update() will make its caller drop the pages. */
+bool inode_is_racy(const struct inode *i);
+/* Makes that true again, if the caller of inode_update() has left the pages. */
+void inode_doubt_pages(struct inode *i);
+/*
+ * Shifts the mtime by a few nanoseconds to a value that is new to the kernel, which then drops its
+ * pages.
+ */
+void inode_shift_time(struct inode *i, struct stat *st);
+/* Returns true if neither our writes nor later replies show a change of contents since @a. */
+bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a);
+/* Returns true if the kernel may be about to process a reply that introduces the inode. */
+bool inode_is_arriving(struct inode *i);
+/* Records that we have, or may have, changed the file's contents. */
+void inode_changed(struct inode *i);
+
+void inode_lock_taken(struct inode *i);
+/* Marks the inode as free of record locks, unless one was taken since i->locks was @locks. */
+void inode_locks_over(struct inode *i, unsigned int locks);
+/* Counts one more reference for the kernel. */
+void inode_ref_kernel(struct inode *i);
+/* Returns the peer's "/", with references as in inode_learn(). */
+struct inode *inode_of_peer(struct peer *p);
+/* An unborn file (ops/new_files.h) has such a handle, which names nothing at the server. */
+struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file);
+bool inode_handle_is_unborn(const struct mfs_fh *fh);
+/* Gives it its real one. False if another inode has that too; this one then caches nothing. */
+bool inode_give_handle(struct inode *i, const struct mfs_attr *a);
+/* Returns i->fh. Only its kind and mount can be read without this, if the file may be unborn. */
+struct mfs_fh inode_handle(const struct inode *i);
+/* Returns the attributes as last seen. */
+struct mfs_attr inode_attr(struct inode *i);
+bool inode_is_dir(const struct inode *i);
+
+/*
+ * inodes_restore() restores the inodes that an earlier process left. Once the files are restored
+ * too, inodes_sweep() frees the inodes that have no reference.
+ */
+int inodes_restore(void);
+void inodes_sweep(void);
+
+#endif
