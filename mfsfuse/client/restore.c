@@ -111,7 +111,7 @@ static int restore_file(void *data)
 	unsynced_open(f);
 	file_count_open(f);
 	if (rec->write_error)
-		i->write_grant.failed = true;
+		i->has_write_error = true;
 	if (!f->dir)
 		maps_restore(f);
 	if (rec->flock)

@@ -1,82 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stores the grants in servers' replies, and ends them; see delegations.h. */
+/* Stores the grants in servers' replies, answers from them, and ends them; see delegations.h. */
 #include "mfsfuse/client/cache/delegations.h"
 
-#include <assert.h>
-#include <errno.h>
-#include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/cache/granted_rights.h"
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/mirrors.h"
-#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/rights.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 
-/* ------------------------------------------------------------------ grants */
-
-bool deleg_is_current(const struct inode *i, uint64_t age)
+struct grant_clock deleg_clock(void)
 {
-	return i->peer->deleg_on && age >= i->peer->deleg_min_age && age >= i->last_recall &&
-	       !i->is_twin;
-}
-
-bool deleg_granted(const struct result *r, const struct inode *i, uint64_t what)
-{
-	return r->h && r->h->b & what && deleg_is_current(i, r->h->c);
+	return (struct grant_clock){
+		.now_ms = (uint64_t)clock_ms(),
+		.stat_ms = TEST_NUMBER("mfs/stat-seconds", MFS_STAT_SECONDS) * UINT64_C(1000),
+		.brief_ms = TEST_NUMBER("mfs/mirror-ms", MFS_MIRROR_MS),
+	};
 }
 
 /* The saved state must record this before the kernel gets the answer. */
-void deleg_keep(struct inode *i)
+void deleg_keep_locked(struct inode *i)
 {
-	LOCK_SCOPE(&i->peer->lock);
 	i->kernel_caches = true;
 	i->rec->kernel_caches = true;
 }
 
-void deleg_open_dir(struct inode *dir, uint64_t grants)
-{
-	struct peer *p = dir->peer;
-
-	deleg_keep(dir);
-	if (!(grants & (MFS_GRANT_NAME | MFS_GRANT_LIST)))
-		return;
-	LOCK_SCOPE(&p->lock);
-	dir->search_grant = p->deleg_generation + 1;
-	dir->grant_list = grants & MFS_GRANT_LIST;
-}
-
-void deleg_take_dir(const struct result *r, struct inode *dir)
-{
-	if (deleg_granted(r, dir, MFS_GRANT_NAME | MFS_GRANT_LIST))
-		deleg_open_dir(dir, r->h->b);
-}
-
-static bool is_open_to_all(const struct inode *dir)
-{
-	return dir->peer->deleg_on && dir->search_grant == dir->peer->deleg_generation + 1;
-}
-
-bool deleg_was_searchable(const struct inode *dir)
-{
-	LOCK_SCOPE(&dir->peer->lock);
-	return dir->search_grant;
-}
-
-bool deleg_may_reach(const struct inode *i)
+void deleg_keep(struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return inode_all_above(i, is_open_to_all);
+	deleg_keep_locked(i);
 }
+
+/* ------------------------------------------------------------------ our own changes */
 
 static bool changes_directory(const struct call *c)
 {
@@ -96,32 +61,23 @@ static bool changes_directory(const struct call *c)
 	}
 }
 
-static void drop_attr(struct inode *i)
-{
-	if (i && inode_is_dir(i)) {
-		i->grant = 0;
-		i->dir_changes = i->peer->dir_changes;
-	}
-}
-
 /* Needs the peer's lock. */
-static void note_change(struct call *c)
+static void count_change(struct call *c, bool begins)
 {
-	c->peer->dir_changes++;
-	drop_attr(c->inode);
-	drop_attr(c->inode2);
+	grant_term_count_change(&c->peer->term, begins);
+	if (c->inode && inode_is_dir(c->inode))
+		grants_note_dir_change(&c->inode->grants);
+	if (c->inode2 && inode_is_dir(c->inode2))
+		grants_note_dir_change(&c->inode2->grants);
 }
 
 void deleg_call_begins(struct call *c)
 {
-	struct peer *p = c->peer;
-
-	LOCK_SCOPE(&p->lock);
-	c->dir_changes = p->dir_changes;
+	LOCK_SCOPE(&c->peer->lock);
+	c->dir_changes = c->peer->term.dir_changes;
 	if (changes_directory(c)) {
-		p->dir_changes_in_flight++;
 		known_dir_note(c);
-		note_change(c);
+		count_change(c, true);
 	}
 }
 
@@ -130,186 +86,211 @@ void deleg_call_ends(struct call *c)
 	if (!changes_directory(c))
 		return;
 	LOCK_SCOPE(&c->peer->lock);
-	assert(c->peer->dir_changes_in_flight);
-	c->peer->dir_changes_in_flight--;
 	c->peer->dir_changed_ms = (uint64_t)clock_ms();
-	note_change(c);
+	count_change(c, false);
 }
 
-/*
- * Returns false if the attributes may predate one of our own changes. Those of one directory run
- * one at a time, so the reply to the last shows them all.
- */
-static bool take_attr(const struct call *c, struct inode *i, const struct mfs_attr *a,
-		      uint64_t grants)
-{
-	struct peer *p = c->peer;
+/* ------------------------------------------------------------------ replies */
 
-	LOCK_SCOPE(&p->lock);
-	if (p->dir_changes_in_flight || (c->dir_changes != p->dir_changes && !changes_directory(c)))
-		return false;
-	i->grant_count += i->grant != p->deleg_generation + 1;
-	i->grant = p->deleg_generation + 1;
-	i->open_grants = grants;
-	i->grant_attr = *a;
-	return true;
+void deleg_take_search(struct inode *dir, struct grant_reply r)
+{
+	LOCK_SCOPE(&dir->peer->lock);
+	if (grants_take_search(&dir->grants, r))
+		deleg_keep_locked(dir);
+}
+
+void deleg_take_stat(struct inode *i, struct grant_reply r, const struct mfs_attr *a)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	if (grants_take_stat(&i->grants, r, a, deleg_clock()))
+		deleg_keep_locked(i);
 }
 
 double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
 			  const struct mfs_attr *a)
 {
+	const struct grant_reply reply = result_grants(c, r);
+
 	if (!S_ISDIR(a->mode)) {
-		if (deleg_granted(r, i, MFS_GRANT_STAT))
-			attr_cache_take(i, a, c->start);
-		return r->h && deleg_is_current(i, r->h->c) ? deleg_attr(i, NULL) : 0.0;
+		deleg_take_stat(i, reply, a);
+		return grants_are_current(&i->grants, reply.age) ? deleg_attr(i, NULL) : 0.0;
 	}
-	if (!deleg_granted(r, i, MFS_GRANT_ATTR) || !take_attr(c, i, a, r->h->b))
+	LOCK_SCOPE(&i->peer->lock);
+	if (!grants_take_dir_attr(&i->grants, reply, a, changes_directory(c)))
 		return 0.0;
-	deleg_keep(i);
-	return CACHED_SECONDS;
+	deleg_keep_locked(i);
+	return (double)GRANT_CONTENTS_MS / 1000;
 }
 
 bool deleg_take_parent(const struct call *c, struct result r)
 {
+	const struct grant_reply reply = result_grants(c, &r);
 	struct mfs_attr a;
 
-	if (!deleg_granted(&r, c->inode, MFS_GRANT_PARENT) || !result_attr(c, &r, &a) ||
+	if (!grants_cover_parent(&c->inode->grants, reply) || !result_attr(c, &r, &a) ||
 	    !S_ISDIR(a.mode))
 		return false;
-	deleg_keep(c->inode);
-	return take_attr(c, c->inode, &a, 0);
+	LOCK_SCOPE(&c->peer->lock);
+	deleg_keep_locked(c->inode);
+	return grants_take_parent(&c->inode->grants, reply, &a);
 }
 
-/* Ends a grant without a lease if the file has changed, and returns true then. */
-static bool end_outdated_grant(struct inode *i, const struct mfs_attr *a)
+void deleg_take_dir_write(const struct call *c, const struct result *r)
+{
+	LOCK_SCOPE(&c->peer->lock);
+	if (grants_take_dir_write(&c->inode->grants, result_grants(c, r), c->h.uid, c->h.gid,
+				  deleg_clock()))
+		deleg_keep_locked(c->inode);
+}
+
+/* The kernel loses old attributes before other threads can open the file under the new grant. */
+void deleg_take_file(struct file *f, struct grant_reply r, const struct mfs_attr *a)
+{
+	struct inode *i = f->inode;
+	bool drops;
+
+	pthread_mutex_lock(&f->peer->lock);
+	drops = grants_note_opened(&i->grants, r, a, f->id);
+	if (grants_hold(&i->grants, GRANT_STAT))
+		deleg_keep_locked(i);
+	pthread_mutex_unlock(&f->peer->lock);
+	if (drops)
+		kernel_drop_attr(i);
+	LOCK_SCOPE(&f->peer->lock);
+	if (grants_take_contents(&i->grants, r, a))
+		deleg_keep_locked(i);
+}
+
+/* ------------------------------------------------------------------ answers */
+
+bool deleg_holds(const struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	if (!deleg_holds_locked(i) || !(i->open_grants & MFS_GRANT_UNLEASED) ||
-	    stamp_is_same_version(stamp_of(a), stamp_of(&i->grant_attr)))
-		return false;
-	i->grant = i->stat_grant.generation = 0;
-	return true;
+	return grants_hold(&i->grants, GRANT_CONTENTS);
 }
 
-void deleg_take_file(const struct call *c, const struct result *r, const struct mfs_attr *a)
+double deleg_attr(struct inode *i, struct mfs_attr *ret)
 {
-	struct inode *i = c->inode;
-	struct peer *p = c->peer;
-	const uint64_t grants = deleg_is_current(i, r->h->c) ? r->h->b : 0;
+	uint64_t ms;
 
-	if (end_outdated_grant(i, a))
-		(void)kernel_try_drop(i, -1);
-	attr_cache_opened(c->file, a, grants);
-	if (!(grants & MFS_GRANT_FILE))
-		return;
-	deleg_keep(i);
-	LOCK_SCOPE(&p->lock);
-	i->grant = p->deleg_generation + 1;
-	i->open_grants = grants;
-	i->grant_attr = *a;
-}
-
-bool deleg_holds_locked(const struct inode *i)
-{
-	return i->peer->deleg_on && i->grant == i->peer->deleg_generation + 1;
-}
-
-/* Needs the peer's lock. */
-static struct granted_rights rights_of(const struct inode *i)
-{
-	struct granted_rights r = {.is_dir = inode_is_dir(i)};
-
-	if (deleg_holds_locked(i) || attr_cache_seconds(i) > 0)
-		r.attr = &i->grant_attr;
-	if (r.is_dir && is_open_to_all(i))
-		r.grants = MFS_GRANT_NAME | (i->grant_list ? MFS_GRANT_LIST : 0);
-	else if (!r.is_dir && deleg_holds_locked(i))
-		r.grants = i->open_grants;
-	return r;
-}
-
-bool deleg_may_open(const struct inode *i, uint32_t uid, int flags)
-{
-	return rights_allow_open(rights_of(i), uid, flags);
-}
-
-bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
-{
 	LOCK_SCOPE(&i->peer->lock);
-	return rights_allow_access(rights_of(i), uid, mask) || mirror_allows_access(i, uid, mask);
+	ms = grants_attr_ms(&i->grants, deleg_clock());
+	if (!ms)
+		return mirror_attr(i, ret);
+	if (ret)
+		*ret = i->grants.attr;
+	return (double)ms / 1000;
 }
 
 bool deleg_rules_out_acl(const struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	if (inode_is_dir(i))
-		return is_open_to_all(i) ||
-		       (deleg_holds_locked(i) && i->open_grants & MFS_GRANT_NO_ACL);
-	return deleg_holds_locked(i) && !(i->open_grants & MFS_GRANT_PRIVATE);
+	return grants_rule_out_acl(&i->grants, inode_is_dir(i));
+}
+
+bool deleg_rules_out_xattrs(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return grants_rule_out_xattrs(&i->grants, deleg_clock());
+}
+
+bool deleg_rules_out_capabilities(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return !inode_is_dir(i) && grants_rule_out_capabilities(&i->grants, deleg_clock());
+}
+
+bool deleg_was_searchable(const struct inode *dir)
+{
+	LOCK_SCOPE(&dir->peer->lock);
+	return grants_have_held(&dir->grants, GRANT_SEARCH);
+}
+
+static bool is_open_to_all(const struct inode *dir)
+{
+	return grants_hold(&dir->grants, GRANT_SEARCH);
+}
+
+bool deleg_may_reach(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return inode_all_above(i, is_open_to_all);
+}
+
+bool deleg_may_open(const struct inode *i, uint32_t uid, int flags)
+{
+	return rights_allow_open(&i->grants, inode_is_dir(i), uid, flags, deleg_clock());
+}
+
+bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return rights_allow_access(&i->grants, inode_is_dir(i), uid, mask, deleg_clock()) ||
+	       mirror_allows_access(i, uid, mask);
+}
+
+bool deleg_may_write_dir(const struct call *c)
+{
+	LOCK_SCOPE(&c->peer->lock);
+	return grants_allow_dir_write(&c->inode->grants, c->h.uid, c->h.gid, deleg_clock());
 }
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)
 {
-	const uint64_t now = (uint64_t)clock_ms();
+	const struct grant_clock clock = deleg_clock();
 
 	LOCK_SCOPE(&dir->peer->lock);
-	fi->cache_readdir = deleg_holds_locked(dir);
-	fi->keep_cache = fi->cache_readdir && dir->listed_grant_count == dir->grant_count &&
-			 now < dir->listed_until;
+	fi->cache_readdir = grants_hold(&dir->grants, GRANT_CONTENTS);
+	fi->keep_cache = fi->cache_readdir && dir->listed_grant_count == dir->grants.dir_grants &&
+			 clock.now_ms < dir->listed_until;
 	/* Let the next listing renew the files' attributes before they expire. */
 	if (fi->cache_readdir && !fi->keep_cache) {
-		dir->listed_grant_count = dir->grant_count;
-		dir->listed_until = now + attr_cache_ms() / 2;
+		dir->listed_grant_count = dir->grants.dir_grants;
+		dir->listed_until = clock.now_ms + clock.stat_ms / 2;
 	}
 }
 
-double deleg_attr(struct inode *i, struct mfs_attr *ret)
+/* ------------------------------------------------------------------ ends */
+
+void deleg_file_closed(struct file *f)
 {
-	double seconds;
+	bool drops;
 
-	LOCK_SCOPE(&i->peer->lock);
-	seconds = deleg_holds_locked(i) ? CACHED_SECONDS : attr_cache_seconds(i);
-	if (seconds > 0 && ret)
-		*ret = i->grant_attr;
-	return seconds > 0 ? seconds : mirror_attr(i, ret);
+	pthread_mutex_lock(&f->peer->lock);
+	drops = grants_note_closed(&f->inode->grants, f->id, deleg_clock());
+	pthread_mutex_unlock(&f->peer->lock);
+	if (drops)
+		kernel_drop_attr(f->inode);
 }
-
-bool deleg_holds(const struct inode *i)
-{
-	LOCK_SCOPE(&i->peer->lock);
-	return deleg_holds_locked(i);
-}
-
-/* ------------------------------------------------------------------ recalls */
 
 bool deleg_revoke(struct inode *i, const struct mfs_hdr *h, const char *name)
 {
-	bool cached = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
+	const bool ends_attr = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
+	const bool has_name = h->b & MFS_RECALL_NAME && name_cache_revoke(i, name);
 
-	if (h->b & MFS_RECALL_NAME)
-		cached |= name_cache_revoke(i, name);
 	if (h->b & MFS_RECALL_ALL)
 		name_cache_revoke_all(i);
 	LOCK_SCOPE(&i->peer->lock);
-	if (h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL)) {
-		i->grant = i->stat_grant.generation = i->write_grant.generation = 0;
+	grants_recall(&i->grants, h->b, h->a);
+	if (ends_attr) {
 		known_dir_free(i);
 		mirror_free(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
-		i->search_grant = i->attrs_listed_until = i->writer.until = 0;
-	return cached;
+		i->attrs_listed_until = 0;
+	return ends_attr || has_name;
 }
 
 void deleg_forget(struct inode *i)
 {
 	/* A file's attribute grant expires by itself and need not be returned. */
-	const bool granted = i->kernel_caches && (i->grant || inode_is_dir(i));
+	const bool is_granted = i->kernel_caches &&
+				(grants_have_held(&i->grants, GRANT_CONTENTS) || inode_is_dir(i));
 
 	name_cache_forget(i);
 	known_dir_free(i);
 	LOCK_SCOPE(&i->peer->lock);
 	mirror_free(i);
-	if (granted && i->peer->deleg_on)
+	if (is_granted && i->peer->term.is_on)
 		peer_notify_locked(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

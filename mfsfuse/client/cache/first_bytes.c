@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/cleanup.h"
@@ -49,7 +50,8 @@ void first_bytes_take(struct file *f, const struct mfs_attr *a, const struct unp
 	f->first_bytes = malloc(sizeof(*f->first_bytes) + rest->len);
 	if (!f->first_bytes)
 		return;
-	*f->first_bytes = (struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->last_recall};
+	*f->first_bytes =
+		(struct first_bytes){*a, (uint64_t)clock_ms(), f->inode->grants.last_recall};
 	memcpy(f->first_bytes->data, rest->data, rest->len);
 	total_bytes += rest->len;
 }
@@ -67,7 +69,7 @@ static bool is_still_valid(const struct first_bytes *b, const struct file *f)
 	bool recalled;
 
 	pthread_mutex_lock(&i->peer->grants_lock);
-	recalled = i->last_recall != b->last_recall;
+	recalled = i->grants.last_recall != b->last_recall;
 	pthread_mutex_unlock(&i->peer->grants_lock);
 	return !recalled && (uint64_t)clock_ms() <= b->taken_ms + FRESH_MS &&
 	       inode_is_unchanged(i, &b->attr) && kept_pages_is_current(f);

@@ -11,6 +11,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/name_set.h"
 
@@ -24,7 +25,6 @@
 
 struct known_dir {
 	enum { DIR_UNLISTED, DIR_LISTED, DIR_NEW } state;
-	uint64_t generation; /* peer->deleg_generation when it was granted */
 	uint32_t uid;
 	uint64_t creations;
 	uint64_t listing; /* the xid of its only listing */
@@ -35,7 +35,7 @@ static struct known_dir *valid_dir(const struct inode *dir)
 {
 	struct known_dir *k = dir->known_dir;
 
-	return k && k->generation == dir->peer->deleg_generation && !k->names.all ? k : NULL;
+	return k && grants_hold(&dir->grants, GRANT_ALL_NAMES) && !k->names.all ? k : NULL;
 }
 
 static struct known_dir *start_tracking(struct inode *dir, uint32_t uid)
@@ -43,15 +43,16 @@ static struct known_dir *start_tracking(struct inode *dir, uint32_t uid)
 	known_dir_free(dir);
 	dir->known_dir = malloc(sizeof(*dir->known_dir));
 	if (dir->known_dir)
-		*dir->known_dir =
-			(struct known_dir){.generation = dir->peer->deleg_generation, .uid = uid};
+		*dir->known_dir = (struct known_dir){.uid = uid};
 	return dir->known_dir;
 }
 
-void known_dir_begin(struct inode *dir, uint32_t uid)
+void known_dir_begin(struct inode *dir, struct grant_reply r, uint32_t uid)
 {
-	deleg_keep(dir);
 	LOCK_SCOPE(&dir->peer->lock);
+	if (!grants_take_empty(&dir->grants, r))
+		return;
+	deleg_keep_locked(dir);
 	if (start_tracking(dir, uid))
 		dir->known_dir->state = DIR_NEW;
 }
@@ -99,7 +100,7 @@ static struct call *count_creation(const struct call *c)
 
 	LOCK_SCOPE(&c->peer->lock);
 	k = valid_dir(c->inode);
-	if ((!k || k->uid != c->h.uid) && deleg_holds_locked(c->inode))
+	if ((!k || k->uid != c->h.uid) && grants_take_all_names(&c->inode->grants))
 		k = start_tracking(c->inode, c->h.uid);
 	if (!k || k->uid != c->h.uid || k->state != DIR_UNLISTED ||
 	    ++k->creations != CREATIONS_BEFORE_LISTING)

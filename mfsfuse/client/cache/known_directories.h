@@ -9,9 +9,10 @@
 
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/rules/grants.h"
 
-/* Starts tracking an empty directory that user @uid has just created. */
-void known_dir_begin(struct inode *dir, uint32_t uid);
+/* Starts tracking a directory that user @uid has just created, if the reply allows that. */
+void known_dir_begin(struct inode *dir, struct grant_reply r, uint32_t uid);
 /*
  * Counts a creation whose reply has delegated its directory's attributes. Returns a call that lists
  * the directory if that is due, or NULL. Send it with known_dir_take_listing().

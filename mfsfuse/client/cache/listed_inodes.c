@@ -6,7 +6,6 @@
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/entries.h"
@@ -15,37 +14,36 @@
 #include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 struct listed_at listed_at_of(const struct call *c, const struct result *r)
 {
-	const uint64_t grants = c->h.op == MFS_OP_LIST ? r->h->b : 0;
+	struct grant_reply reply = result_grants(c, r);
 
-	return (struct listed_at){
-		.grants = grants,
-		.age = grants ? r->h->c : c->inode->last_recall,
-		.generation = c->peer->deleg_generation,
-		.dir_changes = c->dir_changes,
-		.asked_ms = c->start,
-		.user = {c->h.uid, c->h.gid},
-	};
+	if (c->h.op != MFS_OP_LIST || !reply.bits) {
+		reply.bits = 0;
+		reply.age = c->inode->grants.last_recall;
+	}
+	return (struct listed_at){reply, c->peer->term.number, {c->h.uid, c->h.gid}};
 }
 
 bool listed_is_unchanged(const struct listed_at *at, const struct inode *dir)
 {
 	LOCK_SCOPE(&dir->peer->lock);
-	return at->generation == dir->peer->deleg_generation &&
-	       at->dir_changes >= dir->dir_changes && at->age >= dir->last_recall;
+	return grants_keep_listing(&dir->grants, at->reply, at->term);
 }
 
 bool listed_is_granted(const struct listed_at *at, const struct inode *dir)
 {
-	return at->grants && deleg_is_current(dir, at->age) && listed_is_unchanged(at, dir);
+	return grants_cover_name(&dir->grants, at->reply, false) != NAME_FOR_NOBODY &&
+	       listed_is_unchanged(at, dir);
 }
 
 struct inode *listed_learn(const struct listed_at *at, struct inode *dir, struct mfs_listed *e,
 			   const char *name, struct fuse_entry_param *ret)
 {
+	const enum name_grant grant = grants_cover_name(&dir->grants, at->reply, false);
 	struct inode *i;
 	double name_seconds, attr_seconds = 0.0;
 
@@ -56,10 +54,9 @@ struct inode *listed_learn(const struct listed_at *at, struct inode *dir, struct
 	denied_remove(at->user.uid, i);
 	i->rec->finder = at->user.uid + 1;
 	name_seconds = name_cache_add(dir, name, i->id, false,
-				      at->grants & MFS_GRANT_OWN ? &at->user : NULL);
-	if (e->kind == MFS_LISTED_STAT && deleg_is_current(i, at->age))
-		attr_cache_take(i, &e->attr, at->asked_ms);
-	if (deleg_is_current(i, at->age))
+				      grant == NAME_FOR_CALLER ? &at->user : NULL);
+	deleg_take_stat(i, grant_reply_of_entry(at->reply, e->kind), &e->attr);
+	if (grants_are_current(&i->grants, at->reply.age))
 		attr_seconds = deleg_attr(i, &e->attr);
 	*ret = entry_of(i, &e->attr, name_seconds, attr_seconds);
 	return i;
@@ -70,4 +67,10 @@ void listing_free(struct file *f)
 	if (f->listing)
 		free(f->listing->batch);
 	free(steal_ptr(f->listing));
+}
+
+void listed_begin(const struct listed_at *at, struct inode *dir)
+{
+	deleg_keep(dir);
+	deleg_take_search(dir, at->reply);
 }

@@ -8,15 +8,15 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/wire/wire.h"
 
 #define LISTED_BATCH_BYTES 16384u /* of entries without their attributes */
 
 /* When and for whom a batch of entries was read. */
 struct listed_at {
-	uint64_t grants, age;             /* from the server's reply */
-	uint64_t generation, dir_changes; /* of the peer, to detect a stale batch */
-	uint64_t asked_ms;
+	struct grant_reply reply;
+	uint64_t term; /* its number */
 	struct name_user user;
 };
 
@@ -41,6 +41,8 @@ struct listed_at listed_at_of(const struct call *c, const struct result *r);
 bool listed_is_unchanged(const struct listed_at *at, const struct inode *dir);
 /* True if the directory is unchanged and its names are still granted. */
 bool listed_is_granted(const struct listed_at *at, const struct inode *dir);
+/* Call it before you cache entries of a granted batch. */
+void listed_begin(const struct listed_at *at, struct inode *dir);
 /*
  * Caches a granted entry and fills in @ret. Returns its inode, with references as in inode_learn(),
  * or NULL. The kernel must hold the directory's lock, or not know the inode.

@@ -12,23 +12,20 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
 
-#define MIRROR_MS TEST_NUMBER("mfs/mirror-ms", MFS_MIRROR_MS)
 #define PEER_BYTES_MAX (32u << 20)
 
 struct mirror {
 	struct inode *inode;
-	uint64_t generation;                /* peer->deleg_generation when it was granted */
-	uint64_t until;                     /* milliseconds */
 	uint64_t version;                   /* rises when a change begins or ends */
 	unsigned int changes;               /* calls under way; `attr` is valid without any */
 	const struct call *unordered;       /* the one of them that a later call could overtake */
@@ -132,21 +129,23 @@ void mirror_take(const struct call *c, const struct result *r, struct inode *i,
 		 const struct mfs_attr *a)
 {
 	struct peer *p = i->peer;
-	struct mirror *m = deleg_granted(r, i, MFS_GRANT_MIRROR) ? malloc(sizeof(*m)) : NULL;
+	const struct grant_reply reply = result_grants(c, r);
+	struct mirror *m = malloc(sizeof(*m));
 
-	if (!m)
+	LOCK_SCOPE(&p->lock);
+	if (!m || !grants_take_cached_file(&i->grants, reply, deleg_clock())) {
+		free(m);
 		return;
+	}
 	*m = (struct mirror){.inode = i,
-			     .generation = p->deleg_generation,
-			     .until = c->start + MIRROR_MS,
 			     .version = 1,
 			     .owner = r->h->b & MFS_GRANT_SOLE ? c->file->job : 0,
 			     .is_on_exec_mount = r->h->b & MFS_GRANT_EXEC,
 			     .attr = *a,
 			     .has_contents = a->size == 0};
-	deleg_keep(i);
-	LOCK_SCOPE(&p->lock);
+	deleg_keep_locked(i);
 	i->mirror = m;
+	i->grants.cached_file = (void *)m;
 	DL_APPEND(p->mirrors.list, m);
 }
 
@@ -156,6 +155,8 @@ void mirror_free(struct inode *i)
 
 	if (!m)
 		return;
+	i->grants.cached_file = NULL;
+	i->grants.held[GRANT_CACHED_FILE].term = 0;
 	drop_contents(m);
 	DL_DELETE(i->peer->mirrors.list, m);
 	free(m);
@@ -164,18 +165,15 @@ void mirror_free(struct inode *i)
 void mirrors_expire(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);
-	while (p->mirrors.list && p->mirrors.list->until <= (uint64_t)clock_ms())
+	while (p->mirrors.list && p->mirrors.list->inode->grants.held[GRANT_CACHED_FILE].until_ms <=
+					  (uint64_t)clock_ms())
 		mirror_free(p->mirrors.list->inode);
 }
 
 /* Needs the peer's lock. */
 static struct mirror *valid_mirror(const struct inode *i)
 {
-	struct mirror *m = i->mirror;
-
-	return m && m->generation == i->peer->deleg_generation && (uint64_t)clock_ms() < m->until
-		       ? m
-		       : NULL;
+	return grants_hold_now(&i->grants, GRANT_CACHED_FILE, deleg_clock()) ? i->mirror : NULL;
 }
 
 /* ------------------------------------------------------------------ calls */
@@ -236,14 +234,14 @@ static bool follow_call(struct call *c, struct result r)
 	m = c->inode->mirror;
 	if (!m)
 		return true;
-	if (!deleg_granted(&r, c->inode, MFS_GRANT_MIRROR) || !result_attr(c, &r, &a) ||
-	    (c->h.op == MFS_OP_WRITE && r.h->a != c->h.len) || !take_result(m, c, &a)) {
+	if (!grants_take_cached_file(&c->inode->grants, result_grants(c, &r), deleg_clock()) ||
+	    !result_attr(c, &r, &a) || (c->h.op == MFS_OP_WRITE && r.h->a != c->h.len) ||
+	    !take_result(m, c, &a)) {
 		mirror_free(c->inode);
 		return false;
 	}
 	if (!(r.h->b & MFS_GRANT_SOLE))
 		m->owner = 0;
-	m->until = MAX(m->until, c->start + MIRROR_MS);
 	DL_DELETE(c->peer->mirrors.list, m);
 	DL_APPEND(c->peer->mirrors.list, m);
 	return true;
@@ -265,14 +263,15 @@ void mirror_call_ends(struct call *c, const struct result *r)
 double mirror_attr(struct inode *i, struct mfs_attr *ret)
 {
 	/* A reader of an own file has no lease, so its GETATTR must renew the mirror in time. */
-	const uint64_t soon = (uint64_t)clock_ms() + MIRROR_MS / 4;
+	const uint64_t soon = (uint64_t)clock_ms() + deleg_clock().brief_ms / 4;
+	const uint64_t until = i->grants.held[GRANT_CACHED_FILE].until_ms;
 	const struct mirror *m = valid_mirror(i);
 
-	if (!m || soon >= m->until || m->changes || (i->has_pages && inode_is_racy(i)))
+	if (!m || soon >= until || m->changes || (i->has_pages && inode_is_racy(i)))
 		return 0.0;
 	if (ret)
 		*ret = m->attr;
-	return (double)(m->until - soon) / 1000;
+	return (double)(until - soon) / 1000;
 }
 
 bool mirror_exists(const struct inode *i)

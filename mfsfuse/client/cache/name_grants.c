@@ -14,6 +14,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 /* A task that expires a name in the kernel. */
@@ -22,16 +23,6 @@ struct late_expiry {
 	struct inode *dir;
 	char name[MFS_NAME_MAX + 1];
 };
-
-/*
- * The kernel revalidates a name without the directory's lock, so a lookup can overlap one of our
- * own changes, for which the server sends no recall.
- */
-static bool may_predate_own_change(const struct call *c)
-{
-	LOCK_SCOPE(&c->peer->lock);
-	return c->h.op == MFS_OP_LOOKUP && c->inode->dir_changes > c->dir_changes;
-}
 
 void deleg_refuse_name(const struct call *c)
 {
@@ -42,19 +33,34 @@ void deleg_refuse_name(const struct call *c)
 		name_cache_remove(c->inode, c->name);
 }
 
+/* Also stores the right to search that comes with the name. */
+static enum name_grant take_grant(const struct call *c, struct grant_reply r)
+{
+	enum name_grant grant;
+
+	LOCK_SCOPE(&c->peer->lock);
+	grant = grants_cover_name(&c->inode->grants, r, c->h.op == MFS_OP_LOOKUP);
+	if (grant != NAME_FOR_NOBODY) {
+		deleg_keep_locked(c->inode);
+		(void)grants_take_search(&c->inode->grants, r);
+	}
+	return grant;
+}
+
 double deleg_take_name(const struct call *c, const struct result *r, uint64_t child, bool known)
 {
 	const struct name_user user = {c->h.uid, c->h.gid};
+	enum name_grant grant = NAME_FOR_NOBODY;
 
-	if ((!child && !client.expires_absence) || may_predate_own_change(c) ||
-	    !deleg_granted(r, c->inode, MFS_GRANT_NAME | MFS_GRANT_OWN)) {
+	if (child || client.expires_absence)
+		grant = take_grant(c, result_grants(c, r));
+	if (grant == NAME_FOR_NOBODY) {
 		deleg_refuse_name(c);
 		return 0.0;
 	}
-	deleg_open_dir(c->inode, r->h->b);
 	name_cache_make_room();
 	return name_cache_add(c->inode, c->name, child, known,
-			      r->h->b & MFS_GRANT_OWN ? &user : NULL);
+			      grant == NAME_FOR_CALLER ? &user : NULL);
 }
 
 static void run_expiry(struct task *task)
@@ -92,10 +98,9 @@ void deleg_expire_created(struct inode *dir, const char *name)
  */
 static bool take_rename(const struct call *c, const struct result *r, const char *name2)
 {
-	const uint64_t grant = r->h->b & (MFS_GRANT_NAME | MFS_GRANT_OWN);
-
-	if (!c->req || c->h.a & ~(uint64_t)RENAME_NOREPLACE || !deleg_granted(r, c->inode, grant) ||
-	    !(r->h->a & grant) || !deleg_is_current(c->inode2, r->h->c))
+	if (!c->req || c->h.a & ~(uint64_t)RENAME_NOREPLACE ||
+	    !grants_cover_rename(&c->inode->grants, &c->inode2->grants, result_grants(c, r),
+				 r->h->a))
 		return false;
 	deleg_keep(c->inode2);
 	if (!name_cache_move(c->inode, c->name, c->inode2, name2))

@@ -3,6 +3,8 @@
 #include "mfsfuse/client/cache/pieces.h"
 
 #include <malloc.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/clock.h"
@@ -11,6 +13,7 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 #define KEEP_MS 20000
@@ -34,14 +37,10 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the next tw
 static struct piece *pieces;                             /* oldest first */
 static size_t total_bytes;
 
-/* A delegation ends only by a recall, or with its generation. */
 uint64_t pieces_version(struct inode *i)
 {
-	LOCK_SCOPE(&i->peer->grants_lock);
 	LOCK_SCOPE(&i->peer->lock);
-	if (!deleg_holds_locked(i) || i->open_grants & MFS_GRANT_PRIVATE)
-		return 0;
-	return (i->grant << 48) + i->last_recall;
+	return grants_public_version(&i->grants);
 }
 
 /* Returns the length of the hashes of @span bytes. */

@@ -4,6 +4,7 @@
 
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 static atomic_bool allowed, ready;
@@ -20,10 +21,8 @@ static void done_delegate(struct call *c, struct result *r)
 	pthread_mutex_lock(&p->grants_lock);
 	pthread_mutex_lock(&p->lock);
 	p->deleg_requested = false;
-	if (r->err == 0) {
-		p->deleg_on = true;
-		p->deleg_min_age = r->h->c;
-	}
+	if (r->err == 0)
+		grant_term_begin(&p->term, r->h->c);
 	pthread_mutex_unlock(&p->lock);
 	pthread_mutex_unlock(&p->grants_lock);
 	if (r->err == 0)
@@ -36,7 +35,7 @@ void deleg_ask(struct peer *p)
 	bool go;
 
 	pthread_mutex_lock(&p->lock);
-	go = ready && allowed && p->stream && p->deleg_supported && !p->deleg_on &&
+	go = ready && allowed && p->stream && p->deleg_supported && !p->term.is_on &&
 	     !p->deleg_requested && !p->pending_invalidations &&
 	     p->reopening == p->reopening_unleased && !p->unswept_drops;
 	p->deleg_requested = p->deleg_requested || go;

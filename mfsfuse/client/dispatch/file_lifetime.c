@@ -9,7 +9,7 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
+#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
 #include "mfsfuse/client/cache/page_copies.h"
@@ -107,7 +107,7 @@ void file_free(struct file *f, bool at_server)
 	if (f->inode && !f->inode->mappable_rw && !f->inode->locks)
 		page_copies_free(f->inode, age);
 	if (f->inode) {
-		attr_cache_close(f);
+		deleg_file_closed(f);
 		write_error_forget(f);
 	}
 	if (f->inode && f->hh.tbl) {

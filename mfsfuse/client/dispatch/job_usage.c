@@ -104,7 +104,7 @@ static void collect_peer(struct status_rows *rows, struct peer *p)
 	if (row) {
 		row->view = p->view;
 		row->connected = p->stream != NULL;
-		row->delegating = p->deleg_on;
+		row->delegating = p->term.is_on;
 		row->open_files = HASH_COUNT(p->files);
 		row->requests = p->counts.requests;
 		row->read_bytes = p->counts.read_bytes;

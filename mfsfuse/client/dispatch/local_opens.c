@@ -21,6 +21,7 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 /* With so many REOPENs under way, an open that would add one waits for the server instead. */
@@ -34,7 +35,7 @@
 static bool is_unleased(const struct inode *i)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return i->open_grants & MFS_GRANT_UNLEASED;
+	return grants_are_unleased(&i->grants);
 }
 
 static bool may_open(fuse_req_t req, const struct inode *i, int flags)
@@ -45,7 +46,7 @@ static bool may_open(fuse_req_t req, const struct inode *i, int flags)
 		return false;
 	LOCK_SCOPE(&i->peer->lock);
 	return !request_is_resent() && deleg_may_open(i, fuse_req_ctx(req)->uid, flags) &&
-	       (S_ISDIR(i->grant_attr.mode) || !kernel_size_lags(i, i->grant_attr.size)) &&
+	       (S_ISDIR(i->grants.attr.mode) || !kernel_size_lags(i, i->grants.attr.size)) &&
 	       !(needs_reopen && i->peer->reopening_unleased >= REOPENS_AHEAD_MAX);
 }
 
@@ -57,8 +58,8 @@ static bool may_skip_flush(const struct file *f)
 {
 	const struct inode *i = f->inode;
 
-	return !f->dir && f->uid != 0 && i->grant_attr.uid == 0 &&
-	       !(i->grant_attr.mode & (S_IWGRP | S_IWOTH)) && !i->locks && !i->was_locked;
+	return !f->dir && f->uid != 0 && i->grants.attr.uid == 0 &&
+	       !(i->grants.attr.mode & (S_IWGRP | S_IWOTH)) && !i->locks && !i->was_locked;
 }
 
 /* Returns false if the delegation has ended or memory is short; the caller then asks the server. */
@@ -157,7 +158,7 @@ static struct call *reopen_call(struct file *f)
 	c->h.a = (uint64_t)f->flags;
 	f->opening++;
 	f->peer->reopening++;
-	c->off = (f->inode->open_grants & MFS_GRANT_UNLEASED) != 0;
+	c->off = grants_are_unleased(&f->inode->grants);
 	f->peer->reopening_unleased += (unsigned int)c->off;
 	return c;
 }

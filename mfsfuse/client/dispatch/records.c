@@ -98,7 +98,7 @@ static bool has_room(const struct call *c)
 {
 	const struct peer *p = c->peer;
 
-	return p->stream && p->deleg_on && p->records < RECORDS_MAX &&
+	return p->stream && p->term.is_on && p->records < RECORDS_MAX &&
 	       p->record_bytes + c->h.len <= RECORD_BYTES_MAX;
 }
 

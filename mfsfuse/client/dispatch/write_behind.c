@@ -17,7 +17,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
@@ -26,6 +25,7 @@
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 
@@ -42,23 +42,7 @@
 
 bool behind_is_granted(const struct file *f)
 {
-	const struct write_grant *grant = &f->inode->write_grant;
-
-	return f->peer->deleg_on && grant->generation == f->peer->deleg_generation + 1 &&
-	       grant->file == f->id;
-}
-
-/* Needs the peer's lock. */
-static void update_write_grant(struct file *f, const struct result *r)
-{
-	struct write_grant *grant = &f->inode->write_grant;
-
-	if (deleg_granted(r, f->inode, MFS_GRANT_WRITES)) {
-		grant->generation = f->peer->deleg_generation + 1;
-		grant->file = f->id;
-	} else if (grant->file == f->id) {
-		grant->generation = 0;
-	}
+	return grants_allow_early_write(&f->inode->grants, f->id);
 }
 
 void behind_ask(struct call *c, int flags)
@@ -67,10 +51,10 @@ void behind_ask(struct call *c, int flags)
 		c->h.flags |= MFS_FLAG_WANTS_WRITES;
 }
 
-void behind_take(struct file *f, const struct result *r)
+void behind_take(struct file *f, struct grant_reply r)
 {
 	LOCK_SCOPE(&f->peer->lock);
-	update_write_grant(f, r);
+	grants_take_writes(&f->inode->grants, r, f->id);
 	f->wrote_ms = (uint64_t)clock_ms();
 }
 
@@ -216,7 +200,7 @@ void behind_written(struct call *c, struct result *r)
 	pthread_mutex_lock(&p->lock);
 	f = file_find(p, c->h.file);
 	if (f)
-		update_write_grant(f, r);
+		grants_take_writes(&f->inode->grants, result_grants(c, r), f->id);
 	if (f && (c->req || c->h.flags & MFS_FLAG_RECORD))
 		f->wrote_ms = (uint64_t)clock_ms();
 	adapt_window(&p->write_window, c);

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "mfsfuse/client/rules/grants.h"
+
 struct call;
 struct file;
 struct fuse_req;
@@ -21,7 +23,7 @@ struct write_rec;
 /* Requests the grant in a CREATE or WRITE, if the open flags @flags allow it. */
 void behind_ask(struct call *c, int flags);
 /* Stores or ends the grant, according to the reply to a CREATE or WRITE. */
-void behind_take(struct file *f, const struct result *r);
+void behind_take(struct file *f, struct grant_reply r);
 
 /* True if an earlier process has accepted the current request, and it is still under way. */
 bool behind_has_request(struct peer *p);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Converts the file attributes in a server's reply to those that mosix-mfs gives the kernel, and
- * compares them.
- */
+/* Implements attributes.h. */
 #include "mfsfuse/client/inodes/attributes.h"
+
+#include <sys/stat.h>
 
 #include "common/file_identity.h"
 #include "mfsfuse/client/base/saved_state.h"
@@ -49,25 +48,4 @@ void attr_to_stat(const struct mfs_attr *a, struct stat *st)
 		.st_mtim = {.tv_sec = a->mtime, .tv_nsec = a->mtime_ns},
 		.st_ctim = {.tv_sec = a->ctime, .tv_nsec = a->ctime_ns},
 	};
-}
-
-struct stamp stamp_of(const struct mfs_attr *a)
-{
-	return (struct stamp){
-		.size = a->size,
-		.mtime = a->mtime,
-		.ctime = a->ctime,
-		.mtime_ns = a->mtime_ns,
-		.ctime_ns = a->ctime_ns,
-	};
-}
-
-bool stamp_is_same_data(struct stamp a, struct stamp b)
-{
-	return a.size == b.size && a.mtime == b.mtime && a.mtime_ns == b.mtime_ns;
-}
-
-bool stamp_is_same_version(struct stamp a, struct stamp b)
-{
-	return stamp_is_same_data(a, b) && a.ctime == b.ctime && a.ctime_ns == b.ctime_ns;
 }

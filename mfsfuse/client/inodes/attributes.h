@@ -1,22 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Converts and compares the attributes of files. */
+/* Converts the attributes in a server's reply to those that the kernel gets. */
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_ATTRIBUTES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_ATTRIBUTES_H
 
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/wire.h"
 
-/* What changes with a file's contents. */
-struct stamp {
-	uint64_t size;
-	int64_t mtime, ctime;
-	uint32_t mtime_ns, ctime_ns;
-};
-
-struct stamp stamp_of(const struct mfs_attr *a);
-/* The first compares size and mtime, the second also the ctime. */
-bool stamp_is_same_data(struct stamp a, struct stamp b);
-bool stamp_is_same_version(struct stamp a, struct stamp b);
 void attr_to_stat(const struct mfs_attr *a, struct stat *st);
 /*
  * Reads attributes from a reply of @p. Makes the inode number unique across nodes and devices,

@@ -13,6 +13,7 @@
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 
@@ -171,4 +172,12 @@ bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret)
 	if (r->in.failed)
 		r->err = EIO;
 	return r->err == 0;
+}
+
+struct grant_reply result_grants(const struct call *c, const struct result *r)
+{
+	return (struct grant_reply){.bits = r->h ? r->h->b : 0,
+				    .age = r->h ? r->h->c : 0,
+				    .asked_ms = c->start,
+				    .dir_changes = c->dir_changes};
 }

@@ -9,6 +9,7 @@
 #include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/hash_table.h"
@@ -56,7 +57,7 @@ struct call {
 	struct fuse_file_info fi;
 	size_t size;
 	uint64_t off;
-	uint64_t dir_changes;    /* peer->dir_changes when the call was sent */
+	uint64_t dir_changes;    /* peer->term.dir_changes when the call was sent */
 	uint64_t mirror_version; /* of the inode's mirror when the call was sent; 0: none */
 	bool is_append;          /* to that mirror */
 	struct write_rec *rec;   /* a write that was answered early */
@@ -100,5 +101,7 @@ void call_remove(struct call *c);
 bool call_is_abandoned(const struct call *c);
 /* Like attr_get(), for the result of a call. Returns false, with r->err set, if it has none. */
 bool result_attr(const struct call *c, struct result *r, struct mfs_attr *ret);
+/* Returns what the result grants. */
+struct grant_reply result_grants(const struct call *c, const struct result *r);
 
 #endif

@@ -18,9 +18,10 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/inode_places.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
+#include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
 
 #define ARRIVING_MS 1500u
@@ -115,7 +116,7 @@ static struct inode *inode_new(struct peer *p, const struct mfs_fh *fh)
 	i->rec = state_take(STATE_INODES);
 	i->peer = p;
 	i->fh = *fh;
-	i->last_recall = p->unknown_recall;
+	grants_init(&i->grants, &p->term);
 	i->id = fh->kind == MFS_FH_ROOT && !p->view ? CLIENT_INO_PEER + p->number : next_id();
 	if (!i->rec || !table_add(i)) {
 		inode_destroy(i);
@@ -153,9 +154,7 @@ static bool remove_if_unused(struct inode *i)
 {
 	if (i->nlookup || i->refs)
 		return false;
-	/* A listing that was fetched before that recall may create the inode again. */
-	if (i->last_recall > i->peer->unknown_recall)
-		i->peer->unknown_recall = i->last_recall;
+	grants_forget(&i->grants);
 	table_remove(i);
 	return true;
 }
@@ -371,13 +370,9 @@ struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t n
 
 	LOCK_SCOPE(&lock);
 	i = find_key(p, fh);
-	if (i) {
-		i->refs++;
-		i->last_recall = number;
-	} else {
-		p->unknown_recall = number;
-	}
-	return i;
+	if (!i)
+		grant_term_recall_unknown(&p->term, number);
+	return counted(i);
 }
 
 void inodes_forget_recalls(struct peer *p)
@@ -385,11 +380,12 @@ void inodes_forget_recalls(struct peer *p)
 	struct inode *i, *next;
 
 	LOCK_SCOPE(&p->grants_lock);
+	LOCK_SCOPE(&p->lock);
 	LOCK_SCOPE(&lock);
-	p->unknown_recall = 0;
+	grant_term_reset_recalls(&p->term);
 	HASH_ITER (by_id, by_id, i, next) {
 		if (i->peer == p)
-			i->last_recall = 0;
+			grants_reset_recalls(&i->grants);
 	}
 }
 
@@ -576,6 +572,7 @@ bool inode_give_handle(struct inode *i, const struct mfs_attr *a)
 	bool is_twin;
 
 	LOCK_SCOPE(&i->peer->grants_lock);
+	LOCK_SCOPE(&i->peer->lock);
 	LOCK_SCOPE(&lock);
 	HASH_DELETE(by_key, by_key, i);
 	is_twin = find_key(i->peer, &a->fh);
@@ -584,8 +581,7 @@ bool inode_give_handle(struct inode *i, const struct mfs_attr *a)
 	HASH_ADD_KEYPTR(by_key, by_key, &i->peer, KEY_LEN, i);
 	if (!i->by_key.tbl)
 		abort(); /* the next process restores the table */
-	i->last_recall = i->peer->unknown_recall;
-	i->is_twin = is_twin;
+	grants_identify(&i->grants, is_twin);
 	update_attr_locked(i, a, false, false);
 	return !is_twin;
 }
@@ -610,7 +606,6 @@ static int restore_inode(void *data)
 	i->id = rec->id;
 	i->peer = peer_by_record(rec->peer);
 	i->fh = rec->fh;
-	i->is_twin = rec->fh.barred == TWIN;
 	i->nlookup = rec->nlookup;
 	i->locks = 1;
 	i->has_pages = true;
@@ -623,6 +618,8 @@ static int restore_inode(void *data)
 		free(i);
 		return -ENOMEM;
 	}
+	grants_init(&i->grants, &i->peer->term);
+	grants_identify(&i->grants, rec->fh.barred == TWIN);
 	place_restore(i);
 	return 0;
 }

@@ -8,8 +8,9 @@
 
 #include "common/cleanup.h"
 #include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/unsynced.h"
+#include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/wire.h"
@@ -21,42 +22,18 @@
 #define CLIENT_INO_HOME 0x30000u      /* + node: the root as that node and its jobs see it */
 #define CLIENT_INO_FIRST 0x40000u
 
-/* Protected by the peer's lock. The attributes themselves are in inode->grant_attr. */
-struct attr_grant {
-	uint64_t generation;   /* peer->deleg_generation + 1 when granted; 0: not granted */
-	uint64_t until;        /* milliseconds */
-	uint64_t while_open;   /* the open file for which the server has a lease; 0: none */
-	bool renew_on_release; /* the grant restarts when that file is released */
-	bool no_xattrs;
-	unsigned int opens; /* number of open files */
-};
-
-/* An inode's write grant. The peer's lock protects it. */
-struct write_grant {
-	uint64_t generation; /* peer->deleg_generation + 1 when granted; 0: not granted */
-	uint64_t file;       /* the open file that has the grant */
-	atomic_bool failed;  /* an open file has an unreported write error */
-};
-
-/* Part of a directory's inode. The peer's lock protects it. */
-struct dir_writer {
-	uint32_t uid, gid;
-	uint64_t generation; /* peer->deleg_generation */
-	uint64_t until;      /* milliseconds */
-};
-
 struct inode {
 	uint64_t id;
 	struct peer *peer; /* NULL: the root. Forms a hash key together with fh */
 	struct mfs_fh fh;
 	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
-	atomic_bool was_locked;    /* a program here has ever locked it */
-	atomic_bool has_pages;     /* the kernel may have cached pages since the last lock */
-	atomic_bool kernel_caches; /* the kernel may cache something of this inode */
-	atomic_bool has_loose_acl; /* see entry_limit_seconds() */
-	atomic_bool is_twin;       /* see inode_give_handle() */
-	struct unsynced unsynced;  /* our changes that a power cut may lose */
+	atomic_bool was_locked;      /* a program here has ever locked it */
+	atomic_bool has_pages;       /* the kernel may have cached pages since the last lock */
+	atomic_bool kernel_caches;   /* the kernel may cache something of this inode */
+	atomic_bool has_loose_acl;   /* see entry_limit_seconds() */
+	atomic_bool has_write_error; /* an open file has one that is not reported yet */
+	struct unsynced unsynced;    /* our changes that a power cut may lose */
 
 	_Atomic uint64_t kernel_size; /* see cache/kernel_size.h */
 	_Atomic int64_t appended_ms;  /* when a program here last did so; 0: never */
@@ -80,28 +57,16 @@ struct inode {
 	struct inode *next_cached; /* for temporary lists */
 	UT_hash_handle by_id, by_key, by_place;
 
-	/* The peer's thread sets it under that lock and peer->grants_lock; others need either. */
-	uint64_t last_recall; /* the number of the last recall */
-
 	/*
-	 * Protected by the peer's lock. A grant is stored as peer->deleg_generation + 1, so it
-	 * lapses when delegations are lost.
+	 * Protected by the peer's lock. The peer's thread holds peer->grants_lock too when it
+	 * changes what grants_are_current() reads, so either is enough for that.
 	 */
-	uint64_t grant;             /* grant of a file, or of a directory's attributes */
-	uint64_t open_grants;       /* what came with that grant: enum mfs_grant */
-	uint64_t search_grant;      /* grant: everybody may search the directory */
-	bool grant_list;            /* everybody may also read the directory */
-	struct mfs_attr grant_attr; /* the attributes that the grants cover */
-	struct attr_grant stat_grant;
-	struct write_grant write_grant;
-	struct mirror *mirror; /* or NULL */
-	uint64_t dir_changes;  /* counts starts and ends of our own changes in this directory */
-	uint64_t grant_count;  /* counts new grants of the directory's attributes */
-	uint64_t listed_grant_count; /* grant_count when the kernel cached the entries */
+	struct grants grants;
+	struct mirror *mirror;       /* or NULL */
+	uint64_t listed_grant_count; /* grants.dir_grants when the kernel cached the entries */
 	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
 	struct known_dir *known_dir; /* see cache/known_directories.h; or NULL */
-	struct dir_writer writer;
 	char *target;                /* of a symbolic link */
 	struct stamp target_stamp;   /* of a pinned link, when it had that target */
 	struct file *files;          /* those in the peer's table */
@@ -150,7 +115,7 @@ struct inode *inode_learn(struct peer *p, const struct mfs_attr *a, uint64_t par
 struct inode *inode_get_with_attr(uint64_t id, struct mfs_attr *ret, bool *ret_known);
 /* Returns a counted reference, or NULL. */
 struct inode *inode_find(struct peer *p, const struct mfs_fh *fh);
-/* Like inode_find(), and records the recall's number, even if we learn of the inode only later. */
+/* Like inode_find(). Without an inode, it keeps the recall's number for those that come later. */
 struct inode *inode_recalled(struct peer *p, const struct mfs_fh *fh, uint64_t number);
 /* Resets the recall numbers, because a new server counts from the beginning. */
 void inodes_forget_recalls(struct peer *p);

@@ -11,6 +11,7 @@
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/unsynced.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 
@@ -68,7 +69,7 @@ struct file *file_lock_and_find(struct peer *p, uint64_t id)
 void file_count_open(struct file *f)
 {
 	LOCK_SCOPE(&f->peer->lock);
-	f->inode->stat_grant.opens++;
+	grants_count_open(&f->inode->grants);
 }
 
 bool file_record(struct file *f, struct inode *i)

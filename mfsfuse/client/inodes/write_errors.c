@@ -57,7 +57,7 @@ void write_error_keep(const struct call *c, int err)
 	if (!f || f->rec->write_error)
 		return;
 	f->rec->write_error = (uint16_t)err;
-	f->inode->write_grant.failed = true;
+	f->inode->has_write_error = true;
 	record(f, f->id, &e);
 }
 
@@ -103,7 +103,7 @@ int write_error_take(struct file *f)
 	if (!err)
 		return 0;
 	f->rec->write_error = 0;
-	f->inode->write_grant.failed = false;
+	f->inode->has_write_error = false;
 	lost_writes_remove(f->rec->job, f->id);
 	return err;
 }
@@ -112,5 +112,5 @@ void write_error_forget(struct file *f)
 {
 	LOCK_SCOPE(&f->peer->lock);
 	if (f->rec && f->rec->write_error)
-		f->inode->write_grant.failed = false;
+		f->inode->has_write_error = false;
 }

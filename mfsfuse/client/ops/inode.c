@@ -16,7 +16,6 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/writable_dirs.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
@@ -25,6 +24,7 @@
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/root.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 /* ------------------------------------------------------------------ answers */
@@ -160,7 +160,7 @@ static void done_getattr(struct call *c, struct result *r)
 		return;
 	}
 	/* A job must not move away from an unreported write error; EIO makes criu give up. */
-	if (!r->err && c->req && c->inode->write_grant.failed && request_is_from_criu(c->req))
+	if (!r->err && c->req && c->inode->has_write_error && request_is_from_criu(c->req))
 		r->err = EIO;
 	/* The file has lost its name but may still be open: retry through an open file. */
 	hint = r->err == ESTALE && c->req && !c->h.file ? file_hint(c->inode) : 0;
@@ -275,7 +275,7 @@ static void done_access(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
 
-	if (deleg_granted(r, c->inode, MFS_GRANT_ATTR) && result_attr(c, r, &a))
+	if (grants_cover_dir_attr(&c->inode->grants, result_grants(c, r)) && result_attr(c, r, &a))
 		(void)deleg_attr_seconds(c, r, c->inode, &a);
 	done_err(c, r);
 }
@@ -299,7 +299,7 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 	if (!c)
 		return;
 	c->h.a = (uint64_t)(mask & 7);
-	if (dir_is_writable(c) && (!(mask & R_OK) || deleg_may_access(i, c->h.uid, R_OK)))
+	if (deleg_may_write_dir(c) && (!(mask & R_OK) || deleg_may_access(i, c->h.uid, R_OK)))
 		call_refuse(c, 0);
 	else
 		call_send(c, done_access);

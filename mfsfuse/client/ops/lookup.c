@@ -100,8 +100,7 @@ void done_entry(struct call *c, struct result *r)
 	denied_remove(c->h.uid, i);
 	i->rec->finder = c->h.uid + 1;
 	seconds = name_seconds(c, r, &a, i->id, known && c->h.op == MFS_OP_LOOKUP);
-	if (deleg_granted(r, i, MFS_GRANT_EMPTY))
-		known_dir_begin(i, c->h.uid);
+	known_dir_begin(i, result_grants(c, r), c->h.uid);
 	reply_entry_cached(c->req, i, &a, seconds, deleg_attr_seconds(c, r, i, &a));
 }
 

@@ -26,6 +26,7 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
@@ -54,7 +55,8 @@ static void attach_log(struct file *f, struct job_log *l)
 /* Counts the creations in a row that could have been records. Needs the peer's lock. */
 static void count_streak(struct job_log *l, const struct call *c, const struct result *r)
 {
-	const bool is_good = r->h && r->h->b & MFS_GRANT_RECORDS && known_dir_is_new(c->inode);
+	const bool is_good =
+		grant_reply_has_room(result_grants(c, r)) && known_dir_is_new(c->inode);
 
 	l->streak =
 		is_good && l->streak_mount == c->h.node.mount ? MIN(l->streak + 1, STREAK_MIN) : 0;
@@ -70,7 +72,7 @@ void new_file_created(const struct call *c, const struct result *r)
 		return;
 	LOCK_SCOPE(&c->peer->lock);
 	count_streak(l, c, r);
-	if (r->h->b & MFS_GRANT_SOLE)
+	if (grant_reply_is_sole(result_grants(c, r)))
 		attach_log(c->file, steal_ptr(l));
 }
 
@@ -129,7 +131,7 @@ static void end_unborn(struct file *f, const struct call *c, const struct result
 {
 	LOCK_SCOPE(&f->peer->lock);
 	f->is_unborn = false;
-	if (!r->h || !(r->h->b & MFS_GRANT_RECORDS))
+	if (!grant_reply_has_room(result_grants(c, r)))
 		f->inode->logged = NULL;
 	if (f->log)
 		count_streak(f->log, c, r);
@@ -144,7 +146,7 @@ static void done_birth(struct call *c, struct result *r)
 	if (f && result_attr(c, r, &a)) {
 		if (inode_give_handle(f->inode, &a))
 			deleg_take_name(c, r, f->inode->id, false);
-		behind_take(f, r);
+		behind_take(f, result_grants(c, r));
 	}
 	if (f)
 		end_unborn(f, c, r);

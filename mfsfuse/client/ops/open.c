@@ -15,7 +15,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/workers.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
@@ -24,7 +23,6 @@
 #include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/cache/writable_dirs.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
@@ -37,6 +35,7 @@
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 #define APPENDER_RETURNS_MS 60000 /* as ">>log" in a loop does */
@@ -160,7 +159,7 @@ static void done_open(struct call *c, struct result *r)
 	}
 	if (!deleg_holds(c->inode))
 		kept_pages_doubt(c->file);
-	deleg_take_file(c, r, &a);
+	deleg_take_file(c->file, result_grants(c, r), &a);
 	first_bytes_take(c->file, &a, &r->in);
 	if (!fill_file_info(c, r, inode_update(c->inode, &a, true))) {
 		drop_file(c, true);
@@ -190,7 +189,7 @@ static void done_opendir(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
-	deleg_take_dir(r, c->inode);
+	deleg_take_search(c->inode, result_grants(c, r));
 	deleg_keep_entries(c->inode, &c->fi);
 	c->fi.fh = file_handle(c->file);
 	if (!c->req || fuse_reply_open(c->req, &c->fi) == -ENOENT)
@@ -234,13 +233,13 @@ static void done_create(struct call *c, struct result *r)
 	stat_ahead_count(c->inode);
 	i->rec->finder = c->h.uid + 1;
 	inode_update(i, &a, true);
-	attr_cache_opened(c->file, &a, 0);
-	behind_take(c->file, r);
+	deleg_take_file(c->file, (struct grant_reply){0}, &a);
+	behind_take(c->file, result_grants(c, r));
 	if (!known) {
 		mirror_take(c, r, i, &a);
 		new_file_created(c, r);
 	}
-	writable_dir_take(c, r);
+	deleg_take_dir_write(c, r);
 	listing = deleg_take_parent(c, *r) ? known_dir_count(c) : NULL;
 	if (listing)
 		call_send(listing, known_dir_take_listing);

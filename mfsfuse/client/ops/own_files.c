@@ -12,10 +12,10 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/cache/writable_dirs.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
@@ -209,7 +209,7 @@ bool own_file_unlink(struct call *c, call_fn *done)
 		call_refuse(c, 0);
 		return true;
 	}
-	if (!i || !is_own(i, l, NULL) || !dir_is_writable(c))
+	if (!i || !is_own(i, l, NULL) || !deleg_may_write_dir(c))
 		return false;
 	name_cache_revoke(c->inode, c->name);
 	c->h.op = MFS_OP_REMOVE;

@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
@@ -25,6 +24,7 @@
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/root.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 #define BATCH_MIN 1024u /* holds the longest entry */
@@ -82,9 +82,10 @@ static bool may_give(const struct listing *l, struct peer *p, const struct mfs_l
 	if (!i)
 		return true;
 	pthread_mutex_lock(&p->lock);
-	is_open = i->stat_grant.opens;
+	is_open = i->grants.opens;
 	pthread_mutex_unlock(&p->lock);
-	return !is_open && e->kind == MFS_LISTED_STAT && deleg_is_current(i, l->at.age);
+	return !is_open && e->kind == MFS_LISTED_STAT &&
+	       grants_are_current(&i->grants, l->at.reply.age);
 }
 
 /* Adds an inode to the entry, so that the kernel caches it. */
@@ -100,7 +101,7 @@ static void give_inode(struct readdir_reply *a, const struct listing *l, struct 
 static void note_attrs_listed(struct inode *dir)
 {
 	LOCK_SCOPE(&dir->peer->lock);
-	dir->attrs_listed_until = (uint64_t)clock_ms() + attr_cache_ms() / 4;
+	dir->attrs_listed_until = (uint64_t)clock_ms() + deleg_clock().stat_ms / 4;
 }
 
 /*
@@ -115,7 +116,7 @@ static void fill_answer(struct readdir_reply *a, struct listing *l, struct inode
 	struct mfs_listed e;
 
 	if (granted)
-		deleg_open_dir(dir, l->at.grants);
+		listed_begin(&l->at, dir);
 	while (next_entry(l, &in, &e)) {
 		struct fuse_entry_param param = {
 			.attr = {.st_ino = attr_ino(dir->peer, &dir_attr, e.entry.ino),
@@ -178,7 +179,7 @@ static bool answer_from_batch(fuse_req_t req, struct file *f, size_t size, uint6
 	struct peer *p = f->peer;
 	bool usable;
 
-	if (!l->batch || !offset || (uint64_t)clock_ms() > l->at.asked_ms + BATCH_MS ||
+	if (!l->batch || !offset || (uint64_t)clock_ms() > l->at.reply.asked_ms + BATCH_MS ||
 	    !seek_batch(l, offset))
 		return false;
 	LOCK_SCOPE(&p->grants_lock);

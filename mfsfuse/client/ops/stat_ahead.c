@@ -10,11 +10,11 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 
 #define FILES_IN_USE 3u /* so many lookups show that a directory's attributes are used */
 #define BATCHES_MAX 200u
@@ -205,13 +205,13 @@ static uint64_t cache_batch(const struct call *c, struct result *r)
 
 	if (!b)
 		return 0;
-	deleg_open_dir(c->inode, at.grants);
+	listed_begin(&at, c->inode);
 	while (b->count < BATCH_INODES && mfs_get_listed(&r->in, &e) > 0) {
 		if (e.kind != MFS_LISTED_NAME)
 			cache_entry(b, &at, c->inode, &e);
 		next = e.entry.off;
 	}
-	b->until_ms = at.asked_ms + BATCH_MS;
+	b->until_ms = at.reply.asked_ms + BATCH_MS;
 	LOCK_SCOPE(&lock);
 	DL_APPEND(batches, b);
 	batch_count++;

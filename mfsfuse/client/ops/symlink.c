@@ -11,12 +11,12 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/ops/root.h"
+#include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
 
 /*

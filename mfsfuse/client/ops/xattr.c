@@ -6,11 +6,10 @@
 #include "mfsfuse/client/ops/xattr.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/cache/cached_attributes.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
@@ -63,7 +62,7 @@ static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *n
 	if (strcmp(name, "security.capability") != 0)
 		return false;
 	i = inode_get(ino);
-	if (!i || !i->peer || !(deleg_holds(i) || mirror_exists(i)) || inode_is_dir(i))
+	if (!i || !i->peer || !deleg_rules_out_capabilities(i))
 		return false;
 	fuse_reply_err(req, ENODATA);
 	return true;
@@ -73,7 +72,7 @@ static bool has_no_xattrs(fuse_req_t req, fuse_ino_t ino)
 {
 	_cleanup_inode_ struct inode *i = inode_get(ino);
 
-	return i && i->peer && attr_cache_has_no_xattrs(i) && !denied_error(req, i);
+	return i && i->peer && deleg_rules_out_xattrs(i) && !denied_error(req, i);
 }
 
 /* Returns true if the attribute can be read without read permission on the file. */

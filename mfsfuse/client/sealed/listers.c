@@ -6,10 +6,10 @@
 
 #include "common/clock.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/sweeper.h"
 #include "mfsfuse/client/transport/peers.h"
@@ -57,6 +57,7 @@ struct file *lister_get(fuse_req_t req, struct inode *dir)
 	LOCK_SCOPE(&dir->peer->lock);
 	f->lister = fuse_req_ctx(req)->pid;
 	f->check_ms = clock_ms() + IDLE_MS;
-	f->is_listing_granted = (!known || f->is_listing_granted) && deleg_holds_locked(dir);
+	f->is_listing_granted =
+		(!known || f->is_listing_granted) && grants_hold(&dir->grants, GRANT_CONTENTS);
 	return f;
 }

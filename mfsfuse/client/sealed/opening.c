@@ -71,7 +71,7 @@ static bool take_opened(struct call *c, struct result *r, const struct mfs_attr 
 {
 	bool is_same;
 
-	deleg_take_file(c, r, a);
+	deleg_take_file(c->file, result_grants(c, r), a);
 	first_bytes_take(c->file, a, &r->in);
 	is_same = inode_update(c->inode, a, true);
 	reader_offer(c->file);

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -11,12 +12,12 @@
 #include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/sweeper.h"
 #include "mfsfuse/client/transport/peers.h"
@@ -139,8 +140,8 @@ static bool is_spare(struct file *f, void *unused)
 		return true;
 	if (f->check_ms > this_round.begin_ms)
 		return false;
-	this_round.needs_scan |= !deleg_holds_locked(f->inode);
-	return deleg_holds_locked(f->inode);
+	this_round.needs_scan |= !grants_hold(&f->inode->grants, GRANT_CONTENTS);
+	return grants_hold(&f->inode->grants, GRANT_CONTENTS);
 }
 
 /* One scan can miss a descriptor that changes its number or its process. */

@@ -19,6 +19,7 @@
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/readers.h"
 #include "mfsfuse/client/transport/outbox.h"
@@ -158,9 +159,8 @@ void deleg_lost(struct peer *p)
 
 	pthread_mutex_lock(&p->grants_lock);
 	pthread_mutex_lock(&p->lock);
-	was_on = p->deleg_on;
-	p->deleg_on = false;
-	p->deleg_generation++;
+	was_on = p->term.is_on;
+	grant_term_end(&p->term);
 	pthread_mutex_unlock(&p->lock);
 	pthread_mutex_unlock(&p->grants_lock);
 	if (was_on)

@@ -25,6 +25,7 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/session/denial_checks.h"
@@ -99,7 +100,7 @@ static int check_liveness(struct peer *p, struct receiver *rx)
 		rx->received_ms = now;
 	if (now - rx->received_ms > PEER_SILENCE_MS)
 		return -ETIMEDOUT;
-	if (p->deleg_on && now - rx->received_ms > DELEG_SILENCE_MS)
+	if (p->term.is_on && now - rx->received_ms > DELEG_SILENCE_MS)
 		deleg_lost(p);
 	else if (now - rx->received_ms < DELEG_PING_MS)
 		deleg_ask(p);
@@ -172,7 +173,7 @@ static void connection_up(struct peer *p, struct stream *s)
 	struct call *c, *next;
 
 	pthread_mutex_lock(&p->lock);
-	assert(!p->stream && !p->queue && !p->deleg_on);
+	assert(!p->stream && !p->queue && !p->term.is_on);
 	p->stream = s;
 	p->broken = p->is_corked = false;
 	p->connect_failed = false;

@@ -10,6 +10,7 @@
 
 #include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/wire.h"
 
@@ -74,15 +75,14 @@ struct peer {
 
 	atomic_bool has_watched_locks; /* see lock_notices.h */
 
-	/* Protected by the lock of inodes.c. */
-	uint64_t unknown_recall; /* number of the last recall of an unknown inode */
-
-	/* Held while processing a recall, and while using a grant outside the peer's thread. */
+	/* Held while processing a recall, and while using a reply outside the peer's thread. */
 	pthread_mutex_t grants_lock;
-	/* The peer's thread changes these under both locks; others need either for reading. */
-	bool deleg_on;             /* delegations are in force (cache/delegations.c) */
-	uint64_t deleg_min_age;    /* minimum age of a reply that may be cached */
-	uint64_t deleg_generation; /* counts how often all delegations were lost */
+	/*
+	 * The peer's thread begins and ends a term under both locks; others need either for
+	 * reading. `lock` protects the counts of changes, and the lock of inodes.c the unknown
+	 * recall.
+	 */
+	struct grant_term term;
 
 	/* Protects the rest. The peer's thread reads without it what no other thread changes. */
 	pthread_mutex_t lock;
@@ -104,15 +104,13 @@ struct peer {
 	/* Delegations. */
 	bool deleg_supported;    /* the server supports delegations */
 	bool deleg_requested;    /* MFS_OP_DELEGATE is in flight */
-	uint64_t dir_changes;    /* counts starts and ends of our own directory changes */
-	uint64_t dir_changed_ms; /* when the last one ended, or a lookup prolonged its burst */
+	uint64_t dir_changed_ms; /* see cache/known_directories.c */
 	struct write_window write_window;
 	unsigned int records; /* under way (dispatch/records.h) */
 	size_t record_bytes;
 	pthread_cond_t record_ended;
 	struct mirrors mirrors;
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
-	unsigned int dir_changes_in_flight; /* our own directory changes in flight */
 	unsigned int unswept_drops;         /* see readers_on_drop() */
 	unsigned int drops_in_sweep;        /* those of them that the current round covers */
 	unsigned int reopening;             /* local opens that are being sent to the server */
