@@ -24,7 +24,7 @@
 #include "common/version.h"
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/cache/pieces.h"
+#include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/inodes/inodes.h"
@@ -236,7 +236,7 @@ static int tick(struct chan *c)
 {
 	const int r = closes_tick(c);
 
-	pieces_expire();
+	contents_expire();
 	callers_expire();
 	return r < 0 ? r : usage_report(c, session_fetched(false), session_fetched(true));
 }

@@ -7,14 +7,16 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_names.h"
+#include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/rules/rights.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
@@ -171,14 +173,21 @@ bool deleg_holds(const struct inode *i)
 
 double deleg_attr(struct inode *i, struct mfs_attr *ret)
 {
+	const struct mfs_attr *a = &i->grants.attr;
+	struct grant_clock clock;
 	uint64_t ms;
 
 	LOCK_SCOPE(&i->peer->lock);
-	ms = grants_attr_ms(&i->grants, deleg_clock());
-	if (!ms)
-		return mirror_attr(i, ret);
-	if (ret)
-		*ret = i->grants.attr;
+	clock = deleg_clock();
+	ms = grants_attr_ms(&i->grants, clock);
+	/* Only a reply of the server can tell the kernel to drop pages whose times prove nothing.
+	 */
+	if (!ms && i->grants.own_changes && !(i->has_pages && inode_is_racy(i))) {
+		ms = own_changes_attr_ms(&i->grants, clock);
+		a = &i->grants.own_changes->attr;
+	}
+	if (ms && ret)
+		*ret = *a;
 	return (double)ms / 1000;
 }
 
@@ -226,7 +235,7 @@ bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
 {
 	LOCK_SCOPE(&i->peer->lock);
 	return rights_allow_access(&i->grants, inode_is_dir(i), uid, mask, deleg_clock()) ||
-	       mirror_allows_access(i, uid, mask);
+	       own_changes_allow_access(&i->grants, uid, mask, deleg_clock());
 }
 
 bool deleg_may_write_dir(const struct call *c)
@@ -274,7 +283,8 @@ bool deleg_revoke(struct inode *i, const struct mfs_hdr *h, const char *name)
 	grants_recall(&i->grants, h->b, h->a);
 	if (ends_attr) {
 		known_dir_free(i);
-		mirror_free(i);
+		cached_file_end(i);
+		contents_drop(i);
 	}
 	if (h->b & MFS_RECALL_ALL)
 		i->attrs_listed_until = 0;
@@ -290,7 +300,8 @@ void deleg_forget(struct inode *i)
 	name_cache_forget(i);
 	known_dir_free(i);
 	LOCK_SCOPE(&i->peer->lock);
-	mirror_free(i);
+	cached_file_end(i);
+	contents_drop(i);
 	if (is_granted && i->peer->term.is_on)
 		peer_notify_locked(i->peer, &(struct mfs_hdr){.op = MFS_OP_RETURN, .node = i->fh});
 }

@@ -17,13 +17,15 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/cache/cached_files.h"
+#include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
@@ -72,13 +74,13 @@ static bool new_file_address(struct call *c)
 static void own_file_note_call(struct call *c)
 {
 	if (c->h.op == MFS_OP_OPEN && c->inode)
-		mirror_disown(c->inode);
+		own_changes_disown(&c->inode->grants);
 	if (c->h.op == MFS_OP_REMOVE && c->inode2)
-		mirror_free(c->inode2);
+		cached_file_end(c->inode2);
 	if (c->h.op != MFS_OP_REOPEN || !c->file || !c->file->log)
 		return;
 	c->must_arrive = true;
-	if (mirror_is_own(c->file->inode, c->file->job, NULL))
+	if (own_changes_are_of(&c->file->inode->grants, c->file->job, deleg_clock()))
 		c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_MIRRORED;
 	mfs_hdr_pack(&c->h, c->frame.bytes);
 }
@@ -119,6 +121,15 @@ static void move_to_end(struct call *c)
 	HASH_ADD(hh, c->peer->calls, h.xid, sizeof(c->h.xid), c);
 }
 
+static bool own_file_allows(const struct call *c)
+{
+	const bool removes = c->h.op == MFS_OP_REMOVE;
+	const struct inode *i = removes ? c->inode2 : c->inode;
+
+	return own_changes_allow_early(&i->grants, removes ? NULL : &c->own, c->log->job, c->h.uid,
+				       deleg_clock());
+}
+
 /* The saved state has the record before the log counts it, so a crash leaves nobody waiting. */
 static bool try_issue(struct call *c)
 {
@@ -126,7 +137,7 @@ static bool try_issue(struct call *c)
 	const struct mfs_hdr plain = c->h;
 
 	if (!shared->is_open || !has_room(c) || !is_in_order(c) ||
-	    (!new_file_allows(c) && !mirror_allows_record(c, c->log->job)))
+	    (!new_file_allows(c) && !own_file_allows(c)))
 		return false;
 	c->log->mount = c->h.node.mount;
 	c->h.flags |= MFS_FLAG_BEHIND | MFS_FLAG_RECORD;
@@ -143,7 +154,7 @@ static bool try_issue(struct call *c)
 	move_to_end(c);
 	count_record(c, 1);
 	c->peer->write_window.total += c->h.op == MFS_OP_WRITE;
-	mirror_write_is_ordered(c);
+	own_changes_note_ordered(&c->inode->grants, &c->own);
 	return true;
 }
 

@@ -12,9 +12,9 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
+#include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/records.h"
@@ -155,7 +155,7 @@ void call_send(struct call *c, call_fn *done)
 	c->frame.len = MFS_HDR_SIZE + c->out.len;
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
-	mirror_call_begins(c);
+	cached_file_call_begins(c);
 	records_call_begins(c);
 	submit_call(c);
 }
@@ -252,7 +252,7 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	if (h && c->req)
 		usage_count_request(c->pid, c->peer);
 	deleg_call_ends(c);
-	mirror_call_ends(c, &r);
+	cached_file_call_ends(c, &r);
 	if (!err)
 		unsynced_note(c);
 	c->done(c, &r);

@@ -17,7 +17,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
@@ -26,6 +25,7 @@
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 
@@ -122,7 +122,7 @@ static fuse_req_t take_request(struct peer *p, uint64_t xid)
 	if (!rec)
 		return NULL;
 	behind_enter_window(c, rec, c->file);
-	mirror_write_is_ordered(c);
+	own_changes_note_ordered(&c->inode->grants, &c->own);
 	c->file->wrote_ms = (uint64_t)clock_ms();
 	w->total++;
 	return steal_ptr(c->req);

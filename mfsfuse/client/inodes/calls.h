@@ -10,6 +10,7 @@
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/rules/grants.h"
+#include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/hash_table.h"
@@ -57,12 +58,10 @@ struct call {
 	struct fuse_file_info fi;
 	size_t size;
 	uint64_t off;
-	uint64_t dir_changes;    /* peer->term.dir_changes when the call was sent */
-	uint64_t mirror_version; /* of the inode's mirror when the call was sent; 0: none */
-	bool is_append;          /* to that mirror */
-	struct write_rec *rec;   /* a write that was answered early */
-	uint64_t parked_xid;     /* xid of a parked call that waits for this one; 0: none */
-	uint64_t piece_version;  /* see pieces_call() */
+	uint64_t dir_changes;  /* peer->term.dir_changes when the call was sent */
+	struct own_call own;   /* what it does to a cached file */
+	struct write_rec *rec; /* a write that was answered early */
+	uint64_t parked_xid;   /* xid of a parked call that waits for this one; 0: none */
 
 	UT_hash_handle hh;
 };

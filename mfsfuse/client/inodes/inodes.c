@@ -304,10 +304,8 @@ void inode_shift_time(struct inode *i, struct stat *st)
 	st->st_mtim.tv_nsec ^= i->mtime_shifts;
 }
 
-bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a)
+bool inode_is_unchanged(struct inode *i, struct stamp then)
 {
-	const struct stamp then = stamp_of(a);
-
 	LOCK_SCOPE(&lock);
 	return i->stamp_known && !i->racy && !i->locks && stamp_is_same_version(i->stamp, then);
 }

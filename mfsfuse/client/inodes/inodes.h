@@ -62,7 +62,6 @@ struct inode {
 	 * changes what grants_are_current() reads, so either is enough for that.
 	 */
 	struct grants grants;
-	struct mirror *mirror;       /* or NULL */
 	uint64_t listed_grant_count; /* grants.dir_grants when the kernel cached the entries */
 	uint64_t listed_until;       /* ms until which the kernel may cache the entries */
 	uint64_t attrs_listed_until; /* ms until which listings need no attributes */
@@ -93,6 +92,7 @@ struct inode {
 
 	/* Each is protected by the lock of the file that it names. */
 	struct page_copy *page_copies;    /* copies of pages that may be mapped (page_copies.c) */
+	struct contents_item *contents;   /* what the store has of it (contents.c) */
 	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
 	struct denied *denied;            /* users who may not use it (denied_names.c) */
 };
@@ -164,8 +164,8 @@ void inode_doubt_pages(struct inode *i);
  * pages.
  */
 void inode_shift_time(struct inode *i, struct stat *st);
-/* Returns true if neither our writes nor later replies show a change of contents since @a. */
-bool inode_is_unchanged(struct inode *i, const struct mfs_attr *a);
+/* Returns true if neither our writes nor later replies show a change of contents since then. */
+bool inode_is_unchanged(struct inode *i, struct stamp then);
 /* Returns true if the kernel may be about to process a reply that introduces the inode. */
 bool inode_is_arriving(struct inode *i);
 /* Records that we have, or may have, changed the file's contents. */

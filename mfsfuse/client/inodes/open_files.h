@@ -9,6 +9,7 @@
 #include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/hash_table.h"
 
@@ -38,30 +39,31 @@ struct file {
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
 	bool has_held_maps;
 	atomic_bool is_rivalled;
-	uint64_t page_doubt;  /* the inode's, when the kernel got this file */
-	struct file_rec *rec; /* its record in the saved state */
-	atomic_int err;       /* the server could not reopen it, or its locks are lost */
+	uint64_t page_doubt;         /* the inode's, when the kernel got this file */
+	atomic_bool has_first_bytes; /* see cache/cached_reads.h */
+	struct stamp first_stamp;    /* of those bytes */
+	struct file_rec *rec;        /* its record in the saved state */
+	atomic_int err;              /* the server could not reopen it, or its locks are lost */
 	/* A directory's fetched entries (ops/readdir.c). The kernel sends one request at a time. */
 	struct listing *listing;
 	unsigned int
 		reported_losses; /* power cuts reported on it (unsynced.h); peer's thread only */
 
 	/* Protected by the peer's lock. */
-	bool local;                      /* a local open */
-	unsigned int opening;            /* REOPEN calls in flight */
-	bool released;                   /* released by the kernel: start no new call on it */
-	bool flushed;                    /* a descriptor may be closed, perhaps the last */
-	int64_t locked_ms;               /* since when lock_notices.c watches its locks */
-	struct first_bytes *first_bytes; /* contents that came with OPEN (first_bytes.c) */
-	uint64_t wrote_ms;               /* when it was created or last written */
-	uint64_t last_early_write;       /* last early-answered write in flight, or 0 */
-	int64_t check_ms;                /* when to check whether a reader or lister is needed */
-	pid_t lister;                    /* the thread whose lister it is */
-	bool is_listing_granted;         /* a recall would drop all that it has listed */
-	bool closing;                    /* implied_close_if() has it in its list */
-	bool is_unborn;                  /* see ops/new_files.h */
-	uint64_t logged_size;            /* valid while it is inode->logged */
-	bool was_missed;                 /* the last check found no user */
+	bool local;                /* a local open */
+	unsigned int opening;      /* REOPEN calls in flight */
+	bool released;             /* released by the kernel: start no new call on it */
+	bool flushed;              /* a descriptor may be closed, perhaps the last */
+	int64_t locked_ms;         /* since when lock_notices.c watches its locks */
+	uint64_t wrote_ms;         /* when it was created or last written */
+	uint64_t last_early_write; /* last early-answered write in flight, or 0 */
+	int64_t check_ms;          /* when to check whether a reader or lister is needed */
+	pid_t lister;              /* the thread whose lister it is */
+	bool is_listing_granted;   /* a recall would drop all that it has listed */
+	bool closing;              /* implied_close_if() has it in its list */
+	bool is_unborn;            /* see ops/new_files.h */
+	uint64_t logged_size;      /* valid while it is inode->logged */
+	bool was_missed;           /* the last check found no user */
 	struct file *next_closing;
 	struct file *prev, *next; /* in inode->files */
 	struct held_lock *locks;  /* record locks taken through it */

@@ -9,11 +9,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
-#include "mfsfuse/client/cache/first_bytes.h"
+#include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
@@ -58,6 +58,8 @@ void done_read(struct call *c, struct result *r)
 void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi)
 {
 	struct call *c = call_new_file(req, MFS_OP_READ, fi, 0);
+	_cleanup_free_ uint8_t *cached = NULL;
+	size_t len;
 
 	if (!c)
 		return;
@@ -68,13 +70,17 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 	c->fi = *fi;
 	if (uses_page_cache(fi))
 		pages_expect(c->inode);
-	if (uses_page_cache(fi) && pages_ask_alone(c))
+	if (uses_page_cache(fi) && pages_ask_alone(c)) {
 		local_call(c, done_read);
-	else if (mirror_read(c, answer_read) ||
-		 (uses_page_cache(fi) && first_bytes_read(c, answer_read)))
+		return;
+	}
+	cached = cached_read(c, uses_page_cache(fi), &len);
+	if (cached) {
+		answer_read(c, cached, len);
 		call_free(c);
-	else if (!local_reads_take(c))
+	} else if (!duplicate_reads_take(c)) {
 		local_call(c, done_read);
+	}
 }
 
 static void done_write(struct call *c, struct result *r)
@@ -226,8 +232,8 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	if (!c)
 		return;
 	/*
-	 * The kernel then reads and writes, which takes no round trip between two mirrors. After a
-	 * copy here, it would discard what a mapping has meanwhile stored in the first or last
+	 * The kernel then reads and writes, which takes no round trip between two own files. After
+	 * a copy here, it would discard what a mapping has meanwhile stored in the first or last
 	 * page.
 	 */
 	if (to->peer != c->peer || file_is_local(to) || is_mappable_by_others(to) ||

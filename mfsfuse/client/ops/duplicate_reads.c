@@ -4,24 +4,29 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <utlist.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/pieces.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/data.h"
 #include "mfsfuse/client/ops/duplicates.h"
+#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 
 #define PATH_BYTES 512u /* a file with a longer path is read from home */
+
+#define KEEP_MS 20000 /* for hashes, and for the news that there is no duplicate */
 
 struct local_read {
 	struct task task;
@@ -30,10 +35,26 @@ struct local_read {
 	size_t len; /* of the answer */
 };
 
+static uint64_t find_version(const struct inode *i)
+{
+	LOCK_SCOPE(&i->peer->lock);
+	return grants_public_version(&i->grants);
+}
+
+static struct contents_key no_duplicate_key(struct inode *i)
+{
+	return (struct contents_key){i, CONTENTS_NO_DUPLICATE, find_version(i), 0};
+}
+
+static void note_no_duplicate(struct inode *i)
+{
+	(void)contents_put(no_duplicate_key(i), "", 0, KEEP_MS);
+}
+
 /* The size and the bytes must stem from one delegation, which still holds. */
 static void answer(const struct local_read *l, const uint8_t *data)
 {
-	if (pieces_version(l->call->inode) != l->version) {
+	if (find_version(l->call->inode) != l->version) {
 		local_call(l->call, done_read);
 		return;
 	}
@@ -98,17 +119,55 @@ static void done_waiting(struct call *c, struct result *r)
 	again->fi = c->fi;
 	again->h.a = c->h.a;
 	again->h.b = again->size = c->size;
-	if (r->err == ENODATA || !local_reads_take(again))
+	if (r->err == ENODATA || !duplicate_reads_take(again))
 		local_call(again, done_read);
+}
+
+/* Returns false if the reply is of no use. c->off is the version that it was asked for. */
+static bool keep_hashes(const struct call *c, const struct result *r)
+{
+	const struct contents_key key = {c->inode, CONTENTS_HASHES, c->off, c->h.a / MFS_HASH_SPAN};
+	struct mfs_attr a;
+	uint64_t span;
+
+	if (r->err || deleg_attr(c->inode, &a) <= 0 || !key.version ||
+	    key.version != find_version(c->inode) || c->h.a >= a.size)
+		return false;
+	span = MIN(a.size - c->h.a, MFS_HASH_SPAN);
+	return r->in.len == howmany(span, MFS_HASH_BLOCK) * MFS_HASH_SIZE &&
+	       contents_put(key, r->in.data, r->in.len, KEEP_MS);
+}
+
+/* Copies the hashes of @count blocks from @first on. Returns how many there were in a row. */
+static size_t copy_hashes(const struct local_read *l, uint64_t first, size_t count, uint8_t *ret)
+{
+	const uint64_t per_span = MFS_HASH_SPAN / MFS_HASH_BLOCK;
+	size_t done = 0;
+
+	while (done < count) {
+		const uint64_t block = first + done;
+		const struct contents_key key = {l->call->inode, CONTENTS_HASHES, l->version,
+						 block / per_span};
+		size_t len = 0;
+		_cleanup_free_ uint8_t *hashes =
+			contents_read(key, block % per_span * MFS_HASH_SIZE,
+				      (count - done) * MFS_HASH_SIZE, &len);
+
+		if (!len)
+			break;
+		memcpy(ret + done * MFS_HASH_SIZE, hashes, len);
+		done += len / MFS_HASH_SIZE;
+	}
+	return done;
 }
 
 static void done_hashes(struct call *c, struct result *r)
 {
-	const int outcome = pieces_take(c, r) ? EAGAIN : ENODATA;
+	const int outcome = keep_hashes(c, r) ? EAGAIN : ENODATA;
 	struct waiter *w;
 
 	if (outcome == ENODATA)
-		pieces_mark(c->inode, PIECE_NO_DUPLICATE);
+		note_no_duplicate(c->inode);
 	while ((w = take_waiter(c))) {
 		call_unpark(c->peer, w->xid, outcome);
 		free(w);
@@ -116,13 +175,17 @@ static void done_hashes(struct call *c, struct result *r)
 }
 
 /* Parks the READ, and asks for the hashes around @offset. Returns false if out of memory. */
-static bool await_hashes(struct call *unsent, uint64_t offset)
+static bool await_hashes(const struct local_read *l, uint64_t offset)
 {
+	struct call *unsent = l->call;
 	_cleanup_free_ struct waiter *w = malloc(sizeof(*w));
-	struct call *c = w ? pieces_call(unsent->file, offset) : NULL;
+	struct call *c = w ? call_new(NULL, MFS_OP_HASHES, unsent->inode, 0) : NULL;
 
 	if (!c)
 		return false;
+	call_set_file(c, unsent->file);
+	c->h.a = offset - offset % MFS_HASH_SPAN;
+	c->off = find_version(c->inode);
 	c->h.uid = unsent->h.uid;
 	c->h.gid = unsent->h.gid;
 	*w = (struct waiter){.inode = c->inode->id, .span = offset / MFS_HASH_SPAN};
@@ -172,9 +235,9 @@ static bool try_duplicate(const struct local_read *l, int fd)
 	_cleanup_free_ uint8_t *data = NULL;
 	size_t known;
 
-	known = pieces_copy(c->inode, block * MFS_HASH_SIZE, blocks * MFS_HASH_SIZE, hashes);
-	if (known < blocks * MFS_HASH_SIZE)
-		return await_hashes(c, start + known / MFS_HASH_SIZE * MFS_HASH_BLOCK);
+	known = copy_hashes(l, block, blocks, hashes);
+	if (known < blocks)
+		return await_hashes(l, start + known * MFS_HASH_BLOCK);
 	data = malloc(len);
 	if (!data || !duplicate_read(fd, start, len, hashes, data))
 		return false;
@@ -192,21 +255,21 @@ static void run_read(struct task *task)
 		fd = duplicate_open(path, l->file_size);
 	if (fd >= 0 && try_duplicate(l, fd))
 		return;
-	pieces_mark(l->call->inode, PIECE_NO_DUPLICATE);
+	note_no_duplicate(l->call->inode);
 	local_call(l->call, done_read);
 }
 
-bool local_reads_take(struct call *c)
+bool duplicate_reads_take(struct call *c)
 {
 	struct local_read l = {.task.run = run_read, .call = c}, *queued;
 	struct mfs_attr a;
 
-	l.version = peer_is_sealed(c->peer) ? pieces_version(c->inode) : 0;
+	l.version = peer_is_sealed(c->peer) ? find_version(c->inode) : 0;
 	if (!l.version || deleg_attr(c->inode, &a) <= 0 || c->h.a >= a.size || !c->size)
 		return false;
 	l.file_size = a.size;
 	l.len = MIN(c->size, a.size - c->h.a);
-	if (a.size <= MFS_FIRST_BYTES_MAX || pieces_has_mark(c->inode, PIECE_NO_DUPLICATE))
+	if (a.size <= MFS_FIRST_BYTES_MAX || contents_has(no_duplicate_key(c->inode)))
 		return false;
 	queued = malloc(sizeof(*queued));
 	if (!queued)

@@ -6,6 +6,6 @@
 #include "mfsfuse/client/inodes/calls.h"
 
 /* Returns true if it takes over the unsent READ, which may still go to the server later. */
-bool local_reads_take(struct call *c);
+bool duplicate_reads_take(struct call *c);
 
 #endif

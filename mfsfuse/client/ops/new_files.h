@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Creates the files of jobs with a log. While a job fills its own new directories, a creation is a
- * record (records.h). Such a file has no mirror, but its first writes, its mode and its times are
- * records too, until it is closed or used in another way.
+ * record (records.h). Such a file is no cached one, but its first writes, its mode and its times
+ * are records too, until it is closed or used in another way.
  *
  * It is *unborn* until home's reply brings its handle. The kernel must not cache its made-up
  * attributes, so a program that asks for the inode number or the times waits, and gets home's.

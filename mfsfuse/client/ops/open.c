@@ -15,12 +15,12 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/workers.h"
+#include "mfsfuse/client/cache/cached_files.h"
+#include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
@@ -236,7 +236,7 @@ static void done_create(struct call *c, struct result *r)
 	deleg_take_file(c->file, (struct grant_reply){0}, &a);
 	behind_take(c->file, result_grants(c, r));
 	if (!known) {
-		mirror_take(c, r, i, &a);
+		cached_file_take(c, r, i, &a);
 		new_file_created(c, r);
 	}
 	deleg_take_dir_write(c, r);

@@ -11,10 +11,10 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
+#include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/mirrors.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
@@ -29,14 +29,14 @@
 #include "mfsfuse/client/ops/inode.h"
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/ops/open.h"
+#include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
 static bool is_own(const struct inode *i, const struct job_log *l, uint64_t *ret_size)
 {
-	LOCK_SCOPE(&i->peer->lock);
-	return l && mirror_is_own(i, l->job, ret_size);
+	return l && cached_file_is_own(i, l->job, ret_size);
 }
 
 bool file_is_own(const struct file *f)
@@ -49,7 +49,7 @@ bool file_is_own(const struct file *f)
 static bool may_open(const struct file *f, const struct inode *i)
 {
 	LOCK_SCOPE(&f->peer->lock);
-	return mirror_allows_open(i, f->job, f->flags);
+	return own_changes_allow_open(&i->grants, f->job, f->flags, deleg_clock());
 }
 
 /*
@@ -111,7 +111,7 @@ bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info 
 	struct fuse_file_info answer = *fi;
 	struct file *f;
 
-	if (fi->flags & UNLOGGED_FLAGS || request_is_resent() || !mirror_exists(i) ||
+	if (fi->flags & UNLOGGED_FLAGS || request_is_resent() || !cached_file_exists(i) ||
 	    maps_are_refused(i))
 		return false;
 	f = file_new(req, i, fi->flags, false);
@@ -151,7 +151,7 @@ bool own_file_write(struct call *c, int flags, call_fn *done)
 	if (!l || l != f->log || flags & UNLOGGED_FLAGS ||
 	    (!file_is_own(f) && !new_file_prepare(c, l, NULL)))
 		return false;
-	/* Home would recall an idle grant, and the mirror with it. */
+	/* Home would recall an idle grant, and the cached file with it. */
 	if (has_write_grant(f))
 		behind_ask(c, 0);
 	req = record_send(c, l, done);
@@ -198,7 +198,7 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 	return true;
 }
 
-/* A link or rename would have ended the mirror. Until the reply, lookups follow the record. */
+/* A link or rename would have ended the grant. Until the reply, lookups follow the record. */
 bool own_file_unlink(struct call *c, call_fn *done)
 {
 	_cleanup_log_ struct job_log *l = job_log_of_caller(c->req, c->peer);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A file that a job has created is its *own* while its mirror has MFS_GRANT_SOLE and all of its
- * contents (cache/mirrors.h). Nobody else has such a file open, so we know what home will answer.
- * The job opens it without waiting, and its writes, O_TRUNC, mode, times and removal are records.
+ * A file that a job has created is its *own* while nobody else uses it (rules/own_changes.h). The
+ * job opens it without waiting, and its writes, O_TRUNC, mode, times and removal are records.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H

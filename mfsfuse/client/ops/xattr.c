@@ -52,7 +52,7 @@ void client_setxattr(fuse_req_t req, fuse_ino_t ino, const char *name, const cha
 }
 
 /*
- * The kernel asks for capabilities at every exec and truncation, and a delegated or mirrored file
+ * The kernel asks for capabilities at every exec and truncation, and a delegated or cached file
  * has none. Returns true if it has answered.
  */
 static bool answer_no_capabilities(fuse_req_t req, fuse_ino_t ino, const char *name)

@@ -399,9 +399,15 @@ bool grants_take_cached_file(struct grants *g, struct grant_reply r, struct gran
 
 	if (!covers(g, r, MFS_GRANT_MIRROR))
 		return false;
-	if (g->cached_file)
+	if (g->own_changes)
 		*until_ms = MAX(*until_ms, r.asked_ms + clock.brief_ms);
 	else
 		begin(g, GRANT_CACHED_FILE, r.asked_ms + clock.brief_ms);
 	return true;
+}
+
+void grants_end_cached_file(struct grants *g)
+{
+	end(g, GRANT_CACHED_FILE);
+	g->own_changes = NULL;
 }

@@ -58,7 +58,7 @@ struct grants {
 	bool renews_on_release; /* and it begins anew afterwards */
 	bool has_no_xattrs;
 	uint64_t writing_file;           /* that has GRANT_WRITES */
-	struct cached_file *cached_file; /* or NULL */
+	struct own_changes *own_changes; /* or NULL */
 
 	bool may_list; /* with GRANT_SEARCH: everybody may read the directory too */
 	uint32_t writer_uid, writer_gid;
@@ -149,8 +149,9 @@ bool grants_take_dir_write(struct grants *dir, struct grant_reply r, uint32_t ui
 			   struct grant_clock clock);
 /* The reply to each CREATE or WRITE renews or ends this grant. */
 void grants_take_writes(struct grants *g, struct grant_reply r, uint64_t file);
-/* For own_changes.c. */
+/* These two are for own_changes.c. */
 bool grants_take_cached_file(struct grants *g, struct grant_reply r, struct grant_clock clock);
+void grants_end_cached_file(struct grants *g);
 
 /* ------------------------------------------------------------------ answers */
 

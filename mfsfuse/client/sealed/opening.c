@@ -9,8 +9,8 @@
 
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/cache/first_bytes.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"

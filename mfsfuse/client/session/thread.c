@@ -19,7 +19,7 @@
 #include "common/net/stream.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/cache/mirrors.h"
+#include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/sending.h"
@@ -147,7 +147,7 @@ static int serve_connection(struct peer *p, uint8_t *body, struct answered_calls
 
 	do {
 		r = receive_all(p, &rx);
-		mirrors_expire(p);
+		cached_files_expire(p);
 		if (r == 0)
 			r = check_liveness(p, &rx);
 		if (r == 0)

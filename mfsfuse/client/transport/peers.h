@@ -40,12 +40,6 @@ struct write_window {
 	uint64_t total;   /* counts all writes ever answered early */
 };
 
-/* A peer's mirrors. Needs the peer's lock. */
-struct mirrors {
-	struct mirror *list; /* the first to expire comes first */
-	size_t bytes;
-};
-
 struct peer {
 	uint32_t number;
 	uint32_t view;             /* 0, or the home of the jobs that use this view: peer_view() */
@@ -109,7 +103,7 @@ struct peer {
 	unsigned int records; /* under way (dispatch/records.h) */
 	size_t record_bytes;
 	pthread_cond_t record_ended;
-	struct mirrors mirrors;
+	struct cached_file *cached_files;   /* the first to expire comes first */
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int unswept_drops;         /* see readers_on_drop() */
 	unsigned int drops_in_sweep;        /* those of them that the current round covers */
