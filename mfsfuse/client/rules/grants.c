@@ -260,10 +260,13 @@ static void begin_stat(struct grants *g, const struct mfs_attr *a)
 bool grants_take_stat(struct grants *g, struct grant_reply r, const struct mfs_attr *a,
 		      struct grant_clock clock)
 {
-	if (!covers(g, r, MFS_GRANT_STAT))
+	const uint64_t until_ms = r.asked_ms + clock.stat_ms;
+
+	/* No recall ends an expired grant, and its attributes must not replace those of another. */
+	if (!covers(g, r, MFS_GRANT_STAT) || clock.now_ms >= until_ms)
 		return false;
 	begin_stat(g, a);
-	g->held[GRANT_STAT].until_ms = r.asked_ms + clock.stat_ms;
+	g->held[GRANT_STAT].until_ms = until_ms;
 	g->has_no_xattrs = a->flags & MFS_ATTR_NO_XATTRS;
 	return true;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Turns a server's grants and recalls into what mosix-mfs may answer without that server. These
- * rules have no I/O, clock or lock, and test/unit/mfs/check_grants runs them in every order of
+ * rules have no I/O, clock or lock, and test/unit/mfs/grants/ runs them in every order of
  * events.
  *
  * A grant ends by a recall, with its *term*, or after a time. A term begins when the server has
