@@ -14,7 +14,6 @@
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
@@ -24,11 +23,13 @@
 #include "mfsfuse/client/session/thread.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
+#include "mfsfuse/client/write_back/queue.h"
 
-static void restore_write(struct write_rec *rec)
+static void restore_entry(struct write_rec *rec)
 {
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
 	struct call *c = NULL;
+	call_fn *done = done_err;
 	struct mfs_hdr h;
 
 	if (i && i->peer && mfs_hdr_unpack(rec->frame, &h) == 0 && h.len <= MFS_DATA_MAX)
@@ -44,15 +45,11 @@ static void restore_write(struct write_rec *rec)
 	c->frame.was_sent = true;
 	c->size = h.len;
 	pack_raw(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
-	if (h.flags & MFS_FLAG_RECORD) {
-		c->rec = rec;
-		new_file_restore_record(c);
-		return;
-	}
-	pthread_mutex_lock(&c->peer->lock);
-	behind_enter_window(c, rec, file_find(c->peer, h.file));
-	pthread_mutex_unlock(&c->peer->lock);
-	call_send(c, behind_written);
+	c->rec = rec;
+	if (h.flags & MFS_FLAG_RECORD)
+		done = new_file_restore_entry(c);
+	queue_restore(c);
+	call_send(c, done);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -62,7 +59,7 @@ static int compare_ids(const void *a, const void *b)
 	return (*x)->id<(*y)->id ? -1 : (*x)->id>(*y)->id;
 }
 
-static void behind_restore(void)
+static void restore_entries(void)
 {
 	struct write_rec *list[STATE_WRITES_MAX] = {NULL}, *rec;
 	size_t count = 0;
@@ -73,7 +70,7 @@ static void behind_restore(void)
 	}
 	qsort(list, count, sizeof(*list), compare_ids);
 	for (size_t n = 0; n < count; n++)
-		restore_write(list[n]);
+		restore_entry(list[n]);
 }
 
 static int restore_file(void *data)
@@ -136,7 +133,7 @@ int files_restore(void)
 
 	state_each(STATE_LOCKS, lock_table_restore);
 	peers_hold_connections(true);
-	behind_restore();
+	restore_entries();
 	job_logs_take_over();
 	state_each(STATE_FILES, restore_released);
 	new_files_sweep();

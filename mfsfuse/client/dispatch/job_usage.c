@@ -109,8 +109,8 @@ static void collect_peer(struct status_rows *rows, struct peer *p)
 		row->requests = p->counts.requests;
 		row->read_bytes = p->counts.read_bytes;
 		row->written_bytes = p->counts.written_bytes;
-		row->early_writes = p->write_window.total;
-		row->unsent_bytes = p->write_window.bytes;
+		row->early_writes = p->write_back.early_writes;
+		row->unsent_bytes = p->write_back.writes.bytes;
 	}
 }
 

@@ -9,7 +9,9 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_files.h"
@@ -17,7 +19,6 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
-#include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/recover_inodes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
@@ -25,6 +26,8 @@
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
+#include "mfsfuse/client/write_back/ordering.h"
+#include "mfsfuse/client/write_back/queue.h"
 
 void call_refuse(struct call *c, int err)
 {
@@ -109,23 +112,27 @@ static bool lock_must_wait(const struct peer *p, const struct call *c)
 /* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
-	c->awaits_turn = lock_must_wait(p, c) || !records_admit(c);
+	c->awaits_turn = lock_must_wait(p, c) || !order_admit(c);
 	if (!c->awaits_turn)
 		peer_send(p, &c->frame);
 	else if (!p->stream)
 		peer_want(p);
 }
 
-/* Adds the call to the table and sends it. From here on only call_finish() ends it. */
-static void submit_call(struct call *c)
+/*
+ * Adds the call to the table and sends it. From here on only call_finish() ends it. Returns the
+ * kernel's request if the call has entered the write-back queue.
+ */
+static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
 {
 	struct peer *p = c->peer;
+	fuse_req_t early = NULL;
 
 	mfs_hdr_pack(&c->h, c->frame.bytes);
 	c->busy = true;
 	if (!table_add(p, c)) {
 		call_finish(c, ENOMEM, NULL, NULL, 0);
-		return;
+		return NULL;
 	}
 	/*
 	 * The call is in the table, so an interrupt finds it. It is busy, so it cannot end before
@@ -137,27 +144,59 @@ static void submit_call(struct call *c)
 	c->busy = false;
 	if (c->interrupted)
 		watchdog_kick();
+	if (kind != ENTRY_NONE && queue_try_enter(c, kind))
+		early = steal_ptr(c->req);
 	if (!c->parked)
 		send_in_turn(p, c);
 	else if (!p->stream)
 		peer_want(p);
+	return early;
 }
 
-void call_send(struct call *c, call_fn *done)
+static fuse_req_t begin_call(struct call *c, enum entry_kind kind, call_fn *done)
 {
 	c->done = done;
 	if (c->out.failed) {
 		done(c, &(struct result){.err = EINVAL});
 		call_free(c);
-		return;
+		return NULL;
 	}
 	c->h.len = (uint32_t)c->out.len;
 	c->frame.len = MFS_HDR_SIZE + c->out.len;
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	cached_file_call_begins(c);
-	records_call_begins(c);
-	submit_call(c);
+	order_call_begins(c);
+	return submit_call(c, kind);
+}
+
+void call_send(struct call *c, call_fn *done)
+{
+	(void)begin_call(c, ENTRY_NONE, done);
+}
+
+fuse_req_t call_send_early(struct call *c, call_fn *done)
+{
+	fuse_req_t req = begin_call(c, ENTRY_WRITE, done);
+
+	if (req)
+		FAIL_POINT("mfs/behind");
+	return req;
+}
+
+fuse_req_t call_send_logged(struct call *c, struct job_log *l, call_fn *done)
+{
+	fuse_req_t req;
+
+	if (l) {
+		c->log = l;
+		l->refs++;
+		queue_await_room(c);
+	}
+	req = begin_call(c, l ? ENTRY_LOGGED : ENTRY_NONE, done);
+	if (req)
+		FAIL_POINT("mfs/record");
+	return req;
 }
 
 uint64_t call_park(struct call *c, call_fn *done)
@@ -182,7 +221,7 @@ uint64_t call_park_again(struct call *c)
 	/* A resent call stays marked as resent: the previous server may have carried it out. */
 	c->frame.was_sent = c->h.flags & MFS_FLAG_RESENT;
 	c->h.xid = xid;
-	submit_call(c);
+	(void)submit_call(c, ENTRY_NONE);
 	return xid;
 }
 
@@ -228,6 +267,29 @@ void calls_send_waiting(struct peer *p)
 	}
 }
 
+static void end_entry(struct call *c, const struct result *r)
+{
+	const bool is_applied = queue_judge(c, r), is_logged = c->h.flags & MFS_FLAG_RECORD;
+
+	/* This may close the file at home, where the next command may be about to execute it. */
+	file_unpinp(&c->pinned);
+	if (is_logged)
+		FAIL_POINT("mfs/settle");
+	pthread_mutex_lock(&c->peer->lock);
+	queue_leave(c, is_applied);
+	if (is_logged)
+		calls_send_waiting(c->peer);
+	pthread_mutex_unlock(&c->peer->lock);
+	if (c->parked_xid)
+		call_unpark(c->peer, c->parked_xid, EALREADY);
+	if (!is_logged || !c->log || !c->log->holds_other_peers)
+		return;
+	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
+		LOCK_SCOPE(&p->lock);
+		calls_send_waiting(p);
+	}
+}
+
 static void retire_call(struct call *c)
 {
 	struct peer *p = c->peer;
@@ -256,7 +318,8 @@ void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t
 	if (!err)
 		unsynced_note(c);
 	c->done(c, &r);
-	records_call_ends(c, &r);
+	if (c->rec)
+		end_entry(c, &r);
 	retire_call(c);
 }
 

@@ -7,8 +7,10 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_SENDING_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_SENDING_H
 
+#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/wire/wire.h"
 
 /* Answers any request of the kernel with @err, and frees a call that was not sent. */
@@ -18,6 +20,13 @@ void call_refuse(struct call *c, int err);
  * NULL by then, @done must undo what the server did.
  */
 void call_send(struct call *c, call_fn *done);
+/*
+ * These are like call_send(). If the call enters the write-back queue, they return the kernel's
+ * request, which the caller must answer. The first is for a WRITE with MFS_FLAG_BEHIND, the second
+ * for a change of the job with the log @l, which may be NULL.
+ */
+fuse_req_t call_send_early(struct call *c, call_fn *done);
+fuse_req_t call_send_logged(struct call *c, struct job_log *l, call_fn *done);
 void call_free(struct call *c);
 /*
  * Adds the call to the peer's table without sending it, and returns its xid. A parked call can be

@@ -35,7 +35,7 @@ struct call {
 	bool in_calls;
 	bool busy;           /* a thread is submitting or finishing it: others leave it alone */
 	bool parked;         /* in the table, but unsent until call_unpark() */
-	bool awaits_turn;    /* unsent for now: see lock_must_wait() and records_admit() */
+	bool awaits_turn;    /* unsent for now: see lock_must_wait() and order_admit() */
 	bool must_arrive;    /* send it even if the caller stops waiting */
 	bool is_undo;        /* undoes a lock whose caller stopped waiting */
 	bool waits_for_lock; /* any signal interrupts it */
@@ -46,9 +46,8 @@ struct call {
 	fuse_req_t req;     /* NULL: no kernel request waits (any more) */
 	pid_t pid;
 	uint64_t job;        /* for a call without a pid: the job that has opened its file */
-	struct job_log *log; /* that it is a record of, or must follow; a counted reference */
+	struct job_log *log; /* that it is an entry of, or must follow; a counted reference */
 	uint64_t log_mark;
-	fuse_req_t *early_req; /* see record_send() */
 	call_fn *done;
 
 	/* Context for done(). call_free() releases the references. */
@@ -60,7 +59,7 @@ struct call {
 	uint64_t off;
 	uint64_t dir_changes;  /* peer->term.dir_changes when the call was sent */
 	struct own_call own;   /* what it does to a cached file */
-	struct write_rec *rec; /* a write that was answered early */
+	struct write_rec *rec; /* its copy, while it is in the write-back queue */
 	uint64_t parked_xid;   /* xid of a parked call that waits for this one; 0: none */
 
 	UT_hash_handle hh;

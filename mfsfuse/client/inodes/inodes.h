@@ -69,7 +69,7 @@ struct inode {
 	char *target;                /* of a symbolic link */
 	struct stamp target_stamp;   /* of a pinned link, when it had that target */
 	struct file *files;          /* those in the peer's table */
-	struct file *logged;         /* the file whose records are all of its changes; or NULL */
+	struct file *logged;         /* the file whose entries are all of its changes; or NULL */
 	struct file *reader;         /* see sealed/readers.h; or NULL */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 

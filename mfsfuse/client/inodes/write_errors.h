@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps the errors of writes that the server has failed after they had returned: early writes
- * (dispatch/write_behind.h), stores to a mapping, and writes to a network file system. Until a call
+ * (write_back/queue.h), stores to a mapping, and writes to a network file system. Until a call
  * has reported such an error, it is on record for the job (common/mfs/lost_writes.h).
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_WRITE_ERRORS_H

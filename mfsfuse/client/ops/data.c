@@ -18,13 +18,13 @@
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/duplicate_reads.h"
+#include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 
@@ -89,7 +89,7 @@ static void done_write(struct call *c, struct result *r)
 	if (r->err == 0 && r->h->a > c->size)
 		r->err = EIO;
 	if (c->h.op == MFS_OP_WRITE)
-		behind_written(c, r);
+		early_write_ended(c, r);
 	/* Only the kernel's own write-back has no caller. */
 	if (r->err && c->req && !c->pid)
 		write_error_of_pages(c, r->err);
@@ -114,7 +114,7 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	if (f && !f->err && fi->writepage &&
 	    pages_write_back(req, f, (uint64_t)off, (const uint8_t *)buf, size))
 		return;
-	if (f && !fi->writepage && behind_intercept(req, f, size))
+	if (f && !fi->writepage && early_write_intercept(req, f, size))
 		return;
 	c = call_new_file(req, MFS_OP_WRITE, fi, size);
 	if (!c)
@@ -131,8 +131,8 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	pack_raw(&c->out, buf, size);
 	if (uses_page_cache(fi))
 		local_call(c, done_write);
-	else if (!own_file_write(c, fi->flags, done_write))
-		behind_write(c, fi->flags, done_write);
+	else
+		early_write_send(c, fi->flags, done_write);
 }
 
 static void answer_synced(void *req)

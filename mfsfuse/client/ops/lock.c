@@ -16,12 +16,12 @@
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
+#include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 #include "mfsfuse/client/transport/peers.h"
@@ -367,7 +367,7 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		closes_expect(f);
 	/* A close must reach the server only if it may release record locks, or fail there. */
 	if (!f->inode->locks && !may_fail_at_close(f)) {
-		behind_flush(req, f);
+		early_writes_flush(req, f);
 		return;
 	}
 	c = call_new(req, MFS_OP_FLUSH, f->inode, 0);

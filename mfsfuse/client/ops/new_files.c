@@ -20,15 +20,15 @@
 #include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
-#include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
+#include "mfsfuse/client/write_back/queue.h"
 
 /* The errors of later writes reach the program itself, and a close hardly counts beside them. */
 #define LOGGED_BYTES (1u << 20)
@@ -41,7 +41,7 @@
 
 static struct job_log *log_for(const struct call *c)
 {
-	return c->file->flags & UNLOGGED_FLAGS ? NULL : job_log_of_caller(c->req, c->peer);
+	return c->file->flags & WAITING_FLAGS ? NULL : job_log_of_caller(c->req, c->peer);
 }
 
 /* Takes the reference to @l. Needs the peer's lock. */
@@ -52,7 +52,7 @@ static void attach_log(struct file *f, struct job_log *l)
 	f->role = f->rec->role = FILE_LOGGED;
 }
 
-/* Counts the creations in a row that could have been records. Needs the peer's lock. */
+/* Counts the creations in a row that could have entered the queue. Needs the peer's lock. */
 static void count_streak(struct job_log *l, const struct call *c, const struct result *r)
 {
 	const bool is_good =
@@ -146,7 +146,7 @@ static void done_birth(struct call *c, struct result *r)
 	if (f && result_attr(c, r, &a)) {
 		if (inode_give_handle(f->inode, &a))
 			deleg_take_name(c, r, f->inode->id, false);
-		behind_take(f, result_grants(c, r));
+		early_writes_begin(f, result_grants(c, r));
 	}
 	if (f)
 		end_unborn(f, c, r);
@@ -208,7 +208,7 @@ bool new_file_create(struct call *c)
 	name_cache_remove(c->inode, c->name);
 	call_set_file(c, f);
 	FAIL_POINT("mfs/unborn");
-	req = record_send(c, f->log, done_birth);
+	req = call_send_logged(c, f->log, done_birth);
 	if (req)
 		answer_create(req, f, fi);
 	return true;
@@ -235,7 +235,7 @@ bool new_file_create_again(fuse_req_t req, fuse_ino_t parent, const struct fuse_
 	return f;
 }
 
-void new_file_restore_record(struct call *c)
+call_fn *new_file_restore_entry(struct call *c)
 {
 	struct file *f = find_logged(c->peer, c->h.file, true);
 
@@ -248,10 +248,10 @@ void new_file_restore_record(struct call *c)
 		if (!c->name)
 			abort(); /* the next process tries again */
 	}
-	record_restore(c, c->h.op == MFS_OP_CREATE ? done_birth : done_err);
+	return c->h.op == MFS_OP_CREATE ? done_birth : done_err;
 }
 
-/* An unborn file without a record was never answered, so its request comes again. */
+/* An unborn file without an entry was never answered, so its request comes again. */
 static int sweep_file(void *data)
 {
 	const struct file_rec *rec = data;

@@ -26,12 +26,12 @@
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
@@ -234,7 +234,7 @@ static void done_create(struct call *c, struct result *r)
 	i->rec->finder = c->h.uid + 1;
 	inode_update(i, &a, true);
 	deleg_take_file(c->file, (struct grant_reply){0}, &a);
-	behind_take(c->file, result_grants(c, r));
+	early_writes_begin(c->file, result_grants(c, r));
 	if (!known) {
 		cached_file_take(c, r, i, &a);
 		new_file_created(c, r);
@@ -347,7 +347,7 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 		return;
 	c->h.b = mode;
 	pack_raw(&c->out, name, strlen(name));
-	behind_ask(c, fi->flags);
+	early_writes_ask(c, fi->flags);
 	if (!new_file_create(c))
 		call_send(c, done_create);
 }

@@ -17,11 +17,8 @@
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
-#include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
-#include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/dispatch/write_behind.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
@@ -33,6 +30,7 @@
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
+#include "mfsfuse/client/write_back/queue.h"
 
 static bool is_own(const struct inode *i, const struct job_log *l, uint64_t *ret_size)
 {
@@ -95,12 +93,12 @@ static fuse_req_t truncate_file(fuse_req_t req, struct file *f, const struct fus
 	call_set_file(c, f);
 	c->fi = *fi;
 	mfs_put_setattr(&c->out, &(struct mfs_setattr){.valid = MFS_SET_SIZE});
-	return record_send(c, f->log, done_truncated);
+	return call_send_logged(c, f->log, done_truncated);
 }
 
 void own_file_finish_open(fuse_req_t req, struct file *f, const struct fuse_file_info *fi)
 {
-	if (f->flags & O_TRUNC && !behind_has_request(f->peer))
+	if (f->flags & O_TRUNC && !queue_has_request(f->peer))
 		req = truncate_file(req, f, fi);
 	if (req)
 		file_answer_open(req, f, *fi);
@@ -111,7 +109,7 @@ bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info 
 	struct fuse_file_info answer = *fi;
 	struct file *f;
 
-	if (fi->flags & UNLOGGED_FLAGS || request_is_resent() || !cached_file_exists(i) ||
+	if (fi->flags & WAITING_FLAGS || request_is_resent() || !cached_file_exists(i) ||
 	    maps_are_refused(i))
 		return false;
 	f = file_new(req, i, fi->flags, false);
@@ -133,36 +131,7 @@ bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info 
 
 /* ------------------------------------------------------------------ changes */
 
-static bool has_write_grant(const struct file *f)
-{
-	LOCK_SCOPE(&f->peer->lock);
-	return f->is_unborn || behind_is_granted(f);
-}
-
-bool own_file_write(struct call *c, int flags, call_fn *done)
-{
-	struct file *f = c->file;
-	_cleanup_log_ struct job_log *l = f->log ? job_log_of_caller(c->req, c->peer) : NULL;
-	const size_t len = c->size;
-	const pid_t pid = c->pid;
-	struct peer *p = c->peer;
-	fuse_req_t req;
-
-	if (!l || l != f->log || flags & UNLOGGED_FLAGS ||
-	    (!file_is_own(f) && !new_file_prepare(c, l, NULL)))
-		return false;
-	/* Home would recall an idle grant, and the cached file with it. */
-	if (has_write_grant(f))
-		behind_ask(c, 0);
-	req = record_send(c, l, done);
-	if (req) {
-		fuse_reply_write(req, len);
-		usage_count(pid, p, 0, len);
-	}
-	return true;
-}
-
-/* A record's attributes are out of date when they arrive, and the kernel does not get them. */
+/* An entry's attributes are out of date when they arrive, and the kernel does not get them. */
 static void done_logged_attr(struct call *c, struct result *r)
 {
 	struct mfs_attr a;
@@ -189,7 +158,7 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 	kernel_size_lower(c->inode, a.size);
 	/* If the kernel resends the request, it becomes a second call. */
 	c->h.xid = xid_next();
-	req = record_send(c, l, done_logged_attr);
+	req = call_send_logged(c, l, done_logged_attr);
 	attr_to_stat(&a, &st);
 	if (sets_mode)
 		st.st_mode = S_IFREG | (s->mode & 07777);
@@ -198,14 +167,14 @@ bool own_file_setattr(struct call *c, const struct mfs_setattr *s)
 	return true;
 }
 
-/* A link or rename would have ended the grant. Until the reply, lookups follow the record. */
+/* A link or rename would have ended the grant. Until the reply, lookups follow the entry. */
 bool own_file_unlink(struct call *c, call_fn *done)
 {
 	_cleanup_log_ struct job_log *l = job_log_of_caller(c->req, c->peer);
 	_cleanup_inode_ struct inode *i = l ? inode_at(c->inode->id, c->name) : NULL;
 	fuse_req_t req;
 
-	if (behind_has_request(c->peer)) {
+	if (queue_has_request(c->peer)) {
 		call_refuse(c, 0);
 		return true;
 	}
@@ -217,7 +186,7 @@ bool own_file_unlink(struct call *c, call_fn *done)
 	mfs_put_fh(&c->out, &i->fh);
 	pack_raw(&c->out, c->name, strlen(c->name));
 	c->inode2 = steal_ptr(i);
-	req = record_send(c, l, done);
+	req = call_send_logged(c, l, done);
 	if (req)
 		fuse_reply_err(req, 0);
 	return true;

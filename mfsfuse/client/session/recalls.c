@@ -83,7 +83,7 @@ static void carry_out(struct invalidation *inv)
 
 static void invalidation_done(struct invalidation *inv)
 {
-	/* For a directory, the answer must not wait for a record that waits for a recall itself. */
+	/* For a directory, the answer must not wait for an entry that waits for a recall itself. */
 	static const struct mfs_fh on_no_mount = {.kind = MFS_FH_EMPTY};
 	struct peer *p = inv->peer;
 

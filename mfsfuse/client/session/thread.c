@@ -21,7 +21,6 @@
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/dispatch/delegating.h"
-#include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
@@ -36,6 +35,7 @@
 #include "mfsfuse/client/transport/inbox.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/queue.h"
 
 #define PING_MS 1500u
 #define RETRY_MS 500u
@@ -163,7 +163,7 @@ static void mark_resent(struct call *c)
 	c->h.flags |= MFS_FLAG_RESENT | MFS_FLAG_SAME_SESSION;
 	if (c->frame.first_session != c->peer->session_count)
 		c->h.flags &= (uint16_t)~MFS_FLAG_SAME_SESSION;
-	record_prepare_resend(c);
+	queue_prepare_resend(c);
 	mfs_hdr_pack(&c->h, c->frame.bytes);
 }
 

@@ -22,12 +22,12 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/dispatch/records.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/transport/outbox.h"
 #include "mfsfuse/client/transport/peers.h"
+#include "mfsfuse/client/write_back/ordering.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define CHANGE_MS 1000 /* for which a killed process waits for its change */
@@ -176,7 +176,7 @@ static void check_call(struct peer *p, struct call *c, uint64_t now, struct ende
 	}
 	if (c->interrupted && c->req && handle_interrupt(p, c))
 		err = EINTR;
-	else if (records_refuse(c))
+	else if (order_is_refused(c))
 		err = EIO;
 	else if (deadline && deadline <= now && !caller_is_at_home(c->pid, p->number))
 		err = EHOSTUNREACH;

@@ -13,8 +13,8 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/sockets.h"
-/* With so many records under way, further ones leave in batches, or when a reply comes. */
-#define GATHER_FROM_RECORDS 4
+/* With so many logged entries under way, further ones leave in batches, or when a reply comes. */
+#define GATHER_FROM_ENTRIES 4
 #define GATHERED_MAX 12
 
 /* Our own calls have odd xids; calls for the kernel use its request numbers, which are even. */
@@ -62,13 +62,13 @@ static void send_gathered(struct peer *p)
 }
 
 /*
- * Like write_frame(). A packet costs both nodes more than a small record does. The server would
+ * Like write_frame(). A packet costs both nodes more than a small entry does. The server would
  * begin to read a larger one, and then wait for its corked end.
  */
 static bool write_or_gather(struct peer *p, struct frame *f)
 {
 	const bool gathers = f->may_linger && f->len <= TLS_CONTENT_MAX &&
-			     (p->is_corked || p->records >= GATHER_FROM_RECORDS);
+			     (p->is_corked || p->write_back.logged.count >= GATHER_FROM_ENTRIES);
 	bool is_written;
 
 	if (gathers)

@@ -32,12 +32,15 @@ enum task_kind {
 	TASK_KINDS,
 };
 
-/* A peer's writes that were answered early and are still in flight. Needs the peer's lock. */
-struct write_window {
-	unsigned int count;
-	size_t bytes;
-	size_t bytes_max; /* follows the speed of the link */
-	uint64_t total;   /* counts all writes ever answered early */
+/* A peer's entries in the write-back queue (write_back/queue.h). Needs the peer's lock. */
+struct write_back_queue {
+	struct queue_load {
+		unsigned int count;
+		size_t bytes;
+	} writes, logged;
+	size_t write_bytes_max; /* follows the speed of the link */
+	uint64_t early_writes;  /* counts all writes ever answered early */
+	pthread_cond_t has_shrunk;
 };
 
 struct peer {
@@ -99,10 +102,7 @@ struct peer {
 	bool deleg_supported;    /* the server supports delegations */
 	bool deleg_requested;    /* MFS_OP_DELEGATE is in flight */
 	uint64_t dir_changed_ms; /* see cache/known_directories.c */
-	struct write_window write_window;
-	unsigned int records; /* under way (dispatch/records.h) */
-	size_t record_bytes;
-	pthread_cond_t record_ended;
+	struct write_back_queue write_back;
 	struct cached_file *cached_files;   /* the first to expire comes first */
 	unsigned int pending_invalidations; /* inodes that the kernel is being told to drop */
 	unsigned int unswept_drops;         /* see readers_on_drop() */

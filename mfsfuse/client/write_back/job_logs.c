@@ -19,7 +19,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
 static struct job_log *table;
-static atomic_int busy; /* records under way, and failed logs in the table */
+static atomic_int busy; /* entries under way, and failed logs in the table */
 
 static void drop_ended_logs(void)
 {
@@ -98,7 +98,7 @@ bool job_logs_are_busy(void)
 	return busy;
 }
 
-void job_logs_count_record(int change)
+void job_logs_count_entry(int change)
 {
 	busy += change;
 }
@@ -126,7 +126,7 @@ void job_logs_take_over(void)
 		_cleanup_log_ struct job_log *l =
 			jobid_parse(e->d_name, &job) < 0 ? NULL : job_log_get(job);
 
-		if (l && !l->has_restored_record &&
+		if (l && !l->has_restored_entry &&
 		    !change_log_has_reached(l->shared, change_log_mark(l->shared)))
 			job_log_fail(l, "The job's last changes to its files may be lost, because "
 					"the mosix-mfs of its node has failed");
