@@ -36,7 +36,7 @@ server_files=4096 # the server's limit of file descriptors
 chmod 755 "$test_tmp"
 
 # There are no nodes here, so the last step of lib.sh must look for the sanitizers' reports in the programs' logs.
-! grep -qE 'lib(a|t|ub)san' "$bin/mosix-mfsd" || sanitizers=yes
+! grep -qE 'lib(a|t|ub)san' "$bin/server/mosix-mfsd" || sanitizers=yes
 no_reports() { fails grep -E -A 60 'Sanitizer|runtime error:' "$test_tmp"/*.log; }
 
 # Sizes of the workloads
@@ -69,7 +69,7 @@ start_server() {
 launch_server() {
 	(
 		ulimit -n "$server_files"
-		exec "$bin/mosix-mfsd" --listen "$addr" --key "$key" --root "$home" \
+		exec "$bin/server/mosix-mfsd" --listen "$addr" --key "$key" --root "$home" \
 			--socket "$test_tmp/server.sock" 2>>"$test_tmp/server.log"
 	) &
 	echo $! >"$test_tmp/server.pid"
@@ -79,7 +79,7 @@ start_client() { # NAME [OPTION...]
 	local name=$1
 	shift
 	mkdir -p "$test_tmp/$name"
-	"$bin/mosix-mfs" --node "1=$addr" --key "$key" "$@" "$test_tmp/$name" 2>>"$test_tmp/$name.log" &
+	"$bin/client/mosix-mfs" --node "1=$addr" --key "$key" "$@" "$test_tmp/$name" 2>>"$test_tmp/$name.log" &
 	echo $! >"$test_tmp/$name.pid"
 	pids+=($!)
 	wait_for 5 mountpoint -q "$test_tmp/$name"
@@ -612,7 +612,7 @@ client_restart() {
 
 # Starts client C on the caller's descriptors $fuse (/dev/fuse) and $state (the state file).
 start_kept_client() {
-	"$bin/mosix-mfs" --kept --node "1=$addr" --key "$key" "$test_tmp/C" 4<&"$fuse" 5<&"$state" \
+	"$bin/client/mosix-mfs" --kept --node "1=$addr" --key "$key" "$test_tmp/C" 4<&"$fuse" 5<&"$state" \
 		2>>"$test_tmp/C.log" &
 	echo $! >"$test_tmp/C.pid"
 	wait_for 5 mountpoint -q "$test_tmp/C"
@@ -645,7 +645,7 @@ has_grown() {
 
 lost_answers() { # error|kill
 	local keeper
-	grep -q mosix-fail "$bin/mosix-mfsd" || skip "the build has no fail points"
+	grep -q mosix-fail "$bin/server/mosix-mfsd" || skip "the build has no fail points"
 	fresh_dir replay
 	rm -f "$test_tmp/replay-failed"
 	mkdir -p "$home/run/mosix-fail"
@@ -767,10 +767,10 @@ hostile_peer() {
 
 # requests STEP: runs one step of requests.py, which starts its own server
 requests() {
-	grep -q mosix-fail "$bin/mosix-mfsd" || skip "the build has no fail points"
+	grep -q mosix-fail "$bin/server/mosix-mfsd" || skip "the build has no fail points"
 	rm -rf "$disk/requests"
 	mkdir "$disk/requests"
-	timeout 60 python3 "$tools/requests.py" "$bin/mosix-mfsd" "$disk/requests/tree" "$1" 2>"$test_tmp/$1.log" ||
+	timeout 60 python3 "$tools/requests.py" "$bin/server/mosix-mfsd" "$disk/requests/tree" "$1" 2>"$test_tmp/$1.log" ||
 		fails cat "$test_tmp/$1.log"
 	rm -rf "$disk/requests"
 }
@@ -779,7 +779,7 @@ wrong_key() {
 	mkdir -p "$test_tmp/C"
 	head -c 32 /dev/urandom | od -An -v -tx1 | tr -d ' \n' >"$test_tmp/key2"
 	echo >>"$test_tmp/key2" && chmod 600 "$test_tmp/key2"
-	"$bin/mosix-mfs" --node "1=$addr" --key "$test_tmp/key2" --timeout 6 "$test_tmp/C" \
+	"$bin/client/mosix-mfs" --node "1=$addr" --key "$test_tmp/key2" --timeout 6 "$test_tmp/C" \
 		2>>"$test_tmp/C.log" &
 	echo $! >"$test_tmp/C.pid"
 	wait_for 5 mountpoint -q "$test_tmp/C"
