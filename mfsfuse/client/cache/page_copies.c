@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/scope_lock.h"
@@ -44,6 +45,7 @@ static struct page_copy *copy_find(struct inode *i, uint64_t off)
 static void copy_free(struct inode *i, struct page_copy *p)
 {
 	HASH_DEL(i->page_copies, p);
+	i->page_copy_count--;
 	user_count_remove(&users, p->uid);
 	free(p);
 }
@@ -61,8 +63,10 @@ static struct page_copy *copy_new(struct inode *i, uint32_t uid, uint64_t off)
 		p->off = off;
 		p->uid = uid;
 		HASH_ADD(hh, i->page_copies, off, sizeof(p->off), p);
-		if (p->hh.tbl)
+		if (p->hh.tbl) {
+			i->page_copy_count++;
 			return p;
+		}
 		free(p);
 	}
 	user_count_remove(&users, uid);
@@ -90,6 +94,9 @@ bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 {
 	const bool is_wanted = i->locks || page_copies_is_shared(i);
 
+	/* The kernel holds these pages locked, so no other thread is about to copy them. */
+	if (!is_wanted && !i->page_copy_count)
+		return false;
 	if (off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
 		return false;
 	LOCK_SCOPE(&lock);
@@ -110,8 +117,7 @@ bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 
 size_t page_copies_count(struct inode *i)
 {
-	LOCK_SCOPE(&lock);
-	return HASH_COUNT(i->page_copies);
+	return i->page_copy_count;
 }
 
 void page_copies_update(struct inode *i, uint64_t off, const uint8_t *data, size_t len)

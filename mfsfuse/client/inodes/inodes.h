@@ -91,6 +91,7 @@ struct inode {
 	unsigned int denied_watchers; /* watching users who may not read it */
 
 	/* Each is protected by the lock of the file that it names. */
+	atomic_size_t page_copy_count;    /* of the next; it may be read without the lock */
 	struct page_copy *page_copies;    /* copies of pages that may be mapped (page_copies.c) */
 	struct contents_item *contents;   /* what the store has of it (contents.c) */
 	struct cached_name *cached_names; /* cached names in this directory (cached_names.c) */
