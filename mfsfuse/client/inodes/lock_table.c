@@ -167,3 +167,11 @@ int lock_table_restore(void *rec)
 	}
 	return 0;
 }
+
+bool lock_table_has_any(const struct inode *i)
+{
+	for (const struct file *f = i->files; f; f = f->next)
+		if (f->locks || f->rec->flock)
+			return true;
+	return false;
+}

@@ -12,6 +12,8 @@
 
 /* Records that @owner now holds a lock of that type on the range, or none with F_UNLCK. */
 void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l);
+/* Returns true if any process here holds a record lock or a flock on the inode. */
+bool lock_table_has_any(const struct inode *i);
 /* Returns true if @owner holds an exclusive lock on the file's inode, through any file. */
 bool lock_table_has_exclusive(const struct file *f, uint64_t owner);
 /*

@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
@@ -20,6 +21,7 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
@@ -27,6 +29,7 @@
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+#include "mfsfuse/client/transport/peers.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)
@@ -135,14 +138,15 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		early_write_send(c, fi->flags, done_write);
 }
 
-static void answer_synced(void *req)
+static bool is_locked(const struct inode *i)
 {
-	fuse_reply_err(req, 0);
+	LOCK_SCOPE(&i->peer->lock);
+	return lock_table_has_any(i);
 }
 
 /*
  * After msync(2), others may write the same bytes. If the pages stayed, a later store of what they
- * hold now would look like none. Programs that lock get new pages at their next lock.
+ * hold now would look like none. Programs that hold a lock get new pages at their next lock.
  */
 static void done_fsync(struct call *c, struct result *r)
 {
@@ -150,8 +154,8 @@ static void done_fsync(struct call *c, struct result *r)
 		r->err = write_error_take(c->file);
 	if (!r->err && c->req && !unsynced_confirm(c->file, c->off))
 		r->err = EIO;
-	if (!r->err && c->req && !c->inode->was_locked && page_copies_count(c->inode))
-		pages_drop(c->inode, answer_synced, c->req);
+	if (!r->err && c->req && page_copies_count(c->inode) && !is_locked(c->inode))
+		pages_drop_and_answer(c->inode, c->req);
 	else
 		done_err(c, r);
 }

@@ -188,11 +188,6 @@ static bool is_unlock(const struct call *c)
 	return c->h.op == MFS_OP_FLOCK ? c->h.a == LOCK_UN : requested_lock(c).type == F_UNLCK;
 }
 
-static void answer_granted(void *req)
-{
-	fuse_reply_err(req, 0);
-}
-
 static void done_lock(struct call *c, struct result *r)
 {
 	if (r->err == 0 && !c->req && !is_unlock(c)) {
@@ -208,7 +203,7 @@ static void done_lock(struct call *c, struct result *r)
 		remember_lock(c);
 	}
 	if (r->err == 0 && !is_unlock(c))
-		pages_drop(c->inode, answer_granted, c->req);
+		pages_drop_and_answer(c->inode, c->req);
 	else
 		done_err(c, r);
 }

@@ -313,3 +313,13 @@ void pages_drop(struct inode *i, void (*done)(void *arg), void *arg)
 	*d = (struct page_drop){.t = {.run = drop_pages}, .inode = i, .done = done, .arg = arg};
 	add_drop(i, d);
 }
+
+static void answer_success(void *req)
+{
+	fuse_reply_err(req, 0);
+}
+
+void pages_drop_and_answer(struct inode *i, fuse_req_t req)
+{
+	pages_drop(i, answer_success, req);
+}

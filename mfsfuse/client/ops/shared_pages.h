@@ -46,5 +46,7 @@ bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_
  * at once if there are no pages.
  */
 void pages_drop(struct inode *i, void (*done)(void *arg), void *arg);
+/* The same, but then answers @req with success. */
+void pages_drop_and_answer(struct inode *i, fuse_req_t req);
 
 #endif

@@ -4,6 +4,7 @@
  * through libfuse, and it plays the server and the peer's thread on a pair of sockets. Each test
  * has a node of its own, and works in that node's "/".
  */
+#include <poll.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
 #include <linux/fuse.h>
@@ -15,13 +16,19 @@
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/cache/page_copies.h"
+#include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/delegating.h"
+#include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/inodes.h"
+#include "mfsfuse/client/inodes/open_files.h"
+#include "mfsfuse/client/ops/data.h"
 #include "mfsfuse/client/ops/inode.h"
 #include "mfsfuse/client/ops/lookup.h"
 #include "mfsfuse/client/ops/names.h"
+#include "mfsfuse/client/ops/shared_pages.h"
 #include "mfsfuse/client/session/forgetting.h"
 #include "mfsfuse/client/session/recalls.h"
 #include "mfsfuse/client/transport/peers.h"
@@ -35,6 +42,8 @@ static const struct fuse_lowlevel_ops operations = {
 	.lookup = client_lookup,
 	.getattr = client_getattr,
 	.mkdir = client_mkdir,
+	.write = client_write,
+	.fsync = client_fsync,
 };
 
 static int kernel_fd, server_fd;
@@ -117,6 +126,13 @@ static struct message kernel_got(void)
 
 	assert_true(recv(kernel_fd, &m, sizeof(m), MSG_DONTWAIT) >= (ssize_t)sizeof(m.h));
 	return m;
+}
+
+/* The same for one that another thread sends. */
+static struct message kernel_awaits(void)
+{
+	assert_int_equal(fd_poll(kernel_fd, POLLIN, 30000), POLLIN);
+	return kernel_got();
 }
 
 /* Returns the seconds for which the kernel may cache the name that it has just looked up. */
@@ -435,6 +451,47 @@ static void test_own_change_ends_the_grant_of_directory_attributes(void **state)
 	assert_int_equal(kernel_got().h.error, 0);
 }
 
+/* ------------------------------------------------------------------ mapped pages */
+
+/* Returns a file that is open for writing, with a copy of its first page. */
+static struct file *map_file(void)
+{
+	static const uint8_t zeros[PAGE];
+	struct inode *i = inode_get(look_up_at_server("f", &a_file, 0, FIRST_AGE).entry.nodeid);
+	struct file *f = file_new(NULL, i, O_RDWR, false);
+
+	peer->features = MFS_FEATURE_PATCH | MFS_FEATURE_QUESTIONS;
+	assert_true(file_add(f, i));
+	assert_int_equal(maps_open(f, &(struct fuse_file_info){0}, false), 0);
+	pages_take(i, ALICE, 0, zeros, PAGE, PAGE);
+	assert_int_equal(page_copies_count(i), 1);
+	return f;
+}
+
+static void sync_file(const struct file *f)
+{
+	const struct fuse_fsync_in in = {.fh = file_handle(f)};
+
+	kernel_asks(FUSE_FSYNC, f->inode->id, ALICE, &in, sizeof(in));
+	server_answers(MFS_OP_FSYNC, &a_file, 0, FIRST_AGE);
+}
+
+static void test_fsync_drops_pages_unless_the_file_is_locked_now(void **state)
+{
+	struct file *f = map_file();
+
+	inode_lock_taken(f->inode);
+	f->rec->flock = LOCK_SH;
+	sync_file(f);
+	assert_int_equal(kernel_got().h.unique, 2);
+	f->rec->flock = 0;
+	sync_file(f);
+	assert_int_equal(kernel_awaits().h.error, FUSE_NOTIFY_INVAL_INODE);
+	assert_int_equal(kernel_awaits().h.error, FUSE_NOTIFY_INVAL_INODE);
+	assert_int_equal(kernel_awaits().h.unique, 2);
+	assert_int_equal(page_copies_count(f->inode), 0);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, connect_new_node, check_silence)
@@ -452,6 +509,7 @@ int main(void)
 		TEST(test_attributes_are_answered_until_their_recall),
 		TEST(test_recall_covers_an_inode_that_is_not_known_yet),
 		TEST(test_own_change_ends_the_grant_of_directory_attributes),
+		TEST(test_fsync_drops_pages_unless_the_file_is_locked_now),
 	};
 
 	return cmocka_run_group_tests(tests, start_client, NULL);
