@@ -182,7 +182,7 @@ double deleg_attr(struct inode *i, struct mfs_attr *ret)
 	ms = grants_attr_ms(&i->grants, clock);
 	/* Only a reply of the server can tell the kernel to drop pages whose times prove nothing.
 	 */
-	if (!ms && i->grants.own_changes && !(i->has_pages && inode_is_racy(i))) {
+	if (!ms && i->grants.own_changes && !(inode_may_have_pages(i) && inode_is_racy(i))) {
 		ms = own_changes_attr_ms(&i->grants, clock);
 		a = &i->grants.own_changes->attr;
 	}

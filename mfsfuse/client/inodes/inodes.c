@@ -224,6 +224,12 @@ void inode_forget(fuse_ino_t id, uint64_t count)
 
 /* ------------------------------------------------------------------ names and attributes */
 
+/* A drop is counted before it clears the flag, so the order of these two matters. */
+bool inode_may_have_pages(const struct inode *i)
+{
+	return i->has_pages || i->page_drops;
+}
+
 static bool has_only_new_ctime(const struct mfs_attr *old, const struct mfs_attr *now)
 {
 	return !stamp_is_same_version(stamp_of(old), stamp_of(now)) &&
@@ -246,7 +252,7 @@ static bool update_attr_locked(struct inode *i, const struct mfs_attr *a, bool o
 	 * Root's opens on the sealed mount send no request. The kernel notices any other change by
 	 * itself, and a drop could make it ignore @a.
 	 */
-	if (peer_is_sealed(i->peer) && i->has_pages && has_only_new_ctime(&i->attr, a))
+	if (peer_is_sealed(i->peer) && inode_may_have_pages(i) && has_only_new_ctime(&i->attr, a))
 		(void)kernel_drop_pages_soon(i, TASK_PAGES, NULL, NULL);
 	if (opened && keep)
 		keep = i->stamp_known && stamp_is_same_version(i->stamp, s);
@@ -281,7 +287,7 @@ bool inode_take_new_ctime(struct inode *i)
 	LOCK_SCOPE(&lock);
 	has = i->has_new_ctime;
 	i->has_new_ctime = false;
-	return has && i->has_pages;
+	return has && inode_may_have_pages(i);
 }
 
 bool inode_is_racy(const struct inode *i)

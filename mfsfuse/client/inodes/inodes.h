@@ -29,7 +29,7 @@ struct inode {
 	struct inode_rec *rec; /* its record in the saved state */
 	atomic_uint locks; /* nonzero: record locks were taken, so close must reach the server */
 	atomic_bool was_locked;      /* a program here has ever locked it */
-	atomic_bool has_pages;       /* the kernel may have cached pages since the last lock */
+	atomic_bool has_pages;       /* the kernel has got pages since the last drop began */
 	atomic_bool kernel_caches;   /* the kernel may cache something of this inode */
 	atomic_bool has_loose_acl;   /* see entry_limit_seconds() */
 	atomic_bool has_write_error; /* an open file has one that is not reported yet */
@@ -74,8 +74,8 @@ struct inode {
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 
 	/* Protected by the lock of ops/shared_pages.c. */
-	unsigned int page_drops; /* page drops, queued or running */
-	bool dropping_pages;     /* a drop is running; next_drops wait for it */
+	atomic_uint page_drops; /* queued or running; it may be read without the lock */
+	bool dropping_pages;    /* a drop is running; next_drops wait for it */
 	struct task *next_drops;
 	bool first_page_waits; /* the first page must be sent after the others */
 
@@ -154,6 +154,8 @@ struct inode *inode_place(struct inode *i, char ret_name[MFS_NAME_MAX + 1]);
 bool inode_update(struct inode *i, const struct mfs_attr *a, bool opened);
 /* Stores attributes that the kernel does not get. */
 void inode_note(struct inode *i, const struct mfs_attr *a);
+/* True if the kernel may have pages, also while it is dropping them. Needs no lock. */
+bool inode_may_have_pages(const struct inode *i);
 /* Returns true, once, if only the ctime has changed: a writer may have set the mtime back. */
 bool inode_take_new_ctime(struct inode *i);
 /* True if the next inode_update() will make its caller drop the pages. */

@@ -85,7 +85,7 @@ static void reply_doubtful(struct call *c, const struct mfs_attr *a)
 	const bool is_stat = c->h.op == MFS_OP_GETATTR && !c->h.file;
 	struct delayed_stat *s;
 
-	if (is_stat && !c->inode->has_pages) {
+	if (is_stat && !inode_may_have_pages(c->inode)) {
 		reply_attr(c->req, a, 0.0);
 		return;
 	}
@@ -112,7 +112,7 @@ void done_attr(struct call *c, struct result *r)
 	}
 	/* The kernel takes the times from the answer to a SETATTR, but keeps its pages. */
 	valid = inode_update(c->inode, &a, false) &&
-		!(c->h.op == MFS_OP_SETATTR && c->inode->has_pages);
+		!(c->h.op == MFS_OP_SETATTR && inode_may_have_pages(c->inode));
 	if (!c->req)
 		return;
 	/* Only a read names its file, so no stat(2) sees this shifted mtime. */

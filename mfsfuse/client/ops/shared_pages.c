@@ -59,17 +59,11 @@ static void do_nothing(void *arg)
 {
 }
 
-static bool is_dropping(const struct inode *i)
-{
-	LOCK_SCOPE(&lock);
-	return i->page_drops;
-}
-
 void pages_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
 		size_t size)
 {
 	pages_expect(i);
-	if (page_copies_take(i, uid, off, data, len, size) && !is_dropping(i))
+	if (page_copies_take(i, uid, off, data, len, size) && !i->page_drops)
 		pages_drop(i, do_nothing, NULL);
 }
 
@@ -285,7 +279,7 @@ static bool count_drop_if_needed(struct inode *i)
 	bool has;
 
 	LOCK_SCOPE(&lock);
-	has = i->page_drops || atomic_load(&i->has_pages);
+	has = inode_may_have_pages(i);
 	i->page_drops += has;
 	return has;
 }

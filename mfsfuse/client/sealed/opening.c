@@ -75,7 +75,7 @@ static bool take_opened(struct call *c, struct result *r, const struct mfs_attr 
 	first_bytes_take(c->file, a, &r->in);
 	is_same = inode_update(c->inode, a, true);
 	reader_offer(c->file);
-	return is_same || !c->inode->has_pages;
+	return is_same || !inode_may_have_pages(c->inode);
 }
 
 static bool list_reader(struct file *f)

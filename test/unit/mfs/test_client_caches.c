@@ -250,6 +250,7 @@ static int start_client(void **state)
 	int fds[2];
 
 	client.expires_absence = true;
+	client.mountpoint = "";
 	inodes_on_free(forget_inode);
 	assert_int_equal(state_open(memfd_create("state", MFD_CLOEXEC)), 0);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds), 0);
@@ -492,6 +493,19 @@ static void test_fsync_drops_pages_unless_the_file_is_locked_now(void **state)
 	assert_int_equal(page_copies_count(f->inode), 0);
 }
 
+/* This test has no mount through which the client could call stat(), so it shifts the mtime. */
+static void test_stat_distrusts_pages_that_are_still_being_dropped(void **state)
+{
+	struct inode *i = map_file()->inode;
+
+	inode_doubt_pages(i);
+	i->page_drops = 1;
+	i->has_pages = false;
+	get_attributes(i->id);
+	server_answers(MFS_OP_GETATTR, &a_file, 0, FIRST_AGE);
+	assert_int_not_equal(kernel_awaits().attr.attr.mtimensec, a_file.mtime_ns);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, connect_new_node, check_silence)
@@ -510,6 +524,7 @@ int main(void)
 		TEST(test_recall_covers_an_inode_that_is_not_known_yet),
 		TEST(test_own_change_ends_the_grant_of_directory_attributes),
 		TEST(test_fsync_drops_pages_unless_the_file_is_locked_now),
+		TEST(test_stat_distrusts_pages_that_are_still_being_dropped),
 	};
 
 	return cmocka_run_group_tests(tests, start_client, NULL);
