@@ -517,6 +517,12 @@ model() { # SEED STEPS [TURN]
 }
 try "readers and writers on three nodes agree with a model" model 1 500
 try "... also if each acts for a while" model 1 500 20
+without_room() {
+	test_number mfs/contents-bytes 0 n2 n3
+	model 6 300 20
+	each_node_up rm -f /run/mosix-fail/mfs.contents-bytes
+}
+try "... or if the clients can keep the contents of only one file" without_room
 campaign || exit 0
 for seed in 2 3 4; do try "... with seed $seed" model $seed 2000; done
 try "... with longer turns" model 5 2000 20

@@ -1,5 +1,6 @@
 unit_tests += {
   'mfs_client_caches': [[], [dep_mfs_client]],
+  'mfs_contents': [[], [dep_mfs_client]],
   'mfs_job_groups': [[], [dep_mfs_wire]],
   'mfs_kernel_features': [[], [dep_mfs_wire]],
   'mfs_local_files': [[], [dep_mfs_srv]],

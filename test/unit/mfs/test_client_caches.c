@@ -506,6 +506,27 @@ static void test_stat_distrusts_pages_that_are_still_being_dropped(void **state)
 	assert_int_not_equal(kernel_awaits().attr.attr.mtimensec, a_file.mtime_ns);
 }
 
+static void test_failed_write_back_is_repeated_whole(void **state)
+{
+	const struct file *f = map_file();
+	const struct {
+		struct fuse_write_in in;
+		uint8_t data[8];
+	} m = {{.fh = file_handle(f), .size = 8, .write_flags = FUSE_WRITE_CACHE}, {1}};
+	struct mfs_hdr h;
+
+	kernel_asks(FUSE_WRITE, f->inode->id, 0, &m, sizeof(m));
+	h = server_gets(MFS_OP_PATCH);
+	assert_int_equal(h.len, MFS_RUN_HEAD + 1);
+	server_replies(h.xid, NULL, 0, FIRST_AGE);
+	assert_int_equal(kernel_got().h.error, -ENOENT);
+	kernel_asks(FUSE_WRITE, f->inode->id, 0, &m, sizeof(m));
+	h = server_gets(MFS_OP_PATCH);
+	assert_int_equal(h.len, MFS_RUN_HEAD + sizeof(m.data));
+	server_replies(h.xid, &a_file, 0, FIRST_AGE);
+	assert_int_equal(kernel_got().h.error, 0);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, connect_new_node, check_silence)
@@ -525,6 +546,7 @@ int main(void)
 		TEST(test_own_change_ends_the_grant_of_directory_attributes),
 		TEST(test_fsync_drops_pages_unless_the_file_is_locked_now),
 		TEST(test_stat_distrusts_pages_that_are_still_being_dropped),
+		TEST(test_failed_write_back_is_repeated_whole),
 	};
 
 	return cmocka_run_group_tests(tests, start_client, NULL);
