@@ -159,10 +159,6 @@ _/var/lib/mosix/node_
 _/var/lib/mosix/nodes_
 	The nodes that are or were in the map, so that removed ones stay out.
 
-_/var/lib/mosix/profiles/_
-	The system files that users' programs have needed on other nodes, so that further nodes can
-	fetch them in advance. You may delete this directory at any time.
-
 _/var/lib/mosix/trails/_
 	Which files saved jobs have written since their checkpoints. Without it, a restore cuts
 	nothing. The oldest entries go when it exceeds 256 MiB.

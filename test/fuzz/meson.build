@@ -30,7 +30,6 @@ fuzz_targets = {
   'packet': [[], [dep_common]],
   'port': [[], [dep_common]],
   'preamble': [[], [dep_common]],
-  'profile': [[], [dep_mfs_wire]],
   'programs': [[], [dep_policy]],
   'refusal': [[], [dep_daemon]],
   'relay': [[], [dep_relay]],
