@@ -3,7 +3,7 @@
  * Lets clients detect that a power cut may have lost their changes to this node's files. An era has
  * a number. It lasts across restarts of mosix-mfsd and reboots, until the node goes down without
  * flushing its disks. A client that sees a new number fails the next fsync() of the files that it
- * changed last (mfsfuse/client/unsynced.h).
+ * changed last (mfsfuse/client/inodes/unsynced.h).
  */
 #ifndef MOSIX_MFSFUSE_SERVER_ERA_H
 #define MOSIX_MFSFUSE_SERVER_ERA_H
