@@ -76,7 +76,7 @@ struct mfs_locks_request {
 	enum {
 		MFS_LOCKS_OFFER, /* the locks of the descriptor that comes with the request */
 		/*
-		 * Frees @locks for the descendants of @guest (mfsfuse/server/locks/loans.h).
+		 * Frees @locks for the descendants of @guest (mfsfuse/server/locks/transfers.h).
 		 * Errors: ENOLCK, the ticket is another server's; EBUSY, the file is open elsewhere
 		 * too; EOPNOTSUPP, its file system cannot tell that; EPERM, it is not the own file
 		 * of @uid.

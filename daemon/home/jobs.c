@@ -156,10 +156,10 @@ bool job_awaits_recovery(const struct job *j)
 
 bool job_is_frozen(const struct job *j, unsigned int reasons)
 {
-	const struct job *root = jobs_find(j->d, j->spec->parent);
+	const struct job *parent = jobs_find(j->d, j->spec->parent);
 	unsigned int freezes = j->life.freezes;
 
-	if (root && root->life.freezes & LIFE_FROZEN_BY_USER)
+	if (parent && parent->life.freezes & LIFE_FROZEN_BY_USER)
 		freezes |= LIFE_FROZEN_WITH_FAMILY;
 	return freezes & reasons;
 }
