@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Holds all that a guest says until the file servers know of its job's earlier closes. Otherwise
- * whoever hears from the job could find a lock that it has given up (mfsfuse/client/dispatch/closes.h).
+ * whoever hears from the job could find a lock that it has given up
+ * (mfsfuse/client/dispatch/closes.h).
  */
 #ifndef MOSIX_DAEMON_COPIES_CLOSES_H
 #define MOSIX_DAEMON_COPIES_CLOSES_H

@@ -171,13 +171,21 @@ static int choose_true_copy(struct job *j, bool all)
 	return reconcile_find_true_copy(&r->record, found, r->count, all);
 }
 
+/* Home announces a dead node once, and ignores that while it looks for a parked job's image. */
+static bool is_given_up_with_node(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return n && n->reported_lost && !job_waits_for_node(j);
+}
+
 /* Returns true if every node that can have the job has reported, and none has it. */
 static bool is_gone(struct job *j)
 {
 	const struct job_search *r = j->search;
 
 	if (!check_reported(j->d, j->copy.node))
-		return false;
+		return is_given_up_with_node(j);
 	for (unsigned int i = 0; i < r->count; i++) {
 		const Mosix__GuestHello *h = r->copies[i].hello;
 

@@ -19,8 +19,10 @@
 #include <linux/magic.h>
 #include <linux/openat2.h>
 
+#include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/base/storage/journal.h"
@@ -134,7 +136,7 @@ static void perform(struct job *j, enum life_action action, const struct job_eve
 		job_search_end(j);
 		break;
 	case LIFE_DO_PLAN_RECOVERY:
-		recovery_plan(j, ev->text);
+		recovery_plan(j, ev);
 		break;
 	case LIFE_DO_TAKE_FAMILY_BACK:
 		recovery_plan_for_child(j, ev);
@@ -152,7 +154,7 @@ static void perform(struct job *j, enum life_action action, const struct job_eve
 		recovery_give_up(j);
 		break;
 	case LIFE_DO_PARK:
-		parking_begin(j, ev->report);
+		parking_begin(j, ev->report, steal_ptr(*ev->parking));
 		break;
 	case LIFE_DO_PLAN_REVIEW:
 		parking_review(j);
@@ -239,14 +241,17 @@ void job_kill(struct job *j, const char *why)
 
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
+	_cleanup_(msg_freep) Mosix__Parking *parking =
+		m && m->parking ? msg_copy(&m->parking->base) : NULL;
 	struct job_event ev = {.kind = LIFE_ON_LOST,
 			       .text = m && m->text ? m->text : text,
 			       .report = m,
+			       .parking = &parking,
 			       .status = EXIT_FAILED << 8};
 
 	for (size_t i = 0; m && i < m->n_notices; i++)
 		notices_keep(j, m->notices[i]);
-	if (m && m->parking && m->parking->why)
+	if (parking && parking->why)
 		ev.kind = LIFE_ON_SAVED;
 	else if (m && !m->lost)
 		ev.kind = LIFE_ON_EXITED;

@@ -14,6 +14,7 @@ struct job_event {
 	uint32_t facts;                   /* about the event's copy */
 	const char *text;                 /* the reason; may be NULL */
 	const Mosix__GuestExited *report; /* of a copy's end; may be NULL */
+	Mosix__Parking **parking;         /* of LIFE_ON_SAVED; its action steals this copy */
 	uint32_t status;                  /* of a failed start, as from wait(2) */
 	uint32_t node, gen;               /* of the event's copy */
 	enum life_state before;           /* job_step() sets it */

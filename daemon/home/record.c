@@ -56,7 +56,9 @@ static enum life_state loaded_state(const Mosix__JobRecord *m)
 {
 	if (m->state == MOSIX__JOB_STATE__JOB_ENDED)
 		return LIFE_ENDED;
-	return m->state == MOSIX__JOB_STATE__JOB_STARTING ? LIFE_STARTING : LIFE_RUNNING;
+	/* Up to 0.6.0, a resuming job could count as starting after a reboot. */
+	return m->state == MOSIX__JOB_STATE__JOB_STARTING && !m->has_parking ? LIFE_STARTING
+									     : LIFE_RUNNING;
 }
 
 static void fill_record(Mosix__JobRecord *m, const struct job *j)

@@ -6,7 +6,7 @@
  * - Home never guesses whether a parked job has resumed. In any doubt it tries to take the image
  *   back (ckpt/checkpoint/parked_image.h). If that succeeds, the copy has not run and never will.
  * - Home restores a lost job only when the lease of its old copy has expired, and the disk
- *   names the new one.
+ *   names the new one or has refused that record.
  */
 #include "policy/life/table.h"
 
@@ -161,8 +161,8 @@ static const struct life_row rows[] = {
 	ROW(RECOVERS, UPON(TICK), MAY_RECOVER | UNLESS(EXHAUSTED), SAME, THEN(CHOOSE_NODE)),
 	ROW(RECOVERS, UPON(TICK), ALWAYS, SAME, THEN(GIVE_UP_RECOVERY)),
 	ROW(RECOVERS, UPON(PLACED), ALWAYS, RECOVERY_UNSAFE, THEN(SEND_KILL), THEN(RECORD_RESTORE)),
-	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, IF(KILLED), SAME, THEN(GIVE_UP_RECOVERY)),
-	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, ALWAYS, RUNNING, THEN(SEND_RESTORE)),
+	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, MAY_RECOVER, RUNNING, THEN(SEND_RESTORE)),
+	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, ALWAYS, SAME, THEN(GIVE_UP_RECOVERY)),
 
 	/* The job is parked. */
 	ROW(RUNS | WHILE(RECOVERING), UPON(SAVED), ALWAYS, PARKED_UNSAFE, THEN(PARK)),

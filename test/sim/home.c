@@ -83,7 +83,7 @@ static void end_copy(struct world *w, enum ending ending)
 						 [ENDS_LOST] = LIFE_ON_LOST,
 						 [ENDS_SAVED] = LIFE_ON_SAVED};
 
-	life_give(w, events[ending]);
+	life_tell(w, events[ending], NO_NODE, 0, LIFE_IF_COPY_HAS_ENDED);
 }
 
 static void apply_fate(struct world *w, const struct handover_action *a)

@@ -212,9 +212,11 @@ static void unpark(struct world *w)
 	w->life.has_trouble = w->life.has_review = 0;
 }
 
-static void plan_recovery(struct world *w)
+static void plan_recovery(struct world *w, const struct event *ev)
 {
-	if (has_link(w, w->journal.node) && !w->arbiter.on && !w->recall.on)
+	const bool is_reported = ev->facts & LIFE_IF_COPY_HAS_ENDED;
+
+	if (has_link(w, w->journal.node) && (is_reported || !w->arbiter.on))
 		w->life.is_leased = 0;
 }
 
@@ -266,7 +268,7 @@ static void perform(struct world *w, enum life_action action, const struct event
 		home_end_search(w);
 		break;
 	case LIFE_DO_PLAN_RECOVERY:
-		plan_recovery(w);
+		plan_recovery(w, ev);
 		break;
 	case LIFE_DO_CHOOSE_NODE:
 		life_tell(w, LIFE_ON_PLACED, ev->node, 0, 0);

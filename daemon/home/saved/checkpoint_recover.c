@@ -75,15 +75,15 @@ void recovery_job_loaded(struct job *j)
 }
 
 /*
- * A node with a link has itself reported that the copy is gone. But an arbiter may have declared
- * that node dead earlier in the move. And after a reboot, home knows neither the last node nor the
- * children.
+ * A node with a link has itself reported that the copy is gone, unless an arbiter has declared it
+ * dead earlier in the move. A reboot has lost the records of the children, whose leases may last.
  */
-static bool is_known_gone(const struct job *j)
+static bool is_known_gone(const struct job *j, const Mosix__GuestExited *report)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	return n && node_is_linked(n) && !j->move.arbiter && !job_is_sought(j);
+	return n && node_is_linked(n) && (report || !j->move.arbiter) &&
+	       !(j->spec->spread && job_is_sought(j));
 }
 
 static struct job *find_family_to_take_back(const struct job *child)
@@ -100,7 +100,7 @@ static struct job *find_family_to_take_back(const struct job *child)
 static bool family_waits_for(const struct job *child)
 {
 	const bool may_run = clock_usec() < child->checkpoints.lease_usec &&
-			     (job_awaits_recovery(child) || !is_known_gone(child));
+			     (job_awaits_recovery(child) || !is_known_gone(child, NULL));
 
 	return find_family_to_take_back(child) ||
 	       (child->life.is_killed && child->spec->recover && may_run);
@@ -122,11 +122,11 @@ uint32_t recovery_facts(const struct job *j)
 	return facts;
 }
 
-void recovery_plan(struct job *j, const char *why)
+void recovery_plan(struct job *j, const struct job_event *ev)
 {
-	snprintf(j->end.reason, sizeof(j->end.reason), "%s", why ? why : "It was lost");
+	snprintf(j->end.reason, sizeof(j->end.reason), "%s", ev->text ? ev->text : "It was lost");
 	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end.reason);
-	if (is_known_gone(j))
+	if (is_known_gone(j, ev->report))
 		j->checkpoints.lease_usec = 0;
 }
 
@@ -142,7 +142,7 @@ bool recovery_takes_family_back(const struct job *child, const char *why)
 
 void recovery_plan_for_child(struct job *j, const struct job_event *ev)
 {
-	if (ev->before != LIFE_RECOVERING && is_known_gone(j))
+	if (ev->before != LIFE_RECOVERING && is_known_gone(j, ev->report))
 		j->checkpoints.lease_usec = 0;
 	(void)recovery_takes_family_back(j, ev->text);
 }

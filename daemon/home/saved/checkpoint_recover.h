@@ -8,7 +8,7 @@
 /* Returns what the table of life.h needs to know of a recovery. */
 uint32_t recovery_facts(const struct job *j);
 /* These perform its actions, from PLAN_RECOVERY to GIVE_UP_RECOVERY. */
-void recovery_plan(struct job *j, const char *why);
+void recovery_plan(struct job *j, const struct job_event *ev);
 void recovery_plan_for_child(struct job *j, const struct job_event *ev);
 void recovery_choose_node(struct job *j);
 void recovery_record(struct job *j, const struct node *n);

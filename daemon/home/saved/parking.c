@@ -334,17 +334,15 @@ static void forget_copy(struct job *j, uint32_t next_gen)
 	j->usage.demand = j->usage.used = j->usage.processes = 0;
 }
 
-void parking_begin(struct job *j, const Mosix__GuestExited *m)
+void parking_begin(struct job *j, const Mosix__GuestExited *m, Mosix__Parking *facts)
 {
-	Mosix__Parking facts = *m->parking;
-
 	FAIL_POINT("daemon/park/reported");
-	facts.has_node = facts.has_gen = facts.has_max_rss = true;
-	facts.node = j->copy.node;
-	facts.gen = j->copy.gen;
-	facts.max_rss = m->max_rss;
+	facts->has_node = facts->has_gen = facts->has_max_rss = true;
+	facts->node = j->copy.node;
+	facts->gen = j->copy.gen;
+	facts->max_rss = m->max_rss;
 	/* The guest keeps its report for the next daemon. */
-	if (!parking_new(j, msg_copy(&facts.base))) {
+	if (!parking_new(j, facts)) {
 		log_err("Out of memory");
 		abort();
 	}
@@ -352,14 +350,14 @@ void parking_begin(struct job *j, const Mosix__GuestExited *m)
 		j->checkpoints.parking->who = j->checkpoints.who;
 		j->checkpoints.req = 0;
 	}
-	if (facts.by_user)
+	if (facts->by_user)
 		life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, true);
 	j->usage.earlier_cpu_usec += m->cpu_usec;
 	j->usage.earlier_net_bytes += j->usage.net_bytes;
-	forget_copy(j, facts.gen + 1);
+	forget_copy(j, facts->gen + 1);
 	j->d->counters.parkings[true]++;
-	ways_add(j, (struct way_move){.cause = WAY_PARK, .from = facts.node});
-	announce(j, "is parked:", facts.why);
+	ways_add(j, (struct way_move){.cause = WAY_PARK, .from = facts->node});
+	announce(j, "is parked:", facts->why);
 	parking_review(j);
 }
 

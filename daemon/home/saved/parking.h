@@ -66,7 +66,7 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m);
 /* Returns what the table needs to know of a parked job. */
 uint32_t parking_facts(const struct job *j);
 /* The rest perform its actions, from PARK to UNPARK_FAILED. */
-void parking_begin(struct job *j, const Mosix__GuestExited *m);
+void parking_begin(struct job *j, const Mosix__GuestExited *m, Mosix__Parking *facts);
 /* Ignores a job that is not parked. */
 void parking_review(struct job *j);
 void parking_record(struct job *j);
