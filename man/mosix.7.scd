@@ -100,8 +100,7 @@ Each job runs in its own container.
 
 # LIMITS
 
-The limits are grouped by symptom, with possible wrong results first. Most entries name what a job
-does, then what happens and any remedy.
+The tables go by symptom, with possible wrong results first.
 
 _Away_ means on a node other than the home. *mosix-run -h* keeps a job at home, and *--lock* keeps it on
 the node where it starts. The warnings of a move go to *mosixctl migrate*, or else to *mosix-run*, and
@@ -109,425 +108,396 @@ also to the log.
 
 ## Possible wrong results: What a move changes
 
-*Uses threads on a node with late_pages = yes (off by default)*
-	That setting of *mosixd.conf*(5) turns on _post-copy_: a process above 16 MiB runs before it has
-	all its memory. Until then it can read zeros or old contents, without a warning, if:
-
-	- one thread forks while another moves or unmaps memory (*mremap*(2), *munmap*(2), as in
-	  *realloc*(3) and *free*(3));
-	- a thread moves a mapping into a place that another has just freed;
-	- a thread uses MREMAP_FIXED or MREMAP_DONTUNMAP, and at once moves or unmaps memory there;
-	- threads move more than 256 mappings without a pause.
-
-	Leave the setting off. A node of release 0.4.0 or older always uses post-copy, unless the move
-	has *--mode stop*.
-
-*Runs tail -F*
-	After a move, it may report that its file "has been replaced" and print it again, so
-	balancing leaves the job at home. The cause is the file's new device number. With *--no-tether*,
-	*tail* gives the file up at the first rotation away from home, and the move warns.
-
-*Reads CPU times*
-	Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
-	*clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in
-	the process's glibc and vDSO, and maps a little code. *getrusage*(2) may gain 20 ms in each
-	move, and a child of *vfork*(2) reads its parent's earlier times until it executes a program.
-	*mosixctl ps* shows the total, but these lack the time before the last move:
-
-	- _/proc_ (*top*(1), psutil), and other processes' clocks, including a child's for *time*(1);
-	- RLIMIT_CPU (the move warns) and timers for an absolute CPU time, which expire late;
-	- 32-bit processes, and threads beyond 1800 (the move warns);
-	- a program that the process executes after the move;
-	- calls that are made through *syscall*(2);
-	- *getrusage*(2) and *times*(2) in Go, or without a dynamically linked glibc;
-	- the clocks of threads, in a program that uses neither glibc nor musl;
-	- all clocks with *--no-tether*.
-
-*Uses timers or monotonic clocks*
-	A timer that expires during a move signals afterwards. If several timers of a process share a
-	signal, their signals may merge into one, or the move may fail. CLOCK_MONOTONIC and
-	CLOCK_BOOTTIME keep running during a move. After a restore, they continue where they were saved.
-
-*Holds a deleted file*
-	It moves as a copy, with another inode number and the job's user as owner. If that user
-	cannot create files in its directory, as with a library that an upgrade has replaced, _/proc_
-	shows the copy below _/dev/shm/.deleted_, and it counts as the job's memory. The same holds if the
-	job comes home with such a file on an automount, or on a mount from after its start. The move warns.
-
-*Holds an ended TCP connection, or a unix socket whose name was removed*
-	The connection keeps its unread data and outcome, but an uncollected error becomes
-	ECONNRESET or ECONNREFUSED. Without *--net*, it gets loopback addresses, perhaps with another
-	local port. The unix socket no longer reports its name. The move warns of such changes to
-	a unix socket or to a connection in the node's network.
-
-*Has a child that has just dumped core*
-	The child's status keeps the signal, but loses WCOREDUMP. The move warns.
-
-*Watches a regular file with epoll(7), which is possible only away*
-	If the watch has EPOLLET and lacks EPOLLONESHOT, as in Go, a move home or parking drops it with a
-	warning. Its one event is lost if the job has not collected it, and a later *epoll_ctl*(2) for
-	that file fails with EPERM. Any other such watch prevents the move.
-
-*Is a 32-bit program with a POSIX lock on a file that it has mapped*
-	A restore ends the lock, with a warning.
+[[ *If the job*
+:< *Then*
+|  Uses threads on a node with *late_pages = yes* (off by default)
+:  That setting of *mosixd.conf*(5) turns on _post-copy_: a process above 16 MiB runs before it has
+   all its memory. Until then it can read zeros or old contents, without a warning. That can happen
+   if one thread forks while another moves or unmaps memory, as *realloc*(3) and *free*(3) do, or if
+   threads move mappings in quick succession; _doc/moves.md_ lists the races. Leave the setting off. A
+   node of release 0.4.0 or older always uses post-copy, unless the move has *--mode stop*.
+|  Runs *tail -F*
+:  After a move, it may report that its file "has been replaced" and print it again, so balancing
+   leaves the job at home. The cause is the file's new device number. With *--no-tether*, *tail*
+   gives the file up at the first rotation away from home, and the move warns.
+|  Reads its CPU times
+:  Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
+   *clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in the
+   process's glibc and vDSO, and maps a little code. *getrusage*(2) may gain 20 ms in each move, and
+   a child of *vfork*(2) reads its parent's earlier times until it executes a program.
+|  Reads CPU times from _/proc_, or those of another process
+:  They lack the time before the last move, as in *top*(1), psutil and *time*(1). *mosixctl ps*
+   shows the total.
+|  Reads CPU times in a way that MOSIX cannot correct
+:  They lack that time too. That holds with *--no-tether*, for *syscall*(2), and in a program that
+   was executed after the move. It holds for *getrusage*(2) and *times*(2) in Go or without a
+   dynamically linked glibc, and for the clocks of threads without glibc or musl. For 32-bit
+   processes and threads beyond 1800, the move warns of it.
+|  Has RLIMIT_CPU, or a timer for an absolute CPU time
+:  It expires late. The move warns of the limit.
+|  Uses timers or monotonic clocks
+:  A timer that expires during a move signals afterwards. If several timers of a process share a
+   signal, their signals may merge into one, or the move may fail. CLOCK_MONOTONIC and
+   CLOCK_BOOTTIME keep running during a move. After a restore, they continue where they were saved.
+|  Holds a deleted file
+:  It moves as a copy, with another inode number and the job's user as owner. If that user cannot
+   create files in its directory, as with a library that an upgrade has replaced, _/proc_ shows the
+   copy below _/dev/shm/.deleted_, and it counts as the job's memory. The same holds if the job
+   comes home with such a file on an automount, or on a mount from after its start. The move warns.
+|  Holds an ended TCP connection, or a unix socket whose name was removed
+:  The connection keeps its unread data and outcome, but an uncollected error becomes ECONNRESET or
+   ECONNREFUSED. Without *--net*, it gets loopback addresses, perhaps with another local port. The
+   unix socket no longer reports its name. The move warns of such changes to a unix socket or to a
+   connection in the node's network.
+|  Has a child that has just dumped core
+:  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
+|  Watches a regular file with *epoll*(7), which is possible only away
+:  If the watch has EPOLLET and lacks EPOLLONESHOT, as in Go, a move home or parking drops it with a
+   warning. Its one event is lost if the job has not collected it, and a later *epoll_ctl*(2) for
+   that file fails with EPERM. Any other such watch prevents the move.
+|  Is a 32-bit program with a POSIX lock on a file that it has mapped
+:  A restore ends the lock, with a warning.
 
 ## Possible wrong results: Files away from home
 
-*Shares or locks a file, or uses SQLite or Fortran's INQUIRE*
-	*mosix-consistency*(7) says when nodes see each other's changes, how a lock can be lost, and
-	what these programs risk.
-
-*Compares device or inode numbers*
-	They differ between home and other nodes. A move waits while a program walks or copies a
-	tree, and while *cp*(1) or *mv*(1) checks and opens a file. A program that compares the numbers
-	over a longer time may take a file for another one. Then a script that compares the results of
-	*ls -i* or *stat*(1) gets no warning, *split*(1) may overwrite its own input, and *xz*(1) keeps
-	its input and warns. Use *--lock*.
-
-*Stays on one file system, as find -xdev does*
-	_/usr_, _/etc_ and _/opt_ are _sealed trees_ if the job's user can change nothing there. Away,
-	these trees share one device number, and all other files of the home share another. So a program
-	that compares the numbers may enter other file systems, and skips the sealed trees. Use *-h*.
-
-	MOSIX knows *find -xdev*, and *--one-file-system* (*-x*) of *rm*, *cp*, *du*, *rsync* and *tar*. If
-	*mosix-run* finds such an option in its command, it keeps the job at home, or warns if you have
-	named other nodes. If one of these programs runs away from home, as from a script, it fails with
-	"Invalid cross-device link" at each mount that it should skip, and it skips the sealed trees.
-	*mosix-run* warns of both.
-
-	Nothing stops other programs, a walk that follows a symbolic link into another file system
-	(*find -L*), or one that enters a mount within a sealed tree.
-
-*Needs a file system that home has mounted after the job's start*
-	At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a new
-	mount, the job does not get it before home mounts or unmounts something else. Away, the job
-	misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
-
-*Watches files with inotify(7)*
-	The job gets events on every node. When it resumes after a move, it gets those for the changes
-	during the move. But:
-
-	- away, it gets no event for opening or reading, and none at all unless home has the file on
-	  ext4, xfs, btrfs, f2fs or tmpfs;
-	- away, a new name gives IN_ATTRIB instead of IN_CREATE if a program on the node finds it before
-	  the event arrives;
-	- a move may repeat the latest events, and away a new watch may report changes from just before
-	  it. The file's other watchers on that node get those events too.
-
-*Uses a directory that its user may not search*
-	Away, *rm*(1) and *cp*(1) may report another error for a file in it. If the job itself removes
-	that permission, the names that its node has cached there work for some milliseconds more. So
-	*chmod a-x . FILE* may succeed for FILE instead of failing.
+[[ *If the job*
+:< *Then*
+|  Shares or locks a file, or uses SQLite or Fortran's INQUIRE
+:  *mosix-consistency*(7) says when nodes see each other's changes, how a lock can be lost, and what
+   these programs risk.
+|  Compares device or inode numbers
+:  They differ between home and other nodes. A move waits while a program walks or copies a tree,
+   and while *cp*(1) or *mv*(1) checks and opens a file. A program that compares the numbers over a
+   longer time may take a file for another one. Then a script that compares the results of *ls -i*
+   or *stat*(1) gets no warning, *split*(1) may overwrite its own input, and *xz*(1) keeps its input
+   and warns. Use *--lock*.
+|  Stays on one file system, as *find -xdev* does
+:  _/usr_, _/etc_ and _/opt_ are _sealed trees_ if the job's user can change nothing there. Away,
+   these trees share one device number, and all other files of the home share another. So a program
+   that compares the numbers may enter other file systems, and skips the sealed trees. Use *-h*.
+|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*)
+:  If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
+   have named other nodes. If the program runs away from home, as from a script, it fails with
+   "Invalid cross-device link" at each mount that it should skip, and it skips the sealed trees.
+   *mosix-run* warns of both. Nothing stops other programs, a walk that follows a symbolic link into
+   another file system (*find -L*), or one that enters a mount within a sealed tree.
+|  Needs a file system that home has mounted after the job's start
+:  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
+   new mount, the job does not get it before home mounts or unmounts something else. Away, the job
+   misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
+|  Watches files with *inotify*(7)
+:  It gets events on every node. But away, it gets no event for opening or reading, and none at all
+   unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs. A new name gives IN_ATTRIB instead
+   of IN_CREATE if a program on the node finds it before the event arrives.
+|  Moves with a watch, or makes a new one
+:  It gets the events for the changes during the move. A move may repeat the latest events, and away
+   a new watch may report changes from just before it. The file's other watchers on that node get
+   those events too.
+|  Uses a directory that its user may not search
+:  Away, *rm*(1) and *cp*(1) may report another error for a file in it. If the job itself removes
+   that permission, the names that its node has cached there work for some milliseconds more. So
+   *chmod a-x . FILE* may succeed for FILE instead of failing.
 
 ## Possible wrong results: Where “this machine” is not home
 
 WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but cannot come there.
 
-*Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)*
-	Away, the pipe does not reach home's processes, and the job does not come home for it. The same
-	holds for a pipe that only the job had open when it left. Balancing leaves such a job at home and
-	other moves warn, unless the job has one descriptor that only reads the pipe and one that only
-	writes it.
-
-*Is a 32-bit program*
-	None of its calls brings the job home.
-
-*Asks a name server on loopback*
-	Away, the node's own name server answers, if it has one.
-
-*Sends UDP to home's localhost*
-	Away, two kinds of datagram reach the node's own server instead:
-
-	- *sendmsg*(2) without *connect*(2), if the socket is unbound or the user has put the job on
-	  its node (Node.js sends this way, from a bound socket);
-	- *sendto*(2) beyond 100 a minute, if the user has put the job on its node (other jobs come
-	  home at that rate, whatever the address).
-
-	If the node has no such server, they are lost. *mosix-run* then says so within about a second, and
-	the job comes home.
-
-*Looks for a process, as ps(1) and start-stop-daemon(8) do*
-	It finds none of the home or of other jobs in _/proc_. A program that is no job finds only a
-	job's first process, so do not start a server as a job (*pg_ctl start*) and then again
-	without *mosix-run*.
-
-*Signals a process outside the job*
-	Only *kill*(2) with the ID of one process reaches the home; a signal to a process group or through
-	a pidfd does not. The call misses the processes that another job starts after its first 130,000.
-
-*Relies on unique PIDs*
-	Two jobs of one home can have the same PID if one outgrows its block (see Fixed numbers) or
-	is restored, or if home starts a million processes while they run. A call may then miss its
-	process, or reach another of that user. Jobs of different homes can always have the same
-	PIDs; name shared files with *mktemp*(1).
-
-*Calls getppid(2) after the caller of mosix-run has ended*
-	It gets 1, even under a subreaper. The parent of a restored job does not end.
-
-*Takes turns with other jobs at one pipe or terminal*
-	Lines can mix despite *flock*(1): output arrives before *mosix-run* exits, but perhaps after
-	the job's later changes to files and locks. Append to a file instead.
-
-*Draws X11 windows*
-	They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
+[[ *If the job*
+:< *Then*
+|  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
+:  Away, the pipe does not reach home's processes, and the job does not come home for it. The same
+   holds for a pipe that only the job had open when it left. Balancing leaves such a job at home and
+   other moves warn, unless the job has one descriptor that only reads the pipe and one that only
+   writes it.
+|  Is a 32-bit program
+:  None of its calls brings the job home.
+|  Asks a name server on loopback
+:  Away, the node's own name server answers, if it has one.
+|  Sends UDP to home's localhost by *sendmsg*(2) without *connect*(2)
+:  Away, the datagrams reach the node's own server instead, if the socket is unbound or the user has
+   put the job on its node. Node.js sends this way, from a bound socket. If the node has no such
+   server, they are lost; *mosix-run* then says so within about a second, and the job comes home.
+|  Calls *sendto*(2) more than 100 times a minute
+:  The same holds for its further datagrams to localhost, if the user has put the job on its node.
+   Other jobs come home at that rate, whatever the address.
+|  Looks for a process, as *ps*(1) and *start-stop-daemon*(8) do
+:  It finds none of the home or of other jobs in _/proc_. A program that is no job finds only a
+   job's first process, so do not start a server as a job (*pg_ctl start*) and then again without
+   *mosix-run*.
+|  Signals a process outside the job
+:  Only *kill*(2) with the ID of one process reaches the home; a signal to a process group or
+   through a pidfd does not. The call misses the processes that another job starts after its first
+   130,000.
+|  Relies on unique PIDs
+:  Two jobs of one home can have the same PID if one outgrows its block (see Fixed numbers) or is
+   restored, or if home starts a million processes while they run. A call may then miss its process,
+   or reach another of that user. Jobs of different homes can always have the same PIDs; name shared
+   files with *mktemp*(1).
+|  Calls *getppid*(2) after the caller of *mosix-run* has ended
+:  It gets 1, even under a subreaper. The parent of a restored job does not end.
+|  Takes turns with other jobs at one pipe or terminal
+:  Lines can mix despite *flock*(1): output arrives before *mosix-run* exits, but perhaps after the
+   job's later changes to files and locks. Append to a file instead.
+|  Draws X11 windows
+:  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 
 ## Possible wrong results: Jobs with their own network
 
-*Connects to its host name by TCP*
-	It reaches the home, or the job itself if no server at home has that port.
-
-*Binds to an address, or checks those of its clients*
-	A TCP socket that it binds to an IPv4 address of the home gets the job's address. Clients that
-	reach a published port from loopback or from a job of the same home appear as the gateway
-	(_pool_ in *mosixd.conf*(5)); others keep their addresses.
-
-*Uses UDP*
-	The home forgets a client after 30 seconds of silence
-	(_net.netfilter.nf_conntrack_udp_timeout_); a later answer does not come from the published
-	port. A move can reorder datagrams. They are lost if more than 16 MiB arrive during a
-	move's downtime, if a *mosix-relay*(8) is killed, or if a link is cut for long.
-
-*Closes a connection before a move*
-	The former node delivers the remaining data, until the connection has been silent for 150
-	seconds. The data is lost if that node, or a relay on the way, dies in the meantime.
+[[ *If the job*
+:< *Then*
+|  Connects to its host name by TCP
+:  It reaches the home, or the job itself if no server at home has that port.
+|  Binds to an address, or checks those of its clients
+:  A TCP socket that it binds to an IPv4 address of the home gets the job's address. Clients that
+   reach a published port from loopback or from a job of the same home appear as the gateway (_pool_
+   in *mosixd.conf*(5)); others keep their addresses.
+|  Uses UDP
+:  The home forgets a client after 30 seconds of silence (_net.netfilter.nf_conntrack_udp_timeout_);
+   a later answer does not come from the published port. A move can reorder datagrams. They are lost
+   if more than 16 MiB arrive during a move's downtime, if a *mosix-relay*(8) is killed, or if a
+   link is cut for long.
+|  Closes a connection before a move
+:  The former node delivers the remaining data, until the connection has been silent for 150
+   seconds. The data is lost if that node, or a relay on the way, dies in the meantime.
 
 ## A call or program fails
 
 WHAT A JOB SEES lists further calls that fail.
 
-*Uses a GPU or another device*
-	The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, and can use the devices that
-	its user may open. It keeps its own terminals and _/dev/shm_, and cannot be saved while it uses
-	such a device.
-
-*Needs an instruction that its node lacks*
-	If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job
-	starts".
-
-*Has a signal handler without SA_RESTART*
-	A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
-	first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
-	with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has moved
-	with *tail -F*. If the node allows no real-time threads, that span can last milliseconds, and the
-	node's log warns. Use *--no-tether*.
-
-*Sends a datagram to home's unix socket by sendmsg(2) without connect(2)*
-	Away, the call fails.
-
-*Opens /dev/tty under script, tmux or expect*
-	These programs create a terminal and start a session on it. After a move, only the leader of such
-	a session can open _/dev/tty_. The other processes keep the terminals that they have open. The
-	job's own terminal is not affected.
-
-*Changes its mappings during post-copy (late_pages = yes)*
-	The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that mapping. The
-	job is killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave
-	the setting off.
-
-*Listens without --net, and is moved*
-	The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports on
-	which it listens at that moment, 64 at most. Clients at home still reach those through localhost
-	(127.x.x.x or ::1), also after further moves. Clients that use another address or machine, UDP or
-	a unix socket do not; *mosix-run -p* keeps a port for other machines. Clients are refused while
-	the job moves back home, and a restart of *mosixd*(8) resets their connections.
-
-*Holds a write lock that moves to or from home*
-	Up to 256 other programs that open the file wait until the move has ended; further ones get EPERM.
-
-*Runs at home while home unmounts a file system*
-	The job keeps that device in use. It keeps the mounts of its start until it ends or moves. It
-	lets go of a later one within a minute of its last use, unless another mount has covered it.
+[[ *If the job*
+:< *Then*
+|  Uses a GPU or another device
+:  The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, and can use the devices
+   that its user may open. It keeps its own terminals and _/dev/shm_, and cannot be saved while it
+   uses such a device.
+|  Needs an instruction that its node lacks
+:  If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job starts".
+|  Has a signal handler without SA_RESTART
+:  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
+   first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
+   with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
+   moved with *tail -F*. If the node allows no real-time threads, that span can last milliseconds,
+   and the node's log warns. Use *--no-tether*.
+|  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
+:  Away, the call fails.
+|  Opens _/dev/tty_ under script, tmux or expect
+:  These programs create a terminal and start a session on it. After a move, only the leader of such
+   a session can open _/dev/tty_. The other processes keep the terminals that they have open. The
+   job's own terminal is not affected.
+|  Changes its mappings during post-copy (*late_pages = yes*)
+:  The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that mapping. The
+   job is killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave
+   the setting off.
+|  Listens without *--net*, and is moved
+:  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
+   on which it listens at that moment, 64 at most. Clients at home still reach those through
+   localhost (127.x.x.x or ::1), also after further moves. Clients that use another address or
+   machine, UDP or a unix socket do not; *mosix-run -p* keeps a port for other machines. Clients are
+   refused while the job moves back home, and a restart of *mosixd*(8) resets their connections.
+|  Holds a write lock that moves to or from home
+:  Up to 256 other programs that open the file wait until the move has ended; further ones get
+   EPERM.
+|  Runs at home while home unmounts a file system
+:  The job keeps that device in use. It keeps the mounts of its start until it ends or moves. It
+   lets go of a later one within a minute of its last use, unless another mount has covered it.
 
 ## A call or program fails: Files away from home
 
 *mosix-mfs*(8) lists further calls that differ.
 
-*Renames or links across the edge of /usr, /etc or /opt*
-	Sealed trees are separate mounts, so the call fails with EXDEV instead of EACCES or EPERM.
-	*sealed_trees* in *mosixd.conf*(5) turns this off.
-
-*Calls stat(2) in a 32-bit program without large file support*
-	Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
-
-*Has files open when mosix-mfs(8) crashes or hangs*
-	They fail with ENOTCONN on some kernels (_doc/manual/versions.md_).
+[[ *If the job*
+:< *Then*
+|  Renames or links across the edge of _/usr_, _/etc_ or _/opt_
+:  Sealed trees are separate mounts, so the call fails with EXDEV instead of EACCES or EPERM.
+   *sealed_trees* in *mosixd.conf*(5) turns this off.
+|  Calls *stat*(2) in a 32-bit program without large file support
+:  Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
+|  Has files open when *mosix-mfs*(8) crashes or hangs
+:  They fail with ENOTCONN on some kernels (_doc/manual/versions.md_).
 
 ## A call or program fails: Jobs with their own network
 
-*Has its own network (--net), and talks to the outside*
-	All traffic passes through the home. The connections end if the home goes down, and a restore
-	resets them. TCP uses neither timestamps nor ECN. Jobs of different homes reach each other
-	only through published ports. Broadcast and multicast reach no other job or machine, and
-	link-local addresses, such as a cloud's metadata service, are unreachable.
-
-*Connects to a service of its home*
-	It reaches home's 127.0.0.1 only at the TCP ports that *--home-port* names. It reaches no service
-	on home's ::1 or at an abstract unix socket.
-
-*Listens only on 127.0.0.1 or ::1*
-	Its published port gets TCP connections from the home and its jobs, in the same version of
-	IP. Other machines are refused, and UDP does not arrive.
-
-*Serves many clients during a move*
-	Their requests arrive all at once, and away each write to a log waits for the home. Apache's
-	event module closes idle connections when all its threads are busy, so give it more threads
-	than clients, and set *BufferedLogs On*.
-
-*Runs as replicas*
-	They answer on home's ::1 only if their port is published on that very address. A crash or
-	SIGKILL of one fails its requests in progress.
+[[ *If the job*
+:< *Then*
+|  Has its own network (*--net*), and talks to the outside
+:  All traffic passes through the home. The connections end if the home goes down, and a restore
+   resets them. TCP uses neither timestamps nor ECN. Jobs of different homes reach each other only
+   through published ports. Broadcast and multicast reach no other job or machine, and link-local
+   addresses, such as a cloud's metadata service, are unreachable.
+|  Connects to a service of its home
+:  It reaches home's 127.0.0.1 only at the TCP ports that *--home-port* names. It reaches no service
+   on home's ::1 or at an abstract unix socket.
+|  Listens only on 127.0.0.1 or ::1
+:  Its published port gets TCP connections from the home and its jobs, in the same version of IP.
+   Other machines are refused, and UDP does not arrive.
+|  Serves many clients during a move
+:  Their requests arrive all at once, and away each write to a log waits for the home. Apache's
+   event module closes idle connections when all its threads are busy, so give it more threads than
+   clients, and set *BufferedLogs On*.
+|  Runs as replicas
+:  They answer on home's ::1 only if their port is published on that very address. A crash or
+   SIGKILL of one fails its requests in progress.
 
 ## The job does not move: What prevents a move
 
-A job that holds any of the following cannot move; a refused move does not affect it.
-*mosixctl explain* names the obstacle, except for those marked (!), which only a move finds.
+A refused move does not affect the job. *mosixctl explain* names the obstacle, except for those
+marked (!), which only a move finds. Locks (*flock*(2), *fcntl*(2)) that the table does not list move
+with the job, and are never free during the move.
 
-*Network sockets, without --net*
-	- a TCP connection to others, a socket bound to an address of the node, or unread UDP
-	  datagrams;
-	- urgent data, or more than 1 MiB unread, in ended TCP connections;
-	- a TCP connection to itself that is not on loopback, that one end has shut down, or that
-	  holds more than its reader's buffer takes (others move if their ports are free at the
-	  destination and at most 1 MiB is unread in all).
-
-*Network sockets, with --net*
-	- a closed connection to itself that still has data to deliver;
-	- an unaccepted connection from a published port to a server on its loopback.
-
-*Other sockets*
-	- a vsock, SCTP, ping or other unusual socket, or one with UDP_CORK;
-	- a unix socket whose other end is outside the job (except to SSSD and winbind, because the
-	  C library reconnects), or that listens at a removed name;
-	- a unix socket with an unaccepted connection or an unreceived descriptor;
-	- a unix socket with an unread message that has credentials (SO_PASSCRED), is an empty
-	  datagram in a socket pair, or comes from a named socket which the job does not hold;
-	- a unix socket that held an empty datagram at a checkpoint or failed move, until it is read
-	  empty.
-
-*Files*
-	- an open SQLite database, or an empty file that may be one (*mosix-consistency*(7));
-	- an inherited descriptor that cannot travel (*mosix-run*(1));
-	- a device other than those in the job's _/dev_;
-	- its own terminal as _/dev/tty_ (a move waits briefly), or a directory that it is reading,
-	  as *find*(1) does (a move waits up to two seconds);
-	- a deleted directory, a deleted file that takes more than 1 GiB, or a file below
-	  _/proc/PID/task_;
-	- in some cases, a file whose name now refers to another, as after a log rotation (the job
-	  keeps its file, and the error names it);
-	- another user's file, if it is deleted and the job cannot read it, is a named pipe that the
-	  user may not both read and write, or has lost one of several names and the user may not
-	  link it under that name again.
-
-*Files that a process outside the job also uses*
-	- a named pipe;
-	- a deleted file, if either of them can write to it;
-	- a file that the job maps shared and the other process maps on the same node, if either has
-	  opened it for writing and nobody holds an *fcntl*(2) lock on it.
-
-*Watches*
-	- *inotify*(7) events that the job does not read, or a lease that it was asked to give up;
-	- at home, an inotify watch on an automount, or on a mount from after the job's start;
-	- a regular file in *epoll*(7), which is possible only away. The job can neither come home
-	  nor be parked, unless the move can drop the watch (see "What a move changes").
-
-*Locks*
-	Locks (*flock*(2), *fcntl*(2)) move with the job, and are never free during the move. But these
-	prevent a move:
-
-	- POSIX write locks (F_SETLK, *lockf*(3)) of several of its processes on one file, at home;
-	- an exclusive or write lock on a file that the job has open twice or locks in several ways,
-	  or that is deleted, is not regular, or belongs to the job alone, as in _/dev/shm_;
-	- (!) an exclusive or write lock that would come home, or a POSIX write lock that would leave
-	  home, unless the file is the user's own, lies on a local disk or tmpfs, and is open in no other
-	  program. A program that waits for the lock has it open, and a mapping may count too;
-	- (!) any POSIX lock of a 32-bit process on a file that it has mapped.
-
-*Processes and kernel objects*
-	- io_uring, userfaultfd, perf events or a similar descriptor; secret memory or hugetlb pages;
-	- (!) AMX registers in use, or syscall user dispatch, as in Wine;
-	- a process that was started by *linux32* or *setarch*, is traced by a debugger, or has its own
-	  namespaces;
-	- a timer that signals an ended thread, a pidfd of a single thread, or a pending SIGTRAP;
-	- a child of *vfork*(2) that does not execute a program within a second;
-	- a process whose session does not come from its present parent, such as a daemon that a
-	  subreaper has adopted, or whose process group was left by its leader.
+[[ *The job holds*
+:< *It cannot move if*
+|  TCP or UDP, without *--net*
+:  A TCP connection leads to others, a socket is bound to an address of the node, or UDP datagrams
+   are unread.
+|  An ended TCP connection, without *--net*
+:  It has urgent data, or such connections have more than 1 MiB unread.
+|  A TCP connection to itself, without *--net*
+:  It is not on loopback, one end has shut it down, or it holds more than its reader's buffer takes.
+   Others move if their ports are free at the destination and at most 1 MiB is unread in all.
+|  TCP, with *--net*
+:  A closed connection to itself still has data to deliver, or a server on its loopback has not yet
+   accepted a connection from a published port.
+|  A unix socket
+:  Its other end is outside the job (except for SSSD and winbind, because the C library reconnects),
+   it listens at a removed name, or it has an unaccepted connection or an unreceived descriptor.
+|  An unread message in a unix socket
+:  It has credentials (SO_PASSCRED), is an empty datagram in a socket pair, or comes from a named
+   socket which the job does not hold. A socket that held an empty datagram at a checkpoint or
+   failed move is an obstacle until it is read empty.
+|  Another socket
+:  It is a vsock, SCTP, ping or other unusual socket, or has UDP_CORK.
+|  A database
+:  It is an open SQLite database, or an empty file that may be one (*mosix-consistency*(7)).
+|  An inherited descriptor
+:  It cannot travel (*mosix-run*(1)).
+|  A device
+:  It is none of those in the job's _/dev_, or it is the job's own terminal as _/dev/tty_, for which
+   a move waits briefly.
+|  A directory
+:  It is deleted, or the job is reading it, as *find*(1) does. A move waits up to two seconds for a
+   reader.
+|  A file
+:  It is deleted and takes more than 1 GiB, or it lies below _/proc/PID/task_.
+|  A file whose name now refers to another
+:  That prevents a move in some cases, as after a log rotation. The job keeps its file, and the
+   error names it.
+|  Another user's file
+:  It is deleted and the job cannot read it, it is a named pipe that the user may not both read and
+   write, or it has lost one of several names and the user may not link it under that name again.
+|  A file that a process outside the job also uses
+:  It is a named pipe, or a deleted file that either of them can write. Or the job maps it shared
+   and the other process maps it on the same node, while either has opened it for writing and nobody
+   holds an *fcntl*(2) lock on it.
+|  An *inotify*(7) watch
+:  The job does not read its events. Or the job is at home, and watches a file on an automount or on
+   a mount from after its start.
+|  A regular file in *epoll*(7)
+:  That is possible only away. The job can neither come home nor be parked, unless the move can drop
+   the watch (see "What a move changes").
+|  A lease
+:  The job was asked to give it up.
+|  POSIX write locks (F_SETLK, *lockf*(3))
+:  Several of its processes have them on one file, at home.
+|  An exclusive or write lock
+:  The job has the file open twice or locks it in several ways. Or the file is deleted, is not
+   regular, or belongs to the job alone, as in _/dev/shm_.
+|  (!) An exclusive or write lock that would come home, or a POSIX write lock that would leave home
+:  The file is not the user's own, lies neither on a local disk nor on tmpfs, or is open in another
+   program. A program that waits for the lock has it open, and a mapping may count too.
+|  (!) Any POSIX lock
+:  A 32-bit process has it on a file that it has mapped.
+|  A kernel object
+:  It is io_uring, userfaultfd, perf events or a similar descriptor, secret memory, hugetlb pages, a
+   timer that signals an ended thread, a pidfd of a single thread, or a pending SIGTRAP.
+|  A process
+:  It was started by *linux32* or *setarch*, is traced by a debugger, or has its own namespaces. Or
+   it is a child of *vfork*(2) that does not execute a program within a second.
+|  (!) A process
+:  It has AMX registers in use, or syscall user dispatch, as in Wine.
+|  A session or process group
+:  A process's session does not come from its present parent, as in a daemon that a subreaper has
+   adopted, or its process group was left by its leader.
 
 ## The job does not move: Jobs that listen
 
-*Listens without --net*
-	Balancing leaves the job where it is while it holds a TCP listener, a UDP socket with a port
-	and no peer, or a unix socket that waits at a name; *mosixctl explain* names the socket.
-	*mosixctl migrate*, a drain, an expel or a shortage of memory moves it with a warning.
+[[ *If the job*
+:< *Then*
+|  Listens without *--net*
+:  Balancing leaves the job where it is while it holds a TCP listener, a UDP socket with a port and
+   no peer, or a unix socket that waits at a name; *mosixctl explain* names the socket. *mosixctl
+   migrate*, a drain, an expel or a shortage of memory moves it with a warning.
 
 ## The job does not move: What the destination needs
 
-*Would move to a different CPU*
-	The destination needs the same kind of CPU, with all features of every node on which the job
-	has run. It needs exactly the same registers, because a program reserves space for them when
-	it starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the
-	BIOS, kernel or hypervisor do not count. *mosixctl check* names the nodes that cannot
-	exchange jobs.
-
-*Still receives its memory by post-copy*
-	It moves again only when it has all of it.
-
-*Is large, or has high PIDs*
-	The destination needs free memory for the whole job before the move, and a _kernel.pid_max_
-	above the job's PIDs.
+[[ *If the job*
+:< *Then*
+|  Would move to a different CPU
+:  The destination needs the same kind of CPU, with all features of every node on which the job has
+   run. It needs exactly the same registers, because a program reserves space for them when it
+   starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the BIOS,
+   kernel or hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
+|  Still receives its memory by post-copy
+:  It moves again only when it has all of it.
+|  Is large, or has high PIDs
+:  The destination needs free memory for the whole job before the move, and a _kernel.pid_max_ above
+   the job's PIDs.
 
 ## The job does not move: Where a job starts
 
-*Has a home whose CPU differs from other nodes'*
-	The program may be built for that CPU (*gcc -march=native*), so it starts only on nodes with
-	all of home's instructions. The lines of *mosix-make* and the processes that leave with
-	*--spread* may be compilers that build for their own CPU, so their nodes must have no further
-	instructions either. To lift these rules, name nodes (even as *--on all* or *--nodes all*) or set
-	*any_cpu* in home's *mosixd.conf*(5).
-
-	A job also takes a lesser CPU if no other node has its memory or CPUs, or if home is drained
-	and no other node can take it. A queued job waits for a node that is busy or down, but not
-	for a drained or blocked one. A node's whole memory counts here, including what the system
-	and other programs use. So a job that declares nearly all of it may wait for ever;
-	*mosixctl explain* then names the node that it avoids.
+[[ *If the job*
+:< *Then*
+|  Has a home whose CPU differs from other nodes'
+:  The program may be built for that CPU (*gcc -march=native*), so it starts only on nodes with all
+   of home's instructions. The lines of *mosix-make* and the processes that leave with *--spread*
+   may be compilers that build for their own CPU, so their nodes must have no further instructions
+   either. To lift these rules, name nodes (even as *--on all* or *--nodes all*) or set *any_cpu* in
+   home's *mosixd.conf*(5).
+|  Fits only on a node with a lesser CPU
+:  It takes that CPU if no other node has its memory or CPUs, or if home is drained and no other
+   node can take it. A queued job waits for a node that is busy or down, but not for a drained or
+   blocked one. A node's whole memory counts here, including what the system and other programs use.
+   So a job that declares nearly all of it may wait for ever; *mosixctl explain* then names the node
+   that it avoids.
 
 ## The job is slower: Files away from home
 
-*Creates many small files*
-	That is much slower away, so balancing keeps such jobs near their files.
-
-*Waits for changes to files*
-	GNU *tail* polls if it starts away, so *tail -F* notices a rotation seconds later.
-	*inotify*(7) events may be late in the first second after a new watch or a move away. On a node
-	with 1,000 jobs, a new watch may get its first events from other nodes some seconds late.
+[[ *If the job*
+:< *Then*
+|  Creates many small files
+:  That is much slower away, so balancing keeps such jobs near their files.
+|  Waits for changes to files
+:  GNU *tail* polls if it starts away, so *tail -F* notices a rotation seconds later. *inotify*(7)
+   events may be late in the first second after a new watch or a move away. On a node with 1,000
+   jobs, a new watch may get its first events from other nodes some seconds late.
 
 ## Fixed numbers
 
-*Numbers of jobs*
-	*mosix-run* refuses a job beyond these limits at once, and names the limit:
+*mosix-run* refuses a job beyond the first four limits at once, and names the limit.
 
-	- 16,384 started jobs at a home, and 4,096 of one user;
-	- 8,192 commands that wait for jobs at a home, and 2,048 of one user; each *mosix-run* without
-	  *-d* counts, also in the queue;
-	- 1,000,000 jobs and 1 GiB of their arguments, environments and the like in a home's queue,
-	  and 200,000 jobs and 256 MiB of one user;
-	- 8,192 jobs on a node, by default 100 of them from other homes (_max_ in *mosixd.conf*(5)).
-
-	A node also takes no job while *mosixd*(8) is short of descriptors, or while the machine has more
-	than nine tenths of _kernel.threads-max_ threads.
-
-	*mosixctl ps* lists any number of jobs; *top* and *mon* may leave out those beyond the first 6,000.
-
-*Cost of a job*
-	About 1.5 MiB, six threads and three descriptors of *mosixd* on its node, beside the program.
-	A waiting *mosix-run* takes three descriptors at home.
-
-*PIDs*
-	Each job of a home has a block of PIDs. With the usual _kernel.pid_max_ of 4194304, it lasts
-	for 114,000 processes and threads if home has no other job, 3,000 beside 100 jobs, and 300
-	beside 1,000.
-
-*Watches*
-	Each user can watch 10,000 files and directories on other nodes.
+[[ *What*
+:< *Limit*
+|  Started jobs at a home
+:  16,384, and 4,096 of one user.
+|  Commands that wait for jobs at a home
+:  8,192, and 2,048 of one user. Each *mosix-run* without *-d* counts, also in the queue.
+|  A home's queue
+:  1,000,000 jobs and 1 GiB of their arguments, environments and the like; 200,000 jobs and 256 MiB
+   of one user.
+|  Jobs on a node
+:  8,192, by default 100 of them from other homes (_max_ in *mosixd.conf*(5)). A node also takes no
+   job while *mosixd*(8) is short of descriptors, or while the machine has more than nine tenths of
+   _kernel.threads-max_ threads.
+|  Listed jobs
+:  *mosixctl ps* lists any number; *top* and *mon* may leave out those beyond the first 6,000.
+|  Cost of a job
+:  About 1.5 MiB, six threads and three descriptors of *mosixd* on its node, beside the program. A
+   waiting *mosix-run* takes three descriptors at home.
+|  PIDs
+:  Each job of a home has a block of PIDs. With the usual _kernel.pid_max_ of 4194304, it lasts for
+   114,000 processes and threads if home has no other job, 3,000 beside 100 jobs, and 300 beside
+   1,000.
+|  Watches
+:  Each user can watch 10,000 files and directories on other nodes.
 
 # REQUIREMENTS
 
