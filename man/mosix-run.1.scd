@@ -353,7 +353,7 @@ $(cat pidfile)* works at home. This does not hold for a detached or restored job
 
 The job ends with the program. Processes that the program leaves running get one more second. Then
 *mosix-run* has them killed and says so, unless *--wait-all* is given. If the job has got SIGTERM,
-they get that instead, and ten more seconds, as to write a restart file.
+they get that instead, unless they have had it, and ten more seconds, as to write a restart file.
 
 # TERMINAL AND JOB CONTROL
 
