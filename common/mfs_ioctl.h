@@ -137,13 +137,6 @@ struct mfs_gather {
 
 #define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
 
-struct mfs_start {
-	uint64_t job;
-	uint64_t program; /* a hash of its path */
-	uint32_t uid, gid;
-};
-
-/* On MFS_PRIMER: announces a job, and waits at most a second for its files (doc/files.md). */
-#define MFS_IOC_START _IOW('m', 0x53, struct mfs_start)
+/* Guests up to 0.6.0 send request 0x53 to that file, and ignore the error. */
 
 #endif

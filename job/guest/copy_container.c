@@ -3,15 +3,11 @@
 #include "job/guest/copy_container.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sched.h>
 
 #include "common/cleanup.h"
-#include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/hash.h"
 #include "common/job_id.h"
-#include "common/mfs_ioctl.h"
 #include "job/container/job_spec.h"
 #include "job/container/ready_init.h"
 
@@ -81,21 +77,6 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 	if (!m->assign->n_restricted_trees)
 		ready.init = ready_init_new(&ready.container, job_spec_hostname(m->spec),
 					    job_spec_shares_ipc(m->spec));
-}
-
-void copy_container_prefetch(const struct job_copy *c)
-{
-	const Mosix__JobSpec *spec = c->spec;
-	struct mfs_start start = {.job = c->job, .uid = spec->uid, .gid = spec->gid};
-	const ProtobufCBinaryData *program = spec->has_program ? &spec->program : spec->argv;
-	_cleanup_fd_ int fd = -1;
-
-	if (job_copy_is_at_home(c) || !spec->uid || !spec->sealed_trees || !spec->n_argv)
-		return;
-	start.program = hash_more(HASH_START, program->data, program->len);
-	fd = open(CONF_MFS_SEALED "/" MFS_PRIMER, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0)
-		(void)ioctl(fd, MFS_IOC_START, &start);
 }
 
 int copy_container_build(struct container *ret, const struct job_copy *c,

@@ -11,8 +11,6 @@
 
 /* Builds a container in advance. After a failure, copy_container_build() tries again. */
 void copy_container_prepare(const Mosix__GuestPrepare *m);
-/* Lets mosix-mfs fetch what the container and a new job will need, and waits for that. */
-void copy_container_prefetch(const struct job_copy *c);
 /* Takes the prepared container if it is still right, and else builds one. */
 int copy_container_build(struct container *ret, const struct job_copy *c,
 			 const Mosix__GuestAssign *a, struct err *e);

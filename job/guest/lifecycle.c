@@ -275,7 +275,6 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.mounts_arg = g,
 	};
 
-	copy_container_prefetch(&g->copy);
 	r = guest_build_container(g, e);
 	if (r < 0)
 		return r;

@@ -153,7 +153,7 @@ enum mfs_op {
 	MFS_OP_EVENTS = 73,
 
 	/* Only older clients send these two, and go on after any error. */
-	MFS_OP_GET_PROFILE = 74, /* a: the user's program, as in struct mfs_start -> profile */
+	MFS_OP_GET_PROFILE = 74, /* a: a hash of the user's program -> profile */
 	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
 	/* Older servers return ENOSYS. */
 	MFS_OP_HASHES = 76, /* file, a: offset -> the hash of each block in MFS_HASH_SPAN bytes */
