@@ -26,7 +26,6 @@
 #include "common/file_identity.h"
 #include "common/log.h"
 #include "common/mount_point.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"

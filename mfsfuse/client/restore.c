@@ -15,13 +15,10 @@
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/session/thread.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/client/write_back/queue.h"
 

@@ -10,7 +10,6 @@
 #include "common/fd.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* The next version reads this: see UPGRADE_FORMAT. */
 struct saved_copy {

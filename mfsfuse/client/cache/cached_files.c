@@ -10,13 +10,8 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/rules/own_changes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct cached_file {
 	struct own_changes state; /* first, because inode->grants points here */

@@ -7,9 +7,6 @@
 #define MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_FILES_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Takes the grant from the reply to a CREATE, if the inode is new to the kernel. */
 void cached_file_take(const struct call *c, const struct result *r, struct inode *i,

@@ -20,9 +20,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* How long the kernel may take to apply an answer that it has received: see cached_names.h. */
 #define KERNEL_APPLY_MS 10

@@ -12,7 +12,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_NAMES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_NAMES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/inodes.h"
 
 #define CACHED_SECONDS 3600.0

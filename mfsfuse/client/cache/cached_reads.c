@@ -9,11 +9,6 @@
 #include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kept_pages.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/stamps.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A mapping reads pages without checking the attributes, and must not get stale ones. */
 #define FIRST_BYTES_MS 100

@@ -8,8 +8,6 @@
 #define MOSIX_MFSFUSE_CLIENT_CACHE_CACHED_READS_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Requests the first bytes in an OPEN, unless the kernel may already cache the file's pages. */
 void first_bytes_ask(struct call *c);

@@ -11,7 +11,6 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 #define BYTES_MAX TEST_NUMBER("mfs/contents-bytes", 64u << 20)
 

@@ -11,15 +11,10 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/known_directories.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/rules/rights.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct grant_clock deleg_clock(void)
 {

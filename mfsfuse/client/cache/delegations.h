@@ -6,12 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_DELEGATIONS_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Needs no lock. */
 struct grant_clock deleg_clock(void);

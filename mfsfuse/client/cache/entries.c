@@ -9,7 +9,6 @@
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 double entry_limit_seconds(const struct inode *i, double seconds)
 {

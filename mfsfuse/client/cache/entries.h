@@ -3,9 +3,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_ENTRIES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_ENTRIES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/wire/wire.h"
 
 /* The timeout for the few directories that are always empty. */
 #define FIXED_SECONDS 3600.0

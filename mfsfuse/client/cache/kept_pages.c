@@ -5,9 +5,6 @@
  */
 #include "mfsfuse/client/cache/kept_pages.h"
 
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-
 void kept_pages_doubt(const struct file *f)
 {
 	f->inode->page_doubt = f->id;

@@ -2,7 +2,6 @@
 /* Follows the kernel's sizes, and refreshes them through the mount; see kernel_size.h. */
 #include "mfsfuse/client/cache/kernel_size.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +12,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define REFRESH_MS 2000
 #define FUSE_HANDLE_TYPE 0x81 /* two halves of the node's number, and its generation */

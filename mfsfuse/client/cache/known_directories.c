@@ -9,10 +9,6 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/name_set.h"
 
 /*

@@ -8,8 +8,6 @@
 #define MOSIX_MFSFUSE_CLIENT_CACHE_KNOWN_DIRECTORIES_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/rules/grants.h"
 
 /* Starts tracking a directory that user @uid has just created, if the reply allows that. */
 void known_dir_begin(struct inode *dir, struct grant_reply r, uint32_t uid);

@@ -10,12 +10,7 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/inodes/attributes.h"
-#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct listed_at listed_at_of(const struct call *c, const struct result *r)
 {

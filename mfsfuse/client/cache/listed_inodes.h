@@ -3,13 +3,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_LISTED_INODES_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_LISTED_INODES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/wire/wire.h"
 
 #define LISTED_BATCH_BYTES 16384u /* of entries without their attributes */
 

@@ -8,14 +8,8 @@
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A task that expires a name in the kernel. */
 struct late_expiry {

@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_CACHE_NAME_GRANTS_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 /* Records that the kernel must not cache this answer about the call's name. */
 void deleg_refuse_name(const struct call *c);

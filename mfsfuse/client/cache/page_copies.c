@@ -9,8 +9,6 @@
 
 #include "common/scope_lock.h"
 #include "common/user_count.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Programs that lock may read a word without the lock, as SQLite does, so it must not be torn. */
 #define WORD 4u

@@ -26,12 +26,7 @@
 #include "common/system/proc.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A value of fi->fh that no struct file has: its lower half is 0. */
 #define NO_FILE_HANDLE (1ull << 32)

@@ -17,10 +17,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_CACHE_REFUSED_MAPPINGS_H
 #define MOSIX_MFSFUSE_CLIENT_CACHE_REFUSED_MAPPINGS_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 
 /* True if a program shares memory through a mapping of the file. Searches /proc. */
 bool maps_is_mapped(struct inode *i);

@@ -13,11 +13,8 @@
 #include "common/net/message.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/dispatch/open_requests.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/start_thread.h"
 

@@ -13,7 +13,6 @@
 
 #include <linux/fuse.h>
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "proto/mosix.pb-c.h"
 

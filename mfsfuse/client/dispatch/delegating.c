@@ -4,8 +4,6 @@
 
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static atomic_bool allowed, ready;
 

@@ -17,11 +17,8 @@
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
 bool file_add(struct file *f, struct inode *i)

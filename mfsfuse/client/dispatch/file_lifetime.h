@@ -8,9 +8,7 @@
 
 #include "common/cleanup.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Records the file, and adds it to the peer's table. Returns false if there is no room. */
 bool file_add(struct file *f, struct inode *i);

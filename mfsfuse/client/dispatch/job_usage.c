@@ -14,7 +14,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
 

@@ -18,11 +18,6 @@
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* With so many REOPENs under way, an open that would add one waits for the server instead. */
 #define REOPENS_AHEAD_MAX 64u

@@ -10,9 +10,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_LOCAL_OPENS_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_LOCAL_OPENS_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 /* Answer an open without the server if a grant allows that. Return true if they have answered. */
 bool local_open(fuse_req_t req, struct inode *i, struct fuse_file_info *fi);

@@ -14,11 +14,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define DEPTH_MAX 200u
 

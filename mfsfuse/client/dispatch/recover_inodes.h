@@ -4,8 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_RECOVER_INODES_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Looks up @name in @dir as the user @uid. Returns 0 or a negative errno. */
 typedef int lookup_fn(void *data, const struct inode *dir, const char *name, uint32_t uid,

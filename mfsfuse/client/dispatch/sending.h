@@ -7,11 +7,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_SENDING_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_SENDING_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Answers any request of the kernel with @err, and frees a call that was not sent. */
 void call_refuse(struct call *c, int err);

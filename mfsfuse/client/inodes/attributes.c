@@ -6,7 +6,6 @@
 
 #include "common/file_identity.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Programs read and write in pieces of this size. Larger is better, because each read asks the

@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_INODES_ATTRIBUTES_H
 
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 void attr_to_stat(const struct mfs_attr *a, struct stat *st);
 /*

@@ -11,11 +11,7 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/inodes/attributes.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_fh *fh, size_t room)
 {

@@ -6,15 +6,9 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_CALLS_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_CALLS_H
 
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/hash_table.h"
-#include "mfsfuse/wire/wire.h"
 
 struct call;
 

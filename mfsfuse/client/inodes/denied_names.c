@@ -18,8 +18,6 @@
 #include "common/system/proc.h"
 #include "common/user_count.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define USER_MAX 100000u
 #define DESCRIPTORS_MAX 4096 /* of a caller, to search for an open file */

@@ -11,10 +11,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_DENIED_NAMES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_DENIED_NAMES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Denies the inode to the user with @err, a positive errno. EHOSTUNREACH means that the permission

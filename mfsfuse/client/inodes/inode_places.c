@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 static struct inode *by_place;
 

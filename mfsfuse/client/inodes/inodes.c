@@ -20,9 +20,6 @@
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/inodes/inode_places.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/rules/stamps.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define ARRIVING_MS 1500u
 #define UNBORN_TYPE 0xff /* FILEID_INVALID of the kernel */

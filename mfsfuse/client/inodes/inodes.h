@@ -7,13 +7,9 @@
 #define MOSIX_MFSFUSE_CLIENT_INODES_INODES_H
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/unsynced.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/rules/stamps.h"
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/hash_table.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Numbers of the inodes that the client makes up. Those of files begin at CLIENT_INO_FIRST. */
 #define CLIENT_INO_PEER 0x10000u      /* + node: the node's "/" */

@@ -7,9 +7,6 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/base/workers.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct page_drop {
 	struct task task;

@@ -7,7 +7,6 @@
 #define MOSIX_MFSFUSE_CLIENT_INODES_KERNEL_CACHE_H
 
 #include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Never blocks. */
 void kernel_drop_attr(const struct inode *i);

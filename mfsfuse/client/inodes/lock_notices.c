@@ -14,9 +14,6 @@
 #include "common/mfs_notices.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define LASTING_MS 2000
 #define TOLD_JOBS 251

@@ -8,9 +8,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_LOCK_NOTICES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_LOCK_NOTICES_H
 
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Reports that the server has not held a lock of @job on @i all the time. */
 void lock_notices_lost(uint64_t job, struct inode *i);

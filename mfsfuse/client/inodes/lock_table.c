@@ -10,10 +10,7 @@
 #include <utlist.h>
 
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static uint64_t end_of(uint64_t start, uint64_t len)
 {

@@ -6,9 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_LOCK_TABLE_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_LOCK_TABLE_H
 
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Records that @owner now holds a lock of that type on the range, or none with F_UNLCK. */
 void lock_table_set(struct file *f, uint64_t owner, const struct mfs_lock *l);

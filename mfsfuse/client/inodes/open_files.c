@@ -9,11 +9,8 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/unsynced.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /*
  * A file takes the number of the request that opens it, so a request that is resent to the next

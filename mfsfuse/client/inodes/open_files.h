@@ -6,12 +6,8 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_OPEN_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_INODES_OPEN_FILES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/rules/stamps.h"
-#include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/hash_table.h"
 
 enum file_role {
 	FILE_OF_KERNEL,

@@ -8,9 +8,6 @@
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Changes older than this count as on disk. Kernels write back after half a minute, or later when

@@ -12,11 +12,7 @@
 #include "common/scope_lock.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static struct err describe(const struct call *c, int err)
 {

@@ -8,7 +8,6 @@
 #define MOSIX_MFSFUSE_CLIENT_INODES_WRITE_ERRORS_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/open_files.h"
 
 /* These take a positive errno, and need no lock to be held. */
 

@@ -14,7 +14,6 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inotify/replay.h"
 #include "mfsfuse/client/ops/inode.h"
 #include "mfsfuse/client/ops/lookup.h"

@@ -19,12 +19,9 @@
 #include "common/log.h"
 #include "common/scope_lock.h"
 #include "common/system/child.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inotify/replay.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define PROGRAM "mosix-mfs-inotify"

@@ -19,17 +19,13 @@
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/duplicate_reads.h"
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)

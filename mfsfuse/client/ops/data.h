@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_DATA_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_DATA_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
 
 /* Answers a READ with its result. */

@@ -12,17 +12,12 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/data.h"
 #include "mfsfuse/client/ops/duplicates.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define PATH_BYTES 512u /* a file with a longer path is read from home */
 

@@ -6,10 +6,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_EARLY_WRITES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_EARLY_WRITES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 
 /* Requests GRANT_WRITES in a CREATE or WRITE, if the open flags @flags allow it. */
 void early_writes_ask(struct call *c, int flags);

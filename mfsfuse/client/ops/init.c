@@ -3,7 +3,6 @@
 #include "mfsfuse/client/ops/init.h"
 
 #include "common/array.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/wire.h"

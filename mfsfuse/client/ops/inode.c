@@ -12,20 +12,14 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/cache/kernel_size.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
-#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/root.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* ------------------------------------------------------------------ answers */
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_INODE_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_INODE_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
 
 void client_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);

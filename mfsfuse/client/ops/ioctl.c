@@ -18,11 +18,8 @@
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {

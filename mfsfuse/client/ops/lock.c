@@ -17,14 +17,11 @@
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_table.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/shared_pages.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {

@@ -3,9 +3,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_LOOKUP_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_LOOKUP_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 /* Answers with an entry, from the attributes at the start of the reply. */
 void done_entry(struct call *c, struct result *r);

@@ -25,7 +25,6 @@
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/ops/open.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define USER_THREADS_MAX 128u

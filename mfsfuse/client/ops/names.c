@@ -13,8 +13,6 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/lookup.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/symlink.h"

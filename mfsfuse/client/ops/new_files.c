@@ -21,12 +21,7 @@
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/early_writes.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/client/write_back/queue.h"
 

@@ -10,7 +10,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_NEW_FILES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 

@@ -14,7 +14,6 @@
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/requests.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/delegations.h"
@@ -29,14 +28,10 @@
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define APPENDER_RETURNS_MS 60000 /* as ">>log" in a loop does */
 

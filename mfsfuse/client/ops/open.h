@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_OPEN_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_OPEN_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/open_files.h"
 
 /* Answers an OPEN with a file of the peer's table, so that the kernel drops its pages. */

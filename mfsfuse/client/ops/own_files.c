@@ -2,7 +2,6 @@
 /* Opens, changes and removes the own files of jobs without waiting; see own_files.h. */
 #include "mfsfuse/client/ops/own_files.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,15 +19,11 @@
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/inode.h"
 #include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/ops/open.h"
 #include "mfsfuse/client/rules/own_changes.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/client/write_back/queue.h"
 

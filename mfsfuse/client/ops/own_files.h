@@ -7,11 +7,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_OWN_FILES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/wire/wire.h"
 
 /* Answers an OPEN, now or later, if it returns true. */
 bool own_file_open(fuse_req_t req, struct inode *i, const struct fuse_file_info *fi);

@@ -20,12 +20,8 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/root.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define BATCH_MIN 1024u /* holds the longest entry */
 /*

@@ -17,11 +17,9 @@
 
 #include "common/cleanup.h"
 #include "common/number.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/cache/entries.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/readdir.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define HOME ".home"
 

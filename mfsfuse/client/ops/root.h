@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_ROOT_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_ROOT_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/transport/peers.h"
 
 /* Those that return bool return true if they have answered. */

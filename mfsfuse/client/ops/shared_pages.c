@@ -14,15 +14,10 @@
 
 #include "common/log.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define PATCH_PAGES 56u
 #define ALONE_PAGES 64u /* the copies of fewer cost less than the server's search for writers */

@@ -16,10 +16,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_SHARED_PAGES_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_SHARED_PAGES_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 
 /* Records that the kernel is about to cache pages of @i. */
 void pages_expect(struct inode *i);

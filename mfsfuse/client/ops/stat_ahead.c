@@ -12,9 +12,6 @@
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 
 #define FILES_IN_USE 3u /* so many lookups show that a directory's attributes are used */
 #define BATCHES_MAX 200u

@@ -11,7 +11,6 @@
 #define MOSIX_MFSFUSE_CLIENT_OPS_STAT_AHEAD_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 /* Returns true, and records that, if the batch of entries at @offset shall lack attributes. */
 bool stat_ahead_defer(const struct inode *dir, pid_t tid, uint64_t offset);

@@ -11,13 +11,9 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/ops/root.h"
-#include "mfsfuse/client/rules/stamps.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /*
  * Returns false if the link's target may not be cached now. A link never changes, but a new one may

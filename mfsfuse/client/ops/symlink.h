@@ -3,9 +3,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_SYMLINK_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_SYMLINK_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 void client_readlink(fuse_req_t req, fuse_ino_t ino);
 /*

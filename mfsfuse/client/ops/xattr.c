@@ -11,9 +11,7 @@
 #include "common/cleanup.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/sending.h"
-#include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 
 static struct call *xattr_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, size_t room)
 {

@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_OPS_XATTR_H
 #define MOSIX_MFSFUSE_CLIENT_OPS_XATTR_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/calls.h"
 
 void done_xattr(struct call *c, struct result *r);

@@ -7,7 +7,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/rules/stamps.h"
 
 static struct own_changes *valid_state(const struct grants *g, struct grant_clock clock)

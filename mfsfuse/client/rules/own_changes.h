@@ -14,7 +14,6 @@
 #define MOSIX_MFSFUSE_CLIENT_RULES_OWN_CHANGES_H
 
 #include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/wire/wire.h"
 
 struct own_changes {
 	uint64_t version;                   /* rises when a change begins or ends */

@@ -6,8 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mfsfuse/client/rules/grants.h"
-
 static int rights_by_grants(const struct grants *g, bool is_dir, uint32_t uid)
 {
 	if (is_dir && grants_hold(g, GRANT_SEARCH))

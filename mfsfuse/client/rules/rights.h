@@ -7,7 +7,6 @@
 #define MOSIX_MFSFUSE_CLIENT_RULES_RIGHTS_H
 
 #include "mfsfuse/client/rules/grants.h"
-#include "mfsfuse/wire/wire.h"
 
 /* @flags are those of the kernel's OPEN or OPENDIR. */
 bool rights_allow_open(const struct grants *g, bool is_dir, uint32_t uid, int flags,

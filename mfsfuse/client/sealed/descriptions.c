@@ -20,11 +20,8 @@
 #include "common/user_count.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/sweeper.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define USER_DESCRIPTIONS_MAX 512u /* each kcmp() searches all entries */
 #define SLOTS 16384

@@ -11,8 +11,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_DESCRIPTIONS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_DESCRIPTIONS_H
 
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 
 /* Call it once the files of an earlier process are restored. Returns 0 or a negative errno. */

@@ -6,10 +6,7 @@
 
 #include "common/scope_lock.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct file *implied_new(fuse_req_t req, struct inode *i, int flags, enum file_role role)
 {

@@ -9,8 +9,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_IMPLIED_FILES_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_IMPLIED_FILES_H
 
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 
 /* Adds a file for the caller of @req, or for root if that is NULL. */

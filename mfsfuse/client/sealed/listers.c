@@ -6,13 +6,9 @@
 
 #include "common/clock.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/sweeper.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define IDLE_MS 20
 

@@ -9,8 +9,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_LISTERS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_LISTERS_H
 
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 
 /* Returns 0 or a negative errno. */

@@ -9,15 +9,12 @@
 #include "common/cleanup.h"
 #include "common/mfs_ioctl.h"
 #include "mfsfuse/client/base/requests.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/lock.h"
 #include "mfsfuse/client/sealed/descriptions.h"
 #include "mfsfuse/client/sealed/readers.h"
-#include "mfsfuse/client/transport/peers.h"
 
 struct lock_request {
 	struct task task;

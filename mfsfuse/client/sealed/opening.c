@@ -14,13 +14,10 @@
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/xattr.h"
 #include "mfsfuse/client/sealed/readers.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* ------------------------------------------------------------------ the ACL */
 

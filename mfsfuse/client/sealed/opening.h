@@ -9,7 +9,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_OPENING_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_OPENING_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/inodes.h"
 
 #define ACL_XATTR "system.posix_acl_access"

@@ -13,7 +13,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
@@ -29,7 +28,6 @@
 #include "mfsfuse/client/sealed/readers.h"
 #include "mfsfuse/client/sealed/sweeper.h"
 #include "mfsfuse/client/sealed/top.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define NOBODY 65534
 

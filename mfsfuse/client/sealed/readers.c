@@ -15,12 +15,8 @@
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/sweeper.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A program asks for permission some time before its descriptor appears in /proc. */
 #define FIRST_CHECK_MS 1000

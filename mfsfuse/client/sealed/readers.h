@@ -7,9 +7,7 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_READERS_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_READERS_H
 
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Call it once the files of an earlier process are restored. Returns 0 or a negative errno. */
 int readers_start(void);

@@ -14,9 +14,7 @@
 #include "common/system/child.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/cached_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/root.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static struct stat stat_of(fuse_ino_t ino)
 {

@@ -10,7 +10,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SEALED_TOP_H
 #define MOSIX_MFSFUSE_CLIENT_SEALED_TOP_H
 
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/inodes/inodes.h"
 
 #define TOP_INO_PRIMER CLIENT_INO_LINK

@@ -11,8 +11,6 @@
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* Processes the reply to a lookup of the name under which the inode was last found. */
 static void done_recheck(struct call *c, struct result *r)

@@ -7,7 +7,6 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
 
 static void forget_pin(struct inode *i)

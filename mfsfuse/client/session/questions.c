@@ -10,14 +10,11 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 #define QUESTIONS_MAX 4096 /* unanswered ones; further ones are dropped */
 

@@ -10,20 +10,16 @@
 
 #include "common/fail_point.h"
 #include "common/log.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/kernel_cache.h"
 #include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/client/sealed/implied_files.h"
 #include "mfsfuse/client/sealed/readers.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A task that makes the kernel drop something from its caches. */
 struct invalidation {

@@ -7,7 +7,6 @@
 #define MOSIX_MFSFUSE_CLIENT_SESSION_RECALLS_H
 
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 /* For the peer's thread, without its lock: ends all, because the server is silent or gone. */
 void deleg_lost(struct peer *p);

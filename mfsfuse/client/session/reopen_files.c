@@ -23,12 +23,10 @@
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/recover_inodes.h"
 #include "mfsfuse/client/inodes/attributes.h"
-#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/transport/connect.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 /* A snapshot of an open file, which may be closed while it is being reopened. */
 struct file_snapshot {

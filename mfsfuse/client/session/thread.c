@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -23,8 +22,6 @@
 #include "mfsfuse/client/dispatch/delegating.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
 #include "mfsfuse/client/session/denial_checks.h"
@@ -34,7 +31,6 @@
 #include "mfsfuse/client/transport/connect.h"
 #include "mfsfuse/client/transport/inbox.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/queue.h"
 
 #define PING_MS 1500u

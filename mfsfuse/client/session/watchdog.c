@@ -20,13 +20,11 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/ordering.h"
 #include "mfsfuse/wire/start_thread.h"
 

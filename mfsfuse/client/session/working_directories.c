@@ -26,13 +26,8 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/base/callers.h"
-#include "mfsfuse/client/base/mounts.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define PAUSE_US 250000

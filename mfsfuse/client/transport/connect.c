@@ -14,9 +14,7 @@
 #include "common/net/cluster_key.h"
 #include "common/net/preamble.h"
 #include "common/net/stream.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/saved_state.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/sockets.h"
 
 #define CONNECT_MS 2000

@@ -7,7 +7,6 @@
 #define MOSIX_MFSFUSE_CLIENT_TRANSPORT_CONNECT_H
 
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 /* What has happened to the server since our last connection. */
 struct server_news {

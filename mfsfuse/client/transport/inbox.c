@@ -14,7 +14,6 @@
 #include "common/net/stream.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/transport/peers.h"
 
 int inbox_receive(struct peer *p, struct receiver *rx)
 {

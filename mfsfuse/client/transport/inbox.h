@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_TRANSPORT_INBOX_H
 
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 #define CONFIRMED_AT_ONCE 256u
 

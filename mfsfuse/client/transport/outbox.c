@@ -11,7 +11,6 @@
 #include "common/net/stream.h"
 #include "common/net/tls_record.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/wire/sockets.h"
 /* With so many logged entries under way, further ones leave in batches, or when a reply comes. */
 #define GATHER_FROM_ENTRIES 4

@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_TRANSPORT_OUTBOX_H
 
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/wire.h"
 
 /* A packed message. The peer's lock protects it from peer_send() on. */
 struct frame {

@@ -16,9 +16,7 @@
 #include "common/log.h"
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/wire/start_thread.h"
 
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER; /* protects the table and the key */

@@ -12,7 +12,6 @@
 #include "mfsfuse/client/base/workers.h"
 #include "mfsfuse/client/rules/grants.h"
 #include "mfsfuse/wire/hash_table.h"
-#include "mfsfuse/wire/wire.h"
 
 #define NODE_MAX 65535u
 #define NODE_NAME_MAX 64

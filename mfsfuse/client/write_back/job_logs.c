@@ -15,7 +15,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
-#include "mfsfuse/client/transport/peers.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the table */
 static struct job_log *table;

@@ -4,9 +4,7 @@
 #define MOSIX_MFSFUSE_CLIENT_WRITE_BACK_JOB_LOGS_H
 
 #include "common/cleanup.h"
-#include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/transport/peers.h"
-#include "mfsfuse/wire/hash_table.h"
 
 struct job_log {
 	uint64_t job;

@@ -10,11 +10,7 @@
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/delegations.h"
-#include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/inodes/inodes.h"
-#include "mfsfuse/client/inodes/open_files.h"
 #include "mfsfuse/client/rules/own_changes.h"
-#include "mfsfuse/client/transport/peers.h"
 #include "mfsfuse/client/write_back/job_logs.h"
 
 /* The server runs these after the entries on their mount, and they tell nobody anything. */

@@ -18,7 +18,6 @@
 #define MOSIX_MFSFUSE_CLIENT_WRITE_BACK_QUEUE_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/transport/peers.h"
 
 enum entry_kind { ENTRY_NONE, ENTRY_WRITE, ENTRY_LOGGED };
 
