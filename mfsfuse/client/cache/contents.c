@@ -2,6 +2,7 @@
 /* Keeps the items of contents.h in one table. Nothing here needs to survive a restart. */
 #include "mfsfuse/client/cache/contents.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -29,6 +30,7 @@ static size_t total_bytes;
 
 static void free_item(struct contents_item *it)
 {
+	assert(items && it->key.inode->contents);
 	HASH_DEL(items, it);
 	DL_DELETE(it->key.inode->contents, it);
 	total_bytes -= sizeof(*it) + it->room;

@@ -2,6 +2,7 @@
 /* Implements file_lifetime.h. */
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -98,6 +99,7 @@ void file_free(struct file *f, bool at_server)
 {
 	const uint64_t age = page_copies_age();
 
+	assert(f->inode || !f->rec);
 	maps_close(f);
 	first_bytes_free(f);
 	listing_free(f);

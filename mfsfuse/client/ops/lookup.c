@@ -6,6 +6,7 @@
  */
 #include "mfsfuse/client/ops/lookup.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -89,6 +90,7 @@ void done_entry(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	assert(i);
 	if (!c->req) {
 		inode_forget(i->id, 1);
 		return;
