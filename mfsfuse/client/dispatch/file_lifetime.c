@@ -99,7 +99,6 @@ void file_free(struct file *f, bool at_server)
 {
 	const uint64_t age = page_copies_age();
 
-	assert(f->inode || !f->rec);
 	maps_close(f);
 	first_bytes_free(f);
 	listing_free(f);
@@ -123,6 +122,7 @@ void file_free(struct file *f, bool at_server)
 	if (at_server && !f->rec) {
 		file_release_number(f->peer, f->id);
 	} else if (at_server) {
+		assert(f->inode); /* it has a record */
 		f->rec->released = true;
 		file_send_release(f->peer, f->rec, f);
 	} else {
