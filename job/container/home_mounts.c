@@ -14,7 +14,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/mount_point.h"
-#include "common/system/mountinfo.h"
+#include "job/container/visible_mounts.h"
 
 static int compare_points(const void *a, const void *b)
 {
@@ -43,17 +43,15 @@ static void mounts_sort(struct mounts *m)
 		qsort(m->points, m->count, sizeof(*m->points), compare_points);
 }
 
-int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
-		 bool (*visible)(const char *point, unsigned long mount_id))
+static int select_mounts(struct mounts *ret, struct mounts *ret_mfs,
+			 const struct mount_table *table, mounts_visible_fn *visible)
 {
-	_cleanup_(mount_table_done) struct mount_table table = {0};
-	char *text = strdup(mountinfo);
 	struct mounts m = {0}, mfs = {0};
 	const char *automounter = NULL;
-	int r = text ? mount_table_parse(&table, text) : -ENOMEM;
+	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < table.count; i++) {
-		const struct mountinfo *line = &table.lines[i];
+	for (size_t i = 0; r == 0 && i < table->count; i++) {
+		const struct mountinfo *line = &table->lines[i];
 
 		/* Such a mount point exists only in the automounter's file system. */
 		if (automounter && path_is_within(line->point, automounter) &&
@@ -62,8 +60,7 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 		if (strcmp(line->type, MOUNT_TYPE_AUTOFS) == 0)
 			automounter = line->point;
 		else if (mount_type_has_user_files(line->type) &&
-			 mount_point_is_valid(line->point) &&
-			 (!visible || visible(line->point, line->id)))
+			 mount_point_is_valid(line->point) && (!visible || visible(table, line)))
 			r = mounts_add(strcmp(line->type, MOUNT_TYPE_MFS) != 0 ? &m : &mfs,
 				       line->point);
 	}
@@ -79,31 +76,25 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 	return 0;
 }
 
-/*
- * Reads attributes that never change from the kernel's cache, so that a dead server cannot block
- * the caller.
- */
-static bool statx_cached(const char *point, unsigned int mask, struct statx *ret)
+int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
+		 mounts_visible_fn *visible)
 {
-	return statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC,
-		     mask, ret) == 0;
-}
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+	char *text = strdup(mountinfo);
+	const int r = text ? mount_table_parse(&table, text) : -ENOMEM;
 
-static bool is_visible(const char *point, unsigned long mount_id)
-{
-	struct statx st;
-
-	if (!statx_cached(point, STATX_MNT_ID, &st))
-		return false;
-	return !(st.stx_mask & STATX_MNT_ID) || st.stx_mnt_id == mount_id;
+	return r < 0 ? r : select_mounts(ret, ret_mfs, &table, visible);
 }
 
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
 {
-	_cleanup_free_ char *text = NULL;
-	int r = mountinfo_read(0, &text);
+	_cleanup_(mount_table_done) struct mount_table table = {0};
+	const int r = mount_table_read(&table, 0);
 
-	return r < 0 ? r : mounts_parse(ret, ret_mfs, text, is_visible);
+	if (r < 0)
+		return r;
+	visible_mounts_refresh(&table);
+	return select_mounts(ret, ret_mfs, &table, visible_mounts_has);
 }
 
 int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree)
@@ -112,7 +103,8 @@ int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree)
 	struct statx st;
 	int r;
 
-	if (!real || strcmp(real, tree) != 0 || !statx_cached(tree, STATX_TYPE, &st) ||
+	if (!real || strcmp(real, tree) != 0 ||
+	    statx(AT_FDCWD, tree, AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0 ||
 	    !S_ISDIR(st.stx_mode))
 		return 0;
 	r = same ? mounts_add(same, tree) : 0;

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/system/mountinfo.h"
+
 #define MOUNTS_MAX 1000
 
 /*
@@ -22,18 +24,19 @@ struct mounts {
 	size_t count;
 };
 
+typedef bool mounts_visible_fn(const struct mount_table *table, const struct mountinfo *m);
+
 /*
  * Lists the current mounts for JobSpec.home_mounts and mfs_mounts. Returns 0 or a negative errno:
- * -ENOSPC if there are more than MOUNTS_MAX.
+ * -ENOSPC if there are more than MOUNTS_MAX. Waits for no file server (visible_mounts.h).
  */
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs);
 /*
  * Like mounts_home(), but parses a text in the format of /proc/PID/mountinfo. @visible returns
- * false if a later mount hides the mount with that id at that path; if it is NULL, all mounts are
- * visible.
+ * false if a later mount hides @m; if it is NULL, all mounts are visible.
  */
 int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountinfo,
-		 bool (*visible)(const char *point, unsigned long mount_id));
+		 mounts_visible_fn *visible);
 /*
  * Adds the directory @tree to @home (JobSpec.home_mounts), and to @same (same_trees) unless that
  * is NULL. Does nothing if @tree is not a directory or its path contains a symbolic link.

@@ -3,6 +3,7 @@ unit_tests += {
   'job_family_frames': [[], [dep_link]],
   'job_init': [[], [dep_job]],
   'job_mounts': [[], [dep_job, dep_ckpt]],
+  'job_mounts_below': [[], [dep_job]],
   'job_pid_range': [[], [dep_job]],
   'job_pieces': [[], [dep_job]],
   'job_receiver': [files('../../../job/guest/tether/receiver.c'), [dep_job, dependency('threads')]],

@@ -46,9 +46,9 @@ static void test_parse(void **state)
 	mounts_done(&m);
 }
 
-static bool not_home(const char *point, unsigned long id)
+static bool not_home(const struct mount_table *all, const struct mountinfo *m)
 {
-	return id != 33 && id != 34;
+	return m->id != 33 && m->id != 34;
 }
 
 static void test_hidden(void **state)
