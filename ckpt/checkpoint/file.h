@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The format of checkpoint files, which mosix-store writes and reads. A file consists of a head
- * (common/checkpoint_head.h) and records:
+ * (common/checkpoint/head.h) and records:
  *
  *	u16 kind, u16 codec (ckpt/transfer/codec.h), u32 length, the body: compressed, then sealed
  *
@@ -21,7 +21,7 @@
 
 #include "ckpt/kept/list.h"
 #include "ckpt/transfer/transfer.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 
 #define RECORD_MAX (XFER_HEADER + XFER_STATE_MAX)
 

@@ -20,8 +20,8 @@
 #include "ckpt/kept/survey.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
 #include "common/files/file_birth.h"
+#include "common/files/identity.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 

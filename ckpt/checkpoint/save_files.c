@@ -17,7 +17,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 /* Less than the time for which the worker waits. */

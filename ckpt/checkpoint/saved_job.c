@@ -9,7 +9,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 
 bool saved_job_is_home_path(const struct saved_job *job, const char *path)
 {

@@ -15,7 +15,7 @@
 #include "ckpt/memory/name_search.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

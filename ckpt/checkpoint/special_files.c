@@ -15,8 +15,8 @@
 #include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 #define CANNOT_HOLD "A checkpoint cannot hold "

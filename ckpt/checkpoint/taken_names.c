@@ -15,7 +15,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/system/proc_files.h"
 
 #define HASH_NONFATAL_OOM 1

@@ -26,7 +26,7 @@
 #include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/net/message.h"
 #include "common/pack.h"
 

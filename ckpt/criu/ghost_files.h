@@ -50,7 +50,7 @@ const char *ghost_files_path_of(const struct ghost_files *g, dev_t dev, uint64_t
 /* Returns a sentence for the user if a copy has got another name or owner, or NULL. */
 const char *ghost_files_warning(const struct ghost_files *g);
 /*
- * True if a deleted file had this device and inode number (common/file_identity.h) at the source.
+ * True if a deleted file had this device and inode number (common/files/identity.h) at the source.
  * A @dev of 0 matches any device.
  */
 bool ghost_files_has(const struct ghost_files *g, dev_t dev, uint64_t inode);

@@ -10,7 +10,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/pack.h"
 

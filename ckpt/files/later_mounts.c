@@ -20,8 +20,8 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/log.h"
-#include "common/mount_point.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 

@@ -26,7 +26,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/mfs_events.h"
+#include "common/mfs/events.h"
 #include "common/system/proc.h"
 
 #define FDINFO_MAX (16u << 20)

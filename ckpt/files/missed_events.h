@@ -2,7 +2,7 @@
 /*
  * Gives a job that comes home the inotify(7) events that it has missed since it was frozen at the
  * other node. The destination's worker takes them from the record that mosix-mfsd keeps while it
- * reports such changes to the other node (common/mfs_events.h).
+ * reports such changes to the other node (common/mfs/events.h).
  */
 #ifndef MOSIX_CKPT_FILES_MISSED_EVENTS_H
 #define MOSIX_CKPT_FILES_MISSED_EVENTS_H

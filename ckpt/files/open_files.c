@@ -14,7 +14,7 @@
 #include "ckpt/process/job_tree.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/number.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"

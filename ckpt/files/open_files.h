@@ -7,7 +7,7 @@
  * which files the job holds, in case its user can no longer open them (ckpt/preload/user_paths.h).
  *
  * A file is identified by its mount in the job, its device and its inode number, in a form that is
- * the same at home and through /mfs (common/file_identity.h). The number cannot be reused during a
+ * the same at home and through /mfs (common/files/identity.h). The number cannot be reused during a
  * move, since the source still has the file open. Only files of the home node are recorded: all
  * others are recreated at each node, or belong to that node.
  */

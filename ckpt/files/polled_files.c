@@ -8,7 +8,7 @@
 #include <linux/magic.h>
 
 #include "ckpt/preload/restore/file_watches.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 
 #define KERNEL_MINOR_BITS 20

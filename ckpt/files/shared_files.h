@@ -41,7 +41,7 @@ bool shared_files_expects_at_pipe(struct snapshot *job, struct err *ret);
 bool shared_files_describe(struct holding *h, struct proc_file *ret);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
-/* Makes an ioctl of common/mfs_ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */
+/* Makes an ioctl of common/mfs/ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */
 int shared_files_ask(const struct proc_file *file, unsigned long request, void *arg);
 /* True if another node may have @file open for writing. Call it after file_reader_become(). */
 bool shared_files_has_remote_writer(const struct proc_file *file);

@@ -8,8 +8,8 @@
 
 #include "ckpt/files/file_places.h"
 #include "common/cleanup.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 

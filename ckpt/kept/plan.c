@@ -15,10 +15,10 @@
 #include "ckpt/kept/wording.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
 #include "common/files/file_birth.h"
+#include "common/files/identity.h"
+#include "common/files/system_trees.h"
 #include "common/pack.h"
-#include "common/system_trees.h"
 
 #define REPLACED "%.300s was replaced by another file after the checkpoint"
 #define CHANGED "%.300s has changed since the checkpoint"

@@ -16,7 +16,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/files/name_list.h"
 #include "common/files/sparse_copy.h"
 #include "common/pack.h"

@@ -13,7 +13,7 @@
 #include "ckpt/kept/stand_in.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 struct renaming {

@@ -13,7 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 
 #define SQLITE_MAGIC "SQLite format 3"
 

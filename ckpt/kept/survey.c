@@ -15,9 +15,9 @@
 #include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
 #include "common/files/file_birth.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 

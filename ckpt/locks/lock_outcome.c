@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 
 #include "common/fd.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 
 static int tell_server(int connection, const struct mfs_locks_request *rq)
 {

@@ -16,7 +16,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/system/proc.h"
 
 #define FUSE_MAGIC 0x65735546

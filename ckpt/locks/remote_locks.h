@@ -12,7 +12,7 @@
 
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/snapshot.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 
 /* State of a query over many processes. It stops asking once mosix-mfs reports no locks at all. */
 struct remote_locks {

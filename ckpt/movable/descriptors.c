@@ -20,7 +20,7 @@
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/name_service.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 
 static bool is_device(const struct statx *st, dev_t device)

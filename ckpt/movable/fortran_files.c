@@ -7,7 +7,7 @@
 
 #include "ckpt/movable/code_search.h"
 #include "ckpt/movable/fortran_code.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 
 static bool inquires(struct job_process *p)
 {

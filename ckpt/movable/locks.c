@@ -8,8 +8,8 @@
 #include <linux/kcmp.h>
 
 #include "ckpt/locks/descriptor_locks.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 
 /* A job has a mount of mosix-mfs always away from home, and sometimes at home. */
 static bool uses_mfs(const struct movable_job *job)

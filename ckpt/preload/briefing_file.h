@@ -39,7 +39,7 @@ enum briefing_task {
 	BRIEFING_CHECKPOINT, /* the restore of a checkpoint; nobody vouches for inode numbers */
 };
 
-/* A file that the job holds, identified as common/file_identity.h describes. */
+/* A file that the job holds, identified as common/files/identity.h describes. */
 struct held_file {
 	uint64_t inode;
 	dev_t dev; /* 0 if only the mark is known */

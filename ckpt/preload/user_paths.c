@@ -17,7 +17,7 @@
 #include "ckpt/preload/identity.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/number.h"
 
 #define AIO_RING_MAGIC 0xa10a10a1

@@ -17,7 +17,7 @@ int file_reader_become(const struct file_user *user);
 int file_reader_as_user(int (*fn)(void *arg), void *arg);
 /* Calls @fn as root, whoever the thread is now. Returns its result, or -1. */
 int file_reader_as_root(int (*fn)(void *arg), void *arg);
-/* Calls ioctl() as root, as mosix-mfs demands (common/mfs_ioctl.h), whoever the thread is now. */
+/* Calls ioctl() as root, as mosix-mfs demands (common/mfs/ioctl.h), whoever the thread is now. */
 int file_reader_ioctl(int fd, unsigned long request, void *arg);
 
 #endif

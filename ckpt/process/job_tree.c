@@ -11,7 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 
 const Worker__Mount *job_tree_mount_of(Worker__Mount *const *mounts, size_t count, const char *path)
 {

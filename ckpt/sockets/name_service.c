@@ -17,7 +17,7 @@
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/word_list.h"
 
 /* How long to wait for the services to close their ends. They hardly ever need a millisecond. */

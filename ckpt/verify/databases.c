@@ -9,7 +9,7 @@
 
 #include "ckpt/files/open_files.h"
 #include "ckpt/movable/databases.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 
 void databases_report(const struct named_files *job, bool may_renumber)
 {

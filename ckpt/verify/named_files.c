@@ -16,8 +16,8 @@
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/plan.h"
 #include "common/cleanup.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 
 #define IDS_MAX (16u << 20)
 

@@ -18,7 +18,7 @@
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 

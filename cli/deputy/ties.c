@@ -18,7 +18,7 @@
 #include "cli/run/user/user_io.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 

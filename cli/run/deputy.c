@@ -19,7 +19,7 @@
 #include "cli/run/deputy/start.h"
 #include "cli/run/family/proxy.h"
 #include "cli/run/user/signal_bit.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"

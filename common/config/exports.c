@@ -16,7 +16,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/text_file.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 
 #define FILE_SIZE_MAX (256u << 10)

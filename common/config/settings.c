@@ -20,7 +20,7 @@
 #include "common/config/ini.h"
 #include "common/config/quantity.h"
 #include "common/config/text_file.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 
 #define FILE_SIZE_MAX (1 << 20)

@@ -64,7 +64,7 @@ struct conf {
 	bool memory_guard;       /* freeze and park jobs before memory runs out */
 	bool any_cpu;            /* jobs may start on nodes without this node's instructions */
 	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */
-	bool sealed_trees; /* [files] sealed_trees: see common/system_trees.h */
+	bool sealed_trees; /* [files] sealed_trees: see common/files/system_trees.h */
 	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
 	bool change_log;   /* [files] change_log: see doc/files.md */
 	bool live_moves;   /* [moves] live: copy memory while a job runs */

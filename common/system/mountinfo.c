@@ -10,8 +10,8 @@
 
 #include "common/array.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/ioctl.h>
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/pack.h"
 
 #define WITNESS_SOCK "/run/mosix/witness.sock"

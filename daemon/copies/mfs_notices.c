@@ -11,7 +11,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/mfs/job_marks.h"
-#include "common/mfs_notices.h"
+#include "common/mfs/notices.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"

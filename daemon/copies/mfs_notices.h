@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Passes the notices of mosix-mfs (common/mfs_notices.h) to the homes of their jobs. */
+/* Passes the notices of mosix-mfs (common/mfs/notices.h) to the homes of their jobs. */
 #ifndef MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 #define MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 

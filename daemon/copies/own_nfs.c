@@ -6,7 +6,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 /* Returns the mount at @point, or NULL if there is none or another may hide it. */

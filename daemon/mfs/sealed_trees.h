@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Says which system trees (common/system_trees.h) are sealed for a job of this home, from the
+ * Says which system trees (common/files/system_trees.h) are sealed for a job of this home, from the
  * reports of mosix-mfsd (mfsfuse/server/survey/survey.h).
  */
 #ifndef MOSIX_DAEMON_MFS_SEALED_TREES_H

@@ -24,10 +24,10 @@
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
+#include "common/files/system_trees.h"
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
-#include "common/system_trees.h"
 #include "common/word_list.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"

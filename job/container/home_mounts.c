@@ -13,7 +13,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "job/container/visible_mounts.h"
 
 static int compare_points(const void *a, const void *b)

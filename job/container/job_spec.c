@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
 #include "policy/pid_blocks.h"

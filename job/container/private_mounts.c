@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/safe_text.h"
 #include "common/system/mountinfo.h"

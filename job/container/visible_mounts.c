@@ -14,8 +14,8 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/hash.h"
-#include "common/mount_point.h"
 #include "common/system/child.h"
 #include "common/word_list.h"
 

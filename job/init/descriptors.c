@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "job/init/init_priv.h"
 
 static struct {

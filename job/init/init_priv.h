@@ -34,7 +34,7 @@ uint64_t init_last_pid(void);
 
 /* descriptors.c */
 
-/* True if @fd is the regular file with that number (common/file_identity.h). */
+/* True if @fd is the regular file with that number (common/files/identity.h). */
 bool descriptor_is_file(int fd, uint64_t number);
 /* Gives the caller the job's descriptors, for the program to inherit. Exits if it fails. */
 void descriptors_install(const struct init_spec *s);

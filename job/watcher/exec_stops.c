@@ -23,7 +23,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/mountinfo.h"
 #include "common/system/proc.h"

@@ -10,7 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/config/settings.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/system/mountinfo.h"
 
 #define VIEW (&CONF_MFS_HOME[sizeof(CONF_MFS_MOUNT) - 1]) /* what mount.mfs binds: "/.home" */

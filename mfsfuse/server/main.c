@@ -20,7 +20,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/mfs_events.h"
+#include "common/mfs/events.h"
 #include "common/net/preamble.h"
 #include "common/net/stream.h"
 #include "common/number.h"

@@ -13,7 +13,7 @@
 #include "cli/ctl/core/progress.h"
 #include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/job_fields.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"

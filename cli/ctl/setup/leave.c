@@ -21,7 +21,7 @@
 #include "cli/ctl/setup/commands.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 #define FSTAB_MAX (1 << 20)

@@ -11,7 +11,7 @@
 #include "cli/ctl/core/requests.h"
 #include "cli/ctl/show/commands.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 static json_t *list_mounts(void)

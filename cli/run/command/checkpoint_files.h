@@ -9,7 +9,7 @@
 #include <limits.h>
 
 #include "cli/run/command/options.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 
 struct run_checkpoint {
 	char series[PATH_MAX], restore[PATH_MAX]; /* absolute paths */

@@ -15,7 +15,7 @@
 #include "cli/base/queue_options.h"
 #include "cli/base/typed_list.h"
 #include "common/array.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"

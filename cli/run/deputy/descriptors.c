@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 
 static bool may_stay_at_home(const struct run_opts *o, struct nodes *nodes)
 {

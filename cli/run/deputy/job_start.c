@@ -18,7 +18,7 @@
 #include "cli/run/command/find_program.h"
 #include "cli/run/script/script_list.h"
 #include "cli/run/user/signal_bit.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"

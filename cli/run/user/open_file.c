@@ -17,8 +17,8 @@
 #include "cli/run/user/caller.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
-#include "common/mount_point.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 

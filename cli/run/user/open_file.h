@@ -32,7 +32,7 @@ bool open_file_is_locked(int fd);
  * caller frees it.
  */
 char *open_file_path(int fd);
-/* Returns the number by which the job recognises that file (common/file_identity.h), or 0. */
+/* Returns the number by which the job recognises that file (common/files/identity.h), or 0. */
 uint64_t open_file_number(int fd);
 
 #endif

@@ -3,7 +3,7 @@
 #ifndef MOSIX_DAEMON_HOME_SAVED_CHECKPOINT_KEY_H
 #define MOSIX_DAEMON_HOME_SAVED_CHECKPOINT_KEY_H
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 
 struct mosixd;
 

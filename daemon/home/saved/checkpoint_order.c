@@ -12,7 +12,7 @@
 #include <time.h>
 #include <utlist.h>
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"

@@ -14,7 +14,7 @@
 #include "ckpt/checkpoint/child_files.h"
 #include "ckpt/process/verify_report.h"
 #include "ckpt/state/bound_names.h"
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"

@@ -7,7 +7,7 @@
 #include <time.h>
 #include <utlist.h>
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/net/message.h"

@@ -16,9 +16,9 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/system_trees.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
-#include "common/system_trees.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"

@@ -19,7 +19,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/system/proc.h"
 
 #define HALF_MS 500

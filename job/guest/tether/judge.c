@@ -29,7 +29,7 @@
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"

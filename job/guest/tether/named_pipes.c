@@ -8,7 +8,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "common/system/proc.h"
 
 #define NAME_SHOWN 120 /* bytes */

@@ -4,7 +4,7 @@
 
 #include <sys/stat.h>
 
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "mfsfuse/client/base/saved_state.h"
 
 /*
@@ -14,7 +14,7 @@
 #define BLKSIZE 65536
 
 /*
- * The upper 16 bits tell nodes and devices apart: see common/file_identity.h. On the sealed mount
+ * The upper 16 bits tell nodes and devices apart: see common/files/identity.h. On the sealed mount
  * they also make up for its other device number, so that file_mark() is the same on both mounts.
  */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino)

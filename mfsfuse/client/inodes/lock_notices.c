@@ -11,7 +11,7 @@
 #include "common/clock.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/mfs_notices.h"
+#include "common/mfs/notices.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
 

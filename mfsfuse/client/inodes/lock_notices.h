@@ -2,7 +2,7 @@
 /*
  * Tells the user of a job that one of its locks does not last as long as it would at home. An error
  * cannot do that: a program may never use its locked file again, and a lock that is taken again
- * does not show who had it in between. mosixd passes the notices on (common/mfs_notices.h).
+ * does not show who had it in between. mosixd passes the notices on (common/mfs/notices.h).
  * Programs outside jobs get only a log line.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_INODES_LOCK_NOTICES_H

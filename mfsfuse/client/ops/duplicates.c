@@ -8,8 +8,8 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/system_trees.h"
 #include "common/system/mount_attributes.h"
-#include "common/system_trees.h"
 #include "mfsfuse/wire/block_hash.h"
 
 #define ZFS_MAGIC 0x2fc12fc1

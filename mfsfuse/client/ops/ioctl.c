@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Answers, in mosix-mfs, the ioctls of common/mfs_ioctl.h, with which a move inspects the files of
+ * Answers, in mosix-mfs, the ioctls of common/mfs/ioctl.h, with which a move inspects the files of
  * a job and hands over its locks. Also passes on requests to a witness.
  */
 #include "mfsfuse/client/ops/ioctl.h"
@@ -10,7 +10,7 @@
 #include <sys/file.h>
 #include <utlist.h>
 
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/scope_lock.h"
 #include "common/witness/request.h"
 #include "mfsfuse/client/base/saved_state.h"

@@ -12,9 +12,9 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/job_id.h"
-#include "common/mount_point.h"
 #include "common/scope_lock.h"
 #include "common/system/held_call.h"
 #include "common/system/proc.h"

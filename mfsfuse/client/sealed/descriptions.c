@@ -13,7 +13,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
 #include "common/system/proc.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "common/cleanup.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/inodes/open_files.h"

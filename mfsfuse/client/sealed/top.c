@@ -9,7 +9,7 @@
 
 #include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/number.h"
 #include "common/system/child.h"
 #include "mfsfuse/client/base/saved_state.h"

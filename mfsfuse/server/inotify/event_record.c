@@ -12,7 +12,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/mfs_events.h"
+#include "common/mfs/events.h"
 #include "common/scope_lock.h"
 
 #define RECORDS_SIZE (sizeof(struct mfs_event_record) * MFS_EVENTS_COUNT)

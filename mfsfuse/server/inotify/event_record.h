@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records changes of watched files in the ring of common/mfs_events.h, so that a job that moves
+ * Records changes of watched files in the ring of common/mfs/events.h, so that a job that moves
  * home gets the inotify events that it missed. file_events.c supplies the events.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_INOTIFY_EVENT_RECORD_H

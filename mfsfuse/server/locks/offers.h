@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 
 /*
  * Offers @fd; one that is on offer already keeps its ticket. @companion, or -1, is the descriptor

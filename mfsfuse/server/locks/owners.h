@@ -15,7 +15,7 @@
 #define MOSIX_MFSFUSE_SERVER_LOCKS_OWNERS_H
 
 #include "common/fail_point.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "mfsfuse/server/session/request.h"
 #include "mfsfuse/wire/wire.h"
 

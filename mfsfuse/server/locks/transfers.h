@@ -14,7 +14,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 
 struct lock_transfer;
 

@@ -11,7 +11,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/word_list.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/mounts.h"

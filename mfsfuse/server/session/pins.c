@@ -9,7 +9,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/fds.h"

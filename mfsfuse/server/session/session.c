@@ -9,7 +9,7 @@
 
 #include "common/clock.h"
 #include "common/fail_point.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/session/cached_replies.h"
 #include "mfsfuse/server/session/connection.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/system/proc_files.h"
 #include "mfsfuse/server/sharing/questions.h"
 #include "mfsfuse/server/sharing/uses.h"

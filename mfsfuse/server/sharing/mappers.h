@@ -7,7 +7,7 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_MAPPERS_H
 
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "mfsfuse/server/session/served_file.h"
 #include "mfsfuse/server/session/session.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/changes/gate_call.h"

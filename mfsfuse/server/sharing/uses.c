@@ -9,7 +9,7 @@
 #include <sys/sysmacros.h>
 
 #include "common/fd.h"
-#include "common/mfs_ioctl.h"
+#include "common/mfs/ioctl.h"
 #include "common/scope_lock.h"
 #include "common/system/proc_files.h"
 #include "common/time_budget.h"

@@ -14,7 +14,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/file_identity.h"
+#include "common/files/identity.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/changes/leases.h"

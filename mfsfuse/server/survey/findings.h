@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Walks the system trees (common/system_trees.h), and notes who besides root may change them. */
+/* Walks the system trees (common/files/system_trees.h), and notes who besides root may change them.
+ */
 #ifndef MOSIX_MFSFUSE_SERVER_SURVEY_FINDINGS_H
 #define MOSIX_MFSFUSE_SERVER_SURVEY_FINDINGS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/system_trees.h"
+#include "common/files/system_trees.h"
 #include "mfsfuse/server/changes/queue.h"
 
 #define FINDINGS_WRITERS_MAX 64

@@ -9,8 +9,8 @@
 #include <linux/openat2.h>
 
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/files/sparse_copy.h"
-#include "common/mount_point.h"
 #include "mfsfuse/server/files/exports.h"
 
 #define NUMBERS_MAX 100000u

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "common/clock.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 
 #define LATE_MS 1000 /* a look may have come after the events that are read within this time */
 

@@ -9,7 +9,7 @@
 
 #include "common/array.h"
 #include "common/fd.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "mfsfuse/server/files/exports.h"
 
 #define DEPTH_MAX 32

@@ -4,7 +4,7 @@
 
 #include "ckpt/files/later_mounts.h"
 #include "common/array.h"
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 #include "job/container/home_mounts.h"
 #include "test/unit/harness.h"
 

@@ -3,8 +3,8 @@
  * The trees that hold a node's programs and their data. One in which a user can change nothing is
  * *sealed* for that user, whose jobs then read it through a faster mount (doc/files.md).
  */
-#ifndef MOSIX_COMMON_SYSTEM_TREES_H
-#define MOSIX_COMMON_SYSTEM_TREES_H
+#ifndef MOSIX_COMMON_FILES_SYSTEM_TREES_H
+#define MOSIX_COMMON_FILES_SYSTEM_TREES_H
 
 #include <stdint.h>
 

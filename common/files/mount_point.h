@@ -3,8 +3,8 @@
  * Helpers for the paths of mount points: which ones a job's tree may have, and how mountinfo
  * escapes them. The container, the configuration and the mount helper use them.
  */
-#ifndef MOSIX_COMMON_MOUNT_POINT_H
-#define MOSIX_COMMON_MOUNT_POINT_H
+#ifndef MOSIX_COMMON_FILES_MOUNT_POINT_H
+#define MOSIX_COMMON_FILES_MOUNT_POINT_H
 
 #include <stdbool.h>
 

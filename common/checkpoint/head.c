@@ -3,7 +3,7 @@
  * Reads and parses the head of a checkpoint file. The signature is checked in checkpoint_sign.c, so
  * that mosix-run, which only reads heads, needs no GnuTLS.
  */
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 
 #include <endian.h>
 #include <errno.h>

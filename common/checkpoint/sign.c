@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/checkpoint_head.h"
+#include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/net/seal.h"
 

@@ -5,8 +5,8 @@
  * /mfs shows the files of all nodes and disks on one device. It keeps them apart by a mark in the
  * upper 16 bits of the inode number, which few file systems need.
  */
-#ifndef MOSIX_COMMON_FILE_IDENTITY_H
-#define MOSIX_COMMON_FILE_IDENTITY_H
+#ifndef MOSIX_COMMON_FILES_IDENTITY_H
+#define MOSIX_COMMON_FILES_IDENTITY_H
 
 #include <stdbool.h>
 #include <stdint.h>

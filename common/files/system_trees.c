@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the system trees, and relates paths to them; see system_trees.h. */
-#include "common/system_trees.h"
+#include "common/files/system_trees.h"
 
 #include <string.h>
 
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 
 /* The parts of /usr serve users who may write in /usr/local, for example. */
 const char *const system_trees[SYSTEM_TREE_COUNT] = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Validates mount points and compares paths; see mount_point.h. */
-#include "common/mount_point.h"
+#include "common/files/mount_point.h"
 
 #include <string.h>
 #include <linux/limits.h>
