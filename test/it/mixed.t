@@ -13,11 +13,14 @@ needs_fail_points
 needs_moves
 needs_repeats
 
-# The fixed seed draws every action, and leaves a server and a restored job in peace.
+# The fixed seed draws every action.
 if campaign; then
 	seed=${MIXED_SEED:-$((SRANDOM % 1000000))} seconds=${MIXED_SECONDS:-3600}
 else
 	seed=${MIXED_SEED:-346} seconds=${MIXED_SECONDS:-30}
 fi
 echo "# MIXED_SEED=$seed MIXED_SECONDS=$seconds"
-try "no job is wrong, lost or stuck" python3 -B "$test_dir/mixed/campaign.py" "$seed" "$seconds"
+# A step's output is held back until it ends, so the news of each round bypass it.
+exec 3>&1
+play() { python3 -B "$test_dir/mixed/campaign.py" "$seed" "$seconds" 2>&3; }
+try "no job is wrong, lost or stuck" play

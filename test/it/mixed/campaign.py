@@ -1,29 +1,32 @@
-"""Plays rounds with successive seeds for some time, and prints what they have reached. Needs the lab of ../mixed.t.
+"""Plays rounds with successive seeds for some time, and prints what they have reached and what has failed. Standard
+error gets a line after each round. Needs the lab of ../mixed.t.
 
 usage: campaign.py SEED SECONDS
 """
 import collections
+import itertools
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
+import traceback
 from pathlib import Path
 
 import oracle
 import plan
-from cluster import HERE, Cluster, Stuck
+from cluster import HERE, LAB, Cluster, Stuck
 from play import Round
 
-# Each run must see these happen. It plays up to EXTRA_ROUNDS more for that.
+# A long run must see all of these happen, an action in each state, and half of all pairs of a state and an action. What
+# one round reaches depends on its timing, so a short run needs only two thirds of the effects.
 EFFECTS = {"end", "move", "freeze", "continue", "lock", "signal", "park", "resume", "checkpoint", "series", "restore",
            "recovery", "dependency", "time limit", "kill", "drain", "freeze for memory", "child away", "connection",
            *plan.FAULTS}
-EXTRA_ROUNDS = 6
-# A long run must also see these, and half of all pairs of a state and an action.
 RARE_EFFECTS = {"loss", "retry", "cancelled dependency", "killed child", "park for memory", "park by a node",
-                "end with its home"}
+                "end with its home"}  # only for a long run
 LONG_RUN_S = 1800
+SHORT_EXTRA_ROUNDS, LONG_EXTRA_ROUNDS = 2, 15  # played beyond the time while something is missing
 ACTIONS = plan.COMMANDS + plan.FAULTS
 
 
@@ -41,10 +44,13 @@ class Tally:
         return sum((state, action) in self.pairs for state in plan.STATES for action in ACTIONS)
 
     def missing(self, is_long):
-        missing = sorted((EFFECTS | RARE_EFFECTS if is_long else EFFECTS) - set(self.effects))
+        if not is_long:
+            missing = sorted(EFFECTS - set(self.effects))
+            return missing if 3 * len(missing) > len(EFFECTS) else []
+        missing = sorted((EFFECTS | RARE_EFFECTS) - set(self.effects))
         missing += [f"an action while {state}" for state in plan.STATES
                     if not any((state, action) in self.pairs for action in ACTIONS)]
-        if is_long and 2 * self.count_pairs() < len(plan.STATES) * len(ACTIONS):
+        if 2 * self.count_pairs() < len(plan.STATES) * len(ACTIONS):
             missing.append("half of all pairs")
         return missing
 
@@ -67,6 +73,7 @@ def keep_evidence(cluster, jobs):
     with open(cluster.logs / "state", "w") as file:
         for node in plan.NODES:
             script = "mosixctl nodes; mosixctl ps -alt; ps -e -o pid,ppid,stat,wchan:20,cgroup:60,comm"
+            script += "; dmesg -T | grep 'Killed process' | tail -n 5"
             script += "".join(f"; mosixctl explain {job.id}" for job in jobs if job.spec.home == node and not job.end)
             done = cluster.run(node, "timeout", "60", "sh", "-c", script, quiet=True)
             print(f"--- n{node}", done.stdout, done.stderr, sep="\n", file=file)
@@ -87,34 +94,63 @@ def play_round(cluster, seed, tally):
         game.problems = game.problems or oracle.judge(game.jobs, game.faults.times, tally.took_effect)
     except Stuck as error:
         game.problems.append(f"stuck: {error}")
+    except Exception:
+        game.problems.append(f"the campaign itself has failed: {traceback.format_exc()}")
     if game.problems:
         keep_evidence(cluster, game.jobs)
     return game.problems
 
 
+def open_cluster(logs):
+    cluster = Cluster(logs)
+    install(cluster)
+    return cluster
+
+
+def reboot(cluster, evidence):
+    """Gives the next round a clean lab, whatever has failed."""
+    cluster.is_closed = True
+    cluster.logs.rename(evidence)
+    for words in ["down"], ["up", str(len(plan.NODES)), "--mem", "768M"]:
+        subprocess.run([LAB, *words], check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+    return open_cluster(cluster.logs)
+
+
+def report(text):
+    print(f"# {text}", file=sys.stderr, flush=True)
+
+
 def main():
     first, seconds = map(int, sys.argv[1:])
-    sys.stdout.reconfigure(line_buffering=True)
-    cluster, tally = Cluster(Path(tempfile.mkdtemp(prefix="mosix-mixed.", dir="/var/tmp"))), Tally()
-    print(f"the logs are in {cluster.logs}")
-    install(cluster)
-    begin, seed, extra, is_long = time.monotonic(), first, 0, seconds >= LONG_RUN_S
-    while True:
-        if problems := play_round(cluster, seed, tally):
-            print(*problems, f"MIXED_SEED={seed} draws this round again; its plan and logs are in {cluster.logs}",
-                  sep="\n")
-            return 1
-        print(f"round {seed} has passed after {time.monotonic() - begin:.0f} s, not yet reached:",
-              ", ".join(tally.missing(is_long)) or "nothing")
-        seed += 1
-        if time.monotonic() - begin >= seconds:
-            if seconds == 0 or extra == EXTRA_ROUNDS or not tally.missing(is_long):
+    top = Path(tempfile.mkdtemp(prefix="mosix-mixed.", dir="/var/tmp"))
+    report(f"the logs are in {top}")
+    cluster, tally, failures = open_cluster(top / "now"), Tally(), []
+    begin, is_long = time.monotonic(), seconds >= LONG_RUN_S
+    extra = LONG_EXTRA_ROUNDS if is_long else SHORT_EXTRA_ROUNDS
+    for seed in itertools.count(first):
+        problems = play_round(cluster, seed, tally)
+        took, missing = time.monotonic() - begin, tally.missing(is_long)
+        failures += [f"seed {seed}: {problem}" for problem in problems]
+        report(f"round {seed} has {'FAILED' if problems else 'passed'} after {took:.0f} s with {tally.count_pairs()} "
+               f"pairs; still needed: {', '.join(missing) or 'nothing'}")
+        for problem in problems:
+            report(" ".join(problem.split()))
+        if took >= seconds:
+            if failures or not (seconds and missing and extra):
                 break
-            extra += 1
-    print(f"# {seed - first} rounds in {time.monotonic() - begin:.0f} s")
+            extra -= 1
+        if problems:
+            cluster = reboot(cluster, top / str(seed))
+    cluster.is_closed = True
+    print(f"# {seed + 1 - first} rounds in {took:.0f} s")
     tally.print()
-    shutil.rmtree(cluster.logs)
-    if seconds and (missing := tally.missing(is_long)):
+    if problems:
+        cluster.logs.rename(top / str(seed))
+    if failures:
+        print(*failures, f"MIXED_SEED draws such a round again; its plan and logs are in {top}/SEED", sep="\n")
+        return 1
+    shutil.rmtree(top)
+    if seconds and missing:
         print("never reached:", ", ".join(missing))
         return 1
     return 0

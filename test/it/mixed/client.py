@@ -16,12 +16,11 @@ def connect():
         try:
             return socket.create_connection((sys.argv[1], int(sys.argv[2])))
         except OSError:
-            if select.select([0], [], [], 0.2)[0]:
-                sys.exit("broken: cannot connect")
+            time.sleep(0.5)
 
 
 def main():
-    signal.alarm(1800)  # a lost job does not close its connection
+    signal.alarm(1500)  # a lost job neither accepts nor closes a connection
     connection = connect()
     # After a power cut, a socket that lingers would keep the node's network alive.
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))

@@ -18,6 +18,10 @@ class Stuck(Exception):
     pass
 
 
+class Closed(SystemExit):
+    """Ends the threads of a failed round without a word."""
+
+
 def poll(seconds, condition, pause=0.1):
     """Returns the first true result of the condition, or None after that time."""
     end = time.monotonic() + seconds
@@ -50,11 +54,13 @@ def parse(text):
 
 class Cluster:
     def __init__(self, logs):
-        self.logs = logs
+        self.logs, self.is_closed = logs, False
+        logs.mkdir()
         self.diary = open(logs / "diary", "a", buffering=1)
         self.roots = {}
         self.rows = {home: [] for home in HOMES}
-        self.sightings = {}  # when ps has last shown a job on a node
+        self.sightings = {}  # when ps has last shown a job, or a child of it, on a node
+        self.parents = {}  # of all jobs that ps has shown; a job without one is its own
         for node in NODES:
             self.has_booted(node)
         self.cpus = math.ceil(self.ask(NODES[0], "status")["self"]["cpus_usable"] / 1000)  # of each node
@@ -65,19 +71,28 @@ class Cluster:
         now = time.time()
         self.diary.write(f"{time.strftime('%T', time.gmtime(now))}.{int(now % 1 * 1000):03} {text}\n")
 
+    def check_open(self):
+        if self.is_closed:
+            raise Closed
+
     def lab(self, *words):
+        self.check_open()
         self.note(f"lab {' '.join(words)}")
         subprocess.run([LAB, *words], check=True, stdin=subprocess.DEVNULL, stdout=self.diary, stderr=self.diary)
 
     def argv(self, node, words, user=None):
         """Root's commands run outside the node's memory limit."""
+        self.check_open()
         return [LAB, "sh", *(["-u", user] if user else ["-x"]), f"n{node}", *map(str, words)]
 
-    def run(self, node, *words, user=None, quiet=False):
+    def run(self, node, *words, user=None, quiet=False, seconds=2 * BOUND_S):
         if not quiet:
             self.note(f"n{node}$ {' '.join(map(str, words))}")
-        done = subprocess.run(self.argv(node, words, user), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              errors="replace")
+        try:
+            done = subprocess.run(self.argv(node, words, user), stdin=subprocess.DEVNULL, capture_output=True,
+                                  text=True, errors="replace", timeout=seconds)
+        except subprocess.TimeoutExpired:
+            raise Stuck(f"this does not return on n{node}: {' '.join(map(str, words))}") from None
         if not quiet:
             said = " ".join((done.stdout + done.stderr).split())
             self.note(f"n{node}: {' '.join(map(str, words)):.60} -> {done.returncode} {said:.600}")
@@ -88,6 +103,7 @@ class Cluster:
 
     def path(self, node, name):
         """Looks into a node without a process there."""
+        self.check_open()
         return self.roots[node] / name.lstrip("/")
 
     def has_booted(self, node):
@@ -100,7 +116,7 @@ class Cluster:
                              stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def forget_logs(self):
-        self.sightings = {}
+        self.sightings, self.parents = {}, {}
         for name in ["diary"] + [f"n{node}.log" for node in NODES]:
             os.truncate(self.logs / name, 0)
 
@@ -112,7 +128,8 @@ class Cluster:
         before = {(row["job"], row["state"], row["node"]) for row in self.rows[home]}
         self.rows[home] = rows
         for row in rows:
-            self.sightings[row["job"], row["node"]] = time.time()
+            self.parents[row["job"]] = row["parent"] or row["job"]
+            self.sightings[row["parent"] or row["job"], row["node"]] = time.time()
             if (row["job"], row["state"], row["node"]) not in before:
                 self.note(f"ps: {row['job']} ({row['parent'] or row['name']}) is {row['state']} on {row['node']}")
 

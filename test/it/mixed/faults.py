@@ -3,6 +3,7 @@ import os
 import time
 
 from cluster import must
+from plan import HOMES
 
 GRACE_S = 30  # longer than the usual outages; a family waits this long for its recovery after a reboot of its home
 SHORT_GRACE_S = 5
@@ -21,24 +22,27 @@ class Faults:
     def strike(self, fault, node, job, member, dice, struck):
         """Calls struck() as soon as the damage is done, and returns after the repair: true unless it found no victim.
         The member is the job's number, or that of a child."""
-        self.times.append(time.time())
+        at = time.time()
+        self.times.append(at)
         if fault in ("kill guest", "lose guest"):
             return self.kill_guest(node, job, member, fault == "lose guest")
+        # A link breaks after 5 s of silence. Home gives a job up after twice the grace and 10 s.
+        seconds = 2 * SHORT_GRACE_S + 22 if self.is_impatient and dice % 2 else (1, 2, 7)[dice % 3]
         if fault == "power cut":
-            self.power_cut(node, struck)
+            there = self.power_cut(node, at, struck)
         elif fault == "kill mosixd":
-            self.signal_daemon(node, "KILL")
-            struck()
-            self.cluster.run(node, "sh", "-c", "systemctl reset-failed mosixd; systemctl start mosixd")
+            there = self.outage(node, 0, struck, lambda: self.signal_daemon(node, "KILL"), lambda: self.cluster.run(
+                node, "sh", "-c", "systemctl reset-failed mosixd; systemctl start mosixd"))
         elif fault == "hang mosixd":
-            self.outage(node, fault, dice, struck, lambda: self.signal_daemon(node, "STOP"),
-                        lambda: self.signal_daemon(node, "CONT"))
+            there = self.outage(node, seconds, struck, lambda: self.signal_daemon(node, "STOP"),
+                                lambda: self.signal_daemon(node, "CONT"))
         elif fault == "cut link":
-            self.outage(node, fault, dice, struck, lambda: self.cluster.lab("net", f"n{node}", "cut"),
-                        lambda: self.cluster.lab("net", f"n{node}", "heal"))
+            there = self.outage(node, seconds, struck, lambda: self.cluster.lab("net", f"n{node}", "cut"),
+                                lambda: self.cluster.lab("net", f"n{node}", "heal"))
         else:
             return self.cluster.run(node, "sh", "-c", 'kill -KILL $(pgrep -x "$0")', fault.split()[1]).returncode == 0
         must(f"all nodes are linked after: {fault} on n{node}", self.cluster.is_linked)
+        self.note_outage([job for job in self.jobs if job in there or job.spec.home == node], at, fault)
         return True
 
     def signal_daemon(self, node, signal):
@@ -46,7 +50,7 @@ class Faults:
 
     def harm(self, jobs, at, fault):
         for job in jobs:
-            if not job.end or job.end.at > at:
+            if (not job.end or job.end.at > at) and all(at != earlier for earlier, _ in job.harms):
                 self.cluster.note(f"{job} may be harmed by: {fault}")
                 job.harms.append((at, fault))
 
@@ -61,46 +65,55 @@ class Faults:
         return True
 
     def jobs_on(self, node, copies, since):
-        """Returns the jobs with one of these copies, and those that their home has sent to the node or seen there."""
+        """Returns the jobs with one of these copies, and those that their home has sent to the node or seen there. A
+        child counts for its family. One that ps has never shown can belong to any family of its home."""
         numbers = {name.rpartition(".")[0] for name in copies}
-        # Children come and go too fast for ps, and a new one may be on its way to any node.
-        return [job for job in self.jobs if job.id in numbers or "spread" in job.traits or
-                self.cluster.sightings.get((job.id, node), 0) > since]
+        known = {self.cluster.parents.get(number, number) for number in numbers}
+        homes = {number.partition(".")[0] for number in numbers
+                 if number not in self.cluster.parents and all(job.id != number for job in self.jobs)}
+        return {job for job in self.jobs if job.id in known or self.cluster.sightings.get((job.id, node), 0) > since or
+                "spread" in job.traits and str(job.spec.home) in homes}
 
     def journal(self, node):
         """Opens the node's list of copies, which can then still be read after a power cut."""
         return os.open(self.cluster.path(node, "/run/mosix/guests"), os.O_RDONLY)
 
-    def outlast_grace(self, node, victims, at, fault):
-        """A detached job waits for a week, unless its home can replace it."""
-        if self.is_impatient:
-            self.harm([job for job in self.jobs if (job in victims or job.spec.home == node) and
-                       job.traits & {"attached", "recover", "retry", "spread"}], at, f"{fault} beyond the grace")
+    def note_outage(self, jobs, at, fault):
+        """Goes by the clock, because a busy machine makes outages longer than planned. A detached job waits for a
+        week, unless its home can replace it."""
+        now = time.time()
+        for job in jobs:
+            job.outages.append(now)
+        if now - at > (SHORT_GRACE_S if self.is_impatient else GRACE_S):
+            self.harm([job for job in jobs if job.traits & {"attached", "recover", "retry", "spread"}], at,
+                      f"{fault} beyond the grace")
 
-    def outage(self, node, fault, dice, struck, begin, end):
+    def outage(self, node, seconds, struck, begin, end):
+        """Returns the jobs on the node."""
         at, journal = time.time(), self.journal(node)
         begin()
         struck()
-        # A link breaks after 5 s of silence. Home gives a job up after twice the grace and 10 s.
-        time.sleep(2 * SHORT_GRACE_S + 22 if self.is_impatient and dice % 2 else (1, 2, 7)[dice % 3])
-        victims = self.jobs_on(node, os.listdir(journal), at)
+        time.sleep(seconds)
+        copies = os.listdir(journal)
         os.close(journal)
-        self.outlast_grace(node, victims, at, fault)
         end()
+        return self.jobs_on(node, copies, at)
 
-    def power_cut(self, node, struck):
-        at, journal = time.time(), self.journal(node)
+    def power_cut(self, node, at, struck):
+        """Returns the jobs on the node."""
+        journal = self.journal(node)
         self.cluster.lab("kill", f"n{node}")
         struck()
         copies = os.listdir(journal)
         os.close(journal)
+        for home in set(HOMES) - {node}:  # until the node is back, ps shows what was sent there
+            self.cluster.refresh(home)
         self.cluster.lab("start", f"n{node}")
-        victims = set(self.jobs_on(node, copies, at))
+        there = self.jobs_on(node, copies, at)
         self.cluster.has_booted(node)
-        for job in self.jobs:
-            if job.spec.home == node:
+        own = [job for job in self.jobs if job.spec.home == node]
+        for job in own:
+            if not job.end or job.end.at > at:
                 job.home_failures.append(at)
-                if "attached" in job.traits:
-                    victims.add(job)
-        self.harm(victims, at, f"power cut of n{node}")
-        self.outlast_grace(node, [], at, "power cut")
+        self.harm(there | {job for job in own if "attached" in job.traits}, at, f"power cut of n{node}")
+        return there

@@ -3,7 +3,7 @@ import subprocess
 import time
 from dataclasses import dataclass
 
-from cluster import background, parse, poll
+from cluster import BOUND_S, background, parse, poll
 from plan import NODES
 
 RETRIES = 2
@@ -27,12 +27,15 @@ class Job:
         self.id = self.end = self.submitted = self.client = self.successor = None
         self.output = ""  # of an attached job
         self.harms = []  # (time, fault) for the faults that may cost this job its running copy
+        self.outages = []  # when each outage of its node or its home was over
         self.home_failures = []  # the times of power cuts at its home
         self.saved_at = None  # when it was first known to have a checkpoint for a recovery
         self.kills = set()  # the signals that were sent to end it
+        self.killed_at = None  # when it was first sent SIGKILL
+        self.was_killed_early = False  # it may have been starting then
         self.must_die = False  # a kill was accepted, so it gets no file "stop"
         self.is_held = False  # it was frozen or parked by a command
-        self.is_frozen = self.is_pressed = False  # by a command; its node is short of memory on purpose
+        self.is_frozen = self.is_pressed = False  # by a command; the memory guard of its node has begun to act
         self.was_told_to_stop = self.is_stopped = False  # the file "stop" may exist; it does
         self.signals_sent = self.signals_accepted = 0
 
@@ -106,7 +109,7 @@ class Job:
         self.submitted = time.time()
         if "attached" in self.traits:
             background(self.be_the_shell)
-            self.id = poll(60, lambda: self.end or self.row()) and self.row().get("job")
+            self.id = poll(BOUND_S, lambda: self.end or self.row()) and self.row().get("job")
             return None if self.id else str(self.end)
         output = [] if self.origin else ["-o", "out"]
         done = self.run("mosix-run", "-d", *output, *self.options(), *self.command())
@@ -134,7 +137,7 @@ class Job:
         """Asks again only if home has not answered: the job's number must survive whatever happens."""
         while True:
             done = self.cluster.run(self.spec.home, "mosixctl", "wait", "--json", self.id, user=self.spec.user,
-                                    quiet=True)
+                                    quiet=True, seconds=None)
             if answer := parse(done.stdout).get("jobs"):
                 break
             time.sleep(0.5)

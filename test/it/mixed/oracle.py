@@ -1,5 +1,6 @@
 """Judges the ended jobs of a round by their status, ledgers, output and clients. README.md gives the rules."""
 import re
+import signal
 import subprocess
 
 from job import RETRIES
@@ -15,6 +16,11 @@ class Wrong(Exception):
 def demand(condition, text):
     if not condition:
         raise Wrong(text)
+
+
+def line_of(job):
+    """Returns the job and those that were restored from it, which share their files."""
+    return [job] + (line_of(job.successor) if job.successor else [])
 
 
 def read_ledgers(job):
@@ -75,23 +81,37 @@ def may_be_lost(job, fault_times):
     return True
 
 
+def was_given_up(job):
+    """SIGKILL makes a job count as lost while it starts, or while its node is dead."""
+    return job.killed_at and (job.was_killed_early or any(over > job.killed_at for over in job.outages))
+
+
+def ancestors(job):
+    while job := job.origin:
+        yield job
+
+
 def outcome(job, records, fault_times):
     """Returns the name of the way in which the job has ended, if it was allowed to end that way."""
     end, spec = job.end, job.spec
     if "attached" in job.traits and end.status == 137 and job.home_failures:
         return "end with its home"
-    if end.is_lost:
-        demand(end.status == 125 and may_be_lost(job, fault_times), "it is lost")
-        return "loss"
-    if end.status - 128 in job.kills:
-        return "kill"
+    # A checkpoint can hold a SIGTERM that was on its way, or a child that has just died.
+    kills = job.kills.union(*(earlier.kills - {signal.SIGKILL} for earlier in ancestors(job)))
     if job.gate and job.gate.end.status != 0:
-        demand(end.status == 125 and not records, "it has not been cancelled, although its dependency has failed")
-        return "cancelled dependency"
+        demand(not records and (end.status == 125 or end.status - 128 in kills),
+               "it has not been cancelled, although its dependency has failed")
+        return "cancelled dependency" if end.status == 125 else "kill"
+    if end.is_lost:
+        demand(end.status == 125 and (may_be_lost(job, fault_times) or was_given_up(job)), "it is lost")
+        return "loss"
+    if end.status - 128 in kills:
+        return "kill"
     if end.status == 124 and spec.limit_s:
         demand(end.at - job.submitted >= spec.limit_s, "its time limit came early")
         return "time limit"
-    if end.status == CHILD_WAS_KILLED and (job.kills or job.harms and "recover" not in job.traits):
+    if end.status == CHILD_WAS_KILLED:
+        demand(kills or any(may_be_lost(one, fault_times) for one in (job, *ancestors(job))), "it has lost a child")
         return "killed child"
     demand(end.status == spec.status, "its status is wrong")
     demand(records and (job.was_told_to_stop or records[-1][2] == spec.ticks), "it has ended before its time")
@@ -102,7 +122,7 @@ def check_output(job, records, rollbacks, is_complete):
     text = job.output if "attached" in job.traits else job.read("out")
     lines = [line for line in text.splitlines() if not line.startswith("mosix-run: ")]
     # A recovery may cut the file, and a restore then go on from a later checkpoint.
-    may_lack_lines = job.home_failures or job.successor and job.harms
+    may_lack_lines = any(one.home_failures or one.successor and one.harms for one in line_of(job))
     last, jumps = 0, 0
     for line in lines:
         if line == "end":
@@ -131,14 +151,12 @@ def check_client(job, is_unharmed):
 
 
 def check_line(first, fault_times, took_effect):
-    """Checks a job and those that were restored from it, which share their ledgers."""
-    line = [first]
-    while line[-1].successor:
-        line.append(line[-1].successor)
+    line = line_of(first)
     ledgers = read_ledgers(first)
     reasons = [at for job in line for at in reasons_to_go_back(job)]
     for member, records in ledgers.items():
-        times = find_rollbacks(member, records, [job.submitted for job in line[1:]], bool(first.home_failures))
+        times = find_rollbacks(member, records, [job.submitted for job in line[1:]],
+                               any(job.home_failures for job in line))
         check_rollbacks(member, times, reasons)
         if times and len(line) == 1:
             took_effect("retry" if "retry" in first.traits else "recovery")
@@ -148,7 +166,8 @@ def check_line(first, fault_times, took_effect):
     if signals:
         took_effect("signal")
     if first.gate and main:
-        demand(main[0][0] > read_ledgers(first.gate)["main"][-1][0], "it has begun before its dependency had ended")
+        before = read_ledgers(first.gate).get("main")
+        demand(before and main[0][0] > before[-1][0], "it has begun before its dependency had ended")
         took_effect("dependency")
     for job in line:
         way = outcome(job, main, fault_times)
@@ -169,9 +188,6 @@ def judge(jobs, fault_times, took_effect):
         try:
             check_line(job, fault_times, took_effect)
         except Wrong as error:
-            ends = []
-            while job:
-                ends.append(f"{job} [{' '.join(sorted(job.traits))}] {job.end}, harms: {job.harms}")
-                job = job.successor
+            ends = [f"{one} [{' '.join(sorted(one.traits))}] {one.end}, harms: {one.harms}" for one in line_of(job)]
             problems.append(f"{error}: {'; restored as '.join(ends)}")
     return problems

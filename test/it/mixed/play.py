@@ -9,7 +9,7 @@ import traceback
 from cluster import BOUND_S, Hold, Stuck, background, must, poll
 from faults import GRACE_S, SHORT_GRACE_S, Faults
 from job import Job
-from plan import FAULTS, HOMES, NODES, Spec
+from plan import FAULTS, HOMES, NODES, Spec, can_reach
 
 # The fail points at which a job stays in a transient state.
 POINTS = {
@@ -100,7 +100,8 @@ class Round:
         if job.last_record():  # it has its handler
             for _ in range(1 + dice % 3):
                 job.signals_sent += 1
-                job.signals_accepted += job.control("kill", f"-{int(signal.SIGRTMIN)}", job.id)
+                if job.control("kill", f"-{int(signal.SIGRTMIN)}", job.id):
+                    job.signals_accepted += 1
 
     def do_checkpoint(self, job, dice):
         name = f"{job.directory}/saved.{next(self.numbers)}.ckpt"
@@ -109,7 +110,11 @@ class Round:
     def do_kill(self, job, dice):
         number = (signal.SIGKILL, signal.SIGTERM)[dice % 2]
         job.kills.add(number)
-        job.must_die |= job.control("kill", f"-{int(number)}", job.id)
+        if number == signal.SIGKILL:
+            job.killed_at = job.killed_at or time.time()
+            job.was_killed_early |= not job.last_record()
+        if job.control("kill", f"-{int(number)}", job.id):
+            job.must_die = True
 
     def do_restore(self, job, dice):
         checkpoint = self.do_checkpoint(job, dice)
@@ -148,7 +153,8 @@ class Round:
             must(f"n{node} is undrained", lambda: self.cluster.run(node, "mosixctl", "undrain").returncode == 0)
 
     def do_pressure(self, job, dice):
-        """Fills the memory of the job's node with a file, and lets the job grow there."""
+        """Fills the memory of the job's node with a file, and lets the job grow there. A locked job cannot move
+        away, so the node has to park it."""
         node = job.row().get("node") or NODES[dice % len(NODES)]
         with self.pressing[node]:
             names = {action: f'mosix_memory_actions_total{{action="{action}"}}' for action in ("freeze", "park")}
@@ -156,14 +162,22 @@ class Round:
             free = self.cluster.ask(node, "status").get("self", {}).get("memory_free_bytes", 0)
             mib = max(1, (free >> 20) - FREE_UNDER_PRESSURE_MIB)
             self.cluster.run(node, "fallocate", "-l", f"{mib}M", "/tmp/ballast", user="root")
-            job.is_pressed = True
+            locks = dice % 2 and can_reach(job.traits, "parked")
+            if locks:
+                job.control("lock", job.id)
             job.run("touch", "grow")
-            poll(7, lambda: job.end or job.row().get("state") == "parked")
+
+            def is_over():
+                job.is_pressed = job.is_pressed or self.cluster.metric(node, names["freeze"]) > before["freeze"]
+                return job.end or job.row().get("state") == "parked"
+            poll(15 if locks else 7, is_over, 0.3)
             for action, name in names.items():
                 if self.cluster.metric(node, name) > before[action]:
                     self.tally.took_effect(f"{action} for memory")
             job.is_pressed = False
             self.cluster.run(node, "rm", "-f", "/tmp/ballast")
+            if locks:
+                job.control("unlock", job.id)
 
     # ---------------------------------------------------------------- states
 
@@ -203,7 +217,9 @@ class Round:
         row = job.row()
         if job.end or not row:
             return "ended"
-        return "short of memory" if row["state"] == "frozen" and job.is_pressed and not job.is_frozen else row["state"]
+        # The guard freezes and thaws a job faster than ps shows.
+        is_short = job.is_pressed and not job.is_frozen and row["state"] in ("running", "frozen")
+        return "short of memory" if is_short else row["state"]
 
     # ---------------------------------------------------------------- steps
 
@@ -251,7 +267,7 @@ class Round:
             return
         if step.state == "short of memory":
             pressure = self.spawn(self.do_pressure, job, step.dice)
-            poll(8, lambda: self.seen_state(job) == step.state or not pressure.is_alive())
+            poll(15, lambda: self.seen_state(job) == step.state or not pressure.is_alive())
         self.act(job, step, self.seen_state(job), lambda: None)
 
     def story(self, job):

@@ -158,6 +158,13 @@ class Children:
                 time.sleep(0.1)
 
 
+def read_line(source):
+    line = b""
+    while len(line) < LINE and (data := os.read(source, LINE - len(line))):
+        line += data
+    return line
+
+
 def count_signals():
     """Real-time signals do not merge, so their number is exact. Python's sigtimedwait() invents one after a freeze."""
     count = 0
@@ -170,6 +177,8 @@ def count_signals():
 def main():
     signal.signal(signal.SIGRTMIN, lambda *_: None)  # or it would end a parked job
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGRTMIN])
+    if member != "main":
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # an orphan ends without a word
     source = 0 if options.get("piped") else os.open("/opt/mixed/input", os.O_RDONLY)
     memory, growth = Memory(options.get("mib", 1)), Growth()
     server = Server() if options.get("serves") else None
@@ -178,7 +187,7 @@ def main():
     count = signals = before = 0
     while True:
         count += 1
-        expect("input", os.read(source, LINE), b"%07d\n" % count)
+        expect("input", read_line(source), b"%07d\n" % count)
         memory.touch(count)
         os.write(1, b"%d\n" % count)
         now = time.time_ns()
