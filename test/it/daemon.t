@@ -394,7 +394,7 @@ logs_steps() {
 	id=$(job_id steps)
 	job_move steps n2
 	count_end steps
-	wait_for 10 has_steps n1 "Job $id" '^starting>running running>ended$'
+	wait_for 10 has_steps n1 "Job $id" '^STARTING>RUNNING RUNNING>MOVING MOVING>RUNNING RUNNING>ENDED ENDED>GONE$'
 	has_steps n1 "Copy $id.1" '^new>starting starting>running .*running>dumping dumping>dumped$'
 	has_steps n1 "Move [0-9:]+ of job $id .arbiter." 'MOVING>.*>DONE$'
 	wait_for 10 has_steps n2 "Copy $id.2" '^new>restoring restoring>ready ready>running running>ended$'
