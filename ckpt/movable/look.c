@@ -170,7 +170,8 @@ static void add_reason(struct look *l, enum resource kind, const struct finding 
 
 		if (!used)
 			return;
-		strncat(text, part.text, sizeof(text) - 1 - strlen(text));
+		memcpy(text + strlen(text), part.text,
+		       strnlen(part.text, sizeof(text) - 1 - strlen(text)));
 		message += used;
 	}
 	text_make_safe(text);
