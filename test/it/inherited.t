@@ -138,11 +138,12 @@ end"
 }
 try "a restored job goes on with the pipes that it is given" checkpoint
 
+# The remover stays: a restore warns if a process that has ended, and so may have been the job, has removed its file.
 restored_output() { # COMMAND-BEFORE-CHECKPOINT DESCRIPTOR
 	assert_eq "$(script <<-SH
 		mosix-run -n n1 sh -c "test -f /dev/stdout && exec 3>>/dev/stdout && \$waits && echo b && echo c >&$2" >first &
 		await ready; $1; save \$! saved; kill -9 \$!; wait \$! 2>/dev/null || true
-		rm -f first
+		perl -e 'unlink "first"; sleep' & until [ ! -e first ]; do sleep 0.02; done
 		mosix-run -n n2 --restore saved >second &
 		move \$! n1; save \$! again; : >go; wait \$!
 		mosix-run --restore again | cat second - | xargs; ls -A | xargs
