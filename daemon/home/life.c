@@ -2,6 +2,7 @@
 /* Gathers the facts for the table, and hands its actions out; see life.h. */
 #include "daemon/home/life.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <ev.h>
 #include <inttypes.h>
@@ -154,6 +155,7 @@ static void perform(struct job *j, enum life_action action, const struct job_eve
 		recovery_give_up(j);
 		break;
 	case LIFE_DO_PARK:
+		assert(ev->parking);
 		parking_begin(j, ev->report, steal_ptr(*ev->parking));
 		break;
 	case LIFE_DO_PLAN_REVIEW:

@@ -198,7 +198,7 @@ static void print_line(const char *name, const struct line *l)
 			       m->flags & FLAG_SOURCE ? " source" : "");
 		else if (m->kind == SIM_LIST)
 			printf(" list(%02x%02x%02x)", m->flags, m->gen, m->move);
-		else
+		else if (m->kind < ARRAY_SIZE(names))
 			printf(" %s(gen %d)", names[m->kind], m->gen);
 	}
 	printf("\n");

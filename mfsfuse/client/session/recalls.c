@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -100,7 +101,8 @@ static void invalidation_done(struct invalidation *inv)
 
 static void run_invalidation(struct task *t)
 {
-	struct invalidation *inv = (struct invalidation *)(void *)t;
+	void *whole = t; /* the task is its first member */
+	struct invalidation *inv = whole;
 
 	carry_out(inv);
 	invalidation_done(inv);
@@ -123,7 +125,7 @@ static bool queue_invalidation(struct inode *i, uint64_t what, const char *name,
 	inv->number = number;
 	inv->deleg_lost = lost;
 	if (name)
-		strcpy(inv->name, name);
+		snprintf(inv->name, sizeof(inv->name), "%s", name);
 	peer_work(inv->peer, TASK_DELEG, &inv->t);
 	return true;
 }
