@@ -6,25 +6,13 @@
 #include "daemon/home/kill_routing.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <signal.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/clock.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/job_pids.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"

@@ -3,22 +3,6 @@
 #include "daemon/home/life.h"
 
 #include <assert.h>
-#include <ctype.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
-#include <sys/inotify.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/utsname.h>
-#include <sys/vfs.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
-#include <linux/magic.h>
-#include <linux/openat2.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -27,16 +11,12 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/base/storage/journal.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/job_search.h"
-#include "daemon/home/jobs.h"
-#include "daemon/home/kill_routing.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/checkpoint_recover.h"

@@ -2,25 +2,13 @@
 /* Builds the messages of orders.h. */
 #include "daemon/home/orders.h"
 
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <signal.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/clock.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/copies/need.h"
-#include "daemon/home/jobs.h"
 
 static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {

@@ -5,7 +5,6 @@
 
 #include "daemon/home/jobs.h"
 
-/* reconcile.c */
 int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m);
 /* Reconciles one copy from a node's list with the journal. */
 int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h);

@@ -2,18 +2,9 @@
 /* Converts between a job and its record; see record.h. */
 #include "daemon/home/record.h"
 
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
 #include <time.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -23,14 +14,9 @@
 #include "common/witness/request.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
-#include "daemon/cluster/dead_nodes.h"
-#include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/job_store.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
-#include "proto/messages.h"
 
 static void fill_move(Mosix__JobRecord *m, const struct job *j)
 {

@@ -3,24 +3,12 @@
 #include "daemon/home/reports.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/job_search.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/saved/checkpoint_recover.h"

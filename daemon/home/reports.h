@@ -9,7 +9,6 @@
 #include "daemon/home/jobs.h"
 
 int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResult *m);
-/* end.c */
 int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m);
 int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
 

@@ -12,7 +12,6 @@
 int job_signal(struct job *j, uint32_t signal, struct err *e);
 /* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */
 int job_terminate_all(struct job *j, struct err *e);
-/* signals.c */
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);
 /* Serves OP_ABANDON (saved/former_job.h), at the former home and on any other node. */
 void jobs_on_abandon(struct mosixd *d, uint32_t from, const Mosix__Request *m, uint32_t uid);

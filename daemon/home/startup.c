@@ -3,16 +3,7 @@
 #include "daemon/home/startup.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -24,7 +15,6 @@
 #include "daemon/home/job_numbers.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/job_store.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
@@ -33,7 +23,6 @@
 #include "daemon/home/saved/parked_files.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/start_order.h"
-#include "proto/messages.h"
 
 #define JOB_SEQ CONF_STATE "/job.seq"
 #define MOVE_SEQ CONF_STATE "/move.seq"

@@ -6,16 +6,7 @@
 #include "daemon/home/deputy/deputy_requests.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <signal.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -27,14 +18,11 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/ended_jobs.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/save_notice.h"

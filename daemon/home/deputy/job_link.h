@@ -10,7 +10,6 @@
 void job_link_update(struct job *j);
 /* Tells deputy and guest that the path of the job link is gone. */
 void job_link_down(struct job *j);
-/* job_link.c */
 int jobs_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);
 int jobs_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 

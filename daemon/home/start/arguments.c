@@ -3,17 +3,8 @@
 #include "daemon/home/start/arguments.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -21,10 +12,7 @@
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
-#include "daemon/home/jobs.h"
 #include "job/container/descriptor_spec.h"
 
 /* Overhead of each argument: its entry in the list and the header of malloc(). */

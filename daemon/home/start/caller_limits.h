@@ -5,7 +5,6 @@
 
 #include "daemon/home/jobs.h"
 
-/* caller_limits.c */
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 #endif

@@ -6,7 +6,6 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/home/jobs.h"
 
-/* spec.c */
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 /* Describes this node as it is now. job_spec_check() does that, unless the job waits detached. */
 int job_spec_complete(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);

@@ -3,32 +3,20 @@
 #include "daemon/home/start/start_order.h"
 
 #include <errno.h>
-#include <ev.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
-#include <sys/resource.h>
-#include <sys/utsname.h>
 #include <sys/wait.h>
-#include <termios.h>
-#include <unistd.h>
-#include <uthash.h>
-#include <utlist.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
-#include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
