@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A place is a number for a holding (ckpt/process/snapshot.h) that stays the same after a restore.
- * That of a descriptor is its own number.
+ * A descriptor's place is its own number.
  */
 #ifndef MOSIX_CKPT_FILES_FILE_PLACES_H
 #define MOSIX_CKPT_FILES_FILE_PLACES_H

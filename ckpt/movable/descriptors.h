@@ -9,7 +9,7 @@
 #include "ckpt/locks/remote_locks.h"
 #include "ckpt/movable/look.h"
 
-/* What a mapping of a file means for a split. */
+/* Says how a mapping of a file affects a split. */
 enum sharing {
 	SHARES_NOTHING,
 	SHARES_READ_FILE, /* it can leave unless a relative writes the file */

@@ -18,7 +18,7 @@
 
 #define MOVABLE_REASONS_MAX 16
 
-/* What a search must know beyond /proc. A veto of a split needs only the first three fields. */
+/* A search needs these facts besides /proc. The veto of a split reads only the first three. */
 struct movable_job {
 	enum purpose purpose;
 	bool may_renumber; /* its user accepts other device and inode numbers */

@@ -131,8 +131,8 @@ enum resource {
 /* Returns flags of enum resource_verdict; 0 if the resource is no obstacle. */
 unsigned int resource_verdicts(enum resource kind, enum purpose purpose);
 /*
- * Returns the message, with the placeholders of look.c. That of a veto for a split has none, and
- * follows the words "because it".
+ * Returns the message, with the placeholders of look.c. The message that vetoes a split has no
+ * placeholder, and follows the words "because it".
  */
 const char *resource_message(enum resource kind, enum purpose purpose,
 			     enum resource_verdict verdict);

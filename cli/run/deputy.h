@@ -33,7 +33,7 @@
 
 struct deputy;
 
-/* What has become of the job so far. */
+/* The deputy notes here how far the job has come. */
 struct deputy_result {
 	uint64_t job;         /* 0 until the job is started */
 	uint64_t waiting_job; /* its number in the queue; 0: it has not waited */

@@ -171,7 +171,7 @@ static int choose_true_copy(struct job *j, bool all)
 	return reconcile_find_true_copy(&r->record, found, r->count, all);
 }
 
-/* Home announces a dead node once, and ignores that while it looks for a parked job's image. */
+/* mosixd gives a dead node up only once, and a job in LIFE_SOUGHT_PARKED ignores that event. */
 static bool is_given_up_with_node(const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);

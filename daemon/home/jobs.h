@@ -72,7 +72,7 @@ struct job_queued {
 	int64_t counted_ms;    /* up to this time of clock_ms(); 0 = its start */
 };
 
-/* What daemon/home/start/ needs until the job runs. */
+/* daemon/home/start/ keeps this state until the job runs. */
 struct job_start {
 	size_t spec_bytes;     /* size of argv and envp; 0 unless the job is starting */
 	int bundle;            /* its real descriptors, until its guest has them; or -1 */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the deputy of a child job does beyond that of another job (doc/families.md). It keeps the
+ * The deputy of a child job has more to do than other deputies (doc/families.md). It keeps the
  * place of the process among its relatives: it is in the same process group, makes calls for it in
  * the order of its output, and ends when that process ends.
  */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Restores a lost job from its last checkpoint, as a new copy of the same job, and grants the
- * leases (job/guest/lease.c) that keep two copies from running at once. The disk names the new
- * copy before it starts. By then the old copy is dead or its lease has expired. If the daemon
- * restarts earlier, it detects the loss again.
+ * leases (job/guest/lease.c) that keep two copies from running at once. The new copy starts when
+ * the disk has taken or refused its record. By then the old copy is dead or its lease has expired.
+ * If the daemon restarts earlier, it detects the loss again.
  *
  * The loss of a child kills its root, and so all deputies and children. The lost one ends only
  * then, because no deputy may report it as killed. The root is restored when they all have ended.
