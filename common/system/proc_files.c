@@ -89,11 +89,6 @@ static int walk_files(pid_t pid, struct walk *w)
 	return walk_process(pid, w, visit_shared_mapping);
 }
 
-int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg)
-{
-	return walk_files(pid, &(struct walk){.fn = fn, .arg = arg});
-}
-
 static int walk_others(int (*walk)(pid_t pid, struct walk *w), struct walk w)
 {
 	const pid_t self = getpid();

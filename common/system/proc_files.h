@@ -31,8 +31,6 @@ bool proc_file_describe(struct proc_file *file);
 /* A result other than 0 ends the walk, which returns it. So does a lack of descriptors. */
 typedef int proc_file_fn(void *arg, const struct proc_file *file);
 
-/* Walks the files of one process. A process that has ended has no files. */
-int proc_files_of(pid_t pid, proc_file_fn *fn, void *arg);
 /* Walks the files of all processes but the caller. */
 int proc_files_of_others(proc_file_fn *fn, void *arg);
 /*

@@ -275,8 +275,10 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	struct job *j = jobs_find(d, job);
 	struct err e;
 
-	if (j && r < 0 && outwaits_failed_write(j))
+	if (j && r < 0 && outwaits_failed_write(j)) {
+		recovery_note_failed_write(j, r);
 		return false;
+	}
 	if (!j || j->record.pending_writes < writes)
 		return true;
 	j->record.pending_writes -= writes;

@@ -6,7 +6,7 @@
  * - Home never guesses whether a parked job has resumed. In any doubt it tries to take the image
  *   back (ckpt/checkpoint/parked_image.h). If that succeeds, the copy has not run and never will.
  * - Home restores a lost job only when the lease of its old copy has expired, and the disk
- *   names the new one or has refused that record.
+ *   names the new one.
  */
 #include "policy/life/table.h"
 
@@ -44,7 +44,7 @@ static const struct life_state_info states[LIFE_STATES] = {
 	/* Its copy counts as lost, and it waits to go back to its last checkpoint. */
 	STATE(RECOVERING, LIFE_IS_UNDER_WAY | LIFE_AWAITS_RECOVERY),
 	/* A reboot of home would still adopt the old copy, so the new one has no order yet. */
-	STATE(RECOVERY_UNSAFE, LIFE_IS_UNDER_WAY | LIFE_AWAITS_RECOVERY),
+	STATE(RECOVERY_UNSAFE, LIFE_IS_UNDER_WAY | LIFE_AWAITS_RECOVERY | LIFE_AWAITS_DISK),
 
 	/* It has only an image, but a reboot of home would not show that yet. */
 	STATE(PARKED_UNSAFE, HAS_IMAGE | LIFE_AWAITS_DISK),
@@ -92,7 +92,6 @@ static const struct life_state_info states[LIFE_STATES] = {
 #define ANY_STATE (WHILE(STATES) - 1)
 
 #define MAY_RECOVER (IF(RECOVERS) | UNLESS(KILLED))
-#define WRITTEN (UPON(STORED) | UPON(STORE_FAILED))
 #define AFTER_MOVE (UPON(MOVE_SETTLED) | UPON(MOVE_OVER))
 
 /* An entry joins the queue, unless it has to end or something holds it back. */
@@ -123,7 +122,7 @@ static const struct life_row rows[] = {
 	ROW(WHILE(STARTING), UPON(BEGIN), IF(NEEDS_DISK) | IF(UNSTORED), RECORDING, THEN(NOTHING)),
 	ROW(WHILE(STARTING), UPON(BEGIN), ALWAYS, SAME, THEN(SEND_START)),
 	ROW(WHILE(RECORDING), UPON(STORED), UNLESS(KILLED), STARTING, THEN(SEND_START)),
-	ROW(WHILE(RECORDING), WRITTEN, ALWAYS, ENDED, THEN(FAIL_START)),
+	ROW(WHILE(RECORDING), UPON(STORED) | UPON(STORE_FAILED), ALWAYS, ENDED, THEN(FAIL_START)),
 	ROW(WHILE(STARTING), UPON(RUNS), ALWAYS, RUNNING, THEN(NOTE_STARTED)),
 	ROW(WHILE(STARTING), UPON(EXITED), ALWAYS, RUNNING, THEN(NOTE_STARTED), THEN(AS_EXITED)),
 	ROW(WHILE(STARTING), UPON(LOST) | UPON(SAVED), IF(MAY_RERUN), RUNNING, THEN(NOTE_STARTED),
@@ -161,8 +160,10 @@ static const struct life_row rows[] = {
 	ROW(RECOVERS, UPON(TICK), MAY_RECOVER | UNLESS(EXHAUSTED), SAME, THEN(CHOOSE_NODE)),
 	ROW(RECOVERS, UPON(TICK), ALWAYS, SAME, THEN(GIVE_UP_RECOVERY)),
 	ROW(RECOVERS, UPON(PLACED), ALWAYS, RECOVERY_UNSAFE, THEN(SEND_KILL), THEN(RECORD_RESTORE)),
-	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, MAY_RECOVER, RUNNING, THEN(SEND_RESTORE)),
-	ROW(WHILE(RECOVERY_UNSAFE), WRITTEN, ALWAYS, SAME, THEN(GIVE_UP_RECOVERY)),
+	ROW(WHILE(RECOVERY_UNSAFE), UPON(STORED), MAY_RECOVER, RUNNING, THEN(SEND_RESTORE)),
+	ROW(WHILE(RECOVERY_UNSAFE), UPON(TICK), MAY_RECOVER, SAME, THEN(NOTHING)),
+	ROW(WHILE(RECOVERY_UNSAFE), UPON(STORED) | UPON(TICK), ALWAYS, SAME,
+	    THEN(GIVE_UP_RECOVERY)),
 
 	/* The job is parked. */
 	ROW(RUNS | WHILE(RECOVERING), UPON(SAVED), ALWAYS, PARKED_UNSAFE, THEN(PARK)),

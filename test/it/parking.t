@@ -352,6 +352,36 @@ n3 destination/restored kill_one n1 mosixd
 n1 daemon/resume/reported kill_one n1 mosixd
 END
 
+not_repeated() {
+	new_directory
+	job=$(here mosix-run -qd -J "$name" --retry 1 sh -c 'echo once >>ran; until [ -e stop ]; do sleep 0.05; done')
+	wait_for 30 here test -e ran
+	park
+	hold_at n1 daemon/resume/recorded migrate "$job" n3
+	kill_one n3 mosixd
+	go_on n1
+	wait_for 30 no_link_down
+	resume n2
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(here cat ran)" once
+}
+try "a job with --retry succeeds only once, although a link has lost the order to resume it" not_repeated
+
+is_ended_by_kill() { here mosixctl kill -KILL "$job" || true; job_ended "$name"; }
+killed_on_dead_node() {
+	ledger_start 1 -n n2
+	park
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	trap 'lab sh n1 sh -c ": >/etc/mosix/mosixd.conf; systemctl reload mosixd"; lab start n3' EXIT
+	shorten dead-nodes/margin-ms 0 n1
+	hold_at n3 destination/taken migrate "$job" n3
+	lab kill n3
+	wait_for 60 is_ended_by_kill
+	wait_for 10 no_images
+}
+try "SIGKILL ends a job that was resuming on a dead node" killed_on_dead_node
+
 try "a parked job keeps renamed files on the way from home" renamed n1 n2
 try "and replaced ones on the way home" replaced n2 n1
 try "and removed ones at home" removed n1 n1

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks mosix-run --recover: after a failure a job continues from its last checkpoint, and two copies never run.
 # everyday: a job continues from its last checkpoint when its node fails, and never runs twice
-# campaign: a cut link; a power cut at home; a node that dies during a move
+# campaign: a cut link; a power cut at home; a node that dies during a move; a disk that refuses the record
 # time limit: 600 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -150,6 +150,29 @@ dies_while_moving() {
 try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
 try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
+
+waits_for_disk() { assert_match "$(here mosixctl explain "$job" 2>&1)" 'Its recovery waits until n1 can write to'; }
+takes_records() { lab sh n1 umount -l /var/lib/mosix/jobs; }
+lose_without_records() {
+	on_exit 'takes_records 2>/dev/null'
+	lab sh n1 mount -o bind,ro /var/lib/mosix/jobs /var/lib/mosix/jobs
+	lose_guests n2
+	wait_for 30 waits_for_disk
+	fails is_recovered
+}
+disk_fails_for_a_while() { lose_without_records && takes_records; }
+try "a recovery waits until home's disk takes its record" recovered disk_fails_for_a_while true
+
+kill_while_disk_fails() {
+	ledger_start 1 -n 2 "${series[@]}"
+	next_checkpoint
+	lose_without_records
+	here mosixctl kill -KILL "$job"
+	assert_match "$(here mosixctl wait "$job" 2>&1 || true)" "It was killed"
+	takes_records
+	fails is_recovered
+}
+try "SIGKILL ends a recovery that waits for the disk" kill_while_disk_fails
 
 unmount_and_lose() { lab sh n1 sh -c 'umount -l /srv/stick && rmdir /srv/stick' && lose_guests n2; }
 gone_mount() {

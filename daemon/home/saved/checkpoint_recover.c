@@ -2,8 +2,8 @@
 /*
  * Restores a lost job from its last checkpoint, as a new copy of the same job, and grants the
  * leases (job/guest/lease.c) that keep two copies from running at once. The new copy starts when
- * the disk has taken or refused its record. By then the old copy is dead or its lease has expired.
- * If the daemon restarts earlier, it detects the loss again.
+ * the disk has its record. By then the old copy is dead or its lease has expired. If the daemon
+ * restarts earlier, it detects the loss again.
  *
  * The loss of a child kills its root, and so all deputies and children. The lost one ends only
  * then, because no deputy may report it as killed. The root is restored when they all have ended.
@@ -18,9 +18,11 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/journal.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
@@ -116,9 +118,6 @@ uint32_t recovery_facts(const struct job *j)
 		facts |= LIFE_IF_RECOVERS;
 	if (j->checkpoints.recoveries == RECOVERIES_MAX)
 		facts |= LIFE_IF_EXHAUSTED;
-	if (j->spec->spread && job_awaits_recovery(j) &&
-	    (copies_find(j->d, j->id, j->copy.gen) || family_has_children(j)))
-		facts |= LIFE_IF_FAMILY_LINGERS;
 	return facts;
 }
 
@@ -128,6 +127,9 @@ void recovery_plan(struct job *j, const struct job_event *ev)
 	log_warn("Job %s goes back to its last checkpoint: %s", jobid_str(j->id).s, j->end.reason);
 	if (is_known_gone(j, ev->report))
 		j->checkpoints.lease_usec = 0;
+	/* A copy that no node has heard of does not count as a try. */
+	if (ev->before == LIFE_RECOVERY_UNSAFE)
+		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 }
 
 bool recovery_takes_family_back(const struct job *child, const char *why)
@@ -147,6 +149,7 @@ void recovery_plan_for_child(struct job *j, const struct job_event *ev)
 	(void)recovery_takes_family_back(j, ev->text);
 }
 
+/* SIGKILL clears `recover`. */
 static bool may_recover(const struct job *j)
 {
 	return j->spec->recover && !j->life.is_killed;
@@ -285,10 +288,23 @@ static void fail_to_start(struct job *j, int r)
 
 void recovery_send(struct job *j)
 {
-	const int r = job_send_start(j);
+	int r;
 
+	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, j->copy.node));
+	r = job_send_start(j);
 	if (r < 0)
 		fail_to_start(j, r);
+}
+
+void recovery_note_failed_write(struct job *j, int r)
+{
+	struct err e;
+
+	if (j->life.state != LIFE_RECOVERY_UNSAFE)
+		return;
+	err_sys(&e, r, "Its recovery waits until %s can write to " JOURNAL_DETACHED,
+		node_title(j->d, j->d->config.self));
+	deputy_send_notice(j, e.text);
 }
 
 void recovery_record(struct job *j, const struct node *n)
@@ -307,7 +323,6 @@ void recovery_record(struct job *j, const struct node *n)
 	j->usage.cpu_usec = j->usage.net_bytes = 0;
 	j->checkpoints.is_seen_running = false;
 	j->checkpoints.recoveries++;
-	log_info("Job %s is restored on %s", jobid_str(j->id).s, node_title(j->d, n->number));
 	r = job_note_cpu(j, node_info(n));
 	if (r == 0)
 		r = job_write_record(j);
@@ -319,6 +334,13 @@ void recovery_record(struct job *j, const struct node *n)
 
 void recovery_tick(struct job *j)
 {
-	if (job_awaits_recovery(j))
-		JOB_STEP(j, TICK, .text = "its family goes back to its last checkpoint");
+	uint32_t facts = 0;
+
+	if (!job_awaits_recovery(j))
+		return;
+	/* Only a tick needs this fact, for which home looks at all jobs. */
+	if (j->spec->spread && !j->spec->parent &&
+	    (copies_find(j->d, j->id, j->copy.gen) || family_has_children(j)))
+		facts = LIFE_IF_FAMILY_LINGERS;
+	JOB_STEP(j, TICK, .facts = facts, .text = "its family goes back to its last checkpoint");
 }

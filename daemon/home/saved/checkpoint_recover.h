@@ -17,6 +17,8 @@ void recovery_give_up(struct job *j);
 
 /* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
 bool recovery_takes_family_back(const struct job *child, const char *why);
+/* Tells the user if the recovery waits for that write of the job's record. */
+void recovery_note_failed_write(struct job *j, int r);
 /* Call it once a second. */
 void recovery_tick(struct job *j);
 /* Handles the result of the restore. */

@@ -195,7 +195,7 @@ static void incomplete_walks_fail(void **state)
 	assert_int_equal(proc_files_of_live_threads(find_any_file, NULL, 1), -ETIME);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max}), 0);
-	r = proc_files_of(getpid(), find_any_file, NULL);
+	r = proc_files_of_others(find_any_file, NULL);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
 	assert_int_equal(r, -EMFILE);
 }
