@@ -368,7 +368,6 @@ not_repeated() {
 }
 try "a job with --retry succeeds only once, although a link has lost the order to resume it" not_repeated
 
-is_ended_by_kill() { here mosixctl kill -KILL "$job" || true; job_ended "$name"; }
 killed_on_dead_node() {
 	ledger_start 1 -n n2
 	park
@@ -377,7 +376,7 @@ killed_on_dead_node() {
 	shorten dead-nodes/margin-ms 0 n1
 	hold_at n3 destination/taken migrate "$job" n3
 	lab kill n3
-	wait_for 60 is_ended_by_kill
+	wait_for 30 refused 'There is no job' kill -KILL "$job"
 	wait_for 10 no_images
 }
 try "SIGKILL ends a job that was resuming on a dead node" killed_on_dead_node
