@@ -40,6 +40,7 @@ static void jobs_node_down(struct node *n)
 			continue;
 		job_link_down(j);
 		checkpoint_fail(j, "The link to its node broke");
+		recovery_on_link_down(j);
 	}
 	family_save_on_link_down(n);
 	family_restore_on_link_down(n);

@@ -10,7 +10,8 @@ lab_need 3
 unbalanced
 needs_fail_points
 on_exit 'lab start n2 2>/dev/null; lab net n2 heal; lab sh n1 sh -c ": >/etc/mosix/mosixd.conf; systemctl reload mosixd"'
-lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+set_grace() { lab sh n1 sh -c "printf '[cluster]\ngrace = $1\n' >/etc/mosix/mosixd.conf; systemctl reload mosixd"; }
+set_grace 1
 shorten dead-nodes/margin-ms 0 n1
 try_or_end "the programs are built" payload_install
 
@@ -162,6 +163,17 @@ lose_without_records() {
 }
 disk_fails_for_a_while() { lose_without_records && takes_records; }
 try "a recovery waits until home's disk takes its record" recovered disk_fails_for_a_while true
+
+chosen_node_goes() {
+	trap 'set_grace 1; test_number recovery/node 0 n1; lab sh n3 systemctl start mosixd' EXIT
+	set_grace 120 # home must not give n3 up
+	test_number recovery/node 3 n1
+	lose_without_records
+	lab sh n3 systemctl stop mosixd
+	takes_records
+}
+n3_had_no_try() { fails log_has n1 "Job $job is restored on n3"; }
+try "a node that goes down during that wait costs the job no try" recovered chosen_node_goes n3_had_no_try
 
 kill_while_disk_fails() {
 	ledger_start 1 -n 2 "${series[@]}"

@@ -307,6 +307,17 @@ void recovery_note_failed_write(struct job *j, int r)
 	deputy_send_notice(j, e.text);
 }
 
+/* The disk may take long, and an order that cannot be sent then would cost the job a try. */
+void recovery_on_link_down(struct job *j)
+{
+	struct err why;
+
+	if (j->life.state != LIFE_RECOVERY_UNSAFE || !may_recover(j))
+		return;
+	err_set(&why, 0, "%s", j->end.reason);
+	job_end(j, NULL, why.text);
+}
+
 void recovery_record(struct job *j, const struct node *n)
 {
 	const uint32_t gen = j->search ? job_search_record(j)->gen : j->copy.gen;

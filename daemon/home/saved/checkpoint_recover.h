@@ -19,6 +19,8 @@ void recovery_give_up(struct job *j);
 bool recovery_takes_family_back(const struct job *child, const char *why);
 /* Tells the user if the recovery waits for that write of the job's record. */
 void recovery_note_failed_write(struct job *j, int r);
+/* Call it if the job's node has lost its link. A recovery that waits for the disk chooses anew. */
+void recovery_on_link_down(struct job *j);
 /* Call it once a second. */
 void recovery_tick(struct job *j);
 /* Handles the result of the restore. */
