@@ -30,6 +30,7 @@ dep_ckpt_gen = declare_dependency(
 lib_ckpt = static_library('ckpt',
   'process/amx_permission.c',
   'process/cpu_features.c',
+  'process/elf_symbol.c',
   'process/file_reader.c',
   'process/file_user.c',
   'process/inject.c',
@@ -37,6 +38,7 @@ lib_ckpt = static_library('ckpt',
   'process/job_tree.c',
   'process/pid_cursor.c',
   'process/program_paths.c',
+  'process/shims.c',
   'process/snapshot.c',
   'process/tasks.c',
   'process/thread_stop.c',
@@ -105,7 +107,6 @@ dep_ckpt = declare_dependency(
 )
 
 lib_ckpt_worker = static_library('ckpt-worker',
-  'process/elf_symbol.c',
   'criu/criu_image.c',
   'criu/criu_log.c',
   'criu/criu_progress.c',

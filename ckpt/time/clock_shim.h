@@ -3,9 +3,8 @@
  * Adds offsets to the CPU times that a process reads. Linux cannot set those clocks, and a call
  * that the tether held would be slow and could fail with EINTR.
  *
- * A *shim* is a small mapping in the process, with code and a table of offsets. The system calls of
- * clock_gettime() in the vDSO, and of getrusage() and times() in glibc, become jumps to it. criu
- * carries the shim and glibc's changed pages, but brings a fresh vDSO.
+ * So the process gets a shim (ckpt/process/shims.h) with a table of offsets. It serves
+ * clock_gettime() in the vDSO, and getrusage() and times() in glibc.
  */
 #ifndef MOSIX_CKPT_TIME_CLOCK_SHIM_H
 #define MOSIX_CKPT_TIME_CLOCK_SHIM_H

@@ -11,8 +11,7 @@
 #define SHIM_COUNT 20      /* u32: offsets in the table */
 #define SHIM_TID_PLACE 24  /* u32: where a thread has its ID, counted from %fs; 0 if unknown */
 #define SHIM_CODE 32
-#define SHIM_SLOTS 512 /* each begins like one patched call, and jumps to the code */
-#define SHIM_SLOT_SIZE 32
+#define SHIM_SLOTS 512  /* each begins like one patched call, and jumps to the code */
 #define SHIM_TABLE 4096 /* of struct clock_offset; a call of 0 ends it, and fork() wipes it */
 #define SHIM_SIZE 0x41000
 

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds or makes the shims of a process, and leads its calls there; see shims.h. */
+#include "ckpt/process/shims.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/user.h>
+#include <unistd.h>
+
+#include "ckpt/process/elf_symbol.h"
+#include "ckpt/process/inject.h"
+#include "ckpt/process/tasks.h"
+#include "common/fd.h"
+#include "common/pack.h"
+
+#define REACH (UINT64_C(1) << 30)
+#define STACK_GAP_MIN (UINT64_C(64) << 20)
+#define SEARCH_MAX 16384
+#define SLOT_SIZE 32
+/* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
+#define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
+
+#define OP_MOV_EAX 0xb8
+#define OP_JMP "\xe9"
+#define OP_LEA_RCX "\x48\x8d\x0d"
+#define LOAD_SIXTH_ARGUMENT "\x4c\x8b\x4c\x24\x08" /* mov 8(%rsp), %r9 */
+#define JMP_LEN 5                                  /* that and `mov $NUMBER, %eax` are as long */
+
+struct site {
+	uint64_t address, slot;
+	const uint8_t *code;
+	size_t len; /* without the `syscall` */
+};
+
+int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len)
+{
+	return pread(s->memory, ret, len, (off_t)address) == (ssize_t)len ? 0 : -EFAULT;
+}
+
+int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len)
+{
+	return fd_pwrite_full(s->memory, data, len, address);
+}
+
+static uint64_t distance(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : b - a;
+}
+
+/* ------------------------------------------------------------------ shims */
+
+bool shims_has_magic(const struct shims *s, uint64_t address)
+{
+	char magic[SHIM_MAGIC_LEN];
+
+	return shims_peek(s, address, magic, sizeof(magic)) == 0 &&
+	       memcmp(magic, s->kind->code, sizeof(magic)) == 0;
+}
+
+/* The table may be a mapping of its own, and the kernel may merge a shim with the next mapping. */
+static bool is_shim(const struct shims *s, const struct proc_mapping *m)
+{
+	const uint64_t size = m->end - m->start;
+
+	return !*m->name && (size == s->kind->table || size >= s->kind->size) &&
+	       shims_has_magic(s, m->start);
+}
+
+static bool is_glibc(const struct proc_mapping *m)
+{
+	const char *name = strrchr(m->name, '/');
+
+	return name && (strstr(name, "/libc.so.6") || strstr(name, "/libc-2."));
+}
+
+bool shims_is_loader(const struct proc_mapping *m)
+{
+	const char *name = strrchr(m->name, '/');
+
+	return name && (strstr(name, "/ld-linux") || strstr(name, "/ld-2."));
+}
+
+static int note_mapping(void *arg, const struct proc_mapping *m)
+{
+	struct shims *s = arg;
+
+	if (m->shared || m->writable)
+		return 0;
+	if (is_glibc(m) && !m->offset)
+		s->glibc_head = m->start;
+	if (is_glibc(m) && m->executable) {
+		s->glibc = s->glibc_head;
+		s->glibc_code = m->start;
+		s->glibc_code_end = m->end;
+		s->glibc_inode = m->inode;
+	}
+	if (shims_is_loader(m) && m->executable) {
+		s->loader_code = m->start;
+		s->loader_code_end = m->end;
+		s->loader_inode = m->inode;
+	}
+	if (strcmp(m->name, "[vdso]") == 0) {
+		s->vdso = m->start;
+		s->vdso_size = m->end - m->start;
+	} else if (m->executable && s->count < SHIMS_MAX && is_shim(s, m)) {
+		s->list[s->count++] = m->start;
+	}
+	return 0;
+}
+
+int shims_find(struct shims *s)
+{
+	return proc_maps_each(s->pid, note_mapping, s);
+}
+
+int shims_adopt(struct shims *s, uint64_t address)
+{
+	const int r = s->count < SHIMS_MAX ? shims_poke(s, address, s->kind->code, s->kind->slots)
+					   : -ENOSPC;
+
+	if (r == 0)
+		s->list[s->count++] = address;
+	return r;
+}
+
+struct gap_search {
+	uint64_t size, near, best;
+	uint64_t start; /* of the gap that follows the last mapping; 0 if that may grow */
+};
+
+/* Leaves a free page on each side, so that an overrun of a neighbour still faults. */
+static int note_gap(void *arg, const struct proc_mapping *m)
+{
+	struct gap_search *s = arg;
+	const uint64_t size = strcmp(m->name, "[stack]") ? s->size + 2 * PAGE_SIZE : STACK_GAP_MIN;
+
+	if (s->start && m->start - s->start >= size &&
+	    (!s->best || distance(s->start, s->near) < distance(s->best, s->near)))
+		s->best = s->start + PAGE_SIZE;
+	s->start = strcmp(m->name, "[heap]") ? m->end : 0;
+	return 0;
+}
+
+static int make_shim(struct shims *s, uint64_t near)
+{
+	struct gap_search gap = {.size = s->kind->size, .near = near};
+	struct injection in;
+	long at;
+	int r = proc_maps_each(s->pid, note_gap, &gap);
+
+	if (r < 0)
+		return r;
+	if (!gap.best || distance(gap.best, near) >= REACH || s->count == SHIMS_MAX)
+		return -ENOSPC;
+	r = inject_begin(&in, s->pid, s->pid, PTRACE_O_EXITKILL);
+	if (r < 0)
+		return r;
+	at = inject_call(&in, SYS_mmap, (long)gap.best, s->kind->size, PROT_READ | PROT_EXEC,
+			 MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE | UNUSUAL_FLAGS);
+	r = at < 0 ? (int)at : shims_adopt(s, gap.best);
+	if (r < 0 && at >= 0)
+		(void)inject_call(&in, SYS_munmap, at, s->kind->size, 0, 0);
+	s->harm = inject_end(&in);
+	return s->harm < 0 ? s->harm : r;
+}
+
+static int shim_near(struct shims *s, uint64_t address, uint64_t *ret)
+{
+	size_t i = 0;
+	int r = 0;
+
+	while (i < s->count && distance(s->list[i], address) >= REACH)
+		i++;
+	if (i == s->count)
+		r = s->may_inject ? make_shim(s, address) : -ENOSPC;
+	*ret = r < 0 ? 0 : s->list[i];
+	return r;
+}
+
+/* ------------------------------------------------------------------ sites */
+
+/* Returns the length of a ModR/M byte with what follows it, or 0 for an address without a base. */
+static size_t operand_length(const uint8_t *code)
+{
+	const unsigned int mode = code[0] >> 6, has_index = mode != 3 && (code[0] & 7) == 4;
+	const unsigned int base = (has_index ? code[1] : code[0]) & 7;
+
+	if (mode == 0 && base == 5)
+		return 0;
+	return 1 + has_index + (mode == 1) + (mode == 2 ? sizeof(uint32_t) : 0);
+}
+
+/*
+ * Returns the length of the instruction at @code, which has four bytes, if it is one of those that
+ * load a call's arguments and work at any address: mov, movsxd, lea or xor. Otherwise returns 0.
+ */
+static size_t load_length(const uint8_t *code)
+{
+	const size_t prefix = (code[0] & 0xf0) == 0x40;
+	const uint8_t op = code[prefix];
+	size_t len = 0;
+
+	if ((op & 0xf8) == OP_MOV_EAX && !(prefix && code[0] & 8))
+		len = sizeof(uint32_t);
+	else if (op == 0x89 || op == 0x8b || op == 0x63 || op == 0x8d || op == 0x31)
+		len = operand_length(code + prefix + 1);
+	return len ? prefix + 1 + len : 0;
+}
+
+/* With this prefix, the same bytes would load another register. */
+static bool is_prefixed(const uint8_t *code)
+{
+	return code[-1] == 0x41;
+}
+
+/* Returns the length of the site of the system call @call at @code, or 0 if none begins there. */
+static size_t site_length(const uint8_t *code, size_t room, int call)
+{
+	const uint8_t mov[JMP_LEN] = {OP_MOV_EAX, (uint8_t)call, (uint8_t)(call >> 8)};
+	const void *first = call == SHIM_CALL_OF_ANY ? (const void *)LOAD_SIXTH_ARGUMENT : mov;
+	size_t len = JMP_LEN, step = 1;
+
+	if (room < JMP_LEN || memcmp(code, first, JMP_LEN) != 0)
+		return 0;
+	for (; step && len <= SHIM_SITE_MAX && len + SYSCALL_INSN_LEN <= room; len += step) {
+		if (code[len] == 0x0f && code[len + 1] == 0x05)
+			return len;
+		step = len + 4 <= room ? load_length(code + len) : 0;
+	}
+	return 0;
+}
+
+uint64_t shims_find_site(const struct shims *s, uint64_t end, int call)
+{
+	uint8_t code[1 + SHIM_SITE_MAX + SYSCALL_INSN_LEN];
+	const uint64_t start = end - sizeof(code);
+
+	if (shims_peek(s, start, code, sizeof(code)) < 0)
+		return 0;
+	for (size_t len = JMP_LEN; len <= SHIM_SITE_MAX; len++) {
+		const size_t at = 1 + SHIM_SITE_MAX - len;
+
+		if (site_length(code + at, sizeof(code) - at, call) == len &&
+		    !is_prefixed(code + at))
+			return start + at;
+	}
+	return 0;
+}
+
+/* Appends @opcode, and the distance from its end to @target. @out will lie at @address. */
+static void put_relative(struct packer *out, uint64_t address, const char *opcode, uint64_t target)
+{
+	pack_raw(out, opcode, strlen(opcode));
+	pack_u32(out, (uint32_t)(target - (address + out->len + sizeof(uint32_t))));
+}
+
+/* Sets site->slot. A slot never changes, because a thread may stand in it. */
+static int find_slot(const struct shims *s, uint64_t shim, struct site *site)
+{
+	uint8_t page[PAGE_SIZE];
+
+	if (shims_peek(s, shim, page, sizeof(page)) < 0)
+		return -EFAULT;
+	for (size_t at = s->kind->slots; at < sizeof(page); at += SLOT_SIZE) {
+		uint8_t wanted[SLOT_SIZE] = {0};
+		struct packer out = packer_on(wanted, sizeof(wanted));
+
+		site->slot = shim + at;
+		pack_raw(&out, site->code, site->len);
+		put_relative(&out, site->slot, OP_LEA_RCX,
+			     site->address + site->len + SYSCALL_INSN_LEN);
+		put_relative(&out, site->slot, OP_JMP, shim + s->kind->entry);
+		if (!page[at] || memcmp(page + at, wanted, sizeof(wanted)) == 0)
+			return shims_poke(s, site->slot, wanted, sizeof(wanted));
+	}
+	return -ENOSPC;
+}
+
+static int lead_to_slot(void *site, pid_t pid, pid_t tid)
+{
+	const struct site *s = site;
+	struct user_regs_struct regs = {0};
+
+	if (thread_get_regs(tid, &regs) < 0 || regs.rip <= s->address ||
+	    regs.rip > s->address + s->len)
+		return 0;
+	regs.rip += s->slot - s->address;
+	return thread_set_regs(tid, &regs);
+}
+
+static int patch_site(struct shims *s, struct site *site)
+{
+	uint8_t jump[JMP_LEN];
+	struct packer out = packer_on(jump, sizeof(jump));
+	uint64_t shim;
+	int r = shim_near(s, site->address, &shim);
+
+	if (r == 0)
+		r = find_slot(s, shim, site);
+	/* Copy both pages of a jump first, so that it cannot be written in part. */
+	if (r == 0 && site->address % PAGE_SIZE > PAGE_SIZE - JMP_LEN)
+		r = shims_poke(s, site->address, site->code, JMP_LEN);
+	if (r < 0)
+		return r;
+	put_relative(&out, site->address, OP_JMP, site->slot);
+	r = shims_poke(s, site->address, jump, sizeof(jump));
+	if (r < 0 || !s->kind->leads_threads)
+		return r;
+	return tasks_each_thread_of(s->pid, lead_to_slot, site);
+}
+
+int shims_patch(struct shims *s, uint64_t address, size_t size, int call)
+{
+	uint8_t code[SEARCH_MAX];
+	int r = -ENOEXEC;
+
+	if (!address || size > sizeof(code) || shims_peek(s, address, code, size) < 0)
+		return r;
+	for (size_t i = 0; i < size && (r == 0 || r == -ENOEXEC); i++) {
+		struct site site = {address + i, 0, code + i,
+				    site_length(code + i, size - i, call)};
+
+		if (site.len && !(i && is_prefixed(code + i)))
+			r = patch_site(s, &site);
+	}
+	return r;
+}
+
+uint64_t shims_find_function(const struct shims *s, const char *name, size_t size)
+{
+	const uint64_t address = s->glibc ? elf_symbol(s->memory, s->glibc, name) : 0;
+
+	return address >= s->glibc_code && address <= s->glibc_code_end - size ? address : 0;
+}

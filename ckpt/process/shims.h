@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A *shim* is a small mapping in a job's process, with code that makes a system call and corrects
+ * its result. A *site* is a `syscall` instruction of the process with the few before it. The first
+ * of those becomes a jump to a *slot* of the shim, which repeats them and enters the shim's code.
+ * No other instruction changes, so a thread may stand anywhere in a site. criu carries shims and
+ * changed pages of libraries, but brings a fresh vDSO.
+ *
+ * A jump reaches 2 GiB, so a process may have several shims of one kind.
+ */
+#ifndef MOSIX_CKPT_PROCESS_SHIMS_H
+#define MOSIX_CKPT_PROCESS_SHIMS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "common/system/proc_maps.h"
+
+#define SHIMS_MAX 8
+#define SHIM_MAGIC_LEN 16
+#define SHIM_SITE_MAX 20      /* bytes before the `syscall` */
+#define SHIM_CALL_OF_ANY (-1) /* stands for the site in glibc's syscall() */
+
+/* All places are counted from the shim's start. */
+struct shim_kind {
+	const uint8_t *code; /* it begins with the magic, and ends at @slots */
+	uint32_t entry;      /* is reached with the return address in %rcx */
+	uint32_t slots, table, size;
+	bool leads_threads; /* a thread that is past a new jump must not miss the shim */
+};
+
+/* What a process has mapped. shims_find() fills it in. */
+struct shims {
+	const struct shim_kind *kind;
+	pid_t pid;
+	int memory;          /* /proc/PID/mem, open for writing */
+	uint64_t glibc_head; /* the latest mapping of its first page; it may be mere data */
+	uint64_t glibc, glibc_code, glibc_code_end, glibc_inode;
+	uint64_t loader_code, loader_code_end, loader_inode;
+	uint64_t vdso, vdso_size;
+	uint64_t list[SHIMS_MAX];
+	size_t count;
+	bool may_inject; /* the caller is in thread_stops_call(), so that a patch can add a shim */
+	int harm;        /* a negative errno if the process must not run */
+};
+
+/* All these return 0 or a negative errno. The caller sets the first three fields of @s. */
+int shims_find(struct shims *s);
+int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len);
+int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len);
+bool shims_has_magic(const struct shims *s, uint64_t address);
+/* True for a part of glibc's ld.so. */
+bool shims_is_loader(const struct proc_mapping *m);
+/* Makes a shim of the new, executable mapping at @address. */
+int shims_adopt(struct shims *s, uint64_t address);
+
+/* Returns the address of glibc's function @name, if @size bytes of code lie there; else 0. */
+uint64_t shims_find_function(const struct shims *s, const char *name, size_t size);
+/*
+ * Patches each site of the system call @call in @size bytes at @address. No thread of the process
+ * may run meanwhile. Returns -ENOEXEC if there is no site, and -ENOSPC if no shim is in reach.
+ */
+int shims_patch(struct shims *s, uint64_t address, size_t size, int call);
+/* Returns the start of the site of @call whose `syscall` ends at @end, or 0 if there is none. */
+uint64_t shims_find_site(const struct shims *s, uint64_t end, int call);
+
+#endif
