@@ -28,6 +28,10 @@ static const struct handover_state states[ARBITER_STATES] = {
 	[ARBITER_DECIDING] = {"DECIDING",
 			      "Both have voted, and home is writing COMMIT. It sends nothing until "
 			      "the record is known to be in the journal."},
+	[ARBITER_UNLOCKING] = {"UNLOCKING",
+			       "COMMIT is written and final, but only the source hears of it: the "
+			       "locks of its copy would make the new one's next lock fail. Home "
+			       "waits 10 s at most, and only while the link is up."},
 	[ARBITER_COMMITTING] =
 		{"COMMITTING",
 		 "COMMIT is written and final; neither side has finished. Home repeats the "
@@ -46,6 +50,7 @@ static const struct handover_state states[ARBITER_STATES] = {
 /* The source has not voted in these states, so losing the source aborts the move. */
 #define UNVOTED (IN(ARBITER_PREPARING) | IN(ARBITER_MOVING) | IN(ARBITER_READY))
 #define UNDECIDED (UNVOTED | IN(ARBITER_DUMPED))
+#define UNFINISHED (IN(ARBITER_UNLOCKING) | IN(ARBITER_COMMITTING))
 #define COMMITTED (IN(ARBITER_COMMITTING) | IN(ARBITER_KILLING) | IN(ARBITER_THAWING))
 
 /* A repeated vote asks for the decision, just as a query does. */
@@ -100,6 +105,8 @@ static const struct handover_row rows[] = {
 
 	ROW(IN(ARBITER_DECIDING), ON(PERSISTED), SOURCE_GONE, ARBITER_THAWING, OP_COMMIT_D,
 	    OP_TIMER_RETRY),
+	ROW(IN(ARBITER_DECIDING), ON(PERSISTED), HAS_LOCKS, ARBITER_UNLOCKING, OP_COMMIT_S,
+	    OP_TIMER_PREPARE),
 	ROW(IN(ARBITER_DECIDING), ON(PERSISTED), NONE, ARBITER_COMMITTING, OP_COMMIT_D, OP_COMMIT_S,
 	    OP_TIMER_RETRY),
 	ROW(IN(ARBITER_DECIDING), ON(PERSIST_FAILED), SOURCE_GONE, ARBITER_DONE, OP_ABORT_D,
@@ -107,10 +114,15 @@ static const struct handover_row rows[] = {
 	ROW(IN(ARBITER_DECIDING), ON(PERSIST_FAILED), NONE, ARBITER_ABORTING, OP_ABORT_S,
 	    OP_ABORT_D, OP_TIMER_RETRY, OP_NOTE_FAILED),
 
+	ROW(IN(ARBITER_UNLOCKING), SETTLES_S, NONE, ARBITER_THAWING, OP_COMMIT_D, OP_TIMER_RETRY),
+	ROW(IN(ARBITER_UNLOCKING), ON(TIMER) | ON(DOWN_S), NONE, ARBITER_COMMITTING, OP_COMMIT_D,
+	    OP_COMMIT_S, OP_TIMER_RETRY),
+	ROW(IN(ARBITER_UNLOCKING), ASKS_S, NONE, HANDOVER_SAME, OP_COMMIT_S),
+
 	ROW(IN(ARBITER_COMMITTING), ON(FINISHED_D), NONE, ARBITER_KILLING, OP_JOB_RUNS, OP_NOTE_OK),
-	ROW(IN(ARBITER_COMMITTING), ON(FAILED_D) | ON(DEAD_D), NONE, ARBITER_KILLING, OP_JOB_LOST,
+	ROW(UNFINISHED, ON(FAILED_D) | ON(DEAD_D), NONE, ARBITER_KILLING, OP_JOB_LOST,
 	    OP_NOTE_FAILED),
-	ROW(IN(ARBITER_COMMITTING), ON(GONE_D), NONE, ARBITER_KILLING, OP_JOB_ENDED, OP_NOTE_OK),
+	ROW(UNFINISHED, ON(GONE_D), NONE, ARBITER_KILLING, OP_JOB_ENDED, OP_NOTE_OK),
 	ROW(IN(ARBITER_COMMITTING), SETTLES_S, NONE, ARBITER_THAWING, OP_END),
 	ROW(IN(ARBITER_THAWING), ON(FINISHED_D), NONE, ARBITER_DONE, OP_TIMER_CLEAR, OP_JOB_RUNS,
 	    OP_NOTE_OK, OP_FORGET),

@@ -191,6 +191,8 @@ static bool is_guard_met(enum handover_guard guard, const struct handover *m,
 		return handover_is_current(&m->job, &m->ref, ev->node, false);
 	case GUARD_SOURCE_GONE:
 		return m->source_gone;
+	case GUARD_HAS_LOCKS:
+		return m->has_locks;
 	case GUARD_KNOWN:
 		return copy != HANDOVER_COPY_UNKNOWN;
 	case GUARD_ABSENT:

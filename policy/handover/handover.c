@@ -224,6 +224,7 @@ int handover_step(struct handover *m, const struct handover_event *ev, struct ha
 	}
 
 	adopt_sender(m, ev, trigger);
+	m->has_locks |= ev->has_locks;
 	for (size_t i = 0; i < HANDOVER_ROW_OPS && row->ops[i] != OP_END; i++)
 		perform_op(m, row->ops[i], ev, why, ret);
 	if (row->next != HANDOVER_SAME)

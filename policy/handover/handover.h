@@ -63,6 +63,7 @@ enum handover_arbiter_state {
 	ARBITER_DUMPED,     /* the source has voted: the destination has all it needs */
 	ARBITER_READY,      /* the destination has voted, the source has not */
 	ARBITER_DECIDING,   /* both have voted, COMMIT is being written */
+	ARBITER_UNLOCKING,  /* committed; only the source has been told */
 	ARBITER_COMMITTING, /* committed; neither has finished */
 	ARBITER_KILLING,    /* committed, runs at the destination; the source has not finished */
 	ARBITER_THAWING,    /* committed, gone from the source; the destination has not finished */
@@ -183,9 +184,10 @@ struct handover_event {
 	uint32_t node;
 	enum handover_msg msg;
 	struct handover_ref ref;
-	bool commit;  /* DECISION */
-	bool source;  /* QUERY: of the source, not of the destination */
-	bool refused; /* FAILED: before anything was disturbed */
+	bool commit;    /* DECISION */
+	bool source;    /* QUERY: of the source, not of the destination */
+	bool refused;   /* FAILED: before anything was disturbed */
+	bool has_locks; /* PROGRESS: the frozen job holds a file lock */
 	enum handover_guest_event guest;
 	enum handover_phase phase;
 	const char *text; /* may be NULL */
@@ -240,6 +242,7 @@ struct handover {
 	uint32_t source;         /* known to the arbiter only; 0 = unknown move */
 	uint32_t destination;    /* likewise */
 	bool source_gone;        /* arbiter: the source's copy is gone, but its vote holds */
+	bool has_locks;          /* arbiter: as the source has reported */
 	bool over;               /* arbiter: the job has ended or is lost */
 	enum handover_copy copy; /* source, destination: as found at init */
 	struct handover_job job; /* arbiter: as found at init */

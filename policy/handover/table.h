@@ -103,6 +103,7 @@ enum handover_guard {
 	GUARD_CURRENT_S,      /* the journal names the asking source's copy */
 	GUARD_CURRENT_D,      /* the journal names the asking destination's copy */
 	GUARD_SOURCE_GONE,    /* the source has voted, but its copy is gone */
+	GUARD_HAS_LOCKS,      /* the source's copy holds a file lock */
 	GUARD_KNOWN,          /* all guests of this node have said hello */
 	GUARD_ABSENT,
 	GUARD_RUNNING,

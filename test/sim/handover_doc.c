@@ -114,6 +114,7 @@ static const char *guard_name(enum handover_guard guard)
 		[GUARD_CURRENT_S] = "journal names the copy at S",
 		[GUARD_CURRENT_D] = "journal names the copy at D",
 		[GUARD_SOURCE_GONE] = "S is gone",
+		[GUARD_HAS_LOCKS] = "the job holds locks",
 		[GUARD_KNOWN] = "copy known",
 		[GUARD_ABSENT] = "no copy",
 		[GUARD_RUNNING] = "copy RUNNING",

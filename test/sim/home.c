@@ -38,6 +38,7 @@ static struct handover machine_of(const struct world *w)
 	handover_arbiter_init(&m, w->home + 1U, &ref, &job, a->source + 1U, a->destination + 1U);
 	m.state = a->state;
 	m.source_gone = a->source_gone;
+	m.has_locks = a->move % 2 == 0; /* this covers both orders without further states */
 	m.over = a->over;
 	return m;
 }

@@ -37,6 +37,23 @@ static void test_arbiter_commit(void **state)
 	step("D finished", "no timer, job runs at D.4, moved, forget", ARBITER_DONE);
 }
 
+static void test_arbiter_locks(void **state)
+{
+	arbiter(ARBITER_DECIDING);
+	m.has_locks = true;
+	step("written", "commit>S, timer 10s", ARBITER_UNLOCKING);
+	step("D query", "ignored", ARBITER_UNLOCKING);
+	step("S query", "commit>S", ARBITER_UNLOCKING);
+	step("S finished", "commit>D, timer 1s", ARBITER_THAWING);
+
+	arbiter(ARBITER_UNLOCKING);
+	step("timer", "commit>D, commit>S, timer 1s", ARBITER_COMMITTING);
+	arbiter(ARBITER_UNLOCKING);
+	step("S down", "commit>D, commit>S, timer 1s", ARBITER_COMMITTING);
+	arbiter(ARBITER_UNLOCKING);
+	step("D dead", "job lost, not moved", ARBITER_KILLING);
+}
+
 static void test_arbiter_start(void **state)
 {
 	arbiter(ARBITER_NONE);
@@ -277,6 +294,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_arbiter_commit),
+		cmocka_unit_test(test_arbiter_locks),
 		cmocka_unit_test(test_arbiter_start),
 		cmocka_unit_test(test_arbiter_abort),
 		cmocka_unit_test(test_arbiter_aborting),
