@@ -86,9 +86,9 @@ SQLite journal has changed; but it does not know the journals of most other data
 database's other users first.
 
 If the job had an SQLite database open, a restore or recovery fails unless that file still has its
-device and inode numbers. So it must run on the node that saved the job, and the file must not have
-been removed or replaced. The checkpoint warns of that. A reboot may change the device number, and a
-job that was saved away from home cannot be recovered without that node; so run such a job at home.
+device and inode numbers. So the file must not have been removed or replaced, and the checkpoint warns
+of that. A job with *--no-tether*, or from a release before 0.7.0, must also run on the node that saved
+it, where a reboot may change the device number; so run such a job at home.
 A database in _/dev/shm_ prevents a checkpoint. *mosix-run --renumber-files* lifts these rules, at a
 risk.
 

@@ -138,11 +138,15 @@ SQLite works from several nodes at once, both with a rollback journal and in WAL
 one node at a time. A database server such as PostgreSQL runs as one job and moves with all of its
 processes.
 
-SQLite knows a database by its device and inode numbers, which differ by node, and would lose
-committed rows if they changed. So a job neither moves nor is parked while it has a database open,
-not even for a drain or to reach a server at home; *mosixctl explain* names the file. Start such a
-job where it is to run, or close the database during long computations. MOSIX does not recognise an
-encrypted database with a rollback journal between its transactions; start that job with *--lock*.
+SQLite knows a database by its device and inode numbers, and would lose committed rows if they
+changed. A job keeps those of its home's files, so it moves with its open databases. The rest of this
+section concerns the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, 32-bit
+programs, jobs with *--no-tether*, and jobs or nodes of a release before 0.7.0.
+
+Such a job neither moves nor is parked while it has a database open, not even for a drain or to reach
+a server at home; *mosixctl explain* names the file. Start it where it is to run, or close the
+database during long computations. MOSIX does not recognise an encrypted database with a rollback
+journal between its transactions; start that job with *--lock*.
 
 gfortran's runtime knows an open file by the same numbers. Under others, INQUIRE says that the file is
 not open, and a second OPEN starts again at its beginning, so that later records replace the earlier
@@ -152,7 +156,7 @@ for its home, *mosixctl migrate* and a restore still move it, with a warning. MO
 its symbol, in 64-bit programs and libraries that the user may read. Start any other such program with
 *--lock*, such as one that is linked statically and stripped.
 
-*mosix-run --renumber-files* lifts both rules, and leaves only the warnings. It is safe if the job
+*mosix-run --renumber-files* lifts these rules, and leaves only the warnings. It is safe if the job
 only reads its database, or opens it anew before it writes; or if it never asks for an open file by
 name.
 

@@ -55,7 +55,8 @@ System calls behave the same on files of other nodes as on local files, except a
   (F_SETLEASE) likewise protect only against those processes. *inotify*(7) reports more; see
   *mosix*(7).
 - All files have one device number, so *find -xdev* and the like fail with "Invalid cross-device
-  link" at another file system (see *mosix*(7)).
+  link" at another file system. Only the files of a job's home have their own (see *mosix*(7)).
+- Files on a disk with 64-bit inode numbers, such as CIFS, may report another block size than 64 KiB.
 
 A server does not know about open fifos,
 sockets and O_PATH descriptors. When their file is deleted, *fstat*(2) reports the attributes

@@ -230,7 +230,8 @@ Options end at _PROGRAM_.
 	Let the job use the loopback and unix sockets of whichever node it runs on, and signal only
 	its own processes (see *mosix*(7)). A program that installs a *seccomp*(2) listener needs
 	this option, as some container tools do; it gets EBUSY otherwise. A move then also leaves the
-	program's code as it is, so its CPU clocks start again at zero.
+	program's code as it is, so its CPU clocks start again at zero, and its files get other device
+	and inode numbers.
 
 *--own-ipc*
 	With *--home*, give the job its own System V shared memory, semaphores and message queues, as

@@ -53,8 +53,7 @@ nothing else with the family. So a shell's loop of short programs leaves as a wh
 A process stays at home if:
 
 - it is the parent job's first process, or an interactive program in the foreground;
-- it has a socket, a device, a lock or an open SQLite database;
-- it writes a file and uses Fortran's INQUIRE (see *mosix-consistency*(7));
+- it has a socket, a device or a lock, as SQLite has in WAL mode;
 - it shares memory, as with *multiprocessing.Value*;
 - as a running process, it shares the offset of a file that its program has opened. So create a pool
   before you open files, except for appending;

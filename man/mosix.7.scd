@@ -57,6 +57,9 @@ Each job runs in its own container.
 - "/" is the root directory of the home node, with all file systems that are mounted there.
   Automounters work. Any other file system that the home mounts later appears in the job a moment
   afterwards; see LIMITS.
+- Those files have the device and inode numbers that they have at home, on every node. For that,
+  MOSIX maps a little code into each process that runs elsewhere, and changes a few instructions in
+  its C library.
 - Other nodes cannot use a FUSE mount that admits only its owner, as *sshfs*(1) and rclone make by
   default; mount it with *-o allow_root*. Until then that user's jobs stay at home, as *explain* says. A
   job for which the user names nodes (*-n*, *--on*) still leaves, unless its directory, its output or
@@ -116,10 +119,6 @@ also to the log.
    if one thread forks while another moves or unmaps memory, as *realloc*(3) and *free*(3) do, or if
    threads move mappings in quick succession; _doc/moves.md_ lists the races. Leave the setting off. A
    node of release 0.4.0 or older always uses post-copy, unless the move has *--mode stop*.
-|  Runs *tail -F*
-:  After a move, it may report that its file "has been replaced" and print it again, so balancing
-   leaves the job at home. The cause is the file's new device number. With *--no-tether*, *tail*
-   gives the file up at the first rotation away from home, and the move warns.
 |  Reads its CPU times
 :  Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
    *clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in the
@@ -162,25 +161,24 @@ also to the log.
 
 [[ *If the job*
 :< *Then*
-|  Shares or locks a file, or uses SQLite or Fortran's INQUIRE
-:  *mosix-consistency*(7) says when nodes see each other's changes, how a lock can be lost, and what
-   these programs risk.
-|  Compares device or inode numbers
-:  They differ between home and other nodes. A move waits while a program walks or copies a tree,
-   and while *cp*(1) or *mv*(1) checks and opens a file. A program that compares the numbers over a
-   longer time may take a file for another one. Then a script that compares the results of *ls -i*
-   or *stat*(1) gets no warning, *split*(1) may overwrite its own input, and *xz*(1) keeps its input
-   and warns. Use *--lock*.
-|  Stays on one file system, as *find -xdev* does
-:  _/usr_, _/etc_ and _/opt_ are _sealed trees_ if the job's user can change nothing there. Away,
-   these trees share one device number, and all other files of the home share another. So a program
-   that compares the numbers may enter other file systems, and skips the sealed trees. Use *-h*.
-|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*)
+|  Shares or locks a file
+:  *mosix-consistency*(7) says when nodes see each other's changes, and how a lock can be lost.
+|  Compares device or inode numbers of files that are not its home's
+:  A move changes them in the job's own _/dev_, _/dev/shm_ and _/proc_, in _same_trees_, and for
+   pipes and sockets. Away, _/proc/self/maps_ and _mountinfo_ show the node's numbers for all files.
+|  Compares them in a 32-bit program, under *strace*(1) or *gdb*(1), or with *--no-tether*
+:  Away, it sees the node's numbers: *mosix-run* warns of a tracer. All of home's disks are then one
+   device, except that _/usr_, _/etc_ and _/opt_ may share a second. Inode numbers have 64 bits, which
+   JavaScript and *awk*(1) round. A move changes both, so balancing leaves a job that has a file open
+   for update, and other moves warn. Use *-h*.
+|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether*
 :  If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
    have named other nodes. If the program runs away from home, as from a script, it fails with
-   "Invalid cross-device link" at each mount that it should skip, and it skips the sealed trees.
-   *mosix-run* warns of both. Nothing stops other programs, a walk that follows a symbolic link into
-   another file system (*find -L*), or one that enters a mount within a sealed tree.
+   "Invalid cross-device link" at each mount that it should skip, and it skips _/usr_, _/etc_ and _/opt_.
+   *mosix-run* warns of both. Nothing stops other programs, or a walk that follows a symbolic link.
+|  Runs *tail -F* with *--no-tether*
+:  After a move it may print its file again, so balancing leaves the job at home. It gives the file
+   up at the first rotation away from home, and the move warns.
 |  Needs a file system that home has mounted after the job's start
 :  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job
@@ -276,7 +274,8 @@ WHAT A JOB SEES lists further calls that fail.
 :  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
    first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
    with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
-   moved with *tail -F*. If the node allows no real-time threads, that span can last milliseconds,
+   moved with *tail -F*. It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
+   the call, mostly only the first time. If the node allows no real-time threads, that span can last milliseconds,
    and the node's log warns. Use *--no-tether*.
 |  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
 :  Away, the call fails.
@@ -308,7 +307,8 @@ WHAT A JOB SEES lists further calls that fail.
 [[ *If the job*
 :< *Then*
 |  Renames or links across the edge of _/usr_, _/etc_ or _/opt_
-:  Sealed trees are separate mounts, so the call fails with EXDEV instead of EACCES or EPERM.
+:  These are _sealed trees_ if the job's user can change nothing there. They are separate mounts, so
+   the call fails with EXDEV instead of EACCES or EPERM.
    *sealed_trees* in *mosixd.conf*(5) turns this off.
 |  Calls *stat*(2) in a 32-bit program without large file support
 :  Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
@@ -367,7 +367,8 @@ with the job, and are never free during the move.
 |  Another socket
 :  It is a vsock, SCTP, ping or other unusual socket, or has UDP_CORK.
 |  A database
-:  It is an open SQLite database, or an empty file that may be one (*mosix-consistency*(7)).
+:  It is an open SQLite database whose device or inode number would change, or an empty file that
+   may be one (*mosix-consistency*(7)).
 |  An inherited descriptor
 :  It cannot travel (*mosix-run*(1)).
 |  A device

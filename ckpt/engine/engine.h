@@ -34,6 +34,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/process/amx_permission.h"
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
@@ -46,7 +47,7 @@
 struct late_pages;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 7         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 8         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
@@ -102,7 +103,9 @@ struct engine_dump {
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 
 	/* For engine_dump(); see doc/files.md. */
-	bool renumber_files;   /* as in the job's spec */
+	bool renumber_files; /* as in the job's spec */
+	bool keeps_numbers;  /* the destination is expected to show the same ones */
+	struct stat_view view;
 	bool lacks_fortran;    /* the caller has looked at the frozen job, so the worker need not */
 	bool warns_of_numbers; /* because the destination is too old for that */
 };
@@ -133,6 +136,7 @@ struct engine_restore {
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
+	struct stat_view view;       /* which that filter gives */
 	bool needs_tether;           /* the restore fails if a process cannot get it */
 	bool keeps_cpu_clocks;       /* see ckpt/time/cpu_clocks.h */
 	bool keeps_output;           /* see ckpt/files/saved_output.h */

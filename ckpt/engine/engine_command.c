@@ -127,10 +127,23 @@ int engine_continue(struct engine *en)
 	return engine_command(en, WORKER_CONTINUE, &m.base, -1);
 }
 
+static Worker__StatView stat_view_to_message(const struct stat_view *v)
+{
+	Worker__StatView m = WORKER__STAT_VIEW__INIT;
+
+	m.token = v->token;
+	m.home = v->home;
+	m.mfs_device = v->mfs_device;
+	m.aliases =
+		as_binary_data((const uint8_t *)v->aliases, v->alias_count * sizeof(*v->aliases));
+	return m;
+}
+
 int engine_dump(struct engine *en, const struct engine_dump *d)
 {
 	_cleanup_free_ Worker__Wait **waits = NULL;
 	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
+	Worker__StatView view = stat_view_to_message(&d->view);
 	Worker__Dump m;
 
 	if (d->mount_count > ENGINE_MOUNTS_MAX || d->state_len > ENGINE_STATE_MAX)
@@ -146,6 +159,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.amx_holders = d->amx.pids;
 	m.n_amx_holders = d->amx.count;
 	m.has_renumber_files = m.renumber_files = d->renumber_files;
+	m.has_keeps_numbers = m.keeps_numbers = d->keeps_numbers;
+	m.stat_view = &view;
 	m.has_lacks_fortran = m.lacks_fortran = d->lacks_fortran;
 	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
 	m.has_state = true;
@@ -232,6 +247,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 {
 	struct restore_message restore;
 	Worker__Restore *m = &restore.m;
+	Worker__StatView view = stat_view_to_message(&r->view);
 	int err = view_to_message(r, &restore);
 
 	if (err < 0 || r->inherit_count > ENGINE_INHERIT_MAX)
@@ -254,6 +270,7 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_keeps_cpu_clocks = m->keeps_cpu_clocks = r->keeps_cpu_clocks;
 	m->has_keeps_output = m->keeps_output = r->keeps_output;
 	m->has_renumber_files = m->renumber_files = r->renumber_files;
+	m->stat_view = &view;
 	m->has_tether = r->tether != NULL;
 	m->graft = r->graft;
 	m->has_needs_tether = m->needs_tether = r->needs_tether;

@@ -121,6 +121,7 @@ static int describe(struct holding *h, struct numbered_file *db)
 		return -errno;
 	db->dev = st.st_dev;
 	db->inode = st.st_ino;
+	db->block = (uint32_t)st.st_blksize;
 	db->is_deleted = !st.st_nlink;
 	(void)process_inner_pid(h->process, &db->inner_pid);
 	return 1;
@@ -155,10 +156,24 @@ static int take_first(void *ret, const struct numbered_file *db)
 	return 1;
 }
 
-int databases_check(struct snapshot *s, struct err *e)
+struct endangered_search {
+	numbered_file_test *is_safe;
+	const void *arg;
+	struct numbered_file *found;
+};
+
+static int take_endangered(void *search, const struct numbered_file *db)
+{
+	const struct endangered_search *s = search;
+
+	return s->is_safe && s->is_safe(s->arg, db) ? 0 : take_first(s->found, db);
+}
+
+int databases_check(struct snapshot *s, numbered_file_test *is_safe, const void *arg, struct err *e)
 {
 	struct numbered_file db = {0};
-	const int r = databases_each(s, take_first, &db);
+	const int r =
+		databases_each(s, take_endangered, &(struct endangered_search){is_safe, arg, &db});
 
 	if (r <= 0)
 		return r < 0 ? err_sys(e, r, "cannot look for the job's databases") : 0;

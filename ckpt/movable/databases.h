@@ -24,8 +24,12 @@
 
 /* Calls @fn for each descriptor of a database in @s. May also return a negative errno. */
 int databases_each(struct snapshot *s, numbered_file_fn *fn, void *arg);
-/* Returns 0; -EBUSY with a sentence that names the first database; or another negative errno. */
-int databases_check(struct snapshot *s, struct err *e);
+/*
+ * Returns 0; -EBUSY with a sentence that names the first database; or another negative errno.
+ * Skips those that @is_safe accepts, unless that is NULL.
+ */
+int databases_check(struct snapshot *s, numbered_file_test *is_safe, const void *arg,
+		    struct err *e);
 /*
  * True if descriptor @fd of thread @tid is a database or the index of a write-ahead log. SQLite
  * locks these files, so its mappings of them work on any node.

@@ -70,9 +70,13 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 		return;
 	if (is_device(&st, makedev(TTYAUX_MAJOR, 0)) && getsid(h->pid) == l->job->init)
 		look_report(l, RESOURCE_OWN_TERMINAL, h, NULL);
-	if (S_ISDIR(st.stx_mode) && walk_is_open(h, info, &directory)) {
+	if (!S_ISDIR(st.stx_mode) || !walk_is_open(h, info, &directory))
+		return;
+	if (look_wants(l, RESOURCE_OPEN_WALK)) {
 		l->result->is_walking = true;
 		look_report(l, RESOURCE_OPEN_WALK, h, directory.text);
+	} else if (walk_is_within_listing(h, info)) {
+		look_report(l, RESOURCE_OPEN_LISTING, h, directory.text);
 	}
 }
 
@@ -92,7 +96,7 @@ static void check_watcher(struct look *l, struct holding *h)
 	if (look_wants(l, RESOURCE_FOLLOWED_NAME) && holding_is(h, "anon_inode:inotify") &&
 	    follows_name(h)) {
 		l->result->follows_name = true;
-		if (l->job->is_at_home)
+		if (l->job->is_at_home && !l->job->keeps_numbers)
 			look_report(l, RESOURCE_FOLLOWED_NAME, h, NULL);
 	}
 	if (look_wants(l, RESOURCE_POLLED_FILE) && !l->job->is_at_home &&
@@ -189,7 +193,7 @@ static void check_state(struct look *l, struct remote_locks *remote, struct hold
 	if (look_wants(l, RESOURCE_UNREAD_EVENTS) && holding_is(h, "anon_inode:inotify") &&
 	    has_unread_events(h))
 		look_report(l, RESOURCE_UNREAD_EVENTS, h, NULL);
-	if (look_wants_any(l, RESOURCE_OWN_TERMINAL, RESOURCE_OPEN_WALK))
+	if (look_wants_any(l, RESOURCE_OWN_TERMINAL, RESOURCE_OPEN_LISTING))
 		check_file(l, h, info);
 	if (look_wants_any(l, RESOURCE_ANY_SOCKET, RESOURCE_SPECIAL_IO))
 		look_report(l, find_tie(l, h, info), h, NULL);

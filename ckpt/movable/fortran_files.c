@@ -50,6 +50,7 @@ static int each_of_process(struct job_process *p, numbered_file_fn *fn, void *ar
 		file.fd = h->number;
 		file.dev = file_dev(&st);
 		file.inode = st.stx_ino;
+		file.block = st.stx_blksize;
 		snprintf(file.name, sizeof(file.name), "%s", holding_name(h));
 		r = fn(arg, &file);
 	}

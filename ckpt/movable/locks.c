@@ -85,9 +85,11 @@ static void check_write_locks(struct look *l, struct remote_locks *remote, struc
 			      const char *info)
 {
 	struct descriptor_locks locks;
+	const bool writes = descriptor_locks_get(remote, h->pid, h->number, info, &locks);
 	const char *flaw;
 
-	if (!descriptor_locks_get(remote, h->pid, h->number, info, &locks))
+	l->result->has_locks |= writes || locks.held || strstr(info, "\nlock:");
+	if (!writes)
 		return;
 	l->result->offers_lock = true;
 	l->result->pledges_lock |= descriptor_locks_need_pledge(&locks);

@@ -28,7 +28,8 @@ struct finding {
 
 bool look_wants(const struct look *l, enum resource kind)
 {
-	return resource_verdicts(kind, l->job->purpose) & l->verdict;
+	return resource_verdicts(kind, l->job->purpose) & l->verdict &&
+	       !(l->job->keeps_numbers && resource_is_about_numbers(kind));
 }
 
 bool look_wants_any(const struct look *l, enum resource first, enum resource last)

@@ -6,8 +6,11 @@
 #include "ckpt/movable/movable.h"
 
 #include <errno.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "ckpt/files/shared_files.h"
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/ends.h"
@@ -18,6 +21,7 @@
 #include "ckpt/movable/sessions.h"
 #include "ckpt/movable/sockets.h"
 #include "common/fail_point.h"
+#include "common/files/mount_point.h"
 #include "common/safe_text.h"
 
 static void check_clients(struct look *l)
@@ -32,6 +36,24 @@ static void check_clients(struct look *l)
 		look_report(l, RESOURCE_AWAITED_PIPE, NULL, text_make_safe(m->pipe.text));
 }
 
+static bool is_of_home(const struct movable_job *job, const char *name)
+{
+	const struct engine_mount *found = NULL;
+
+	for (const struct engine_mount *m = job->mounts; m < job->mounts + job->mount_count; m++)
+		if (path_is_within(name, m->mountpoint) &&
+		    (!found || strlen(m->mountpoint) > strlen(found->mountpoint)))
+			found = m;
+	return !found || found->of_home;
+}
+
+static bool keeps_numbers(const void *movable_job, const struct numbered_file *file)
+{
+	const struct movable_job *job = movable_job;
+
+	return job->keeps_numbers && is_of_home(job, file->name) && stat_shim_suits(file->pid);
+}
+
 /* Returns 0 or a negative errno. For a veto, a file that cannot be read counts as a database. */
 static int check_databases(struct look *l)
 {
@@ -41,7 +63,7 @@ static int check_databases(struct look *l)
 	if (!look_wants(l, RESOURCE_DATABASE) || l->job->may_renumber || look_is_done(l) ||
 	    (l->verdict == REFUSES && !TEST_NUMBER("node/finds-databases", 1)))
 		return 0;
-	r = databases_check(l->snapshot, &e);
+	r = databases_check(l->snapshot, keeps_numbers, l->job, &e);
 	if (r == 0 || (r != -EBUSY && l->verdict != VETOES))
 		return r;
 	look_report(l, RESOURCE_DATABASE, NULL, e.text);
@@ -57,8 +79,39 @@ static void check_fortran_files(struct look *l)
 		return;
 	h = fortran_files_find(l->snapshot);
 	l->result->has_fortran_files = h;
-	if (h && !l->job->may_renumber)
+	if (h && !l->job->may_renumber && !l->job->keeps_numbers)
 		look_report(l, RESOURCE_FORTRAN_FILE, h, NULL);
+}
+
+static bool is_open_for_update(const struct movable_job *job, struct holding *h)
+{
+	struct statx st;
+
+	return h->number > STDERR_FILENO && holding_access(h) == (R_OK | W_OK) &&
+	       holding_stat(h, &st) && S_ISREG(st.stx_mode) && st.stx_nlink && holding_name(h) &&
+	       is_of_home(job, holding_name(h));
+}
+
+/* Any program may know such a file by its numbers, as SQLite and gfortran do. */
+static void check_updated_files(struct look *l)
+{
+	if (!look_wants(l, RESOURCE_UPDATED_FILE) || l->job->may_renumber ||
+	    l->result->has_fortran_files)
+		return;
+	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);) {
+		struct holding *h = NULL;
+
+		if (l->job->keeps_numbers && stat_shim_suits(process_pid(p)))
+			continue;
+		while (process_next(p, HOLDS_DESCRIPTOR, &h)) {
+			if (!is_open_for_update(l->job, h))
+				continue;
+			err_set(&l->result->updated, 0, "%.200s", look_name(h));
+			text_make_safe(l->result->updated.text);
+			look_report(l, RESOURCE_UPDATED_FILE, h, NULL);
+			return;
+		}
+	}
 }
 
 /* The links in /proc of a process that exits during the search fail with EACCES too. */
@@ -143,6 +196,7 @@ static int check_job(struct look *l)
 	if (l->verdict == VETOES)
 		(void)check_databases(l);
 	check_fortran_files(l);
+	check_updated_files(l);
 	r = check_holdings(l);
 	if (r < 0)
 		return r;

@@ -18,11 +18,12 @@
 
 #define MOVABLE_REASONS_MAX 16
 
-/* A search needs these facts besides /proc. The veto of a split reads only the first three. */
+/* A search needs these facts besides /proc. The veto of a split reads only the first four. */
 struct movable_job {
 	enum purpose purpose;
-	bool may_renumber; /* its user accepts other device and inode numbers */
-	dev_t terminal;    /* the device that may leave in a split, or 0 */
+	bool may_renumber;  /* its user accepts other device and inode numbers */
+	bool keeps_numbers; /* those of home's files stay the same for its 64-bit processes */
+	dev_t terminal;     /* the device that may leave in a split, or 0 */
 
 	pid_t init; /* its pid 1, as this node sees it */
 	const char *cgroup;
@@ -44,12 +45,14 @@ struct movable {
 
 	/* A search for DISCOURAGES also learns these, even if they are no reason here. */
 	struct listening listening;
-	struct err pipe; /* the name of one at which the job expects others at home, or empty */
+	struct err pipe;    /* the name of one at which the job expects others at home, or empty */
+	struct err updated; /* the name of a RESOURCE_UPDATED_FILE, or empty */
 	bool has_fortran_files;
 	bool follows_name; /* it runs tail -F */
 
 	/* A search for DELAYS learns these. */
 	bool is_walking;   /* through a directory tree */
+	bool has_locks;    /* of any kind */
 	bool offers_lock;  /* it holds a write lock, which it may be about to release */
 	bool pledges_lock; /* one of them is a POSIX lock that leaves home */
 	uint64_t faults;   /* how often its processes have waited for a page */

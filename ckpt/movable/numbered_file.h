@@ -17,6 +17,7 @@ struct numbered_file {
 	int fd;
 	dev_t dev;
 	uint64_t inode;
+	uint32_t block; /* its block size, which may stand for the disk in /mfs */
 	bool is_deleted;
 	bool is_empty; /* of a database: so it is not certain that SQLite has opened it */
 	char name[PATH_MAX];
@@ -24,5 +25,6 @@ struct numbered_file {
 
 /* A result other than 0 ends the walk, which returns it. */
 typedef int numbered_file_fn(void *arg, const struct numbered_file *file);
+typedef bool numbered_file_test(const void *arg, const struct numbered_file *file);
 
 #endif

@@ -128,7 +128,7 @@ static int check_status(struct look *l, pid_t pid)
 	if (r < 0)
 		return r;
 	tracer = (pid_t)number_after(status, "\nTracerPid:", 10);
-	if (tracer && !family_helper_is_watcher(tracer)) {
+	if (tracer && !family_helper_is_tracer(tracer)) {
 		(void)proc_ns_pid(tracer, &tracer);
 		err_set(&number, 0, "%d", (int)tracer);
 		look_report_process(l, RESOURCE_TRACER, pid, number.text);

@@ -7,6 +7,7 @@
 #include "ckpt/movable/fortran_files.h"
 
 #define NET_ADVICE ", or start the job with mosix-run --net."
+#define NUMBERS .is_about_numbers = true
 #define SOON "; try again in a moment"
 
 /* clang-format off */
@@ -18,6 +19,7 @@ static const struct {
 	const char *message;
 	const char *veto; /* takes its place in a veto of parking; or NULL */
 	const char *tie;  /* takes its place in a veto of a split */
+	bool is_about_numbers;
 } rows[RESOURCE_KINDS] = {
 	/* the job as a whole */
 	[RESOURCE_LOST_SESSION] = {ALWAYS(REFUSES),
@@ -35,6 +37,9 @@ static const struct {
 		"Process {pid} writes {file}: on another node " FORTRAN_MISMATCH ", so "
 		"balancing leaves the job where it is; " RENUMBER_ADVICE ".",
 		.tie = "writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")"},
+	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, 0, 0),
+		"{process} has {file} open for update, and a move would change its device and "
+		"inode numbers, so balancing leaves the job where it is; " RENUMBER_ADVICE "."},
 	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
 	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES, 0, 0, 0),
 		"It has a named pipe open, at which its relatives meet it at home."},
@@ -71,11 +76,13 @@ static const struct {
 		"it keeps starting programs; try again"},
 	[RESOURCE_TREE_COPY] = {ALWAYS(DELAYS),
 		"it runs a recursive cp, and device numbers differ on another node{in}; try "
-		"again when that is done"},
-	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS), "it is about to read a directory{in}" SOON},
+		"again when that is done", NUMBERS},
+	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),
+		"it is about to read a directory{in}" SOON, NUMBERS},
 	[RESOURCE_WALK_AT_FILE] = {ALWAYS(DELAYS),
-		"it is about to open a file that it has looked at{in}" SOON},
-	[RESOURCE_WALK_DOUBT] = {ALWAYS(DELAYS), "it is about to read a directory{in}" SOON},
+		"it is about to open a file that it has looked at{in}" SOON, NUMBERS},
+	[RESOURCE_WALK_DOUBT] = {ALWAYS(DELAYS),
+		"it is about to read a directory{in}" SOON, NUMBERS},
 
 	/* files, however a process holds them */
 	[RESOURCE_DEVICE] = {ALWAYS(REFUSES),
@@ -146,7 +153,10 @@ static const struct {
 		"it has /dev/tty open{in}; try again when that is closed"},
 	[RESOURCE_OPEN_WALK] = {ALWAYS(DELAYS),
 		"it is reading the directory {detail}, whose device differs on another "
-		"node{in}" SOON},
+		"node{in}" SOON, NUMBERS},
+	/* Some file systems give a position a meaning only in one open directory. */
+	[RESOURCE_OPEN_LISTING] = {ALWAYS(DELAYS),
+		"it is reading the directory {detail}{in}" SOON},
 	[RESOURCE_CLOSED_FILE] = {FOR(0, 0, VETOES, 0),
 		"it has {file} open, which its user may not open again"},
 
@@ -220,4 +230,9 @@ const char *resource_message(enum resource kind, enum purpose purpose,
 	if (verdict == VETOES && purpose == PURPOSE_SPLIT)
 		return rows[kind].tie;
 	return verdict == VETOES && rows[kind].veto ? rows[kind].veto : rows[kind].message;
+}
+
+bool resource_is_about_numbers(enum resource kind)
+{
+	return rows[kind].is_about_numbers;
 }

@@ -7,6 +7,8 @@
 #ifndef MOSIX_CKPT_MOVABLE_RESOURCES_H
 #define MOSIX_CKPT_MOVABLE_RESOURCES_H
 
+#include <stdbool.h>
+
 enum purpose { PURPOSE_MOVE, PURPOSE_CHECKPOINT, PURPOSE_PARKING, PURPOSE_SPLIT, PURPOSES };
 
 /* A search looks for one verdict. It ends at its first finding, unless its verdict says "all". */
@@ -35,6 +37,7 @@ enum resource {
 	RESOURCE_LISTENER,
 	RESOURCE_AWAITED_PIPE,
 	RESOURCE_FORTRAN_FILE,
+	RESOURCE_UPDATED_FILE,
 	RESOURCE_SHARED_FILE,
 	RESOURCE_FAMILY_PIPE,
 	RESOURCE_FAMILY_WORK,
@@ -89,6 +92,7 @@ enum resource {
 	RESOURCE_UNREAD_EVENTS,
 	RESOURCE_OWN_TERMINAL,
 	RESOURCE_OPEN_WALK,
+	RESOURCE_OPEN_LISTING,
 	RESOURCE_CLOSED_FILE,
 
 	/* what ties a process to its family */
@@ -136,5 +140,7 @@ unsigned int resource_verdicts(enum resource kind, enum purpose purpose);
  */
 const char *resource_message(enum resource kind, enum purpose purpose,
 			     enum resource_verdict verdict);
+/* True for the kinds that matter only if the job's file numbers change. */
+bool resource_is_about_numbers(enum resource kind);
 
 #endif

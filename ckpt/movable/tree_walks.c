@@ -66,6 +66,18 @@ bool walk_is_open(struct holding *h, const char *info, struct err *ret)
 	       path_is_within(path, "/run/user");
 }
 
+/* A buffer that is too small for any entry shows whether there is one, and leaves it unread. */
+bool walk_is_within_listing(struct holding *h, const char *info)
+{
+	_cleanup_fd_ int fd = -1;
+	char nothing;
+
+	if (number_after(info, "pos:", 10) == 0)
+		return false;
+	fd = tasks_copy_fd(h->pid, h->number);
+	return fd >= 0 && getdents64(fd, &nothing, sizeof(nothing)) < 0 && errno != ENOENT;
+}
+
 static bool is_recursive_option(const char *word)
 {
 	const size_t len = strlen(word);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Recognises the processes of MOSIX that work in or on the root of a family (doc/families.md). */
+/* Recognises the processes of MOSIX that work in or on a job, mostly on the root of a family. */
 #ifndef MOSIX_CKPT_PROCESS_FAMILY_HELPERS_H
 #define MOSIX_CKPT_PROCESS_FAMILY_HELPERS_H
 
@@ -11,6 +11,7 @@
 #include "common/system/proc.h"
 
 #define WATCHER_NAME "mosix-watcher"
+#define STAT_CALLS_NAME "mosix-numbers"
 
 /* A user can fake either answer, so neither may grant a right. */
 static inline bool family_helper_is_deputy(pid_t pid)
@@ -22,11 +23,13 @@ static inline bool family_helper_is_deputy(pid_t pid)
 	       strncmp(basename(exe), "mosix-deputy", strlen("mosix-deputy")) == 0;
 }
 
-static inline bool family_helper_is_watcher(pid_t pid)
+/* True for those that trace a running process for a moment, and for one that has ended. */
+static inline bool family_helper_is_tracer(pid_t pid)
 {
 	_cleanup_free_ char *comm = NULL;
 
-	return proc_read(pid, "comm", &comm) == 0 && strcmp(comm, WATCHER_NAME "\n") == 0;
+	return proc_read(pid, "comm", &comm) < 0 || strcmp(comm, WATCHER_NAME "\n") == 0 ||
+	       strcmp(comm, STAT_CALLS_NAME "\n") == 0;
 }
 
 #endif

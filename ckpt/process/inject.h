@@ -15,7 +15,7 @@
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
-#define INJECT_SWAP_MAX 1600
+#define INJECT_SWAP_MAX 1920
 
 /* An instruction in a process's vDSO that makes a system call. */
 struct call_site {

@@ -14,7 +14,8 @@
  * work out which calls always pass, and skip the filter for them.
  */
 #define TETHER_MARK BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x4d535854)
-#define TETHER_LENGTH_MAX 192 /* instructions */
+#define TETHER_LENGTH_MAX 224 /* instructions */
+#define TETHER_RESTART 513    /* the kernel's ERESTARTNOINTR, which restarts a call in any case */
 /* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */
 #define TETHER_FLAGS (SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)
 

@@ -38,7 +38,8 @@
  *	SHARED body = ckpt/memory/shared_file.h: the file of shared memory in slot @id from now on.
  *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
  *
- * Version 7 (ENGINE_STREAM_VERSION) has no new frames; its receiver restores Extra.amx_holders.
+ * Version 7 has no new frames; its receiver restores Extra.amx_holders.
+ * Version 8 (ENGINE_STREAM_VERSION) has none either; its node shows home's file numbers.
  *
  * Version 6 adds:
  *

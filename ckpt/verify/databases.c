@@ -11,7 +11,7 @@
 #include "ckpt/movable/databases.h"
 #include "common/files/identity.h"
 
-void databases_report(const struct named_files *job, bool may_renumber)
+void databases_report(const struct named_files *job, bool may_renumber, bool keeps_numbers)
 {
 	const struct open_files_job of = {.mounts = (Worker__Mount **)job->tree->mounts,
 					  .mount_count = job->tree->mount_count};
@@ -32,6 +32,8 @@ void databases_report(const struct named_files *job, bool may_renumber)
 				"the database %.200s was removed or replaced: %s; move the "
 				"original back; " RENUMBER_ADVICE,
 				db->name, DATABASE_MISMATCH);
+		else if (keeps_numbers && open_files_covers(&of, db->name))
+			continue;
 		else if (was_here && st.st_dev != db->device)
 			verify_report_add(report, "files", !may_renumber,
 					  "the disk of the database %.200s has another number now: "

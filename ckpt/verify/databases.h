@@ -7,8 +7,8 @@
 
 /*
  * Call it at home, with the user's rights. A checkpoint before release 0.5.0 names none. With
- * @may_renumber no finding is an obstacle.
+ * @may_renumber no finding is an obstacle. With @keeps_numbers, the devices of home's files stay.
  */
-void databases_report(const struct named_files *job, bool may_renumber);
+void databases_report(const struct named_files *job, bool may_renumber, bool keeps_numbers);
 
 #endif

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/kept/list.h"
 #include "ckpt/movable/databases.h"
 #include "ckpt/movable/fortran_files.h"
@@ -43,9 +44,24 @@ static int warn(struct worker *w, const char *name, bool is_database)
 	return r < 0 ? r : WARNED;
 }
 
+/* Turns the kernel's numbers into those that process @pid sees. Older guests send no view. */
+static void translate(const Worker__StatView *m, pid_t pid, dev_t *dev, uint64_t *inode,
+		      uint32_t block)
+{
+	struct stat_view view;
+
+	if (!m || m->aliases.len > sizeof(view.aliases) || !stat_shim_suits(pid))
+		return;
+	view = (struct stat_view){m->token, m->home, m->mfs_device,
+				  .alias_count = (uint8_t)(m->aliases.len / sizeof(*view.aliases))};
+	if (view.alias_count)
+		memcpy(view.aliases, m->aliases.data, m->aliases.len);
+	stat_view_translate(&view, dev, inode, block);
+}
+
 /* ------------------------------------------------------------------ the source */
 
-static Worker__NumberedFile note_of(const struct numbered_file *file)
+static Worker__NumberedFile note_of(const struct source *s, const struct numbered_file *file)
 {
 	Worker__NumberedFile note = WORKER__NUMBERED_FILE__INIT;
 
@@ -54,14 +70,15 @@ static Worker__NumberedFile note_of(const struct numbered_file *file)
 	note.device = file->dev;
 	note.inode = file->inode;
 	note.name = (char *)file->name;
+	translate(s->cmd->stat_view, file->pid, &note.device, &note.inode, file->block);
 	return note;
 }
 
 /* The copy of a deleted file has no name to open, and a restore warns of its new numbers. */
 static int note_database(void *arg, const struct numbered_file *db)
 {
-	Worker__NumberedFile note = note_of(db);
 	struct source *s = arg;
+	Worker__NumberedFile note = note_of(s, db);
 	const char *shm = source_shm_path(s);
 	struct stat st;
 
@@ -78,8 +95,8 @@ static int note_database(void *arg, const struct numbered_file *db)
 
 static int note_fortran_file(void *arg, const struct numbered_file *file)
 {
-	Worker__NumberedFile note = note_of(file);
 	struct source *s = arg;
+	Worker__NumberedFile note = note_of(s, file);
 
 	return MSG_APPEND(s->numbers, fortran_files, &note) ? 0 : -ENOMEM;
 }
@@ -90,10 +107,10 @@ static int note_all(struct source *s)
 	_cleanup_snapshot_ struct snapshot *job = snapshot_take(c->cgroup);
 	int r;
 
-	if (c->renumber_files || (c->checkpoint && !c->parks))
+	if (c->renumber_files || c->keeps_numbers || (c->checkpoint && !c->parks))
 		r = databases_each(job, note_database, s);
 	else
-		r = databases_check(job, &s->err);
+		r = databases_check(job, NULL, NULL, &s->err);
 	if (r == 0 && !c->lacks_fortran)
 		r = fortran_files_each(job, note_fortran_file, s);
 	if (r == 0 && c->warns_of_numbers && s->numbers->n_databases)
@@ -129,7 +146,14 @@ int source_note_numbers(struct source *s)
 
 void source_warn_of_databases(const struct source *s, Kept__List *list)
 {
-	if (s->numbers && s->numbers->has_warned)
+	if (!s->numbers || !s->numbers->has_warned)
+		return;
+	if (s->cmd->keeps_numbers)
+		kept_list_warn(list,
+			       "the job has the SQLite database %.150s open, so a restore needs "
+			       "that very file, unless it has " RENUMBER_OPTION,
+			       s->numbers->databases[0]->name);
+	else
 		kept_list_warn(
 			list,
 			"the job has the SQLite database %.150s open, so a restore needs that "
@@ -170,6 +194,8 @@ static int compare_note(struct destination *d, pid_t pid, const Worker__Numbered
 	struct stat st;
 	const int r = stat(proc_path(pid, "fd/%d", note->fd).s, &st) < 0 ? -errno : 0;
 
+	if (r == 0)
+		translate(d->cmd->stat_view, pid, &st.st_dev, &st.st_ino, (uint32_t)st.st_blksize);
 	if (r == 0 && st.st_dev == note->device && st.st_ino == note->inode)
 		return 0;
 	if (!is_database || may_renumber(d))

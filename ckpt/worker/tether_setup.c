@@ -2,8 +2,8 @@
 /*
  * Gives each process of the restored job the tether that the guest has asked for, and hands the
  * listeners to the guest. A process can only install a seccomp filter itself, so the worker injects
- * that call. During the same stop, the processes get the offsets of their CPU clocks and the marks
- * of their wiped and locked memory.
+ * that call. During the same stop, the processes get their shims and the marks of their wiped and
+ * locked memory.
  */
 #include <errno.h>
 #include <stddef.h>
@@ -13,6 +13,7 @@
 #include <sys/syscall.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/memory/locked_areas.h"
 #include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/inject.h"
@@ -111,6 +112,16 @@ static int lock_memory(struct setup *s, pid_t pid, pid_t inner)
 	return r < 0 ? r : 0;
 }
 
+/* The tether renews the token of a shim. But a checkpoint may get no tether, or other aliases. */
+static int set_up_stat_shim(const struct destination *d, pid_t pid)
+{
+	const uint64_t token = d->cmd->stat_view ? d->cmd->stat_view->token : 0;
+
+	if (d->checkpoint)
+		stat_shim_reset(pid);
+	return token && token != TOKEN_OF_HOME ? stat_shim_add(pid) : 0;
+}
+
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
@@ -124,6 +135,8 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 				      "random numbers. criu 4.2 avoids that.");
 	if (r == 0)
 		r = lock_memory(s, pid, inner);
+	if (r == 0)
+		r = set_up_stat_shim(d, pid);
 	if (r == 0 && d->cmd->keeps_cpu_clocks)
 		r = cpu_clocks_restore(d->extra, pid, inner);
 	if (r < 0)
@@ -170,12 +183,14 @@ int destination_tether(struct destination *d)
 	int r;
 
 	s.has_lost_lock = locked_areas_find(d->images_fd, &locked) < 0;
-	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->extra->n_wiped_areas &&
-	    !locked.count && !s.has_lost_lock)
+	if (!d->cmd->tether.len && !d->cmd->keeps_cpu_clocks && !d->checkpoint &&
+	    !d->extra->n_wiped_areas && !locked.count && !s.has_lost_lock)
 		return 0;
 	if (d->cmd->tether.len > TETHER_LENGTH_MAX * sizeof(struct sock_filter))
 		return -EPROTO;
 	r = tether_all(&s);
+	if (s.untethered && d->cmd->stat_view)
+		d->cmd->stat_view->token = 0;
 	if (r == 0 && d->cmd->needs_tether)
 		r = s.untethered;
 	if (r == 0 && s.clock_error) {

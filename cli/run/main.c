@@ -88,7 +88,7 @@ int main(int argc, char **argv)
 		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
 		      "command names there; put them into /tmp\n",
 		      stderr);
-	if (!opts.home && !opts.restore && mount_edges_matter(opts.argv))
+	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))
 		keep_mount_edges(&opts);
 	if (opts.spread && !kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
 		fprintf(stderr,

@@ -28,6 +28,11 @@ static inline uint32_t file_kernel_dev(dev_t dev)
 	return major(dev) << KERNEL_MINOR_BITS | minor(dev);
 }
 
+static inline dev_t file_dev_of_kernel(uint32_t device)
+{
+	return makedev(device >> KERNEL_MINOR_BITS, device & ((1u << KERNEL_MINOR_BITS) - 1));
+}
+
 /* Packs a device number into 24 bits. */
 static inline uint32_t file_device(const struct statx *st)
 {

@@ -14,12 +14,13 @@
 enum job_mark {
 	JOB_MARK_CLOSES, /* others could notice one of its closes (mfsfuse/client/dispatch/closes.h)
 			  */
-	JOB_MARK_HELD_MAPS,   /* its tether holds each shared mmap() of a file */
-	JOB_MARK_RIVALS,      /* it has opened a file that others write, so the tether must ask */
-	JOB_MARK_WANTED_HOME, /* mosixd is to ask for a pull; the text says why */
-	JOB_MARK_STAYS,       /* home has declined that pull */
-	JOB_MARK_OWN_PIPES,   /* at a named pipe it meets nobody on its node, and so comes home */
-	JOB_MARK_UNSTARTED,   /* its guest has not got GuestStart yet */
+	JOB_MARK_HELD_MAPS,    /* its tether holds each shared mmap() of a file */
+	JOB_MARK_RIVALS,       /* it has opened a file that others write, so the tether must ask */
+	JOB_MARK_WANTED_HOME,  /* mosixd is to ask for a pull; the text says why */
+	JOB_MARK_STAYS,        /* home has declined that pull */
+	JOB_MARK_OWN_PIPES,    /* at a named pipe it meets nobody on its node, and so comes home */
+	JOB_MARK_UNSTARTED,    /* its guest has not got GuestStart yet */
+	JOB_MARK_HOME_NUMBERS, /* all its processes see the device numbers of home's disks */
 	JOB_MARKS,
 };
 

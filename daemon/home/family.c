@@ -98,6 +98,7 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 	}
 	s->has_any_cpu = s->any_cpu = s->any_cpu || root->any_cpu;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || root->renumber_files;
+	s->home_numbers = s->home_numbers && root->home_numbers;
 	if (root->job_class) {
 		s->has_job_class = true;
 		s->job_class = root->job_class;

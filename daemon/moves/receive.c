@@ -209,6 +209,7 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	if (m->listens_on_tcp && from == d->config.self && mv->job && mv->job->copy.node == from)
 		forwarded_ports_collect(mv->job);
 	ev.ref = mv->machine.ref;
+	ev.has_locks = m->has_locks;
 	move_step(mv, &ev);
 	return 0;
 }

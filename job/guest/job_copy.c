@@ -104,3 +104,18 @@ bool job_copy_has_placeholder(const struct job_copy *c)
 	return job_spec_has_placeholder(c->spec) &&
 	       proc_each_child(c->init, has_inner_pid, &wanted) > 0;
 }
+
+struct stat_view job_copy_plain_view(const struct job_copy *c)
+{
+	struct stat_view v = {.home = c->spec->home, .mfs_device = c->spec->mfs_device};
+
+	if (c->spec->home_numbers && c->spec->tethered)
+		v.token = job_copy_is_at_home(c) ? TOKEN_OF_HOME : stat_shim_node_token();
+	return v;
+}
+
+bool job_copy_keeps_numbers(const struct job_copy *c)
+{
+	return c->spec->home_numbers &&
+	       (job_copy_is_at_home(c) || (c->view.token && !c->has_own_numbers));
+}

@@ -10,6 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "job/container/container.h"
 #include "policy/handover/guest_machine.h"
 #include "proto/mosix.pb-c.h"
@@ -23,6 +24,8 @@ struct job_copy {
 	struct container container;
 	pid_t init;              /* 0 = none */
 	bool stopped;            /* by a signal */
+	struct stat_view view;   /* as its tether gives it */
+	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
 	bool follows_name;       /* it ran tail -F at its last move */
 	Mosix__Parking *parking; /* while the copy is being parked or resumed; else NULL */
 	struct guest_machine machine;
@@ -37,6 +40,10 @@ bool job_copy_is_frozen(const struct job_copy *c);
 /* True while the job is being saved to a checkpoint. */
 bool job_copy_is_saving(const struct job_copy *c);
 bool job_copy_is_at_home(const struct job_copy *c);
+/* Returns the view that the job gets here, apart from aliases. */
+struct stat_view job_copy_plain_view(const struct job_copy *c);
+/* True if its processes know their files by home's numbers, which a move then keeps. */
+bool job_copy_keeps_numbers(const struct job_copy *c);
 
 #define JOB_TREE_MAX 64
 /* Returns the path of the home node's "/", which may be @buf. May wait a few seconds for it. */

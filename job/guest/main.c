@@ -181,7 +181,7 @@ static bool create_modules(struct guest *g)
 	g->network = network_new(c, g->daemon);
 	g->probes = probes_new(c, g->late);
 	g->socket_names = socket_names_new(c);
-	g->tether = tether_new(c, g->daemon, g->streams);
+	g->tether = tether_new(&g->copy, g->daemon, g->streams);
 	g->relayed = relayed_files_new(c, g->streams);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);

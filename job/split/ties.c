@@ -121,10 +121,12 @@ static const char *read_holdings(pid_t pid, const struct movable_job *job, struc
 	return m.count || !read_mappings(p, t) ? RESOURCE_TIED_MEMORY : NULL;
 }
 
-bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret)
+bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, bool keeps_numbers, struct ties *ret)
 {
-	const struct movable_job job = {
-		.purpose = PURPOSE_SPLIT, .may_renumber = may_renumber, .terminal = terminal};
+	const struct movable_job job = {.purpose = PURPOSE_SPLIT,
+					.may_renumber = may_renumber,
+					.keeps_numbers = keeps_numbers,
+					.terminal = terminal};
 	struct proc_stat st;
 
 	ret->obstacle = NULL;

@@ -47,10 +47,10 @@ struct ties {
 
 /*
  * Returns false if the process is gone or cannot leave: it has a socket, a device, a named pipe,
- * a lock or shared memory; or, without @may_renumber, a file whose numbers it remembers. @terminal
- * is the device of its job's terminal, or 0.
+ * a lock or shared memory; or a file whose numbers it remembers, if those would change. @terminal
+ * is the device of its job's terminal, or 0. The next two are as in struct movable_job.
  */
-bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, struct ties *ret);
+bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, bool keeps_numbers, struct ties *ret);
 /* Returns a hash of holding_name(), or 0. */
 uint64_t ties_name(struct holding *h);
 /*

@@ -381,6 +381,7 @@ struct mfs_attr {
 	uint32_t atime_ns, mtime_ns, ctime_ns;
 	uint32_t mode, nlink, uid, gid, rdev;
 	uint32_t flags; /* enum mfs_attr_flag */
+	uint32_t block; /* not on the wire: the block size that the client shows, or 0 */
 };
 
 enum mfs_setattr_valid {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a process with an open SQLite database never runs under other device or inode numbers of that file.
-# everyday: moves, splits, pulls, parking and restores keep SQLite's rows; explain says why a job stays; --renumber-files
+# everyday: moves, splits, pulls and restores keep SQLite's rows; without a tether the job stays; --renumber-files
 # campaign: databases without a header or a name; older sources and checkpoints; recovery
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -28,8 +28,106 @@ reason='Process [0-9]+ has the SQLite database /.*/results open: SQLite would lo
 warning='SQLite database /.*/results may have other device or inode numbers'
 has_lock() { fails here python3 -c 'import fcntl; fcntl.lockf(open("results", "r+"), fcntl.LOCK_EX | fcntl.LOCK_NB)'; }
 
+moves() {
+	local node
+	start '-n n1' "$connect; $create" "$finish"
+	for node in n2 n3 n1 n2; do job_move "$name" "$node"; done
+	has_lock
+	ends_with 1 7
+	assert_eq "$(<"$test_tmp/err")" ''
+}
+try "a job moves with an open database and its locks" moves
+
+# The source is slow to kill its copy, whose read lock would keep the new one from writing.
+slow_source() { # FROM TO
+	local mover
+	trap no_fail_points EXIT
+	start "-n $1" "$connect; db.executescript('pragma busy_timeout=0; create table t(x); begin; select * from t')" \
+		"db.execute('insert into t values(1)'); db.commit(); print('written')"
+	test_number ckpt.commit pause "$1"
+	here mosixctl migrate "$job" "$2" &
+	mover=$!
+	wait_for 30 lab sh "$1" test -e /run/mosix-fail/ckpt.commit.reached
+	here touch go1
+	lab sh "$2" find /sys/fs/cgroup -path "*/$job.*" -name cgroup.events -exec cat {} + | grep 'frozen 1'
+	lab sh "$1" rm /run/mosix-fail/ckpt.commit
+	wait "$mover"
+	ends_with 1 written
+}
+try "it runs on only when its old copy's locks are gone" slow_source n2 n1
+
+pulled() {
+	local server
+	start '-n n2' "$connect; $create" \
+		'import socket; print(socket.socket().connect_ex(("127.0.0.1", int(open("port").read()))) != 0)' "$finish"
+	here python3 -c 'import os, socket, time
+s = socket.create_server(("127.0.0.1", 0)); open("new", "w").write(str(s.getsockname()[1])); os.rename("new", "port")
+while not os.path.exists("done2"): time.sleep(0.1)' &
+	server=$!
+	wait_for 30 here test -e port
+	go_on 1
+	wait "$server"
+	ends_with 2 $'False\n7'
+}
+try "a call that needs home brings it there" pulled
+
+spread() {
+	assert_eq "$(family <<-SH
+		cat >p.py <<-'PY'
+		import os
+		if os.fork(): exit(os.waitstatus_to_exitcode(os.wait()[1]))
+		$connect; db.execute("create table t(x)")
+		while " / fuse" not in open("/proc/mounts").read(): sum(range(3000000))
+		db.execute("insert into t values(1)"); print(*db.execute("select count(*) from t").fetchone(), flush=True)
+		os.system("where")
+		PY
+		mosix-run --spread --on n2 python3 p.py
+		rm results
+		program far /usr/bin/python3 <<-'PY'
+		$connect; db.execute("pragma mmap_size=1000000"); $create; $finish
+		import os, sys; sys.stdout.flush(); os.system("where")
+		PY
+		mosix-run --spread --on n2 --send far sh -c 'far; exit'
+	SH
+	)" $'1\naway\n7\naway'
+}
+try "a process with a database is split off; a child that is away may open and map one" spread
+
+save_and_kill() {
+	wait_for 60 here sh -c "mosixctl checkpoint $job saved 2>told"
+	kill_stages
+	here touch go1
+}
+restored_elsewhere() {
+	start '-n n2' "$connect; $create" "$finish"
+	save_and_kill
+	assert_match "$(here cat told)" 'SQLite database /.*/results open, so a restore needs that very file, unless'
+	here mosixctl checkpoint --verify saved >"$test_tmp/said"
+	fails grep 'restore it on' "$test_tmp/said"
+	assert_eq "$(here mosix-run -n n1 --restore saved 2>&1)" 7
+}
+try "its checkpoint is restored on another node" restored_elsewhere
+
+# ---------------------------------------------------------------- numbers that would change
+
+in_own_memory() {
+	start '-n n1' "import sqlite3; db = sqlite3.connect('/dev/' + 'shm/results'); $create" pass
+	refused 'has the SQLite database /dev/shm/results open' mosixctl migrate "$job" n2
+	kill_stages
+}
+try "a database in the job's own /dev/shm keeps the job where it is" in_own_memory
+
+to_older_node() {
+	trap no_fail_points EXIT
+	start '-n n1' "$connect; $create" "$finish"
+	test_number destination/stream-version 7 n2
+	refused "$reason" mosixctl migrate "$job" n2
+	ends_with 1 7
+}
+try "no database goes to a node of an older release" to_older_node
+
 stays() { # FROM TO
-	start "-n $1" "$connect; $create" "$finish" 'print("end")'
+	start "--no-tether -n $1" "$connect; $create" "$finish" 'print("end")'
 	explains "cannot move now.*$reason"
 	refused "$reason" mosixctl migrate "$job" "$2"
 	has_lock
@@ -37,10 +135,10 @@ stays() { # FROM TO
 	job_move "$name" "$2"
 	ends_with 2 $'7\nend'
 }
-try "a job stays at home with its locks until it has closed its database" stays n1 n2
+try "without a tether, a job stays at home with its locks until it has closed its database" stays n1 n2
 
 still_empty() {
-	start '-n n1' 'import sqlite3; lock = open("lock", "w+")' "$connect" "$create; $finish"
+	start '--no-tether -n n1' 'import sqlite3; lock = open("lock", "w+")' "$connect" "$create; $finish"
 	job_move "$name" n2
 	go_on 1
 	refused 'may have the empty file /.*/results open as an SQLite database' mosixctl migrate "$job" n1
@@ -52,7 +150,7 @@ try "a database that is still empty counts, but another empty file does not" sti
 opened_late() {
 	local mover
 	trap no_fail_points EXIT
-	start '-n n1' pass 'import sqlite3; db = sqlite3.connect("results"); db.execute("create table t(x)")' \
+	start '--no-tether -n n1' pass 'import sqlite3; db = sqlite3.connect("results"); db.execute("create table t(x)")' \
 		'db.execute("insert into t values(1)"); db.commit(); print("written")'
 	test_number source/look-ms 600000 n1
 	test_number ckpt/before-freeze pause n1
@@ -66,51 +164,8 @@ opened_late() {
 }
 try "a database that is opened after the last look at the running job counts" opened_late
 
-pulled() {
-	local server
-	start '-n n2' "$connect; $create" \
-		'import socket; print(socket.socket().connect_ex(("127.0.0.1", int(open("port").read()))) != 0)' "$finish"
-	here python3 -c 'import os, socket, time
-s = socket.create_server(("127.0.0.1", 0)); open("new", "w").write(str(s.getsockname()[1])); os.rename("new", "port")
-while not os.path.exists("done2"): time.sleep(0.1)' &
-	server=$!
-	wait_for 30 here test -e port
-	go_on 1
-	wait "$server"
-	ends_with 2 $'True\n7'
-	assert_match "$(<"$test_tmp/err")" "does so on n2.* and not at home, because it cannot move there: .*$reason"
-}
-try "a call that needs home goes on where the job is, and the user is told" pulled
-
-spread() {
-	assert_eq "$(family <<-SH
-		cat >p.py <<-'PY'
-		import os
-		if os.fork(): exit(os.waitstatus_to_exitcode(os.wait()[1]))
-		$connect; db.execute("create table t(x)")
-		while not os.path.exists("end"): sum(range(3000000))
-		db.execute("insert into t values(1)")
-		PY
-		mosix-run --spread --on n2 python3 p.py &
-		until mosixctl explain \$! 2>&1 | grep -o 'has an SQLite database open'; do sleep 0.1; done; : >end; wait \$!
-		rm results
-		program far /usr/bin/python3 <<-'PY'
-		$connect; db.execute("pragma mmap_size=1000000"); $create; $finish
-		import os, sys; sys.stdout.flush(); os.system("where")
-		PY
-		mosix-run --spread --on n2 --send far sh -c 'far; exit'
-	SH
-	)" $'has an SQLite database open\n7\naway'
-}
-try "a process with a database is not split off; a child that is away may open and map one" spread
-
-save_and_kill() {
-	wait_for 60 here sh -c "mosixctl checkpoint $job saved 2>told"
-	kill_stages
-	here touch go1
-}
 restored() { # SAVED-ON OTHER
-	start "-n $1" "$connect; $create" "$finish"
+	start "--no-tether -n $1" "$connect; $create" "$finish"
 	save_and_kill
 	assert_match "$(here cat told)" "SQLite database /.*/results open, so a restore .* must run on $1"
 	assert_match "$(here mosixctl checkpoint --verify saved)" "restore it on $1"
@@ -130,7 +185,7 @@ restored_anyway() { # NODE [OPTION]
 	assert_match "$(<"$test_tmp/said")" "$warning"
 }
 renumbered() {
-	start '-n n1 --renumber-files' "$plain" "$count"
+	start '--no-tether -n n1 --renumber-files' "$plain" "$count"
 	wait_for 60 here sh -c "mosixctl migrate $job n2 2>told"
 	assert_match "$(here cat told)" "$warning"
 	wait_for 60 here mosixctl park "$job"
@@ -146,7 +201,7 @@ try "a job with --renumber-files moves, is parked, and is restored without its f
 older_checkpoint() { # NOTES
 	trap no_fail_points EXIT
 	test_number node/finds-databases "$1" n1
-	start '-n n1' "$plain; gone = sqlite3.connect('gone'); gone.execute('create table t(x)'); os.remove('gone')" "$count"
+	start '--no-tether -n n1' "$plain; gone = sqlite3.connect('gone'); gone.execute('create table t(x)'); os.remove('gone')" "$count"
 	save_and_kill
 	refused 'where (it|the job) was saved.*--renumber-files' mosix-run -n n2 --restore saved
 	restored_anyway n2 --renumber-files
@@ -156,7 +211,7 @@ older_checkpoint() { # NOTES
 try "--renumber-files restores a checkpoint of release 0.4.0 elsewhere; its own node needs no option" older_checkpoint 0
 
 no_connection() {
-	start '-n n1' "$plain; db.close()" \
+	start '--no-tether -n n1' "$plain; db.close()" \
 		'import ctypes; ctypes.CDLL("./query.so"); copied = open("results"); empty = open("new", "w+")' pass
 	here sh -c 'echo "char query[] = \"select * from sqlite_master\";" | gcc -shared -x c -o query.so -'
 	go_on 1
@@ -172,7 +227,7 @@ try "--renumber-files restores a checkpoint that notes its database elsewhere" o
 parked_by_older() {
 	trap no_fail_points EXIT
 	test_number node/finds-databases 0 n1
-	start '-n n1' "$plain" "$count"
+	start '--no-tether -n n1' "$plain" "$count"
 	wait_for 60 here mosixctl park "$job"
 	here mosixctl migrate "$job" n2
 	ends_with 1 1
@@ -184,7 +239,7 @@ try "a job with a database does not move between two other nodes" stays n2 n3
 try "a checkpoint that was taken away from home is restored only there" restored n2 n3
 
 special() { # CODE COMMAND PATTERN ARGUMENT
-	start '-n n1' "$1" pass
+	start '--no-tether -n n1' "$1" pass
 	refused "$3" mosixctl "$2" "$job" "$4"
 	kill_stages
 }
@@ -199,7 +254,7 @@ try "a checkpoint that could never be restored is refused" special \
 
 empty_after_restore() {
 	new_directory
-	job=$(here mosix-run -d -n n1 python3 ../stages/run.py "$connect" pass)
+	job=$(here mosix-run -d --no-tether -n n1 python3 ../stages/run.py "$connect" pass)
 	wait_for 60 here test -e done1
 	wait_for 60 here mosixctl checkpoint "$job" saved
 	kill_job
@@ -213,7 +268,7 @@ try "an empty database counts in a checkpoint, and after its restore" empty_afte
 older() {
 	trap no_fail_points EXIT
 	test_number node/finds-databases 0 n1
-	start '-n n1' "$connect; db.executescript('create table t(x); insert into t values(1)')" "$finish"
+	start '--no-tether -n n1' "$connect; db.executescript('create table t(x); insert into t values(1)')" "$finish"
 	refused 'process [0-9]+ has the database /.*/results open' mosixctl migrate "$job" n2
 	save_and_kill
 	refused 'restore the job on the node where it was saved' mosix-run -n n2 --restore saved
@@ -224,7 +279,7 @@ try "the destination looks for databases if an older source has not" older
 is_recovered() { log_has n1 "Job $job is restored on n1"; }
 recovered() {
 	new_directory
-	job=$(here mosix-run -d -n n1 -o out --recover --checkpoint-every 1 --checkpoint-file saved \
+	job=$(here mosix-run -d --no-tether -n n1 -o out --recover --checkpoint-every 1 --checkpoint-file saved \
 		python3 ../stages/run.py "$connect; $create" "$finish")
 	wait_for 60 here test -e done1
 	next_checkpoint
@@ -241,7 +296,7 @@ try "a recovery that another node refuses goes on where the job was" recovered
 
 recovered_anyway() {
 	new_directory
-	job=$(here mosix-run -d -n n1 -o out --renumber-files --recover --checkpoint-every 1 --checkpoint-file saved \
+	job=$(here mosix-run -d --no-tether -n n1 -o out --renumber-files --recover --checkpoint-every 1 --checkpoint-file saved \
 		python3 ../stages/run.py "$plain" "$count")
 	wait_for 60 here test -e done1
 	next_checkpoint

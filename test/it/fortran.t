@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks jobs that use gfortran's INQUIRE, which does not recognise an open file under other device or inode numbers.
-# everyday: balancing and splits leave such a job, explain says why, and moves and restores warn
+# everyday: such a job moves freely; without a tether balancing leaves it, and moves and restores warn
 # campaign: a static runtime; a drain; a checkpoint of release 0.4.0
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -32,7 +32,7 @@ is_free() { fails grep INQUIRE <<<"$(here mosixctl explain "$job" || true)"; }
 move() { wait_for 60 here sh -c "mosixctl migrate $job $1 2>told" >&2 && here cat told; }
 
 stays() { # LIBRARY
-	start '-n n1' "$(load runtime); $write" \
+	start '--no-tether -n n1' "$(load runtime); $write" \
 		"unit.close(); $(load "$1"); read = open('records'); scratch = open('gone', 'w'); os.remove('gone')" \
 		"scratch.close(); $write" pass
 	is_free
@@ -49,7 +49,7 @@ try "balancing leaves a job that uses INQUIRE while it writes a named file, and 
 restored() { # NOTES
 	trap 'lab sh n1 rm -rf /run/mosix-fail' EXIT
 	test_number node/finds-databases "$1" n1
-	start '-n n1' "$(load user); $write" pass
+	start '--no-tether -n n1' "$(load user); $write" pass
 	wait_for 60 here mosixctl checkpoint "$job" saved
 	ends_with 1 ''
 	here mosix-run -n n1 --restore saved 2>"$test_tmp/said"
@@ -59,7 +59,7 @@ restored() { # NOTES
 try "a restore warns only under other numbers" restored 1
 
 allowed() {
-	start '-n n2 --renumber-files' "$(load user); $write" pass
+	start '--no-tether -n n2 --renumber-files' "$(load user); $write" pass
 	is_free
 	assert_match "$(move n1)" "$warning"
 	ends_with 1 ''
@@ -72,17 +72,21 @@ spread() {
 		import os
 		if os.fork(): exit(os.waitstatus_to_exitcode(os.wait()[1]))
 		$(load user); $write
-		while not os.path.exists("end"): sum(range(3000000))
+		while " / fuse" not in open("/proc/mounts").read(): sum(range(3000000))
 		PY
-		mosix-run --spread --on n2 python3 p.py &
-		until mosixctl explain \$! 2>&1 | grep -o "because it writes a file"; do sleep 0.1; done; : >end; wait \$!
-		rm end
-		mosix-run --spread --renumber-files --on n2 python3 p.py 2>told &
-		until grep -o 'a second OPEN' told; do sleep 0.1; done; : >end; wait \$!
+		mosix-run --spread --on n2 python3 p.py
 	SH
-	)" $'because it writes a file\na second OPEN'
+	)" ''
 }
-try "such a process is split off only with --renumber-files" spread
+try "with a tether, such a process is split off without a warning" spread
+
+moves_freely() {
+	start '-n n1' "$(load user); $write" pass
+	is_free
+	fails grep INQUIRE <<<"$(move n2)"
+	ends_with 1 ''
+}
+try "... and such a job moves without one" moves_freely
 
 campaign || exit 0
 
@@ -90,7 +94,7 @@ try "a runtime that is linked in counts" stays static
 try "a restore looks for such files itself if the checkpoint has no notes" restored 0
 
 drained() {
-	start '-n n1' "$(load user); $write" pass
+	start '--no-tether -n n1' "$(load user); $write" pass
 	wait_for 30 has_reason
 	trap 'lab sh n1 mosixctl undrain' EXIT
 	lab sh n1 mosixctl drain -W

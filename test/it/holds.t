@@ -167,7 +167,7 @@ end_tail() {
 follows_rotations() {
 	local n i
 	start_tail
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F .* balancing leaves the job at home'
+	fails grep 'tail -F' <<<"$(lab sh n1 mosixctl explain "$(job_id log)" | tail -n +2)"
 	for n in n2 n3 n1; do
 		job_move log $n
 		in_log "mv log log.$n; echo $n >log"
@@ -198,6 +198,7 @@ try "also if a program there finds the new file before its event arrives" found_
 
 warns_of_rotation() {
 	start_tail --no-tether
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F .* balancing leaves the job at home'
 	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
 	end_tail
 }
@@ -354,7 +355,7 @@ try "the user is told that such a child forgets its core dump" dumped_core
 # ---------------------------------------------------------------- walks through trees
 
 # These programs compare device numbers while they walk a tree: find, du, and Python's rmtree (like rm -r).
-walks() {
+walks() { # OPTION...
 	local i refused=0
 	job_dir walk
 	lab push n1 - $job_base/work/walk/walk.sh <<-'SH'
@@ -368,7 +369,7 @@ walks() {
 		done
 		echo $n >&2
 	SH
-	job_start walk -- 'sh walk.sh'
+	job_start walk "$@" -- 'sh walk.sh'
 	for ((i = 1; i <= moves; i++)); do
 		until lab sh n1 mosixctl migrate "$(job_id walk)" n$((i % nodes + 1)) >"$test_tmp/out" 2>&1; do
 			assert_match "$(cat "$test_tmp/out")" 'read.* directory|directory.*reading|vfork'
@@ -385,13 +386,15 @@ walks() {
 	assert_match "$(lab sh n1 cat $job_base/work/walk/err)" '^[0-9]+$'
 }
 try "a job that constantly walks directories moves, and every walk is complete" walks
+try "... also without a tether" walks --no-tether
 
 deep_walk() {
 	local job said
 	job_dir deep
 	job=$(lab sh -u "$job_user" n1 env -C work/deep mosix-run -d -n n1 python3 -c 'import os, time
 path = "/".join([200 * "x"] * 15)
-os.makedirs(path); walk = os.scandir(path); open("ready", "w").close(); time.sleep(1000)')
+os.makedirs(path); [os.mkdir(f"{path}/{n:0200}") for n in range(500)]
+walk = os.scandir(path); next(walk); open("ready", "w").close(); time.sleep(1000)')
 	wait_for 20 lab sh n1 test -e $job_base/work/deep/ready
 	said=$(lab sh n1 mosixctl migrate "$job" n2 2>&1) || true
 	lab sh n1 mosixctl kill -KILL "$job"
@@ -404,7 +407,7 @@ try "... and does not move while it reads a directory with a long path" deep_wal
 copy_into_itself() { # OPTION
 	job_dir itself
 	lab sh -u "$job_user" n1 sh -c 'cd work/itself && rm -rf dir && mkdir dir && mkfifo dir/fifo'
-	job_start itself -- "sh -c '! cp --copy-contents $1 dir dir'"
+	job_start itself --no-tether -- "sh -c '! cp --copy-contents $1 dir dir'"
 	wait_for 20 lab sh n1 test -d $job_base/work/itself/dir/dir
 	fails lab sh n1 mosixctl migrate "$(job_id itself)" n2 >"$test_tmp/out" 2>&1
 	lab sh -u "$job_user" n1 sh -c ': >work/itself/dir/fifo'
@@ -412,7 +415,7 @@ copy_into_itself() { # OPTION
 	assert_match "$(<"$test_tmp/out")" 'runs a recursive cp'
 	assert_match "$(lab sh n1 cat $job_base/work/itself/err)" 'into itself'
 }
-try "cp -r does not move, and so notices that it copies a directory into itself" copy_into_itself -vR
+try "without a tether, cp -r does not move, and so notices that it copies a directory into itself" copy_into_itself -vR
 ! campaign || try "... nor does cp --archive" copy_into_itself --arch
 
 # cp skips a file whose device number changes between stat() and open().
@@ -420,7 +423,7 @@ copies() { # COMMAND
 	local i
 	job_dir copy
 	lab sh -u "$job_user" n1 sh -c 'cd work/copy && mkdir from to && cd from && seq 200 | xargs touch'
-	job_start copy -- "bash -ec 'until [ -e stop ]; do $1 from/* to >log; rm to/{1..100}; done'"
+	job_start copy --no-tether -- "bash -ec 'until [ -e stop ]; do $1 from/* to >log; rm to/{1..100}; done'"
 	for ((i = 1; i <= moves; i++)); do
 		lab sh n1 mosixctl migrate "$(job_id copy)" n$((i % 2 + 1))
 	done
@@ -428,7 +431,7 @@ copies() { # COMMAND
 	job_wait copy 30
 	assert_eq "$(lab sh n1 sh -c "cd $job_base/work/copy && cat rc err")" 0 "exit status and errors"
 }
-try "a job does not move between its stat() and its open() of a file" copies cp
+try "such a job does not move between its stat() and its open() of a file" copies cp
 try "... nor if it prints the file's name in between" copies 'stdbuf -o0 install -v'
 
 # A move rarely falls between a program's lstat() and fstat() of a directory, so this job does nothing else.

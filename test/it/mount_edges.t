@@ -1,13 +1,13 @@
 #!/bin/bash
-# Checks commands that ask to stay on one file system, which programs cannot tell away from home.
-# everyday: a command with -xdev or the like stays at home, or fails at other mounts and its user is warned
+# Checks commands that ask to stay on one file system, which programs cannot tell in /mfs without a stat shim.
+# wide: without a tether, a command with -xdev or the like stays at home, or fails at other mounts and its user is warned
 # campaign: rsync too
 # threads: yes
 . "${0%/*}/lib.sh"
 lab_need 2
 on_exit 'lab sh n1 bash -c "umount -ql /home/alice/tree/disk; umount -ql /mfs; rm -rf /home/alice/{tree,copy,empty,script,Makefile,tools}"'
 
-run() { lab sh -u alice n1 mosix-run "$@" 2>&1; }
+run() { lab sh -u alice n1 mosix-run --no-tether "$@" 2>&1; }
 
 stays() {
 	local job
@@ -72,10 +72,10 @@ in_batch_and_make() {
 	prepare 'find tree -xdev -type f -delete'
 	lab sh n1 mosixctl drain
 	trap 'lab sh n1 mosixctl undrain' EXIT
-	assert_spared "$(at_home 'mosix-batch script')"
-	assert_spared "$(at_home 'echo "all:; sh script" >Makefile; mosix-make')"
+	at_home 'mosix-batch script; test ! -e tree/plain/old; touch tree/plain/old; echo "all:; sh script" >Makefile; mosix-make'
+	assert_eq "$(at_home 'find tree -type f')" tree/disk/kept
 }
-try "the commands of mosix-batch and mosix-make spare it" in_batch_and_make
+try "the commands of mosix-batch and mosix-make have a tether, and spare it without an error" in_batch_and_make
 
 from_the_top() {
 	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'

@@ -263,6 +263,8 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	s->has_shares_run = s->shares_run = saved->shares_run;
 	s->has_home_ipc = s->home_ipc = saved->home_ipc;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || saved->renumber_files;
+	/* Its processes remember the numbers that they have seen. */
+	s->home_numbers = s->home_numbers && saved->home_numbers;
 	if (saved->first_start_usec)
 		s->first_start_usec = saved->first_start_usec;
 	SWAP(s->restore_id, head->id);

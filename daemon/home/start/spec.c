@@ -15,6 +15,7 @@
 #include <termios.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/system_trees.h"
 #include "common/net/message.h"
@@ -390,6 +391,8 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->parent_pid = m->parent_pid;
 	s->has_tethered = s->has_user_placed = true;
 	s->tethered = !m->untethered;
+	s->has_home_numbers = true;
+	s->home_numbers = s->tethered && TEST_NUMBER("job/home-numbers", 1);
 	s->user_placed = (m->node && *m->node) || s->n_allowed;
 	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
 	s->has_same_cpu = s->same_cpu = m->same_cpu;

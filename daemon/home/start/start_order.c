@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/wait.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -216,6 +217,8 @@ static int send_start(struct job *j)
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
 		j->start.epoch = node_epoch(n);
+	j->spec->has_mfs_device = true;
+	j->spec->mfs_device = stat_shim_mfs_device();
 	m.has_grant = job_is_starting(j) && j->queued.grant;
 	m.grant = j->queued.grant;
 	m.has_job = m.has_gen = m.has_placed = m.has_claimed_load = true;

@@ -113,7 +113,8 @@ static bool read_ties(const Mosix__JobSpec *spec, pid_t pid, struct ties *ret)
 {
 	return is_in_root(spec->split, pid) && !family_helper_is_deputy(pid) &&
 	       likeness_is_ordinary(pid, spec->split->root_init, spec->uid) &&
-	       ties_read(pid, spec->split->tty_device, spec->renumber_files, ret) &&
+	       ties_read(pid, spec->split->tty_device, spec->renumber_files, spec->home_numbers,
+			 ret) &&
 	       !ret->is_in_library;
 }
 

@@ -215,13 +215,20 @@ static bool is_sequential(const struct search *s, const struct tree *t)
 	return running <= 1;
 }
 
+/* A child job would lack the aliases of its parent job. */
+static bool read_ties(const struct job_copy *c, pid_t pid, dev_t terminal, struct ties *ret)
+{
+	return ties_read(pid, terminal, c->spec->renumber_files,
+			 job_copy_keeps_numbers(c) && !c->view.alias_count, ret);
+}
+
 /* Descendants come and go, so the split checks them again when they are frozen. */
 static bool has_tied_descendant(const struct search *s, const struct ties *t, dev_t terminal)
 {
 	struct ties d;
 
 	for (size_t i = 1; i < t->tree.count; i++)
-		if (ties_read(t->tree.pids[i], terminal, s->copy->spec->renumber_files, &d)
+		if (read_ties(s->copy, t->tree.pids[i], terminal, &d)
 			    ? !plan_admits(t, &d, s->family, s->count)
 			    : d.obstacle != NULL)
 			return true;
@@ -236,7 +243,7 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 
 	t->obstacle = NULL;
 	if (!likeness_may_leave(w->pid, c->init, c->spec) || !tree_list(w->pid, &t->tree) ||
-	    !is_sequential(s, &t->tree) || !ties_read(w->pid, terminal, c->spec->renumber_files, t))
+	    !is_sequential(s, &t->tree) || !read_ties(c, w->pid, terminal, t))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;

@@ -96,7 +96,7 @@ static bool is_inquiring(const struct job_copy *c)
 
 	if (!next_usec)
 		next_usec = clock_usec() + YOUNG_USEC;
-	if (c->spec->renumber_files || clock_usec() < next_usec)
+	if (c->spec->renumber_files || job_copy_keeps_numbers(c) || clock_usec() < next_usec)
 		return inquires;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
 	s = snapshot_take(c->cgroup);

@@ -14,7 +14,8 @@
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
 #define STATE_VERSION 2u       /* checkpoints store it: keep reading each version from 2 on */
 
-int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
+int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t **ret,
+		       size_t *ret_len)
 {
 	struct packer p = {0};
 	int r;
@@ -41,6 +42,7 @@ int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len)
 	} else {
 		later_writes_pack(&p);
 	}
+	known_disks_pack(&g->copy, disks, &p);
 	if (r >= 0 && p.failed)
 		r = -ENOMEM;
 	if (r >= 0 && p.len > ENGINE_STATE_MAX)
@@ -96,5 +98,6 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	} else {
 		later_writes_unpack(&u);
 	}
+	known_disks_unpack(&g->copy, &u);
 	return 0;
 }

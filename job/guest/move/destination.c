@@ -145,6 +145,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 		restore.home = mount_watch_home(g->mounts);
 	restore.own_network = g->copy.spec->network != NULL;
 	restore.tether = tether_filter(g->tether);
+	restore.view = g->copy.view;
 	restore.placeholder = job_spec_has_placeholder(g->copy.spec) ? g->copy.spec->parent_pid : 0;
 	restore.keeps_cpu_clocks = g->copy.spec->tethered;
 	restore.keeps_output = g->copy.spec->same_output && !g->copy.parking;

@@ -5,6 +5,7 @@
 
 #include "ckpt/engine/engine.h"
 #include "job/guest/guest.h"
+#include "job/guest/move/known_disks.h"
 
 #define FREEZE_MS 5000
 
@@ -59,7 +60,8 @@ void checkpoint_report_step(struct guest *g, Mosix__FamilyStep step, Mosix__Save
 void checkpoint_fail(struct guest *g, const char *text);
 
 /* carried_state.c */
-int carried_state_pack(struct guest *g, uint8_t **ret, size_t *ret_len);
+int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t **ret,
+		       size_t *ret_len);
 /* Fills @ret_inherit as stdio_restore() does. */
 int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 			 struct engine_inherit *ret_inherit, size_t *ret_count, struct err *e);

@@ -18,6 +18,7 @@
 struct question {
 	enum obstacle_search search;
 	bool takes_locks; /* the destination knows offers of locks */
+	bool keeps_numbers;
 	ino_t stdio[STDIO_PIPES_MAX];
 	size_t stdio_count;
 };
@@ -36,6 +37,7 @@ static struct movable_job describe_job(const struct job_copy *c, const struct qu
 	return (struct movable_job){
 		.purpose = purpose_of(c),
 		.may_renumber = c->spec->renumber_files,
+		.keeps_numbers = q->keeps_numbers,
 		.init = c->init,
 		.cgroup = c->cgroup,
 		.uid = c->spec->uid,
@@ -73,6 +75,7 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 		err_set(&ret->harm, 0, "%s", m.reasons[0]);
 	ret->listening = m.listening;
 	ret->pipe = m.pipe;
+	ret->updated = m.updated;
 	ret->has_fortran_files = m.has_fortran_files;
 	ret->follows_name = m.follows_name;
 }
@@ -97,6 +100,7 @@ static void find_moment(const struct movable_job *job, struct snapshot *s, struc
 			m.count ? m.reasons[0] : "its processes cannot be listed");
 	ret->walks = m.is_walking || m.first == RESOURCE_WALK_BEGUN;
 	ret->faults = m.faults;
+	ret->has_locks = m.has_locks;
 	ret->offers_lock = m.offers_lock;
 	ret->pledges_lock = m.pledges_lock;
 }
@@ -192,6 +196,8 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 
 	if (!job.is_frozen && obstacles_has_lost_writes(c, &why))
 		return refuse(&why, ret);
+	if (job.is_frozen && job.keeps_numbers && job_copy_is_saving(c))
+		known_disks_find(c, &ret->disks);
 	r = file_reader_become(&user);
 	if (r < 0)
 		return r;
@@ -209,12 +215,19 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 
 /* ------------------------------------------------------------------ in the guest */
 
+bool obstacles_keeps_numbers(const struct job_copy *c, uint32_t version)
+{
+	return job_copy_keeps_numbers(c) && (version >= 8 || job_copy_is_saving(c));
+}
+
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      bool takes_locks, inspector_done_fn *done)
+		      uint32_t version, inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
 					       sizeof(struct question), sizeof(struct obstacles)};
-	struct question q = {.search = search, .takes_locks = takes_locks};
+	struct question q = {.search = search,
+			     .takes_locks = version >= 4,
+			     .keeps_numbers = obstacles_keeps_numbers(i->copy, version)};
 
 	q.stdio_count = stdio_inodes(stdio, q.stdio);
 	inspector_ask(i, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,
@@ -231,6 +244,7 @@ struct obstacles *obstacles_from(void *answer)
 	o->stays_away.text[ERR_MAX - 1] = '\0';
 	o->harm.text[ERR_MAX - 1] = '\0';
 	o->pipe.text[ERR_MAX - 1] = '\0';
+	o->updated.text[ERR_MAX - 1] = '\0';
 	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';

@@ -12,6 +12,7 @@
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
+#include "job/guest/move/known_disks.h"
 #include "job/guest/move/park_check.h"
 
 /* Tells the user that a search had no answer. */
@@ -35,6 +36,7 @@ struct moment {
 		MOMENT_BAD, /* for another reason */
 	} kind;
 	bool walks;        /* the job is in a walk, or has certainly begun one */
+	bool has_locks;    /* of any kind */
 	bool offers_lock;  /* the job holds a write lock that can move */
 	bool pledges_lock; /* one of them is a POSIX lock that leaves home */
 	uint64_t faults;   /* how often the processes have waited for a page, unless MOMENT_VFORK */
@@ -46,20 +48,21 @@ struct obstacles {
 	struct listening listening; /* of a job without its own network; no obstacle by itself */
 	struct err stays_away;      /* why a running job cannot come home, or empty */
 	struct err harm;            /* why balancing must leave it where it is, or empty */
+	struct err updated;         /* a file that is open for update and gets other numbers */
 	bool has_fortran_files;
 	bool follows_name; /* it runs tail -F (tether/tail.h) */
 	struct err pipe;   /* the name of one at which it expects others at home, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
+	struct known_disks disks;    /* of a frozen job that is being saved */
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };
 
-/*
- * Starts a search; see inspector_ask(). @takes_locks is false if the destination is too old for
- * write locks. @done passes its answer to obstacles_from().
- */
+/* True if the job's file numbers stay the same. @version is the destination's stream version. */
+bool obstacles_keeps_numbers(const struct job_copy *c, uint32_t version);
+/* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      bool takes_locks, inspector_done_fn *done);
+		      uint32_t version, inspector_done_fn *done);
 /* True if the job must stay, because a move would drop a write error. @ret then says so. */
 bool obstacles_has_lost_writes(const struct job_copy *c, struct err *ret);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */

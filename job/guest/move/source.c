@@ -81,8 +81,9 @@ static struct {
 	int64_t frozen_at_usec;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
-	bool lacks_fortran;      /* see struct engine_dump */
-	int pledges;             /* the connection of lock_outcome_bind(), or -1 */
+	struct known_disks disks;
+	bool lacks_fortran; /* see struct engine_dump */
+	int pledges;        /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
 
 /* --------------------------------------------------------------------------- the request */
@@ -176,7 +177,7 @@ static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 	return true;
 }
 
-static void warn_of_clients(struct guest *g, const struct obstacles *o)
+static void warn_of_harms(struct guest *g, const struct obstacles *o)
 {
 	struct err e;
 
@@ -184,6 +185,13 @@ static void warn_of_clients(struct guest *g, const struct obstacles *o)
 		err_set(&e, 0,
 			MOVABLE_PIPE_AT_HOME("%s") ", so they will miss the job or wait for it.",
 			o->pipe.text);
+		move_warn_of_harm(g, e.text);
+	}
+	if (o->updated.text[0]) {
+		err_set(&e, 0,
+			"the job has %.200s open for update, whose device and inode numbers change "
+			"in this move; a program that compares them may take it for another file.",
+			o->updated.text);
 		move_warn_of_harm(g, e.text);
 	}
 	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
@@ -269,7 +277,7 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 static void start_search(struct guest *g, enum obstacle_search search, inspector_done_fn *done)
 {
 	obstacles_search(&source.inspector, streams_stdio(g->streams), search,
-			 source.to.stream_version >= 4, done);
+			 source.to.stream_version, done);
 }
 
 static void on_first_search(void *g, void *answer)
@@ -554,7 +562,7 @@ static int pack_state(struct guest *g, uint8_t **ret, size_t *ret_len, struct er
 	r = network_take(g->network, e);
 	if (r < 0)
 		return r;
-	r = carried_state_pack(g, ret, ret_len);
+	r = carried_state_pack(g, &source.disks, ret, ret_len);
 	if (r == -EFBIG)
 		return err_set(e, r,
 			       "too much data waits in the job's pipes and sockets; try again");
@@ -631,13 +639,14 @@ static void on_frozen_search(void *arg, void *answer)
 	}
 	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
 		return;
-	warn_of_clients(g, o);
+	warn_of_harms(g, o);
 	if (g->copy.parking)
 		note_signals(g, &o->signals);
 	if (must_ignore_doubt(&g->copy, &o->moment))
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
+	source.disks = o->disks;
 	source.lacks_fortran = !o->has_fortran_files;
 	g->copy.follows_name = o->follows_name;
 	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
@@ -650,6 +659,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.has_stopped_usec = true;
 	m.stopped_usec = (uint32_t)source_frozen_usec();
 	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
+	m.has_has_locks = m.has_locks = o->moment.has_locks;
 	move_report(g, &m);
 	later_writes_flush(g, await_family);
 }
@@ -721,6 +731,9 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.user = job_spec_user(g->copy.spec);
 	d.own_network = g->copy.spec->network != NULL;
 	d.renumber_files = g->copy.spec->renumber_files;
+	d.keeps_numbers = obstacles_keeps_numbers(&g->copy, source.to.stream_version);
+	if (job_copy_keeps_numbers(&g->copy))
+		d.view = g->copy.view;
 	d.lacks_fortran = source.lacks_fortran;
 	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 7;
 	r = engine_dump(move_engine(), &d);

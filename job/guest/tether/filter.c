@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
+#include <sys/user.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
 
@@ -24,6 +25,8 @@
 #include "job/guest/tether/shared_input.h"
 
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
+#define LOAD_HIGH(field) \
+	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field) + 4)
 #define ALLOW BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 #define HOLD BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF)
 /* Skips @yes instructions if the loaded value compares so to @value, otherwise @no. */
@@ -148,6 +151,48 @@ static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, s
 	return append_descriptors(fds, n, to, count);
 }
 
+/* Appends the calls of stat_calls.h. At home only a shim from another node needs the guest. */
+static size_t append_stat_calls(const struct stat_view *v, struct sock_filter *to, size_t count)
+{
+	const uint32_t low = (uint32_t)v->token, high = (uint32_t)(v->token >> 32);
+	const bool is_away = stat_view_is_translated(v);
+	const uint8_t others = is_away ? 9 : 7; /* instructions that they skip */
+	const struct sock_filter calls[] = {
+		SKIP(BPF_JEQ, SYS_newfstatat, 5, 0),    SKIP(BPF_JEQ, SYS_statx, 4, 0),
+		SKIP(BPF_JEQ, SYS_getdents64, 3, 0),    SKIP(BPF_JEQ, SYS_getdents, 2, 0),
+		SKIP(BPF_JGE, SYS_stat, 0, others + 1), SKIP(BPF_JGT, SYS_lstat, others, 0),
+	};
+	const struct sock_filter away[] = {
+		LOAD(args[5]),
+		SKIP(BPF_JEQ, low, 0, 6),
+		LOAD_HIGH(args[5]),
+		SKIP(BPF_JEQ, high, 0, 4),
+		LOAD(instruction_pointer), /* a signal handler may inherit the token */
+		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, PAGE_SIZE - 1),
+		SKIP(BPF_JEQ, STAT_SHIM_CALL_END, 0, 1),
+		ALLOW,
+		HOLD,
+		SKIP(BPF_JEQ, SYS_set_tid_address, 0, 1),
+		HOLD,
+	};
+	const struct sock_filter at_home[] = {
+		LOAD(args[5]),
+		SKIP(BPF_JEQ, 0, 4, 0),
+		LOAD_HIGH(args[5]),
+		BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x7fffff00),
+		SKIP(BPF_JEQ, high, 0, 1),
+		HOLD,
+		ALLOW,
+	};
+
+	APPEND(to, count, calls);
+	if (is_away)
+		APPEND(to, count, away);
+	else
+		APPEND(to, count, at_home);
+	return count;
+}
+
 unsigned short tether_filter_build(const struct job_copy *c,
 				   struct sock_filter ret[TETHER_LENGTH_MAX])
 {
@@ -193,12 +238,14 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic))
+	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token))
 		return 0;
 	APPEND(ret, count, head);
 	if (holds_sharing)
 		APPEND(ret, count, foreign_i386_ipc);
 	APPEND(ret, count, native);
+	if (c->view.token)
+		count = append_stat_calls(&c->view, ret, count);
 	if (holds_sharing)
 		APPEND(ret, count, sharing);
 	if (is_away) {

@@ -87,7 +87,7 @@ static bool shuns_neighbours(const struct job_copy *c)
 {
 	_cleanup_snapshot_ struct snapshot *s = snapshot_take(c->cgroup);
 
-	return !c->spec->user_placed && !c->spec->lock && databases_check(s, NULL) == 0;
+	return !c->spec->user_placed && !c->spec->lock && databases_check(s, NULL, NULL, NULL) == 0;
 }
 
 static enum mfs_gathering gather(const struct job_copy *c, const struct proc_file *file)

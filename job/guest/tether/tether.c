@@ -33,15 +33,15 @@
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
+#include "job/guest/tether/stat_calls.h"
 #include "job/watcher/deputy_call.h"
 #include "policy/family/programs.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
-#define LOG_SECONDS 0.002  /* between two looks at the log of changes */
-#define ASK_SECONDS 0.5    /* between two requests to home for one call */
-#define ERESTARTNOINTR 513 /* the kernel's: restart the call, whatever the handlers' flags */
+#define LOG_SECONDS 0.002 /* between two looks at the log of changes */
+#define ASK_SECONDS 0.5   /* between two requests to home for one call */
 /* How long the result of a signal waits for an interrupted kill() to start again. */
 #define RESULT_SECONDS 5.0
 #define PAUSE_SECONDS 0.2 /* without signals, for a move */
@@ -62,6 +62,7 @@ struct call {
 	uint64_t id;     /* the kernel's */
 	uint64_t serial; /* ours, for the judge */
 	struct held_call what;
+	uint64_t address; /* behind its instruction */
 	unsigned int tries;
 	bool is_judged;
 	struct verdict verdict;
@@ -72,7 +73,7 @@ struct call {
 };
 
 struct tether {
-	const struct job_copy *copy;
+	struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct streams *streams;
 	bool is_relayed; /* mosixd knows the tether's messages */
@@ -88,6 +89,9 @@ struct tether {
 	ev_timer tick;
 	struct change_log *log; /* of the job (doc/files.md), or NULL */
 	ev_timer log_tick;
+
+	struct inspector numbers; /* for stat_calls.h */
+	uint64_t numbered_serial;
 
 	struct inspector judge;
 	struct shared_input input;
@@ -334,6 +338,50 @@ static void judge_call(struct tether *t, const struct call *c)
 	inspector_ask(&t->judge, &tether_judge, &c->what, JUDGE_SECONDS, on_verdict);
 }
 
+/* -------------------------------------------------------------------------- file numbers */
+
+void tether_note_own_numbers(struct tether *t, int error)
+{
+	if (t->copy->has_own_numbers || !stat_view_is_translated(&t->copy->view))
+		return;
+	t->copy->has_own_numbers = true;
+	job_mark_clear(t->copy->job, JOB_MARK_HOME_NUMBERS);
+	daemon_tell_user(t->daemon,
+			 "a process sees other device and inode numbers than at home (%s); "
+			 "mosix-run -h avoids that",
+			 stat_call_explain(error));
+}
+
+static void on_numbered(void *arg, void *answer_of_inspector)
+{
+	const struct stat_outcome *outcome = answer_of_inspector;
+	struct tether *t = arg;
+	struct call *c = find_call(t, t->numbered_serial);
+
+	if (outcome && outcome->is_spent)
+		inspector_stop(&t->numbers);
+	if (outcome && outcome->error)
+		tether_note_own_numbers(t, outcome->error);
+	if (c && outcome) {
+		(void)answer(t, c, -TETHER_RESTART, 0);
+	} else if (c && ++c->tries == JUDGE_TRIES) {
+		if (c->what.number != SYS_set_tid_address)
+			tether_note_own_numbers(t, -ETIMEDOUT);
+		let_go_on(t, c);
+	}
+	advance(t);
+}
+
+static void serve_stat_call(struct tether *t, const struct call *c)
+{
+	const struct stat_call question = {c->what, c->address, getpid(), c->listener, c->id};
+
+	if (inspector_is_busy(&t->numbers))
+		return;
+	t->numbered_serial = c->serial;
+	inspector_ask(&t->numbers, &stat_calls, &question, JUDGE_SECONDS, on_numbered);
+}
+
 /* --------------------------------------------------------------------------------- pulls */
 
 static bool has_asked_for_pull;
@@ -567,6 +615,10 @@ bool tether_lets_go(struct tether *t, struct err *why)
 			"its new files have not reached its home yet; try again in a moment");
 		return false;
 	}
+	if (inspector_is_busy(&t->numbers)) {
+		err_set(why, 0, "it keeps starting programs; try again in a moment");
+		return false;
+	}
 	if (t->errand.state == ERRAND_NONE)
 		return true;
 	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
@@ -593,7 +645,9 @@ static void advance(struct tether *t)
 	    ev_now(event_loop) >= t->errand.asked_at + ASK_SECONDS)
 		ask_other_jobs(t);
 	DL_FOREACH (t->calls, c) {
-		if (!c->is_judged && !inspector_is_busy(&t->judge))
+		if (stat_call_is_known(c->what.number))
+			serve_stat_call(t, c);
+		else if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
 		else if (c->verdict.kind == VERDICT_SIGNAL || c->verdict.kind == VERDICT_GROUP ||
 			 c->verdict.kind == VERDICT_CALL)
@@ -674,6 +728,7 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 	c->id = n->id;
 	c->serial = ++t->last_serial;
 	c->what = (struct held_call){.tid = (pid_t)n->pid, .number = n->data.nr};
+	c->address = n->data.instruction_pointer;
 	memcpy(c->what.args, n->data.args, sizeof(c->what.args));
 	DL_APPEND(t->calls, c);
 	if (++t->call_count == CALLS_MAX)
@@ -720,7 +775,7 @@ void tether_restart_calls(void *tether)
 
 	do {
 		DL_FOREACH_SAFE (t->calls, c, next)
-			(void)answer(t, c, -ERESTARTNOINTR, 0);
+			(void)answer(t, c, -TETHER_RESTART, 0);
 	} while (take_entry(t));
 }
 
@@ -782,8 +837,22 @@ void tether_set_relayed(struct tether *t, bool is_relayed)
 	t->is_relayed = is_relayed;
 }
 
+/* Keeps the aliases, which a restore has set. */
+static void choose_view(struct tether *t)
+{
+	const struct stat_view plain = job_copy_plain_view(t->copy);
+	struct stat_view *v = &t->copy->view;
+
+	v->token = plain.token == TOKEN_OF_HOME && v->alias_count ? TOKEN_OF_ALIASES : plain.token;
+	v->home = plain.home;
+	v->mfs_device = plain.mfs_device;
+	if (!t->is_relayed)
+		v->token = 0;
+}
+
 const struct sock_fprog *tether_filter(struct tether *t)
 {
+	choose_view(t);
 	t->filter = (struct sock_fprog){tether_filter_build(t->copy, t->program), t->program};
 	if (!t->is_relayed || !t->filter.len)
 		return NULL;
@@ -791,10 +860,12 @@ const struct sock_fprog *tether_filter(struct tether *t)
 		job_mark_set(t->copy->job, JOB_MARK_HELD_MAPS, NULL);
 	if (!job_copy_is_at_home(t->copy) && !t->copy->spec->user_placed)
 		job_mark_set(t->copy->job, JOB_MARK_OWN_PIPES, NULL);
+	if (stat_view_is_translated(&t->copy->view))
+		job_mark_set(t->copy->job, JOB_MARK_HOME_NUMBERS, NULL);
 	return &t->filter;
 }
 
-struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,
+struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
 			  struct streams *streams)
 {
 	struct tether *t = malloc(sizeof(*t));
@@ -802,7 +873,7 @@ struct tether *tether_new(const struct job_copy *copy, struct daemon_connection 
 	if (!t)
 		return NULL;
 	*t = (struct tether){.copy = copy, .daemon = daemon, .streams = streams};
-	t->judge = (struct inspector){.copy = copy, .arg = t};
+	t->numbers = t->judge = (struct inspector){.copy = copy, .arg = t};
 	t->input = (struct shared_input){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
 	ev_timer_init(&t->log_tick, on_log_tick, 0, LOG_SECONDS);

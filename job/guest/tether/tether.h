@@ -16,14 +16,16 @@
 
 struct tether;
 
-struct tether *tether_new(const struct job_copy *copy, struct daemon_connection *daemon,
+struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
 			  struct streams *streams);
 /* Takes GuestAssign.relays_descriptors. Without it the tether does nothing. */
 void tether_set_relayed(struct tether *t, bool is_relayed);
-/* Returns the filter for this copy, which lasts as long as @t, or NULL if it needs none. */
+/* Sets the copy's view. Returns its filter, which lasts as long as @t, or NULL if it needs none. */
 const struct sock_fprog *tether_filter(struct tether *t);
 /* Takes the listener of such a filter. @tether is a struct tether. */
 void tether_listen(void *tether, int fd);
+/* Notes that a process has no tether, or that one of its calls has gone on without a stat shim. */
+void tether_note_own_numbers(struct tether *t, int error);
 /* Fails if a listener could not be taken. The job must not run then: its held calls would fail. */
 int tether_check(const struct tether *t, struct err *e);
 /* Opens the log of changes of a job that has started with a listener, until it uses a socket. */

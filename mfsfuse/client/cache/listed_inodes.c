@@ -42,7 +42,7 @@ struct inode *listed_learn(const struct listed_at *at, struct inode *dir, struct
 	struct inode *i;
 	double name_seconds, attr_seconds = 0.0;
 
-	e->attr.ino = attr_ino(dir->peer, &e->attr, e->attr.ino);
+	attr_mark(dir->peer, &e->attr);
 	i = inode_learn(dir->peer, &e->attr, dir->id, name, NULL);
 	if (!i)
 		return NULL;

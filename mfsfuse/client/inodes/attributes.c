@@ -5,13 +5,8 @@
 #include <sys/stat.h>
 
 #include "common/files/identity.h"
+#include "common/mfs/disk_marks.h"
 #include "mfsfuse/client/base/saved_state.h"
-
-/*
- * Programs read and write in pieces of this size. Larger is better, because each read asks the
- * server whether the file has changed; but database libraries take it as their page size.
- */
-#define BLKSIZE 65536
 
 /*
  * The upper 16 bits tell nodes and devices apart: see common/files/identity.h. On the sealed mount
@@ -25,10 +20,24 @@ uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino
 	return ino ^ (uint64_t)((node ^ file_device_mark(device)) & 0xffff) << FILE_MARK_SHIFT;
 }
 
+void attr_mark(const struct peer *p, struct mfs_attr *a)
+{
+	const uint32_t device = a->flags >> MFS_ATTR_DEVICE_SHIFT;
+	const uint16_t mark =
+		(uint16_t)(a->ino >> FILE_MARK_SHIFT ^ p->number ^ file_device_mark(device));
+
+	a->ino = attr_ino(p, a, a->ino);
+	if (p->view && !peer_is_sealed(p))
+		a->block = BLOCK_FOREIGN;
+	else
+		a->block = disk_marks_publish(
+			p->number, file_kernel_dev(makedev(device >> 12, device & 0xfff)), mark);
+}
+
 void attr_get(const struct peer *p, struct unpacker *in, struct mfs_attr *ret)
 {
 	mfs_get_attr(in, ret);
-	ret->ino = attr_ino(p, ret, ret->ino);
+	attr_mark(p, ret);
 }
 
 void attr_to_stat(const struct mfs_attr *a, struct stat *st)
@@ -42,7 +51,7 @@ void attr_to_stat(const struct mfs_attr *a, struct stat *st)
 		.st_rdev = a->rdev,
 		.st_size = (off_t)a->size,
 		.st_blocks = (blkcnt_t)a->blocks,
-		.st_blksize = BLKSIZE,
+		.st_blksize = a->block ? a->block : BLOCK_USUAL,
 		.st_atim = {.tv_sec = a->atime, .tv_nsec = a->atime_ns},
 		.st_mtim = {.tv_sec = a->mtime, .tv_nsec = a->mtime_ns},
 		.st_ctim = {.tv_sec = a->ctime, .tv_nsec = a->ctime_ns},

@@ -7,9 +7,11 @@
 
 void attr_to_stat(const struct mfs_attr *a, struct stat *st);
 /*
- * Reads attributes from a reply of @p. Makes the inode number unique across nodes and devices,
- * because the kernel sees all files on one device.
+ * Makes the inode number of a file of @p unique across nodes and devices, because the kernel sees
+ * all files on one device. Also sets its block size (common/mfs/disk_marks.h).
  */
+void attr_mark(const struct peer *p, struct mfs_attr *a);
+/* Reads attributes from a reply of @p, and marks them. */
 void attr_get(const struct peer *p, struct unpacker *in, struct mfs_attr *ret);
 /* Makes @ino unique in the same way; @dir has the attributes of its directory. */
 uint64_t attr_ino(const struct peer *p, const struct mfs_attr *dir, uint64_t ino);

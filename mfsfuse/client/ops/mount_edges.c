@@ -15,6 +15,7 @@
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
 #include "common/job_id.h"
+#include "common/mfs/job_marks.h"
 #include "common/scope_lock.h"
 #include "common/system/held_call.h"
 #include "common/system/proc.h"
@@ -117,6 +118,13 @@ static bool is_top_of_walk(pid_t tid, const struct walker_command *command)
 	return !strcmp(path, ".") || walker_has_top(command, cwd, path);
 }
 
+/* A job's stat shims give each disk of its home, and /mfs, a device of its own. */
+static bool sees_edge(uint64_t job, const struct inode *dir)
+{
+	return (!dir->peer || dir->peer->number == jobid_home(job)) &&
+	       job_mark_is_set(job, JOB_MARK_HOME_NUMBERS);
+}
+
 /* Returns 0 if the directory may be opened, or a negative errno. */
 static int judge(const struct edge_request *q)
 {
@@ -130,7 +138,7 @@ static int judge(const struct edge_request *q)
 	if (r < 0)
 		return r;
 	command.words = words;
-	if (!walker_has_edge_option(&command))
+	if (!walker_has_edge_option(&command) || sees_edge(job, q->dir))
 		return 0;
 	if (!is_top_of_walk(caller->pid, &command)) {
 		lock_notices_mount_edge(job);

@@ -93,7 +93,7 @@ static bool start(const int *fds, size_t count)
 	close(ready[1]);
 	assert_int_equal(read(ready[0], &c, 1), 0);
 	close(ready[0]);
-	return ties_read(child, terminal, false, &ties);
+	return ties_read(child, terminal, false, false, &ties);
 }
 
 static bool make_plan(void)
@@ -126,10 +126,10 @@ static void test_process_states(void **state)
 	assert_true(make_plan() && plan.fd_count == 0 && plan.stdio[0] == STDIO_KIND_NULL);
 	kill(child, SIGSTOP);
 	assert_int_equal(waitpid(child, NULL, WUNTRACED), child);
-	assert_false(ties_read(child, 0, false, &ties));
+	assert_false(ties_read(child, 0, false, false, &ties));
 	kill(child, SIGKILL);
 	assert_int_equal(waitid(P_PID, (id_t)child, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
-	assert_false(ties_read(child, 0, false, &ties));
+	assert_false(ties_read(child, 0, false, false, &ties));
 }
 
 static void test_obstacles(void **state)
@@ -309,7 +309,8 @@ static void test_digest(void **state)
 	assert_true(START(other[0]) && ties_digest(&ties, NULL, 0, false) != digest);
 	assert_true(START(p[1]) && ties_digest(&ties, NULL, 0, false) != digest);
 	assert_true(START(-1, p[0]) && ties_digest(&ties, NULL, 0, false) != digest);
-	assert_true(START(p[0]) && setpgid(child, child) == 0 && ties_read(child, 0, false, &ties));
+	assert_true(START(p[0]) && setpgid(child, child) == 0 &&
+		    ties_read(child, 0, false, false, &ties));
 	assert_true(ties_digest(&ties, NULL, 0, false) != digest);
 }
 

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Serves the held calls that concern a stat shim (ckpt/files/stat_shim.h), in an inspector of its
+ * own, because each new program waits for it:
+ *
+ * - A call from outside a shim is made again through one, which the process gets if it has none.
+ *   The call's site is patched if its form allows that, so that it is not held again.
+ * - glibc's loader calls set_tid_address() before the program can handle a signal or start a
+ *   thread. All calls of glibc are patched then.
+ * - A shim gets this node's token after a move, and the answer to its questions.
+ *
+ * A thread is traced for a moment, so this inspector does not die with the guest.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_STAT_CALLS_H
+#define MOSIX_JOB_GUEST_TETHER_STAT_CALLS_H
+
+#include "common/system/held_call.h"
+#include "job/guest/inspector.h"
+
+struct stat_call {
+	struct held_call what;
+	uint64_t address; /* behind its `syscall` instruction */
+	pid_t guest;      /* who has the listener */
+	int listener;
+	uint64_t id;
+};
+
+/* The inspector ends the call's wait itself. If it has not, the call must start again. */
+struct stat_outcome {
+	int error;     /* why the call has gone on without a shim, as a negative errno; or 0 */
+	bool is_spent; /* it still traces a thread that does not stop, so it must be stopped */
+};
+
+bool stat_call_is_known(int number);
+/* Puts such an error into words. -EBUSY stands for a tether that could not be installed. */
+const char *stat_call_explain(int error);
+
+/* Takes a struct stat_call, and gives a struct stat_outcome. */
+extern const struct inspection stat_calls;
+
+#endif

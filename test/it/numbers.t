@@ -1,0 +1,176 @@
+#!/bin/bash
+# Checks that a job sees home's device and inode numbers on every node, and that they never change.
+# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer
+# campaign: btrfs subvolumes; hashed inode numbers; disks that a reboot renumbers; killed helpers; jobs without shims
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+. "${0%/*}/disks.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+. "${0%/*}/stages.sh"
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/numbers.t* $job_base/work/numbers"'
+on_exit 'each_node_up rm -rf /run/mosix-fail'
+on_exit 'lab sh n1 umount -ql /mfs'
+
+programs=$job_base/work/numbers
+build() {
+	job_dir numbers
+	name=numbers
+	lab push n1 "$test_dir/../payload/numbers.c" "$programs/numbers.c"
+	here sh -c 'gcc -O2 -D_GNU_SOURCE -pthread -c numbers.c && gcc -o dynamic numbers.o && gcc -static -o static numbers.o'
+	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
+}
+try_or_end "the programs are built" build
+disk tmpfs /srv/memory
+paths=(/ /usr /usr/share/common-licenses /etc/passwd /tmp/. /srv/memory /mfs /mfs/n3/etc/hostname "$programs")
+
+same_away() { # PROGRAM PATH...
+	name=numbers
+	assert_eq "$(here mosix-run -n n2 "./$1" "${@:2}" 2>&1)" "$(here "./$1" "${@:2}")"
+}
+try "a job that starts elsewhere sees the numbers of home" same_away dynamic "${paths[@]}"
+try "... also a static program" same_away static "${paths[@]}"
+
+later_mount() {
+	start '-n n2' pass 'st = os.stat("/srv/later"); print(st.st_dev, st.st_ino)'
+	disk tmpfs /srv/later
+	ends_with 1 "$(here stat -c '%d %i' /srv/later)"
+}
+try "... also on a disk that is mounted later" later_mount
+
+watch() { # PROGRAM OPTION...
+	new_directory
+	job=$(here mosix-run -d -J "$name" -o out "${@:2}" "$programs/$1" --watch "${paths[@]}")
+	wait_for 20 here test -e ready
+}
+has_kept_them() { # OUTPUT-AT-HOME
+	here touch stop
+	here mosixctl wait "$job" || here cat out
+	assert_eq "$(here grep -v '^mosix-run: ' out)" "$1"
+}
+stays_the_same() { # PROGRAM NODE...
+	local want node
+	watch "$1" -n "$2"
+	want=$(here "$programs/$1" "${paths[@]}")
+	for node in "${@:3}"; do job_move "$name" "$node"; done
+	wait_for 20 here mosixctl park "$job"
+	job_move "$name" n2
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_job
+	job=$(here mosix-run -d -J "$name" -n n3 --restore saved)
+	job_move "$name" n1
+	has_kept_them "$want"
+}
+try "moves, parking and a restore change no number" stays_the_same dynamic n1 n2 n3 n1 n3
+
+loaded_once() {
+	start '-n n2' 'import ctypes; ctypes.CDLL("libz.so.1")' \
+		'os.symlink(os.path.realpath("/lib/x86_64-linux-gnu/libz.so.1"), "z.so"); os.symlink("/lib/x86_64-linux-gnu/libm.so.6", "m.so")
+ctypes.CDLL("./z.so"); ctypes.CDLL("./m.so")
+print(*(sum(" r-xp " in line and name in line for line in open("/proc/self/maps")) for name in ("/libz.", "/libm.")))'
+	job_move "$name" n1
+	ends_with 1 '1 1'
+}
+try "dlopen() knows a library under another name after a move" loaded_once
+
+stays_on_disk() {
+	new_directory
+	here sh -ec 'mkdir -p tree/own; touch tree/own/old /srv/memory/kept; ln -s /srv/memory tree/link
+		echo "find -L tree/ -xdev -type f -delete; find /etc /usr -maxdepth 0 -printf \"%D\n\"" >script'
+	assert_eq "$(here mosix-run -n n2 sh script 2>&1)" "$(here stat -c %d /etc /usr)"
+	assert_eq "$(here find -L tree -type f)" tree/link/kept
+}
+try "find -L -xdev -delete spares another disk" stays_on_disk
+
+traced() {
+	name=numbers
+	assert_match "$(here mosix-run -n n2 strace -o /dev/null ./dynamic / 2>&1)" \
+		'other device and inode numbers than at home \(it is traced'
+}
+try "the user is told if a tracer keeps a program from getting them" traced
+
+campaign || exit 0
+
+try "a static program keeps its numbers too" stays_the_same static n2 n1 n3 n2 n1
+
+subvolumes() {
+	disk btrfs /srv/btrfs
+	same_away dynamic /srv/btrfs /srv/btrfs/subvolume /srv/btrfs/second
+}
+try "each subvolume of btrfs has its device" subvolumes
+
+# These numbers take all 64 bits, as those of CIFS and mergerfs do.
+hashed() {
+	local list='import os; print([(e.name, e.inode(), e.stat().st_ino, e.stat().st_dev) for e in os.scandir("/srv/hashed")])'
+	lab push n1 "$test_dir/mfs/hashed.c" /root/hashed.c
+	on_exit "lab sh n1 sh -c 'umount -l /srv/hashed; rmdir /srv/hashed; rm /root/hashed*'"
+	lab sh n1 sh -ec 'gcc -o /root/hashed /root/hashed.c -lfuse3; mkdir /srv/hashed
+		systemd-run -q --collect /root/hashed -f -o allow_other /srv/hashed'
+	wait_for 10 lab sh n1 mountpoint -q /srv/hashed
+	same_away dynamic /srv/hashed /srv/hashed/{1..9}
+	assert_eq "$(here mosix-run -n n2 python3 -c "$list" 2>&1 | sha256sum)" "$(here python3 -c "$list" | sha256sum)"
+}
+try "a disk with hashed inode numbers keeps them, and its device" hashed
+
+disk tmpfs /srv/first
+disk tmpfs /srv/second
+# Two empty disks change places, which looks as if a reboot had found them in another order.
+renumbered() { # NODE...
+	local node want
+	paths+=(/srv/first /srv/second)
+	watch dynamic -n n2
+	want=$(here "$programs/dynamic" "${paths[@]}")
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_job
+	lab sh n1 sh -ec 'cd /srv; mount -m --bind first spare; umount -l first; mount --bind second first
+		umount -l second; mount --bind spare second; umount spare; rmdir spare'
+	fails test "$(here "$programs/dynamic" "${paths[@]}")" = "$want"
+	job=$(here mosix-run -d -J "$name" -n "$1" --restore saved)
+	for node in "${@:2}"; do job_move "$name" "$node"; done
+	wait_for 20 here mosixctl park "$job"
+	job_move "$name" n1
+	has_kept_them "$want"
+}
+try "a restored job keeps the numbers of disks that have got other ones" renumbered n1 n3 n1 n2
+try "... also if it is restored elsewhere" renumbered n2 n1
+
+killed_meanwhile() { # NAME
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c ': >ready; until [ -e go ]; do :; done; stat -c "%d %i" /etc')
+	wait_for 20 here test -e ready
+	test_number tether.stat pause n2
+	here touch go
+	wait_for 20 lab sh n2 test -e /run/mosix-fail/tether.stat.reached
+	kill_listed n2 pgrep -x "$1"
+	lab sh n2 rm -r /run/mosix-fail
+	here mosixctl wait "$job"
+	assert_eq "$(here cat out)" "$(here stat -c '%d %i' /etc)"
+}
+try "a program gets them although mosix-numbers is killed at its start" killed_meanwhile mosix-numbers
+try "... or the guest" killed_meanwhile mosix-guest
+
+many_starts() {
+	local node
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n2 -o out sh -c ': >ready
+		loop() { until [ -e stop ]; do stat -c "%d %i" /etc; done; }; loop & loop; wait')
+	wait_for 20 here test -e ready
+	for node in n3 n2 n1 n3 n2 n3 n1 n2 n3 n2; do job_move "$name" "$node"; done
+	here touch stop
+	here mosixctl wait "$job"
+	assert_eq "$(here sort -u out)" "$(here stat -c '%d %i' /etc)"
+}
+try "a job moves while it keeps starting programs" many_starts
+
+updates() { # OPTIONS WARNINGS
+	start "-n n1 $1" 'data = open("data", "w+")' pass
+	[ -z "$1" ] || explains 'has /.*/data open for update.*balancing leaves'
+	wait_for 20 here sh -c "mosixctl migrate $job n2 2>told"
+	ends_with 1 ''
+	assert_eq "$(here grep -c 'data open for update' told)" "$2"
+}
+try "without a tether, balancing spares a job with a file open for update, and migrate warns" updates --no-tether 1
+try "with one, it does not" updates '' 0
