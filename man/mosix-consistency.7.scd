@@ -105,6 +105,12 @@ socket can overtake the close, and so can anything after two seconds without an 
 On a file that only root may write, another user's *fcntl*(2) lock may also last until that last
 close, unless the program unlocks it; a job that holds it for two seconds gets a warning.
 
+Away from home, a job's output reaches its pipe or terminal before the job gives up a lock, whether by
+a call, a close or its exit. So jobs can take turns at one pipe. If the reader takes nothing for ten
+seconds, it may be waiting for that lock; *mosix-run* then warns, and the job's unlocks wait no more
+until it moves. An unlock does not wait in a job at home, nor at the close of a file that only root
+may write.
+
 # MAPPINGS
 
 A program that opens a file sees the data that others have written before, and all that processes

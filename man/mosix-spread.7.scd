@@ -130,7 +130,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   _/proc/PID/environ_ may have a further LD_PRELOAD.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
-- A child's output reaches a pipe before its exit and its signals, but maybe after its later changes
+- A child's output reaches a pipe before its exit, its signals and its unlocks, but maybe after its later changes
   to files.
 - A child can take input from a shared pipe that it never reads: if its read is interrupted and input
   arrives within three seconds, or if it polls and stays away. Its deputy then says so, and does not

@@ -234,8 +234,8 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Takes turns with other jobs at one pipe or terminal
-:  Lines can mix despite *flock*(1): output arrives before *mosix-run* exits, but perhaps after the
-   job's later changes to files and locks. Append to a file instead.
+:  Lines can mix despite *flock*(1) if the job runs at home (LOCKS in *mosix-consistency*(7)). Append
+   to a file instead.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 

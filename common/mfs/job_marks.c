@@ -4,10 +4,14 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
 
@@ -61,6 +65,28 @@ bool job_mark_take(uint64_t job, enum job_mark mark, struct err *ret)
 	if (ret)
 		err_set(ret, 0, "%s", text_make_safe(text));
 	return unlink(path.s) == 0 && time(NULL) - st.st_mtime <= FRESH_SECONDS;
+}
+
+int job_mark_listen(uint64_t job, enum job_mark mark)
+{
+	_cleanup_fd_ int fd = -1;
+	int r;
+
+	(void)mkdir(TOP, 0700);
+	fd = unix_listen(path_of(job, mark).s, 0600);
+	r = fd < 0 ? fd : fd_set_nonblock(fd, true);
+	return r < 0 ? r : steal_fd(&fd);
+}
+
+int job_mark_connect(uint64_t job, enum job_mark mark)
+{
+	_cleanup_fd_ int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path_of(job, mark).s);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0)
+		return -errno;
+	return steal_fd(&fd);
 }
 
 void job_marks_forget(uint64_t job)

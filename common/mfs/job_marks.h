@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Marks by which mosix-mfs, mosixd and a guest tell each other facts about a job on their node. A
- * mark is a symbolic link below /run/mosix, so it appears whole and outlives these processes.
+ * mark is a symbolic link below /run/mosix, so it appears whole and outlives these processes. A
+ * fact that only the guest knows has a socket there instead.
  */
 #ifndef MOSIX_COMMON_MFS_JOB_MARKS_H
 #define MOSIX_COMMON_MFS_JOB_MARKS_H
@@ -21,6 +22,7 @@ enum job_mark {
 	JOB_MARK_OWN_PIPES,    /* at a named pipe it meets nobody on its node, and so comes home */
 	JOB_MARK_UNSTARTED,    /* its guest has not got GuestStart yet */
 	JOB_MARK_HOME_NUMBERS, /* all its processes see the device numbers of home's disks */
+	JOB_MARK_OUTPUT,       /* the socket of job/guest/unlocks.h */
 	JOB_MARKS,
 };
 
@@ -31,6 +33,9 @@ void job_mark_clear(uint64_t job, enum job_mark mark);
 /* Clears a mark. Returns true if it was set in the last seconds, and its text unless @ret is NULL.
  */
 bool job_mark_take(uint64_t job, enum job_mark mark, struct err *ret);
+/* These return a non-blocking socket or a negative errno, and never wait. */
+int job_mark_listen(uint64_t job, enum job_mark mark);
+int job_mark_connect(uint64_t job, enum job_mark mark);
 void job_marks_forget(uint64_t job);
 
 #endif

@@ -41,6 +41,7 @@
 #include "job/guest/network/socket_names.h"
 #include "job/guest/streams.h"
 #include "job/guest/tether/tether.h"
+#include "job/guest/unlocks.h"
 #include "job/guest/user_names.h"
 
 struct guest {
@@ -65,6 +66,7 @@ struct guest {
 	struct streams *streams;
 	struct tether *tether;
 	struct relayed_files *relayed;
+	struct unlocks *unlocks;
 	struct user_names *names;
 };
 
@@ -132,6 +134,8 @@ void guest_job_quit(struct guest *g);
 void guest_source_init(struct guest *g);
 /* Freezes a job that mosixd has marked during a move or checkpoint (freeze_mark.h). */
 void guest_source_freeze_for_memory(struct guest *g);
+/* True while the loop runs on because some threads have yet to freeze. */
+bool guest_source_is_freezing(void);
 void guest_source_take_over(struct guest *g); /* in a successor */
 void guest_source_begin(struct guest *g, const Mosix__MoveBegin *m);
 

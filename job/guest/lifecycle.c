@@ -217,6 +217,8 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
 		r = family_socket_listen(g->family_socket, e);
+	if (r >= 0)
+		r = unlocks_listen(g->unlocks, e);
 	if (r >= 0 && g->copy.spec->split)
 		r = borrowed_make_dir(&g->copy, g->copy.spec->pid, e);
 	return r;
@@ -769,6 +771,7 @@ static int kill_and_reap(struct guest *g)
 	if (relayed_files_exist(g->relayed))
 		(void)cgroup_kill(g->copy.cgroup, 0);
 	relayed_files_end(g->relayed);
+	unlocks_end(g->unlocks);
 	do {
 		const int r = cgroup_kill(g->copy.cgroup, REAP_MS);
 		const bool empty = r == 0 || r == -ENOENT;

@@ -377,18 +377,53 @@ void streams_return_keys(struct streams *s)
 	fifo_clear(keys);
 }
 
+static void take_all_of_tty(struct streams *s)
+{
+	while (s->stdio.master >= 0 && output_room(s, LINK_TTY_OUT) && take_tty(s))
+		;
+}
+
 void streams_take_tty(struct streams *s)
 {
-	while (job_copy_is_running(s->copy) && s->stdio.master >= 0 &&
-	       output_room(s, LINK_TTY_OUT) && take_tty(s))
-		;
+	if (job_copy_is_running(s->copy))
+		take_all_of_tty(s);
+}
+
+void streams_take_output(struct streams *s)
+{
+	take_all_of_tty(s);
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i) && stdio_unread(&s->stdio, i))
+			take_pipe(s, i);
+}
+
+void streams_mark_output(const struct streams *s, struct output_mark *ret)
+{
+	*ret = (struct output_mark){0};
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i))
+			ret->offsets[i] = endpoint_put_total(s->ep, i) + stdio_unread(&s->stdio, i);
+	/* A terminal does not tell how much it holds, but it is less than a window. */
+	ret->offsets[LINK_TTY_OUT] = endpoint_put_total(s->ep, LINK_TTY_OUT) + LINK_WINDOW;
+}
+
+uint64_t streams_bytes_before(const struct streams *s, const struct output_mark *mark)
+{
+	uint64_t bytes = 0;
+
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		if (!mark->offsets[i] || endpoint_is_broken(s->ep, i) ||
+		    (endpoint_is_flushed(s->ep, i) && !stdio_unread(&s->stdio, i)))
+			continue;
+		bytes += mark->offsets[i] - MIN(mark->offsets[i], endpoint_taken(s->ep, i));
+	}
+	return bytes;
 }
 
 /* Drains and closes the terminal. No writer is left, so an empty read means its end. */
 static void end_tty(struct streams *s)
 {
-	while (output_room(s, LINK_TTY_OUT) && take_tty(s))
-		;
+	take_all_of_tty(s);
 	if (output_room(s, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT)) {
 		endpoint_put_eof(s->ep, LINK_TTY_OUT);
 		watch_close(&s->tty_io, &s->stdio.master);

@@ -16,6 +16,11 @@
 
 struct streams;
 
+/* A place in all of the job's output: an offset for each stream. */
+struct output_mark {
+	uint64_t offsets[LINK_STREAM_END];
+};
+
 /* These callbacks pass the deputy's requests on to the job's processes. */
 struct streams_handlers {
 	void (*on_signal)(void *arg, int sig, bool group);
@@ -40,6 +45,12 @@ void streams_before_wait(struct streams *s);
 
 /* Queues as much terminal output as fits, so that it precedes the next report on the job. */
 void streams_take_tty(struct streams *s);
+/* The same for all output, even while the job is being frozen. */
+void streams_take_output(struct streams *s);
+/* Marks the end of what the job has written so far. */
+void streams_mark_output(const struct streams *s, struct output_mark *ret);
+/* Returns how much the deputy has yet to write up to @mark. Call streams_take_output() first. */
+uint64_t streams_bytes_before(const struct streams *s, const struct output_mark *mark);
 /* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);
 /* Makes later control messages wait for what the job has written. Returns 0 or a negative errno. */

@@ -38,6 +38,8 @@
 #define WALK_SECONDS 0.02 /* delay before the next check during a walk */
 #define SHORT_SECONDS 0.002
 #define FREEZING_SECONDS 0.001
+#define QUICK_FREEZE_MS 10 /* after which a thread may be waiting for the guest */
+#define UNLOCK_MS 200      /* for which the frozen threads wait for one that unlocks */
 #define DOUBT_SECONDS 0.01
 #define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
 #define LOCK_HOME_SECONDS 1.0
@@ -681,37 +683,50 @@ static void end_freeze(struct guest *g, int r)
 		start_search(g, SEARCH_FROZEN, on_frozen_search);
 }
 
-/* A thread that writes a relayed file freezes only when we have answered, so the loop must run. */
+bool guest_source_is_freezing(void)
+{
+	return ev_is_active(&source.freezing);
+}
+
+/* A thread that unlocks or writes a relayed file freezes only when we have answered. */
 static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	const bool is_blocked = !streams_take_file_results(g->streams);
 	const bool is_busy = relayed_files_is_busy(g->relayed);
 	const int r = cgroup_freeze(g->copy.cgroup, 0);
+	const bool is_unlocking = unlocks_are_waiting(g->unlocks);
+	const int limit_ms = is_unlocking ? UNLOCK_MS : FREEZE_MS;
 	struct moment m = {.kind = MOMENT_BAD};
 
 	tether_restart_calls(g->tether);
-	if ((is_busy ? !is_blocked : r == -ETIMEDOUT) && source_frozen_usec() < FREEZE_MS * 1000)
+	if ((is_busy ? !is_blocked : r == -ETIMEDOUT) && source_frozen_usec() < limit_ms * 1000)
 		return;
 	ev_timer_stop(loop, w);
-	if (!is_busy) {
+	if (!is_busy && !is_unlocking) {
 		end_freeze(g, r);
 		return;
 	}
 	calls_finish_freeze(&source.waits);
-	(void)relayed_files_let_go(g->relayed, &m.why);
+	if (is_unlocking)
+		err_set(&m.why, 0,
+			"it gives up a lock once its output has been read; try again in a moment");
+	else
+		(void)relayed_files_let_go(g->relayed, &m.why);
 	GUEST_STEP(g, BAD_MOMENT, .detail = &m);
 }
 
 static void freeze_job(struct guest *g, const struct guest_event *ev)
 {
 	const bool must_serve = relayed_files_exist(g->relayed);
+	const bool may_unlock = unlocks_may_wait(g->unlocks);
+	const int timeout_ms = may_unlock ? QUICK_FREEZE_MS : FREEZE_MS;
 	int r;
 
 	source.frozen_at_usec = clock_usec();
 	streams_stop(g->streams);
-	r = calls_begin_freeze(g->copy.cgroup, &source.waits, must_serve ? 0 : FREEZE_MS);
-	if (must_serve)
+	r = calls_begin_freeze(g->copy.cgroup, &source.waits, must_serve ? 0 : timeout_ms);
+	if (must_serve || (may_unlock && r == -ETIMEDOUT))
 		ev_timer_again(event_loop, &source.freezing);
 	else
 		end_freeze(g, r);

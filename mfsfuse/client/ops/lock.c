@@ -3,15 +3,17 @@
  * FUSE operations of mosix-mfs on locks, and flush. The server holds all locks, so they exclude
  * processes on every node, including the file's own. A lock that is granted after its caller
  * stopped waiting is undone. Mapped pages are written back before an exclusive lock is released
- * (ops/shared_pages.h).
+ * (ops/shared_pages.h), and a job's output arrives before any lock is (ops/unlocks.h).
  */
 #include "mfsfuse/client/ops/lock.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/param.h>
 
+#include "common/cleanup.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
@@ -22,6 +24,7 @@
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+#include "mfsfuse/client/ops/unlocks.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {
@@ -210,23 +213,32 @@ static void send_lock(void *call)
 	local_call(call, done_lock);
 }
 
-/*
- * Writes mapped pages back before an exclusive lock is released or becomes shared. They must reach
- * the server before another node gets the lock.
- */
+/* Mapped pages must reach the server before another node gets the lock. */
+static void send_after_pages(void *call)
+{
+	const struct call *c = call;
+
+	pages_drop(c->inode, send_lock, call);
+}
+
 static void lock_or_unlock(struct call *c, bool exclusive)
 {
 	const struct file *f = c->file;
-	bool was_exclusive;
+	bool was_exclusive, releases;
 
 	pthread_mutex_lock(&c->peer->lock);
 	was_exclusive = c->h.op == MFS_OP_FLOCK ? f->rec->flock == LOCK_EX
 						: lock_table_has_exclusive(f, c->h.a);
+	/* A shared flock is released on its way to an exclusive one. */
+	releases = c->h.op == MFS_OP_FLOCK ? f->rec->flock && f->rec->flock != (int)c->h.a
+					   : is_unlock(c);
 	pthread_mutex_unlock(&c->peer->lock);
-	if (exclusive || !was_exclusive)
-		send_lock(c);
+	if (was_exclusive && !exclusive)
+		unlock_after_output(c->pid, send_after_pages, c);
+	else if (releases)
+		unlock_after_output(c->pid, send_lock, c);
 	else
-		pages_drop(c->inode, send_lock, c);
+		send_lock(c);
 }
 
 void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
@@ -341,16 +353,11 @@ static bool is_written_program(const struct file *f)
 	return (f->flags & O_ACCMODE) != O_RDONLY && inode_attr(f->inode).mode & 0111;
 }
 
-void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+static void flush_file(fuse_req_t req, struct file *f, uint64_t owner)
 {
-	struct file *f = file_of(fi);
 	struct call *c;
 	bool keeps_locks;
 
-	if (!f) {
-		fuse_reply_err(req, 0);
-		return;
-	}
 	pthread_mutex_lock(&f->peer->lock);
 	f->flushed = true;
 	keeps_locks = f->rec->flock;
@@ -367,15 +374,53 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	call_set_file(c, f);
 	c->off = f->inode->locks;
-	c->h.a = fi->lock_owner;
+	c->h.a = owner;
 	c->changes_locks = true;
 	pthread_mutex_lock(&f->peer->lock);
-	c->must_arrive = may_have_locks(f->inode, fi->lock_owner);
-	lock_table_drop_owner(f, fi->lock_owner);
+	c->must_arrive = may_have_locks(f->inode, owner);
+	lock_table_drop_owner(f, owner);
 	c->h.b = lock_table_file_owner(f, c->pid);
 	keeps_locks = f->locks;
 	pthread_mutex_unlock(&f->peer->lock);
 	if (keeps_locks)
 		closes_expect(f);
 	call_send(c, done_flush);
+}
+
+struct flush {
+	fuse_req_t req;
+	struct file *file;
+	uint64_t owner;
+};
+
+static void resume_flush(void *arg)
+{
+	_cleanup_free_ struct flush *held = arg;
+
+	flush_file(held->req, held->file, held->owner);
+}
+
+/* Only the kernel knows whether this is the last close, which ends the locks of the open file. */
+static bool may_unlock_at_close(const struct file *f, uint64_t owner)
+{
+	LOCK_SCOPE(&f->peer->lock);
+	return f->rec->flock || f->locks || (f->inode->locks && may_have_locks(f->inode, owner));
+}
+
+void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+	struct file *f = file_of(fi);
+	struct flush *held;
+
+	if (!f) {
+		fuse_reply_err(req, 0);
+		return;
+	}
+	held = may_unlock_at_close(f, fi->lock_owner) ? malloc(sizeof(*held)) : NULL;
+	if (!held) {
+		flush_file(req, f, fi->lock_owner);
+		return;
+	}
+	*held = (struct flush){req, f, fi->lock_owner};
+	unlock_after_output(fuse_req_ctx(req)->pid, resume_flush, held);
 }
