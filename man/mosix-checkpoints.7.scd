@@ -43,7 +43,7 @@ For a detached job it uses the *--output* file, which must be your own and no sy
 
 # RESTORING
 
-A restore rolls back the job's processes, memory, _/dev/shm_, the deleted files that it has open,
+A restore rolls back the job's processes, memory, own _/dev/shm_, the deleted files that it has open,
 and its position in each open file.
 
 The restore tells you what it has cut, set aside, copied and put back, and names each file that may

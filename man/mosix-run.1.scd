@@ -186,7 +186,7 @@ Options end at _PROGRAM_.
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. It keeps the saved job's kind of network, its
 	address, which must be free, and its published ports, unless *-p* gives others. It also
-	keeps *--home*, *--spread* and *--renumber-files*, but not options such
+	keeps *--home*, *--spread*, *--home-shm* and *--renumber-files*, but not options such
 	as *--checkpoint-every*.
 
 *--keep-files* _SIZE_
@@ -237,6 +237,18 @@ Options end at _PROGRAM_.
 	With *--home*, give the job its own System V shared memory, semaphores and message queues, as
 	other jobs have. A checkpoint can hold only those. A job that shares them with its home cannot be
 	saved while it has attached a segment, and its checkpoint warns of other objects.
+
+*--home-shm*
+	Give the job the _/dev/shm_ of its home instead of its own. This is implied if a word of the
+	command, the directory, *--output* or *$TMPDIR* names _/dev/shm_; a script that names it needs
+	the option. Away from home those files are as slow as any other file of the home, and a job
+	that shares a mapping with another node comes home (*mosix-consistency*(7)). A checkpoint
+	treats them as files, not as the job's memory. The job does not run on a node from which
+	*mosix-exports*(5) withholds _/dev/shm_, or that has release 0.6.0 or older.
+
+*--own-shm*
+	Give the job its own _/dev/shm_ even if the above names it, as for scratch files that are to
+	be fast on every node. Excludes *--spread*.
 
 *--renumber-files*
 	Let the job be moved, split, parked, restored and recovered although its open files then get

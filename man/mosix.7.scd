@@ -72,8 +72,8 @@ Each job runs in its own container.
   user's other jobs. So a PID file keeps a second job from starting the same server. The call fails
   with EPERM for a process of another user's job, and if a detached job signals a process of the
   home. It does so too if the other job's node is dead, or does not answer for a minute.
-- _/dev/shm_ is private to the job. *mosix-run* warns if the command line names files in the
-  _/dev/shm_ of the home. When the job ends or is killed, the files, directories and symbolic links
+- _/dev/shm_ is that of the home with *--home-shm* or *--spread*, and if the job's command, directory
+  or *$TMPDIR* names it. Otherwise it is the job's own. When the job ends or is killed, the files, directories and symbolic links
   in its own go to that of the home, without set-ID bits; hard links become copies, and semaphores
   are dropped. Directories of the same user are merged, and any other name that is taken becomes
   _NAME.job-JOB_. Files that the home's _/dev/shm_ cannot take go to _dev-shm.job-JOB_ in the directory
@@ -266,7 +266,7 @@ WHAT A JOB SEES lists further calls that fail.
 :< *Then*
 |  Uses a GPU or another device
 :  The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, and can use the devices
-   that its user may open. It keeps its own terminals and _/dev/shm_, and cannot be saved while it
+   that its user may open. It keeps its own terminals, and cannot be saved while it
    uses such a device.
 |  Needs an instruction that its node lacks
 :  If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job starts".

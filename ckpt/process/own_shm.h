@@ -4,7 +4,7 @@
 #define MOSIX_CKPT_PROCESS_OWN_SHM_H
 
 #define OWN_SHM_USUAL "/dev/shm"
-/* A root and its automatic children have the /dev/shm of their home. */
+/* A root, its automatic children and a job with --home-shm have the /dev/shm of their home. */
 #define OWN_SHM_IN_FAMILY "/run/mosix/tmp"
 
 #endif

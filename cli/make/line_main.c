@@ -143,6 +143,7 @@ static int run_line_as_job(const struct line *l)
 		opts.argc++;
 	if (make_line_compiles(l->argv))
 		env |= MAKE_ENV_OWN_TMP;
+	opts.has_own_tmpdir = !getenv("TMPDIR");
 	changed = make_env_copy(before, env);
 	if (!changed || !nodes)
 		return -ENOMEM;

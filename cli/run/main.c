@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/run/advice/home_shm.h"
 #include "cli/run/advice/mount_edges.h"
 #include "cli/run/advice/warnings.h"
 #include "cli/run/command/checkpoint_files.h"
@@ -84,10 +83,6 @@ int main(int argc, char **argv)
 		return RUN_EXIT_FAILED;
 	}
 	warn_of_command(&opts, argv);
-	if (!opts.spread && home_shm_is_named(opts.argv))
-		fputs("mosix-run: the job has its own /dev/shm and will not see the files that the "
-		      "command names there; put them into /tmp\n",
-		      stderr);
 	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))
 		keep_mount_edges(&opts);
 	if (opts.spread && !kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))

@@ -110,6 +110,7 @@ static void inherit(Mosix__JobSpec *s, const Mosix__JobSpec *from)
 	s->n_rlimits = from->n_rlimits;
 	s->nice = from->nice;
 	s->job_class = from->job_class;
+	s->has_home_shm = s->home_shm = job_spec_shares_shm(from);
 	/* This would lift the system call filter, and open home's /dev. */
 	s->has_home_only = s->home_only = job_spec_never_moves(from);
 }

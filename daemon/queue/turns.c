@@ -19,6 +19,7 @@
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/queued_start.h"
+#include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/dependencies.h"
@@ -400,6 +401,9 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 		  int *bundle)
 {
 	const uint32_t node = w->grant.node;
+	/* The queue does not know which nodes can give a job the /dev/shm of its home. */
+	const bool fits_home = m && m->spec->home_shm && node != d->config.self &&
+			       job_spec_allows(m->spec, d->config.self);
 	struct err e;
 	const int r = make_try(d, w, c, m, bundle, &e);
 
@@ -407,7 +411,7 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 		return;
 	set_problem(w, e.text);
 	rest(d, w, SHORTAGE_SECONDS);
-	if (r == -EAGAIN || r == -ENOMEM) {
+	if (r == -EAGAIN || r == -ENOMEM || (r == -ENOTSUP && fits_home)) {
 		asking_pause(d, node, w->record->uid);
 		deputy_send_waits(c, w->record->job, 0, false);
 	} else {

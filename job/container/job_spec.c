@@ -83,6 +83,11 @@ bool job_spec_shares_memory(const Mosix__JobSpec *spec)
 	return spec->spread || spec->automatic;
 }
 
+bool job_spec_shares_shm(const Mosix__JobSpec *spec)
+{
+	return job_spec_shares_memory(spec) || spec->home_shm;
+}
+
 bool job_spec_shares_ipc(const Mosix__JobSpec *spec)
 {
 	return job_spec_shares_memory(spec) || spec->home_ipc;
@@ -125,6 +130,7 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.automatic = job_spec_shares_memory(spec);
 	s.has_home_only = s.home_only = job_spec_never_moves(spec);
 	s.has_home_ipc = s.home_ipc = spec->home_ipc;
+	s.has_home_shm = s.home_shm = spec->home_shm;
 	s.hostname = spec->hostname;
 	return s;
 }

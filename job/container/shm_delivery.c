@@ -341,8 +341,8 @@ bool shm_delivery_is_due(const struct container *c, const Mosix__JobSpec *spec)
 	const struct dirent *e;
 	struct stat st;
 
-	/* A family has home's /dev/shm already, and keeps only temporary files in its own. */
-	if (job_spec_shares_memory(spec) || open_shm(c, &dir) < 0)
+	/* A job that has home's /dev/shm keeps only temporary files in its own. */
+	if (job_spec_shares_shm(spec) || open_shm(c, &dir) < 0)
 		return false;
 	while ((e = readdir(dir)))
 		if (is_wanted(dirfd(dir), e->d_name, true, &st))

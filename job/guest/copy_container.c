@@ -31,7 +31,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.shares_run = spec->shares_run,
 		.uid = spec->uid,
 		.sealed = spec->uid ? spec->sealed_trees : 0,
-		.shares_shm = job_spec_shares_memory(spec),
+		.shares_shm = job_spec_shares_shm(spec),
 	};
 	int r;
 

@@ -111,7 +111,7 @@ try "its checkpoint is restored on another node" restored_elsewhere
 # ---------------------------------------------------------------- numbers that would change
 
 in_own_memory() {
-	start '-n n1' "import sqlite3; db = sqlite3.connect('/dev/' + 'shm/results'); $create" pass
+	start '-n n1 --own-shm' "import sqlite3; db = sqlite3.connect('/dev/shm/results'); $create" pass
 	refused 'has the SQLite database /dev/shm/results open' mosixctl migrate "$job" n2
 	kill_stages
 }
@@ -239,7 +239,7 @@ try "a job with a database does not move between two other nodes" stays n2 n3
 try "a checkpoint that was taken away from home is restored only there" restored n2 n3
 
 special() { # CODE COMMAND PATTERN ARGUMENT
-	start '--no-tether -n n1' "$1" pass
+	start '--no-tether -n n1 --own-shm' "$1" pass
 	refused "$3" mosixctl "$2" "$job" "$4"
 	kill_stages
 }

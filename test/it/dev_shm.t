@@ -1,7 +1,7 @@
 #!/bin/bash
-# Checks that what a job leaves in its own /dev/shm reaches that of its home, and that the user learns of the rest.
-# everyday: files of each kind, taken names, killed jobs, a full /dev/shm; the warning about input in home's
-# campaign: exports that withhold /dev/shm; moved jobs; a cut link
+# Checks which jobs have home's /dev/shm; that what the others leave in their own reaches it; and that the user learns of the rest.
+# everyday: files of each kind, taken names, killed jobs, a full /dev/shm; --home-shm and what implies it
+# campaign: exports that withhold /dev/shm; moved jobs; a cut link; --home-shm with an older node
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -10,17 +10,6 @@ lab_need 2
 unbalanced
 clear_shm() { lab sh n1 find /dev/shm -mindepth 1 -delete; }
 on_exit clear_shm
-
-# said NODE SCRIPT: prints the job's messages
-said() { lab sh -u alice n1 sh -c 'mosix-run -n "$0" sh -c "$1" 2>&1' "$@"; }
-
-input() {
-	assert_eq "$(said n1 'test ! -e /dev/shm/input.dat')" ''
-	lab sh -u alice n1 touch /dev/shm/input.dat
-	assert_match "$(said n1 'test -e /dev/shm/input.dat')" '^mosix-run: .* will not see the files'
-	assert_match "$(said n2 'for f in /dev/shm/*.dat; do :; done')" '^mosix-run: .* will not see the files'
-}
-try "mosix-run warns if the command names files in home's /dev/shm" input
 
 begin() {
 	clear_shm
@@ -64,7 +53,7 @@ done
 waiting='echo 42 >/dev/shm/result; : >ready; exec sleep 1000'
 killed() {
 	begin
-	job=$(here mosix-run -d -n n2 sh -c "$waiting")
+	job=$(here mosix-run --own-shm -d -n n2 sh -c "$waiting")
 	wait_for 10 here test -e ready
 	[ $# = 0 ] || "$@"
 	kill_job
@@ -74,7 +63,7 @@ try "a detached job that is killed delivers before its end is reported" killed
 
 deputy_killed() {
 	begin
-	here mosix-run -J "$name" -n n2 sh -c "$waiting" &
+	here mosix-run --own-shm -J "$name" -n n2 sh -c "$waiting" &
 	wait_for 10 here test -e ready
 	here bash -c "kill -KILL $(job_field "$name" pid)"
 	wait_for 20 lab sh n1 grep -q 42 /dev/shm/result
@@ -88,9 +77,76 @@ full() {
 	assert_match "$(leaves n2 'mkdir d; seq 400000 >d/large; echo 1 >d/small')" "No space left.*the rest is in .*/$name/dev-shm.job-"
 	assert_eq "$(at_home 'find . -type f')" ./d/small
 	here sh -c 'seq 400000 | cmp - dev-shm.job-*/d/large'
-	assert_match "$(lab sh -u alice n1 env -C / mosix-run -n n2 sh -c 'seq 400000 >/dev/shm/large' 2>&1)" 'are lost: .*No space left'
+	assert_match "$(lab sh -u alice n1 env -C / mosix-run --own-shm -n n2 sh -c 'seq 400000 >/dev/shm/large' 2>&1)" 'are lost: .*No space left'
 }
 try "what home's /dev/shm cannot take goes to the job's directory, or else the user is told" full
+
+# finds COMMAND...: prints what COMMAND, followed by a script that reads /dev/shm/input, finds there
+finds() { here "$@" sh "$job_base/work/$name/reader"; }
+give_input() {
+	begin
+	at_home 'echo 7 >input'
+	here sh -c 'echo "cat /dev/shm/input 2>/dev/null || echo none" >reader'
+}
+
+chosen() { # NODE
+	give_input
+	assert_eq "$(finds mosix-run -n "$1")" none
+	assert_eq "$(finds mosix-run -n "$1" --home-shm)" 7
+	assert_eq "$(finds mosix-run -n "$1")" none
+	assert_eq "$(finds mosix-run -n "$1" env A=/dev/shm/new)" 7
+	assert_eq "$(finds mosix-run -n "$1" env A=/dev/shmuck)" none
+	assert_eq "$(finds env -C /dev/shm mosix-run -n "$1")" 7
+	assert_eq "$(finds env TMPDIR=/dev/shm mosix-run -n "$1")" 7
+	assert_eq "$(finds env TMPDIR=/dev/shm mosix-run -n "$1" --own-shm)" none
+	assert_eq "$(finds mosix-run -q -r "$1" --home-shm)" 7
+}
+for node in n2 $(in_campaign n1); do
+	try "on $node, --home-shm, the command, the directory or TMPDIR give a job home's /dev/shm" chosen "$node"
+done
+
+other_commands() {
+	give_input
+	assert_eq "$(here sh -c 'echo "cat /dev/shm/input" | mosix-batch --nodes n2')" 7
+	assert_eq "$(here sh -c 'echo "all: ; @cat /dev/shm/input" >Makefile; mosix-make --nodes n2')" 7
+	here env -C /dev/shm mosix-run --on-end 'cp input copy' true
+	wait_for 10 lab sh n1 test -s /dev/shm/copy
+	assert_status 125 here mosix-run --own-shm --spread true
+}
+try "so it is for mosix-batch, mosix-make and --on-end" other_commands
+
+# The pool's locks are deleted files in /dev/shm, which its processes map.
+travels() {
+	begin
+	here tee pool.py >/dev/null <<-'PY'
+		import multiprocessing, os, time
+		from multiprocessing.shared_memory import SharedMemory
+		memory = SharedMemory("counter", create=True, size=8)
+		with multiprocessing.Pool(2) as pool, open("/dev/shm/log", "w", 1) as log:
+		    while not os.path.exists("/dev/shm/stop"):
+		        memory.buf[0] = pool.apply(abs, [-42])
+		        print(memory.buf[0], file=log)
+		        time.sleep(0.05)
+		memory.unlink()
+	PY
+	job=$(here mosix-run -d -o out -n n2 --home-shm python3 pool.py)
+	goes_on
+	for node in n1 n2; do
+		wait_for 20 here mosixctl migrate "$job" "$node"
+		goes_on
+	done
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_job
+	job=$(here mosix-run -d -n n1 --restore saved)
+	goes_on
+	at_home ': >stop'
+	here mosixctl wait "$job"
+	assert_eq "$(at_home 'sort -u log')" 42
+}
+log_lines() { at_home 'cat log 2>/dev/null | wc -l'; }
+has_more_lines() { [ "$(log_lines)" -gt "$1" ]; }
+goes_on() { wait_for 20 has_more_lines "$(log_lines)"; }
+try "such a job keeps it through moves and a restore" travels
 
 campaign || exit 0
 
@@ -111,7 +167,7 @@ try "a job that has moved and was parked delivers once, at its end" killed moves
 
 cut_off() {
 	begin
-	job=$(here mosix-run -d -n n2 sh -c 'echo 42 >/dev/shm/result; : >ready; exec sleep 1001')
+	job=$(here mosix-run --own-shm -d -n n2 sh -c 'echo 42 >/dev/shm/result; : >ready; exec sleep 1001')
 	wait_for 10 here test -e ready
 	wait_for 10 lab sh n2 pgrep -fx 'sleep 1001'
 	trap 'lab net n2 heal' EXIT
@@ -133,3 +189,30 @@ withheld() {
 	assert_eq "$(here sh -c 'cat dev-shm.job-*/result; ls -A /dev/shm')" 42
 }
 try "a node that may not use home's /dev/shm delivers to the job's directory" withheld
+
+avoids() { # PATTERN
+	give_input
+	assert_match "$(finds mosix-run -n n2 --home-shm 2>&1)" "$1"
+	assert_eq "$(finds mosix-run --best --on n1,n2 --home-shm)" 7
+	job=$(here mosix-run -d -n n1 --home-shm sleep 1000)
+	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" "$1"
+	kill_job
+	assert_eq "$(here sh -c 'yes "cat /dev/shm/input; sleep 1" | head -n 8 | mosix-batch --queue --nodes n1,n2' | xargs)" '7 7 7 7 7 7 7 7'
+}
+withheld_from_job() {
+	trap 'lab sh n1 sh -c "rm /etc/mosix/exports; systemctl reload mosixd"' EXIT
+	lab sh n1 sh -c 'echo "/dev/shm n2 none" >/etc/mosix/exports; systemctl reload mosixd'
+	wait_for 10 fails lab sh n2 ls /run/mosix/mfs/1/dev/shm
+	avoids 'may not use the /dev/shm'
+}
+try "a job with home's /dev/shm avoids such a node" withheld_from_job
+
+older_node() {
+	needs_fail_points
+	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.home-shm; systemctl restart mosixd'"
+	test_number node/home-shm 0 n2
+	lab sh n2 systemctl restart mosixd
+	wait_for 10 lab sh n1 mosix-run -n n2 true
+	avoids 'upgrade MOSIX there'
+}
+try "and a node with an older MOSIX" older_node

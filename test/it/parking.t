@@ -183,7 +183,7 @@ handled_below() {
 try "SIGTERM waits for the resume if a program below the script handles it" handled_below
 
 killed_with_files() {
-	attached '$run -n n2 sh -c "echo 1 >/dev/shm/result; : >ready; exec sleep 1000" 2>err'
+	attached '$run --own-shm -n n2 sh -c "echo 1 >/dev/shm/result; : >ready; exec sleep 1000" 2>err'
 	park
 	by_mosixctl
 	ends_with 137

@@ -57,7 +57,7 @@ start() {
 	local name=$1
 	shift
 	# shellcheck disable=SC2016
-	lab sh n1 bash -c 'name=$0; mosix-run -n n1 -J "$name" -- "$@" >/dev/null 2>"/root/$name.err" </dev/null &' \
+	lab sh n1 bash -c 'name=$0; mosix-run --own-shm -n n1 -J "$name" -- "$@" >/dev/null 2>"/root/$name.err" </dev/null &' \
 		"$name" "$@"
 	wait_for 10 job_id "$name" || {
 		lab sh n1 cat "/root/$name.err"

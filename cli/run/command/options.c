@@ -46,6 +46,8 @@ enum {
 	OPT_NO_TETHER,
 	OPT_RENUMBER_FILES,
 	OPT_OWN_IPC,
+	OPT_HOME_SHM,
+	OPT_OWN_SHM,
 	OPT_WAIT_ALL,
 	OPT_COPY_SCRIPT,
 	OPT_SPREAD,
@@ -86,6 +88,13 @@ static const struct argp_option options[] = {
 	 "do not lead the job to the servers and processes of this node", 0},
 	{"own-ipc", OPT_OWN_IPC, NULL, 0,
 	 "with --home: give the job its own System V IPC, which a checkpoint can hold", 0},
+	/* These abbreviations are older than --own-shm. */
+	{"ow", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"own", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"home-shm", OPT_HOME_SHM, NULL, 0,
+	 "give the job this node's /dev/shm; implied if the command, directory or TMPDIR names it",
+	 0},
+	{"own-shm", OPT_OWN_SHM, NULL, 0, "give the job its own /dev/shm in any case", 0},
 	{"renumber-files", OPT_RENUMBER_FILES, NULL, 0,
 	 "move and restore the job even if SQLite or Fortran may then lose its data", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
@@ -279,6 +288,10 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--spread excludes --home, --lock and --no-tether, because its processes must be "
 		 "able to leave and to come back"},
 		{o->spread && o->replicas, "--spread and --replicas exclude each other"},
+		{o->own_shm && (o->home_shm || o->spread),
+		 "--own-shm excludes --home-shm and --spread"},
+		{o->restore && (o->home_shm || o->own_shm),
+		 "--restore takes neither --home-shm nor --own-shm: the job keeps its own choice"},
 		{o->restore && o->argc, "--restore takes no program: the checkpoint has it"},
 		{o->restore && o->output, "--restore takes no --output: the job keeps its file"},
 		{o->new_home && !o->restore, "--new-home needs --restore"},
@@ -348,6 +361,10 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->no_tether;
 	case OPT_OWN_IPC:
 		return &o->own_ipc;
+	case OPT_HOME_SHM:
+		return &o->home_shm;
+	case OPT_OWN_SHM:
+		return &o->own_shm;
 	case OPT_RENUMBER_FILES:
 		return &o->renumber_files;
 	case OPT_WAIT_ALL:

@@ -77,8 +77,10 @@ struct run_opts {
 	bool close_fds;        /* … but none above 2 */
 	bool no_tether;
 	bool own_ipc;
-	bool spread; /* the job's processes may leave one by one */
-	char **send; /* patterns for the programs that always may */
+	bool home_shm, own_shm; /* with neither, cli/run/command/home_shm.h decides */
+	bool has_own_tmpdir;    /* TMPDIR is not the user's, and implies nothing */
+	bool spread;            /* the job's processes may leave one by one */
+	char **send;            /* patterns for the programs that always may */
 	size_t send_count;
 	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */
 	bool wait_all;                         /* the job ends with its last process */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "cli/run/command/find_program.h"
+#include "cli/run/command/home_shm.h"
 #include "cli/run/script/script_list.h"
 #include "cli/run/user/signal_bit.h"
 #include "common/checkpoint/head.h"
@@ -216,6 +217,15 @@ static void set_checkpoints(struct parts *p, const struct run_opts *o)
 	}
 }
 
+static void set_shm(struct parts *p, const struct run_opts *o)
+{
+	/* A family has it in any case, and a restored job keeps its choice. */
+	if (o->own_shm || o->spread || o->automatic || o->restore)
+		return;
+	p->spec.has_home_shm = p->spec.home_shm = o->home_shm;
+	p->start.has_names_shm = p->start.names_shm = home_shm_is_named(o, p->cwd);
+}
+
 static void set_queue(struct parts *p, const struct run_opts *o)
 {
 	p->spec.queue = o->queue;
@@ -331,6 +341,7 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_options(&p, o, io);
 	set_hints(&p, o, allowed);
 	set_checkpoints(&p, o);
+	set_shm(&p, o);
 	set_queue(&p, o);
 	set_family(&p, o, ud);
 	if (o->automatic) {

@@ -403,6 +403,8 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && j->spec->restore_file)
 		r = open_head(j, m, &head, e);
 	if (r == 0 && head.fields)
+		j->spec->has_home_shm = j->spec->home_shm = head.fields->spec->home_shm;
+	if (r == 0 && head.fields)
 		r = take_family(j->spec, head.fields, e);
 	if (r == 0 && head.fields)
 		r = take_network(j->spec, m->shared_network, head.fields->spec, e);

@@ -14,6 +14,7 @@
 #include <sys/utsname.h>
 #include <termios.h>
 
+#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -396,6 +397,7 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->user_placed = (m->node && *m->node) || s->n_allowed;
 	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
 	s->has_same_cpu = s->same_cpu = m->same_cpu;
+	s->has_home_shm = s->home_shm = s->home_shm || m->names_shm;
 	if (descriptor_spec_first_real(s) >= 0 &&
 	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
 		return err_set(e, -EINVAL, "The job's descriptors have not arrived");
@@ -418,6 +420,12 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
 	const char *lack = NULL;
 
+	if (n && !n->self && s->home_shm &&
+	    exports_access(&n->d->config.exports, n->number, OWN_SHM_USUAL) != EXPORT_WRITE)
+		return err_set(e, -ENOTSUP,
+			       "%s may not use the /dev/shm of the job's home (see "
+			       "mosix-exports(5)); mosix-run --own-shm does without it",
+			       node_title(n->d, n->number));
 	if (info && s->network && !info->networks)
 		lack = "give a job its own network (--net)";
 	else if (info && s->network && s->network->n_home_ports && !info->descriptors)
@@ -434,6 +442,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "run a child that shares an output file with its family";
 	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
 		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
+	else if (info && s->home_shm && !info->home_shm)
+		lack = "give a job the /dev/shm of its home (--own-shm does without it)";
 	else if (info && s->queue && !info->queue)
 		lack = "run a job of the queue (--queue)";
 	else if (info && s->shares_run && !info->descriptors)

@@ -117,7 +117,7 @@ static void find_lasting_waiter(const struct job_copy *c, struct pipe_waiter *re
 	if (job_copy_is_at_home(c) || !c->spec->tethered || clock_usec() < next_usec)
 		return;
 	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
-	found.shares_shm = job_spec_shares_memory(c->spec);
+	found.shares_shm = job_spec_shares_shm(c->spec);
 	named_pipes_find_waiter(c->cgroup, &found);
 	next_usec = next_search_usec(cpu_nsec);
 	if (found.tid == before)
