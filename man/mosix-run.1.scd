@@ -240,8 +240,11 @@ Options end at _PROGRAM_.
 
 *--home-shm*
 	Give the job the _/dev/shm_ of its home instead of its own. This is implied if a word of the
-	command, the directory, *--output* or *$TMPDIR* names _/dev/shm_; a script that names it needs
-	the option. Away from home those files are as slow as any other file of the home, and a job
+	command, the directory, *--output* or *$TMPDIR* names _/dev/shm_. So it is if the command runs
+	a shell script that names it in its first 32 KiB; as an argument, that script must end in
+	_.sh_. Any other program that shares files there needs the option.
+
+	Away from home those files are as slow as any other file of the home, and a job
 	that shares a mapping with another node comes home (*mosix-consistency*(7)). A checkpoint
 	treats them as files, not as the job's memory. The job does not run on a node from which
 	*mosix-exports*(5) withholds _/dev/shm_, or that has release 0.6.0 or older.

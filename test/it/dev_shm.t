@@ -105,6 +105,16 @@ for node in n2 $(in_campaign n1); do
 	try "on $node, --home-shm, the command, the directory or TMPDIR give a job home's /dev/shm" chosen "$node"
 done
 
+in_script() {
+	give_input
+	here sh -c 'cp reader job.sh; { echo "#!/bin/sh"; cat reader; } >job; chmod +x job'
+	assert_eq "$(here mosix-run -n n2 bash job.sh)" 7
+	assert_eq "$(here mosix-run -n n2 ./job)" 7
+	assert_eq "$(here mosix-run -n n2 sh -c './job; true')" 7
+	assert_eq "$(here mosix-run -n n2 --own-shm ./job)" none
+}
+try "so does a shell script that names it" in_script
+
 other_commands() {
 	give_input
 	assert_eq "$(here sh -c 'echo "cat /dev/shm/input" | mosix-batch --nodes n2')" 7
@@ -113,7 +123,7 @@ other_commands() {
 	wait_for 10 lab sh n1 test -s /dev/shm/copy
 	assert_status 125 here mosix-run --own-shm --spread true
 }
-try "so it is for mosix-batch, mosix-make and --on-end" other_commands
+try "the same holds for mosix-batch, mosix-make and --on-end" other_commands
 
 # The pool's locks are deleted files in /dev/shm, which its processes map.
 travels() {

@@ -5,7 +5,10 @@
 
 #include "cli/run/command/options.h"
 
-/* True if @cwd, TMPDIR, the output file or a word of the command, even within, names /dev/shm. */
-bool home_shm_is_named(const struct run_opts *o, const char *cwd);
+/*
+ * True if @cwd, TMPDIR, the output file, the command or its shell script names /dev/shm. @program
+ * is the path of its first word.
+ */
+bool home_shm_is_named(const struct run_opts *o, const char *program, const char *cwd);
 
 #endif

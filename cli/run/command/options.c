@@ -92,7 +92,8 @@ static const struct argp_option options[] = {
 	{"ow", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"own", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"home-shm", OPT_HOME_SHM, NULL, 0,
-	 "give the job this node's /dev/shm; implied if the command, directory or TMPDIR names it",
+	 "give the job this node's /dev/shm; implied if the command, its shell script, the "
+	 "directory or TMPDIR names it",
 	 0},
 	{"own-shm", OPT_OWN_SHM, NULL, 0, "give the job its own /dev/shm in any case", 0},
 	{"renumber-files", OPT_RENUMBER_FILES, NULL, 0,

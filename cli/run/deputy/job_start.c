@@ -223,7 +223,8 @@ static void set_shm(struct parts *p, const struct run_opts *o)
 	if (o->own_shm || o->spread || o->automatic || o->restore)
 		return;
 	p->spec.has_home_shm = p->spec.home_shm = o->home_shm;
-	p->start.has_names_shm = p->start.names_shm = home_shm_is_named(o, p->cwd);
+	p->start.has_names_shm = p->start.names_shm =
+		home_shm_is_named(o, p->program[0] ? p->program : o->argv[0], p->cwd);
 }
 
 static void set_queue(struct parts *p, const struct run_opts *o)
