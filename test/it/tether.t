@@ -86,6 +86,41 @@ named_pipe() {
 }
 try "and named pipes, in both directions" named_pipe
 
+hasty_pipe() {
+	assert_match "$(script <<-'SH'
+		$job -n n2 sh -c 'mkfifo own; exec 3<>own; echo token >&3; head -n 1 <&3'
+		$job -n n2 sh -c 'test -p own && echo found'
+		$job -n n2 sh -c 'exec 3<>own; echo lost >&3'
+	SH
+	)" '^token.found.mosix-run: .* named pipe own without waiting; [^:]*$'
+}
+try "the user is told if a job opens another's named pipe without waiting" hasty_pipe
+
+system_v() {
+	assert_match "$(script <<-'SH'
+		$job -n n2 perl -e 'semget(0, 1, 0600) // die'
+		$job -h perl -e 'semctl(semget(73, 1, 01600), 0, 0, 0) or die'
+		echo quiet
+		$job -n n2 perl -e 'semget(73, 1, 01600) // die'
+	SH
+	)" '^quiet.mosix-run: the System V semaphores, .* were its own'
+}
+try "and if its System V semaphore has kept no other program out" system_v
+
+deaf_watch() {
+	on_exit 'lab sh n1 sh -c "umount -l /srv/deaf; rmdir /srv/deaf"'
+	lab sh n1 sh -c 'mkdir /srv/deaf; mount -t ramfs -o mode=777 deaf /srv/deaf'
+	assert_match "$(script <<-'SH'
+		$job -n n2 python3 -c 'import ctypes, signal
+		c = ctypes.CDLL(None); fd = c.inotify_init()
+		for path in b".", b"/srv/deaf": assert c.inotify_add_watch(fd, path, 0x100) > 0
+		signal.pause()' 2>told &
+		until [ -s told ]; do sleep 0.05; done; cat told
+	SH
+	)" "^mosix-run: the job's inotify watch on deaf misses"
+}
+try "and if home cannot report changes to its inotify watch" deaf_watch
+
 shared_pipe() {
 	assert_match "$(script <<-'SH'
 		$alice mkfifo pipe

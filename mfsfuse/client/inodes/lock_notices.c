@@ -103,6 +103,34 @@ void lock_notices_mount_edge(uint64_t job)
 		     "mounts, and may skip /usr, /etc and /opt; run the job with -h");
 }
 
+void lock_notices_named_pipe(uint64_t job, const char *name)
+{
+	static _Atomic uint64_t told[TOLD_JOBS];
+	char text[MFS_NOTICE_MAX];
+
+	if (atomic_exchange(&told[job % TOLD_JOBS], job) == job)
+		return;
+	snprintf(text, sizeof(text),
+		 "the job has opened the named pipe %.255s without waiting; away from home no data "
+		 "passes between it and the programs there; run the job with -h",
+		 name);
+	post(job, MFS_NOTICE_HINT, text);
+}
+
+void lock_notices_deaf_watch(uint64_t job, struct inode *i, int err)
+{
+	static _Atomic uint64_t told[TOLD_JOBS];
+	char text[MFS_NOTICE_MAX];
+
+	if (atomic_exchange(&told[job % TOLD_JOBS], job) == job)
+		return;
+	snprintf(text, sizeof(text),
+		 "the job's inotify watch on %.255s misses the changes that other nodes make, "
+		 "because node %u cannot report them: %s; run the job with -h",
+		 name_of(i).s, i->peer->number, strerror(err));
+	post(job, MFS_NOTICE_HINT, text);
+}
+
 static void report_lasting(uint64_t job, struct inode *i)
 {
 	const struct file_name name = name_of(i);

@@ -18,6 +18,10 @@ void lock_notices_failed_write(uint64_t job, const char *what);
 void lock_notices_unsealed(uint64_t job, struct inode *i);
 /* Reports that a walk of @job does not end where it would at home (ops/mount_edges.h). */
 void lock_notices_mount_edge(uint64_t job);
+/* Reports that @job does not meet home's programs at a named pipe (ops/named_pipes.h). */
+void lock_notices_named_pipe(uint64_t job, const char *name);
+/* Reports that the server sends no events for a watch of @job, because of the errno @err. */
+void lock_notices_deaf_watch(uint64_t job, struct inode *i, int err);
 
 /*
  * A record lock on a file that gets no FLUSH may outlast close(). A short one only looks like a

@@ -43,6 +43,7 @@ enum replay_flag {
  */
 struct watcher {
 	uint64_t inode;
+	uint64_t job; /* the first that was found with this watch, or 0 */
 	uint32_t uid, gid;
 	uint32_t mask;    /* inotify(7) events */
 	uint32_t seconds; /* how far back changes may have been missed */

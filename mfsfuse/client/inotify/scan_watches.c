@@ -61,6 +61,7 @@ static unsigned int kernel_dev, sealed_dev; /* the mounts' devices, in the kerne
 /* ------------------------------------------------------------------ a process */
 
 struct owner {
+	uint64_t job;
 	uint32_t uid, gid, seconds; /* seconds: how far back changes may have been missed */
 	int64_t arrived_ms;         /* 0 unless its job has just moved here */
 };
@@ -79,6 +80,7 @@ static struct row *row_new(const struct row_key *key, const struct owner *o)
 	}
 	r->w = (struct watcher){
 		.inode = key->inode,
+		.job = o->job,
 		.uid = o->uid,
 		.gid = o->gid,
 		.seconds = o->seconds,
@@ -165,10 +167,10 @@ static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
 	return true;
 }
 
-static void scan_process(pid_t pid, const char *cgroup)
+static void scan_process(pid_t pid, uint64_t job, const char *cgroup)
 {
 	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
-	struct owner o = {.seconds = 0};
+	struct owner o = {.job = job};
 
 	if (proc_fds_open(&fds, pid) < 0)
 		return;
@@ -186,7 +188,7 @@ static bool scan_job(const char *path, uint64_t job, void *arg)
 	int n = cgroup_pids(path, pids, PROCESSES_MAX);
 
 	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
-		scan_process(pids[i], path);
+		scan_process(pids[i], job, path);
 	return false;
 }
 
@@ -211,7 +213,7 @@ static void scan_all(void)
 		return;
 	while ((e = readdir(d))) {
 		if (*e->d_name >= '0' && *e->d_name <= '9')
-			scan_process((pid_t)number_after(e->d_name, "", 10), NULL);
+			scan_process((pid_t)number_after(e->d_name, "", 10), 0, NULL);
 	}
 }
 

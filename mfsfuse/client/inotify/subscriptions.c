@@ -21,6 +21,7 @@
 #include "common/system/child.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inotify/replay.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -94,12 +95,19 @@ static enum row_state state_after(int err)
 
 static void done_subscribe(struct call *c, struct result *r)
 {
+	const enum row_state state = state_after(r->err);
+	uint64_t job = 0;
 	struct row *row;
 
-	LOCK_SCOPE(&lock);
+	pthread_mutex_lock(&lock);
 	row = find_row(c->inode->id, c->h.uid);
-	if (row && row->state == ROW_PENDING)
-		set_state(row, state_after(r->err));
+	if (row && row->state == ROW_PENDING) {
+		set_state(row, state);
+		job = row->w.job;
+	}
+	pthread_mutex_unlock(&lock);
+	if (job && state == ROW_ANSWERED && r->err && r->err != ESTALE && r->err != ENOENT)
+		lock_notices_deaf_watch(job, c->inode, r->err);
 }
 
 /*

@@ -21,6 +21,7 @@
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/denied_names.h"
+#include "mfsfuse/client/ops/named_pipes.h"
 #include "mfsfuse/client/ops/root.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
 #include "mfsfuse/client/write_back/job_logs.h"
@@ -91,6 +92,8 @@ void done_entry(struct call *c, struct result *r)
 		return;
 	}
 	assert(i);
+	if (S_ISFIFO(a.mode))
+		named_pipe_note(c, a.ino);
 	if (!c->req) {
 		inode_forget(i->id, 1);
 		return;
