@@ -72,8 +72,8 @@ Each job runs in its own container.
   user's other jobs. So a PID file keeps a second job from starting the same server. The call fails
   with EPERM for a process of another user's job, and if a detached job signals a process of the
   home. It does so too if the other job's node is dead, or does not answer for a minute.
-- _/dev/shm_ is that of the home with *--home-shm* or *--spread*, and if the job's command, directory
-  or *$TMPDIR* names it. Otherwise it is the job's own. When the job ends or is killed, the files, directories and symbolic links
+- _/dev/shm_ is that of the home with *--home-shm* or *--spread*, and if the job's command, shell
+  script, directory or *$TMPDIR* names it. Otherwise it is the job's own. When the job ends or is killed, the files, directories and symbolic links
   in its own go to that of the home, without set-ID bits; hard links become copies, and semaphores
   are dropped. Directories of the same user are merged, and any other name that is taken becomes
   _NAME.job-JOB_. Files that the home's _/dev/shm_ cannot take go to _dev-shm.job-JOB_ in the directory
@@ -103,7 +103,8 @@ Each job runs in its own container.
 
 # LIMITS
 
-The tables go by symptom, with possible wrong results first.
+The tables go by symptom, with possible wrong results first. _doc/manual/silent-limits.md_ lists in one
+short table those of which no message tells.
 
 _Away_ means on a node other than the home. *mosix-run -h* keeps a job at home, and *--lock* keeps it on
 the node where it starts. The warnings of a move go to *mosixctl migrate*, or else to *mosix-run*, and
@@ -185,8 +186,8 @@ also to the log.
    misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
 |  Watches files with *inotify*(7)
 :  It gets events on every node. But away, it gets no event for opening or reading, and none at all
-   unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs. A new name gives IN_ATTRIB instead
-   of IN_CREATE if a program on the node finds it before the event arrives.
+   unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs; *mosix-run* warns of that. A new name
+   gives IN_ATTRIB instead of IN_CREATE if a program on the node finds it before the event arrives.
 |  Moves with a watch, or makes a new one
 :  It gets the events for the changes during the move. A move may repeat the latest events, and away
    a new watch may report changes from just before it. The file's other watchers on that node get
@@ -203,10 +204,13 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 [[ *If the job*
 :< *Then*
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
-:  Away, the pipe does not reach home's processes, and the job does not come home for it. The same
-   holds for a pipe that only the job had open when it left. Balancing leaves such a job at home and
-   other moves warn, unless the job has one descriptor that only reads the pipe and one that only
-   writes it.
+:  Away, the pipe does not reach home's processes, and the job does not come home for it.
+   *mosix-run* warns, unless the job has made that pipe. Home's processes also miss a pipe that only
+   the job had open when it left. Balancing leaves such a job at home and other moves warn, unless
+   the job has one descriptor that only reads the pipe and one that only writes it.
+|  Uses System V semaphores, message queues or segments
+:  They are the job's own, so they neither reach nor keep out other programs. *mosix-run* warns if
+   the job leaves one with a key. Use *-h*.
 |  Is a 32-bit program
 :  None of its calls brings the job home.
 |  Asks a name server on loopback
@@ -234,8 +238,9 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Takes turns with other jobs at one pipe or terminal
-:  Lines can mix despite *flock*(1) if the job runs at home (LOCKS in *mosix-consistency*(7)). Append
-   to a file instead.
+:  Lines can mix despite *flock*(1) if the job runs at home (LOCKS in *mosix-consistency*(7)). On any
+   node they can if the turn passes in another way, as by *mkdir*(1). A lock on _/dev/stdout_ keeps
+   no other job out, because each has its own pipe. Append to a file instead.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 
