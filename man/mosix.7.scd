@@ -114,12 +114,10 @@ also to the log.
 
 [[ *If the job*
 :< *Then*
-|  Uses threads on a node with *late_pages = yes* (off by default)
-:  That setting of *mosixd.conf*(5) turns on _post-copy_: a process above 16 MiB runs before it has
-   all its memory. Until then it can read zeros or old contents, without a warning. That can happen
-   if one thread forks while another moves or unmaps memory, as *realloc*(3) and *free*(3) do, or if
-   threads move mappings in quick succession; _doc/moves.md_ lists the races. Leave the setting off. A
-   node of release 0.4.0 or older always uses post-copy, unless the move has *--mode stop*.
+|  Has threads, and moves to a node of release 0.6.0 or older
+:  There a process above 16 MiB runs before it has all its memory: up to release 0.4.0 unless the
+   move has *--mode stop*, and later only with *late_pages = yes*. It can then read zeros or old
+   contents, without a warning. Upgrade that node.
 |  Reads its CPU times
 :  Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
    *clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in the
@@ -288,10 +286,6 @@ WHAT A JOB SEES lists further calls that fail.
 :  These programs create a terminal and start a session on it. After a move, only the leader of such
    a session can open _/dev/tty_. The other processes keep the terminals that they have open. The
    job's own terminal is not affected.
-|  Changes its mappings during post-copy (*late_pages = yes*)
-:  The process hangs if it locks a mapping, and *mremap*(2) then moves and extends that mapping. The
-   job is killed if its threads move 16,384 mappings in an order that MOSIX cannot work out. Leave
-   the setting off.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through
@@ -442,8 +436,6 @@ with the job, and are never free during the move.
    run. It needs exactly the same registers, because a program reserves space for them when it
    starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the BIOS,
    kernel or hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
-|  Still receives its memory by post-copy
-:  It moves again only when it has all of it.
 |  Is large, or has high PIDs
 :  The destination needs free memory for the whole job before the move, and a _kernel.pid_max_ above
    the job's PIDs.

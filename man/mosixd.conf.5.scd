@@ -157,13 +157,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	and their memory. Default: 30.
 
 *late_pages* = *yes* | *no*
-	With *no*, a job that moves to this node, or is restored here, stands still until its
-	processes have all their memory. That takes about a second per GiB. With *yes*, a process
-	above 16 MiB runs at once, and gets its pages afterwards.
-
-	*With yes, a program with threads can read zeros or old contents in place of its data, and
-	nobody is told;* see "What a move changes" in *mosix*(7). The setting applies to the jobs of
-	all users and homes. Default: *no*.
+	Has no effect, and is accepted for the files of earlier releases. A job always has all its
+	memory before it runs.
 
 # [FILES]
 

@@ -227,7 +227,6 @@ struct engine *engine_free(struct engine *en)
 	msg_free(en->current_event);
 	msg_free(en->final_event);
 	free(en->ghosts);
-	late_list_done(&en->late);
 	fd_close(en->pidfd);
 	fd_close(en->criu_pidfd);
 	fd_close(en->grace_timer);
@@ -342,24 +341,14 @@ static bool is_final(uint32_t kind)
 	return kind == ENGINE_FINISHED || kind == ENGINE_FAILED;
 }
 
-bool engine_has_late(const struct engine *en)
-{
-	return en->late.count;
-}
-
-int engine_take_late(struct engine *en, struct late_pages *to)
-{
-	return late_list_hand_over(&en->late, to);
-}
-
 int engine_take_loans(struct engine *en)
 {
 	return steal_fd(&en->loans);
 }
 
 /*
- * Stores what the guest needs after the worker is gone: a listener, its loans, a process with late
- * memory, criu's pidfd, or the list of ghost files.
+ * Stores what the guest needs after the worker is gone: a listener, its loans, criu's pidfd, or
+ * the list of ghost files.
  */
 static int store_worker_info(struct engine *en, const Worker__Event *m)
 {
@@ -375,9 +364,6 @@ static int store_worker_info(struct engine *en, const Worker__Event *m)
 		en->loans = chan_take_fd(en->chan);
 		return en->loans < 0 ? -EPROTO : 0;
 	}
-	if (m->has_late)
-		return late_list_add_message(&en->late, chan_take_fd(en->chan), m->late.data,
-					     m->late.len);
 	if (!m->has_ghosts) {
 		fd_close(en->criu_pidfd);
 		en->criu_pidfd = chan_take_fd(en->chan);

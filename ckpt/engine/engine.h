@@ -17,7 +17,6 @@
  *	freeze    the caller: the cgroup, then stdio
  *	hand-over engine_dump() → PROGRESS … DUMPED          → STATE, engine_restore()
  *	                                                     → RESTORED
- *	                                                     engine_take_late()
  *	finish    engine_decide() → FINISHED                 the caller: thaws or kills the cgroup
  *
  * The engine asserts that the calls come in this order, and writes each change of phase to the
@@ -44,7 +43,6 @@
 #include "common/err.h"
 #include "common/step_times.h"
 
-struct late_pages;
 struct sock_fprog;
 
 #define ENGINE_STREAM_VERSION 8         /* of the image connection: see ckpt/transfer/transfer.h */
@@ -132,7 +130,6 @@ struct engine_restore {
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
 	struct engine_home home; /* if zeroed, the job gets no later mounts */
-	bool late_pages;         /* large processes run before they have all their memory */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;
@@ -208,13 +205,6 @@ void engine_tidy(pid_t init, const char *cgroup);
  */
 int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct engine_restore *view);
 int engine_restore(struct engine *en, const struct engine_restore *r);
-/*
- * Destination, after ENGINE_RESTORED: true if some processes still lack memory, which the caller
- * must supply while they run.
- */
-bool engine_has_late(const struct engine *en);
-/* Hands the processes that lack memory over to @to. Returns 0 or a negative errno. */
-int engine_take_late(struct engine *en, struct late_pages *to);
 /* After ENGINE_DUMPED or ENGINE_RESTORED: hands over the connection for MFS_LOCKS_KEEP, or -1. */
 int engine_take_loans(struct engine *en);
 

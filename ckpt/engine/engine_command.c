@@ -259,7 +259,6 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	if (err < 0)
 		return err;
 	m->cgroup = as_proto_string(r->cgroup);
-	m->has_late = m->late = r->late_pages;
 	m->has_move = m->move = !r->checkpoint;
 	m->has_own_network = m->own_network = r->own_network;
 	m->has_was_parked = m->was_parked = r->was_parked;

@@ -4,7 +4,6 @@
 #define MOSIX_CKPT_ENGINE_ENGINE_PRIV_H
 
 #include "ckpt/engine/engine.h"
-#include "ckpt/memory/late_list.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/net/channel.h"
 
@@ -35,8 +34,7 @@ struct engine {
 	struct engine_restore restore; /* destination: the request, kept for cleaning up */
 	char *ghosts;      /* paths to remove if the worker dies; see ckpt/criu/ghost_files.h */
 	size_t ghosts_len; /* bytes */
-	struct late_list late;
-	int loans; /* see engine_take_loans() */
+	int loans;         /* see engine_take_loans() */
 };
 
 /* engine.c */

@@ -288,12 +288,7 @@ int memory_keep_exclusive(int pagemap, struct ranges *pages)
 	return r;
 }
 
-int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret)
-{
-	return find_pages_in(pagemap, areas, 0, ret);
-}
-
-static int find_flagged(pid_t pid, const char *flag, struct ranges *ret)
+int memory_wiped(pid_t pid, struct ranges *ret)
 {
 	_cleanup_file_ FILE *f = NULL;
 	_cleanup_free_ char *line = NULL;
@@ -308,23 +303,10 @@ static int find_flagged(pid_t pid, const char *flag, struct ranges *ret)
 		/* Lines such as "Anonymous:" begin with a hexadecimal digit, too. */
 		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &next.start, &next.end) == 2)
 			area = next;
-		if (strncmp(line, "VmFlags:", 8) == 0 && strstr(line, flag))
+		if (strncmp(line, "VmFlags:", 8) == 0 && strstr(line, " wf"))
 			r = ranges_add(ret, area.start, area.end);
 	}
 	return r == 0 && !feof(f) ? -errno : r;
-}
-
-int memory_wiped(pid_t pid, struct ranges *ret)
-{
-	return find_flagged(pid, " wf", ret);
-}
-
-int memory_locked(pid_t pid, struct ranges *ret)
-{
-	_cleanup_free_ char *status = NULL;
-	const int r = proc_read(pid, "status", &status);
-
-	return r < 0 || !number_after(status, "\nVmLck:", 10) ? r : find_flagged(pid, " lo", ret);
 }
 
 bool memory_leaves_parent(pid_t pid)

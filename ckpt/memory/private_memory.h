@@ -73,15 +73,8 @@ int memory_pages_in(int pagemap, const struct ranges *areas, struct ranges *ret)
 int memory_changed_file_pages(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Removes from @pages those that another process also maps, and those that are swapped out. */
 int memory_keep_exclusive(int pagemap, struct ranges *pages);
-/*
- * Adds to @ret the pages in @areas that userfaultfd(2) does not treat as missing. Unlike
- * memory_pages(), this includes mappings of the zero page.
- */
-int memory_touched(int pagemap, const struct ranges *areas, struct ranges *ret);
 /* Adds to @ret the mappings that a forked child finds empty (MADV_WIPEONFORK). */
 int memory_wiped(pid_t pid, struct ranges *ret);
-/* The same for the mappings that mlock() holds. */
-int memory_locked(pid_t pid, struct ranges *ret);
 /* True in a split of @pid, after which it shares no pages with its parent and its siblings. */
 bool memory_leaves_parent(pid_t pid);
 /* Returns the bytes of anonymous and shared memory of a process. A page that n processes share

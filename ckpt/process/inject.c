@@ -86,17 +86,6 @@ int thread_get_regs(pid_t tid, struct user_regs_struct *r)
 	return e < 0 || r->cs == CS_64BIT ? e : -ENOTSUP;
 }
 
-int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES])
-{
-	struct user_regs_struct r = {0};
-	int e = thread_get_regs(tid, &r);
-	const uint64_t list[] = {r.rsp - 4096, r.rsp, r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9};
-
-	if (e == 0)
-		memcpy(ret, list, sizeof(list));
-	return e;
-}
-
 int thread_set_regs(pid_t tid, const struct user_regs_struct *r)
 {
 	return ptrace(PTRACE_SETREGS, tid, NULL, r) < 0 ? -errno : 0;
@@ -229,7 +218,8 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	return e < 0 ? e : -ETIMEDOUT;
 }
 
-int inject_close(struct injection *in, pid_t pid, long number)
+/* Makes process @pid close a descriptor. Returns 0, or -EBUSY if it may still have it. */
+static int inject_close(struct injection *in, pid_t pid, long number)
 {
 	_cleanup_fd_ int kept = -1;
 

@@ -45,8 +45,6 @@ struct call_site inject_find_site(pid_t pid);
 int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsigned long options);
 /* Makes the thread run system call @nr; further arguments are 0. Returns its value or -errno. */
 long inject_call(struct injection *in, long nr, long a, long b, long c, long d);
-/* Makes process @pid close a descriptor. Returns 0, or -EBUSY if it may still have it. */
-int inject_close(struct injection *in, pid_t pid, long number);
 /*
  * Takes the descriptor @number that an injected call has returned: copies it, and makes process
  * @pid close its own. Returns the copy, or a negative errno from the call or these steps.
@@ -72,14 +70,5 @@ int thread_get_regs(pid_t tid, struct user_regs_struct *r);
 int thread_set_regs(pid_t tid, const struct user_regs_struct *r);
 /* True if the stopped thread uses syscall user dispatch. It would skip an injected call. */
 bool thread_dispatches_calls(pid_t tid);
-
-#define THREAD_CALL_ADDRESSES 8
-
-/*
- * Gets the addresses that a stopped thread's current system call may access: the top of its stack,
- * and the call's arguments, which need not be pointers. Only reads registers, so it needs no
- * inject_begin(). Returns 0 or a negative errno.
- */
-int thread_call_addresses(pid_t tid, uint64_t ret[THREAD_CALL_ADDRESSES]);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * Stores received pages at the destination, within a memory limit, and copies them into the
  * restored processes; see page_store.h. Each process has a sparse file in which a page's offset
- * equals its address.
+ * equals its address. The file holds the blocks that are not in the pool.
  */
 #include "ckpt/transfer/page_store.h"
 
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "ckpt/criu/image_directory.h"
+#include "ckpt/memory/page_pool.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/process/tasks.h"
@@ -38,6 +39,7 @@
 
 struct page_file {
 	int fd;
+	uint32_t pid;          /* of its process, or 0 */
 	struct ranges arrived; /* finding the file's holes would take 10 ms per GiB */
 	size_t sorted;         /* their number after the last sort */
 };
@@ -63,6 +65,7 @@ struct page_store {
 	struct process *processes;
 	struct page_file stashes[XFER_STASHES];
 	struct share *shares;
+	struct page_pool *pool;       /* borrowed, or NULL */
 	struct shared_store *shared;  /* borrowed, or NULL */
 	struct page_file shared_file; /* borrowed from it for one frame */
 	uint64_t ranges;              /* total over all maps */
@@ -125,7 +128,13 @@ uint64_t page_store_bytes(const struct page_store *s)
 
 uint64_t page_store_used(const struct page_store *s)
 {
-	return images_used(s->dir) + (s->shared ? shared_store_used(s->shared) : 0);
+	return images_used(s->dir) + (s->shared ? shared_store_used(s->shared) : 0) +
+	       (s->pool ? page_pool_bytes(s->pool) : 0);
+}
+
+void page_store_use_pool(struct page_store *s, struct page_pool *pool)
+{
+	s->pool = pool;
 }
 
 void page_store_use_shared(struct page_store *s, struct shared_store *shared)
@@ -179,7 +188,7 @@ static int find_or_add_process(struct page_store *s, uint32_t pid, struct proces
 	p = calloc(1, sizeof(*p));
 	if (!p)
 		return -ENOMEM;
-	p->pid = pid;
+	p->pid = p->file.pid = pid;
 	p->file.fd = create_page_file(s, pid);
 	if (p->file.fd >= 0)
 		HASH_ADD(hh, s->processes, pid, sizeof(p->pid), p);
@@ -240,9 +249,25 @@ static int find_or_add_file(struct page_store *s, uint64_t owner, struct page_fi
 	return r;
 }
 
-static int store_pages(struct page_file *f, const uint8_t *pages, size_t len, uint64_t address)
+static int write_pages(const struct page_store *s, const struct page_file *f, const uint8_t *pages,
+		       size_t len, uint64_t address)
 {
-	const int r = fd_pwrite_full(f->fd, pages, len, address);
+	struct block_part part;
+	int r = 0;
+
+	for (size_t at = 0; r >= 0 && at < len; at += part.len) {
+		part = block_part_at(f->pid, address + at, address + len);
+		r = s->pool && f->pid ? page_pool_write(s->pool, part, pages + at) : 0;
+		if (r == 0)
+			r = fd_pwrite_full(f->fd, pages + at, part.len, part.address);
+	}
+	return MIN(r, 0);
+}
+
+static int store_pages(const struct page_store *s, struct page_file *f, const uint8_t *pages,
+		       size_t len, uint64_t address)
+{
+	const int r = write_pages(s, f, pages, len, address);
 
 	if (f->arrived.count > 2 * f->sorted + UNSORTED_MAX) {
 		ranges_sort(&f->arrived);
@@ -288,15 +313,21 @@ int page_store_put(struct page_store *s, const uint8_t *body, size_t len)
 
 	len -= XFER_PAGES_HEAD;
 	r = admit_pages(s, body, len, &f);
-	return r ? r : store_pages(f, body + XFER_PAGES_HEAD, len, le_get64(body));
+	return r ? r : store_pages(s, f, body + XFER_PAGES_HEAD, len, le_get64(body));
 }
 
 /* Reads a stored page. Returns false if that page has not arrived. */
-static bool read_page(int fd, uint64_t address, uint8_t ret[PAGE_SIZE])
+static bool read_page(const struct page_store *s, const struct page_file *f, uint64_t address,
+		      uint8_t ret[PAGE_SIZE])
 {
-	return is_range(address, address + PAGE_SIZE) &&
-	       lseek(fd, (off_t)address, SEEK_DATA) == (off_t)address &&
-	       pread(fd, ret, PAGE_SIZE, (off_t)address) == PAGE_SIZE;
+	int r = is_range(address, address + PAGE_SIZE) ? 0 : -EPROTO;
+
+	if (r == 0 && s->pool && f->pid)
+		r = page_pool_read(s->pool, (struct block_part){f->pid, address, PAGE_SIZE}, ret);
+	if (r)
+		return r > 0;
+	return lseek(f->fd, (off_t)address, SEEK_DATA) == (off_t)address &&
+	       pread(f->fd, ret, PAGE_SIZE, (off_t)address) == PAGE_SIZE;
 }
 
 int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
@@ -310,10 +341,10 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len)
 	for (size_t i = 0; r == 0 && i < count; i++) {
 		const uint64_t original = le_get64(body + XFER_PAGES_HEAD + i * 8);
 
-		if ((i == 0 || original != previous) && !read_page(f->fd, original, page))
+		if ((i == 0 || original != previous) && !read_page(s, f, original, page))
 			return -EPROTO;
 		previous = original;
-		r = store_pages(f, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
+		r = store_pages(s, f, page, PAGE_SIZE, le_get64(body) + i * PAGE_SIZE);
 	}
 	return r;
 }
@@ -398,11 +429,6 @@ int page_store_map(struct page_store *s, const uint8_t *body, size_t len)
 
 /* ------------------------------------------------------------------ stashes */
 
-bool page_store_has_stashes(const struct page_store *s)
-{
-	return s->shares;
-}
-
 const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner)
 {
 	static const struct ranges none;
@@ -437,34 +463,8 @@ static int copy_pages(struct page_store *s, int from_fd, int to_fd, const struct
 	return r;
 }
 
-/* Makes a stash the page file of the only process that still uses it, so its pages can come late.
- */
-static int adopt_stash(struct page_store *s, struct share *share)
-{
-	struct page_file *stash = &s->stashes[stash_of(share->owner)], own;
-	struct process *p;
-	int r = find_or_add_process(s, (uint32_t)share->owner, &p);
-
-	if (r || ranges_bytes(&p->map) >= ranges_bytes(&share->map) ||
-	    !has_room(s, ranges_bytes(&p->map)))
-		return r;
-	ranges_sort(&p->file.arrived);
-	if (!ranges_has_all(&p->file.arrived, &p->map))
-		return -EBADMSG;
-	r = copy_pages(s, p->file.fd, stash->fd, &p->map);
-	if (r < 0)
-		return r;
-	own = p->file;
-	p->file = *stash;
-	*stash = own;
-	r = ranges_merge(&p->map, &share->map);
-	ranges_done(&share->map);
-	return r < 0 ? r : ranges_merge(&p->file.arrived, &p->map);
-}
-
 int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes)
 {
-	unsigned int users[XFER_STASHES] = {0};
 	uint64_t bytes = 0;
 
 	for (unsigned int k = 0; k < XFER_STASHES; k++)
@@ -472,13 +472,6 @@ int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes)
 	for (const struct share *share = s->shares; share; share = share->hh.next) {
 		if (!ranges_has_all(&s->stashes[stash_of(share->owner)].arrived, &share->map))
 			return -EBADMSG;
-		users[stash_of(share->owner)]++;
-	}
-	for (struct share *share = s->shares; share; share = share->hh.next) {
-		const int r = users[stash_of(share->owner)] == 1 ? adopt_stash(s, share) : 0;
-
-		if (r < 0)
-			return r;
 		bytes += ranges_bytes(&share->map);
 	}
 	*ret_bytes = bytes;
@@ -531,41 +524,80 @@ static int write_to_process(struct target *t, const uint8_t *data, size_t len, u
 	return 0;
 }
 
-/*
- * Copies a range into the process, freeing it in the file along the way so that the node does not
- * hold the job's memory twice.
- */
-static int fill_range(struct page_store *s, int fd, struct target *t, const struct range *range)
+/* Reads at most CHUNK bytes of a block. Frees them if they are in the file. */
+static int take_chunk(struct page_store *s, const struct process *p, struct block_part part)
 {
+	const int r = s->pool ? page_pool_read(s->pool, part, s->chunk) : 0;
+	ssize_t n;
+
+	if (r)
+		return MIN(r, 0);
+	n = pread(p->file.fd, s->chunk, part.len, (off_t)part.address);
+	if (n != (ssize_t)part.len)
+		return n < 0 ? -errno : -EBADMSG;
+	fallocate(p->file.fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)part.address, n);
+	return 0;
+}
+
+/*
+ * Copies range @i of the map into the process. Frees the pages along the way, so that the node does
+ * not hold the job's memory twice.
+ */
+static int fill_range(struct page_store *s, const struct process *p, struct target *t, size_t i)
+{
+	const struct range *range = &p->map.list[i];
+	const uint64_t after = i + 1 < p->map.count ? range[1].start : ADDRESS_MAX;
 	int r = 0;
 
-	for (uint64_t at = range->start; r == 0 && at < range->end; at += CHUNK) {
-		size_t len = range->end - at < CHUNK ? (size_t)(range->end - at) : CHUNK;
-		ssize_t n = pread(fd, s->chunk, len, (off_t)at);
+	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
+		const struct block_part part =
+			block_part_at(p->pid, at, MIN(range->end, at + CHUNK));
 
-		if (n != (ssize_t)len)
-			return n < 0 ? -errno : -EBADMSG;
-		r = write_to_process(t, s->chunk, len, at);
+		r = take_chunk(s, p, part);
 		if (r == 0)
-			r = report_progress(s, len);
-		fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at, (off_t)len);
+			r = write_to_process(t, s->chunk, part.len, at);
+		if (r == 0)
+			r = report_progress(s, part.len);
+		next = at + part.len < range->end ? at + part.len : after;
+		if (s->pool && next / BLOCK_BYTES != at / BLOCK_BYTES)
+			page_pool_discard(s->pool, p->pid, at);
 	}
 	return r;
 }
 
-int page_store_give(struct page_store *s, const struct page_owner *o, const struct ranges *part)
+static int fill_process(struct page_store *s, const struct process *p)
 {
-	struct target t = {o->pid, -1};
+	struct target t = {p->restored, -1};
 	int r = 0;
 
-	if (!s->chunk)
-		s->chunk = malloc(CHUNK);
-	if (!s->chunk)
-		return -ENOMEM;
-	for (size_t i = 0; r == 0 && i < part->count; i++)
-		r = fill_range(s, o->fd, &t, &part->list[i]);
+	for (size_t i = 0; r == 0 && i < p->map.count; i++)
+		r = fill_range(s, p, &t, i);
 	fd_close(t.memory);
 	return r;
+}
+
+static bool has_all_pages(struct process *p)
+{
+	ranges_sort(&p->file.arrived);
+	return ranges_has_all(&p->file.arrived, &p->map);
+}
+
+int page_store_forget(struct page_store *s, uint32_t pid, const struct ranges *pages)
+{
+	struct process *p;
+
+	HASH_FIND(hh, s->processes, &pid, sizeof(pid), p);
+	return p ? ranges_remove(&p->map, pages) : 0;
+}
+
+int page_store_keep_rest(struct page_store *s)
+{
+	for (struct process *p = s->processes; p; p = p->hh.next) {
+		if (!has_all_pages(p))
+			return -EBADMSG;
+		page_pool_keep(s->pool, p->pid, &p->map);
+	}
+	return 0;
 }
 
 /*
@@ -592,47 +624,21 @@ static int find_owners(struct page_store *s, const char *cgroup)
 	for (p = s->processes; n >= 0 && p; p = p->hh.next) {
 		if (p->map.count && !p->restored)
 			return -ESRCH;
-		ranges_sort(&p->file.arrived);
-		if (!ranges_has_all(&p->file.arrived, &p->map))
+		if (!has_all_pages(p))
 			return -EBADMSG;
 	}
 	return n < 0 ? n : 0;
 }
 
-bool page_store_has_owner(const struct page_store *s)
-{
-	for (const struct process *p = s->processes; p; p = p->hh.next) {
-		if (p->map.count)
-			return true;
-	}
-	return false;
-}
-
-int page_store_each_owner(struct page_store *s, const char *cgroup,
-			  int (*fn)(void *arg, const struct page_owner *o), void *arg)
+int page_store_fill(struct page_store *s, const char *cgroup)
 {
 	int r = find_owners(s, cgroup);
 
-	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next) {
-		const struct page_owner o = {p->restored, p->file.fd, &p->map};
-
-		if (p->map.count)
-			r = fn(arg, &o);
-	}
-	return r;
-}
-
-int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max)
-{
-	int r = find_owners(s, cgroup);
-
-	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next) {
-		const struct page_owner o = {p->restored, p->file.fd, &p->map};
-
-		if (!p->map.count || ranges_bytes(&p->map) > max)
-			continue;
-		r = page_store_give(s, &o, o.map);
-		ranges_done(&p->map);
-	}
+	if (!s->chunk)
+		s->chunk = malloc(CHUNK);
+	if (!s->chunk)
+		return -ENOMEM;
+	for (const struct process *p = s->processes; r == 0 && p; p = p->hh.next)
+		r = fill_process(s, p);
 	return r;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Holds the pages that reach the destination before the job does. The worker keeps them in tmpfs
- * files until criu has restored the processes, then copies them in or passes the files to the guest
- * (ckpt/memory/late_pages.h).
+ * Holds the pages that reach the destination before the job does. They go into criu's memory
+ * (ckpt/memory/page_pool.h), or else into tmpfs files. The worker copies those that the restored
+ * processes have not inherited into them.
  */
 #ifndef MOSIX_CKPT_TRANSFER_PAGE_STORE_H
 #define MOSIX_CKPT_TRANSFER_PAGE_STORE_H
@@ -14,6 +14,7 @@
 
 #include "ckpt/memory/private_memory.h"
 
+struct page_pool;
 struct page_store;
 struct shared_store;
 
@@ -33,11 +34,13 @@ int page_store_repeat(struct page_store *s, const uint8_t *body, size_t len);
 int page_store_map(struct page_store *s, const uint8_t *body, size_t len);
 uint64_t page_store_bytes(const struct page_store *s); /* received so far */
 
+/* Lets the store put the pages of processes into the borrowed @pool. Call it before the first. */
+void page_store_use_pool(struct page_store *s, struct page_pool *pool);
 /* Lets the store take pages of shared memory, and write them into the files of @shared. */
 void page_store_use_shared(struct page_store *s, struct shared_store *shared);
 /* Takes the body of an XFER_SHARED frame. Returns as page_store_put() does. */
 int page_store_announce(struct page_store *s, uint32_t slot, const uint8_t *body, size_t len);
-/* Returns the bytes of memory that these files and the store's directory take. */
+/* Returns the bytes of memory that these files, the pool and the store's directory take. */
 uint64_t page_store_used(const struct page_store *s);
 
 /* A callback that reports the bytes copied at intervals. A negative result aborts the copy. */
@@ -48,7 +51,6 @@ struct page_progress {
 
 void page_store_report_to(struct page_store *s, const struct page_progress *progress);
 
-bool page_store_has_stashes(const struct page_store *s);
 /* Returns the ranges that MAP frames have listed for @owner. */
 const struct ranges *page_store_map_of(const struct page_store *s, uint64_t owner);
 /*
@@ -63,23 +65,17 @@ int page_store_settle_stashes(struct page_store *s, uint64_t *ret_bytes);
 int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct ranges *pages,
 			    unsigned int number);
 
+/* Removes the sorted @pages from the map of process @pid. Returns 0 or -ENOMEM. */
+int page_store_forget(struct page_store *s, uint32_t pid, const struct ranges *pages);
 /*
- * Gives the restored processes in @cgroup their pages; they must not be running. Skips processes
- * with more than @max bytes. Returns 0 or a negative errno.
+ * Tells the pool which pages are left in the maps. Returns 0, or -EBADMSG if one has not arrived.
  */
-int page_store_fill(struct page_store *s, const char *cgroup, uint64_t max);
+int page_store_keep_rest(struct page_store *s);
 
-/* A process that still waits for its pages. */
-struct page_owner {
-	pid_t pid;                /* on this node */
-	int fd;                   /* page file: offsets equal addresses */
-	const struct ranges *map; /* the pages that the process must get */
-};
-bool page_store_has_owner(const struct page_store *s);
-/* Calls @fn for each waiting process. Stops at the first negative result and returns it, else 0. */
-int page_store_each_owner(struct page_store *s, const char *cgroup,
-			  int (*fn)(void *arg, const struct page_owner *o), void *arg);
-/* Copies the pages in @part into the process. Returns 0 or a negative errno. */
-int page_store_give(struct page_store *s, const struct page_owner *o, const struct ranges *part);
+/*
+ * Gives the restored processes in @cgroup the pages in their maps. They must not be running, and
+ * criu must be waiting for a message. Returns 0 or a negative errno.
+ */
+int page_store_fill(struct page_store *s, const char *cgroup);
 
 #endif

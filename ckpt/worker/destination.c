@@ -2,9 +2,9 @@
 /*
  * The main loop of the worker at the destination of a move. It receives the images, has criu
  * restore them inside the new cgroup, and freezes that cgroup before criu releases the processes.
- * It then adds the pre-copied memory and the state that criu does not carry (extra_state.h), and
- * verifies the job's open files. After a failure it kills the copy and removes criu's temporary
- * files.
+ * It then adds the pre-copied pages that they have not inherited (inherited_restore.h) and the
+ * state that criu does not carry (extra_state.h), and verifies the job's open files. After a
+ * failure it kills the copy and removes criu's temporary files.
  */
 #include "ckpt/worker/destination.h"
 
@@ -35,8 +35,6 @@
 #include "common/system/proc.h"
 
 #define CRIU_END_MS 10000
-/* For a process up to this size, copying its memory in is faster than setting up late pages. */
-#define LATE_BYTES ((uint64_t)TEST_NUMBER("ckpt/late-kib", 16384) << 10)
 
 /* ------------------------------------------------------------------ criu */
 
@@ -214,7 +212,7 @@ static int give_memory(struct destination *d)
 			       "the job with --mode stop");
 	if (!page_store_bytes(d->pages))
 		return 0;
-	r = page_store_fill(d->pages, d->w->cgroup, d->cmd->late ? LATE_BYTES : UINT64_MAX);
+	r = page_store_fill(d->pages, d->w->cgroup);
 	return r < 0 ? err_sys(&d->err, r, "Cannot restore the memory of the job") : 0;
 }
 
@@ -256,8 +254,8 @@ static int complete_threads(void *d)
 }
 
 /*
- * Checks that the job is frozen and alive, then completes it while criu exits: late pages, open
- * files, missed inotify events and timeouts.
+ * Checks that the job is frozen and alive, then completes it while criu exits: open files,
+ * missed inotify events and timeouts.
  */
 static int complete_restore(struct destination *d)
 {
@@ -354,6 +352,10 @@ static int on_criu(struct destination *d)
 	r = criu_next(d->criu, &ev);
 	if (r == 0)
 		return 0;
+	if (r < 0 && d->pool && !d->restore_requested)
+		return err_set(&d->err, r,
+			       "criu ended while it received the job's memory; check that the job "
+			       "fits into the destination's memory and its [users] limit");
 	if (r < 0)
 		return err_set(&d->err, r, "criu ended unexpectedly while it restored the job.");
 	if (ev.kind == CRIU_NOTIFY)
@@ -587,6 +589,7 @@ static void destination_done(struct destination *d)
 	xfer_receiver_free(d->receiver);
 	reservation_free(d->reservation);
 	page_store_free(d->pages);
+	page_pool_free(d->pool);
 	shared_setup_free(d->shared_setup);
 	shared_store_free(d->shared);
 	free(d->rseq.list);

@@ -13,6 +13,7 @@
 
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/kept/list.h"
+#include "ckpt/memory/page_pool.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
 #include "ckpt/time/job_clocks.h"
@@ -28,6 +29,7 @@ struct destination {
 	struct reservation *reservation; /* for memory still to arrive, or NULL */
 	struct xfer_receiver *receiver;
 	struct page_store *pages; /* pages that arrived before the job */
+	struct page_pool *pool;   /* those of them that criu holds, or NULL */
 	struct shared_store *shared;
 	struct shared_setup *shared_setup;
 	struct rseq_areas rseq;
@@ -70,8 +72,8 @@ int destination_on_net(struct destination *d);
 /* posix_locks.c */
 
 /*
- * Completes the restored, frozen job's locks, before any page is late. Returns 0, or a negative
- * errno with a message in d->err.
+ * Completes the restored, frozen job's locks. Returns 0, or a negative errno with a message in
+ * d->err.
  */
 int destination_retake_locks(struct destination *d);
 
@@ -85,20 +87,8 @@ int destination_compare_numbers(struct destination *d);
 
 /* tether_setup.c */
 
-/*
- * Tethers the restored job. Call it inside thread_stops_call(), before any page is late. Returns 0
- * or a negative errno.
- */
+/* Tethers the restored job. Call it inside thread_stops_call(). Returns 0 or a negative errno. */
 int destination_tether(struct destination *d);
-
-/* late_setup.c */
-
-/*
- * Deals with the pages that the restored job still lacks: hands them to the guest as late pages
- * where possible, and copies the others in now. Call it inside thread_stops_call(). Returns 0 or a
- * negative errno.
- */
-int destination_hand_over_pages(struct destination *d);
 
 /* restore_files.c */
 

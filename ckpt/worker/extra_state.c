@@ -296,9 +296,6 @@ static const struct row {
 	 .stage = EXTRA_INJECTED,
 	 .failure = "this node does not permit the job to use AMX"},
 	{.check = check_call_dispatch},
-	{.restore = destination_hand_over_pages,
-	 .stage = EXTRA_INJECTED,
-	 .failure = "Cannot restore the memory of the job"},
 	/* This ends its stage, because the job could use the areas to divert injected calls. */
 	{.restore = register_rseq_areas,
 	 .stage = EXTRA_INJECTED,

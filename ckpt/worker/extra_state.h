@@ -15,7 +15,7 @@ struct destination;
 enum extra_stage {
 	EXTRA_PROCESSES, /* criu is letting go of the job */
 	EXTRA_OBJECTS,   /* likewise */
-	EXTRA_DETACHED,  /* it has let go, and no page is late yet */
+	EXTRA_DETACHED,  /* it has let go */
 	EXTRA_INJECTED,  /* inside thread_stops_call() */
 	EXTRA_COMPARED,  /* the job's files must be the right ones for the last stage */
 	EXTRA_LAST,

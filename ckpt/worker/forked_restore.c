@@ -21,6 +21,7 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/memory/saved_pages.h"
 #include "ckpt/preload/restore/forked_plan.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/array.h"
@@ -163,35 +164,6 @@ static int add_areas(ProtobufCMessage *entry, void *arg)
 	return r;
 }
 
-static int add_saved_pages(ProtobufCMessage *entry, void *arg)
-{
-	const Image__SavedPages *m = (Image__SavedPages *)entry;
-	const uint64_t count = m->has_count ? m->count : m->old_count;
-
-	if (!count)
-		return 0;
-	if (m->start % PAGE_SIZE || count > (UINT64_MAX - m->start) / PAGE_SIZE)
-		return -EBADMSG;
-	return ranges_add(arg, m->start, m->start + count * PAGE_SIZE);
-}
-
-/*
- * criu may save a page although it was sent (ckpt/preload/hide_pages.c). It restores that page
- * before it forks, and would overwrite one that the process carries there for its children.
- */
-static int find_saved_pages(struct plan *p)
-{
-	char name[IMAGE_NAME_MAX];
-	int r;
-
-	snprintf(name, sizeof(name), "pagemap-%u.img", p->current.pid);
-	p->saved.count = 0;
-	r = image_edit(p->images, name, IMAGE_MAGIC_PAGEMAP, &image__saved_pages__descriptor,
-		       add_saved_pages, &p->saved);
-	ranges_sort(&p->saved);
-	return r;
-}
-
 static int add_process(ProtobufCMessage *entry, void *arg)
 {
 	const Image__Process *m = (Image__Process *)entry;
@@ -212,7 +184,11 @@ static int add_process(ProtobufCMessage *entry, void *arg)
 			p->parent = p->processes[i];
 	}
 	p->current = (struct process){m->pid, p->area_count, 0};
-	r = find_saved_pages(p);
+	/*
+	 * criu may save a page although it was sent (ckpt/preload/hide_pages.c). It would overwrite
+	 * one that the process carries there for its children.
+	 */
+	r = saved_pages_find(p->images, m->pid, &p->saved);
 	if (r == 0)
 		r = edit_memory(p, add_areas);
 	if (r < 0)

@@ -21,6 +21,7 @@
 #include "ckpt/state/saved_registers.h"
 #include "ckpt/worker/destination.h"
 #include "ckpt/worker/forked_restore.h"
+#include "ckpt/worker/inherited_restore.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
@@ -124,6 +125,8 @@ int destination_fix_images(struct destination *d)
 		r = vast_mappings_divide(d->images_fd);
 	if (r == 0)
 		r = forked_restore_plan(d->images_fd, d->pages);
+	if (r == 0 && d->pool)
+		r = inherited_restore_plan(d->images_fd, d->pages, d->pool);
 	if (r == -ENOSPC)
 		return err_set(&d->err, r,
 			       "The destination does not have enough memory for the job.");

@@ -3,6 +3,7 @@
  * Drives the image connection in the destination's worker: completes the handshake, reserves
  * memory, receives the stream and reports progress to the guest.
  */
+#include <errno.h>
 #include <poll.h>
 
 #include "ckpt/criu/image_directory.h"
@@ -15,6 +16,8 @@
 
 #define PROGRESS_STEP (32u << 20)
 #define PROGRESS_MS 5000
+/* A smaller job is copied as fast as it inherits its memory. */
+#define POOL_BYTES_MIN ((uint64_t)TEST_NUMBER("ckpt/pool-kib", 4096) << 10)
 
 static int answer_ok(struct destination *d)
 {
@@ -47,6 +50,21 @@ static int tell_received_bytes(struct destination *d)
 	return worker_tell(d->w, ENGINE_PROGRESS, bytes, 0);
 }
 
+/* Without a pool, all pages wait in files and are copied into the restored processes. */
+static int create_pool(struct destination *d, uint64_t bytes)
+{
+	int r;
+
+	if (bytes < POOL_BYTES_MIN || page_store_bytes(d->pages))
+		return 0;
+	r = page_pool_new(&d->pool, criu_fd(d->criu), criu_pid(d->criu), bytes);
+	if (r == 0)
+		page_store_use_pool(d->pages, d->pool);
+	if (r == 0 || r == -ENOTSUP)
+		return 0;
+	return err_sys(&d->err, r, "cannot prepare criu for the job's memory");
+}
+
 static int reserve_memory(struct destination *d)
 {
 	int r;
@@ -54,6 +72,8 @@ static int reserve_memory(struct destination *d)
 	job_clocks_note(&d->clocks, CLOCKS_AT_NEED);
 	r = reservation_new(&d->reservation, RESERVATION_FILE, xfer_receiver_need(d->receiver),
 			    images_memory_budget(), &d->err);
+	if (r == 0)
+		r = create_pool(d, xfer_receiver_need(d->receiver));
 	if (r < 0)
 		return r;
 	FAIL_POINT("ckpt/reserved");

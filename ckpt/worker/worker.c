@@ -149,18 +149,6 @@ int worker_tell_ghosts(struct worker *w, const char *list, size_t len)
 	return send_event(w, &ev, -1);
 }
 
-int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map)
-{
-	Worker__Event first = WORKER__EVENT__INIT, second = WORKER__EVENT__INIT;
-	int r;
-
-	first.has_late = second.has_late = true;
-	second.late.data = (uint8_t *)map->list;
-	second.late.len = map->count * sizeof(*map->list);
-	r = send_event(w, &first, uffd);
-	return r < 0 ? r : send_event(w, &second, store);
-}
-
 int worker_tell_listener(struct worker *w, int listener)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;

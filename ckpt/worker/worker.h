@@ -13,7 +13,6 @@
 #include "ckpt/criu/briefing.h"
 #include "ckpt/criu/criu_progress.h"
 #include "ckpt/criu/criu_rpc.h"
-#include "ckpt/memory/private_memory.h"
 #include "ckpt/worker.pb-c.h"
 #include "ckpt/worker/protocol.h"
 #include "common/net/channel.h"
@@ -60,10 +59,6 @@ int worker_tell_state(struct worker *w, const uint8_t *data, size_t len);
 int worker_tell_failed(struct worker *w, const struct err *e, bool refused);
 /* Sends the list of ghost files, so that the guest can remove them if the worker dies. */
 int worker_tell_ghosts(struct worker *w, const char *list, size_t len);
-/*
- * Hands the guest a process that gets the pages in @map while it runs (ckpt/memory/late_pages.h).
- */
-int worker_tell_late(struct worker *w, int uffd, int store, const struct ranges *map);
 /* Hands the guest the listener of a tether. */
 int worker_tell_listener(struct worker *w, int listener);
 /* Passes on the connection of lock_handover_borrow(), or that of pledged locks. */

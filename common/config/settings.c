@@ -120,20 +120,29 @@ static int set_path(struct reader *r, const struct key *k, const char *value)
 	return 0;
 }
 
-static int set_bool(struct reader *r, const struct key *k, const char *value)
+static int parse_bool(struct reader *r, const struct key *k, const char *value, bool *ret)
 {
 	static const char *const words[] = {"no", "yes", "false",    "true",    "off", "on",
 					    "0",  "1",   "disabled", "enabled", NULL};
 
 	for (size_t i = 0; words[i]; i++) {
-		bool v = i % 2;
-
 		if (strcasecmp(value, words[i]) != 0)
 			continue;
-		memcpy((char *)&r->conf + k->offset, &v, sizeof(v));
+		*ret = i % 2;
 		return 0;
 	}
 	return conf_fail(r, "%s must be yes or no: %s", k->name, value);
+}
+
+static int set_bool(struct reader *r, const struct key *k, const char *value)
+{
+	return parse_bool(r, k, value, (bool *)((char *)&r->conf + k->offset));
+}
+
+/* For a setting of earlier releases that has no effect. */
+static int check_bool(struct reader *r, const struct key *k, const char *value)
+{
+	return parse_bool(r, k, value, &(bool){false});
 }
 
 /* Returns the classes that @word names as a mask: "3", "0-3" or "all". Returns 0 for other words.
@@ -337,7 +346,7 @@ static const struct key keys[] = {
 	{"balance", "memory_guard", set_bool, offsetof(struct conf, memory_guard), 0, 0, 0},
 	{"balance", "any_cpu", set_bool, offsetof(struct conf, any_cpu), 0, 0, 0},
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
-	{"moves", "late_pages", set_bool, offsetof(struct conf, late_pages), 0, 0, 0},
+	{"moves", "late_pages", check_bool, 0, 0, 0, 0},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
 	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},

@@ -68,7 +68,6 @@ struct conf {
 	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
 	bool change_log;   /* [files] change_log: see doc/files.md */
 	bool live_moves;   /* [moves] live: copy memory while a job runs */
-	bool late_pages;   /* a job that arrives runs before it has all its memory */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
 	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */
 	uint32_t mesh;           /* [cluster] mesh: up to this many nodes are fully linked */

@@ -21,7 +21,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/sample/sample.h"
 
-#define FILL_MS_PER_MIB 0.9 /* measured for copying from a file in memory into a process */
+#define FILL_MS_PER_MIB 0.15 /* measured for inheriting small pages; huge ones cost less */
 #define TICK_SECONDS 1.0
 /* Timeout for MoveResult, in case home does not reply although its link is up. */
 #define ASK_TIMEOUT_USEC (180 * 1000000LL)
@@ -324,8 +324,7 @@ static void fill_policy_config(const struct mosixd *d, struct balance_config *c)
 
 	balance_config_init(c, d->config.self);
 	c->home_threshold = conf->home_threshold;
-	/* The destination's setting decides, which is likely to be the same. */
-	c->fill_ms_per_mib = conf->late_pages ? 0 : FILL_MS_PER_MIB;
+	c->fill_ms_per_mib = FILL_MS_PER_MIB;
 	if (conf->residency != CONF_DEFAULT)
 		c->residency_ms = conf->residency * 1000;
 	if (conf->hysteresis != CONF_DEFAULT)

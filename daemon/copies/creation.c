@@ -239,7 +239,6 @@ static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
 	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
 	m.has_accepts_successor = m.accepts_successor = true;
-	m.has_late_pages = m.late_pages = c->d->config.conf.late_pages;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;

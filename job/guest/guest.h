@@ -35,7 +35,6 @@
 #include "job/guest/measure/stats.h"
 #include "job/guest/mount_watch.h"
 #include "job/guest/move/explain.h"
-#include "job/guest/move/late_memory.h"
 #include "job/guest/move/store_process.h"
 #include "job/guest/network/network.h"
 #include "job/guest/network/socket_names.h"
@@ -55,7 +54,6 @@ struct guest {
 	struct explain *explain;
 	struct family_socket *family_socket;
 	struct kill_orders *kill_orders;
-	struct late_memory *late;
 	struct lease *lease;
 	struct mount_watch *mounts;
 	struct network *network;

@@ -16,7 +16,7 @@
 struct keeper {
 	pid_t pid; /* 0: there is no keeper, and the other fields mean nothing */
 	int pidfd;
-	int socket; /* the keeper never reads, so descriptors sent here stay open */
+	int socket; /* the keeper waits for this to close */
 	int timer;
 };
 

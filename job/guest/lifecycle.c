@@ -806,7 +806,6 @@ bool guest_kill_all(struct guest *g)
 			strerror(-r));
 		return r == -ETIMEDOUT;
 	}
-	late_memory_end(g->late);
 	guest_job_unwatch(g);
 	g->copy.init = 0;
 	/* If our report gets lost, the cgroup shows mosixd that the program has run. */

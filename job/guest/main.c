@@ -177,10 +177,9 @@ static bool create_modules(struct guest *g)
 	if (!g->streams)
 		return false;
 	g->explain = explain_new(c, g->daemon, streams_stdio(g->streams));
-	g->late = late_memory_new(c);
 	g->lease = lease_new(c, g->daemon, on_lease_expired, g);
 	g->network = network_new(c, g->daemon);
-	g->probes = probes_new(c, g->late);
+	g->probes = probes_new(c);
 	g->socket_names = socket_names_new(c);
 	g->tether = tether_new(&g->copy, g->daemon, g->streams);
 	g->relayed = relayed_files_new(c, g->streams);
@@ -190,9 +189,9 @@ static bool create_modules(struct guest *g)
 	g->store = store_process_new(c, mount_watch_home(g->mounts).ns, guest_save_stored, g);
 	g->names = user_names_new(c, g->daemon);
 	g->family_socket = family_socket_new(c, g->daemon);
-	return g->explain && g->late && g->lease && g->network && g->probes && g->socket_names &&
-	       g->stats && g->store && g->names && g->tether && g->kill_orders &&
-	       g->family_socket && g->relayed && g->unlocks;
+	return g->explain && g->lease && g->network && g->probes && g->socket_names && g->stats &&
+	       g->store && g->names && g->tether && g->kill_orders && g->family_socket &&
+	       g->relayed && g->unlocks;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

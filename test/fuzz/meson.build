@@ -18,6 +18,7 @@ fuzz_targets = {
   'grafted': [[], [dep_ckpt_worker]],
   'http': [[], [dep_daemon]],
   'image': [[], [dep_ckpt_worker]],
+  'inherited': [[], [dep_ckpt_worker]],
   'job_spec': [[], [dep_job]],
   'kept': [[], [dep_ckpt_worker]],
   'ledger': [[], [dep_daemon]],

@@ -80,17 +80,6 @@ while not os.path.exists("stop"):
 }
 try "a bound job is restored after its user has logged out" saved_and_restored "rm -r $runtime"
 
-# Late pages need a device in the job's /dev that everybody may open.
-no_device_for_late_pages() {
-	local before
-	test_number ckpt/late-kib 0 n1
-	late_pages n1
-	before=$(lab sh n1 stat -c %z /dev)
-	saved_and_restored true
-	assert_eq "$(lab sh n1 stat -c %z /dev)" "$before" "the last change of /dev"
-}
-try "its restore puts nothing into home's /dev" no_device_for_late_pages
-
 old_checkpoint() {
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo error >/run/mosix-fail/container.share'
 	drop_stocks n1

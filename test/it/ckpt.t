@@ -96,18 +96,18 @@ locked_grows() {
 	assert_eq "$(moved -n 4 -w 300 -- /root/ckpt/locked_grows.py /root/ckpt/moved)" "bad 0"
 	committed 4
 }
-! campaign || try "a locked mapping grows while other memory is late" locked_grows
+! campaign || try "a locked mapping grows right after a move" locked_grows
 
-# as_large COMMAND...: treats small processes as large ones. The worker tracks their writes, and they resume at once and
-# receive all of their memory late.
+# as_large COMMAND...: treats small processes as large ones. The worker tracks their writes, and they inherit their memory
+# from criu.
 as_large() {
-	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && cd /run/mosix-fail && echo 0 | tee ckpt.late-kib >ckpt.watched-kib'
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && cd /run/mosix-fail && echo 0 | tee ckpt.pool-kib >ckpt.watched-kib'
 	"$@"
 	lab sh n1 rm -r /run/mosix-fail
 }
 if lab sh n1 grep -qa /run/mosix-fail /usr/libexec/mosix/mosix-ckpt; then
-	try "late memory arrives while the programs run" as_large storm 16 $((moves * 2))
-	try "late memory survives further moves" as_large same_as_unmoved $moves "/root/ckpt/allsorts $((moves * 12))"
+	try "small processes inherit memory that changes in every way" as_large storm 16 $((moves * 2))
+	try "inherited memory survives further moves" as_large same_as_unmoved $moves "/root/ckpt/allsorts $((moves * 12))"
 fi
 
 forks() {

@@ -182,7 +182,6 @@ try "no record was written twice" records_are_right
 # The job scans its memory again and again, starting at the first page.
 missing_memory() {
 	local i
-	late_pages n2
 	for i in 1 2 3; do
 		job_dir missing
 		job_start missing -n n1 -- "python3 -uc '
@@ -197,5 +196,5 @@ open(\"wrong\", \"w\")'"
 		fails lab sh n1 test -e "$job_base/work/missing/wrong"
 	done
 }
-try "a job whose guest is killed before all late memory has arrived reads no zeros" missing_memory
+try "a job whose guest is killed just after a move reads no zeros" missing_memory
 try "nothing is left" wait_for 10 no_leftovers

@@ -10,8 +10,6 @@ unbalanced
 needs_moves
 needs_fail_points
 test_number ckpt/huge-kib 1024 n1 n2
-test_number ckpt/late-kib 0 n2
-late_pages n2
 
 build() {
 	lab push n1 "$test_dir/../payload/forked.c" /tmp/forked.c

@@ -11,14 +11,6 @@ job_options=
 # relayed_output: makes the output of the following jobs pass through the job link, instead of /mfs
 relayed_output() { job_options=--pipe-output; }
 
-# late_pages NODE...: switches [moves] late_pages on there, until the next lab_need
-late_pages() {
-	local node
-	for node; do
-		lab sh "$node" sh -c 'printf "[moves]\nlate_pages = yes\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd'
-	done
-}
-
 # payload_install: copies the payload programs to n1 and compiles the C programs there
 payload_install() {
 	lab push n1 "${test_dir:?}/../payload" "$job_base/payload"

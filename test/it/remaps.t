@@ -1,7 +1,7 @@
 #!/bin/bash
-# Moves payload/remaps, whose threads move their mappings all the time. Late pages would give it wrong bytes in some moves.
-# everyday: a job has all its memory before it runs, unless its destination asks for late pages
-# campaign: no wrong byte in 100 moves
+# Moves payload/remaps, whose threads move, unmap and fork their mappings all the time.
+# everyday: a job has all its memory before it runs, also where the setting late_pages is on
+# campaign: no wrong byte in 100 moves, or in as many as REMAPS_MOVES says
 # time limit: 900 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -18,7 +18,7 @@ begin() {
 	job_start remaps -n n1 -- "$job_base/remaps"
 	wait_for 20 job_more_lines remaps 0
 }
-try_or_end "threads move their mappings" begin
+try_or_end "threads move their mappings, unmap them and fork" begin
 
 is_intact() {
 	local lines
@@ -27,11 +27,10 @@ is_intact() {
 	wait_for 20 job_more_lines remaps "$lines"
 }
 
-# The worker removes this fail point when it begins to set up late pages, and dies.
 stays_intact() { # MOVES
 	local i
-	late_pages n1 # the job's home and first source
-	test_number ckpt/late kill n2 n3
+	test_number ckpt/huge-pages 0 n3
+	lab sh n2 sh -c 'printf "[moves]\nlate_pages = yes\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd'
 	for ((i = 0; i < $1; i++)); do
 		job_move remaps n$((i % 2 + 2))
 		is_intact || {
@@ -39,17 +38,7 @@ stays_intact() { # MOVES
 			return 1
 		}
 	done
-	lab sh n2 test -e /run/mosix-fail/ckpt.late
-	lab sh n3 test -e /run/mosix-fail/ckpt.late
 }
 moves=2
-! campaign || moves=100
-try "by default they get no late pages, and read no wrong byte in $moves moves" stays_intact $moves
-
-setting_applies() {
-	test_number ckpt/late kill n1
-	fails lab sh n1 mosixctl migrate "$(job_id remaps)" n1
-	fails lab sh n1 test -e /run/mosix-fail/ckpt.late
-	is_intact
-}
-try "the setting of the destination brings late pages back" setting_applies
+! campaign || moves=${REMAPS_MOVES:-100}
+try "they read no wrong byte in $moves moves" stays_intact $moves

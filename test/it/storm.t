@@ -1,7 +1,7 @@
 #!/bin/bash
 # Moves payload/storm, which verifies each of its pages, hundreds of times. All of its processes count as large: the
-# kernel tracks their writes, and on two of three nodes they receive their memory late. it/forked does the same for
-# memory that is shared since a fork.
+# kernel tracks their writes, and they inherit their memory: from huge pages, from small ones, or on the third node not at
+# all. it/forked does the same for memory that is shared since a fork.
 # campaign: no wrong byte in 500 moves of memory that changes in every way, and in 500 of all kinds of shared memory
 # time limit: 2700 s
 . "${0%/*}/lib.sh"
@@ -11,8 +11,9 @@ lab_need 4
 unbalanced
 needs_fail_points
 test_number ckpt/watched-kib 0 n1 n2 n3
-test_number ckpt/late-kib 0 n1 n2
-late_pages n1 n2
+test_number ckpt/pool-kib 0 n1 n2
+test_number ckpt/huge-pages 0 n2
+test_number ckpt/pool-kib 1000000000 n3
 try_or_end "the programs are built" payload_install
 
 survives() { # THREADS MOVES [shared|steady]

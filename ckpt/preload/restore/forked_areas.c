@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/restore/forked_plan.h"
+#include "ckpt/preload/restore/inherited_areas.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -112,6 +113,10 @@ static bool build_area(void *place, size_t len, int prot, int flags, uint64_t of
 
 void *mmap64(void *place, size_t len, int prot, int flags, int fd, off64_t offset)
 {
+	void *inherited = inherited_areas_map(place, len, prot, flags, fd, (uint64_t)offset);
+
+	if (inherited)
+		return inherited;
 	if (fd != FORKED_FD)
 		return plain_mmap(place, len, prot, flags, fd, offset);
 	return build_area(place, len, prot, flags, (uint64_t)offset) ? place : MAP_FAILED;

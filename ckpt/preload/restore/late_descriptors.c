@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ckpt/preload/restore/inherited_areas.h"
 #include "common/fd.h"
 #include "common/system/child.h"
 
@@ -32,7 +33,8 @@ static bool take_descriptor(int sk)
 /* Only for the worker's messages does criu ask for the length first. */
 ssize_t recv(int fd, void *buf, size_t n, int flags)
 {
-	while (!n && flags == (MSG_PEEK | MSG_TRUNC) && take_descriptor(fd))
+	while (!n && flags == (MSG_PEEK | MSG_TRUNC) &&
+	       (inherited_areas_serve(fd) || take_descriptor(fd)))
 		;
 	return syscall(SYS_recvfrom, fd, buf, n, flags, NULL, NULL);
 }

@@ -20,6 +20,7 @@
 #include <linux/nsfs.h>
 #include <linux/sched.h>
 
+#include "ckpt/preload/restore/inherited_areas.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -118,6 +119,21 @@ static long clone_process(struct clone_args *args, size_t size)
 	return clone_in_namespace(ns, args, size);
 }
 
+/* criu chooses a PID only for the processes of the job, and for its helpers among them. */
+static long clone_with_memory(struct clone_args *args, size_t size)
+{
+	pid_t pid;
+	long r;
+
+	if (!args || args->set_tid_size != 1)
+		return clone_process(args, size);
+	pid = *(const pid_t *)(uintptr_t)args->set_tid;
+	inherited_areas_before_fork(pid);
+	r = clone_process(args, size);
+	inherited_areas_after_fork(pid, r);
+	return r;
+}
+
 /* The C library has no function for clone3. */
 long syscall(long number, ...)
 {
@@ -131,6 +147,6 @@ long syscall(long number, ...)
 	if (!plain_syscall)
 		*(void **)&plain_syscall = dlsym(RTLD_NEXT, "syscall");
 	if (number == SYS_clone3)
-		return clone_process(a[0], (size_t)a[1]);
+		return clone_with_memory(a[0], (size_t)a[1]);
 	return plain_syscall(number, a[0], a[1], a[2], a[3], a[4], a[5]);
 }

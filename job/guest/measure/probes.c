@@ -31,7 +31,6 @@ struct probe {
 
 struct probes {
 	const struct job_copy *copy;
-	const struct late_memory *late;
 	struct probe writes, opens, vforks;
 	struct write_rate write_rate; /* as last measured; zeros before that */
 	uint32_t open_rate;           /* files per second, likewise */
@@ -50,8 +49,7 @@ static bool probe_end(const struct probes *p, struct probe *one, const void *ans
 static bool probe_is_due(const struct probes *p, const struct probe *one)
 {
 	return !inspector_is_busy(&one->inspector) && clock_ms() >= one->next_ms &&
-	       job_copy_state(p->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING &&
-	       !late_memory_is_pending(p->late);
+	       job_copy_state(p->copy) == MOSIX__GUEST_STATE__GUEST_RUNNING;
 }
 
 /* ------------------------------------------------------------------ memory */
@@ -156,13 +154,13 @@ void probes_report(const struct probes *p, Mosix__GuestStats *m)
 	m->open_rate = p->open_rate;
 }
 
-struct probes *probes_new(const struct job_copy *copy, const struct late_memory *late)
+struct probes *probes_new(const struct job_copy *copy)
 {
 	struct probes *p = malloc(sizeof(*p));
 
 	if (!p)
 		return NULL;
-	*p = (struct probes){.copy = copy, .late = late};
+	*p = (struct probes){.copy = copy};
 	p->writes = p->opens = p->vforks = (struct probe){.inspector = {.copy = copy, .arg = p}};
 	return p;
 }

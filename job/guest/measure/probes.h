@@ -8,11 +8,11 @@
 #define MOSIX_JOB_GUEST_MEASURE_PROBES_H
 
 #include "job/container/usage.h"
-#include "job/guest/move/late_memory.h"
+#include "job/guest/job_copy.h"
 
 struct probes;
 
-struct probes *probes_new(const struct job_copy *copy, const struct late_memory *late);
+struct probes *probes_new(const struct job_copy *copy);
 /* Starts the probes that are due for a job with the usage @n. */
 void probes_start(struct probes *p, const struct usage_numbers *n, bool has_stopped_vfork);
 /* Stops those that measure; the one that completes a stop goes on. */

@@ -138,8 +138,6 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit = destination.inherit;
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
-	/* Late pages need a device in /dev, and a job that never moves has the node's /dev. */
-	restore.late_pages = g->assignment->late_pages && !job_spec_never_moves(g->copy.spec);
 	restore.at_home = job_copy_is_at_home(&g->copy);
 	if (restore.at_home)
 		restore.home = mount_watch_home(g->mounts);
@@ -196,14 +194,11 @@ static int take_image(void *arg)
 static int complete_restore(struct guest *g, pid_t init, struct err *e)
 {
 	const char *cgroup = g->copy.cgroup;
-	int r = late_memory_begin(g->late, move_engine());
-	const int adopted = guest_job_adopt(g, init, e);
+	int r = guest_job_adopt(g, init, e);
 
 	destination.loans = engine_take_loans(move_engine());
 	if (r < 0)
-		return err_set(e, r, "cannot supply the restored job's remaining memory");
-	if (adopted < 0)
-		return adopted;
+		return r;
 	if (!cgroup_is_frozen(cgroup) && cgroup_freeze(cgroup, FREEZE_MS) < 0)
 		return err_set(e, -EIO, "the restored job cannot be frozen");
 	r = job_copy_is_at_home(&g->copy) ? 0 : filter_check(cgroup, init, e);

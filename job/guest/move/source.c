@@ -294,9 +294,9 @@ static void on_first_search(void *g, void *answer)
 
 static void search_first(struct guest *g, const struct guest_event *ev)
 {
-	if (socket_names_is_busy(g->socket_names) || late_memory_is_pending(g->late) ||
-	    lease_is_expired(g->lease) || explain_is_busy(g->explain) ||
-	    probes_is_tracing(g->probes) || later_writes_is_busy() || splitter_is_busy())
+	if (socket_names_is_busy(g->socket_names) || lease_is_expired(g->lease) ||
+	    explain_is_busy(g->explain) || probes_is_tracing(g->probes) || later_writes_is_busy() ||
+	    splitter_is_busy())
 		retry_after(WALK_SECONDS);
 	else
 		start_search(g, SEARCH_BEFORE_MOVE, on_first_search);

@@ -39,7 +39,6 @@
 #include <unistd.h>
 
 #include "ckpt/engine/write_watch.h"
-#include "ckpt/memory/late_pages.h"
 #include "ckpt/movable/movable.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -173,8 +172,7 @@ static void restore(struct move *m, const struct engine_event *ev)
 				   .mounts = m->to->mounts,
 				   .mount_count = m->to->mount_count,
 				   .inherit = &in,
-				   .inherit_count = 1,
-				   .late_pages = true};
+				   .inherit_count = 1};
 
 	if (ev->data_len != strlen(STATE_TEXT) || memcmp(ev->data, STATE_TEXT, ev->data_len) != 0)
 		fail_check("the guest's state changed in transit");
@@ -308,37 +306,6 @@ static bool disarm_fail_point(void)
 	return unlink(path) < 0;
 }
 
-static pid_t late_pages_pid; /* the process that supplies late pages to the running copy */
-
-static void give_late(struct engine *en)
-{
-	struct late_pages *l;
-
-	if (!engine_has_late(en))
-		return;
-	if (late_pages_new(&l, NULL, NULL) < 0 || engine_take_late(en, l) < 0)
-		fail_check("cannot take over the late pages");
-	late_pages_pid = fork();
-	if (late_pages_pid == 0) {
-		int r;
-
-		do
-			r = late_pages_step(l, 1u << 20);
-		while (r == 0);
-		_exit(r < 0);
-	}
-	late_pages_free(l);
-}
-
-static void wait_late(void)
-{
-	int status;
-
-	if (late_pages_pid && (waitpid(late_pages_pid, &status, 0) < 0 || status))
-		fail_check("some late pages did not arrive");
-	late_pages_pid = 0;
-}
-
 /* Copies the job's memory while the job runs. */
 static void copy_memory(struct move *m, const struct engine_dump *d)
 {
@@ -406,7 +373,6 @@ static void freeze_and_dump(struct move *m)
 				.state_len = strlen(STATE_TEXT),
 				.waits = &waits};
 
-	wait_late();
 	if (!opt.stop)
 		copy_memory(m, &d);
 	if (m->src.over || m->dst.over)
@@ -475,7 +441,6 @@ static void reap(pid_t pid)
 
 static void commit(struct move *m)
 {
-	give_late(m->dst.en);
 	m->dst.en = engine_free(m->dst.en);
 	calls_done(&waits); /* the new copy has its own waits, and was never frozen */
 	if (cgroup_thaw(m->to->cgroup) < 0)

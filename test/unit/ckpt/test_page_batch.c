@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how batches of pages reach the destination's store: repeated, compressed or malformed. */
 #include <math.h>
+#include <sys/mman.h>
 
 #include "ckpt/memory/page_sums.h"
 #include "ckpt/transfer/codec.h"
@@ -88,18 +89,8 @@ static void send_round(struct page_sums *sums, double link)
 	assert_int_equal(deliver_batch(link), 0);
 }
 
-static int compare_store(void *compared, const struct page_owner *o)
-{
-	static uint8_t stored[sizeof(memory)];
-
-	assert_int_equal(pread(o->fd, stored, sizeof(stored), BASE), sizeof(stored));
-	assert_int_equal(memcmp(stored, memory, sizeof(memory)), 0);
-	*(bool *)compared = true;
-	return 0;
-}
-
 /* The store's directory stands in for the cgroup of the restored process, which is this one. */
-static int hand_memory_over(bool *compared)
+static int hand_memory_over(void)
 {
 	struct range all = {BASE, BASE + sizeof(memory)};
 	char procs[16];
@@ -108,15 +99,18 @@ static int hand_memory_over(bool *compared)
 	assert_int_equal(deliver_batch(HUGE_VAL), 0);
 	snprintf(procs, sizeof(procs), "%d\n", peer.process);
 	test_write(test_path(peer.path, "cgroup.procs"), procs);
-	return page_store_each_owner(peer.store, peer.path, compare_store, compared);
+	return page_store_fill(peer.store, peer.path);
 }
 
 static void expect_same_memory(void)
 {
-	bool compared = false;
+	void *restored = mmap((void *)BASE, sizeof(memory), PROT_READ | PROT_WRITE,
+			      MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
 
-	assert_int_equal(hand_memory_over(&compared), 0);
-	assert_true(compared);
+	assert_ptr_equal(restored, BASE);
+	assert_int_equal(hand_memory_over(), 0);
+	assert_int_equal(memcmp(restored, memory, sizeof(memory)), 0);
+	munmap(restored, sizeof(memory));
 }
 
 static size_t send_once(double link)
@@ -226,11 +220,9 @@ static void link_chooses_codec(void **state)
 
 static void map_of_missing_page(void **state)
 {
-	bool compared = false;
-
 	page_batch_add_page(&batch, peer.process, BASE, memory[0]);
 	page_batch_add_page(&batch, peer.process, BASE + sizeof(memory) - PAGE_SIZE, memory[0]);
-	assert_int_equal(hand_memory_over(&compared), -EBADMSG);
+	assert_int_equal(hand_memory_over(), -EBADMSG);
 }
 
 #define peer_test(f) cmocka_unit_test_setup_teardown(f, peer_start, peer_end)

@@ -172,8 +172,7 @@ static void stashed_pages(void **state)
 		assert_int_equal(page_store_map(s, body, 24), 0);
 	}
 	assert_int_equal(page_store_settle_stashes(s, &bytes), 0);
-	assert_int_equal(bytes, 2 * PAGE_SIZE);
-	assert_int_equal(ranges_bytes(page_store_map_of(s, 4)), PAGE_SIZE); /* it was alone */
+	assert_int_equal(bytes, 3 * PAGE_SIZE);
 	put(body, 0, XFER_STASH(2) | 5);
 	assert_int_equal(page_store_map(s, body, 24), 0);
 	assert_int_equal(page_store_settle_stashes(s, &bytes), -EBADMSG);
