@@ -4,11 +4,13 @@
  * starts idle children, and then changes MB_PER_S of its pages, some in each millisecond. At
  * SIGTERM it checks all memory and prints the longest gap between two ticks in microseconds.
  *
- * usage: toy private|forked|shared|memfd|dev-shm|system-v MIB MB_PER_S PROCESSES
+ * usage: toy private|forked|threads|shared|memfd|dev-shm|system-v MIB MB_PER_S PROCESSES
  *
- * "forked" is private memory that the children inherit.
+ * "forked" is private memory that the children inherit. "threads" adds idle threads to private
+ * memory.
  */
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,6 +24,7 @@
 #include <unistd.h>
 
 #define PAGE_WORDS 512
+#define THREADS 8
 
 static volatile sig_atomic_t ended;
 
@@ -59,12 +62,20 @@ static void start_child(void)
 		pause();
 }
 
+static void *idle(void *arg)
+{
+	while (!ended)
+		pause();
+	return NULL;
+}
+
 static void *map_memory(const char *kind, size_t size)
 {
 	const int prot = PROT_READ | PROT_WRITE;
 	int fd = -1;
 
-	if (strcmp(kind, "private") == 0 || strcmp(kind, "forked") == 0)
+	if (strcmp(kind, "private") == 0 || strcmp(kind, "forked") == 0 ||
+	    strcmp(kind, "threads") == 0)
 		return mmap(NULL, size, prot, MAP_ANONYMOUS | MAP_PRIVATE, -1, 0);
 	if (strcmp(kind, "shared") == 0)
 		return mmap(NULL, size, prot, MAP_ANONYMOUS | MAP_SHARED, -1, 0);
@@ -99,6 +110,9 @@ int main(int argc, char **argv)
 		mem[i] = word_after(i, 0, pages);
 	for (int i = 1; forked && i < atoi(argv[4]); i++)
 		start_child();
+	for (int i = 0; strcmp(argv[1], "threads") == 0 && i < THREADS; i++)
+		if (pthread_create(&(pthread_t){0}, NULL, idle, NULL) != 0)
+			return 1;
 	signal(SIGTERM, on_term);
 	puts("ready");
 	fflush(stdout);
