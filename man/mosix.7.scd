@@ -273,6 +273,8 @@ WHAT A JOB SEES lists further calls that fail.
    uses such a device.
 |  Needs an instruction that its node lacks
 :  If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job starts".
+|  Resizes two adjacent mappings with one *mremap*(2), of which it has made one after a move
+:  The call fails with EFAULT, as in a child of *fork*(2), because Linux does not join them.
 |  Has a signal handler without SA_RESTART
 :  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
    first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
