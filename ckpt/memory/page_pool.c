@@ -368,5 +368,11 @@ void page_pool_discard(struct page_pool *p, uint32_t pid, uint64_t address)
 	if (!b)
 		return;
 	clear_block(p, b);
-	(void)send_order(p, POOL_DISCARD, (struct range){b->place, b->place + BLOCK_BYTES}, -1);
+	if (b == p->gathering)
+		p->gathering = NULL;
+	else
+		(void)send_order(p, POOL_DISCARD, (struct range){b->place, b->place + BLOCK_BYTES},
+				 -1);
+	HASH_DEL(p->blocks, b);
+	free(b);
 }

@@ -590,6 +590,44 @@ int page_store_forget(struct page_store *s, uint32_t pid, const struct ranges *p
 	return p ? ranges_remove(&p->map, pages) : 0;
 }
 
+static int take_back_range(struct page_store *s, const struct process *p, const struct range *range,
+			   uint64_t after)
+{
+	_cleanup_free_ uint8_t *buffer = malloc(CHUNK);
+	int r = buffer ? 0 : -ENOMEM;
+
+	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
+		const struct block_part part =
+			block_part_at(p->pid, at, MIN(range->end, at + CHUNK));
+
+		r = page_pool_read(s->pool, part, buffer);
+		if (r > 0)
+			r = fd_pwrite_full(p->file.fd, buffer, part.len, at);
+		next = at + part.len < range->end ? at + part.len : after;
+		if (r == 0 && next / BLOCK_BYTES != at / BLOCK_BYTES)
+			page_pool_discard(s->pool, p->pid, at);
+	}
+	return r;
+}
+
+int page_store_take_back(struct page_store *s, uint32_t pid, struct range range)
+{
+	_cleanup_(ranges_done) struct ranges pages = {0};
+	struct range blocks = {roundup(range.start, BLOCK_BYTES),
+			       range.end / BLOCK_BYTES * BLOCK_BYTES};
+	struct process *p;
+	int r;
+
+	HASH_FIND(hh, s->processes, &pid, sizeof(pid), p);
+	if (!p || blocks.start >= blocks.end)
+		return 0;
+	r = ranges_split(&(struct ranges){&blocks, 1, 1}, &p->map, &pages, NULL);
+	for (size_t i = 0; r == 0 && i < pages.count; i++)
+		r = take_back_range(s, p, &pages.list[i],
+				    i + 1 < pages.count ? pages.list[i + 1].start : ADDRESS_MAX);
+	return r;
+}
+
 int page_store_keep_rest(struct page_store *s)
 {
 	for (struct process *p = s->processes; p; p = p->hh.next) {

@@ -68,6 +68,11 @@ int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct r
 /* Removes the sorted @pages from the map of process @pid. Returns 0 or -ENOMEM. */
 int page_store_forget(struct page_store *s, uint32_t pid, const struct ranges *pages);
 /*
+ * Moves the whole blocks within @range of process @pid from the pool into the store's files, which
+ * do not count as the job's memory. Returns 0 or a negative errno.
+ */
+int page_store_take_back(struct page_store *s, uint32_t pid, struct range range);
+/*
  * Tells the pool which pages are left in the maps. Returns 0, or -EBADMSG if one has not arrived.
  */
 int page_store_keep_rest(struct page_store *s);

@@ -236,8 +236,7 @@ static Image__Mapping *add_entry(struct plan *p, const Image__Mapping *model, ui
 	return m;
 }
 
-/* Appends an entry for which criu calls the library with @fd and @offset, and returns it or NULL.
- */
+/* Appends an entry for which criu calls the library with @fd and @offset. Returns it or NULL. */
 static Image__Mapping *add_call(struct plan *p, const Image__Mapping *model, uint64_t start, int fd,
 				uint64_t offset)
 {
@@ -308,17 +307,35 @@ static int add_run(struct plan *p, Image__Mapping *const *mappings, size_t count
 	return r < 0 ? r : 1;
 }
 
+/* criu fills a locked mapping at once, so its pages in the pool would count twice for the job. */
+static int take_back_locked(const struct plan *p, const Image__Memory *memory)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < memory->n_mappings; i++) {
+		const Image__Mapping *m = memory->mappings[i];
+
+		if (m->flags & MAP_LOCKED && m->start < m->end)
+			r = page_store_take_back(p->store, p->pid,
+						 (struct range){m->start, m->end});
+	}
+	return r;
+}
+
 /* Moves each mapping to the new list, or replaces it by the entries of its area. */
 static int add_runs(ProtobufCMessage *entry, void *arg)
 {
 	Image__Memory *memory = (Image__Memory *)entry;
 	Image__Mapping **old = memory->mappings;
 	struct plan *p = arg;
-	int r = 0;
+	int r;
 
 	if (p->is_image_read)
 		return -EBADMSG;
 	p->is_image_read = true;
+	r = take_back_locked(p, memory);
+	if (r < 0)
+		return r;
 	if (memory->thp_disabled || !memory->n_mappings || memory->n_mappings > MAPPINGS_MAX ||
 	    !reserve_zone(p, memory))
 		return 0;
