@@ -23,6 +23,7 @@
 #include "ckpt/time/cpu_clocks.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 
@@ -56,7 +57,9 @@ static int inject_filter(const ProtobufCBinaryData *program, pid_t pid, pid_t ti
 	int r = 0, e;
 
 	memcpy(a.program, program->data, program->len);
-	*ret = inject_begin(&in, pid, tid, PTRACE_O_EXITKILL);
+	*ret = FAIL_POINT("ckpt/tether");
+	if (*ret == 0)
+		*ret = inject_begin(&in, pid, tid, PTRACE_O_EXITKILL);
 	if (*ret < 0)
 		return 0;
 	at = inject_find_room(&in, pid, sizeof(a));
@@ -99,6 +102,9 @@ static int tether_process(struct setup *s, pid_t pid)
 
 	if (r < 0)
 		return r;
+	/* No tether would renew the token of its shims. */
+	if (listener < 0 && listener != -ESRCH)
+		stat_shim_reset(pid);
 	/* ESRCH: the threads do not have the same filters. */
 	return listener == -ESRCH ? tasks_each_thread_of(pid, tether_thread, s)
 				  : hand_over(s, listener);

@@ -160,12 +160,12 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 		tell_of_script(g, &ie);
 		return;
 	}
-	if (!n && life.init_spec.tether_size)
+	if (!n && life.init_spec.tether_size) {
 		tether_note_own_numbers(g->tether, -EBUSY);
-	if (!n && life.init_spec.tether_size)
 		log_warn("Job %s cannot reach the services and processes of its home: this node "
 			 "allows no seccomp listener",
 			 jobid_str(g->copy.job).s);
+	}
 	watch_close(&life.error_io, &life.error_fd);
 	if (n == sizeof(ie)) {
 		container_explain(&g->copy.container, &life.init_spec, &ie, &e);

@@ -367,6 +367,7 @@ enum mfs_attr_flag {
 	MFS_ATTR_PROGRAM =
 		16, /* with MFS_GRANT_STAT: it has an x bit, and its mount lacks noexec */
 	MFS_ATTR_LATE_ERRORS = 32, /* close(2) may report a failed write, and so does FLUSH */
+	MFS_ATTR_CUT_DEVICE = 64,  /* the device's minor number exceeds its twelve bits here */
 	/*
 	 * The bits above the lowest eight identify the server's device that holds the inode,
 	 * because inode numbers are unique only per device. Older servers send 0.

@@ -31,7 +31,7 @@ static const struct handover_state states[ARBITER_STATES] = {
 	[ARBITER_UNLOCKING] = {"UNLOCKING",
 			       "COMMIT is written and final, but only the source hears of it: the "
 			       "locks of its copy would make the new one's next lock fail. Home "
-			       "waits 10 s at most, and only while the link is up."},
+			       "waits 10 s at most, or until the link goes down."},
 	[ARBITER_COMMITTING] =
 		{"COMMITTING",
 		 "COMMIT is written and final; neither side has finished. Home repeats the "

@@ -224,6 +224,17 @@ campaign || exit 0
 
 try "--renumber-files restores a checkpoint that notes its database elsewhere" older_checkpoint 1
 
+node_without_tether() {
+	trap no_fail_points EXIT
+	start '-n n1' pass "$connect; $create" "$finish"
+	test_number ckpt.tether error n2
+	job_move "$name" n2
+	go_on 1
+	refused "$reason" mosixctl migrate "$job" n1
+	ends_with 2 7
+}
+try "a database that was opened on a node that allows no tether stays there" node_without_tether
+
 parked_by_older() {
 	trap no_fail_points EXIT
 	test_number node/finds-databases 0 n1

@@ -340,12 +340,20 @@ static void judge_call(struct tether *t, const struct call *c)
 
 /* -------------------------------------------------------------------------- file numbers */
 
-void tether_note_own_numbers(struct tether *t, int error)
+/* Returns true if that is news. */
+static bool lose_home_numbers(struct tether *t)
 {
 	if (t->copy->has_own_numbers || !stat_view_is_translated(&t->copy->view))
-		return;
+		return false;
 	t->copy->has_own_numbers = true;
 	job_mark_clear(t->copy->job, JOB_MARK_HOME_NUMBERS);
+	return true;
+}
+
+void tether_note_own_numbers(struct tether *t, int error)
+{
+	if (!lose_home_numbers(t))
+		return;
 	daemon_tell_user(t->daemon,
 			 "a process sees other device and inode numbers than at home (%s); "
 			 "mosix-run -h avoids that",
@@ -794,8 +802,11 @@ void tether_listen(void *tether, int fd)
 	close(fd);
 }
 
-int tether_check(const struct tether *t, struct err *e)
+int tether_check(struct tether *t, struct err *e)
 {
+	/* The worker has warned of a restore in which no process has got the filter. */
+	if (!t->receiver)
+		(void)lose_home_numbers(t);
 	if (!t->has_lost_listener)
 		return 0;
 	return err_set(e, -ENOMEM,

@@ -27,7 +27,7 @@ void tether_listen(void *tether, int fd);
 /* Notes that a process has no tether, or that one of its calls has gone on without a stat shim. */
 void tether_note_own_numbers(struct tether *t, int error);
 /* Fails if a listener could not be taken. The job must not run then: its held calls would fail. */
-int tether_check(const struct tether *t, struct err *e);
+int tether_check(struct tether *t, struct err *e);
 /* Opens the log of changes of a job that has started with a listener, until it uses a socket. */
 void tether_open_log(struct tether *t);
 

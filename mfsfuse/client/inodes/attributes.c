@@ -29,6 +29,8 @@ void attr_mark(const struct peer *p, struct mfs_attr *a)
 	a->ino = attr_ino(p, a, a->ino);
 	if (p->view && !peer_is_sealed(p))
 		a->block = BLOCK_FOREIGN;
+	else if (a->flags & MFS_ATTR_CUT_DEVICE)
+		a->block = BLOCK_UNKNOWN;
 	else
 		a->block = disk_marks_publish(
 			p->number, file_kernel_dev(makedev(device >> 12, device & 0xfff)), mark);

@@ -65,6 +65,7 @@ static void attr_from_statx(const struct statx *x, const struct mount_info *m, s
 		.rdev = (uint32_t)makedev(x->stx_rdev_major, x->stx_rdev_minor),
 		.flags = (has_recent_mtime(x, m) ? MFS_ATTR_RECENT : 0) |
 			 (m->remote ? MFS_ATTR_LATE_ERRORS : 0) |
+			 (x->stx_dev_minor > 0xfff ? MFS_ATTR_CUT_DEVICE : 0) |
 			 file_device(x) << MFS_ATTR_DEVICE_SHIFT,
 	};
 }
