@@ -535,8 +535,11 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 		of_guest.kind = MOMENT_DOUBT;
 		m = &of_guest;
 	} else if (m->kind == MOMENT_GOOD || count_doubt(&g->copy, m)) {
-		const int r = network_hold(g->network, &of_guest.why);
+		const bool is_traced = tether_may_trace(g->tether);
+		const int r = is_traced ? -EAGAIN : network_hold(g->network, &of_guest.why);
 
+		if (is_traced)
+			of_guest.kind = MOMENT_DOUBT;
 		if (r < 0 && r != -EAGAIN)
 			GUEST_STEP(g, FAILED, .text = of_guest.why.text);
 		if (r != -EAGAIN)

@@ -380,6 +380,11 @@ static void on_numbered(void *arg, void *answer_of_inspector)
 	advance(t);
 }
 
+bool tether_may_trace(const struct tether *t)
+{
+	return inspector_is_busy(&t->numbers);
+}
+
 static void serve_stat_call(struct tether *t, const struct call *c)
 {
 	const struct stat_call question = {c->what, c->address, getpid(), c->listener, c->id};
@@ -621,10 +626,6 @@ bool tether_lets_go(struct tether *t, struct err *why)
 	if (close_log(t)) {
 		err_set(why, 0,
 			"its new files have not reached its home yet; try again in a moment");
-		return false;
-	}
-	if (inspector_is_busy(&t->numbers)) {
-		err_set(why, 0, "it keeps starting programs; try again in a moment");
 		return false;
 	}
 	if (t->errand.state == ERRAND_NONE)

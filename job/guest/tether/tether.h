@@ -58,6 +58,8 @@ void tether_restart_calls(void *tether);
  * would send again elsewhere; no further one is then sent for a moment.
  */
 bool tether_lets_go(struct tether *t, struct err *why);
+/* True while mosix-numbers may trace a thread, which criu could not stop. That ends by itself. */
+bool tether_may_trace(const struct tether *t);
 /* Goes on with all held calls in a successor (standby.h). Returns 0 or a negative errno. */
 int tether_take_over(struct tether *t);
 
