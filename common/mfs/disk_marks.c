@@ -111,11 +111,12 @@ static uint32_t find_block(const struct known *k, uint32_t device, uint16_t mark
 
 static void publish_key(uint32_t node, uint32_t device, uint16_t mark)
 {
+	_cleanup_free_ struct known *loaded = known_of[node] ? NULL : load_known(node);
 	struct known *k;
 
 	LOCK_SCOPE(&lock);
 	if (!known_of[node])
-		known_of[node] = load_known(node);
+		known_of[node] = steal_ptr(loaded);
 	k = known_of[node];
 	if (!k || find_block(k, device, mark) != BLOCK_UNKNOWN)
 		return;

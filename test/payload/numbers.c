@@ -66,8 +66,7 @@ static struct numbers ask(const char *path, enum way way)
 	} else if (way == FSTAT) {
 		const int fd = open(path, O_PATH);
 
-		r = fstat(fd, &st);
-		close(fd);
+		r = fd < 0 || fstat(fd, &st) < 0 ? -1 : close(fd);
 	} else if (way == STATX) {
 		r = statx(AT_FDCWD, path, 0, STATX_INO, &x);
 	} else if (way == SYSCALL_STATX) {
