@@ -373,6 +373,15 @@ void page_pool_discard(struct page_pool *p, uint32_t pid, uint64_t address)
 	else
 		(void)send_order(p, POOL_DISCARD, (struct range){b->place, b->place + BLOCK_BYTES},
 				 -1);
+}
+
+void page_pool_give_back(struct page_pool *p, uint32_t pid, uint64_t address)
+{
+	struct block *b = find_block(p, pid, address);
+
+	if (!b)
+		return;
+	page_pool_discard(p, pid, address);
 	HASH_DEL(p->blocks, b);
 	free(b);
 }

@@ -56,7 +56,9 @@ void page_pool_keep(struct page_pool *p, uint32_t pid, const struct ranges *page
  * Call it once, before the request to restore. Returns 0 or a negative errno.
  */
 int page_pool_hand_over(struct page_pool *p, const void *plan, size_t len);
-/* Takes the block of @address out of the pool, if it is there. criu must wait for a message. */
+/* Frees the block of @address, if it is in the pool. criu must be waiting for a message. */
 void page_pool_discard(struct page_pool *p, uint32_t pid, uint64_t address);
+/* Likewise, but its pages then count as stored elsewhere, and not as missing. */
+void page_pool_give_back(struct page_pool *p, uint32_t pid, uint64_t address);
 
 #endif

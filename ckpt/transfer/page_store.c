@@ -605,7 +605,7 @@ static int take_back_range(struct page_store *s, const struct process *p, const 
 			r = fd_pwrite_full(p->file.fd, buffer, part.len, at);
 		next = at + part.len < range->end ? at + part.len : after;
 		if (r == 0 && next / BLOCK_BYTES != at / BLOCK_BYTES)
-			page_pool_discard(s->pool, p->pid, at);
+			page_pool_give_back(s->pool, p->pid, at);
 	}
 	return r;
 }

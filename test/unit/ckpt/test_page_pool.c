@@ -102,6 +102,8 @@ static void missing_pages_are_refused(void **state)
 	expect_pages(pages(0, 3, 2));
 	page_pool_discard(pool, PID, BASE);
 	assert_int_equal(page_pool_read(pool, pages(0, 3, 1), found), -EBADMSG);
+	page_pool_give_back(pool, PID, BASE);
+	assert_int_equal(page_pool_read(pool, pages(0, 3, 1), found), 0);
 }
 
 static void sparse_blocks_stay_small(void **state)
