@@ -73,7 +73,7 @@ static void check_requests(int sk)
 		if (fd < 0)
 			continue;
 		plan = mmap(NULL, q.bytes, PROT_READ, MAP_PRIVATE, fd, 0);
-		fuzz_check(plan != MAP_FAILED);
+		fuzz_check(plan && plan != MAP_FAILED);
 		check_plan(plan, q.bytes);
 		munmap(plan, q.bytes);
 		close(fd);
