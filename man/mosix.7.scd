@@ -394,8 +394,8 @@ with the job, and are never free during the move.
 :  The job does not read its events. Or the job is at home, and watches a file on an automount or on
    a mount from after its start.
 |  A regular file in *epoll*(7)
-:  Only a job away from home can watch one. It can then neither come home nor be parked, unless the
-   move can drop the watch (see "What a move changes").
+:  Only a job away from home can watch one. The job can then neither come home nor be parked.
+   Some moves can drop the watch and go ahead (see "What a move changes").
 |  A lease
 :  The job was asked to give it up.
 |  POSIX write locks (F_SETLK, *lockf*(3))

@@ -31,7 +31,7 @@ struct shim_kind {
 	bool leads_threads; /* a thread that is past a new jump must not miss the shim */
 };
 
-/* What a process has mapped. shims_find() fills it in. */
+/* shims_find() records here which shims a process has mapped. */
 struct shims {
 	const struct shim_kind *kind;
 	pid_t pid;

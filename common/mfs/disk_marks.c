@@ -23,7 +23,7 @@
 
 static const uint32_t blocks[] = {1 << 13, 1 << 14, 1 << 18, 1 << 19, 1 << 20, 1 << 21, 1 << 22};
 
-/* What has been published for one node. */
+/* An entry holds the published marks of one node. */
 struct known {
 	_Atomic uint32_t device_of_mark[UINT16_MAX + 1];
 	_Atomic uint32_t device_of_block[ARRAY_SIZE(blocks)];

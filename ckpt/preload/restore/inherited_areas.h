@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the other parts of the library, which replace criu's calls, pass on to inherited_areas.c. */
+/* The library's replacements for criu's calls use these functions of inherited_areas.c. */
 #ifndef MOSIX_PRELOAD_INHERITED_AREAS_H
 #define MOSIX_PRELOAD_INHERITED_AREAS_H
 

@@ -286,7 +286,7 @@ static long map_shim(struct caller *c)
 
 /* ------------------------------------------------------------------ calls */
 
-/* What the last call of a thread has shown. Threads may share a place, so it is only a hint. */
+/* A thread's last call leaves a hint here. Threads may share a place, so the hint can be wrong. */
 struct memo {
 	uint64_t shim; /* spares Go and the like a look at their mappings */
 	pid_t failed;  /* this thread could get no shim, and its call is coming again */
