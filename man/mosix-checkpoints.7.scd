@@ -31,8 +31,8 @@ stopping.
 A checkpoint fails rather than use the last 256 MiB of a disk, or the last twentieth of a small one. It
 does not know your quota.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks and
-SQLite databases. A job that runs away from its home cannot be saved to a file below _/mfs_.
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks.
+A job that runs away from its home cannot be saved to a file below _/mfs_.
 
 *mosix-spread*(7) covers the checkpoint of a family.
 
@@ -85,12 +85,13 @@ Restore or recover a database with *--roll-back*. Without it, the restore fails 
 SQLite journal has changed; but it does not know the journals of most other databases. End the
 database's other users first.
 
-If the job had an SQLite database open, a restore or recovery fails unless that file still has its
-device and inode numbers. So the file must not have been removed or replaced, and the checkpoint warns
-of that. A job with *--no-tether*, or from a release before 0.7.0, must also run on the node that saved
-it, where a reboot may change the device number; so run such a job at home.
-A database in _/dev/shm_ prevents a checkpoint. *mosix-run --renumber-files* lifts these rules, at a
-risk.
+If the job had locked a part of a file, as SQLite does in WAL mode and in a transaction, a restore or
+recovery fails unless that file still has its device and inode numbers. So the file must not have been
+removed or replaced, and the checkpoint warns of that. A job with *--no-tether*, or from a release
+before 0.7.0, must also run on the node that saved it, where a reboot may change the device number; so
+run such a job at home. Such a file in the job's own _/dev/shm_ prevents a checkpoint.
+*mosix-run --renumber-files* lifts these rules, at a risk. For any other file that was open for
+update, other numbers draw a warning.
 
 ## Later writes
 

@@ -144,27 +144,22 @@ SQLite works from several nodes at once, both with a rollback journal and in WAL
 one node at a time. A database server such as PostgreSQL runs as one job and moves with all of its
 processes.
 
-SQLite knows a database by its device and inode numbers, and would lose committed rows if they
-changed. A job keeps those of its home's files, so it moves with its open databases. The rest of this
-section concerns the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, 32-bit
-programs, jobs with *--no-tether*, and jobs or nodes of a release before 0.7.0.
+Many programs know an open file by its device and inode numbers. Under others, SQLite refuses to write
+or loses committed rows, and gfortran's second OPEN overwrites the earlier records. A job keeps the
+numbers of its home's files, so it moves with its open databases. The rest of this section concerns
+the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, 32-bit programs, jobs with
+*--no-tether*, and jobs or nodes of a release before 0.7.0.
 
-Such a job neither moves nor is parked while it has a database open, not even for a drain or to reach
-a server at home; *mosixctl explain* names the file. Start it where it is to run, or close the
-database during long computations. MOSIX does not recognise an encrypted database with a rollback
-journal between its transactions; start that job with *--lock*.
+While such a job has a file open for reading and writing, balancing and *--spread* leave it where it
+is; *mosixctl explain* names the file. A drain, a shortage of memory, parking, a need for its home,
+*mosixctl migrate* and a restore still move it, with a warning. Shared memory in _/dev/shm_ does not
+count.
 
-gfortran's runtime knows an open file by the same numbers. Under others, INQUIRE says that the file is
-not open, and a second OPEN starts again at its beginning, so that later records replace the earlier
-ones. So while a process that uses INQUIRE has a file open for writing, other than its standard
-streams, balancing and *--spread* leave it where it is. A drain, a shortage of memory, parking, a need
-for its home, *mosixctl migrate* and a restore still move it, with a warning. MOSIX finds INQUIRE by
-its symbol, in 64-bit programs and libraries that the user may read. Start any other such program with
-*--lock*, such as one that is linked statically and stripped.
+While it has locked a part of a file, as SQLite does in WAL mode and in a transaction, it neither
+moves nor is parked. Start it where it is to run, or close the file during long computations.
 
 *mosix-run --renumber-files* lifts these rules, and leaves only the warnings. It is safe if the job
-only reads its database, or opens it anew before it writes; or if it never asks for an open file by
-name.
+only reads its database, or opens it anew before it writes.
 
 # CRASHES AND POWER LOSS
 

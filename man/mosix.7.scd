@@ -170,12 +170,12 @@ also to the log.
    device, except that _/usr_, _/etc_ and _/opt_ may share a second. Inode numbers have 64 bits, which
    JavaScript and *awk*(1) round. A move changes both, so balancing leaves a job that has a file open
    for update, and other moves warn. Use *-h*.
-|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether*
+|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether* or as a 32-bit program
 :  If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
    have named other nodes. If the program runs away from home, as from a script, it fails with
    "Invalid cross-device link" at each mount that it should skip, and it skips _/usr_, _/etc_ and _/opt_.
    *mosix-run* warns of both. Nothing stops other programs, or a walk that follows a symbolic link.
-|  Runs *tail -F* with *--no-tether*
+|  Watches for new files with *--no-tether*, as *tail -F* does
 :  After a move it may print its file again, so balancing leaves the job at home. It gives the file
    up at the first rotation away from home, and the move warns.
 |  Needs a file system that home has mounted after the job's start
@@ -279,7 +279,7 @@ WHAT A JOB SEES lists further calls that fail.
 :  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
    first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
    with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
-   moved with *tail -F*. It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
+   moved with *inotify*(7). It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
    the call, mostly only the first time. If the node allows no real-time threads, that span can last milliseconds,
    and the node's log warns. Use *--no-tether*.
 |  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
@@ -368,8 +368,8 @@ with the job, and are never free during the move.
 |  Another socket
 :  It is a vsock, SCTP, ping or other unusual socket, or has UDP_CORK.
 |  A database
-:  It is an open SQLite database whose device or inode number would change, or an empty file that
-   may be one (*mosix-consistency*(7)).
+:  The job has locked a part of it, and its device or inode number would change
+   (*mosix-consistency*(7)).
 |  An inherited descriptor
 :  It cannot travel (*mosix-run*(1)).
 |  A device

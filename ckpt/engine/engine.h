@@ -104,7 +104,8 @@ struct engine_dump {
 	bool renumber_files; /* as in the job's spec */
 	bool keeps_numbers;  /* the destination is expected to show the same ones */
 	struct stat_view view;
-	bool lacks_fortran;    /* the caller has looked at the frozen job, so the worker need not */
+	/* The caller has looked at the frozen job, and found none that the worker must note. */
+	bool lacks_updated_files, lacks_locks;
 	bool warns_of_numbers; /* because the destination is too old for that */
 };
 

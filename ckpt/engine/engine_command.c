@@ -161,7 +161,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.has_renumber_files = m.renumber_files = d->renumber_files;
 	m.has_keeps_numbers = m.keeps_numbers = d->keeps_numbers;
 	m.stat_view = &view;
-	m.has_lacks_fortran = m.lacks_fortran = d->lacks_fortran;
+	m.has_lacks_updated_files = m.lacks_updated_files = d->lacks_updated_files;
+	m.has_lacks_locks = m.lacks_locks = d->lacks_locks;
 	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);

@@ -64,12 +64,17 @@ bool descriptor_locks_next_posix(const char **info, struct mfs_record_lock *ret)
 	return false;
 }
 
-bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
-			  struct descriptor_locks *ret)
+void descriptor_locks_get_local(const char *info, struct descriptor_locks *ret)
 {
 	*ret = (struct descriptor_locks){0};
 	for (const char *p = info; (p = strstr(p, "\nlock:")); p++)
 		add_local_lock(p, ret);
+}
+
+bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
+			  struct descriptor_locks *ret)
+{
+	descriptor_locks_get_local(info, ret);
 	if (ret->exclusive)
 		return true;
 	*ret = (struct descriptor_locks){0};

@@ -80,12 +80,11 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 	}
 }
 
-/* GNU tail -F watches the directory of its file for a new one. */
-static bool follows_name(struct holding *h)
+static bool watches_names(struct holding *h)
 {
 	for (const char *p = holding_info(h); p && (p = strstr(p, "\ninotify wd:")); p++)
 		if (number_after(p, " mask:", 16) & IN_CREATE)
-			return tasks_has_name(h->pid, "tail");
+			return true;
 	return false;
 }
 
@@ -93,11 +92,11 @@ static void check_watcher(struct look *l, struct holding *h)
 {
 	struct holding *polled;
 
-	if (look_wants(l, RESOURCE_FOLLOWED_NAME) && holding_is(h, "anon_inode:inotify") &&
-	    follows_name(h)) {
-		l->result->follows_name = true;
+	if (look_wants(l, RESOURCE_WATCHED_NAMES) && holding_is(h, "anon_inode:inotify") &&
+	    watches_names(h)) {
+		l->result->watches_names = true;
 		if (l->job->is_at_home && !l->job->keeps_numbers)
-			look_report(l, RESOURCE_FOLLOWED_NAME, h, NULL);
+			look_report(l, RESOURCE_WATCHED_NAMES, h, NULL);
 	}
 	if (look_wants(l, RESOURCE_POLLED_FILE) && !l->job->is_at_home &&
 	    holding_is(h, "anon_inode:[eventpoll]") && (polled = polled_files_find(h)))

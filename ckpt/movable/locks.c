@@ -29,18 +29,9 @@ struct remote_locks locks_begin(const struct look *l)
 }
 
 /* True if other nodes reach the file through this node's mosix-mfsd. */
-static bool is_served_here(const struct movable_job *job, const char *name)
+static bool is_served_here(const struct look *l, const char *name)
 {
-	const struct engine_mount *best = NULL;
-
-	for (size_t i = 0; i < job->mount_count; i++) {
-		const struct engine_mount *m = &job->mounts[i];
-
-		if (path_is_within(name, m->mountpoint) &&
-		    (!best || strlen(m->mountpoint) >= strlen(best->mountpoint)))
-			best = m;
-	}
-	return job->is_at_home && (!best || best->of_home) && !path_is_within(name, "/proc");
+	return l->job->is_at_home && look_is_of_home(l, name) && !path_is_within(name, "/proc");
 }
 
 /* With a second open file description, the lock could not come home (mfsfuse/server/locks/). */
@@ -67,7 +58,7 @@ static const char *find_flaw(struct look *l, struct holding *h,
 	if (locks->exclusive & LOCK_KIND_LEASE)
 		return "with a lease";
 	if (!holding_stat_now(h, &st) || !S_ISREG(st.stx_mode) || !st.stx_nlink ||
-	    (!locks->remote && !is_served_here(l->job, look_name(h))))
+	    (!locks->remote && !is_served_here(l, look_name(h))))
 		return "which is no regular file that all nodes share";
 	if (descriptor_locks_need_pledge(locks) && st.stx_uid != l->job->uid)
 		return "which has a POSIX lock and belongs to another user";
@@ -113,8 +104,7 @@ void locks_check(struct look *l, struct remote_locks *remote, struct holding *h,
 	if (look_wants(l, RESOURCE_WRITE_LOCK))
 		check_write_locks(l, remote, h, info);
 	if (look_wants(l, RESOURCE_DIRECTORY_LOCK) && strstr(info, " FLOCK ") &&
-	    holding_stat_now(h, &st) && S_ISDIR(st.stx_mode) &&
-	    is_served_here(l->job, look_name(h)))
+	    holding_stat_now(h, &st) && S_ISDIR(st.stx_mode) && is_served_here(l, look_name(h)))
 		look_report(l, RESOURCE_DIRECTORY_LOCK, h, NULL);
 	if (look_wants(l, RESOURCE_ANY_LOCK) && has_any_lock(remote, h, info))
 		look_report(l, RESOURCE_ANY_LOCK, h, NULL);

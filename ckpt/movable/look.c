@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/safe_text.h"
 
@@ -43,6 +44,20 @@ bool look_wants_any(const struct look *l, enum resource first, enum resource las
 bool look_is_done(const struct look *l)
 {
 	return l->result->count >= (l->verdict & (REFUSES | DISCOURAGES) ? MOVABLE_REASONS_MAX : 1);
+}
+
+bool look_is_of_home(const struct look *l, const char *name)
+{
+	const struct engine_mount *best = NULL;
+
+	for (size_t i = 0; i < l->job->mount_count; i++) {
+		const struct engine_mount *m = &l->job->mounts[i];
+
+		if (path_is_within(name, m->mountpoint) &&
+		    (!best || strlen(m->mountpoint) >= strlen(best->mountpoint)))
+			best = m;
+	}
+	return !best || best->of_home;
 }
 
 const char *look_name(struct holding *h)

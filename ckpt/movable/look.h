@@ -40,6 +40,8 @@ void look_report_process(struct look *l, enum resource kind, pid_t pid, const ch
 /* Drops all reasons of @m. */
 void look_clear(struct movable *m);
 
+/* False if the file with this @name lies on a mount of the job's node, or on one of its own. */
+bool look_is_of_home(const struct look *l, const char *name);
 /* Returns holding_name(), or words that can stand for it in a sentence. */
 const char *look_name(struct holding *h);
 /*

@@ -6,22 +6,18 @@
 #include "ckpt/movable/movable.h"
 
 #include <errno.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "ckpt/files/shared_files.h"
 #include "ckpt/files/stat_shim.h"
-#include "ckpt/movable/databases.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/ends.h"
 #include "ckpt/movable/files.h"
-#include "ckpt/movable/fortran_files.h"
 #include "ckpt/movable/locks.h"
+#include "ckpt/movable/numbered_files.h"
 #include "ckpt/movable/processes.h"
 #include "ckpt/movable/sessions.h"
 #include "ckpt/movable/sockets.h"
 #include "common/fail_point.h"
-#include "common/files/mount_point.h"
 #include "common/safe_text.h"
 
 static void check_clients(struct look *l)
@@ -36,82 +32,31 @@ static void check_clients(struct look *l)
 		look_report(l, RESOURCE_AWAITED_PIPE, NULL, text_make_safe(m->pipe.text));
 }
 
-static bool is_of_home(const struct movable_job *job, const char *name)
+static int report_if_renumbered(void *look, const struct numbered_file *file)
 {
-	const struct engine_mount *found = NULL;
+	struct look *l = look;
 
-	for (const struct engine_mount *m = job->mounts; m < job->mounts + job->mount_count; m++)
-		if (path_is_within(name, m->mountpoint) &&
-		    (!found || strlen(m->mountpoint) > strlen(found->mountpoint)))
-			found = m;
-	return !found || found->of_home;
-}
-
-static bool keeps_numbers(const void *movable_job, const struct numbered_file *file)
-{
-	const struct movable_job *job = movable_job;
-
-	return job->keeps_numbers && is_of_home(job, file->name) && stat_shim_suits(file->pid);
-}
-
-/* Returns 0 or a negative errno. For a veto, a file that cannot be read counts as a database. */
-static int check_databases(struct look *l)
-{
-	struct err e;
-	int r;
-
-	if (!look_wants(l, RESOURCE_DATABASE) || l->job->may_renumber || look_is_done(l) ||
-	    (l->verdict == REFUSES && !TEST_NUMBER("node/finds-databases", 1)))
+	if (l->job->keeps_numbers && look_is_of_home(l, file->name) &&
+	    stat_shim_suits(file->holding->pid))
 		return 0;
-	r = databases_check(l->snapshot, keeps_numbers, l->job, &e);
-	if (r == 0 || (r != -EBUSY && l->verdict != VETOES))
-		return r;
-	look_report(l, RESOURCE_DATABASE, NULL, e.text);
-	return 0;
+	l->result->has_updated_file |= file->kind == NUMBERED_UPDATED;
+	if (!l->job->may_renumber)
+		look_report(l,
+			    file->kind == NUMBERED_LOCKED ? RESOURCE_LOCKED_FILE
+							  : RESOURCE_UPDATED_FILE,
+			    file->holding, NULL);
+	return 1;
 }
 
-/* Even a job that may renumber its files is warned of them. */
-static void check_fortran_files(struct look *l)
+/* Even a job that may renumber its files is warned of them, so this looks for those too. */
+static void check_numbered_files(struct look *l)
 {
-	struct holding *h;
+	unsigned int kinds = look_wants(l, RESOURCE_UPDATED_FILE) ? NUMBERED_UPDATED : 0;
 
-	if (!look_wants(l, RESOURCE_FORTRAN_FILE) || (l->job->may_renumber && l->verdict == VETOES))
-		return;
-	h = fortran_files_find(l->snapshot);
-	l->result->has_fortran_files = h;
-	if (h && !l->job->may_renumber && !l->job->keeps_numbers)
-		look_report(l, RESOURCE_FORTRAN_FILE, h, NULL);
-}
-
-static bool is_open_for_update(const struct movable_job *job, struct holding *h)
-{
-	struct statx st;
-
-	return h->number > STDERR_FILENO && holding_access(h) == (R_OK | W_OK) &&
-	       holding_stat(h, &st) && S_ISREG(st.stx_mode) && st.stx_nlink && holding_name(h) &&
-	       is_of_home(job, holding_name(h));
-}
-
-/* Any program may know such a file by its numbers, as SQLite and gfortran do. */
-static void check_updated_files(struct look *l)
-{
-	if (!look_wants(l, RESOURCE_UPDATED_FILE) || l->job->may_renumber ||
-	    l->result->has_fortran_files)
-		return;
-	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);) {
-		struct holding *h = NULL;
-
-		if (l->job->keeps_numbers && stat_shim_suits(process_pid(p)))
-			continue;
-		while (process_next(p, HOLDS_DESCRIPTOR, &h)) {
-			if (!is_open_for_update(l->job, h))
-				continue;
-			err_set(&l->result->updated, 0, "%.200s", look_name(h));
-			text_make_safe(l->result->updated.text);
-			look_report(l, RESOURCE_UPDATED_FILE, h, NULL);
-			return;
-		}
-	}
+	if (look_wants(l, RESOURCE_LOCKED_FILE) && TEST_NUMBER("node/notes-numbers", 1))
+		kinds |= NUMBERED_LOCKED;
+	if (kinds)
+		(void)numbered_files_each(l->snapshot, kinds, report_if_renumbered, l);
 }
 
 /* The links in /proc of a process that exits during the search fail with EACCES too. */
@@ -190,20 +135,16 @@ static int check_job(struct look *l)
 		return r;
 	/* Such a family is often large, and the descriptors of all its members would take long. */
 	if (l->result->count)
-		return check_databases(l);
+		return 0;
 	check_clients(l);
-	/* A veto names one reason, and a database also has locks and shared memory. */
-	if (l->verdict == VETOES)
-		(void)check_databases(l);
-	check_fortran_files(l);
-	check_updated_files(l);
+	check_numbered_files(l);
 	r = check_holdings(l);
 	if (r < 0)
 		return r;
 	check_family_pipe(l);
 	if (look_wants(l, RESOURCE_LARGE_IMAGE) && !look_is_done(l))
 		processes_check_image_size(l);
-	return l->verdict == VETOES ? 0 : check_databases(l);
+	return 0;
 }
 
 int movable_find(struct movable *ret, const struct movable_job *job, struct snapshot *s,

@@ -45,10 +45,9 @@ struct movable {
 
 	/* A search for DISCOURAGES also learns these, even if they are no reason here. */
 	struct listening listening;
-	struct err pipe;    /* the name of one at which the job expects others at home, or empty */
-	struct err updated; /* the name of a RESOURCE_UPDATED_FILE, or empty */
-	bool has_fortran_files;
-	bool follows_name; /* it runs tail -F */
+	struct err pipe; /* the name of one at which the job expects others at home, or empty */
+	bool has_updated_file; /* whose numbers would change */
+	bool watches_names;    /* it waits for new files with inotify */
 
 	/* A search for DELAYS learns these. */
 	bool is_walking;   /* through a directory tree */
@@ -64,7 +63,7 @@ struct movable {
  */
 int movable_find(struct movable *ret, const struct movable_job *job, struct snapshot *s,
 		 enum resource_verdict verdict);
-/* Finds what REFUSES a move of the job in @cgroup, which no guest holds. Ignores its databases. */
+/* Finds what REFUSES a move of the job in @cgroup, which no guest holds. Ignores file numbers. */
 int movable_check(struct movable *ret, pid_t init, const char *cgroup, const ino_t *stdio_inodes,
 		  size_t stdio_count);
 void movable_done(struct movable *m);

@@ -162,10 +162,6 @@ int processes_check(struct look *l, pid_t pid)
 {
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && is_traced(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);
-	if (look_wants(l, RESOURCE_TREE_COPY) && walk_is_recursive_copy(pid)) {
-		l->result->is_walking = true;
-		look_report_process(l, RESOURCE_TREE_COPY, pid, NULL);
-	}
 	return look_wants_any(l, RESOURCE_TRACER, RESOURCE_SLOW_VFORK) ? check_status(l, pid) : 0;
 }
 

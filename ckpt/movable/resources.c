@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "ckpt/movable/fortran_files.h"
+#include "ckpt/movable/numbered_files.h"
 
 #define NET_ADVICE ", or start the job with mosix-run --net."
 #define NUMBERS .is_about_numbers = true
@@ -33,21 +33,18 @@ static const struct {
 		.veto = "{detail}, and its clients would not find it"},
 	[RESOURCE_AWAITED_PIPE] = {FOR(DISCOURAGES, 0, 0, 0),
 		MOVABLE_PIPE_AT_HOME("{detail}") ", so balancing leaves the job at home."},
-	[RESOURCE_FORTRAN_FILE] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, DISCOURAGES | VETOES),
-		"Process {pid} writes {file}: on another node " FORTRAN_MISMATCH ", so "
-		"balancing leaves the job where it is; " RENUMBER_ADVICE ".",
-		.tie = "writes a file, and uses Fortran's INQUIRE (see " RENUMBER_OPTION ")"},
-	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, 0, 0),
+	/* A checkpoint notes the numbers of these two, but a parked job may resume on any node. */
+	[RESOURCE_LOCKED_FILE] = {FOR(REFUSES, 0, REFUSES, REFUSES),
+		"{process} has locked a part of {file}: " LOCKED_MISMATCH ", so the job stays "
+		"until it has unlocked the file; " RENUMBER_ADVICE "."},
+	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES | VETOES),
 		"{process} has {file} open for update, and a move would change its device and "
-		"inode numbers, so balancing leaves the job where it is; " RENUMBER_ADVICE "."},
+		"inode numbers, so balancing leaves the job where it is; " RENUMBER_ADVICE ".",
+		.tie = "has a file open for update (see " RENUMBER_OPTION ")"},
 	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
 	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES, 0, 0, 0),
 		"It has a named pipe open, at which its relatives meet it at home."},
 	[RESOURCE_FAMILY_WORK] = {FOR(FAMILY_DELAYS, 0, 0, 0), MOVABLE_BUSY_FAMILY},
-	/* A checkpoint notes the numbers of a database, but a parked job may resume on any node. */
-	[RESOURCE_DATABASE] = {FOR(REFUSES, 0, REFUSES, REFUSES | VETOES),
-		"{detail}",
-		.tie = "has an SQLite database open (see " RENUMBER_OPTION ")"},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
 
 	/* processes */
@@ -74,9 +71,6 @@ static const struct {
 		"(vfork){in}" SOON},
 	[RESOURCE_WATCHED_START] = {FOR(0, FAMILY_DELAYS, FAMILY_DELAYS, 0),
 		"it keeps starting programs; try again"},
-	[RESOURCE_TREE_COPY] = {ALWAYS(DELAYS),
-		"it runs a recursive cp, and device numbers differ on another node{in}; try "
-		"again when that is done", NUMBERS},
 	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),
 		"it is about to read a directory{in}" SOON, NUMBERS},
 	[RESOURCE_WALK_AT_FILE] = {ALWAYS(DELAYS),
@@ -169,9 +163,9 @@ static const struct {
 	[RESOURCE_SHARED_MEMORY] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_MEMORY},
 
 	/* watches */
-	[RESOURCE_FOLLOWED_NAME] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),
-		"Its tail -F might print its file again after a move, so balancing leaves the "
-		"job at home."},
+	[RESOURCE_WATCHED_NAMES] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),
+		"{process} watches for new files, and might take an old one for new after a "
+		"move, so balancing leaves the job at home."},
 	[RESOURCE_POLLED_FILE] = {ALWAYS(KEEPS_AWAY),
 		"Process {pid} waits for the file {file} with epoll, which a local disk does "
 		"not allow: the job cannot come home until it has closed the file."},

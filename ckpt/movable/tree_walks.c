@@ -9,9 +9,8 @@
  * directories are open. opendir(3) and fts(3) pass O_NONBLOCK when they open a directory to read
  * it; programs that open one as a base for paths do not.
  *
- * cp, mv and install compare in the same way for a single file: they stat() its name, open it, and
- * skip it if fstat() gives another device. A recursive cp remembers the numbers of the directories
- * that it has made, so as not to copy them again. Its walk lasts until it ends.
+ * Programs that copy compare in the same way for a single file: they stat() its name, open it, and
+ * skip it if fstat() gives another device.
  *
  * The kernel reports a thread's last system call only if the thread was stopped as that call ended.
  * A thread that was stopped later, between two calls, may or may not have just stat()ed a
@@ -38,8 +37,6 @@
 #include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "common/system/walkers.h"
-#include "common/word_list.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100
@@ -76,32 +73,6 @@ bool walk_is_within_listing(struct holding *h, const char *info)
 		return false;
 	fd = tasks_copy_fd(h->pid, h->number);
 	return fd >= 0 && getdents64(fd, &nothing, sizeof(nothing)) < 0 && errno != ENOENT;
-}
-
-static bool is_recursive_option(const char *word)
-{
-	const size_t len = strlen(word);
-
-	if (word[0] != '-')
-		return false;
-	if (word[1] != '-')
-		return strpbrk(word, "arR");
-	/* getopt_long() takes abbreviations. */
-	return word[2] && (!strncmp(word, "--recursive", len) || !strncmp(word, "--archive", len));
-}
-
-bool walk_is_recursive_copy(pid_t pid)
-{
-	_cleanup_free_ char *words = NULL;
-	size_t len;
-
-	if (!tasks_has_name(pid, "cp") || file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s,
-						       WALKER_COMMAND_MAX, &words, &len) < 0)
-		return false;
-	for (const char *word = words; word < words + len; word += strlen(word) + 1)
-		if (is_recursive_option(word))
-			return true;
-	return false;
 }
 
 /* ------------------------------------------------------------------ the last system call */
@@ -150,7 +121,7 @@ static bool is_regular(int tasks, const char *tid, int dir, const char *name)
 	       S_ISREG(st.st_mode);
 }
 
-/* True for the calls that cp and mv make from the stat() of their source to its open(). */
+/* True for the calls that such a program makes from the stat() of its source to its open(). */
 static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint64_t arg[6])
 {
 	char name[PATH_MAX];
@@ -171,41 +142,6 @@ static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint6
 		return read_name(mem, arg[1], name);
 	case SYS_openat:
 		return read_name(mem, arg[1], name) && is_regular(tasks, tid, (int)arg[0], name);
-	default:
-		return false;
-	}
-}
-
-static bool is_copier(pid_t pid)
-{
-	static const char *const names[] = {"cp\n", "mv\n", "install\n", "ginstall\n", NULL};
-	_cleanup_free_ char *name = NULL;
-
-	return proc_read(pid, "comm", &name) == 0 && word_list_has(names, name);
-}
-
-/*
- * With -v or -b, a copier makes many other calls before its open(). It is past that when it
- * works on the open file or its copy, or waits for strip(1).
- */
-static bool is_copying(long nr, const uint64_t arg[6])
-{
-	switch (nr) {
-	case SYS_close:
-	case SYS_copy_file_range:
-	case SYS_fadvise64:
-	case SYS_ioctl:
-	case SYS_lseek:
-	case SYS_read:
-	case SYS_write:
-		return (int)arg[0] > STDERR_FILENO;
-	case SYS_openat:
-		return arg[2] & O_CREAT;
-	case SYS_fchmodat:
-	case SYS_fsetxattr:
-	case SYS_utimensat:
-	case SYS_wait4:
-		return true;
 	default:
 		return false;
 	}
@@ -233,7 +169,7 @@ static int read_last_syscall(int tasks, const char *tid, char **ret)
 	return -EBUSY;
 }
 
-static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, int mem)
+static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t arg[6], at;
@@ -254,8 +190,6 @@ static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, 
 	at = stat_mode_address(nr, arg);
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
-	if (is_copier(pid))
-		return is_copying(nr, arg) ? WALK_NOT_BEGUN : WALK_AT_FILE;
 	return is_at_file(tasks, tid, mem, nr, arg) ? WALK_AT_FILE : WALK_NOT_BEGUN;
 }
 
@@ -269,8 +203,7 @@ enum walk_begun walk_begun(pid_t pid)
 	if (mem < 0 || !tasks)
 		return WALK_NOT_BEGUN;
 	while (all != WALK_BEGUN && (e = readdir(tasks))) {
-		one = e->d_name[0] == '.' ? all
-					  : thread_walk_begun(pid, dirfd(tasks), e->d_name, mem);
+		one = e->d_name[0] == '.' ? all : thread_walk_begun(dirfd(tasks), e->d_name, mem);
 		all = one > all ? one : all;
 	}
 	return all;

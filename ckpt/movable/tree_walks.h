@@ -14,9 +14,6 @@ bool walk_is_open(struct holding *h, const char *info, struct err *ret);
 /* True if that directory has been read in part. */
 bool walk_is_within_listing(struct holding *h, const char *info);
 
-/* Returns true if the process is cp(1) with an option that makes it copy directories. */
-bool walk_is_recursive_copy(pid_t pid);
-
 enum walk_begun { WALK_NOT_BEGUN, WALK_PERHAPS_BEGUN, WALK_AT_FILE, WALK_BEGUN };
 
 /*

@@ -75,14 +75,6 @@ int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t 
 	return r;
 }
 
-bool tasks_has_name(pid_t pid, const char *name)
-{
-	_cleanup_free_ char *comm = NULL;
-
-	return proc_read(pid, "comm", &comm) == 0 && strncmp(comm, name, strlen(name)) == 0 &&
-	       strcmp(comm + strlen(name), "\n") == 0;
-}
-
 bool tasks_is_memory_shared(pid_t a, pid_t b)
 {
 	return syscall(SYS_kcmp, a, b, KCMP_VM, 0, 0) == 0;

@@ -26,8 +26,6 @@ int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), 
 bool tasks_is_socket(int fds, const char *name);
 /* True if @name, as /proc shows it, is a file that the kernel made to hold a process's memory. */
 bool tasks_is_kernel_file(const char *name);
-/* True if /proc/PID/comm shows this @name. */
-bool tasks_has_name(pid_t pid, const char *name);
 /* True if two tasks use the same memory, as a vfork() child and its parent do until execve(). */
 bool tasks_is_memory_shared(pid_t a, pid_t b);
 /* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */

@@ -25,7 +25,7 @@
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/plan.h"
 #include "ckpt/kept/wording.h"
-#include "ckpt/verify/databases.h"
+#include "ckpt/verify/locked_files.h"
 #include "ckpt/verify/named_files.h"
 #include "ckpt/verify/records.h"
 #include "common/cleanup.h"
@@ -193,9 +193,9 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 
 	for (size_t i = 0; r == 0 && i < m->kept->n_files; i++)
 		report_plan(m->kept->files[i]);
-	/* The first warning may be about a database, which gets a report of its own. */
+	/* The first warning may be about a locked file, which gets a report of its own. */
 	for (size_t i = 0; r == 0 && i < m->kept->n_warnings; i++)
-		if (i || !strstr(m->kept->warnings[i], "SQLite"))
+		if (i || !strstr(m->kept->warnings[i], "needs that very file"))
 			verify_report_add(&report, "files", false, "%s", m->kept->warnings[i]);
 	if (r == 0 && contents_check(contents, m->kept, &e) < 0)
 		add_obstacle("seal", &e);
@@ -272,8 +272,8 @@ static int check_files(const struct series *series, struct member *m, struct nam
 	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
 	if (r == 0)
 		r = check_as_root(m, &tree);
-	databases_report(&files, m->file.head.fields->spec->renumber_files,
-			 m->file.head.fields->spec->home_numbers);
+	locked_files_report(&files, m->file.head.fields->spec->renumber_files,
+			    m->file.head.fields->spec->home_numbers);
 	return r < 0 ? r : named_files_check(&files);
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Watches over the numbers of a job's SQLite databases and Fortran files (doc/files.md). The
+ * Watches over the numbers of a job's locked and updated files (ckpt/movable/numbered_files.h). The
  * source notes them while the job is frozen, and the destination compares them before it runs.
- * Other numbers of a database are refused, unless the user has allowed them; the rest is a warning.
+ * Other numbers of a locked file are refused, unless the user has allowed them; the rest is a
+ * warning.
  */
 #include <errno.h>
 #include <limits.h>
@@ -12,8 +13,7 @@
 
 #include "ckpt/files/stat_shim.h"
 #include "ckpt/kept/list.h"
-#include "ckpt/movable/databases.h"
-#include "ckpt/movable/fortran_files.h"
+#include "ckpt/movable/numbered_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/worker/destination.h"
 #include "ckpt/worker/source.h"
@@ -23,23 +23,18 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-#define WARNED 1 /* ends a walk: one warning of each kind is enough */
+#define WARNED 1 /* ends a walk: one warning is enough */
 
-static int warn(struct worker *w, const char *name, bool is_database)
+static int warn(struct worker *w, const char *name)
 {
 	struct err e;
 	int r;
 
-	if (is_database)
-		err_set(&e, 0,
-			"the SQLite database %.200s may have other device or inode numbers now; "
-			"until the job opens it anew, SQLite may refuse to write or lose rows",
-			name);
-	else
-		err_set(&e, 0,
-			"the job writes %.200s, which may have other device or inode numbers now: "
-			"%s; check its results",
-			name, FORTRAN_MISMATCH);
+	err_set(&e, 0,
+		"the job has %.200s open for update, which may have other device or inode numbers "
+		"now; a program that compares them, as SQLite and gfortran do, may fail or lose "
+		"data",
+		name);
 	r = worker_warn(w, e.text);
 	return r < 0 ? r : WARNED;
 }
@@ -61,63 +56,58 @@ static void translate(const Worker__StatView *m, pid_t pid, dev_t *dev, uint64_t
 
 /* ------------------------------------------------------------------ the source */
 
-static Worker__NumberedFile note_of(const struct source *s, const struct numbered_file *file)
+/* Returns 0, or -EBUSY if the locked @file is sure to get other numbers. */
+static int check_locked(struct source *s, const struct numbered_file *file)
 {
-	Worker__NumberedFile note = WORKER__NUMBERED_FILE__INIT;
-
-	note.pid = file->inner_pid;
-	note.fd = file->fd;
-	note.device = file->dev;
-	note.inode = file->inode;
-	note.name = (char *)file->name;
-	translate(s->cmd->stat_view, file->pid, &note.device, &note.inode, file->block);
-	return note;
-}
-
-/* The copy of a deleted file has no name to open, and a restore warns of its new numbers. */
-static int note_database(void *arg, const struct numbered_file *db)
-{
-	struct source *s = arg;
-	Worker__NumberedFile note = note_of(s, db);
+	const Worker__Dump *c = s->cmd;
 	const char *shm = source_shm_path(s);
 	struct stat st;
 
-	if (db->is_deleted)
-		return 0;
-	if (!s->cmd->renumber_files && shm && stat(shm, &st) == 0 && st.st_dev == db->dev)
-		return err_set(
-			&s->err, -EBUSY,
-			"process %d has the SQLite database %.200s open, and a restore makes a "
-			"new /dev/shm: %s; keep the database on a disk; %s",
-			(int)db->inner_pid, db->name, DATABASE_MISMATCH, RENUMBER_ADVICE);
-	return MSG_APPEND(s->numbers, databases, &note) ? 0 : -ENOMEM;
+	if (!c->keeps_numbers && (!c->checkpoint || c->parks))
+		return err_set(&s->err, -EBUSY,
+			       "process %d has locked a part of %.200s: %s, so the job stays until "
+			       "it has unlocked the file; %s",
+			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+	if (shm && stat(shm, &st) == 0 && st.st_dev == file->dev)
+		return err_set(&s->err, -EBUSY,
+			       "process %d has locked a part of %.200s, and a restore makes a new "
+			       "/dev/shm: %s; keep the file on a disk; %s",
+			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+	return 0;
 }
 
-static int note_fortran_file(void *arg, const struct numbered_file *file)
+static int note_file(void *source, const struct numbered_file *file)
 {
-	struct source *s = arg;
-	Worker__NumberedFile note = note_of(s, file);
+	struct source *s = source;
+	const bool is_locked = file->kind == NUMBERED_LOCKED;
+	const int r = is_locked && !s->cmd->renumber_files ? check_locked(s, file) : 0;
+	Worker__NumberedFile note = WORKER__NUMBERED_FILE__INIT;
 
-	return MSG_APPEND(s->numbers, fortran_files, &note) ? 0 : -ENOMEM;
+	if (r < 0)
+		return r;
+	note.pid = file->inner_pid;
+	note.fd = file->holding->number;
+	note.device = file->dev;
+	note.inode = file->inode;
+	note.name = (char *)file->name;
+	translate(s->cmd->stat_view, file->holding->pid, &note.device, &note.inode, file->block);
+	if (is_locked)
+		return MSG_APPEND(s->numbers, locked, &note) ? 0 : -ENOMEM;
+	return MSG_APPEND(s->numbers, updated, &note) ? 0 : -ENOMEM;
 }
 
 static int note_all(struct source *s)
 {
 	const Worker__Dump *c = s->cmd;
-	_cleanup_snapshot_ struct snapshot *job = snapshot_take(c->cgroup);
-	int r;
+	const Worker__FileNumbers *n = s->numbers;
+	const unsigned int kinds = (c->lacks_locks ? 0 : NUMBERED_LOCKED) |
+				   (c->lacks_updated_files ? 0 : NUMBERED_UPDATED);
+	_cleanup_snapshot_ struct snapshot *job = kinds ? snapshot_take(c->cgroup) : NULL;
+	const int r = kinds ? numbered_files_each(job, kinds, note_file, s) : 0;
 
-	if (c->renumber_files || c->keeps_numbers || (c->checkpoint && !c->parks))
-		r = databases_each(job, note_database, s);
-	else
-		r = databases_check(job, NULL, NULL, &s->err);
-	if (r == 0 && !c->lacks_fortran)
-		r = fortran_files_each(job, note_fortran_file, s);
-	if (r == 0 && c->warns_of_numbers && s->numbers->n_databases)
-		r = warn(s->w, s->numbers->databases[0]->name, true);
-	if (r >= 0 && c->warns_of_numbers && s->numbers->n_fortran_files)
-		r = warn(s->w, s->numbers->fortran_files[0]->name, false);
-	return r;
+	if (r < 0 || !c->warns_of_numbers || n->n_locked + n->n_updated == 0)
+		return r;
+	return warn(s->w, n->n_locked ? n->locked[0]->name : n->updated[0]->name);
 }
 
 int source_note_numbers(struct source *s)
@@ -126,7 +116,7 @@ int source_note_numbers(struct source *s)
 	char host[HOST_NAME_MAX + 1] = "";
 	int r;
 
-	if (!TEST_NUMBER("node/finds-databases", 1))
+	if (!TEST_NUMBER("node/notes-numbers", 1))
 		return 0;
 	(void)gethostname(host, sizeof(host));
 	empty.host = host;
@@ -138,58 +128,59 @@ int source_note_numbers(struct source *s)
 	if (r == -EBUSY)
 		return -ENOTSUP;
 	if (r < 0)
-		return err_sys(&s->err, r, "cannot look for the job's databases");
+		return err_sys(&s->err, r, "cannot read the numbers of the job's files");
 	s->numbers->has_has_warned = s->numbers->has_warned =
-		s->numbers->n_databases && !s->cmd->renumber_files;
+		s->numbers->n_locked && !s->cmd->renumber_files;
 	return 0;
 }
 
-void source_warn_of_databases(const struct source *s, Kept__List *list)
+void source_warn_of_numbers(const struct source *s, Kept__List *list)
 {
 	if (!s->numbers || !s->numbers->has_warned)
 		return;
 	if (s->cmd->keeps_numbers)
 		kept_list_warn(list,
-			       "the job has the SQLite database %.150s open, so a restore needs "
-			       "that very file, unless it has " RENUMBER_OPTION,
-			       s->numbers->databases[0]->name);
+			       "the job has locked a part of %.150s, so a restore needs that very "
+			       "file, unless it has " RENUMBER_OPTION,
+			       s->numbers->locked[0]->name);
 	else
-		kept_list_warn(
-			list,
-			"the job has the SQLite database %.150s open, so a restore needs that "
-			"very file, and must run on %s, unless it has " RENUMBER_OPTION,
-			s->numbers->databases[0]->name, s->numbers->host);
+		kept_list_warn(list,
+			       "the job has locked a part of %.150s, so a restore needs that very "
+			       "file, and must run on %s, unless it has " RENUMBER_OPTION,
+			       s->numbers->locked[0]->name, s->numbers->host);
 }
 
 /* ------------------------------------------------------------------ the destination */
 
-/* An older release may have parked a job with a database, and no resume takes an option. */
+/* An older release may have parked a job with a locked file, and no resume takes an option. */
 static bool may_renumber(const struct destination *d)
 {
 	return d->cmd->renumber_files || d->cmd->was_parked;
 }
 
-static int refuse_noted(struct destination *d, const Worker__NumberedFile *db, ino_t inode)
+static int refuse_noted(struct destination *d, const Worker__NumberedFile *note, ino_t inode)
 {
 	char host[HOST_NAME_MAX + 1] = "";
 
-	if (file_inode(inode) != file_inode(db->inode))
-		return err_set(&d->err, -ESTALE,
-			       "the database %.200s was removed or replaced after the checkpoint: "
-			       "%s; move the original back; %s",
-			       db->name, DATABASE_MISMATCH, RENUMBER_ADVICE);
+	if (file_inode(inode) != file_inode(note->inode))
+		return err_set(
+			&d->err, -ESTALE,
+			"the locked file %.200s was removed or replaced after the checkpoint: "
+			"%s; move the original back; %s",
+			note->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 	if (gethostname(host, sizeof(host)) == 0 && strcmp(host, d->extra->numbers->host) == 0)
 		return err_set(&d->err, -ESTALE,
-			       "the disk of the database %.200s has another number now: %s; %s",
-			       db->name, DATABASE_MISMATCH, RENUMBER_ADVICE);
-	return err_set(&d->err, -ESTALE,
-		       "the database %.200s had another device on %.64s, where the job was saved: "
-		       "%s; restore the job there with --node; %s",
-		       db->name, d->extra->numbers->host, DATABASE_MISMATCH, RENUMBER_ADVICE);
+			       "the disk of the locked file %.200s has another number now: %s; %s",
+			       note->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+	return err_set(
+		&d->err, -ESTALE,
+		"the locked file %.200s had another device on %.64s, where the job was saved: "
+		"%s; restore the job there with --node; %s",
+		note->name, d->extra->numbers->host, LOCKED_MISMATCH, RENUMBER_ADVICE);
 }
 
 static int compare_note(struct destination *d, pid_t pid, const Worker__NumberedFile *note,
-			bool is_database)
+			bool is_locked)
 {
 	struct stat st;
 	const int r = stat(proc_path(pid, "fd/%d", note->fd).s, &st) < 0 ? -errno : 0;
@@ -198,13 +189,13 @@ static int compare_note(struct destination *d, pid_t pid, const Worker__Numbered
 		translate(d->cmd->stat_view, pid, &st.st_dev, &st.st_ino, (uint32_t)st.st_blksize);
 	if (r == 0 && st.st_dev == note->device && st.st_ino == note->inode)
 		return 0;
-	if (!is_database || may_renumber(d))
-		return warn(d->w, note->name, is_database);
+	if (!is_locked || may_renumber(d))
+		return warn(d->w, note->name);
 	return r < 0 ? r : refuse_noted(d, note, st.st_ino);
 }
 
 static int compare_notes(struct destination *d, struct snapshot *job, Worker__NumberedFile **notes,
-			 size_t note_count, bool is_database)
+			 size_t note_count, bool is_locked)
 {
 	int r = note_count ? snapshot_error(job) : 0;
 
@@ -215,7 +206,7 @@ static int compare_notes(struct destination *d, struct snapshot *job, Worker__Nu
 		r = process_inner_pid(p, &inner);
 		for (size_t k = 0; r == 0 && k < note_count; k++)
 			if (notes[k]->pid == inner)
-				r = compare_note(d, process_pid(p), notes[k], is_database);
+				r = compare_note(d, process_pid(p), notes[k], is_locked);
 	}
 	return r;
 }
@@ -232,7 +223,7 @@ static enum recorded compare_recorded(const Worker__Extra *extra, const struct n
 		    f->n_inodes != f->n_places)
 			continue;
 		for (size_t k = 0; k < f->n_places; k++) {
-			if (f->places[k] != (uint64_t)file->fd)
+			if (f->places[k] != (uint64_t)file->holding->number)
 				continue;
 			return f->devices[k] == file->dev && f->inodes[k] == file_inode(file->inode)
 				       ? RECORDED_SAME
@@ -242,37 +233,25 @@ static enum recorded compare_recorded(const Worker__Extra *extra, const struct n
 	return RECORDED_NOT;
 }
 
-/* This and the next serve a source or checkpoint before release 0.5.0, which has no notes. */
-static int compare_found_database(void *arg, const struct numbered_file *db)
+/* Serves a source or checkpoint before release 0.5.0, which has no notes. */
+static int compare_found(void *destination, const struct numbered_file *file)
 {
-	struct destination *d = arg;
-	const enum recorded recorded = compare_recorded(d->extra, db);
-	int r;
+	struct destination *d = destination;
+	const enum recorded recorded = compare_recorded(d->extra, file);
 
-	if (recorded == RECORDED_SAME || (d->checkpoint && db->is_deleted))
+	if (recorded == RECORDED_SAME)
 		return 0;
-	if (may_renumber(d))
-		return warn(d->w, db->name, true);
+	if (file->kind == NUMBERED_UPDATED || may_renumber(d) ||
+	    (d->checkpoint && recorded == RECORDED_NOT))
+		return warn(d->w, file->name);
 	if (!d->checkpoint)
-		return err_set(&d->err, -ESTALE, "process %d has the database %.200s open: %s; %s",
-			       (int)db->inner_pid, db->name, DATABASE_MISMATCH, RENUMBER_ADVICE);
-	if (recorded == RECORDED_OTHER)
-		return err_set(
-			&d->err, -ESTALE,
-			"the database %.200s is not where it was: %s; restore the job on the "
-			"node where it was saved, with the original file; %s",
-			db->name, DATABASE_MISMATCH, RENUMBER_ADVICE);
-	/* A later database may still be refused. */
-	r = warn(d->w, db->name, true);
-	return r < 0 ? r : 0;
-}
-
-static int compare_found_fortran_file(void *arg, const struct numbered_file *file)
-{
-	struct destination *d = arg;
-
-	return compare_recorded(d->extra, file) == RECORDED_SAME ? 0
-								 : warn(d->w, file->name, false);
+		return err_set(&d->err, -ESTALE, "process %d has locked a part of %.200s: %s; %s",
+			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+	return err_set(
+		&d->err, -ESTALE,
+		"the locked file %.200s is not where it was: %s; restore the job on the node "
+		"where it was saved, with the original file; %s",
+		file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 }
 
 static int compare_all(struct destination *d)
@@ -282,12 +261,11 @@ static int compare_all(struct destination *d)
 	int r;
 
 	if (n) {
-		r = compare_notes(d, job, n->databases, n->n_databases, true);
-		return r < 0 ? r
-			     : compare_notes(d, job, n->fortran_files, n->n_fortran_files, false);
+		r = compare_notes(d, job, n->locked, n->n_locked, true);
+		return r ? r : compare_notes(d, job, n->updated, n->n_updated, false);
 	}
-	r = databases_each(job, compare_found_database, d);
-	return r < 0 ? r : fortran_files_each(job, compare_found_fortran_file, d);
+	r = numbered_files_each(job, NUMBERED_LOCKED, compare_found, d);
+	return r ? r : numbered_files_each(job, NUMBERED_UPDATED, compare_found, d);
 }
 
 int destination_compare_numbers(struct destination *d)
@@ -299,5 +277,6 @@ int destination_compare_numbers(struct destination *d)
 	file_user_become_root();
 	if (r >= 0)
 		return 0;
-	return *d->err.text ? r : err_sys(&d->err, r, "cannot check the job's databases");
+	return *d->err.text ? r
+			    : err_sys(&d->err, r, "cannot check the numbers of the job's files");
 }

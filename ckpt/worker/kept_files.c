@@ -64,7 +64,7 @@ int source_send_files(struct source *s)
 	if (root < 0)
 		r = root;
 	if (r == 0)
-		source_warn_of_databases(s, list);
+		source_warn_of_numbers(s, list);
 	if (r == 0 && s->cmd->parks && may_use_ipc_of_home(s))
 		return err_set(&s->err, -ENOTSUP, "The job may be using " IPC_OF_HOME ".");
 	if (r == 0 && !s->cmd->parks)

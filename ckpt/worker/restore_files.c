@@ -221,7 +221,7 @@ void destination_answer_store(struct destination *d, bool is_restored)
 		return;
 	if (xfer_write_end(d->net, is_restored ? NULL : &d->err, STORE_END_MS) == 0)
 		(void)fd_wait(stream_fd(d->net), POLLIN, STORE_END_MS);
-	/* The restore has heeded the first warning: see source_warn_of_databases(). */
+	/* The restore has heeded the first warning: see source_warn_of_numbers(). */
 	for (size_t i = has_warned; is_restored && d->kept && i < d->kept->n_warnings; i++)
 		(void)worker_warn(d->w, d->kept->warnings[i]);
 	for (size_t i = 0; is_restored && d->kept && i < d->kept->n_files; i++) {

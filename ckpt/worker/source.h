@@ -100,10 +100,10 @@ int source_poll_images(struct source *s);
 
 /* file_numbers.c */
 
-/* Looks at the frozen job. Returns -ENOTSUP if it must stay because of an SQLite database. */
+/* Looks at the frozen job. Returns -ENOTSUP if it must stay because of a locked file. */
 int source_note_numbers(struct source *s);
 /* Tells the user where the checkpoint can be restored, in the first warning of @list. */
-void source_warn_of_databases(const struct source *s, Kept__List *list);
+void source_warn_of_numbers(const struct source *s, Kept__List *list);
 
 /* kept_files.c */
 

@@ -26,7 +26,7 @@ struct job_copy {
 	bool stopped;            /* by a signal */
 	struct stat_view view;   /* as its tether gives it */
 	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
-	bool follows_name;       /* it ran tail -F at its last move */
+	bool watches_names;      /* at its last move, it waited for new files with inotify */
 	Mosix__Parking *parking; /* while the copy is being parked or resumed; else NULL */
 	struct guest_machine machine;
 };

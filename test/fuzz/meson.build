@@ -12,7 +12,6 @@ fuzz_targets = {
   'exports': [[], [dep_common]],
   'firewall': [['../../daemon/check/firewall_rules.c'], [dep_common, dep_jansson]],
   'forked': [[], [dep_ckpt_worker]],
-  'fortran_code': [[], [dep_ckpt]],
   'ghosts': [[], [dep_ckpt_worker]],
   'gossip': [[], [dep_policy]],
   'grafted': [[], [dep_ckpt_worker]],

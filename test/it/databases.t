@@ -1,7 +1,7 @@
 #!/bin/bash
-# Checks that a process with an open SQLite database never runs under other device or inode numbers of that file.
-# everyday: moves, splits, pulls and restores keep SQLite's rows; without a tether the job stays; --renumber-files
-# campaign: databases without a header or a name; older sources and checkpoints; recovery
+# Checks jobs that know their open files by device and inode numbers, with SQLite as the example.
+# everyday: moves, splits, pulls and restores keep SQLite's rows; where the numbers change, a lock holds the job
+# campaign: --renumber-files; drains; older sources and checkpoints; recovery
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -24,8 +24,8 @@ for _ in range(3):
     db.execute("insert into t values(3)")
 db.close()
 db = sqlite3.connect("results"); print(*db.execute("select count(*) from t").fetchone()); db.close()'
-reason='Process [0-9]+ has the SQLite database /.*/results open: SQLite would lose data.*--renumber-files'
-warning='SQLite database /.*/results may have other device or inode numbers'
+reason='rocess [0-9]+ .*has locked a part of /.*/results.*would lose data.*--renumber-files'
+warning='has /.*/results open for update, which may have other device or inode numbers'
 has_lock() { fails here python3 -c 'import fcntl; fcntl.lockf(open("results", "r+"), fcntl.LOCK_EX | fcntl.LOCK_NB)'; }
 
 moves() {
@@ -101,7 +101,7 @@ save_and_kill() {
 restored_elsewhere() {
 	start '-n n2' "$connect; $create" "$finish"
 	save_and_kill
-	assert_match "$(here cat told)" 'SQLite database /.*/results open, so a restore needs that very file, unless'
+	assert_match "$(here cat told)" 'a part of /.*/results, so a restore needs that very file, unless'
 	here mosixctl checkpoint --verify saved >"$test_tmp/said"
 	fails grep 'restore it on' "$test_tmp/said"
 	assert_eq "$(here mosix-run -n n1 --restore saved 2>&1)" 7
@@ -112,7 +112,7 @@ try "its checkpoint is restored on another node" restored_elsewhere
 
 in_own_memory() {
 	start '-n n1 --own-shm' "import sqlite3; db = sqlite3.connect('/dev/shm/results'); $create" pass
-	refused 'has the SQLite database /dev/shm/results open' mosixctl migrate "$job" n2
+	refused 'has locked a part of /dev/shm/results' mosixctl migrate "$job" n2
 	kill_stages
 }
 try "a database in the job's own /dev/shm keeps the job where it is" in_own_memory
@@ -137,21 +137,22 @@ stays() { # FROM TO
 }
 try "without a tether, a job stays at home with its locks until it has closed its database" stays n1 n2
 
-still_empty() {
-	start '--no-tether -n n1' 'import sqlite3; lock = open("lock", "w+")' "$connect" "$create; $finish"
-	job_move "$name" n2
+updated_in_own_memory() {
+	start '-n n1 --own-shm' "from multiprocessing.shared_memory import SharedMemory; memory = SharedMemory('m', True, 9)" \
+		"file = open('/dev/shm/results', 'w+')" "memory.close(); memory.unlink()"
+	fails grep 'open for update' <<<"$(here mosixctl explain "$job")"
 	go_on 1
-	refused 'may have the empty file /.*/results open as an SQLite database' mosixctl migrate "$job" n1
-	refused 'the empty file' mosixctl park "$job"
-	ends_with 2 7
+	explains 'has /dev/shm/results open for update.*balancing leaves'
+	wait_for 60 here sh -c "mosixctl migrate $job n2 2>told"
+	assert_match "$(here cat told)" 'has /dev/shm/results open for update, which may have other'
+	ends_with 2 ''
 }
-try "a database that is still empty counts, but another empty file does not" still_empty
+try "balancing spares a job that updates a file there, unless it is shared memory" updated_in_own_memory
 
 opened_late() {
 	local mover
 	trap no_fail_points EXIT
-	start '--no-tether -n n1' pass 'import sqlite3; db = sqlite3.connect("results"); db.execute("create table t(x)")' \
-		'db.execute("insert into t values(1)"); db.commit(); print("written")'
+	start '--no-tether -n n1' pass "$connect; $create" "$finish"
 	test_number source/look-ms 600000 n1
 	test_number ckpt/before-freeze pause n1
 	refused "$reason" mosixctl migrate "$job" n2 &
@@ -160,14 +161,14 @@ opened_late() {
 	go_on 1
 	lab sh n1 rm /run/mosix-fail/ckpt.before-freeze
 	wait "$mover"
-	ends_with 2 written
+	ends_with 2 7
 }
 try "a database that is opened after the last look at the running job counts" opened_late
 
 restored() { # SAVED-ON OTHER
 	start "--no-tether -n $1" "$connect; $create" "$finish"
 	save_and_kill
-	assert_match "$(here cat told)" "SQLite database /.*/results open, so a restore .* must run on $1"
+	assert_match "$(here cat told)" "a part of /.*/results, so a restore .* must run on $1"
 	assert_match "$(here mosixctl checkpoint --verify saved)" "restore it on $1"
 	refused "had another device on $1.*restore the job there.*--renumber-files" mosix-run -n "$2" --restore saved
 	here sh -c 'mkdir aside; mv results aside; cp -p aside/results .'
@@ -179,19 +180,23 @@ restored() { # SAVED-ON OTHER
 try "a checkpoint is restored only where the database has its numbers" restored n1 n2
 
 plain="$connect; db.executescript('create table t(x); insert into t values(1)')"
+reading="$plain; db.executescript('begin; select * from t')"
 count='print(*db.execute("select count(*) from t").fetchone())'
 restored_anyway() { # NODE [OPTION]
 	assert_eq "$(here mosix-run -n "$@" --restore saved 2>"$test_tmp/said")" 1
 	assert_match "$(<"$test_tmp/said")" "$warning"
 }
 renumbered() {
-	start '--no-tether -n n1 --renumber-files' "$plain" "$count"
+	start '--no-tether -n n1 --renumber-files' "$reading" 'db.commit()' "$count"
 	wait_for 60 here sh -c "mosixctl migrate $job n2 2>told"
 	assert_match "$(here cat told)" "$warning"
+	wait_for 60 here sh -c "mosixctl checkpoint $job saved 2>told"
+	fails here grep 'must run on' told
+	go_on 1
 	wait_for 60 here mosixctl park "$job"
 	here mosixctl migrate "$job" n3
 	save_and_kill
-	assert_eq "$(here cat told | grep -c 'must run on')" 0
+	here touch go2
 	here rm results
 	here mosixctl checkpoint --verify saved
 	restored_anyway n1
@@ -200,8 +205,8 @@ try "a job with --renumber-files moves, is parked, and is restored without its f
 
 older_checkpoint() { # NOTES
 	trap no_fail_points EXIT
-	test_number node/finds-databases "$1" n1
-	start '--no-tether -n n1' "$plain; gone = sqlite3.connect('gone'); gone.execute('create table t(x)'); os.remove('gone')" "$count"
+	test_number node/notes-numbers "$1" n1
+	start '--no-tether -n n1' "$reading" "$count"
 	save_and_kill
 	refused 'where (it|the job) was saved.*--renumber-files' mosix-run -n n2 --restore saved
 	restored_anyway n2 --renumber-files
@@ -210,19 +215,39 @@ older_checkpoint() { # NOTES
 }
 try "--renumber-files restores a checkpoint of release 0.4.0 elsewhere; its own node needs no option" older_checkpoint 0
 
-no_connection() {
-	start '--no-tether -n n1' "$plain; db.close()" \
-		'import ctypes; ctypes.CDLL("./query.so"); copied = open("results"); empty = open("new", "w+")' pass
-	here sh -c 'echo "char query[] = \"select * from sqlite_master\";" | gcc -shared -x c -o query.so -'
-	go_on 1
-	job_move "$name" n2
-	ends_with 2 ''
+without_lock() { # NOTES
+	trap no_fail_points EXIT
+	test_number node/notes-numbers "$1" n1
+	start '--no-tether -n n1' "$plain" "$count"
+	save_and_kill
+	restored_anyway n2
+	assert_eq "$(here mosix-run -n n1 --restore saved 2>"$test_tmp/said")" 1
+	fails grep "$warning" "$test_tmp/said"
 }
-try "a job moves that reads a database as a plain file, or whose library only has a query" no_connection
+try "a file without a lock draws a warning, but only under other numbers" without_lock 1
+
+other_files() {
+	start '--no-tether -n n1' "$plain; db.close(); copied = open('results'); gone = open('gone', 'w+'); os.remove('gone')
+import fcntl; whole = open('lock', 'w'); fcntl.lockf(whole, fcntl.LOCK_EX)" pass
+	job_move "$name" n2
+	ends_with 1 ''
+	fails grep 'open for update' "$test_tmp/err"
+}
+try "a job moves that only reads a database, has a file without a name, and locks a whole file" other_files
 
 campaign || exit 0
 
 try "--renumber-files restores a checkpoint that notes its database elsewhere" older_checkpoint 1
+try "a restore looks for updated files itself if the checkpoint has no notes" without_lock 0
+
+drained() {
+	start '--no-tether -n n1' "$plain" "$count"
+	trap 'lab sh n1 mosixctl undrain' EXIT
+	lab sh n1 mosixctl drain -W
+	wait_for 30 grep -E "the job has moved to n.\. the job $warning" "$test_tmp/err"
+	ends_with 1 1
+}
+try "a drain moves a job with such a file, and mosix-run warns" drained
 
 node_without_tether() {
 	trap no_fail_points EXIT
@@ -237,7 +262,7 @@ try "a database that was opened on a node that allows no tether stays there" nod
 
 parked_by_older() {
 	trap no_fail_points EXIT
-	test_number node/finds-databases 0 n1
+	test_number node/notes-numbers 0 n1
 	start '--no-tether -n n1' "$plain" "$count"
 	wait_for 60 here mosixctl park "$job"
 	here mosixctl migrate "$job" n2
@@ -254,33 +279,17 @@ special() { # CODE COMMAND PATTERN ARGUMENT
 	refused "$3" mosixctl "$2" "$job" "$4"
 	kill_stages
 }
-try "a first transaction that has not written the header counts" special \
-	"$connect; db.executescript('pragma cache_size=1; begin; create table t(x); insert into t values(zeroblob(99999) || 1)')
-assert os.path.getsize('results')" migrate "$reason" n2
-try "a deleted database counts" special "$connect; $create; os.remove('results')" migrate 'SQLite database' n2
 try "a database that is only read counts" special \
-	"$connect; $create; db.close(); db = sqlite3.connect('file:results?mode=ro', uri=True)" migrate "$reason" n2
+	"$connect; $create; db.close(); db = sqlite3.connect('file:results?mode=ro', uri=True); db.execute('select * from t')" \
+	migrate "$reason" n2
 try "a checkpoint that could never be restored is refused" special \
-	"$connect; db = sqlite3.connect('/dev/shm/results'); $create" checkpoint 'keep the database on a disk' saved
-
-empty_after_restore() {
-	new_directory
-	job=$(here mosix-run -d --no-tether -n n1 python3 ../stages/run.py "$connect" pass)
-	wait_for 60 here test -e done1
-	wait_for 60 here mosixctl checkpoint "$job" saved
-	kill_job
-	refused 'had another device' mosix-run -d -n n2 --restore saved
-	job=$(here mosix-run -d -n n1 --restore saved)
-	refused 'the empty file' mosixctl migrate "$job" n2
-	kill_job
-}
-try "an empty database counts in a checkpoint, and after its restore" empty_after_restore
+	"$connect; db = sqlite3.connect('/dev/shm/results'); $create" checkpoint 'keep the file on a disk' saved
 
 older() {
 	trap no_fail_points EXIT
-	test_number node/finds-databases 0 n1
-	start '--no-tether -n n1' "$connect; db.executescript('create table t(x); insert into t values(1)')" "$finish"
-	refused 'process [0-9]+ has the database /.*/results open' mosixctl migrate "$job" n2
+	test_number node/notes-numbers 0 n1
+	start '--no-tether -n n1' "$connect; $create" "$finish"
+	refused "$reason" mosixctl migrate "$job" n2
 	save_and_kill
 	refused 'restore the job on the node where it was saved' mosix-run -n n2 --restore saved
 	assert_eq "$(here mosix-run -n n1 --restore saved 2>&1)" 7
@@ -308,7 +317,7 @@ try "a recovery that another node refuses goes on where the job was" recovered
 recovered_anyway() {
 	new_directory
 	job=$(here mosix-run -d --no-tether -n n1 -o out --renumber-files --recover --checkpoint-every 1 --checkpoint-file saved \
-		python3 ../stages/run.py "$plain" "$count")
+		python3 ../stages/run.py "$reading" "$count")
 	wait_for 60 here test -e done1
 	next_checkpoint
 	trap no_fail_points EXIT

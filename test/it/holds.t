@@ -167,7 +167,7 @@ end_tail() {
 follows_rotations() {
 	local n i
 	start_tail
-	fails grep 'tail -F' <<<"$(lab sh n1 mosixctl explain "$(job_id log)" | tail -n +2)"
+	fails grep 'watches for new files' <<<"$(lab sh n1 mosixctl explain "$(job_id log)")"
 	for n in n2 n3 n1; do
 		job_move log $n
 		in_log "mv log log.$n; echo $n >log"
@@ -198,8 +198,8 @@ try "also if a program there finds the new file before its event arrives" found_
 
 warns_of_rotation() {
 	start_tail --no-tether
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'tail -F .* balancing leaves the job at home'
-	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'tail -F will give its file up.*moved'
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'watches for new files.* balancing leaves the job at home'
+	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'may stop that on a remote disk.*moved'
 	end_tail
 }
 try "without the tether, a move warns that it will not" warns_of_rotation
@@ -404,19 +404,17 @@ walk = os.scandir(path); next(walk); open("ready", "w").close(); time.sleep(1000
 try "... and does not move while it reads a directory with a long path" deep_walk
 
 # cp knows the directory that it has made by its numbers. Here it waits at a FIFO, with no directory open.
-copy_into_itself() { # OPTION
+copy_into_itself() {
 	job_dir itself
 	lab sh -u "$job_user" n1 sh -c 'cd work/itself && rm -rf dir && mkdir dir && mkfifo dir/fifo'
-	job_start itself --no-tether -- "sh -c '! cp --copy-contents $1 dir dir'"
+	job_start itself -n n2 -- "sh -c '! cp --copy-contents -R dir dir'"
 	wait_for 20 lab sh n1 test -d $job_base/work/itself/dir/dir
-	fails lab sh n1 mosixctl migrate "$(job_id itself)" n2 >"$test_tmp/out" 2>&1
+	job_move itself n1
 	lab sh -u "$job_user" n1 sh -c ': >work/itself/dir/fifo'
 	job_wait itself 30
-	assert_match "$(<"$test_tmp/out")" 'runs a recursive cp'
 	assert_match "$(lab sh n1 cat $job_base/work/itself/err)" 'into itself'
 }
-try "without a tether, cp -r does not move, and so notices that it copies a directory into itself" copy_into_itself -vR
-! campaign || try "... nor does cp --archive" copy_into_itself --arch
+try "cp -r notices after a move that it copies a directory into itself" copy_into_itself
 
 # cp skips a file whose device number changes between stat() and open().
 copies() { # COMMAND

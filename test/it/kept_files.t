@@ -59,7 +59,7 @@ gone() { # FROM TO
 	run_out
 	here rm result
 	restore saved -n "$2"
-	said '^mosix-run: the restore puts back [^ ]*/tmp$'
+	said $'^mosix-run: the job has [^ ]*/holes open for update[^\n]*\nmosix-run: the restore puts back [^ ]*/tmp$'
 	assert_eq "$(describe tmp)" "$before"
 	run_out
 	has result "first second 399999"

@@ -97,7 +97,7 @@ static const struct argp_option options[] = {
 	 0},
 	{"own-shm", OPT_OWN_SHM, NULL, 0, "give the job its own /dev/shm in any case", 0},
 	{"renumber-files", OPT_RENUMBER_FILES, NULL, 0,
-	 "move and restore the job even if SQLite or Fortran may then lose its data", 0},
+	 "move and restore the job even if its open files get other inode numbers", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
 	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,

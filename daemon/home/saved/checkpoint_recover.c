@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "ckpt/movable/databases.h"
+#include "ckpt/movable/numbered_files.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -172,13 +172,13 @@ void recovery_give_up(struct job *j)
 					  : "It was killed");
 }
 
-/* A job does not move with an SQLite database, so the node that has lost it has saved it too. */
+/* Such a locked file keeps its job from moving, so the node that has lost it has saved it too. */
 static bool plan_way_back(struct job *j, const char *why)
 {
 	struct job_checkpoints *c = &j->checkpoints;
 
-	c->goes_back = !c->goes_back && why && strstr(why, DATABASE_MISMATCH) &&
-		       j->copy.node != c->lost_on;
+	c->goes_back =
+		!c->goes_back && why && strstr(why, NUMBERS_MISMATCH) && j->copy.node != c->lost_on;
 	return c->goes_back;
 }
 

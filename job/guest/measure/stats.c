@@ -5,8 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "ckpt/movable/fortran_files.h"
-#include "ckpt/process/file_reader.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/sockets/listening.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -37,7 +36,7 @@ struct sample {
 	struct usage_numbers numbers;
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
-	bool listens, inquires;
+	bool listens;
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
 	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
@@ -54,7 +53,7 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
-	bool listens, inquires, has_told_of_mapping, has_told_of_memory;
+	bool listens, has_told_of_mapping, has_told_of_memory;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
@@ -83,27 +82,6 @@ static bool is_listening(const struct job_copy *c)
 	listens = listening_find(s, &found);
 	next_usec = next_search_usec(cpu_nsec);
 	return listens;
-}
-
-/* Runs in the inspector, and repeats its last answer likewise. */
-static bool is_inquiring(const struct job_copy *c)
-{
-	static int64_t next_usec;
-	static bool inquires;
-	_cleanup_snapshot_ struct snapshot *s = NULL;
-	const struct file_user user = job_spec_user(c->spec);
-	int64_t cpu_nsec;
-
-	if (!next_usec)
-		next_usec = clock_usec() + YOUNG_USEC;
-	if (c->spec->renumber_files || job_copy_keeps_numbers(c) || clock_usec() < next_usec)
-		return inquires;
-	cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
-	s = snapshot_take(c->cgroup);
-	inquires = file_reader_become(&user) == 0 && fortran_files_find(s);
-	file_user_become_root();
-	next_usec = next_search_usec(cpu_nsec);
-	return inquires;
 }
 
 /* Runs in the inspector. One search alone may catch a wait for a process of the job itself. */
@@ -152,7 +130,6 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		ret->has_stopped_vfork = stopped_vfork_exists(c->cgroup);
 	ret->numbers.processes -= ret->numbers.processes > 2 && job_copy_has_placeholder(c);
 	ret->listens = !ret->is_first && is_listening(c);
-	ret->inquires = is_inquiring(c);
 	find_lasting_waiter(c, &ret->waiter);
 	find_written_mapping(c, ret->mapping);
 	if (c->spec->automatic)
@@ -184,7 +161,7 @@ static bool has_changed(const struct stats *s, const Mosix__GuestStats *m)
 	return m->demand >= IDLE_DEMAND || s->reported.demand >= IDLE_DEMAND || rss >= RSS_CHANGE ||
 	       m->net_rate != s->reported.net_rate || m->stopped != s->reported.stopped ||
 	       m->processes != s->reported.processes || m->listens != s->reported.listens ||
-	       m->inquires != s->reported.inquires || m->awaits_memory != s->reported.awaits_memory;
+	       m->awaits_memory != s->reported.awaits_memory;
 }
 
 static void tell_of_memory(struct stats *s)
@@ -214,7 +191,6 @@ static void send_stats(struct stats *s, const struct usage_numbers *n)
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
 	m.has_listens = m.listens = s->listens;
-	m.has_inquires = m.inquires = s->inquires;
 	m.has_awaits_memory = m.awaits_memory = freeze_mark_is_set(s->copy->cgroup, MARK_MEMORY) &&
 						cgroup_is_freeze_requested(s->copy->cgroup);
 	if (m.awaits_memory && s->reported.awaits_memory)
@@ -283,7 +259,6 @@ static void on_sample(void *arg, void *answer)
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
-		s->inquires = sample->inquires;
 		send_stats(s, &sample->numbers);
 		if (!s->reported.awaits_memory)
 			probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);

@@ -37,7 +37,7 @@ int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t
 		r = family_steps_pack(&p);
 	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
-		pack_u8(&p, g->copy.follows_name);
+		pack_u8(&p, g->copy.watches_names);
 		tether_pack(g->tether, &p);
 	} else {
 		later_writes_pack(&p);
@@ -93,7 +93,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	if (is_move) {
 		g->signal_seq = signal_seq;
 		kill_orders_unpack(g->kill_orders, &u);
-		g->copy.follows_name = u.len && unpack_bool(&u);
+		g->copy.watches_names = u.len && unpack_bool(&u);
 		tether_unpack(g->tether, &u);
 	} else {
 		later_writes_unpack(&u);

@@ -65,7 +65,6 @@ static int find_first(const struct movable_job *job, struct snapshot *s,
 	return m.count ? err_set(ret, 1, "%s", m.reasons[0]) : r;
 }
 
-/* Each search looks, so that the programs are read before the job is frozen. */
 static void find_harm(const struct movable_job *job, struct snapshot *s, struct obstacles *ret)
 {
 	_cleanup_(movable_done) struct movable m = {0};
@@ -75,9 +74,8 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 		err_set(&ret->harm, 0, "%s", m.reasons[0]);
 	ret->listening = m.listening;
 	ret->pipe = m.pipe;
-	ret->updated = m.updated;
-	ret->has_fortran_files = m.has_fortran_files;
-	ret->follows_name = m.follows_name;
+	ret->has_updated_file = m.has_updated_file;
+	ret->watches_names = m.watches_names;
 }
 
 static void find_moment(const struct movable_job *job, struct snapshot *s, struct moment *ret)
@@ -244,7 +242,6 @@ struct obstacles *obstacles_from(void *answer)
 	o->stays_away.text[ERR_MAX - 1] = '\0';
 	o->harm.text[ERR_MAX - 1] = '\0';
 	o->pipe.text[ERR_MAX - 1] = '\0';
-	o->updated.text[ERR_MAX - 1] = '\0';
 	o->listening.text[sizeof(o->listening.text) - 1] = '\0';
 	for (size_t i = 0; i < o->count; i++)
 		o->reasons[i][ERR_MAX - 1] = '\0';

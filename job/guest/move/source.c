@@ -84,8 +84,8 @@ static struct {
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
 	struct known_disks disks;
-	bool lacks_fortran; /* see struct engine_dump */
-	int pledges;        /* the connection of lock_outcome_bind(), or -1 */
+	bool lacks_updated_files, lacks_locks; /* see struct engine_dump */
+	int pledges;                           /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
 
 /* --------------------------------------------------------------------------- the request */
@@ -167,10 +167,7 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 
 /* ---------------------------------------------------------------------- before the freeze */
 
-/*
- * Fails the move and returns true if balancing would take the job away from its clients, or its
- * tail -F or Fortran program away from its file.
- */
+/* Fails the move and returns true if it is one of balancing, and could harm the job. */
 static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 {
 	if (!source.to.unless_listening || !o->harm.text[0])
@@ -187,13 +184,6 @@ static void warn_of_harms(struct guest *g, const struct obstacles *o)
 		err_set(&e, 0,
 			MOVABLE_PIPE_AT_HOME("%s") ", so they will miss the job or wait for it.",
 			o->pipe.text);
-		move_warn_of_harm(g, e.text);
-	}
-	if (o->updated.text[0]) {
-		err_set(&e, 0,
-			"the job has %.200s open for update, whose device and inode numbers change "
-			"in this move; a program that compares them may take it for another file.",
-			o->updated.text);
 		move_warn_of_harm(g, e.text);
 	}
 	if (!o->listening.text[0] || job_copy_is_saving(&g->copy))
@@ -652,12 +642,13 @@ static void on_frozen_search(void *arg, void *answer)
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
 	source.disks = o->disks;
-	source.lacks_fortran = !o->has_fortran_files;
-	g->copy.follows_name = o->follows_name;
-	if (g->copy.follows_name && source.to.node != g->copy.spec->home &&
+	source.lacks_updated_files = !o->has_updated_file;
+	source.lacks_locks = !o->moment.has_locks;
+	g->copy.watches_names = o->watches_names;
+	if (g->copy.watches_names && source.to.node != g->copy.spec->home &&
 	    (!g->copy.spec->tethered || source.to.stream_version < 4))
-		move_warn_of_harm(g, "tail -F will give its file up at the next rotation; use "
-				     "tail -f, or start the job on the other node.");
+		move_warn_of_harm(g, "the job watches for new files, and may stop that on a remote "
+				     "disk, as tail -F does; start it on the other node.");
 	/* Home counts the downtime from the freeze. */
 	move_note_step("frozen");
 	m.phase = (char *)"frozen";
@@ -752,8 +743,9 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.keeps_numbers = obstacles_keeps_numbers(&g->copy, source.to.stream_version);
 	if (job_copy_keeps_numbers(&g->copy))
 		d.view = g->copy.view;
-	d.lacks_fortran = source.lacks_fortran;
-	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 7;
+	d.lacks_updated_files = source.lacks_updated_files && !job_copy_is_saving(&g->copy);
+	d.lacks_locks = source.lacks_locks && !job_copy_is_saving(&g->copy);
+	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 8;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");

@@ -37,7 +37,7 @@
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
-#include "job/guest/tether/tail.h"
+#include "job/guest/tether/watched_disks.h"
 
 #define DNS_PORT 53
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
@@ -375,7 +375,7 @@ static int judge_as_user(struct trial *t)
 
 	if (r == 0 && t->call->number == SYS_fstatfs)
 		t->verdict->kind =
-			tail_answer_statfs(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
+			watched_disks_answer(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
 	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
 		judge_open(t);
 	else if (r == 0 && t->call->number == SYS_mmap)

@@ -2,24 +2,32 @@
 /* Looks at the name, the mode and the other writers of a mapped file; see mappings.h. */
 #include "job/guest/tether/mappings.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "ckpt/files/shared_files.h"
-#include "ckpt/movable/databases.h"
+#include "ckpt/movable/numbered_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/snapshot.h"
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/mfs/ioctl.h"
 #include "common/mfs/job_marks.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 #include "job/container/job_spec.h"
 
 #define NAME_SHOWN (PULL_TEXT_MAX - 48)
+#define DATABASE_LOCKS_START 0x40000000
+#define DATABASE_LOCK_BYTES 512
+#define INDEX_LOCKS_START 120
+#define INDEX_LOCK_BYTES 9
 
 typedef bool writer_fn(const struct proc_file *file);
 
@@ -79,15 +87,50 @@ bool mapping_may_write(const struct held_call *call)
 	       (lstat(file_of(call).link, &link) == 0 && link.st_mode & S_IWUSR);
 }
 
+static int is_any(void *unused, const struct numbered_file *file)
+{
+	return 1;
+}
+
 /*
  * Jobs that their user has put on one node may be meant to share memory there. And a job that
  * cannot move must not send its neighbours away.
  */
 static bool shuns_neighbours(const struct job_copy *c)
 {
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take(c->cgroup);
+	_cleanup_snapshot_ struct snapshot *s = NULL;
 
-	return !c->spec->user_placed && !c->spec->lock && databases_check(s, NULL, NULL, NULL) == 0;
+	if (c->spec->user_placed || c->spec->lock)
+		return false;
+	if (job_copy_keeps_numbers(c))
+		return true;
+	s = snapshot_take(c->cgroup);
+	return numbered_files_each(s, NUMBERED_LOCKED, is_any, NULL) == 0;
+}
+
+/* True if somebody has locked some of these bytes, and none around them. */
+static bool has_lock_within(int fd, off_t start, off_t len)
+{
+	struct flock l = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = start, .l_len = len};
+
+	return fcntl(fd, F_OFD_GETLK, &l) == 0 && l.l_type != F_UNLCK && l.l_start >= start &&
+	       l.l_len > 0 && l.l_len <= len - (l.l_start - start);
+}
+
+/*
+ * SQLite's file formats reserve these bytes for the locks that guard each use of a mapping, so it
+ * works on any node. Other programs, such as LMDB, lock a byte too but keep mutexes in the file.
+ */
+static bool is_guarded_by_locks(const struct held_call *call)
+{
+	_cleanup_free_ char *status = NULL;
+	_cleanup_fd_ int copy = -1;
+
+	if (proc_read(call->tid, "status", &status) < 0)
+		return false;
+	copy = tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), (int)call->args[4]);
+	return copy >= 0 && (has_lock_within(copy, DATABASE_LOCKS_START, DATABASE_LOCK_BYTES) ||
+			     has_lock_within(copy, INDEX_LOCKS_START, INDEX_LOCK_BYTES));
 }
 
 static enum mfs_gathering gather(const struct job_copy *c, const struct proc_file *file)
@@ -120,10 +163,8 @@ void mapping_judge(const struct job_copy *c, const struct held_call *call, struc
 		state = gather(c, &file);
 	if (state == MFS_GATHER_REFUSED)
 		ret->kind = VERDICT_REFUSED;
-	/* A child with SQLite's file could not come home, and SQLite would fail without it. */
-	else if (state == MFS_GATHER_DONE ||
-		 (c->spec->automatic && !databases_is_shared_file(call->tid, (int)call->args[4]) &&
-		  needs_home(&file, shared_files_has_remote_writer)))
+	else if (state == MFS_GATHER_DONE || (c->spec->automatic && !is_guarded_by_locks(call) &&
+					      needs_home(&file, shared_files_has_remote_writer)))
 		ret->kind = VERDICT_PULL;
 	if (ret->kind != VERDICT_GO_ON)
 		describe(&file, ret->text);

@@ -116,11 +116,16 @@ static bool make_walk(void)
 	return open(".", O_RDONLY | O_NONBLOCK) >= 0;
 }
 
-static bool make_database(void)
+static bool make_updated_file(void)
 {
-	const int fd = open("file", O_RDWR);
+	return dup2(open("file", O_RDWR), 9) == 9;
+}
 
-	return fd >= 0 && write(fd, "SQLite format 3", 16) == 16;
+static bool make_partial_lock(void)
+{
+	const struct flock lock = {.l_type = F_RDLCK, .l_start = 7, .l_len = 1};
+
+	return fcntl(open("file", O_RDONLY), F_SETLK, &lock) == 0;
 }
 
 static bool make_unread_event(void)
@@ -130,10 +135,9 @@ static bool make_unread_event(void)
 	return inotify_rm_watch(fd, inotify_add_watch(fd, ".", IN_DELETE_SELF)) == 0;
 }
 
-static bool make_tail(void)
+static bool make_name_watch(void)
 {
-	return prctl(PR_SET_NAME, "tail") == 0 &&
-	       inotify_add_watch(inotify_init(), ".", IN_CREATE) >= 0;
+	return inotify_add_watch(inotify_init(), ".", IN_CREATE) >= 0;
 }
 
 static bool make_thread_file(void)
@@ -208,11 +212,10 @@ static const struct sample {
 	{make_write_lock, {D, 0, V, D | V}, "/file, which it has open twice, in process"},
 	{make_directory_lock, {D, 0, V, D | V}, "it holds a lock on the directory /tmp/"},
 	{make_walk, {D, D, D, D}, ", whose device differs on another node, in process"},
-	{make_database,
-	 {R, 0, R, R | V},
-	 "has an SQLite database open (see mosix-run --renumber-files)"},
+	{make_updated_file, {B, 0, 0, B | V}, "has a file open for update"},
+	{make_partial_lock, {R, 0, R | V, R | V}, "has locked a part of /tmp/"},
 	{make_unread_event, {R, R | D, R | D, R}, "it has unread inotify events"},
-	{make_tail, {B, 0, 0, B}, "Its tail -F might print its file again"},
+	{make_name_watch, {B, 0, 0, B}, "watches for new files"},
 	{make_thread_file,
 	 {R, R, R, R | V},
 	 "/stat open (descriptor 0): files of threads cannot move"},
@@ -327,7 +330,7 @@ static void test_circumstances(void **state)
 	struct movable_job job;
 	char text[8192] = "";
 
-	start(make_database);
+	start(make_updated_file);
 	job = job_for(PURPOSE_SPLIT);
 	job.may_renumber = true;
 	assert_int_equal(judge(&job, text, sizeof(text)), 0);

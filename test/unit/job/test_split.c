@@ -93,7 +93,7 @@ static bool start(const int *fds, size_t count)
 	close(ready[1]);
 	assert_int_equal(read(ready[0], &c, 1), 0);
 	close(ready[0]);
-	return ties_read(child, terminal, false, false, &ties);
+	return ties_read(child, terminal, false, true, &ties);
 }
 
 static bool make_plan(void)

@@ -62,7 +62,7 @@ static void build(unsigned int traits, uint32_t count)
 	};
 	const struct job_copy c = {.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"),
 				   .spec = &spec,
-				   .follows_name = traits & TAIL};
+				   .watches_names = traits & TAIL};
 
 	for (uint32_t i = 0; i < count; i++) {
 		inputs[i] = (Mosix__Descriptor){.number = FIRST_INPUT + i, .on_demand = true};

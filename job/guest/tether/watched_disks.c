@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Recognises tail -F, and tells it that its file is local; see tail.h. */
-#include "job/guest/tether/tail.h"
+/* Makes the call for the process, and changes the type; see watched_disks.h. */
+#include "job/guest/tether/watched_disks.h"
 
 #include <fcntl.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <linux/magic.h>
@@ -34,12 +33,12 @@ static int open_memory(const struct job_copy *c, int process)
 	return openat(process, "mem", O_WRONLY | O_CLOEXEC);
 }
 
-bool tail_answer_statfs(const struct job_copy *c, const struct held_call *call)
+bool watched_disks_answer(const struct job_copy *c, const struct held_call *call)
 {
 	_cleanup_fd_ int process = proc_open(call->tid, "."), memory = -1;
 	struct statfs fs;
 
-	if (process < 0 || !tasks_has_name(call->tid, "tail") || !has_chosen_inotify(call->tid) ||
+	if (process < 0 || !has_chosen_inotify(call->tid) ||
 	    statfs(proc_path(call->tid, "fd/%d", (int)call->args[0]).s, &fs) < 0 ||
 	    fs.f_type != FUSE_SUPER_MAGIC)
 		return false;

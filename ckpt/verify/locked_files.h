@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells whether, and where, a job with SQLite databases can be restored. */
-#ifndef MOSIX_CKPT_VERIFY_DATABASES_H
-#define MOSIX_CKPT_VERIFY_DATABASES_H
+/* Tells whether, and where, a job with locked files (ckpt/movable/numbered_files.h) can be
+ * restored. */
+#ifndef MOSIX_CKPT_VERIFY_LOCKED_FILES_H
+#define MOSIX_CKPT_VERIFY_LOCKED_FILES_H
 
 #include "ckpt/verify/named_files.h"
 
@@ -9,6 +10,6 @@
  * Call it at home, with the user's rights. A checkpoint before release 0.5.0 names none. With
  * @may_renumber no finding is an obstacle. With @keeps_numbers, the devices of home's files stay.
  */
-void databases_report(const struct named_files *job, bool may_renumber, bool keeps_numbers);
+void locked_files_report(const struct named_files *job, bool may_renumber, bool keeps_numbers);
 
 #endif
