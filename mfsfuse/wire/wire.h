@@ -89,7 +89,7 @@ enum mfs_op {
 	MFS_OP_OPEN = 30,      /* file: new number, a: flags -> attr */
 	MFS_OP_CREATE = 31,    /* file, a: flags, b: mode; name -> attr */
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
-	MFS_OP_REOPEN = 33,    /* like OPEN, for a file that the client already has open */
+	MFS_OP_REOPEN = 33,    /* like OPEN, for a file already open; b: ms without a connection */
 	MFS_OP_OPENDIR = 34,   /* file: new number */
 	MFS_OP_RELEASE = 35,   /* file; with a node, it may wait for records on that mount */
 	MFS_OP_READ = 36,      /* file, a: offset, b: size -> data */
@@ -323,6 +323,8 @@ enum mfs_flag {
 	MFS_FLAG_POSITIONED = 2048,
 	/* READ: a is 1 in the reply if nobody else will write the file before an MFS_ASK_SHARE. */
 	MFS_FLAG_WANTS_ALONE = 4096,
+	/* The reply to a WRITE: another append may have come between its parts. */
+	MFS_FLAG_TORN = 8192,
 };
 
 enum mfs_fh_kind {

@@ -381,6 +381,33 @@ client_frozen() {
 }
 try "a frozen client does not block a reader for long, and loses no write" client_frozen
 
+assert_newer_data_stay() {
+	assert_eq "$(ask_agent '["close", 3]')" '["error", "ETIMEDOUT"]'
+	assert_eq "$(at_home 'cat file')" newer
+}
+overtaken() {
+	write_behind $new
+	lab net n2 cut
+	at_home 'echo newer >file'
+	resume_writes
+	lab net n2 heal
+	assert_newer_data_stay
+}
+try "writes that a cut link has held up fail, rather than overwrite newer data" overtaken
+
+overtaken_without_session() {
+	write_behind $new
+	lab sh n2 sh -c 'echo pause >/run/mosix-fail/mfs.reopen'
+	kill_process n1 mosix-mfsd
+	resume_writes
+	wait_for 20 lab sh n2 test -e /run/mosix-fail/mfs.reopen.reached
+	wait_until_delegable
+	at_home 'echo newer >file'
+	lab sh n2 sh -c 'rm /run/mosix-fail/mfs.reopen*'
+	assert_newer_data_stay
+}
+try "... also if the server has forgotten the client meanwhile" overtaken_without_session
+
 late_error() {
 	write_behind $new
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.write.reached

@@ -117,6 +117,20 @@ void lock_notices_named_pipe(uint64_t job, const char *name)
 	post(job, MFS_NOTICE_HINT, text);
 }
 
+void lock_notices_torn_append(uint64_t job, struct inode *i)
+{
+	static _Atomic uint64_t told[TOLD_JOBS];
+	char text[MFS_NOTICE_MAX];
+
+	if (atomic_exchange(&told[job % TOLD_JOBS], job) == job)
+		return;
+	snprintf(text, sizeof(text),
+		 "the job's appends to %.255s may be torn by those of another node, because it has "
+		 "set O_APPEND only after the open; lock the file, or run the job with -h",
+		 name_of(i).s);
+	post(job, MFS_NOTICE_HINT, text);
+}
+
 void lock_notices_deaf_watch(uint64_t job, struct inode *i, int err)
 {
 	static _Atomic uint64_t told[TOLD_JOBS];

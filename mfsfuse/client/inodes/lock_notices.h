@@ -20,6 +20,8 @@ void lock_notices_unsealed(uint64_t job, struct inode *i);
 void lock_notices_mount_edge(uint64_t job);
 /* Reports that @job does not meet home's programs at a named pipe (ops/named_pipes.h). */
 void lock_notices_named_pipe(uint64_t job, const char *name);
+/* Reports that another program may have appended to @i in the middle of a write of @job. */
+void lock_notices_torn_append(uint64_t job, struct inode *i);
 /* Reports that the server sends no events for a watch of @job, because of the errno @err. */
 void lock_notices_deaf_watch(uint64_t job, struct inode *i, int err);
 

@@ -19,6 +19,7 @@
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
+#include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
@@ -96,6 +97,8 @@ static void done_write(struct call *c, struct result *r)
 		done_err(c, r);
 		return;
 	}
+	if (r->h->flags & MFS_FLAG_TORN && uses_page_cache(&c->fi))
+		lock_notices_torn_append(c->file->rec->job, c->inode);
 	/* A copy within a node transfers no data, so it is not counted. */
 	if (c->h.op == MFS_OP_WRITE)
 		usage_count(c->pid, c->peer, 0, r->h->a);
@@ -126,6 +129,7 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 		c->inode->appended_ms = clock_ms();
 	kernel_size_raise(c->inode, (uint64_t)off + size);
 	c->size = size;
+	c->fi = *fi;
 	c->h.a = (uint64_t)off;
 	pack_raw(&c->out, buf, size);
 	if (uses_page_cache(fi))

@@ -15,6 +15,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/log.h"
 #include "common/scope_lock.h"
@@ -167,6 +168,7 @@ static int reopen(struct sync_link *w, const struct file_snapshot *a)
 		.node = a->inode->fh,
 		.file = a->id,
 		.a = (uint64_t)a->flags,
+		.b = (uint64_t)clock_ms() - a->inode->peer->down_since,
 		.c = maps_are_refused(a->inode) ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED,
 	};
 	uint8_t body[MFS_ATTR_SIZE];

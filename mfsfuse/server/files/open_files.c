@@ -70,6 +70,7 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 		f->program = program_use_new(s, node, n->fd, f->is_remote);
 	f->has_open_grant = n->grants & MFS_GRANT_WHILE_OPEN;
 	f->has_write_gate = n->grants & MFS_GRANT_WRITES;
+	f->written_ms = clock_read_nsec(CLOCK_REALTIME) / 1000000 - n->absent_ms;
 	f->refs = 1;
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_mutex_lock(&s->lock);

@@ -17,6 +17,7 @@ struct new_file {
 	struct writer *writer; /* or NULL */
 	bool may_map;          /* the client lets programs map it */
 	uint64_t grants;       /* the grants in the reply */
+	uint32_t absent_ms;    /* for how long the client has had no connection */
 };
 
 /*

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/fds.h"
@@ -27,6 +28,9 @@
 /* Smaller replies are copied, so that header and data go out together. */
 #define SENDFILE_MIN (32u << 10)
 #define COPY_MAX (64u << 20)
+#define PAGE_BYTES 4096
+/* Others wait two seconds for a write grant, and a coarse mtime loses up to one. */
+#define OVERTAKEN_MS 1000
 
 /* Limits @size to the bytes that the file has from @off on; that is 0 at or beyond its end. */
 static int clamp_to_file_size(int fd, uint64_t off, uint64_t size, size_t *ret)
@@ -152,6 +156,42 @@ static int follow_append_flag(const struct request *rq, struct served_file *f)
 	return 0;
 }
 
+/*
+ * True if a write that has long been reported as done would overwrite newer data: its client was
+ * cut off, and another program has stopped waiting for it. The writes after it are as old.
+ */
+static bool check_overtaken(const struct request *rq, struct served_file *f)
+{
+	const int64_t now_ms = clock_read_nsec(CLOCK_REALTIME) / 1000000;
+	const int64_t since_ms = f->written_ms + OVERTAKEN_MS;
+	struct stat st;
+
+	if ((rq->h.flags & (MFS_FLAG_BEHIND | MFS_FLAG_RECORD)) == MFS_FLAG_BEHIND && !f->appends &&
+	    now_ms > since_ms && fstat(f->fd, &st) == 0 && st.st_mtim.tv_sec >= 0 &&
+	    st.st_mtim.tv_sec <= now_ms / 1000 &&
+	    st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000 > since_ms)
+		f->is_overtaken = true;
+	return f->is_overtaken;
+}
+
+/*
+ * The client's kernel may divide a write at the end of a page, unless the file was opened with
+ * O_APPEND. Returns true if this append looks like such a second part, and missed the first.
+ */
+static bool check_torn(const struct request *rq, struct served_file *f, size_t done)
+{
+	struct stat st;
+	bool is_torn;
+
+	if (!f->appends || (f->flags & (O_ACCMODE | O_APPEND)) != O_RDWR || fstat(f->fd, &st) < 0)
+		return false;
+	is_torn = rq->h.a && rq->h.a % PAGE_BYTES == 0 && rq->h.a == f->append_offset &&
+		  (uint64_t)st.st_size != f->append_end + done;
+	f->append_offset = rq->h.a + done;
+	f->append_end = (uint64_t)st.st_size;
+	return is_torn;
+}
+
 int op_write(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
@@ -172,13 +212,18 @@ int op_write(struct request *rq, struct reply *rp)
 	if (r < 0)
 		return r;
 	FAIL_POINT("mfs/write");
+	if (check_overtaken(rq, file.f))
+		return -ETIMEDOUT;
 	{
 		WRITE_SCOPE(&file.f->node);
 		r = pwrite_full(file.f->fd, rq->body, rq->h.len, (off_t)rq->h.a, &done);
 	}
+	file.f->written_ms = clock_read_nsec(CLOCK_REALTIME) / 1000000;
 	if (r < 0)
 		return r;
 	rp->h.a = done;
+	if (check_torn(rq, file.f, done))
+		rp->h.flags |= MFS_FLAG_TORN;
 	behind_grant(rq, file.f, rp);
 	if (mirror_renew(rq, rp))
 		(void)request_put_attr(rq, file.f->fd, rp);

@@ -21,7 +21,12 @@ struct served_file {
 	bool dir;
 	bool is_remote;      /* on a network file system */
 	atomic_bool appends; /* `fd` has O_APPEND */
-	unsigned int refs;   /* protected by the session's lock */
+	/* When the client last wrote, or may have; since the epoch. See ops/data.c. */
+	_Atomic int64_t written_ms;
+	atomic_bool is_overtaken;
+	/* Where the last append ended for the client's kernel, and where it really did. */
+	_Atomic uint64_t append_offset, append_end;
+	unsigned int refs; /* protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
 	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */
