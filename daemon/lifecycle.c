@@ -41,6 +41,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/startup.h"
+#include "daemon/home/warnings.h"
 #include "daemon/home/ways.h"
 #include "daemon/memory/guard.h"
 #include "daemon/memory/subscriptions.h"
@@ -189,6 +190,7 @@ void mosixd_free(struct mosixd *d)
 	tunnels_free(d);
 	accounts_free(d);
 	jobs_free(d);
+	warnings_free();
 	ways_free();
 	queue_free();
 	copies_free(d);

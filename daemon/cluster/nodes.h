@@ -53,7 +53,9 @@ struct node {
 	char version[CARD_VERSION_MAX + 1];
 	uint32_t version_incarnation; /* the last one for which gossip has brought the version */
 	Mosix__Load load;
-	int64_t load_usec;          /* when load was received */
+	int64_t load_usec; /* when load was received */
+	/* How much its clock differs from ours at least; a slow link lowers these figures. */
+	int64_t ahead_ms, behind_ms;
 	char link_problem[ERR_MAX]; /* why there is no link; "" = none or not tried */
 	UT_hash_handle hh;
 };

@@ -13,9 +13,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -143,6 +146,24 @@ unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned 
 	return n;
 }
 
+static uint64_t wall_ms(void)
+{
+	return (uint64_t)clock_read_nsec(CLOCK_REALTIME) / 1000000 +
+	       TEST_NUMBER("peer/clock-ahead-ms", 0);
+}
+
+/*
+ * A message that is slow looks like a clock that is behind. So each side only finds out whether the
+ * other's clock is ahead, and says so in its Ping.
+ */
+static void take_times(struct node *n, uint64_t time_ms, uint64_t behind_ms)
+{
+	const uint64_t now_ms = wall_ms();
+
+	n->ahead_ms = time_ms > now_ms ? (int64_t)MIN(time_ms - now_ms, INT64_MAX) : 0;
+	n->behind_ms = (int64_t)MIN(behind_ms, INT64_MAX);
+}
+
 static void peer_send_hello(struct conn *c)
 {
 	struct peer *p = c->owner;
@@ -152,6 +173,8 @@ static void peer_send_hello(struct conn *c)
 	m.version_min = PEER_VERSION_MIN;
 	m.version_max = PEER_VERSION_MAX;
 	m.info = p->d->own_info;
+	m.has_time_ms = true;
+	m.time_ms = wall_ms();
 	conn_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1);
 }
 
@@ -162,6 +185,9 @@ static void peer_send_ping(struct peer *p)
 
 	advertised_load_fill(p->d, p->node ? p->node->number : 0, &load);
 	m.load = &load;
+	m.has_time_ms = m.has_behind_ms = true;
+	m.time_ms = wall_ms();
+	m.behind_ms = p->node ? (uint64_t)p->node->ahead_ms : 0;
 	conn_send(p->conn, MOSIX__MSG_TYPE__MSG_PING, &m.base, -1);
 }
 
@@ -260,6 +286,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
 	node_take_version(n, n->info->version);
+	take_times(n, m->time_ms, 0);
 	ev_timer_stop(p->d->loop, &p->deadline);
 	second_tick_start(p->d->loop, &p->tick, peer_on_tick, p);
 	log_info("Link to %s (%s) is up", node_title(p->d, n->number), inet_ntoa(p->addr));
@@ -293,6 +320,7 @@ static int peer_on_ping(struct peer *p, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	node_take_load(p->node, m->load);
+	take_times(p->node, m->time_ms, m->behind_ms);
 	return 0;
 }
 

@@ -161,6 +161,11 @@ struct job_record {
 	bool withholds_ack;          /* the guest keeps its report until the end is recorded */
 };
 
+/* What its user has been told (warnings.h). */
+struct job_warned {
+	bool of_clock, of_ipc;
+};
+
 struct job {
 	struct mosixd *d;
 	uint64_t id;
@@ -198,6 +203,7 @@ struct job {
 	struct job_pull pull;
 	struct job_kill kill;
 	struct job_queued queued;
+	struct job_warned warned;
 	UT_hash_handle hh;
 	struct job *next_dropped;
 };

@@ -18,6 +18,7 @@
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/warnings.h"
 
 static void on_started(struct job *j, struct node *n, const Mosix__GuestStartResult *m)
 {
@@ -131,6 +132,7 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	j->usage.processes = m->processes;
 	j->usage.net_bytes = m->net_bytes;
 	j->usage.net_rate = m->net_rate;
+	warnings_check_ipc(j, m);
 	former_job_note_running(j);
 	return 0;
 }

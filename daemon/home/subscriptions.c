@@ -24,6 +24,7 @@
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/start_order.h"
 #include "daemon/home/user_names.h"
+#include "daemon/home/warnings.h"
 #include "daemon/home/ways.h"
 
 static void count_home_jobs(struct mosixd *d, struct job_counts *counts)
@@ -127,5 +128,6 @@ const struct subscriptions home_subscriptions = {
 	.job_ended = family_restore_on_job_ended,
 	.describe_job = describe_job,
 	.job_loaded = on_job_loaded,
+	.job_recorded = warnings_check_clock,
 	.job_dropped = on_job_dropped,
 };

@@ -614,3 +614,13 @@ int container_open_state(const struct container *c, int flags)
 	fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW);
 	return fd < 0 ? -errno : fd;
 }
+
+int container_open_shm(const struct container *c, DIR **ret)
+{
+	char path[PATH_MAX];
+
+	if (!c->dir)
+		return -ENOENT;
+	snprintf(path, sizeof(path), "%s/ext/" ENGINE_SHM_KEY, c->dir);
+	return fd_opendir(AT_FDCWD, path, ret);
+}

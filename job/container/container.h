@@ -17,6 +17,7 @@
 #ifndef MOSIX_JOB_CONTAINER_CONTAINER_H
 #define MOSIX_JOB_CONTAINER_CONTAINER_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -139,5 +140,7 @@ void container_explain(const struct container *c, const struct init_spec *spec,
  * descriptor or a negative errno.
  */
 int container_open_state(const struct container *c, int flags);
+/* Opens the job's own /dev/shm. Returns 0 or a negative errno. */
+int container_open_shm(const struct container *c, DIR **ret);
 
 #endif

@@ -307,16 +307,6 @@ static void deliver(int shm, int tree, const Mosix__JobSpec *spec, int report, s
 	}
 }
 
-static int open_shm(const struct container *c, DIR **ret)
-{
-	char path[PATH_MAX];
-
-	if (!c->dir)
-		return -ENOENT;
-	snprintf(path, sizeof(path), "%s/ext/" ENGINE_SHM_KEY, c->dir);
-	return fd_opendir(AT_FDCWD, path, ret);
-}
-
 /* The real user stays root, so the job's user can neither trace nor stop this process. */
 static bool run_child(const struct container *c, const Mosix__JobSpec *spec, const char *tree,
 		      int report)
@@ -326,8 +316,9 @@ static bool run_child(const struct container *c, const Mosix__JobSpec *spec, con
 	struct err e = {""};
 
 	umask(0);
-	if (top < 0 || open_shm(c, &shm) < 0 || setgroups(spec->n_groups, spec->groups) < 0 ||
-	    setegid(spec->gid) < 0 || seteuid(spec->uid) < 0)
+	if (top < 0 || container_open_shm(c, &shm) < 0 ||
+	    setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0 ||
+	    seteuid(spec->uid) < 0)
 		return false;
 	deliver(dirfd(shm), top, spec, report, &e);
 	return fd_write_full(report, &e, sizeof(e)) == 0;
@@ -342,7 +333,7 @@ bool shm_delivery_is_due(const struct container *c, const Mosix__JobSpec *spec)
 	struct stat st;
 
 	/* A job that has home's /dev/shm keeps only temporary files in its own. */
-	if (job_spec_shares_shm(spec) || open_shm(c, &dir) < 0)
+	if (job_spec_shares_shm(spec) || container_open_shm(c, &dir) < 0)
 		return false;
 	while ((e = readdir(dir)))
 		if (is_wanted(dirfd(dir), e->d_name, true, &st))

@@ -11,7 +11,7 @@ packages=$("$test_dir/../lab/mkservers") || exit 1
 lab_need 4 --writable-usr
 unbalanced
 
-selected=${SERVERS:-nginx apache tomcat node redis postgres icecast replicas haproxy}
+selected=${SERVERS:-nginx apache tomcat node redis postgres twice icecast replicas haproxy}
 moves=${MOVES:-20}
 tour=(n2 n3 n1)
 payload=/opt/servers
@@ -180,6 +180,20 @@ postgres() {
 		"$transactions|0|0|0" "transactions, and errors in the balances"
 }
 step postgres "PostgreSQL" postgres
+
+# Outside jobs nobody finds the server's process, so its PID file looks stale.
+started_twice() {
+	job_dir twice
+	assert_match "$(lab sh -u alice n1 timeout 200 bash -ec 'cd work/twice; PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+		server() { "${@:2}" pg_ctl -D data -l "log$1" -o "-h \"\" -k $PWD -p $1" start; }
+		initdb --no-sync data >/dev/null
+		server 6001 mosix-run --wait-all >out 2>err & until grep -qs started out; do sleep 0.1; done
+		fails() { ! "$@"; }; fails server 6002 mosix-run >/dev/null 2>&1; test ! -s err
+		trap "pg_ctl -D data -m immediate stop >/dev/null; mosixctl kill -KILL --user alice" EXIT
+		server 6003 >/dev/null
+		until grep apart err; do sleep 0.1; done')" 'a program at home each have their own System V segment'
+}
+step twice "a second PostgreSQL on one directory fails as a job, and otherwise the user is told" started_twice
 
 icecast_has() { lab sh n4 curl -fsS --max-time 10 "http://$home4:8000/status-json.xsl" | grep "$1"; }
 icecast() {
