@@ -178,6 +178,12 @@ also to the log.
 |  Watches for new files with *--no-tether*, as *tail -F* does
 :  After a move it may print its file again, so balancing leaves the job at home. It gives the file
    up at the first rotation away from home, and the move warns.
+|  Compares its clock with the times of files
+:  The clock is that of its node, and the times come from home. *mosix-run* warns if the job starts on
+   or moves to a node whose clock differs by two seconds or more.
+|  Is killed while its link is cut
+:  It runs until its node hears of that, which can be seconds after the link has returned. Meanwhile
+   it can write over the files of a job that has taken its place, so call *mosixctl wait* first.
 |  Needs a file system that home has mounted after the job's start
 :  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job
@@ -206,9 +212,11 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    *mosix-run* warns, unless the job has made that pipe. Home's processes also miss a pipe that only
    the job had open when it left. Balancing leaves such a job at home and other moves warn, unless
    the job has one descriptor that only reads the pipe and one that only writes it.
-|  Uses System V semaphores, message queues or segments
+|  Uses System V semaphores, message queues or segments, or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs. *mosix-run* warns if
-   the job leaves one with a key. Use *-h*.
+   a program at home or another job of the user has the same key or name; it compares the job's first
+   eight about once a second. It also warns if the job leaves an object with a key. Use *-h*, and
+   *--home-shm* for named semaphores.
 |  Is a 32-bit program
 :  None of its calls brings the job home.
 |  Asks a name server on loopback
@@ -222,8 +230,9 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    Other jobs come home at that rate, whatever the address.
 |  Looks for a process, as *ps*(1) and *start-stop-daemon*(8) do
 :  It finds none of the home or of other jobs in _/proc_. A program that is no job finds only a
-   job's first process, so do not start a server as a job (*pg_ctl start*) and then again without
-   *mosix-run*.
+   job's first process, and none of a detached job, so it takes their other PID files for stale.
+   Do not start a server with *-d* or *pg_ctl start* as a job, and then again without *mosix-run*:
+   PostgreSQL would run twice and lose rows. The warning of its System V key comes only afterwards.
 |  Signals a process outside the job
 :  Only *kill*(2) with the ID of one process reaches the home; a signal to a process group or
    through a pidfd does not. The call misses the processes that another job starts after its first
