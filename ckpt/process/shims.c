@@ -76,7 +76,7 @@ static bool is_glibc(const struct proc_mapping *m)
 	return name && (strstr(name, "/libc.so.6") || strstr(name, "/libc-2."));
 }
 
-bool shims_is_loader(const struct proc_mapping *m)
+static bool is_loader(const struct proc_mapping *m)
 {
 	const char *name = strrchr(m->name, '/');
 
@@ -97,7 +97,7 @@ static int note_mapping(void *arg, const struct proc_mapping *m)
 		s->glibc_code_end = m->end;
 		s->glibc_inode = m->inode;
 	}
-	if (shims_is_loader(m) && m->executable) {
+	if (is_loader(m) && m->executable) {
 		s->loader_code = m->start;
 		s->loader_code_end = m->end;
 		s->loader_inode = m->inode;
@@ -167,16 +167,21 @@ static int make_shim(struct shims *s, uint64_t near)
 	return s->harm < 0 ? s->harm : r;
 }
 
+uint64_t shims_find_near(const struct shims *s, uint64_t address)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (distance(s->list[i], address) < REACH)
+			return s->list[i];
+	return 0;
+}
+
 static int shim_near(struct shims *s, uint64_t address, uint64_t *ret)
 {
-	size_t i = 0;
 	int r = 0;
 
-	while (i < s->count && distance(s->list[i], address) >= REACH)
-		i++;
-	if (i == s->count)
+	if (!shims_find_near(s, address))
 		r = s->may_inject ? make_shim(s, address) : -ENOSPC;
-	*ret = r < 0 ? 0 : s->list[i];
+	*ret = shims_find_near(s, address);
 	return r;
 }
 

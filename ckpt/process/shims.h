@@ -51,8 +51,8 @@ int shims_find(struct shims *s);
 int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len);
 int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len);
 bool shims_has_magic(const struct shims *s, uint64_t address);
-/* True for a part of glibc's ld.so. */
-bool shims_is_loader(const struct proc_mapping *m);
+/* Returns a shim that a jump from @address reaches, or 0. */
+uint64_t shims_find_near(const struct shims *s, uint64_t address);
 /* Makes a shim of the new, executable mapping at @address. */
 int shims_adopt(struct shims *s, uint64_t address);
 

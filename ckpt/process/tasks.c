@@ -44,6 +44,14 @@ int tasks_list(const char *cgroup, pid_t **ret)
 	}
 }
 
+/* The directory has a link for each thread, and two of its own. */
+unsigned int tasks_count_threads(pid_t pid)
+{
+	struct stat st;
+
+	return stat(proc_path(pid, "task").s, &st) < 0 ? 0 : (unsigned int)st.st_nlink - 2;
+}
+
 int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg)
 {
 	_cleanup_dir_ DIR *d = NULL;
@@ -78,6 +86,16 @@ int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t 
 bool tasks_is_memory_shared(pid_t a, pid_t b)
 {
 	return syscall(SYS_kcmp, a, b, KCMP_VM, 0, 0) == 0;
+}
+
+static int uses_memory_of(void *tid, pid_t child)
+{
+	return tasks_is_memory_shared(*(const pid_t *)tid, child);
+}
+
+bool tasks_has_vfork_child(pid_t tid)
+{
+	return proc_each_child(tid, uses_memory_of, &tid) > 0;
 }
 
 uint64_t tasks_memory(pid_t pid)

@@ -17,6 +17,8 @@
 int tasks_list(const char *cgroup, pid_t **ret);
 /* Calls @fn for each thread in the cgroup until it returns non-zero, and returns that value. */
 int tasks_each_thread(const char *cgroup, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
+/* Returns the number of threads in a process; 0 if it is gone. */
+unsigned int tasks_count_threads(pid_t pid);
 /* Like tasks_each_thread(), for the threads of one process. */
 int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), void *arg);
 /*
@@ -28,6 +30,11 @@ bool tasks_is_socket(int fds, const char *name);
 bool tasks_is_kernel_file(const char *name);
 /* True if two tasks use the same memory, as a vfork() child and its parent do until execve(). */
 bool tasks_is_memory_shared(pid_t a, pid_t b);
+/*
+ * True if a child of the thread still uses its memory. The thread's own state does not tell: a thaw
+ * wakes a thread in vfork(), which then shows as running until it gets a CPU.
+ */
+bool tasks_has_vfork_child(pid_t tid);
 /* Returns the bytes of a process's resident memory, without mapped files; 0 if it has exited. */
 uint64_t tasks_memory(pid_t pid);
 /*

@@ -26,20 +26,6 @@ static bool is_stopped(pid_t tid)
 	return proc_stat(tid, &st) == 0 && st.state == 'T';
 }
 
-static int uses_memory_of(void *tid, pid_t child)
-{
-	return tasks_is_memory_shared(*(const pid_t *)tid, child);
-}
-
-/*
- * True if a child of the thread still uses its memory. The thread's own state does not tell: a thaw
- * wakes a thread in vfork(), which then shows as running until it gets a CPU.
- */
-static bool has_vfork_child(pid_t tid)
-{
-	return proc_each_child(tid, uses_memory_of, &tid) > 0;
-}
-
 /*
  * Waits until a thread that a signal had stopped is stopped again: after a detach it runs briefly.
  * If criu seized it just then, the interrupt and the stop would merge into one event, and criu
@@ -104,7 +90,7 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	int r;
 
 	*t = (struct thread_stop){tid, is_stopped(tid)};
-	if (has_vfork_child(tid))
+	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
 	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
 		return -errno;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job sees home's device and inode numbers on every node, and that they never change.
-# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer
+# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer; threads
 # campaign: btrfs subvolumes; hashed inode numbers; disks that a reboot renumbers; killed helpers; jobs without shims
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -91,6 +91,23 @@ traced() {
 		'other device and inode numbers than at home \(it is traced'
 }
 try "the user is told if a tracer keeps a program from getting them" traced
+
+beside() { # KIND RESULT
+	name=numbers
+	assert_eq "$(here mosix-run -n n2 ./static --beside "$1" 2>&1)" "$2"
+}
+try "a call is patched while another thread is idle" beside waits patched
+try "... but not while that runs" beside computes held
+try "... or would get EINTR" beside polls held
+
+killed_in_mmap() { # STEP
+	name=numbers
+	test_number "tether.$1-mmap" kill n2
+	same_away dynamic /etc/passwd
+	fails lab sh n2 test -e "/run/mosix-fail/tether.$1-mmap"
+}
+try "a program survives if mosix-numbers is killed just before it maps the shim" killed_in_mmap before
+try "... or just after" killed_in_mmap after
 
 campaign || exit 0
 

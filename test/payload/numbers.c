@@ -5,6 +5,8 @@
  *	numbers PATH...           prints them
  *	numbers --watch PATH...   also makes the file "ready", and fails if one changes before
  *"stop" appears. Threads keep asking, and signals keep interrupting them.
+ *	numbers --beside KIND     asks at a new site while another thread "waits" for a futex,
+ *"polls" or "computes", and prints whether the site has been patched
  */
 #include <dirent.h>
 #include <errno.h>
@@ -17,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
@@ -25,6 +28,8 @@
 
 #define PATHS_MAX 32
 #define THREADS 2
+#define NEW_SITE_CALLS 500
+#define OP_JMP 0xe9
 
 struct numbers {
 	uint64_t dev, ino;
@@ -146,10 +151,53 @@ static void watch_until_stopped(void)
 		pthread_join(threads[i], NULL);
 }
 
+static pthread_barrier_t begun;
+
+static void *keep_company(void *kind)
+{
+	const int epoll = epoll_create1(0);
+
+	pthread_barrier_wait(&begun);
+	if (strcmp(kind, "waits") == 0)
+		pthread_barrier_wait(&begun);
+	if (strcmp(kind, "polls") == 0)
+		check(epoll_wait(epoll, &(struct epoll_event){0}, 1, -1) >= 0, "is interrupted",
+		      kind, WAYS);
+	while (!is_stopped)
+		;
+	return NULL;
+}
+
+static void ask_beside(char *kind)
+{
+	const struct numbers root = ask("/", STAT);
+	const volatile uint8_t *site;
+
+	pthread_barrier_init(&begun, NULL, 2);
+	pthread_create(&(pthread_t){0}, NULL, keep_company, kind);
+	pthread_barrier_wait(&begun);
+	for (int i = 0; i < NEW_SITE_CALLS; i++) {
+		struct stat st = {0};
+		long r;
+
+		__asm__ volatile("1: mov %4, %%eax; syscall; lea 1b(%%rip), %1"
+				 : "=a"(r), "=r"(site)
+				 : "D"("/"), "S"(&st), "i"(SYS_stat)
+				 : "rcx", "r11", "memory");
+		check(r == 0 && st.st_dev == root.dev && st.st_ino == root.ino, "has other numbers",
+		      "/", OWN_INSTRUCTION);
+	}
+	puts(*site == OP_JMP ? "patched" : "held");
+}
+
 int main(int argc, char **argv)
 {
 	const bool watches = argc > 1 && strcmp(argv[1], "--watch") == 0;
 
+	if (argc == 3 && strcmp(argv[1], "--beside") == 0) {
+		ask_beside(argv[2]);
+		return 0;
+	}
 	paths = argv + 1 + watches;
 	for (int i = 0; paths[i]; i++) {
 		check(i < PATHS_MAX, "is one too many", paths[i], STAT);

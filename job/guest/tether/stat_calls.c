@@ -17,6 +17,8 @@
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <sys/wait.h>
+#include <time.h>
+#include <linux/futex.h>
 #include <linux/seccomp.h>
 
 #include "ckpt/files/stat_shim.h"
@@ -32,7 +34,9 @@
 #include "common/number.h"
 #include "common/system/proc_maps.h"
 
-#define STOP_SECONDS 3 /* a thread may be frozen before it stops */
+#define STOP_SECONDS 3  /* a thread may be frozen before it stops */
+#define HALT_TICKS 1000 /* of 100 us each */
+#define RED_ZONE 128
 #define INTERRUPT_STOP (SIGTRAP | PTRACE_EVENT_STOP << 8)
 #define CALL_STOP (SIGTRAP | 0x80)
 /* A program with fixed addresses begins at 4 MiB, far from where Linux would put its shim. */
@@ -79,97 +83,126 @@ static void let_go_on(const struct caller *c, int error)
 
 /* ------------------------------------------------------------------ patches */
 
-enum code { CODE_OF_PROCESS = 1, CODE_OF_FILE, CODE_OF_LOADER };
-
-static int classify_code(void *address, const struct proc_mapping *m)
+static bool is_in_loader(const struct caller *c)
 {
-	if (*(const uint64_t *)address > m->end)
-		return 0;
-	if (!m->inode || m->writable || m->shared)
-		return CODE_OF_PROCESS;
-	return shims_is_loader(m) ? CODE_OF_LOADER : CODE_OF_FILE;
-}
-
-static int code_of_call(const struct caller *c)
-{
-	uint64_t address = c->call->address;
-
-	return proc_maps_each(c->shims.pid, classify_code, &address);
-}
-
-/* Returns the number of threads in the caller's process, or 0 if another shares its memory. */
-static uint64_t count_threads(pid_t tid)
-{
-	_cleanup_free_ char *status = NULL;
-
-	if (proc_read(tid, "status", &status) < 0 ||
-	    tasks_is_memory_shared(tid, (pid_t)number_after(status, "\nPPid:", 10)))
-		return 0;
-	return number_after(status, "\nThreads:", 10);
+	return c->call->address > c->shims.loader_code &&
+	       c->call->address <= c->shims.loader_code_end;
 }
 
 /* An emulator such as valgrind makes the call from its own code, and could not run the shim. */
 static void patch_new_program(struct caller *c)
 {
-	struct shims *s = &c->shims;
-
-	if (shims_find(s) == 0 && c->call->address > s->loader_code &&
-	    c->call->address <= s->loader_code_end && count_threads(s->pid) == 1)
-		stat_shim_patch_glibc(s);
+	if (shims_find(&c->shims) == 0 && is_in_loader(c) && tasks_count_threads(c->shims.pid) == 1)
+		stat_shim_patch_glibc(&c->shims);
 	let_go_on(c, 0);
 }
 
-/* The site of a held call that can be patched. */
+/* The site of a held call. */
 struct patch {
-	uint64_t start; /* 0 if there is none */
+	uint64_t start; /* 0 if its form allows no patch */
 	int call;
-	bool has_siblings, is_of_loader;
 };
 
 static struct patch find_patch(const struct caller *c)
 {
 	struct patch p = {.call = c->call->what.number};
-	uint64_t thread_count;
-	int code;
 
 	p.start = shims_find_site(&c->shims, c->call->address, p.call);
 	if (!p.start) {
 		p.call = SHIM_CALL_OF_ANY;
 		p.start = shims_find_site(&c->shims, c->call->address, p.call);
 	}
-	thread_count = p.start ? count_threads(c->shims.pid) : 0;
-	code = thread_count ? code_of_call(c) : 0;
-	if (code < CODE_OF_FILE)
-		return (struct patch){0};
-	p.has_siblings = thread_count > 1;
-	p.is_of_loader = code == CODE_OF_LOADER;
 	return p;
 }
 
-/*
- * Keeps a thread from executing an instruction while that is being written. One that sleeps is
- * spared, because its call might fail with EINTR. The inspector's end releases the others.
- */
-static int halt_if_running(void *caller, pid_t pid, pid_t tid)
-{
-	const struct caller *c = caller;
-	struct proc_stat st;
+enum code { CODE_OF_PROCESS = 1, CODE_OF_FILE };
 
-	if (proc_thread_stat(tid, &st) < 0 || st.state != 'R')
+static int classify_code(void *address, const struct proc_mapping *m)
+{
+	if (*(const uint64_t *)address > m->end)
 		return 0;
-	c->outcome->is_spent = true;
-	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0 ||
-	    ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0)
-		return errno == ESRCH ? 0 : -errno;
+	return !m->inode || m->writable || m->shared ? CODE_OF_PROCESS : CODE_OF_FILE;
+}
+
+static bool is_in_file(const struct caller *c)
+{
+	uint64_t address = c->call->address;
+
+	return is_in_loader(c) ||
+	       proc_maps_each(c->shims.pid, classify_code, &address) == CODE_OF_FILE;
+}
+
+/* True if the thread sleeps in a call that starts again unchanged after a stop. */
+static bool is_idle(pid_t tid)
+{
+	struct held_call call;
+	int command;
+
+	if (!held_call_of(tid, &call))
+		return false;
+	command = (int)call.args[1] & FUTEX_CMD_MASK;
+	if (call.number == SYS_futex)
+		return (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET) && !call.args[3];
+	return call.number == SYS_wait4 || call.number == SYS_waitid || call.number == SYS_pause ||
+	       stat_shim_serves(call.number);
+}
+
+struct halt {
+	const struct caller *caller;
+	unsigned int count; /* of threads that cannot run, with the caller */
+};
+
+static int may_run(void *unused, pid_t pid, pid_t tid)
+{
+	return (tid != pid && !is_idle(tid)) || tasks_has_vfork_child(tid);
+}
+
+/* A thread that sleeps after the interrupt cannot leave the kernel until the inspector ends. */
+static int halt_thread(void *halt, pid_t pid, pid_t tid)
+{
+	const struct timespec tick = {.tv_nsec = 100000};
+	struct halt *h = halt;
+
+	if (tid == pid)
+		return 0;
+	if (!is_idle(tid) || ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
+		return -EBUSY;
+	h->caller->outcome->is_spent = true;
+	if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0)
+		return -errno;
+	for (int i = 0; !is_idle(tid); i++)
+		if (i == HALT_TICKS || nanosleep(&tick, NULL) < 0)
+			return -ETIMEDOUT;
+	h->count++;
 	return 0;
 }
 
+/*
+ * Returns true once no thread can execute a jump that is half written. Only idle threads are
+ * stopped for that, because the call of any other might fail with EINTR.
+ */
+static bool halt_others(const struct caller *c)
+{
+	const pid_t tid = c->shims.pid;
+	struct halt h = {c, 1};
+	struct proc_stat st;
+
+	/* A program that has no glibc yet has started no other process. */
+	if (is_in_loader(c) && !c->shims.glibc_head)
+		return tasks_count_threads(tid) == 1;
+	return tasks_each_thread_of(tid, may_run, NULL) == 0 && proc_stat(tid, &st) == 0 &&
+	       !tasks_is_memory_shared(tid, st.parent) &&
+	       tasks_each_thread_of(tid, halt_thread, &h) == 0 &&
+	       tasks_count_threads(tid) == h.count;
+}
+
+/* If this does nothing, the site's next call is held too, and tries again. */
 static void apply_patch(struct caller *c, const struct patch *p)
 {
-	if (p->has_siblings && tasks_each_thread_of(c->shims.pid, halt_if_running, c) < 0)
+	if (!shims_find_near(&c->shims, p->start) || !is_in_file(c) || !halt_others(c))
 		return;
 	(void)shims_patch(&c->shims, p->start, c->call->address - p->start, p->call);
-	if (p->is_of_loader)
+	if (is_in_loader(c))
 		stat_shim_patch_near(&c->shims, p->start);
 }
 
@@ -246,13 +279,41 @@ static bool stop_in_call(struct caller *c)
 }
 
 /*
+ * Makes @regs return to code that repeats the held call with its own registers, which the thread
+ * runs only if the inspector is killed. The code lies in the padding at the end of the vDSO.
+ */
+static bool add_way_back(const struct caller *c, struct user_regs_struct *regs)
+{
+	/* pop %rdi, %rsi, %rdx, %r10, %r8, %r9, %rax, %rcx, %rsp; notrack jmp *%rcx */
+	static const char code[] = "\x5f\x5e\x5a\x41\x5a\x41\x58\x41\x59\x58\x59\x5c\x3e\xff\xe1";
+	const struct user_regs_struct *r = &c->regs;
+	const uint64_t saved[] = {r->rdi, r->rsi, r->rdx,      r->r10,
+				  r->r8,  r->r9,  r->orig_rax, r->rip - SYSCALL_INSN_LEN,
+				  r->rsp};
+	const uint64_t place = c->shims.vdso + c->shims.vdso_size - sizeof(code);
+	const uint64_t stack = r->rsp - RED_ZONE - sizeof(saved);
+	char found[sizeof(code)];
+	const char padding[sizeof(code)] = {0};
+
+	if (!c->shims.vdso || shims_peek(&c->shims, place, found, sizeof(found)) < 0 ||
+	    (memcmp(found, padding, sizeof(found)) != 0 &&
+	     memcmp(found, code, sizeof(found)) != 0) ||
+	    shims_poke(&c->shims, place, code, sizeof(code)) < 0 ||
+	    shims_poke(&c->shims, stack, saved, sizeof(saved)) < 0)
+		return false;
+	regs->rip = place;
+	regs->rsp = stack;
+	return true;
+}
+
+/*
  * Lets the thread start its call again, and turns that into an mmap(). Its registers are wrong only
  * while it is in the kernel, where neither a signal nor a freeze can reach it. Returns the result,
  * with the thread stopped; or returns -EAGAIN, and has released the thread.
  */
 static long map_shim(struct caller *c)
 {
-	const long options = PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
+	long options = PTRACE_O_TRACESYSGOOD;
 	const pid_t tid = c->shims.pid;
 	struct user_regs_struct regs, again = c->regs;
 	int stop = ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0 ? -ESRCH : await_stop(c);
@@ -272,10 +333,13 @@ static long map_shim(struct caller *c)
 	again.rax = again.orig_rax;
 	again.orig_rax = (unsigned long long)-1;
 	again.rip -= SYSCALL_INSN_LEN;
+	if (!add_way_back(c, &regs))
+		options |= PTRACE_O_EXITKILL;
 	if (ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
 		(void)ptrace(PTRACE_SETOPTIONS, tid, NULL, options);
-	if (thread_set_regs(tid, &regs) < 0 || ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0 ||
-	    thread_wait(tid) < 0 || thread_get_regs(tid, &regs) < 0 ||
+	if (thread_set_regs(tid, &regs) < 0 || FAIL_POINT("tether/before-mmap") < 0 ||
+	    ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0 || thread_wait(tid) < 0 ||
+	    FAIL_POINT("tether/after-mmap") < 0 || thread_get_regs(tid, &regs) < 0 ||
 	    thread_set_regs(tid, &again) < 0) {
 		release(c, -ESRCH); /* it has been killed */
 		return -EAGAIN;

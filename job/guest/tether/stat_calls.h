@@ -4,7 +4,8 @@
  * own, because each new program waits for it:
  *
  * - A call from outside a shim is made again through one, which the process gets if it has none.
- *   The call's site is patched if its form allows that, so that it is not held again.
+ *   The call's site is patched if its form allows that and all other threads are idle, so that it
+ *   is not held again.
  * - glibc's loader calls set_tid_address() before the program can handle a signal or start a
  *   thread. All calls of glibc are patched then.
  * - A shim gets this node's token after a move, and the answer to its questions.
