@@ -539,39 +539,53 @@ static int take_chunk(struct page_store *s, const struct process *p, struct bloc
 	return 0;
 }
 
-/*
- * Copies range @i of the map into the process. Frees the pages along the way, so that the node does
- * not hold the job's memory twice.
- */
-static int fill_range(struct page_store *s, const struct process *p, struct target *t, size_t i)
+/* Calls @fn for each chunk of @pages. Its @ends_block is true for the last one in a block. */
+static int each_chunk(struct page_store *s, const struct process *p, const struct ranges *pages,
+		      int (*fn)(struct page_store *s, const struct process *p,
+				struct block_part part, bool ends_block, void *arg),
+		      void *arg)
 {
-	const struct range *range = &p->map.list[i];
-	const uint64_t after = i + 1 < p->map.count ? range[1].start : ADDRESS_MAX;
 	int r = 0;
 
-	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
-		const struct block_part part =
-			block_part_at(p->pid, at, MIN(range->end, at + CHUNK));
+	if (!s->chunk)
+		s->chunk = malloc(CHUNK);
+	if (!s->chunk)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < pages->count; i++) {
+		const struct range *range = &pages->list[i];
+		const uint64_t after = i + 1 < pages->count ? range[1].start : ADDRESS_MAX;
 
-		r = take_chunk(s, p, part);
-		if (r == 0)
-			r = write_to_process(t, s->chunk, part.len, at);
-		if (r == 0)
-			r = report_progress(s, part.len);
-		next = at + part.len < range->end ? at + part.len : after;
-		if (s->pool && next / BLOCK_BYTES != at / BLOCK_BYTES)
-			page_pool_discard(s->pool, p->pid, at);
+		for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
+			const struct block_part part =
+				block_part_at(p->pid, at, MIN(range->end, at + CHUNK));
+
+			next = at + part.len < range->end ? at + part.len : after;
+			r = fn(s, p, part, next / BLOCK_BYTES != at / BLOCK_BYTES, arg);
+		}
 	}
+	return r;
+}
+
+/* Frees the pages along the way, so that the node does not hold the job's memory twice. */
+static int fill_chunk(struct page_store *s, const struct process *p, struct block_part part,
+		      bool ends_block, void *target)
+{
+	int r = take_chunk(s, p, part);
+
+	if (r == 0)
+		r = write_to_process(target, s->chunk, part.len, part.address);
+	if (r == 0)
+		r = report_progress(s, part.len);
+	if (s->pool && ends_block)
+		page_pool_discard(s->pool, p->pid, part.address);
 	return r;
 }
 
 static int fill_process(struct page_store *s, const struct process *p)
 {
 	struct target t = {p->restored, -1};
-	int r = 0;
+	const int r = each_chunk(s, p, &p->map, fill_chunk, &t);
 
-	for (size_t i = 0; r == 0 && i < p->map.count; i++)
-		r = fill_range(s, p, &t, i);
 	fd_close(t.memory);
 	return r;
 }
@@ -590,23 +604,15 @@ int page_store_forget(struct page_store *s, uint32_t pid, const struct ranges *p
 	return p ? ranges_remove(&p->map, pages) : 0;
 }
 
-static int take_back_range(struct page_store *s, const struct process *p, const struct range *range,
-			   uint64_t after)
+static int take_back_chunk(struct page_store *s, const struct process *p, struct block_part part,
+			   bool ends_block, void *unused)
 {
-	_cleanup_free_ uint8_t *buffer = malloc(CHUNK);
-	int r = buffer ? 0 : -ENOMEM;
+	int r = page_pool_read(s->pool, part, s->chunk);
 
-	for (uint64_t at = range->start, next; r == 0 && at < range->end; at = next) {
-		const struct block_part part =
-			block_part_at(p->pid, at, MIN(range->end, at + CHUNK));
-
-		r = page_pool_read(s->pool, part, buffer);
-		if (r > 0)
-			r = fd_pwrite_full(p->file.fd, buffer, part.len, at);
-		next = at + part.len < range->end ? at + part.len : after;
-		if (r == 0 && next / BLOCK_BYTES != at / BLOCK_BYTES)
-			page_pool_give_back(s->pool, p->pid, at);
-	}
+	if (r > 0)
+		r = fd_pwrite_full(p->file.fd, s->chunk, part.len, part.address);
+	if (r == 0 && ends_block)
+		page_pool_give_back(s->pool, p->pid, part.address);
 	return r;
 }
 
@@ -622,10 +628,7 @@ int page_store_take_back(struct page_store *s, uint32_t pid, struct range range)
 	if (!p || blocks.start >= blocks.end)
 		return 0;
 	r = ranges_split(&(struct ranges){&blocks, 1, 1}, &p->map, &pages, NULL);
-	for (size_t i = 0; r == 0 && i < pages.count; i++)
-		r = take_back_range(s, p, &pages.list[i],
-				    i + 1 < pages.count ? pages.list[i + 1].start : ADDRESS_MAX);
-	return r;
+	return r < 0 ? r : each_chunk(s, p, &pages, take_back_chunk, NULL);
 }
 
 int page_store_keep_rest(struct page_store *s)
@@ -672,10 +675,6 @@ int page_store_fill(struct page_store *s, const char *cgroup)
 {
 	int r = find_owners(s, cgroup);
 
-	if (!s->chunk)
-		s->chunk = malloc(CHUNK);
-	if (!s->chunk)
-		return -ENOMEM;
 	for (const struct process *p = s->processes; r == 0 && p; p = p->hh.next)
 		r = fill_process(s, p);
 	return r;

@@ -121,11 +121,11 @@ static int lock_memory(struct setup *s, pid_t pid, pid_t inner)
 /* The tether renews the token of a shim. But a checkpoint may get no tether, or other aliases. */
 static int set_up_stat_shim(const struct destination *d, pid_t pid)
 {
-	const uint64_t token = d->cmd->stat_view ? d->cmd->stat_view->token : 0;
+	const struct stat_view view = {.token = d->cmd->stat_view ? d->cmd->stat_view->token : 0};
 
 	if (d->checkpoint)
 		stat_shim_reset(pid);
-	return token && token != TOKEN_OF_HOME ? stat_shim_add(pid) : 0;
+	return stat_view_is_translated(&view) ? stat_shim_add(pid) : 0;
 }
 
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
