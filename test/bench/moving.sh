@@ -22,8 +22,19 @@ toy_gap_ms() {
 	lab sh n1 awk '/^gap/ { print $2 / 1e3 }' /root/toy.out
 }
 
-move_toy() { # MIB NAME: prints downtime and total in milliseconds
-	local mib=$1 name=$2 id begin end gap node=n1 detail=-q
+# cpu_ms COMMAND...: prints the lab's CPU time meanwhile: of our workers, guests and inspectors; of criu and the job's
+# processes, in which it works; and of the rest, such as /mfs
+cpu_ms() {
+	local samples
+	samples=$(mktemp)
+	perf record -q -a -e cpu-clock -c 1000000 -G "mosix-lab.$LAB_NAME" -o "$samples" -- "$@" >&2
+	perf script -i "$samples" -F comm | awk '$1 ~ /^mosix-(ckpt|guest|spare|inspect|numbers)$/ { ours++; next }
+		$1 ~ /^(criu|toy)$/ { criu++; next } { rest++ } END { print ours + 0, criu + 0, rest + 0 }'
+	rm -f "$samples" "$samples.old"
+}
+
+move_toy() { # MIB NAME: prints downtime and total in milliseconds, and with CPU=1 the result of cpu_ms
+	local mib=$1 name=$2 id begin end gap node=n1 detail=-q cpu=
 	[ -z "${TRACE:-}" ] || detail=--trace
 	lab sh n1 rm -f /root/toy.ckpt /root/toy.out # the old output already says "ready"
 	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- $(toy_command "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
@@ -33,6 +44,9 @@ move_toy() { # MIB NAME: prints downtime and total in milliseconds
 	begin=${EPOCHREALTIME/[.,]/}
 	if [ -n "${CHECKPOINT:-}" ]; then
 		lab sh n1 mosixctl checkpoint -q "$id" /root/toy.ckpt
+	elif [ -n "${CPU:-}" ]; then
+		cpu=$(cpu_ms "$lab_command" sh n1 mosixctl migrate $detail "$id" n2)
+		node=n2
 	else
 		lab sh n1 mosixctl migrate $detail "$id" n2 >&2
 		node=n2
@@ -41,7 +55,7 @@ move_toy() { # MIB NAME: prints downtime and total in milliseconds
 	lab sh $node pkill -TERM -o -x toy
 	gap=$(toy_gap_ms)
 	await 60 has_no_job "$name"
-	awk -v g="$gap" -v t=$((end - begin)) 'BEGIN { print g, t / 1e3 }'
+	awk -v g="$gap" -v t=$((end - begin)) -v cpu="${cpu:+ $cpu}" 'BEGIN { print g, t / 1e3 cpu }'
 }
 
 quantiles() { # COLUMN FILE
