@@ -173,54 +173,32 @@ void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode,
 
 /* ------------------------------------------------------------------ calls */
 
-/* Programs that were built with a glibc before 2.33 call those with underscores. */
-static const struct {
-	const char *name;
-	int call;
-} functions[] = {
-	{"fstat", SYS_fstat},           {"fstatat", SYS_newfstatat},
-	{"statx", SYS_statx},           {"getdents64", SYS_getdents64},
-	{"syscall", SHIM_CALL_OF_ANY},  {"__xstat", SYS_stat},
-	{"__lxstat", SYS_lstat},        {"__fxstat", SYS_fstat},
-	{"__fxstatat", SYS_newfstatat},
-};
-
 void stat_shim_patch_glibc(struct shims *s)
 {
-	/* Most processes have the same glibc, and a search for a site is safe at any address. */
-	static struct {
-		uint64_t inode, code_size, places[ARRAY_SIZE(functions)];
-	} last;
-	const uint64_t code_size = s->glibc_code_end - s->glibc_code;
+	/* Programs that were built with a glibc before 2.33 call those with underscores. */
+	static struct shim_functions functions = {
+		.size = FUNCTION_START,
+		.list = {{"fstat", SYS_fstat},
+			 {"fstatat", SYS_newfstatat},
+			 {"statx", SYS_statx},
+			 {"getdents64", SYS_getdents64},
+			 {"syscall", SHIM_CALL_OF_ANY},
+			 {"__xstat", SYS_stat},
+			 {"__lxstat", SYS_lstat},
+			 {"__fxstat", SYS_fstat},
+			 {"__fxstatat", SYS_newfstatat}},
+	};
 
-	if (!s->glibc)
-		return;
-	if (last.inode != s->glibc_inode || last.code_size != code_size) {
-		bool is_whole = false; /* the loader may have mapped only a part of it */
-
-		for (size_t i = 0; i < ARRAY_SIZE(functions); i++) {
-			const uint64_t at =
-				shims_find_function(s, functions[i].name, FUNCTION_START);
-
-			last.places[i] = at ? at - s->glibc : 0;
-			is_whole |= at != 0;
-		}
-		last.inode = is_whole ? s->glibc_inode : 0;
-		last.code_size = code_size;
-	}
-	for (size_t i = 0; s->harm == 0 && i < ARRAY_SIZE(functions); i++)
-		if (last.places[i])
-			(void)shims_patch(s, s->glibc + last.places[i], FUNCTION_START,
-					  functions[i].call);
+	(void)shims_patch_glibc(s, &functions);
 }
 
 void stat_shim_patch_near(struct shims *s, uint64_t site)
 {
 	const uint64_t start = MAX(site - NEAR_BYTES / 2, site & PAGE_MASK);
 	const size_t size = MIN(NEAR_BYTES, (site | ~PAGE_MASK) + 1 - start);
+	const struct shim_search list[] = {{start, size, SYS_fstat}, {start, size, SYS_newfstatat}};
 
-	(void)shims_patch(s, start, size, SYS_fstat);
-	(void)shims_patch(s, start, size, SYS_newfstatat);
+	(void)shims_patch(s, list, ARRAY_SIZE(list));
 }
 
 /* The loader exports none of these functions, so this searches its code. */
@@ -243,10 +221,10 @@ static void patch_loader(struct shims *s)
 		stat_shim_patch_near(s, s->loader_code + last_place);
 }
 
-int stat_shim_add(pid_t pid)
+int stat_shim_add(pid_t pid, struct call_site site)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
-	struct shims s = {&stat_shim, pid, memory, .may_inject = true};
+	struct shims s = {&stat_shim, pid, memory, .call_site = &site};
 
 	/* A process that has a shim has got these patches too, unless it has only just begun. */
 	if (memory < 0 || shims_find(&s) < 0 || s.count)

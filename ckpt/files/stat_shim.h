@@ -61,7 +61,7 @@ void stat_shim_patch_near(struct shims *s, uint64_t site);
  * interrupt. The caller must be in thread_stops_call(). Returns a negative errno only if the
  * process may have been harmed.
  */
-int stat_shim_add(pid_t pid);
+int stat_shim_add(pid_t pid, struct call_site site);
 /* Makes the shims of a stopped process as good as new. They then pass on what the kernel says. */
 void stat_shim_reset(pid_t pid);
 

@@ -148,13 +148,17 @@ int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsi
 	return r < 0 ? r : set_signal_mask(tid, ~(UINT64_C(1) << (SIGTRAP - 1)));
 }
 
-int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
+int inject_begin_64(struct injection *in, struct call_site site, pid_t tid, unsigned long options)
 {
-	const struct call_site site = inject_find_site(pid);
 	struct user_regs_struct regs;
 	const int r = site.is_32bit ? -ENOTSUP : thread_get_regs(tid, &regs);
 
 	return r < 0 ? r : inject_begin_at(in, site, tid, options);
+}
+
+int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
+{
+	return inject_begin_64(in, inject_find_site(pid), tid, options);
 }
 
 /* Runs the thread for one instruction, or until it stops for another reason. */

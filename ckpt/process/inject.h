@@ -40,8 +40,10 @@ struct injection {
  * 64-bit thread, or uses syscall user dispatch.
  */
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options);
-/* Together, these do the same for 32-bit threads too. One search serves all threads. */
+/* Together, these do the same. One search serves all injections while the process is stopped. */
 struct call_site inject_find_site(pid_t pid);
+int inject_begin_64(struct injection *in, struct call_site site, pid_t tid, unsigned long options);
+/* This takes 32-bit threads too. */
 int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsigned long options);
 /* Makes the thread run system call @nr; further arguments are 0. Returns its value or -errno. */
 long inject_call(struct injection *in, long nr, long a, long b, long c, long d);

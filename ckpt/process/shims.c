@@ -5,21 +5,24 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <unistd.h>
 
 #include "ckpt/process/elf_symbol.h"
-#include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/fd.h"
 #include "common/pack.h"
+#include "common/system/proc_maps.h"
 
 #define REACH (UINT64_C(1) << 30)
 #define STACK_GAP_MIN (UINT64_C(64) << 20)
 #define SEARCH_MAX 16384
 #define SLOT_SIZE 32
+#define BATCH_MAX 16
 /* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
 #define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
 
@@ -31,8 +34,17 @@
 
 struct site {
 	uint64_t address, slot;
-	const uint8_t *code;
+	uint8_t code[SHIM_SITE_MAX];
 	size_t len; /* without the `syscall` */
+};
+
+/* Sites that are patched together, so that the slots of their shim are read and written once. */
+struct batch {
+	uint64_t shim;
+	uint8_t page[PAGE_SIZE];   /* the first of that shim */
+	size_t new_start, new_end; /* of the slots that it lacks yet */
+	struct site sites[BATCH_MAX];
+	size_t count;
 };
 
 int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len)
@@ -155,7 +167,7 @@ static int make_shim(struct shims *s, uint64_t near)
 		return r;
 	if (!gap.best || distance(gap.best, near) >= REACH || s->count == SHIMS_MAX)
 		return -ENOSPC;
-	r = inject_begin(&in, s->pid, s->pid, PTRACE_O_EXITKILL);
+	r = inject_begin_64(&in, *s->call_site, s->pid, PTRACE_O_EXITKILL);
 	if (r < 0)
 		return r;
 	at = inject_call(&in, SYS_mmap, (long)gap.best, s->kind->size, PROT_READ | PROT_EXEC,
@@ -180,7 +192,7 @@ static int shim_near(struct shims *s, uint64_t address, uint64_t *ret)
 	int r = 0;
 
 	if (!shims_find_near(s, address))
-		r = s->may_inject ? make_shim(s, address) : -ENOSPC;
+		r = s->call_site ? make_shim(s, address) : -ENOSPC;
 	*ret = shims_find_near(s, address);
 	return r;
 }
@@ -263,80 +275,162 @@ static void put_relative(struct packer *out, uint64_t address, const char *opcod
 }
 
 /* Sets site->slot. A slot never changes, because a thread may stand in it. */
-static int find_slot(const struct shims *s, uint64_t shim, struct site *site)
+static int find_slot(const struct shims *s, struct batch *b, struct site *site)
 {
-	uint8_t page[PAGE_SIZE];
-
-	if (shims_peek(s, shim, page, sizeof(page)) < 0)
-		return -EFAULT;
-	for (size_t at = s->kind->slots; at < sizeof(page); at += SLOT_SIZE) {
+	for (size_t at = s->kind->slots; at < sizeof(b->page); at += SLOT_SIZE) {
 		uint8_t wanted[SLOT_SIZE] = {0};
 		struct packer out = packer_on(wanted, sizeof(wanted));
 
-		site->slot = shim + at;
+		site->slot = b->shim + at;
 		pack_raw(&out, site->code, site->len);
 		put_relative(&out, site->slot, OP_LEA_RCX,
 			     site->address + site->len + SYSCALL_INSN_LEN);
-		put_relative(&out, site->slot, OP_JMP, shim + s->kind->entry);
-		if (!page[at] || memcmp(page + at, wanted, sizeof(wanted)) == 0)
-			return shims_poke(s, site->slot, wanted, sizeof(wanted));
+		put_relative(&out, site->slot, OP_JMP, b->shim + s->kind->entry);
+		if (memcmp(b->page + at, wanted, sizeof(wanted)) == 0)
+			return 0;
+		if (b->page[at])
+			continue;
+		memcpy(b->page + at, wanted, sizeof(wanted));
+		b->new_start = b->new_end ? b->new_start : at;
+		b->new_end = at + sizeof(wanted);
+		return 0;
 	}
 	return -ENOSPC;
 }
 
-static int lead_to_slot(void *site, pid_t pid, pid_t tid)
+static int lead_to_slot(void *batch, pid_t pid, pid_t tid)
 {
-	const struct site *s = site;
+	const struct batch *b = batch;
 	struct user_regs_struct regs = {0};
 
-	if (thread_get_regs(tid, &regs) < 0 || regs.rip <= s->address ||
-	    regs.rip > s->address + s->len)
+	if (thread_get_regs(tid, &regs) < 0)
 		return 0;
-	regs.rip += s->slot - s->address;
-	return thread_set_regs(tid, &regs);
+	for (const struct site *s = b->sites; s < b->sites + b->count; s++) {
+		if (regs.rip > s->address && regs.rip <= s->address + s->len) {
+			regs.rip += s->slot - s->address;
+			return thread_set_regs(tid, &regs);
+		}
+	}
+	return 0;
 }
 
-static int patch_site(struct shims *s, struct site *site)
+static int write_jump(const struct shims *s, const struct site *site)
 {
 	uint8_t jump[JMP_LEN];
 	struct packer out = packer_on(jump, sizeof(jump));
-	uint64_t shim;
-	int r = shim_near(s, site->address, &shim);
+	int r = 0;
 
-	if (r == 0)
-		r = find_slot(s, shim, site);
 	/* Copy both pages of a jump first, so that it cannot be written in part. */
-	if (r == 0 && site->address % PAGE_SIZE > PAGE_SIZE - JMP_LEN)
+	if (site->address % PAGE_SIZE > PAGE_SIZE - JMP_LEN)
 		r = shims_poke(s, site->address, site->code, JMP_LEN);
-	if (r < 0)
-		return r;
 	put_relative(&out, site->address, OP_JMP, site->slot);
-	r = shims_poke(s, site->address, jump, sizeof(jump));
-	if (r < 0 || !s->kind->leads_threads)
-		return r;
-	return tasks_each_thread_of(s->pid, lead_to_slot, site);
+	return r < 0 ? r : shims_poke(s, site->address, jump, sizeof(jump));
 }
 
-int shims_patch(struct shims *s, uint64_t address, size_t size, int call)
+static int first_error(int a, int b)
 {
+	return a < 0 ? a : b;
+}
+
+/* Leaves the batch empty. */
+static int write_batch(const struct shims *s, struct batch *b)
+{
+	int r = shims_poke(s, b->shim + b->new_start, b->page + b->new_start,
+			   b->new_end - b->new_start);
+
+	if (r < 0)
+		b->count = 0;
+	for (size_t i = 0; i < b->count; i++)
+		r = first_error(r, write_jump(s, &b->sites[i]));
+	if (b->count && s->kind->leads_threads)
+		r = first_error(r, tasks_each_thread_of(s->pid, lead_to_slot, b));
+	b->shim = b->count = b->new_start = b->new_end = 0;
+	return r;
+}
+
+static int add_site(struct shims *s, struct batch *b, struct site site)
+{
+	uint64_t shim;
+	int r = shim_near(s, site.address, &shim);
+
+	if (r == 0 && (shim != b->shim || b->count == BATCH_MAX)) {
+		r = write_batch(s, b);
+		if (r == 0)
+			r = shims_peek(s, shim, b->page, sizeof(b->page));
+		b->shim = r < 0 ? 0 : shim;
+	}
+	if (r == 0)
+		r = find_slot(s, b, &site);
+	if (r == 0)
+		b->sites[b->count++] = site;
+	return r;
+}
+
+static int add_sites(struct shims *s, struct batch *b, const struct shim_search *search)
+{
+	const int first = search->call == SHIM_CALL_OF_ANY ? LOAD_SIXTH_ARGUMENT[0] : OP_MOV_EAX;
 	uint8_t code[SEARCH_MAX];
+	const uint8_t *end = code + MIN(search->size, sizeof(code));
 	int r = -ENOEXEC;
 
-	if (!address || size > sizeof(code) || shims_peek(s, address, code, size) < 0)
+	if (!search->address || search->size > sizeof(code) ||
+	    shims_peek(s, search->address, code, search->size) < 0)
 		return r;
-	for (size_t i = 0; i < size && (r == 0 || r == -ENOEXEC); i++) {
-		struct site site = {address + i, 0, code + i,
-				    site_length(code + i, size - i, call)};
+	for (const uint8_t *at = code; (at = memchr(at, first, (size_t)(end - at))); at++) {
+		struct site site = {.address = search->address + (uint64_t)(at - code),
+				    .len = site_length(at, (size_t)(end - at), search->call)};
 
-		if (site.len && !(i && is_prefixed(code + i)))
-			r = patch_site(s, &site);
+		if (!site.len || (at > code && is_prefixed(at)))
+			continue;
+		memcpy(site.code, at, site.len);
+		r = add_site(s, b, site);
+		if (r < 0)
+			break;
 	}
 	return r;
 }
 
-uint64_t shims_find_function(const struct shims *s, const char *name, size_t size)
+int shims_patch(struct shims *s, const struct shim_search *list, size_t count)
 {
-	const uint64_t address = s->glibc ? elf_symbol(s->memory, s->glibc, name) : 0;
+	struct batch b = {0};
+	int r = 0;
 
-	return address >= s->glibc_code && address <= s->glibc_code_end - size ? address : 0;
+	for (size_t i = 0; s->harm == 0 && i < count; i++)
+		r = first_error(r, add_sites(s, &b, &list[i]));
+	return first_error(r, write_batch(s, &b));
+}
+
+/* ------------------------------------------------------------------ glibc */
+
+/* Most processes have the same glibc, and a search for a site is safe at any address. */
+static void find_functions(const struct shims *s, struct shim_functions *f)
+{
+	const uint64_t code_size = s->glibc_code_end - s->glibc_code;
+	bool is_whole = false; /* the loader may have mapped only a part of it */
+
+	if (f->inode == s->glibc_inode && f->code_size == code_size)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(f->list) && f->list[i].name; i++) {
+		const uint64_t at = elf_symbol(s->memory, s->glibc, f->list[i].name);
+		const bool is_code = at >= s->glibc_code && at <= s->glibc_code_end - f->size;
+
+		f->places[i] = is_code ? at - s->glibc : 0;
+		is_whole |= is_code;
+	}
+	f->inode = is_whole ? s->glibc_inode : 0;
+	f->code_size = code_size;
+}
+
+int shims_patch_glibc(struct shims *s, struct shim_functions *f)
+{
+	struct shim_search list[ARRAY_SIZE(f->list)];
+	size_t n = 0;
+
+	if (!s->glibc)
+		return 0;
+	find_functions(s, f);
+	for (; n < ARRAY_SIZE(list) && f->list[n].name; n++)
+		list[n] = (struct shim_search){f->places[n] ? s->glibc + f->places[n] : 0, f->size,
+					       f->list[n].call};
+	return shims_patch(s, list, n);
 }

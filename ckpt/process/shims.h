@@ -16,9 +16,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "common/system/proc_maps.h"
+#include "ckpt/process/inject.h"
 
 #define SHIMS_MAX 8
+#define SHIM_FUNCTIONS_MAX 9
 #define SHIM_MAGIC_LEN 16
 #define SHIM_SITE_MAX 20      /* bytes before the `syscall` */
 #define SHIM_CALL_OF_ANY (-1) /* stands for the site in glibc's syscall() */
@@ -42,8 +43,27 @@ struct shims {
 	uint64_t vdso, vdso_size;
 	uint64_t list[SHIMS_MAX];
 	size_t count;
-	bool may_inject; /* the caller is in thread_stops_call(), so that a patch can add a shim */
-	int harm;        /* a negative errno if the process must not run */
+	/* If the caller is in thread_stops_call() and sets this, a patch can add a shim. */
+	const struct call_site *call_site;
+	int harm; /* a negative errno if the process must not run */
+};
+
+/* Asks for the sites of the system call @call in @size bytes at @address. */
+struct shim_search {
+	uint64_t address;
+	size_t size;
+	int call;
+};
+
+/* Functions of glibc that make their call in the first @size bytes. */
+struct shim_functions {
+	size_t size;
+	struct {
+		const char *name;
+		int call;
+	} list[SHIM_FUNCTIONS_MAX];
+	/* Private: where they lay in the last process. */
+	uint64_t inode, code_size, places[SHIM_FUNCTIONS_MAX];
 };
 
 /* All these return 0 or a negative errno. The caller sets the first three fields of @s. */
@@ -56,13 +76,13 @@ uint64_t shims_find_near(const struct shims *s, uint64_t address);
 /* Makes a shim of the new, executable mapping at @address. */
 int shims_adopt(struct shims *s, uint64_t address);
 
-/* Returns the address of glibc's function @name, if @size bytes of code lie there; else 0. */
-uint64_t shims_find_function(const struct shims *s, const char *name, size_t size);
 /*
- * Patches each site of the system call @call in @size bytes at @address. No thread of the process
- * may run meanwhile. Returns -ENOEXEC if there is no site, and -ENOSPC if no shim is in reach.
+ * Patches each site that it finds. No thread of the process may run meanwhile. Returns the first
+ * error: -ENOEXEC if a search finds no site, and -ENOSPC if no shim is in reach.
  */
-int shims_patch(struct shims *s, uint64_t address, size_t size, int call);
+int shims_patch(struct shims *s, const struct shim_search *list, size_t count);
+/* Likewise for these functions, if the process has glibc. */
+int shims_patch_glibc(struct shims *s, struct shim_functions *f);
 /* Returns the start of the site of @call whose `syscall` ends at @end, or 0 if there is none. */
 uint64_t shims_find_site(const struct shims *s, uint64_t end, int call);
 

@@ -58,6 +58,8 @@ int tasks_each_thread_of(pid_t pid, int (*fn)(void *arg, pid_t pid, pid_t tid), 
 	struct dirent *e;
 	int r = 0;
 
+	if (tasks_count_threads(pid) == 1) /* a listing costs four times as much */
+		return fn(arg, pid, pid);
 	d = opendir(proc_path(pid, "task").s);
 	if (!d)
 		return errno == ENOENT || errno == ESRCH ? 0 : -errno;

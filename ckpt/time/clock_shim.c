@@ -43,21 +43,16 @@ static const struct shim_kind clock_shim = {clock_shim_code, SHIM_CODE, SHIM_SLO
 
 /* ------------------------------------------------------------------ calls */
 
-static int patch_function(struct shims *p, const char *name, int call)
-{
-	return shims_patch(p, shims_find_function(p, name, FUNCTION_START), FUNCTION_START, call);
-}
-
 static int patch_calls(struct shims *p)
 {
-	int r = 0, e;
+	static struct shim_functions functions = {
+		.size = FUNCTION_START,
+		.list = {{"getrusage", SYS_getrusage}, {"times", SYS_times}},
+	};
+	const struct shim_search vdso = {p->vdso, p->vdso_size, SYS_clock_gettime};
+	const int r = p->count ? 0 : shims_patch_glibc(p, &functions);
+	const int e = shims_patch(p, &vdso, 1);
 
-	if (!p->count && p->glibc) {
-		r = patch_function(p, "getrusage", SYS_getrusage);
-		if (r == 0)
-			r = patch_function(p, "times", SYS_times);
-	}
-	e = p->harm < 0 ? p->harm : shims_patch(p, p->vdso, p->vdso_size, SYS_clock_gettime);
 	return r < 0 ? r : e;
 }
 
@@ -143,7 +138,7 @@ static uint32_t find_tid_place(const struct shims *p)
 static int wipe_table_on_fork(struct shims *p, uint64_t shim)
 {
 	struct injection in;
-	int r = inject_begin(&in, p->pid, p->pid, PTRACE_O_EXITKILL);
+	int r = inject_begin_64(&in, *p->call_site, p->pid, PTRACE_O_EXITKILL);
 
 	if (r < 0)
 		return r;
@@ -174,11 +169,11 @@ static int write_table(const struct shims *p, uint64_t shim, uint32_t tid_place,
 	return shims_poke(p, shim + SHIM_GENERATION, &head, sizeof(head));
 }
 
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count)
+int clock_shim_add(pid_t pid, struct call_site site, struct clock_offset *list, size_t count)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	const size_t kept = MIN(count, OFFSETS_MAX);
-	struct shims p = {&clock_shim, pid, memory, .may_inject = true};
+	struct shims p = {&clock_shim, pid, memory, .call_site = &site};
 	int r = memory < 0 ? -errno : shims_find(&p);
 	uint32_t tid_place;
 

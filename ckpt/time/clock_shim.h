@@ -13,6 +13,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/inject.h"
+
 struct clock_offset {
 	uint32_t call;     /* SYS_clock_gettime, SYS_getrusage or SYS_times */
 	int32_t argument;  /* the call's first one; 0 for times() */
@@ -27,6 +29,6 @@ struct clock_offset {
  * Returns 0, or a positive errno if some clock lacks its offset. Returns a negative errno only if
  * the process may have been harmed.
  */
-int clock_shim_add(pid_t pid, struct clock_offset *list, size_t count);
+int clock_shim_add(pid_t pid, struct call_site site, struct clock_offset *list, size_t count);
 
 #endif

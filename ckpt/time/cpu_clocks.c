@@ -156,7 +156,7 @@ static const Worker__ProcessTimes *find_times(const Worker__Extra *extra, pid_t 
 	return found ? *found : NULL;
 }
 
-int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner)
+int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner, struct call_site site)
 {
 	const Worker__ProcessTimes *t = find_times(extra, inner);
 	_cleanup_free_ struct clock_offset *list = NULL;
@@ -169,5 +169,5 @@ int cpu_clocks_restore(const Worker__Extra *extra, pid_t pid, pid_t inner)
 	if (!list)
 		return ENOMEM;
 	list_offsets(t, list);
-	return clock_shim_add(pid, list, count);
+	return clock_shim_add(pid, site, list, count);
 }

@@ -125,8 +125,11 @@ static int save_input(const struct saving *v)
 {
 	const Worker__Dump *c = v->s->cmd;
 	ProtobufCBinaryData input;
-	const int r = unread_input_save(c->cgroup, c->own_network, &input, &v->s->err);
+	int r;
 
+	if (!v->s->has_sockets)
+		return 0;
+	r = unread_input_save(c->cgroup, c->own_network, &input, &v->s->err);
 	if (r < 0)
 		return r;
 	v->extra->has_unread_input = input.len > 0;

@@ -21,6 +21,7 @@
 #include "ckpt/criu/saved_rights.h"
 #include "ckpt/files/dev_shm.h"
 #include "ckpt/files/open_files.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/name_service.h"
@@ -56,7 +57,7 @@ static int request_dump(struct source *s)
 	worker_criu_opts(&opts, s->images_fd, s->cmd->own_network);
 	/* Not always: criu would then refuse a restore without it, as older nodes ask for. */
 	opts.has_tcp_close = opts.tcp_close =
-		!s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
+		s->has_sockets && !s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
 	if (opts.tcp_close && !s->cmd->checkpoint && !s->takes_inner_connections)
 		return err_set(
 			&s->err, -ENOTSUP,
@@ -133,7 +134,7 @@ static int on_post_dump(struct source *s)
 	if (r < 0)
 		return r;
 	/* This must happen before the destination can have all images. */
-	if (!s->cmd->checkpoint)
+	if (s->has_sockets && !s->cmd->checkpoint)
 		named_sockets_move_aside(s->cmd->init, s->cmd->cgroup);
 	if (s->phase != SOURCE_SENDING)
 		return 0;
@@ -283,7 +284,8 @@ static int source_commit(struct source *s)
 
 	FAIL_POINT("ckpt/commit");
 	s->lock_offers.connection = fd_close(s->lock_offers.connection);
-	named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
+	if (s->has_sockets)
+		named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
 	if (!s->criu_exited && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
 			criu_answer(s->criu, true);
@@ -459,6 +461,11 @@ static int brief_criu(struct source *s)
 				s->cmd->mounts, s->cmd->n_mounts, &s->err);
 }
 
+static int stop_at_socket(void *unused, pid_t pid, int number, int fd)
+{
+	return 1;
+}
+
 static int start_dump(struct source *s)
 {
 	int r;
@@ -482,8 +489,11 @@ static int start_dump(struct source *s)
 		r = source_send_state(s);
 	if (r < 0)
 		return r;
-	named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
-	name_service_disconnect(s->cmd->cgroup);
+	s->has_sockets = snapshot_each_socket(s->cmd->cgroup, stop_at_socket, NULL) != 0;
+	if (s->has_sockets) {
+		named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
+		name_service_disconnect(s->cmd->cgroup);
+	}
 	r = request_dump(s);
 	if (r == 0)
 		r = extra_save(s);

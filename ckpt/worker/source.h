@@ -31,9 +31,10 @@ struct source {
 	gid_t *groups;         /* for @user, if the guest has not named it */
 	struct criu *criu;
 	bool criu_exited;
-	bool dump_requested;         /* criu was told to save the job */
-	bool criu_waits;             /* for WORKER_CONTINUE */
-	bool dumped;                 /* criu has reached post-dump, and the job is frozen again */
+	bool dump_requested; /* criu was told to save the job */
+	bool criu_waits;     /* for WORKER_CONTINUE */
+	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
+	bool has_sockets;    /* if the frozen job has none, no step searches for them again */
 	struct saved_rights *rights; /* set once criu holds the job */
 	struct lock_offers lock_offers;
 	Worker__FileNumbers *numbers; /* set before criu starts */

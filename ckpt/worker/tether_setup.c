@@ -34,6 +34,7 @@ struct setup {
 	bool has_cpu_limit;
 	const struct locked_areas *locked;
 	bool has_lost_lock;
+	struct call_site site; /* of the current process */
 };
 
 /* The argument of seccomp(2), as it lies in the process. */
@@ -48,9 +49,9 @@ _Static_assert(sizeof(struct argument) <= INJECT_SWAP_MAX, "it fits into an inje
  * Stores the listener in @ret, or a negative errno if the thread goes without a tether. Returns a
  * negative errno only if the process may have been left changed.
  */
-static int inject_filter(const ProtobufCBinaryData *program, pid_t pid, pid_t tid, long flags,
-			 int *ret)
+static int inject_filter(const struct setup *s, pid_t pid, pid_t tid, long flags, int *ret)
 {
+	const ProtobufCBinaryData *program = &s->d->cmd->tether;
 	struct argument a = {.head.len = (unsigned short)(program->len / sizeof(*a.program))};
 	struct injection in;
 	uint64_t at;
@@ -59,7 +60,7 @@ static int inject_filter(const ProtobufCBinaryData *program, pid_t pid, pid_t ti
 	memcpy(a.program, program->data, program->len);
 	*ret = FAIL_POINT("ckpt/tether");
 	if (*ret == 0)
-		*ret = inject_begin(&in, pid, tid, PTRACE_O_EXITKILL);
+		*ret = inject_begin_64(&in, s->site, tid, PTRACE_O_EXITKILL);
 	if (*ret < 0)
 		return 0;
 	at = inject_find_room(&in, pid, sizeof(a));
@@ -89,7 +90,7 @@ static int tether_thread(void *arg, pid_t pid, pid_t tid)
 {
 	struct setup *s = arg;
 	_cleanup_fd_ int listener = -1;
-	const int r = inject_filter(&s->d->cmd->tether, pid, tid, 0, &listener);
+	const int r = inject_filter(s, pid, tid, 0, &listener);
 
 	return r < 0 ? r : hand_over(s, listener);
 }
@@ -98,7 +99,7 @@ static int tether_process(struct setup *s, pid_t pid)
 {
 	const long all_threads = SECCOMP_FILTER_FLAG_TSYNC | SECCOMP_FILTER_FLAG_TSYNC_ESRCH;
 	_cleanup_fd_ int listener = -1;
-	const int r = inject_filter(&s->d->cmd->tether, pid, pid, all_threads, &listener);
+	const int r = inject_filter(s, pid, pid, all_threads, &listener);
 
 	if (r < 0)
 		return r;
@@ -119,13 +120,14 @@ static int lock_memory(struct setup *s, pid_t pid, pid_t inner)
 }
 
 /* The tether renews the token of a shim. But a checkpoint may get no tether, or other aliases. */
-static int set_up_stat_shim(const struct destination *d, pid_t pid)
+static int set_up_stat_shim(const struct setup *s, pid_t pid)
 {
+	const struct destination *d = s->d;
 	const struct stat_view view = {.token = d->cmd->stat_view ? d->cmd->stat_view->token : 0};
 
 	if (d->checkpoint)
 		stat_shim_reset(pid);
-	return stat_view_is_translated(&view) ? stat_shim_add(pid) : 0;
+	return stat_view_is_translated(&view) ? stat_shim_add(pid, s->site) : 0;
 }
 
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
@@ -134,6 +136,7 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 	int r = wiped_areas_restore(d->extra, pid, inner);
 	struct rlimit limit;
 
+	s->site = inject_find_site(pid);
 	s->has_cpu_limit |=
 		prlimit(pid, RLIMIT_CPU, NULL, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
 	if (r == -ENOTSUP)
@@ -142,9 +145,9 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 	if (r == 0)
 		r = lock_memory(s, pid, inner);
 	if (r == 0)
-		r = set_up_stat_shim(d, pid);
+		r = set_up_stat_shim(s, pid);
 	if (r == 0 && d->cmd->keeps_cpu_clocks)
-		r = cpu_clocks_restore(d->extra, pid, inner);
+		r = cpu_clocks_restore(d->extra, pid, inner, s->site);
 	if (r < 0)
 		return r;
 	if (r > 0)

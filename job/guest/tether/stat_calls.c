@@ -199,11 +199,14 @@ static bool halt_others(const struct caller *c)
 /* If this does nothing, the site's next call is held too, and tries again. */
 static void apply_patch(struct caller *c, const struct patch *p)
 {
-	if (!shims_find_near(&c->shims, p->start) || !is_in_file(c) || !halt_others(c))
+	struct shims *s = &c->shims;
+	const struct shim_search site = {p->start, c->call->address - p->start, p->call};
+
+	if (!shims_find_near(s, p->start) || !is_in_file(c) || !halt_others(c))
 		return;
-	(void)shims_patch(&c->shims, p->start, c->call->address - p->start, p->call);
+	(void)shims_patch(s, &site, 1);
 	if (is_in_loader(c))
-		stat_shim_patch_near(&c->shims, p->start);
+		stat_shim_patch_near(s, p->start);
 }
 
 /* ------------------------------------------------------------------ the traced thread */
@@ -482,22 +485,37 @@ static void set_up_inspector(void)
 	(void)signal(SIGCHLD, SIG_DFL);
 }
 
+/*
+ * Returns the listener at which @call waits, or a negative errno: -ENOENT if it waits no longer.
+ * Most calls have the listener of the last one, and no other listener knows their ID.
+ */
+static int find_listener(const struct stat_call *call)
+{
+	static int listener = -1;
+
+	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0)
+		return listener;
+	fd_close(listener);
+	listener = tasks_copy_fd(call->guest, call->listener);
+	if (listener >= 0 && ioctl(listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) < 0)
+		return -ENOENT;
+	return listener;
+}
+
 static int serve(const struct job_copy *copy, const void *question, void *answer)
 {
 	const struct stat_call *call = question;
 	const pid_t tid = call->what.tid;
 	_cleanup_fd_ int memory = open(proc_path(tid, "mem").s, O_RDWR | O_CLOEXEC);
-	_cleanup_fd_ int listener = tasks_copy_fd(call->guest, call->listener);
-	struct caller c = {copy, call, answer, listener,
+	struct caller c = {copy, call, answer,
 			   .shims = {.kind = &stat_shim, .pid = tid, .memory = memory}};
 
 	set_up_inspector();
 	FAIL_POINT("tether/stat");
-	if (listener < 0)
-		return listener;
 	/* While the call waits, no other thread can have got the caller's number. */
-	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) < 0)
-		return 0;
+	c.listener = find_listener(call);
+	if (c.listener < 0)
+		return c.listener == -ENOENT ? 0 : c.listener;
 	if (memory < 0)
 		return -EIO;
 	serve_call(&c);
