@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # common.sh sets lab_command
 # moving.sh - moves a job of toy.c, and sums up the results, for the benchmarks move and release
 
 # job_id NAME: prints the job's id, or nothing if no such job runs
