@@ -108,8 +108,17 @@ close, unless the program unlocks it; a job that holds it for two seconds gets a
 Away from home, a job's output reaches its pipe or terminal before the job gives up a lock, whether by
 a call, a close or its exit. So jobs can take turns at one pipe. If the reader takes nothing for ten
 seconds, it may be waiting for that lock; *mosix-run* then warns, and the job's unlocks wait no more
-until it moves. An unlock does not wait in a job at home, nor at the close of a file that only root
-may write.
+until it moves. An unlock does not wait at the close of a file that only root may write.
+
+At home no unlock waits, but the job writes to the caller's pipe itself, which keeps the same order.
+A job that calls *flock*(2) on the pipe of its output comes home for that. Lines can still mix at home
+in these cases:
+
+- The output is a terminal, a socket, a named pipe, another user's pipe, or a file for which the job
+  gets a pipe (see *mosix-run*(1)). A lock on such an output keeps nobody out.
+- Earlier output was still waiting for its reader when the job came home, resumed or was restored. A
+  move waits a tenth of a second for the reader. If the job has used locks, it waits three seconds,
+  and *mosix-run* then warns.
 
 # MAPPINGS
 

@@ -38,11 +38,11 @@
 #include "job/guest/children.h"
 #include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
-#include "job/guest/family/lent_pipes.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/family/watcher_process.h"
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
+#include "job/guest/lent_pipes.h"
 
 #define FAMILY_BOOST 10 /* nice levels */
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
@@ -52,7 +52,7 @@ static struct {
 	struct init_spec init_spec;
 	int error_fd;  /* brings init's error while the program starts */
 	int init_fd;   /* pidfd */
-	int watch_fd;  /* inotify on the state file */
+	int watch_fd;  /* inotify on the state file and the lent pipes */
 	int mounts_fd; /* the mount namespace of the job */
 	ev_io error_io, init_io, watch_io;
 	uint32_t status;  /* wait status of the last change that init reported */
@@ -213,6 +213,7 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
 	if (r >= 0)
 		r = open_state_watch(g, e);
+	lent_pipes_prepare(&g->copy, g->streams, life.watch_fd);
 	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
@@ -297,6 +298,11 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)
+		lent_pipes_replace_output(&child[i]);
+	if (streams_stdio(g->streams)->err_to_out &&
+	    dup3(child[LINK_OUT], child[LINK_ERR], O_CLOEXEC) < 0)
+		return err_sys(e, -errno, "cannot create a pipe for the job");
+	for (int i = 0; i < LINK_STREAM_END; i++)
 		if ((r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
 			return r;
 	child[INIT_BUNDLE_FD] = bundle;
@@ -328,6 +334,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	job_mark_clear(g->copy.job, JOB_MARK_UNSTARTED);
 	g->copy.spec = steal_ptr(m->spec);
 	network_begin(g->network, 0);
+	lent_pipes_note_deputy(&g->copy, m->deputy);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
 		g->copy.parking = steal_ptr(m->restore->parking);
@@ -400,10 +407,11 @@ void guest_job_read_state(struct guest *g)
 static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
-	uint8_t buf[4096];
+	struct inotify_event event; /* a watch on a file adds no name */
 
-	while (read(life.watch_fd, buf, sizeof(buf)) > 0)
-		;
+	while (read(life.watch_fd, &event, sizeof(event)) > 0)
+		if (event.mask & (IN_CLOSE | IN_Q_OVERFLOW))
+			lent_pipes_note_close();
 	if (!job_copy_is_frozen(&g->copy))
 		guest_job_read_state(g);
 }
@@ -756,7 +764,7 @@ void guest_job_before_wait(struct guest *g)
 		if (g->copy.spec->pids && g->assignment->relays_descriptors)
 			streams_return_keys(g->streams);
 		relayed_files_end(g->relayed);
-		lent_pipes_stop();
+		lent_pipes_end();
 		streams_end(g->streams);
 		network_end(g->network);
 		start_delivery(g);

@@ -440,6 +440,12 @@ bool streams_has_output(const struct streams *s)
 	return false;
 }
 
+bool streams_is_idle(const struct streams *s, unsigned int stream)
+{
+	return endpoint_is_flushed(s->ep, stream) && !endpoint_is_broken(s->ep, stream) &&
+	       !stdio_unread(&s->stdio, stream);
+}
+
 bool streams_is_flushed(const struct streams *s)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)

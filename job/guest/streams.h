@@ -85,6 +85,8 @@ void streams_return_keys(struct streams *s);
 void streams_end(struct streams *s);
 /* True if the job has written to a pipe what the deputy has not confirmed. */
 bool streams_has_output(const struct streams *s);
+/* True if the deputy has written all of this output, and can write more. */
+bool streams_is_idle(const struct streams *s, unsigned int stream);
 /* True if the deputy has written all that the guest has taken from the job's pipes. */
 bool streams_is_flushed(const struct streams *s);
 /* True once the deputy has all output of the ended job. */

@@ -26,6 +26,7 @@ struct unlocks {
 	struct streams *streams;
 	int listener;
 	ev_io io;
+	bool have_come;
 	struct unlock *waiting; /* oldest first */
 	ev_timer tick;
 	uint64_t missing_bytes; /* for the oldest, at the last tick; 0 if it is new */
@@ -76,6 +77,7 @@ static void on_connection(struct ev_loop *loop, ev_io *w, int revents)
 
 	if (fd < 0)
 		return;
+	u->have_come = true;
 	added = malloc(sizeof(*added));
 	if (!added) {
 		hang_up(fd);
@@ -120,6 +122,11 @@ void unlocks_before_wait(struct unlocks *u, bool is_freezing)
 bool unlocks_may_wait(const struct unlocks *u)
 {
 	return u->listener >= 0;
+}
+
+bool unlocks_have_come(const struct unlocks *u)
+{
+	return u->have_come;
 }
 
 bool unlocks_are_waiting(const struct unlocks *u)

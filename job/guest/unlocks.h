@@ -8,6 +8,8 @@
  * The job's write has returned where a full pipe would have held it, so the pipe's reader may be
  * waiting for this very lock. If the reader takes nothing for long, the guest therefore tells the
  * user, and makes no unlock of this copy wait any more.
+ *
+ * At home the job unlocks in the kernel, and writes to the user's pipe itself (lent_pipes.h).
  */
 #ifndef MOSIX_JOB_GUEST_UNLOCKS_H
 #define MOSIX_JOB_GUEST_UNLOCKS_H
@@ -21,6 +23,8 @@ struct unlocks *unlocks_new(const struct job_copy *copy, struct daemon_connectio
 /* Does nothing for a job that is at home or detached. Returns 0, or a negative errno and @e. */
 int unlocks_listen(struct unlocks *u, struct err *e);
 bool unlocks_may_wait(const struct unlocks *u);
+/* True if this copy has given up a lock. */
+bool unlocks_have_come(const struct unlocks *u);
 /* True while an unlock waits. Its thread cannot be frozen until then. */
 bool unlocks_are_waiting(const struct unlocks *u);
 /* Call it before streams_before_wait(). A frozen job's output is served only if it @is_freezing. */

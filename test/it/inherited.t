@@ -87,9 +87,9 @@ moves() {
 	assert_eq "$(script <<-'SH'
 		seq 300000 >file
 		{
-			mosix-run -n n1 bash -c "read a; read b <&3; echo \$a \$b; seq 20000 >&4; $waits
+			mosix-run -n n2 bash -c "read a; read b <&3; echo \$a \$b; seq 20000 >&4; $waits
 				read a; echo \$a; sha1sum <&3; seq 20001 90000 >&4" 3< <(seq 300000) 4> >(await go; sha1sum >sum; : >done) &
-			await ready; move $! n2; move $! n1; move $! n2
+			await ready; move $! n1; move $! n2; move $! n1
 			: >go; wait $!; read -r next; echo "$next"
 		} <file <&0 | cmp - <(echo 1 1; echo 2; seq 2 300000 | sha1sum; echo 3)
 		await done; seq 90000 | sha1sum | cmp - sum; echo same
@@ -101,13 +101,13 @@ try "further pipes and a shared file keep their places in moves" moves
 whole_writes() {
 	assert_eq "$(script <<-'SH'
 		for c in a b; do
-			mosix-run -n n1 python3 -c 'import os, select, sys
+			mosix-run -n n2 python3 -c 'import os, select, sys
 		for i in range(3000):
 		    if not select.select([], [1], [], 0.5)[1]: open(sys.argv[1], "w").close()
 		    os.write(1, sys.argv[1].encode() * 299 + b"\n")' $c &
 			echo $! >$c.pid
 		done | { await go; dd bs=512 status=none; } | grep -cxE 'a{299}|b{299}' &
-		for c in a b; do await $c; move "$(cat $c.pid)" n2; done
+		for c in a b; do await $c; move "$(cat $c.pid)" n1; done
 		: >go; wait $!
 	SH
 	)" 6000

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job's output reaches its pipe or terminal before its later unlock reaches anybody.
-# everyday: each way to unlock; a reader that is slow, or waits for the lock
+# everyday: each way to unlock; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
 # campaign: moves between the turns
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -25,7 +25,8 @@ gives() {
 		        number = count.tell()
 		        count.write(b"x")
 		    for part in b"%d " % number, b"x" * 20000, b"\n":
-		        os.write(1, part)
+		        while part:  # a move can cut a blocked write short
+		            part = part[os.write(1, part):]
 		    if end == "call":
 		        lock(fd, fcntl.LOCK_UN)
 		    if end == "exit":
@@ -55,15 +56,105 @@ for how in flock-call flock-close flock-exit posix-call posix-close posix-exit o
 	try "jobs on two nodes take turns at a slow pipe: $how" in_turns "$how"
 done
 
-with_home() {
-	gives 30 <<-'SH'
+# The script has "lines COUNT", which takes turns with flock(1).
+with_lines() {
+	gives "$1" < <(cat <<-'SH'
 		program line <<<'n=$(wc -c <count); printf x >>count; printf "%d " "$n"; head -c 20000 /dev/zero | tr "\0" x; echo'
-		program lines <<<'for i in {1..10}; do flock lock line; done'
+		program lines <<<'for ((i = 0; i < $1; i++)); do flock lock line; done'
 		: >count
-		{ mosix-run -n n2 lines & mosix-run -n n3 lines & lines; wait; } | judge
+	SH
+	cat)
+}
+
+with_home() { with_lines 30 <<<'{ mosix-run -n n2 lines 10 & mosix-run -n n3 lines 10 & lines 10; wait; } | judge'; }
+try "so do flock(1) in jobs and flock(1) in a program that is no job" with_home
+
+at_home() {
+	with_lines 46 <<-'SH'
+		export ten='turns flock-close 10'
+		{ mosix-run -h $ten & mosix-run -n n1 sh -c '$ten >&2' 2>&1 & mosix-run -n n1 sh -c '$ten >&7' 7>&1 >/dev/null &
+			mosix-run --spread $ten & mosix-run -n n2 lines 6; wait; } | judge
 	SH
 }
-try "so do flock(1) in jobs and flock(1) in a program that is no job" with_home
+try "so do jobs at home, also on standard error and a further descriptor" at_home
+
+comes_home() {
+	with_lines 30 <<-'SH'
+		{ mosix-run -n n1 sh -c ': >started; await left; lines 4; flock -o lock sh -c "line; line; : >written; await back"; lines 12' &
+			await started; mosixctl migrate -q $! n2; : >left
+			await written; mosixctl migrate -q $! n1; : >back
+			lines 12; wait; } | judge
+	SH
+}
+try "and a job that has left and come home" comes_home
+
+stays_behind() {
+	needs_fail_points
+	trap 'lab sh n2 rm -f /run/mosix-fail/source.output-ms' EXIT
+	shorten source/output-ms 100 n2
+	gives $'1\nsame' <<-'SH'
+		{ mosix-run -n n2 sh -c 'flock lock true; seq 30000; : >written; await back; seq 30001 40000; : >over' 2>said &
+			await written; mosixctl migrate -q $! n1; : >back; wait; } | { await over; cat >got; }
+		grep -c -m1 'its lines may mix' said
+		seq 40000 | cmp - got && echo same
+	SH
+}
+try "if it comes home while nobody reads, its output keeps its order, and the user is told" stays_behind
+
+# WAY: the nodes that the job visits first
+closes() {
+	gives $'its own\n1048576\none\ntwo\nend' <<-SH
+		program job <<'END'
+		python3 -c 'import fcntl; fcntl.fcntl(1, fcntl.F_SETPIPE_SZ, 1 << 20)'
+		: >started; until [ -e moved ]; do : >/dev/null; done
+		[ "\$(readlink /proc/\$\$/fd/1)" != "\$(cat name)" ] || echo its own
+		python3 -c 'import fcntl; print(fcntl.fcntl(1, fcntl.F_GETPIPE_SZ))'
+		echo one; exec 3>/dev/stdout 4</dev/stdout >&-; await seen; echo two >&3; exec 3>&-; await over
+		END
+		{ mosix-run -n n1 job & echo \$! >pid; exec >&-; wait; } | { readlink /proc/self/fd/0 >name; await started
+			for node in $1; do mosixctl migrate -q "\$(cat pid)" \$node; done
+			: >moved; for i in 1 2 3; do read -r line; echo "\$line"; done; : >seen; cat; echo end; : >over; }
+	SH
+}
+try "the reader sees the end when a job at home has closed its last write end of the pipe" closes ''
+try "... also after moves, which keep the size of the pipe" closes 'n2 n1'
+
+resumes() {
+	gives 40 <<-'SH'
+		export ten='turns flock-close 10'
+		{ mosix-run -n n1 sh -c ': >written; await go; $ten; : >done' &
+			await written; job=$(mosixctl ps -o job | tail -n 1)
+			mosixctl checkpoint -q $job saved; mosixctl park $job >/dev/null; mosixctl migrate -q $job n1
+			: >go; await done; $ten; wait; rm done
+			mosix-run -n n1 --restore saved & await done; $ten; wait; } 2>/dev/null | judge
+	SH
+}
+try "a job also takes turns at home after parking and after a restore" resumes
+
+children() {
+	gives $'20\nhome' <<-'SH'
+		program far <<<'flock . true; where >place; turns flock-close 10; : >done'
+		mosix-run --spread --on n2 --send far bash -c '{ far & await done; turns flock-close 10; wait; } | judge' 2>said
+		cat place
+	SH
+}
+try "so do the children of a family that have come home" children
+
+one_pipe_twice() {
+	gives $'1\n2\n3\n4' <<-'SH'
+		{ mosix-run -n n1 sh -c 'echo 1; exec 4</dev/stdout; : >written; await left; echo 2 >&2; echo 3; await back; echo 4 >&2' 2>/dev/stdout &
+			await written; mosixctl migrate -q $! n2; : >left; mosixctl migrate -q $! n1; : >back; wait; } | { await back; cat; }
+	SH
+}
+try "a job moves with several open files of its pipe, and the unread output stays as it is" one_pipe_twice
+
+locks_output() {
+	with_lines 18 <<-'SH'
+		program own <<<'for i in {1..6}; do flock /dev/stdout line; done'
+		{ mosix-run -n n2 own & mosix-run -n n1 own & own; wait; } 2>said | judge
+	SH
+}
+try "a job comes home to lock its output pipe" locks_output
 
 on_terminal() {
 	gives 40 <<<"script -qec 'stty -opost; mosix-run -n n2 turns flock-close 20 </dev/null & mosix-run -n n3 turns flock-call 20 </dev/null; wait' /dev/null | judge"
@@ -109,7 +200,7 @@ moved() {
 	gives $'600\nmoved' <<-SH
 		{ mosix-run -n n2 turns $1 300 & echo \$! >pid; turns $1 300; wait; : >over; } | judge &
 		await pid
-		until [ -e over ]; do for node in n3 n2; do ! mosixctl migrate -q "\$(cat pid)" \$node 2>/dev/null || echo >>moves; done; done
+		until [ -e over ]; do for node in n3 n1 n2; do ! mosixctl migrate -q "\$(cat pid)" \$node 2>/dev/null || echo >>moves; done; done
 		wait
 		[ "\$(wc -l <moves)" -ge 3 ] && echo moved
 	SH

@@ -228,6 +228,8 @@ static int send_start(struct job *j)
 	sealed_trees_update(j->d, m.spec);
 	m.placed = j->placement.by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->placement.claimed_load;
+	m.has_deputy = j->copy.node == j->d->config.self;
+	m.deputy = j->deputy.pid;
 	r = job_note_start(j);
 	if (r < 0)
 		return r;

@@ -31,7 +31,7 @@
 #include "job/container/usage.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
-#include "job/guest/family/lent_pipes.h"
+#include "job/guest/lent_pipes.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/filter_check.h"
 #include "job/guest/move/later_writes.h"
@@ -51,8 +51,7 @@ static struct {
 	uint64_t home_sockets[BOUND_NAMES_MAX]; /* this and the next two from the order to load */
 	size_t home_socket_count;
 	bool original_runs;
-	pid_t deputy; /* see MovePrepare */
-	int loans;    /* see engine_take_loans() */
+	int loans; /* see engine_take_loans() */
 	ev_timer deputy_timer;
 	ev_tstamp thaws_at;
 } destination = {.loans = -1};
@@ -101,17 +100,20 @@ static void read_store(struct guest *g, const struct guest_event *ev)
 		GUEST_STEP(g, FAILED, .text = "cannot pass the checkpoint to the migration worker");
 }
 
-/* Gives a child more than a pipe where a pipe would not be exact. */
+/* Gives the job more than a stream where that would not be exact. */
 static int replace_pipes(struct guest *g, struct err *e)
 {
+	struct engine_inherit *all = destination.inherit;
 	int r = 0;
 
+	for (size_t i = 0; g->copy.machine.move && i < destination.inherit_count; i++)
+		tether_note_lent(g->tether, lent_pipes_replace_input(&all[i].fd));
 	for (size_t i = 0; r == 0 && i < destination.inherit_count; i++) {
-		int *fd = &destination.inherit[i].fd;
-
-		tether_note_lent(g->tether,
-				 lent_pipes_replace(&g->copy, g->streams, destination.deputy, fd));
-		r = relayed_files_replace(g->relayed, fd, e);
+		/* The original of a split process is no deputy yet. */
+		if (!borrowed_graft(&g->copy))
+			lent_pipes_replace_output(&all[i].fd);
+		if (g->copy.spec->automatic)
+			r = relayed_files_replace(g->relayed, &all[i].fd, e);
 	}
 	return r;
 }
@@ -127,7 +129,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	memcpy(destination.state, ev->data, ev->data_len);
 	r = carried_state_unpack(g, destination.state, ev->data_len, destination.inherit,
 				 &destination.inherit_count, e);
-	if (r >= 0 && g->copy.spec->automatic)
+	if (r >= 0)
 		r = replace_pipes(g, e);
 	if (r < 0)
 		return r;
@@ -256,7 +258,7 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 		return;
 	}
 	g->copy.spec = steal_ptr(m->spec);
-	destination.deputy = m->deputy;
+	lent_pipes_note_deputy(&g->copy, m->deputy);
 	move_begin();
 	network_begin(g->network, m->source);
 	GUEST_STEP(g, PREPARE, .move = m->move, .gen = m->gen);

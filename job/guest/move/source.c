@@ -27,6 +27,7 @@
 #include "job/container/job_spec.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
+#include "job/guest/lent_pipes.h"
 #include "job/guest/measure/stats.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/later_writes.h"
@@ -40,6 +41,9 @@
 #define FREEZING_SECONDS 0.001
 #define QUICK_FREEZE_MS 10 /* after which a thread may be waiting for the guest */
 #define UNLOCK_MS 200      /* for which the frozen threads wait for one that unlocks */
+/* How long a job that comes home may stay frozen for its output; see await_output(). */
+#define OUTPUT_MS 100
+#define LOCKED_OUTPUT_MS TEST_NUMBER("source/output-ms", 3000)
 #define DOUBT_SECONDS 0.01
 #define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
 #define LOCK_HOME_SECONDS 1.0
@@ -81,6 +85,9 @@ static struct {
 
 	ev_timer freezing;
 	int64_t frozen_at_usec;
+	ev_timer delivering;
+	int64_t delivers_until_ms;
+	bool uses_locks;
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
 	struct known_disks disks;
@@ -557,6 +564,7 @@ static int pack_state(struct guest *g, uint8_t **ret, size_t *ret_len, struct er
 	r = network_take(g->network, e);
 	if (r < 0)
 		return r;
+	lent_pipes_copy_sizes();
 	r = carried_state_pack(g, &source.disks, ret, ret_len);
 	if (r == -EFBIG)
 		return err_set(e, r,
@@ -621,6 +629,45 @@ static void await_family(struct guest *g)
 	family_steps_reach(g, mark_files);
 }
 
+/* Returns true if all output in pipes is at home, and sends more of it otherwise. */
+static bool deliver_output(struct streams *s)
+{
+	struct output_mark mark;
+
+	streams_take_output(s);
+	streams_mark_output(s, &mark);
+	mark.offsets[LINK_TTY_OUT] = 0;
+	return !streams_bytes_before(s, &mark);
+}
+
+static void on_delivering(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+	const bool is_delivered = deliver_output(g->streams);
+
+	if (!is_delivered && clock_ms() < source.delivers_until_ms)
+		return;
+	ev_timer_stop(loop, w);
+	if (!is_delivered && source.uses_locks)
+		daemon_tell_user(g->daemon,
+				 "the job comes home before its output has been read, so its "
+				 "unlocks no longer wait for that; its lines may mix with those of "
+				 "other writers");
+	await_family(g);
+}
+
+/* At home the job gets the user's pipe only if nothing must enter that first (lent_pipes.h). */
+static void await_output(struct guest *g)
+{
+	if (source.to.node != jobid_home(g->copy.job) || !streams_has_output(g->streams)) {
+		await_family(g);
+		return;
+	}
+	source.delivers_until_ms =
+		clock_ms() + (int64_t)(source.uses_locks ? LOCKED_OUTPUT_MS : OUTPUT_MS);
+	ev_timer_again(event_loop, &source.delivering);
+}
+
 static void on_frozen_search(void *arg, void *answer)
 {
 	const struct obstacles *o = obstacles_from(answer);
@@ -641,6 +688,8 @@ static void on_frozen_search(void *arg, void *answer)
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
+	source.uses_locks = o->moment.has_locks || unlocks_have_come(g->unlocks) ||
+			    tether_has_locked(g->tether);
 	source.disks = o->disks;
 	source.lacks_updated_files = !o->has_updated_file;
 	source.lacks_locks = !o->moment.has_locks;
@@ -657,7 +706,7 @@ static void on_frozen_search(void *arg, void *answer)
 	m.has_listens_on_tcp = m.listens_on_tcp = o->listening.on_tcp;
 	m.has_has_locks = m.has_locks = o->moment.has_locks;
 	move_report(g, &m);
-	later_writes_flush(g, await_family);
+	later_writes_flush(g, await_output);
 }
 
 static void end_freeze(struct guest *g, int r)
@@ -884,6 +933,7 @@ void source_release(void)
 {
 	ev_timer_stop(event_loop, &source.retry);
 	ev_timer_stop(event_loop, &source.freezing);
+	ev_timer_stop(event_loop, &source.delivering);
 	inspector_stop(&source.inspector);
 	later_writes_stop();
 }
@@ -905,6 +955,7 @@ void guest_source_init(struct guest *g)
 {
 	ev_init(&source.retry, on_retry_timer);
 	ev_timer_init(&source.freezing, on_freezing, 0, FREEZING_SECONDS);
-	source.retry.data = source.freezing.data = g;
+	ev_timer_init(&source.delivering, on_delivering, 0, FREEZING_SECONDS);
+	source.retry.data = source.freezing.data = source.delivering.data = g;
 	source.inspector = (struct inspector){.copy = &g->copy, .arg = g};
 }

@@ -7,7 +7,7 @@
  *
  * The filter knows only the numbers of descriptors, so samples find the reads of a duplicate.
  *
- * A job that polls the pipe comes home for the pipe itself (job/guest/family/lent_pipes.h). If it
+ * A job that polls the pipe comes home for the pipe itself (job/guest/lent_pipes.h). If it
  * cannot, the deputy reads as much for the poll as the job has read last. For epoll and for the
  * terminal, the deputy then shows the job all input from now on, as mosix-run does.
  */

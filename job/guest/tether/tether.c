@@ -327,6 +327,11 @@ void tether_unpack(struct tether *t, struct unpacker *u)
 	t->input.has_locked = unpack_bool(u);
 }
 
+bool tether_has_locked(const struct tether *t)
+{
+	return t->input.has_locked;
+}
+
 void tether_note_lent(struct tether *t, unsigned int stream)
 {
 	t->input.inputs[stream].is_open |= stream != LINK_CONTROL;
@@ -604,7 +609,7 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 			     0);
 }
 
-/* Leaves only the lock of a directory to the judge. */
+/* Leaves only the locks of directory_locks.h to the judge. */
 static void judge_lock(struct tether *t, struct call *c)
 {
 	const Mosix__JobSpec *spec = t->copy->spec;
@@ -618,7 +623,9 @@ static void judge_lock(struct tether *t, struct call *c)
 			return;
 		}
 	}
-	let_go_on(t, c);
+	if (job_copy_is_at_home(t->copy) ||
+	    !directory_lock_is_on_output(&c->what, streams_stdio(t->streams)))
+		let_go_on(t, c);
 }
 
 bool tether_lets_go(struct tether *t, struct err *why)

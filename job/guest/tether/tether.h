@@ -35,6 +35,8 @@ void tether_open_log(struct tether *t);
 void tether_pull(const struct tether *t, const char *why);
 /* True once this copy has asked to be pulled. */
 bool tether_needs_home(void);
+/* True if the job has called flock() away from home. */
+bool tether_has_locked(const struct tether *t);
 /* Takes the reads that a sample has found; the filter misses those on a duplicate. */
 void tether_note_awaited(struct tether *t, const struct awaited_input *a);
 /* These carry what a move must know of shared input. An older guest sends nothing. */

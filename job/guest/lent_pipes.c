@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Opens the deputy's pipes through /proc, with the user's rights; see lent_pipes.h. */
+#include "job/guest/lent_pipes.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/param.h>
+#include <sys/pidfd.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "ckpt/process/file_user.h"
+#include "ckpt/process/snapshot.h"
+#include "common/cleanup.h"
+#include "common/clock.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+#include "job/container/job_spec.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/inspector.h"
+
+#define FIRST_LOOK_SECONDS 0.01 /* most closes are those of a job that is about to end */
+#define LOOK_SECONDS 0.25
+#define SEARCH_SECONDS 10
+/* A shell renumbers its output at each redirection, so one pass often misses it. */
+#define PASSES 32
+#define PASSES_MS 2000 /* after which no third or later pass begins */
+#define USUAL_PIPE_BYTES (64 << 10)
+
+struct lent {
+	char keys[LINK_STREAM_END][STDIO_KEY_MAX]; /* empty for a stream that is not lent */
+};
+
+static struct {
+	const struct job_copy *copy;
+	struct streams *streams;
+	pid_t deputy;
+	int deputy_fd; /* a pidfd, or -1 if nothing can be lent */
+	int inotify;
+
+	struct lent lent;
+	int former_ends[LINK_STREAM_END]; /* the job's; they keep the streams open */
+	int places[LINK_STREAM_END];      /* O_PATH, which counts as neither reader nor writer */
+
+	bool is_search_due;
+	bool misses_closes; /* a pipe has no watch */
+	struct inspector inspector;
+	ev_timer timer;
+} pipes = {.deputy_fd = -1};
+
+/* ------------------------------------------------------------------ the job closes a pipe */
+
+static bool is_lent(unsigned int stream)
+{
+	return pipes.lent.keys[stream][0];
+}
+
+static bool has_lent(void)
+{
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+		if (is_lent(s))
+			return true;
+	return false;
+}
+
+static void end_stream(unsigned int stream)
+{
+	close(pipes.former_ends[stream]);
+	close(pipes.places[stream]);
+	pipes.lent.keys[stream][0] = '\0';
+}
+
+/* Clears the keys of the pipes that a process holds. Returns how many are left, or an error. */
+static int clear_held(const char *cgroup, struct lent *lent)
+{
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
+	int left = 0;
+
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+		left += lent->keys[s][0] != '\0';
+	for (struct holding *h = NULL; left && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
+		const char *name = holding_name(h);
+
+		for (unsigned int s = 0; name && s < LINK_STREAM_END; s++) {
+			if (strcmp(name, lent->keys[s]) == 0 &&
+			    holding_access(h) & (link_is_input(s) ? R_OK : W_OK)) {
+				lent->keys[s][0] = '\0';
+				left--;
+			}
+		}
+	}
+	return left && snapshot_error(job) < 0 ? snapshot_error(job) : left;
+}
+
+/* Runs in an inspector, and gives the pipes that no process holds. */
+static int find_closed(const struct job_copy *c, const void *question, void *answer)
+{
+	const int64_t deadline = clock_ms() + PASSES_MS;
+	int left = 1;
+
+	memcpy(answer, question, sizeof(struct lent));
+	for (int pass = 0; left > 0 && pass < PASSES && (pass < 2 || clock_ms() < deadline); pass++)
+		left = clear_held(c->cgroup, answer);
+	return MIN(left, 0);
+}
+
+static void on_searched(void *arg, void *answer)
+{
+	const struct lent *closed = job_copy_is_running(pipes.copy) ? answer : NULL;
+
+	for (unsigned int s = 0; closed && s < LINK_STREAM_END; s++)
+		if (closed->keys[s][0] && is_lent(s))
+			end_stream(s);
+	inspector_stop(&pipes.inspector);
+	if (!closed || pipes.misses_closes)
+		lent_pipes_note_close();
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	static const struct inspection kind = {"mosix-pipes", find_closed, sizeof(pipes.lent),
+					       sizeof(pipes.lent)};
+
+	if (inspector_is_busy(&pipes.inspector))
+		return;
+	if (!pipes.is_search_due || !has_lent()) {
+		ev_timer_stop(loop, w);
+	} else if (job_copy_is_running(pipes.copy)) {
+		pipes.is_search_due = false;
+		inspector_ask(&pipes.inspector, &kind, &pipes.lent, SEARCH_SECONDS, on_searched);
+	}
+}
+
+/* The close may be that of another process, or of one of the job's several open files. */
+void lent_pipes_note_close(void)
+{
+	pipes.is_search_due = true;
+	if (ev_is_active(&pipes.timer))
+		return;
+	ev_timer_init(&pipes.timer, on_timer, FIRST_LOOK_SECONDS, LOOK_SECONDS);
+	ev_timer_start(event_loop, &pipes.timer);
+}
+
+void lent_pipes_end(void)
+{
+	ev_timer_stop(event_loop, &pipes.timer);
+	inspector_stop(&pipes.inspector);
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+		if (is_lent(s))
+			end_stream(s);
+}
+
+/* -------------------------------------------------------------------------------- lending */
+
+void lent_pipes_note_deputy(const struct job_copy *c, pid_t deputy)
+{
+	pipes.deputy = deputy;
+	if (deputy > 0 && job_copy_is_at_home(c))
+		pipes.deputy_fd = pidfd_open(deputy, 0);
+}
+
+void lent_pipes_prepare(const struct job_copy *c, struct streams *s, int inotify)
+{
+	pipes.copy = pipes.inspector.copy = c;
+	pipes.streams = s;
+	pipes.inotify = inotify;
+}
+
+/* Gives a place of the deputy's descriptor @number, and its name, if that is an anonymous pipe. */
+static int find_pipe(uint32_t number, char ret_key[STDIO_KEY_MAX])
+{
+	_cleanup_fd_ int place =
+		open(proc_path(pipes.deputy, "fd/%u", number).s, O_PATH | O_CLOEXEC);
+
+	if (place < 0 || fd_poll(pipes.deputy_fd, POLLIN, 0) ||
+	    readlink(fd_link(place).s, ret_key, STDIO_KEY_MAX - 1) < 0 ||
+	    strncmp(ret_key, "pipe:[", strlen("pipe:[")) != 0)
+		return -1;
+	return steal_fd(&place);
+}
+
+struct opened {
+	int place, fd;
+	char key[STDIO_KEY_MAX];
+};
+
+static void opened_done(struct opened *o)
+{
+	fd_close(o->place);
+	fd_close(o->fd);
+}
+
+/* The deputy is a process of the user, and may have executed a privileged program. */
+static void open_as_user(uint32_t number, int access, struct opened *ret)
+{
+	const struct file_user user = job_spec_user(pipes.copy->spec);
+	struct capabilities all, none;
+
+	if (capabilities_call(SYS_capget, &all) < 0)
+		return;
+	none = all;
+	none.sets[0].effective = none.sets[1].effective = 0;
+	if (file_user_become(&user) == 0 && capabilities_call(SYS_capset, &none) == 0)
+		ret->place = find_pipe(number, ret->key);
+	if (ret->place >= 0)
+		ret->fd = fd_reopen(ret->place, access); /* an anonymous pipe cannot block here */
+	(void)capabilities_call(SYS_capset, &all);
+	file_user_become_root();
+}
+
+/* criu would take both directions of one pipe for one stream. */
+static bool is_lent_for_input(const char *key)
+{
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+		if (link_is_input(s) && strcmp(key, pipes.lent.keys[s]) == 0)
+			return true;
+	return false;
+}
+
+/* A job that has enlarged its pipe may count on the room. */
+static void enlarge(int fd, int model)
+{
+	const int bytes = fcntl(model, F_GETPIPE_SZ);
+
+	if (bytes > USUAL_PIPE_BYTES && bytes > fcntl(fd, F_GETPIPE_SZ))
+		(void)fcntl(fd, F_SETPIPE_SZ, MIN(bytes, (int)STDIO_PIPE_MAX));
+}
+
+static bool lend(unsigned int stream, uint32_t number, int *fd)
+{
+	_cleanup_(opened_done) struct opened real = {.place = -1, .fd = -1};
+	const bool is_input = link_is_input(stream);
+
+	open_as_user(number, is_input ? O_RDONLY : O_WRONLY, &real);
+	if (real.fd < 0 || (!is_input && is_lent_for_input(real.key)))
+		return false;
+	if (inotify_add_watch(pipes.inotify, fd_link(real.place).s, IN_CLOSE) < 0) {
+		pipes.misses_closes = true;
+		lent_pipes_note_close();
+	}
+	enlarge(real.fd, *fd);
+	memcpy(pipes.lent.keys[stream], real.key, STDIO_KEY_MAX);
+	memcpy(streams_stdio(pipes.streams)->pipe_keys[stream], real.key, STDIO_KEY_MAX);
+	pipes.places[stream] = steal_fd(&real.place);
+	pipes.former_ends[stream] = *fd;
+	*fd = steal_fd(&real.fd);
+	return true;
+}
+
+static unsigned int find_stream(int fd)
+{
+	if (fd < 0 || pipes.deputy_fd < 0)
+		return LINK_CONTROL;
+	return stdio_find_stream(streams_stdio(pipes.streams), fd_link(fd).s);
+}
+
+static const Mosix__Descriptor *find_descriptor(unsigned int stream)
+{
+	const Mosix__JobSpec *spec = pipes.copy->spec;
+
+	for (size_t i = 0; i < spec->n_descriptors; i++)
+		if (spec->descriptors[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
+		    spec->descriptors[i]->source == stream)
+			return spec->descriptors[i];
+	return NULL;
+}
+
+unsigned int lent_pipes_replace_input(int *fd)
+{
+	const unsigned int stream = find_stream(*fd);
+	const Mosix__Descriptor *d = find_descriptor(stream);
+
+	if (!d || !d->on_demand || d->unused || !pipes.copy->spec->exact_streams ||
+	    !(streams_find_settled(pipes.streams) & link_output_bit(stream)))
+		return LINK_CONTROL;
+	return lend(stream, d->number, fd) ? stream : LINK_CONTROL;
+}
+
+/* If a restored job's caller has left a descriptor out, the deputy may use that number itself. */
+static bool is_inherited_output(uint32_t number)
+{
+	_cleanup_free_ char *info = NULL;
+	char name[32];
+	uint64_t flags;
+
+	snprintf(name, sizeof(name), "fdinfo/%u", number);
+	if (proc_read(pipes.deputy, name, &info) < 0)
+		return false;
+	flags = number_after(info, "\nflags:", 8);
+	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);
+}
+
+void lent_pipes_replace_output(int *fd)
+{
+	const unsigned int stream = find_stream(*fd);
+	const Mosix__Descriptor *d = find_descriptor(stream);
+	const uint32_t number = d ? d->number : stream;
+
+	if (stream == LINK_CONTROL || link_is_input(stream) || (d && d->unused) ||
+	    !streams_is_idle(pipes.streams, stream) || !is_inherited_output(number))
+		return;
+	(void)lend(stream, number, fd);
+}
+
+void lent_pipes_copy_sizes(void)
+{
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
+		_cleanup_fd_ int real = -1;
+
+		if (!is_lent(s) || link_is_input(s))
+			continue;
+		real = fd_reopen(pipes.places[s], O_WRONLY);
+		enlarge(pipes.former_ends[s], real);
+	}
+}
