@@ -23,6 +23,7 @@
 #define SEARCH_MAX 16384
 #define SLOT_SIZE 32
 #define BATCH_MAX 16
+#define MAGIC_OF_ALL "MOSIX " /* begins that of each kind */
 /* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
 #define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
 
@@ -72,13 +73,23 @@ bool shims_has_magic(const struct shims *s, uint64_t address)
 	       memcmp(magic, s->kind->code, sizeof(magic)) == 0;
 }
 
-/* The table may be a mapping of its own, and the kernel may merge a shim with the next mapping. */
-static bool is_shim(const struct shims *s, const struct proc_mapping *m)
+/* The table may be a mapping of its own, and the kernel may merge a shim with its neighbours. */
+static void note_shim(struct shims *s, const struct proc_mapping *m)
 {
-	const uint64_t size = m->end - m->start;
+	const uint64_t size = m->end - m->start, table = s->kind->table;
+	char magic[SHIM_MAGIC_LEN];
 
-	return !*m->name && (size == s->kind->table || size >= s->kind->size) &&
-	       shims_has_magic(s, m->start);
+	if (size < table || shims_peek(s, m->start, magic, sizeof(magic)) < 0 ||
+	    memcmp(magic, MAGIC_OF_ALL, strlen(MAGIC_OF_ALL)) != 0)
+		return;
+	if (memcmp(magic, s->kind->code, sizeof(magic)) == 0) {
+		if (size == table || size >= s->kind->size)
+			s->list[s->count++] = m->start;
+	} else if (shims_has_magic(s, m->end - table)) {
+		s->list[s->count++] = m->end - table;
+	} else {
+		s->end_of_other = m->end;
+	}
 }
 
 static bool is_glibc(const struct proc_mapping *m)
@@ -117,8 +128,8 @@ static int note_mapping(void *arg, const struct proc_mapping *m)
 	if (strcmp(m->name, "[vdso]") == 0) {
 		s->vdso = m->start;
 		s->vdso_size = m->end - m->start;
-	} else if (m->executable && s->count < SHIMS_MAX && is_shim(s, m)) {
-		s->list[s->count++] = m->start;
+	} else if (s->kind && m->executable && !*m->name && s->count < SHIMS_MAX) {
+		note_shim(s, m);
 	}
 	return 0;
 }
@@ -139,18 +150,25 @@ int shims_adopt(struct shims *s, uint64_t address)
 }
 
 struct gap_search {
-	uint64_t size, near, best;
+	uint64_t size, near, end_of_other, best;
 	uint64_t start; /* of the gap that follows the last mapping; 0 if that may grow */
 };
 
-/* Leaves a free page on each side, so that an overrun of a neighbour still faults. */
+/*
+ * Leaves a free page on each side, so that an overrun of a neighbour still faults. But two shims
+ * share a mapping if they can, so that the process gains as few as possible.
+ */
 static int note_gap(void *arg, const struct proc_mapping *m)
 {
 	struct gap_search *s = arg;
 	const uint64_t size = strcmp(m->name, "[stack]") ? s->size + 2 * PAGE_SIZE : STACK_GAP_MIN;
+	const bool fits = s->start && m->start - s->start >= size;
 
-	if (s->start && m->start - s->start >= size &&
-	    (!s->best || distance(s->start, s->near) < distance(s->best, s->near)))
+	if (fits && s->start == s->end_of_other && distance(s->start, s->near) < REACH) {
+		s->best = s->start;
+		return 1;
+	}
+	if (fits && (!s->best || distance(s->start, s->near) < distance(s->best, s->near)))
 		s->best = s->start + PAGE_SIZE;
 	s->start = strcmp(m->name, "[heap]") ? m->end : 0;
 	return 0;
@@ -158,7 +176,7 @@ static int note_gap(void *arg, const struct proc_mapping *m)
 
 static int make_shim(struct shims *s, uint64_t near)
 {
-	struct gap_search gap = {.size = s->kind->size, .near = near};
+	struct gap_search gap = {s->kind->size, near, .end_of_other = s->end_of_other};
 	struct injection in;
 	long at;
 	int r = proc_maps_each(s->pid, note_gap, &gap);

@@ -32,7 +32,7 @@ struct shim_kind {
 	bool leads_threads; /* a thread that is past a new jump must not miss the shim */
 };
 
-/* shims_find() records here which shims a process has mapped. */
+/* shims_find() records here which shims a process has mapped; without a kind, only the rest. */
 struct shims {
 	const struct shim_kind *kind;
 	pid_t pid;
@@ -43,6 +43,7 @@ struct shims {
 	uint64_t vdso, vdso_size;
 	uint64_t list[SHIMS_MAX];
 	size_t count;
+	uint64_t end_of_other; /* of a shim of another kind */
 	/* If the caller is in thread_stops_call() and sets this, a patch can add a shim. */
 	const struct call_site *call_site;
 	int harm; /* a negative errno if the process must not run */
