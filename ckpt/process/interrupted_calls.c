@@ -23,6 +23,7 @@
 #include <linux/futex.h>
 
 #include "ckpt/process/inject.h"
+#include "ckpt/process/short_writes.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
@@ -407,10 +408,17 @@ static bool has_pending_signal(pid_t tid)
 	       ~number_after(text, "\nSigBlk:", 16);
 }
 
+static bool continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+{
+	return short_write_continue(tid, r);
+}
+
 static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	uint64_t nr = r->orig_rax;
 
+	if (short_write_continue(tid, r))
+		return true;
 	if ((r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) || !call_is_restartable(nr) ||
 	    has_pending_signal(tid))
 		return false;
@@ -543,7 +551,17 @@ static bool is_in_restartable_call(pid_t pid, pid_t tid)
 
 	if (!read_call(tid, &nr, args))
 		return is_between_stops(tid);
-	return call_is_restartable(nr) && (!is_socket_call(nr) || is_socket(pid, (int)args[0]));
+	return call_is_restartable(nr) && (!is_socket_call(nr) || is_socket(pid, (int)args[0]) ||
+					   short_write_is_possible(tid, nr, args[0], args[2]));
+}
+
+static bool may_have_short_write(pid_t pid, pid_t tid)
+{
+	uint64_t nr, args[ARGUMENTS];
+
+	if (!read_call(tid, &nr, args))
+		return is_between_stops(tid);
+	return short_write_is_possible(tid, nr, args[0], args[2]);
 }
 
 /* Lets @fn change a stopped thread's registers. Returns 1 if it did, 0, or a negative errno. */
@@ -597,6 +615,13 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
 	if (!cgroup_is_freeze_requested(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
 		return 0;
+	return tasks_each_thread(cgroup, change_thread, &c);
+}
+
+int calls_continue_writes(const char *cgroup)
+{
+	struct change c = {&(struct call_waits){0}, continue_write, may_have_short_write};
+
 	return tasks_each_thread(cgroup, change_thread, &c);
 }
 

@@ -51,8 +51,13 @@ void calls_finish_freeze(struct call_waits *w);
 int calls_wait_frozen(const char *cgroup, const struct call_waits *w, int timeout_ms);
 void calls_done(struct call_waits *w);
 
-/* Makes the threads of a frozen cgroup restart the calls that would return EINTR after the thaw. */
+/*
+ * Makes the threads of a frozen cgroup restart the calls that would return EINTR after the thaw,
+ * and go on with the writes that it has cut short (short_writes.h).
+ */
 int calls_repair(const char *cgroup, struct call_waits *w);
+/* Does only the latter. Call it before a dump, because it changes the job's memory. */
+int calls_continue_writes(const char *cgroup);
 /* Calls calls_repair(), then thaws the cgroup. */
 int calls_thaw(const char *cgroup, struct call_waits *w);
 /*

@@ -245,6 +245,13 @@ static int save_waits(const struct saving *v)
 	return 0;
 }
 
+/* A thread that cannot be stopped keeps its short count, as after a stop signal. */
+static int continue_writes(const struct saving *v)
+{
+	(void)calls_continue_writes(v->s->cmd->cgroup);
+	return 0;
+}
+
 /* Shortens their timeouts by the time that they have already waited. */
 static int shorten_waits(struct destination *d)
 {
@@ -314,6 +321,7 @@ static const struct row {
 	{.restore = tell_missed_events, .stage = EXTRA_LAST},
 	/* prepare_images.c has criu's library set these. */
 	{.save = save_clocks},
+	{.save = continue_writes},
 	{.save = save_waits,
 	 .restore = shorten_waits,
 	 .stage = EXTRA_LAST,

@@ -1,0 +1,91 @@
+#!/bin/bash
+# Checks that a write() which waits for its reader returns the whole count, whatever freezes the job meanwhile.
+# everyday: a long write to a pipe, socket or terminal goes on through moves and freezes; a signal still ends it
+# campaign: parking and checkpoints; many moves while the reader takes pieces
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+. "${0%/*}/stages.sh"
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/long_writes.t*"'
+
+# A child makes one write, and exits with 0 only for the whole count. take(N) reads N more bytes, and checks them.
+begin() { # KIND
+	cat <<-PY
+		import os, random, select, signal, socket, tty
+		data, taken = random.randbytes(4 << 20), 0
+		near, far = {"pipe": os.pipe, "terminal": os.openpty, "socket": lambda: [s.detach() for s in socket.socketpair()]}["$1"]()
+		if os.isatty(far): tty.setraw(far)
+		signal.signal(signal.SIGUSR1, lambda *_: None)
+		child = os.fork()
+		if not child: os._exit(os.write(far, data) != len(data))
+		def is_waiting(): return select.select([near], [], [], 0)[0] and ") S " in open(f"/proc/{child}/stat").read()
+		def take(count):
+		    global taken
+		    end = taken + count
+		    while taken < end:
+		        assert select.select([near], [], [], 60)[0], "the rest is missing"
+		        piece = os.read(near, end - taken)
+		        assert piece == data[taken:taken + len(piece)]
+		        taken += len(piece)
+		    while taken < len(data) and not is_waiting(): assert os.waitpid(child, os.WNOHANG)[0] == 0
+		take(1)
+	PY
+}
+piece='take(300000)'
+rest='take(len(data) - taken); print(os.wait()[1])'
+
+moved() { # KIND
+	start '-n n1' "$(begin "$1")" "$piece" "$piece" "$rest"
+	job_move "$name" n2
+	go_on 1
+	job_move "$name" n3
+	job_move "$name" n1
+	go_on 2
+	ends_with 3 0
+}
+try "a write to a pipe goes on through moves" moved pipe
+try "... and one to a socket" moved socket
+
+frozen() { # KIND
+	start '-n n1' "$(begin "$1")" "$piece" "$rest"
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	go_on 1
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	ends_with 2 0
+}
+try "a write to a terminal goes on through freezes" frozen terminal
+
+signalled() {
+	start '-n n1' "$(begin pipe)" 'os.kill(child, signal.SIGUSR1); print(os.waitstatus_to_exitcode(os.wait()[1]))'
+	job_move "$name" n2
+	ends_with 1 1
+}
+try "a signal with a handler still cuts it short" signalled
+
+campaign || exit 0
+
+saved() {
+	start '-n n2' "$(begin pipe)" "$piece" "$rest"
+	wait_for 60 here mosixctl park "$job"
+	here mosixctl migrate "$job" n3
+	go_on 1
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	ends_with 2 0
+	assert_eq "$(here mosix-run -n n1 --restore saved)" 0
+}
+try "it goes on after parking, a checkpoint and its restore" saved
+
+to_caller() {
+	local i
+	new_directory
+	here mosix-run -J "$name" -n n1 python3 -uc 'print("x" * (40 << 20))' </dev/null |
+		{ for i in {1..12}; do
+			head -c $((1 << 20))
+			job_move "$name" n$((i % 3 + 1)) >&2
+		done && cat; } | wc -c >"$test_tmp/count"
+	assert_eq "$(<"$test_tmp/count")" $(((40 << 20) + 1))
+}
+try "python3 -u loses nothing of a long line, at home and away" to_caller
