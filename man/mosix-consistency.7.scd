@@ -43,7 +43,8 @@ it must call *fstat*(2) first. If it has opened the file for writing, *read*(2) 
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
 1 MiB. If *fcntl*(2) has set that flag on a file that was opened with O_RDWR, another node's
-write can come between the pages of one. A reader may get zeros for bytes that another process on its
+write can come between the pages of one; *mosix-run* warns of that.
+A reader may get zeros for bytes that another process on its
 client appends at that moment. For *read*(2) that is ruled out if the writer had the file open at the reader's
 *open*(2), or had appended within the minute before.
 
@@ -183,10 +184,11 @@ connection to the server; *mosix-run* warns of that. Other writes are affected a
 	the first *stat*(2) of a file may show a modification time that is up to 3 ns off.
 
 The link is cut, or the client is frozen
-	No data is lost. The writes in flight arrive when the client returns. After two seconds,
-	other programs stop waiting and see the file without those writes. The late writes then
-	overwrite any data that other programs wrote to the same bytes. If a job has just opened a
-	new file of its own with O_TRUNC, that arrives late too.
+	The writes in flight arrive when the client returns. After two seconds, other programs stop
+	waiting and see the file without those writes. If one of them writes the file, its data
+	stay: the late writes and all further ones of that open file fail with "Connection timed
+	out", unless they append. If a job has just opened a new file of its own with O_TRUNC, that
+	arrives late too.
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were

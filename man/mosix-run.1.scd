@@ -330,6 +330,9 @@ byte is lost or duplicated when the job moves or a daemon restarts. If standard 
 error are the same open file (*2>&1*), writes to them keep their order. Writes of up to 4096 bytes
 stay whole when several jobs share a pipe.
 
+At home the job gets an anonymous output pipe of its user itself. Its output can then precede the
+messages of *mosix-run*, and go on for a moment after *mosix-run* is killed.
+
 - If the reader goes away (*mosix-run yes | head*), SIGPIPE ends the job. If the job closes its
   output early, the reader sees end of file.
 - The job consumes only the input that it reads. The rest of a file, pipe or stream socket stays for

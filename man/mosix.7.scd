@@ -94,7 +94,7 @@ Each job runs in its own container.
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
   where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
   there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
-  open a named pipe, to lock a directory, and to map a file that another node writes.
+  open a named pipe, to lock a directory or the pipe of its output, and to map a file that another node writes.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret and Landlock. The same applies to multipath
@@ -245,9 +245,12 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Takes turns with other jobs at one pipe or terminal
-:  Lines can mix despite *flock*(1) if the job runs at home (LOCKS in *mosix-consistency*(7)). On any
-   node they can if the turn passes in another way, as by *mkdir*(1). A lock on _/dev/stdout_ keeps
-   no other job out, because each has its own pipe. Append to a file instead.
+:  At home, lines can mix despite *flock*(1) unless the output is the user's own anonymous pipe (LOCKS
+   in *mosix-consistency*(7)). On any node they can if the turn passes in another way, as by
+   *mkdir*(1). Append to a file instead.
+|  Ignores the count that *write*(2) returns
+:  A move, freeze or checkpoint can cut a write short that waits at a pipe, socket or terminal, as a
+   stop signal does. That concerns *writev*(2), and calls that no dynamically linked 64-bit glibc makes.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 
@@ -289,7 +292,8 @@ WHAT A JOB SEES lists further calls that fail.
    first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
    with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
    moved with *inotify*(7). It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
-   the call, mostly only the first time. If the node allows no real-time threads, that span can last milliseconds,
+   the call: mostly only the first time, but each time while another thread runs or polls.
+   If the node allows no real-time threads, that span can last milliseconds,
    and the node's log warns. Use *--no-tether*.
 |  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
 :  Away, the call fails.
