@@ -162,11 +162,11 @@ the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, 32-bit pro
 
 While such a job has a file open for reading and writing, balancing and *--spread* leave it where it
 is; *mosixctl explain* names the file. A drain, a shortage of memory, parking, a need for its home,
-*mosixctl migrate* and a restore still move it, with a warning. Shared memory in _/dev/shm_ does not
-count.
+*mosixctl migrate* and a restore still move it, with a warning.
 
 While it has locked a part of a file, as SQLite does in WAL mode and in a transaction, it neither
 moves nor is parked. Start it where it is to run, or close the file during long computations.
+Neither rule concerns a file that the job has mapped for writing.
 
 *mosix-run --renumber-files* lifts these rules, and leaves only the warnings. It is safe if the job
 only reads its database, or opens it anew before it writes.

@@ -34,21 +34,20 @@ static bool has_partial_lock(struct remote_locks *remote, struct holding *h)
 	return false;
 }
 
-/* shm_open() has to open for update, but its callers only map the file. */
-static bool is_shared_memory(struct holding *file, const struct statx *st)
+static bool is_shared_memory(struct job_process *p, const struct statx *file)
 {
-	if (!path_is_within(holding_name(file), "/dev/shm"))
-		return false;
-	for (struct holding *h = NULL; process_next(file->process, HOLDS_MAPPING, &h);)
-		if (h->mapping->shared && h->mapping->inode == st->stx_ino)
+	struct statx st;
+
+	for (struct holding *h = NULL; process_next(p, HOLDS_MAPPING, &h);)
+		if (h->mapping->shared && h->mapping->writable && holding_stat(h, &st) &&
+		    st.stx_ino == file->stx_ino && file_dev(&st) == file_dev(file))
 			return true;
 	return false;
 }
 
-static bool is_updated(struct holding *h, const struct statx *st)
+static bool is_updated(struct holding *h)
 {
-	return h->number > STDERR_FILENO && holding_access(h) == (R_OK | W_OK) &&
-	       !is_shared_memory(h, st);
+	return h->number > STDERR_FILENO && holding_access(h) == (R_OK | W_OK);
 }
 
 int numbered_files_each(struct snapshot *s, unsigned int kinds, numbered_file_fn *fn, void *arg)
@@ -64,9 +63,10 @@ int numbered_files_each(struct snapshot *s, unsigned int kinds, numbered_file_fn
 			continue;
 		if (kinds & NUMBERED_LOCKED && has_partial_lock(&remote, h))
 			file.kind = NUMBERED_LOCKED;
-		else if (kinds & NUMBERED_UPDATED && is_updated(h, &st))
+		else if (kinds & NUMBERED_UPDATED && is_updated(h))
 			file.kind = NUMBERED_UPDATED;
-		if (!file.kind || process_inner_pid(h->process, &file.inner_pid) < 0)
+		if (!file.kind || is_shared_memory(h->process, &st) ||
+		    process_inner_pid(h->process, &file.inner_pid) < 0)
 			continue;
 		file.dev = file_dev(&st);
 		file.inode = st.stx_ino;

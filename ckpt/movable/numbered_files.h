@@ -8,6 +8,8 @@
  *   numbers they drop their own locks, and lose data.
  * - An *updated* file, which is open for reading and writing above descriptor 2.
  *
+ * A file that the process has mapped for writing is shared memory to it, and counts as neither.
+ *
  * These functions may wait for a file server. Call them after file_reader_become(), in a process
  * whose time is limited.
  */

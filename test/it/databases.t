@@ -108,6 +108,15 @@ restored_elsewhere() {
 }
 try "its checkpoint is restored on another node" restored_elsewhere
 
+# The job's end removes the log and its index, which it has locked too; so these come back with other numbers.
+rolled_back() {
+	start '-n n2' "$connect; $create" "$finish"
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	ends_with 1 7
+	assert_eq "$(here mosix-run -n n1 --roll-back --restore saved)" 7
+}
+try "... also with --roll-back, after the job has closed the database" rolled_back
+
 # ---------------------------------------------------------------- numbers that would change
 
 in_own_memory() {
