@@ -250,7 +250,8 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    *mkdir*(1). Append to a file instead.
 |  Ignores the count that *write*(2) returns
 :  A move, freeze or checkpoint can cut a write short that waits at a pipe, socket or terminal, as a
-   stop signal does. That concerns *writev*(2), and calls that no dynamically linked 64-bit glibc makes.
+   stop signal does. That concerns *writev*(2), programs with a *seccomp*(2) filter, and calls that
+   no dynamically linked 64-bit glibc makes.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 

@@ -7,34 +7,54 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
+#include <stddef.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <unistd.h>
 #include <linux/major.h>
 
 #include "ckpt/process/shims.h"
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
-#define RESTARTSYS 512 /* the kernel restarts the call, unless a handler lacks SA_RESTART */
+#define RESTARTNOHAND 514 /* the kernel restarts the call, unless a handler runs */
 #define RED_ZONE 128
+#define PADDING_MIN 48
+#define JOB_FILTERS 2 /* that of every job, and the tether */
+#define WRITE_END 17  /* behind the second call in the code */
 
-/* An error of the second part makes the call return the first, as Linux does. */
+/*
+ * Any handler ends a write that has made progress, but SA_RESTART restarts one that has not. So the
+ * code first waits in poll(). After an error in either call it returns the count so far.
+ */
 static const uint8_t code[] = {
 	0x0f, 0x05,             /* syscall */
-	0x59,                   /* pop %rcx */
+	0x48, 0x89, 0xc1,       /* mov %rax, %rcx */
+	0x58, 0x58,             /* pop %rax, twice */
+	0x5f, 0x5e, 0x5a,       /* pop %rdi, %rsi, %rdx */
+	0x48, 0x85, 0xc9,       /* test %rcx, %rcx */
+	0x78, 0x07,             /* js 1f */
+	0x0f, 0x05,             /* syscall */
 	0x48, 0x85, 0xc0,       /* test %rax, %rax */
-	0x79, 0x02,             /* jns 1f */
-	0x31, 0xc0,             /* xor %eax, %eax */
-	0x48, 0x01, 0xc8,       /* 1: add %rcx, %rax */
+	0x79, 0x02,             /* jns 2f */
+	0x31, 0xc0,             /* 1: xor %eax, %eax */
+	0x59,                   /* 2: pop %rcx */
+	0x48, 0x01, 0xc8,       /* add %rcx, %rax */
 	0x5e, 0x5a, 0x59, 0x5c, /* pop %rsi, %rdx, %rcx, %rsp */
 	0x3e, 0xff, 0xe1,       /* notrack jmp *%rcx */
 };
 
 /* That code takes this from the stack. */
 struct frame {
+	struct pollfd wait;
+	uint64_t nr, fd, rest, rest_size;
 	uint64_t written, rsi, rdx, rip, rsp;
 };
 
@@ -57,7 +77,7 @@ static uint64_t place_code(pid_t tid, uint64_t caller)
 {
 	_cleanup_fd_ int memory = open(proc_path(tid, "mem").s, O_RDWR | O_CLOEXEC);
 	struct shims s = {.pid = tid, .memory = memory};
-	const uint8_t padding[2 * sizeof(code)] = {0};
+	const uint8_t padding[PADDING_MIN] = {0};
 	uint8_t found[sizeof(padding)];
 	uint64_t place;
 
@@ -65,7 +85,7 @@ static uint64_t place_code(pid_t tid, uint64_t caller)
 	    shims_peek(&s, s.glibc_code_end - sizeof(found), found, sizeof(found)) < 0)
 		return 0;
 	place = s.glibc_code_end - sizeof(code);
-	if (memcmp(found + sizeof(code), code, sizeof(code)) == 0)
+	if (memcmp(found + sizeof(found) - sizeof(code), code, sizeof(code)) == 0)
 		return place;
 	if (memcmp(found, padding, sizeof(found)) != 0)
 		return 0;
@@ -81,32 +101,62 @@ static bool copy_frame(pid_t tid, struct frame *f, uint64_t address, bool stores
 	       sizeof(*f);
 }
 
+static bool has_own_filter(const char *status)
+{
+	_cleanup_free_ char *ours = NULL;
+
+	return proc_read(getpid(), "status", &ours) < 0 ||
+	       number_after(status, "\nSeccomp_filters:", 10) >
+		       number_after(ours, "\nSeccomp_filters:", 10) + JOB_FILTERS;
+}
+
+/* False if the program expects a short count, or if its seccomp filter might kill it for poll(). */
+static bool may_wait(pid_t tid, const struct user_regs_struct *r)
+{
+	_cleanup_free_ char *status = NULL;
+	_cleanup_fd_ int copy = -1;
+	struct timeval limit = {0};
+	socklen_t len = sizeof(limit);
+
+	if ((r->orig_rax == SYS_sendto && r->r10 & MSG_DONTWAIT) ||
+	    proc_read(tid, "status", &status) < 0 || has_own_filter(status))
+		return false;
+	copy = tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), (int)r->rdi);
+	(void)getsockopt(copy, SOL_SOCKET, SO_SNDTIMEO, &limit, &len);
+	return copy >= 0 && !(fcntl(copy, F_GETFL) & O_NONBLOCK) && !limit.tv_sec && !limit.tv_usec;
+}
+
 bool short_write_continue(pid_t tid, struct user_regs_struct *r)
 {
-	struct frame f = {0, r->rsi, r->rdx, r->rip, r->rsp};
+	struct frame f = {.rsi = r->rsi, .rdx = r->rdx, .rip = r->rip, .rsp = r->rsp};
 	uint64_t place, stack = r->rsp - RED_ZONE - sizeof(f);
 
-	/* A thread that is set back to repeat its call has no count in %rax, but the call's number.
-	 */
+	/* A thread that is set back to repeat its call has that call's number in %rax. */
 	if (r->rip != r->rcx || (int64_t)r->rax <= 0 || r->rax >= r->rdx ||
-	    !short_write_is_possible(tid, r->orig_rax, r->rdi, r->rdx))
+	    !short_write_is_possible(tid, r->orig_rax, r->rdi, r->rdx) || !may_wait(tid, r))
 		return false;
 	place = place_code(tid, r->rip);
 	if (!place)
 		return false;
 	/* A long write can meet many freezes, and keeps its one frame. */
-	if (r->rip == place + SYSCALL_INSN_LEN) {
-		stack = r->rsp;
+	if (r->rip == place + WRITE_END) {
+		stack = r->rsp - offsetof(struct frame, written);
 		if (!copy_frame(tid, &f, stack, false))
 			return false;
 	}
+	f.wait = (struct pollfd){.fd = (int)r->rdi, .events = POLLOUT};
+	f.nr = r->orig_rax;
+	f.fd = r->rdi;
+	f.rest = r->rsi + r->rax;
+	f.rest_size = r->rdx - r->rax;
 	f.written += r->rax;
 	if (!copy_frame(tid, &f, stack, true))
 		return false;
-	r->rsi += r->rax;
-	r->rdx -= r->rax;
-	r->rsp = stack;
+	r->orig_rax = SYS_poll;
+	r->rax = (uint64_t)-RESTARTNOHAND;
+	r->rdi = r->rsp = stack;
+	r->rsi = 1;
+	r->rdx = (uint64_t)-1;
 	r->rip = r->rcx = place + SYSCALL_INSN_LEN;
-	r->rax = (uint64_t)-RESTARTSYS;
 	return true;
 }

@@ -9,7 +9,7 @@
 lab_need 3
 unbalanced
 . "${0%/*}/stages.sh"
-on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/long_writes.t*"'
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/long_writes.t* $job_base/work/writer"'
 
 # A child makes one write, and exits with 0 only for the whole count. take(N) reads N more bytes, and checks them.
 begin() { # KIND
@@ -18,7 +18,7 @@ begin() { # KIND
 		data, taken = random.randbytes(4 << 20), 0
 		near, far = {"pipe": os.pipe, "terminal": os.openpty, "socket": lambda: [s.detach() for s in socket.socketpair()]}["$1"]()
 		if os.isatty(far): tty.setraw(far)
-		signal.signal(signal.SIGUSR1, lambda *_: None)
+		signal.signal(signal.SIGUSR1, lambda *_: None); signal.siginterrupt(signal.SIGUSR1, False)
 		child = os.fork()
 		if not child: os._exit(os.write(far, data) != len(data))
 		def is_waiting(): return select.select([near], [], [], 0)[0] and ") S " in open(f"/proc/{child}/stat").read()
@@ -63,7 +63,23 @@ signalled() {
 	job_move "$name" n2
 	ends_with 1 1
 }
-try "a signal with a handler still cuts it short" signalled
+try "a signal with a handler still cuts it short, even with SA_RESTART" signalled
+
+cancelled() {
+	job_dir writer
+	lab sh -u alice n1 gcc -shared -fPIC -x c -o work/writer/writer.so - <<-'C'
+		#include <unistd.h>
+		static char data[1 << 20];
+		void *writer(void *fd) { while (write((long)fd, data, sizeof(data)) > 0); return 0; }
+	C
+	start '-n n1' 'import ctypes, os, select
+libc, thread, (near, far) = ctypes.CDLL(None), ctypes.c_ulong(), os.pipe()
+libc.pthread_create(ctypes.byref(thread), None, ctypes.CDLL("../writer/writer.so").writer, ctypes.c_long(far))
+select.select([near], [], [])' 'libc.pthread_cancel(thread); print(libc.pthread_join(thread, None))'
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	ends_with 1 0
+}
+try "... and so does pthread_cancel()" cancelled
 
 campaign || exit 0
 
