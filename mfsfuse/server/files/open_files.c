@@ -74,6 +74,7 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	f->refs = 1;
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_mutex_lock(&s->lock);
+	f->conn_number = n->absent_ms ? 0 : s->conn_number;
 	HASH_FIND(hh, s->files, &id, sizeof(id), other);
 	if (!other)
 		HASH_ADD(hh, s->files, id, sizeof(f->id), f);

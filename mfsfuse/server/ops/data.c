@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/write_behind.h"
@@ -156,6 +157,16 @@ static int follow_append_flag(const struct request *rq, struct served_file *f)
 	return 0;
 }
 
+/* The server closes the connection of a client before it lets others stop waiting for that. */
+static bool check_cut_off(struct session *s, struct served_file *f)
+{
+	LOCK_SCOPE(&s->lock);
+	const bool was_cut_off = !s->conn || f->conn_number != s->conn_number;
+
+	f->conn_number = s->conn_number;
+	return was_cut_off;
+}
+
 /*
  * True if a write that has long been reported as done would overwrite newer data: its client was
  * cut off, and another program has stopped waiting for it. The writes after it are as old.
@@ -166,7 +177,8 @@ static bool check_overtaken(const struct request *rq, struct served_file *f)
 	const int64_t since_ms = f->written_ms + OVERTAKEN_MS;
 	struct stat st;
 
-	if ((rq->h.flags & (MFS_FLAG_BEHIND | MFS_FLAG_RECORD)) == MFS_FLAG_BEHIND && !f->appends &&
+	if (check_cut_off(rq->s, f) &&
+	    (rq->h.flags & (MFS_FLAG_BEHIND | MFS_FLAG_RECORD)) == MFS_FLAG_BEHIND && !f->appends &&
 	    now_ms > since_ms && fstat(f->fd, &st) == 0 && st.st_mtim.tv_sec >= 0 &&
 	    st.st_mtim.tv_sec <= now_ms / 1000 &&
 	    st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000 > since_ms)

@@ -26,7 +26,8 @@ struct served_file {
 	atomic_bool is_overtaken;
 	/* Where the last append ended for the client's kernel, and where it really did. */
 	_Atomic uint64_t append_offset, append_end;
-	unsigned int refs; /* protected by the session's lock */
+	uint64_t conn_number; /* of the last write, or 0 */
+	unsigned int refs;    /* this and the former are protected by the session's lock */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
 	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */
