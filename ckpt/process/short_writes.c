@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -19,6 +20,7 @@
 
 #include "ckpt/process/shims.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/process/tether_mark.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -27,20 +29,20 @@
 #define RESTARTNOHAND 514 /* the kernel restarts the call, unless a handler runs */
 #define RED_ZONE 128
 #define PADDING_MIN 48
-#define JOB_FILTERS 2 /* that of every job, and the tether */
-#define WRITE_END 17  /* behind the second call in the code */
+#define WRITE_END 18 /* behind the second call in the code */
 
 /*
  * Any handler ends a write that has made progress, but SA_RESTART restarts one that has not. So the
- * code first waits in poll(). After an error in either call it returns the count so far.
+ * code first waits in poll(). Unless that finds just room, or after an error, it returns the count
+ * so far.
  */
 static const uint8_t code[] = {
 	0x0f, 0x05,             /* syscall */
-	0x48, 0x89, 0xc1,       /* mov %rax, %rcx */
-	0x58, 0x58,             /* pop %rax, twice */
+	0x59, 0x58,             /* pop %rcx, %rax */
 	0x5f, 0x5e, 0x5a,       /* pop %rdi, %rsi, %rdx */
-	0x48, 0x85, 0xc9,       /* test %rcx, %rcx */
-	0x78, 0x07,             /* js 1f */
+	0x48, 0xc1, 0xe9, 0x30, /* shr $48, %rcx */
+	0x83, 0xf9, 0x04,       /* cmp $POLLOUT, %ecx */
+	0x75, 0x07,             /* jne 1f */
 	0x0f, 0x05,             /* syscall */
 	0x48, 0x85, 0xc0,       /* test %rax, %rax */
 	0x79, 0x02,             /* jns 2f */
@@ -101,13 +103,30 @@ static bool copy_frame(pid_t tid, struct frame *f, uint64_t address, bool stores
 	       sizeof(*f);
 }
 
-static bool has_own_filter(const char *status)
+static bool is_tether(pid_t tid, uintptr_t index)
+{
+	static const struct sock_filter mark = TETHER_MARK;
+	struct sock_filter program[TETHER_LENGTH_MAX];
+	const long length = ptrace(PTRACE_SECCOMP_GET_FILTER, tid, index, NULL);
+
+	return length > 0 && length <= TETHER_LENGTH_MAX &&
+	       ptrace(PTRACE_SECCOMP_GET_FILTER, tid, index, program) == length &&
+	       memcmp(program, &mark, sizeof(mark)) == 0;
+}
+
+/* Besides our own filters, a thread has that of every job, and perhaps the tether. */
+static bool has_own_filter(pid_t tid, const char *status)
 {
 	_cleanup_free_ char *ours = NULL;
+	const uint64_t count = number_after(status, "\nSeccomp_filters:", 10);
+	uint64_t known;
 
-	return proc_read(getpid(), "status", &ours) < 0 ||
-	       number_after(status, "\nSeccomp_filters:", 10) >
-		       number_after(ours, "\nSeccomp_filters:", 10) + JOB_FILTERS;
+	if (proc_read(getpid(), "status", &ours) < 0)
+		return true;
+	known = number_after(ours, "\nSeccomp_filters:", 10) + 1;
+	if (count == known + 1)
+		return !is_tether(tid, known) && !is_tether(tid, known - 1);
+	return count > known;
 }
 
 /* False if the program expects a short count, or if its seccomp filter might kill it for poll(). */
@@ -119,7 +138,7 @@ static bool may_wait(pid_t tid, const struct user_regs_struct *r)
 	socklen_t len = sizeof(limit);
 
 	if ((r->orig_rax == SYS_sendto && r->r10 & MSG_DONTWAIT) ||
-	    proc_read(tid, "status", &status) < 0 || has_own_filter(status))
+	    proc_read(tid, "status", &status) < 0 || has_own_filter(tid, status))
 		return false;
 	copy = tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), (int)r->rdi);
 	(void)getsockopt(copy, SOL_SOCKET, SO_SNDTIMEO, &limit, &len);
