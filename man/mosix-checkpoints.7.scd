@@ -86,8 +86,8 @@ SQLite journal has changed; but it does not know the journals of most other data
 database's other users first.
 
 If the job had locked a part of a file, as SQLite does in WAL mode and in a transaction, a restore or
-recovery fails unless that file still has its device and inode numbers. So the file must not have been
-removed or replaced, and the checkpoint warns of that. A job with *--no-tether*, or from a release
+recovery fails if another file has taken its place, and the checkpoint warns of that. If the restore
+itself brings the file back, it only warns of the new inode number. A job with *--no-tether*, or from a release
 before 0.7.0, must also run on the node that saved it, where a reboot may change the device number; so
 run such a job at home. Such a file in the job's own _/dev/shm_ prevents a checkpoint.
 *mosix-run --renumber-files* lifts these rules, at a risk. For any other file that was open for

@@ -494,3 +494,10 @@ int kept_plan(const struct kept_restore *restore)
 	}
 	return r;
 }
+
+bool kept_plan_remakes(const Kept__List *list, const char *path)
+{
+	const Kept__File *f = list ? kept_list_find(list, path) : NULL;
+
+	return f && (f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK);
+}

@@ -35,6 +35,9 @@ enum kept_action {
 	KEPT_REFUSE, /* File.remark says what is in the way */
 };
 
+/* True if the restore itself makes the file @path anew. @list may be NULL. */
+bool kept_plan_remakes(const Kept__List *list, const char *path);
+
 struct kept_restore {
 	Kept__List *list;
 	int tree;        /* the home node's "/" */

@@ -8,10 +8,12 @@
 #include <unistd.h>
 
 #include "ckpt/files/open_files.h"
+#include "ckpt/kept/plan.h"
 #include "ckpt/movable/numbered_files.h"
 #include "common/files/identity.h"
 
-void locked_files_report(const struct named_files *job, bool may_renumber, bool keeps_numbers)
+void locked_files_report(const struct named_files *job, const Kept__List *kept, bool may_renumber,
+			 bool keeps_numbers)
 {
 	const struct open_files_job of = {.mounts = (Worker__Mount **)job->tree->mounts,
 					  .mount_count = job->tree->mount_count};
@@ -25,6 +27,8 @@ void locked_files_report(const struct named_files *job, bool may_renumber, bool 
 		const bool was_here = strcmp(host, noted->host) == 0;
 		struct stat st;
 
+		if (kept_plan_remakes(kept, file->name))
+			continue;
 		if ((was_here || open_files_covers(&of, file->name)) &&
 		    (stat(file->name, &st) < 0 || file_inode(st.st_ino) != file_inode(file->inode)))
 			verify_report_add(

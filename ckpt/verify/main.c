@@ -272,7 +272,7 @@ static int check_files(const struct series *series, struct member *m, struct nam
 	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
 	if (r == 0)
 		r = check_as_root(m, &tree);
-	locked_files_report(&files, m->file.head.fields->spec->renumber_files,
+	locked_files_report(&files, m->kept, m->file.head.fields->spec->renumber_files,
 			    m->file.head.fields->spec->home_numbers);
 	return r < 0 ? r : named_files_check(&files);
 }

@@ -13,6 +13,7 @@
 
 #include "ckpt/files/stat_shim.h"
 #include "ckpt/kept/list.h"
+#include "ckpt/kept/plan.h"
 #include "ckpt/movable/numbered_files.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/worker/destination.h"
@@ -152,10 +153,13 @@ void source_warn_of_numbers(const struct source *s, Kept__List *list)
 
 /* ------------------------------------------------------------------ the destination */
 
-/* An older release may have parked a job with a locked file, and no resume takes an option. */
-static bool may_renumber(const struct destination *d)
+/*
+ * An older release may have parked a job with a locked file, and no resume takes an option. Nor can
+ * anybody give the old numbers to a file that the restore has brought back.
+ */
+static bool may_renumber(const struct destination *d, const char *name)
 {
-	return d->cmd->renumber_files || d->cmd->was_parked;
+	return d->cmd->renumber_files || d->cmd->was_parked || kept_plan_remakes(d->kept, name);
 }
 
 static int refuse_noted(struct destination *d, const Worker__NumberedFile *note, ino_t inode)
@@ -189,7 +193,7 @@ static int compare_note(struct destination *d, pid_t pid, const Worker__Numbered
 		translate(d->cmd->stat_view, pid, &st.st_dev, &st.st_ino, (uint32_t)st.st_blksize);
 	if (r == 0 && st.st_dev == note->device && st.st_ino == note->inode)
 		return 0;
-	if (!is_locked || may_renumber(d))
+	if (!is_locked || may_renumber(d, note->name))
 		return warn(d->w, note->name);
 	return r < 0 ? r : refuse_noted(d, note, st.st_ino);
 }
@@ -241,7 +245,7 @@ static int compare_found(void *destination, const struct numbered_file *file)
 
 	if (recorded == RECORDED_SAME)
 		return 0;
-	if (file->kind == NUMBERED_UPDATED || may_renumber(d) ||
+	if (file->kind == NUMBERED_UPDATED || may_renumber(d, file->name) ||
 	    (d->checkpoint && recorded == RECORDED_NOT))
 		return warn(d->w, file->name);
 	if (!d->checkpoint)
