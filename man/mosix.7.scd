@@ -389,6 +389,8 @@ with the job, and are never free during the move.
 |  A device
 :  It is none of those in the job's _/dev_, or it is the job's own terminal as _/dev/tty_, for which
    a move waits briefly.
+|  A terminal that the job has made
+:  It holds 4 KiB of unread data, or for a checkpoint any. Both wait briefly for its reader.
 |  A directory
 :  It is deleted, or the job is reading it, as *find*(1) does. A move waits up to two seconds for a
    reader.

@@ -45,6 +45,11 @@ static int save_last_pid(const struct saving *v)
 	return 0;
 }
 
+static int note_terminals(const struct saving *v)
+{
+	return terminal_flags_note(&v->s->terminals, v->job);
+}
+
 static int restore_last_pid(struct destination *d)
 {
 	return d->extra->last_pid ? pid_cursor_probe(d->init, d->extra->last_pid, &(uint32_t){0})
@@ -322,6 +327,7 @@ static const struct row {
 	/* prepare_images.c has criu's library set these. */
 	{.save = save_clocks},
 	{.save = continue_writes},
+	{.save = note_terminals},
 	{.save = save_waits,
 	 .restore = shorten_waits,
 	 .stage = EXTRA_LAST,

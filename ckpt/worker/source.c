@@ -114,6 +114,7 @@ static int on_post_dump(struct source *s)
 {
 	int r;
 
+	terminal_flags_put_back(&s->terminals);
 	r = cgroup_freeze(s->cmd->cgroup, WORKER_FREEZE_MS);
 	if (r == 0)
 		r = FAIL_POINT("ckpt/frozen-again");
@@ -526,6 +527,7 @@ static void source_done(struct source *s)
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	free(s->groups);
+	free(s->terminals.list);
 	msg_free(s->numbers);
 	msg_free(s->cmd);
 }

@@ -81,7 +81,45 @@ select.select([near], [], [])' 'libc.pthread_cancel(thread); print(libc.pthread_
 }
 try "... and so does pthread_cancel()" cancelled
 
+own_terminal() {
+	start '-n n1' 'import os, tty; near, far = os.openpty(); tty.setraw(far); os.write(far, b"unread")' \
+		'print(os.read(near, 9))' 'print(os.get_blocking(near), os.get_blocking(far))'
+	refused 'a terminal that it has made holds unread data' mosixctl checkpoint "$job" saved
+	go_on 1
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	ends_with 2 $'b\'unread\'\nTrue True'
+}
+try "a checkpoint takes no data from a terminal that the job has made, which still blocks" own_terminal
+
 campaign || exit 0
+
+full_terminal() {
+	start '-n n1' "$(begin terminal)" "$rest"
+	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
+	ends_with 1 0
+}
+try "a move waits while such a terminal is full" full_terminal
+
+closed() {
+	start '-n n1' "$(begin socket | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
+		'os.close(near); print(os.waitstatus_to_exitcode(os.wait()[1]))'
+	job_move "$name" n2
+	ends_with 1 1
+}
+try "a socket whose reader leaves gives the count so far, and no SIGPIPE" closed
+
+# The filter kills its process for poll().
+filtered() { # OPTION
+	start "$1" "import ctypes, struct
+code = ctypes.create_string_buffer(struct.pack('HBBI' * 4, 32, 0, 0, 0, 21, 0, 1, 7, 6, 0, 0, 1 << 31, 6, 0, 0, 0x7fff0000))
+libc = ctypes.CDLL(None); libc.prctl(38, 1, 0, 0, 0)
+assert libc.prctl(22, 2, struct.pack('HP', 4, ctypes.addressof(code))) == 0
+$(begin pipe)" 'os.read(near, 1 << 20); print(os.waitstatus_to_exitcode(os.wait()[1]))'
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	ends_with 1 1
+}
+try "a program with its own seccomp filter gets the short count" filtered -nn1
+try "... also without a tether" filtered '-nn1 --no-tether'
 
 saved() {
 	start '-n n2' "$(begin pipe)" "$piece" "$rest"
