@@ -9,7 +9,7 @@
  * directories are open. opendir(3) and fts(3) pass O_NONBLOCK when they open a directory to read
  * it; programs that open one as a base for paths do not.
  *
- * Programs that copy compare in the same way for a single file: they stat() its name, open it, and
+ * cp, mv and install compare in the same way for a single file: they stat() its name, open it, and
  * skip it if fstat() gives another device.
  *
  * The kernel reports a thread's last system call only if the thread was stopped as that call ended.
@@ -37,6 +37,7 @@
 #include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "common/word_list.h"
 
 #define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
 #define STOP_TRIES 100
@@ -121,7 +122,7 @@ static bool is_regular(int tasks, const char *tid, int dir, const char *name)
 	       S_ISREG(st.st_mode);
 }
 
-/* True for the calls that such a program makes from the stat() of its source to its open(). */
+/* True for the calls that cp and mv make from the stat() of their source to its open(). */
 static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint64_t arg[6])
 {
 	char name[PATH_MAX];
@@ -142,6 +143,41 @@ static bool is_at_file(int tasks, const char *tid, int mem, long nr, const uint6
 		return read_name(mem, arg[1], name);
 	case SYS_openat:
 		return read_name(mem, arg[1], name) && is_regular(tasks, tid, (int)arg[0], name);
+	default:
+		return false;
+	}
+}
+
+static bool is_copier(pid_t pid)
+{
+	static const char *const names[] = {"cp\n", "mv\n", "install\n", "ginstall\n", NULL};
+	_cleanup_free_ char *name = NULL;
+
+	return proc_read(pid, "comm", &name) == 0 && word_list_has(names, name);
+}
+
+/*
+ * With -v or -b, a copier makes many other calls before its open(). It is past that when it
+ * works on the open file or its copy, or waits for strip(1).
+ */
+static bool is_copying(long nr, const uint64_t arg[6])
+{
+	switch (nr) {
+	case SYS_close:
+	case SYS_copy_file_range:
+	case SYS_fadvise64:
+	case SYS_ioctl:
+	case SYS_lseek:
+	case SYS_read:
+	case SYS_write:
+		return (int)arg[0] > STDERR_FILENO;
+	case SYS_openat:
+		return arg[2] & O_CREAT;
+	case SYS_fchmodat:
+	case SYS_fsetxattr:
+	case SYS_utimensat:
+	case SYS_wait4:
+		return true;
 	default:
 		return false;
 	}
@@ -169,7 +205,7 @@ static int read_last_syscall(int tasks, const char *tid, char **ret)
 	return -EBUSY;
 }
 
-static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
+static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, int mem)
 {
 	_cleanup_free_ char *text = NULL;
 	uint64_t arg[6], at;
@@ -190,6 +226,8 @@ static enum walk_begun thread_walk_begun(int tasks, const char *tid, int mem)
 	at = stat_mode_address(nr, arg);
 	if (at && pread(mem, &mode, sizeof(mode), (off_t)at) == sizeof(mode) && S_ISDIR(mode))
 		return WALK_BEGUN;
+	if (is_copier(pid))
+		return is_copying(nr, arg) ? WALK_NOT_BEGUN : WALK_AT_FILE;
 	return is_at_file(tasks, tid, mem, nr, arg) ? WALK_AT_FILE : WALK_NOT_BEGUN;
 }
 
@@ -203,7 +241,8 @@ enum walk_begun walk_begun(pid_t pid)
 	if (mem < 0 || !tasks)
 		return WALK_NOT_BEGUN;
 	while (all != WALK_BEGUN && (e = readdir(tasks))) {
-		one = e->d_name[0] == '.' ? all : thread_walk_begun(dirfd(tasks), e->d_name, mem);
+		one = e->d_name[0] == '.' ? all
+					  : thread_walk_begun(pid, dirfd(tasks), e->d_name, mem);
 		all = one > all ? one : all;
 	}
 	return all;
