@@ -48,18 +48,21 @@ store_ends() { wait_for 30 fails lab sh "$1" pgrep -x mosix-store; }
 # ---------------------------------------------------------------- files that are gone
 
 gone() { # FROM TO
-	local before
+	local before inode warning=
 	new_directory
 	here sh -c 'mkdir -p tmp/deep; cd tmp/deep; seq 400000 >input; truncate -s 3M holes; : >one; ln one two
 		chmod 440 input; chmod 710 ..; touch -d 2001-02-03 input'
 	start 'cd tmp/deep; exec 3>one 4<two 5<input 6<>holes 7</proc/self/stat; echo first >&3; read -r line <&5' \
 		'echo second >&3; { cat <&4; wc -l <&5; } >$top/result; cd /; rm -rf $top/tmp' -n "$1"
 	save
-	before=$(describe tmp)
+	before=$(describe tmp) inode=$(here stat -c %i tmp/deep/holes)
 	run_out
 	here rm result
 	restore saved -n "$2"
-	said $'^mosix-run: the job has [^ ]*/holes open for update[^\n]*\nmosix-run: the restore puts back [^ ]*/tmp$'
+	# The file system may give the new file the old number, and then nothing has changed for the job.
+	[ "$(here stat -c %i tmp/deep/holes)" = "$inode" ] ||
+		warning=$'mosix-run: the job has [^ ]*/holes open for update[^\n]*\n'
+	said "^${warning}mosix-run: the restore puts back [^ ]*/tmp\$"
 	assert_eq "$(describe tmp)" "$before"
 	run_out
 	has result "first second 399999"
