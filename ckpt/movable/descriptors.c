@@ -24,8 +24,6 @@
 #include "common/files/mount_point.h"
 #include "common/number.h"
 
-#define TERMINAL_BYTES 4095 /* which a terminal holds for its reader; more wait behind them */
-
 static bool is_device(const struct statx *st, dev_t device)
 {
 	return S_ISCHR(st->stx_mode) && makedev(st->stx_rdev_major, st->stx_rdev_minor) == device;
@@ -87,12 +85,11 @@ static void check_terminal(struct look *l, struct holding *h, const struct statx
 	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
 	int unread = 0;
 
+	/* The kernel passes written data on a moment later; poll() waits for that. */
+	(void)fd_poll(fd, POLLIN, 0);
 	if (fd >= 0 && ioctl(fd, FIONREAD, &unread) == 0 && unread > 0 &&
 	    (is_master(st) || has_master(l->snapshot, st->stx_rdev_minor)))
-		look_report(l,
-			    unread < TERMINAL_BYTES ? RESOURCE_UNREAD_TERMINAL
-						    : RESOURCE_FULL_TERMINAL,
-			    h, NULL);
+		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
 }
 
 /* criu resolves /dev/tty only among the terminals that it saves, and the job's own is external. */

@@ -91,14 +91,30 @@ own_terminal() {
 }
 try "a checkpoint takes no data from a terminal that the job has made, which still blocks" own_terminal
 
+# criu would write the line again, and the terminal would add a second carriage return. It would drop a line whose
+# writer has closed the terminal.
+unread_line() { # AFTER-THE-WRITE
+	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'line\\n'); $1" 'print(os.read(near, 9))' pass
+	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
+	go_on 1
+	job_move "$name" n2
+	ends_with 2 "b'line\\r\\n'"
+}
+try "a move waits until such data are read" unread_line pass
+
 campaign || exit 0
 
-full_terminal() {
-	start '-n n1' "$(begin terminal)" "$rest"
-	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
-	ends_with 1 0
+try "... also if their writer has closed the terminal" unread_line 'os.close(far)'
+
+failed_move() {
+	needs_fail_points
+	start '-n n1' 'import os; near, far = os.openpty()' 'print(os.get_blocking(near), os.get_blocking(far))'
+	trap 'lab sh n1 rm /run/mosix-fail/ckpt.frozen-again' EXIT
+	test_number ckpt/frozen-again error n1
+	fails here mosixctl migrate "$job" n2
+	ends_with 1 'True True'
 }
-try "a move waits while such a terminal is full" full_terminal
+try "after a move that fails, such a terminal still blocks" failed_move
 
 closed() {
 	start '-n n1' "$(begin socket | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
