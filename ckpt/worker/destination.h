@@ -55,6 +55,7 @@ struct destination {
 	Kept__List *renamed;    /* those of a parked job, with today's names; or NULL */
 	int loans;              /* see lock_handover_borrow() */
 	bool restore_requested; /* criu was asked to restore the job */
+	bool has_warned_of_numbers;
 	pid_t init;
 	int64_t begun_ms; /* clock_ms() when STATE arrived, just after the source froze the job */
 	pid_t cgroup_helper; /* child that moves criu out of the job's cgroup, or 0 */

@@ -24,20 +24,16 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-#define WARNED 1 /* ends a walk: one warning is enough */
-
 static int warn(struct worker *w, const char *name)
 {
 	struct err e;
-	int r;
 
 	err_set(&e, 0,
 		"the job has %.200s open for update, which may have other device or inode numbers "
 		"now; a program that compares them, as SQLite and gfortran do, may fail or lose "
 		"data",
 		name);
-	r = worker_warn(w, e.text);
-	return r < 0 ? r : WARNED;
+	return worker_warn(w, e.text);
 }
 
 /* Turns the kernel's numbers into those that process @pid sees. Older guests send no view. */
@@ -153,6 +149,15 @@ void source_warn_of_numbers(const struct source *s, Kept__List *list)
 
 /* ------------------------------------------------------------------ the destination */
 
+/* One warning is enough, but a later file may still be refused. */
+static int warn_once(struct destination *d, const char *name)
+{
+	if (d->has_warned_of_numbers)
+		return 0;
+	d->has_warned_of_numbers = true;
+	return warn(d->w, name);
+}
+
 /*
  * An older release may have parked a job with a locked file, and no resume takes an option. Nor can
  * anybody give the old numbers to a file that the restore has brought back.
@@ -194,7 +199,7 @@ static int compare_note(struct destination *d, pid_t pid, const Worker__Numbered
 	if (r == 0 && st.st_dev == note->device && st.st_ino == note->inode)
 		return 0;
 	if (!is_locked || may_renumber(d, note->name))
-		return warn(d->w, note->name);
+		return warn_once(d, note->name);
 	return r < 0 ? r : refuse_noted(d, note, st.st_ino);
 }
 
@@ -247,7 +252,7 @@ static int compare_found(void *destination, const struct numbered_file *file)
 		return 0;
 	if (file->kind == NUMBERED_UPDATED || may_renumber(d, file->name) ||
 	    (d->checkpoint && recorded == RECORDED_NOT))
-		return warn(d->w, file->name);
+		return warn_once(d, file->name);
 	if (!d->checkpoint)
 		return err_set(&d->err, -ESTALE, "process %d has locked a part of %.200s: %s; %s",
 			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);

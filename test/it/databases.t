@@ -129,6 +129,16 @@ brought_back() { # CODE
 try "a restore that rolls another locked file back only warns" brought_back pass
 try "... and so does one that puts it back" brought_back 'os.remove("results")'
 
+second_is_replaced() {
+	start '-n n1' 'import fcntl; files = [open(name, "w+b", 0) for name in ("scratch", "results")]
+for file in files: fcntl.lockf(file, fcntl.LOCK_EX, 1)' pass
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	ends_with 1 ""
+	here sh -ec 'mv scratch old-scratch; mv results old; cp -p old results'
+	refused 'locked file [^ ]*/results was removed or replaced' mosix-run --restore saved
+}
+try "... but it still refuses a further locked file that was replaced" second_is_replaced
+
 # ---------------------------------------------------------------- numbers that would change
 
 in_own_memory() {
