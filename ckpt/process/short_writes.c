@@ -21,6 +21,7 @@
 #include "ckpt/process/shims.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/tether_mark.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -29,20 +30,23 @@
 #define RESTARTNOHAND 514 /* the kernel restarts the call, unless a handler runs */
 #define RED_ZONE 128
 #define PADDING_MIN 48
-#define WRITE_END 18 /* behind the second call in the code */
+#define WRITE_END 29 /* behind the second call in the code */
 
 /*
  * Any handler ends a write that has made progress, but SA_RESTART restarts one that has not. So the
- * code first waits in poll(). Unless that finds just room, or after an error, it returns the count
- * so far.
+ * code first waits in poll(). If that finds nothing or more than was asked for, or after an error,
+ * it returns the count so far.
  */
 static const uint8_t code[] = {
 	0x0f, 0x05,             /* syscall */
 	0x59, 0x58,             /* pop %rcx, %rax */
 	0x5f, 0x5e, 0x5a,       /* pop %rdi, %rsi, %rdx */
-	0x48, 0xc1, 0xe9, 0x30, /* shr $48, %rcx */
-	0x83, 0xf9, 0x04,       /* cmp $POLLOUT, %ecx */
-	0x75, 0x07,             /* jne 1f */
+	0x48, 0xc1, 0xe9, 0x20, /* shr $32, %rcx */
+	0x41, 0x89, 0xcb,       /* mov %ecx, %r11d */
+	0x41, 0xc1, 0xeb, 0x10, /* shr $16, %r11d */
+	0x41, 0xff, 0xcb,       /* dec %r11d */
+	0x66, 0x41, 0x39, 0xcb, /* cmp %cx, %r11w: revents - 1 with events */
+	0x73, 0x07,             /* jae 1f */
 	0x0f, 0x05,             /* syscall */
 	0x48, 0x85, 0xc0,       /* test %rax, %rax */
 	0x79, 0x02,             /* jns 2f */
@@ -60,13 +64,17 @@ struct frame {
 	uint64_t written, rsi, rdx, rip, rsp;
 };
 
+static bool get_type(pid_t tid, uint64_t fd, struct statx *ret)
+{
+	return statx(AT_FDCWD, proc_path(tid, "fd/%d", (int)fd).s, AT_STATX_DONT_SYNC, STATX_TYPE,
+		     ret) == 0;
+}
+
 bool short_write_is_possible(pid_t tid, uint64_t nr, uint64_t fd, uint64_t size)
 {
 	struct statx st;
 
-	if ((nr != SYS_write && nr != SYS_sendto) ||
-	    statx(AT_FDCWD, proc_path(tid, "fd/%d", (int)fd).s, AT_STATX_DONT_SYNC, STATX_TYPE,
-		  &st) < 0)
+	if ((nr != SYS_write && nr != SYS_sendto) || !get_type(tid, fd, &st))
 		return false;
 	if (S_ISCHR(st.stx_mode))
 		return st.stx_rdev_major == UNIX98_PTY_SLAVE_MAJOR ||
@@ -103,30 +111,33 @@ static bool copy_frame(pid_t tid, struct frame *f, uint64_t address, bool stores
 	       sizeof(*f);
 }
 
-static bool is_tether(pid_t tid, uintptr_t index)
+static bool is_marked(pid_t tid, uintptr_t index)
 {
-	static const struct sock_filter mark = TETHER_MARK;
+	static const struct sock_filter marks[] = {TETHER_MARK, JOB_FILTER_MARK, TETHER_STAND_IN};
 	struct sock_filter program[TETHER_LENGTH_MAX];
 	const long length = ptrace(PTRACE_SECCOMP_GET_FILTER, tid, index, NULL);
 
-	return length > 0 && length <= TETHER_LENGTH_MAX &&
-	       ptrace(PTRACE_SECCOMP_GET_FILTER, tid, index, program) == length &&
-	       memcmp(program, &mark, sizeof(mark)) == 0;
+	if (length <= 0 || length > TETHER_LENGTH_MAX ||
+	    ptrace(PTRACE_SECCOMP_GET_FILTER, tid, index, program) != length)
+		return false;
+	for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
+		if (memcmp(program, &marks[i], sizeof(*marks)) == 0)
+			return true;
+	return false;
 }
 
-/* Besides our own filters, a thread has that of every job, and perhaps the tether. */
+/* A thread has inherited the filters of this process. Those that MOSIX has added are marked. */
 static bool has_own_filter(pid_t tid, const char *status)
 {
 	_cleanup_free_ char *ours = NULL;
 	const uint64_t count = number_after(status, "\nSeccomp_filters:", 10);
-	uint64_t known;
 
 	if (proc_read(getpid(), "status", &ours) < 0)
 		return true;
-	known = number_after(ours, "\nSeccomp_filters:", 10) + 1;
-	if (count == known + 1)
-		return !is_tether(tid, known) && !is_tether(tid, known - 1);
-	return count > known;
+	for (uint64_t i = number_after(ours, "\nSeccomp_filters:", 10); i < count; i++)
+		if (!is_marked(tid, i))
+			return true;
+	return false;
 }
 
 /* False if the program expects a short count, or if its seccomp filter might kill it for poll(). */
@@ -149,6 +160,7 @@ bool short_write_continue(pid_t tid, struct user_regs_struct *r)
 {
 	struct frame f = {.rsi = r->rsi, .rdx = r->rdx, .rip = r->rip, .rsp = r->rsp};
 	uint64_t place, stack = r->rsp - RED_ZONE - sizeof(f);
+	struct statx st;
 
 	/* A thread that is set back to repeat its call has that call's number in %rax. */
 	if (r->rip != r->rcx || (int64_t)r->rax <= 0 || r->rax >= r->rdx ||
@@ -164,6 +176,9 @@ bool short_write_continue(pid_t tid, struct user_regs_struct *r)
 			return false;
 	}
 	f.wait = (struct pollfd){.fd = (int)r->rdi, .events = POLLOUT};
+	/* If its reader leaves, only a pipe sends SIGPIPE for a write that has made progress. */
+	if (get_type(tid, r->rdi, &st) && S_ISFIFO(st.stx_mode))
+		f.wait.events |= POLLERR;
 	f.nr = r->orig_rax;
 	f.fd = r->rdi;
 	f.rest = r->rsi + r->rax;

@@ -14,6 +14,10 @@
  * work out which calls always pass, and skip the filter for them.
  */
 #define TETHER_MARK BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x4d535854)
+/* The same for the filter that keeps a job movable. It has no mark before release 0.7.0. */
+#define JOB_FILTER_MARK BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x4d53584a)
+/* A dump saves this whole filter in place of a tether that is a thread's first filter. */
+#define TETHER_STAND_IN BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 #define TETHER_LENGTH_MAX 224 /* instructions */
 #define TETHER_RESTART 513    /* the kernel's ERESTARTNOINTR, which restarts a call in any case */
 /* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */

@@ -14,6 +14,7 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/process/tether_mark.h"
 #include "common/array.h"
 #include "job/init/init.h"
 
@@ -74,6 +75,7 @@ static size_t append_instructions(struct sock_filter *to, size_t n, const struct
 int init_install_filter(void)
 {
 	static const struct sock_filter head[] = {
+		JOB_FILTER_MARK,
 		LOAD(arch),
 		SKIP_UNLESS(AUDIT_ARCH_I386, 1 + ARRAY_SIZE(hide_i386)),
 		LOAD(nr),

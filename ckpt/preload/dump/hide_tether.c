@@ -50,7 +50,7 @@ static long get_filter(pid_t pid, uintptr_t index, struct sock_filter *ret)
 	if (index || !is_tether(pid, 0))
 		return real_ptrace(PTRACE_SECCOMP_GET_FILTER, pid, real_index(pid, index), ret);
 	if (ret)
-		*ret = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
+		*ret = (struct sock_filter)TETHER_STAND_IN;
 	return 1;
 }
 
