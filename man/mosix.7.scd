@@ -148,8 +148,8 @@ also to the log.
    unix socket no longer reports its name. The move warns of such changes to a unix socket or to a
    connection in the node's network.
 |  Has made a terminal that edits lines, as *script*(1) does
-:  A move or restore drops input that is not yet a whole line, and an unread end of file (Ctrl-D).
-   The terminal that you give to *mosix-run* keeps both.
+:  A move or restore drops input there that is not yet a whole line. The terminal that you give to
+   *mosix-run* keeps it.
 |  Has a child that has just dumped core
 :  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away
@@ -254,7 +254,8 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 |  Ignores the count that *write*(2) returns
 :  A move, freeze or checkpoint can cut a write short that waits at a pipe, socket or terminal, as a
    stop signal does. That concerns *writev*(2), programs with a *seccomp*(2) filter, and calls that
-   no dynamically linked 64-bit glibc makes.
+   no dynamically linked 64-bit glibc makes. Any other write goes on. If the reader of a unix socket
+   then calls *shutdown*(2) with SHUT_RD, that write ends only when the reader closes the socket.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
 

@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/inotify.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -20,6 +19,7 @@
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/name_service.h"
+#include "ckpt/state/own_terminals.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
 #include "common/number.h"
@@ -61,37 +61,6 @@ static bool has_unread_events(const struct holding *h)
 	return fd >= 0 && fd_poll(fd, POLLIN, 0);
 }
 
-static bool is_master(const struct statx *st)
-{
-	return is_device(st, makedev(TTYAUX_MAJOR, 2));
-}
-
-/* The guest holds the master of the job's own terminal. */
-static bool has_master(struct snapshot *s, uint32_t index)
-{
-	struct statx st;
-
-	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
-		const char *info = holding_stat(h, &st) && is_master(&st) ? holding_info(h) : NULL;
-
-		if (info && number_after(info, "\ntty-index:", 10) == index)
-			return true;
-	}
-	return false;
-}
-
-static void check_terminal(struct look *l, struct holding *h, const struct statx *st)
-{
-	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
-	int unread = 0;
-
-	/* The kernel passes written data on a moment later; poll() waits for that. */
-	(void)fd_poll(fd, POLLIN, 0);
-	if (fd >= 0 && ioctl(fd, FIONREAD, &unread) == 0 && unread > 0 &&
-	    (is_master(st) || has_master(l->snapshot, st->stx_rdev_minor)))
-		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
-}
-
 /* criu resolves /dev/tty only among the terminals that it saves, and the job's own is external. */
 static void check_file(struct look *l, struct holding *h, const char *info)
 {
@@ -102,8 +71,8 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 		return;
 	if (is_device(&st, makedev(TTYAUX_MAJOR, 0)) && getsid(h->pid) == l->job->init)
 		look_report(l, RESOURCE_OWN_TERMINAL, h, NULL);
-	if (is_master(&st) || (S_ISCHR(st.stx_mode) && st.stx_rdev_major == UNIX98_PTY_SLAVE_MAJOR))
-		check_terminal(l, h, &st);
+	if (S_ISCHR(st.stx_mode) && own_terminal_is_unread(l->snapshot, h))
+		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
 	if (!S_ISDIR(st.stx_mode) || !walk_is_open(h, info, &directory))
 		return;
 	if (look_wants(l, RESOURCE_OPEN_WALK)) {

@@ -45,11 +45,6 @@ static int save_last_pid(const struct saving *v)
 	return 0;
 }
 
-static int note_terminals(const struct saving *v)
-{
-	return terminal_flags_note(&v->s->terminals, v->job);
-}
-
 static int restore_last_pid(struct destination *d)
 {
 	return d->extra->last_pid ? pid_cursor_probe(d->init, d->extra->last_pid, &(uint32_t){0})
@@ -166,6 +161,16 @@ static int restore_input(struct destination *d)
 }
 
 /* ------------------------------------------------------------------ files and locks */
+
+static int save_terminals(const struct saving *v)
+{
+	return own_terminals_save(&v->s->terminals, v->job, v->extra);
+}
+
+static int restore_terminals(struct destination *d)
+{
+	return own_terminals_restore(d->w->cgroup, d->extra);
+}
 
 static int follow_symlinks(struct destination *d)
 {
@@ -327,7 +332,10 @@ static const struct row {
 	/* prepare_images.c has criu's library set these. */
 	{.save = save_clocks},
 	{.save = continue_writes},
-	{.save = note_terminals},
+	{.save = save_terminals,
+	 .restore = restore_terminals,
+	 .stage = EXTRA_LAST,
+	 .failure = "Cannot restore the end of file that waited at a terminal of the job"},
 	{.save = save_waits,
 	 .restore = shorten_waits,
 	 .stage = EXTRA_LAST,

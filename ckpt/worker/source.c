@@ -114,7 +114,7 @@ static int on_post_dump(struct source *s)
 {
 	int r;
 
-	terminal_flags_put_back(&s->terminals);
+	own_terminals_put_back(&s->terminals);
 	r = cgroup_freeze(s->cmd->cgroup, WORKER_FREEZE_MS);
 	if (r == 0)
 		r = FAIL_POINT("ckpt/frozen-again");

@@ -13,7 +13,7 @@
 #include "ckpt/files/open_files.h"
 #include "ckpt/kept.pb-c.h"
 #include "ckpt/locks/lock_handover.h"
-#include "ckpt/state/terminal_flags.h"
+#include "ckpt/state/own_terminals.h"
 #include "ckpt/time/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
@@ -39,7 +39,7 @@ struct source {
 	struct saved_rights *rights; /* set once criu holds the job */
 	struct lock_offers lock_offers;
 	Worker__FileNumbers *numbers; /* set before criu starts */
-	struct terminal_flags terminals;
+	struct own_terminals terminals;
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */
 	pid_t tar_pid;          /* packs /dev/shm */

@@ -102,6 +102,16 @@ unread_line() { # AFTER-THE-WRITE
 }
 try "a move waits until such data are read" unread_line pass
 
+# script(1) sends an end of file when its own input ends.
+waiting_eof() {
+	start '-n n1' "import os, select; near, far = os.openpty(); os.dup(far); os.write(near, b'\\4')" \
+		'while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	job_move "$name" n2
+	ends_with 1 "b''"
+}
+try "an end of file that waits there survives a checkpoint and a move" waiting_eof
+
 campaign || exit 0
 
 try "... also if their writer has closed the terminal" unread_line 'os.close(far)'
@@ -116,13 +126,14 @@ failed_move() {
 }
 try "after a move that fails, such a terminal still blocks" failed_move
 
-closed() {
-	start '-n n1' "$(begin socket | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
+closed() { # KIND STATUS
+	start '-n n1' "$(begin "$1" | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
 		'os.close(near); print(os.waitstatus_to_exitcode(os.wait()[1]))'
 	job_move "$name" n2
-	ends_with 1 1
+	ends_with 1 "$2"
 }
-try "a socket whose reader leaves gives the count so far, and no SIGPIPE" closed
+try "a socket whose reader leaves gives the count so far, and no SIGPIPE" closed socket 1
+try "... but a pipe gives SIGPIPE" closed pipe -13
 
 # The filter kills its process for poll().
 filtered() { # OPTION
@@ -136,6 +147,7 @@ $(begin pipe)" 'os.read(near, 1 << 20); print(os.waitstatus_to_exitcode(os.wait(
 }
 try "a program with its own seccomp filter gets the short count" filtered -nn1
 try "... also without a tether" filtered '-nn1 --no-tether'
+try "... and in a job that has no filter of MOSIX" filtered -h
 
 saved() {
 	start '-n n2' "$(begin pipe)" "$piece" "$rest"
