@@ -60,7 +60,7 @@ try_or_end "all commands end" run_with_faults
 file() { lab sh n1 cat "/home/alice/outages/$1"; }
 
 # Refusals that mean that the job has not begun.
-refusals='cannot be reached|mosixd does not run|was restarted (before|on its node before)|start was lost with the link|None of the nodes|which has not begun'
+refusals='cannot be reached|mosixd (does not run|went away before it answered)|was restarted (before|on its node before)|start was lost with the link|None of the nodes|which has not begun'
 
 ran_once() { # WAY
 	local refused
