@@ -74,7 +74,7 @@ survives() { # COMMAND...
 		here touch "$aside/end"
 		here mosixctl wait "$job"
 		# A restore keeps what it has undone, and tells of it.
-		here diff -r -I '^mosix-run: .*\(the restore \|is rolled back; \)' -x '.*later-*' -x '.*.replaced-*' "$aside/plain" .
+		here diff -r -I '^mosix-run: .*\(the restore \|is rolled back; \|open for update, \)' -x '.*later-*' -x '.*.replaced-*' "$aside/plain" .
 	done
 	trap - EXIT
 }
