@@ -148,8 +148,8 @@ also to the log.
    unix socket no longer reports its name. The move warns of such changes to a unix socket or to a
    connection in the node's network.
 |  Has made a terminal that edits lines, as *script*(1) does
-:  A move or restore drops input there that is not yet a whole line. The terminal that you give to
-   *mosix-run* keeps it.
+:  A move or restore drops input there that is not yet a whole line, and keeps only the first of
+   several unread Ctrl-Ds. That does not concern the terminal that you give to *mosix-run*.
 |  Has a child that has just dumped core
 :  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away

@@ -110,11 +110,17 @@ static int complete_shm(struct source *s)
 	return r < 0 || !shm.dir ? r : shm_pack_links(&shm, &s->err);
 }
 
+/* criu has read the job's terminals by then, also if we have failed meanwhile. */
+static void put_back_if_dumped(const struct source *s, const char *script)
+{
+	if (strcmp(script, "post-dump") == 0)
+		own_terminals_put_back(&s->terminals);
+}
+
 static int on_post_dump(struct source *s)
 {
 	int r;
 
-	own_terminals_put_back(&s->terminals);
 	r = cgroup_freeze(s->cmd->cgroup, WORKER_FREEZE_MS);
 	if (r == 0)
 		r = FAIL_POINT("ckpt/frozen-again");
@@ -175,6 +181,8 @@ static int send_last_round(struct source *s)
 		r = pack_shm(s);
 	if (r == 0)
 		r = source_copy_last_shared(s);
+	if (r == 0 && FAIL_POINT("ckpt/dumping") < 0)
+		r = err_set(&s->err, -EIO, "The dump was made to fail.");
 	return r < 0 ? r : source_start_sending(s);
 }
 
@@ -185,6 +193,7 @@ static int take_notify(struct source *s, const char *script)
 {
 	int r = briefing_on_notify(s->w->briefing, &s->err);
 
+	put_back_if_dumped(s, script);
 	if (r == 0)
 		r = on_notify(s, script);
 	if (r < 0 && !s->dumped)
@@ -252,6 +261,7 @@ static void end_criu(struct source *s)
 	while (!s->criu_exited && criu_wait(s->criu, &ev, CRIU_END_MS) > 0) {
 		if (ev.kind == CRIU_DONE)
 			break;
+		put_back_if_dumped(s, ev.script);
 		criu_answer(s->criu, false);
 	}
 	s->criu = criu_free(s->criu, WORKER_FREEZE_MS);

@@ -116,15 +116,18 @@ campaign || exit 0
 
 try "... also if their writer has closed the terminal" unread_line 'os.close(far)'
 
-failed_move() {
+failed_move() { # POINT
 	needs_fail_points
-	start '-n n1' 'import os; near, far = os.openpty()' 'print(os.get_blocking(near), os.get_blocking(far))'
-	trap 'lab sh n1 rm /run/mosix-fail/ckpt.frozen-again' EXIT
-	test_number ckpt/frozen-again error n1
+	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4')" \
+		'print(os.get_blocking(near), os.get_blocking(far))
+while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number "$1" error n1
 	fails here mosixctl migrate "$job" n2
-	ends_with 1 'True True'
+	ends_with 1 $'True True\nb\'\''
 }
-try "after a move that fails, such a terminal still blocks" failed_move
+try "a move that fails after its dump leaves such a terminal as it was" failed_move ckpt/frozen-again
+try "... and so does one that fails during it" failed_move ckpt/dumping
 
 closed() { # KIND STATUS
 	start '-n n1' "$(begin "$1" | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
