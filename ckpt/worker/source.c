@@ -181,6 +181,7 @@ static int send_last_round(struct source *s)
 		r = pack_shm(s);
 	if (r == 0)
 		r = source_copy_last_shared(s);
+	FAIL_POINT("ckpt/last-round-sent");
 	if (r == 0 && FAIL_POINT("ckpt/dumping") < 0)
 		r = err_set(&s->err, -EIO, "The dump was made to fail.");
 	return r < 0 ? r : source_start_sending(s);

@@ -116,14 +116,21 @@ campaign || exit 0
 
 try "... also if their writer has closed the terminal" unread_line 'os.close(far)'
 
+# The worker waits until criu has changed the terminal, and then fails.
 failed_move() { # POINT
+	local mover
 	needs_fail_points
-	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4')" \
+	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4'); os.dup2(far, 9)" \
 		'print(os.get_blocking(near), os.get_blocking(far))
 while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
 	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number ckpt/last-round-sent pause n1
 	test_number "$1" error n1
-	fails here mosixctl migrate "$job" n2
+	here mosixctl migrate "$job" n2 &
+	mover=$!
+	wait_for 60 lab sh n1 sh -c 'grep -q "^flags:.*4...$" "/proc/$(pgrep -nf "^python3 ../stages")/fdinfo/9"'
+	lab sh n1 rm /run/mosix-fail/ckpt.last-round-sent
+	fails wait "$mover"
 	ends_with 1 $'True True\nb\'\''
 }
 try "a move that fails after its dump leaves such a terminal as it was" failed_move ckpt/frozen-again
