@@ -147,9 +147,8 @@ also to the log.
    ECONNREFUSED. Without *--net*, it gets loopback addresses, perhaps with another local port. The
    unix socket no longer reports its name. The move warns of such changes to a unix socket or to a
    connection in the node's network.
-|  Has made a terminal that edits lines, as *script*(1) does
-:  A move or restore drops input there that is not yet a whole line, and keeps only the first of
-   several unread Ctrl-Ds. That does not concern the terminal that you give to *mosix-run*.
+|  Writes to a terminal that it has made, before anybody has opened the other end
+:  A move or restore drops that input. *openpty*(3) opens both ends.
 |  Has a child that has just dumped core
 :  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away
@@ -394,7 +393,8 @@ with the job, and are never free during the move.
 :  It is none of those in the job's _/dev_, or it is the job's own terminal as _/dev/tty_, for which
    a move waits briefly.
 |  A terminal that the job has made
-:  It holds unread data. A move waits briefly for their reader.
+:  It holds more than 2 KiB of unread data; or any, if the job is to be saved or parked. A move
+   waits briefly for their reader.
 |  A directory
 :  It is deleted, or the job is reading it, as *find*(1) does. A move waits up to two seconds for a
    reader.

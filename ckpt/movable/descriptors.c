@@ -64,6 +64,7 @@ static bool has_unread_events(const struct holding *h)
 /* criu resolves /dev/tty only among the terminals that it saves, and the job's own is external. */
 static void check_file(struct look *l, struct holding *h, const char *info)
 {
+	enum terminal_load load;
 	struct err directory;
 	struct statx st;
 
@@ -71,8 +72,11 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 		return;
 	if (is_device(&st, makedev(TTYAUX_MAJOR, 0)) && getsid(h->pid) == l->job->init)
 		look_report(l, RESOURCE_OWN_TERMINAL, h, NULL);
-	if (S_ISCHR(st.stx_mode) && own_terminal_is_unread(l->snapshot, h))
+	load = S_ISCHR(st.stx_mode) ? own_terminal_load(l->snapshot, h) : TERMINAL_EMPTY;
+	if (load == TERMINAL_UNREAD)
 		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
+	if (load == TERMINAL_TOO_FULL)
+		look_report(l, RESOURCE_FULL_TERMINAL, h, NULL);
 	if (!S_ISDIR(st.stx_mode) || !walk_is_open(h, info, &directory))
 		return;
 	if (look_wants(l, RESOURCE_OPEN_WALK)) {

@@ -9,6 +9,8 @@
 #define NET_ADVICE ", or start the job with mosix-run --net."
 #define NUMBERS .is_about_numbers = true
 #define SOON "; try again in a moment"
+#define UNREAD_TERMINAL \
+	"a terminal that it has made holds unread data{in}; try again when it is read"
 
 /* clang-format off */
 #define FOR(move, checkpoint, parking, split) .verdicts = {move, checkpoint, parking, split}
@@ -145,9 +147,9 @@ static const struct {
 		"it has unread inotify events{in}" SOON},
 	[RESOURCE_OWN_TERMINAL] = {ALWAYS(DELAYS),
 		"it has /dev/tty open{in}; try again when that is closed"},
-	/* criu takes such data from the job even if the move fails, and restores them altered. */
-	[RESOURCE_UNREAD_TERMINAL] = {ALWAYS(DELAYS),
-		"a terminal that it has made holds unread data{in}; try again when it is read"},
+	/* A saved job may go on at a node that is too old to put such data back. */
+	[RESOURCE_UNREAD_TERMINAL] = {FOR(0, DELAYS, DELAYS, 0), UNREAD_TERMINAL},
+	[RESOURCE_FULL_TERMINAL] = {ALWAYS(DELAYS), UNREAD_TERMINAL},
 	[RESOURCE_OPEN_WALK] = {ALWAYS(DELAYS),
 		"it is reading the directory {detail}, whose device differs on another "
 		"node{in}" SOON, NUMBERS},

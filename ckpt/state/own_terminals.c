@@ -4,12 +4,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <sys/ioctl.h>
-#include <termios.h>
 #include <linux/major.h>
 
 #include "ckpt/process/tasks.h"
+#include "ckpt/state/terminal_queues.h"
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/net/message.h"
@@ -25,112 +23,115 @@ static bool is_master(struct holding *h)
 	       st.stx_rdev_minor == PTMX_MINOR;
 }
 
-/* Returns NULL if @slave is none, or if its master is the guest's. */
-static struct holding *master_of(struct snapshot *job, struct holding *slave)
+/* Returns the number of the terminal if @h is its master or, with @as_slave, its slave; or -1. */
+static int64_t index_of(struct holding *h, bool as_slave)
 {
+	const char *info;
 	struct statx st;
 
-	if (!holding_stat(slave, &st) || !S_ISCHR(st.stx_mode) ||
-	    st.stx_rdev_major != UNIX98_PTY_SLAVE_MAJOR)
-		return NULL;
-	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
-		const char *info = is_master(h) ? holding_info(h) : NULL;
-
-		if (info && number_after(info, "\ntty-index:", 10) == st.stx_rdev_minor)
-			return h;
+	if (!as_slave) {
+		info = is_master(h) ? holding_info(h) : NULL;
+		return info ? (int64_t)number_after(info, "\ntty-index:", 10) : -1;
 	}
-	return NULL;
+	if (!holding_stat(h, &st) || !S_ISCHR(st.stx_mode) ||
+	    st.stx_rdev_major != UNIX98_PTY_SLAVE_MAJOR)
+		return -1;
+	return st.stx_rdev_minor;
 }
 
-enum waiting { WAITS_NOTHING, WAITS_DATA, WAITS_EOF };
-
-static enum waiting what_waits(const struct holding *h)
+static bool is_named_like_terminal(struct holding *h)
 {
-	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
-	/* The kernel passes written data on a moment later, and only poll() waits for that. */
-	const bool is_readable = fd_poll(fd, POLLIN, 0) & POLLIN;
-	int bytes = 0;
-
-	if (ioctl(fd, FIONREAD, &bytes) < 0)
-		return WAITS_NOTHING;
-	if (bytes > 0)
-		return WAITS_DATA;
-	return is_readable ? WAITS_EOF : WAITS_NOTHING;
+	return holding_is(h, "/dev/pts/") || holding_is(h, "/dev/ptmx");
 }
 
-bool own_terminal_is_unread(struct snapshot *job, struct holding *h)
+static bool holds_other_end(struct snapshot *job, struct holding *end, bool is_slave)
 {
-	return (is_master(h) || master_of(job, h)) && what_waits(h) == WAITS_DATA;
+	const int64_t index = index_of(end, is_slave);
+
+	for (struct holding *h = NULL; index >= 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (is_named_like_terminal(h) && index_of(h, !is_slave) == index)
+			return true;
+	return false;
+}
+
+enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h)
+{
+	_cleanup_fd_ int fd = -1;
+	int bytes;
+
+	/* The master of any other slave is the guest's. */
+	if (!is_master(h) && !holds_other_end(job, h, true))
+		return TERMINAL_EMPTY;
+	fd = tasks_copy_fd(h->pid, h->number);
+	bytes = terminal_unread(fd);
+	if (bytes > TERMINAL_CARRIED_MAX)
+		return TERMINAL_TOO_FULL;
+	return bytes ? TERMINAL_UNREAD : TERMINAL_EMPTY;
 }
 
 /* ------------------------------------------------------------------ the source */
 
-static int note_eof(struct own_terminals *t, struct holding *master, Worker__Extra *extra)
+static int take_contents(struct terminal_end *end, struct snapshot *job, struct holding *master,
+			 int limit, Worker__Extra *extra)
 {
-	const struct terminal_end end = {master->pid, master->number, .has_sent_eof = true};
-	Worker__Descriptor note = WORKER__DESCRIPTOR__INIT;
-	int r;
+	_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
+	struct terminal_queues q;
+	pid_t inner;
+	int r = fd < 0 ? fd : process_inner_pid(master->process, &inner);
 
-	/* Many descriptors can lead to one slave. */
-	for (size_t i = 0; i < t->count; i++)
-		if (t->list[i].has_sent_eof && t->list[i].pid == end.pid && t->list[i].fd == end.fd)
-			return 0;
-	note.fd = master->number;
-	r = process_inner_pid(master->process, &note.pid);
 	if (r < 0)
 		return r;
-	if (!MSG_APPEND(extra, sent_eofs, &note))
-		return -ENOMEM;
-	return ARRAY_APPEND(t->list, t->room, t->count, end);
+	r = terminal_queues_take(fd, holds_other_end(job, master, false), limit, &q);
+	if (!q.note.output.len && !q.note.keys.len && !q.note.is_hung_up)
+		return r;
+	q.note.pid = inner;
+	q.note.fd = end->fd;
+	if (r == 0 && MSG_APPEND(extra, terminals, &q.note))
+		end->contents = msg_copy(&q.note.base);
+	if (end->contents)
+		return 0;
+	(void)terminal_queues_fill(fd, &q.note);
+	return r < 0 ? r : -ENOMEM;
 }
 
-static int note_end(struct own_terminals *t, struct snapshot *job, struct holding *h,
-		    Worker__Extra *extra)
-{
-	const struct terminal_end end = {h->pid, h->number, .blocks = true};
-	const char *info = holding_info(h);
-	const bool blocks = info && !(number_after(info, "\nflags:", 8) & O_NONBLOCK);
-	struct holding *master = what_waits(h) == WAITS_EOF ? master_of(job, h) : NULL;
-	const int r = master ? note_eof(t, master, extra) : 0;
-
-	return r == 0 && blocks ? ARRAY_APPEND(t->list, t->room, t->count, end) : r;
-}
-
-int own_terminals_save(struct own_terminals *t, struct snapshot *job, Worker__Extra *extra)
+int own_terminals_save(struct own_terminals *t, struct snapshot *job, bool may_carry,
+		       Worker__Extra *extra, struct err *e)
 {
 	int r = 0;
 
-	for (struct holding *h = NULL; r == 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
-		if (holding_is(h, "/dev/pts/") || holding_is(h, "/dev/ptmx"))
-			r = note_end(t, job, h, extra);
+	for (struct holding *h = NULL; r == 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = is_named_like_terminal(h) ? holding_info(h) : NULL;
+		struct terminal_end end = {.pid = h->pid, .fd = h->number};
+
+		if (!info)
+			continue;
+		end.flags = (int)number_after(info, "\nflags:", 8);
+		r = ARRAY_APPEND(t->list, t->room, t->count, end);
+		if (r == 0 && is_master(h))
+			r = take_contents(&t->list[t->count - 1], job, h,
+					  may_carry ? TERMINAL_CARRIED_MAX : 0, extra);
+	}
+	if (r == -ENOBUFS)
+		return err_set(e, r,
+			       "A terminal that the job has made holds unread data: try again when "
+			       "they are read.");
 	return r;
 }
 
-/* Writes only to a master that has room, whatever the descriptor is. */
-static int send_eof(int fd)
-{
-	struct termios modes;
-	unsigned int index;
-
-	if (ioctl(fd, TIOCGPTN, &index) < 0 || tcgetattr(fd, &modes) < 0)
-		return -errno;
-	if (!(fd_poll(fd, POLLOUT, 0) & POLLOUT))
-		return -EAGAIN;
-	return (int)fd_write_full(fd, &modes.c_cc[VEOF], 1);
-}
-
-void own_terminals_put_back(const struct own_terminals *t)
+void own_terminals_put_back(struct own_terminals *t)
 {
 	for (size_t i = 0; i < t->count; i++) {
-		const struct terminal_end *end = &t->list[i];
+		struct terminal_end *end = &t->list[i];
 		_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
-		const int flags = fd < 0 ? fd : fcntl(fd, F_GETFL);
 
-		if (flags >= 0 && end->blocks)
-			(void)fcntl(fd, F_SETFL, flags & ~O_NONBLOCK);
-		if (flags >= 0 && end->has_sent_eof)
-			(void)send_eof(fd);
+		if (fd >= 0 && end->contents)
+			(void)terminal_queues_fill(fd, end->contents);
+		if (fd >= 0)
+			(void)fcntl(fd, F_SETFL, end->flags);
+		msg_free(end->contents);
 	}
+	free(t->list);
+	*t = (struct own_terminals){0};
 }
 
 /* ------------------------------------------------------------------ the destination */
@@ -140,13 +141,13 @@ static int restore_in(struct job_process *p, const Worker__Extra *extra)
 	pid_t inner;
 	int r = process_inner_pid(p, &inner);
 
-	for (size_t i = 0; r == 0 && i < extra->n_sent_eofs; i++) {
+	for (size_t i = 0; r == 0 && i < extra->n_terminals; i++) {
 		_cleanup_fd_ int fd = -1;
 
-		if (extra->sent_eofs[i]->pid != inner)
+		if (extra->terminals[i]->pid != inner)
 			continue;
-		fd = tasks_copy_fd(process_pid(p), extra->sent_eofs[i]->fd);
-		r = fd < 0 ? fd : send_eof(fd);
+		fd = tasks_copy_fd(process_pid(p), extra->terminals[i]->fd);
+		r = fd < 0 ? fd : terminal_queues_fill(fd, extra->terminals[i]);
 	}
 	return r;
 }
@@ -156,7 +157,7 @@ int own_terminals_restore(const char *cgroup, const Worker__Extra *extra)
 	_cleanup_snapshot_ struct snapshot *job = NULL;
 	int r = 0;
 
-	if (!extra->n_sent_eofs)
+	if (!extra->n_terminals)
 		return 0;
 	job = snapshot_take(cgroup);
 	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(job, &p);)

@@ -164,7 +164,10 @@ static int restore_input(struct destination *d)
 
 static int save_terminals(const struct saving *v)
 {
-	return own_terminals_save(&v->s->terminals, v->job, v->extra);
+	struct source *s = v->s;
+
+	return own_terminals_save(&s->terminals, v->job, s->cmd->checkpoint || s->fills_terminals,
+				  v->extra, &s->err);
 }
 
 static int restore_terminals(struct destination *d)
@@ -335,7 +338,7 @@ static const struct row {
 	{.save = save_terminals,
 	 .restore = restore_terminals,
 	 .stage = EXTRA_LAST,
-	 .failure = "Cannot restore the end of file that waited at a terminal of the job"},
+	 .failure = "Cannot restore a terminal that the job has made"},
 	{.save = save_waits,
 	 .restore = shorten_waits,
 	 .stage = EXTRA_LAST,

@@ -111,7 +111,7 @@ static int complete_shm(struct source *s)
 }
 
 /* criu has read the job's terminals by then, also if we have failed meanwhile. */
-static void put_back_if_dumped(const struct source *s, const char *script)
+static void put_back_if_dumped(struct source *s, const char *script)
 {
 	if (strcmp(script, "post-dump") == 0)
 		own_terminals_put_back(&s->terminals);
@@ -267,6 +267,7 @@ static void end_criu(struct source *s)
 	}
 	s->criu = criu_free(s->criu, WORKER_FREEZE_MS);
 	cgroup_freeze(s->cmd->cgroup, WORKER_FREEZE_MS);
+	own_terminals_put_back(&s->terminals);
 	if (killed)
 		leftover_remove_links(s->cmd->init, s->cmd->cgroup);
 	if (s->dumped)
@@ -538,7 +539,6 @@ static void source_done(struct source *s)
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
 	free(s->groups);
-	free(s->terminals.list);
 	msg_free(s->numbers);
 	msg_free(s->cmd);
 }
@@ -554,6 +554,7 @@ static int run_copy(struct source *s)
 	s->precopies = s->cmd->copy;
 	s->can_pack = s->cmd->stream_version >= 2;
 	s->takes_inner_connections = s->cmd->stream_version >= 4;
+	s->fills_terminals = s->cmd->stream_version >= 8;
 	if (r == 0 && s->can_pack)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);

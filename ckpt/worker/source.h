@@ -48,6 +48,7 @@ struct source {
 	bool precopies;               /* if false, all memory travels in criu's images */
 	bool can_pack;                /* the destination knows version 2 of the stream */
 	bool takes_inner_connections; /* the destination can restore them */
+	bool fills_terminals;         /* the destination knows Extra.terminals */
 	struct xfer_sender *sender;
 	enum phase phase;
 	uint64_t reported_bytes; /* bytes in the last progress event */

@@ -91,16 +91,24 @@ own_terminal() {
 }
 try "a checkpoint takes no data from a terminal that the job has made, which still blocks" own_terminal
 
-# criu would write the line again, and the terminal would add a second carriage return. It would drop a line whose
-# writer has closed the terminal.
-unread_line() { # AFTER-THE-WRITE
-	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'line\\n'); $1" 'print(os.read(near, 9))' pass
-	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
-	go_on 1
+# criu would write both lines again: the terminal would add a second carriage return, and echo once more.
+unread_lines() {
+	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'out\\n'); os.write(near, b'in\\nhalf')" \
+		"print(os.read(near, 99)); os.write(near, b'\\177\\n'); print(os.read(far, 99), os.read(far, 99))"
 	job_move "$name" n2
-	ends_with 2 "b'line\\r\\n'"
+	ends_with 1 "b'out\\r\\nin\\r\\nhalf'"$'\n'"b'in\\n' b'hal\\n'"
 }
-try "a move waits until such data are read" unread_line pass
+try "a move carries such data as they are, with a half-typed line" unread_lines
+
+closed_writer() {
+	start '-n n1' "import os, select; near, far = os.openpty(); os.write(far, b'line\\n'); os.close(far)" 'print(os.read(near, 9))
+assert select.select([near], [], [], 0)[0]
+try: os.read(near, 9)
+except OSError as e: print(e.strerror)'
+	job_move "$name" n2
+	ends_with 1 "b'line\\r\\n'"$'\nInput/output error'
+}
+try "... and their reader still learns that the writer has closed the terminal" closed_writer
 
 # script(1) sends an end of file when its own input ends.
 waiting_eof() {
@@ -114,14 +122,42 @@ try "an end of file that waits there survives a checkpoint and a move" waiting_e
 
 campaign || exit 0
 
-try "... also if their writer has closed the terminal" unread_line 'os.close(far)'
+full_terminal() {
+	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'x' * 3000)" 'print(len(os.read(near, 9999)))' pass
+	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
+	go_on 1
+	job_move "$name" n2
+	ends_with 2 3000
+}
+try "a move waits for the reader of a terminal that holds much" full_terminal
+
+# The thread that the tether holds is the only reader.
+pulled() {
+	local server
+	lab sh -u alice n1 python3 -c 'import socket; socket.create_server(("127.0.0.1", 7101)).accept()[0].send(b"home")' &
+	server=$!
+	wait_for 60 lab sh n1 sh -c 'ss -Hltn sport = 7101 | grep .'
+	start '-n n2' "import os, socket; near, far = os.openpty(); os.write(far, b'ready')" \
+		'print(socket.create_connection(("127.0.0.1", 7101)).recv(9), os.read(near, 9))'
+	ends_with 1 "b'home' b'ready'"
+	wait "$server"
+}
+try "a job with unread data there comes home for a server" pulled
+
+signalling() {
+	start '-n n1' 'import fcntl, os; near, far = os.openpty(); fcntl.fcntl(near, fcntl.F_SETFL, os.O_ASYNC)' \
+		'print(fcntl.fcntl(near, fcntl.F_GETFL) & os.O_ASYNC > 0)'
+	wait_for 60 here mosixctl checkpoint "$job" saved
+	ends_with 1 True
+}
+try "a checkpoint leaves O_ASYNC on such a terminal" signalling
 
 # The worker waits until criu has changed the terminal, and then fails.
 failed_move() { # POINT
 	local mover
 	needs_fail_points
-	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4'); os.dup2(far, 9)" \
-		'print(os.get_blocking(near), os.get_blocking(far))
+	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4'); os.write(far, b'x'); os.dup2(far, 9)" \
+		'print(os.get_blocking(near), os.get_blocking(far), os.read(near, 9).decode())
 while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
 	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
 	test_number ckpt/last-round-sent pause n1
@@ -131,10 +167,20 @@ while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
 	wait_for 60 lab sh n1 sh -c 'grep -q "^flags:.*4...$" "/proc/$(pgrep -nf "^python3 ../stages")/fdinfo/9"'
 	lab sh n1 rm /run/mosix-fail/ckpt.last-round-sent
 	fails wait "$mover"
-	ends_with 1 $'True True\nb\'\''
+	ends_with 1 $'True True x\nb\'\''
 }
 try "a move that fails after its dump leaves such a terminal as it was" failed_move ckpt/frozen-again
 try "... and so does one that fails during it" failed_move ckpt/dumping
+
+failed_early() {
+	needs_fail_points
+	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'x'); os.set_blocking(near, False)" 'print(os.read(near, 9))'
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number ckpt/seized error n1
+	fails here mosixctl migrate "$job" n2
+	ends_with 1 "b'x'"
+}
+try "... or before it" failed_early
 
 closed() { # KIND STATUS
 	start '-n n1' "$(begin "$1" | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \

@@ -21,6 +21,7 @@ unit_tests += {
   'ckpt_shared_memory': [[], [dep_ckpt_worker]],
   'ckpt_shared_watch': [[], [dep_ckpt_worker]],
   'ckpt_snapshot': [[], [dep_ckpt]],
+  'ckpt_terminal_queues': [[], [dep_ckpt, dep_policy]],
   'ckpt_transfer': [[], [dep_ckpt_worker]],
   'ckpt_written_pages': [[], [dep_ckpt_worker]],
 }

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes the unread data out of a pseudo-terminal, and puts them back exactly. Needs root. */
+#ifndef MOSIX_CKPT_STATE_TERMINAL_QUEUES_H
+#define MOSIX_CKPT_STATE_TERMINAL_QUEUES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "ckpt/worker.pb-c.h"
+
+/* An end holds 4095 bytes. It does not count a half-typed line, or what waits behind a full queue.
+ */
+#define TERMINAL_CARRIED_MAX 2048
+#define TERMINAL_QUEUE_MAX 4095
+
+struct terminal_queues {
+	Worker__Terminal note; /* points into the buffers */
+	uint8_t output[TERMINAL_QUEUE_MAX];
+	uint8_t keys[2 * TERMINAL_QUEUE_MAX];
+};
+
+/* Counts the bytes that wait at either end. A status of packet mode counts as too many. */
+int terminal_unread(int end);
+/*
+ * Fills @ret, which also after an error holds what was taken. Fails with -ENOBUFS if an end has
+ * more than @limit bytes. A slave that was never open is left alone, because it would stay closed.
+ */
+int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret);
+/* Fills an empty terminal, whose modes are as before. Returns 0 or a negative errno. */
+int terminal_queues_fill(int master, const Worker__Terminal *contents);
+
+#endif
