@@ -43,6 +43,7 @@
 #include "common/err.h"
 #include "common/step_times.h"
 
+struct own_terminals;
 struct sock_fprog;
 
 #define ENGINE_STREAM_VERSION 8         /* of the image connection: see ckpt/transfer/transfer.h */
@@ -99,6 +100,7 @@ struct engine_dump {
 	const struct call_waits *waits; /* measured before the freeze */
 	struct amx_holders amx;         /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
+	const struct own_terminals *terminals; /* engine_dump(): or NULL */
 
 	/* For engine_dump(); see doc/files.md. */
 	bool renumber_files; /* as in the job's spec */

@@ -5,6 +5,7 @@
 #include <linux/filter.h>
 
 #include "ckpt/engine/engine_priv.h"
+#include "ckpt/state/own_terminals.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/preamble.h"
@@ -166,6 +167,10 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
+	if (d->terminals) {
+		m.terminals = d->terminals->contents;
+		m.n_terminals = d->terminals->n_contents;
+	}
 	if (d->waits)
 		m.waits = waits = waits_to_message(d->waits, &m.n_waits);
 	engine_enter(en, PHASE_DUMPING);

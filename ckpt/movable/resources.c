@@ -5,12 +5,12 @@
 #include <stdint.h>
 
 #include "ckpt/movable/numbered_files.h"
+#include "ckpt/state/own_terminals.h"
 
 #define NET_ADVICE ", or start the job with mosix-run --net."
 #define NUMBERS .is_about_numbers = true
 #define SOON "; try again in a moment"
-#define UNREAD_TERMINAL \
-	"a terminal that it has made holds unread data{in}; try again when it is read"
+#define UNREAD_TERMINAL OWN_TERMINAL_UNREAD "{in}; try again when it is read"
 
 /* clang-format off */
 #define FOR(move, checkpoint, parking, split) .verdicts = {move, checkpoint, parking, split}

@@ -71,10 +71,11 @@ enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h)
 
 /* ------------------------------------------------------------------ the source */
 
-static int take_contents(struct terminal_end *end, struct snapshot *job, struct holding *master,
-			 int limit, Worker__Extra *extra)
+static int take_contents(struct own_terminals *t, struct snapshot *job, struct holding *master,
+			 int limit)
 {
-	_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
+	_cleanup_fd_ int fd = tasks_copy_fd(master->pid, master->number);
+	struct terminal_end *end = &t->list[t->count - 1];
 	struct terminal_queues q;
 	pid_t inner;
 	int r = fd < 0 ? fd : process_inner_pid(master->process, &inner);
@@ -82,21 +83,20 @@ static int take_contents(struct terminal_end *end, struct snapshot *job, struct 
 	if (r < 0)
 		return r;
 	r = terminal_queues_take(fd, holds_other_end(job, master, false), limit, &q);
-	if (!q.note.output.len && !q.note.keys.len && !q.note.is_hung_up)
+	if (!q.note.output.len && !q.note.raw_input.len && !q.note.keys.len && !q.note.is_hung_up)
 		return r;
 	q.note.pid = inner;
-	q.note.fd = end->fd;
-	if (r == 0 && MSG_APPEND(extra, terminals, &q.note))
-		end->contents = msg_copy(&q.note.base);
+	q.note.fd = master->number;
+	end->contents = MSG_APPEND(t, contents, &q.note);
 	if (end->contents)
-		return 0;
+		return r;
 	(void)terminal_queues_fill(fd, &q.note);
-	return r < 0 ? r : -ENOMEM;
+	return -ENOMEM;
 }
 
-int own_terminals_save(struct own_terminals *t, struct snapshot *job, bool may_carry,
-		       Worker__Extra *extra, struct err *e)
+int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e)
 {
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
 	int r = 0;
 
 	for (struct holding *h = NULL; r == 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
@@ -108,28 +108,29 @@ int own_terminals_save(struct own_terminals *t, struct snapshot *job, bool may_c
 		end.flags = (int)number_after(info, "\nflags:", 8);
 		r = ARRAY_APPEND(t->list, t->room, t->count, end);
 		if (r == 0 && is_master(h))
-			r = take_contents(&t->list[t->count - 1], job, h,
-					  may_carry ? TERMINAL_CARRIED_MAX : 0, extra);
+			r = take_contents(t, job, h, may_carry ? TERMINAL_CARRIED_MAX : 0);
 	}
+	if (r == 0)
+		r = snapshot_error(job);
 	if (r == -ENOBUFS)
-		return err_set(e, r,
-			       "A terminal that the job has made holds unread data: try again when "
-			       "they are read.");
-	return r;
+		return err_set(e, r, OWN_TERMINAL_UNREAD "; try again when it is read");
+	return r < 0 ? err_sys(e, r, "cannot save the terminals that the job has made") : 0;
 }
 
 void own_terminals_put_back(struct own_terminals *t)
 {
 	for (size_t i = 0; i < t->count; i++) {
-		struct terminal_end *end = &t->list[i];
+		const struct terminal_end *end = &t->list[i];
 		_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
 
 		if (fd >= 0 && end->contents)
 			(void)terminal_queues_fill(fd, end->contents);
 		if (fd >= 0)
 			(void)fcntl(fd, F_SETFL, end->flags);
-		msg_free(end->contents);
 	}
+	for (size_t i = 0; i < t->n_contents; i++)
+		msg_free(t->contents[i]);
+	free(t->contents);
 	free(t->list);
 	*t = (struct own_terminals){0};
 }

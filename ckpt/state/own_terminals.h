@@ -3,7 +3,8 @@
  * Carries what criu spoils in the terminals that a job has made. criu takes their unread data even
  * if the dump fails, and restores them by writing, so that the terminal edits and echoes them
  * again. It drops half-typed lines and Ctrl-Ds, forgets that a slave was closed, and overwrites the
- * flags of both ends. So the worker empties each terminal before criu sees it, and fills it again.
+ * flags of both ends. So the guest empties each terminal before criu sees it, and fills it again
+ * if the job stays. The worker cannot do that, because an abort kills it.
  */
 #ifndef MOSIX_CKPT_STATE_OWN_TERMINALS_H
 #define MOSIX_CKPT_STATE_OWN_TERMINALS_H
@@ -12,13 +13,17 @@
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
 
+#define OWN_TERMINAL_UNREAD "a terminal that it has made holds unread data"
+
 struct own_terminals {
 	struct terminal_end {
 		pid_t pid;
 		int fd, flags;
-		Worker__Terminal *contents; /* of a master; NULL if there is nothing to carry */
+		const Worker__Terminal *contents; /* of a master, or NULL */
 	} *list;
 	size_t count, room;
+	Worker__Terminal **contents;
+	size_t n_contents;
 };
 
 enum terminal_load { TERMINAL_EMPTY, TERMINAL_UNREAD, TERMINAL_TOO_FULL };
@@ -27,13 +32,11 @@ enum terminal_load { TERMINAL_EMPTY, TERMINAL_UNREAD, TERMINAL_TOO_FULL };
 enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h);
 
 /*
- * Moves the contents of a frozen job's terminals into @t and @extra. Without @may_carry, it refuses
- * unread data. Returns 0, or a negative errno and perhaps a message. Even then the caller must call
- * own_terminals_put_back().
+ * Moves the contents of the frozen job's terminals into the empty @t. Without @may_carry, it
+ * refuses unread data. Returns 0 or a negative errno; even then the caller must put them back.
  */
-int own_terminals_save(struct own_terminals *t, struct snapshot *job, bool may_carry,
-		       Worker__Extra *extra, struct err *e);
-/* Undoes all changes at the source once criu reads no more, and empties @t. */
+int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e);
+/* Undoes our and criu's changes before the thaw, and empties @t. */
 void own_terminals_put_back(struct own_terminals *t);
 /* Fills the terminals of the restored job. Returns 0 or a negative errno. */
 int own_terminals_restore(const char *cgroup, const Worker__Extra *extra);

@@ -44,23 +44,42 @@ static bool edits_lines(const struct termios *modes)
 	return (modes->c_lflag & (ICANON | EXTPROC)) == ICANON;
 }
 
+static int set_modes(int slave, const struct termios *modes)
+{
+	return tcsetattr(slave, TCSANOW, modes) < 0 ? -errno : 0;
+}
+
+/* Returns modes without echo, signals and conversions, in which lines and a Ctrl-S stay. */
+static struct termios plain_modes(const struct termios *modes)
+{
+	struct termios plain = *modes;
+
+	plain.c_iflag &= IXON;
+	plain.c_lflag = (modes->c_lflag & (ICANON | EXTPROC)) | IEXTEN;
+	memset(plain.c_cc, _POSIX_VDISABLE, sizeof(plain.c_cc));
+	/* Packet mode would report a change of these two. */
+	plain.c_cc[VSTART] = modes->c_cc[VSTART];
+	plain.c_cc[VSTOP] = modes->c_cc[VSTOP];
+	plain.c_cc[VEOF] = KEY_EOF;
+	plain.c_cc[VLNEXT] = KEY_QUOTE;
+	return plain;
+}
+
 /* ------------------------------------------------------------------ taking */
 
-static int take_output(int master, struct terminal_queues *q)
+/* Reads an end that has no lines. Each read begins with @header bytes that are no data. */
+static int take_bytes(int end, size_t header, ProtobufCBinaryData *ret)
 {
-	ProtobufCBinaryData *output = &q->note.output;
 	uint8_t piece[1 + TERMINAL_QUEUE_MAX];
-	int has_packets = 0;
 
-	(void)ioctl(master, TIOCGPKT, &has_packets);
-	while (terminal_unread(master) > 0) {
-		const size_t header = has_packets != 0, room = sizeof(q->output) - output->len;
-		const ssize_t n = room ? read(master, piece, header + room) : 0;
+	while (terminal_unread(end) > 0) {
+		const size_t room = TERMINAL_QUEUE_MAX - ret->len;
+		const ssize_t n = room ? read(end, piece, header + room) : 0;
 
 		if (n <= 0)
 			return n < 0 ? -errno : -ENOBUFS;
-		memcpy(output->data + output->len, piece + header, (size_t)n - header);
-		output->len += (size_t)n - header;
+		memcpy(ret->data + ret->len, piece + header, (size_t)n - header);
+		ret->len += (size_t)n - header;
 	}
 	return 0;
 }
@@ -77,50 +96,61 @@ static int add_key(struct terminal_queues *q, uint8_t key, bool is_quoted)
 	return 0;
 }
 
-enum piece { PIECE_RAW, PIECE_LINE, PIECE_HALF_LINE };
-
-static int take_piece(int slave, enum piece kind, struct terminal_queues *q)
+static int add_line(struct terminal_queues *q, const uint8_t *line, size_t len, bool is_half)
 {
-	uint8_t piece[TERMINAL_QUEUE_MAX + 1];
-	const ssize_t n = read(slave, piece, sizeof(piece));
-	const bool has_newline = kind == PIECE_LINE && n > 0 && piece[n - 1] == '\n';
-	int r = n < 0 ? -errno : 0;
-
-	for (ssize_t i = 0; r == 0 && i < n - has_newline; i++)
-		r = add_key(q, piece[i], kind != PIECE_RAW);
-	if (r == 0 && kind == PIECE_LINE)
-		r = add_key(q, has_newline ? '\n' : KEY_EOF, false);
-	return r;
-}
-
-static int take_rest(int slave, enum piece kind, struct terminal_queues *q)
-{
+	const bool has_newline = len > 0 && line[len - 1] == '\n';
+	const bool is_first = !q->note.raw_input.len && !q->note.keys.len;
 	int r = 0;
 
-	while (r == 0 && terminal_unread(slave) > 0)
-		r = take_piece(slave, kind, q);
+	/* Turning ICANON on has made such a line. A Ctrl-D would be a NUL once that is off again.
+	 */
+	if (is_first && len > 0 && len <= sizeof(q->raw_input) && line[len - 1] && !has_newline) {
+		memcpy(q->raw_input, line, len);
+		q->note.raw_input.len = len;
+		return 0;
+	}
+	for (size_t i = 0; r == 0 && i < len - has_newline; i++)
+		r = add_key(q, line[i], true);
+	return r < 0 || is_half ? r : add_key(q, has_newline ? '\n' : KEY_EOF, false);
+}
+
+/*
+ * A terminal neither counts nor hands out a half-typed line, so we end that line first. If the
+ * terminal ignores our newline, it is full, and reading would let in more than we can put back.
+ */
+static int take_lines(int slave, const struct termios *modes, struct terminal_queues *q)
+{
+	const struct termios plain = plain_modes(modes);
+	const int before = terminal_unread(slave);
+	uint8_t line[TERMINAL_QUEUE_MAX + 1];
+	int left, r = set_modes(slave, &plain);
+
+	if (r == 0 && ioctl(slave, TIOCSTI, "\n") < 0)
+		r = -errno;
+	left = terminal_unread(slave);
+	if (set_modes(slave, modes) < 0 || r < 0)
+		return -EIO;
+	if (left == before)
+		return -ENOBUFS;
+	while (r == 0 && left > 0) {
+		const ssize_t n = read(slave, line, sizeof(line));
+
+		if (n < 0)
+			return -errno;
+		left -= (int)n;
+		r = add_line(q, line, (size_t)n, left == 0);
+	}
 	return r;
 }
 
 static int take_input(int slave, struct terminal_queues *q)
 {
-	struct termios modes, raw;
-	int r = 0;
+	struct termios modes;
 
 	if (tcgetattr(slave, &modes) < 0)
 		return -errno;
-	if (!edits_lines(&modes))
-		return take_rest(slave, PIECE_RAW, q);
-	while (r == 0 && (fd_poll(slave, POLLIN, 0) & POLLIN))
-		r = take_piece(slave, PIECE_LINE, q);
-	if (r < 0)
-		return r;
-	raw = modes;
-	raw.c_lflag &= ~(tcflag_t)ICANON;
-	if (tcsetattr(slave, TCSANOW, &raw) < 0)
-		return -errno;
-	r = take_rest(slave, PIECE_HALF_LINE, q);
-	return tcsetattr(slave, TCSANOW, &modes) < 0 ? -errno : r;
+	return edits_lines(&modes) ? take_lines(slave, &modes, q)
+				   : take_bytes(slave, 0, &q->note.raw_input);
 }
 
 int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret)
@@ -130,10 +160,11 @@ int terminal_queues_take(int master, bool slave_is_open, int limit, struct termi
 	const bool can_fill = ioctl(master, TIOCSTI, NULL) < 0 && errno == EFAULT;
 	const int most = can_fill ? limit : 0;
 	_cleanup_fd_ int slave = -1;
-	int r;
+	int has_packets = 0, r;
 
 	worker__terminal__init(&ret->note);
 	ret->note.output.data = ret->output;
+	ret->note.raw_input.data = ret->raw_input;
 	ret->note.keys.data = ret->keys;
 	ret->note.is_hung_up = is_hung_up;
 	if (slave_is_open || is_hung_up || tcgetsid(master) >= 0) {
@@ -143,7 +174,8 @@ int terminal_queues_take(int master, bool slave_is_open, int limit, struct termi
 	}
 	if (terminal_unread(master) > most || terminal_unread(slave) > most)
 		return -ENOBUFS;
-	r = take_output(master, ret);
+	(void)ioctl(master, TIOCGPKT, &has_packets);
+	r = take_bytes(master, has_packets != 0, &ret->note.output);
 	return r == 0 && can_fill && slave >= 0 ? take_input(slave, ret) : r;
 }
 
@@ -157,28 +189,32 @@ static int type_bytes(int end, const ProtobufCBinaryData *bytes)
 	return 0;
 }
 
-static int type_keys(int slave, const ProtobufCBinaryData *keys)
+static int type_in_modes(int slave, const struct termios *modes, const ProtobufCBinaryData *bytes)
 {
-	struct termios modes, plain;
+	const int r = bytes->len ? set_modes(slave, modes) : 0;
+
+	return r < 0 ? r : type_bytes(slave, bytes);
+}
+
+static int fill_input(int slave, const Worker__Terminal *contents)
+{
+	struct termios modes, plain, raw;
 	int r;
 
 	if (tcgetattr(slave, &modes) < 0)
 		return -errno;
-	/* A change of ICANON or EXTPROC would erase the ends of the lines. */
-	plain = modes;
-	plain.c_iflag = 0;
-	plain.c_lflag = (modes.c_lflag & (ICANON | EXTPROC)) | IEXTEN;
-	memset(plain.c_cc, _POSIX_VDISABLE, sizeof(plain.c_cc));
-	plain.c_cc[VEOF] = KEY_EOF;
-	plain.c_cc[VLNEXT] = KEY_QUOTE;
-	if (tcsetattr(slave, TCSANOW, &plain) < 0)
-		return -errno;
-	r = type_bytes(slave, keys);
-	return tcsetattr(slave, TCSANOW, &modes) < 0 ? -errno : r;
+	raw = plain = plain_modes(&modes);
+	raw.c_lflag &= ~(tcflag_t)ICANON;
+	raw.c_cc[VSTART] = raw.c_cc[VSTOP] = _POSIX_VDISABLE;
+	r = type_in_modes(slave, &raw, &contents->raw_input);
+	if (r == 0)
+		r = type_in_modes(slave, &plain, &contents->keys);
+	return set_modes(slave, &modes) < 0 ? -EIO : r;
 }
 
 int terminal_queues_fill(int master, const Worker__Terminal *contents)
 {
+	const bool has_input = contents->raw_input.len || contents->keys.len;
 	_cleanup_fd_ int slave = -1;
 	unsigned int index;
 	int r;
@@ -187,14 +223,15 @@ int terminal_queues_fill(int master, const Worker__Terminal *contents)
 	if (ioctl(master, TIOCGPTN, &index) < 0)
 		return -errno;
 	if (contents->output.len > TERMINAL_QUEUE_MAX ||
+	    contents->raw_input.len > TERMINAL_QUEUE_MAX ||
 	    contents->keys.len > 2 * (size_t)TERMINAL_QUEUE_MAX)
 		return -EPROTO;
 	r = type_bytes(master, &contents->output);
-	if (r < 0 || (!contents->keys.len && !contents->is_hung_up))
+	if (r < 0 || (!has_input && !contents->is_hung_up))
 		return r;
 	/* If nobody else has the slave open, our close hangs the terminal up. */
 	slave = open_slave(master);
 	if (slave < 0)
 		return slave;
-	return contents->keys.len ? type_keys(slave, &contents->keys) : 0;
+	return has_input ? fill_input(slave, contents) : 0;
 }

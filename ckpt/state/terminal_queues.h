@@ -9,22 +9,22 @@
 
 #include "ckpt/worker.pb-c.h"
 
-/* An end holds 4095 bytes. It does not count a half-typed line, or what waits behind a full queue.
- */
-#define TERMINAL_CARRIED_MAX 2048
+#define TERMINAL_CARRIED_MAX 2048 /* leaves room for data that the kernel passes on late */
 #define TERMINAL_QUEUE_MAX 4095
 
 struct terminal_queues {
 	Worker__Terminal note; /* points into the buffers */
 	uint8_t output[TERMINAL_QUEUE_MAX];
+	uint8_t raw_input[TERMINAL_QUEUE_MAX];
 	uint8_t keys[2 * TERMINAL_QUEUE_MAX];
 };
 
 /* Counts the bytes that wait at either end. A status of packet mode counts as too many. */
 int terminal_unread(int end);
 /*
- * Fills @ret, which also after an error holds what was taken. Fails with -ENOBUFS if an end has
- * more than @limit bytes. A slave that was never open is left alone, because it would stay closed.
+ * Fills @ret, which also after an error holds what was taken. Fails with -ENOBUFS if an end is full
+ * or has more than @limit bytes. It leaves a slave alone that was never open, because closing that
+ * would hang it up.
  */
 int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret);
 /* Fills an empty terminal, whose modes are as before. Returns 0 or a negative errno. */

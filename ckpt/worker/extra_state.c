@@ -17,6 +17,7 @@
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
+#include "ckpt/state/own_terminals.h"
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/time/cpu_clocks.h"
 #include "ckpt/worker/destination.h"
@@ -164,10 +165,12 @@ static int restore_input(struct destination *d)
 
 static int save_terminals(const struct saving *v)
 {
-	struct source *s = v->s;
+	const Worker__Dump *cmd = v->s->cmd;
 
-	return own_terminals_save(&s->terminals, v->job, s->cmd->checkpoint || s->fills_terminals,
-				  v->extra, &s->err);
+	for (size_t i = 0; i < cmd->n_terminals; i++)
+		if (!MSG_APPEND(v->extra, terminals, cmd->terminals[i]))
+			return -ENOMEM;
+	return 0;
 }
 
 static int restore_terminals(struct destination *d)

@@ -110,13 +110,6 @@ static int complete_shm(struct source *s)
 	return r < 0 || !shm.dir ? r : shm_pack_links(&shm, &s->err);
 }
 
-/* criu has read the job's terminals by then, also if we have failed meanwhile. */
-static void put_back_if_dumped(struct source *s, const char *script)
-{
-	if (strcmp(script, "post-dump") == 0)
-		own_terminals_put_back(&s->terminals);
-}
-
 static int on_post_dump(struct source *s)
 {
 	int r;
@@ -194,7 +187,6 @@ static int take_notify(struct source *s, const char *script)
 {
 	int r = briefing_on_notify(s->w->briefing, &s->err);
 
-	put_back_if_dumped(s, script);
 	if (r == 0)
 		r = on_notify(s, script);
 	if (r < 0 && !s->dumped)
@@ -262,12 +254,10 @@ static void end_criu(struct source *s)
 	while (!s->criu_exited && criu_wait(s->criu, &ev, CRIU_END_MS) > 0) {
 		if (ev.kind == CRIU_DONE)
 			break;
-		put_back_if_dumped(s, ev.script);
 		criu_answer(s->criu, false);
 	}
 	s->criu = criu_free(s->criu, WORKER_FREEZE_MS);
 	cgroup_freeze(s->cmd->cgroup, WORKER_FREEZE_MS);
-	own_terminals_put_back(&s->terminals);
 	if (killed)
 		leftover_remove_links(s->cmd->init, s->cmd->cgroup);
 	if (s->dumped)
@@ -554,7 +544,6 @@ static int run_copy(struct source *s)
 	s->precopies = s->cmd->copy;
 	s->can_pack = s->cmd->stream_version >= 2;
 	s->takes_inner_connections = s->cmd->stream_version >= 4;
-	s->fills_terminals = s->cmd->stream_version >= 8;
 	if (r == 0 && s->can_pack)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);

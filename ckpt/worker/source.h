@@ -13,7 +13,6 @@
 #include "ckpt/files/open_files.h"
 #include "ckpt/kept.pb-c.h"
 #include "ckpt/locks/lock_handover.h"
-#include "ckpt/state/own_terminals.h"
 #include "ckpt/time/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
@@ -39,7 +38,6 @@ struct source {
 	struct saved_rights *rights; /* set once criu holds the job */
 	struct lock_offers lock_offers;
 	Worker__FileNumbers *numbers; /* set before criu starts */
-	struct own_terminals terminals;
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */
 	pid_t tar_pid;          /* packs /dev/shm */
@@ -48,7 +46,6 @@ struct source {
 	bool precopies;               /* if false, all memory travels in criu's images */
 	bool can_pack;                /* the destination knows version 2 of the stream */
 	bool takes_inner_connections; /* the destination can restore them */
-	bool fills_terminals;         /* the destination knows Extra.terminals */
 	struct xfer_sender *sender;
 	enum phase phase;
 	uint64_t reported_bytes; /* bytes in the last progress event */

@@ -152,8 +152,8 @@ signalling() {
 }
 try "a checkpoint leaves O_ASYNC on such a terminal" signalling
 
-# The worker waits until criu has changed the terminal, and then fails.
-failed_move() { # POINT
+# The worker waits until criu has changed the terminal, and then fails or is killed.
+failed_move() { # POINT [NODE-WHOSE-WORKER-IS-KILLED]
 	local mover
 	needs_fail_points
 	start '-n n1' "import os, select; near, far = os.openpty(); os.write(near, b'\\4'); os.write(far, b'x'); os.dup2(far, 9)" \
@@ -165,12 +165,18 @@ while select.select([far], [], [], 0)[0]: print(os.read(far, 9))'
 	here mosixctl migrate "$job" n2 &
 	mover=$!
 	wait_for 60 lab sh n1 sh -c 'grep -q "^flags:.*4...$" "/proc/$(pgrep -nf "^python3 ../stages")/fdinfo/9"'
-	lab sh n1 rm /run/mosix-fail/ckpt.last-round-sent
+	if [ $# = 2 ]; then
+		lab sh "$2" sh -c 'kill -KILL "$(pgrep -ox mosix-ckpt)"'
+	else
+		lab sh n1 rm /run/mosix-fail/ckpt.last-round-sent
+	fi
 	fails wait "$mover"
 	ends_with 1 $'True True x\nb\'\''
 }
 try "a move that fails after its dump leaves such a terminal as it was" failed_move ckpt/frozen-again
 try "... and so does one that fails during it" failed_move ckpt/dumping
+try "... and one whose worker is killed" failed_move ckpt/dumping n1
+try "... and one that the destination aborts" failed_move ckpt/dumping n2
 
 failed_early() {
 	needs_fail_points

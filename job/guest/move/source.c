@@ -14,6 +14,7 @@
 
 #include "ckpt/engine/write_watch.h"
 #include "ckpt/locks/lock_outcome.h"
+#include "ckpt/state/own_terminals.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -91,6 +92,7 @@ static struct {
 	struct call_waits waits; /* of the job's threads, at the last freeze */
 	bool pledges_lock;       /* see struct moment */
 	struct known_disks disks;
+	struct own_terminals terminals;
 	bool lacks_updated_files, lacks_locks; /* see struct engine_dump */
 	int pledges;                           /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
@@ -795,6 +797,12 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.lacks_updated_files = source.lacks_updated_files && !job_copy_is_saving(&g->copy);
 	d.lacks_locks = source.lacks_locks && !job_copy_is_saving(&g->copy);
 	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 8;
+	d.terminals = &source.terminals;
+	if (own_terminals_take(&source.terminals, g->copy.cgroup,
+			       d.checkpoint || source.to.stream_version >= 8, &e) < 0) {
+		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		return;
+	}
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
@@ -873,6 +881,7 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 {
 	int r;
 
+	own_terminals_put_back(&source.terminals);
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	streams_thaw(g->streams);

@@ -174,6 +174,59 @@ static void test_packets_and_limit(void **state)
 	close_terminal(t);
 }
 
+static void set_local_modes(int slave, tcflag_t flags)
+{
+	struct termios modes;
+
+	assert_int_equal(tcgetattr(slave, &modes), 0);
+	modes.c_lflag = flags;
+	assert_int_equal(tcsetattr(slave, TCSANOW, &modes), 0);
+}
+
+/* The terminal counts only the short line, and the long one may fill it. */
+static void test_long_lines(void **state)
+{
+	for (size_t len = 4080; len < 4110; len++) {
+		const struct terminal t = open_terminal(NULL);
+		char sent[4200], got[sizeof(sent)];
+		struct terminal_queues q;
+
+		set_local_modes(t.slave, ICANON);
+		memset(sent, 'x', len);
+		sent[20] = sent[len - 1] = '\n';
+		for (size_t i = 0; i < len && i < TERMINAL_QUEUE_MAX; i++)
+			type(t.slave, sent[i]);
+		if (len > TERMINAL_QUEUE_MAX)
+			assert_true(write(t.master, sent + TERMINAL_QUEUE_MAX,
+					  len - TERMINAL_QUEUE_MAX) > 0);
+		assert_int_equal(terminal_queues_take(t.master, true, TERMINAL_QUEUE_MAX, &q),
+				 len < TERMINAL_QUEUE_MAX ? 0 : -ENOBUFS);
+		assert_int_equal(terminal_queues_fill(t.master, &q.note), 0);
+		assert_int_equal(drain(t.slave, false, got, sizeof(got)), len);
+		assert_memory_equal(got, sent, len);
+		close_terminal(t);
+	}
+}
+
+/* A shell reads its commands in raw mode, and turns ICANON on for each. */
+static void test_typed_ahead_and_stopped(void **state)
+{
+	const struct terminal t = open_terminal(NULL);
+	struct terminal_queues q;
+	char text[9];
+
+	set_local_modes(t.slave, 0);
+	type(t.slave, 'a');
+	type(t.slave, '\023');
+	set_local_modes(t.slave, ICANON);
+	assert_int_equal(terminal_queues_take(t.master, true, TERMINAL_CARRIED_MAX, &q), 0);
+	assert_int_equal(terminal_queues_fill(t.master, &q.note), 0);
+	set_local_modes(t.slave, 0);
+	assert_int_equal(read(t.slave, text, sizeof(text)), 1);
+	assert_int_equal(fd_poll(t.slave, POLLOUT, 0), 0);
+	close_terminal(t);
+}
+
 static void test_only_masters_are_filled(void **state)
 {
 	const struct terminal t = open_terminal(NULL);
@@ -192,6 +245,8 @@ int main(void)
 		cmocka_unit_test(test_twins),
 		cmocka_unit_test(test_closed_slave),
 		cmocka_unit_test(test_packets_and_limit),
+		cmocka_unit_test(test_long_lines),
+		cmocka_unit_test(test_typed_ahead_and_stopped),
 		cmocka_unit_test(test_only_masters_are_filled),
 	};
 
