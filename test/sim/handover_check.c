@@ -50,6 +50,9 @@ static const struct scene scenes[] = {
 	{"committed", 1, ARBITER_COMMITTING, 2, false, false, {.faults = 3}, MANY},
 	{"committed, to home", 1, ARBITER_COMMITTING, 0, false, false, {.faults = 3}, MANY},
 	{"committed, from home", 0, ARBITER_COMMITTING, 1, false, false, {.faults = 3}, MANY},
+	{"unlocking", 1, ARBITER_UNLOCKING, 0, false, false, {.faults = 3}, MANY},
+	{"unlocking, from home", 0, ARBITER_UNLOCKING, 1, false, false, {.faults = 3}, MANY},
+	{"unlocking, exit", 1, ARBITER_UNLOCKING, 2, false, true, {.faults = 2, .ends = 1}, MANY},
 	{"detached", 1, 0, 0, false, true, {.faults = 1, .moves = 1}, 800000},
 	{"detached, exit", 1, 0, 0, false, true, {.faults = 1, .moves = 1, .ends = 1}, MANY},
 	{"detached, dumped", 1, ARBITER_DUMPED, 2, false, true, {.faults = 2}, MANY},
@@ -117,6 +120,8 @@ static struct world scene_root(const struct scene *scene)
 	world_init(&w, 0, scene->start, false);
 	if (scene->detached)
 		world_detach(&w);
+	if (scene->until == ARBITER_UNLOCKING)
+		w.last_move = 1; /* the job holds locks in moves with even numbers */
 	if (scene->until != 0) {
 		home_start(&w, scene->destination);
 		while (w.arbiter.state != scene->until && act_work(&w))
