@@ -149,6 +149,8 @@ also to the log.
    connection in the node's network.
 |  Writes to a terminal that it has made, before anybody has opened the other end
 :  A move or restore drops that input. *openpty*(3) opens both ends.
+|  Has stopped a terminal that it has made, with Ctrl-S
+:  A move or restore lets the output go on, and drops the echo that was held back.
 |  Has a child that has just dumped core
 :  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away

@@ -83,7 +83,7 @@ static int take_contents(struct own_terminals *t, struct snapshot *job, struct h
 	if (r < 0)
 		return r;
 	r = terminal_queues_take(fd, holds_other_end(job, master, false), limit, &q);
-	if (!q.note.output.len && !q.note.raw_input.len && !q.note.keys.len && !q.note.is_hung_up)
+	if (!terminal_has_data(&q.note) && !q.note.is_hung_up)
 		return r;
 	q.note.pid = inner;
 	q.note.fd = master->number;
@@ -117,14 +117,16 @@ int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_car
 	return r < 0 ? err_sys(e, r, "cannot save the terminals that the job has made") : 0;
 }
 
-void own_terminals_put_back(struct own_terminals *t)
+bool own_terminals_put_back(struct own_terminals *t)
 {
+	bool is_exact = true;
+
 	for (size_t i = 0; i < t->count; i++) {
 		const struct terminal_end *end = &t->list[i];
 		_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
 
-		if (fd >= 0 && end->contents)
-			(void)terminal_queues_fill(fd, end->contents);
+		if (fd >= 0 && end->contents && !terminal_queues_put_back(fd, end->contents))
+			is_exact = false;
 		if (fd >= 0)
 			(void)fcntl(fd, F_SETFL, end->flags);
 	}
@@ -133,6 +135,7 @@ void own_terminals_put_back(struct own_terminals *t)
 	free(t->contents);
 	free(t->list);
 	*t = (struct own_terminals){0};
+	return is_exact;
 }
 
 /* ------------------------------------------------------------------ the destination */

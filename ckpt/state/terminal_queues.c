@@ -32,6 +32,16 @@ int terminal_unread(int end)
 	return has_status ? INT_MAX : bytes;
 }
 
+static bool has_input(const Worker__Terminal *contents)
+{
+	return contents->raw_input.len || contents->keys.len;
+}
+
+bool terminal_has_data(const Worker__Terminal *contents)
+{
+	return contents->output.len || has_input(contents);
+}
+
 static int open_slave(int master)
 {
 	const int fd = ioctl(master, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
@@ -214,7 +224,6 @@ static int fill_input(int slave, const Worker__Terminal *contents)
 
 int terminal_queues_fill(int master, const Worker__Terminal *contents)
 {
-	const bool has_input = contents->raw_input.len || contents->keys.len;
 	_cleanup_fd_ int slave = -1;
 	unsigned int index;
 	int r;
@@ -227,11 +236,28 @@ int terminal_queues_fill(int master, const Worker__Terminal *contents)
 	    contents->keys.len > 2 * (size_t)TERMINAL_QUEUE_MAX)
 		return -EPROTO;
 	r = type_bytes(master, &contents->output);
-	if (r < 0 || (!has_input && !contents->is_hung_up))
+	if (r < 0 || (!has_input(contents) && !contents->is_hung_up))
 		return r;
 	/* If nobody else has the slave open, our close hangs the terminal up. */
 	slave = open_slave(master);
 	if (slave < 0)
 		return slave;
-	return has_input ? fill_input(slave, contents) : 0;
+	return has_input(contents) ? fill_input(slave, contents) : 0;
+}
+
+/* The job runs for a moment if criu is killed. What it has written then belongs behind. */
+bool terminal_queues_put_back(int master, const Worker__Terminal *contents)
+{
+	struct terminal_queues newer;
+	int taken, filled;
+
+	if (!terminal_has_data(contents))
+		return true;
+	taken = terminal_queues_take(master, has_input(contents),
+				     TERMINAL_QUEUE_MAX - TERMINAL_CARRIED_MAX, &newer);
+	filled = terminal_queues_fill(master, contents);
+	if (!terminal_has_data(&newer.note))
+		return taken == 0 && filled == 0;
+	(void)terminal_queues_fill(master, &newer.note);
+	return false;
 }

@@ -29,5 +29,8 @@ int terminal_unread(int end);
 int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret);
 /* Fills an empty terminal, whose modes are as before. Returns 0 or a negative errno. */
 int terminal_queues_fill(int master, const Worker__Terminal *contents);
+/* Fills the terminal that @contents came from. False if that fails, or if it has newer data. */
+bool terminal_queues_put_back(int master, const Worker__Terminal *contents);
+bool terminal_has_data(const Worker__Terminal *contents);
 
 #endif

@@ -122,14 +122,17 @@ try "an end of file that waits there survives a checkpoint and a move" waiting_e
 
 campaign || exit 0
 
-full_terminal() {
-	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'x' * 3000)" 'print(len(os.read(near, 9999)))' pass
+full_terminal() { # WRITTEN-END DATA READ-END
+	start '-n n1' "import os, termios; near, far = os.openpty()
+modes = termios.tcgetattr(far); modes[3] &= ~termios.ECHO; termios.tcsetattr(far, termios.TCSANOW, modes)
+data = $2; os.write($1, data)" "while data: piece = os.read($3, 9999); assert data.startswith(piece); data = data[len(piece):]" pass
 	refused 'a terminal that it has made holds unread data' mosixctl migrate "$job" n2
 	go_on 1
 	job_move "$name" n2
-	ends_with 2 3000
+	ends_with 2 ''
 }
-try "a move waits for the reader of a terminal that holds much" full_terminal
+try "a move waits for the reader of a terminal that holds much" full_terminal far "b'x' * 3000" near
+try "... or that a long line has filled" full_terminal near "b'short\\n' + b'x' * 4090 + b'\\n'" far
 
 # The thread that the tether holds is the only reader.
 pulled() {

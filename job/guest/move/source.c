@@ -616,6 +616,11 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;
 	}
+	if (own_terminals_take(&source.terminals, g->copy.cgroup,
+			       d.checkpoint || source.to.stream_version >= 8, &e) < 0) {
+		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		return;
+	}
 	d.amx = amx;
 	d.state = state;
 	GUEST_STEP(g, PACKED, .detail = &d);
@@ -798,11 +803,6 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.lacks_locks = source.lacks_locks && !job_copy_is_saving(&g->copy);
 	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 8;
 	d.terminals = &source.terminals;
-	if (own_terminals_take(&source.terminals, g->copy.cgroup,
-			       d.checkpoint || source.to.stream_version >= 8, &e) < 0) {
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
-		return;
-	}
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
@@ -881,7 +881,10 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 {
 	int r;
 
-	own_terminals_put_back(&source.terminals);
+	if (!own_terminals_put_back(&source.terminals))
+		daemon_tell_user(g->daemon,
+				 "criu was interrupted, so a terminal that the job has made may "
+				 "have lost unread data, or changed their order");
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	streams_thaw(g->streams);

@@ -119,7 +119,10 @@ static void test_twins(void **state)
 		assert_int_equal(tcgetattr(old.slave, &modes), 0);
 		/* Every second round is a failed move. */
 		new = seed % 2 ? old : open_terminal(&modes);
-		assert_int_equal(terminal_queues_fill(new.master, &q.note), 0);
+		if (seed % 2)
+			assert_true(terminal_queues_put_back(new.master, &q.note));
+		else
+			assert_int_equal(terminal_queues_fill(new.master, &q.note), 0);
 		random_seed(&random, ROUNDS + seed);
 		use(twin, random, false);
 		use(new, random, false);
@@ -227,6 +230,23 @@ static void test_typed_ahead_and_stopped(void **state)
 	close_terminal(t);
 }
 
+static void test_newer_data_go_behind(void **state)
+{
+	const struct terminal t = open_terminal(NULL);
+	struct terminal_queues q;
+	char text[9];
+
+	assert_int_equal(write(t.slave, "a", 1), 1);
+	assert_int_equal(terminal_queues_take(t.master, true, TERMINAL_CARRIED_MAX, &q), 0);
+	assert_true(terminal_queues_put_back(t.master, &q.note));
+	assert_int_equal(terminal_queues_take(t.master, true, TERMINAL_CARRIED_MAX, &q), 0);
+	assert_int_equal(write(t.slave, "b", 1), 1);
+	assert_false(terminal_queues_put_back(t.master, &q.note));
+	assert_int_equal(read(t.master, text, sizeof(text)), 2);
+	assert_memory_equal(text, "ab", 2);
+	close_terminal(t);
+}
+
 static void test_only_masters_are_filled(void **state)
 {
 	const struct terminal t = open_terminal(NULL);
@@ -247,6 +267,7 @@ int main(void)
 		cmocka_unit_test(test_packets_and_limit),
 		cmocka_unit_test(test_long_lines),
 		cmocka_unit_test(test_typed_ahead_and_stopped),
+		cmocka_unit_test(test_newer_data_go_behind),
 		cmocka_unit_test(test_only_masters_are_filled),
 	};
 
