@@ -112,8 +112,7 @@ static int add_line(struct terminal_queues *q, const uint8_t *line, size_t len, 
 	const bool is_first = !q->note.raw_input.len && !q->note.keys.len;
 	int r = 0;
 
-	/* Turning ICANON on has made such a line. A Ctrl-D would be a NUL once that is off again.
-	 */
+	/* Turning ICANON on makes such a line. Once that is off, a Ctrl-D would be a NUL. */
 	if (is_first && len > 0 && len <= sizeof(q->raw_input) && line[len - 1] && !has_newline) {
 		memcpy(q->raw_input, line, len);
 		q->note.raw_input.len = len;
