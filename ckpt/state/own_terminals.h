@@ -36,7 +36,10 @@ enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h);
  * refuses unread data. Returns 0 or a negative errno; even then the caller must put them back.
  */
 int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e);
-/* Undoes our and criu's changes before the thaw, and empties @t. False if it cannot be sure. */
+/*
+ * Undoes our and criu's changes before the thaw, and empties @t. Returns false if a terminal may
+ * have lost data or changed their order.
+ */
 bool own_terminals_put_back(struct own_terminals *t);
 /* Fills the terminals of the restored job. Returns 0 or a negative errno. */
 int own_terminals_restore(const char *cgroup, const Worker__Extra *extra);

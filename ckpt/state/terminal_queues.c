@@ -227,7 +227,7 @@ int terminal_queues_fill(int master, const Worker__Terminal *contents)
 	unsigned int index;
 	int r;
 
-	/* Whoever holds a master may type there anyway. That is not so for any other terminal. */
+	/* Root types only into a terminal whose master the job holds, as the job itself could. */
 	if (ioctl(master, TIOCGPTN, &index) < 0)
 		return -errno;
 	if (contents->output.len > TERMINAL_QUEUE_MAX ||
@@ -244,7 +244,7 @@ int terminal_queues_fill(int master, const Worker__Terminal *contents)
 	return has_input(contents) ? fill_input(slave, contents) : 0;
 }
 
-/* The job runs for a moment if criu is killed. What it has written then belongs behind. */
+/* The job runs for a moment if criu is killed, so we put its newer data behind the older. */
 bool terminal_queues_put_back(int master, const Worker__Terminal *contents)
 {
 	struct terminal_queues newer;
