@@ -94,6 +94,19 @@ static int take_bytes(int end, size_t header, ProtobufCBinaryData *ret)
 	return 0;
 }
 
+/* A process outside the job may hold the master too, and read first. We must not wait then. */
+static int take_output(int master, ProtobufCBinaryData *ret)
+{
+	const int flags = fcntl(master, F_GETFL);
+	int has_packets = 0, r;
+
+	if (flags < 0 || fcntl(master, F_SETFL, flags | O_NONBLOCK) < 0)
+		return -errno;
+	(void)ioctl(master, TIOCGPKT, &has_packets);
+	r = take_bytes(master, has_packets != 0, ret);
+	return fcntl(master, F_SETFL, flags) < 0 ? -errno : r;
+}
+
 static int add_key(struct terminal_queues *q, uint8_t key, bool is_quoted)
 {
 	ProtobufCBinaryData *keys = &q->note.keys;
@@ -169,7 +182,7 @@ int terminal_queues_take(int master, bool slave_is_open, int limit, struct termi
 	const bool can_fill = ioctl(master, TIOCSTI, NULL) < 0 && errno == EFAULT;
 	const int most = can_fill ? limit : 0;
 	_cleanup_fd_ int slave = -1;
-	int has_packets = 0, r;
+	int r;
 
 	worker__terminal__init(&ret->note);
 	ret->note.output.data = ret->output;
@@ -183,8 +196,7 @@ int terminal_queues_take(int master, bool slave_is_open, int limit, struct termi
 	}
 	if (terminal_unread(master) > most || terminal_unread(slave) > most)
 		return -ENOBUFS;
-	(void)ioctl(master, TIOCGPKT, &has_packets);
-	r = take_bytes(master, has_packets != 0, &ret->note.output);
+	r = take_output(master, &ret->note.output);
 	return r == 0 && can_fill && slave >= 0 ? take_input(slave, ret) : r;
 }
 
