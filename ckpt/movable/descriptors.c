@@ -72,7 +72,8 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 		return;
 	if (is_device(&st, makedev(TTYAUX_MAJOR, 0)) && getsid(h->pid) == l->job->init)
 		look_report(l, RESOURCE_OWN_TERMINAL, h, NULL);
-	load = S_ISCHR(st.stx_mode) ? own_terminal_load(l->snapshot, h) : TERMINAL_EMPTY;
+	load = S_ISCHR(st.stx_mode) ? own_terminal_load(l->snapshot, &l->terminals, h)
+				    : TERMINAL_EMPTY;
 	if (load == TERMINAL_UNREAD)
 		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
 	if (load == TERMINAL_TOO_FULL)

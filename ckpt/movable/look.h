@@ -7,6 +7,7 @@
 #define MOSIX_CKPT_MOVABLE_LOOK_H
 
 #include "ckpt/movable/movable.h"
+#include "ckpt/state/own_terminals.h"
 #include "common/system/mountinfo.h"
 
 #define LOOK_NAMESPACES 8
@@ -17,6 +18,7 @@ struct look {
 	enum resource_verdict verdict;
 	struct movable *result;
 	bool has_lost_reason; /* for lack of memory */
+	struct held_ends terminals;
 
 	/* Facts about the job's init, which only a search for REFUSES reads. */
 	unsigned int pid_depth; /* of its pid namespace below ours */

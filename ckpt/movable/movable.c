@@ -155,8 +155,9 @@ int movable_find(struct movable *ret, const struct movable_job *job, struct snap
 	int r = check_job(&l);
 
 	mount_table_done(&l.mounts);
+	held_ends_done(&l.terminals);
 	if (r == 0)
-		r = l.has_lost_reason ? -ENOMEM : snapshot_error(s);
+		r = l.has_lost_reason || l.terminals.error ? -ENOMEM : snapshot_error(s);
 	if (r < 0)
 		movable_done(&m);
 	else

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/sysmacros.h>
 #include <linux/major.h>
 
 #include "ckpt/process/tasks.h"
@@ -23,20 +24,18 @@ static bool is_master(struct holding *h)
 	       st.stx_rdev_minor == PTMX_MINOR;
 }
 
-/* Returns the number of the terminal if @h is its master or, with @as_slave, its slave; or -1. */
-static int64_t index_of(struct holding *h, bool as_slave)
+/* Returns twice the number of the terminal if @h is a master, one more for a slave, or -1. */
+static int64_t key_of(struct holding *h)
 {
-	const char *info;
+	const char *info = is_master(h) ? holding_info(h) : NULL;
 	struct statx st;
 
-	if (!as_slave) {
-		info = is_master(h) ? holding_info(h) : NULL;
-		return info ? (int64_t)number_after(info, "\ntty-index:", 10) : -1;
-	}
+	if (info)
+		return 2 * (int64_t)number_after(info, "\ntty-index:", 10);
 	if (!holding_stat(h, &st) || !S_ISCHR(st.stx_mode) ||
 	    st.stx_rdev_major != UNIX98_PTY_SLAVE_MAJOR)
 		return -1;
-	return st.stx_rdev_minor;
+	return 2 * (int64_t)st.stx_rdev_minor + 1;
 }
 
 static bool is_named_like_terminal(struct holding *h)
@@ -44,23 +43,47 @@ static bool is_named_like_terminal(struct holding *h)
 	return holding_is(h, "/dev/pts/") || holding_is(h, "/dev/ptmx");
 }
 
-static bool holds_other_end(struct snapshot *job, struct holding *end, bool is_slave)
+static int compare_keys(const void *a, const void *b)
 {
-	const int64_t index = index_of(end, is_slave);
+	const int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
 
-	for (struct holding *h = NULL; index >= 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
-		if (is_named_like_terminal(h) && index_of(h, !is_slave) == index)
-			return true;
-	return false;
+	return (x > y) - (x < y);
 }
 
-enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h)
+static void read_ends(struct snapshot *job, struct held_ends *held)
+{
+	held->is_read = true;
+	for (struct holding *h = NULL; !held->error && snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (is_named_like_terminal(h))
+			held->error = ARRAY_APPEND(held->keys, held->room, held->count, key_of(h));
+	if (held->count)
+		qsort(held->keys, held->count, sizeof(*held->keys), compare_keys);
+}
+
+void held_ends_done(struct held_ends *held)
+{
+	free(held->keys);
+}
+
+static bool holds_other_end(struct snapshot *job, struct held_ends *held, struct holding *end)
+{
+	const int64_t other = key_of(end) ^ 1;
+
+	if (other < 0)
+		return false;
+	if (!held->is_read)
+		read_ends(job, held);
+	return held->count && bsearch(&other, held->keys, held->count, sizeof(other), compare_keys);
+}
+
+enum terminal_load own_terminal_load(struct snapshot *job, struct held_ends *held,
+				     struct holding *h)
 {
 	_cleanup_fd_ int fd = -1;
 	int bytes;
 
 	/* The master of any other slave is the guest's. */
-	if (!is_master(h) && !holds_other_end(job, h, true))
+	if (!is_master(h) && !holds_other_end(job, held, h))
 		return TERMINAL_EMPTY;
 	fd = tasks_copy_fd(h->pid, h->number);
 	bytes = terminal_unread(fd);
@@ -71,7 +94,7 @@ enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h)
 
 /* ------------------------------------------------------------------ the source */
 
-static int take_contents(struct own_terminals *t, struct snapshot *job, struct holding *master,
+static int take_contents(struct own_terminals *t, struct holding *master, bool slave_is_open,
 			 int limit)
 {
 	_cleanup_fd_ int fd = tasks_copy_fd(master->pid, master->number);
@@ -82,39 +105,56 @@ static int take_contents(struct own_terminals *t, struct snapshot *job, struct h
 
 	if (r < 0)
 		return r;
-	r = terminal_queues_take(fd, holds_other_end(job, master, false), limit, &q);
+	r = terminal_queues_take(fd, slave_is_open, limit, &q);
 	if (!terminal_has_data(&q.note) && !q.note.is_hung_up)
 		return r;
 	q.note.pid = inner;
 	q.note.fd = master->number;
 	end->contents = MSG_APPEND(t, contents, &q.note);
-	if (end->contents)
-		return r;
-	(void)terminal_queues_fill(fd, &q.note);
-	return -ENOMEM;
+	if (!end->contents) {
+		(void)terminal_queues_fill(fd, &q.note);
+		return -ENOMEM;
+	}
+	end->master = steal_fd(&fd);
+	return r;
 }
 
 int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e)
 {
 	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
+	_cleanup_(held_ends_done) struct held_ends held = {0};
 	int r = 0;
 
 	for (struct holding *h = NULL; r == 0 && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
 		const char *info = is_named_like_terminal(h) ? holding_info(h) : NULL;
-		struct terminal_end end = {.pid = h->pid, .fd = h->number};
+		struct terminal_end end = {.pid = h->pid, .fd = h->number, .master = -1};
+		struct statx st;
 
-		if (!info)
+		if (!info || !holding_stat(h, &st))
 			continue;
+		end.device = makedev(st.stx_rdev_major, st.stx_rdev_minor);
 		end.flags = (int)number_after(info, "\nflags:", 8);
 		r = ARRAY_APPEND(t->list, t->room, t->count, end);
 		if (r == 0 && is_master(h))
-			r = take_contents(t, job, h, may_carry ? TERMINAL_CARRIED_MAX : 0);
+			r = take_contents(t, h, holds_other_end(job, &held, h),
+					  may_carry ? TERMINAL_CARRIED_MAX : 0);
 	}
 	if (r == 0)
-		r = snapshot_error(job);
+		r = held.error ? held.error : snapshot_error(job);
 	if (r == -ENOBUFS)
 		return err_set(e, r, OWN_TERMINAL_UNREAD "; try again when it is read");
 	return r < 0 ? err_sys(e, r, "cannot save the terminals that the job has made") : 0;
+}
+
+/* The job runs for a moment if criu is killed, so the number may belong to another file by now. */
+static void put_flags_back(const struct terminal_end *end)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
+	struct statx st;
+
+	if (fd >= 0 && statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
+	    S_ISCHR(st.stx_mode) && makedev(st.stx_rdev_major, st.stx_rdev_minor) == end->device)
+		(void)fcntl(fd, F_SETFL, end->flags);
 }
 
 bool own_terminals_put_back(struct own_terminals *t)
@@ -123,12 +163,11 @@ bool own_terminals_put_back(struct own_terminals *t)
 
 	for (size_t i = 0; i < t->count; i++) {
 		const struct terminal_end *end = &t->list[i];
-		_cleanup_fd_ int fd = tasks_copy_fd(end->pid, end->fd);
+		_cleanup_fd_ int master = end->master;
 
-		if (fd >= 0 && end->contents && !terminal_queues_put_back(fd, end->contents))
+		if (end->contents && !terminal_queues_put_back(master, end->contents))
 			is_exact = false;
-		if (fd >= 0)
-			(void)fcntl(fd, F_SETFL, end->flags);
+		put_flags_back(end);
 	}
 	for (size_t i = 0; i < t->n_contents; i++)
 		msg_free(t->contents[i]);

@@ -19,17 +19,30 @@ struct own_terminals {
 	struct terminal_end {
 		pid_t pid;
 		int fd, flags;
+		dev_t device;
 		const Worker__Terminal *contents; /* of a master, or NULL */
+		int master; /* our copy if there are contents, because its holder may die */
 	} *list;
 	size_t count, room;
 	Worker__Terminal **contents;
 	size_t n_contents;
 };
 
+/* The ends of terminals that one snapshot holds. It begins zeroed, and is read at its first use. */
+struct held_ends {
+	bool is_read;
+	int error; /* a negative errno if the list is incomplete */
+	int64_t *keys;
+	size_t count, room;
+};
+
+void held_ends_done(struct held_ends *held);
+
 enum terminal_load { TERMINAL_EMPTY, TERMINAL_UNREAD, TERMINAL_TOO_FULL };
 
 /* Says what waits at descriptor @h, if that is an end of such a terminal. */
-enum terminal_load own_terminal_load(struct snapshot *job, struct holding *h);
+enum terminal_load own_terminal_load(struct snapshot *job, struct held_ends *held,
+				     struct holding *h);
 
 /*
  * Moves the contents of the frozen job's terminals into the empty @t. Without @may_carry, it

@@ -181,6 +181,28 @@ try "... and so does one that fails during it" failed_move ckpt/dumping
 try "... and one whose worker is killed" failed_move ckpt/dumping n1
 try "... and one that the destination aborts" failed_move ckpt/dumping n2
 
+# Two children hold the master, and the older one is killed after the guest has emptied the terminal.
+dead_holder() {
+	local mover
+	needs_fail_points
+	start '-n n1' "import os, signal; asked, ask = os.pipe(); told, tell = os.pipe()
+if not os.fork():
+    near, far = os.openpty(); os.write(far, b'unread'); os.set_blocking(near, False)
+    if os.fork(): open('/proc/self/comm', 'w', buffering=1).write('holder\\n'); os.write(tell, b'.'); signal.pause()
+    os.read(asked, 1); os.write(tell, os.read(near, 9)); os._exit(0)
+os.close(tell); os.read(told, 1)" "os.write(ask, b'.'); print(os.read(told, 9))"
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number ckpt/last-round-sent pause n1
+	test_number ckpt/dumping error n1
+	here mosixctl migrate "$job" n2 &
+	mover=$!
+	wait_for 60 lab sh n1 sh -c 'grep -q "^TracerPid:.[1-9]" "/proc/$(pgrep -o ^holder)/status" && pgrep -x criu'
+	lab sh n1 sh -c 'kill -KILL "$(pgrep -o ^holder)"; rm /run/mosix-fail/ckpt.last-round-sent'
+	fails wait "$mover"
+	ends_with 1 "b'unread'"
+}
+try "... and one during which a holder of that terminal dies" dead_holder
+
 failed_early() {
 	needs_fail_points
 	start '-n n1' "import os; near, far = os.openpty(); os.write(far, b'x'); os.set_blocking(near, False)" 'print(os.read(near, 9))'
@@ -189,7 +211,7 @@ failed_early() {
 	fails here mosixctl migrate "$job" n2
 	ends_with 1 "b'x'"
 }
-try "... or before it" failed_early
+try "... and one that fails before its dump" failed_early
 
 closed() { # KIND STATUS
 	start '-n n1' "$(begin "$1" | sed 's/^if not child: /&os.close(near); signal.signal(signal.SIGPIPE, signal.SIG_DFL); /')" \
