@@ -136,33 +136,44 @@ static int add_line(struct terminal_queues *q, const uint8_t *line, size_t len, 
 	return r < 0 || is_half ? r : add_key(q, has_newline ? '\n' : KEY_EOF, false);
 }
 
+/* Returns true if the newline has ended a line. */
+static bool type_newline(int slave)
+{
+	const int before = terminal_unread(slave);
+
+	return ioctl(slave, TIOCSTI, "\n") == 0 && terminal_unread(slave) != before;
+}
+
 /*
- * A terminal neither counts nor hands out a half-typed line, so we end that line first. If the
- * terminal ignores our newline, it is full, and reading would let in more than we can put back.
+ * A terminal neither counts nor hands out a half-typed line, so we end that line first. A pending
+ * Ctrl-V quotes our first newline. If the terminal ignores the second one too, it is full, and
+ * reading would let in more than we can put back.
  */
 static int take_lines(int slave, const struct termios *modes, struct terminal_queues *q)
 {
 	const struct termios plain = plain_modes(modes);
-	const int before = terminal_unread(slave);
 	uint8_t line[TERMINAL_QUEUE_MAX + 1];
 	int left, r = set_modes(slave, &plain);
+	const bool is_quoting = r == 0 && !type_newline(slave);
+	const bool is_full = is_quoting && !type_newline(slave);
 
-	if (r == 0 && ioctl(slave, TIOCSTI, "\n") < 0)
-		r = -errno;
 	left = terminal_unread(slave);
 	if (set_modes(slave, modes) < 0 || r < 0)
 		return -EIO;
-	if (left == before)
+	if (is_full)
 		return -ENOBUFS;
 	while (r == 0 && left > 0) {
-		const ssize_t n = read(slave, line, sizeof(line));
+		ssize_t n = read(slave, line, sizeof(line));
 
 		if (n < 0)
 			return -errno;
 		left -= (int)n;
+		/* In the longest possible line, the second newline has replaced the first. */
+		if (left == 0 && is_quoting && n >= 2 && line[n - 2] == '\n')
+			n--;
 		r = add_line(q, line, (size_t)n, left == 0);
 	}
-	return r;
+	return r == 0 && is_quoting ? add_key(q, KEY_QUOTE, false) : r;
 }
 
 static int take_input(int slave, struct terminal_queues *q)
@@ -175,29 +186,37 @@ static int take_input(int slave, struct terminal_queues *q)
 				   : take_bytes(slave, 0, &q->note.raw_input);
 }
 
-int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret)
+static void init_queues(struct terminal_queues *q)
 {
-	const bool is_hung_up = fd_poll(master, POLLHUP, 0) & POLLHUP;
+	worker__terminal__init(&q->note);
+	q->note.output.data = q->output;
+	q->note.raw_input.data = q->raw_input;
+	q->note.keys.data = q->keys;
+}
+
+/* Takes input only @with_slave. */
+static int take_queues(int master, bool with_slave, int limit, struct terminal_queues *q)
+{
 	/* The kernel checks the right before the pointer. */
 	const bool can_fill = ioctl(master, TIOCSTI, NULL) < 0 && errno == EFAULT;
 	const int most = can_fill ? limit : 0;
-	_cleanup_fd_ int slave = -1;
+	_cleanup_fd_ int slave = with_slave ? open_slave(master) : -1;
 	int r;
 
-	worker__terminal__init(&ret->note);
-	ret->note.output.data = ret->output;
-	ret->note.raw_input.data = ret->raw_input;
-	ret->note.keys.data = ret->keys;
-	ret->note.is_hung_up = is_hung_up;
-	if (slave_is_open || is_hung_up || tcgetsid(master) >= 0) {
-		slave = open_slave(master);
-		if (slave < 0)
-			return slave;
-	}
+	if (with_slave && slave < 0)
+		return slave;
 	if (terminal_unread(master) > most || terminal_unread(slave) > most)
 		return -ENOBUFS;
-	r = take_output(master, &ret->note.output);
-	return r == 0 && can_fill && slave >= 0 ? take_input(slave, ret) : r;
+	r = take_output(master, &q->note.output);
+	return r == 0 && can_fill && with_slave ? take_input(slave, q) : r;
+}
+
+int terminal_queues_take(int master, bool slave_is_open, int limit, struct terminal_queues *ret)
+{
+	init_queues(ret);
+	ret->note.is_hung_up = fd_poll(master, POLLHUP, 0) & POLLHUP;
+	return take_queues(master, slave_is_open || ret->note.is_hung_up || tcgetsid(master) >= 0,
+			   limit, ret);
 }
 
 /* ------------------------------------------------------------------ filling */
@@ -264,8 +283,9 @@ bool terminal_queues_put_back(int master, const Worker__Terminal *contents)
 
 	if (!terminal_has_data(contents))
 		return true;
-	taken = terminal_queues_take(master, has_input(contents),
-				     TERMINAL_QUEUE_MAX - TERMINAL_CARRIED_MAX, &newer);
+	init_queues(&newer);
+	taken = take_queues(master, has_input(contents), TERMINAL_QUEUE_MAX - TERMINAL_CARRIED_MAX,
+			    &newer);
 	filled = terminal_queues_fill(master, contents);
 	if (!terminal_has_data(&newer.note))
 		return taken == 0 && filled == 0;

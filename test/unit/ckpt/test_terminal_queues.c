@@ -73,6 +73,8 @@ static void use(struct terminal t, struct random random, bool may_change_modes)
 			type(t.slave, key);
 		}
 	}
+	if (random_below(&random, 4) == 0)
+		type(t.slave, '\026');
 }
 
 /* Reads an end empty. With @marks, it also notes where each read has ended. */
@@ -211,6 +213,24 @@ static void test_long_lines(void **state)
 	}
 }
 
+static void test_full_input_does_not_spoil_output(void **state)
+{
+	const struct terminal t = open_terminal(NULL);
+	struct terminal_queues q;
+	char text[9];
+
+	/* The closed slave makes both calls look at the input. */
+	set_local_modes(t.slave, ICANON);
+	for (size_t i = 0; i < TERMINAL_QUEUE_MAX; i++)
+		type(t.slave, i == 20 ? '\n' : 'x');
+	assert_int_equal(write(t.slave, "a", 1), 1);
+	close(t.slave);
+	assert_int_equal(terminal_queues_take(t.master, false, TERMINAL_CARRIED_MAX, &q), -ENOBUFS);
+	assert_true(terminal_queues_put_back(t.master, &q.note));
+	assert_int_equal(read(t.master, text, sizeof(text)), 1);
+	close(t.master);
+}
+
 /* A shell reads its commands in raw mode, and turns ICANON on for each. */
 static void test_typed_ahead_and_stopped(void **state)
 {
@@ -266,6 +286,7 @@ int main(void)
 		cmocka_unit_test(test_closed_slave),
 		cmocka_unit_test(test_packets_and_limit),
 		cmocka_unit_test(test_long_lines),
+		cmocka_unit_test(test_full_input_does_not_spoil_output),
 		cmocka_unit_test(test_typed_ahead_and_stopped),
 		cmocka_unit_test(test_newer_data_go_behind),
 		cmocka_unit_test(test_only_masters_are_filled),
