@@ -57,8 +57,8 @@ static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 	uint64_t children_faults;
 	unsigned int flags;
 	struct proc_stat st;
+	int r, terminal;
 	char *p;
-	int r;
 
 	r = proc_read(pid, name, &text);
 	if (r < 0)
@@ -68,13 +68,14 @@ static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 	if (!p)
 		return -EIO;
 	if (sscanf(p + 1,
-		   " %c %d %*s %*s %*s %*s %u %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
+		   " %c %d %*s %*s %d %*s %u %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
 		   " %" SCNu64 " %" SCNu64 " %*s %*s %*s %*s %" SCNu64
 		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
-		   &st.state, &st.parent, &flags, &children_faults, &st.faults, &st.user_ticks,
-		   &st.system_ticks, &st.children_user_ticks, &st.children_system_ticks, &st.start,
-		   &st.cpu) != 11)
+		   &st.state, &st.parent, &terminal, &flags, &children_faults, &st.faults,
+		   &st.user_ticks, &st.system_ticks, &st.children_user_ticks,
+		   &st.children_system_ticks, &st.start, &st.cpu) != 12)
 		return -EIO;
+	st.has_terminal = terminal != 0;
 	st.is_fork = flags & PF_FORKNOEXEC;
 	st.has_reaped = children_faults > 0;
 	*ret = st;

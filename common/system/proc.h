@@ -17,11 +17,12 @@
 struct proc_stat {
 	char state; /* as in /proc/PID/stat: R, S, T, Z, … */
 	pid_t parent;
-	uint64_t faults; /* major page faults */
-	uint64_t start;  /* clock ticks since boot; with the pid, identifies the process */
-	int cpu;         /* the CPU that it runs on, or last ran on */
-	bool has_reaped; /* a child that had run */
-	bool is_fork;    /* it has not executed a program since its fork() */
+	uint64_t faults;   /* major page faults */
+	uint64_t start;    /* clock ticks since boot; with the pid, identifies the process */
+	int cpu;           /* the CPU that it runs on, or last ran on */
+	bool has_terminal; /* a controlling one */
+	bool has_reaped;   /* a child that had run */
+	bool is_fork;      /* it has not executed a program since its fork() */
 	uint64_t user_ticks, system_ticks, children_user_ticks, children_system_ticks;
 };
 

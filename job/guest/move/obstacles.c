@@ -76,6 +76,7 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 	ret->pipe = m.pipe;
 	ret->has_updated_file = m.has_updated_file;
 	ret->watches_names = m.watches_names;
+	ret->has_inner_shell = m.has_inner_shell;
 }
 
 static void find_moment(const struct movable_job *job, struct snapshot *s, struct moment *ret)

@@ -187,8 +187,13 @@ static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 
 static void warn_of_harms(struct guest *g, const struct obstacles *o)
 {
+	static bool has_told_of_shell; /* a series would repeat it */
 	struct err e;
 
+	if (o->has_inner_shell && !has_told_of_shell)
+		daemon_tell_user(g->daemon, "an interactive shell " MOVABLE_INNER_SHELL
+					    "; open a new window or session then");
+	has_told_of_shell |= o->has_inner_shell;
 	if (o->pipe.text[0]) {
 		err_set(&e, 0,
 			MOVABLE_PIPE_AT_HOME("%s") ", so they will miss the job or wait for it.",
