@@ -305,9 +305,10 @@ WHAT A JOB SEES lists further calls that fail.
 :  Away, the call fails.
 |  Opens _/dev/tty_ under script, tmux or expect
 :  These programs create a terminal and start a session on it. After a move, only the leader of such
-   a session can open _/dev/tty_. The other processes keep the terminals that they have open, but an
-   interactive shell among them loses its job control. *mosix-run* warns of that, and balancing
-   leaves such a job alone. The job's own terminal is not affected.
+   a session can open _/dev/tty_. The other processes keep the terminals that they have open, but
+   lose job control: Ctrl-C may miss the commands of a shell among them, and in the background they
+   can take input. If such a session has several process groups, *mosix-run* warns of that, and the
+   job moves only on request or when it must. The job's own terminal is not affected.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through

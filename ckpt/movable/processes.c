@@ -160,25 +160,22 @@ static bool is_traced(pid_t pid)
 
 /*
  * criu restores the controlling terminal of a session only for its leader; ckpt/preload/restore/
- * mends that for the job's own session. A shell with job control leads a group and ignores SIGTTOU.
+ * mends that for the job's own session. Linux applies job control only to processes that have one.
  */
-static bool is_inner_shell(const struct look *l, pid_t pid)
+static bool needs_job_control(const struct look *l, pid_t pid)
 {
-	_cleanup_free_ char *status = NULL;
 	const pid_t session = getsid(pid);
 	struct proc_stat st;
 
-	return session != l->job->init && session != pid && getpgid(pid) == pid &&
-	       proc_stat(pid, &st) == 0 && st.has_terminal &&
-	       proc_read(pid, "status", &status) == 0 &&
-	       number_after(status, "\nSigIgn:", 16) >> (SIGTTOU - 1) & 1;
+	return session != l->job->init && getpgid(pid) != session && proc_stat(pid, &st) == 0 &&
+	       st.has_terminal;
 }
 
 int processes_check(struct look *l, pid_t pid)
 {
-	if (look_wants(l, RESOURCE_INNER_SHELL) && is_inner_shell(l, pid)) {
-		l->result->has_inner_shell = true;
-		look_report_process(l, RESOURCE_INNER_SHELL, pid, NULL);
+	if (look_wants(l, RESOURCE_JOB_CONTROL) && needs_job_control(l, pid)) {
+		l->result->has_job_control = true;
+		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
 	}
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && is_traced(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);

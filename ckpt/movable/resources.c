@@ -50,8 +50,8 @@ static const struct {
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
 
 	/* processes */
-	[RESOURCE_INNER_SHELL] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, 0),
-		"{process} " MOVABLE_INNER_SHELL ", so balancing leaves the job where it is."},
+	[RESOURCE_JOB_CONTROL] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, 0),
+		"{process} " MOVABLE_JOB_CONTROL ", so balancing leaves the job where it is."},
 	[RESOURCE_TRACER] = {ALWAYS(REFUSES),
 		"{process} is traced by process {detail}: end the debugger or strace."},
 	[RESOURCE_OUTSIDER] = {ALWAYS(REFUSES),

@@ -44,7 +44,7 @@ enum resource {
 	RESOURCE_LARGE_IMAGE,
 
 	/* processes */
-	RESOURCE_INNER_SHELL,
+	RESOURCE_JOB_CONTROL,
 	RESOURCE_TRACER,
 	RESOURCE_OUTSIDER,
 	RESOURCE_LONE_THREADS,
@@ -129,10 +129,10 @@ enum resource {
 
 /* The guest and the plan of a split find further cases of these. */
 #define MOVABLE_PIPE_AT_HOME(name) "Programs at home can reach its named pipe " name " only there"
-#define MOVABLE_INNER_SHELL                                                                \
-	"runs below another program on a terminal that the job has made. After a move or " \
-	"restore, "                                                                        \
-	"Ctrl-C and Ctrl-Z no longer reach the commands of such a shell"
+#define MOVABLE_JOB_CONTROL                                                                      \
+	"uses job control on a terminal that the job has made. After a move or restore, Ctrl-C " \
+	"may "                                                                                   \
+	"miss a command there, and a background process may take the shell's input"
 #define MOVABLE_BUSY_FAMILY "the process is busy with its family"
 #define RESOURCE_TIED_DESCRIPTOR "has a socket, device, named pipe or lock, or too many descriptors"
 #define RESOURCE_TIED_MEMORY "shares memory"

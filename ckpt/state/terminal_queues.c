@@ -262,8 +262,7 @@ int terminal_queues_fill(int master, const Worker__Terminal *contents)
 	if (ioctl(master, TIOCGPTN, &index) < 0)
 		return -errno;
 	if (contents->output.len > TERMINAL_QUEUE_MAX ||
-	    contents->raw_input.len > TERMINAL_QUEUE_MAX ||
-	    contents->keys.len > 2 * (size_t)TERMINAL_QUEUE_MAX)
+	    contents->raw_input.len > TERMINAL_QUEUE_MAX || contents->keys.len > TERMINAL_KEYS_MAX)
 		return -EPROTO;
 	r = type_bytes(master, &contents->output);
 	if (r < 0 || (!has_input(contents) && !contents->is_hung_up))

@@ -11,12 +11,13 @@
 
 #define TERMINAL_CARRIED_MAX 2048 /* leaves room for data that the kernel passes on late */
 #define TERMINAL_QUEUE_MAX 4095
+#define TERMINAL_KEYS_MAX (2 * TERMINAL_QUEUE_MAX + 2) /* all quoted, and a pending quote */
 
 struct terminal_queues {
 	Worker__Terminal note; /* points into the buffers */
 	uint8_t output[TERMINAL_QUEUE_MAX];
 	uint8_t raw_input[TERMINAL_QUEUE_MAX];
-	uint8_t keys[2 * TERMINAL_QUEUE_MAX];
+	uint8_t keys[TERMINAL_KEYS_MAX];
 };
 
 /* Counts the bytes that wait at either end. A status of packet mode counts as too many. */

@@ -134,21 +134,19 @@ data = $2; os.write($1, data)" "while data: piece = os.read($3, 9999); assert da
 try "a move waits for the reader of a terminal that holds much" full_terminal far "b'x' * 3000" near
 try "... or that a long line has filled" full_terminal near "b'short\\n' + b'x' * 4090 + b'\\n'" far
 
-inner_shell() { # COMMAND
-	start '-n n1' "import os, pty; os.environ['PS1'] = 'ready'; pid, near = pty.fork(); seen = b''
-if not pid: os.execlp('sh', 'sh', '-c', '$1')
+job_control() { # COMMAND WARNING
+	start '-n n1' "import os, pty; pid, near = pty.fork(); seen = b''
+if not pid: os.execlp('bash', 'bash', '-c', '$1')
 while b'ready' not in seen: seen += os.read(near, 99)" pass
-	[[ $1 = exec* ]] || explains 'below another program on a terminal.* so balancing leaves'
+	[ -z "$2" ] || explains "$2.* so balancing leaves"
 	job_move "$name" n2
 	ends_with 1 ''
-	if [[ $1 = exec* ]]; then
-		assert_eq "$(<"$test_tmp/err")" ''
-	else
-		assert_match "$(<"$test_tmp/err")" 'Ctrl-C and Ctrl-Z no longer reach'
-	fi
+	assert_eq "$(sed -n 's/^mosix-run: a process \(uses job control\) .*/\1/p' "$test_tmp/err")" "$2"
 }
-try "the user learns that a shell below the leader of such a terminal loses its job control" inner_shell 'bash --norc -i; :'
-try "... and the leader causes no warning" inner_shell 'exec bash --norc -i'
+try "the user learns that a shell below the leader of such a terminal loses its job control" \
+	job_control 'PS1=ready bash --norc -i; :' 'uses job control'
+try "... and so does a background process" job_control 'set -m; sleep 600 & echo ready; wait' 'uses job control'
+try "... but a session with one group causes no warning" job_control 'sleep 600 & echo ready; wait' ''
 
 # The thread that the tether holds is the only reader.
 pulled() {

@@ -76,7 +76,7 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 	ret->pipe = m.pipe;
 	ret->has_updated_file = m.has_updated_file;
 	ret->watches_names = m.watches_names;
-	ret->has_inner_shell = m.has_inner_shell;
+	ret->has_job_control = m.has_job_control;
 }
 
 static void find_moment(const struct movable_job *job, struct snapshot *s, struct moment *ret)

@@ -187,13 +187,14 @@ static bool refuse_if_harmful(struct guest *g, const struct obstacles *o)
 
 static void warn_of_harms(struct guest *g, const struct obstacles *o)
 {
-	static bool has_told_of_shell; /* a series would repeat it */
+	static bool has_saved_job_control; /* a series would repeat the warning */
+	const bool is_checkpoint = job_copy_is_saving(&g->copy) && !g->copy.parking;
 	struct err e;
 
-	if (o->has_inner_shell && !has_told_of_shell)
-		daemon_tell_user(g->daemon, "an interactive shell " MOVABLE_INNER_SHELL
+	if (o->has_job_control && !(is_checkpoint && has_saved_job_control))
+		daemon_tell_user(g->daemon, "a process " MOVABLE_JOB_CONTROL
 					    "; open a new window or session then");
-	has_told_of_shell |= o->has_inner_shell;
+	has_saved_job_control |= o->has_job_control && is_checkpoint;
 	if (o->pipe.text[0]) {
 		err_set(&e, 0,
 			MOVABLE_PIPE_AT_HOME("%s") ", so they will miss the job or wait for it.",

@@ -213,6 +213,24 @@ static void test_long_lines(void **state)
 	}
 }
 
+static void test_quote_after_longest_line(void **state)
+{
+	const struct terminal t = open_terminal(NULL);
+	char text[TERMINAL_QUEUE_MAX + 2];
+	struct terminal_queues q;
+
+	set_local_modes(t.slave, ICANON | IEXTEN);
+	for (size_t i = 0; i < TERMINAL_QUEUE_MAX; i++)
+		type(t.slave, 'x');
+	type(t.slave, '\026');
+	assert_int_equal(terminal_queues_take(t.master, true, TERMINAL_CARRIED_MAX, &q), 0);
+	assert_int_equal(terminal_queues_fill(t.master, &q.note), 0);
+	type(t.slave, '\177');
+	type(t.slave, '\n');
+	assert_int_equal(read(t.slave, text, sizeof(text)), TERMINAL_QUEUE_MAX + 1);
+	close_terminal(t);
+}
+
 static void test_full_input_does_not_spoil_output(void **state)
 {
 	const struct terminal t = open_terminal(NULL);
@@ -286,6 +304,7 @@ int main(void)
 		cmocka_unit_test(test_closed_slave),
 		cmocka_unit_test(test_packets_and_limit),
 		cmocka_unit_test(test_long_lines),
+		cmocka_unit_test(test_quote_after_longest_line),
 		cmocka_unit_test(test_full_input_does_not_spoil_output),
 		cmocka_unit_test(test_typed_ahead_and_stopped),
 		cmocka_unit_test(test_newer_data_go_behind),
