@@ -307,7 +307,7 @@ WHAT A JOB SEES lists further calls that fail.
 :  These programs create a terminal and start a session on it. After a move, only the leader of such
    a session can open _/dev/tty_. The other processes keep the terminals that they have open, but
    lose job control: Ctrl-C may miss the commands of a shell among them, and in the background they
-   can take input. If such a session has several process groups, *mosix-run* warns of that, and the
+   can take input. *mosix-run* warns of that. If such a session has several process groups, the
    job moves only on request or when it must. The job's own terminal is not affected.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports

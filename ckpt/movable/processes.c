@@ -161,22 +161,25 @@ static bool is_traced(pid_t pid)
 /*
  * criu restores the controlling terminal of a session only for its leader; ckpt/preload/restore/
  * mends that for the job's own session. Linux applies job control only to processes that have one.
+ * That seldom matters unless the session has several process groups.
  */
-static bool needs_job_control(const struct look *l, pid_t pid)
+static void check_job_control(struct look *l, pid_t pid)
 {
 	const pid_t session = getsid(pid);
 	struct proc_stat st;
 
-	return session != l->job->init && getpgid(pid) != session && proc_stat(pid, &st) == 0 &&
-	       st.has_terminal;
+	if (session == l->job->init || session == pid || proc_stat(pid, &st) < 0 ||
+	    !st.has_terminal || st.state == 'Z')
+		return;
+	l->result->has_job_control = true;
+	if (getpgid(pid) != session)
+		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
 }
 
 int processes_check(struct look *l, pid_t pid)
 {
-	if (look_wants(l, RESOURCE_JOB_CONTROL) && needs_job_control(l, pid)) {
-		l->result->has_job_control = true;
-		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
-	}
+	if (look_wants(l, RESOURCE_JOB_CONTROL))
+		check_job_control(l, pid);
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && is_traced(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);
 	return look_wants_any(l, RESOURCE_TRACER, RESOURCE_SLOW_VFORK) ? check_status(l, pid) : 0;

@@ -129,10 +129,10 @@ enum resource {
 
 /* The guest and the plan of a split find further cases of these. */
 #define MOVABLE_PIPE_AT_HOME(name) "Programs at home can reach its named pipe " name " only there"
-#define MOVABLE_JOB_CONTROL                                                                      \
-	"uses job control on a terminal that the job has made. After a move or restore, Ctrl-C " \
-	"may "                                                                                   \
-	"miss a command there, and a background process may take the shell's input"
+#define MOVABLE_JOB_CONTROL                                                                       \
+	"runs on a terminal that the job has made, and loses /dev/tty and job control in a move " \
+	"or "                                                                                     \
+	"restore. Ctrl-C may then miss its commands, and background ones may take input"
 #define MOVABLE_BUSY_FAMILY "the process is busy with its family"
 #define RESOURCE_TIED_DESCRIPTOR "has a socket, device, named pipe or lock, or too many descriptors"
 #define RESOURCE_TIED_MEMORY "shares memory"

@@ -134,19 +134,20 @@ data = $2; os.write($1, data)" "while data: piece = os.read($3, 9999); assert da
 try "a move waits for the reader of a terminal that holds much" full_terminal far "b'x' * 3000" near
 try "... or that a long line has filled" full_terminal near "b'short\\n' + b'x' * 4090 + b'\\n'" far
 
-job_control() { # COMMAND WARNING
+job_control() { # COMMAND WARNINGS OBSTACLES
 	start '-n n1' "import os, pty; pid, near = pty.fork(); seen = b''
 if not pid: os.execlp('bash', 'bash', '-c', '$1')
 while b'ready' not in seen: seen += os.read(near, 99)" pass
-	[ -z "$2" ] || explains "$2.* so balancing leaves"
+	assert_eq "$(here mosixctl explain "$job" | grep -c 'on a terminal that the job has made')" "$3"
 	job_move "$name" n2
 	ends_with 1 ''
-	assert_eq "$(sed -n 's/^mosix-run: a process \(uses job control\) .*/\1/p' "$test_tmp/err")" "$2"
+	assert_eq "$(grep -c 'loses /dev/tty and job control' "$test_tmp/err")" "$2"
 }
 try "the user learns that a shell below the leader of such a terminal loses its job control" \
-	job_control 'PS1=ready bash --norc -i; :' 'uses job control'
-try "... and so does a background process" job_control 'set -m; sleep 600 & echo ready; wait' 'uses job control'
-try "... but a session with one group causes no warning" job_control 'sleep 600 & echo ready; wait' ''
+	job_control 'PS1=ready bash --norc -i; :' 1 1
+try "... and so does a background process" job_control 'set -m; sleep 600 & echo ready; wait' 1 1
+try "... but a session with one group is still balanced" job_control 'sleep 600 & echo ready; wait' 1 0
+try "... and a leader alone causes no warning" job_control 'echo ready; read -r' 0 0
 
 # The thread that the tether holds is the only reader.
 pulled() {
