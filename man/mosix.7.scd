@@ -304,11 +304,12 @@ WHAT A JOB SEES lists further calls that fail.
 |  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
 :  Away, the call fails.
 |  Opens _/dev/tty_ under script, tmux or expect
-:  These programs create a terminal and start a session on it. After a move, only the leader of such
-   a session can open _/dev/tty_. The other processes keep the terminals that they have open, but
-   lose job control: Ctrl-C may miss the commands of a shell among them, and in the background they
-   can take input. *mosix-run* warns of that. If such a session has several process groups, the
-   job moves only on request or when it must. The job's own terminal is not affected.
+:  These programs create a terminal and start a session on it. After a move or restore, only the
+   leader of such a session can open _/dev/tty_. The other processes keep the terminals that they
+   have open, but lose job control: Ctrl-C may miss the commands of a shell among them, and in the
+   background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
+   a session has several process groups, the job moves only on request or when it must. The job's
+   own terminal is not affected.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through
@@ -396,6 +397,8 @@ with the job, and are never free during the move.
 |  A device
 :  It is none of those in the job's _/dev_, or it is the job's own terminal as _/dev/tty_, for which
    a move waits briefly.
+|  A session leader with a terminal
+:  It has no open descriptor at all.
 |  A terminal that the job has made
 :  It holds more than 2 KiB of unread data; or any, if the job is to be saved or parked. A move
    waits briefly for their reader.

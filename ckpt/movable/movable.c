@@ -74,7 +74,7 @@ static int check_processes(struct look *l)
 
 	for (struct job_process *p = NULL;
 	     !look_is_done(l) && snapshot_next_process(l->snapshot, &p);) {
-		int r = processes_check(l, process_pid(p));
+		int r = processes_check(l, p);
 
 		if (r == 0)
 			r = files_check(l, p);

@@ -176,8 +176,25 @@ static void check_job_control(struct look *l, pid_t pid)
 		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
 }
 
-int processes_check(struct look *l, pid_t pid)
+/* criu saves such a process, but then finds no number for the descriptor of its terminal. */
+static void check_bare_leader(struct look *l, struct job_process *p)
 {
+	const pid_t pid = process_pid(p);
+	struct holding *first = NULL;
+	struct proc_stat st;
+
+	if (pid != l->job->init && getsid(pid) == pid && process_list(p, HOLDS_DESCRIPTOR) == 0 &&
+	    !process_next(p, HOLDS_DESCRIPTOR, &first) && proc_stat(pid, &st) == 0 &&
+	    st.has_terminal && st.state != 'Z')
+		look_report_process(l, RESOURCE_BARE_LEADER, pid, NULL);
+}
+
+int processes_check(struct look *l, struct job_process *p)
+{
+	const pid_t pid = process_pid(p);
+
+	if (look_wants(l, RESOURCE_BARE_LEADER))
+		check_bare_leader(l, p);
 	if (look_wants(l, RESOURCE_JOB_CONTROL))
 		check_job_control(l, pid);
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && is_traced(pid))

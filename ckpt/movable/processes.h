@@ -11,7 +11,7 @@ int processes_read_init(struct look *l);
  * Checks one process. Returns 0; 1 if what it holds does not matter; or a negative errno: -ESRCH
  * if it has exited.
  */
-int processes_check(struct look *l, pid_t pid);
+int processes_check(struct look *l, struct job_process *p);
 /* These check all processes, after what they hold. */
 void processes_check_moment(struct look *l);
 void processes_check_image_size(struct look *l);

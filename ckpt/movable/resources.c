@@ -52,6 +52,9 @@ static const struct {
 	/* processes */
 	[RESOURCE_JOB_CONTROL] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, 0),
 		"{process} " MOVABLE_JOB_CONTROL ", so balancing leaves the job where it is."},
+	[RESOURCE_BARE_LEADER] = {ALWAYS(REFUSES),
+		"{process} controls a terminal but has no open descriptor: this cannot move, let it "
+		"open /dev/null."},
 	[RESOURCE_TRACER] = {ALWAYS(REFUSES),
 		"{process} is traced by process {detail}: end the debugger or strace."},
 	[RESOURCE_OUTSIDER] = {ALWAYS(REFUSES),

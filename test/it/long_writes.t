@@ -149,6 +149,16 @@ try "... and so does a background process" job_control 'set -m; sleep 600 & echo
 try "... but a session with one group is still balanced" job_control 'sleep 600 & echo ready; wait' 1 0
 try "... and a leader alone causes no warning" job_control 'echo ready; read -r' 0 0
 
+bare_leader() {
+	start '-n n1' "import os, pty, signal; closed, close = os.pipe(); pid, near = pty.fork()
+if not pid: os.closerange(0, 999); signal.pause()
+os.close(close); os.read(closed, 1)" 'os.kill(pid, 9); os.wait()'
+	refused 'controls a terminal but has no open descriptor' mosixctl park "$job"
+	refused 'controls a terminal but has no open descriptor' mosixctl checkpoint "$job" saved
+	ends_with 1 ''
+}
+try "a job is not saved if criu could not restore the leader of such a terminal" bare_leader
+
 # The thread that the tether holds is the only reader.
 pulled() {
 	local server

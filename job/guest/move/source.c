@@ -192,8 +192,8 @@ static void warn_of_harms(struct guest *g, const struct obstacles *o)
 	struct err e;
 
 	if (o->has_job_control && !(is_checkpoint && has_saved_job_control))
-		daemon_tell_user(g->daemon, "a process " MOVABLE_JOB_CONTROL
-					    "; mosix-run -h keeps a job at home");
+		daemon_tell_user(g->daemon, "a process " MOVABLE_JOB_CONTROL "%s",
+				 is_checkpoint ? "" : "; mosix-run -h keeps a job at home");
 	has_saved_job_control |= o->has_job_control && is_checkpoint;
 	if (o->pipe.text[0]) {
 		err_set(&e, 0,
