@@ -39,6 +39,9 @@ restore() {
 calm() { ctl nodes --json | python3 -c '
 import json, sys
 sys.exit(any(n["load"] >= 20 for n in json.load(sys.stdin)["nodes"]))'; }
+all_busy() { ctl nodes --json | python3 -c '
+import json, sys
+sys.exit(any(n["load"] < 60 for n in json.load(sys.stdin)["nodes"]))'; }
 on_exit "each_node_up rm -rf /run/mosix-fail"
 on_exit "restore >/dev/null 2>&1"
 step() {
@@ -141,7 +144,9 @@ owner() {
 	local i
 	wait_for 30 calm # leftover load from the previous step would count as the owner's
 	setting n2 $'[guests]\nowner_first = yes'
-	for i in 1 2 3 4; do busy "owner$i" -n "n$i"; done
+	for i in 1 2 3 4; do busy "owner$i" --lock -n "n$i"; done
+	wait_for 30 all_busy # a node that still looks idle would attract a job
+	for i in 1 2 3 4; do ctl unlock "$(job_id "owner$i")"; done
 	sleep "$settle_s" # no job may move in this time
 	assert_eq "$(where)" "1 2 3 4" "jobs on nodes whose owners do nothing"
 	lab sh n2 systemd-run -q --unit owner sh -c 'while :; do :; done'
