@@ -127,7 +127,8 @@ brought_back() { # CODE
 	assert_match "$(<"$test_tmp/said")" "$warning"
 }
 try "a restore that rolls another locked file back only warns" brought_back pass
-try "... and so does one that puts it back" brought_back 'os.remove("results")'
+# The second name keeps the file system from giving the new file the old number.
+try "... and so does one that puts it back" brought_back 'os.link("results", "old"); os.remove("results")'
 
 second_is_replaced() {
 	start '-n n1' 'import fcntl; files = [open(name, "w+b", 0) for name in ("scratch", "results")]
