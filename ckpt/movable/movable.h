@@ -48,7 +48,7 @@ struct movable {
 	struct err pipe; /* the name of one at which the job expects others at home, or empty */
 	bool has_updated_file; /* whose numbers would change */
 	bool watches_names;    /* it waits for new files with inotify */
-	bool has_job_control;  /* which a process would lose, on a terminal of its own */
+	bool has_job_control;  /* a process would lose it, on a terminal that the job has made */
 
 	/* A search for DELAYS learns these. */
 	bool is_walking;   /* through a directory tree */

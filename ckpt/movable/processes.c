@@ -160,8 +160,8 @@ static bool is_traced(pid_t pid)
 
 /*
  * criu restores the controlling terminal of a session only for its leader; ckpt/preload/restore/
- * mends that for the job's own session. Linux applies job control only to processes that have one.
- * That seldom matters unless the session has several process groups.
+ * mends that for the job's own session. A process without that terminal has no job control, which
+ * seldom matters unless the session has several process groups.
  */
 static void check_job_control(struct look *l, pid_t pid)
 {

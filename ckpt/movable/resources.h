@@ -132,8 +132,7 @@ enum resource {
 #define MOVABLE_PIPE_AT_HOME(name) "Programs at home can reach its named pipe " name " only there"
 #define MOVABLE_JOB_CONTROL                                                                       \
 	"runs on a terminal that the job has made, and loses /dev/tty and job control in a move " \
-	"or "                                                                                     \
-	"restore. Ctrl-C may then miss its commands, and background ones may take input"
+	"or restore. Ctrl-C may then miss its commands, and background ones may take input"
 #define MOVABLE_BUSY_FAMILY "the process is busy with its family"
 #define RESOURCE_TIED_DESCRIPTOR "has a socket, device, named pipe or lock, or too many descriptors"
 #define RESOURCE_TIED_MEMORY "shares memory"

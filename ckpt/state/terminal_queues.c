@@ -168,7 +168,7 @@ static int take_lines(int slave, const struct termios *modes, struct terminal_qu
 		if (n < 0)
 			return -errno;
 		left -= (int)n;
-		/* In the longest possible line, the second newline has replaced the first. */
+		/* Drop the quoted newline. In the longest line, the second has replaced it. */
 		if (left == 0 && is_quoting && n >= 2 && line[n - 2] == '\n')
 			n--;
 		r = add_line(q, line, (size_t)n, left == 0);

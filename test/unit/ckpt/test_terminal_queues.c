@@ -237,7 +237,7 @@ static void test_full_input_does_not_spoil_output(void **state)
 	struct terminal_queues q;
 	char text[9];
 
-	/* The closed slave makes both calls look at the input. */
+	/* With a closed slave, terminal_queues_take() looks at the input too. */
 	set_local_modes(t.slave, ICANON);
 	for (size_t i = 0; i < TERMINAL_QUEUE_MAX; i++)
 		type(t.slave, i == 20 ? '\n' : 'x');
