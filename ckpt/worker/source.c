@@ -110,6 +110,13 @@ static int complete_shm(struct source *s)
 	return r < 0 || !shm.dir ? r : shm_pack_links(&shm, &s->err);
 }
 
+static int count_processes(const struct source *s)
+{
+	_cleanup_free_ pid_t *list = NULL;
+
+	return tasks_list(s->cmd->cgroup, &list);
+}
+
 static int on_post_dump(struct source *s)
 {
 	int r;
@@ -123,6 +130,9 @@ static int on_post_dump(struct source *s)
 	steps_add(&s->w->steps, "criu has saved it");
 	criu_pause(s->criu, false); /* criu may have finished just before it was paused */
 	r = complete_shm(s);
+	/* The images might hold it alive, but its pipes and sockets closed. */
+	if (r == 0 && count_processes(s) < s->process_count)
+		r = err_set(&s->err, -ESRCH, "A process was killed while criu saved the job.");
 	if (r == 0)
 		r = images_check_known(s->images_fd, &s->err);
 	if (r == 0)
@@ -169,6 +179,7 @@ static int send_last_round(struct source *s)
 
 	if (r < 0)
 		return err_sys(&s->err, r, "cannot read the rights of the job's threads");
+	s->process_count = count_processes(s);
 	r = source_copy_last(s);
 	if (r == 0)
 		r = pack_shm(s);

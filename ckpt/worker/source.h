@@ -36,6 +36,7 @@ struct source {
 	bool dumped;         /* criu has reached post-dump, and the job is frozen again */
 	bool has_sockets;    /* if the frozen job has none, no step searches for them again */
 	struct saved_rights *rights; /* set once criu holds the job */
+	int process_count;           /* likewise */
 	struct lock_offers lock_offers;
 	Worker__FileNumbers *numbers; /* set before criu starts */
 	int images_fd;

@@ -13,6 +13,7 @@
 #include <sys/ptrace.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/preload/dump/other_deaths.h"
 #include "ckpt/preload/hide_pages.h"
 #include "ckpt/process/tether_mark.h"
 
@@ -85,5 +86,7 @@ long ptrace(enum __ptrace_request request, ...)
 		errno = ECANCELED;
 		return -1;
 	}
+	if (request == PTRACE_CONT || request == PTRACE_SYSCALL)
+		other_deaths_note_run(pid);
 	return real_ptrace(request, pid, address, data);
 }

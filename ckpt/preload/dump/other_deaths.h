@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps the death of one process from killing another during a dump. While criu runs its code in a
+ * thread, it waits for any child, and gives up on the spot if another one has died. That leaves a
+ * breakpoint or foreign registers in the thread. So criu does not learn of such deaths; the worker
+ * notices them when the dump is done.
+ */
+#ifndef MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H
+#define MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H
+
+#include <sys/types.h>
+
+/* Notes that criu lets thread @tid run. */
+void other_deaths_note_run(pid_t tid);
+
+#endif

@@ -1,0 +1,50 @@
+#!/bin/bash
+# Checks that a process which is killed while criu saves its job stays dead, and takes no other process with it.
+# wide: a kill before and after criu's work in the processes
+# campaign: kills at random moments of the dump
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 2
+unbalanced
+needs_fail_points
+. "${0%/*}/stages.sh"
+on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/killed_in_dump.t*"'
+
+# Prints the statuses of the victim, and of its twenty siblings with a thread each, which read a pipe to its end.
+family='import os, threading
+ended, end = os.pipe(); told, tell = os.pipe(); children = []
+for i in range(21):
+    children.append(os.fork())
+    if children[-1]: os.read(told, 1); continue
+    os.close(end); reader = threading.Thread(target=os.read, args=(ended, 1)); reader.start()
+    if i == 2: open("/proc/self/comm", "w", buffering=1).write("victim\n")
+    os.write(tell, b"."); reader.join(); os._exit(0)'
+statuses='os.close(end); ends = [os.waitpid(c, 0)[1] for c in children]; print(ends.pop(2), set(ends))'
+
+# The worker waits at POINT, so the move cannot end before the kill. AWAIT is a command that runs before the kill.
+killed_at() { # POINT [AWAIT]
+	local mover file=/run/mosix-fail/${1/\//.}
+	start '-n n1' "$family" "$statuses"
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number "$1" pause n1
+	here mosixctl migrate "$job" n2 &
+	mover=$!
+	lab sh n1 timeout 60 bash -ec 'victim=$(pgrep -o ^victim)
+		until [ -e "$0.reached" ]; do :; done
+		eval "$1"
+		kill -KILL "$victim"
+		while grep -qs "^State:.[^Z]" "/proc/$victim"/task/*/status; do :; done
+		rm "$0"' "$file" "${2-}"
+	fails wait "$mover"
+	ends_with 1 '9 {0}'
+}
+try "a process dies before criu runs its code in the others" killed_at ckpt/seized
+try "a process dies when criu has saved it" killed_at ckpt/frozen-again
+
+campaign || exit 0
+
+for loops in $(seq 0 2000 40000); do
+	try "a process dies $loops loops after the last round" killed_at ckpt/last-round-sent "for ((i = 0; i < $loops; i++)); do :; done"
+done
