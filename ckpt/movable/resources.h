@@ -13,7 +13,7 @@ enum purpose { PURPOSE_MOVE, PURPOSE_CHECKPOINT, PURPOSE_PARKING, PURPOSE_SPLIT,
 
 /* A search looks for one verdict. It ends at its first finding, unless its verdict says "all". */
 enum resource_verdict {
-	/* The job cannot go on, and the user gets all reasons. Sought while the job runs. */
+	/* The job cannot go on, and the user gets all reasons. Only saving seeks it when frozen. */
 	REFUSES = 1,
 	/* It must not be frozen just now, but the guest tries again. */
 	DELAYS = 2,

@@ -159,6 +159,25 @@ os.close(close); os.read(closed, 1)" 'os.kill(pid, 9); os.wait()'
 }
 try "a job is not saved if criu could not restore the leader of such a terminal" bare_leader
 
+bared_late() {
+	local parker
+	needs_fail_points
+	start '-n n1' "import os, pty, signal; closed, close = os.pipe(); asked, ask = os.pipe(); pid, near = pty.fork()
+if not pid: os.read(asked, 1); os.closerange(0, 999); signal.pause()" \
+		"os.close(close); os.write(ask, b'.'); os.read(closed, 1)" 'os.kill(pid, 9); os.wait()'
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number source/look-ms 600000 n1
+	test_number ckpt/before-freeze pause n1
+	refused 'controls a terminal but has no open descriptor' mosixctl park "$job" &
+	parker=$!
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/ckpt.before-freeze.reached
+	go_on 1
+	lab sh n1 rm /run/mosix-fail/ckpt.before-freeze
+	wait "$parker"
+	ends_with 2 ''
+}
+try "... even if it closes its descriptors just before the freeze" bared_late
+
 # The thread that the tether holds is the only reader.
 pulled() {
 	local server
