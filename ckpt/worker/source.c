@@ -110,11 +110,19 @@ static int complete_shm(struct source *s)
 	return r < 0 || !shm.dir ? r : shm_pack_links(&shm, &s->err);
 }
 
-static int count_processes(const struct source *s)
+/* Fails if the job has fewer processes than at the last call. */
+static int count_processes(struct source *s)
 {
 	_cleanup_free_ pid_t *list = NULL;
+	const int n = tasks_list(s->cmd->cgroup, &list);
 
-	return tasks_list(s->cmd->cgroup, &list);
+	if (n < 0)
+		return err_sys(&s->err, n, "Cannot list the job's processes");
+	/* The images might hold it alive, but its pipes and sockets closed. */
+	if (n < s->process_count)
+		return err_set(&s->err, -ESRCH, "A process was killed while criu saved the job.");
+	s->process_count = n;
+	return 0;
 }
 
 static int on_post_dump(struct source *s)
@@ -130,9 +138,8 @@ static int on_post_dump(struct source *s)
 	steps_add(&s->w->steps, "criu has saved it");
 	criu_pause(s->criu, false); /* criu may have finished just before it was paused */
 	r = complete_shm(s);
-	/* The images might hold it alive, but its pipes and sockets closed. */
-	if (r == 0 && count_processes(s) < s->process_count)
-		r = err_set(&s->err, -ESRCH, "A process was killed while criu saved the job.");
+	if (r == 0)
+		r = count_processes(s);
 	if (r == 0)
 		r = images_check_known(s->images_fd, &s->err);
 	if (r == 0)
@@ -179,8 +186,9 @@ static int send_last_round(struct source *s)
 
 	if (r < 0)
 		return err_sys(&s->err, r, "cannot read the rights of the job's threads");
-	s->process_count = count_processes(s);
-	r = source_copy_last(s);
+	r = count_processes(s);
+	if (r == 0)
+		r = source_copy_last(s);
 	if (r == 0)
 		r = pack_shm(s);
 	if (r == 0)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a process which is killed while criu saves its job stays dead, and takes no other process with it.
 # wide: a kill before and after criu's work in the processes
-# campaign: kills at random moments of the dump
+# campaign: kills at many moments of the dump, and while criu collects the processes
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -48,3 +48,32 @@ campaign || exit 0
 for loops in $(seq 0 2000 40000); do
 	try "a process dies $loops loops after the last round" killed_at ckpt/last-round-sent "for ((i = 0; i < $loops; i++)); do :; done"
 done
+
+# criu lets each stopped process run for a moment, long before it collects the last one.
+killed_in_collection() {
+	local mover
+	start '-n n1' 'import os, signal
+ended, end = os.pipe(); told, tell = os.pipe(); children = []
+for i in range(150):
+    children.append(os.fork())
+    if children[-1]: os.read(told, 1); continue
+    if i == 149: open("/proc/self/comm", "w", buffering=1).write("victim\n")
+    os.close(end); os.write(tell, b"."); os.read(ended, 1); os._exit(0)
+for c in children[100:140]: os.kill(c, signal.SIGSTOP); os.waitpid(c, os.WUNTRACED)' \
+		'os.close(end); [os.kill(c, signal.SIGCONT) for c in children]
+ends = [os.waitpid(c, 0)[1] for c in children]; print(ends.pop(), set(ends))'
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number ckpt/pre-dump pause n1
+	here mosixctl migrate "$job" n2 >"$test_tmp/said" 2>&1 &
+	mover=$!
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/ckpt.pre-dump.reached
+	test_number ckpt/seized pause n1
+	lab sh n1 timeout 60 bash -ec 'victim=$(pgrep -o ^victim)
+		rm /run/mosix-fail/ckpt.pre-dump
+		until [[ $(<"/proc/$victim/stat") = *") t "* ]]; do :; done
+		kill -KILL "$victim"
+		rm /run/mosix-fail/ckpt.seized'
+	wait "$mover" || fails grep 'no progress' "$test_tmp/said"
+	ends_with 1 '9 {0}'
+}
+try "a process dies while criu collects a job with stopped ones" killed_in_collection

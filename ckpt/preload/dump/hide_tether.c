@@ -86,7 +86,6 @@ long ptrace(enum __ptrace_request request, ...)
 		errno = ECANCELED;
 		return -1;
 	}
-	if (request == PTRACE_CONT || request == PTRACE_SYSCALL)
-		other_deaths_note_run(pid);
+	other_deaths_note_request(request, pid);
 	return real_ptrace(request, pid, address, data);
 }

@@ -11,8 +11,17 @@
 static volatile sig_atomic_t patient; /* the thread that ran last, or 0 */
 static volatile sig_atomic_t is_running;
 
-void other_deaths_note_run(pid_t tid)
+/*
+ * criu also lets threads run while it collects them, and must see every death then. It runs its own
+ * code only with blocked signals.
+ */
+void other_deaths_note_request(enum __ptrace_request request, pid_t tid)
 {
+	static bool has_collected;
+
+	has_collected |= request == PTRACE_SETSIGMASK;
+	if (!has_collected || (request != PTRACE_CONT && request != PTRACE_SYSCALL))
+		return;
 	patient = tid;
 	is_running = true;
 }

@@ -8,9 +8,10 @@
 #ifndef MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H
 #define MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H
 
+#include <sys/ptrace.h>
 #include <sys/types.h>
 
-/* Notes that criu lets thread @tid run. */
-void other_deaths_note_run(pid_t tid);
+/* Follows criu's calls of ptrace(), to know which thread runs. */
+void other_deaths_note_request(enum __ptrace_request request, pid_t tid);
 
 #endif
