@@ -13,6 +13,7 @@
 
 #include "ckpt/movable/tree_walks.h"
 #include "ckpt/process/family_helpers.h"
+#include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "common/clock.h"
 #include "common/number.h"
@@ -150,12 +151,16 @@ static int check_status(struct look *l, pid_t pid)
 	return 0;
 }
 
-/* mosix-watcher traces a process from its execve() until it has become a deputy, or stays. */
-static bool is_traced(pid_t pid)
+/*
+ * mosix-watcher traces a process from its execve() until it has decided. One that is to leave, then
+ * or by a split, executes the deputy from code in its vDSO, as soon as it gets a CPU.
+ */
+static bool may_become_deputy(pid_t pid)
 {
 	_cleanup_free_ char *status = NULL;
 
-	return proc_read(pid, "status", &status) == 0 && number_after(status, "\nTracerPid:", 10);
+	return proc_read(pid, "status", &status) == 0 &&
+	       (number_after(status, "\nTracerPid:", 10) || inject_is_in_vdso_margin(pid));
 }
 
 /*
@@ -197,7 +202,7 @@ int processes_check(struct look *l, struct job_process *p)
 		check_bare_leader(l, p);
 	if (look_wants(l, RESOURCE_JOB_CONTROL))
 		check_job_control(l, pid);
-	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && is_traced(pid))
+	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && may_become_deputy(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);
 	return look_wants_any(l, RESOURCE_TRACER, RESOURCE_SLOW_VFORK) ? check_status(l, pid) : 0;
 }

@@ -23,6 +23,8 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/number.h"
+#include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
 #define RED_ZONE 128
@@ -50,6 +52,22 @@ static bool find_vdso(pid_t pid, struct proc_mapping *ret)
 		return false;
 	last_start = ret->start;
 	return true;
+}
+
+/* The last number in that file is the instruction pointer. */
+bool inject_is_in_vdso_margin(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+	struct proc_mapping vdso;
+	uint64_t at;
+
+	if (proc_read(pid, "syscall", &text) < 0)
+		return false;
+	if (!strchr(text, ' '))
+		return true; /* it runs */
+	at = number_after(strrchr(text, ' '), " 0x", 16);
+	return find_vdso(pid, &vdso) && at >= vdso.start && at < vdso.end &&
+	       (at - vdso.start < VDSO_MARGIN || vdso.end - at <= VDSO_MARGIN);
 }
 
 struct call_site inject_find_site(pid_t pid)

@@ -51,7 +51,7 @@ __asm__(".pushsection .rodata\n"
 	"	jmp 2b\n"
 	"	.org convert_code + 128\n"
 	".popsection");
-extern const uint8_t convert_code[128] __attribute__((visibility("hidden")));
+extern const uint8_t convert_code[VDSO_MARGIN] __attribute__((visibility("hidden")));
 
 struct frame {
 	uint8_t code[sizeof(convert_code)];

@@ -24,7 +24,7 @@
 
 #define VARIABLES_MAX 4096
 #define ENVIRONMENT_MAX (1u << 20) /* bytes */
-#define CODE_ROOM 128 /* zero bytes at the end of a mapping, of which we use the last */
+#define CODE_ROOM VDSO_MARGIN /* zero bytes at the end of a mapping, of which we use the last */
 #define FD_MAX 256
 
 /* Gets the arguments of open() in rdi and rsi, and the program's first instruction in r14. */

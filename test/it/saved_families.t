@@ -188,6 +188,27 @@ short_tasks() {
 }
 try "children that come and go lose no output and no status" short_tasks
 
+# The signal stops the process before its first instruction, as a busy node would.
+diverted_start() {
+	begin
+	here mkdir ready.0
+	start 1 'until [ -e begin ]; do sleep 0.1; done; ./task 3 >/dev/null; echo $? >result'
+	trap 'lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number watcher/diverted pause n1
+	here touch begin
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/watcher.diverted.reached
+	lab sh n1 sh -c 'pkill -STOP -x task; rm /run/mosix-fail/watcher.diverted'
+	fails save 2>"$test_tmp/said"
+	assert_match "$(<"$test_tmp/said")" 'it keeps starting programs'
+	lab sh n1 pkill -CONT -x task
+	wait_for 60 has_files 2 'ready.*'
+	save
+	kill_family
+	restore
+	ends_with 3
+}
+try "a checkpoint waits for a process that is about to become a deputy" diverted_start
+
 working_pool() {
 	begin
 	program pool /usr/bin/python3 <<-'PY'
