@@ -76,8 +76,8 @@ static const struct {
 	[RESOURCE_VFORK] = {ALWAYS(DELAYS),
 		"one of its processes waits for a child that has not executed its program yet "
 		"(vfork){in}" SOON},
-	[RESOURCE_WATCHED_START] = {FOR(0, FAMILY_DELAYS, FAMILY_DELAYS, 0),
-		"it keeps starting programs; try again"},
+	[RESOURCE_WATCHED_START] = {FOR(0, FAMILY_DELAYS, FAMILY_DELAYS, FAMILY_DELAYS),
+		"it keeps starting programs, or one is stopped at its start; try again"},
 	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),
 		"it is about to read a directory{in}" SOON, NUMBERS},
 	[RESOURCE_WALK_AT_FILE] = {ALWAYS(DELAYS),

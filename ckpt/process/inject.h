@@ -20,7 +20,7 @@
 /* At both ends of a vDSO, so many bytes can take the code that turns a process into a deputy. */
 #define VDSO_MARGIN 128
 
-/* True if the frozen process may stand in such code. It would crash: criu brings a fresh vDSO. */
+/* True if the frozen main thread may stand in such code, which criu would not restore. */
 bool inject_is_in_vdso_margin(pid_t pid);
 
 /* An instruction in a process's vDSO that makes a system call. */

@@ -209,6 +209,32 @@ diverted_start() {
 }
 try "a checkpoint waits for a process that is about to become a deputy" diverted_start
 
+# Here the split's own freeze then keeps that process from running.
+diverted_in_split() {
+	begin
+	program tree /usr/bin/perl <<-'PL'
+		unless (fork) { select undef, undef, undef, 0.05 until -e "begin"; exec "./task", 3 }
+		mkdir "ready.0";
+		until (-e "go") { for (1 .. 100000) {} }
+		wait; open R, ">result"; print R $? >> 8;
+	PL
+	trap 'here touch begin go; lab sh n1 rm -r /run/mosix-fail' EXIT
+	test_number inspect/running pause n1
+	start 1 './tree >/dev/null; true'
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/inspect.running.reached
+	test_number watcher/diverted pause n1
+	here touch begin
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/watcher.diverted.reached
+	lab sh n1 timeout 60 bash -ec 'cd /run/mosix-fail; task=$(pgrep -x task)
+		kill -STOP "$task"; rm watcher.diverted
+		until [[ $(<"/proc/$task/stat") = *") T "* ]]; do sleep 0.01; done
+		echo 1 >"$(dirname "$(grep -rlsx "$task" --include=cgroup.procs /sys/fs/cgroup)")/cgroup.freeze"
+		kill -CONT "$task"; rm inspect.running'
+	wait_for 60 has_files 2 'ready.*'
+	ends_with 3
+}
+try "... and so does the split of its parent" diverted_in_split
+
 working_pool() {
 	begin
 	program pool /usr/bin/python3 <<-'PY'
