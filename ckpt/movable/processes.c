@@ -153,7 +153,7 @@ static int check_status(struct look *l, pid_t pid)
 
 /*
  * mosix-watcher traces a process from its execve() until it has decided. One that is to leave, then
- * or by a split, executes the deputy from code in its vDSO, as soon as it gets a CPU.
+ * or by a split, executes the deputy as soon as it gets a CPU, from code that may lie in its vDSO.
  */
 static bool may_become_deputy(pid_t pid)
 {

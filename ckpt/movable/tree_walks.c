@@ -39,10 +39,6 @@
 #include "common/system/proc.h"
 #include "common/word_list.h"
 
-#define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
-#define STOP_TRIES 100
-#define STOP_WAIT_US 100
-
 /*
  * Counts only directories in trees from the home node. Per-node trees and the job's own are not
  * expected to stay the same.
@@ -183,28 +179,6 @@ static bool is_copying(long nr, const uint64_t arg[6])
 	}
 }
 
-/*
- * Reads the system call that a stopped thread returns from: "262 0x3 0x7ffc… …", or "-1 …" for
- * none. A thread that was thawed and frozen again at once may show as "running" for a moment,
- * although it executes no user code. The kernel reports nothing until that is over, so retry.
- */
-static int read_last_syscall(int tasks, const char *tid, char **ret)
-{
-	char path[64];
-	int r;
-
-	snprintf(path, sizeof(path), "%.20s/syscall", tid);
-	for (int i = 0; i < STOP_TRIES; i++) {
-		r = file_read_at(tasks, path, SYSCALL_MAX, ret, NULL);
-		if (r < 0 || strncmp(*ret, "running", strlen("running")) != 0)
-			return r;
-		free(*ret);
-		*ret = NULL;
-		usleep(STOP_WAIT_US);
-	}
-	return -EBUSY;
-}
-
 static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, int mem)
 {
 	_cleanup_free_ char *text = NULL;
@@ -213,7 +187,7 @@ static enum walk_begun thread_walk_begun(pid_t pid, int tasks, const char *tid, 
 	long nr;
 	int n, r;
 
-	r = read_last_syscall(tasks, tid, &text);
+	r = tasks_read_last_call(tasks, tid, &text);
 	if (r < 0)
 		return r == -EBUSY ? WALK_PERHAPS_BEGUN : WALK_NOT_BEGUN;
 	/* The number of the call has a sign, which common/number.h does not read. */

@@ -7,6 +7,7 @@
 
 #include <elf.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -58,13 +59,12 @@ static bool find_vdso(pid_t pid, struct proc_mapping *ret)
 bool inject_is_in_vdso_margin(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;
+	const int r = tasks_read_last_call(AT_FDCWD, proc_path(pid, ".").s, &text);
 	struct proc_mapping vdso;
 	uint64_t at;
 
-	if (proc_read(pid, "syscall", &text) < 0)
-		return false;
-	if (!strchr(text, ' '))
-		return true; /* it runs */
+	if (r < 0 || !strchr(text, ' '))
+		return r != -ENOENT && r != -ESRCH;
 	at = number_after(strrchr(text, ' '), " 0x", 16);
 	return find_vdso(pid, &vdso) && at >= vdso.start && at < vdso.end &&
 	       (at - vdso.start < VDSO_MARGIN || vdso.end - at <= VDSO_MARGIN);

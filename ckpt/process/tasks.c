@@ -23,6 +23,10 @@
 #include "common/system/proc.h"
 #include "common/word_list.h"
 
+#define STOP_TRIES 100
+#define STOP_WAIT_US 100
+#define SYSCALL_MAX 512 /* bytes of /proc/PID/syscall */
+
 int tasks_list(const char *cgroup, pid_t **ret)
 {
 	int max = 64, n;
@@ -175,4 +179,25 @@ bool tasks_is_unfiltered(pid_t pid)
 		if (strcmp(line, "Seccomp:\t0\n") == 0)
 			return true;
 	return false;
+}
+
+/*
+ * A thread that was thawed and frozen again at once may show as "running" for a moment, although it
+ * executes no user code. The kernel reports nothing until that is over, so retry.
+ */
+int tasks_read_last_call(int dir, const char *thread, char **ret)
+{
+	char path[64];
+	int r;
+
+	snprintf(path, sizeof(path), "%.20s/syscall", thread);
+	for (int i = 0; i < STOP_TRIES; i++) {
+		r = file_read_at(dir, path, SYSCALL_MAX, ret, NULL);
+		if (r < 0 || strncmp(*ret, "running", strlen("running")) != 0)
+			return r;
+		free(*ret);
+		*ret = NULL;
+		usleep(STOP_WAIT_US);
+	}
+	return -EBUSY;
 }

@@ -50,5 +50,11 @@ int tasks_copy_fd(pid_t pid, int number);
 ino_t tasks_namespace(pid_t pid, const char *name);
 /* True if the process has no seccomp filter. */
 bool tasks_is_unfiltered(pid_t pid);
+/*
+ * Reads the system call that a stopped thread returns from: "262 0x3 0x7ffc… …", or "-1 …" for
+ * none. @thread is its directory in /proc, relative to @dir. Returns 0 or a negative errno: -EBUSY
+ * if the thread runs.
+ */
+int tasks_read_last_call(int dir, const char *thread, char **ret);
 
 #endif
