@@ -55,7 +55,7 @@ static bool find_vdso(pid_t pid, struct proc_mapping *ret)
 	return true;
 }
 
-/* The last number in that file is the instruction pointer. */
+/* The last number in /proc/PID/syscall is the instruction pointer. */
 bool inject_is_in_vdso_margin(pid_t pid)
 {
 	_cleanup_free_ char *text = NULL;

@@ -118,7 +118,7 @@ static int count_processes(struct source *s)
 
 	if (n < 0)
 		return err_sys(&s->err, n, "Cannot list the job's processes");
-	/* The images might hold it alive, but its pipes and sockets closed. */
+	/* criu may have saved the dead process alive, but its pipes and sockets as closed. */
 	if (n < s->process_count)
 		return err_set(&s->err, -ESRCH, "A process was killed while criu saved the job.");
 	s->process_count = n;

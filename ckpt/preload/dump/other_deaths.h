@@ -2,8 +2,8 @@
 /*
  * Keeps the death of one process from killing another during a dump. While criu runs its code in a
  * thread, it waits for any child, and gives up on the spot if another one has died. That leaves a
- * breakpoint or foreign registers in the thread. So criu does not learn of such deaths; the worker
- * notices them when the dump is done.
+ * breakpoint or foreign registers in the thread. So this module hides such deaths from criu, and
+ * the worker notices them when the dump is done.
  */
 #ifndef MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H
 #define MOSIX_CKPT_PRELOAD_DUMP_OTHER_DEATHS_H

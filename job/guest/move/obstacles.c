@@ -118,7 +118,7 @@ static void find_frozen_moment(const struct job_copy *c, const struct movable_jo
 	}
 	if (find_first(job, s, FAMILY_DELAYS, &m->why) > 0)
 		m->kind = MOMENT_BAD;
-	/* A move would fail, and leave the job as it is. A saved job would fail only much later. */
+	/* A move ends safely if its restore fails, but a saved job is restored only much later. */
 	if (job_copy_is_saving(c) && m->kind < MOMENT_WALK &&
 	    find_first(job, s, REFUSES, &m->why) > 0)
 		m->kind = MOMENT_BAD;

@@ -224,7 +224,9 @@ static const struct sample {
 	{make_terminal, {0, 0, 0, V}, "has a socket, device"},
 	{make_shared_memory, {0, 0, 0, V}, "shares memory"},
 	{make_deleted_directory, {R, R, R, R}, "/gone (deleted) as its working directory"},
-	{make_traced, {R, R | F, R | F, R | F}, "it keeps starting programs, or one is stopped"},
+	{make_traced,
+	 {R, R | F, R | F, R | F},
+	 "it keeps starting programs, or one is stopped at its start; try again"},
 };
 
 static void run_child(bool (*make)(void), int ready)
