@@ -1,5 +1,5 @@
 project('mosix', 'c',
-  version: '0.7.0',
+  version: '0.8.0',
   license: 'GPL-2.0-or-later',
   meson_version: '>= 1.1',
   default_options: [
