@@ -121,6 +121,7 @@ static const struct message_info table[] = {
 	ROW(GUEST_SUCCESSOR,     D(guest_successor),     KIB,         0,          FROM_GUEST),
 	ROW(SPLIT_REQUEST,       D(split_request),       LARGE,       0,          FROM_GUEST),
 	ROW(SPLIT_RESULT,        D(split_result),        KIB,         0,          TO_GUEST),
+	ROW(FAMILY_NOTE,         D(family_note),         2 * KIB,     FROM_USER,  0),
 
 	ROW(ROOM_REQUEST,        D(room_request),        SMALL,       0,          PEER),
 	ROW(ROOM_OFFER,          D(room_offer),          KIB,         0,          PEER),

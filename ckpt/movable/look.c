@@ -5,14 +5,16 @@
  *	{process}  "Process 12 (name)"            {file}    the name of the holding
  *	{in}       ", in process 12 (name)"       {use}     "open (descriptor 7)" and the like
  *	{pid}      "12"                           {fd}      "7"
- *	{detail}   what the test has passed
+ *	{detail}   what the test has passed       {held}    "a UDP socket (descriptor 7)"
  */
 #include "ckpt/movable/look.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/array.h"
+#include "common/files/descriptor_title.h"
 #include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/safe_text.h"
@@ -144,6 +146,17 @@ static bool put_fd(const struct finding *f, struct err *ret)
 	return err_set(ret, true, "%d", f->holding->number);
 }
 
+static bool put_held(const struct finding *f, struct err *ret)
+{
+	struct holding *h = f->holding;
+
+	if (h->kind != HOLDS_MAPPING)
+		return err_set(ret, true, "%s", descriptor_title(h->pid, h->number).s);
+	if (holding_is(h, "/dev/zero"))
+		return err_set(ret, true, "an anonymous mapping at %#" PRIx64, h->mapping->start);
+	return err_set(ret, true, "a mapping of %.*s", NAME_SHOWN, look_name(h));
+}
+
 static bool put_detail(const struct finding *f, struct err *ret)
 {
 	return err_set(ret, true, "%s", f->detail);
@@ -155,9 +168,9 @@ static size_t expand_next(const struct finding *f, const char *message, struct e
 	static const struct {
 		const char *name;
 		bool (*put)(const struct finding *f, struct err *ret);
-	} placeholders[] = {{"{process}", put_process}, {"{in}", put_in},   {"{pid}", put_pid},
-			    {"{file}", put_file},       {"{use}", put_use}, {"{fd}", put_fd},
-			    {"{detail}", put_detail}};
+	} placeholders[] = {{"{process}", put_process}, {"{in}", put_in},    {"{pid}", put_pid},
+			    {"{file}", put_file},       {"{use}", put_use},  {"{fd}", put_fd},
+			    {"{detail}", put_detail},   {"{held}", put_held}};
 	const size_t plain = 1 + strcspn(message + 1, "{");
 
 	for (size_t i = 0; i < ARRAY_SIZE(placeholders); i++) {

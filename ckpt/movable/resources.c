@@ -8,6 +8,7 @@
 #include "ckpt/state/own_terminals.h"
 
 #define NET_ADVICE ", or start the job with mosix-run --net."
+#define CLOSE_TIE "has {held} open; close it in the workers, or open it after they have started"
 #define NUMBERS .is_about_numbers = true
 #define SOON "; try again in a moment"
 #define UNREAD_TERMINAL OWN_TERMINAL_UNREAD "{in}; try again when it is read"
@@ -42,7 +43,7 @@ static const struct {
 	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES | VETOES),
 		"{process} has {file} open for update, and a move would change its device and "
 		"inode numbers, so balancing leaves the job where it is; " RENUMBER_ADVICE ".",
-		.tie = "has a file open for update (see " RENUMBER_OPTION ")"},
+		.tie = "has {held} open for update; close it, or see " RENUMBER_OPTION},
 	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
 	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES, 0, 0, 0),
 		"It has a named pipe open, at which its relatives meet it at home."},
@@ -132,7 +133,7 @@ static const struct {
 		"it holds a lock on the directory {file}{in}; try again when it does not"},
 	[RESOURCE_ANY_LOCK] = {FOR(0, 0, VETOES, VETOES),
 		"it holds a lock on {file}, which others could take",
-		.tie = RESOURCE_TIED_DESCRIPTOR},
+		.tie = "holds a lock on {held}; unlock it while the worker computes"},
 
 	/* the state of a descriptor */
 	[RESOURCE_WAITING_CONNECTION] = {ALWAYS(DELAYS),
@@ -165,12 +166,14 @@ static const struct {
 		"it has {file} open, which its user may not open again"},
 
 	/* what ties a process to its family */
-	[RESOURCE_ANY_SOCKET] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
-	[RESOURCE_NAMED_PIPE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
-	[RESOURCE_ANY_DEVICE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
-	[RESOURCE_PROCESS_FILE] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
-	[RESOURCE_SPECIAL_IO] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_DESCRIPTOR},
-	[RESOURCE_SHARED_MEMORY] = {FOR(0, 0, 0, VETOES), .tie = RESOURCE_TIED_MEMORY},
+	[RESOURCE_ANY_SOCKET] = {FOR(0, 0, 0, VETOES), .tie = CLOSE_TIE},
+	[RESOURCE_NAMED_PIPE] = {FOR(0, 0, 0, VETOES), .tie = CLOSE_TIE},
+	[RESOURCE_ANY_DEVICE] = {FOR(0, 0, 0, VETOES), .tie = CLOSE_TIE},
+	[RESOURCE_PROCESS_FILE] = {FOR(0, 0, 0, VETOES), .tie = CLOSE_TIE},
+	[RESOURCE_SPECIAL_IO] = {FOR(0, 0, 0, VETOES),
+		.tie = "uses {held} with O_ASYNC or O_DIRECT; do without that flag"},
+	[RESOURCE_SHARED_MEMORY] = {FOR(0, 0, 0, VETOES),
+		.tie = "shares memory through {held}; pass the data in messages or files instead"},
 
 	/* watches */
 	[RESOURCE_WATCHED_NAMES] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),

@@ -134,14 +134,12 @@ enum resource {
 	"runs on a terminal that the job has made, and loses /dev/tty and job control in a move " \
 	"or restore. Ctrl-C may then miss its commands, and background ones may take input"
 #define MOVABLE_BUSY_FAMILY "the process is busy with its family"
-#define RESOURCE_TIED_DESCRIPTOR "has a socket, device, named pipe or lock, or too many descriptors"
-#define RESOURCE_TIED_MEMORY "shares memory"
 
 /* Returns flags of enum resource_verdict; 0 if the resource is no obstacle. */
 unsigned int resource_verdicts(enum resource kind, enum purpose purpose);
 /*
- * Returns the message, with the placeholders of look.c. The message that vetoes a split has no
- * placeholder, and follows the words "because it".
+ * Returns the message, with the placeholders of look.c. The message that vetoes a split follows the
+ * words "because it", and ends with a remedy.
  */
 const char *resource_message(enum resource kind, enum purpose purpose,
 			     enum resource_verdict verdict);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -95,9 +94,8 @@ struct deputy_end after_split_run(void)
 	struct err e;
 
 	if (!spec) {
-		dprintf(STDERR_FILENO,
-			"mosix-run: process %d is lost: its deputy cannot fetch the job\n",
-			(int)getpid());
+		voice_say(&voice_of_child, "process %d is lost: its deputy cannot fetch the job",
+			  (int)getpid());
 		return end;
 	}
 	deputy_set_title(spec->name);
@@ -105,8 +103,7 @@ struct deputy_end after_split_run(void)
 	stop_timers();
 	d = deputy_new(&opts);
 	if (!d)
-		dprintf(STDERR_FILENO, "mosix-run: process %d is lost: out of memory\n",
-			(int)getpid());
+		voice_say(&voice_of_child, "process %d is lost: out of memory", (int)getpid());
 	else if (deputy_adopt(d, &e) == 0)
 		end = deputy_run(d);
 	else

@@ -129,7 +129,7 @@ static int run_here(const struct program *p)
 	else if (p->is_script && p->argv)
 		execv(p->path, p->argv);
 	execveat(p->exe, "", p->exe_argv, environ, AT_EMPTY_PATH);
-	fprintf(stderr, "mosix-run: cannot run %s: %s\n", p->path, strerror(errno));
+	voice_say(&voice_of_child, "cannot run %s: %s", p->path, strerror(errno));
 	return RUN_EXIT_CANNOT_RUN;
 }
 
@@ -157,6 +157,17 @@ static struct run_automatic describe(const struct program *p)
 	return a;
 }
 
+static bool is_tied(const struct program *p)
+{
+	struct err obstacle = {0};
+
+	if (!ties_keep_here(p->path, p->argv, &obstacle))
+		return false;
+	if (*obstacle.text)
+		voice_report_obstacle(basename(p->path), obstacle.text);
+	return true;
+}
+
 /* This and the next return false if the program has not begun. */
 static bool serve_child(struct deputy *d, const char *name, struct deputy_end *ret)
 {
@@ -174,6 +185,10 @@ static bool serve_child(struct deputy *d, const char *name, struct deputy_end *r
 	if (o.never_ran) {
 		if (o.was_refused)
 			report((struct deputy_report){.outcome = DEPUTY_STAYS});
+		if (o.tied_fd) {
+			ties_blame_descriptor(o.tied_fd, &e);
+			voice_report_obstacle(name, e.text);
+		}
 		return false;
 	}
 	voice_say(deputy_voice(d), "%s is lost: %s", name, e.text);
@@ -245,7 +260,7 @@ int main(int argc, char **argv)
 	deputy_set_title(p.path);
 	/* After a failed execve(), the watcher takes the next program for a script. */
 	if (!p.argv || p.is_script == is_at_path(&p) || (p.closed_input && !fill_input(&p)) ||
-	    ties_keep_here(p.path, p.argv) || !run_as_child(&p, &end))
+	    is_tied(&p) || !run_as_child(&p, &end))
 		return run_here(&p);
 	return deputy_end(&end);
 }

@@ -18,23 +18,30 @@
 #include "cli/run/user/user_io.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/descriptor_title.h"
 #include "common/files/mount_point.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 
-static bool is_tied_file(int fd, int flags)
+#define REDIRECT "; close or redirect that descriptor"
+
+/* This and find_tie() return what follows the words "inherits the file NAME", or NULL. */
+static const char *find_file_tie(int fd, int flags)
 {
 	_cleanup_free_ char *path = NULL;
 
 	if (open_file_is_locked(fd))
-		return true;
+		return " with a lock" REDIRECT;
 	/* The job may get a pipe for such a file, and programs expect that only of their output. */
 	if (fd != STDIN_FILENO && (flags & O_ACCMODE) != O_RDONLY)
-		return !open_file_is_same(fd, STDOUT_FILENO) &&
-		       !open_file_is_same(fd, STDERR_FILENO);
-	/* Readers on two nodes cannot share an offset. */
+		return open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)
+			       ? NULL
+			       : " for writing" REDIRECT;
 	path = open_file_path(fd);
-	return !path || open_file_sharers(fd) == SHARERS_ACTIVE;
+	if (!path)
+		return ", which it could not open again" REDIRECT;
+	/* Readers on two nodes cannot share an offset. */
+	return open_file_sharers(fd) == SHARERS_ACTIVE ? ", which others read too" REDIRECT : NULL;
 }
 
 static bool has_name(int fd)
@@ -45,38 +52,53 @@ static bool has_name(int fd)
 }
 
 /* cli/run/user/user_descriptors.h finds further ties among the descriptors above 2. */
-static bool is_tied_descriptor(int fd)
+static const char *find_tie(int fd)
 {
 	const int flags = fcntl(fd, F_GETFL), access = flags & O_ACCMODE;
 	const bool is_standard = fd <= STDERR_FILENO;
 	struct stat st;
 
 	if (flags < 0 || fstat(fd, &st) < 0)
-		return true;
+		return REDIRECT;
 	if (user_io_is_null(&st))
-		return false;
+		return NULL;
 	if (is_standard && flags & (O_NONBLOCK | O_DIRECT | O_PATH))
-		return true;
+		return " with O_NONBLOCK, O_DIRECT or O_PATH" REDIRECT;
 	/* Only our own terminal can travel. */
 	if (S_ISCHR(st.st_mode))
-		return tcgetsid(fd) != getsid(0);
+		return tcgetsid(fd) != getsid(0) ? REDIRECT : NULL;
 	if (is_standard && (fd == STDIN_FILENO) != (access == O_RDONLY))
-		return true;
+		return REDIRECT;
 	if (S_ISREG(st.st_mode))
-		return is_tied_file(fd, flags);
+		return find_file_tie(fd, flags);
 	/* Anybody may read a named pipe, and a child that comes home could not get it back. */
-	return !S_ISFIFO(st.st_mode) || access == O_RDWR || (access == O_RDONLY && has_name(fd));
+	if (!S_ISFIFO(st.st_mode) || access == O_RDWR || (access == O_RDONLY && has_name(fd)))
+		return REDIRECT;
+	return NULL;
 }
 
-static bool has_tied_descriptor(void)
+static bool blame(int fd, const char *tie, struct err *obstacle)
+{
+	return err_set(obstacle, true, "inherits %s%s", descriptor_title(getpid(), fd).s, tie);
+}
+
+void ties_blame_descriptor(int fd, struct err *obstacle)
+{
+	(void)blame(fd, REDIRECT, obstacle);
+}
+
+static bool has_tied_descriptor(struct err *obstacle)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 
 	if (proc_fds_open(&f, getpid()) < 0)
 		return true;
-	while (proc_fds_next(&f))
-		if (fcntl(f.number, F_GETFD) == 0 && is_tied_descriptor(f.number))
-			return true;
+	while (proc_fds_next(&f)) {
+		const char *tie = fcntl(f.number, F_GETFD) == 0 ? find_tie(f.number) : NULL;
+
+		if (tie)
+			return blame(f.number, tie, obstacle);
+	}
 	return false;
 }
 
@@ -88,17 +110,22 @@ static bool has_timer(__itimer_which_t which)
 }
 
 /* These outlast execve(), but a job does not get them. */
-static bool has_own_state(void)
+static bool has_own_state(struct err *obstacle)
 {
 	int reaps = 0;
 	siginfo_t child;
 	sigset_t pending;
 
-	return waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 ||
-	       prctl(PR_GET_CHILD_SUBREAPER, &reaps) < 0 || reaps ||
-	       personality(UINT_MAX) != PER_LINUX || sched_getscheduler(0) != SCHED_OTHER ||
-	       has_timer(ITIMER_REAL) || has_timer(ITIMER_VIRTUAL) || has_timer(ITIMER_PROF) ||
-	       sigpending(&pending) < 0 || !sigisemptyset(&pending);
+	if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 ||
+	    prctl(PR_GET_CHILD_SUBREAPER, &reaps) < 0 || reaps)
+		return err_set(obstacle, true, "inherits children; start it without exec");
+	if (personality(UINT_MAX) != PER_LINUX || sched_getscheduler(0) != SCHED_OTHER)
+		return err_set(obstacle, true,
+			       "has its own personality or scheduling policy; start it without "
+			       "setarch or chrt");
+	if (has_timer(ITIMER_REAL) || has_timer(ITIMER_VIRTUAL) || has_timer(ITIMER_PROF))
+		return err_set(obstacle, true, "inherits a timer; limit its time with timeout(1)");
+	return sigpending(&pending) < 0 || !sigisemptyset(&pending);
 }
 
 /* A shell has given the terminal to this program, which may well be an editor. */
@@ -126,11 +153,21 @@ static bool may_read_own_output(const char *path)
 	       S_ISREG(st.st_mode);
 }
 
-bool ties_keep_here(const char *path, char *const *argv)
+bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 {
 	char cwd[PATH_MAX];
 
-	return !strchr(path, '/') || path_is_of_node(path) || !getcwd(cwd, sizeof(cwd)) ||
-	       path_is_of_node(cwd) || names_processes(argv) || may_read_own_output(path) ||
-	       has_own_state() || is_interactive() || has_tied_descriptor();
+	if (!strchr(path, '/') || !getcwd(cwd, sizeof(cwd)) || is_interactive())
+		return true;
+	if (path_is_of_node(path) || path_is_of_node(cwd))
+		return err_set(obstacle, true,
+			       "needs %.200s, which only this node has; use another directory",
+			       path_is_of_node(path) ? path : cwd);
+	if (names_processes(argv))
+		return err_set(obstacle, true, "has an argument in /proc; pass an ordinary file");
+	if (may_read_own_output(path))
+		return err_set(obstacle, true,
+			       "might read its own output, %s; let it write to a pipe",
+			       descriptor_title(getpid(), STDOUT_FILENO).s);
+	return has_own_state(obstacle) || has_tied_descriptor(obstacle);
 }

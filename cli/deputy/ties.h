@@ -5,7 +5,14 @@
 
 #include <stdbool.h>
 
-/* True if the program at @path has to run in this process. */
-bool ties_keep_here(const char *path, char *const *argv);
+#include "common/err.h"
+
+/*
+ * True if the program at @path has to run in this process. If its user can change that, @obstacle
+ * gets "REASON; REMEDY" for the words "because it".
+ */
+bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle);
+/* Gives such a text for a descriptor that the deputy could not send. */
+void ties_blame_descriptor(int fd, struct err *obstacle);
 
 #endif

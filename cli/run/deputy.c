@@ -93,7 +93,7 @@ struct deputy *deputy_new(const struct run_opts *opts)
 	if (!d)
 		return NULL;
 	*d = (struct deputy){.opts = opts,
-			     .voice = {opts->message_prefix, &d->io.term},
+			     .voice = {opts->message_prefix, &d->io.term, opts->automatic},
 			     .caller = getppid(),
 			     .parent_fd = -1};
 	if (opts->detach)
@@ -149,6 +149,7 @@ struct deputy_result deputy_result(const struct deputy *d)
 		.is_unknown = d->is_start_unknown,
 		.never_ran = is_decided ? news->never_ran : !d->is_start_unknown,
 		.start_signal = (int)news->start_signal,
+		.tied_fd = d->descriptors.first_real,
 		.is_lost = news->is_lost,
 		.was_pulled = news->was_pulled,
 		.text = news->text,
@@ -483,6 +484,8 @@ static struct deputy_end end_of_job(struct deputy *d)
 	/* The parent knows nothing of MOSIX, and would take our status for the program's. */
 	if (d->opts->automatic && (d->own_error || news->is_lost))
 		end.signal = SIGKILL;
+	if (d->opts->verbose)
+		home_say_node_times(d->home);
 	return end;
 }
 

@@ -11,11 +11,17 @@
 #include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/files/descriptor_title.h"
 #include "common/hash.h"
 #include "common/system/proc.h"
 
 /* The ends of a pipe are R_OK and W_OK, as in holding_access(). */
 #define BOTH_ENDS (R_OK | W_OK)
+
+#define SHARED                                                                                 \
+	"in common with other processes; close it in the workers, or open it after they have " \
+	"started"
+#define TOO_MANY "beyond the pipes and files that can travel; close some, or start fewer workers"
 
 struct holders {
 	int own, parent, others; /* for a file, 0 unless they have the same open file */
@@ -23,6 +29,7 @@ struct holders {
 
 struct planner {
 	struct plan *plan;
+	struct err *obstacle;
 	pid_t pid;
 	const struct ties *ties;
 	const struct tree *tree; /* what these processes hold counts as its own */
@@ -32,6 +39,13 @@ struct planner {
 	int unused[2]; /* the descriptor that stands for the unused outputs, and inputs; or 0 */
 	unsigned int next_pair;
 };
+
+/* Returns false. @rest follows the words "has the file NAME (descriptor 3)". */
+static bool refuse(const struct planner *p, const struct tied_fd *fd, const char *rest)
+{
+	return err_set(p->obstacle, false, "has %s %s", descriptor_title(p->pid, fd->number).s,
+		       rest);
+}
 
 static bool is_input(const struct tied_fd *fd)
 {
@@ -48,8 +62,15 @@ static void note_holder(struct planner *p, struct holding *held)
 {
 	const uint64_t name = ties_name(held);
 
-	for (size_t i = 0; i < p->ties->mapped_count; i++)
-		p->maps_written_file |= p->ties->mapped[i] == name && holding_access(held) & W_OK;
+	for (size_t i = 0; i < p->ties->mapped_count; i++) {
+		if (p->ties->mapped[i] != name || !(holding_access(held) & W_OK))
+			continue;
+		p->maps_written_file = true;
+		err_set(p->obstacle, 0,
+			"maps a file while a process has %s open for writing; close that "
+			"descriptor first",
+			descriptor_title(held->pid, held->number).s);
+	}
 	for (size_t i = 0; i < p->ties->fd_count; i++) {
 		const struct tied_fd *fd = &p->ties->fds[i];
 		struct holders *h = &p->holders[i];
@@ -118,7 +139,8 @@ static bool plan_standard(struct planner *p, const struct tied_fd *fd, bool on_d
 	p->plan->err_to_out = find_original(p, fd) != fd;
 	if (fd->number == STDIN_FILENO)
 		add(p, fd, (struct planned_fd){.source = LINK_IN, .on_demand = on_demand});
-	return is_input(fd) == (fd->number == STDIN_FILENO);
+	return is_input(fd) == (fd->number == STDIN_FILENO) ||
+	       refuse(p, fd, "open in the wrong direction; redirect it");
 }
 
 static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_demand, bool unused)
@@ -132,12 +154,13 @@ static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_de
 			    .source = (uint32_t)original, .is_copy = true, .unused = unused});
 		return true;
 	}
-	if (fd->kind == TIED_TERMINAL || (fd->flags & O_ACCMODE) == O_RDWR ||
-	    p->next_pair == LINK_STREAM_END)
-		return false;
+	if (fd->kind == TIED_TERMINAL || (fd->flags & O_ACCMODE) == O_RDWR)
+		return refuse(p, fd, SHARED);
+	if (p->next_pair == LINK_STREAM_END)
+		return refuse(p, fd, TOO_MANY);
 	/* A program may lock or map a file that it has opened itself, so a pipe will not do. */
 	if (fd->kind == TIED_FILE && (!is_input(fd) || fd->flags & O_CLOEXEC))
-		return false;
+		return refuse(p, fd, SHARED);
 	if (unused)
 		*stand_in = fd->number;
 	add(p, fd,
@@ -166,14 +189,16 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 	const bool on_demand = is_input(fd) && h->others & R_OK;
 
 	if (fd->kind == TIED_OBJECT || fd->kind == TIED_DELETED)
-		return !h->others;
+		return !h->others || refuse(p, fd, SHARED);
 	if (fd->kind != TIED_TERMINAL && !has_stream(p, fd))
 		return true;
 	/* No call would show that the process waits for such input. */
 	if ((on_demand || fd->kind == TIED_TERMINAL) && (fd->is_watched || fd->flags & O_NONBLOCK))
-		return false;
+		return refuse(p, fd,
+			      "in common with other readers, and polls it; give each worker its "
+			      "own input");
 	if (fd->kind == TIED_FILE && p->plan->file_count == STDIO_PIPES_MAX)
-		return false;
+		return refuse(p, fd, TOO_MANY);
 	if (fd->kind == TIED_FILE)
 		p->plan->file_fds[p->plan->file_count++] = (uint32_t)fd->number;
 	if (fd->kind == TIED_FILE && fd->flags & O_APPEND)
@@ -195,8 +220,10 @@ static bool plan_all(struct planner *p)
 
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family, size_t count)
 {
-	struct planner p = {.plan = ret, .pid = pid, .ties = t, .tree = &t->tree};
+	struct planner p = {
+		.plan = ret, .obstacle = &ret->obstacle, .pid = pid, .ties = t, .tree = &t->tree};
 
+	*ret->obstacle.text = '\0';
 	if (!note_holders(&p, family, count))
 		return false;
 	if (plan_all(&p))
@@ -221,18 +248,23 @@ static bool is_private(const struct tied_fd *fd, const struct holders *h)
 					    (fd->kind != TIED_PIPE || h->own == BOTH_ENDS));
 }
 
-bool plan_admits(const struct ties *t, const struct ties *of_descendant, const pid_t *family,
+bool plan_admits(const struct ties *t, struct ties *of_descendant, const pid_t *family,
 		 size_t count)
 {
-	const struct ties *d = of_descendant;
-	struct planner p = {.pid = d->tree.pids[0], .ties = d, .tree = &t->tree};
+	struct ties *d = of_descendant;
+	struct planner p = {
+		.obstacle = &d->obstacle, .pid = d->tree.pids[0], .ties = d, .tree = &t->tree};
 
-	if (d->semaphore_count || d->group != t->group || !note_holders(&p, family, count))
+	if (d->semaphore_count)
+		return err_set(p.obstacle, false, "has a named semaphore; start it directly");
+	if (d->group != t->group)
+		return err_set(p.obstacle, false, "is in another process group; start it directly");
+	if (!note_holders(&p, family, count))
 		return false;
 	for (size_t i = 0; i < d->fd_count; i++)
 		if (!is_private(&d->fds[i], &p.holders[i]) &&
 		    (d->fds[i].is_watched || !has_same_file(t, p.pid, &d->fds[i])))
-			return false;
+			return refuse(&p, &d->fds[i], SHARED);
 	return true;
 }
 

@@ -31,13 +31,15 @@ struct plan {
 	uint32_t file_fds[STDIO_PIPES_MAX];
 	uint32_t append_fds[STDIO_PIPES_MAX];
 	size_t file_count, append_count;
+	struct err obstacle; /* why plan_make() has failed, as in struct ties */
 };
 
 /* @family lists the processes of its job. Returns false if the process has to stay. */
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family,
 	       size_t count);
-/* False if the ties @of_descendant keep the process with the ties @t at home. */
-bool plan_admits(const struct ties *t, const struct ties *of_descendant, const pid_t *family,
+/* False if the ties @of_descendant keep the process with the ties @t at home. It then sets their
+ * obstacle. */
+bool plan_admits(const struct ties *t, struct ties *of_descendant, const pid_t *family,
 		 size_t count);
 /* Returns a hash of the plan and of the descriptors that it names. */
 uint64_t plan_digest(const struct plan *p, const struct ties *t);

@@ -53,7 +53,12 @@ static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties 
 		struct tied_fd fd = {.number = h->number, .name = ties_name(h)};
 		struct statx st;
 
-		if (!info || !fd.name || t->fd_count == TIES_FDS_MAX || !holding_stat(h, &st))
+		if (t->fd_count == TIES_FDS_MAX)
+			return err_set(
+				&t->obstacle, false,
+				"has more than %d descriptors; close those that it does not need",
+				(int)TIES_FDS_MAX);
+		if (!info || !fd.name || !holding_stat(h, &st))
 			return false;
 		fd.flags = (int)number_after(info, "\nflags:", 8);
 		fd.is_at_end = number_after(info, "pos:", 10) >= st.stx_size;
@@ -100,25 +105,30 @@ static bool read_mappings(struct job_process *p, struct ties *t)
 		else if (sharing == SHARES_SEMAPHORE && t->semaphore_count < FAR_SEMAPHORES_MAX)
 			t->semaphores[t->semaphore_count++] = h->mapping->start;
 		else if (sharing != SHARES_NOTHING)
-			return false;
+			return err_set(&t->obstacle, false, "has too many %s; use fewer",
+				       sharing == SHARES_SEMAPHORE ? "semaphores"
+								   : "shared mappings");
 	}
-	return process_list(p, HOLDS_MAPPING) == 0 && (!t->semaphore_count || t->library);
+	if (process_list(p, HOLDS_MAPPING) < 0)
+		return false;
+	if (t->semaphore_count && !t->library)
+		return err_set(&t->obstacle, false,
+			       "shares a named semaphore, which only Python can take along; use a "
+			       "pipe or flock() instead");
+	return true;
 }
 
-/* Fills @t, unless it returns an obstacle. */
-static const char *read_holdings(pid_t pid, const struct movable_job *job, struct ties *t)
+static bool read_holdings(pid_t pid, const struct movable_job *job, struct ties *t)
 {
 	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
 	_cleanup_(movable_done) struct movable m = {0};
 	struct job_process *p = NULL;
 
 	if (movable_find(&m, job, s, VETOES) < 0 || !snapshot_next_process(s, &p))
-		return RESOURCE_TIED_DESCRIPTOR;
-	if (m.count && m.first != RESOURCE_SHARED_MEMORY)
-		return resource_message(m.first, PURPOSE_SPLIT, VETOES);
-	if (!read_descriptors(p, job->terminal, t))
-		return RESOURCE_TIED_DESCRIPTOR;
-	return m.count || !read_mappings(p, t) ? RESOURCE_TIED_MEMORY : NULL;
+		return false;
+	if (m.count)
+		return err_set(&t->obstacle, false, "%s", m.reasons[0]);
+	return read_descriptors(p, job->terminal, t) && read_mappings(p, t);
 }
 
 bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, bool keeps_numbers, struct ties *ret)
@@ -129,13 +139,14 @@ bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, bool keeps_numbers,
 					.terminal = terminal};
 	struct proc_stat st;
 
-	ret->obstacle = NULL;
+	*ret->obstacle.text = '\0';
 	if (proc_stat(pid, &st) < 0 || strchr("TtZ", st.state))
 		return false;
 	*ret = (struct ties){.parent = st.parent, .group = getpgid(pid), .session = getsid(pid)};
-	ret->obstacle = tree_list(pid, &ret->tree) ? read_holdings(pid, &job, ret)
-						   : "has too many descendants";
-	return !ret->obstacle;
+	if (!tree_list(pid, &ret->tree))
+		return err_set(&ret->obstacle, false,
+			       "has too many descendants; let it start fewer");
+	return read_holdings(pid, &job, ret);
 }
 
 uint64_t ties_digest(const struct ties *t, const uint32_t *shared, size_t shared_count,

@@ -10,6 +10,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/snapshot.h"
+#include "common/err.h"
 #include "job/init/init.h"
 #include "job/split/tree.h"
 
@@ -41,8 +42,8 @@ struct ties {
 	bool is_in_library;
 	uint64_t mapped[TIES_MAPPED_MAX]; /* ties_name() of each read-only shared mapping */
 	size_t mapped_count;
-	const char
-		*obstacle; /* why ties_read() has failed, after the words "because it"; or NULL */
+	/* Why ties_read() has failed: "REASON; REMEDY", after the words "because it". Or empty. */
+	struct err obstacle;
 };
 
 /*

@@ -22,34 +22,44 @@ static bool has_same_line(const char *a, const char *b, const char *label)
 	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
 }
 
-static bool has_ordinary_status(pid_t pid, pid_t init)
+static const char *find_odd_status(pid_t pid, pid_t init)
 {
 	_cleanup_free_ char *its = NULL, *of_init = NULL;
 
-	return proc_read(pid, "status", &its) == 0 && proc_read(init, "status", &of_init) == 0 &&
-	       has_same_line(its, of_init, "\nCapBnd:") &&
-	       has_same_line(its, of_init, "\nCpus_allowed:") &&
-	       number_after(its, "\nSeccomp_filters:", 10) <=
-		       number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS;
+	if (proc_read(pid, "status", &its) < 0 || proc_read(init, "status", &of_init) < 0)
+		return "";
+	if (!has_same_line(its, of_init, "\nCpus_allowed:"))
+		return "is bound to certain CPUs; start it without that binding";
+	if (!has_same_line(its, of_init, "\nCapBnd:") ||
+	    number_after(its, "\nSeccomp_filters:", 10) >
+		    number_after(of_init, "\nSeccomp_filters:", 10) + JOB_FILTERS)
+		return "has its own seccomp filter or capabilities; start it without a sandbox";
+	return NULL;
 }
 
-static bool has_room_for_deputy(pid_t pid)
+/* A deputy needs this much. */
+static const char *find_tight_limit(pid_t pid)
 {
 	static const struct {
 		__rlimit_resource_t resource;
 		rlim_t least;
-	} needs[] = {{RLIMIT_AS, 128 << 20},
-		     {RLIMIT_DATA, 64 << 20},
-		     {RLIMIT_STACK, 1 << 20},
-		     {RLIMIT_NOFILE, 512},
-		     {RLIMIT_FSIZE, RLIM_INFINITY}};
+		const char *obstacle;
+	} needs[] = {
+		{RLIMIT_AS, 128 << 20, "may map less than 128 MiB; raise ulimit -v"},
+		{RLIMIT_DATA, 64 << 20, "may allocate less than 64 MiB; raise ulimit -d"},
+		{RLIMIT_STACK, 1 << 20, "has less than 1 MiB of stack; raise ulimit -s"},
+		{RLIMIT_NOFILE, 512, "may open fewer than 512 files; raise ulimit -n"},
+		{RLIMIT_FSIZE, RLIM_INFINITY, "has a limit on the size of files; lift ulimit -f"},
+	};
 	struct rlimit limit;
 
-	for (size_t i = 0; i < ARRAY_SIZE(needs); i++)
-		if (prlimit(pid, needs[i].resource, NULL, &limit) < 0 ||
-		    limit.rlim_cur < needs[i].least)
-			return false;
-	return true;
+	for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
+		if (prlimit(pid, needs[i].resource, NULL, &limit) < 0)
+			return "";
+		if (limit.rlim_cur < needs[i].least)
+			return needs[i].obstacle;
+	}
+	return NULL;
 }
 
 /* If the job's first process left, nothing would be left to spread. */
@@ -75,13 +85,22 @@ bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid)
 	       proc_read(pid, "status", &status) == 0 && strstr(status, uids);
 }
 
-bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid)
+static const char *find_oddity(pid_t pid, pid_t init, uid_t uid)
 {
-	return likeness_has_same_rights(pid, init, uid) && has_ordinary_status(pid, init) &&
-	       has_room_for_deputy(pid);
+	const char *status;
+
+	if (!likeness_has_same_rights(pid, init, uid))
+		return "has its own user, root directory or namespaces; start it without a sandbox";
+	status = find_odd_status(pid, init);
+	return status ? status : find_tight_limit(pid);
 }
 
-bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
+bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid)
 {
-	return !is_first_process(pid, init, spec) && likeness_is_ordinary(pid, init, spec->uid);
+	return !find_oddity(pid, init, uid);
+}
+
+const char *likeness_obstacle(pid_t pid, pid_t init, const Mosix__JobSpec *spec)
+{
+	return is_first_process(pid, init, spec) ? "" : find_oddity(pid, init, spec->uid);
 }

@@ -15,7 +15,10 @@ bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid);
  * seccomp filters or CPUs, or has limits in which a deputy might not start.
  */
 bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid);
-/* The same, but false for the job's first process too. */
-bool likeness_may_leave(pid_t pid, pid_t init, const Mosix__JobSpec *spec);
+/*
+ * Returns NULL if the process may leave, and otherwise "REASON; REMEDY" for the words "because it".
+ * The text is empty for the job's first process, and for one that has ended.
+ */
+const char *likeness_obstacle(pid_t pid, pid_t init, const Mosix__JobSpec *spec);
 
 #endif

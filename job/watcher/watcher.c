@@ -112,7 +112,7 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 		runs_add(w->runs, pid, key);
 	if (named || is_worth_sending(w, pid, kind == PROGRAM_KNOWN || d.is_worker, key)) {
 		d.rivals = runs_count_rivals(w->runs);
-		return likeness_may_leave(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
+		return !likeness_obstacle(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
 	}
 	if (!is_script && kind == PROGRAM_PLAIN &&
 	    program_history_ask(w->history, key) == PROGRAM_TINY)

@@ -195,13 +195,13 @@ blocked_writer() {
 try "that thread takes no lock meanwhile" blocked_writer
 
 stays_for() { # CODE-BEFORE-THE-FORK [CODE-IN-THE-WORKER]
-	gives 'shares an open file' <<-SH
+	gives '/f' <<-SH
 		seq 9 >f
 		mosix-run --spread --on n2 python3 -c 'import mmap, os; $1
 		if os.fork(): os.wait(); exit()
 		${2:-}
 		while not os.path.exists("end"): sum(range(300000))' &
-		until mosixctl explain \$! 2>&1 | grep -o 'shares an open file'; do sleep 0.1; done; : >end; wait
+		until mosixctl explain \$! 2>&1 | grep -oPm1 'could not leave.*the file \S*\K/f(?= .*descriptor)'; do sleep 0.1; done; : >end; wait
 	SH
 }
 try "a worker stays for an offset in a file of its parent, and explain says so" stays_for 'f = open("f")'

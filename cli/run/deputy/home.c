@@ -3,8 +3,10 @@
 #include "cli/run/deputy/home.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/base/human.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
@@ -12,6 +14,7 @@
 struct home {
 	struct home_parts parts;
 	struct job_news news;
+	char *node_times; /* in words, or NULL */
 };
 
 struct home *home_new(struct home_parts parts)
@@ -28,6 +31,7 @@ void home_free(struct home *h)
 	if (!h)
 		return;
 	free(h->news.text);
+	free(h->node_times);
 	free(h);
 }
 
@@ -80,6 +84,31 @@ static void on_started(struct home *h, Mosix__JobStartResult *m)
 	take_text(news, &m->text);
 }
 
+static void take_node_times(struct home *h, const Mosix__JobEnded *m)
+{
+	size_t size;
+	FILE *f = m->n_node_times && !h->node_times ? open_memstream(&h->node_times, &size) : NULL;
+	char buf[16];
+
+	if (!f)
+		return;
+	for (size_t i = 0; i < m->n_node_times; i++) {
+		const Mosix__NodeTime *t = m->node_times[i];
+
+		fprintf(f, "%s%s %s (%.0f%%)", i ? ", " : "",
+			t->node ? nodes_name(h->parts.nodes, t->node, buf, sizeof(buf)) : "others",
+			human_usec(t->cpu_usec).s,
+			m->cpu_usec ? 100. * (double)t->cpu_usec / (double)m->cpu_usec : 100.);
+	}
+	fclose(f);
+}
+
+void home_say_node_times(const struct home *h)
+{
+	if (h->node_times)
+		voice_say(h->parts.voice, "CPU time by node: %s", h->node_times);
+}
+
 static void on_ended(struct home *h, Mosix__JobEnded *m)
 {
 	struct job_news *news = &h->news;
@@ -94,6 +123,7 @@ static void on_ended(struct home *h, Mosix__JobEnded *m)
 	news->status = m->status;
 	news->cpu_usec = m->cpu_usec;
 	news->max_rss = m->max_rss;
+	take_node_times(h, m);
 	take_text(news, &m->text);
 }
 

@@ -58,5 +58,7 @@ void home_forget_turn(struct home *h);
 int home_wait(struct home *h, int timeout_ms);
 /* Receives and sends frames until neither makes progress. Never blocks. */
 void home_exchange(struct home *h);
+/* Prints where an ended family has used its CPU time. Prints nothing for other jobs. */
+void home_say_node_times(const struct home *h);
 
 #endif

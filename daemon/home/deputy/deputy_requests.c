@@ -192,12 +192,35 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	return 0;
 }
 
+static int on_family_note(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__FamilyNote *m = NULL;
+	const Mosix__Reply answer = MOSIX__REPLY__INIT;
+	struct job *root = jobs_find(c->d, c->inside);
+
+	m = msg_unpack(&mosix__family_note__descriptor, f->body, f->len);
+	if (root && root->spec->parent)
+		root = jobs_find(c->d, root->spec->parent);
+	if (!m || !root || (root->spec->uid && root->spec->uid != c->uid))
+		return -EPROTO;
+	if (!m->text)
+		return 0;
+	/* After our restart the root's deputy may come back later. The sender tries again. */
+	if (!root->client && !root->spec->detach)
+		return -ENOTCONN;
+	deputy_send_notice(root, m->text);
+	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &answer.base, -1);
+	return 0;
+}
+
 int deputy_on_frame(struct client *c, struct chan_frame *f)
 {
 	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START)
 		return on_start(c, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO)
 		return on_hello(c, f);
+	if (f->type == MOSIX__MSG_TYPE__MSG_FAMILY_NOTE)
+		return on_family_note(c, f);
 	/* The job may have been removed while this frame was in flight. */
 	if (!c->job)
 		return 0;

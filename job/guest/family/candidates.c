@@ -24,11 +24,14 @@
 #define WORKERS_MAX 1021 /* a prime, since the PID picks the place */
 #define REST_MS 500      /* after a process has been found tied; it doubles each time */
 #define REST_DOUBLINGS 9
-#define LOOKS_MAX 4 /* at the ties of processes, in one search */
+#define CHATTY_MS 250 /* of CPU time, before many calls count as a reason to stay */
 /* Of its children's CPU time in one sample: only a steady loop proves long, not one big child. */
 #define CREDIT_MAX_MS 40
 #define ANCESTORS_MAX 64
 #define FORK_FAULTS_MS 250 /* of system time, in which a fork copies the pages that it writes */
+
+#define SMALL_TASKS "gets very small tasks; hand out larger ones, or many at a time"
+#define MOSTLY_IO "reads and writes more than it computes; give it more work for each call"
 
 static struct worker {
 	pid_t pid;
@@ -36,6 +39,7 @@ static struct worker {
 	struct program_worker facts;
 	uint64_t cpu_ms, bytes, calls; /* when its present window began */
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
+	uint64_t noted_cpu_ms;         /* when note_if_chatty() last reported it */
 	unsigned int failures;
 	int64_t rests_until_ms;
 	bool is_busy; /* in the present search */
@@ -165,13 +169,35 @@ static bool is_promising(const struct worker *w)
 	       clock_ms() >= w->rests_until_ms && program_worker_is_worth_splitting(&at_best);
 }
 
-static void note_tied(pid_t pid, const char *why, struct candidate *ret)
+static void note_tied(const struct worker *w, const char *obstacle, struct candidate *ret)
 {
-	pid_t inner;
+	struct tied_process *t = &ret->tied[ret->tied_count];
 
-	if (why && proc_ns_pid(pid, &inner) == 0)
-		snprintf(ret->tied, sizeof(ret->tied), "Process %d could not leave, because it %s.",
-			 (int)inner, why);
+	if (!*obstacle || ret->tied_count == CANDIDATES_LOOKS_MAX ||
+	    proc_ns_pid(w->pid, &t->inner_pid) < 0)
+		return;
+	t->pid = w->pid;
+	t->start = w->start;
+	read_words(w->pid, "comm", t->name, sizeof(t->name));
+	err_set(&t->obstacle, 0, "%s", obstacle);
+	ret->tied_count++;
+}
+
+/* Nobody looks at the ties of a process that would not gain, but its user wants a reason too. */
+static void note_if_chatty(const struct search *s, struct worker *w, struct candidate *ret)
+{
+	struct program_worker quiet = w->facts;
+
+	quiet.recent_calls = quiet.recent.bytes = 0;
+	if (w->facts.cpu_ms < CHATTY_MS + 2 * w->noted_cpu_ms ||
+	    ret->tied_count == CANDIDATES_LOOKS_MAX || program_worker_is_loading(&w->facts) ||
+	    program_worker_is_worth_splitting(&w->facts) ||
+	    !program_worker_is_worth_splitting(&quiet))
+		return;
+	w->noted_cpu_ms = w->facts.cpu_ms;
+	if (!likeness_obstacle(w->pid, s->copy->init, s->copy->spec) &&
+	    !family_helper_is_deputy(w->pid))
+		note_tied(w, w->facts.has_semaphores ? SMALL_TASKS : MOSTLY_IO, ret);
 }
 
 static bool is_lent(const struct candidate_question *q, pid_t pid)
@@ -223,15 +249,24 @@ static bool read_ties(const struct job_copy *c, pid_t pid, dev_t terminal, struc
 }
 
 /* Descendants come and go, so the split checks them again when they are frozen. */
-static bool has_tied_descendant(const struct search *s, const struct ties *t, dev_t terminal)
+static bool has_tied_descendant(const struct search *s, struct ties *t, dev_t terminal)
 {
 	struct ties d;
 
-	for (size_t i = 1; i < t->tree.count; i++)
+	for (size_t i = 1; i < t->tree.count; i++) {
+		char name[16] = "";
+
 		if (read_ties(s->copy, t->tree.pids[i], terminal, &d)
-			    ? !plan_admits(t, &d, s->family, s->count)
-			    : d.obstacle != NULL)
-			return true;
+			    ? plan_admits(t, &d, s->family, s->count)
+			    : !*d.obstacle.text)
+			continue;
+		read_words(t->tree.pids[i], "comm", name, sizeof(name));
+		if (*d.obstacle.text)
+			err_set(&t->obstacle, 0,
+				"has a descendant that cannot leave with it: %s %s", name,
+				d.obstacle.text);
+		return true;
+	}
 	return false;
 }
 
@@ -240,22 +275,23 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 {
 	const struct job_copy *c = s->copy;
 	const dev_t terminal = getsid(w->pid) == c->init ? s->question->terminal : 0;
+	const char *oddity = likeness_obstacle(w->pid, c->init, c->spec);
 
-	t->obstacle = NULL;
-	if (!likeness_may_leave(w->pid, c->init, c->spec) || !tree_list(w->pid, &t->tree) ||
-	    !is_sequential(s, &t->tree) || !read_ties(c, w->pid, terminal, t))
+	err_set(&t->obstacle, 0, "%s", oddity ? oddity : "");
+	if (oddity || !tree_list(w->pid, &t->tree) || !is_sequential(s, &t->tree) ||
+	    !read_ties(c, w->pid, terminal, t))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;
 	if (!program_worker_is_worth_splitting(&w->facts))
-		t->obstacle = t->semaphore_count ? "gets very small tasks" : NULL;
-	else if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))
-		t->obstacle = "shares an open file or a pipe that cannot travel";
-	else if (has_tied_descendant(s, t, terminal))
-		t->obstacle = "has a descendant that cannot leave with it";
-	else
-		return describe(w, t, ret);
-	return false;
+		return err_set(&t->obstacle, false, "%s",
+			       t->semaphore_count && w->facts.recent_calls &&
+					       !program_worker_is_loading(&w->facts)
+				       ? SMALL_TASKS
+				       : "");
+	if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))
+		return err_set(&t->obstacle, false, "%s", ret->plan.obstacle.text);
+	return !has_tied_descendant(s, t, terminal) && describe(w, t, ret);
 }
 
 /* Looks at the first @count processes of the family. */
@@ -264,16 +300,19 @@ static void choose(const struct search *s, size_t count, struct candidate *ret)
 	unsigned int looks = 0;
 	struct ties t;
 
-	for (size_t i = 0; i < count && looks < LOOKS_MAX; i++) {
+	for (size_t i = 0; i < count && looks < CANDIDATES_LOOKS_MAX; i++) {
 		struct worker *w = &workers[s->family[i] % WORKERS_MAX];
 
 		w->facts.rivals = MAX(s->busy, 1) - 1;
-		if (w->pid != s->family[i] || !is_promising(w) || is_in_lent_tree(s, w->pid))
+		if (w->pid != s->family[i])
+			continue;
+		note_if_chatty(s, w, ret);
+		if (!is_promising(w) || is_in_lent_tree(s, w->pid))
 			continue;
 		looks++;
 		if (look_at(s, w, &t, ret))
 			return;
-		note_tied(w->pid, t.obstacle, ret);
+		note_tied(w, t.obstacle.text, ret);
 		rest(w);
 	}
 }

@@ -7,7 +7,8 @@
 #include "job/split/plan.h"
 
 #define CANDIDATE_COMMAND_MAX 256
-#define CANDIDATES_LENT_MAX 8 /* splits at a time */
+#define CANDIDATES_LENT_MAX 8  /* splits at a time */
+#define CANDIDATES_LOOKS_MAX 4 /* at the ties of processes, in one search */
 
 struct candidate_question {
 	dev_t terminal; /* of the job, or 0 */
@@ -16,10 +17,19 @@ struct candidate_question {
 	pid_t failed[CANDIDATES_LENT_MAX]; /* could not leave, and so have to wait ever longer */
 };
 
+/* A busy process that has to stay. */
+struct tied_process {
+	pid_t pid, inner_pid;
+	uint64_t start;
+	char name[16];
+	struct err obstacle; /* as in struct ties */
+};
+
 struct candidate {
 	int64_t search_usec; /* CPU time for looking at all processes */
-	char tied[200];      /* why a busy process has to stay, as a sentence; or empty */
-	pid_t pid;           /* 0: there is none, and the rest is empty */
+	struct tied_process tied[CANDIDATES_LOOKS_MAX];
+	size_t tied_count;
+	pid_t pid; /* 0: there is none, and the rest is empty */
 	pid_t inner_pid, inner_parent, group;
 	uint64_t start, digest, memory_bytes;
 	bool is_tree, fetches_tasks; /* see Split */

@@ -148,11 +148,21 @@ static void ask(struct loan *l)
 	try_again(l);
 }
 
-static void report_tied(struct candidate *c)
+static void report_tied(struct tied_process *t)
 {
 	Mosix__SplitRequest m = MOSIX__SPLIT_REQUEST__INIT;
+	Mosix__FamilyNote note = MOSIX__FAMILY_NOTE__INIT;
+	struct err sentence;
 
-	m.tied = c->tied;
+	err_set(&sentence, 0, "Process %d could not leave, because it %s.", (int)t->inner_pid,
+		t->obstacle.text);
+	note.program = t->name;
+	note.obstacle = t->obstacle.text;
+	m.has_pid = m.has_pid_start = true;
+	m.pid = t->pid;
+	m.pid_start = t->start;
+	m.tied = sentence.text;
+	m.note = &note;
 	daemon_send(split.daemon, MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST, &m.base);
 }
 
@@ -183,8 +193,8 @@ static void on_candidate(void *arg, void *answer)
 	struct loan *l = find_unused();
 	struct candidate *c = answer;
 
-	if (c && *c->tied)
-		report_tied(c);
+	for (size_t i = 0; c && i < c->tied_count; i++)
+		report_tied(&c->tied[i]);
 	split.pause = c ? MAX(SEARCH_SECONDS, (double)c->search_usec * SEARCH_SHARE / 1e6)
 			: QUIET_SECONDS;
 	set_timer(&split.search, l && c && c->pid && lend(l, c) ? NEXT_SECONDS : split.pause);

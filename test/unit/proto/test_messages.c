@@ -63,7 +63,7 @@ static void test_opening_messages(void **state)
 		{CONN_FROM_PEER, {T(HELLO)}},
 		{CONN_FROM_GUEST, {T(GUEST_HELLO)}},
 		{CONN_FROM_MFS, {T(MFS_HELLO)}},
-		{CONN_FROM_USER, {T(JOB_START), T(DEPUTY_HELLO), T(REQUEST)}},
+		{CONN_FROM_USER, {T(JOB_START), T(DEPUTY_HELLO), T(REQUEST), T(FAMILY_NOTE)}},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(first); i++) {
