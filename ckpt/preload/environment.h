@@ -15,6 +15,8 @@
 /* "PID PARENT INIT SEMAPHORE…" for graft.h, in decimal. The guest sets this too. */
 #define GRAFT_ENV "MOSIX_GRAFT"
 #define GRAFT_ENV_MAX 2048 /* bytes */
+/* With a PID, the directory in which the criu of a split mounts a /proc. */
+#define GRAFT_DIR_PREFIX "/run/mosix/split-"
 /* The cgroup into which the job is restored. */
 #define GUARD_ENV "MOSIX_JOB_CGROUP"
 

@@ -64,6 +64,12 @@ static bool edit_mapping(const char *line, FILE *out)
 	return is_hidden || fprintf(out, "%s\n", line) > 0;
 }
 
+/* All splits of a job share its mounts, and each criu adds one for a moment. */
+static bool edit_mount(const char *line, FILE *out)
+{
+	return strstr(line, " " GRAFT_DIR_PREFIX) || fprintf(out, "%s\n", line) > 0;
+}
+
 int graft_into(int fd, const char *path)
 {
 	char text[48];
@@ -77,6 +83,8 @@ int graft_into(int fd, const char *path)
 		fd = memfd_from("children", text, strlen(text));
 	} else if (strcmp(path, "status") == 0) {
 		fd = edited_copy(fd, edit_status);
+	} else if (strcmp(path, "mountinfo") == 0) {
+		fd = edited_copy(fd, edit_mount);
 	} else if (strcmp(path, "smaps") == 0 && *graft.semaphores) {
 		fd = edited_copy(fd, edit_mapping);
 	}

@@ -2,8 +2,9 @@
 /*
  * Shows a dump one process of a family as if it belonged to another job, whose init and placeholder
  * have just started: criu cannot save a process without its init. The process seems to be in their
- * PID namespace and to be their child, and its semaphores seem not to be mapped.
- * ckpt/state/grafted.h does the rest at the destination. Without GRAFT_ENV nothing changes.
+ * PID namespace and to be their child, and its semaphores seem not to be mapped. The mounts of
+ * other splits are hidden. ckpt/state/grafted.h does the rest at the destination. Without GRAFT_ENV
+ * nothing changes.
  */
 #ifndef MOSIX_CKPT_PRELOAD_GRAFT_H
 #define MOSIX_CKPT_PRELOAD_GRAFT_H

@@ -31,6 +31,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/preload/environment.h"
 #include "common/pack.h"
 #include "job/init/script_digest.h"
 #include "job/link/link.h"
@@ -117,7 +118,7 @@ struct init_script {
 
 #define INIT_PLACEHOLDER_NAME "mosix-parent"
 /* The working directory of an init that adopts process %u; criu mounts a /proc there. */
-#define INIT_SPLIT_DIR "/run/mosix/split-%u"
+#define INIT_SPLIT_DIR GRAFT_DIR_PREFIX "%u"
 #define INIT_PIDS_MIN 1000 /* the lowest start of a PidRange */
 #define INIT_DESCRIPTORS_MAX 250
 #define INIT_LIMITS_MAX 32

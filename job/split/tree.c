@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
@@ -47,6 +46,13 @@ bool tree_has(const struct tree *t, pid_t pid)
 	return false;
 }
 
+static bool is_listed(pid_t pid, const pid_t *list, int count)
+{
+	while (count && list[count - 1] != pid)
+		count--;
+	return count > 0;
+}
+
 /* Returns the new count. A split may end meanwhile, and remove its cgroup. */
 static int add_lent(const char *cgroup, const char *name, pid_t **list, int count)
 {
@@ -62,9 +68,11 @@ static int add_lent(const char *cgroup, const char *name, pid_t **list, int coun
 	all = reallocarray(*list, (size_t)count + (size_t)more, sizeof(*all));
 	if (!all)
 		return -ENOMEM;
-	memcpy(all + count, lent, (size_t)more * sizeof(*all));
+	for (int i = 0; i < more; i++)
+		if ((i >= count || all[i] != lent[i]) && !is_listed(lent[i], all, count))
+			all[count++] = lent[i];
 	*list = all;
-	return count + more;
+	return count;
 }
 
 int tree_list_family(const char *cgroup, pid_t **ret, int *ret_not_lent)
@@ -79,5 +87,6 @@ int tree_list_family(const char *cgroup, pid_t **ret, int *ret_not_lent)
 	while (count >= 0 && (e = readdir(dir)))
 		if (e->d_type == DT_DIR && e->d_name[0] != '.')
 			count = add_lent(cgroup, e->d_name, ret, count);
-	return count;
+	/* The processes of a split that has ended meanwhile were in neither list. */
+	return count < 0 ? count : add_lent(cgroup, ".", ret, count);
 }

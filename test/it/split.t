@@ -37,6 +37,19 @@ subshell() {
 }
 try "a subshell leaves with its PID, and shares input and output" subshell
 
+# criu keeps that mount only for an instant, so the test makes one that lasts.
+beside_another_split() {
+	lab sh n1 rm -f /tmp/split.mounted
+	gives away <<<"spread bash -c 'sleep 987 & await /tmp/split.mounted; kill \$!; (leave; where); :'" &
+	wait_for 20 lab sh n1 pgrep -fx 'sleep 987'
+	# shellcheck disable=SC2016
+	lab sh n1 sh -ec 'job=$(pgrep -fx "sleep 987") guest=$(ps -o ppid= $(pgrep -x mosix-split))
+		nsenter -m -t $guest mkdir -p "$(nsenter -m -t $guest find /run/mosix -path "*/ext/run/mosix" -print -quit -o -name root -prune)/split-2/proc.crtools"
+		nsenter -m -p -t $job mount -nt proc proc /run/mosix/split-2/proc.crtools; : >/tmp/split.mounted'
+	wait $!
+}
+try "the mount of another split's criu does not disturb it" beside_another_split
+
 files() {
 	gives $'before\n1\nafter\n2\nown\nown again' <<-'SH'
 		seq 2 >in
