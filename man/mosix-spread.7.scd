@@ -62,7 +62,7 @@ A process stays at home if:
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
-A child comes home for good when it maps a file that it or a process on another node has opened for
+A child comes home when it maps a file that it or a process on another node has opened for
 writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
 If it cannot come, its deputy says so. A child that polls a pipe with other readers comes home too,
 unless it uses *flock*(2).
@@ -70,6 +70,11 @@ unless it uses *flock*(2).
 A child also comes home when it opens a named semaphore. A child that is itself Python stays away with
 the locks that it creates for the start method _fork_, and with up to 64 locks that its pool passes to
 it. Opening a further lock of its pool fails, with a message.
+
+Balancing takes a child away again a few seconds after its reason has gone. The child stays while it
+maps a file for writing, shares an open file or a named pipe, or talks more than it computes. It also
+stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
+times as long as before, and 13 minutes at most. A drain and *mosixctl migrate* do not wait.
 
 # SHARED FILES
 

@@ -12,6 +12,7 @@
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/ends.h"
 #include "ckpt/movable/files.h"
+#include "ckpt/movable/home_ties.h"
 #include "ckpt/movable/locks.h"
 #include "ckpt/movable/numbered_files.h"
 #include "ckpt/movable/processes.h"
@@ -142,6 +143,7 @@ static int check_job(struct look *l)
 	if (r < 0)
 		return r;
 	check_family_pipe(l);
+	home_ties_check(l);
 	if (look_wants(l, RESOURCE_LARGE_IMAGE) && !look_is_done(l))
 		processes_check_image_size(l);
 	return 0;

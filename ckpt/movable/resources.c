@@ -48,6 +48,10 @@ static const struct {
 	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES, 0, 0, 0),
 		"It has a named pipe open, at which its relatives meet it at home."},
 	[RESOURCE_FAMILY_WORK] = {FOR(FAMILY_DELAYS, 0, 0, 0), MOVABLE_BUSY_FAMILY},
+	[RESOURCE_HOME_FILE] = {FOR(DISCOURAGES, 0, 0, 0),
+		"{process} may share {file} with its family, so balancing leaves the job at home."},
+	[RESOURCE_HOME_OBJECT] = {FOR(DISCOURAGES, 0, 0, 0),
+		"It may share {detail} with its family, so balancing leaves it at home."},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
 
 	/* processes */

@@ -43,6 +43,7 @@ struct copy_usage {
 	uint64_t file_bytes;        /* as last reported */
 	uint64_t copyable, written; /* as last reported */
 	uint32_t open_rate;         /* as last reported */
+	uint32_t child_flag;        /* JOB_PULLED or JOB_WORKER for an automatic child at home */
 	bool listens;               /* as last reported */
 	bool inquires;              /* likewise */
 	struct copy_traffic traffic;
@@ -201,6 +202,8 @@ void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m)
 	count_local_files(c, s, m->file_bytes);
 	s->open_rate = m->open_rate;
 	s->listens = m->listens;
+	if (m->has_needs_home)
+		s->child_flag = m->needs_home ? JOB_PULLED : JOB_WORKER;
 	s->inquires = m->inquires;
 	s->rss = m->rss;
 	s->copyable = m->copyable;
@@ -328,7 +331,8 @@ void copy_usage_facts(struct copy *c, struct job_facts *ret)
 	if (!s->reported_ms && ret->here_ms < FIRST_REPORT_MS)
 		ret->demand = DEMAND_EXPECTED;
 	ret->used = s->used;
-	ret->flags = (s->listens ? JOB_LISTENS : 0) | (s->inquires ? JOB_INQUIRES : 0);
+	ret->flags =
+		(s->listens ? JOB_LISTENS : 0) | (s->inquires ? JOB_INQUIRES : 0) | s->child_flag;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
 	ret->growth = clamp32(s->growth >> 20);
 	ret->copyable = c->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;

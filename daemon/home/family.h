@@ -13,9 +13,6 @@
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 
-/* An automatic child may share memory with its family once it has come home. */
-#define PULLED_FOR_GOOD_MS (INT64_C(1000) * INT32_MAX)
-
 struct client;
 struct job;
 struct mosixd;

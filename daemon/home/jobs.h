@@ -54,6 +54,7 @@ struct job_network {
 struct job_pull {
 	char why[192];          /* what the job was doing, as in Pull.text */
 	uint8_t successes;      /* how often it has come home */
+	uint8_t repeats;        /* see program_count_repeats() */
 	uint8_t failures;       /* moves that have failed in a row */
 	uint8_t refusals;       /* how often home has given up */
 	int64_t stays_until_ms; /* balancing leaves it at home until then, by clock_ms() */

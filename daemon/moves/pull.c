@@ -18,10 +18,10 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
-#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
+#include "policy/family/programs.h"
 #include "policy/handover/wording.h"
 
 #define MOVE_TRIES 3
@@ -48,6 +48,20 @@ static void give_up(struct job *j, const char *why)
 	deputy_send_notice(j, e.text);
 }
 
+/* The guest of an automatic child knows when that may leave, so its stay only prevents ping-pong.
+ */
+static int64_t choose_stay_ms(struct job *j)
+{
+	struct job_pull *p = &j->pull;
+
+	if (!j->spec->automatic)
+		return STAY_MS << p->successes;
+	if (p->successes)
+		p->repeats =
+			(uint8_t)program_count_repeats(p->repeats, clock_ms() - p->stays_until_ms);
+	return program_stay_ms(p->repeats);
+}
+
 void pull_ended(struct job *j, bool moved, const char *why)
 {
 	if (!moved) {
@@ -60,8 +74,7 @@ void pull_ended(struct job *j, bool moved, const char *why)
 			give_up(j, why);
 		return;
 	}
-	j->pull.stays_until_ms = clock_ms() + (j->spec->automatic ? PULLED_FOR_GOOD_MS
-								  : STAY_MS << j->pull.successes);
+	j->pull.stays_until_ms = clock_ms() + choose_stay_ms(j);
 	j->pull.successes = MIN(j->pull.successes + 1, DOUBLINGS);
 	j->pull.failures = 0;
 	log_info("Job %s has come home: %s", jobid_str(j->id).s, j->pull.why);

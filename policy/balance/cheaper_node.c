@@ -35,6 +35,8 @@
  * whole crowd.
  */
 #define PATIENCE_BATCH 4.0
+/* The workers beside it leave their family after a moment, and the family waits for the slowest. */
+#define PATIENCE_WORKER 1.0
 /*
  * Jobs count as started together if their ages differ by at most this plus 2 %. In that time a
  * shell loop starts dozens of jobs, but independent arrivals rarely put two on one node.
@@ -74,7 +76,7 @@ static bool is_same_batch(const struct job_facts *a, const struct job_facts *b)
 }
 
 /*
- * Returns a patience between PATIENCE_BATCH and PATIENCE, by the share of the crowd that may end
+ * Returns a patience of up to PATIENCE, by the share of the crowd that may end
  * before @j. That is everything outside its batch: load that belongs to no job may be a user's
  * command, or jobs being started. For a job that runs alone, only its age is known.
  */
@@ -82,6 +84,8 @@ static double patience_for(const struct survey *s, const struct job_facts *j)
 {
 	double batch = 0, others = s->tasks * 1000 - j->demand;
 
+	if (j->flags & JOB_WORKER)
+		return PATIENCE_WORKER;
 	for (size_t i = 0; i < s->view->job_count; i++) {
 		const struct job_facts *o = &s->view->jobs[i];
 

@@ -21,6 +21,9 @@
 #define DEPUTY_CALL_MS 2 /* of CPU time that pay for a call through the deputy */
 #define NEAR_CALLS_PER_MS 20
 #define IMPORTS_MS 1000
+#define STAY_MS INT64_C(3000)
+#define REPEATS_MAX 4    /* each makes a stay four times as long */
+#define FORGIVE_MS 60000 /* without a pull, for each repeat */
 
 static const char *const known[] = {
 	"cc",         "c++",    "gcc",   "g++",  "gfortran", "clang",   "clang++",
@@ -129,6 +132,32 @@ bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms)
 static bool might_come_back(const struct program_worker *w)
 {
 	return program_is_too_chatty(2 * w->recent_calls, w->recent.cpu_ms);
+}
+
+/*
+ * The kernel does not count send() and recv(), but an exchange makes the child wait, or lose its
+ * CPU to the partner. The scheduler alone takes that away less than once a millisecond.
+ */
+bool program_is_quiet(const struct program_talk *t)
+{
+	const uint64_t preempted = t->switches - MIN(t->switches, t->run.cpu_ms);
+	const uint64_t exchanges = MAX(t->waits, preempted);
+
+	if (t->has_partner && program_is_too_chatty(2 * MAX(t->calls, exchanges), t->run.cpu_ms))
+		return false;
+	return t->calls <= NEAR_CALLS_PER_MS * t->run.cpu_ms && gain_of(&t->run);
+}
+
+int64_t program_stay_ms(unsigned int repeats)
+{
+	return STAY_MS << 2 * MIN(repeats, REPEATS_MAX);
+}
+
+unsigned int program_count_repeats(unsigned int repeats, int64_t free_ms)
+{
+	const int64_t left = repeats + 1 - MAX(free_ms, 0) / FORGIVE_MS;
+
+	return left < 0 ? 0 : (unsigned int)MIN(left, REPEATS_MAX);
 }
 
 bool program_worker_is_loading(const struct program_worker *w)

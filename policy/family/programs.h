@@ -62,6 +62,23 @@ bool program_worker_is_worth_splitting(const struct program_worker *w);
 /* True if a child that has made @calls through its deputy in @cpu_ms would be faster at home. */
 bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms);
 
+/* What a child has done at home in a while. */
+struct program_talk {
+	struct program_run run;
+	uint64_t calls;           /* of read() and write() */
+	uint64_t waits, switches; /* the context switches that it has asked for, and all of them */
+	bool has_partner;         /* a socket or a queue, so its calls may each wait for home */
+};
+
+/* True if the child would gain on another node, and would be far from too chatty there. */
+bool program_is_quiet(const struct program_talk *t);
+
+/* Returns how long a child stays at home at least, after @repeats pulls in quick succession. */
+int64_t program_stay_ms(unsigned int repeats);
+/* Returns the new number of repeats, for a child that is pulled @free_ms after the end of a stay.
+ */
+unsigned int program_count_repeats(unsigned int repeats, int64_t free_ms);
+
 #define PROGRAM_HISTORY_SETS 512
 #define PROGRAM_HISTORY_WAYS 4
 

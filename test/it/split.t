@@ -43,8 +43,8 @@ beside_another_split() {
 	gives away <<<"spread bash -c 'sleep 987 & await /tmp/split.mounted; kill \$!; (leave; where); :'" &
 	wait_for 20 lab sh n1 pgrep -fx 'sleep 987'
 	# shellcheck disable=SC2016
-	lab sh n1 sh -ec 'job=$(pgrep -fx "sleep 987") guest=$(ps -o ppid= $(pgrep -x mosix-split))
-		nsenter -m -t $guest mkdir -p "$(nsenter -m -t $guest find /run/mosix -path "*/ext/run/mosix" -print -quit -o -name root -prune)/split-2/proc.crtools"
+	lab sh n1 sh -ec 'job=$(pgrep -fx "sleep 987") guest=$(ps -o ppid= $(pgrep -nx mosix-watcher))
+		nsenter -m -t $guest mkdir -p /run/mosix/job/ext/run/mosix/split-2/proc.crtools
 		nsenter -m -p -t $job mount -nt proc proc /run/mosix/split-2/proc.crtools; : >/tmp/split.mounted'
 	wait $!
 }

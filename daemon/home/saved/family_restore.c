@@ -22,6 +22,7 @@
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
+#include "policy/family/programs.h"
 
 #define TICK_SECONDS 0.02
 #define FIRST_GEN 3 /* the two before it have their parts in a split */
@@ -129,7 +130,7 @@ static int describe_job(struct job *j, const struct restore *r, const Mosix__Sav
 	if (c->pulled)
 		j->pull = (struct job_pull){.why = "it needed its home before the checkpoint",
 					    .successes = 1,
-					    .stays_until_ms = clock_ms() + PULLED_FOR_GOOD_MS};
+					    .stays_until_ms = clock_ms() + program_stay_ms(0)};
 	snprintf(j->command, sizeof(j->command), "%s", c->head->command);
 	if (job_note_cpu(j, r->cpu) < 0 || job_note_cpu(j, node_info(n)) < 0)
 		return -ENOMEM;

@@ -192,7 +192,7 @@ static void describe_child(struct save *s, struct member *m)
 	m->saved.has_node = m->saved.has_deputy = m->saved.has_pulled = true;
 	m->saved.node = m->node;
 	m->saved.deputy = (uint32_t)deputy;
-	m->saved.pulled = j->pull.stays_until_ms > clock_ms();
+	m->saved.pulled = m->node == j->d->config.self;
 	m->saved.head->spec->has_same_output = true;
 	m->saved.head->spec->same_output = child_keeps_output(j->spec, s->job->spec);
 }

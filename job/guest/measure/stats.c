@@ -14,7 +14,9 @@
 #include "job/container/ipc_names.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/family/returned.h"
 #include "job/guest/inspector.h"
+#include "job/guest/measure/child_work.h"
 #include "job/guest/measure/stopped_vfork.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/named_pipes.h"
@@ -38,6 +40,7 @@ struct sample {
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
 	bool listens;
+	bool is_quiet;             /* see child_work.h */
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
 	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
@@ -146,6 +149,8 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 	find_ipc_names(c, &ret->ipc);
 	if (c->spec->automatic)
 		awaited_input_search(&ret->input, c->cgroup);
+	if (c->spec->automatic && job_copy_is_at_home(c))
+		ret->is_quiet = child_work_is_quiet(c, &ret->numbers);
 	return r;
 }
 
@@ -216,6 +221,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n, struct ip
 		names[i][IPC_NAME_MAX - 1] = '\0';
 	}
 	probes_report(s->probes, &m);
+	returned_report(&m);
 	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
 	/* An idle child may wait for something that only a sample finds, and home forgets names. */
 	if (has_changed(s, &m) || s->copy->spec->automatic || m.n_ipc_names)
@@ -278,6 +284,7 @@ static void on_sample(void *arg, void *answer)
 	}
 	if (sample && *sample->mapping)
 		on_written_mapping(s, sample->mapping);
+	returned_note_sample(sample && sample->is_quiet);
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;

@@ -31,6 +31,7 @@
 #include "job/container/usage.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
+#include "job/guest/family/returned.h"
 #include "job/guest/lent_pipes.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/filter_check.h"
@@ -386,6 +387,7 @@ static void run_job(struct guest *g, const struct guest_event *ev)
 	network_run(g->network);
 	streams_thaw(g->streams);
 	guest_job_watch(g);
+	returned_begin(&g->copy, g->daemon, streams_stdio(g->streams));
 	lease_start(g->lease, true);
 	if (ev->move && borrowed_graft(&g->copy))
 		thaw_when_deputy_is_there(g);

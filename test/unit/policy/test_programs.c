@@ -95,6 +95,31 @@ static void test_workers(void **state)
 			assert_false(program_is_too_chatty(calls, 80));
 }
 
+#define IS_QUIET(...) program_is_quiet(&(struct program_talk){.run.cpu_ms = 1000, __VA_ARGS__})
+
+static void test_talk(void **state)
+{
+	assert_true(IS_QUIET(.calls = 100, .waits = 100, .switches = 700, .has_partner = true));
+	assert_true(IS_QUIET(.calls = 5000));
+	assert_false(IS_QUIET(.calls = 50000));
+	assert_false(IS_QUIET(.run.bytes = 1 << 30));
+	assert_false(IS_QUIET(.calls = 400, .has_partner = true));
+	assert_false(IS_QUIET(.waits = 400, .switches = 400, .has_partner = true));
+	assert_false(IS_QUIET(.switches = 5000, .has_partner = true));
+}
+
+static void test_no_ping_pong(void **state)
+{
+	unsigned int repeats = 0, pulls = 0;
+
+	for (int64_t ms = 0; ms < 3600000; pulls++) {
+		ms += program_stay_ms(repeats) + 1000;
+		repeats = program_count_repeats(repeats, 1000);
+	}
+	assert_in_range(pulls, 5, 10);
+	assert_int_equal(program_count_repeats(repeats, 3600000), 0);
+}
+
 static void test_loading(void **state)
 {
 	struct program_worker w = {.cpu_ms = 40, .recent.cpu_ms = 20, .recent_calls = 200};
@@ -164,6 +189,8 @@ int main(void)
 		cmocka_unit_test(test_home_keeps_its_cpus_busy),
 		cmocka_unit_test(test_runs),
 		cmocka_unit_test(test_workers),
+		cmocka_unit_test(test_talk),
+		cmocka_unit_test(test_no_ping_pong),
 		cmocka_unit_test(test_loading),
 		cmocka_unit_test(test_history_learns),
 		cmocka_unit_test(test_history_keeps_the_latest),

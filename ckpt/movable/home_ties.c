@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Looks at a child's mappings and descriptors, and at home's System V IPC; see home_ties.h. */
+#include "ckpt/movable/home_ties.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/msg.h>
+#include <sys/sem.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+#include <linux/kcmp.h>
+
+#include "ckpt/files/shared_files.h"
+#include "ckpt/movable/descriptors.h"
+#include "ckpt/process/own_shm.h"
+#include "common/clock.h"
+#include "common/number.h"
+#include "common/word_list.h"
+
+#define SUSPECTS_MAX 256
+#define IPC_QUIET_SECONDS 10
+
+/* ------------------------------------------------------------------ memory */
+
+/* A relative may map a named file at any time, so that counts even if none has yet. */
+static void check_mappings(struct look *l)
+{
+	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
+					       "/tmp/hsperfdata_", NULL};
+	struct err e;
+
+	for (struct holding *h = NULL; snapshot_next(l->snapshot, HOLDS_MAPPING, &h);) {
+		const enum sharing sharing = descriptors_sharing(h);
+
+		if (sharing != SHARES_NOTHING && sharing != SHARES_READ_FILE &&
+		    !word_list_has_prefix_of(unshared, look_name(h))) {
+			look_report(l, RESOURCE_HOME_FILE, h, NULL);
+			return;
+		}
+	}
+	if (shared_files_check(l->job->init, l->snapshot,
+			       SHARED_DELETED | SHARED_MAPPED | SHARED_READ_MAPPING |
+				       SHARED_ANY_WRITER,
+			       &e) < 0)
+		look_report(l, RESOURCE_HOME_OBJECT, NULL, "a mapped or deleted file");
+}
+
+/* ------------------------------------------------------------------ System V IPC */
+
+static bool may_use(const struct ipc_perm *p, uid_t uid)
+{
+	return !uid || p->uid == uid || p->cuid == uid || p->mode & (S_IWGRP | S_IWOTH);
+}
+
+/* The kernel shows only who has a list for SEM_UNDO, as all processes with threads have. */
+static bool may_have_undo(struct look *l)
+{
+	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);)
+		if (syscall(SYS_kcmp, l->job->init, process_pid(p), KCMP_SYSVSEM, 0, 0) != 0)
+			return true;
+	return false;
+}
+
+static time_t find_arrival(const struct look *l)
+{
+	struct proc_stat st;
+
+	if (proc_stat(l->job->init, &st) < 0)
+		return 0;
+	return time(NULL) - 1 - clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 +
+	       (time_t)st.start / sysconf(_SC_CLK_TCK);
+}
+
+/* The end of the old copy would undo its operations, and so free a semaphore that it holds. */
+static bool uses_semaphores(struct look *l)
+{
+	struct seminfo info;
+	const time_t since = may_have_undo(l) ? find_arrival(l) : time(NULL) - IPC_QUIET_SECONDS;
+
+	for (int i = semctl(0, 0, SEM_INFO, &info); i >= 0; i--) {
+		struct semid_ds set = {0};
+
+		if (semctl(i, 0, SEM_STAT_ANY, &set) >= 0 && may_use(&set.sem_perm, l->job->uid) &&
+		    set.sem_otime >= since)
+			return true;
+	}
+	return false;
+}
+
+/* The next message would only pull the child again. */
+static bool uses_queues(const struct look *l)
+{
+	const time_t since = time(NULL) - IPC_QUIET_SECONDS;
+	struct msqid_ds q = {0};
+
+	for (int i = msgctl(0, MSG_INFO, &q); i >= 0; i--)
+		if (msgctl(i, MSG_STAT_ANY, &q) >= 0 && may_use(&q.msg_perm, l->job->uid) &&
+		    (q.msg_stime >= since || q.msg_rtime >= since))
+			return true;
+	return false;
+}
+
+/* ------------------------------------------------------------------ descriptors */
+
+static bool is_in_epoll_set(const struct holding *fd)
+{
+	for (struct holding *h = NULL; process_next(fd->process, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = holding_is(h, "anon_inode:[eventpoll]") ? holding_info(h) : NULL;
+
+		while (info && (info = strstr(info + 1, "\ntfd:")))
+			if (number_after(info, ":", 10) == (uint64_t)fd->number)
+				return true;
+	}
+	return false;
+}
+
+/*
+ * True if a move is exact only while nobody else has it. Elsewhere, no call would show that the
+ * child waits for a shared pipe of this kind.
+ */
+static bool is_suspect(struct holding *h, const struct statx *st, uint64_t flags)
+{
+	if (S_ISFIFO(st->stx_mode))
+		return holding_access(h) == R_OK && (flags & O_NONBLOCK || is_in_epoll_set(h));
+	return holding_is(h, "anon_inode:") || (S_ISREG(st->stx_mode) && !(flags & O_APPEND));
+}
+
+static bool is_shared_with(struct holding *own, struct holding *other)
+{
+	if (strcmp(look_name(own), look_name(other)) != 0)
+		return false;
+	if (holding_is(own, "pipe:["))
+		return holding_access(other) & R_OK;
+	return syscall(SYS_kcmp, own->pid, other->pid, KCMP_FILE, own->number, other->number) == 0;
+}
+
+static struct holding *find_shared_with(pid_t pid, struct holding *const *suspects, size_t count)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		for (size_t i = 0; i < count; i++)
+			if (is_shared_with(suspects[i], h))
+				return suspects[i];
+	return NULL;
+}
+
+static void check_other_holders(struct look *l, struct holding *const *suspects, size_t count)
+{
+	_cleanup_dir_ DIR *proc = opendir("/proc");
+	struct holding *found = proc ? NULL : suspects[0];
+	const struct dirent *entry;
+
+	while (proc && !found && (entry = readdir(proc))) {
+		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
+		uid_t uid;
+
+		if (pid > 0 && !snapshot_has_process(l->snapshot, pid) &&
+		    proc_uid(pid, &uid) == 0 && uid == l->job->uid)
+			found = find_shared_with(pid, suspects, count);
+	}
+	if (found)
+		look_report(l, RESOURCE_HOME_FILE, found, NULL);
+}
+
+static void check_descriptors(struct look *l)
+{
+	struct holding *suspects[SUSPECTS_MAX];
+	size_t count = 0;
+
+	for (struct holding *h = NULL; snapshot_next(l->snapshot, HOLDS_DESCRIPTOR, &h);) {
+		const char *info = h->pid == l->job->init ? NULL : holding_info(h);
+		struct statx st;
+
+		if (!info || !holding_stat(h, &st))
+			continue;
+		/* Only the locks of regular files travel. */
+		if (count == SUSPECTS_MAX || (!S_ISREG(st.stx_mode) && strstr(info, "\nlock:"))) {
+			look_report(l, RESOURCE_HOME_FILE, h, NULL);
+			return;
+		}
+		if (is_suspect(h, &st, number_after(info, "\nflags:", 8)))
+			suspects[count++] = h;
+	}
+	if (count)
+		check_other_holders(l, suspects, count);
+}
+
+void home_ties_check(struct look *l)
+{
+	if (!l->job->is_automatic_child || !l->job->is_at_home)
+		return;
+	if (!look_wants(l, RESOURCE_HOME_FILE))
+		return;
+	if (uses_semaphores(l) || uses_queues(l))
+		look_report(l, RESOURCE_HOME_OBJECT, NULL, "System V IPC");
+	if (!l->result->count)
+		check_mappings(l);
+	if (!l->result->count)
+		check_descriptors(l);
+}
