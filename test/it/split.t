@@ -44,7 +44,7 @@ beside_another_split() {
 	wait_for 20 lab sh n1 pgrep -fx 'sleep 987'
 	# shellcheck disable=SC2016
 	lab sh n1 sh -ec 'job=$(pgrep -fx "sleep 987") guest=$(ps -o ppid= $(pgrep -nx mosix-watcher))
-		nsenter -m -t $guest mkdir -p /run/mosix/job/ext/run/mosix/split-2/proc.crtools
+		nsenter -m -t $guest mkdir -p /run/mosix/job/copy/ext/run/mosix/split-2/proc.crtools
 		nsenter -m -p -t $job mount -nt proc proc /run/mosix/split-2/proc.crtools; : >/tmp/split.mounted'
 	wait $!
 }
