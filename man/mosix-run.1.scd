@@ -265,7 +265,7 @@ Options end at _PROGRAM_.
 
 *-v*, *--verbose*
 	Report on standard error where the job starts and where it moves, and at its end its CPU
-	time and peak memory.
+	time and peak memory. With *--spread*, a last line gives the CPU time by node.
 
 *-?*, *--help*, *--usage*
 	Print a short help text.

@@ -22,7 +22,7 @@ _family_.
 Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
 that number. The threads of a process stay together.
 
-*mosixctl ps --tree* lists the children. *mosixctl explain* names the last worker that had to stay.
+*mosixctl ps --tree* lists the children.
 Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
 options *-r*, *-G* and *-m* apply to each child.
 
@@ -75,6 +75,28 @@ Balancing takes a child away again a few seconds after its reason has gone. The 
 maps a file for writing, shares an open file or a named pipe, or talks more than it computes. It also
 stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
 times as long as before, and 13 minutes at most. A drain and *mosixctl migrate* do not wait.
+
+# WHAT MOSIX TELLS YOU
+
+If workers that cannot leave wait for a CPU for about four seconds while another node has a free one,
+*mosix-run* prints one line, once for each family:
+
+```
+mosix-run: python3 waits at home beside 3 idle nodes, because it
+has a UDP socket (descriptor 5) open; close it in the workers, or
+open it after they have started
+```
+
+*mosixctl explain* counts the processes that could not leave or had to come back, by program and
+reason. It shows up to eight reasons, each with the descriptor or mapping of its latest process. The
+counts begin again when the home's *mosixd* restarts.
+
+*mosix-run -v* ends with the family's CPU time by node. A restart of *mosixd* may drop from it the
+children that ended within one second.
+
+MOSIX never writes into a child's standard error, which a build tool may keep. What a deputy has to
+say comes from the parent job's *mosix-run*, or becomes a notice if that job is detached. Such a line
+is lost if *mosixd* is down for more than five seconds.
 
 # SHARED FILES
 

@@ -21,6 +21,8 @@ void meters_job_measured(struct job *j);
 void meters_parking_changed(struct job *j);
 void meters_describe_job(const struct job *j, Mosix__JobRecord *record);
 void meters_job_loaded(struct job *j, const Mosix__JobRecord *record);
+void meters_job_ending(struct job *j);
+void meters_describe_family_end(const struct job *root, Mosix__JobEnded *ended);
 void meters_job_dropped(struct job *j);
 
 /* Returns a number that tells this try of @j from its others, even after a reboot. */

@@ -6,29 +6,24 @@
 #include "daemon/api/explain.h"
 
 #include <errno.h>
-#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
-#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/spec.h"
+#include "daemon/home/tied_workers.h"
 
 #define LOCKED "It is locked to its node (mosixctl unlock lets it move)."
 #define ROOT "It was started with --spread, so it stays at home and only its children move."
 #define FROZEN                                                                                   \
 	"It is frozen (mosixctl continue lets it run); it moves only on request or for lack of " \
 	"memory."
-
-/* Runnable tasks are smoothed and count in 1/1000, so comparisons round them. */
-#define TASK 1000u
-#define HALF_TASK 500u
 
 /* Lists the decision that would be made now, then the recorded ones, newest first. */
 static size_t add_decisions(const struct job *j, const Mosix__GuestCheckResult *m,
@@ -122,35 +117,15 @@ static void describe_child(const struct job *j, struct err *e)
 			: "");
 }
 
-static bool has_cpu_for_child(const struct node *n, const struct job *j)
-{
-	struct node_facts f;
-
-	if (n->number == j->copy.node || !node_is_reachable(n) ||
-	    !job_spec_allows(j->spec, n->number) || (node_info(n) && !node_info(n)->families) ||
-	    !gossip_io_facts(n, &f))
-		return false;
-	return !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
-	       f.runnable <= MAX(f.cpus, TASK) - HALF_TASK;
-}
-
-static bool has_waiting_processes(const struct job *j)
-{
-	/* One of the processes is mosix-init. */
-	return j->usage.processes > 2 && job_is_active(j) &&
-	       j->usage.demand >= MAX(j->usage.used, TASK) + HALF_TASK;
-}
-
 /* Returns true if @j could have been started with --spread, and might gain by it. */
 static bool advise_spread(const struct job *j, struct err *e)
 {
 	const Mosix__JobSpec *s = j->spec;
-	unsigned int idle = 0;
+	const unsigned int idle = tied_workers_idle_nodes(j, &j->usage);
 
-	if (s->network || s->restore_file || s->home_only || s->lock || !has_waiting_processes(j))
+	/* One of the processes is mosix-init. */
+	if (s->network || s->restore_file || s->home_only || s->lock || j->usage.processes <= 2)
 		return false;
-	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
-		idle += has_cpu_for_child(n, j);
 	err_set(e, 0,
 		"Its processes wait for a CPU while %u other %s one free. Start it with mosix-run "
 		"--spread to let them leave one by one; the threads of a process stay together.",
@@ -173,11 +148,13 @@ static bool describe_family(const struct job *j, struct err *e)
 void explain_answer(struct mosixd *d, struct job *j, const struct requester *who,
 		    const Mosix__GuestCheckResult *m)
 {
-	_cleanup_free_ char **reasons = calloc(m->n_reasons + 7, sizeof(*reasons));
+	_cleanup_free_ char **reasons =
+		calloc(m->n_reasons + TIED_REASONS_MAX + 7, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 	const bool is_root = j && j->spec->spread;
-	struct err e, problem, checkpoint, pull, family, mount;
+	struct err e, problem, checkpoint, pull, family, mount, tied[TIED_REASONS_MAX];
+	const size_t tied_count = is_root ? tied_workers_describe(j, tied) : 0;
 	bool stranded;
 
 	if (!reasons) {
@@ -198,6 +175,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = (char *)ROOT;
 	if (is_root && *j->split.tied)
 		reasons[a.n_reasons++] = j->split.tied;
+	for (size_t i = 0; i < tied_count; i++)
+		reasons[a.n_reasons++] = tied[i].text;
 	stranded = j && !is_root && is_stranded(j, &e);
 	if (stranded)
 		reasons[a.n_reasons++] = e.text;

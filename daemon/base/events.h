@@ -158,6 +158,8 @@ struct subscriptions {
 	 * follows.
 	 */
 	void (*job_ended)(struct job *j);
+	/* Asks for the node_times of an ended root. They stay valid until the next such event. */
+	void (*describe_family_end)(const struct job *root, Mosix__JobEnded *m);
 	/* @j has been parked, or is parked no longer. */
 	void (*parking_changed)(struct job *j);
 	/* Asks for the owner of a job that waits in the queue. Leaves *@ret_uid if there is none.

@@ -99,7 +99,7 @@ struct job_placement {
 struct job_split {
 	uint32_t target; /* the node for a borrowed process, until the move begins */
 	bool skips_rounds;
-	char tied[200]; /* of a root: the latest SplitRequest.tied */
+	char tied[200]; /* of a root: SplitRequest.tied, if its guest is of 0.7.0 or older */
 };
 
 /* The signals that the copy has not acknowledged (signals.c). */
@@ -164,7 +164,7 @@ struct job_record {
 
 /* What its user has been told (warnings.h). */
 struct job_warned {
-	bool of_clock, of_ipc;
+	bool of_clock, of_ipc, of_tied_workers;
 };
 
 struct job {

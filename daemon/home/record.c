@@ -95,6 +95,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_returns = m->returns = j->end.returns;
 	m->has_node_journal = j->queued.node_journal != 0;
 	m->node_journal = j->queued.node_journal;
+	m->has_told_of_ties = m->told_of_ties = j->warned.of_tied_workers;
 	fill_move(m, j);
 	PUBLISH(j->d, describe_job, j, m);
 }
@@ -178,6 +179,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, m->frozen);
 	j->end.returns = m->returns;
 	j->queued.node_journal = m->node_journal;
+	j->warned.of_tied_workers = m->told_of_ties;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
 		return;
 	j->signals.seq = m->signal_seq;

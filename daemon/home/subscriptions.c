@@ -23,6 +23,7 @@
 #include "daemon/home/signals.h"
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/tied_workers.h"
 #include "daemon/home/user_names.h"
 #include "daemon/home/warnings.h"
 #include "daemon/home/ways.h"
@@ -110,6 +111,7 @@ static void on_job_dropped(struct job *j)
 	family_save_forget(j);
 	family_restore_forget(j);
 	family_on_job_dropped(j);
+	tied_workers_job_dropped(j);
 	checkpoints_done(j);
 	input_relay_reset(j);
 	job_pids_forget(j);
@@ -125,6 +127,9 @@ const struct subscriptions home_subscriptions = {
 	.node_given_up = jobs_node_dead,
 	.take_bundle = jobs_take_bundle,
 	.count_jobs = count_home_jobs,
+	.sampled = tied_workers_sampled,
+	.job_measured = tied_workers_job_measured,
+	.job_ending = tied_workers_job_measured,
 	.job_ended = family_restore_on_job_ended,
 	.describe_job = describe_job,
 	.job_loaded = on_job_loaded,

@@ -3,6 +3,7 @@
 #include "daemon/moves/split.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
@@ -13,6 +14,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/start/start.h"
+#include "daemon/home/tied_workers.h"
 #include "daemon/moves/move.h"
 #include "policy/family/split.h"
 
@@ -52,10 +54,26 @@ static void start_move(struct job *j)
 		log_info("Job %s cannot leave its family: %s", id.s, e.text);
 }
 
-static void note_tied(struct job *root, const char *text)
+static void note_tied(struct job *root, const Mosix__SplitRequest *m)
 {
-	if (root)
-		snprintf(root->split.tied, sizeof(root->split.tied), "%s", text);
+	if (m->note)
+		tied_workers_note(root, m->pid, m->note);
+	else if (root)
+		snprintf(root->split.tied, sizeof(root->split.tied), "%s", m->tied);
+}
+
+/* Some obstacles show only in the move. */
+static void note_failure(const struct job *j, const char *problem)
+{
+	Mosix__FamilyNote note = MOSIX__FAMILY_NOTE__INIT;
+	size_t len = strlen(problem);
+	struct err e;
+
+	len -= len && problem[len - 1] == '.';
+	err_set(&e, 0, "has failed to move: %.*s", (int)len, problem);
+	note.program = j->spec->name;
+	note.obstacle = e.text;
+	tied_workers_note(jobs_find(j->d, j->spec->parent), j->deputy.pid, &note);
 }
 
 void split_on_request(struct copy *root, Mosix__SplitRequest *m)
@@ -65,7 +83,7 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 	struct job *j;
 
 	if (m->tied) {
-		note_tied(jobs_find(root->d, root->key.job), m->tied);
+		note_tied(jobs_find(root->d, root->key.job), m);
 		return;
 	}
 	if (m->start && m->start->spec && m->start->spec->split &&
@@ -73,6 +91,10 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 		job_start_split(root->d, root->key.job, m->start);
 	j = find_job(root->d, m->pid, m->pid_start);
 	step = split_next_step(j ? facts_of(j) : (struct split_facts){0});
+	if (m->start)
+		tied_workers_forget(root->key.job, m->pid);
+	if (j && j->move.problem && step == SPLIT_GIVE_UP)
+		note_failure(j, j->move.problem);
 	if (step == SPLIT_MOVE)
 		start_move(j);
 	else if (step == SPLIT_GIVE_UP)

@@ -88,17 +88,20 @@ static void take_node_times(struct home *h, const Mosix__JobEnded *m)
 {
 	size_t size;
 	FILE *f = m->n_node_times && !h->node_times ? open_memstream(&h->node_times, &size) : NULL;
+	uint64_t all_usec = 0;
 	char buf[16];
 
 	if (!f)
 		return;
+	for (size_t i = 0; i < m->n_node_times; i++)
+		all_usec += m->node_times[i]->cpu_usec;
 	for (size_t i = 0; i < m->n_node_times; i++) {
 		const Mosix__NodeTime *t = m->node_times[i];
 
 		fprintf(f, "%s%s %s (%.0f%%)", i ? ", " : "",
 			t->node ? nodes_name(h->parts.nodes, t->node, buf, sizeof(buf)) : "others",
 			human_usec(t->cpu_usec).s,
-			m->cpu_usec ? 100. * (double)t->cpu_usec / (double)m->cpu_usec : 100.);
+			all_usec ? 100. * (double)t->cpu_usec / (double)all_usec : 100.);
 	}
 	fclose(f);
 }

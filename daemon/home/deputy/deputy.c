@@ -163,5 +163,7 @@ void job_send_ended(struct job *j)
 	m.has_pulled = m.pulled =
 		j->pull.refusals || (j->pull.successes && j->copy.node == j->d->config.self);
 	m.text = j->end.reason[0] ? j->end.reason : NULL;
+	if (j->spec->spread)
+		PUBLISH(j->d, describe_family_end, j, &m);
 	conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_ENDED, &m.base, -1);
 }

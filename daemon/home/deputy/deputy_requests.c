@@ -28,6 +28,7 @@
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/signals.h"
 #include "daemon/home/start/start.h"
+#include "daemon/home/tied_workers.h"
 #include "job/link/link.h"
 
 int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
@@ -203,6 +204,7 @@ static int on_family_note(struct client *c, const struct chan_frame *f)
 		root = jobs_find(c->d, root->spec->parent);
 	if (!m || !root || (root->spec->uid && root->spec->uid != c->uid))
 		return -EPROTO;
+	tied_workers_note(root, c->process.pid, m);
 	if (!m->text)
 		return 0;
 	/* After our restart the root's deputy may come back later. The sender tries again. */
