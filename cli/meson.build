@@ -82,10 +82,13 @@ endif
 
 mosix_run = executable('mosix-run',
   'run/command/checkpoint_files.c', 'run/command/options.c', 'run/main.c', 'run/replicas.c',
+  'run/wide/own_choice.c', 'run/wide/wide.c',
+  c_args: ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)],
   include_directories: root_inc,
   kwargs: deputy_linkage,
   install: true,
 )
+install_data('run/wide/sitecustomize.py', 'run/wide/wide.R', install_dir: libexecdir / 'wide')
 
 dep_jansson = dependency('jansson', version: '>= 2.10').as_system()
 dep_curses = dependency('ncursesw', version: '>= 6').as_system()

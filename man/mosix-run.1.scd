@@ -28,6 +28,10 @@ Options end at _PROGRAM_.
 	Let the job's processes leave one by one, so that a parallel command uses the whole cluster.
 	The job itself stays at home. See *mosix-spread*(7).
 
+*--wide*
+	Like *--spread*, and programs that size their own pool of processes make it as large as the
+	cluster. See POOL SIZES in *mosix-spread*(7).
+
 *--send* _PATTERNS_
 	With *--spread*: treat these programs as worth another node, whatever their history. Commas or
 	spaces separate the patterns. They match file names without the directory, as in the shell.
@@ -462,6 +466,10 @@ if that status was 0 or a signal killed it.
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.
+
+*MOSIX_WIDE*
+	With *--wide*: the number of workers for a pool, from 1 to 1024. If it is not set, *mosix-run*
+	sets it for the job.
 
 # EXAMPLES
 

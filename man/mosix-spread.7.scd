@@ -8,7 +8,7 @@ mosix-spread - let one parallel command use the whole cluster
 
 ```
 mosix-run --spread ninja -j"$(mosixctl nproc)"
-mosix-run --spread python3 analysis.py
+mosix-run --wide python3 analysis.py
 mosix-run --spread bash
 ```
 
@@ -20,7 +20,8 @@ job, and a deputy keeps its process ID and its place among its relatives. Togeth
 _family_.
 
 Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
-that number. The threads of a process stay together.
+that number, and *--wide* tells many programs for you. The threads of a process
+stay together.
 
 *mosixctl ps --tree* lists the children.
 Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
@@ -28,6 +29,47 @@ options *-r*, *-G* and *-m* apply to each child.
 
 *mosix-run*, *mosix-batch*, *mosix-make* and *mosixctl* work inside a family, except for the commands
 that change a node. Their jobs are children too, unless they are detached.
+
+# POOL SIZES
+
+*--wide* implies *--spread*, and gives pools of processes a default size, the _width_. That is the number
+of CPUs that *mosixctl nproc* counts, without the nodes that *-r*, *-G* or their kind of CPU rule out.
+With *-m*, a node counts for no more workers than fit into its memory. A queued job gets the width at
+its submission, or its number of *--cpus* if you give one. *-v* prints the width, and the job finds it in
+*$MOSIX_WIDE*. Set that variable to choose another.
+
+[[ *Program*
+:[ *What gets the width*
+|  Python 3
+:  *Pool()*, *ProcessPoolExecutor()* and *multiprocessing.cpu_count()*
+|  joblib
+:  *n_jobs=-1* with processes
+|  dask
+:  *LocalCluster()* and *Client()*, with one thread in each worker
+|  R
+:  *mclapply()*; up to 120, also *detectCores()*, *availableCores()* and the plans of future
+|  Tests
+:  *pytest -n auto*, *ctest* and *meson test*
+|  Builds
+:  *cargo*, *cmake --build* and *go*; twice the width, unless *-m*, *--cpus* or you have set it
+
+So *ctest* and *cmake --build* run in parallel even without *-j*. *make*, *ninja*, *xargs*, GNU *parallel*,
+Julia and Node.js still need a number.
+
+Your own choice wins: an argument, a variable such as PYTHON_CPU_COUNT, LOKY_MAX_CPU_COUNT or MC_CORES, or
+a file of settings of cargo, cmake or go. Such files must apply to the directory of *mosix-run*.
+
+Pools of threads keep the size of a node, because *os.cpu_count()*, *nproc*(1) and the set of CPUs do
+not change. A program that starts *multiprocessing.cpu_count()* or *detectCores()* threads gets too many,
+and *rustc* may use cargo's idle slots for threads.
+
+Only the outermost pool is wide. Python and R choose as usual in a process that *multiprocessing* has
+started, below an R that has loaded *parallel*, and in a task of pytest, ctest, meson, cargo, *make -j* or
+GNU *parallel*. Other nestings multiply, such as pools below *xargs -P* or *ninja*, or builds in the tests
+of *ctest*; use *--spread* with a number for those.
+
+Python ignores *--wide* with *-E*, *-I* or *-S*, or if a script in the job replaces PYTHONPATH. R does so
+if R_TESTS is set, or if another R has started it.
 
 # WHICH PROCESSES LEAVE
 

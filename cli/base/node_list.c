@@ -133,3 +133,11 @@ int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret,
 	*ret_count = all ? 0 : l.count;
 	return 0;
 }
+
+bool node_list_allows(const uint32_t *list, size_t count, uint32_t node)
+{
+	for (size_t i = 0; i < count; i++)
+		if (list[i] == node)
+			return true;
+	return !count;
+}

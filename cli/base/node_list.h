@@ -6,6 +6,7 @@
 #ifndef MOSIX_CLI_BASE_NODE_LIST_H
 #define MOSIX_CLI_BASE_NODE_LIST_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,5 +31,7 @@ const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes);
  */
 int node_list_parse(const char *text, const Mosix__Reply *nodes, uint32_t **ret, size_t *ret_count,
 		    struct err *e);
+/* Returns true if such a list has @node, or is empty. */
+bool node_list_allows(const uint32_t *list, size_t count, uint32_t node);
 
 #endif

@@ -174,10 +174,7 @@ static int read_lines(struct batch *b, struct err *e)
 
 static bool is_allowed(const struct batch *b, uint32_t node)
 {
-	for (size_t i = 0; i < b->nodes.count; i++)
-		if (b->nodes.nodes[i] == node)
-			return true;
-	return !b->nodes.count;
+	return node_list_allows(b->nodes.nodes, b->nodes.count, node);
 }
 
 static unsigned int cluster_capacity(const struct batch *b, const Mosix__Reply *nodes)

@@ -12,6 +12,7 @@
 #include "cli/run/deputy.h"
 #include "cli/run/replicas.h"
 #include "cli/run/script/script_copy.h"
+#include "cli/run/wide/wide.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
 #include "common/system/kernel_version.h"
@@ -75,12 +76,17 @@ int main(int argc, char **argv)
 	static struct run_checkpoint checkpoint;
 	struct run_opts opts;
 	struct err e;
+	int status = 0;
 
 	run_opts_parse(&opts, argc, argv);
 	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0 ||
-	    (opts.copy_script && script_copy(&opts, &e) < 0)) {
+	    (opts.copy_script && script_copy(&opts, &e) < 0))
+		status = RUN_EXIT_FAILED;
+	else if (opts.wide)
+		status = wide_prepare(&opts, &e);
+	if (status) {
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
-		return RUN_EXIT_FAILED;
+		return status;
 	}
 	warn_of_command(&opts, argv);
 	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))

@@ -62,11 +62,15 @@ with_snakemake() {
 }
 try "Snakemake" with_snakemake
 
+use_kernel() { lab sh -u alice n1 python3 - "$1" <"$test_dir/../payload/notebook.py"; }
+
 with_jupyter() {
 	follow Jupyter
-	lab sh -u alice n1 python3 - <"$test_dir/../payload/notebook.py"
+	use_kernel mosix
 }
 try "a Jupyter kernel moves with its variables, and can be interrupted and restarted" with_jupyter
+try "a pool in a Jupyter kernel" follow_away "Pools in Jupyter"
+try "that kernel can be interrupted and restarted too" use_kernel wide
 
 # shellcheck disable=SC2016
 at_night() {

@@ -1,10 +1,15 @@
-"""Uses the Jupyter kernel "mosix" as a notebook server does, while its job moves. Fails if the kernel misbehaves."""
+"""Uses a Jupyter kernel as a notebook server does, and fails if it misbehaves.
+
+usage: notebook.py mosix|wide       the job of the first moves meanwhile
+"""
 import subprocess
+import sys
 
 from jupyter_client.manager import start_new_kernel
 
 SECONDS = 300
-manager, client = start_new_kernel(kernel_name="mosix", startup_timeout=SECONDS)
+MOVES = sys.argv[1] == "mosix"
+manager, client = start_new_kernel(kernel_name=sys.argv[1], startup_timeout=SECONDS)
 
 
 def run(code, on_output=lambda message: None):
@@ -14,7 +19,8 @@ def run(code, on_output=lambda message: None):
 
 
 def move(node):
-    subprocess.run(["mosixctl", "migrate", str(manager.provisioner.pid), node], check=True)
+    if MOVES:
+        subprocess.run(["mosixctl", "migrate", str(manager.provisioner.pid), node], check=True)
 
 
 def move_and_interrupt(message):
@@ -26,7 +32,7 @@ def move_and_interrupt(message):
 try:
     assert run("import sys, time; answer = 42") == "ok"
     move("n2")
-    assert run("assert answer == 42 and ' / fuse' in open('/proc/mounts').read()") == "ok"
+    assert run(f"assert answer == 42 and (' / fuse' in open('/proc/mounts').read()) == {MOVES}") == "ok"
     assert run("sys.stdout.write('busy')\nwhile True: time.sleep(0.1)", move_and_interrupt) == "KeyboardInterrupt"
     assert run("assert answer == 42") == "ok"
     for by_force in False, True:

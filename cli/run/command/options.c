@@ -51,6 +51,7 @@ enum {
 	OPT_WAIT_ALL,
 	OPT_COPY_SCRIPT,
 	OPT_SPREAD,
+	OPT_WIDE,
 	OPT_SEND,
 	OPT_RETRY
 };
@@ -60,6 +61,8 @@ static struct queue_options queue;
 static const struct argp_option options[] = {
 	{"spread", OPT_SPREAD, NULL, 0, "let the job's processes use all nodes, each on its own",
 	 0},
+	{"wide", OPT_WIDE, NULL, 0,
+	 "like --spread, and programs that size their own pool of processes use all nodes", 0},
 	{"send", OPT_SEND, "PROGRAMS", 0,
 	 "with --spread: these programs are worth another node from their first run, like "
 	 "sim,'fit-*'",
@@ -100,6 +103,8 @@ static const struct argp_option options[] = {
 	 "move and restore the job even if its open files get other inode numbers", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
+	/* This abbreviation is older than --wide. */
+	{"w", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,
 	 "run a copy of the script as it is now", QUEUE_OPTIONS_GROUP},
 	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
@@ -281,6 +286,7 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		const char *text;
 	} rules[] = {
 		{!o->argc && !o->restore, "no program was given"},
+		{o->wide && o->restore, "--restore takes no --wide: the job keeps its own choice"},
 		{o->send && !o->spread, "--send needs --spread"},
 		{o->spread && (o->node || o->best),
 		 "--spread excludes --node and --best, because the job itself stays here; --on "
@@ -424,6 +430,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case OPT_COPY_SCRIPT:
 		o->copy_script = arg ? arg : "";
+		return 0;
+	case OPT_WIDE:
+		o->wide = o->spread = true;
 		return 0;
 	case OPT_SEND:
 		parse_programs(state, o, arg);

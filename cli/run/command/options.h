@@ -80,6 +80,7 @@ struct run_opts {
 	bool home_shm, own_shm; /* with neither, cli/run/command/home_shm.h decides */
 	bool has_own_tmpdir;    /* TMPDIR is not the user's, and implies nothing */
 	bool spread;            /* the job's processes may leave one by one */
+	bool wide;              /* its pools get the size of the cluster */
 	char **send;            /* patterns for the programs that always may */
 	size_t send_count;
 	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */

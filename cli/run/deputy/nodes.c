@@ -43,10 +43,7 @@ static bool is_allowed(const struct nodes *n, uint32_t node)
 {
 	const struct job_nodes *allowed = nodes_allowed(n);
 
-	for (size_t i = 0; i < allowed->count; i++)
-		if (allowed->nodes[i] == node)
-			return true;
-	return !allowed->count;
+	return node_list_allows(allowed->nodes, allowed->count, node);
 }
 
 int nodes_resolve(struct nodes *n, struct err *e)
