@@ -244,6 +244,24 @@ tied_workers() {
 }
 try "workers with shared memory or tiny tasks stay" tied_workers
 
+tie_goes() {
+	gives True <<-'SH'
+		cat >p.py <<-'PY'
+		import mmap, os, time, work
+		m = mmap.mmap(-1, 1)
+		if os.fork(): os.wait(); exit()
+		def compute_until(done):
+		    begun = time.monotonic()
+		    while not done(time.monotonic() - begun): sum(range(3000000))
+		    return time.monotonic() - begun
+		tied = compute_until(lambda seconds: seconds > 36); m.close()
+		print(compute_until(lambda seconds: work.is_away()) < tied / 2)
+		PY
+		spread python3 p.py 2>/dev/null
+	SH
+}
+! campaign || try "a worker that was tied for long does not rest as long again" tie_goes
+
 comes_back() {
 	gives back <<-'SH'
 		spread python3 - <<-'PY'

@@ -21,10 +21,11 @@
 #include "job/watcher/likeness.h"
 #include "policy/family/programs.h"
 
-#define WORKERS_MAX 1021 /* a prime, since the PID picks the place */
-#define REST_MS 500      /* after a process has been found tied; it doubles each time */
-#define REST_DOUBLINGS 9
-#define CHATTY_MS 250 /* of CPU time, before many calls count as a reason to stay */
+#define WORKERS_MAX 1021   /* a prime, since the PID picks the place */
+#define REST_MS 500        /* after a process has been found tied; it doubles each time */
+#define TIED_DOUBLINGS 2   /* a look costs the process nothing, and its tie may go at any time */
+#define FAILED_DOUBLINGS 6 /* a split that fails has stopped it */
+#define CHATTY_MS 250      /* of CPU time, before many calls count as a reason to stay */
 /* Of its children's CPU time in one sample: only a steady loop proves long, not one big child. */
 #define CREDIT_MAX_MS 40
 #define ANCESTORS_MAX 64
@@ -40,7 +41,7 @@ static struct worker {
 	uint64_t cpu_ms, bytes, calls; /* when its present window began */
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
 	uint64_t noted_cpu_ms;         /* when note_if_chatty() last reported it */
-	unsigned int failures;
+	unsigned int vain_looks, failures;
 	int64_t rests_until_ms;
 	bool is_busy; /* in the present search */
 } workers[WORKERS_MAX];
@@ -54,10 +55,10 @@ struct search {
 	uint32_t busy, running; /* processes that have computed for a while, and all that do now */
 };
 
-static void rest(struct worker *w)
+static void rest(struct worker *w, unsigned int *doublings, unsigned int most)
 {
-	w->rests_until_ms = clock_ms() + (REST_MS << w->failures);
-	w->failures = MIN(w->failures + 1, REST_DOUBLINGS);
+	w->rests_until_ms = clock_ms() + (REST_MS << *doublings);
+	*doublings = MIN(*doublings + 1, most);
 }
 
 static void close_window(struct worker *w)
@@ -297,10 +298,13 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 /* Looks at the first @count processes of the family. */
 static void choose(const struct search *s, size_t count, struct candidate *ret)
 {
+	static size_t first; /* so that many tied processes do not hide the later ones */
+	const size_t from = first;
 	unsigned int looks = 0;
 	struct ties t;
 
-	for (size_t i = 0; i < count && looks < CANDIDATES_LOOKS_MAX; i++) {
+	for (size_t n = 0; n < count && looks < CANDIDATES_LOOKS_MAX; n++) {
+		const size_t i = (from + n) % count;
 		struct worker *w = &workers[s->family[i] % WORKERS_MAX];
 
 		w->facts.rivals = MAX(s->busy, 1) - 1;
@@ -313,7 +317,8 @@ static void choose(const struct search *s, size_t count, struct candidate *ret)
 		if (look_at(s, w, &t, ret))
 			return;
 		note_tied(w, t.obstacle.text, ret);
-		rest(w);
+		rest(w, &w->vain_looks, TIED_DOUBLINGS);
+		first = i + 1;
 	}
 }
 
@@ -330,9 +335,12 @@ static int search(const struct job_copy *c, const void *question, void *answer)
 
 	if (count < 0 || file_reader_become(&user) < 0)
 		return -EIO;
-	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
+	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++) {
+		struct worker *w = &workers[q->failed[i] % WORKERS_MAX];
+
 		if (q->failed[i])
-			rest(&workers[q->failed[i] % WORKERS_MAX]);
+			rest(w, &w->failures, FAILED_DOUBLINGS);
+	}
 	for (int i = 0; i < not_lent; i++)
 		if (!is_lent(q, pids[i]))
 			sample(&s, pids[i]);
