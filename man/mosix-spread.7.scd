@@ -118,6 +118,11 @@ maps a file for writing, shares an open file or a named pipe, or talks more than
 stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
 times as long as before, and 13 minutes at most. A drain and *mosixctl migrate* do not wait.
 
+A child spreads in turn. If several of its processes wait for a CPU for two seconds while another node
+has one free, it comes home, and they leave it by the rules above. So *make -j* works below a script
+that has left. Such a child cannot move until its own children have ended. A process stays in it if it
+has the child's shared input file, or the locks of a pool to which the child belongs.
+
 # WHAT MOSIX TELLS YOU
 
 If workers that cannot leave wait for a CPU for about four seconds while another node has a free one,
@@ -186,8 +191,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 
 # LIMITS
 
-- The parent job never moves, not even for a drain. A child that starts many processes stays one
-  job.
+- The parent job never moves, not even for a drain.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - A SIGKILL that is not sent by *kill*(2) in the parent job hits only the deputy. So does one whose

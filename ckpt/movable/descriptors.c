@@ -14,6 +14,7 @@
 
 #include "ckpt/files/polled_files.h"
 #include "ckpt/movable/locks.h"
+#include "ckpt/movable/stand_ins.h"
 #include "ckpt/movable/tree_walks.h"
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/file_reader.h"
@@ -146,7 +147,7 @@ static enum resource find_tie(const struct look *l, struct holding *h, const cha
 	const char *name = holding_name(h);
 	struct statx st;
 
-	if (!name || !holding_stat(h, &st))
+	if (!name || !holding_stat(h, &st) || stand_in_is_relayed_file(h))
 		return RESOURCE_NONE;
 	if (path_is_within(name, "/proc") || (*name != '/' && strstr(name, "pidfd")))
 		return RESOURCE_PROCESS_FILE;
@@ -178,6 +179,8 @@ enum sharing descriptors_sharing(struct holding *mapping)
 		return name[proc_name_length(name)] || tasks_is_kernel_file(name)
 			       ? SHARES_MEMORY
 			       : SHARES_READ_FILE;
+	if (stand_in_is_own_semaphore(mapping))
+		return SHARES_SEMAPHORE;
 	return holding_is(mapping, FAR_FILE_PREFIX) && m->end - m->start == FAR_PAGE_BYTES
 		       ? SHARES_SEMAPHORE
 		       : SHARES_MEMORY;

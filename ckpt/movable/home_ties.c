@@ -13,6 +13,7 @@
 
 #include "ckpt/files/shared_files.h"
 #include "ckpt/movable/descriptors.h"
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/own_shm.h"
 #include "common/clock.h"
 #include "common/number.h"
@@ -187,10 +188,22 @@ static void check_descriptors(struct look *l)
 		check_other_holders(l, suspects, count);
 }
 
+/* ------------------------------------------------------------------ its own children */
+
+static bool has_deputy(struct look *l)
+{
+	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);)
+		if (family_helper_is_deputy(process_pid(p)))
+			return true;
+	return false;
+}
+
 void home_ties_check(struct look *l)
 {
 	if (!l->job->is_automatic_child || !l->job->is_at_home)
 		return;
+	if (look_wants(l, RESOURCE_HOSTED_DEPUTY) && has_deputy(l))
+		look_report(l, RESOURCE_HOSTED_DEPUTY, NULL, NULL);
 	if (!look_wants(l, RESOURCE_HOME_FILE))
 		return;
 	if (uses_semaphores(l) || uses_queues(l))

@@ -52,6 +52,8 @@ static const struct {
 		"{process} may share {file} with its family, so balancing leaves the job at home."},
 	[RESOURCE_HOME_OBJECT] = {FOR(DISCOURAGES, 0, 0, 0),
 		"It may share {detail} with its family, so balancing leaves it at home."},
+	[RESOURCE_HOSTED_DEPUTY] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
+		"Some of its processes have left it, and their deputies must stay at home."},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
 
 	/* processes */
@@ -81,7 +83,7 @@ static const struct {
 	[RESOURCE_VFORK] = {ALWAYS(DELAYS),
 		"one of its processes waits for a child that has not executed its program yet "
 		"(vfork){in}" SOON},
-	[RESOURCE_WATCHED_START] = {FOR(0, FAMILY_DELAYS, FAMILY_DELAYS, FAMILY_DELAYS),
+	[RESOURCE_WATCHED_START] = {ALWAYS(FAMILY_DELAYS),
 		"it keeps starting programs, or one is stopped at its start; try again"},
 	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),
 		"it is about to read a directory{in}" SOON, NUMBERS},

@@ -18,7 +18,8 @@
 
 #define FAR_LIBRARY_NAME "/mosix-far.so"
 #define FAR_LIBRARY MOSIX_LIBEXECDIR FAR_LIBRARY_NAME
-#define FAR_FILE_PREFIX "/dev/shm/sem." /* of the C library, for a name without its slash */
+#define FAR_FILE_PREFIX "/dev/shm/sem."  /* of the C library, for a name without its slash */
+#define FAR_MEMFD_NAME "mosix-semaphore" /* of one that has no file (job/split/own_semaphore.h) */
 /* How the random names begin that Python makes up. */
 #define FAR_PYTHON_NAMES(prefix) prefix "mp-", prefix "loky-", prefix "joblib-"
 #define FAR_SEMAPHORES_MAX 64

@@ -70,6 +70,7 @@ void balancer_explain_copy(struct copy *c, Mosix__Decision *ret, char text[ERR_M
 int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 		       struct balance_decision *ret_decision, struct err *e);
 void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node);
+void balancer_on_child_crowded(struct job *j);
 void balancer_on_job_dropped(struct job *j);
 /* Admits a job that a balancer sends here. Returns 0, or a negative errno and a message in @e. */
 int balancer_admit_job(struct mosixd *d, const struct job_facts *j, uint32_t claimed,

@@ -19,6 +19,7 @@
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/spec.h"
+#include "daemon/moves/move.h"
 #include "daemon/sample/sample.h"
 #include "job/container/descriptor_spec.h"
 #include "policy/family/split.h"
@@ -174,7 +175,7 @@ static uint32_t count_root_tasks(const Mosix__JobStart *m, const struct node_fac
 	const uint32_t rivals = MIN(m->rivals, UINT16_MAX);
 
 	if (!m->spec->split)
-		return rivals + family_count_stayers(m->spec->parent);
+		return rivals + family_count_stayers(family_host_of(m->spec));
 	return rivals +
 	       (m->spec->split->fetches_tasks ? split_dispatch_tasks(rivals, home->cpus) : 0);
 }
@@ -183,7 +184,7 @@ static uint32_t count_root_tasks(const Mosix__JobStart *m, const struct node_fac
 static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct balance_view *v)
 {
 	struct balancer *b = d->balancer;
-	const uint64_t root = m->spec->parent;
+	const uint64_t root = family_host_of(m->spec);
 	size_t count = 0;
 
 	for (size_t i = 0; i < v->node_count; i++)
@@ -209,7 +210,7 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 		if (b->jobs[i].job != root)
 			b->splits_until_ms = v->now_ms + SPLIT_LOAD_MS;
 	}
-	v->own_work = m->spec->split ? work_for_splits(d, root, v->now_ms) : 0;
+	v->own_work = m->spec->split ? work_for_splits(d, m->spec->parent, v->now_ms) : 0;
 }
 
 static void leave_out_other_cpus(struct mosixd *d, enum cpu_need need, struct balance_view *v)
@@ -255,6 +256,42 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 	*ret_decision = dec;
 	*ret = dec.to;
 	return 0;
+}
+
+static bool has_free_cpu(const struct node_facts *n)
+{
+	return n->runnable <= MAX(n->cpus, DEMAND_EXPECTED) - DEMAND_EXPECTED / 2;
+}
+
+/* True if the processes of the child @j would find a CPU that they lack now. */
+static bool has_room_to_spread(const struct job *j)
+{
+	struct mosixd *d = j->d;
+	const bool may_use_home = job_spec_allows(j->spec, d->config.self);
+	struct node_facts facts;
+
+	if (may_use_home && admin_is_balancing_off(d))
+		return false;
+	advertised_load_facts(d, 0, &facts);
+	if (may_use_home && has_free_cpu(&facts))
+		return true;
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (!n->self && n->number != j->copy.node && node_is_reachable(n) &&
+		    job_spec_allows(j->spec, n->number) && takes_children(n, j->spec) &&
+		    compatibility_can_start(n, job_spec_cpu_need(j->spec)) &&
+		    balancer_node_facts(n, &facts) &&
+		    !(facts.flags & (NODE_NO_GUESTS | NODE_DRAINING)) && has_free_cpu(&facts))
+			return true;
+	return false;
+}
+
+void balancer_on_child_crowded(struct job *j)
+{
+	const struct job *root = jobs_find(j->d, j->spec->parent);
+
+	if (root && !root->spec->lock && !j->d->admin.stay && !j->d->admin.drain &&
+	    pull_may_spread(j) && has_room_to_spread(j))
+		pull_to_spread(j);
 }
 
 void balancer_on_place_refused(struct mosixd *d, uint64_t job, uint32_t node)

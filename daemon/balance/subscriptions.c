@@ -30,6 +30,7 @@ const struct subscriptions balance_subscriptions = {
 	.admit_job = balancer_admit_job,
 	.place_job = balancer_place_job,
 	.place_refused = balancer_on_place_refused,
+	.child_crowded = balancer_on_child_crowded,
 	.job_dropped = balancer_on_job_dropped,
 	.move_measured = balancer_on_move_measured,
 	.bring_ended = evacuation_update_soon,

@@ -147,6 +147,8 @@ struct subscriptions {
 	void (*job_recorded)(struct job *j);
 	/* The job's copy has reported j->usage.cpu_usec, and perhaps j->usage.rss. */
 	void (*job_measured)(struct job *j);
+	/* Several processes of an automatic child wait for a CPU on another node. */
+	void (*child_crowded)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
 	/* The end of @j is about to be recorded. Subscribers may change its status and

@@ -134,6 +134,8 @@ void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size);
 
 /* Returns the id of the copy's cgroup, or 0 if that does not exist. */
 uint64_t copy_cgroup_id(const struct copy *c);
+/* Returns the process that has the PID @inner in the copy, or 0. */
+pid_t copy_find_process(const struct copy *c, pid_t inner);
 
 /* end.c */
 

@@ -9,7 +9,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
 #include "common/log.h"
+#include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/sample/tcp_bytes.h"
@@ -38,6 +41,19 @@ static void start_measuring(struct traffic_sampler *s)
 	r = tcp_bytes_new(&s->tcp);
 	if (r < 0)
 		stop_measuring(s, r);
+}
+
+pid_t copy_find_process(const struct copy *c, pid_t inner)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	char cgroup[PATH_MAX];
+	pid_t found;
+
+	copy_cgroup(c, cgroup, sizeof(cgroup));
+	for (int i = tasks_list(cgroup, &pids) - 1; i >= 0; i--)
+		if (proc_ns_pid(pids[i], &found) == 0 && found == inner)
+			return pids[i];
+	return 0;
 }
 
 uint64_t copy_cgroup_id(const struct copy *c)

@@ -20,7 +20,7 @@
 #define STAYERS_MAX 1024
 
 static struct stayer {
-	uint64_t root;
+	uint64_t root; /* or the child in which it runs */
 	struct process process;
 	struct ev_io ended;
 	struct stayer *prev, *next;
@@ -114,23 +114,39 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 	return narrow_nodes(s, root, e);
 }
 
+/* A child needs those of --send when it spreads in turn. It has none of its own. */
+static int copy_patterns(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
+{
+	s->send = root->n_send ? (char **)calloc(root->n_send, sizeof(*s->send)) : NULL;
+	while (s->send && s->n_send < root->n_send &&
+	       (s->send[s->n_send] = strdup(root->send[s->n_send])))
+		s->n_send++;
+	return s->n_send < root->n_send ? err_sys(e, -ENOMEM, "Cannot describe the job") : 0;
+}
+
 int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 {
 	const struct job *root = find_root(c->d, c->inside);
 	Mosix__JobSpec *s = m->spec;
 	int r = 0;
 
-	s->has_parent = false;
-	s->parent = 0;
+	s->has_parent = s->has_host = false;
+	s->parent = s->host = 0;
 	if (c->inside && (!root || root->life.is_killed || job_has_ended(root)))
 		return err_set(e, -ESRCH, "The job that starts this one is ending");
 	if (root)
 		r = inherit(s, root->spec, e);
+	if (s->parent && s->parent != c->inside) {
+		s->has_host = true;
+		s->host = c->inside;
+	}
 	if (s->spread)
 		s->has_home_only = s->home_only = true;
 	s->user_placed &= !s->automatic;
 	m->shared_network |= s->spread || s->parent;
-	return r < 0 ? r : check_member(m, e);
+	if (r == 0)
+		r = check_member(m, e);
+	return r == 0 && root && s->automatic ? copy_patterns(s, root->spec, e) : r;
 }
 
 int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e)
@@ -142,6 +158,11 @@ int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e)
 	s->former_job = s->has_former_job ? s->job : 0;
 	s->n_allowed = 0;
 	return inherit(s, root->spec, e);
+}
+
+uint64_t family_host_of(const Mosix__JobSpec *child)
+{
+	return child->host ? child->host : child->parent;
 }
 
 bool family_has_children(const struct job *root)
@@ -190,7 +211,7 @@ static void on_stayer_ended(struct ev_loop *loop, struct ev_io *w, int revents)
 
 void family_add_stayer(const struct client *c)
 {
-	const struct job *root = find_root(c->d, c->inside);
+	const struct job *root = jobs_find(c->d, c->inside);
 	unsigned int count = 0;
 	struct stayer *s;
 

@@ -24,6 +24,8 @@ struct mosixd;
 int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e);
 /* Does the same for a saved child of the restored @root. */
 int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e);
+/* Returns the member in which the deputy of @child runs. */
+uint64_t family_host_of(const Mosix__JobSpec *child);
 /* True if @root has a child that has not ended. */
 bool family_has_children(const struct job *root);
 /* Returns the member whose first process has @pid, as the job @inside sees it; or NULL. */

@@ -59,6 +59,8 @@ struct job_pull {
 	uint8_t refusals;       /* how often home has given up */
 	int64_t stays_until_ms; /* balancing leaves it at home until then, by clock_ms() */
 	int64_t declines_until_ms;
+	int64_t spreads_from_ms; /* see pull_to_spread() */
+	uint8_t spreads;
 	struct time_budget searches; /* for the servers that it asks for */
 	uint8_t missed_searches;     /* that have not waited for the budget */
 	uint32_t missed_gen;         /* the last copy of whose stray datagrams the user was told */

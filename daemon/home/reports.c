@@ -133,6 +133,8 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	j->usage.net_bytes = m->net_bytes;
 	j->usage.net_rate = m->net_rate;
 	warnings_check_ipc(j, m);
+	if (m->is_crowded && j->spec->automatic && from != d->config.self)
+		PUBLISH(d, child_crowded, j);
 	former_job_note_running(j);
 	return 0;
 }

@@ -33,4 +33,9 @@ int move_cancel(struct job *j, struct err *e);
 
 extern const struct subscriptions moves_subscriptions;
 
+/* A child can spread only at home. These bring it there, but seldom, and say nothing if they fail.
+ */
+bool pull_may_spread(const struct job *j);
+void pull_to_spread(struct job *j);
+
 #endif

@@ -19,6 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/family_save.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "policy/family/programs.h"
@@ -30,15 +31,24 @@
 #define STAY_MS INT64_C(600000)
 #define DECLINE_MS INT64_C(60000)
 #define DOUBLINGS 6
+#define TO_SPREAD "it runs several busy processes, which can spread only from there"
 /* Searches for servers take at most these fractions of the daemon's time. */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
 #define MISSED_SEARCHES_MAX 32 /* beyond those shares, since nobody repeats such a report */
 
+/* No call waits for such a pull. */
+static bool is_to_spread(const struct job *j)
+{
+	return strcmp(j->pull.why, TO_SPREAD) == 0;
+}
+
 static void give_up(struct job *j, const char *why)
 {
 	struct err e;
 
+	if (is_to_spread(j))
+		return;
 	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
 	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
 	j->pull.failures = 0;
@@ -68,14 +78,17 @@ void pull_ended(struct job *j, bool moved, const char *why)
 		const bool was_early = why && strstr(why, HANDOVER_TOO_SOON);
 
 		/* The job asks again from its new node. */
-		if (why && strstr(why, MOVE_OVERTAKEN))
+		if (is_to_spread(j) || (why && strstr(why, MOVE_OVERTAKEN)))
 			return;
 		if (++j->pull.failures >= (was_early ? EARLY_TRIES : MOVE_TRIES))
 			give_up(j, why);
 		return;
 	}
 	j->pull.stays_until_ms = clock_ms() + choose_stay_ms(j);
-	j->pull.successes = MIN(j->pull.successes + 1, DOUBLINGS);
+	if (is_to_spread(j))
+		j->pull.spreads_from_ms = clock_ms() + program_stay_ms(j->pull.spreads + 1u);
+	else
+		j->pull.successes = MIN(j->pull.successes + 1, DOUBLINGS);
 	j->pull.failures = 0;
 	log_info("Job %s has come home: %s", jobid_str(j->id).s, j->pull.why);
 }
@@ -126,6 +139,20 @@ static void start_pull(struct job *j, const char *why)
 	r = move_start(j, nodes_find(j->d, j->d->config.self), &who, &e);
 	if (r < 0 && r != -EAGAIN && r != -EBUSY)
 		give_up(j, e.text);
+}
+
+bool pull_may_spread(const struct job *j)
+{
+	return clock_ms() >= j->pull.spreads_from_ms && !j->move.arbiter && !j->move.queued &&
+	       !job_is_frozen(j, JOB_HELD) && !family_save_is_closed(j->spec->parent);
+}
+
+/* Its processes may be tied to each other. Balancing then takes it away again, as a whole. */
+void pull_to_spread(struct job *j)
+{
+	j->pull.spreads_from_ms = clock_ms() + program_stay_ms(j->pull.spreads);
+	j->pull.spreads = MIN(j->pull.spreads + 1, DOUBLINGS);
+	start_pull(j, TO_SPREAD);
 }
 
 /* See daemon/copies/stray_datagrams.h. */

@@ -50,6 +50,11 @@ bool job_copy_is_at_home(const struct job_copy *c)
 	return strcmp(c->tree, "/") == 0;
 }
 
+bool job_copy_may_spread(const struct job_copy *c)
+{
+	return c->spec->spread || (c->spec->automatic && c->gen > 1 && job_copy_is_at_home(c));
+}
+
 /*
  * After a long outage, mosix-mfs fails our calls at once until its next attempt to connect, and a
  * job may arrive before that. Ask for a missing name: known ones may answer without a server.

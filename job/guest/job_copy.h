@@ -40,6 +40,8 @@ bool job_copy_is_frozen(const struct job_copy *c);
 /* True while the job is being saved to a checkpoint. */
 bool job_copy_is_saving(const struct job_copy *c);
 bool job_copy_is_at_home(const struct job_copy *c);
+/* True for a root, and for an automatic child that has come home: processes may leave these. */
+bool job_copy_may_spread(const struct job_copy *c);
 /* Returns the view that the job gets here, apart from aliases. */
 struct stat_view job_copy_plain_view(const struct job_copy *c);
 /* True if its processes know their files by home's numbers, which a move then keeps. */

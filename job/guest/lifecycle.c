@@ -444,7 +444,7 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 
 void guest_job_end_boost(const struct guest *g)
 {
-	if (g->copy.spec->automatic && !job_copy_is_borrowed(&g->copy))
+	if (g->copy.spec->automatic && !job_copy_is_at_home(&g->copy))
 		(void)setpriority(PRIO_PROCESS, 0, 0);
 }
 

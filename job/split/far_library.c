@@ -23,6 +23,7 @@
 #include "ckpt/process/far_semaphore.h"
 #include "common/word_list.h"
 #include "job/split/own_semaphore.h"
+#include "job/watcher/deputy_call.h"
 
 #define POLL_FDS_MAX 256
 #define SHARED_WAIT_MS 5 /* the deputy waits for one thread at a time */
@@ -44,6 +45,7 @@ struct stand_in {
 };
 
 static struct far_state state = {.mark = FAR_MARK};
+static bool has_begun_at_home;                   /* in a job that spreads */
 static void *_Atomic opened[FAR_SEMAPHORES_MAX]; /* stand-ins, by key */
 /* The last argument of FAR_CALL. */
 static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
@@ -86,6 +88,7 @@ __attribute__((constructor)) static void set_up(void)
 			*to++ = *from;
 	*to = NULL;
 	find_real();
+	has_begun_at_home = access(SPLIT_SOCKET, F_OK) == 0;
 	pthread_atfork(own_semaphore_publish, NULL, forget_other_threads);
 }
 
@@ -265,7 +268,8 @@ EXPORT sem_t *sem_open(const char *name, int flags, ...)
 	}
 	va_end(rest);
 	own_semaphore_publish();
-	if (!is_of_python(name))
+	/* In a child at home, a stand-in would tie the process to that child's deputy. */
+	if (!is_of_python(name) || (has_begun_at_home && !state.has_left))
 		return REAL(sem_open)(name, flags, mode, value);
 	key = ask_for_key(name);
 	if (flags == (O_CREAT | O_EXCL) && key < 0 && errno == ENOENT)

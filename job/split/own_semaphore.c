@@ -22,6 +22,23 @@ static _Thread_local struct {
 	mode_t mode;
 } owed __attribute__((tls_model("initial-exec")));
 
+/* A split recognises the semaphore by this name. */
+static void *map_memory(void)
+{
+	const int fd = memfd_create(FAR_MEMFD_NAME, MFD_CLOEXEC);
+	void *memory = MAP_FAILED;
+
+	if (fd < 0)
+		return MAP_FAILED;
+	if (ftruncate(fd, sizeof(sem_t)) == 0)
+		do
+			memory = mmap(NULL, sizeof(sem_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd,
+				      0);
+		while (memory == MAP_FAILED && errno == EINTR);
+	close(fd);
+	return memory;
+}
+
 sem_t *own_semaphore_new(const char *name, mode_t mode, unsigned int value)
 {
 	sem_t *s;
@@ -30,9 +47,7 @@ sem_t *own_semaphore_new(const char *name, mode_t mode, unsigned int value)
 		errno = late_error;
 		return SEM_FAILED;
 	}
-	s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE,
-		 /* cppcheck-suppress invalidFunctionArg ; there is no file */
-		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	s = map_memory();
 	if (s == MAP_FAILED)
 		return SEM_FAILED;
 	if (sem_init(s, true, value) < 0) {

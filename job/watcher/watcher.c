@@ -26,6 +26,7 @@
 #include "common/system/proc.h"
 #include "job/watcher/divert.h"
 #include "job/watcher/exec_stops.h"
+#include "job/watcher/host_ties.h"
 #include "job/watcher/likeness.h"
 #include "job/watcher/preload.h"
 #include "job/watcher/runs.h"
@@ -35,6 +36,7 @@
 
 struct watcher {
 	const Mosix__JobSpec *spec;
+	const struct stdio *stdio;
 	pid_t init;
 	struct program_history *history;
 	struct exec_stops *stops;
@@ -112,7 +114,8 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 		runs_add(w->runs, pid, key);
 	if (named || is_worth_sending(w, pid, kind == PROGRAM_KNOWN || d.is_worker, key)) {
 		d.rivals = runs_count_rivals(w->runs);
-		return !likeness_obstacle(pid, w->init, w->spec) && divert_to_deputy(pid, &d);
+		return !likeness_obstacle(pid, w->init, w->spec) &&
+		       !host_ties_of_program(pid, w->spec, w->stdio) && divert_to_deputy(pid, &d);
 	}
 	if (!is_script && kind == PROGRAM_PLAIN &&
 	    program_history_ask(w->history, key) == PROGRAM_TINY)
@@ -207,6 +210,7 @@ static int start_watching(struct watcher *w, int init_fd, struct err *e)
 void watcher_run(const struct watcher_setup *setup)
 {
 	struct watcher w = {.spec = setup->spec,
+			    .stdio = setup->stdio,
 			    .init = setup->init,
 			    .history = open_history(setup->spec->uid)};
 	const int init_fd = pidfd_open(setup->init, 0);

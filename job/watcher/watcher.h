@@ -9,10 +9,12 @@
 
 #include <sys/types.h>
 
+#include "job/container/stdio_ends.h"
 #include "proto/mosix.pb-c.h"
 
 struct watcher_setup {
 	const Mosix__JobSpec *spec;
+	const struct stdio *stdio;
 	pid_t init;
 	int reports; /* bound to WATCHER_SOCKET */
 	int ready;   /* gets one struct err, whose text is empty if the job is being watched */

@@ -160,8 +160,8 @@ void job_send_ended(struct job *j)
 	m.has_cpu_usec = m.has_max_rss = true;
 	m.cpu_usec = j->usage.earlier_cpu_usec + j->usage.cpu_usec;
 	m.max_rss = j->end.max_rss;
-	m.has_pulled = m.pulled =
-		j->pull.refusals || (j->pull.successes && j->copy.node == j->d->config.self);
+	m.has_pulled = m.pulled = j->pull.refusals || j->pull.spreads ||
+				  (j->pull.successes && j->copy.node == j->d->config.self);
 	m.text = j->end.reason[0] ? j->end.reason : NULL;
 	if (j->spec->spread)
 		PUBLISH(j->d, describe_family_end, j, &m);

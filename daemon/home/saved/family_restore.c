@@ -14,6 +14,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
@@ -29,7 +30,7 @@
 
 static struct restore {
 	struct job *root;
-	Mosix__SavedFamily *family;
+	Mosix__SavedFamily *family; /* the spec of each loaded child has its new number */
 	size_t loaded;              /* children, from the first */
 	uint64_t loading;           /* the job of the next one; 0 until it has one */
 	const Mosix__NodeInfo *cpu; /* that it needs */
@@ -56,7 +57,8 @@ static bool is_valid(const struct restore *r, const Mosix__SavedChild *c)
 
 	return h && h->spec && h->spec->name && h->spec->automatic && !h->spec->spread &&
 	       h->spec->uid == r->root->spec->uid && h->command && (h->node || r->cpu) &&
-	       h->id.len == CHECKPOINT_ID_SIZE && c->file && !strchr(c->file, '/') && c->deputy;
+	       h->id.len == CHECKPOINT_ID_SIZE && c->file && !strchr(c->file, '/') &&
+	       (c->has_host ? c->host < r->loaded : c->deputy != 0);
 }
 
 /* A recovery takes the job's own series if that has a checkpoint. */
@@ -89,6 +91,8 @@ static int make_spec(const struct restore *r, const Mosix__SavedChild *c, Mosix_
 	if (family_readmit(r->root, s, e) < 0 || checkpoint_fit_child_mounts(r->root, s, e) < 0 ||
 	    jobs_check_room(d, s->uid, e) < 0 || job_set_number(d, s, e) < 0)
 		return -EAGAIN;
+	s->has_host = c->has_host;
+	s->host = c->has_host ? r->family->children[c->host]->head->spec->job : 0;
 	*ret = steal_ptr(s);
 	return 0;
 }
@@ -119,6 +123,16 @@ static struct node *choose_node(const struct restore *r, const Mosix__SavedChild
 	return job_choose_node(d, &m, &n, &decision, NULL) == 0 && can_take(r, s, n) ? n : home;
 }
 
+/* The root's guest has translated the PIDs of its own deputies. */
+static int open_deputy(struct job *j, const Mosix__SavedChild *c)
+{
+	const struct copy *host = copies_find(j->d, j->spec->host, FIRST_GEN);
+	const pid_t pid =
+		host ? copy_find_process(host, (pid_t)c->hosted_deputy) : (pid_t)c->deputy;
+
+	return pid > 0 ? process_open(&j->deputy, pid, 0) : -ESRCH;
+}
+
 static int describe_job(struct job *j, const struct restore *r, const Mosix__SavedChild *c,
 			const struct node *n)
 {
@@ -134,7 +148,7 @@ static int describe_job(struct job *j, const struct restore *r, const Mosix__Sav
 	snprintf(j->command, sizeof(j->command), "%s", c->head->command);
 	if (job_note_cpu(j, r->cpu) < 0 || job_note_cpu(j, node_info(n)) < 0)
 		return -ENOMEM;
-	return process_open(&j->deputy, (pid_t)c->deputy, 0);
+	return open_deputy(j, c);
 }
 
 static int start_child(struct restore *r, const Mosix__SavedChild *c, struct err *e)
@@ -257,7 +271,7 @@ void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__Checkpoint
 	if (j->spec->spread && m->family) {
 		begin(j, m);
 	} else if (r && r->loading == j->id) {
-		r->loaded++;
+		r->family->children[r->loaded++]->head->spec->job = j->id;
 		r->loading = 0;
 		r->tries_home = false;
 	}

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <utlist.h>
 
 #include "ckpt/checkpoint/child_files.h"
@@ -28,7 +29,7 @@
 #define CHILD_TRIES 2    /* in each attempt; a process that ends can fail the first */
 
 struct member {
-	uint64_t job;
+	uint64_t job, host; /* see JobSpec */
 	uint32_t gen, node;
 	uint64_t req;           /* of the order that its guest still has; or 0 */
 	Mosix__FamilyStep step; /* the last that it was told to take; STEP(NONE): to cancel */
@@ -136,12 +137,21 @@ static void hold(struct save *s, struct member *m, struct checkpoint_task task)
 	m->is_done = false;
 }
 
+/* A child needs its deputy until it stands still. */
+static bool hosts_running_child(const struct save *s, const struct member *host)
+{
+	for (const struct member *m = s->children; m < s->children + s->count; m++)
+		if (m->host == host->job && !(m->req && m->is_done))
+			return true;
+	return false;
+}
+
 static void hold_children(struct save *s)
 {
 	char path[PATH_MAX + 32];
 
 	for (struct member *m = s->children; m < s->children + s->count; m++) {
-		if (m->req)
+		if (m->req || hosts_running_child(s, m))
 			continue;
 		snprintf(path, sizeof(path), "%s" CHILD_FILE_INFIX "%08x%08x", s->path,
 			 arc4random(), arc4random());
@@ -149,10 +159,19 @@ static void hold_children(struct save *s)
 	}
 }
 
+static int compare_members(const void *a, const void *b)
+{
+	const struct member *x = a, *y = b;
+
+	return (x->job > y->job) - (x->job < y->job);
+}
+
 static void hold_root(struct save *s)
 {
 	char *files[CHILDREN_MAX];
 
+	/* A restore needs each host before its children, and a host has the lower number. */
+	qsort(s->children, s->count, sizeof(*s->children), compare_members);
 	for (size_t i = 0; i < s->count; i++)
 		files[i] = s->children[i].saved.file;
 	hold(s, &s->root,
@@ -160,15 +179,15 @@ static void hold_root(struct save *s)
 }
 
 /* A deputy dials again when it runs, as after a restart of mosixd. A command would fail. */
-static void hang_up_on_deputies(struct save *s)
+static void hang_up_on_deputies(struct save *s, struct member *m)
 {
 	for (struct client *c = s->job->d->clients.list; c; c = c->next) {
-		if (c->inside != s->root.job)
+		if (c->inside != m->job)
 			continue;
 		if (family_helper_is_deputy(c->process.pid) || process_has_ended(&c->process))
 			conn_fail(c->conn, -ECONNRESET);
 		else
-			note_failure(s, &s->root,
+			note_failure(s, m,
 				     "it runs a command of MOSIX; try again when that has ended");
 	}
 }
@@ -185,13 +204,21 @@ static bool is_same_node(const Mosix__NodeInfo *a, const Mosix__NodeInfo *b)
 static void describe_child(struct save *s, struct member *m)
 {
 	const struct job *j = jobs_find(s->job->d, m->job);
+	const struct member *host = find_member(s, m->host);
 	pid_t deputy = 0;
 
-	if (proc_ns_pid(j->deputy.pid, &deputy) < 0 || process_has_ended(&j->deputy))
+	if (proc_ns_pid(j->deputy.pid, &deputy) < 0 || process_has_ended(&j->deputy) ||
+	    (m->host && !host))
 		note_failure(s, m, "it has just been killed; try again");
 	m->saved.has_node = m->saved.has_deputy = m->saved.has_pulled = true;
 	m->saved.node = m->node;
-	m->saved.deputy = (uint32_t)deputy;
+	if (host) {
+		m->saved.has_host = m->saved.has_hosted_deputy = true;
+		m->saved.host = (uint32_t)(host - s->children);
+		m->saved.hosted_deputy = (uint32_t)deputy;
+	} else {
+		m->saved.deputy = (uint32_t)deputy;
+	}
 	m->saved.pulled = m->node == j->d->config.self;
 	m->saved.head->spec->has_same_output = true;
 	m->saved.head->spec->same_output = child_keeps_output(j->spec, s->job->spec);
@@ -298,7 +325,7 @@ static int update_children(struct save *s, struct err *e)
 		if (s->count == CHILDREN_MAX)
 			return err_set(e, -E2BIG, "a checkpoint holds at most %d children",
 				       CHILDREN_MAX);
-		s->children[s->count++] = (struct member){.job = j->id};
+		s->children[s->count++] = (struct member){.job = j->id, .host = j->spec->host};
 	}
 	return 0;
 }
@@ -316,7 +343,7 @@ static enum member_state state_of(const struct save *s, const struct member *m, 
 		return MEMBER_UNSETTLED;
 	}
 	if (cut_is_closed(&s->cut) && !m->req)
-		return MEMBER_IDLE;
+		return hosts_running_child(s, m) ? MEMBER_BUSY : MEMBER_IDLE;
 	return m->is_done ? MEMBER_DONE : MEMBER_BUSY;
 }
 
@@ -375,8 +402,8 @@ static void note_step(struct save *s, struct member *m)
 	m->is_done = true;
 	if (!s->held_usec)
 		s->held_usec = clock_usec();
-	if (m == &s->root && m->step == STEP(HOLD))
-		hang_up_on_deputies(s);
+	if (m->step == STEP(HOLD))
+		hang_up_on_deputies(s, m);
 	if (m != &s->root && m->step == STEP(RUN))
 		m->req = 0; /* its file is on disk, whatever becomes of it now */
 }

@@ -22,6 +22,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/split/plan.h"
+#include "job/watcher/host_ties.h"
 #include "job/watcher/likeness.h"
 
 /* Both ends give the pipe of stream n the unlikely inode number FIRST_PIPE + n. */
@@ -115,7 +116,9 @@ static bool read_ties(const Mosix__JobSpec *spec, pid_t pid, struct ties *ret)
 	       likeness_is_ordinary(pid, spec->split->root_init, spec->uid) &&
 	       ties_read(pid, spec->split->tty_device, spec->renumber_files, spec->home_numbers,
 			 ret) &&
-	       !ret->is_in_library;
+	       !ret->is_in_library &&
+	       !(spec->host &&
+		 host_ties_of_process(pid, spec->split->pid, spec->file_fds, spec->n_file_fds));
 }
 
 /* True if the copy consists of @t, its init and its placeholder. */

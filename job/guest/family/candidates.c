@@ -18,6 +18,7 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/watcher/host_ties.h"
 #include "job/watcher/likeness.h"
 #include "policy/family/programs.h"
 
@@ -271,6 +272,19 @@ static bool has_tied_descendant(const struct search *s, struct ties *t, dev_t te
 	return false;
 }
 
+static bool is_tied_to_host(const struct search *s, struct ties *t, const struct plan *plan)
+{
+	const pid_t top = t->tree.pids[0];
+	const char *why;
+
+	if (!s->copy->spec->automatic)
+		return false;
+	why = host_ties_of_program(top, s->copy->spec, s->question->stdio);
+	for (size_t i = 0; !why && i < t->tree.count; i++)
+		why = host_ties_of_process(t->tree.pids[i], top, plan->file_fds, plan->file_count);
+	return why && err_set(&t->obstacle, true, "%s", why);
+}
+
 /* Returns false if @w has to stay, perhaps with t->obstacle set. */
 static bool look_at(const struct search *s, struct worker *w, struct ties *t, struct candidate *ret)
 {
@@ -282,6 +296,9 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 	if (oddity || !tree_list(w->pid, &t->tree) || !is_sequential(s, &t->tree) ||
 	    !read_ties(c, w->pid, terminal, t))
 		return false;
+	/* Only the tether of a root serves proxies. */
+	if (c->spec->automatic && (t->tree.count > 1 || w->credit_ms))
+		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;
 	if (!program_worker_is_worth_splitting(&w->facts))
@@ -292,7 +309,8 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 				       : "");
 	if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))
 		return err_set(&t->obstacle, false, "%s", ret->plan.obstacle.text);
-	return !has_tied_descendant(s, t, terminal) && describe(w, t, ret);
+	return !has_tied_descendant(s, t, terminal) && !is_tied_to_host(s, t, &ret->plan) &&
+	       describe(w, t, ret);
 }
 
 /* Looks at the first @count processes of the family. */

@@ -11,7 +11,8 @@
 #define CANDIDATES_LOOKS_MAX 4 /* at the ties of processes, in one search */
 
 struct candidate_question {
-	dev_t terminal; /* of the job, or 0 */
+	const struct stdio *stdio; /* the inspector has it at the same address */
+	dev_t terminal;            /* of the job, or 0 */
 	/* Unused entries are 0. */
 	pid_t lent[CANDIDATES_LENT_MAX];   /* are leaving, perhaps from another cgroup */
 	pid_t failed[CANDIDATES_LENT_MAX]; /* could not leave, and so have to wait ever longer */

@@ -24,10 +24,13 @@ static void make_child(Mosix__JobSpec *s)
 {
 	s->has_parent = s->has_automatic = s->automatic = true;
 	s->has_exact_streams = s->exact_streams = true;
+	s->has_host = s->parent != 0;
+	s->host = s->parent ? s->job : 0;
 	s->parent = s->parent ? s->parent : s->job;
 	s->spread = s->home_only = s->detach = s->wait_all = s->user_placed = false;
 	s->has_output = s->has_program = s->has_time_limit = false;
-	s->n_send = s->n_envp = s->n_earlier_jobs = 0;
+	s->has_blocked_signals = s->has_program_inode = s->has_closed_input = false;
+	s->n_envp = s->n_earlier_jobs = 0;
 	s->pids = NULL;
 	s->queue = NULL;
 	s->on_end = NULL;

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Searches a quiet child for obstacles now and then; see returned.h. */
+/* Lets the child spread, and searches it for obstacles when it is quiet; see returned.h. */
 #include "job/guest/family/returned.h"
 
 #include <sys/param.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/process/tasks.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/job_id.h"
+#include "common/log.h"
+#include "job/guest/family/splitter.h"
+#include "job/guest/family/watcher_process.h"
 #include "job/guest/move/obstacles.h"
 
 #define QUIET_SAMPLES 2  /* in a row */
@@ -20,7 +26,23 @@ static struct {
 	unsigned int quiet_samples;
 	int64_t asked_ms, pauses_until_ms;
 	bool is_free; /* of obstacles, at the last search */
+	bool spreads;
 } child;
+
+/* A user can have only 128 watchers by default, so a lone worker gets none. */
+static void spread_if_several(void)
+{
+	const struct job_copy *c = child.copy;
+	_cleanup_free_ pid_t *pids = NULL;
+	struct err e;
+
+	if (child.spreads || tasks_list(c->cgroup, &pids) <= 2 + job_copy_has_placeholder(c))
+		return;
+	child.spreads = true;
+	if (splitter_start(c, child.daemon, child.stdio, &e) < 0 ||
+	    watcher_process_start(c, c->init, &e) < 0)
+		log_warn("Job %s cannot spread its programs: %s", jobid_str(c->job).s, e.text);
+}
 
 static void on_searched(void *arg, void *answer)
 {
@@ -38,8 +60,10 @@ void returned_note_sample(bool is_quiet)
 	if (!child.copy || !child.copy->init ||
 	    job_copy_state(child.copy) != MOSIX__GUEST_STATE__GUEST_RUNNING)
 		return;
-	child.quiet_samples = is_quiet ? child.quiet_samples + 1 : 0;
-	if (!is_quiet || inspector_is_busy(&child.inspector) || clock_ms() < child.pauses_until_ms)
+	spread_if_several();
+	child.quiet_samples = is_quiet && !splitter_is_busy() ? child.quiet_samples + 1 : 0;
+	if (!child.quiet_samples || inspector_is_busy(&child.inspector) ||
+	    clock_ms() < child.pauses_until_ms)
 		return;
 	child.asked_ms = clock_ms();
 	obstacles_search(&child.inspector, child.stdio, SEARCH_TO_EXPLAIN, ENGINE_STREAM_VERSION,
@@ -60,4 +84,5 @@ void returned_begin(const struct job_copy *copy, struct daemon_connection *daemo
 	child.copy = child.inspector.copy = copy;
 	child.daemon = daemon;
 	child.stdio = stdio;
+	spread_if_several();
 }

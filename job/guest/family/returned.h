@@ -2,7 +2,7 @@
 /*
  * Looks after an automatic child that has come home (doc/families.md). Balancing leaves it there
  * until it computes quietly, and nothing stands in the way of a move. The move checks that again
- * when the child is frozen.
+ * when the child is frozen. Meanwhile its processes leave it as they would leave a root.
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_RETURNED_H
 #define MOSIX_JOB_GUEST_FAMILY_RETURNED_H

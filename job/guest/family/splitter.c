@@ -114,6 +114,11 @@ static void finish(struct loan *l)
 	l->state = UNUSED;
 }
 
+const struct stdio *splitter_stdio(void)
+{
+	return split.stdio;
+}
+
 bool splitter_is_busy(void)
 {
 	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++)
@@ -407,7 +412,7 @@ int splitter_start(const struct job_copy *copy, struct daemon_connection *daemon
 	struct stat terminal;
 	int fd;
 
-	if (!copy->spec->spread)
+	if (!job_copy_may_spread(copy))
 		return 0;
 	snprintf(path, sizeof(path), "%s/ext" SPLIT_SOCKET, copy->container.dir);
 	fd = unix_listen(path, 0666);
@@ -416,7 +421,7 @@ int splitter_start(const struct job_copy *copy, struct daemon_connection *daemon
 	fd_set_nonblock(fd, true);
 	split.copy = split.inspector.copy = copy;
 	split.daemon = daemon;
-	split.stdio = stdio;
+	split.stdio = split.question.stdio = stdio;
 	if (stdio->slave >= 0 && fstat(stdio->slave, &terminal) == 0)
 		split.question.terminal = terminal.st_rdev;
 	for (struct loan *l = split.loans; l < split.loans + CANDIDATES_LENT_MAX; l++) {

@@ -16,6 +16,8 @@
 /* Call it before the job's program starts. Does nothing for other jobs. Returns 0 or -errno. */
 int splitter_start(const struct job_copy *copy, struct daemon_connection *daemon,
 		   const struct stdio *stdio, struct err *e);
+/* Returns what splitter_start() has got. */
+const struct stdio *splitter_stdio(void);
 /* True while a process is lent, or has yet to become a deputy. */
 bool splitter_is_busy(void);
 void splitter_on_result(const Mosix__SplitResult *m);

@@ -21,6 +21,7 @@
 #include "common/system/child.h"
 #include "common/system/kernel_version.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/family/splitter.h"
 #include "job/watcher/deputy_call.h"
 #include "job/watcher/watcher.h"
 
@@ -50,8 +51,8 @@ static int fork_watcher(pid_t init, struct err *e)
 	setup.keep[1] = ends[1];
 	pid = child_fork(&setup, &watcher.pidfd);
 	if (pid == 0)
-		watcher_run(&(struct watcher_setup){watcher.copy->spec, init, watcher.reports,
-						    ends[1]});
+		watcher_run(&(struct watcher_setup){watcher.copy->spec, splitter_stdio(), init,
+						    watcher.reports, ends[1]});
 	close(ends[1]);
 	if (pid < 0)
 		return err_sys(e, pid, "cannot start mosix-watcher");
@@ -87,7 +88,7 @@ int watcher_process_start(const struct job_copy *copy, pid_t init, struct err *e
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-	if (!copy->spec->spread ||
+	if (!job_copy_may_spread(copy) ||
 	    !kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
 		return 0;
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/ext" WATCHER_SOCKET,

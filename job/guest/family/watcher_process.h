@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps mosix-watcher (job/watcher/watcher.h) running for the root of a family. */
+/* Keeps mosix-watcher (job/watcher/watcher.h) running for a job that spreads. */
 #ifndef MOSIX_JOB_GUEST_FAMILY_WATCHER_PROCESS_H
 #define MOSIX_JOB_GUEST_FAMILY_WATCHER_PROCESS_H
 

@@ -10,6 +10,9 @@
 #include "common/number.h"
 #include "policy/family/programs.h"
 
+#define TASK 1000u /* in struct usage_numbers */
+#define CROWDED_SAMPLES 2
+
 struct counters {
 	uint64_t cpu_ms, bytes, calls, waits, switches;
 };
@@ -83,4 +86,30 @@ bool child_work_is_quiet(const struct job_copy *c, const struct usage_numbers *n
 	};
 	before = now;
 	return 2 * n->in_kernel < n->used && program_is_quiet(&talk);
+}
+
+static int is_running(void *unused, pid_t pid, pid_t tid)
+{
+	struct proc_stat st;
+
+	return proc_stat(tid, &st) == 0 && st.state == 'R';
+}
+
+static bool has_several_running(const char *cgroup)
+{
+	_cleanup_free_ pid_t *pids = NULL;
+	unsigned int running = 0;
+
+	for (int i = tasks_list(cgroup, &pids) - 1; i >= 0 && running < 2; i--)
+		running += tasks_each_thread_of(pids[i], is_running, NULL) > 0;
+	return running == 2;
+}
+
+bool child_work_is_crowded(const struct job_copy *c, const struct usage_numbers *n)
+{
+	static unsigned int samples;
+	const bool waits = n->demand >= MAX(n->used, TASK) + TASK / 2 && 2 * n->in_kernel < n->used;
+
+	samples = waits && has_several_running(c->cgroup) ? samples + 1 : 0;
+	return samples >= CROWDED_SAMPLES;
 }

@@ -8,5 +8,7 @@
 
 /* True if the child has computed since the last call, and has talked too little to need home. */
 bool child_work_is_quiet(const struct job_copy *c, const struct usage_numbers *n);
+/* True if several of its processes have computed and waited for a CPU, in the last few samples. */
+bool child_work_is_crowded(const struct job_copy *c, const struct usage_numbers *n);
 
 #endif

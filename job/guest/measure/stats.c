@@ -40,7 +40,7 @@ struct sample {
 	bool is_first; /* of its inspector, so it has no rates */
 	bool has_stopped_vfork;
 	bool listens;
-	bool is_quiet;             /* see child_work.h */
+	bool is_quiet, is_crowded; /* see child_work.h */
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
 	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
@@ -58,7 +58,7 @@ struct stats {
 	bool is_report_due; /* it had to wait for the inspector */
 	int64_t stop_suspected_until_ms;
 	struct usage_numbers last_numbers;
-	bool listens, has_told_of_mapping, has_told_of_memory;
+	bool listens, is_crowded, has_told_of_mapping, has_told_of_memory;
 	uint64_t max_rss;             /* bytes */
 	uint64_t net_bytes, net_rate; /* as the daemon counts them */
 	Mosix__GuestStats reported;
@@ -151,6 +151,8 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 		awaited_input_search(&ret->input, c->cgroup);
 	if (c->spec->automatic && job_copy_is_at_home(c))
 		ret->is_quiet = child_work_is_quiet(c, &ret->numbers);
+	else if (c->spec->automatic)
+		ret->is_crowded = child_work_is_crowded(c, &ret->numbers);
 	return r;
 }
 
@@ -210,6 +212,7 @@ static void send_stats(struct stats *s, const struct usage_numbers *n, struct ip
 	m.net_bytes = s->net_bytes;
 	m.net_rate = s->net_rate;
 	m.has_listens = m.listens = s->listens;
+	m.has_is_crowded = m.is_crowded = s->is_crowded;
 	m.has_awaits_memory = m.awaits_memory = freeze_mark_is_set(s->copy->cgroup, MARK_MEMORY) &&
 						cgroup_is_freeze_requested(s->copy->cgroup);
 	if (m.awaits_memory && s->reported.awaits_memory)
@@ -288,6 +291,7 @@ static void on_sample(void *arg, void *answer)
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
+		s->is_crowded = sample->is_crowded;
 		send_stats(s, &sample->numbers, &sample->ipc);
 		if (!s->reported.awaits_memory)
 			probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);

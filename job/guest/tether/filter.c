@@ -252,7 +252,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
 	}
-	if (spec->spread)
+	if (job_copy_may_spread(c))
 		APPEND(ret, count, kills);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);

@@ -225,7 +225,7 @@ static const struct sample {
 	{make_shared_memory, {0, 0, 0, V}, "shares memory"},
 	{make_deleted_directory, {R, R, R, R}, "/gone (deleted) as its working directory"},
 	{make_traced,
-	 {R, R | F, R | F, R | F},
+	 {R | F, R | F, R | F, R | F},
 	 "it keeps starting programs, or one is stopped at its start; try again"},
 };
 
