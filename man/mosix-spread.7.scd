@@ -77,12 +77,17 @@ A program can start on another node if one of the following holds:
 
 - *--send* names it;
 - its recent runs have used 50 ms of CPU time or more, and did one thing at a time;
-- it has not run before, and it is a well-known compiler or compressor or a worker of *joblib*, or it
-  reads no pipe while two runs of it are busy.
+- it has not run before, and it is a well-known compiler or compressor or a worker of *joblib*;
+- it has not run before, and two runs of it or of its kin are busy. If it reads a pipe of its own that
+  is still being written, those runs must have computed more than they have read.
 
-A compiler that is only asked for its version or settings stays, and that run does not count. Each
-user's history of runs lasts until the home boots. All this depends on the home's kernel
-(_doc/manual/versions.md_).
+_Kin_ are the scripts that one command gives to one interpreter, or the programs outside _/usr_ that it
+starts, as a test runner does. Runs of *python -c* count too. The workers of *multiprocessing* leave in
+this way only if their parent has used half a second of CPU time, as long imports do.
+
+A program that is only asked for its version stays, and so does a compiler that is asked for its
+settings. Such a run does not count. Each user's history of runs lasts until the home boots. All this
+depends on the home's kernel (_doc/manual/versions.md_).
 
 A running process can leave when it has computed for a moment. That covers
 subshells, R's *mclapply*, and Python's *multiprocessing*, *concurrent.futures* and *joblib*. It takes

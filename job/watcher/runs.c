@@ -17,7 +17,7 @@
 
 #define RUNS_MAX 1024
 #define TREE_MAX 32 /* a run with more processes counts as a parallel one */
-#define CROWD 2
+#define CROWD_SAMPLES 8
 #define DEPTH_MAX 8
 #define SAMPLE_FIRST_SECONDS 0.04
 #define SAMPLE_LAST_SECONDS 2.0
@@ -27,12 +27,13 @@
 struct run {
 	struct runs *all;
 	pid_t pid;
-	uint64_t key, start;
+	uint64_t key, kin, start;
 	struct program_run before; /* what the process had used for earlier programs */
 	struct program_run used;
 	bool is_placed; /* it has asked for a node, and has got home */
-	bool is_busy;   /* its first process, at the last sample */
+	bool is_busy;   /* one of its threads, at the last sample */
 	bool is_deputy; /* likewise */
+	bool is_rival;  /* that thread is in its first process; the others have runs of their own */
 	unsigned int parallel_samples;
 	ev_tstamp begun;
 	ev_timer sample;
@@ -48,7 +49,8 @@ struct runs {
 struct tree {
 	pid_t pids[TREE_MAX];
 	size_t count;
-	unsigned int busy;
+	unsigned int busy; /* processes, by their first threads, and deputies */
+	bool has_busy_thread;
 	struct program_run used;
 };
 
@@ -74,11 +76,17 @@ static int add_child(void *arg, pid_t child)
 
 static int add_children(void *arg, pid_t pid, pid_t tid)
 {
-	(void)proc_each_child(tid, add_child, arg);
+	struct tree *t = arg;
+	struct proc_stat st;
+
+	if (!t->has_busy_thread && tid != pid)
+		t->has_busy_thread = proc_stat(tid, &st) == 0 && st.state == 'R';
+	(void)proc_each_child(tid, add_child, t);
 	return 0;
 }
 
-static void sample_tree(struct run *run)
+/* Returns true if several of its processes are busy. */
+static bool sample_tree(struct run *run)
 {
 	struct tree t = {.pids = {run->pid}, .count = 1};
 	struct proc_stat st;
@@ -88,16 +96,20 @@ static void sample_tree(struct run *run)
 			t.busy++;
 		} else if (proc_stat(t.pids[i], &st) == 0) {
 			t.busy += st.state == 'R';
+			t.has_busy_thread |= st.state == 'R';
 			add_usage(&t.used, t.pids[i], &st);
 			(void)tasks_each_thread_of(t.pids[i], add_children, &t);
 		}
+		if (i == 0)
+			run->is_rival = t.has_busy_thread;
 	}
-	run->parallel_samples = t.busy > 1 ? run->parallel_samples + 1 : 0;
-	run->used.needs_home = run->parallel_samples >= PARALLEL_SAMPLES || t.count == TREE_MAX;
+	run->is_busy = t.has_busy_thread;
+	run->used.needs_home = t.count == TREE_MAX;
 	if (t.used.cpu_ms > run->before.cpu_ms + run->used.cpu_ms)
 		run->used.cpu_ms = t.used.cpu_ms - run->before.cpu_ms;
 	if (t.used.bytes > run->before.bytes + run->used.bytes)
 		run->used.bytes = t.used.bytes - run->before.bytes;
+	return t.busy > 1;
 }
 
 static void end_run(struct run *run)
@@ -105,8 +117,11 @@ static void end_run(struct run *run)
 	struct runs *r = run->all;
 
 	/* Only its deputy knows what a child job has used. */
-	if (!run->is_deputy)
+	if (!run->is_deputy && run->key)
 		program_history_note(r->history, run->key, &run->used);
+	/* One test that needs home says little about the others, unlike one worker of a pool. */
+	if (!run->is_deputy && run->kin && !(run->key && run->used.needs_home))
+		program_history_note(r->history, run->kin, &run->used);
 	ev_timer_stop(EV_DEFAULT, &run->sample);
 	DL_DELETE(r->list, run);
 	r->count--;
@@ -123,9 +138,10 @@ static void on_sample(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	}
 	run->is_deputy = family_helper_is_deputy(run->pid);
-	run->is_busy = st.state == 'R' && !run->is_deputy;
+	run->is_busy = run->is_rival = false;
 	if (!run->is_deputy)
-		sample_tree(run);
+		run->parallel_samples = sample_tree(run) ? run->parallel_samples + 1 : 0;
+	run->used.needs_home |= run->parallel_samples >= PARALLEL_SAMPLES;
 	w->repeat = MIN(
 		MAX((ev_now(loop) - run->begun) / (run->is_deputy ? 1 : 4), SAMPLE_FIRST_SECONDS),
 		SAMPLE_LAST_SECONDS);
@@ -134,7 +150,7 @@ static void on_sample(struct ev_loop *loop, ev_timer *w, int revents)
 		end_run(run);
 }
 
-void runs_add(struct runs *r, pid_t pid, uint64_t key)
+void runs_add(struct runs *r, pid_t pid, uint64_t key, uint64_t kin)
 {
 	struct proc_stat st;
 	struct run *run =
@@ -142,8 +158,12 @@ void runs_add(struct runs *r, pid_t pid, uint64_t key)
 
 	if (!run)
 		return;
-	*run = (struct run){
-		.all = r, .pid = pid, .key = key, .start = st.start, .begun = ev_now(EV_DEFAULT)};
+	*run = (struct run){.all = r,
+			    .pid = pid,
+			    .key = key,
+			    .kin = kin,
+			    .start = st.start,
+			    .begun = ev_now(EV_DEFAULT)};
 	add_usage(&run->before, pid, &st);
 	ev_timer_init(&run->sample, on_sample, SAMPLE_FIRST_SECONDS, 0.);
 	run->sample.data = run;
@@ -187,20 +207,37 @@ bool runs_has_heavy(const struct runs *r, uint64_t key)
 	return false;
 }
 
-bool runs_find_crowd(struct runs *r, uint64_t key)
+static void add_to_crowd(struct program_crowd *c, const struct run *run)
 {
-	unsigned int count = 0;
-	struct proc_stat st;
+	/* A run that starts several processes is better off at home, where those can leave. */
+	if (!run->is_busy || run->parallel_samples > 1)
+		return;
+	c->busy++;
+	c->used.cpu_ms += run->used.cpu_ms;
+	c->used.bytes += run->used.bytes;
+}
 
-	/* From the oldest; the latest is the one that asks. */
-	for (struct run *run = r->list ? r->list->prev : NULL; run != r->list && count < CROWD;
-	     run = run->prev) {
-		if (run->key != key || run->is_deputy)
+struct program_crowd runs_find_crowd(struct runs *r, uint64_t key, bool is_fresh)
+{
+	struct program_crowd c = {0};
+	unsigned int samples = 0;
+
+	/* The latest is the one that asks. It may have executed a wrapper before. */
+	for (struct run *run = r->list ? r->list->next : NULL;
+	     key && run && samples < CROWD_SAMPLES; run = run->next) {
+		if ((run->key != key && run->kin != key) || run->pid == r->list->pid)
 			continue;
-		run->is_busy = proc_stat(run->pid, &st) == 0 && st.state == 'R';
-		count += run->is_busy;
+		if (run->is_deputy || (is_fresh && family_helper_is_deputy(run->pid))) {
+			c.away++;
+			continue;
+		}
+		if (is_fresh) {
+			(void)sample_tree(run);
+			samples++;
+		}
+		add_to_crowd(&c, run);
 	}
-	return count == CROWD;
+	return c;
 }
 
 bool runs_is_placed(const struct runs *r, pid_t pid)
@@ -224,7 +261,7 @@ uint32_t runs_count_rivals(const struct runs *r)
 	uint32_t count = 0;
 
 	DL_FOREACH (r->list, run)
-		count += run->is_busy && !run->is_placed && kill(run->pid, 0) == 0;
+		count += run->is_rival && !run->is_placed && kill(run->pid, 0) == 0;
 	return count;
 }
 

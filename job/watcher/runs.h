@@ -17,7 +17,8 @@ struct runs;
 
 /* Returns NULL without memory. The samples need the default loop. */
 struct runs *runs_new(struct program_history *history);
-void runs_add(struct runs *r, pid_t pid, uint64_t key);
+/* One of the two keys may be 0. */
+void runs_add(struct runs *r, pid_t pid, uint64_t key, uint64_t kin);
 /* Call it when the job has ended. */
 void runs_end_all(struct runs *r);
 /* Takes what process @pid has sent, which need not be true. */
@@ -25,8 +26,8 @@ void runs_take_report(struct runs *r, pid_t pid, const struct deputy_report *rep
 
 /* True if a run of that program that has not ended would have been worth sending. */
 bool runs_has_heavy(const struct runs *r, uint64_t key);
-/* True if several runs of that program are busy now. They then count as rivals. */
-bool runs_find_crowd(struct runs *r, uint64_t key);
+/* Sums a few earlier runs of that program or kin, after new samples if @is_fresh. */
+struct program_crowd runs_find_crowd(struct runs *r, uint64_t key, bool is_fresh);
 /* True if @pid is part of a run for which home was chosen, and that does one thing at a time. */
 bool runs_is_placed(const struct runs *r, pid_t pid);
 /* Counts the busy processes that have not asked for a node. */

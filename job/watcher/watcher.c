@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <grp.h>
+#include <poll.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,12 +19,17 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/capability.h>
+#include <linux/kcmp.h>
 
+#include "ckpt/process/far_semaphore.h"
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/hash.h"
 #include "common/system/proc.h"
+#include "common/system/proc_maps.h"
 #include "job/watcher/divert.h"
 #include "job/watcher/exec_stops.h"
 #include "job/watcher/host_ties.h"
@@ -44,6 +50,12 @@ struct watcher {
 	ev_io reports, ended;
 };
 
+/* A process that has just executed a program. */
+struct start {
+	pid_t pid, parent;
+	uint64_t key, kin; /* see programs.h */
+};
+
 /* ---------------------------------------------------------------------------- decisions */
 
 static bool is_named(const struct watcher *w, const char *name)
@@ -61,64 +73,119 @@ static bool is_named(const struct watcher *w, const char *name)
 static uint64_t find_key(pid_t pid, struct diversion *d, enum program_kind kind)
 {
 	const char *path = d->path;
-	_cleanup_fd_ int fd =
-		kind != PROGRAM_PLAIN || d->is_script ? proc_open(pid, "cmdline") : -1;
+	_cleanup_fd_ int fd = proc_open(pid, "cmdline");
 	char args[ARGUMENTS_SEEN] = "", whole[2 * PATH_MAX];
 	const ssize_t len = fd < 0 ? 0 : read(fd, args, sizeof(args));
 	const ssize_t dir = *path == '/' ? 0 : readlink(proc_path(pid, "cwd").s, whole, PATH_MAX);
 
 	if (len < 0 || dir < 0)
 		return 0;
-	d->is_worker = program_is_pool_worker(args, (size_t)len);
+	d->is_worker = program_is_pool_worker(args, (size_t)len) ||
+		       program_is_inline_code(path, args, (size_t)len);
 	snprintf(whole + dir, sizeof(whole) - (size_t)dir, "%s", path);
 	return program_key(whole, kind, args, (size_t)len);
 }
 
-static bool is_in_pipeline(pid_t pid)
+static uint64_t hash_starter(pid_t pid)
 {
-	char start[sizeof("pipe:")] = "";
+	_cleanup_fd_ int fd = proc_open(pid, "cmdline");
+	char text[PATH_MAX];
+	const ssize_t len = fd < 0 ? 0 : read(fd, text, sizeof(text));
+	const uint64_t hash = hash_more(HASH_START, text, len < 0 ? 0 : (size_t)len);
+	const ssize_t dir = readlink(proc_path(pid, "cwd").s, text, sizeof(text));
 
-	return readlink(proc_path(pid, "fd/0").s, start, sizeof(start) - 1) > 0 &&
-	       !strcmp(start, "pipe:");
+	return hash_more(hash, text, dir < 0 ? 0 : (size_t)dir);
 }
 
-static bool is_worth_sending(const struct watcher *w, pid_t pid, bool is_known, uint64_t key)
+/* True if the process has an input pipe of its own, through which any amount may yet come. */
+static bool is_stage(const struct start *s)
+{
+	_cleanup_fd_ int input = -1;
+	char name[sizeof("pipe:")] = "";
+
+	if (readlink(proc_path(s->pid, "fd/0").s, name, sizeof(name) - 1) < 0 ||
+	    strcmp(name, "pipe:") != 0 ||
+	    syscall(SYS_kcmp, s->pid, s->parent, KCMP_FILE, STDIN_FILENO, STDIN_FILENO) == 0)
+		return false;
+	input = tasks_copy_fd(s->pid, STDIN_FILENO);
+	return input < 0 || !(fd_poll(input, 0, 0) & POLLHUP);
+}
+
+static int count_semaphore(void *arg, const struct proc_mapping *m)
+{
+	unsigned int *count = arg;
+
+	*count += strncmp(m->name, FAR_FILE_PREFIX, strlen(FAR_FILE_PREFIX)) == 0;
+	return *count > FAR_SEMAPHORES_MAX;
+}
+
+/* The parent may pass all its semaphores to the worker, whose deputy can open only so many. */
+static bool may_send_worker(pid_t parent)
+{
+	unsigned int count = 0;
+	struct proc_stat st;
+
+	return proc_maps_each(parent, count_semaphore, &count) == 0 &&
+	       proc_stat(parent, &st) == 0 &&
+	       (!count ||
+		program_imports_pay(st.user_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK)));
+}
+
+static bool joins_crowd(const struct watcher *w, const struct start *s, uint64_t key)
 {
 	const enum program_advice advice = program_history_ask(w->history, key);
+	const struct program_crowd crowd =
+		runs_find_crowd(w->runs, key, advice == PROGRAM_UNKNOWN || advice == PROGRAM_HEAVY);
 
-	if (!key || advice == PROGRAM_BOUND)
+	return crowd.busy + crowd.away &&
+	       program_crowd_is_worth_joining(&crowd, advice, is_stage(s));
+}
+
+static bool is_worth_sending(const struct watcher *w, const struct start *s, bool is_known)
+{
+	const enum program_advice advice = program_history_ask(w->history, s->key);
+
+	if (!s->key)
+		return joins_crowd(w, s, s->kin) && may_send_worker(s->parent);
+	if (advice == PROGRAM_BOUND)
 		return false;
-	if (advice == PROGRAM_HEAVY || runs_has_heavy(w->runs, key))
+	if (advice == PROGRAM_HEAVY || runs_has_heavy(w->runs, s->key))
 		return true;
-	/* Nobody starts a program several times at once unless it takes a while. */
 	return advice == PROGRAM_UNKNOWN &&
-	       (is_known || (runs_find_crowd(w->runs, key) && !is_in_pipeline(pid)));
+	       (is_known || joins_crowd(w, s, s->key) || joins_crowd(w, s, s->kin));
 }
 
 /* Returns true if the process will become a deputy. */
 static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 {
 	struct diversion d = {.is_script = is_script};
+	struct start s = {.pid = pid};
 	enum program_kind kind;
-	uint64_t key;
+	struct proc_stat st;
 	bool named;
 
 	if (!divert_read_path(pid, &d))
 		return false;
 	kind = program_kind_of(basename(d.path));
 	named = kind != PROGRAM_OURS && is_named(w, basename(d.path));
-	key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, &d, kind);
-	if (!named && (!key || runs_is_placed(w->runs, pid)))
+	s.key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, &d, kind);
+	if (!named && ((!s.key && !d.is_worker) || runs_is_placed(w->runs, pid)))
 		return false;
-	if (key)
-		runs_add(w->runs, pid, key);
-	if (named || is_worth_sending(w, pid, kind == PROGRAM_KNOWN || d.is_worker, key)) {
+	if ((s.key || d.is_worker) && proc_stat(pid, &st) == 0) {
+		s.parent = st.parent;
+		if (program_kin_key(d.path, kind, HASH_START))
+			s.kin = program_kin_key(d.path, kind, hash_starter(s.parent));
+		runs_add(w->runs, pid, s.key, s.kin);
+	}
+	/* Inline code that the user has named leaves as any program does. */
+	d.is_worker &= !named || s.key;
+	if (named || is_worth_sending(w, &s, kind == PROGRAM_KNOWN || d.is_worker)) {
 		d.rivals = runs_count_rivals(w->runs);
 		return !likeness_obstacle(pid, w->init, w->spec) &&
 		       !host_ties_of_program(pid, w->spec, w->stdio) && divert_to_deputy(pid, &d);
 	}
 	if (!is_script && kind == PROGRAM_PLAIN &&
-	    program_history_ask(w->history, key) == PROGRAM_TINY)
+	    program_history_ask(w->history, s.key) == PROGRAM_TINY)
 		exec_stops_ignore(w->stops, pid);
 	return false;
 }

@@ -29,9 +29,10 @@ static const char *const known[] = {
 	"cc",         "c++",    "gcc",   "g++",  "gfortran", "clang",   "clang++",
 	"clang-tidy", "flang",  "rustc", "xz",   "lzma",     "bzip",    "gzip",
 	"zopfli",     "brotli", "lame",  "flac", "oggenc",   "optipng", NULL};
-static const char *const interpreters[] = {
-	"sh",  "dash", "bash",  "ksh",  "zsh", "busybox", "python", "pypy", "perl", "ruby",  "node",
-	"php", "lua",  "julia", "java", "R",   "Rscript", "awk",    "gawk", "mawk", "tclsh", NULL};
+static const char *const shells[] = {"sh", "dash", "bash", "ksh", "zsh", "busybox", NULL};
+static const char *const interpreters[] = {"python", "pypy",  "perl",  "ruby", "node",    "php",
+					   "lua",    "julia", "java",  "R",    "Rscript", "awk",
+					   "gawk",   "mawk",  "tclsh", NULL};
 static const char *const starters[] = {
 	"make",   "gmake",     "ninja",    "cmake",   "ctest", "meson",   "cargo",
 	"go",     "xargs",     "parallel", "find",    "env",   "nice",    "ionice",
@@ -54,7 +55,7 @@ enum program_kind program_kind_of(const char *name)
 	tool = strrchr(word, '-');
 	if (word_list_has(known, word) || (tool && word_list_has(known, tool + 1)))
 		return PROGRAM_KNOWN;
-	if (word_list_has(interpreters, word))
+	if (word_list_has(shells, word) || word_list_has(interpreters, word))
 		return PROGRAM_INTERPRETER;
 	return word_list_has(starters, word) ? PROGRAM_STARTER : PROGRAM_PLAIN;
 }
@@ -73,6 +74,16 @@ static bool is_query(const char *args, size_t len)
 	return false;
 }
 
+/* Other programs may mean anything by those options, unless one is their only argument. */
+static bool asks_only_for_version(const char *args, size_t len)
+{
+	static const char *const options[] = {"--version", "-version", "-V", NULL};
+	const size_t at = strnlen(args, len) + 1;
+
+	return at < len && at + strnlen(args + at, len - at) + 1 == len &&
+	       word_list_has_prefix_of(options, args + at);
+}
+
 /* Such a script has its turn when env executes Python, which only then can get mosix-far.so. */
 static bool is_search_for_python(const char *args, size_t len)
 {
@@ -85,7 +96,8 @@ uint64_t program_key(const char *path, enum program_kind kind, const char *args,
 {
 	const uint64_t key = hash_more(HASH_START, path, strlen(path) + 1);
 
-	if ((kind == PROGRAM_KNOWN && is_query(args, len)) || is_search_for_python(args, len))
+	if ((kind == PROGRAM_KNOWN && is_query(args, len)) || asks_only_for_version(args, len) ||
+	    is_search_for_python(args, len))
 		return 0;
 	if (kind != PROGRAM_INTERPRETER)
 		return key;
@@ -109,6 +121,28 @@ bool program_is_pool_worker(const char *args, size_t len)
 	const size_t at = strnlen(args, len) + 1;
 
 	return at + sizeof(module) <= len && memcmp(args + at, module, sizeof(module)) == 0;
+}
+
+bool program_is_inline_code(const char *path, const char *args, size_t len)
+{
+	return program_kind_of(basename(path)) == PROGRAM_INTERPRETER &&
+	       !word_list_has_prefix_of(shells, basename(path)) &&
+	       !program_key(path, PROGRAM_INTERPRETER, args, len) &&
+	       memmem(args, len, "\0-c", sizeof("\0-c"));
+}
+
+bool program_imports_pay(uint64_t parent_cpu_ms)
+{
+	return parent_cpu_ms >= IMPORTS_MS / 2;
+}
+
+uint64_t program_kin_key(const char *path, enum program_kind kind, uint64_t starter)
+{
+	static const char *const of_system[] = {"/usr/", "/bin/", "/sbin/", NULL};
+
+	if (kind == PROGRAM_INTERPRETER)
+		return hash_more(starter, path, strlen(path));
+	return kind == PROGRAM_PLAIN && !word_list_has_prefix_of(of_system, path) ? starter : 0;
 }
 
 static uint32_t gain_of(const struct program_run *run)
@@ -228,4 +262,15 @@ enum program_advice program_history_ask(const struct program_history *h, uint64_
 	if (r.gain_ms >= HEAVY_MS)
 		return PROGRAM_HEAVY;
 	return r.gain_ms < TINY_MS && r.runs >= TINY_RUNS ? PROGRAM_TINY : PROGRAM_LIGHT;
+}
+
+bool program_crowd_is_worth_joining(const struct program_crowd *c, enum program_advice of_kin,
+				    bool is_stage)
+{
+	if (of_kin == PROGRAM_BOUND ||
+	    c->busy + (of_kin == PROGRAM_HEAVY ? c->away : 0) < PROGRAM_CROWD)
+		return false;
+	if (of_kin == PROGRAM_LIGHT || of_kin == PROGRAM_TINY)
+		return gain_of(&c->used) >= HEAVY_MS * c->busy;
+	return !is_stage || gain_of(&c->used) >= HEAVY_MS / 2;
 }

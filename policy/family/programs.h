@@ -23,7 +23,7 @@ enum program_kind program_kind_of(const char *name);
 /*
  * Returns the key of the program at @path in a history. @args holds its arguments, each ended by a
  * NUL. Returns 0 for a run that says nothing about others: that of an interpreter without a script,
- * of a known program that only describes itself, or of env(1) in front of a Python script.
+ * of a program that only describes itself, or of env(1) in front of a Python script.
  */
 uint64_t program_key(const char *path, enum program_kind kind, const char *args, size_t len);
 /*
@@ -31,6 +31,21 @@ uint64_t program_key(const char *path, enum program_kind kind, const char *args,
  * and joblib joins tiny tasks into batches. So it is worth another node from its start.
  */
 bool program_is_pool_worker(const char *args, size_t len);
+
+/* True if @args give an interpreter other than a shell its code with -c, as pools start workers. */
+bool program_is_inline_code(const char *path, const char *args, size_t len);
+/*
+ * True if such a worker of a pool should leave before anybody knows the size of its tasks. It
+ * repeats its parent's imports, and long ones pay for a return. Other workers wait for a split.
+ */
+bool program_imports_pay(uint64_t parent_cpu_ms);
+/*
+ * A test runner starts many scripts or programs once each, so none ever has a history. They are
+ * *kin*, and have a common key besides their own. Returns that key for what the parent with the
+ * hash
+ * @starter executes, or 0 for the system's tools, which have nothing in common.
+ */
+uint64_t program_kin_key(const char *path, enum program_kind kind, uint64_t starter);
 
 /* This record sums what a run and all its descendants have used so far. */
 struct program_run {
@@ -102,5 +117,20 @@ enum program_advice {
 
 void program_history_note(struct program_history *h, uint64_t key, const struct program_run *run);
 enum program_advice program_history_ask(const struct program_history *h, uint64_t key);
+
+#define PROGRAM_CROWD 2
+
+/* The other runs of a program, or of its kin, that have not ended. */
+struct program_crowd {
+	unsigned int busy, away;
+	struct program_run used; /* by the busy ones together */
+};
+
+/*
+ * True if a program without a history is worth another node, because nobody starts several at once
+ * unless they take a while. A stage of a pipeline needs proof, because it may only pass data on.
+ */
+bool program_crowd_is_worth_joining(const struct program_crowd *c, enum program_advice of_kin,
+				    bool is_stage);
 
 #endif

@@ -78,6 +78,22 @@ learns() {
 }
 try "a heavy program leaves from its second run; light and parallel ones stay" learns
 
+# crowd WANTED COMMAND: runs COMMAND beside two busy runs of the Python script "busy", which no split can take
+crowd() {
+	gives "$1" <<-SH
+		cat >busy <<'END'
+		import mmap, os, sys
+		tie = mmap.mmap(-1, 1); open(sys.argv[1], "w")
+		while not os.path.exists("end"): sum(range(99999))
+		END
+		echo 'import os; os.system("where")' >new
+		spread 'for i in 1 2; do python3 busy \$i & await \$i; done; $2; : >end; wait' 2>/dev/null
+	SH
+}
+try "a new script leaves beside two busy ones, but a command of the shell stays" crowd $'home\naway' 'sh -c where; python3 new'
+# shellcheck disable=SC2016
+try "so does Python with -c" crowd away 'python3 -c "$(<new)"'
+
 compiles() {
 	gives away <<-'SH'
 		echo 'int main(void) { return 0; }' >a.c

@@ -39,6 +39,8 @@ static void test_keys(void **state)
 	assert_int_equal(SCRIPT_KEY("sh\0one"), SCRIPT_KEY("sh\0-e\0--norc\0one\0input"));
 	assert_int_not_equal(SCRIPT_KEY("sh\0one"), SCRIPT_KEY("sh\0two"));
 	assert_int_not_equal(SCRIPT_KEY("R\0--file=one"), SCRIPT_KEY("R\0--file=two"));
+	assert_int_equal(program_key("/a", PROGRAM_PLAIN, "a\0-V=full", 10), 0);
+	assert_int_equal(program_key("/a", PROGRAM_PLAIN, "a\0-V\0x", 7), plain);
 	assert_int_equal(SCRIPT_KEY("sh"), 0);
 	assert_int_equal(SCRIPT_KEY("sh\0-c\0true"), 0);
 	assert_int_equal(SCRIPT_KEY("sh\0-ec\0true"), 0);
@@ -120,6 +122,41 @@ static void test_no_ping_pong(void **state)
 	assert_int_equal(program_count_repeats(repeats, 3600000), 0);
 }
 
+#define IS_INLINE(path, args) program_is_inline_code(path, args, sizeof(args))
+
+static void test_kin(void **state)
+{
+	assert_true(IS_INLINE("/bin/python3", "python3\0-B\0-c\0pass"));
+	assert_false(IS_INLINE("/bin/python3", "python3\0script\0-c\0file"));
+	assert_false(IS_INLINE("/bin/python3", "python3"));
+	assert_false(IS_INLINE("/bin/bash", "bash\0-c\0true"));
+	assert_false(IS_INLINE("/bin/gcc", "gcc\0-c\0file"));
+	assert_int_equal(program_kin_key("./a", PROGRAM_PLAIN, 7),
+			 program_kin_key("/b/c", PROGRAM_PLAIN, 7));
+	assert_int_not_equal(program_kin_key("./a", PROGRAM_PLAIN, 7),
+			     program_kin_key("./a", PROGRAM_PLAIN, 8));
+	assert_int_not_equal(program_kin_key("/bin/node", PROGRAM_INTERPRETER, 7),
+			     program_kin_key("/bin/awk", PROGRAM_INTERPRETER, 7));
+	assert_int_equal(program_kin_key("/usr/bin/rm", PROGRAM_PLAIN, 7), 0);
+}
+
+#define JOINS(advice, is_stage, ...)                                                           \
+	program_crowd_is_worth_joining(&(struct program_crowd){__VA_ARGS__}, PROGRAM_##advice, \
+				       is_stage)
+
+static void test_crowds(void **state)
+{
+	assert_true(JOINS(UNKNOWN, false, .busy = 2));
+	assert_false(JOINS(UNKNOWN, false, .busy = 1, .away = 5));
+	assert_true(JOINS(HEAVY, false, .away = 2));
+	assert_false(JOINS(BOUND, false, .busy = 8, .used.cpu_ms = 9000));
+	assert_false(JOINS(LIGHT, false, .busy = 8, .used.cpu_ms = 100));
+	assert_true(JOINS(LIGHT, false, .busy = 2, .used.cpu_ms = 200));
+	assert_false(JOINS(UNKNOWN, true, .busy = 2));
+	assert_false(JOINS(UNKNOWN, true, .busy = 2, .used = {40, 1 << 30}));
+	assert_true(JOINS(UNKNOWN, true, .busy = 2, .used = {40, 1 << 20}));
+}
+
 static void test_loading(void **state)
 {
 	struct program_worker w = {.cpu_ms = 40, .recent.cpu_ms = 20, .recent_calls = 200};
@@ -191,6 +228,8 @@ int main(void)
 		cmocka_unit_test(test_workers),
 		cmocka_unit_test(test_talk),
 		cmocka_unit_test(test_no_ping_pong),
+		cmocka_unit_test(test_kin),
+		cmocka_unit_test(test_crowds),
 		cmocka_unit_test(test_loading),
 		cmocka_unit_test(test_history_learns),
 		cmocka_unit_test(test_history_keeps_the_latest),
