@@ -197,6 +197,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 # LIMITS
 
 - The parent job never moves, not even for a drain.
+- If a child starts Python on another node, that Python's pool comes home with the child, and stays
+  there. The child's program then stays at home for its next runs, and their pools spread.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - A SIGKILL that is not sent by *kill*(2) in the parent job hits only the deputy. So does one whose

@@ -78,7 +78,7 @@ learns() {
 }
 try "a heavy program leaves from its second run; light and parallel ones stay" learns
 
-# crowd WANTED COMMAND: runs COMMAND beside two busy runs of the Python script "busy", which no split can take
+# crowd WANTED COMMAND: runs COMMAND beside two busy runs of the Python script "busy", which cannot leave
 crowd() {
 	gives "$1" <<-SH
 		cat >busy <<'END'
@@ -87,7 +87,7 @@ crowd() {
 		while not os.path.exists("end"): sum(range(99999))
 		END
 		echo 'import os; os.system("where")' >new
-		spread 'for i in 1 2; do python3 busy \$i & await \$i; done; $2; : >end; wait' 2>/dev/null
+		spread 'for i in 1 2; do python3 busy \$i 2>&- & await \$i; done; $2; : >end; wait' 2>/dev/null
 	SH
 }
 try "a new script leaves beside two busy ones, but a command of the shell stays" crowd $'home\naway' 'sh -c where; python3 new'
@@ -181,6 +181,15 @@ try "shared memory pulls it home" pulls b 'echo a >/dev/shm/family' \
 try "System V IPC pulls it home" pulls removed : 'ipcmk -Q >queue' 'ipcrm -q $(tr -dc 0-9 <queue) && echo removed'
 try "a named pipe pulls it home" pulls token 'mkfifo pipe; head -n 1 <>pipe >got & until [ -p /proc/$!/fd/0 ]; do :; done' \
 	'echo token 1<>pipe' 'wait; cat got'
+
+in_turn() {
+	gives $'home\naway' <<-'SH'
+		program far <<<'mosixctl ps >/dev/null; where; far2; :'
+		program far2 <<<where
+		spread far
+	SH
+}
+try "the programs of a child that has come home leave it" in_turn
 
 # maps WANTED BEFORE-THE-MAPPING AFTER-IT [MODE]: the child waits for "b" in a read-only mapping of a file that holds "a"
 maps() {
