@@ -323,6 +323,18 @@ static int take_ids(uid_t uid, gid_t gid)
 	return 0;
 }
 
+void credentials_raise_as(uid_t uid, gid_t gid)
+{
+	const uint64_t before = me.serial;
+	const gid_t gid_before = me.gid;
+
+	if (uid != (uid_t)-1)
+		(void)take_ids(uid, gid);
+	/* setfsuid() clears some capabilities. */
+	if (me.lowered || !me.serial || me.serial != before || me.gid != gid_before)
+		me.lowered &= set_effective(caps_full, false) < 0;
+}
+
 int credentials_become(uid_t uid, gid_t gid)
 {
 	int r = uid == (uid_t)-1 ? -EPERM : take_ids(uid, gid);

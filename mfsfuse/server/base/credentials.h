@@ -32,6 +32,8 @@ int credentials_become(uid_t uid, gid_t gid);
 void credentials_raise(void);
 /* The same for one call, which must not switch users. */
 void credentials_call_raised(void (*call)(void));
+/* Like credentials_become() and then credentials_raise(), but mostly without a system call. */
+void credentials_raise_as(uid_t uid, gid_t gid);
 
 /* Drops cached users that are more than a minute old. */
 void credentials_expire(void);

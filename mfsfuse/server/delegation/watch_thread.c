@@ -65,7 +65,8 @@ static void *watch_thread(void *arg)
 		FAIL_POINT("mfs/watch");
 		pthread_mutex_lock(&deleg.lock);
 		local_changes_drain();
-		handle_lease_signals();
+		if (fds[1].revents)
+			handle_lease_signals();
 		behind_recall();
 		mirrors_recall(false);
 		if (fds[2].revents & (POLLPRI | POLLERR))

@@ -80,10 +80,11 @@ static struct {
 void events_note_worker(struct session *s)
 {
 	static _Thread_local struct session *noted;
-	const int tid = gettid();
+	int tid;
 
 	if (noted == s)
 		return;
+	tid = gettid();
 	noted = s;
 	atomic_store(&thread_sessions[(unsigned int)tid % THREAD_SLOTS].s, s);
 	atomic_store(&thread_sessions[(unsigned int)tid % THREAD_SLOTS].tid, tid);

@@ -138,8 +138,9 @@ int request_run(struct request *rq, struct reply *rp)
 	 * repeats this, and reports a failure.
 	 */
 	if (!(ops[rq->h.op].flags & (NO_REPLY | NO_USER)))
-		(void)request_become(rq);
-	credentials_raise();
+		credentials_raise_as(rq->h.uid, rq->h.gid);
+	else
+		credentials_raise();
 	if (mfs_op_is_change(rq->h.op))
 		watch_work_for(rq->h.err);
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);

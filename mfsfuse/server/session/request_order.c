@@ -9,6 +9,8 @@
 
 #include "common/scope_lock.h"
 
+#define SMALL_WRITE_BYTES 8192
+
 static bool must_follow(const struct request *rq, const struct request *earlier)
 {
 	if (!(earlier->h.flags & MFS_FLAG_BEHIND))
@@ -29,13 +31,14 @@ static const struct request *find_blocker(const struct request *rq)
 	return NULL;
 }
 
-/* Any other early write runs alone. It may be large, so the next should arrive while it runs. */
+/* A large early write runs alone, so that the next can arrive while it runs. */
 bool order_may_extend_batch(const struct request *last)
 {
 	if (last->h.op == MFS_OP_RELEASE)
 		return last->h.node.kind == MFS_FH_HANDLE;
 	return last->h.flags & MFS_FLAG_BEHIND &&
-	       (last->h.flags & MFS_FLAG_RECORD || last->h.op == MFS_OP_REOPEN);
+	       (last->h.flags & MFS_FLAG_RECORD || last->h.op == MFS_OP_REOPEN ||
+		(last->h.op == MFS_OP_WRITE && last->h.len <= SMALL_WRITE_BYTES));
 }
 
 bool order_joins_batch(const struct request *last, const struct request *next)
