@@ -200,6 +200,9 @@ size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[
 	for (size_t i = 0; i < from->flag_count; i++) {
 		const char *f = from->flags[i];
 
+		/* Most nodes have the same list, and each start compares it. */
+		if (i < to->flag_count && strcmp(to->flags[i], f) == 0)
+			continue;
 		if (has_flag(to, f) || !is_instruction_flag(f))
 			continue;
 		if (missing < NAMED_MAX && len < size)

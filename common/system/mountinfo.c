@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,6 +25,14 @@ int mountinfo_read(pid_t pid, char **ret)
 			     MOUNTINFO_MAX, ret, NULL);
 
 	return pid && r == -ENOENT ? -ESRCH : r;
+}
+
+bool mountinfo_has_changed(int *watch)
+{
+	if (*watch >= 0)
+		return poll(&(struct pollfd){.fd = *watch, .events = POLLPRI}, 1, 0) != 0;
+	*watch = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+	return true;
 }
 
 static uint32_t parse_device(const char *text)

@@ -31,6 +31,11 @@ int mountinfo_read(pid_t pid, char **ret);
  * 1, 0 at the end of the text, or -EINVAL for a malformed line, after which the caller may go on.
  */
 int mountinfo_next(char **text, struct mountinfo *ret);
+/*
+ * True if the caller's mounts may have changed since the last call with *@watch, a descriptor that
+ * begins as -1. The caller must keep its mount namespace. A renamed directory does not count.
+ */
+bool mountinfo_has_changed(int *watch);
 
 /* A whole list, sorted by mount point so that the mounts below one follow it directly. */
 struct mount_table {

@@ -3,6 +3,7 @@
 #include "daemon/base/process.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
@@ -73,6 +74,19 @@ int process_open_peer(struct process *ret, int sock)
 	if (getsockopt(sock, SOL_SOCKET, SO_PEERCRED, &cred, &len) < 0)
 		return -errno;
 	return process_fill(ret, cred.pid, 0, &pidfd);
+}
+
+int process_copy(struct process *ret, const struct process *p)
+{
+	int pidfd;
+
+	if (has_ended(p->pidfd))
+		return -ESRCH;
+	pidfd = fcntl(p->pidfd, F_DUPFD_CLOEXEC, 0);
+	if (pidfd < 0)
+		return -errno;
+	*ret = (struct process){p->pid, p->start, pidfd};
+	return 0;
 }
 
 void process_close(struct process *p)

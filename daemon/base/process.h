@@ -26,6 +26,8 @@ struct process {
 int process_open(struct process *ret, pid_t pid, uint64_t start);
 /* Opens the process at the other end of an AF_UNIX connection; -ESRCH if it has ended. */
 int process_open_peer(struct process *ret, int sock);
+/* Opens the open process @p once more; -ESRCH if it has ended. */
+int process_copy(struct process *ret, const struct process *p);
 void process_close(struct process *p);
 /*
  * Returns true if the process has ended. Call it after reading /proc/PID: the data belongs to this

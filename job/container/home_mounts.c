@@ -88,9 +88,15 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
 {
-	_cleanup_(mount_table_done) struct mount_table table = {0};
-	const int r = mount_table_read(&table, 0);
+	static struct mount_table table;
+	static int watch = -1;
+	int r;
 
+	/* Only a walk shows that a directory above a mount has been renamed. */
+	if (!mountinfo_has_changed(&watch) && table.count && visible_mounts_has_all(&table))
+		return select_mounts(ret, ret_mfs, &table, NULL);
+	mount_table_done(&table);
+	r = mount_table_read(&table, 0);
 	if (r < 0)
 		return r;
 	visible_mounts_refresh(&table);

@@ -74,15 +74,34 @@ static bool is_named(const Mosix__JobSpec *s, const char *tree)
 	       names_tree(&s->output, &s->cwd, tree);
 }
 
+/* Returns the list of mounts, or NULL if @uid has no private one. That holds until one is added. */
+static char *read_if_any(uint32_t uid)
+{
+	static int watch = -1;
+	static uint32_t without; /* the latest such user, or 0 */
+	_cleanup_free_ char *text = NULL;
+	char option[32];
+
+	if (mountinfo_has_changed(&watch))
+		without = 0;
+	if (uid == 0 || uid == without || mountinfo_read(0, &text) < 0)
+		return NULL;
+	snprintf(option, sizeof(option), ",user_id=%u", uid);
+	if (strstr(text, option))
+		return steal_ptr(text);
+	without = uid;
+	return NULL;
+}
+
 enum private_mount private_mounts_find(const Mosix__JobSpec *s, struct err *ret)
 {
-	_cleanup_free_ char *text = NULL;
+	_cleanup_free_ char *text = read_if_any(s->uid);
 	const bool has_named_nodes = s->any_cpu || s->n_allowed;
 	unsigned int searches = 0;
 	struct mountinfo m;
 	char *rest;
 
-	if (s->uid == 0 || mountinfo_read(0, &text) < 0 || !strstr(text, ",user_id="))
+	if (!text)
 		return PRIVATE_MOUNT_NONE;
 	rest = text;
 	for (int r; (r = mountinfo_next(&rest, &m));) {

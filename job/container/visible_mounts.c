@@ -136,6 +136,15 @@ void visible_mounts_refresh(const struct mount_table *table)
 	}
 }
 
+bool visible_mounts_has_all(const struct mount_table *table)
+{
+	for (const struct mountinfo *m = table->lines; m < table->lines + table->count; m++)
+		if (mount_type_has_user_files(m->type) && mount_point_is_valid(m->point) &&
+		    (is_below_server(table, m) || walk_to(m, 0) <= 0))
+			return false;
+	return walker.pidfd < 0;
+}
+
 bool visible_mounts_has(const struct mount_table *table, const struct mountinfo *m)
 {
 	const int r = walk_to(m, is_below_server(table, m) ? RESOLVE_CACHED : 0);

@@ -18,5 +18,7 @@
 void visible_mounts_refresh(const struct mount_table *table);
 /* False if another mount hides @m, a line of @table, or if root may not look at it. */
 bool visible_mounts_has(const struct mount_table *table, const struct mountinfo *m);
+/* True if it is certain now, without a child, that each mount with users' files is visible. */
+bool visible_mounts_has_all(const struct mount_table *table);
 
 #endif

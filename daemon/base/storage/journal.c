@@ -21,6 +21,10 @@ struct kind_path {
 	char s[64];
 };
 
+struct record_path {
+	char s[128];
+};
+
 static struct kind_path kind_path(const char *kind)
 {
 	struct kind_path p;
@@ -46,28 +50,39 @@ int journal_init(void)
 	return r;
 }
 
+static struct record_path record_path(const char *kind, const char *name, const char *suffix)
+{
+	struct record_path p;
+
+	snprintf(p.s, sizeof(p.s), CONF_RUN "/%s/%s%s", kind, name, suffix);
+	return p;
+}
+
+/* These records must outlive only the daemon, and only it writes there, so a rename is enough. */
 int journal_write(const char *kind, const char *name, const ProtobufCMessage *m)
 {
+	const struct record_path draft = record_path(kind, name, ".tmp");
 	_cleanup_free_ uint8_t *buf = NULL;
-	_cleanup_fd_ int dir = open_kind(kind);
+	_cleanup_fd_ int fd = -1;
 	size_t len;
-	int r;
+	int r = msg_pack(m, &buf, &len);
 
-	if (dir < 0)
-		return dir;
-	r = msg_pack(m, &buf, &len);
 	if (r < 0)
 		return r;
-	return file_replace_at(dir, name, buf, len, 0600);
+	fd = open(draft.s, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -errno;
+	r = fd_write_full(fd, buf, len);
+	if (r >= 0 && rename(draft.s, record_path(kind, name, "").s) < 0)
+		r = -errno;
+	if (r < 0)
+		(void)unlink(draft.s);
+	return r;
 }
 
 int journal_remove(const char *kind, const char *name)
 {
-	_cleanup_fd_ int dir = open_kind(kind);
-
-	if (dir < 0)
-		return dir;
-	return unlinkat(dir, name, 0) < 0 && errno != ENOENT ? -errno : 0;
+	return unlink(record_path(kind, name, "").s) < 0 && errno != ENOENT ? -errno : 0;
 }
 
 static void read_record(int dir, const char *kind, const char *name,

@@ -18,7 +18,7 @@
 
 /* Creates the directories, with mode 0700. */
 int journal_init(void);
-/* Write or remove a record atomically. Return 0, or a negative errno and change nothing. */
+/* Write or remove a record in /run atomically. Return 0, or a negative errno and change nothing. */
 int journal_write(const char *kind, const char *name, const ProtobufCMessage *m);
 int journal_remove(const char *kind, const char *name);
 

@@ -107,7 +107,7 @@ static struct job *new_job(struct mosixd *d, const struct client *c, Mosix__JobS
 	if (r == 0 && j->spec->split)
 		r = process_open(&j->deputy, j->spec->split->pid, j->spec->split->start);
 	else if (r == 0 && !j->spec->detach)
-		r = process_open_peer(&j->deputy, client_fd(c));
+		r = process_copy(&j->deputy, &c->process);
 	if (r < 0) {
 		m->spec = steal_ptr(j->spec);
 		job_drop(j);

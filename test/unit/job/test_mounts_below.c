@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the list of home's mounts with mounts below a FUSE server that refuses, or has stopped. */
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -13,6 +14,8 @@
 #include "test/unit/harness.h"
 
 #define LIMIT_SECONDS 20
+
+static bool has_own_mounts;
 
 static void reply(int fuse, uint64_t unique, int error, void *body, size_t len)
 {
@@ -98,6 +101,7 @@ static void test_below_server(void **state)
 		skip(); /* not root, or no FUSE */
 		return;
 	}
+	has_own_mounts = true;
 	alarm(LIMIT_SECONDS);
 	mount_below(dir, "open");
 	mount_below(dir, "shut/inner");
@@ -120,9 +124,31 @@ static void test_below_server(void **state)
 	test_rmdir(dir);
 }
 
+/* The list is cached for one mount namespace, so this stays in that of the first test. */
+static void test_changes(void **state)
+{
+	char *dir, old[PATH_MAX];
+
+	if (!has_own_mounts)
+		skip();
+	dir = test_mkdir();
+	assert_int_equal(mkdir(test_path(dir, "old"), 0700), 0);
+	assert_int_equal(mkdir(test_path(dir, "old/disk"), 0700), 0);
+	assert_false(is_listed(test_path(dir, "old/disk")));
+	mount_below(dir, "old/disk");
+	assert_true(is_listed(test_path(dir, "old/disk")));
+	snprintf(old, sizeof(old), "%s/old", dir);
+	assert_int_equal(rename(old, test_path(dir, "new")), 0);
+	assert_true(is_listed(test_path(dir, "new/disk")));
+	assert_int_equal(umount(test_path(dir, "new/disk")), 0);
+	assert_false(is_listed(test_path(dir, "new/disk")));
+	test_rmdir(dir);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_below_server)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_below_server),
+					   cmocka_unit_test(test_changes)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
