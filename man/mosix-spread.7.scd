@@ -148,7 +148,7 @@ children that ended within one second.
 
 MOSIX never writes into a child's standard error, which a build tool may keep. What a deputy has to
 say comes from the parent job's *mosix-run*, or becomes a notice if that job is detached. Such a line
-is lost if *mosixd* is down for more than five seconds.
+is not repeated at once, and is lost if *mosixd* is down for more than five seconds.
 
 # SHARED FILES
 

@@ -167,6 +167,7 @@ struct job_record {
 /* What its user has been told (warnings.h). */
 struct job_warned {
 	bool of_clock, of_ipc, of_tied_workers;
+	uint64_t child_line; /* a hash of the latest line from a child's deputy */
 };
 
 struct job {

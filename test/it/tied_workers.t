@@ -103,6 +103,22 @@ try "a child's deputy speaks through the parent job's mosix-run" lost_child
 
 campaign || exit 0
 
+same_line() {
+	assert_match "$(family <<-'SH'
+		program polls /usr/bin/python3 <<-'PY'
+		import mmap, select
+		file, watch = open("shared", "r+b"), select.epoll()
+		watch.register(file, select.EPOLLIN | select.EPOLLET)
+		watch.poll()
+		mmap.mmap(file.fileno(), 0)
+		PY
+		echo >shared
+		mosix-run --spread --on n2 --send polls sh -c 'polls 2>errors; polls 2>>errors; wc -c <errors >size'; cat size
+	SH
+	)" $'^mosix-run: [^\n]*epoll[^\n]*\n0$'
+}
+try "the same warning of two children comes once, and not in their standard error" same_line
+
 short_programs() {
 	tells brief 'inherits the device ... \(descriptor 0\)' <<-'SH'
 		program brief <<<'for ((i = 0; i < 20000; i++)); do :; done; [ ! -e end ] || exit 255'

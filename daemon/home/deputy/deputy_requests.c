@@ -7,9 +7,11 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/hash.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
@@ -198,6 +200,7 @@ static int on_family_note(struct client *c, const struct chan_frame *f)
 	_cleanup_(msg_freep) Mosix__FamilyNote *m = NULL;
 	const Mosix__Reply answer = MOSIX__REPLY__INIT;
 	struct job *root = jobs_find(c->d, c->inside);
+	uint64_t line;
 
 	m = msg_unpack(&mosix__family_note__descriptor, f->body, f->len);
 	if (root && root->spec->parent)
@@ -210,7 +213,11 @@ static int on_family_note(struct client *c, const struct chan_frame *f)
 	/* After our restart the root's deputy may come back later. The sender tries again. */
 	if (!root->client && !root->spec->detach)
 		return -ENOTCONN;
-	deputy_send_notice(root, m->text);
+	/* All workers of a pool may have the same to say. */
+	line = hash_more(HASH_START, m->text, strlen(m->text));
+	if (line != root->warned.child_line)
+		deputy_send_notice(root, m->text);
+	root->warned.child_line = line;
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &answer.base, -1);
 	return 0;
 }
