@@ -54,6 +54,14 @@ static void start_move(struct job *j)
 		log_info("Job %s cannot leave its family: %s", id.s, e.text);
 }
 
+/* A child that spreads in turn sends requests too. */
+static uint64_t family_of(const struct copy *c)
+{
+	const struct job *j = jobs_find(c->d, c->key.job);
+
+	return j && j->spec->parent ? j->spec->parent : c->key.job;
+}
+
 static void note_tied(struct job *root, const Mosix__SplitRequest *m)
 {
 	if (m->note)
@@ -83,7 +91,7 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 	struct job *j;
 
 	if (m->tied) {
-		note_tied(jobs_find(root->d, root->key.job), m);
+		note_tied(jobs_find(root->d, family_of(root)), m);
 		return;
 	}
 	if (m->start && m->start->spec && m->start->spec->split &&
@@ -92,7 +100,7 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 	j = find_job(root->d, m->pid, m->pid_start);
 	step = split_next_step(j ? facts_of(j) : (struct split_facts){0});
 	if (m->start)
-		tied_workers_forget(root->key.job, m->pid);
+		tied_workers_forget(family_of(root), m->pid);
 	if (j && j->move.problem && step == SPLIT_GIVE_UP)
 		note_failure(j, j->move.problem);
 	if (step == SPLIT_MOVE)

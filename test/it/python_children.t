@@ -129,13 +129,13 @@ named() {
 try "a child opens a semaphore of its parent" named
 
 too_many() {
-	gives $'can open only 64 semaphores\n64 OSError' <<-'PY'
+	gives 'mosix-run: a worker on another node can open only 64 semaphores; pass it fewer locks and queues, or do not use --spread' <<-'PY'
 		names = [f"/mp-{n}" for n in range(65)]
 		if is_child: errors = [error(attach, name) for name in names]; print(errors.count(None), errors[-1]); exit()
 		for name in names: SemLock(1, 1, 1, name, False)
 		done = subprocess.run(["far", ""], capture_output=True, text=True)
 		for name in names: sem_unlink(name)
-		print(done.stderr[done.stderr.index("can open"):done.stderr.index(";")], done.stdout, sep="\n")
+		assert (done.stdout, done.stderr) == ("64 OSError\n", ""), done
 	PY
 }
 try "the user is told if it opens too many" too_many

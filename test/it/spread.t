@@ -303,7 +303,7 @@ no_daemon() {
 try "without a daemon, programs run at home" no_daemon
 
 lost_child() {
-	gives 137 <<<"program far <<<'exec sleep 99'; spread '{ far; } 2>/dev/null; echo \$?'" &
+	gives $'137\nis lost' <<<"program far <<<'exec sleep 99'; spread '{ far; } 2>/dev/null; echo \$?' 2>said; grep -o 'is lost' said" &
 	wait_for 5 lab sh n2 pgrep -u alice -x sleep
 	lose_guests n2
 	wait $!

@@ -119,6 +119,15 @@ same_line() {
 }
 try "the same warning of two children comes once, and not in their standard error" same_line
 
+below_child() {
+	assert_eq "$(with_workers <<-'SH'
+		mosix-run --spread --on n2 --send workers sh -c "workers 1 'm = mmap.mmap(os.open(\".bin/where\", os.O_RDWR), 0)'; :" 2>said &
+		explains '(1 process, 1 alive).* shares memory through a mapping of .*/where'; : >end; wait
+	SH
+	)" ''
+}
+try "the workers of a child that has come home count for its parent job" below_child
+
 short_programs() {
 	tells brief 'inherits the device ... \(descriptor 0\)' <<-'SH'
 		program brief <<<'for ((i = 0; i < 20000; i++)); do :; done; [ ! -e end ] || exit 255'
