@@ -17,7 +17,6 @@
 #include "job/container/descriptor_spec.h"
 
 #define ENVIRONMENT_MAX (1u << 20) /* bytes */
-#define REMEDY "; start it from the parent job"
 
 static bool is_same_file(const struct holding *h, pid_t pid, int fd)
 {
@@ -97,9 +96,11 @@ const char *host_ties_of_process(pid_t pid, pid_t top, const uint32_t *file_fds,
 		for (size_t i = 0; is_tied && i < count; i++)
 			is_tied = !is_same_file(h, top, (int)file_fds[i]);
 		if (is_tied)
-			return "has the shared output file of a child job to itself" REMEDY;
+			return "appends to the shared output file of a child job, or has opened it "
+			       "again; give it a pipe or a file of its own";
 	}
 	if (proc_maps_each(pid, has_far_semaphore, NULL) > 0)
-		return "has inherited the semaphores of a worker that has left" REMEDY;
+		return "has inherited the semaphores of a worker that has left; start it from the "
+		       "parent job";
 	return snapshot_error(s) < 0 ? "" : NULL;
 }
