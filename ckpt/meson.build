@@ -237,6 +237,7 @@ paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/dump/hide_tether.c',
                               'preload/dump/guarded_memory.c', 'preload/dump/skip_conntrack.c',
+                              'preload/dump/hide_carried.c',
                               'preload/dump/hide_relayed.c', 'preload/dump/other_deaths.c'],
   'mosix-criu': paths + ['preload/restore/controlling_tty.c', 'preload/restore/freeze_guard.c',
                          'preload/restore/file_watches.c',

@@ -100,17 +100,15 @@ nothing else with the family. So a shell's loop of short programs leaves as a wh
 A process stays at home if:
 
 - it is the parent job's first process, or an interactive program in the foreground;
-- it has a socket, a device or a lock, as SQLite has in WAL mode;
+- it has a connection of its own to another machine, a device of its own, or a POSIX lock, as SQLite has
+  in WAL mode;
 - it shares memory, as with *multiprocessing.Value*;
-- as a running process, it shares the offset of a file that its program has opened. So create a pool
-  before you open files, except for appending;
-- as a new program, it inherits a file for writing above descriptor 2, one that others are reading, or
-  a named pipe for reading;
+- it has more than 200 sockets and inherited files, or shares a descriptor above 1023;
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 
 A child comes home when it maps a file that it or a process on another node has opened for
-writing. The same holds when it uses System V IPC, a named pipe, a server on localhost or *mosixctl*.
+writing. The same holds when it uses System V IPC, a named pipe, UDP on localhost or *mosixctl*.
 If it cannot come, its deputy says so. A child that polls a pipe with other readers comes home too,
 unless it uses *flock*(2).
 
@@ -119,7 +117,7 @@ the locks that it creates for the start method _fork_, and with up to 64 locks t
 it. Opening a further lock of its pool fails, with a message.
 
 Balancing takes a child away again a few seconds after its reason has gone. The child stays while it
-maps a file for writing, shares an open file or a named pipe, or talks more than it computes. It also
+maps a file for writing, shares a named pipe, or talks more than it computes. It also
 stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
 times as long as before, and 13 minutes at most. A drain and *mosixctl migrate* do not wait.
 
@@ -127,6 +125,20 @@ A child spreads in turn. If several of its processes wait for a CPU for two seco
 has one free, it comes home, and they leave it by the rules above. So *make -j* works below a script
 that has left. Such a child cannot move until its own children have ended. A process stays in it if it
 has the child's shared input file, or the locks of a pool to which the child belongs.
+
+# SOCKETS AND INHERITED DESCRIPTORS
+
+A child keeps its unix and loopback TCP connections. It can connect to servers at home and to its
+siblings, and listen for them; its ports and socket files are at home. All data pass through the home.
+So R's *makeCluster*, dask, Julia's workers, Python's *Manager* and Node's *fork* work as they are.
+
+The child comes home if it talks more than it computes, or if descriptors, credentials or urgent data
+pass through such a socket. If its node dies, its peers see the connections close.
+
+A worker often inherits descriptors that it never uses, such as its parent's results file or the sockets
+of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. If the child
+does use one, it comes home first. It also does so before it connects to another machine. If it cannot
+come home for a descriptor, *mosix-run* says why, and the call waits.
 
 # WHAT MOSIX TELLS YOU
 
@@ -220,7 +232,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
 - The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
-  O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, and a *kill*(2) with SIGKILL in
+  O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, its *accept*(2), its calls on the
+  number of an inherited descriptor, and a *kill*(2) with SIGKILL in
   the parent job.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.

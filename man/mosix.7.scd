@@ -88,8 +88,11 @@ Each job runs in its own container.
 - The network also belongs to the node where the job runs, unless the job has its own (*mosix-run
   --net*). It then has a private loopback device, and the device _eth0_ with one IPv4 and one IPv6
   address that never change. It may listen on any port, and it uses the name servers of its home.
-- A job without its own network comes home when it connects or sends to a server on the home's
-  loopback or at one of its unix sockets, such as a database, *ssh-agent* or *tmux*. It also comes home to listen.
+- A job without its own network reaches the servers on its home's loopback and unix sockets, such as a
+  database or *ssh-agent*. *mosix-run* carries up to 200 such connections, and they move with the job. The
+  server sees the process ID of *mosix-run*. As on a network, a write returns before its data arrive.
+- The job comes home instead if it is detached, sends datagrams, passes descriptors as *tmux* does, or
+  talks more than it computes. It also comes home to listen.
   The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
   there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
   where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
@@ -296,7 +299,8 @@ WHAT A JOB SEES lists further calls that fail.
 |  Has a signal handler without SA_RESTART
 :  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
    first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
-   with an address, *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
+   with an address, *sendmsg*(2), the socket options for credentials,
+   *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
    moved with *inotify*(7). It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
    the call: mostly only the first time, but each time while another thread runs or polls.
    If the node allows no real-time threads, that span can last milliseconds,
@@ -370,8 +374,11 @@ with the job, and are never free during the move.
 [[ *The job holds*
 :< *It cannot move if*
 |  TCP or UDP, without *--net*
-:  A TCP connection leads to others, a socket is bound to an address of the node, or UDP datagrams
-   are unread.
+:  A TCP connection leads to others than programs of its home, a socket is bound to an address of the
+   node, or UDP datagrams are unread.
+|  A TCP or unix connection to a program of its home
+:  The job is detached, listens for clients, has *--no-tether* or shares the socket with others, or the
+   destination has release 0.7.0 or older. Such a connection always prevents a checkpoint.
 |  An ended TCP connection, without *--net*
 :  It has urgent data, or such connections have more than 1 MiB unread.
 |  A TCP connection to itself, without *--net*
@@ -381,7 +388,7 @@ with the job, and are never free during the move.
 :  A closed connection to itself still has data to deliver, or a server on its loopback has not yet
    accepted a connection from a published port.
 |  A unix socket
-:  Its other end is outside the job (except for SSSD and winbind, because the C library reconnects),
+:  It is any other one whose other end is outside the job (except for SSSD and winbind, because the C library reconnects),
    it listens at a removed name, or it has an unaccepted connection or an unreceived descriptor.
 |  An unread message in a unix socket
 :  It has credentials (SO_PASSCRED), is an empty datagram in a socket pair, or comes from a named

@@ -91,6 +91,12 @@ int briefing_set_job(struct briefing *b, enum briefing_task task, const struct f
 	return 0;
 }
 
+void briefing_set_carried(struct briefing *b, const struct carried_file *files, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		b->file->carried[b->file->carried_count++] = files[i];
+}
+
 void briefing_set_placeholder(struct briefing *b, uint32_t pid)
 {
 	b->file->placeholder = pid;

@@ -30,6 +30,8 @@ void briefing_environment(const struct briefing *b, const char *library,
  */
 int briefing_set_job(struct briefing *b, enum briefing_task task, const struct file_user *user,
 		     int images, Worker__Mount *const *mounts, size_t mount_count, struct err *e);
+/* Names the files that a dump must not see, at most CARRIED_MAX. Call it once. */
+void briefing_set_carried(struct briefing *b, const struct carried_file *files, size_t count);
 /* Names the job's process that is root's, like process 1 (job/init/start.c). */
 void briefing_set_placeholder(struct briefing *b, uint32_t pid);
 /* Lets criu open a file that the job holds, even if its user cannot. */

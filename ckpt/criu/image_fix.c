@@ -177,7 +177,7 @@ static int fix_entry(const ProtobufCMessageDescriptor *d, image_editor *fn, void
 	r = fn(m, arg);
 	if (r == 0)
 		pack_blob(out, entry, len);
-	if (r <= 0)
+	if (r <= 0 || r == IMAGE_DROP)
 		return r;
 	r = msg_pack(m, &packed, &len);
 	if (r < 0)

@@ -14,7 +14,9 @@
 
 #define IMAGE_FIX_MAX (64u << 20) /* size of the largest image that is parsed, in bytes */
 
-/* Gets one entry of an image. Returns 1 if it has changed the entry, 0, or a negative errno. */
+#define IMAGE_DROP 2
+
+/* Gets one entry of an image. Returns 1 if it has changed it, IMAGE_DROP, 0 or a negative errno. */
 typedef int image_editor(ProtobufCMessage *entry, void *arg);
 
 /*

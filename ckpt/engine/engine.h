@@ -46,7 +46,7 @@
 struct own_terminals;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 8         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 9         /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
@@ -101,6 +101,8 @@ struct engine_dump {
 	struct amx_holders amx;         /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 	const struct own_terminals *terminals; /* engine_dump(): or NULL */
+	const struct carried_file *carried;    /* engine_dump() */
+	size_t carried_count;
 
 	/* For engine_dump(); see doc/files.md. */
 	bool renumber_files; /* as in the job's spec */

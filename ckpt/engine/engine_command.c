@@ -165,6 +165,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.has_lacks_updated_files = m.lacks_updated_files = d->lacks_updated_files;
 	m.has_lacks_locks = m.lacks_locks = d->lacks_locks;
 	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
+	m.has_carried = d->carried_count > 0;
+	m.carried = as_binary_data(d->carried, d->carried_count * sizeof(*d->carried));
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->terminals) {

@@ -9,6 +9,7 @@
 #include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
+#include <sys/un.h>
 #include <unistd.h>
 #include <linux/major.h>
 
@@ -20,6 +21,7 @@
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/name_service.h"
+#include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/own_terminals.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
@@ -141,6 +143,24 @@ static bool can_reopen(const struct holding *h, const char *info)
 
 /* ------------------------------------------------------------------ splits */
 
+/* True for a socket that leads nowhere, or is one of a pair. The move finds an end outside. */
+static bool is_socket_of_its_own(const struct holding *h)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
+	struct sockaddr_un name = {0};
+	socklen_t own = sizeof(name), peer = sizeof(name);
+
+	if (getsockname(fd, (struct sockaddr *)&name, &own) < 0)
+		return false;
+	if (name.sun_family != AF_UNIX)
+		return connection_has_ended(fd);
+	if (name_service_is_connection(fd))
+		return true;
+	return own == sizeof(sa_family_t) &&
+	       socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_STREAM &&
+	       (getpeername(fd, (struct sockaddr *)&name, &peer) < 0 || peer == own);
+}
+
 static enum resource find_tie(const struct look *l, struct holding *h, const char *info)
 {
 	const uint64_t flags = number_after(info, "\nflags:", 8);
@@ -156,7 +176,7 @@ static enum resource find_tie(const struct look *l, struct holding *h, const cha
 	if (holding_is(h, "anon_inode:") || S_ISREG(st.stx_mode) || S_ISDIR(st.stx_mode))
 		return RESOURCE_NONE;
 	if (S_ISSOCK(st.stx_mode))
-		return RESOURCE_ANY_SOCKET;
+		return is_socket_of_its_own(h) ? RESOURCE_NONE : RESOURCE_ANY_SOCKET;
 	/* A stream has one direction, so a pipe that is open for both counts as a named one. */
 	if (S_ISFIFO(st.stx_mode))
 		return *name == '/' || (flags & O_ACCMODE) == O_RDWR ? RESOURCE_NAMED_PIPE

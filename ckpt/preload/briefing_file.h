@@ -13,6 +13,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/carried_file.h"
+
 /*
  * The environment variable with the path of the file. A new layout needs a new variable name,
  * because an upgrade can replace the libraries under a running worker.
@@ -66,6 +68,9 @@ struct briefing_file {
 	dev_t shm_dev;        /* of the job's /dev/shm, in which only the user can */
 	gid_t groups[BRIEFING_GROUPS_MAX];
 	struct held_file held[BRIEFING_HELD_MAX]; /* sorted by held_compare(), each file once */
+	/* The file of an older worker ends here, within a page, so this reads as 0. */
+	uint32_t carried_count;
+	struct carried_file carried[CARRIED_MAX];
 };
 
 static inline int held_compare(const void *first, const void *second)

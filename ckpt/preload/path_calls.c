@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
+#include "ckpt/preload/dump/hide_carried.h"
 #include "ckpt/preload/dump/hide_relayed.h"
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/graft.h"
@@ -62,6 +63,8 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 		file_owner_note_created(fd);
 	if (fd >= 0)
 		worker_files_note(dir, path);
+	if (hide_carried_info)
+		fd = hide_carried_info(fd, path);
 	return graft_into(hide_mounts_in(worker_files_replace_smaps(fd, path), dir, path), path);
 }
 
@@ -115,8 +118,10 @@ REPLACE(stat64, const char *path, struct stat *ret)
 
 REPLACE(fstat64, int fd, struct stat *ret)
 {
-	const int r = user_paths_fstat(fd, ret);
+	int r = user_paths_fstat(fd, ret);
 
+	if (r == 0 && hide_carried)
+		r = hide_carried(fd, ret);
 	return r == 0 && hide_relayed ? hide_relayed(fd, ret) : r;
 }
 

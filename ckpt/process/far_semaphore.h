@@ -32,6 +32,7 @@ struct far_state {
 	uint64_t mark;
 	atomic_uint inside; /* threads that use the real thing, and so keep the process at home */
 	atomic_uint has_left;
+	atomic_uint posts; /* of named semaphores, since the fork */
 };
 
 /*

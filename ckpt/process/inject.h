@@ -15,7 +15,7 @@
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
-#define INJECT_SWAP_MAX 1920
+#define INJECT_SWAP_MAX 3328
 
 /* At both ends of a vDSO, so many bytes can take the code that turns a process into a deputy. */
 #define VDSO_MARGIN 128

@@ -13,6 +13,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/fd.h"
+#include "common/files/identity.h"
 
 #define HOLDINGS_MAX (1u << 22)    /* no look at more would end within its time limit */
 #define KEPT_BYTES_MAX (32u << 20) /* of names and attributes; further ones are read each time */
@@ -38,10 +39,16 @@ struct snapshot {
 	struct job_process *processes;
 	size_t count, holding_count, kept_bytes;
 	int error;
+	bool shows_hidden;
 	struct holding *unkept; /* its name is above KEPT_BYTES_MAX, and makes way for the next */
 	const struct holding *informed;
 	char *info; /* of that one alone, because it may take megabytes */
 };
+
+static struct {
+	struct carried_file files[CARRIED_MAX];
+	size_t count;
+} hidden;
 
 static int note_error(struct snapshot *s, int r)
 {
@@ -102,6 +109,31 @@ void snapshot_freep(struct snapshot **s)
 int snapshot_error(const struct snapshot *s)
 {
 	return s ? s->error : -ENOMEM;
+}
+
+void snapshot_hide(const struct carried_file *files, size_t count)
+{
+	for (hidden.count = 0; hidden.count < count; hidden.count++)
+		hidden.files[hidden.count] = files[hidden.count];
+}
+
+void snapshot_show_hidden(struct snapshot *s)
+{
+	if (s)
+		s->shows_hidden = true;
+}
+
+static bool is_hidden(struct holding *h)
+{
+	struct statx st;
+
+	if (!hidden.count || h->process->snapshot->shows_hidden || h->kind != HOLDS_DESCRIPTOR ||
+	    !holding_stat(h, &st))
+		return false;
+	for (size_t i = 0; i < hidden.count; i++)
+		if (carried_file_is(&hidden.files[i], file_dev(&st), st.stx_ino, h->pid, h->number))
+			return true;
+	return false;
 }
 
 bool snapshot_has_process(const struct snapshot *s, pid_t pid)
@@ -258,6 +290,8 @@ bool process_next(struct job_process *p, unsigned int kinds, struct holding **h)
 			continue;
 		l = read_once(p, kind);
 		next = *h && kind == first ? (size_t)(*h - l->list) + 1 : 0;
+		while (next < l->count && is_hidden(&l->list[next]))
+			next++;
 		if (next < l->count) {
 			*h = &l->list[next];
 			return true;
@@ -348,6 +382,11 @@ bool holding_is(struct holding *h, const char *prefix)
 	const char *name = holding_name(h);
 
 	return name && strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+bool holding_is_same_file(const struct holding *h, pid_t pid, int number)
+{
+	return syscall(SYS_kcmp, h->pid, pid, KCMP_FILE, h->number, number) == 0;
 }
 
 /* The mode of the link shows how the file is open. */

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
+#include "ckpt/process/carried_file.h"
 #include "common/cleanup.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
@@ -66,6 +67,11 @@ void snapshot_freep(struct snapshot **s);
  * listed, or we lacked memory or descriptors. A process that has exited just holds nothing.
  */
 int snapshot_error(const struct snapshot *s);
+/* From now on, all walks of this process skip the descriptors of these files, at most CARRIED_MAX.
+ */
+void snapshot_hide(const struct carried_file *files, size_t count);
+/* Exempts @s from that, for a search of the others who have a file open. */
+void snapshot_show_hidden(struct snapshot *s);
 bool snapshot_has_process(const struct snapshot *s, pid_t pid);
 
 /* A walk begins with NULL: `for (struct holding *h = NULL; snapshot_next(s, kinds, &h);)`. */
@@ -103,6 +109,8 @@ const char *holding_name(struct holding *h);
 const char *holding_info(struct holding *h);
 /* True if the name begins with @prefix, such as "socket:[" or "anon_inode:inotify". */
 bool holding_is(struct holding *h, const char *prefix);
+/* True if this descriptor and the descriptor @number of @pid are one open file. */
+bool holding_is_same_file(const struct holding *h, pid_t pid, int number);
 /* Returns R_OK and W_OK as the file was opened; 0 for O_PATH, or if it has been closed. */
 int holding_access(struct holding *h);
 /* Get the basic attributes and the mount: from the kernel's cache, or as stat() does. */

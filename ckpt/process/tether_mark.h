@@ -18,7 +18,9 @@
 #define JOB_FILTER_MARK BPF_STMT(BPF_ALU | BPF_AND | BPF_K, 0x4d53584a)
 /* A dump saves this whole filter in place of a tether that is a thread's first filter. */
 #define TETHER_STAND_IN BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
-#define TETHER_LENGTH_MAX 224 /* instructions */
+/* MSG_PROXY, which Linux ignores. It lets the sendmsg() pass that brings the guest the listener. */
+#define TETHER_UNHELD_SEND 0x10
+#define TETHER_LENGTH_MAX 400 /* instructions */
 #define TETHER_RESTART 513    /* the kernel's ERESTARTNOINTR, which restarts a call in any case */
 /* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */
 #define TETHER_FLAGS (SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)

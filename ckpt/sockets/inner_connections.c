@@ -43,26 +43,18 @@ static int take_inode(void *arg, const struct sock_diag_report *report)
 
 uint32_t inner_connection_peer(int fd)
 {
-	struct inet_diag_req_v2 q = {.sdiag_protocol = IPPROTO_TCP,
-				     .id.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}};
 	uint32_t inode = 0;
 	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), take_inode, &inode};
 	_cleanup_fd_ int diag = -1;
 	struct flow f;
-	size_t skip;
 
 	if (socket_tcp_info(fd).tcpi_state != TCP_ESTABLISHED || socket_flow(fd, &f) < 0 ||
 	    !flow_is_on_loopback(&f) || fd_poll(fd, POLLRDHUP, 0))
 		return 0;
-	q.sdiag_family = (uint8_t)flow_family(&f);
-	skip = q.sdiag_family == AF_INET ? 12 : 0;
-	memcpy(q.id.idiag_src, f.remote.s6_addr + skip, sizeof(f.remote) - skip);
-	memcpy(q.id.idiag_dst, f.local.s6_addr + skip, sizeof(f.local) - skip);
-	q.id.idiag_sport = f.remote_port;
-	q.id.idiag_dport = f.local_port;
+	f = flow_reversed(&f);
 	diag = sock_diag_open(0);
 	if (diag >= 0)
-		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, 0, &q, sizeof(q), &reader);
+		(void)sock_diag_find_tcp(diag, &f, &reader);
 	return inode;
 }
 

@@ -131,6 +131,12 @@ static int edit_file(ProtobufCMessage *m, void *arg)
 	return 1;
 }
 
+/* A deleted file that has become a pipe needs no copy. */
+static int drop_remap(ProtobufCMessage *m, void *arg)
+{
+	return find_pipe(arg, ((Image__Remap *)m)->orig_id) ? IMAGE_DROP : 0;
+}
+
 /* criu leaves out an image that would be empty. */
 static int edit_image(int images, const char *name, uint32_t magic,
 		      const ProtobufCMessageDescriptor *descriptor, image_editor *edit,
@@ -175,6 +181,9 @@ int grafted_edit_images(int images, const Worker__Graft *g, Worker__Extra *extra
 			       &image__terminal__descriptor, edit_terminal, &e);
 	for (size_t i = 0; r == 0 && i < e.count; i++)
 		r = edit_descriptors(images, e.pids[i], &e);
+	if (r == 0)
+		r = edit_image(images, "remap-fpath.img", IMAGE_MAGIC_REMAP_FPATH,
+			       &image__remap__descriptor, drop_remap, &e);
 	return r < 0 ? r
 		     : edit_image(images, "files.img", IMAGE_MAGIC_FILES, &image__file__descriptor,
 				  edit_file, &e);

@@ -39,8 +39,8 @@
  *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
  *
  * Version 7 has no new frames; its receiver restores Extra.amx_holders.
- * Version 8 (ENGINE_STREAM_VERSION) has none either; its node shows home's file numbers, and
- * restores Extra.terminals.
+ * Version 8 has none either; its node shows home's file numbers, and restores Extra.terminals.
+ * Nor has version 9 (ENGINE_STREAM_VERSION); its guest knows carried descriptors.
  *
  * Version 6 adds:
  *

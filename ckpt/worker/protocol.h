@@ -7,8 +7,10 @@
 #ifndef MOSIX_CKPT_WORKER_PROTOCOL_H
 #define MOSIX_CKPT_WORKER_PROTOCOL_H
 
+#include "ckpt/process/carried_file.h"
+
 #define ENGINE_KEY_SIZE 32
-#define ENGINE_INHERIT_MAX 36
+#define ENGINE_INHERIT_MAX (36 + CARRIED_MAX)
 #define ENGINE_MOUNTS_MAX 1024
 #define ENGINE_HURRY_NICE (-10) /* worker and guest take it while a job waits for them */
 /*

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "ckpt/criu/criu_log.h"
@@ -475,10 +476,14 @@ static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_g
 
 static int brief_criu(struct source *s)
 {
+	const struct carried_file *carried = (const void *)s->cmd->carried.data;
+	const size_t count = MIN(s->cmd->carried.len / sizeof(*carried), CARRIED_MAX);
 	const int r = find_user(s->cmd, &s->user, &s->groups);
 
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot find the job's user");
+	briefing_set_carried(s->w->briefing, carried, count);
+	snapshot_hide(carried, count);
 	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &s->user, s->images_fd,
 				s->cmd->mounts, s->cmd->n_mounts, &s->err);
 }

@@ -53,6 +53,7 @@ static int inject_filter(const struct setup *s, pid_t pid, pid_t tid, long flags
 {
 	const ProtobufCBinaryData *program = &s->d->cmd->tether;
 	struct argument a = {.head.len = (unsigned short)(program->len / sizeof(*a.program))};
+	const size_t len = offsetof(struct argument, program) + program->len;
 	struct injection in;
 	uint64_t at;
 	int r = 0, e;
@@ -63,14 +64,14 @@ static int inject_filter(const struct setup *s, pid_t pid, pid_t tid, long flags
 		*ret = inject_begin_64(&in, s->site, tid, PTRACE_O_EXITKILL);
 	if (*ret < 0)
 		return 0;
-	at = inject_find_room(&in, pid, sizeof(a));
+	at = inject_find_room(&in, pid, len);
 	a.head.filter = (void *)(uintptr_t)(at + offsetof(struct argument, program));
 	*ret = -EFAULT;
-	if (at && inject_swap(pid, at, &a, sizeof(a)) == 0) {
+	if (at && inject_swap(pid, at, &a, len) == 0) {
 		*ret = inject_take_fd(&in, pid,
 				      inject_call(&in, SYS_seccomp, SECCOMP_SET_MODE_FILTER,
 						  flags | (long)TETHER_FLAGS, (long)at, 0));
-		r = inject_swap(pid, at, &a, sizeof(a));
+		r = inject_swap(pid, at, &a, len);
 	}
 	e = inject_end(&in);
 	return r < 0 ? r : e;

@@ -46,12 +46,20 @@ static Mosix__JobSpec *fetch_job(void)
 	return steal_ptr(spec);
 }
 
+static bool is_listed(const Mosix__JobSpec *spec, int fd)
+{
+	for (size_t i = 0; i < spec->n_descriptors; i++)
+		if (spec->descriptors[i]->number == (uint32_t)fd)
+			return true;
+	return false;
+}
+
 static void close_moved_files(const Mosix__JobSpec *spec)
 {
 	unsigned int next = STDERR_FILENO + 1;
 
 	for (int fd = 0; fd <= STDERR_FILENO; fd++)
-		if (spec->stdio[fd] == MOSIX__STDIO_KIND__STDIO_NULL)
+		if (spec->stdio[fd] == MOSIX__STDIO_KIND__STDIO_NULL && !is_listed(spec, fd))
 			close(fd);
 	for (size_t i = 0; i < spec->n_descriptors; i++) {
 		const unsigned int kept = spec->descriptors[i]->number;

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/run/user/carried_fds.h"
 #include "cli/run/user/open_file.h"
 #include "cli/run/user/user_io.h"
 #include "common/cleanup.h"
@@ -37,6 +38,9 @@ static const char *find_file_tie(int fd, int flags)
 		return open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)
 			       ? NULL
 			       : " for writing" REDIRECT;
+	/* The deputy reads and seeks for the job in a file that others have too. */
+	if (fd == STDIN_FILENO && open_file_is_read_on_demand(fd))
+		return NULL;
 	path = open_file_path(fd);
 	if (!path)
 		return ", which it could not open again" REDIRECT;
@@ -60,7 +64,7 @@ static const char *find_tie(int fd)
 
 	if (flags < 0 || fstat(fd, &st) < 0)
 		return REDIRECT;
-	if (user_io_is_null(&st))
+	if (carried_fd_mode(fd) || user_io_is_null(&st))
 		return NULL;
 	if (is_standard && flags & (O_NONBLOCK | O_DIRECT | O_PATH))
 		return " with O_NONBLOCK, O_DIRECT or O_PATH" REDIRECT;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/base/human.h"
+#include "cli/run/deputy/carrier.h"
 #include "cli/run/deputy/child_job.h"
 #include "cli/run/deputy/descriptors.h"
 #include "cli/run/deputy/start.h"
@@ -38,6 +39,7 @@ struct deputy {
 	struct user_io io;
 	struct user_descriptors descriptors;
 	struct endpoint *ep;
+	struct lane *lane;
 
 	struct nodes *nodes;
 	struct connection *connection;
@@ -45,6 +47,7 @@ struct deputy {
 	struct home *home;
 	struct inputs *inputs;
 	struct outputs *outputs;
+	struct carrier *carrier;
 	struct terminal *terminal;
 	struct job_control *job_control;
 	struct signals *signals;
@@ -68,7 +71,9 @@ static bool make_modules(struct deputy *d)
 	if (endpoint_new(&d->ep, ENDPOINT_DEPUTY) < 0)
 		return false;
 	d->nodes = nodes_new(o);
-	d->connection = connection_new(d->ep);
+	d->lane = lane_new(ENDPOINT_DEPUTY);
+	d->connection = connection_new(d->ep, d->lane);
+	d->carrier = carrier_new(d->lane);
 	d->parking = parking_new(d->connection, v);
 	d->home = home_new((struct home_parts){o, v, &d->io.term, &d->descriptors, d->nodes,
 					       d->connection, d->parking});
@@ -82,8 +87,9 @@ static bool make_modules(struct deputy *d)
 	if (o->automatic)
 		d->child_job = child_job_new((struct child_job_parts){
 			v, d->ep, d->connection, d->inputs, d->outputs, d->terminal, d->signals});
-	return d->nodes && d->connection && d->parking && d->home && d->inputs && d->outputs &&
-	       d->terminal && d->job_control && d->signals && (d->child_job || !o->automatic);
+	return d->nodes && d->lane && d->carrier && d->connection && d->parking && d->home &&
+	       d->inputs && d->outputs && d->terminal && d->job_control && d->signals &&
+	       (d->child_job || !o->automatic);
 }
 
 struct deputy *deputy_new(const struct run_opts *opts)
@@ -102,6 +108,8 @@ struct deputy *deputy_new(const struct run_opts *opts)
 		user_io_init_like(&d->io, opts->restore_head->fields->spec);
 	else if (opts->automatic && opts->automatic->split)
 		user_io_init_like(&d->io, opts->automatic->split);
+	else if (opts->automatic)
+		user_io_init_of_child(&d->io);
 	else
 		user_io_init(&d->io, !opts->no_terminal);
 	if (make_modules(d))
@@ -119,6 +127,7 @@ void deputy_free(struct deputy *d)
 	signals_free(d->signals);
 	job_control_free(d->job_control);
 	terminal_free(d->terminal);
+	carrier_free(d->carrier);
 	outputs_free(d->outputs);
 	inputs_free(d->inputs);
 	/* The user's file is back in place before mosixd sees us go. */
@@ -127,6 +136,7 @@ void deputy_free(struct deputy *d)
 	parking_free(d->parking);
 	connection_free(d->connection);
 	nodes_free(d->nodes);
+	lane_free(d->lane);
 	endpoint_free(d->ep);
 	fd_close(d->parent_fd);
 	free(d);
@@ -176,6 +186,10 @@ static void on_started(struct deputy *d)
 
 	descriptors_serve(&d->descriptors, o, &d->voice, d->inputs, d->outputs,
 			  news->has_descriptors);
+	/* Without memory, the guest's first record fails. */
+	for (size_t i = 0; i < d->descriptors.count; i++)
+		if (user_descriptors_is_carried(d->descriptors.list[i]))
+			(void)carrier_add(d->carrier, (int)d->descriptors.list[i]->number);
 	if (!o->verbose || (o->queue && o->detach))
 		return;
 	nodes_learn_names(d->nodes);
@@ -214,6 +228,9 @@ static void check(struct deputy *d, int r)
 	if (r == -EMFILE)
 		voice_say(&d->voice, "a worker uses more pipes than it could take to another node; "
 				     "start fewer workers, or do not use --spread");
+	if (r == -ESTALE)
+		voice_say(&d->voice, "another process has read from a socket of a job on another "
+				     "node; run both at home");
 	d->own_error = r;
 }
 
@@ -325,6 +342,8 @@ static int poll_timeout(const struct deputy *d)
 	int64_t now = clock_ms(), at = 0;
 	struct link_frame held;
 
+	if (carrier_has_work(d->carrier))
+		return 0;
 	if (d->child_job && endpoint_control_next(d->ep, &held))
 		at = now + (child_job_has_new_want(d->child_job) ? 0 : TICK_MS);
 	at = earlier(at, connection_redial_ms(d->connection));
@@ -341,7 +360,15 @@ static int poll_timeout(const struct deputy *d)
 	return at > now ? (int)(at - now) : 0;
 }
 
-enum { SLOT_SIGNAL, SLOT_PARENT, SLOT_PROXIES, SLOT_CONTROL, SLOT_DIRECT, SLOT_STREAMS };
+enum {
+	SLOT_SIGNAL,
+	SLOT_PARENT,
+	SLOT_PROXIES,
+	SLOT_CONTROL,
+	SLOT_DIRECT,
+	SLOT_CARRIER,
+	SLOT_STREAMS
+};
 
 /*
  * Processes pending work until none is left. A received frame may end a stream or stop the deputy,
@@ -410,6 +437,7 @@ static void poll_once(struct deputy *d)
 	p[SLOT_SIGNAL] = (struct pollfd){.fd = signals_fd(d->signals), .events = POLLIN};
 	p[SLOT_PARENT] = (struct pollfd){.fd = d->parent_fd, .events = POLLIN};
 	p[SLOT_PROXIES] = (struct pollfd){.fd = proxies_fd(), .events = POLLIN};
+	p[SLOT_CARRIER] = (struct pollfd){.fd = carrier_fd(d->carrier), .events = POLLIN};
 	connection_want(d->connection, &p[SLOT_CONTROL], &p[SLOT_DIRECT]);
 	for (unsigned int s = 0; s < streams; s++)
 		p[SLOT_STREAMS + s] = want_stream(d, s);
@@ -429,6 +457,9 @@ static void poll_once(struct deputy *d)
 	for (unsigned int s = 0; s < streams; s++)
 		if (p[SLOT_STREAMS + s].revents)
 			serve_stream(d, s, p[SLOT_STREAMS + s].revents);
+	/* After the streams, so that what the job has printed precedes what it has sent. */
+	if (p[SLOT_CARRIER].revents || carrier_has_work(d->carrier))
+		check(d, carrier_serve(d->carrier));
 	if (!connection_daemon(d->connection) && clock_ms() >= connection_redial_ms(d->connection))
 		connection_redial(d->connection);
 	process_pending(d);
@@ -453,7 +484,9 @@ static bool is_finished(const struct deputy *d)
 	/* A lost or parked job sends no more output: deliver only what has arrived. */
 	if (news->is_lost || parking_is_parked(d->parking))
 		return outputs_are_idle(d->outputs);
-	return outputs_are_delivered(d->outputs);
+	/* At home, a signal would have ended the job in the middle of such a write. */
+	return outputs_are_delivered(d->outputs) &&
+	       (WIFSIGNALED(news->status) || !carrier_has_output(d->carrier));
 }
 
 /* --------------------------------------------------------------------------------- the end */

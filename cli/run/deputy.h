@@ -11,6 +11,7 @@
  *	home         mosixd's messages, and what they have said about the job
  *	inputs       the streams that the job reads
  *	outputs      the streams that it writes
+ *	carrier      its sockets, and the descriptors that it has only inherited
  *	terminal     keys, raw mode, foreground and background
  *	job_control  stops and continuations
  *	signals      all other signals

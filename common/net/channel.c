@@ -19,7 +19,7 @@
 
 #define READ_CHUNK (64u << 10) /* initial buffer size, and fair share of one call */
 #define READ_MIN (16u << 10)   /* minimum space for a read: one TLS record */
-#define QUEUED_FDS_MAX 64
+#define QUEUED_FDS_MAX 256
 
 struct buf {
 	uint8_t *p;

@@ -134,6 +134,15 @@ int interface_add_address(unsigned int index, int family, uint32_t address, uint
 	return r == -EEXIST ? 0 : r;
 }
 
+static int add_route(unsigned int index, const struct rtmsg *h)
+{
+	struct nl_msg *m = netlink_message(RTM_NEWROUTE, NLM_F_CREATE, h, sizeof(*h));
+
+	if (m)
+		nla_put_u32(m, RTA_OIF, index);
+	return netlink_route_request(m);
+}
+
 int interface_add_default_route(unsigned int index, int family)
 {
 	const struct rtmsg h = {
@@ -143,11 +152,8 @@ int interface_add_default_route(unsigned int index, int family)
 		.rtm_scope = family == AF_INET ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE,
 		.rtm_type = RTN_UNICAST,
 	};
-	struct nl_msg *m = netlink_message(RTM_NEWROUTE, NLM_F_CREATE, &h, sizeof(h));
 
-	if (m)
-		nla_put_u32(m, RTA_OIF, index);
-	return netlink_route_request(m);
+	return add_route(index, &h);
 }
 
 int interface_add_loopback_route(unsigned int index)
@@ -168,6 +174,19 @@ int interface_add_loopback_route(unsigned int index)
 	}
 	r = netlink_route_request(m);
 	return r == -EEXIST ? 0 : r;
+}
+
+int interface_take_all_addresses(unsigned int index, int family)
+{
+	const struct rtmsg h = {
+		.rtm_family = (uint8_t)family,
+		.rtm_table = RT_TABLE_LOCAL,
+		.rtm_protocol = RTPROT_STATIC,
+		.rtm_scope = RT_SCOPE_HOST,
+		.rtm_type = RTN_LOCAL,
+	};
+
+	return add_route(index, &h);
 }
 
 int interface_add_filter_hook(unsigned int index)

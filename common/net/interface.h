@@ -39,6 +39,8 @@ int interface_add_address(unsigned int index, int family, uint32_t address, uint
 int interface_add_default_route(unsigned int index, int family);
 /* Lets packets from a device reach ::1 once NAT has given them that address. */
 int interface_add_loopback_route(unsigned int index);
+/* Makes each address of the family a local one. */
+int interface_take_all_addresses(unsigned int index, int family);
 /* Gives a device the queueing discipline to which tc filters attach, unless it has it. */
 int interface_add_filter_hook(unsigned int index);
 int interface_remove(unsigned int index);

@@ -2,10 +2,14 @@
 /* Reads a thread's system call and its memory; see held_call.h. */
 #include "common/system/held_call.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
+#include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 
@@ -32,4 +36,22 @@ bool held_call_read(const struct held_call *call, uint64_t address, void *ret, s
 	const struct iovec own = {ret, len}, theirs = {(void *)(uintptr_t)address, len};
 
 	return process_vm_readv(call->tid, &own, 1, &theirs, 1, 0) == (ssize_t)len;
+}
+
+int held_call_open_memory(const struct held_call *call, ino_t namespace)
+{
+	_cleanup_fd_ int process = proc_open(call->tid, ".");
+	struct stat ns;
+
+	if (process < 0 || fstatat(process, "ns/pid", &ns, 0) < 0 || ns.st_ino != namespace)
+		return -1;
+	return openat(process, "mem", O_WRONLY | O_CLOEXEC);
+}
+
+struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd)
+{
+	struct held_fd_name name = {""};
+
+	(void)!readlink(proc_path(call->tid, "fd/%u", (uint32_t)fd).s, name.s, sizeof(name.s) - 1);
+	return name;
 }

@@ -17,5 +17,17 @@ struct held_call {
 bool held_call_of(pid_t tid, struct held_call *ret);
 /* Copies the caller's memory, as far as it is readable. Returns true if all was. May block. */
 bool held_call_read(const struct held_call *call, uint64_t address, void *ret, size_t len);
+/*
+ * Opens the caller's memory for writing, or returns -1. The caller may have died, so only its PID
+ * @namespace says whose memory that is.
+ */
+int held_call_open_memory(const struct held_call *call, ino_t namespace);
+
+struct held_fd_name {
+	char s[32];
+};
+
+/* Returns the start of the name that /proc has for one of its descriptors, or "". */
+struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd);
 
 #endif

@@ -11,11 +11,14 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
+#define LOOPBACK_INDEX 1
 #define DATAGRAM_MAX 32768 /* the largest that the kernel sends */
 
 struct answer {
@@ -81,6 +84,23 @@ int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
 	while (r == 0 && !a.complete)
 		r = read_datagram(fd, 0, &a);
 	return a.error < 0 ? a.error : r;
+}
+
+int sock_diag_find_tcp(int fd, const struct flow *f, const struct sock_diag_reader *reader)
+{
+	const size_t skip = flow_family(f) == AF_INET ? 12 : 0;
+	struct inet_diag_req_v2 q = {
+		.sdiag_family = (uint8_t)flow_family(f),
+		.sdiag_protocol = IPPROTO_TCP,
+		.id = {.idiag_sport = f->local_port,
+		       .idiag_dport = f->remote_port,
+		       .idiag_if = LOOPBACK_INDEX,
+		       .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
+	};
+
+	memcpy(q.id.idiag_src, f->local.s6_addr + skip, sizeof(f->local) - skip);
+	memcpy(q.id.idiag_dst, f->remote.s6_addr + skip, sizeof(f->remote) - skip);
+	return sock_diag_ask(fd, SOCK_DIAG_BY_FAMILY, 0, &q, sizeof(q), reader);
 }
 
 int sock_diag_receive(int fd, const struct sock_diag_reader *reader)

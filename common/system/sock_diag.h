@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/net/flow.h"
+
 /* The kernel describes one socket in a report, which is valid until the callback returns. */
 struct sock_diag_report {
 	const void *head; /* a struct inet_diag_msg or unix_diag_msg, of the reader's @head_size */
@@ -37,6 +39,9 @@ int sock_diag_open(uint32_t groups);
  */
 int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
 		  const struct sock_diag_reader *reader);
+
+/* Asks about the local end of @f on loopback, or else the listener that would take it. */
+int sock_diag_find_tcp(int fd, const struct flow *f, const struct sock_diag_reader *reader);
 
 /*
  * Passes one waiting datagram of multicast reports to @reader. Returns -EAGAIN if none waits, and

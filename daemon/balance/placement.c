@@ -145,6 +145,7 @@ static bool takes_children(const struct node *n, const Mosix__JobSpec *spec)
 	if (!node_info(n))
 		return !strcmp(node_version(n), n->d->own_info->version);
 	return node_info(n)->families &&
+	       (node_info(n)->carries || !descriptor_spec_has_carried(spec)) &&
 	       (node_info(n)->relays_files || !descriptor_spec_has_relayed(spec));
 }
 

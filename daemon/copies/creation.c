@@ -238,6 +238,7 @@ static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 	m.has_job = m.has_gen = m.has_log_level = true;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
 	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
+	m.has_relays_lane = m.relays_lane = c->d->own_info->carries;
 	m.has_accepts_successor = m.accepts_successor = true;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;

@@ -75,19 +75,10 @@ static int take_socket(void *arg, const struct sock_diag_report *report)
 /* Finds the local end of @f, or else the listener that would take it. */
 static int find_socket(const struct flow *f, struct tcp_socket *ret)
 {
-	const size_t skip = flow_family(f) == AF_INET ? 12 : 0;
-	struct inet_diag_req_v2 q = {
-		.sdiag_family = (uint8_t)flow_family(f),
-		.sdiag_protocol = IPPROTO_TCP,
-		.id = {.idiag_sport = f->local_port,
-		       .idiag_dport = f->remote_port,
-		       .idiag_if = LOOPBACK_INDEX,
-		       .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
-	};
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), take_socket, ret};
+	_cleanup_fd_ int diag = sock_diag_open(0);
 
-	memcpy(q.id.idiag_src, f->local.s6_addr + skip, sizeof(f->local) - skip);
-	memcpy(q.id.idiag_dst, f->remote.s6_addr + skip, sizeof(f->remote) - skip);
-	return ask(&q, 0, take_socket, ret);
+	return diag < 0 ? diag : sock_diag_find_tcp(diag, f, &reader);
 }
 
 /* Gets the connection of @fd as its other end sees it. */

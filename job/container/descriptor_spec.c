@@ -22,6 +22,11 @@ static bool is_stream(const Mosix__Descriptor *d)
 	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM;
 }
 
+static bool is_carried(const Mosix__Descriptor *d)
+{
+	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_CARRIED;
+}
+
 static bool has_valid_path(const Mosix__Descriptor *d)
 {
 	const uint32_t access = d->flags & O_ACCMODE;
@@ -50,6 +55,10 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 	    (d->on_demand && (!s->automatic || !is_stream(d) || !link_is_input(d->source))) ||
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
+	if (is_carried(d) || d->carried_mode)
+		return is_carried(d) && d->carried_mode && s->automatic && s->carries &&
+		       (d->number > 2 || (d->number < s->n_stdio &&
+					  s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_NULL));
 	if (d->number < 3)
 		return d->number <= (s->err_to_out && !s->spread ? LINK_IN : LINK_OUT) &&
 		       is_stream(d) && d->source == d->number && d->number < s->n_stdio &&
@@ -134,6 +143,14 @@ bool descriptor_spec_has_relayed(const Mosix__JobSpec *s)
 	return false;
 }
 
+bool descriptor_spec_has_carried(const Mosix__JobSpec *s)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (is_carried(s->descriptors[i]))
+			return true;
+	return false;
+}
+
 int descriptor_spec_first_real(const Mosix__JobSpec *s)
 {
 	for (size_t i = 0; i < s->n_descriptors; i++)
@@ -174,7 +191,10 @@ int descriptor_spec_to_init(const Mosix__JobSpec *s, struct init_spec *ret)
 		if (d->has_path && !path)
 			return -ENOMEM;
 		ret->descriptors[ret->descriptor_count++] = (struct init_descriptor){
-			d->number, d->kind, d->source, d->flags, path, d->inode, d->offset};
+			d->number, is_carried(d) ? (uint32_t)INIT_REAL : d->kind,
+			d->source, d->flags,
+			path,      d->inode,
+			d->offset};
 	}
 	return 0;
 }

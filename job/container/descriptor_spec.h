@@ -21,6 +21,8 @@ bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the child gets a relayed file for it (job/guest/family/relayed_files.h). */
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
 bool descriptor_spec_has_relayed(const Mosix__JobSpec *s);
+/* True if the job has begun with a carried descriptor. mosix-init takes those from a bundle. */
+bool descriptor_spec_has_carried(const Mosix__JobSpec *s);
 /* Returns the lowest real descriptor, or -1. */
 int descriptor_spec_first_real(const Mosix__JobSpec *s);
 /* Before the start, this gives the job a pipe instead of the file. */

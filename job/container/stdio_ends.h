@@ -25,6 +25,7 @@ enum stdio_kind { STDIO_KIND_NULL, STDIO_KIND_PIPE, STDIO_KIND_TTY, _STDIO_KIND_
 
 #define STDIO_KEY_MAX 64
 #define STDIO_PIPES_MAX (3 + LINK_EXTRA_MAX)
+#define STDIO_INHERIT_MAX (STDIO_PIPES_MAX + 1) /* with the terminal */
 #define STDIO_PIPE_MAX (1u << 20) /* most bytes that one pipe can carry across a move */
 
 struct stdio_spec {
@@ -101,7 +102,7 @@ int stdio_thaw(struct stdio *s);
 
 /*
  * Recreates the streams at the destination: pipes with their old size and contents, and a new
- * terminal. Fills at most ENGINE_INHERIT_MAX entries of @ret_inherit, whose keys point into @u's
+ * terminal. Fills at most STDIO_INHERIT_MAX entries of @ret_inherit, whose keys point into @u's
  * data. The caller owns their descriptors and closes them when the restore is done.
  */
 int stdio_restore(struct stdio *ret, struct unpacker *u, const struct container *c, uid_t owner,

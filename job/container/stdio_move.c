@@ -21,7 +21,7 @@
 /* Only for a job with extra streams, because older nodes cannot read it. */
 #define STDIO_VERSION_EXTRA 2u
 
-_Static_assert(ENGINE_INHERIT_MAX == STDIO_PIPES_MAX + 1, "each pipe and the terminal");
+_Static_assert(ENGINE_INHERIT_MAX == STDIO_INHERIT_MAX + CARRIED_MAX, "all that a job inherits");
 
 int stdio_freeze(struct stdio *s, struct endpoint *ep)
 {
@@ -213,13 +213,13 @@ static int fill_pipe(int fd, uint32_t size, const uint8_t *data, size_t len)
 
 /* The descriptors that criu puts into the job. */
 struct inherited {
-	struct engine_inherit list[ENGINE_INHERIT_MAX];
+	struct engine_inherit list[STDIO_INHERIT_MAX];
 	size_t count;
 };
 
 static struct engine_inherit *add_inherited(struct inherited *all, const char *key)
 {
-	if (all->count == ENGINE_INHERIT_MAX)
+	if (all->count == STDIO_INHERIT_MAX)
 		return NULL;
 	all->list[all->count] = (struct engine_inherit){.key = key, .fd = -1};
 	return &all->list[all->count++];

@@ -40,6 +40,7 @@ static void on_assign(struct guest *g, void *m)
 		return;
 	}
 	tether_set_relayed(g->tether, a->relays_descriptors);
+	g->copy.has_lane = a->relays_lane && a->relays_descriptors;
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
 	if (a->log_level == LOG_DEBUG)

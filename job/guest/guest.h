@@ -50,6 +50,7 @@ struct guest {
 	uint32_t state_serial;          /* serial of the last change that init reported */
 	uint64_t signal_seq;            /* number of the last signal accepted from home */
 
+	struct carried *carried;
 	struct daemon_connection *daemon;
 	struct explain *explain;
 	struct family_socket *family_socket;
@@ -63,6 +64,7 @@ struct guest {
 	struct store_process *store;
 	struct streams *streams;
 	struct tether *tether;
+	struct travel *travel;
 	struct relayed_files *relayed;
 	struct unlocks *unlocks;
 	struct user_names *names;

@@ -89,6 +89,13 @@ const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 	return buf;
 }
 
+bool job_copy_carries(const struct job_copy *c)
+{
+	const Mosix__JobSpec *s = c->spec;
+
+	return c->has_lane && s->carries && !s->detach && !s->network && !s->spread;
+}
+
 bool job_copy_is_running(const struct job_copy *c)
 {
 	return !job_copy_is_frozen(c) && (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_RUNNING ||

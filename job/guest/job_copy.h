@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "ckpt/files/stat_shim.h"
+#include "job/carried/traps.h"
 #include "job/container/container.h"
 #include "policy/handover/guest_machine.h"
 #include "proto/mosix.pb-c.h"
@@ -27,6 +28,8 @@ struct job_copy {
 	struct stat_view view;   /* as its tether gives it */
 	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
 	bool watches_names;      /* at its last move, it waited for new files with inotify */
+	bool has_lane;           /* mosixd relays its frames */
+	struct traps traps;      /* of its tether */
 	Mosix__Parking *parking; /* while the copy is being parked or resumed; else NULL */
 	struct guest_machine machine;
 };
@@ -42,6 +45,8 @@ bool job_copy_is_saving(const struct job_copy *c);
 bool job_copy_is_at_home(const struct job_copy *c);
 /* True for a root, and for an automatic child that has come home: processes may leave these. */
 bool job_copy_may_spread(const struct job_copy *c);
+/* True if the job has a deputy that can hold descriptors for it (doc/carried.md). */
+bool job_copy_carries(const struct job_copy *c);
 /* Returns the view that the job gets here, apart from aliases. */
 struct stat_view job_copy_plain_view(const struct job_copy *c);
 /* True if its processes know their files by home's numbers, which a move then keeps. */

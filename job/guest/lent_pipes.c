@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Opens the deputy's pipes through /proc, with the user's rights; see lent_pipes.h. */
+/* Gives the job the deputy's pipes, and finds out when it has closed them; see lent_pipes.h. */
 #include "job/guest/lent_pipes.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
-#include <sys/pidfd.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/process/file_user.h"
 #include "ckpt/process/snapshot.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -20,6 +16,7 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+#include "job/guest/carried/deputy_fds.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
 
@@ -38,8 +35,6 @@ struct lent {
 static struct {
 	const struct job_copy *copy;
 	struct streams *streams;
-	pid_t deputy;
-	int deputy_fd; /* a pidfd, or -1 if nothing can be lent */
 	int inotify;
 
 	struct lent lent;
@@ -50,7 +45,7 @@ static struct {
 	bool misses_closes; /* a pipe has no watch */
 	struct inspector inspector;
 	ev_timer timer;
-} pipes = {.deputy_fd = -1};
+} pipes;
 
 /* ------------------------------------------------------------------ the job closes a pipe */
 
@@ -156,60 +151,11 @@ void lent_pipes_end(void)
 
 /* -------------------------------------------------------------------------------- lending */
 
-void lent_pipes_note_deputy(const struct job_copy *c, pid_t deputy)
-{
-	pipes.deputy = deputy;
-	if (deputy > 0 && job_copy_is_at_home(c))
-		pipes.deputy_fd = pidfd_open(deputy, 0);
-}
-
 void lent_pipes_prepare(const struct job_copy *c, struct streams *s, int inotify)
 {
 	pipes.copy = pipes.inspector.copy = c;
 	pipes.streams = s;
 	pipes.inotify = inotify;
-}
-
-/* Gives a place of the deputy's descriptor @number, and its name, if that is an anonymous pipe. */
-static int find_pipe(uint32_t number, char ret_key[STDIO_KEY_MAX])
-{
-	_cleanup_fd_ int place =
-		open(proc_path(pipes.deputy, "fd/%u", number).s, O_PATH | O_CLOEXEC);
-
-	if (place < 0 || fd_poll(pipes.deputy_fd, POLLIN, 0) ||
-	    readlink(fd_link(place).s, ret_key, STDIO_KEY_MAX - 1) < 0 ||
-	    strncmp(ret_key, "pipe:[", strlen("pipe:[")) != 0)
-		return -1;
-	return steal_fd(&place);
-}
-
-struct opened {
-	int place, fd;
-	char key[STDIO_KEY_MAX];
-};
-
-static void opened_done(struct opened *o)
-{
-	fd_close(o->place);
-	fd_close(o->fd);
-}
-
-/* The deputy is a process of the user, and may have executed a privileged program. */
-static void open_as_user(uint32_t number, int access, struct opened *ret)
-{
-	const struct file_user user = job_spec_user(pipes.copy->spec);
-	struct capabilities all, none;
-
-	if (capabilities_call(SYS_capget, &all) < 0)
-		return;
-	none = all;
-	none.sets[0].effective = none.sets[1].effective = 0;
-	if (file_user_become(&user) == 0 && capabilities_call(SYS_capset, &none) == 0)
-		ret->place = find_pipe(number, ret->key);
-	if (ret->place >= 0)
-		ret->fd = fd_reopen(ret->place, access); /* an anonymous pipe cannot block here */
-	(void)capabilities_call(SYS_capset, &all);
-	file_user_become_root();
 }
 
 /* criu would take both directions of one pipe for one stream. */
@@ -232,10 +178,10 @@ static void enlarge(int fd, int model)
 
 static bool lend(unsigned int stream, uint32_t number, int *fd)
 {
-	_cleanup_(opened_done) struct opened real = {.place = -1, .fd = -1};
+	_cleanup_(deputy_pipe_done) struct deputy_pipe real = {.place = -1, .fd = -1};
 	const bool is_input = link_is_input(stream);
 
-	open_as_user(number, is_input ? O_RDONLY : O_WRONLY, &real);
+	deputy_fds_open_pipe(number, is_input ? O_RDONLY : O_WRONLY, &real);
 	if (real.fd < 0 || (!is_input && is_lent_for_input(real.key)))
 		return false;
 	if (inotify_add_watch(pipes.inotify, fd_link(real.place).s, IN_CLOSE) < 0) {
@@ -253,7 +199,7 @@ static bool lend(unsigned int stream, uint32_t number, int *fd)
 
 static unsigned int find_stream(int fd)
 {
-	if (fd < 0 || pipes.deputy_fd < 0)
+	if (fd < 0 || !deputy_fds_pid())
 		return LINK_CONTROL;
 	return stdio_find_stream(streams_stdio(pipes.streams), fd_link(fd).s);
 }
@@ -288,7 +234,7 @@ static bool is_inherited_output(uint32_t number)
 	uint64_t flags;
 
 	snprintf(name, sizeof(name), "fdinfo/%u", number);
-	if (proc_read(pipes.deputy, name, &info) < 0)
+	if (proc_read(deputy_fds_pid(), name, &info) < 0)
 		return false;
 	flags = number_after(info, "\nflags:", 8);
 	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);

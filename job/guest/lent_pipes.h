@@ -17,8 +17,6 @@
 
 #include "job/guest/streams.h"
 
-/* Call it as soon as home names the deputy, whose PID may later become another process's. */
-void lent_pipes_note_deputy(const struct job_copy *c, pid_t deputy);
 /* Borrows all three. Call lent_pipes_note_close() whenever @inotify has reported IN_CLOSE. */
 void lent_pipes_prepare(const struct job_copy *c, struct streams *s, int inotify);
 void lent_pipes_note_close(void);

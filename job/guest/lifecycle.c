@@ -35,6 +35,8 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/container/shm_delivery.h"
+#include "job/guest/carried/deputy_fds.h"
+#include "job/guest/carried/travel.h"
 #include "job/guest/children.h"
 #include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
@@ -214,6 +216,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	if (r >= 0)
 		r = open_state_watch(g, e);
 	lent_pipes_prepare(&g->copy, g->streams, life.watch_fd);
+	carried_prepare(g->carried, life.watch_fd);
 	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
@@ -263,7 +266,8 @@ static int start_beside_root(struct guest *g, struct container_start s, struct e
 
 static int start_container(struct guest *g, int bundle, struct err *e)
 {
-	const struct sock_fprog *tether = g->copy.spec->split ? NULL : tether_filter(g->tether);
+	const struct sock_fprog *tether;
+	_cleanup_fd_ int carried = -1;
 	struct job_stdio_spec stdio;
 	int child[LINK_STREAM_END], r;
 	struct container_start s = {
@@ -285,8 +289,11 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		return r;
 	FAIL_POINT("guest/start");
 	r = job_spec_to_init(g->copy.spec, &life.init_spec, e);
+	if (r >= 0)
+		r = travel_start(g->travel, &carried, e);
 	if (r < 0)
 		return r;
+	tether = g->copy.spec->split ? NULL : tether_filter(g->tether);
 	if (tether) {
 		life.init_spec.tether = tether->filter;
 		life.init_spec.tether_size = tether->len * sizeof(*tether->filter);
@@ -305,7 +312,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	for (int i = 0; i < LINK_STREAM_END; i++)
 		if ((r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
 			return r;
-	child[INIT_BUNDLE_FD] = bundle;
+	child[INIT_BUNDLE_FD] = carried < 0 ? bundle : carried;
 	s.ready = copy_container_init();
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
@@ -334,7 +341,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	job_mark_clear(g->copy.job, JOB_MARK_UNSTARTED);
 	g->copy.spec = steal_ptr(m->spec);
 	network_begin(g->network, 0);
-	lent_pipes_note_deputy(&g->copy, m->deputy);
+	deputy_fds_note(&g->copy, m->deputy);
 	if (m->restore) {
 		g->signal_seq = m->signal_seq;
 		g->copy.parking = steal_ptr(m->restore->parking);
@@ -409,9 +416,11 @@ static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 	struct guest *g = w->data;
 	struct inotify_event event; /* a watch on a file adds no name */
 
-	while (read(life.watch_fd, &event, sizeof(event)) > 0)
+	while (read(life.watch_fd, &event, sizeof(event)) > 0) {
+		carried_note_event(g->carried, &event);
 		if (event.mask & (IN_CLOSE | IN_Q_OVERFLOW))
 			lent_pipes_note_close();
+	}
 	if (!job_copy_is_frozen(&g->copy))
 		guest_job_read_state(g);
 }
@@ -770,7 +779,8 @@ void guest_job_before_wait(struct guest *g)
 		start_delivery(g);
 		life.init_exited = true;
 	}
-	if (streams_is_finished(g->streams) && !ev_is_active(&life.delivery_io))
+	if (streams_is_finished(g->streams) && carried_is_finished(g->carried) &&
+	    !ev_is_active(&life.delivery_io))
 		GUEST_STEP(g, EXITED);
 }
 

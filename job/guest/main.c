@@ -22,6 +22,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/version.h"
+#include "job/guest/carried/travel.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
 #include "job/guest/standby.h"
@@ -34,17 +35,33 @@ static const struct argp argp = {
 	       "mosix-spare.",
 };
 
+/* What the job has printed goes ahead of what it has then sent. */
+static void serve_sockets(const struct guest *g)
+{
+	const struct lane *lane = streams_lane(g->streams);
+	const uint64_t mark = lane_mark(lane);
+
+	if (!lane_epoch(lane) || !job_copy_is_running(&g->copy))
+		return;
+	carried_serve(g->carried, FLOW_AS_USUAL);
+	tether_serve_sockets(g->tether);
+	if (lane_mark(lane) != mark)
+		streams_take_output(g->streams);
+}
+
 /* Runs before the loop waits, and does the work that the last events made possible. */
 static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 {
 	struct guest *g = w->data;
 
 	children_reap(g->copy.init, store_process_pid(g->store));
+	serve_sockets(g);
 	guest_job_before_wait(g);
 	streams_take_messages(g->streams);
 	relayed_files_before_wait(g->relayed);
 	unlocks_before_wait(g->unlocks, guest_source_is_freezing());
 	streams_before_wait(g->streams);
+	carried_watch(g->carried);
 	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
@@ -181,7 +198,9 @@ static bool create_modules(struct guest *g)
 	g->network = network_new(c, g->daemon);
 	g->probes = probes_new(c);
 	g->socket_names = socket_names_new(c);
-	g->tether = tether_new(&g->copy, g->daemon, g->streams);
+	g->carried = carried_new(c, g->daemon, streams_lane(g->streams));
+	g->travel = travel_new(&g->copy, g->carried, streams_lane(g->streams));
+	g->tether = tether_new(&g->copy, g->daemon, g->streams, g->carried);
 	g->relayed = relayed_files_new(c, g->streams);
 	g->unlocks = unlocks_new(c, g->daemon, g->streams);
 	g->kill_orders = kill_orders_new(c, g->daemon);
@@ -191,7 +210,7 @@ static bool create_modules(struct guest *g)
 	g->family_socket = family_socket_new(c, g->daemon);
 	return g->explain && g->lease && g->network && g->probes && g->socket_names && g->stats &&
 	       g->store && g->names && g->tether && g->kill_orders && g->family_socket &&
-	       g->relayed && g->unlocks;
+	       g->relayed && g->unlocks && g->carried && g->travel;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

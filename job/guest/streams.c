@@ -62,6 +62,7 @@ struct streams {
 	bool must_tell; /* the deputy must get all control messages before the job's end */
 
 	struct endpoint *ep;
+	struct lane *lane;
 	bool path_up;        /* the job link has a path (LinkUp) */
 	struct chan *direct; /* that path, unless it leads through the daemon */
 	ev_io direct_io;
@@ -669,6 +670,7 @@ void streams_link_down(struct streams *s)
 	s->direct = chan_free(s->direct);
 	s->path_up = false;
 	endpoint_path_down(s->ep);
+	lane_path_down(s->lane);
 }
 
 void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd)
@@ -684,6 +686,7 @@ void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd)
 	}
 	s->path_up = true;
 	endpoint_path_up(s->ep);
+	lane_path_up(s->lane);
 }
 
 bool streams_has_path(const struct streams *s)
@@ -704,7 +707,7 @@ static void take_frame(struct streams *s, const struct chan_frame *f)
 	if (r >= 0 && (job != s->copy->job || gen != s->copy->gen))
 		return;
 	if (r >= 0)
-		r = endpoint_receive(s->ep, &lf);
+		r = lf.is_of_lane ? lane_receive(s->lane, &lf) : endpoint_receive(s->ep, &lf);
 	if (r < 0) {
 		log_err("Job %s: protocol error from its deputy: %s", jobid_str(s->copy->job).s,
 			strerror(-r));
@@ -743,7 +746,8 @@ static void fill_path(struct streams *s)
 	uint8_t head[LINK_REF + LINK_HEADER];
 	struct link_frame f;
 
-	while (s->path_up && c && chan_queued(c) < PATH_QUEUE && endpoint_next_to_send(s->ep, &f)) {
+	while (s->path_up && c && chan_queued(c) < PATH_QUEUE &&
+	       (endpoint_next_to_send(s->ep, &f) || lane_next_to_send(s->lane, &f))) {
 		link_frame_pack(s->copy->job, s->copy->gen, &f, head);
 		/* The next read reports a broken channel. */
 		if (chan_send_parts(c, MOSIX__MSG_TYPE__MSG_LINK, head, sizeof(head), f.data,
@@ -901,6 +905,11 @@ struct stdio *streams_stdio(struct streams *s)
 	return &s->stdio;
 }
 
+struct lane *streams_lane(const struct streams *s)
+{
+	return s->lane;
+}
+
 int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_child[LINK_STREAM_END],
 		   struct err *e)
 {
@@ -923,8 +932,11 @@ struct streams *streams_new(const struct job_copy *copy, struct daemon_connectio
 	if (!s)
 		return NULL;
 	*s = (struct streams){.copy = copy, .daemon = daemon, .handlers = handlers, .arg = arg};
-	if (endpoint_new(&s->ep, ENDPOINT_GUEST) < 0)
+	s->lane = lane_new(ENDPOINT_GUEST);
+	if (!s->lane || endpoint_new(&s->ep, ENDPOINT_GUEST) < 0) {
+		lane_free(s->lane);
 		return NULL;
+	}
 	stdio_init(&s->stdio);
 	for (int i = 0; i < LINK_STREAM_END; i++) {
 		ev_io_init(&s->pipe_io[i], pipe_event, -1, 0);

@@ -13,6 +13,7 @@
 
 #include "job/container/stdio_ends.h"
 #include "job/guest/daemon_connection.h"
+#include "job/link/lane.h"
 
 struct streams;
 
@@ -38,6 +39,7 @@ int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_chi
 		   struct err *e);
 /* Returns the guest's ends of the streams. */
 struct stdio *streams_stdio(struct streams *s);
+struct lane *streams_lane(const struct streams *s);
 /* Acts on the deputy's control messages. Call it before streams_before_wait(). */
 void streams_take_messages(struct streams *s);
 /* Does the I/O that the last events made possible. Call it before the loop waits. */

@@ -198,7 +198,9 @@ static void install_tether(const struct init_spec *s)
 	const long listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &program);
 
 	/* An automatic child would go wrong without it. */
-	if (listener < 0 ? s->automatic : unix_send_fd(init_error_fd, "", 1, (int)listener, 0) < 0)
+	if (listener < 0
+		    ? s->automatic
+		    : unix_send_fd(init_error_fd, "", 1, (int)listener, TETHER_UNHELD_SEND) < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 1, errno);
 }
 

@@ -16,7 +16,7 @@ void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
 	le_put(ret + 8, gen, 4);
 	le_put(ret + 12, 0, 4);
 	h[0] = (uint8_t)f->kind;
-	h[1] = f->stream;
+	h[1] = (uint8_t)(f->stream | (f->is_of_lane ? LINK_LANE : 0));
 	le_put(h + 2, f->arg, 2);
 	le_put(h + 4, f->len, 4);
 	le_put(h + 8, f->seq, 8);
@@ -64,6 +64,8 @@ int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32
 	(void)unpack_u32(&u);
 	kind = unpack_u8(&u);
 	f.stream = unpack_u8(&u);
+	f.is_of_lane = f.stream & LINK_LANE;
+	f.stream &= LINK_LANE - 1;
 	f.arg = unpack_u16(&u);
 	f.len = unpack_u32(&u);
 	f.seq = unpack_u64(&u);

@@ -70,6 +70,8 @@
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
  * - DESCENDANT: the process with the u32 PID in the body has left together with the main one.
  *
+ * A frame whose stream has the bit LINK_LANE belongs to the lane (job/link/lane.h).
+ *
  * Flow control: a sender has at most LINK_WINDOW unacknowledged bytes in flight per stream.
  */
 #ifndef MOSIX_JOB_LINK_LINK_H
@@ -84,6 +86,7 @@
 #define LINK_DATA_MAX (32u << 10)
 #define LINK_BODY_MAX (LINK_REF + LINK_HEADER + LINK_DATA_MAX)
 #define LINK_WINDOW (256u << 10)
+#define LINK_LANE 0x80u
 #define LINK_ACK_EOF 1u
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
@@ -192,6 +195,7 @@ struct link_frame {
 	uint64_t seq;
 	const uint8_t *data;
 	uint32_t len;
+	bool is_of_lane;
 };
 
 /* Writes the reference and the header. The caller appends the data. */

@@ -77,6 +77,7 @@ static void find_real(void)
 static void forget_other_threads(void)
 {
 	state.inside = 0;
+	state.posts = 0;
 }
 
 __attribute__((constructor)) static void set_up(void)
@@ -205,6 +206,8 @@ EXPORT ssize_t write(int fd, const void *data, size_t len)
 
 EXPORT int sem_post(sem_t *s)
 {
+	if (may_be_named(s))
+		state.posts++;
 	return leave(s, enter(s) ? call_now(FAR_POST, key_of(s)) : REAL(sem_post)(s));
 }
 

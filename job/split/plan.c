@@ -3,6 +3,7 @@
 #include "job/split/plan.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -13,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/files/descriptor_title.h"
 #include "common/hash.h"
-#include "common/system/proc.h"
 
 /* The ends of a pipe are R_OK and W_OK, as in holding_access(). */
 #define BOTH_ENDS (R_OK | W_OK)
@@ -90,9 +90,17 @@ static bool note_holders(struct planner *p, const pid_t *family, size_t count)
 {
 	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
 
+	snapshot_show_hidden(s);
 	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
 		note_holder(p, h);
 	return snapshot_error(s) == 0 && !p->maps_written_file;
+}
+
+/* A caller that collects output, as GNU parallel does, may have deleted the file already. */
+static bool is_file(const struct tied_fd *fd, const struct holders *h)
+{
+	return fd->kind == TIED_FILE ||
+	       (fd->kind == TIED_DELETED && h->others && fd->is_standard_output);
 }
 
 static bool is_stream(const struct tied_fd *fd, const struct holders *h)
@@ -100,7 +108,7 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 	if (fd->kind == TIED_PIPE)
 		return h->others || h->own != BOTH_ENDS;
 	if (fd->kind != TIED_FILE)
-		return false;
+		return is_file(fd, h);
 	if (is_input(fd))
 		return h->others && !fd->is_at_end;
 	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
@@ -188,7 +196,7 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 {
 	const bool on_demand = is_input(fd) && h->others & R_OK;
 
-	if (fd->kind == TIED_OBJECT || fd->kind == TIED_DELETED)
+	if (fd->kind == TIED_OBJECT || (fd->kind == TIED_DELETED && !is_file(fd, h)))
 		return !h->others || refuse(p, fd, SHARED);
 	if (fd->kind != TIED_TERMINAL && !has_stream(p, fd))
 		return true;
@@ -197,11 +205,11 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 		return refuse(p, fd,
 			      "in common with other readers, and polls it; give each worker its "
 			      "own input");
-	if (fd->kind == TIED_FILE && p->plan->file_count == STDIO_PIPES_MAX)
+	if (is_file(fd, h) && p->plan->file_count == STDIO_PIPES_MAX)
 		return refuse(p, fd, TOO_MANY);
-	if (fd->kind == TIED_FILE)
+	if (is_file(fd, h))
 		p->plan->file_fds[p->plan->file_count++] = (uint32_t)fd->number;
-	if (fd->kind == TIED_FILE && fd->flags & O_APPEND)
+	if (is_file(fd, h) && fd->flags & O_APPEND)
 		p->plan->append_fds[p->plan->append_count++] = (uint32_t)fd->number;
 	if (fd->number <= STDERR_FILENO)
 		return plan_standard(p, fd, on_demand);
@@ -231,6 +239,36 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
 	/* A late worker of a large pool has more pipes than a job has streams. */
 	p.merges = true;
 	return t->semaphore_count && plan_all(&p);
+}
+
+bool plan_find_carried(struct carriable *ret, const struct tree *t, const Mosix__JobSpec *root)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(t->pids, t->count);
+
+	carriable_find(ret, root->carries ? CARRIABLE_FOR_SPLIT : CARRIABLE_NOTHING, s, root, 0);
+	return !*ret->obstacle.text;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+	const struct planned_fd *x = a, *y = b;
+
+	return (x->number > y->number) - (x->number < y->number);
+}
+
+/* The plan names one descriptor of each, so the deputy closes the duplicates. */
+bool plan_add_carried(struct plan *p, const struct carriable *c)
+{
+	for (const struct carried_file *f = c->files; f < c->files + c->count; f++) {
+		if (p->fd_count == TIES_FDS_MAX)
+			return err_set(&p->obstacle, false, "has too many descriptors; close some");
+		p->fds[p->fd_count++] = (struct planned_fd){.number = (uint32_t)f->number,
+							    .source = (uint32_t)f->number,
+							    .carried_mode = (uint8_t)f->mode,
+							    .carried_inode = f->inode};
+	}
+	qsort(p->fds, p->fd_count, sizeof(*p->fds), compare_numbers);
+	return true;
 }
 
 static bool has_same_file(const struct ties *t, pid_t other, const struct tied_fd *of_other)
@@ -280,6 +318,8 @@ uint64_t plan_digest(const struct plan *p, const struct ties *t)
 	for (const struct planned_fd *fd = p->fds; fd < p->fds + p->fd_count; fd++) {
 		const uint64_t facts[] = {fd->source, fd->is_copy, fd->on_demand, fd->unused};
 
+		if (fd->carried_mode)
+			continue;
 		hash = hash_words(hash, facts, ARRAY_SIZE(facts));
 		named[count++] = fd->number;
 	}

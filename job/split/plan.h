@@ -6,6 +6,7 @@
  * - So does a file with a shared offset, if a shell has opened it for input or standard output.
  * - Input that others read too is read on demand.
  * - The process gets a terminal of its own.
+ * - The deputy holds its sockets, and whatever else it has in common with others (doc/carried.md).
  * - What nobody else has moves as in every job. Anything else keeps the process at home.
  *
  * Its descendants may share with other processes only what it has itself.
@@ -16,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "job/carried/carriable.h"
 #include "job/container/stdio_ends.h"
 #include "job/split/ties.h"
 
@@ -26,6 +28,8 @@ struct plan {
 	struct planned_fd {
 		uint32_t number, source;
 		bool is_copy, on_demand, unused;
+		uint8_t carried_mode;
+		uint64_t carried_inode;
 	} fds[TIES_FDS_MAX];
 	size_t fd_count;
 	uint32_t file_fds[STDIO_PIPES_MAX];
@@ -41,7 +45,14 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
  * obstacle. */
 bool plan_admits(const struct ties *t, struct ties *of_descendant, const pid_t *family,
 		 size_t count);
-/* Returns a hash of the plan and of the descriptors that it names. */
+/*
+ * Call the first before ties_read(), which then skips what it has found, and the second after
+ * plan_make(). They return false if the process has to stay, with the obstacle in their first
+ * argument.
+ */
+bool plan_find_carried(struct carriable *ret, const struct tree *t, const Mosix__JobSpec *root);
+bool plan_add_carried(struct plan *p, const struct carriable *c);
+/* Returns a hash of the plan and of the descriptors that it names, but for the carried ones. */
 uint64_t plan_digest(const struct plan *p, const struct ties *t);
 
 #endif

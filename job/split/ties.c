@@ -25,7 +25,7 @@ uint64_t ties_name(struct holding *h)
 
 static void find_kind(struct holding *h, const struct statx *st, dev_t terminal, struct tied_fd *fd)
 {
-	if (holding_is(h, "anon_inode:"))
+	if (holding_is(h, "anon_inode:") || S_ISSOCK(st->stx_mode))
 		fd->kind = TIED_OBJECT;
 	else if (S_ISFIFO(st->stx_mode))
 		fd->kind = TIED_PIPE;
@@ -63,6 +63,9 @@ static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties 
 		fd.flags = (int)number_after(info, "\nflags:", 8);
 		fd.is_at_end = number_after(info, "pos:", 10) >= st.stx_size;
 		find_kind(h, &st, terminal, &fd);
+		for (int other = STDOUT_FILENO; fd.kind == TIED_DELETED && other <= STDERR_FILENO;
+		     other++)
+			fd.is_standard_output |= holding_is_same_file(h, h->pid, other);
 		t->fds[t->fd_count++] = fd;
 	}
 	for (struct holding *h = NULL; process_next(p, HOLDS_DESCRIPTOR, &h);) {
@@ -89,6 +92,7 @@ static void read_library(const struct proc_mapping *m, struct ties *t)
 			continue;
 		t->library = m->start + at;
 		t->is_in_library = state.inside;
+		t->posts = state.posts;
 	}
 }
 

@@ -27,9 +27,10 @@ struct tied_fd {
 		TIED_TERMINAL,
 		TIED_OBJECT, /* of the kernel, such as an eventfd */
 	} kind;
-	bool is_at_end;  /* of a file */
-	bool is_watched; /* by epoll */
-	uint64_t name;   /* ties_name() */
+	bool is_at_end;          /* of a file */
+	bool is_standard_output; /* it is the same open file as descriptor 1 or 2 */
+	bool is_watched;         /* by epoll */
+	uint64_t name;           /* ties_name() */
 };
 
 struct ties {
@@ -40,6 +41,7 @@ struct ties {
 	uint64_t semaphores[FAR_SEMAPHORES_MAX], library; /* as in the message Split */
 	size_t semaphore_count;
 	bool is_in_library;
+	uint32_t posts;                   /* see struct far_state */
 	uint64_t mapped[TIES_MAPPED_MAX]; /* ties_name() of each read-only shared mapping */
 	size_t mapped_count;
 	/* Why ties_read() has failed: "REASON; REMEDY", after the words "because it". Or empty. */
@@ -47,9 +49,10 @@ struct ties {
 };
 
 /*
- * Returns false if the process is gone or cannot leave: it has a socket, a device, a named pipe,
- * a lock or shared memory; or a file whose numbers it remembers, if those would change. @terminal
- * is the device of its job's terminal, or 0. The next two are as in struct movable_job.
+ * Returns false if the process is gone or cannot leave: beside its carried descriptors it has a
+ * socket, a device, a named pipe, a lock or shared memory; or a file whose numbers it remembers, if
+ * those would change. @terminal is the device of its job's terminal, or 0. The next two are as in
+ * struct movable_job.
  */
 bool ties_read(pid_t pid, dev_t terminal, bool may_renumber, bool keeps_numbers, struct ties *ret);
 /* Returns a hash of holding_name(), or 0. */

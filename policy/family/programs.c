@@ -19,6 +19,7 @@
 #define SPLIT_PROGRAM_MS 250 /* for a process that has had its chance at execve() */
 #define MOVED_BYTES_PER_MS (1 << 20)
 #define DEPUTY_CALL_MS 2 /* of CPU time that pay for a call through the deputy */
+#define OTHER_CALLS 16   /* on sockets and files cost as much as one on a pool's pipes */
 #define NEAR_CALLS_PER_MS 20
 #define IMPORTS_MS 1000
 #define STAY_MS INT64_C(3000)
@@ -194,6 +195,23 @@ unsigned int program_count_repeats(unsigned int repeats, int64_t free_ms)
 	return left < 0 ? 0 : (unsigned int)MIN(left, REPEATS_MAX);
 }
 
+/* For each task, a pool's worker reads twice and writes once, under two locks. */
+void program_worker_note_posts(struct program_worker *w, uint64_t posts, uint64_t cpu_ms)
+{
+	const uint64_t for_pool = 3 * posts * w->recent.cpu_ms / (2 * MAX(cpu_ms, 1));
+
+	w->other_calls = w->recent_calls - MIN(for_pool, w->recent_calls);
+}
+
+static bool has_small_tasks(const struct program_worker *w)
+{
+	struct program_worker weighed = *w;
+
+	weighed.recent_calls -=
+		MIN(w->other_calls, w->recent_calls) * (OTHER_CALLS - 1) / OTHER_CALLS;
+	return w->has_semaphores && might_come_back(&weighed);
+}
+
 bool program_worker_is_loading(const struct program_worker *w)
 {
 	if (w->is_fork)
@@ -217,7 +235,7 @@ bool program_worker_is_worth_splitting(const struct program_worker *w)
 	const uint64_t least_ms =
 		w->is_fork || w->has_semaphores ? PROGRAM_WINDOW_MS : SPLIT_PROGRAM_MS;
 
-	if (w->has_semaphores && might_come_back(w))
+	if (has_small_tasks(w))
 		return false;
 	return proven_ms(w) >= MAX(least_ms, w->memory_bytes / MOVED_BYTES_PER_MS) &&
 	       w->recent_calls <= NEAR_CALLS_PER_MS * w->recent.cpu_ms && gain_of(&w->recent);

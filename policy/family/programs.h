@@ -64,12 +64,15 @@ struct program_worker {
 	bool has_semaphores;       /* so each of its reads and writes would wait for home */
 	struct program_run recent; /* its last window of CPU time */
 	uint64_t recent_calls;     /* of read() and write() */
+	uint64_t other_calls;      /* those of them that its posts of semaphores do not explain */
 	uint32_t rivals;           /* other busy processes of its root */
 };
 
 #define PROGRAM_FIRST_WINDOW_MS 20
 #define PROGRAM_WINDOW_MS 80
 
+/* Sets w->other_calls. The worker has lately made @posts in @cpu_ms. */
+void program_worker_note_posts(struct program_worker *w, uint64_t posts, uint64_t cpu_ms);
 /* True while a new program may still import. Semaphores that it opens next would abort a split. */
 bool program_worker_is_loading(const struct program_worker *w);
 /* A process is taken to run as long again as it has run, which must pay for its move. */

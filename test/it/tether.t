@@ -9,11 +9,13 @@ needs_fail_points
 unbalanced
 
 # script: runs the bash script on standard input on n1, in an empty directory of alice, and prints all its output. It
-# runs as root. "$job" runs a job of alice, "$alice" a plain program.
+# runs as root. "$job" runs a job of alice, "$alice" a plain program. The jobs come home to connect, as detached ones do;
+# sockets.t has those whose deputy connects for them.
 script() {
 	# shellcheck disable=SC2016
 	lab sh n1 timeout 200 bash -ec 'cd "$(mktemp -d -p ~alice)"; chown alice: .
 		trap "kill \$(jobs -p) 2>/dev/null || true; mosixctl undrain >/dev/null; rm -rf $PWD /run/mosix-fail" EXIT
+		install -m 777 -d /run/mosix-fail; echo 0 >/run/mosix-fail/job.carries
 		alice="setpriv --reuid alice --regid alice --init-groups" job="$alice mosix-run"
 		export waits=": >ready; until [ -e go ]; do sleep 0.02; done"
 		await() { until [ -e "$1" ]; do sleep 0.02; done; }

@@ -19,6 +19,7 @@
 
 struct connection {
 	struct endpoint *ep;
+	struct lane *lane;
 	uint64_t job;
 
 	struct chan *daemon; /* NULL while there is no daemon */
@@ -32,12 +33,13 @@ struct connection {
 	struct chan *direct;  /* direct path to the guest; NULL: through the daemon */
 };
 
-struct connection *connection_new(struct endpoint *ep)
+struct connection *connection_new(struct endpoint *ep, struct lane *lane)
 {
 	struct connection *c = malloc(sizeof(*c));
 
 	if (c)
-		*c = (struct connection){.ep = ep, .predecessor = -1, .path_down_ms = clock_ms()};
+		*c = (struct connection){
+			.ep = ep, .lane = lane, .predecessor = -1, .path_down_ms = clock_ms()};
 	return c;
 }
 
@@ -64,6 +66,7 @@ static void path_down(struct connection *c)
 {
 	if (c->path_up) {
 		endpoint_path_down(c->ep);
+		lane_path_down(c->lane);
 		c->path_down_ms = clock_ms();
 	}
 	c->path_up = false;
@@ -251,7 +254,7 @@ static int receive_link_frame(struct connection *c, const struct chan_frame *f)
 		return r;
 	if (!c->path_up || job != c->job || gen != c->gen)
 		return 0;
-	return endpoint_receive(c->ep, &lf);
+	return lf.is_of_lane ? lane_receive(c->lane, &lf) : endpoint_receive(c->ep, &lf);
 }
 
 void connection_receive_relayed(struct connection *c, const struct chan_frame *f)
@@ -296,7 +299,8 @@ bool connection_fill_path(struct connection *c)
 	struct link_frame f;
 	bool any = false;
 
-	while (c->path_up && chan_queued(path) < PATH_QUEUE && endpoint_next_to_send(c->ep, &f)) {
+	while (c->path_up && chan_queued(path) < PATH_QUEUE &&
+	       (endpoint_next_to_send(c->ep, &f) || lane_next_to_send(c->lane, &f))) {
 		any = true;
 		/* The next read reports a broken channel again. */
 		if (send_frame(c, path, &f) < 0)

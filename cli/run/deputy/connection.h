@@ -14,11 +14,12 @@
 #include "common/err.h"
 #include "common/net/channel.h"
 #include "job/link/endpoint.h"
+#include "job/link/lane.h"
 #include "proto/mosix.pb-c.h"
 
 struct connection;
 
-struct connection *connection_new(struct endpoint *ep);
+struct connection *connection_new(struct endpoint *ep, struct lane *lane);
 void connection_free(struct connection *c);
 
 /* Returns 0 until the job is started. */

@@ -259,6 +259,7 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.parent_pid = (uint32_t)getppid();
 	p->start.has_own_ipc = p->start.own_ipc = o->own_ipc;
 	p->start.has_untethered = p->start.untethered = o->no_tether;
+	p->start.has_carries = p->start.carries = true;
 	/* mosixd needs no proposal for such a job, which may wait for long. */
 	if (!o->queue || !o->detach)
 		p->start.n_pids = pid_ranges_propose(p->pids);
@@ -288,7 +289,7 @@ static void set_file_fds(struct parts *p, const struct user_descriptors *ud)
 		note_if_file(p, STDOUT_FILENO);
 	note_if_file(p, STDERR_FILENO);
 	for (size_t i = 0; i < ud->count; i++)
-		if (!ud->list[i]->has_path)
+		if (!ud->list[i]->has_path && !ud->list[i]->carried_mode)
 			note_if_file(p, ud->list[i]->number);
 }
 

@@ -10,7 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cli/run/user/carried_fds.h"
 #include "cli/run/user/open_file.h"
+#include "cli/run/user/user_fd.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -39,6 +41,7 @@ void user_descriptors_done(struct user_descriptors *ud)
 {
 	for (size_t i = 0; i < ud->count; i++) {
 		free(ud->list[i]->path.data);
+		free(ud->list[i]->socket.data);
 		free(ud->list[i]);
 	}
 	(void)output_file_give_back(ud->output);
@@ -167,6 +170,31 @@ static bool add_tokens(struct user_descriptors *ud, const struct inherited *in)
 	return d;
 }
 
+static bool is_carried(const struct search *s, int fd)
+{
+	return s->rules.automatic && carried_fd_mode(fd);
+}
+
+static bool add_carried(const struct search *s, const struct inherited *in)
+{
+	const int original = find_original(s, in);
+	Mosix__Descriptor *d = add(s->found, in->fd, KIND(CARRIED),
+				   (unsigned int)(original < 0 ? in->fd : original));
+	struct socket_facts *facts;
+
+	if (!d)
+		return false;
+	d->has_carried_mode = true;
+	d->carried_mode = carried_fd_mode(in->fd);
+	d->has_is_regular = d->is_regular = S_ISREG(in->st.st_mode);
+	if (d->carried_mode == CARRIED_KEPT)
+		return true;
+	facts = malloc(sizeof(*facts));
+	d->has_socket = true;
+	d->socket = (ProtobufCBinaryData){sizeof(*facts), (uint8_t *)facts};
+	return facts && socket_facts_read(in->fd, facts);
+}
+
 /* Returns false without memory. */
 static bool classify(struct search *s, const struct inherited *in)
 {
@@ -174,6 +202,8 @@ static bool classify(struct search *s, const struct inherited *in)
 	const int original = find_original(s, in);
 	char *path = NULL;
 
+	if (is_carried(s, in->fd))
+		return add_carried(s, in);
 	if (original >= 0)
 		return add(ud, in->fd, KIND(COPY), (unsigned int)original);
 	if (user_io_is_null(&in->st))
@@ -226,7 +256,8 @@ static bool add_standard_input(struct search *s)
 	struct inherited in;
 	char *path;
 
-	if (s->rules.automatic && s->io->std[0].is_pipe && look_at(0, &in))
+	if (s->rules.automatic && look_at(0, &in) &&
+	    (s->io->std[0].is_pipe || (s->io->std[0].seekable && open_file_is_read_on_demand(0))))
 		return add_stream(s->found, &in, LINK_IN, NULL);
 	if (!s->io->std[0].seekable || !look_at(0, &in) || !is_input(&in))
 		return true;
@@ -249,6 +280,17 @@ static bool add_standard_output(struct search *s)
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 
+static bool add_standard(struct search *s, int fd)
+{
+	struct inherited in;
+
+	if (is_carried(s, fd))
+		return look_at(fd, &in) && add_carried(s, &in);
+	if (fd == STDIN_FILENO)
+		return !s->rules.reopen_input || add_standard_input(s);
+	return fd == STDERR_FILENO || !s->rules.reopen_output || add_standard_output(s);
+}
+
 static void mark_shared_pipes(struct user_descriptors *ud)
 {
 	for (size_t i = 0; i < ud->count; i++) {
@@ -256,6 +298,7 @@ static void mark_shared_pipes(struct user_descriptors *ud)
 
 		if (d->kind == KIND(STREAM) && link_is_input(d->source) && !d->has_path)
 			d->has_on_demand = d->on_demand =
+				lseek((int)d->number, 0, SEEK_CUR) >= 0 ||
 				open_file_has_other_reader((int)d->number);
 	}
 }
@@ -265,14 +308,13 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 {
 	struct search s = {.found = ud, .io = io, .rules = rules, .next_pair = LINK_EXTRA};
 	const int r = rules.above_2 ? list_inherited(&s, e) : 0;
-	bool ok;
+	bool ok = true;
 
 	if (r < 0)
 		return r;
 	user_descriptors_done(ud);
-	ok = !rules.reopen_input || add_standard_input(&s);
-	if (ok && rules.reopen_output)
-		ok = add_standard_output(&s);
+	for (int fd = 0; ok && fd <= STDERR_FILENO; fd++)
+		ok = add_standard(&s, fd);
 	for (size_t i = 0; ok && i < s.count; i++)
 		ok = classify(&s, &s.all[i]);
 	if (rules.automatic)
@@ -350,11 +392,16 @@ int user_descriptors_bundle(const struct user_descriptors *ud)
 	return steal_fd(&out);
 }
 
+bool user_descriptors_is_carried(const Mosix__Descriptor *d)
+{
+	return d->kind == KIND(CARRIED) && d->source == d->number;
+}
+
 void user_descriptors_let_go(const struct user_descriptors *ud)
 {
 	for (size_t i = 0; i < ud->count; i++)
-		if (ud->list[i]->kind != KIND(STREAM))
-			close((int)ud->list[i]->number);
+		if (ud->list[i]->kind != KIND(STREAM) && !user_descriptors_is_carried(ud->list[i]))
+			ufd_release((int)ud->list[i]->number);
 }
 
 void user_descriptors_lose(struct user_descriptors *ud)

@@ -54,6 +54,8 @@ void user_descriptors_done(struct user_descriptors *ud);
 int user_descriptors_open_stream(const Mosix__Descriptor *d);
 /* Returns a bundle (job/init/init.h) of the real descriptors, or a negative errno. */
 int user_descriptors_bundle(const struct user_descriptors *ud);
+/* True if we hold @d for the job (carried_fds.h), and it is no duplicate of a lower one. */
+bool user_descriptors_is_carried(const Mosix__Descriptor *d);
 /* Closes those that the job has got and that we do not relay, so that the job's close() counts. */
 void user_descriptors_let_go(const struct user_descriptors *ud);
 /* Counts all descriptors above 2 as lost. */

@@ -71,6 +71,14 @@ void ufd_close(struct ufd *u)
 	*u = UFD_NULL;
 }
 
+void ufd_release(int fd)
+{
+	if (fd > STDERR_FILENO)
+		close(fd);
+	else
+		ufd_close(&(struct ufd){.fd = fd, .io_fd = fd});
+}
+
 static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 {
 	struct iovec v = {.iov_base = buf, .iov_len = len};

@@ -33,6 +33,8 @@ struct ufd {
 void ufd_init(struct ufd *ret, int fd, bool write);
 /* Closes both descriptors. /dev/null takes the number of the user's, so that it stays occupied. */
 void ufd_close(struct ufd *u);
+/* Closes any descriptor. /dev/null takes the number of a standard one. */
+void ufd_release(int fd);
 
 /*
  * Both return a byte count, 0 at end of file, -EAGAIN to wait for poll(), or another -errno

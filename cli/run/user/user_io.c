@@ -7,6 +7,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "cli/run/user/carried_fds.h"
 #include "cli/run/user/open_file.h"
 
 bool user_io_is_null(const struct stat *st)
@@ -60,6 +61,18 @@ void user_io_init(struct user_io *ret, bool terminal)
 			  ret->kind[2] == MOSIX__STDIO_KIND__STDIO_PIPE &&
 			  (open_file_is_same(1, 2) || open_file_appends_alike(1, 2));
 	note_background_and_pipe(ret);
+}
+
+void user_io_init_of_child(struct user_io *ret)
+{
+	user_io_init(ret, true);
+	for (int fd = 0; fd < 3; fd++) {
+		if (!carried_fd_mode(fd))
+			continue;
+		ret->kind[fd] = MOSIX__STDIO_KIND__STDIO_NULL;
+		ret->std[fd] = UFD_NULL;
+		ret->err_to_out &= fd == STDIN_FILENO;
+	}
 }
 
 void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved)

@@ -25,6 +25,8 @@ struct user_io {
  * numbers. Without @terminal, a terminal counts as a pipe for output and as /dev/null for input.
  */
 void user_io_init(struct user_io *ret, bool terminal);
+/* The same for a program that leaves its family. A carried socket gets no stream. */
+void user_io_init_of_child(struct user_io *ret);
 /* Gives each descriptor the kind that it had in the checkpointed job @saved. */
 void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved);
 /* Carries no descriptor at all, as for a detached job. */

@@ -170,9 +170,13 @@ static int on_signal(struct client *c, const struct chan_frame *f)
 	return 0;
 }
 
-static bool knows_extra_frames(const struct node *n)
+static bool knows_frame(const struct node *n, const struct link_frame *f)
 {
-	return n && node_info(n) && node_info(n)->descriptors;
+	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
+
+	if (f->is_of_lane)
+		return info && info->carries;
+	return !link_frame_is_extra(f) || (info && info->descriptors);
 }
 
 static int on_link(struct client *c, const struct chan_frame *f)
@@ -188,7 +192,7 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	if (!j->job_link_up || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
 	/* An older node would close its link to this one. */
-	if (link_frame_is_extra(&frame) && !knows_extra_frames(nodes_find(c->d, j->copy.node)))
+	if (!knows_frame(nodes_find(c->d, j->copy.node), &frame))
 		return -EPROTO;
 	input_relay_send(j, frame.kind, f);
 	conn_push_back(c->conn, node_conn(c->d, j->copy.node));

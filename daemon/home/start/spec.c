@@ -392,6 +392,7 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->parent_pid = m->parent_pid;
 	s->has_tethered = s->has_user_placed = true;
 	s->tethered = !m->untethered;
+	s->has_carries = s->carries = m->carries && s->tethered && TEST_NUMBER("job/carries", 1);
 	s->has_home_numbers = true;
 	s->home_numbers = s->tethered && TEST_NUMBER("job/home-numbers", 1);
 	s->user_placed = (m->node && *m->node) || s->n_allowed;
@@ -440,6 +441,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "run a job that another one has started (--spread)";
 	else if (info && descriptor_spec_has_relayed(s) && !info->relays_files)
 		lack = "run a child that shares an output file with its family";
+	else if (info && descriptor_spec_has_carried(s) && !info->carries)
+		lack = "run a child with sockets or inherited files";
 	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
 		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
 	else if (info && s->home_shm && !info->home_shm)

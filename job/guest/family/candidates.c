@@ -41,6 +41,7 @@ static struct worker {
 	struct program_worker facts;
 	uint64_t cpu_ms, bytes, calls; /* when its present window began */
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
+	uint64_t looked_cpu_ms, posts; /* at the last look at its ties */
 	uint64_t noted_cpu_ms;         /* when note_if_chatty() last reported it */
 	unsigned int vain_looks, failures;
 	int64_t rests_until_ms;
@@ -167,6 +168,7 @@ static bool is_promising(const struct worker *w)
 	struct program_worker at_best = w->facts;
 
 	at_best.is_fork = true;
+	at_best.other_calls = at_best.recent_calls;
 	return w->is_busy && !program_worker_is_loading(&w->facts) &&
 	       clock_ms() >= w->rests_until_ms && program_worker_is_worth_splitting(&at_best);
 }
@@ -291,23 +293,32 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 	const struct job_copy *c = s->copy;
 	const dev_t terminal = getsid(w->pid) == c->init ? s->question->terminal : 0;
 	const char *oddity = likeness_obstacle(w->pid, c->init, c->spec);
+	struct carriable carried;
 
 	err_set(&t->obstacle, 0, "%s", oddity ? oddity : "");
-	if (oddity || !tree_list(w->pid, &t->tree) || !is_sequential(s, &t->tree) ||
-	    !read_ties(c, w->pid, terminal, t))
+	if (oddity || !tree_list(w->pid, &t->tree) || !is_sequential(s, &t->tree))
+		return false;
+	if (!plan_find_carried(&carried, &t->tree, c->spec))
+		return err_set(&t->obstacle, false, "%s", carried.obstacle.text);
+	if (!read_ties(c, w->pid, terminal, t))
 		return false;
 	/* Only the tether of a root serves proxies. */
 	if (c->spec->automatic && (t->tree.count > 1 || w->credit_ms))
 		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;
+	program_worker_note_posts(&w->facts, (uint32_t)(t->posts - w->posts),
+				  w->facts.cpu_ms - w->looked_cpu_ms);
+	w->posts = t->posts;
+	w->looked_cpu_ms = w->facts.cpu_ms;
 	if (!program_worker_is_worth_splitting(&w->facts))
 		return err_set(&t->obstacle, false, "%s",
 			       t->semaphore_count && w->facts.recent_calls &&
 					       !program_worker_is_loading(&w->facts)
 				       ? SMALL_TASKS
 				       : "");
-	if (!plan_make(&ret->plan, w->pid, t, s->family, s->count))
+	if (!plan_make(&ret->plan, w->pid, t, s->family, s->count) ||
+	    !plan_add_carried(&ret->plan, &carried))
 		return err_set(&t->obstacle, false, "%s", ret->plan.obstacle.text);
 	return !has_tied_descendant(s, t, terminal) && !is_tied_to_host(s, t, &ret->plan) &&
 	       describe(w, t, ret);

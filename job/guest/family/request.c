@@ -54,6 +54,11 @@ static void set_descriptors(struct parts *p, struct plan *plan)
 		d->source = plan->fds[i].source;
 		d->has_on_demand = d->on_demand = plan->fds[i].on_demand;
 		d->has_unused = d->unused = plan->fds[i].unused;
+		d->has_carried_mode = d->has_carried_inode = plan->fds[i].carried_mode != 0;
+		d->carried_mode = plan->fds[i].carried_mode;
+		d->carried_inode = plan->fds[i].carried_inode;
+		if (d->carried_mode)
+			d->kind = MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_CARRIED;
 	}
 	p->spec.stdio = p->stdio;
 	p->spec.has_err_to_out = p->spec.err_to_out = plan->err_to_out;

@@ -29,6 +29,8 @@
 #include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
+#include "job/guest/carried/deputy_fds.h"
+#include "job/guest/carried/travel.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/returned.h"
@@ -259,7 +261,7 @@ void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m)
 		return;
 	}
 	g->copy.spec = steal_ptr(m->spec);
-	lent_pipes_note_deputy(&g->copy, m->deputy);
+	deputy_fds_note(&g->copy, m->deputy);
 	move_begin();
 	network_begin(g->network, m->source);
 	GUEST_STEP(g, PREPARE, .move = m->move, .gen = m->gen);
@@ -385,6 +387,7 @@ static void run_job(struct guest *g, const struct guest_event *ev)
 {
 	lock_outcome_keep(&destination.loans);
 	network_run(g->network);
+	travel_end(g->travel);
 	streams_thaw(g->streams);
 	guest_job_watch(g);
 	returned_begin(&g->copy, g->daemon, streams_stdio(g->streams));

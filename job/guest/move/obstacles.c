@@ -9,6 +9,7 @@
 #include "common/fail_point.h"
 #include "common/mfs/lost_writes.h"
 #include "job/container/job_spec.h"
+#include "job/guest/carried/deputy_fds.h"
 #include "job/guest/family/borrowed.h"
 
 /* Less than home waits for a reply to explain, and for progress of a move. */
@@ -17,7 +18,8 @@
 
 struct question {
 	enum obstacle_search search;
-	bool takes_locks; /* the destination knows offers of locks */
+	bool takes_locks;   /* the destination knows offers of locks */
+	bool takes_carried; /* the next copy can have carried descriptors */
 	bool keeps_numbers;
 	ino_t stdio[STDIO_PIPES_MAX];
 	size_t stdio_count;
@@ -138,7 +140,8 @@ static int find_lasting(const struct movable_job *job, struct snapshot *s, struc
 	return r;
 }
 
-static int find_while_running(const struct movable_job *job, struct snapshot *s,
+static int find_while_running(const struct job_copy *c, enum carriable_scope scope,
+			      const struct movable_job *job, struct snapshot *s,
 			      enum obstacle_search search, struct obstacles *ret)
 {
 	_cleanup_snapshot_ struct snapshot *later = NULL;
@@ -158,6 +161,7 @@ static int find_while_running(const struct movable_job *job, struct snapshot *s,
 		return 0;
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
 	later = snapshot_take(job->cgroup);
+	carriable_find(&ret->carried, scope, later, c->spec, deputy_fds_pid());
 	return find_lasting(job, later, ret);
 }
 
@@ -187,6 +191,33 @@ static int refuse(const struct err *why, struct obstacles *ret)
 	return 0;
 }
 
+static enum carriable_scope choose_scope(const struct job_copy *c, const struct question *q)
+{
+	if (!job_copy_carries(c))
+		return CARRIABLE_NOTHING;
+	if (job_copy_is_borrowed(c))
+		return CARRIABLE_AS_PLANNED;
+	if (!job_copy_is_at_home(c))
+		return CARRIABLE_STAND_INS;
+	if (c->spec->automatic)
+		return CARRIABLE_ALL;
+	return q->takes_carried && deputy_fds_pid() ? CARRIABLE_CONNECTIONS : CARRIABLE_NOTHING;
+}
+
+/* Returns false, and says @why, if they cannot travel. Later searches do not see them. */
+static bool find_carried(const struct job_copy *c, const struct question *q, struct snapshot *s,
+			 struct carriable *ret, struct err *why)
+{
+	carriable_find(ret, choose_scope(c, q), s, c->spec, deputy_fds_pid());
+	if (*ret->obstacle.text)
+		return err_set(why, false, "It %s.", ret->obstacle.text);
+	if (!ret->count || q->takes_carried)
+		return true;
+	return err_set(why, false, "Its descriptor %d leads to its home, %s.", ret->files[0].number,
+		       job_copy_is_saving(c) ? "and a connection cannot be saved: close it"
+					     : "which needs a newer MOSIX on the destination");
+}
+
 static int find_obstacles(const struct job_copy *c, const void *question, void *answer)
 {
 	const struct file_user user = job_spec_user(c->spec);
@@ -205,7 +236,14 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	if (r < 0)
 		return r;
 	s = snapshot_take(c->cgroup);
+	if (!find_carried(c, q, s, &ret->carried, &why))
+		return refuse(&why, ret);
 	find_harm(&job, s, ret);
+	if (ret->carried.count && job.is_at_home && !job.is_automatic_child && !*ret->harm.text)
+		err_set(&ret->harm, 0,
+			"It has a connection to a program at home (descriptor %d), so balancing "
+			"leaves it there.",
+			ret->carried.files[0].number);
 	if (find_veto(&job, s, &why))
 		return refuse(&why, ret);
 	if (job.is_frozen) {
@@ -213,7 +251,7 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 		return FAIL_POINT("inspect/frozen");
 	}
 	FAIL_POINT("inspect/running");
-	return find_while_running(&job, s, q->search, ret);
+	return find_while_running(c, choose_scope(c, q), &job, s, q->search, ret);
 }
 
 /* ------------------------------------------------------------------ in the guest */
@@ -230,6 +268,8 @@ void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obsta
 					       sizeof(struct question), sizeof(struct obstacles)};
 	struct question q = {.search = search,
 			     .takes_locks = version >= 4,
+			     .takes_carried = job_copy_is_saving(i->copy) ? i->copy->spec->automatic
+									  : version >= 9,
 			     .keeps_numbers = obstacles_keeps_numbers(i->copy, version)};
 
 	q.stdio_count = stdio_inodes(stdio, q.stdio);
@@ -241,7 +281,7 @@ struct obstacles *obstacles_from(void *answer)
 {
 	struct obstacles *o = answer;
 
-	if (!o || o->count > MOVABLE_REASONS_MAX)
+	if (!o || o->count > MOVABLE_REASONS_MAX || o->carried.count > CARRIED_MAX)
 		return NULL;
 	o->moment.why.text[ERR_MAX - 1] = '\0';
 	o->stays_away.text[ERR_MAX - 1] = '\0';

@@ -10,6 +10,7 @@
 
 #include "ckpt/movable/movable.h"
 #include "common/err.h"
+#include "job/carried/carriable.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/inspector.h"
 #include "job/guest/move/known_disks.h"
@@ -53,6 +54,7 @@ struct obstacles {
 	struct err pipe; /* the name of one at which it expects others at home, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
 	struct known_disks disks;    /* of a frozen job that is being saved */
+	struct carriable carried;
 	size_t count;
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };

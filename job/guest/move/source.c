@@ -26,6 +26,7 @@
 #include "common/system/child.h"
 #include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
+#include "job/guest/carried/travel.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/lent_pipes.h"
@@ -45,6 +46,7 @@
 /* How long a job that comes home may stay frozen for its output; see await_output(). */
 #define OUTPUT_MS 100
 #define LOCKED_OUTPUT_MS TEST_NUMBER("source/output-ms", 3000)
+#define SETTLE_MS 1000 /* for which a frozen job waits for its deputy */
 #define DOUBT_SECONDS 0.01
 #define LOCK_SECONDS 0.05 /* how long a move waits for write locks to end */
 #define LOCK_HOME_SECONDS 1.0
@@ -86,6 +88,9 @@ static struct {
 
 	ev_timer freezing;
 	int64_t frozen_at_usec;
+	struct obstacles found; /* in the frozen job */
+	ev_timer settling;
+	int64_t settles_until_ms;
 	ev_timer delivering;
 	int64_t delivers_until_ms;
 	bool uses_locks;
@@ -681,19 +686,10 @@ static void await_output(struct guest *g)
 	ev_timer_again(event_loop, &source.delivering);
 }
 
-static void on_frozen_search(void *arg, void *answer)
+static void report_frozen(struct guest *g, const struct obstacles *o)
 {
-	const struct obstacles *o = obstacles_from(answer);
 	Mosix__MoveProgress m = MOSIX__MOVE_PROGRESS__INIT;
-	struct guest *g = arg;
 
-	if (!o || (g->copy.parking && o->count)) {
-		GUEST_STEP(g, FAILED, .refused = true,
-			   .text = o ? o->reasons[0] : OBSTACLES_UNKNOWN);
-		return;
-	}
-	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
-		return;
 	warn_of_harms(g, o);
 	if (g->copy.parking)
 		note_signals(g, &o->signals);
@@ -720,6 +716,42 @@ static void on_frozen_search(void *arg, void *answer)
 	m.has_has_locks = m.has_locks = o->moment.has_locks;
 	move_report(g, &m);
 	later_writes_flush(g, await_output);
+}
+
+static void on_settling(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct guest *g = w->data;
+	struct moment m = {.kind = MOMENT_BAD};
+	const int r = travel_settle(g->travel, &m.why);
+
+	if (r == -EAGAIN && clock_ms() < source.settles_until_ms) {
+		ev_timer_again(loop, w);
+		return;
+	}
+	ev_timer_stop(loop, w);
+	if (r < 0)
+		GUEST_STEP(g, BAD_MOMENT, .detail = &m);
+	else
+		report_frozen(g, &source.found);
+}
+
+static void on_frozen_search(void *arg, void *answer)
+{
+	const struct obstacles *o = obstacles_from(answer);
+	struct guest *g = arg;
+
+	if (!o || o->count) {
+		GUEST_STEP(g, FAILED, .refused = true,
+			   .text = o ? o->reasons[0] : OBSTACLES_UNKNOWN);
+		return;
+	}
+	if (refuse_if_harmful(g, o) || postpone_if_bad_moment(g, &o->moment))
+		return;
+	source.found = *o;
+	source.settles_until_ms = clock_ms() + SETTLE_MS;
+	travel_begin(g->travel, &o->carried,
+		     job_copy_is_saving(&g->copy) || source.to.node == jobid_home(g->copy.job));
+	ev_invoke(event_loop, &source.settling, EV_TIMER);
 }
 
 static void end_freeze(struct guest *g, int r)
@@ -809,6 +841,8 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.lacks_locks = source.lacks_locks && !job_copy_is_saving(&g->copy);
 	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 8;
 	d.terminals = &source.terminals;
+	d.carried = source.found.carried.files;
+	d.carried_count = source.found.carried.count;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
@@ -893,6 +927,7 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 				 "have lost unread data, or changed their order");
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
+	travel_end(g->travel);
 	streams_thaw(g->streams);
 	r = lease_is_expired(g->lease) || awaits_memory(&g->copy)
 		    ? 0
@@ -951,6 +986,7 @@ void source_release(void)
 {
 	ev_timer_stop(event_loop, &source.retry);
 	ev_timer_stop(event_loop, &source.freezing);
+	ev_timer_stop(event_loop, &source.settling);
 	ev_timer_stop(event_loop, &source.delivering);
 	inspector_stop(&source.inspector);
 	later_writes_stop();
@@ -974,6 +1010,8 @@ void guest_source_init(struct guest *g)
 	ev_init(&source.retry, on_retry_timer);
 	ev_timer_init(&source.freezing, on_freezing, 0, FREEZING_SECONDS);
 	ev_timer_init(&source.delivering, on_delivering, 0, FREEZING_SECONDS);
-	source.retry.data = source.freezing.data = source.delivering.data = g;
+	ev_timer_init(&source.settling, on_settling, 0, FREEZING_SECONDS);
+	source.retry.data = source.settling.data = source.freezing.data = source.delivering.data =
+		g;
 	source.inspector = (struct inspector){.copy = &g->copy, .arg = g};
 }

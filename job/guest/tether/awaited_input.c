@@ -15,16 +15,19 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
+#include "job/carried/stand_in.h"
 
 /* After a move or a restore, the job has the terminal under the name that it has for the guest. */
 #define MOVED_PTS CONF_JOB_DIR "/copy/ext/pts/"
 
 static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
 {
-	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty", NULL};
+	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty", STAND_IN_BLANK_LINK,
+					     NULL};
 	char name[sizeof(MOVED_PTS) + sizeof(entry.name)] = "";
 
 	if (a->count >= AWAITED_MAX ||
@@ -35,7 +38,8 @@ static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
 			 name + strlen(MOVED_PTS));
 	else
 		memcpy(entry.name, name, sizeof(entry.name) - 1);
-	if (word_list_has_prefix_of(inputs, entry.name))
+	if (word_list_has_prefix_of(inputs, entry.name) ||
+	    (a->count < AWAITED_MAX / 2 && strncmp(name, "socket:", strlen("socket:")) == 0))
 		a->list[a->count++] = entry;
 }
 
@@ -105,6 +109,16 @@ static void add_first(struct awaited_input *a, const struct held_call *call)
 	add(a, call->tid, (struct awaited){.how = AWAITED_OTHER, .fd = (uint32_t)call->args[0]});
 }
 
+/* A kept descriptor has a lease, so that nobody opens it through /dev/fd. */
+static void add_reopened(struct awaited_input *a, const struct held_call *call)
+{
+	_cleanup_free_ char *function = NULL;
+
+	if (a->count < AWAITED_MAX && proc_read(call->tid, "wchan", &function) == 0 &&
+	    strstr(function, "break_lease"))
+		a->list[a->count++] = (struct awaited){STAND_IN_BLANK_LINK, .how = AWAITED_OTHER};
+}
+
 static const struct way {
 	int number;
 	bool is_always_held;
@@ -143,10 +157,17 @@ void awaited_input_add(struct awaited_input *a, const struct held_call *call)
 static int search_thread(void *arg, pid_t pid, pid_t tid)
 {
 	struct held_call call;
-	const struct way *way = held_call_of(tid, &call) ? find_way(call.number) : NULL;
+	const struct way *way;
 
+	if (!held_call_of(tid, &call))
+		return 0;
+	way = find_way(call.number);
 	if (way && !way->is_always_held)
 		way->add(arg, &call);
+	else if (call.number == SYS_recvfrom || call.number == SYS_recvmsg)
+		add_first(arg, &call);
+	else if (call.number == SYS_open || call.number == SYS_openat || call.number == SYS_creat)
+		add_reopened(arg, &call);
 	return 0;
 }
 

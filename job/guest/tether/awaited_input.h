@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the pipes and the terminal from which a job's threads expect input. */
+/* Finds the pipes, sockets and terminal from which a job's threads expect input. */
 #ifndef MOSIX_JOB_GUEST_TETHER_AWAITED_INPUT_H
 #define MOSIX_JOB_GUEST_TETHER_AWAITED_INPUT_H
 

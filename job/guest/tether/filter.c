@@ -22,15 +22,9 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
+#include "job/carried/filter_words.h"
 #include "job/guest/tether/shared_input.h"
 
-#define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
-#define LOAD_HIGH(field) \
-	BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field) + 4)
-#define ALLOW BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
-#define HOLD BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF)
-/* Skips @yes instructions if the loaded value compares so to @value, otherwise @no. */
-#define SKIP(test, value, yes, no) BPF_JUMP(BPF_JMP | (test) | BPF_K, (value), (yes), (no))
 #define APPEND(to, count, part) \
 	(memcpy((to) + (count), part, sizeof(part)), (count) += ARRAY_SIZE(part))
 
@@ -65,6 +59,36 @@ static const struct sock_filter sharing[] = {
 	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
 	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
 	HOLD_HASTY_OPEN(SYS_open, args[1]),  HOLD_HASTY_OPEN(SYS_openat, args[2]),
+};
+
+/* A stand-in (job/carried/stand_in.h) carries no descriptors, credentials or urgent data. */
+static const struct sock_filter stand_ins[] = {
+	SKIP(BPF_JEQ, SYS_sendmsg, 0, 2),
+	LOAD(args[2]),
+	SKIP(BPF_JSET, TETHER_UNHELD_SEND, 16, 15),
+	SKIP(BPF_JEQ, SYS_sendmmsg, 14, 0),
+	SKIP(BPF_JEQ, SYS_sendto, 0, 2),
+	LOAD(args[3]),
+	SKIP(BPF_JSET, MSG_OOB, 11, 12),
+	SKIP(BPF_JEQ, SYS_getsockopt, 1, 0),
+	SKIP(BPF_JEQ, SYS_setsockopt, 0, 10),
+	LOAD(args[1]),
+	SKIP(BPF_JEQ, SOL_SOCKET, 0, 8),
+	LOAD(args[2]),
+	SKIP(BPF_JEQ, SO_PEERCRED, 5, 0),
+	SKIP(BPF_JEQ, SO_PEERGROUPS, 4, 0),
+	SKIP(BPF_JEQ, SO_PEERPIDFD, 3, 0),
+	SKIP(BPF_JEQ, SO_PASSCRED, 2, 0),
+	SKIP(BPF_JEQ, SO_PASSSEC, 1, 0),
+	SKIP(BPF_JEQ, SO_PASSPIDFD, 0, 1),
+	HOLD,
+	LOAD(nr),
+};
+
+static const struct sock_filter accepts[] = {
+	SKIP(BPF_JEQ, SYS_accept, 1, 0),
+	SKIP(BPF_JEQ, SYS_accept4, 0, 1),
+	HOLD,
 };
 
 /* In the root of a family, SIGKILL may hit a deputy (kills.h). */
@@ -125,10 +149,10 @@ static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter
 }
 
 /* Appends the calls with which a job may wait for shared input. Returns the new count. */
-static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+static size_t append_input(const struct job_copy *c, struct sock_filter *to, size_t count)
 {
 	uint32_t fds[SHARED_INPUT_FDS_MAX];
-	const uint8_t n = shared_input_list(spec, fds);
+	const uint8_t n = shared_input_list(c->spec, fds);
 	const struct sock_filter head[] = {
 		SKIP(BPF_JEQ, SYS_poll, 4, 0),
 		SKIP(BPF_JEQ, SYS_ppoll, 3, 0),
@@ -145,7 +169,7 @@ static size_t append_input(const Mosix__JobSpec *spec, struct sock_filter *to, s
 		SKIP(BPF_JEQ, SYS_read, 0, (uint8_t)(n + 3)),
 	};
 
-	if (!n)
+	if (!n && !c->traps.holds_polls)
 		return count;
 	APPEND(to, count, head);
 	return append_descriptors(fds, n, to, count);
@@ -244,6 +268,11 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (holds_sharing)
 		APPEND(ret, count, foreign_i386_ipc);
 	APPEND(ret, count, native);
+	count += traps_build(&c->traps, ret + count);
+	if (is_away && job_copy_carries(c))
+		APPEND(ret, count, stand_ins);
+	if (holds_sharing && job_copy_carries(c))
+		APPEND(ret, count, accepts);
 	if (c->view.token)
 		count = append_stat_calls(&c->view, ret, count);
 	if (holds_sharing)
@@ -256,7 +285,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, kills);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
-		count = append_input(spec, ret, count);
+		count = append_input(c, ret, count);
 		count = append_deputy_calls(spec, ret, count);
 	}
 	if (holds_sockets)
@@ -267,4 +296,30 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, signals);
 	APPEND(ret, count, tail);
 	return (unsigned short)count;
+}
+
+static bool is_true(const struct sock_filter *jump, uint32_t value)
+{
+	if (BPF_OP(jump->code) == BPF_JSET)
+		return value & jump->k;
+	if (BPF_OP(jump->code) == BPF_JEQ)
+		return value == jump->k;
+	return BPF_OP(jump->code) == BPF_JGE ? value >= jump->k : value > jump->k;
+}
+
+bool tether_filter_holds(const struct sock_fprog *filter, const struct seccomp_data *call)
+{
+	uint32_t value = 0;
+
+	for (const struct sock_filter *f = filter->filter; f < filter->filter + filter->len; f++) {
+		if (BPF_CLASS(f->code) == BPF_RET)
+			return f->k == SECCOMP_RET_USER_NOTIF;
+		if (BPF_CLASS(f->code) == BPF_LD)
+			memcpy(&value, (const char *)call + f->k, sizeof(value));
+		else if (BPF_CLASS(f->code) == BPF_ALU)
+			value &= f->k;
+		else
+			f += is_true(f, value) ? f->jt : f->jf;
+	}
+	return false;
 }

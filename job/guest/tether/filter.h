@@ -3,11 +3,15 @@
 #ifndef MOSIX_JOB_GUEST_TETHER_FILTER_H
 #define MOSIX_JOB_GUEST_TETHER_FILTER_H
 
+#include <linux/seccomp.h>
+
 #include "ckpt/process/tether_mark.h"
 #include "job/guest/job_copy.h"
 
 /* Returns the number of instructions, or 0 if no call of this copy has to be held. */
 unsigned short tether_filter_build(const struct job_copy *c,
 				   struct sock_filter ret[TETHER_LENGTH_MAX]);
+/* True if a filter that this has built holds @call. */
+bool tether_filter_holds(const struct sock_fprog *filter, const struct seccomp_data *call);
 
 #endif

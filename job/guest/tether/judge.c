@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -46,6 +47,8 @@ struct trial {
 	const struct job_copy *copy;
 	const struct held_call *call;
 	struct verdict *verdict;
+	struct socket_request *socket;
+	bool is_carriable; /* the deputy could have such a socket */
 	union {
 		struct sockaddr any;
 		struct sockaddr_in v4;
@@ -72,6 +75,15 @@ __attribute__((format(printf, 2, 3))) static void pull(struct trial *t, const ch
 }
 
 /* ------------------------------------------------------------------------------- sockets */
+
+/* Follows pull(), and spares the job that if its deputy can make the call. */
+static void carry(struct trial *t)
+{
+	if (t->is_carriable)
+		socket_request_complete(t->socket, t->copy, t->call, &t->address, t->address_len);
+	if (t->socket->inode)
+		t->verdict->kind = VERDICT_SOCKET;
+}
 
 /* Returns the protocol of the call's socket, such as "TCPv6" or "UNIX-STREAM", or "". */
 static const char *find_protocol(const struct trial *t, char ret[32])
@@ -137,6 +149,10 @@ static void judge_ip_connect(struct trial *t)
 	const unsigned int port = ntohs(t->address.v4.sin_port);
 	char protocol[32];
 
+	/* Such a connection would keep the job from coming home for an inherited descriptor. */
+	if (!is_this_machine(t, s) && t->is_carriable && port != DNS_PORT &&
+	    traps_exist(&t->copy->traps))
+		pull(t, "connects to another machine, and has inherited descriptors");
 	if (!is_this_machine(t, s) || !port)
 		return;
 	if (strncmp(find_protocol(t, protocol), "TCP", 3) == 0)
@@ -145,8 +161,10 @@ static void judge_ip_connect(struct trial *t)
 		s->kind = SERVICE_UDP;
 	s->number = port;
 	/* This node's resolver knows what that of home knows, and nearly every job asks it. */
-	if (s->kind && needs_home(t, port == DNS_PORT))
+	if (s->kind && needs_home(t, port == DNS_PORT)) {
 		pull(t, "%s to %.3s port %u of localhost", verb(t), protocol, port);
+		carry(t);
+	}
 }
 
 struct lookup {
@@ -209,6 +227,8 @@ static void judge_unix_connect(struct trial *t)
 	} else {
 		t->verdict->reaches_nobody = true;
 	}
+	if (t->verdict->kind == VERDICT_PULL && strcmp(name, CONF_CONTROL_SOCK) != 0)
+		carry(t);
 }
 
 static void judge_ip_bind(struct trial *t)
@@ -234,16 +254,53 @@ static void judge_ip_bind(struct trial *t)
 		pull(t, "binds to port %u", port);
 	else if (is_anywhere && strncmp(find_protocol(t, protocol), "UDP", 3) == 0)
 		pull(t, "binds to a free UDP port");
+	else if (is_anywhere && t->is_carriable && t->copy->spec->automatic)
+		pull(t, "binds to a free port");
+	if (t->verdict->kind == VERDICT_PULL && is_anywhere && t->copy->spec->automatic)
+		carry(t);
+}
+
+static void judge_unix_bind(struct trial *t)
+{
+	const char *name = t->address.text + offsetof(struct sockaddr_un, sun_path);
+	char path[sizeof(t->address)];
+
+	pull(t, "binds to the unix socket %s%s", *name ? "" : "@", name + !*name);
+	snprintf(path, sizeof(path), "%s", name);
+	if (t->copy->spec->automatic &&
+	    (!*name || find_file(t, AT_FDCWD, dirname(path), S_IFDIR, &(struct stat){0})))
+		carry(t);
+}
+
+/* The kernel gives the right error for any other call on a stand-in. */
+static void judge_stand_in(struct trial *t)
+{
+	const enum socket_state state = t->socket->call.socket.state;
+
+	t->verdict->reaches_nobody = true;
+	if (t->call->number == SYS_listen && (state == SOCKET_BOUND || state == SOCKET_LISTENS)) {
+		pull(t, "listens for clients");
+		carry(t);
+	} else if (t->call->number == SYS_connect && state == SOCKET_BOUND && read_address(t)) {
+		pull(t, "connects a socket that it has bound");
+		if (t->address.any.sa_family == AF_UNIX || is_this_machine(t, &(struct service){0}))
+			carry(t);
+	}
+	t->verdict->must_wait = true;
 }
 
 static void judge_socket_call(struct trial *t)
 {
 	const bool sends = t->call->number == SYS_sendto;
 	const bool connects = sends || t->call->number == SYS_connect;
-	const char *name = t->address.text + offsetof(struct sockaddr_un, sun_path);
 	char protocol[32];
 
-	if (t->call->number == SYS_listen) {
+	t->is_carriable = !sends && job_copy_carries(t->copy) &&
+			  socket_request_begin(t->socket, t->call) &&
+			  (t->socket->is_stand_in || t->socket->call.socket.state == SOCKET_NEW);
+	if (t->socket->is_stand_in) {
+		judge_stand_in(t);
+	} else if (t->call->number == SYS_listen) {
 		if (!t->copy->spec->user_placed && *find_protocol(t, protocol))
 			pull(t, "listens for clients");
 	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
@@ -255,7 +312,7 @@ static void judge_socket_call(struct trial *t)
 		t->verdict->is_datagram = sends;
 		judge_unix_connect(t);
 	} else if (t->address.any.sa_family == AF_UNIX && !t->copy->spec->user_placed) {
-		pull(t, "binds to the unix socket %s%s", *name ? "" : "@", name + !*name);
+		judge_unix_bind(t);
 	} else {
 		t->verdict->reaches_nobody = t->address.any.sa_family == AF_NETLINK;
 	}
@@ -387,9 +444,12 @@ static int judge_as_user(struct trial *t)
 	return r;
 }
 
-static int judge_call(const struct job_copy *c, const struct held_call *call, struct judgement *ret)
+static int judge_call(const struct job_copy *c, const struct tether_question *q,
+		      struct judgement *ret)
 {
-	struct trial t = {.copy = c, .call = call, .verdict = &ret->verdict};
+	const struct held_call *call = &q->call;
+	struct trial t = {
+		.copy = c, .call = call, .verdict = &ret->verdict, .socket = &ret->socket};
 
 	FAIL_POINT("tether/judge");
 	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {
@@ -406,6 +466,14 @@ static int judge_call(const struct job_copy *c, const struct held_call *call, st
 	} else if (call->number == SYS_flock) {
 		if (directory_lock_needs_home(call, t.verdict->text))
 			t.verdict->kind = VERDICT_PULL;
+	} else if (call->number == SYS_getsockopt) {
+		if (socket_request_tell_peer(c, call, &q->peer))
+			t.verdict->kind = VERDICT_DONE;
+	} else if (call->number == SYS_sendmsg || call->number == SYS_sendmmsg) {
+		t.verdict->must_wait = socket_request_has_extras(call);
+		if (t.verdict->must_wait)
+			pull(&t,
+			     "passes a descriptor, credentials or urgent data through a socket");
 	} else if (tether_is_ipc_call(call->number)) {
 		pull(&t, "uses System V IPC");
 	} else {
@@ -437,5 +505,5 @@ static int judge(const struct job_copy *c, const void *question, void *answer)
 	return judge_call(c, question, answer);
 }
 
-const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct held_call),
+const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct tether_question),
 					sizeof(struct judgement)};

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "ckpt/sockets/listening.h"
+#include "job/guest/carried/socket_request.h"
 #include "job/guest/inspector.h"
 #include "job/guest/tether/awaited_input.h"
 
@@ -27,9 +28,12 @@ struct verdict {
 		VERDICT_CALL,    /* one of deputy_calls.h, which needs no judge */
 		VERDICT_REFUSED, /* an mmap() that would fail at home too */
 		VERDICT_LOG,     /* it goes on when home has applied the job's log of changes */
+		VERDICT_SOCKET,  /* socket_calls.h makes it; if it cannot, this is a VERDICT_PULL */
+		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
 	} kind;
 	bool is_datagram;    /* a sendto() with an IP or unix address */
 	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
+	bool must_wait;      /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
@@ -37,12 +41,18 @@ struct verdict {
 /* True for a call of System V IPC. */
 bool tether_is_ipc_call(int number);
 
+struct tether_question {
+	struct held_call call;
+	struct ucred peer; /* for SO_PEERCRED */
+};
+
 struct judgement {
 	struct verdict verdict;
 	struct awaited_input input;
+	struct socket_request socket;
 };
 
-/* Takes a struct held_call, and gives a struct judgement. */
+/* Takes a struct tether_question, and gives a struct judgement. */
 extern const struct inspection tether_judge;
 
 #endif

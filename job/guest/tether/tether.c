@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -20,11 +21,14 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/change_log/file.h"
+#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/mfs/ioctl.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
 #include "common/system/cgroup.h"
+#include "job/guest/carried/socket_calls.h"
+#include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
@@ -55,6 +59,7 @@
 #define SEARCH_LAST_SECONDS 0.5
 #define CHATTER_CALLS 500
 #define SHARED_PIPE "it waits for a pipe that other processes read too"
+#define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
@@ -67,6 +72,8 @@ struct call {
 	bool is_judged;
 	struct verdict verdict;
 	struct deputy_call for_deputy;
+	struct socket_request *socket; /* or NULL */
+	uint64_t lane_mark;            /* for VERDICT_FLUSH */
 	unsigned int round_trips; /* to the deputy, after which it goes on; 0: it wants a result */
 	ev_tstamp asked_at;
 	struct call *prev, *next;
@@ -79,6 +86,11 @@ struct tether {
 	bool is_relayed; /* mosixd knows the tether's messages */
 	struct sock_filter program[TETHER_LENGTH_MAX];
 	struct sock_fprog filter;
+	struct sock_filter untrapped_program[TETHER_LENGTH_MAX];
+	struct sock_fprog untrapped; /* the same without the traps; empty if it has none */
+	struct carried *carried;
+	struct socket_calls *sockets;
+	ev_tstamp wished_at;
 
 	struct receiver *receiver; /* NULL until the first listener */
 	bool has_lost_listener, has_refused_mapping;
@@ -125,12 +137,14 @@ struct tether {
 };
 
 static void advance(struct tether *t);
+static void sort_call(struct tether *t, struct call *c);
 
 /* --------------------------------------------------------------------------------- calls */
 
 static void forget(struct tether *t, struct call *c)
 {
 	DL_DELETE(t->calls, c);
+	free(c->socket);
 	free(c);
 	if (t->call_count-- == CALLS_MAX)
 		ev_io_start(event_loop, &t->received);
@@ -205,6 +219,8 @@ static void judge_again(struct call *c)
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
+	if (c->verdict.must_wait)
+		return;
 	if (tether_is_ipc_call(c->what.number))
 		(void)answer(t, c, -ENOSYS, 0);
 	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
@@ -225,6 +241,15 @@ static struct call *find_call(const struct tether *t, uint64_t serial)
 
 /* ------------------------------------------------------------------------------- judging */
 
+static bool awaits_in_vain(const struct tether *t, const struct awaited_input *a)
+{
+	for (size_t i = 0; t->untrapped.len && i < MIN(a->count, AWAITED_MAX); i++)
+		if (!a->list[i].name[AWAITED_NAME_MAX - 1] &&
+		    trapped_call_is_deaf(t->carried, a->list[i].name))
+			return true;
+	return false;
+}
+
 static void carry_out(struct tether *t, struct call *c, const struct judgement *j)
 {
 	const enum fetched fetched = shared_input_fetch(&t->input, &j->input);
@@ -240,6 +265,13 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 		c->for_deputy = (struct deputy_call){LINK_CALL_POLL, {LINK_CONTROL}};
 		c->round_trips = INPUT_ROUND_TRIPS;
 	}
+	if (awaits_in_vain(t, &j->input))
+		c->verdict = (struct verdict){VERDICT_PULL, .must_wait = true,
+					      .text = SHARED_DESCRIPTOR};
+	if (c->verdict.kind == VERDICT_SOCKET && (c->socket = malloc(sizeof(*c->socket))))
+		*c->socket = j->socket;
+	else if (c->verdict.kind == VERDICT_SOCKET)
+		c->verdict.kind = VERDICT_PULL;
 	if (c->verdict.kind == VERDICT_LEADS)
 		streams_tell_deputy(t->streams, LINK_LEADS, c->what.number == SYS_setsid);
 	if (c->verdict.kind == VERDICT_GO_ON || c->verdict.kind == VERDICT_LEADS)
@@ -280,10 +312,12 @@ static void fetch_sampled(struct tether *t, const struct awaited_input *a)
 
 	if (fetched == FETCHED_NEEDS_HOME)
 		tether_pull(t, SHARED_PIPE);
+	else if (awaits_in_vain(t, a))
+		tether_pull(t, SHARED_DESCRIPTOR);
 	t->search.repeat =
 		fetched == FETCHED_FOR_READ ? SEARCH_FIRST_SECONDS : t->search.repeat * 1.3;
-	if (t->search.repeat > SEARCH_LAST_SECONDS)
-		t->search.repeat = 0;
+	if (t->search.repeat > SEARCH_LAST_SECONDS || t->search.repeat <= 0)
+		t->search.repeat = t->untrapped.len ? SEARCH_LAST_SECONDS : 0;
 	ev_timer_again(event_loop, &t->search);
 }
 
@@ -298,7 +332,7 @@ static void on_searched(void *arg, void *judgement)
 
 static void on_search_due(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	static const struct held_call search = {.number = AWAITED_SEARCH};
+	static const struct tether_question search = {.call.number = AWAITED_SEARCH};
 	struct tether *t = w->data;
 
 	if (!job_copy_is_running(t->copy) || !t->copy->init)
@@ -339,8 +373,12 @@ void tether_note_lent(struct tether *t, unsigned int stream)
 
 static void judge_call(struct tether *t, const struct call *c)
 {
+	struct tether_question question = {.call = c->what};
+
+	if (!trapped_call_find_peer(t->carried, &c->what, &question.peer))
+		return;
 	t->judged_serial = c->serial;
-	inspector_ask(&t->judge, &tether_judge, &c->what, JUDGE_SECONDS, on_verdict);
+	inspector_ask(&t->judge, &tether_judge, &question, JUDGE_SECONDS, on_verdict);
 }
 
 /* -------------------------------------------------------------------------- file numbers */
@@ -413,6 +451,9 @@ static void request_pull(const struct tether *t, const char *text, struct servic
 {
 	Mosix__Pull m = MOSIX__PULL__INIT;
 
+	/* At home the job would be waiting in that write. */
+	if (carried_is_blocked(t->carried) && !s->kind)
+		return;
 	has_asked_for_pull = true;
 	m.has_job = m.has_gen = true;
 	m.job = t->copy->job;
@@ -442,6 +483,9 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	struct call *c, *next;
 
 	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
+	if (m->text && carried_find_wish(t->carried) &&
+	    !strcmp(m->text, carried_find_wish(t->carried)))
+		carried_give_up(t->carried);
 	t->input.stays |= m->text && !strcmp(m->text, SHARED_PIPE);
 	if (m->text && !strncmp(m->text, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
 		job_mark_set(t->copy->job, JOB_MARK_STAYS, NULL);
@@ -635,6 +679,8 @@ bool tether_lets_go(struct tether *t, struct err *why)
 			"its new files have not reached its home yet; try again in a moment");
 		return false;
 	}
+	if (!socket_calls_let_go(t->sockets))
+		return err_set(why, false, "it is making a connection; try again in a moment");
 	if (t->errand.state == ERRAND_NONE)
 		return true;
 	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
@@ -646,10 +692,53 @@ bool tether_lets_go(struct tether *t, struct err *why)
 
 /* ------------------------------------------------------------------------------ the loop */
 
+/* If nobody listens here either, this kernel refuses the call just as that of home would. */
+static void advance_socket(struct tether *t, struct call *c)
+{
+	const int outcome = socket_calls_advance(
+		t->sockets, &(struct socket_call){c->listener, c->id, &c->what, c->socket});
+
+	c->verdict.reaches_nobody = outcome != SOCKET_CALL_NEEDS_HOME;
+	if (outcome == SOCKET_CALL_NEEDS_HOME)
+		c->verdict.kind = VERDICT_PULL;
+	else if (outcome == SOCKET_CALL_GOES_ON ||
+		 (outcome == -ECONNREFUSED && c->verdict.service.kind == SERVICE_TCP))
+		let_go_on(t, c);
+	else if (outcome != SOCKET_CALL_WAITS)
+		(void)answer(t, c, outcome, 0);
+}
+
+static void advance_sockets(struct tether *t)
+{
+	const char *wish = carried_find_wish(t->carried);
+	struct call *c, *next;
+
+	DL_FOREACH_SAFE (t->calls, c, next) {
+		if (c->verdict.kind == VERDICT_SOCKET)
+			advance_socket(t, c);
+		else if (c->verdict.kind == VERDICT_FLUSH &&
+			 lane_has_reached(streams_lane(t->streams), c->lane_mark))
+			sort_call(t, c);
+	}
+	socket_calls_serve(t->sockets);
+	if (wish && ev_now(event_loop) >= t->wished_at + ASK_SECONDS) {
+		t->wished_at = ev_now(event_loop);
+		tether_pull(t, wish);
+	}
+}
+
+void tether_serve_sockets(struct tether *t)
+{
+	advance(t);
+}
+
 /* Takes each call as far as it can go now. */
 static void advance(struct tether *t)
 {
 	struct call *c;
+
+	if (job_copy_is_running(t->copy))
+		advance_sockets(t);
 
 	if (t->errand.state == ERRAND_DONE && awaited_input_is_call(t->errand.what.number))
 		end_round_trip(t);
@@ -661,7 +750,7 @@ static void advance(struct tether *t)
 	    ev_now(event_loop) >= t->errand.asked_at + ASK_SECONDS)
 		ask_other_jobs(t);
 	DL_FOREACH (t->calls, c) {
-		if (stat_call_is_known(c->what.number))
+		if (stat_call_is_known(c->what.number) && !c->is_judged)
 			serve_stat_call(t, c);
 		else if (!c->is_judged && !inspector_is_busy(&t->judge))
 			judge_call(t, c);
@@ -672,7 +761,7 @@ static void advance(struct tether *t)
 			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
 			ask_for_pull(t, c);
 	}
-	if (!t->calls && t->errand.state == ERRAND_NONE)
+	if (!t->calls && t->errand.state == ERRAND_NONE && !carried_find_wish(t->carried))
 		ev_timer_stop(event_loop, &t->tick);
 	else if (!ev_is_active(&t->tick))
 		ev_timer_again(event_loop, &t->tick);
@@ -731,6 +820,48 @@ static void limit_datagrams(struct tether *t, struct call *c)
 		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
 }
 
+static void pull_for(struct call *c, const char *deed, int fd)
+{
+	c->is_judged = c->verdict.must_wait = true;
+	c->verdict.kind = VERDICT_PULL;
+	snprintf(c->verdict.text, sizeof(c->verdict.text), "it %s descriptor %d", deed, fd);
+}
+
+/* True for a signal or a post, after which others may look for what the job has sent. */
+static bool is_news(const struct held_call *call)
+{
+	return call->number == SYS_kill || (call->number == FAR_CALL && call->args[0] == FAR_POST);
+}
+
+/* Returns false if the call does not concern the carried descriptors. */
+static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_data *data)
+{
+	const int used = t->untrapped.len ? trapped_call_find_use(t->carried, &c->what) : -1;
+	const enum socket_use use = trapped_call_sort(t->carried, &c->what);
+
+	if (used >= 0) {
+		pull_for(c, "uses the inherited", used);
+	} else if (t->untrapped.len && !tether_filter_holds(&t->untrapped, data)) {
+		trapped_call_note_vain(t->carried, &c->what);
+		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+	} else if (use == SOCKET_USE_HARMLESS) {
+		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+	} else if (use == SOCKET_USE_ACCEPT) {
+		pull_for(c, "accepts a client at", (int)c->what.args[0]);
+		c->verdict.kind = VERDICT_SOCKET;
+	} else if (use == SOCKET_USE_NEEDS_HOME) {
+		pull_for(c, "uses credentials or urgent data on", (int)c->what.args[0]);
+	} else if (is_news(&c->what) && carried_count(t->carried) && job_copy_is_running(t->copy)) {
+		carried_flush(t->carried);
+		c->lane_mark = lane_mark(streams_lane(t->streams));
+		c->is_judged = true;
+		c->verdict.kind = VERDICT_FLUSH;
+	} else {
+		return use == SOCKET_USE_DOUBT;
+	}
+	return true;
+}
+
 static void add_call(struct tether *t, int listener, const struct seccomp_notif *n)
 {
 	struct call *c = calloc(1, sizeof(*c));
@@ -749,6 +880,14 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 	DL_APPEND(t->calls, c);
 	if (++t->call_count == CALLS_MAX)
 		ev_io_stop(event_loop, &t->received);
+	if (!sort_carried(t, c, &n->data))
+		sort_call(t, c);
+}
+
+/* Deals with a call that needs no judge. */
+static void sort_call(struct tether *t, struct call *c)
+{
+	judge_again(c);
 	c->is_judged = is_from_proxy(t, &c->what);
 	if (c->is_judged)
 		c->verdict.kind = VERDICT_SIGNAL;
@@ -869,9 +1008,20 @@ static void choose_view(struct tether *t)
 		v->token = 0;
 }
 
+static void build_untrapped(struct tether *t)
+{
+	struct job_copy copy = *t->copy;
+
+	copy.traps = (struct traps){.holds_polls = copy.traps.holds_polls};
+	t->untrapped = (struct sock_fprog){tether_filter_build(&copy, t->untrapped_program),
+					   t->untrapped_program};
+}
+
 const struct sock_fprog *tether_filter(struct tether *t)
 {
 	choose_view(t);
+	if (traps_exist(&t->copy->traps))
+		build_untrapped(t);
 	t->filter = (struct sock_fprog){tether_filter_build(t->copy, t->program), t->program};
 	if (!t->is_relayed || !t->filter.len)
 		return NULL;
@@ -885,9 +1035,9 @@ const struct sock_fprog *tether_filter(struct tether *t)
 }
 
 struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
-			  struct streams *streams)
+			  struct streams *streams, struct carried *carried)
 {
-	struct tether *t = malloc(sizeof(*t));
+	_cleanup_free_ struct tether *t = malloc(sizeof(*t));
 
 	if (!t)
 		return NULL;
@@ -898,5 +1048,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	ev_timer_init(&t->log_tick, on_log_tick, 0, LOG_SECONDS);
 	ev_timer_init(&t->search, on_search_due, 0, 0);
 	t->tick.data = t->log_tick.data = t->search.data = t;
-	return t;
+	t->carried = carried;
+	t->sockets = socket_calls_new(carried, streams_lane(streams));
+	return t->sockets ? steal_ptr(t) : NULL;
 }

@@ -10,6 +10,7 @@
 #include <linux/filter.h>
 
 #include "common/err.h"
+#include "job/guest/carried/carried.h"
 #include "job/guest/daemon_connection.h"
 #include "job/guest/streams.h"
 #include "job/guest/tether/awaited_input.h"
@@ -17,7 +18,9 @@
 struct tether;
 
 struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
-			  struct streams *streams);
+			  struct streams *streams, struct carried *carried);
+/* Call it after carried_serve() while the job runs. */
+void tether_serve_sockets(struct tether *t);
 /* Takes GuestAssign.relays_descriptors. Without it the tether does nothing. */
 void tether_set_relayed(struct tether *t, bool is_relayed);
 /* Sets the copy's view. Returns its filter, which lasts as long as @t, or NULL if it needs none. */

@@ -23,26 +23,16 @@ static bool has_chosen_inotify(pid_t pid)
 	return false;
 }
 
-/* The caller may have died, so its number alone does not say whose memory this is. */
-static int open_memory(const struct job_copy *c, int process)
-{
-	struct stat ns;
-
-	if (fstatat(process, "ns/pid", &ns, 0) < 0 || ns.st_ino != tasks_namespace(c->init, "pid"))
-		return -1;
-	return openat(process, "mem", O_WRONLY | O_CLOEXEC);
-}
-
 bool watched_disks_answer(const struct job_copy *c, const struct held_call *call)
 {
-	_cleanup_fd_ int process = proc_open(call->tid, "."), memory = -1;
+	_cleanup_fd_ int memory = -1;
 	struct statfs fs;
 
-	if (process < 0 || !has_chosen_inotify(call->tid) ||
+	if (!has_chosen_inotify(call->tid) ||
 	    statfs(proc_path(call->tid, "fd/%d", (int)call->args[0]).s, &fs) < 0 ||
 	    fs.f_type != FUSE_SUPER_MAGIC)
 		return false;
 	fs.f_type = EXT4_SUPER_MAGIC;
-	memory = open_memory(c, process);
+	memory = held_call_open_memory(call, tasks_namespace(c->init, "pid"));
 	return memory >= 0 && fd_pwrite_full(memory, &fs, sizeof(fs), call->args[1]) == 0;
 }

@@ -62,6 +62,13 @@ static bool make_socket_pair(void)
 	return socketpair(AF_UNIX, SOCK_STREAM, 0, s) == 0;
 }
 
+static bool make_datagram_pair(void)
+{
+	int s[2];
+
+	return socketpair(AF_UNIX, SOCK_DGRAM, 0, s) == 0;
+}
+
 static bool make_fd_in_flight(void)
 {
 	int s[2];
@@ -197,9 +204,10 @@ static const struct sample {
 	{make_named_pipe,
 	 {R | F | B, 0, 0, V},
 	 "/fifo only there, so balancing leaves the job at home."},
-	{make_socket_pair, {0, 0, 0, V}, "has a unix socket (descriptor"},
+	{make_socket_pair, {0, 0, 0, 0}, NULL},
+	{make_datagram_pair, {0, 0, 0, V}, "has a unix socket (descriptor"},
 	{make_fd_in_flight,
-	 {D, D, D, D | V},
+	 {D, D, D, D},
 	 "a descriptor waits in one of its unix sockets, in process"},
 	{make_listener, {B, B, B | V, B | V}, ", and its clients would not find it"},
 	{make_waiting_connection,

@@ -141,7 +141,8 @@ static void test_obstacles(void **state)
 		many[i] = file;
 	assert_true(start(many, TIES_FDS_MAX));
 	assert_false(start(many, TIES_FDS_MAX + 1));
-	assert_false(START(keep(socket(AF_UNIX, SOCK_STREAM, 0))));
+	assert_false(START(keep(socket(AF_INET, SOCK_DGRAM, 0))));
+	assert_true(START(keep(socket(AF_UNIX, SOCK_STREAM, 0))) && !make_plan());
 	assert_false(START(keep(open("/proc/self/stat", O_RDONLY))));
 	assert_int_equal(mkfifo(test_path(dir, "fifo"), 0600), 0);
 	assert_false(START(keep(open(test_path(dir, "fifo"), O_RDONLY | O_NONBLOCK))));

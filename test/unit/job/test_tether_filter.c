@@ -19,6 +19,7 @@ enum { OWN_PID = 500, FIRST_PID = 1000, END_PID = 2000, FIRST_INPUT = 3, FIRST_F
 
 static struct sock_filter filter[BPF_MAXINSNS];
 static size_t length;
+static struct traps traps; /* if there are any, the job carries descriptors */
 
 /* shared_input.c needs these, but not for the filter. */
 struct stdio *streams_stdio(struct streams *s)
@@ -50,6 +51,7 @@ static void build(unsigned int traits, uint32_t count)
 	Mosix__JobNetwork network = MOSIX__JOB_NETWORK__INIT;
 	Mosix__JobSpec spec = {
 		.tethered = true,
+		.carries = traps_exist(&traps),
 		.pid = OWN_PID,
 		.pids = traits & NO_PIDS ? NULL : &pids,
 		.automatic = !!(traits & AUTOMATIC),
@@ -62,6 +64,8 @@ static void build(unsigned int traits, uint32_t count)
 	};
 	const struct job_copy c = {.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"),
 				   .spec = &spec,
+				   .traps = traps,
+				   .has_lane = true,
 				   .watches_names = traits & TAIL};
 
 	for (uint32_t i = 0; i < count; i++) {
@@ -240,12 +244,39 @@ static void test_longest(void **state)
 	printf("# the longest filter has %zu instructions\n", longest);
 }
 
+/* Runs of numbers are added until the filter has no room for more. */
+static void test_traps(void **state)
+{
+	enum carried_mode modes[TRAPS_NUMBER_END + 1] = {0};
+
+	for (uint32_t first = 600; traps_fit(&traps); first += 7) {
+		build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
+		for (uint32_t fd = 590; fd <= TRAPS_NUMBER_END; fd++) {
+			assert_int_equal(IS_HELD(SYS_read, fd), modes[fd] != 0);
+			assert_int_equal(IS_HELD(SYS_mmap, [4] = fd), modes[fd] != 0);
+			assert_int_equal(IS_HELD(SYS_write, fd), modes[fd] == CARRIED_KEPT);
+			assert_int_equal(IS_HELD(SYS_dup2, fd), modes[fd] == CARRIED_KEPT);
+			assert_false(IS_HELD(SYS_close, fd));
+		}
+		assert_true(IS_HELD(SYS_connect, 0));
+		assert_int_equal(IS_HELD(SYS_splice, 0), traps_exist(&traps));
+		assert_int_equal(IS_HELD(SYS_sendmsg, 0), traps_exist(&traps));
+		for (uint32_t fd = first; fd <= first + first % 4; fd++) {
+			modes[fd] = first % 3 ? CARRIED_KEPT : CARRIED_SHARED;
+			assert_true(traps_add(&traps, fd, modes[fd], false));
+		}
+	}
+	assert_false(traps_add(&traps, TRAPS_NUMBER_END, CARRIED_KEPT, false));
+	printf("# with traps it has %zu instructions\n", length);
+	traps = (struct traps){0};
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_call), cmocka_unit_test(test_signals),
 		cmocka_unit_test(test_arguments),  cmocka_unit_test(test_i386),
-		cmocka_unit_test(test_longest),
+		cmocka_unit_test(test_longest),    cmocka_unit_test(test_traps),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

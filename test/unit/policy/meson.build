@@ -19,4 +19,5 @@ unit_tests += {
   'policy_room': [[], [dep_policy]],
   'policy_share': [[], [dep_policy]],
   'policy_shortage': [[], [dep_policy]],
+  'policy_talk': [[], [dep_policy]],
 }

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Finds who else has each of a job's open files, and where its sockets lead; see carriable.h. */
+#include "job/carried/carriable.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <linux/major.h>
+
+#include "ckpt/process/tasks.h"
+#include "ckpt/sockets/name_service.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
+#include "common/fd.h"
+#include "common/files/identity.h"
+#include "common/number.h"
+#include "job/carried/private_net.h"
+#include "job/carried/stand_in.h"
+
+#define STAYS_IN_JOB ((enum carried_mode)0)
+
+struct search {
+	struct carriable *found;
+	enum carriable_scope scope;
+	struct snapshot *job;
+	const Mosix__JobSpec *spec;
+	pid_t deputy;
+	struct snapshot *others; /* the user's other processes on this node; NULL until needed */
+	bool listens;
+};
+
+/* ------------------------------------------------------------------------------- sharing */
+
+static struct snapshot *list_others(const struct search *s)
+{
+	_cleanup_dir_ DIR *proc = opendir("/proc");
+	_cleanup_free_ pid_t *pids = NULL;
+	size_t count = 0, capacity = 0;
+	const struct dirent *entry;
+	struct stat st;
+
+	while (proc && (entry = readdir(proc))) {
+		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
+
+		if (pid > 0 && pid != s->deputy && pid != getpid() &&
+		    fstatat(dirfd(proc), entry->d_name, &st, 0) == 0 && st.st_uid == s->spec->uid &&
+		    !snapshot_has_process(s->job, pid) &&
+		    ARRAY_APPEND(pids, capacity, count, pid) < 0)
+			return NULL;
+	}
+	return proc ? snapshot_take_of(pids, count) : NULL;
+}
+
+/* An error counts as "shared". */
+static bool is_shared(struct search *s, struct holding *own)
+{
+	const char *name = holding_name(own);
+
+	if (!s->others)
+		s->others = list_others(s);
+	for (struct holding *h = NULL; name && snapshot_next(s->others, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, name) && holding_is_same_file(own, h->pid, h->number))
+			return true;
+	return snapshot_error(s->others) < 0;
+}
+
+/* ------------------------------------------------------------------------------- sockets */
+
+/* Returns the job's descriptor of the other end of a connection, or NULL. */
+static struct holding *find_peer(const struct search *s, uint32_t inode)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), "socket:[%u]", inode);
+	for (struct holding *h = NULL; inode && snapshot_next(s->job, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, name))
+			return h;
+	return NULL;
+}
+
+static uint32_t peer_inode(const struct socket_facts *f, uint64_t inode)
+{
+	const struct flow own = socket_facts_flow(f), other = flow_reversed(&own);
+	struct socket_sight sight = {0};
+
+	if (f->family == AF_UNIX)
+		return private_net_see_unix(NULL, (uint32_t)inode, &sight) < 0 ? 0 : sight.peer;
+	return private_net_see_tcp(NULL, &other, &sight) < 0 ? 0 : sight.inode;
+}
+
+/* mosixd knows its clients by their processes, and a name service is dialled again. */
+static bool leads_to_node(int fd, const struct socket_facts *f)
+{
+	const char *path = socket_name_path(&f->remote);
+
+	return name_service_is_connection(fd) ||
+	       (path && !strncmp(path, CONF_RUN, strlen(CONF_RUN)));
+}
+
+/* criu carries a connection within the job, but not one that a carried listener has accepted. */
+static enum carried_mode judge_connection(struct search *s, int fd, const struct socket_facts *f,
+					  uint64_t inode)
+{
+	const bool is_pair = socket_name_is_empty(&f->local) && socket_name_is_empty(&f->remote);
+	const uint32_t other = peer_inode(f, inode);
+	struct holding *peer;
+
+	if (!socket_facts_is_local(f) || leads_to_node(fd, f))
+		return STAYS_IN_JOB;
+	if (s->scope != CARRIABLE_CONNECTIONS && !is_pair)
+		return CARRIED_OWN;
+	if (!other && fd_poll(fd, 0, 0) & POLLHUP)
+		return STAYS_IN_JOB;
+	peer = find_peer(s, other);
+	return !peer || (s->scope != CARRIABLE_CONNECTIONS && is_shared(s, peer)) ? CARRIED_OWN
+										  : STAYS_IN_JOB;
+}
+
+static enum carried_mode judge_socket(struct search *s, struct holding *h, uint64_t inode)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
+	struct socket_facts f;
+	const bool is_known = fd >= 0 && socket_facts_read(fd, &f);
+	const bool is_connection = is_known && f.state == SOCKET_CONNECTED;
+
+	if (s->scope == CARRIABLE_STAND_INS)
+		return fd >= 0 && private_net_has(fd) && f.state != SOCKET_ENDED ? CARRIED_OWN
+										 : STAYS_IN_JOB;
+	if (s->scope == CARRIABLE_CONNECTIONS) {
+		s->listens |= socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 1;
+		return is_connection && !s->listens && judge_connection(s, fd, &f, inode) &&
+				       !is_shared(s, h)
+			       ? CARRIED_OWN
+			       : STAYS_IN_JOB;
+	}
+	if (is_shared(s, h))
+		return is_connection && f.family == AF_UNIX ? CARRIED_SHARED : CARRIED_KEPT;
+	if (is_connection)
+		return judge_connection(s, fd, &f, inode);
+	return is_known && (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS) ? CARRIED_OWN
+										  : STAYS_IN_JOB;
+}
+
+/* --------------------------------------------------------------------------- other files */
+
+/* True for what the plan of a split carries in a way that lets the process use it. */
+static bool is_left_to_plan(struct holding *h, const struct statx *st, const char *info)
+{
+	const uint64_t flags = number_after(info, "\nflags:", 8);
+	const bool is_input = (flags & O_ACCMODE) == O_RDONLY;
+
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		if (holding_is_same_file(h, h->pid, fd))
+			return true;
+	if (holding_is(h, "pipe:"))
+		return !is_input || !(flags & O_NONBLOCK);
+	return S_ISREG(st->stx_mode) && st->stx_nlink && st->stx_size && is_input &&
+	       !strstr(info, "\nlock:") && holding_is(h, "/") &&
+	       (!(flags & O_CLOEXEC) || number_after(info, "pos:", 10) >= st->stx_size);
+}
+
+static bool is_made_anew(const struct statx *st)
+{
+	const uint32_t major = st->stx_rdev_major;
+
+	return S_ISDIR(st->stx_mode) ||
+	       (S_ISCHR(st->stx_mode) && (major == MEM_MAJOR || major == UNIX98_PTY_SLAVE_MAJOR ||
+					  (major == TTYAUX_MAJOR && !st->stx_rdev_minor)));
+}
+
+/* A lock that belongs to the open file stays with that. Other locks belong to the process. */
+static enum carried_mode judge_file(struct search *s, struct holding *h, const struct statx *st)
+{
+	const bool is_split = s->scope == CARRIABLE_FOR_SPLIT;
+	const char *info = is_made_anew(st) ? NULL : holding_info(h);
+	const uint64_t flags = info ? number_after(info, "\nflags:", 8) : 0;
+	const bool is_locked = info && strstr(info, "\nlock:");
+
+	if (!info || flags & (O_ASYNC | O_PATH) || strstr(info, " POSIX ") ||
+	    strstr(info, " LEASE ") || (is_split && is_left_to_plan(h, st, info)))
+		return STAYS_IN_JOB;
+	if (S_ISREG(st->stx_mode) && st->stx_nlink && flags & O_APPEND && !is_locked)
+		return STAYS_IN_JOB;
+	return (is_split && is_locked) || is_shared(s, h) ? CARRIED_KEPT : STAYS_IN_JOB;
+}
+
+/* ---------------------------------------------------------------------------- the search */
+
+static const struct carried_file *find_file(const struct carriable *c, const struct statx *st,
+					    pid_t pid, int number)
+{
+	for (size_t i = 0; i < c->count; i++)
+		if (carried_file_is(&c->files[i], file_dev(st), st->stx_ino, pid, number))
+			return &c->files[i];
+	return NULL;
+}
+
+static enum carried_mode planned_mode(const Mosix__JobSpec *spec, const struct holding *h,
+				      uint64_t inode)
+{
+	for (size_t i = 0; h->pid == spec->split->pid && i < spec->n_descriptors; i++) {
+		const Mosix__Descriptor *d = spec->descriptors[i];
+
+		if (d->number == (uint32_t)h->number && d->source == d->number &&
+		    d->carried_inode == inode)
+			return (enum carried_mode)d->carried_mode;
+	}
+	return STAYS_IN_JOB;
+}
+
+static void judge(struct search *s, struct holding *h)
+{
+	const bool is_socket = holding_is(h, "socket:[");
+	const bool is_blank = s->scope == CARRIABLE_STAND_INS && holding_is(h, STAND_IN_BLANK_LINK);
+	struct carriable *c = s->found;
+	enum carried_mode mode = CARRIED_KEPT;
+	struct statx st;
+
+	if ((s->scope < CARRIABLE_ALL && !is_socket && !is_blank) || !holding_stat(h, &st) ||
+	    find_file(c, &st, h->pid, h->number))
+		return;
+	if (s->scope == CARRIABLE_AS_PLANNED)
+		mode = planned_mode(s->spec, h, st.stx_ino);
+	else if (is_socket)
+		mode = judge_socket(s, h, st.stx_ino);
+	else if (!is_blank)
+		mode = judge_file(s, h, &st);
+	if (mode && c->count == CARRIED_MAX)
+		err_set(&c->obstacle, 0, "has more than %d sockets and inherited files; close some",
+			CARRIED_MAX);
+	else if (mode)
+		c->files[c->count++] = (struct carried_file){
+			file_dev(&st), st.stx_ino, h->pid, h->number, is_socket || is_blank, mode};
+}
+
+/* An epoll set and what it watches must be on the same side, unless others use them too. */
+static void check_watches(struct search *s, struct holding *set, bool is_kept)
+{
+	_cleanup_free_ char *info = holding_info(set) ? strdup(holding_info(set)) : NULL;
+	struct statx st;
+
+	for (const char *line = info; line && (line = strstr(line + 1, "\ntfd:"));) {
+		struct holding *h =
+			process_find(set->process, HOLDS_DESCRIPTOR, number_after(line, ":", 10));
+		const struct carried_file *f;
+
+		if (!h || !holding_stat(h, &st) || st.stx_ino != number_after(line, "ino:", 16))
+			continue;
+		f = find_file(s->found, &st, h->pid, h->number);
+		if (is_kept ? !f && !is_shared(s, h) : f && f->mode != CARRIED_OWN)
+			err_set(&s->found->obstacle, 0,
+				"waits with epoll for descriptor %d, and shares that or the epoll "
+				"set; give each worker its own",
+				h->number);
+	}
+}
+
+static void set_traps(struct search *s)
+{
+	struct carriable *c = s->found;
+	bool fit = true;
+	struct statx st;
+
+	for (struct holding *h = NULL; snapshot_next(s->job, HOLDS_DESCRIPTOR, &h);) {
+		const struct carried_file *f =
+			holding_stat(h, &st) ? find_file(c, &st, h->pid, h->number) : NULL;
+
+		if (f)
+			fit &= traps_add(&c->traps, (uint32_t)h->number, (enum carried_mode)f->mode,
+					 S_ISREG(st.stx_mode) && holding_is(h, "/"));
+		if (holding_is(h, "anon_inode:[eventpoll]"))
+			check_watches(s, h, f);
+	}
+	if (!fit || !traps_fit(&c->traps))
+		err_set(&c->obstacle, 0, "shares too many descriptors, or one above %d; close some",
+			TRAPS_NUMBER_END - 1);
+}
+
+void carriable_find(struct carriable *ret, enum carriable_scope scope, struct snapshot *job,
+		    const Mosix__JobSpec *spec, pid_t deputy)
+{
+	struct search s = {
+		.found = ret, .scope = scope, .job = job, .spec = spec, .deputy = deputy};
+
+	*ret = (struct carriable){0};
+	snapshot_hide(NULL, 0);
+	for (struct job_process *p = NULL; scope && snapshot_next_process(job, &p);) {
+		for (struct holding *h = NULL;
+		     !*ret->obstacle.text && process_next(p, HOLDS_DESCRIPTOR, &h);)
+			judge(&s, h);
+		if (scope == CARRIABLE_FOR_SPLIT)
+			break;
+	}
+	/* The port of a server moves in another way, which its open connections would block. */
+	if (s.listens)
+		*ret = (struct carriable){0};
+	if (ret->count && scope >= CARRIABLE_ALL)
+		set_traps(&s);
+	snapshot_freep(&s.others);
+	snapshot_hide(ret->files, ret->count);
+}

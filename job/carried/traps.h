@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * A job must come home before it uses a kept descriptor, or reads a shared connection. So its
+ * tether holds the calls on their numbers. A kept descriptor cannot get another number, because
+ * that takes such a call too.
+ */
+#ifndef MOSIX_JOB_CARRIED_TRAPS_H
+#define MOSIX_JOB_CARRIED_TRAPS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <linux/filter.h>
+
+#include "common/system/held_call.h"
+#include "job/link/lane.h"
+
+#define TRAPS_NUMBER_END 1024
+#define TRAPS_LENGTH_MAX 152 /* instructions */
+
+/* The structure has no padding, and travels as it is. */
+struct traps {
+	uint8_t kept[TRAPS_NUMBER_END / 8],
+		shared[TRAPS_NUMBER_END / 8]; /* a bit for each number */
+	uint8_t holds_polls; /* one of them is no regular file, so a program may wait for it */
+};
+
+/* Returns false if the number is too high. */
+bool traps_add(struct traps *t, uint32_t number, enum carried_mode mode, bool is_regular);
+bool traps_exist(const struct traps *t);
+/* False if the numbers are too scattered for a filter. */
+bool traps_fit(const struct traps *t);
+
+/*
+ * Writes a part of a seccomp filter for traps that fit. It expects the number of the call loaded,
+ * and leaves it so. Returns the number of instructions.
+ */
+size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MAX]);
+
+/* The descriptors that a call uses. */
+struct trapped_use {
+	unsigned int count;
+	uint32_t fds[2];
+	bool reads_first; /* it takes input from fds[0] */
+};
+
+struct trapped_use traps_find_use(const struct held_call *call);
+
+#endif

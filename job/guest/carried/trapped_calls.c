@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Compares the descriptors of a call with the table of stand-ins; see trapped_calls.h. */
+#include "job/guest/carried/trapped_calls.h"
+
+#include <signal.h>
+#include <sys/syscall.h>
+
+#include "common/cleanup.h"
+#include "common/number.h"
+#include "common/system/proc.h"
+#include "job/carried/traps.h"
+
+#define SAMPLED_CALLS 64
+#define RISKY_CALLS_MAX 2048
+#define BIT(signal) (UINT64_C(1) << ((signal) - 1))
+/* These come by themselves, again and again. */
+#define RECURRING_SIGNALS \
+	(BIT(SIGALRM) | BIT(SIGVTALRM) | BIT(SIGPROF) | BIT(SIGCHLD) | BIT(SIGIO) | ~(BIT(34) - 1))
+
+static bool is_blank(const char *name)
+{
+	return strncmp(name, STAND_IN_BLANK_LINK, strlen(STAND_IN_BLANK_LINK)) == 0;
+}
+
+bool trapped_call_is_deaf(const struct carried *c, const char *name)
+{
+	const struct carried_entry *e = carried_find_socket(c, name);
+
+	return e ? e->mode == CARRIED_SHARED : is_blank(name);
+}
+
+int trapped_call_find_use(const struct carried *c, const struct held_call *call)
+{
+	const struct trapped_use use = traps_find_use(call);
+
+	for (unsigned int i = 0; i < use.count; i++) {
+		const struct held_fd_name name = held_call_fd_name(call, use.fds[i]);
+
+		if (!i && use.reads_first ? trapped_call_is_deaf(c, name.s) : is_blank(name.s))
+			return (int)use.fds[i];
+	}
+	return -1;
+}
+
+/* A signal can make any held call fail with EINTR, which no program expects of a file. */
+void trapped_call_note_vain(struct carried *c, const struct held_call *call)
+{
+	static unsigned int calls, risky_calls;
+	_cleanup_free_ char *status = NULL;
+
+	carried_count_call(c);
+	if (++calls % SAMPLED_CALLS || proc_read(call->tid, "status", &status) < 0 ||
+	    !(number_after(status, "\nSigCgt:", 16) & RECURRING_SIGNALS))
+		return;
+	risky_calls += SAMPLED_CALLS;
+	if (risky_calls % RISKY_CALLS_MAX == 0)
+		carried_want_home(c,
+				  "it uses the number of an inherited descriptor for another file");
+}
+
+static bool has_kept(const struct carried *c)
+{
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_KEPT)
+			return true;
+	return false;
+}
+
+static const struct carried_entry *find_socket(const struct carried *c,
+					       const struct held_call *call)
+{
+	return carried_find_socket(c, held_call_fd_name(call, call->args[0]).s);
+}
+
+bool trapped_call_find_peer(const struct carried *c, const struct held_call *call,
+			    struct ucred *ret_peer)
+{
+	const struct carried_entry *e =
+		call->number == SYS_getsockopt ? find_socket(c, call) : NULL;
+
+	*ret_peer = e ? e->stand_in.facts.peer : (struct ucred){0, (uid_t)-1, (gid_t)-1};
+	return !e || !e->awaits_peer;
+}
+
+enum socket_use trapped_call_sort(const struct carried *c, const struct held_call *call)
+{
+	const int n = call->number;
+	const bool accepts = n == SYS_accept || n == SYS_accept4;
+	const bool has_messages = n == SYS_sendmsg || n == SYS_sendmmsg;
+	const struct carried_entry *e;
+	bool is_unix;
+
+	if (!accepts && !has_messages && n != SYS_getsockopt && n != SYS_setsockopt &&
+	    (n != SYS_sendto || (uint32_t)call->args[5]))
+		return SOCKET_USE_NONE;
+	if (!carried_count(c))
+		return SOCKET_USE_HARMLESS;
+	e = find_socket(c, call);
+	/* Through any socket, a kept descriptor could get a number that has no trap. */
+	if (!e)
+		return has_messages && has_kept(c) ? SOCKET_USE_DOUBT : SOCKET_USE_HARMLESS;
+	is_unix = e->stand_in.facts.family == AF_UNIX;
+	if (accepts)
+		return SOCKET_USE_ACCEPT;
+	if (has_messages)
+		return is_unix || call->args[2 + (n == SYS_sendmmsg)] & MSG_OOB
+			       ? SOCKET_USE_DOUBT
+			       : SOCKET_USE_HARMLESS;
+	if (n != SYS_sendto && !is_unix)
+		return SOCKET_USE_HARMLESS;
+	return n == SYS_getsockopt && (uint32_t)call->args[2] == SO_PEERCRED
+		       ? SOCKET_USE_DOUBT
+		       : SOCKET_USE_NEEDS_HOME;
+}

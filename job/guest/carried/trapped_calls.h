@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Decides, without a look at the job's memory, which held calls concern a carried descriptor. */
+#ifndef MOSIX_JOB_GUEST_CARRIED_TRAPPED_CALLS_H
+#define MOSIX_JOB_GUEST_CARRIED_TRAPPED_CALLS_H
+
+#include "common/system/held_call.h"
+#include "job/guest/carried/carried.h"
+
+/* Returns the descriptor that the job cannot use so on this node, or -1. */
+int trapped_call_find_use(const struct carried *c, const struct held_call *call);
+/* True if the job cannot wait here for input from the descriptor with this name in /proc. */
+bool trapped_call_is_deaf(const struct carried *c, const char *name);
+/* Notes a call that a trap has held although its number is another descriptor's by now. */
+void trapped_call_note_vain(struct carried *c, const struct held_call *call);
+
+enum socket_use {
+	SOCKET_USE_NONE, /* it is no call that the filter holds only for stand-ins */
+	SOCKET_USE_HARMLESS,
+	SOCKET_USE_ACCEPT,
+	SOCKET_USE_DOUBT, /* the judge must look at it */
+	SOCKET_USE_NEEDS_HOME,
+};
+
+enum socket_use trapped_call_sort(const struct carried *c, const struct held_call *call);
+/* For a getsockopt(), gives the real peer of its socket. Returns false if that is not known yet. */
+bool trapped_call_find_peer(const struct carried *c, const struct held_call *call,
+			    struct ucred *ret_peer);
+
+#endif

@@ -1,0 +1,319 @@
+#!/bin/bash
+# Checks the descriptors that a deputy holds for its job (doc/carried.md). sockets.t compares what programs see of sockets.
+# everyday: a worker leaves beside inherited files and comes home to use one; sockets survive crashes; other users; a checkpoint
+# campaign: each kind of use; a cut link; a dead node; older nodes; many sockets
+# time limit: 600 s
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+lab_need 3
+needs_fail_points
+unbalanced
+
+# script: runs the script on standard input with "family". There "spread COMMAND" runs a family whose children go to n2, and
+# in which the program "far" always leaves. "play" runs the Python on standard input so, with the module "work". "last" names
+# the newest job.
+script() {
+	cat <(cat <<-'SH'
+		spread() { mosix-run --spread --on n2 --send far "$@"; }
+		play() { spread "$@" python3 -uc "from work import *"$'\n'"$(cat)"; }
+		last() { mosixctl ps --tree -o job | tail -n 1; }
+		leave() { local i m; until read -rd '' m </proc/mounts; [[ $m == *" / fuse"* ]]; do for ((i = 0; i < 20000; i++)); do :; done; done; }
+		export -f leave
+		program far <<<'eval "$1"'
+		cat >work.py <<-'PY'
+		import fcntl, mmap, os, select, socket, struct, subprocess, threading, time
+		def where(): return "away" if " / fuse" in open("/proc/mounts").read() else "home"
+		def mark(name): open(name, "w").close()
+		def await_file(name):
+		    while not os.path.exists(name): time.sleep(0.02)
+		def worker(work, closes=()):
+		    if os.fork(): return
+		    for f in closes: f.close()
+		    while where() == "home": sum(range(3000000))
+		    work(); os._exit(0)
+		PY
+	SH
+	) - | family
+}
+gives() { assert_eq "$(script)" "$1"; }
+
+# ------------------------------------------------------------------ inherited descriptors
+
+unused() {
+	gives $'away\nfirst last' <<-'SH'
+		play <<-'PY'
+		out = open("out", "w", 1); out.write("first\n"); fcntl.flock(out, fcntl.LOCK_EX)
+		event, watch, pair = os.eventfd(0), select.epoll(), socket.socketpair(); watch.register(event)
+		server = socket.create_server(("127.0.0.1", 0)); client = socket.create_connection(server.getsockname())
+		udp, scratch = socket.socket(type=socket.SOCK_DGRAM), os.open(".", os.O_TMPFILE | os.O_RDWR)
+		worker(lambda: subprocess.run(["sh", "-c", "cat out >/dev/null; where"])); os.wait(); out.write("last\n")
+		PY
+		xargs <out
+	SH
+}
+try "a worker leaves beside files, locks, sockets and epoll sets that it never uses" unused
+
+used() { # EXPRESSION RESULT CONTENTS
+	gives "$2 home"$'\n'"$3" <<-SH
+		play <<-'PY'
+		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abcdef"); os.lseek(f, 2, 0)
+		event, (a, b) = os.eventfd(5), socket.socketpair(); a.send(b"xy")
+		worker(lambda: print($1, where())); os.wait(); os.write(f, b"!")
+		PY
+		cat out
+	SH
+}
+try "it comes home to write to one, at the common offset" used 'os.write(f, b"__")' 2 'ab__!f'
+try "and to read a socket that others have too" used 'b.recv(1)' "b'x'" 'ab!def'
+if campaign; then
+	try "and to read a file" used 'os.read(f, 1)' "b'c'" 'abc!ef'
+	try "and to duplicate it" used 'os.lseek(os.dup(f), 0, 0)' 0 '!bcdef'
+	try "and to map it" used 'mmap.mmap(f, 3)[:]' "b'abc'" 'ab!def'
+	try "and to ask for its size" used 'os.fstat(f).st_size' 6 'ab!def'
+	try "and to copy from it" used 'os.sendfile(os.open("/dev/null", os.O_WRONLY), f, None, 2)' 2 'abcd!f'
+	try "and to open it through /dev/fd" used 'open(f"/dev/fd/{f}").read()' abcdef 'ab!def'
+	try "and to poll an eventfd" used 'len(select.select([event], [], [], 0)[0]), os.eventfd_read(event)' '1 5' 'ab!def'
+	try "and to poll the socket" used 'len(select.select([b], [], [], 0)[0])' 1 'ab!def'
+	try "and to read a duplicate of that" used 'b.dup().recv(1)' "b'x'" 'ab!def'
+fi
+
+at_exec() {
+	gives $'away\naway\nhome\none two three' <<-'SH'
+		spread bash -c 'exec 5>log; echo one >&5; far where; far "where; echo two >&5; where"; echo three >&5'
+		xargs <log
+	SH
+}
+try "a new program leaves beside an inherited log, and comes home to write it" at_exec
+
+closes() {
+	gives $'held\nfree away' <<-'SH'
+		spread bash -c 'exec 5>lock; flock 5; far ": >ready; await go; exec perl -MPOSIX -e \"POSIX::close(5); exec q(await end; where)\"" &
+			await ready; exec 5>&-; flock -n lock true || echo held; : >go; flock lock echo -n "free "; : >end; wait'
+	SH
+}
+try "its lock lasts until it closes the file" closes
+
+back_and_forth() {
+	gives $'away\nhome\none two three' <<-'SH'
+		spread bash -c 'exec 5>log; echo one >&5; far ": >ready; await go; where; echo two >&5; where"; echo three >&5' &
+		await ready; for node in n1 n2; do mosixctl migrate $(last) $node >/dev/null; done; : >go; wait
+		xargs <log
+	SH
+}
+try "the offset stays common when it comes home and leaves again" back_and_forth
+
+shared_input() {
+	gives $'1 away\n2\n3 away\n4' <<-'SH'
+		seq 4 >list
+		spread bash -c 'while read -r n; do far "echo $n \$(where); head -n 1; : >$n" & await $n; done <list; wait'
+	SH
+}
+try "the programs of a loop leave beside the list that it reads" shared_input
+
+deleted_output() {
+	gives 'before away after' <<-'SH'
+		spread bash -c 'exec 5>out 6<out; rm out; { echo before; (leave; where); echo after; } >&5; xargs <&6'
+	SH
+}
+try "a running process leaves with a deleted file as its output" deleted_output
+
+# ------------------------------------------------------------------ sockets
+
+shared_output() {
+	gives "6000 {1} ['away', 'away', 'away']" <<-'SH'
+		play <<-'PY'
+		a, b = socket.socketpair()
+		def write(): [b.sendall(letter * (i * 37 % 4000 + 5) + b"\n") for i in range(2000)]; b.sendall(where().encode() + b"\n")
+		for letter in b"a", b"b", b"c": worker(write)
+		b.close(); lines = a.makefile().read().split()
+		long = [l for l in lines if len(l) > 4]; print(len(long), {len(set(l)) for l in long}, [l for l in lines if len(l) == 4])
+		PY
+	SH
+}
+try "workers that share a socket keep their writes whole" shared_output
+
+siblings() {
+	gives $'hello away\nrefused away\nfree again away' <<-'SH'
+		play <<-'PY'
+		def serve():
+		    with socket.create_server(("127.0.0.1", 7201)) as s: mark("ready"); c = s.accept()[0]
+		    c.send(b"hello"); c.close(); await_file("done")
+		    socket.create_server(("127.0.0.1", 7201)); print("free again", where())
+		def ask():
+		    await_file("ready"); print(socket.create_connection(("localhost", 7201)).recv(9).decode(), where())
+		    try: socket.create_connection(("localhost", 7201))
+		    except ConnectionRefusedError: print("refused", where()); mark("done")
+		worker(serve); worker(ask); os.wait(); os.wait()
+		PY
+	SH
+}
+try "a worker listens for its sibling, and its port is free when it has closed it" siblings
+
+other_users() {
+	local name
+	lab sh n1 rm -f /tmp/carried.{ready,socket}
+	gives "1002 away" <<-'SH' &
+		play <<-'PY'
+		def serve():
+		    os.umask(0o77)
+		    closed = socket.create_server(("127.0.0.1", 7202)), socket.create_server("/tmp/carried.socket", family=socket.AF_UNIX)
+		    s = socket.create_server("\0carried", family=socket.AF_UNIX); mark("/tmp/carried.ready")
+		    print(struct.unpack("3i", s.accept()[0].getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[1], where())
+		    assert not select.select(closed, [], [], 0)[0]
+		worker(serve); os.wait()
+		PY
+	SH
+	wait_for 30 lab sh n1 test -e /tmp/carried.ready
+	for name in TCP4:127.0.0.1:7202 TCP4:10.77.0.1:7202 ABSTRACT-CONNECT:carried UNIX-CONNECT:/mfs/n1/tmp/carried.socket; do
+		fails lab sh -u bob n2 socat -u /dev/null "$name"
+	done
+	fails lab sh -u bob n1 socat -u /dev/null UNIX-CONNECT:/tmp/carried.socket
+	fails lab sh -u bob n1 mosix-run -n n2 socat -u /dev/null UNIX-CONNECT:/tmp/carried.socket
+	lab sh -u bob n1 mosix-run -n n3 socat -u /dev/null ABSTRACT-CONNECT:carried
+	wait $!
+	lab sh n1 rm /tmp/carried.{ready,socket}
+}
+try "another user reaches its listeners only as at home, and under his own name" other_users
+
+# echoes: a parent sends counted blocks over a unix and a TCP connection, and its worker sends them back. Each round writes the
+# file /tmp/carried.round, until /tmp/carried.end exists.
+echoes() {
+	script <<-'SH'
+		play --on n2,n3 <<-'PY'
+		server = socket.create_server(("127.0.0.1", 0))
+		pairs = socket.socketpair(), (socket.create_connection(server.getsockname()), server.accept()[0])
+		own, theirs = zip(*pairs)
+		def echo():
+		    while (s := select.select(theirs, [], [])[0][-1]) and (data := s.recv(7001)): sum(range(200000)); s.sendall(data)
+		worker(echo, own)
+		for s in theirs: s.close()
+		readers, n = [s.makefile("rb") for s in own], 0
+		while not os.path.exists("/tmp/carried.end"):
+		    block = struct.pack("5000q", *range(n, n := n + 5000))
+		    try: [s.sendall(block) for s in own]; back = [r.read(len(block)) for r in readers]
+		    except ConnectionError: back = [b""]
+		    assert all(block.startswith(b) for b in back)
+		    if back != [block, block]: print("the peer is gone"); break
+		    mark("/tmp/carried.round")
+		for s in *readers, *own: s.close()
+		print("status", os.wait()[1])
+		PY
+	SH
+}
+next_round() { lab sh n1 rm -f /tmp/carried.{round,end} && wait_for 90 lab sh n1 test -e /tmp/carried.round; }
+child() { lab sh n1 mosixctl ps -a --tree -o "$1" | tail -n 1 | xargs; }
+is_on() { [ "$(child node)" = "$1" ] || { lab sh n1 mosixctl migrate "$(child job)" "$1" && false; }; }
+crash() { lab sh "$1" systemctl kill -s KILL --kill-whom=main mosixd && wait_for 30 lab sh n1 mosix-run -n n2 true; }
+crashes() { crash n1 && next_round && crash n2; }
+moves() {
+	local node
+	for node in n3 n1 n2 $(in_campaign n1 n3 n2 n3 n1 n2); do wait_for 30 is_on "$node" && next_round; done
+}
+failed_moves() {
+	local node
+	for node in n1 n3 n2; do
+		lab sh "$node" sh -c 'mkdir -p /run/mosix-fail; echo error >/run/mosix-fail/destination.restored'
+		fails lab sh n1 mosixctl migrate "$(child job)" "$node"
+		lab sh "$node" rm -rf /run/mosix-fail
+		next_round
+		wait_for 30 is_on "$node"
+	done
+}
+cut_link() { lab net n2 cut && wait_for 60 fails no_link_down && lab net n2 heal; }
+
+survives() { # FAULT
+	lab sh n1 rm -f /tmp/carried.end
+	echoes >"$test_tmp/said" &
+	next_round
+	wait_for 30 is_on n2
+	"$1"
+	next_round
+	lab sh n1 touch /tmp/carried.end
+	wait $!
+	assert_eq "$(grep -v '^mosix-run: ' "$test_tmp/said")" 'status 0'
+}
+try "no byte is lost or repeated when either mosixd crashes" survives crashes
+try "nor in moves" survives moves
+! campaign || try "nor in moves that fail" survives failed_moves
+! campaign || try "nor when the link is cut" survives cut_link
+
+dead_node() {
+	wait_for 60 no_link_down
+	lab sh n1 rm -f /tmp/carried.end
+	echoes >"$test_tmp/said" &
+	next_round
+	wait_for 30 is_on n2
+	lab kill n2
+	lab start n2
+	wait $!
+	assert_eq "$(grep -v '^mosix-run: ' "$test_tmp/said")" $'the peer is gone\nstatus 9'
+	wait_for 60 no_link_down
+}
+! campaign || try "a dead node looks like a killed peer" dead_node
+
+saved() { # NODE
+	gives "a b cdefgh 0 one two" <<-SH
+		job=\$(play -d -o said <<-'PY'
+		log = open("log", "w", 1); print("one", file=log)
+		a, b = socket.socketpair(); server = socket.create_server(("127.0.0.1", 0))
+		def work():
+		    c = socket.create_connection(server_name); first = b.recv(1), c.recv(1); mark("ready"); await_file("go")
+		    b.sendall(b" ".join([*first, b.recv(9) + c.recv(9)])); print("two", file=log)
+		server_name = server.getsockname(); worker(work, [a]); b.close()
+		a.send(b"acde"); c = server.accept()[0]; c.send(b"bfgh"); print(a.recv(99).decode(), os.wait()[1], file=open("out", "w"))
+		PY
+		)
+		await ready; [ $1 = n2 ] || mosixctl migrate \$(last) $1 >/dev/null
+		mosixctl checkpoint \$job saved >/dev/null; mosixctl kill -KILL \$job >/dev/null; mosixctl wait \$job >/dev/null 2>&1 || :
+		: >go; mosix-run --restore saved; cat out log | xargs
+	SH
+}
+try "a family is saved and restored with unread input in its sockets" saved n2
+! campaign || try "also with a child that has come home" saved n1
+
+campaign || exit 0
+
+unsaved() {
+	assert_match "$(script <<-'SH'
+		socat -d -d UNIX-LISTEN:socket 'SYSTEM:touch ready; await go; echo answer' 2>log & until grep -qs listening log; do sleep 0.02; done
+		mosix-run -n n2 socat -u UNIX-CONNECT:socket - & await ready
+		mosixctl checkpoint $! saved || :; : >go; wait
+	SH
+	)" 'a connection cannot be saved.*answer$'
+}
+try "an ordinary job with a connection is not saved" unsaved
+
+many() {
+	gives $'away\nhome\n250' <<-'SH'
+		play <<-'PY'
+		server = socket.create_server("\0many", family=socket.AF_UNIX, backlog=300)
+		def work():
+		    all = []
+		    for n in range(250):
+		        all.append(socket.socket(socket.AF_UNIX)); all[-1].connect("\0many")
+		        if n in (190, 249): print(where())
+		    for s in all: s.send(b"x")
+		worker(work); os.wait(); print(sum(len(server.accept()[0].recv(9)) for _ in range(250)))
+		PY
+	SH
+}
+try "a worker with too many sockets takes them all home" many
+
+older_node() {
+	on_exit 'lab sh n3 sh -c "rm -rf /run/mosix-fail; systemctl restart mosixd"'
+	test_number node/carries 0 n3
+	test_number destination/stream-version 8 n3
+	lab sh n3 systemctl restart mosixd
+	wait_for 30 lab sh n1 mosix-run -n n3 true
+	assert_match "$(script <<-'SH'
+		socat -d -d UNIX-LISTEN:socket,fork 'SYSTEM:touch ready; await go; echo answer' 2>log & until grep -qs listening log; do sleep 0.02; done
+		mosix-run -n n2 socat -u UNIX-CONNECT:socket - & await ready
+		mosixctl migrate $! n3 || :; : >go; wait $!
+		mosix-run -n n3 sh -c 'socat -u UNIX-CONNECT:socket -; where'
+		mosix-run --spread --on n3 --send far bash -c 'far where; exec 5>log; far where; :'
+	SH
+	)" 'needs a newer MOSIX.*answer.answer.home.away.home$'
+}
+try "an older node gets no carried descriptor, and its jobs come home to connect" older_node
