@@ -82,8 +82,8 @@ A program can start on another node if one of the following holds:
   is still being written, those runs must have computed more than they have read.
 
 _Kin_ are the scripts that one command gives to one interpreter, or the programs outside _/usr_ that it
-starts, as a test runner does. Runs of *python -c* count too. The workers of *multiprocessing* leave in
-this way only if their parent has used half a second of CPU time, as long imports do.
+starts, as a test runner does. Runs of *python -c* count too. Workers that share one queue leave in
+this way only if their parent has used a second of CPU time, as long imports do.
 
 A program that is only asked for its version stays, and so does a compiler that is asked for its
 settings. Such a run does not count. Each user's history of runs lasts until the home boots. All this

@@ -127,8 +127,8 @@ static bool may_send_worker(pid_t parent)
 
 	return proc_maps_each(parent, count_semaphore, &count) == 0 &&
 	       proc_stat(parent, &st) == 0 &&
-	       (!count ||
-		program_imports_pay(st.user_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK)));
+	       program_worker_leaves_early(count,
+					   st.user_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK));
 }
 
 static bool joins_crowd(const struct watcher *w, const struct start *s, uint64_t key)

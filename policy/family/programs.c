@@ -22,6 +22,7 @@
 #define OTHER_CALLS 16   /* on sockets and files cost as much as one on a pool's pipes */
 #define NEAR_CALLS_PER_MS 20
 #define IMPORTS_MS 1000
+#define QUEUE_SEMAPHORES 3
 #define STAY_MS INT64_C(3000)
 #define REPEATS_MAX 4    /* each makes a stay four times as long */
 #define FORGIVE_MS 60000 /* without a pull, for each repeat */
@@ -132,9 +133,11 @@ bool program_is_inline_code(const char *path, const char *args, size_t len)
 	       memmem(args, len, "\0-c", sizeof("\0-c"));
 }
 
-bool program_imports_pay(uint64_t parent_cpu_ms)
+bool program_worker_leaves_early(unsigned int parent_semaphores, uint64_t parent_cpu_ms)
 {
-	return parent_cpu_ms >= IMPORTS_MS / 2;
+	const bool has_queue_for_each = parent_semaphores >= (PROGRAM_CROWD + 1) * QUEUE_SEMAPHORES;
+
+	return !parent_semaphores || has_queue_for_each || parent_cpu_ms >= IMPORTS_MS;
 }
 
 uint64_t program_kin_key(const char *path, enum program_kind kind, uint64_t starter)

@@ -35,10 +35,11 @@ bool program_is_pool_worker(const char *args, size_t len);
 /* True if @args give an interpreter other than a shell its code with -c, as pools start workers. */
 bool program_is_inline_code(const char *path, const char *args, size_t len);
 /*
- * True if such a worker of a pool should leave before anybody knows the size of its tasks. It
- * repeats its parent's imports, and long ones pay for a return. Other workers wait for a split.
+ * True if such a worker should leave before anybody knows the size of its tasks. Those that share
+ * one queue may get tiny ones, and so wait for a split, unless they repeat long imports of their
+ * parent.
  */
-bool program_imports_pay(uint64_t parent_cpu_ms);
+bool program_worker_leaves_early(unsigned int parent_semaphores, uint64_t parent_cpu_ms);
 /*
  * A test runner starts many scripts or programs once each, so none ever has a history. They are
  * *kin*, and have a common key besides their own. Returns that key for what the parent with the

@@ -146,6 +146,10 @@ static void test_kin(void **state)
 
 static void test_crowds(void **state)
 {
+	assert_true(program_worker_leaves_early(0, 50));
+	assert_false(program_worker_leaves_early(5, 400));
+	assert_true(program_worker_leaves_early(5, 2000));
+	assert_true(program_worker_leaves_early(18, 400));
 	assert_true(JOINS(UNKNOWN, false, .busy = 2));
 	assert_false(JOINS(UNKNOWN, false, .busy = 1, .away = 5));
 	assert_true(JOINS(HEAVY, false, .away = 2));
