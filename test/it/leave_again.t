@@ -11,6 +11,7 @@ lab_need 3 --cpu 25
 # n2, and whose first process keeps home busy. In Python's module "work", "leave" computes until its process is away from
 # home, and "stays" for longer than an untied child needs for that.
 gives() {
+	lab sh n1 rm -rf /run/mosix/history
 	assert_eq "$(cat <(cat <<-'SH'
 		spread() { mosix-run --spread --on n2 --send far bash -c "{ $1; : >end; } & until [ -e end ]; do for i in {1..9999}; do :; done; done"; }
 		export PYTHONPATH=$PWD
@@ -65,3 +66,22 @@ talks() {
 	SH
 }
 try "a worker that has come home for tiny tasks leaves when they are large again" talks
+
+talks_on_socket() {
+	gives $'left\nstayed\nleft\nTrue' <<-'SH'
+		cat >p.py <<-'PY'
+		import os, socket, work
+		ours, theirs = socket.socketpair()
+		if os.fork():
+		    theirs.close()
+		    while data := ours.recv(1): ours.send(data)
+		    os.wait(); exit()
+		def talk(): return all(theirs.send(b"x") and sum(range(5000)) and theirs.recv(1) == b"x" for _ in range(200))
+		ours.close(); print(work.leave())
+		while work.is_away(): talk()
+		print(work.stays(talk)); print(work.leave()); print(talk())
+		PY
+		spread 'python3 p.py' 2>&1 | grep -v ^mosix-run:
+	SH
+}
+try "so does one that has talked on a socket" talks_on_socket
