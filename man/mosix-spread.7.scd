@@ -213,7 +213,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   there. The child's program then stays at home for its next runs, and their pools spread.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
-- A SIGKILL that is not sent by *kill*(2) in the parent job hits only the deputy. So does one whose
+- A SIGKILL that is not sent by *kill*(2) in the same job hits only the deputy. So does one whose
   child has not ended and delivered its output after three seconds. The child may then live a moment
   longer, its descendants die with it, and its output that is still on the way is dropped.
   *mosix-run* says so, unless the parent job ends first.

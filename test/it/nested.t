@@ -66,6 +66,23 @@ signals() {
 }
 try "signals pass between the first and the third" signals
 
+dead_means_dead() {
+	gives $'137\nfree' <<-'SH'
+		program far <<<'come-home; far2 "exec 9>lock; flock 9; : >ready; while :; do :; done" & await ready
+			exec 8<lock; { kill -KILL $!; wait $!; } 2>/dev/null; echo $?; flock -n 8 && echo free'
+		spread far
+	SH
+}
+try "a child that its host has killed and waited for holds no lock" dead_means_dead
+
+tree() {
+	gives 143 <<-'SH'
+		program far <<<'TOP=$$; come-home; (sleep 99 & echo $! >pid; part; : >ready; wait $!; echo $?) & await ready; kill $(<pid); wait'
+		spread far
+	SH
+}
+try "a process leaves a host with its descendant, which signals still reach" tree
+
 stays_then_moves() {
 	gives $'deputies must stay at home\naway' <<-'SH'
 		program far <<<'come-home; echo $$ >pid; far2 ": >ready; await go"; : >alone; until [ -e moved ]; do sleep 0.1; done; where'

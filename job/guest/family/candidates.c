@@ -302,9 +302,6 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 		return err_set(&t->obstacle, false, "%s", carried.obstacle.text);
 	if (!read_ties(c, w->pid, terminal, t))
 		return false;
-	/* Only the tether of a root serves proxies. */
-	if (c->spec->automatic && (t->tree.count > 1 || w->credit_ms))
-		return false;
 	w->facts.has_semaphores = t->semaphore_count;
 	w->facts.is_python = t->library;
 	program_worker_note_posts(&w->facts, (uint32_t)(t->posts - w->posts),

@@ -41,9 +41,9 @@ static void report(struct guest *g, Mosix__FamilyStep step)
  */
 static void let_go_of_deputies(struct guest *g)
 {
-	if (g->copy.spec->spread)
+	if (job_copy_may_spread(&g->copy))
 		family_socket_pass_all(g->family_socket);
-	else
+	if (!g->copy.spec->spread)
 		streams_link_down(g->streams);
 }
 

@@ -453,10 +453,10 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 
 	FAIL_POINT("tether/judge");
 	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {
-		if (call->number == SYS_kill && kills_carry_out(c, call))
-			t.verdict->kind = VERDICT_DONE;
-		else if (c->spec->automatic)
+		if (c->spec->automatic)
 			judge_group(&t);
+		if (call->number == SYS_kill && !t.verdict->kind && kills_carry_out(c, call))
+			t.verdict->kind = VERDICT_DONE;
 		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
 			t.verdict->kind = VERDICT_SIGNAL;
 	} else if (call->number == AWAITED_SEARCH) {

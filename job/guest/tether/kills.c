@@ -153,7 +153,7 @@ bool kills_carry_out(const struct job_copy *c, const struct held_call *call)
 	const pid_t pid = (pid_t)call->args[0];
 	uint32_t group;
 
-	if (!c->spec->spread || (int)call->args[1] != SIGKILL || pid == -1 ||
+	if (!job_copy_may_spread(c) || (int)call->args[1] != SIGKILL || pid == -1 ||
 	    !target_open(c, proc_path(call->tid, "."), &caller))
 		return false;
 	if (pid > 0)

@@ -506,7 +506,7 @@ static bool is_same_call(const struct held_call *a, const struct held_call *b)
 
 static bool is_from_proxy(const struct tether *t, const struct held_call *call)
 {
-	return t->copy->spec->spread && call->number == SYS_kill && call->args[1] < NSIG &&
+	return job_copy_may_spread(t->copy) && call->number == SYS_kill && call->args[1] < NSIG &&
 	       call->args[0] > (PROXY_PID_BIT | 1) && call->args[0] <= INT32_MAX &&
 	       (uint32_t)call->args[2];
 }
